@@ -32,6 +32,8 @@ pub mod yaml;
 #[doc(hidden)]
 pub mod atlantis;
 #[doc(hidden)]
+pub mod effects;
+#[doc(hidden)]
 pub mod git_access;
 #[doc(hidden)]
 pub mod notices;

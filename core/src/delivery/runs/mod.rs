@@ -7,7 +7,9 @@
 
 #[doc(hidden)]
 pub mod code;
+pub(crate) mod decision;
 mod model;
+pub(crate) mod origin;
 pub mod pipeline;
 #[doc(hidden)]
 pub mod progress;

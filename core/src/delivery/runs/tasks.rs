@@ -3,20 +3,25 @@
 
 use serde_json::json;
 
+use super::origin::Source;
 use super::remote::transcripts::STEP_RESERVE_BYTES;
-use super::service::effects;
-use super::service::ending::{self, Ending};
+pub(crate) use super::service::ending::failures::block_unless_begun;
+pub use super::service::ending::failures::dead_lettered;
+use super::service::planning::{comparisons, gates};
+pub use super::service::records::leases::lock_subject;
+use super::service::records::leases::step_phase;
+use super::service::records::uploads;
 use super::store::{self, StoredRun};
-use super::{RunError, RunOptions, RunStatus, StepPhase, gates, ordered, rules, variables};
+use super::{RunError, RunOptions, RunStatus, StepPhase, variables};
 use crate::Deps;
-use crate::formats::ids::{IdSource, RunId};
+use crate::formats::ids::RunId;
 use crate::formats::protocol;
 use crate::formats::protocol::{GateSettings, PinnedState, PlanReference, RunPhase, StepSpec, Variable};
 use crate::formats::releases::ReleaseName;
 use crate::platform::access::{Actor, Scope};
 use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::{DbError, Query, Tx};
-use crate::platform::tasks::{ClaimedTask, TaskKind};
+use crate::platform::tasks::TaskKind;
 use crate::state_backend::tfstates;
 use crate::targets::cloud_accounts::UsedCredential;
 use crate::targets::cloud_accounts::credentials::{self, Asked, Granted};
@@ -101,7 +106,7 @@ pub async fn begin_attempt(
     let workspace = workspaces::service::find(tx, Scope::All, run.run.workspace_id)
         .await?
         .ok_or(RunError::NotFound("workspace"))?;
-    super::service::uploaded::check_allowed(tx, &run, &workspace, phase).await?;
+    uploads::check_allowed(tx, &run, &workspace, phase).await?;
     let state = match phase {
         RunPhase::Plan => pin_state(tx, &run).await?,
         RunPhase::Apply => None,
@@ -129,7 +134,7 @@ pub async fn begin_attempt(
     let effect = match phase {
         RunPhase::Apply if run.run.base_sha.is_none() => None,
         // The apply of a pull request compares the inputs of its base with those of the branch.
-        RunPhase::Plan | RunPhase::Apply => effects::settings(tx, deps, &run, &workspace).await?,
+        RunPhase::Plan | RunPhase::Apply => comparisons::settings(tx, deps, &run, &workspace).await?,
     };
     let release = match workspace.kind {
         WorkspaceKind::Helm => workspaces::releases::find(tx, workspace.id).await?,
@@ -137,7 +142,7 @@ pub async fn begin_attempt(
     };
     Ok(Attempt {
         release,
-        merge: effects::merge(&run),
+        merge: comparisons::merge(&run),
         effect,
         granted,
         command: run.planned_command(),
@@ -177,14 +182,6 @@ pub async fn record_secrets(
         .in_run(id);
     audit::service::record(tx, &entry).await?;
     Ok(())
-}
-
-/// The steps' word for a phase.
-pub(super) fn step_phase(phase: RunPhase) -> StepPhase {
-    match phase {
-        RunPhase::Plan => StepPhase::Plan,
-        RunPhase::Apply => StepPhase::Apply,
-    }
 }
 
 async fn pin_state(tx: &Tx<'_>, run: &StoredRun) -> Result<Option<PinnedState>, RunError> {
@@ -268,7 +265,7 @@ fn terraform_settings(workspace: &Workspace, run: &StoredRun) -> protocol::Terra
         var_files: workspace.var_files.clone(),
         workspace_name: workspace.terraform_workspace.clone(),
         // The `cloud` block that Terraform uploads names this installation, possibly through the client's environment.
-        may_have_state_elsewhere: !ordered::is_ordered(&run.run)
+        may_have_state_elsewhere: run.run.source() != Source::Instance
             && (run.remote.is_none() || run.upload_id.is_none()),
     }
 }
@@ -287,61 +284,4 @@ const STEPS: &str = "SELECT position, name FROM run_steps WHERE run_id = $1 AND 
 async fn steps(query: &impl Query, run: RunId, phase: RunPhase) -> Result<Vec<StepSpec>, RunError> {
     let rows = query.query(STEPS, &[&run, &step_phase(phase).as_str()]).await?;
     Ok(rows.iter().map(|row| StepSpec { position: row.get("position"), name: row.get("name") }).collect())
-}
-
-/// The task of a run spent its attempts or was lost: the run fails, or is cancelled if somebody had asked for that. If
-/// its apply had begun, nobody knows what was changed, so the workspace is blocked until a person has looked.
-pub async fn dead_lettered(
-    tx: &Tx<'_>,
-    ids: IdSource,
-    task: &ClaimedTask,
-    error: &str,
-) -> Result<(), RunError> {
-    let id = RunId(task.subject_id);
-    let Some(peek) = store::find(tx, None, id).await? else { return Ok(()) };
-    workspaces::service::lock(tx, Scope::All, peek.run.workspace_id).await?;
-    let Some(run) = store::lock(tx, None, id).await? else { return Ok(()) };
-    if run.run.completed_at.is_some() {
-        return Ok(());
-    }
-    let begun = task.kind == TaskKind::RunApply && run.apply_begun_at.is_some();
-    if begun {
-        block(tx, &run, error).await?;
-    }
-    let (to, reason) = rules::end_without_report(run.run.status, begun, run.run.cancel_requested);
-    let ending =
-        Ending { to, reason: Some(reason), error: Some(error), actor: Actor::System, action: Action::RunEnd };
-    ending::end(tx, ids, &run, &ending).await
-}
-
-/// Locks a run and its workspace, in this order: before its task is locked.
-pub async fn lock_subject(tx: &Tx<'_>, id: RunId) -> Result<(), DbError> {
-    if let Some(peek) = store::find(tx, None, id).await? {
-        workspaces::service::lock(tx, Scope::All, peek.run.workspace_id).await?;
-        store::lock(tx, None, id).await?;
-    }
-    Ok(())
-}
-
-/// Blocks the workspace of an approved run whose apply may have begun without the database knowing. For one that is
-/// known to have begun, [`dead_lettered`] does that. The caller has called [`lock_subject`].
-pub(crate) async fn block_unless_begun(tx: &Tx<'_>, id: RunId, reason: &str) -> Result<(), RunError> {
-    match store::find(tx, None, id).await? {
-        Some(run) if run.apply_begun_at.is_none() => block(tx, &run, reason).await,
-        _ => Ok(()),
-    }
-}
-
-/// Blocks the workspace of a run whose apply ended without proof of what it left behind.
-pub(super) async fn block(tx: &Tx<'_>, run: &StoredRun, reason: &str) -> Result<(), RunError> {
-    let reason = &super::service::external::explain_block(tx, run, reason).await?;
-    workspaces::service::block(tx, run.run.workspace_id, run.run.id, reason).await?;
-    let details = json!({"reason": reason});
-    let unit = Some(run.run.business_unit_id);
-    let entry =
-        Entry::new(unit, Actor::System, Action::WorkspaceBlock, "workspace", run.run.workspace_id, details)
-            .in_workspace(run.run.workspace_id)
-            .in_run(run.run.id);
-    audit::service::record(tx, &entry).await?;
-    Ok(())
 }

@@ -232,9 +232,9 @@ impl Step<'_> {
             && !shape.is_among(&seen, self.task.attempts)
         {
             ordered::withdraw(self.tx, self.deps, run.id, &shape.refusal()).await?;
-        } else if !ordered::needs_people(self.tx, self.deps, workspace, run).await? {
-            ordered::approve(self.tx, self.deps, run.id).await?;
-        } else if ordered::announce(self.tx, self.deps, run).await? {
+        } else if !ordered::approve_order(self.tx, self.deps, workspace, run.id).await?
+            && ordered::announce(self.tx, self.deps, run).await?
+        {
             let message = format!("Run {} is waiting for approval by a catalog operator", run.id);
             self.tell("awaiting_approval", &message).await?;
         }

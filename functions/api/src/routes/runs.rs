@@ -10,6 +10,7 @@ use plumbline_core::delivery::runs::code::{self, RunCode, RunTarget};
 use plumbline_core::delivery::runs::costs::{self, RunCosts};
 use plumbline_core::delivery::runs::downloads::Download;
 use plumbline_core::delivery::runs::notices::{self, RunNotices};
+use plumbline_core::delivery::runs::service::review::{self, RunReview};
 use plumbline_core::delivery::runs::service::search::RunQuery;
 use plumbline_core::delivery::runs::touched::{self, UnrecordedResources};
 use plumbline_core::delivery::runs::{
@@ -43,6 +44,7 @@ pub(super) fn routes() -> Vec<Endpoint> {
         promote_run,
         repeat_run,
         list_run_steps,
+        get_run_review,
         get_run_costs,
         get_run_log,
         list_run_artifacts,
@@ -324,6 +326,18 @@ async fn list_run_steps(
     Path(id): Path<RunId>,
 ) -> Result<Json<Items<Step>>, Problem> {
     Ok(Json(Items { items: runs::service::steps(&deps, &ctx, id).await? }))
+}
+
+/// Get the commands, cautions and other effects of a run's plan, and the objections to applying it.
+#[utoipa::path(get, path = "/runs/{id}/review", tag = "runs", params(("id" = Uuid, Path)), responses(
+    (status = 200, body = RunReview),
+    (status = 404, description = "The run does not exist.")))]
+async fn get_run_review(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Path(id): Path<RunId>,
+) -> Result<Json<RunReview>, Problem> {
+    Ok(Json(review::get(&deps, &ctx, id).await?))
 }
 
 /// Get a run's cost estimate. Resources are omitted unless the caller can read logs.

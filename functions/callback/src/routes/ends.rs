@@ -6,6 +6,7 @@ use plumbline_api::body::Body;
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
 use plumbline_core::delivery::runs::{gates, progress, reports, touched};
+use plumbline_core::formats::effects::PlanResult;
 use plumbline_core::formats::progress::ProgressReport;
 use plumbline_core::formats::protocol::{
     ApplyBegun, ApplyDone, AttemptFailed, PlanBlocked, PlanDone, TouchedReport,
@@ -28,6 +29,15 @@ pub(crate) async fn plan_complete(
     Body(done): Body<PlanDone>,
 ) -> Result<StatusCode, Problem> {
     reports::plan_done(&deps, &caller, &done).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+pub(crate) async fn plan_result(
+    State(deps): State<Deps>,
+    Attempt(caller): Attempt,
+    Body(result): Body<PlanResult>,
+) -> Result<StatusCode, Problem> {
+    reports::plan_result(&deps, &caller, &result.done, result.effects.as_ref()).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

@@ -6,15 +6,14 @@ use super::service::{create, rules_of};
 use super::store::repairs as store;
 use super::{STOPPED, rules};
 use crate::Deps;
-use crate::delivery::auto_apply::{AutomaticApproval, AutomaticKind, AutomaticRefusal};
 use crate::delivery::notifications::{self, News};
-use crate::delivery::runs::automatic::{self, StoredRun};
 use crate::delivery::runs::repairs::Starter;
 use crate::delivery::runs::{Run, RunError, notices};
+use crate::formats::ids::RunId;
 use crate::formats::notices::Notice;
 use crate::platform::access::Actor;
 use crate::platform::audit::{self, ActionName, Entry};
-use crate::platform::db::Tx;
+use crate::platform::db::{DbError, Tx};
 use crate::targets::variables::VariableError;
 use crate::targets::workspaces::Workspace;
 
@@ -67,31 +66,32 @@ async fn stop(tx: &Tx<'_>, deps: &Deps, check: &Run, reason: &str) -> Result<(),
     Ok(audit::service::record_named(tx, &entry.in_workspace(id).in_run(check.id)).await?)
 }
 
-/// The plan of a repair awaits approval. Approves it if a rule started the run and it only restores what the current rules
-/// allow. Returns whether it did.
-#[plumbline_macros::boxed]
-pub(crate) async fn decide(
+/// The plan of a repair that a rule started, compared with the current rules.
+pub(crate) struct Assessment {
+    /// Names of the rules that allow the plan, or else of those that started the repair.
+    pub(crate) rule: String,
+    /// The resource types of the rules.
+    pub(crate) types: Vec<String>,
+    /// What the plan does besides restoring what the rules allow.
+    pub(crate) beyond: Vec<String>,
+}
+
+/// `None` if a user started the repair.
+pub(crate) async fn assess(
     tx: &Tx<'_>,
-    deps: &Deps,
-    run: &StoredRun,
     workspace: &Workspace,
-) -> Result<bool, RunError> {
-    let id = run.run.id;
-    let Some(repair) = store::find_automatic(tx, id).await? else { return Ok(false) };
+    id: RunId,
+) -> Result<Option<Assessment>, DbError> {
+    let Some(repair) = store::find_automatic(tx, id).await? else { return Ok(None) };
     let allowed = rules_of(tx, workspace).await?;
-    let mut reasons = rules::objections(&allowed, &repair.drift, repair.restoration.as_ref());
-    for blocker in automatic::blockers(tx, deps, run, workspace).await? {
-        if !reasons.contains(&blocker) {
-            reasons.push(blocker);
-        }
-    }
-    if let Some(plan) = repair.restoration.filter(|_| reasons.is_empty()) {
-        let rule = rules::names(&allowed, &plan.restored);
-        automatic::approve(tx, deps, run, AutomaticApproval { kind: AutomaticKind::DriftRepair, rule })
-            .await?;
-        return Ok(true);
-    }
-    store::set_reasons(tx, id, &reasons).await?;
-    automatic::refuse(tx, id, &AutomaticRefusal { rule: repair.rule, reasons }).await?;
-    Ok(false)
+    let beyond = rules::objections(&allowed, &repair.drift, repair.restoration.as_ref());
+    let plan = repair.restoration.filter(|_| beyond.is_empty());
+    let rule = plan.map_or(repair.rule, |plan| rules::names(&allowed, &plan.restored));
+    let types = allowed.into_iter().flat_map(|rule| rule.resource_types).collect();
+    Ok(Some(Assessment { rule, types, beyond }))
+}
+
+/// Shows in the drift report why a repair needs a user.
+pub(crate) async fn record_refusal(tx: &Tx<'_>, id: RunId, reasons: &[String]) -> Result<(), DbError> {
+    store::set_reasons(tx, id, reasons).await
 }

@@ -3,10 +3,10 @@
 //!
 //! Invariants: a repair starts only in a free workspace and never waits for it, so no apply can come between the choice of
 //! its commit and its plan. A report is never cleared by a repair, only by the check that follows it. Only `rules` decides
-//! whether a repair starts or is approved automatically.
+//! whether a repair starts, and whether its plan stays within the rules.
 
 mod model;
-mod paths;
+pub(crate) mod paths;
 mod rules;
 
 #[cfg(feature = "store")]
@@ -20,11 +20,7 @@ mod store;
 #[cfg(test)]
 mod tests;
 
-#[cfg(feature = "store")]
-pub(crate) use automatic::decide;
 pub use model::{DriftRepair, DriftRepairRule, DriftRepairRun, DriftRepairStop, NewDriftRepairRule};
 
-/// The `trigger_source` of a repair.
-pub(crate) const SOURCE: &str = "drift_repair";
 /// The code of the notice that a check gets when it stops automatic repair.
 pub(crate) const STOPPED: &str = "drift_repair_stopped";

@@ -10,11 +10,11 @@ enum Segment<'a> {
 
 /// A path such as `rule[0].tags["example.com/team"]`.
 #[derive(Debug)]
-pub(super) struct AttributePath<'a>(Vec<Segment<'a>>);
+pub(crate) struct AttributePath<'a>(Vec<Segment<'a>>);
 
 impl<'a> AttributePath<'a> {
     /// `None` if the text is not a path.
-    pub(super) fn parse(text: &'a str) -> Option<Self> {
+    pub(crate) fn parse(text: &'a str) -> Option<Self> {
         let (first, mut rest) = name(text)?;
         let mut segments = vec![first];
         while !rest.is_empty() {
@@ -30,7 +30,7 @@ impl<'a> AttributePath<'a> {
 
     /// Whether the other path is this one or is below it. The AWS provider repeats every change of `tags` in `tags_all`,
     /// which also holds the default tags.
-    pub(super) fn includes(&self, other: &Self) -> bool {
+    pub(crate) fn includes(&self, other: &Self) -> bool {
         let matches = |(at, pair): (usize, (&Segment<'_>, &Segment<'_>))| match pair {
             (Segment::Name("tags"), Segment::Name("tags_all")) => at == 0,
             (Segment::AnyPosition, Segment::Position(_)) => true,
@@ -38,6 +38,11 @@ impl<'a> AttributePath<'a> {
         };
         self.0.len() <= other.0.len() && self.0.iter().zip(&other.0).enumerate().all(matches)
     }
+}
+
+/// Whether the text is a resource type, in which `*` stands for any characters.
+pub(crate) fn is_type_pattern(text: &str) -> bool {
+    !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || "_-*".contains(c))
 }
 
 fn name(text: &str) -> Option<(Segment<'_>, &str)> {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use chrono::{DateTime, Utc};
 
-use super::paths::AttributePath;
+use super::paths::{AttributePath, is_type_pattern};
 use super::{DriftRepair, DriftRepairRule, DriftRepairRun, DriftRepairStop, NewDriftRepairRule};
 use crate::delivery::drift::DriftFinding;
 use crate::delivery::runs::RunStatus;
@@ -80,8 +80,7 @@ pub(super) fn check(new: &NewDriftRepairRule) -> Result<(), (&'static str, Strin
             ));
         }
     }
-    let is_type = |kind: &&String| kind.chars().all(|c| c.is_ascii_alphanumeric() || "_-*".contains(c));
-    if let Some(kind) = new.resource_types.iter().find(|kind| !is_type(kind)) {
+    if let Some(kind) = new.resource_types.iter().find(|kind| !is_type_pattern(kind)) {
         return Err((
             "resource_types",
             format!("{kind} is not a resource type such as aws_sqs_queue or aws_*"),

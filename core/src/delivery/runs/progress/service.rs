@@ -8,7 +8,7 @@ use serde_json::json;
 use super::rules::{self, Apply, Evidence};
 use super::{ChangeStatus, ProgressCounts, RunProgress};
 use crate::Deps;
-use crate::delivery::runs::service::{plans, reading};
+use crate::delivery::runs::service::{plans, records::reading};
 use crate::delivery::runs::{RunError, RunStatus};
 use crate::formats::ids::RunId;
 use crate::formats::progress::{ApplyResult, ProgressReport, REPORTED_MAX, RESOURCES_MAX, ResourceReport};

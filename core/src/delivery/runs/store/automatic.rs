@@ -1,52 +1,11 @@
 //! SQL of automatic approvals.
 
-use serde::de::DeserializeOwned;
-use serde_json::{Value, json};
+use serde_json::json;
 
-use crate::delivery::auto_apply::{AutomaticApproval, AutomaticRefusal, Estimate};
-use crate::delivery::runs::pipeline::names;
+use super::optional;
+use crate::delivery::auto_apply::{AutomaticApproval, AutomaticRefusal};
 use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
-use crate::formats::releases::SideEffects;
-use crate::platform::db::{DbError, Query, Row};
-
-/// A run's step reports, and what the last sync saw of its branch.
-pub(crate) struct Circumstances {
-    pub(crate) is_commit_pinned: Option<bool>,
-    /// An auto-apply rule approved the run, so its commit was the head and its workspace was ready.
-    pub(crate) was_auto_applied: bool,
-    /// An API key started the run, and has been revoked or deleted since.
-    pub(crate) is_key_revoked: bool,
-    pub(crate) estimate: Option<Estimate>,
-    pub(crate) side_effects: Option<SideEffects>,
-    /// A push changed the workspace's inputs during the plan.
-    pub(crate) has_later_push: bool,
-    /// Such a push would start a run.
-    pub(crate) follows_pushes: bool,
-    /// `None` without a synced repository.
-    pub(crate) tip: Option<String>,
-    pub(crate) is_synced_since_start: bool,
-}
-
-/// `None` for a column that is null or has another format.
-fn optional<T: DeserializeOwned>(row: &Row, column: &str) -> Option<T> {
-    serde_json::from_value(row.get::<_, Option<Value>>(column)?).ok()
-}
-
-pub(crate) async fn circumstances(query: &impl Query, id: RunId) -> Result<Circumstances, DbError> {
-    let statement = include_str!("../sql/automatic_facts.sql");
-    let row = query.query_one(statement, &[&id, &names::COST, &names::HELM_DIFF]).await?;
-    Ok(Circumstances {
-        is_commit_pinned: row.get("is_commit_pinned"),
-        was_auto_applied: row.get("was_auto_applied"),
-        is_key_revoked: row.get("is_key_revoked"),
-        estimate: optional(&row, "costs"),
-        side_effects: optional(&row, "helm"),
-        has_later_push: row.get("has_later_push"),
-        follows_pushes: row.get("follows_pushes"),
-        tip: row.get("tip"),
-        is_synced_since_start: row.get("is_synced_since_start"),
-    })
-}
+use crate::platform::db::{DbError, Query};
 
 // A run starts only in an unlocked workspace, so a lock at the end of its plan was taken after it started.
 const RECENT: &str = "

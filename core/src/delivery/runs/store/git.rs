@@ -234,12 +234,6 @@ pub(crate) async fn triggers(
     Ok((row.get(0), row.get::<_, Vec<String>>(1).into_iter().collect()))
 }
 
-const SET_EFFECT: &str = "UPDATE runs SET effect_digest = $2, effect_parts = $3 WHERE id = $1";
-
-pub(crate) async fn set_effect(query: &impl Query, id: RunId, effect: &Effect) -> Result<(), DbError> {
-    query.execute(SET_EFFECT, &[&id, &effect.digest.0.to_vec(), &json!(effect.parts)]).await.map(drop)
-}
-
 const EFFECT: &str = "SELECT effect_digest, effect_parts FROM runs WHERE id = $1";
 
 pub(crate) async fn effect(query: &impl Query, id: RunId) -> Result<Option<Effect>, DbError> {

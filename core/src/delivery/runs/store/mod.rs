@@ -2,13 +2,18 @@
 
 pub(super) mod automatic;
 pub(super) mod comments;
+pub(super) mod deployments;
 pub(super) mod external;
+pub(super) mod facts;
 pub(super) mod git;
 pub(super) mod insertion;
+pub(super) mod notices;
 pub(super) mod ordered;
+pub(super) mod plans;
 pub(super) mod remote;
 pub(super) mod steps;
 pub(super) mod sweeps;
+pub(super) mod variables;
 pub(super) mod views;
 pub(super) mod waiting;
 
@@ -117,6 +122,11 @@ const LOCK: &str = concat!(
     held!(),
     " WHERE r.id = $2 AND ($1::uuid IS NULL OR r.business_unit_id = $1) FOR NO KEY UPDATE OF r"
 );
+
+/// `None` for a column that is null or has another format.
+fn optional<T: serde::de::DeserializeOwned>(row: &Row, column: &str) -> Option<T> {
+    serde_json::from_value(row.get::<_, Option<Value>>(column)?).ok()
+}
 
 fn digest(row: &Row, column: &str) -> Option<Sha256Digest> {
     row.get::<_, Option<Vec<u8>>>(column).and_then(|bytes| Sha256Digest::from_slice(&bytes))

@@ -66,3 +66,13 @@ pub(crate) async fn set_approval_step(
     query.execute(SET_APPROVAL_STEP, &[&id, &status.as_str()]).await?;
     Ok(())
 }
+
+const CLOSE_PHASE: &str = "
+    UPDATE run_steps
+    SET status = CASE WHEN status = 'running' THEN 'succeeded' ELSE 'skipped' END, completed_at = plumbline_now()
+    WHERE run_id = $1 AND phase = $2 AND status IN ('pending', 'running')";
+
+/// Closes the steps of a phase that has succeeded.
+pub(crate) async fn close_phase(query: &impl Query, id: RunId, phase: StepPhase) -> Result<(), DbError> {
+    query.execute(CLOSE_PHASE, &[&id, &phase.as_str()]).await.map(drop)
+}

@@ -1,0 +1,152 @@
+//! Everything about a run that its approval depends on, as plain data. Nothing has a `Default`, so that no fact is assumed.
+
+use serde::Deserialize;
+
+use crate::formats::costs::Decimal;
+use crate::formats::digest::Sha256Digest;
+use crate::formats::effects::{ApplyCommand, Effects};
+use crate::formats::gates::{GateResult, Refused};
+use crate::formats::ids::RunId;
+use crate::formats::plans::{PlanSummary, RiskClass};
+use crate::formats::protocol::RunCommand;
+use crate::formats::releases::SideEffects;
+use crate::formats::runs::RunOptions;
+use crate::targets::workspaces::Locked;
+
+#[derive(Clone, Debug)]
+pub(crate) struct Facts {
+    /// The plan's approval digest.
+    pub(crate) digest: Sha256Digest,
+    pub(crate) request: Request,
+    pub(crate) plan: Plan,
+    pub(crate) history: History,
+    /// `None` if the run is over, and the circumstances of its plan were not recorded.
+    pub(crate) readiness: Option<Readiness>,
+    /// Names of the approval rules that apply to the plan.
+    pub(crate) approval_rules: Vec<String>,
+    pub(crate) is_environment_guessed: bool,
+}
+
+/// How the run was started.
+#[derive(Clone, Debug)]
+pub(crate) struct Request {
+    pub(crate) command: RunCommand,
+    pub(crate) revision: Revision,
+    pub(crate) options: RunOptions,
+    pub(crate) has_one_off_variables: bool,
+    /// Policies were told that the run may destroy.
+    pub(crate) allows_destroy: bool,
+    pub(crate) is_break_glass: bool,
+    /// The user or API key that started the run can no longer start applies in the workspace.
+    pub(crate) has_starter_lost_access: bool,
+    /// An empty plan that approves itself ends without an apply.
+    pub(crate) skips_empty_apply: bool,
+}
+
+/// What the executor reported.
+#[derive(Clone, Debug)]
+pub(crate) struct Plan {
+    /// `None` if the plan could not be read.
+    pub(crate) summary: Option<PlanSummary>,
+    pub(crate) risk: Option<RiskClass>,
+    /// `false` only if the plan is known to be empty.
+    pub(crate) has_changes: bool,
+    /// Those of `effects`, or the hooks that an older executor reported otherwise.
+    pub(crate) commands: Vec<ApplyCommand>,
+    /// `None` if an older executor planned it.
+    pub(crate) effects: Option<Effects>,
+    pub(crate) tooling: Tooling,
+    pub(crate) estimate: Option<Estimate>,
+    pub(crate) gates: Vec<GateResult>,
+    /// Codes of the notices that put the plan in doubt.
+    pub(crate) doubts: Vec<String>,
+    /// Codes of the other notices, except advisories and those that an admin has accepted.
+    pub(crate) caveats: Vec<String>,
+}
+
+/// What users decided before.
+#[derive(Clone, Debug)]
+pub(crate) struct History {
+    /// The run that made the workspace's deployment deviate.
+    pub(crate) deviation: Option<(RunId, Deviation)>,
+    /// Upstream workspaces that deviate since a user last approved an apply here.
+    pub(crate) upstreams: Vec<(String, Deviation)>,
+    /// A rejected run whose changes overlap with this plan's.
+    pub(crate) rejection: Option<RunId>,
+}
+
+/// What prevents the apply now.
+#[derive(Clone, Debug)]
+pub(crate) struct Readiness {
+    /// Why the workspace no longer applies uploaded code.
+    pub(crate) upload_refusal: Option<String>,
+    pub(crate) locked: Option<Locked>,
+    pub(crate) blocked: Option<String>,
+    pub(crate) is_expired: bool,
+    /// The planned and the current state, if they differ.
+    pub(crate) stale: Option<(String, String)>,
+    /// Why a saved plan cannot take its workspace.
+    pub(crate) saved_plan_obstacle: Option<String>,
+    /// The gate that would refuse the plan as it is set now, with whether break-glass overrides it.
+    pub(crate) closed_gate: Option<(Refused, bool)>,
+}
+
+impl Readiness {
+    pub(crate) const READY: Self = Self {
+        upload_refusal: None,
+        locked: None,
+        blocked: None,
+        is_expired: false,
+        stale: None,
+        saved_plan_obstacle: None,
+        closed_gate: None,
+    };
+}
+
+/// The code of a run, in relation to the workspace's tracked branch.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Revision {
+    /// The head of the tracked branch, as far as Plumbline has seen.
+    Head,
+    /// A commit of the tracked branch that a later one has replaced.
+    Outdated,
+    /// A commit of the tracked branch that may not have been its head.
+    Unknown,
+    OtherBranch,
+    PullRequest,
+    /// A promotion of a plan or from another environment.
+    Promotion,
+    /// The commit of an earlier run.
+    Repeated,
+    Uploaded,
+}
+
+/// How a deployment differs from the tracked branch with its stored variables. See `deployment_deviation` in SQL.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Deviation {
+    OtherBranch,
+    PullRequest,
+    Upload,
+    Variables,
+    EarlierCommit,
+    Destroyed,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Tooling {
+    /// Terraform or OpenTofu.
+    Terraform,
+    /// Older executors do not report side effects.
+    Helm(Option<SideEffects>),
+}
+
+/// The totals that the cost step reports.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+pub(crate) struct Estimate {
+    /// Change of the monthly cost.
+    pub(crate) delta: Decimal,
+    pub(crate) currency: String,
+    /// Changed resources that `delta` covers only in part or not at all. Older executors do not report it.
+    pub(crate) unpriced_changes: Option<u64>,
+}

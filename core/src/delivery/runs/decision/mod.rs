@@ -1,0 +1,146 @@
+//! The one decision before every apply. It is pure: `service::decision` loads the [`Facts`] and acts on the result.
+//!
+//! `findings` lists what speaks against a plan, whoever approves it. `limits` adds what only one approver has. The table in
+//! [`stops`] says which objection stops which approver. A fact that is not known never approves.
+
+mod facts;
+mod findings;
+mod limits;
+mod objections;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use facts::{Deviation, Estimate, Facts, History, Plan, Readiness, Request, Revision, Tooling};
+pub(crate) use findings::findings;
+pub(crate) use objections::{Objection, Undoing};
+
+use crate::delivery::approval_rules::RuleState;
+use crate::delivery::auto_apply::NewAutoApplyRule;
+use crate::delivery::auto_apply::allowances::Allowances;
+use crate::formats::digest::Sha256Digest;
+use crate::formats::ids::RunId;
+use crate::platform::access::{Actor, TraceParent};
+
+/// Who or what approves a plan.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Approver<'a> {
+    User(Ballot<'a>),
+    /// An auto-apply rule that covers the workspace.
+    Rule(&'a NewAutoApplyRule),
+    /// The users who approved the equivalent `plan` of a pull request. `counted` is as in [`Ballot`].
+    CarryOver {
+        plan: RunId,
+        counted: Option<&'a [RuleState]>,
+    },
+    /// Drift repair rules, with their resource types and what the plan does beyond their attributes.
+    Repair {
+        rule: &'a str,
+        types: &'a [String],
+        beyond: &'a [String],
+    },
+    /// The catalog, for the run of an instance.
+    Order,
+    /// The run's own request to continue if its plan is empty.
+    NoChanges,
+    /// The stored approval, when an executor is about to apply the plan.
+    Stored {
+        is_same_plan: bool,
+    },
+}
+
+/// A user's approval.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Ballot<'a> {
+    pub(crate) actor: &'a Actor,
+    pub(crate) traceparent: Option<&'a TraceParent>,
+    pub(crate) comment: Option<&'a str>,
+    /// The digest that the user reviewed.
+    pub(crate) seen: Option<Sha256Digest>,
+    /// The reason for an emergency override.
+    pub(crate) break_glass: Option<&'a str>,
+    /// The plan's progress with each approval rule. `None` before the votes are counted.
+    pub(crate) counted: Option<&'a [RuleState]>,
+}
+
+/// Proof that nothing stops an approver. Only [`decide`] creates it, and no apply starts without it.
+#[derive(Debug)]
+pub(crate) struct Permit<'a> {
+    approver: Approver<'a>,
+    digest: Sha256Digest,
+}
+
+impl<'a> Permit<'a> {
+    pub(crate) fn approver(&self) -> Approver<'a> {
+        self.approver
+    }
+
+    /// The approval digest of the plan that was decided.
+    pub(crate) fn digest(&self) -> Sha256Digest {
+        self.digest
+    }
+}
+
+/// A permit, or every objection that stops the approver. Those that nobody can overrule come first.
+pub(crate) fn decide<'a>(facts: &Facts, approver: Approver<'a>) -> Result<Permit<'a>, Vec<Objection>> {
+    let mut found = findings(facts);
+    found.extend(limits::exceeded(facts, approver));
+    found.retain(|objection| stops(objection, facts, approver));
+    if found.is_empty() { Ok(Permit { approver, digest: facts.digest }) } else { Err(found) }
+}
+
+/// Whether an objection stops an approver. A new objection needs a row, and a new approver a column.
+pub(crate) fn stops(objection: &Objection, facts: &Facts, approver: Approver<'_>) -> bool {
+    use Objection as O;
+    const YES: bool = true;
+    const NO: bool = false;
+    let (column, counted, overrides, named) = match approver {
+        Approver::User(ballot) => (0, ballot.counted, ballot.break_glass.is_some(), Allowances::default()),
+        Approver::Rule(rule) => (1, None, false, Allowances::parse(&rule.allow)),
+        Approver::CarryOver { counted, .. } => (2, counted, false, Allowances::default()),
+        Approver::Repair { types, .. } => (3, None, false, Allowances::parse(types)),
+        Approver::Order => (4, None, false, Allowances::default()),
+        Approver::NoChanges => (5, None, false, Allowances::default()),
+        Approver::Stored { .. } => (6, None, false, Allowances::default()),
+    };
+    let overrides = overrides || facts.request.is_break_glass;
+    let applies = !facts.request.skips_empty_apply;
+    // user, rule, carry-over, repair, order, no changes, stored
+    let row: [bool; 7] = match objection {
+        O::UploadsDisallowed(_) | O::MockOutputs | O::Locked(_) | O::Blocked(_) | O::OtherPlan => [YES; 7],
+        O::SavedPlan(_) | O::Limit(_) | O::HasChanges | O::LosesData => [YES; 7],
+        O::Expired => [YES, YES, YES, YES, YES, YES, NO],
+        // Nobody could approve such an order either. Its apply is refused, which ends the run, and the instance retries.
+        O::Stale { .. } => [YES, YES, YES, YES, NO, YES, YES],
+        O::GateClosed { is_overridable, .. } => {
+            let is_closed = !(overrides && *is_overridable);
+            [is_closed, YES, is_closed, YES, NO, NO, is_closed]
+        }
+        O::ApprovalRule(_) => [counted.is_none() && !overrides, YES, counted.is_none(), YES, YES, NO, NO],
+        O::MissingApprovals { .. } => [!overrides, YES, YES, YES, YES, YES, YES],
+        O::Doubt(_) => [NO, YES, YES, YES, YES, YES, NO],
+        O::Command(command) => {
+            let is_unnamed = !named.names(&command.resource_type, command.attribute.as_deref());
+            [NO, is_unnamed, NO, is_unnamed, NO, applies, NO]
+        }
+        // A repair changes only the attributes that its rules name.
+        O::Caution(one) => {
+            [NO, !named.names(&one.resource_type, one.attribute.as_deref()), NO, NO, NO, NO, NO]
+        }
+        O::UnknownProvider(kind) => [NO, !named.mentions(kind), NO, NO, NO, NO, NO],
+        // A repair applies that earlier commit again.
+        O::Undoes(Undoing::Deployment { deviation, .. }) => {
+            [NO, YES, NO, *deviation != Deviation::EarlierCommit, NO, NO, NO]
+        }
+        O::Undoes(Undoing::Rejection { run }) => {
+            let is_after_votes = matches!(approver, Approver::CarryOver { plan, .. } if *run > plan);
+            [NO, YES, is_after_votes, YES, NO, NO, NO]
+        }
+        O::StarterLostAccess => [NO, YES, NO, YES, NO, applies, NO],
+        O::Code(revision) => [NO, YES, NO, *revision == Revision::Uploaded, NO, NO, NO],
+        O::GateFindings(_) | O::Notice(_) | O::Unclassified(_) | O::GuessedEnvironment | O::Request(_) => {
+            [NO, YES, NO, YES, NO, NO, NO]
+        }
+        O::Upstream { .. } | O::Drift | O::Unknown(_) => [NO, YES, NO, NO, NO, NO, NO],
+    };
+    row[column]
+}

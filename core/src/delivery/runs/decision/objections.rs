@@ -1,0 +1,215 @@
+//! What can speak against an apply: the code, the wording and the remedy of each objection.
+
+use std::fmt;
+
+use super::{Deviation, Revision};
+use crate::formats::effects::{ApplyCommand, Caution};
+use crate::formats::gates::{GateResult, Refused, Verdict};
+use crate::formats::ids::RunId;
+use crate::targets::workspaces::Locked;
+
+/// Displayed as a clause without the plan's values.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Objection {
+    UploadsDisallowed(String),
+    MockOutputs,
+    Locked(Locked),
+    Blocked(String),
+    Expired,
+    /// The approval is for another plan.
+    OtherPlan,
+    Stale {
+        planned: String,
+        now: String,
+    },
+    SavedPlan(String),
+    GateClosed {
+        refused: Refused,
+        is_overridable: bool,
+    },
+    ApprovalRule(String),
+    MissingApprovals {
+        rule: String,
+        missing: String,
+    },
+    /// A gate in warn mode lets a user approve what it would block.
+    GateFindings(GateResult),
+    Doubt(String),
+    Notice(String),
+    Unclassified(&'static str),
+    Command(ApplyCommand),
+    Caution(Caution),
+    UnknownProvider(String),
+    Undoes(Undoing),
+    Upstream {
+        workspace: String,
+        deviation: Deviation,
+    },
+    /// Someone may be handling an incident.
+    Drift,
+    GuessedEnvironment,
+    /// The code is not the head of the tracked branch.
+    Code(Revision),
+    /// The run has a command, variables or options that a push would not give it.
+    Request(String),
+    StarterLostAccess,
+    /// A limit of the approving rule.
+    Limit(String),
+    /// A fact that is missing.
+    Unknown(&'static str),
+    HasChanges,
+    LosesData,
+}
+
+/// A user's decision that the plan may reverse.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Undoing {
+    Deployment { run: RunId, deviation: Deviation },
+    Rejection { run: RunId },
+}
+
+impl Objection {
+    /// Stable, for clients.
+    pub(crate) fn code(&self) -> &'static str {
+        match self {
+            Self::UploadsDisallowed(_) => "uploads_disallowed",
+            Self::MockOutputs => "mock_outputs",
+            Self::Locked(_) => "locked",
+            Self::Blocked(_) => "blocked",
+            Self::Expired => "expired",
+            Self::OtherPlan => "other_plan",
+            Self::Stale { .. } => "stale",
+            Self::SavedPlan(_) => "saved_plan",
+            Self::GateClosed { .. } => "gate_closed",
+            Self::ApprovalRule(_) => "approval_rule",
+            Self::MissingApprovals { .. } => "missing_approvals",
+            Self::GateFindings(_) => "gate_findings",
+            Self::Doubt(_) => "doubt",
+            Self::Notice(_) => "notice",
+            Self::Unclassified(_) => "unclassified",
+            Self::Command(_) => "command",
+            Self::Caution(_) => "caution",
+            Self::UnknownProvider(_) => "unknown_provider",
+            Self::Undoes(Undoing::Deployment { .. }) => "undoes_deployment",
+            Self::Undoes(Undoing::Rejection { .. }) => "rejected_change",
+            Self::Upstream { .. } => "upstream",
+            Self::Drift => "drift",
+            Self::GuessedEnvironment => "guessed_environment",
+            Self::Code(_) => "code",
+            Self::Request(_) => "request",
+            Self::StarterLostAccess => "starter_lost_access",
+            Self::Limit(_) => "limit",
+            Self::Unknown(_) => "unknown",
+            Self::HasChanges => "has_changes",
+            Self::LosesData => "loses_data",
+        }
+    }
+
+    /// What resolves it, other than a user's review.
+    pub(crate) fn remedy(&self) -> Option<String> {
+        let allow = |kind: &str, attribute: Option<&str>| {
+            let entry = attribute.map_or_else(|| kind.to_owned(), |path| format!("{kind}:{path}"));
+            format!("An auto-apply rule approves this only with `--allow '{entry}'`.")
+        };
+        Some(match self {
+            Self::Expired | Self::Stale { .. } | Self::GateClosed { .. } | Self::Doubt(_) => {
+                "Reject this plan and start a new run.".into()
+            }
+            Self::MockOutputs => "Apply the upstream units, and start a new run.".into(),
+            Self::Locked(_) => "Unlock the workspace.".into(),
+            Self::Blocked(_) => "Check the state, and unblock the workspace.".into(),
+            Self::OtherPlan => "Review the plan again.".into(),
+            Self::ApprovalRule(_) | Self::MissingApprovals { .. } => {
+                "Get the approvals that the rule requires.".into()
+            }
+            Self::Notice(code) => {
+                format!(
+                    "An admin can accept it for the workspace with `plumb auto-apply accept-notice RUN {code}`."
+                )
+            }
+            Self::Command(command) => allow(&command.resource_type, command.attribute.as_deref()),
+            Self::Caution(caution) => allow(&caution.resource_type, caution.attribute.as_deref()),
+            Self::UnknownProvider(kind) => allow(kind, None),
+            Self::GuessedEnvironment => "An admin can confirm the workspace's environment.".into(),
+            // The clause names the remedy.
+            Self::UploadsDisallowed(_) | Self::SavedPlan(_) => return None,
+            Self::GateFindings(_) | Self::Unclassified(_) | Self::Undoes(_) | Self::Upstream { .. } => {
+                return None;
+            }
+            Self::Drift | Self::Code(_) | Self::Request(_) | Self::StarterLostAccess => return None,
+            Self::Limit(_) | Self::Unknown(_) | Self::HasChanges | Self::LosesData => return None,
+        })
+    }
+}
+
+impl fmt::Display for Objection {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::UploadsDisallowed(text) | Self::Request(text) | Self::Limit(text) => f.write_str(text),
+            Self::Unclassified(text) => f.write_str(text),
+            Self::MockOutputs => f.write_str("the plan uses mock outputs"),
+            Self::Locked(_) => f.write_str("the workspace is locked"),
+            Self::Blocked(_) => f.write_str("the workspace is blocked"),
+            Self::Expired => f.write_str("the plan has expired"),
+            Self::OtherPlan => f.write_str("the approval is for another plan"),
+            Self::Stale { .. } => f.write_str("the state changed after the plan started"),
+            Self::SavedPlan(obstacle) => write!(f, "the run is a saved plan, and {obstacle}"),
+            Self::GateClosed { refused, .. } => {
+                write!(f, "the {} gate changed after the plan started", refused.gate)
+            }
+            Self::ApprovalRule(name) => write!(f, "approval rule \"{name}\" applies"),
+            Self::MissingApprovals { rule, missing } => write!(f, "approval rule \"{rule}\": {missing}"),
+            Self::GateFindings(result) if result.verdict == Verdict::Broken => {
+                write!(f, "the {} gate did not complete its check", result.gate)
+            }
+            Self::GateFindings(result) => write!(f, "the {} gate has {}", result.gate, result.describe()),
+            Self::Doubt(code) => write!(f, "the plan is in doubt ({})", code.replace('_', " ")),
+            Self::Notice(code) => write!(f, "the plan has a notice to review ({})", code.replace('_', " ")),
+            Self::Command(command) => write!(f, "the apply runs a command: {}", command.source),
+            Self::Caution(Caution { address, summary, attribute, .. }) => match attribute {
+                Some(path) => write!(f, "{address} {summary} ({path})"),
+                None => write!(f, "{address} {summary}"),
+            },
+            Self::UnknownProvider(kind) => write!(f, "Plumbline cannot assess changes to {kind}"),
+            Self::Undoes(Undoing::Deployment { run, deviation }) => {
+                write!(f, "the plan may undo run {run}, which {deviation}")
+            }
+            Self::Undoes(Undoing::Rejection { run }) => {
+                write!(f, "the plan may repeat a change of run {run}, which a user rejected")
+            }
+            Self::Upstream { workspace, deviation } => {
+                write!(f, "a run in upstream workspace {workspace} {deviation}")
+            }
+            Self::Drift => f.write_str("resources were changed outside of Plumbline"),
+            Self::GuessedEnvironment => f.write_str("the workspace's environment is a guess"),
+            Self::Code(revision) => f.write_str(match revision {
+                Revision::Outdated => "the branch has a newer commit",
+                Revision::Head | Revision::Unknown => "the commit may not be the head of the branch",
+                Revision::OtherBranch => "the run does not use the tracked branch",
+                Revision::PullRequest => "the run applies a pull request",
+                Revision::Promotion => "the run is a promotion",
+                Revision::Repeated => "the run repeats the commit of an earlier run",
+                Revision::Uploaded => "the run uses uploaded code",
+            }),
+            Self::StarterLostAccess => {
+                f.write_str("the user or API key that started the run can no longer apply here")
+            }
+            Self::Unknown(fact) => write!(f, "it is not known {fact}"),
+            Self::HasChanges => f.write_str("the plan has changes"),
+            Self::LosesData => f.write_str("the plan destroys data"),
+        }
+    }
+}
+
+impl fmt::Display for Deviation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::OtherBranch => "applied another branch",
+            Self::PullRequest => "applied a pull request that is not merged",
+            Self::Upload => "applied uploaded code",
+            Self::Variables => "applied one-off variables",
+            Self::EarlierCommit => "went back to an earlier commit",
+            Self::Destroyed => "destroyed resources",
+        })
+    }
+}

@@ -1,0 +1,64 @@
+//! What started a run.
+
+use super::Run;
+
+/// [`Run::trigger_source`], parsed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Source {
+    User,
+    Promotion,
+    Repetition,
+    Schedule,
+    /// The task of a catalog instance.
+    Instance,
+    /// A commit on the workspace's branch.
+    Push,
+    /// The head of an open pull request.
+    PullRequest,
+    /// A change of an upstream workspace's outputs.
+    Dependency,
+    /// A background drift check.
+    DriftScan,
+    DriftRepair,
+}
+
+impl Source {
+    pub(crate) const ALL: [Self; 10] = [
+        Self::User,
+        Self::Promotion,
+        Self::Repetition,
+        Self::Schedule,
+        Self::Instance,
+        Self::Push,
+        Self::PullRequest,
+        Self::Dependency,
+        Self::DriftScan,
+        Self::DriftRepair,
+    ];
+
+    pub(crate) const fn as_str(self) -> &'static str {
+        match self {
+            Self::User => "user",
+            Self::Promotion => "promotion",
+            Self::Repetition => "repetition",
+            Self::Schedule => "schedule",
+            Self::Instance => "instance",
+            Self::Push => "push",
+            Self::PullRequest => "pull_request",
+            Self::Dependency => "dependency",
+            Self::DriftScan => "drift_scan",
+            Self::DriftRepair => "drift_repair",
+        }
+    }
+
+    pub(crate) fn is_git(self) -> bool {
+        matches!(self, Self::Push | Self::PullRequest | Self::Dependency)
+    }
+}
+
+impl Run {
+    /// A source that only a later release knows counts as a user.
+    pub(crate) fn source(&self) -> Source {
+        Source::ALL.into_iter().find(|source| source.as_str() == self.trigger_source).unwrap_or(Source::User)
+    }
+}

@@ -1,0 +1,123 @@
+//! Runs that copy an earlier run: promotions and repetitions.
+
+use super::{Origin, author, checks, create, remote, uploaded, validate};
+use crate::Deps;
+use crate::delivery::runs::origin::Source;
+use crate::delivery::runs::service::records::access::{operation_for, permission_for};
+use crate::delivery::runs::service::records::{check_break_glass, variables};
+use crate::delivery::runs::store::{self, StoredRun};
+use crate::delivery::runs::{NewRun, Run, RunError, RunOptions};
+use crate::formats::ids::RunId;
+use crate::formats::protocol::RunCommand;
+use crate::platform::access::{Ctx, Permission};
+use crate::platform::db::Tx;
+use crate::platform::grants::{self, Operation};
+
+/// Asks for a run that takes a change to another workspace: at the commit of the run that proved it, or else at the newest
+/// one of its branch.
+pub async fn trigger_proven(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    new: &NewRun,
+    proven: Option<&Run>,
+) -> Result<Run, RunError> {
+    ctx.require(permission_for(new.command))?;
+    validate(new)?;
+    let commit = proven.and_then(|run| run.commit_sha.as_deref());
+    let origin = Origin { source: Source::Promotion, from: proven.map(|run| run.id), commit, upload: None };
+    create(tx, deps, ctx, new, &origin, Vec::new()).await
+}
+
+/// Turns a finished plan-only run into a run that can be applied: the same commit and variables, planned again on
+/// the current state.
+#[plumbline_macros::boxed]
+pub async fn promote(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Run, RunError> {
+    let from = store::lock(tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
+    grants::service::require::<RunError>(tx, ctx, from.run.workspace_id, Operation::Apply).await?;
+    checks::check_promotable(&from.run)?;
+    let new = NewRun {
+        command: RunCommand::Apply,
+        auto_approve_if_no_changes: false,
+        auto_approve_skip_apply: false,
+        allow_destroy: false,
+        ..as_asked(tx, deps, &from).await?
+    };
+    let commit = from.run.commit_sha.as_deref();
+    let origin =
+        Origin { source: Source::Promotion, from: Some(id), commit, upload: uploaded::reused(&from) };
+    create(tx, deps, ctx, &new, &origin, input_author(&from.run, &new)).await
+}
+
+/// Asks for the same once more: an ended run's command, branch, variables and options, planned anew on today's state. At the
+/// commit that it was at, or at the newest one.
+#[plumbline_macros::boxed]
+pub async fn repeat(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    id: RunId,
+    at_same_commit: bool,
+) -> Result<Run, RunError> {
+    repeat_with(tx, deps, ctx, id, at_same_commit, None).await
+}
+
+/// [`repeat`], with an emergency override if `break_glass` gives a reason.
+#[doc(hidden)]
+#[plumbline_macros::boxed]
+pub async fn repeat_with(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    id: RunId,
+    at_same_commit: bool,
+    break_glass: Option<String>,
+) -> Result<Run, RunError> {
+    let from = store::lock(tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
+    let workspace = from.run.workspace_id;
+    grants::service::require::<RunError>(tx, ctx, workspace, operation_for(from.run.command)).await?;
+    if break_glass.is_some() {
+        ctx.require(Permission::BreakGlass)?;
+    }
+    check_break_glass(break_glass.as_deref())?;
+    checks::check_repeatable(&from.run)?;
+    let mut new = NewRun { break_glass, ..as_asked(tx, deps, &from).await? };
+    if new.auto_approve_if_no_changes {
+        new.auto_approve_if_no_changes =
+            grants::service::allows(tx, ctx, workspace, Operation::Approve).await?;
+    }
+    let commit = from.run.commit_sha.as_deref().filter(|_| at_same_commit);
+    if at_same_commit && commit.is_none() && from.upload_id.is_none() {
+        let reason = "the original run ended before it resolved a commit".into();
+        return Err(RunError::Invalid { field: "at_same_commit".into(), reason });
+    }
+    let origin =
+        Origin { source: Source::Repetition, from: Some(id), commit, upload: uploaded::reused(&from) };
+    create(tx, deps, ctx, &new, &origin, input_author(&from.run, &new)).await
+}
+
+/// What a person would send to get the same run again.
+async fn as_asked(tx: &Tx<'_>, deps: &Deps, from: &StoredRun) -> Result<NewRun, RunError> {
+    checks::check_reusable(tx, &from.run).await?;
+    remote::check_reusable(from)?;
+    Ok(NewRun {
+        workspace_id: from.run.workspace_id,
+        command: from.run.command,
+        branch: from.upload_id.is_none().then(|| from.run.branch.clone()),
+        message: from.run.message.clone(),
+        variables: variables::all_own(tx, deps, &from.run).await?,
+        auto_approve_if_no_changes: from.run.auto_approve_if_no_changes,
+        auto_approve_skip_apply: from.run.auto_approve_skip_apply,
+        allow_destroy: from.allow_destroy,
+        // An emergency is one run's.
+        break_glass: None,
+        options: from.run.options.clone(),
+    })
+}
+
+/// The user who chose the one-off variables or options that `new` takes from `from`. Later copies inherit the author.
+fn input_author(from: &Run, new: &NewRun) -> Vec<String> {
+    let has_inputs = !new.variables.is_empty() || new.options != RunOptions::default();
+    let has_chosen = has_inputs && from.source() == Source::User && from.triggered_by.is_some();
+    if has_chosen { author(from.triggered_by) } else { Vec::new() }
+}

@@ -1,0 +1,209 @@
+//! Creates runs: authorizes, locks the workspace, chooses the code, inserts the run and queues its plan.
+
+pub(crate) mod bases;
+pub(crate) mod batches;
+pub(crate) mod checks;
+pub(crate) mod copies;
+pub(crate) mod ordered;
+pub(crate) mod remote;
+pub(crate) mod repairs;
+mod revisions;
+pub mod scheduled;
+#[doc(hidden)]
+pub mod uploaded;
+
+use serde_json::{Value, json};
+
+use crate::Deps;
+use crate::delivery::runs::origin::Source;
+use crate::delivery::runs::service::records::access::operation_for;
+use crate::delivery::runs::service::records::{self, check_break_glass, check_words, variables};
+use crate::delivery::runs::store::insertion::{self, InsertRun};
+use crate::delivery::runs::store::{self, StoredRun};
+use crate::delivery::runs::{NewRun, Run, RunError};
+use crate::formats::ids::{RunId, SourceUploadId, UserId};
+use crate::formats::protocol::RunCommand;
+use crate::platform::access::{Actor, Ctx, Permission, TraceParent};
+use crate::platform::audit::{self, Action};
+use crate::platform::business_units;
+use crate::platform::db::Tx;
+use crate::platform::grants::{self, Operation};
+use crate::platform::tasks::{self, TaskKind};
+use crate::targets::workspaces::{self, Workspace};
+
+/// Asks for a run: run, steps, task and audit entry in the caller's transaction. A run that can change its workspace
+/// waits while another holds it or a person has locked it. Wake the worker after the commit.
+#[plumbline_macros::boxed]
+pub async fn trigger(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: &NewRun) -> Result<Run, RunError> {
+    authorize_trigger(tx, ctx, new).await?;
+    validate(new)?;
+    let origin = Origin { source: Source::User, from: None, commit: None, upload: None };
+    create(tx, deps, ctx, new, &origin, Vec::new()).await
+}
+
+async fn authorize_trigger(tx: &Tx<'_>, ctx: &Ctx, new: &NewRun) -> Result<(), RunError> {
+    grants::service::require::<RunError>(tx, ctx, new.workspace_id, operation_for(new.command)).await?;
+    if new.command.mutates() && new.auto_approve_if_no_changes {
+        // This approves in advance, and lets the run's code reach the apply phase without a review.
+        grants::service::require::<RunError>(tx, ctx, new.workspace_id, Operation::Approve).await?;
+    }
+    if new.break_glass.is_some() {
+        ctx.require(Permission::BreakGlass)?;
+    }
+    Ok(())
+}
+
+/// Where a run comes from.
+struct Origin<'a> {
+    source: Source,
+    from: Option<RunId>,
+    commit: Option<&'a str>,
+    /// Replaces the branch and the commit.
+    upload: Option<SourceUploadId>,
+}
+
+/// Who asks for a run.
+struct Asker {
+    /// The run's id.
+    run_id: RunId,
+    actor: Actor,
+    traceparent: Option<TraceParent>,
+    /// What the audit log says beyond the run.
+    details: Value,
+    /// See the column `runs.authors`.
+    authors: Vec<String>,
+}
+
+/// Names the user on whose behalf the system starts a run, for `not_author` rules.
+fn author(user: Option<UserId>) -> Vec<String> {
+    vec![user.map_or_else(|| "unknown".to_owned(), |user| format!("user/{user}"))]
+}
+
+async fn create(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    new: &NewRun,
+    origin: &Origin<'_>,
+    mut authors: Vec<String>,
+) -> Result<Run, RunError> {
+    // The workspace's row lock serialises this with the end of the run that holds it: no wake-up is lost.
+    let workspace = workspaces::service::lock(tx, ctx.scope, new.workspace_id)
+        .await?
+        .ok_or(RunError::NotFound("workspace"))?;
+    business_units::service::require_in_use::<RunError>(tx, ctx, workspace.business_unit_id).await?;
+    if let Some(upload) = origin.upload {
+        authors.extend(uploaded::admit(tx, ctx, &workspace, upload, new.command).await?);
+    }
+    let asker = Asker {
+        run_id: deps.ids.mint(),
+        actor: ctx.actor.clone(),
+        traceparent: ctx.traceparent.clone(),
+        details: json!({}),
+        authors,
+    };
+    create_in(tx, deps, &workspace, asker, new, origin).await
+}
+
+/// Asks for a run of a workspace that the caller has locked, in a unit that is in use.
+async fn create_in(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    workspace: &Workspace,
+    asker: Asker,
+    new: &NewRun,
+    origin: &Origin<'_>,
+) -> Result<Run, RunError> {
+    insert_run(tx, deps, workspace, asker, new, origin, false).await
+}
+
+/// [`create_in`]. A saved plan neither waits for its workspace nor takes it.
+async fn insert_run(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    workspace: &Workspace,
+    asker: Asker,
+    new: &NewRun,
+    origin: &Origin<'_>,
+    is_saved: bool,
+) -> Result<Run, RunError> {
+    let mutates = new.command.mutates() && !is_saved;
+    let admitted = if is_saved { RunCommand::Plan } else { new.command };
+    let waiting = checks::admit(tx, deps, workspace, admitted).await?;
+    let unit = workspace.business_unit_id;
+    crate::targets::variables::effective::measure(tx, unit, workspace.id, &new.variables).await?;
+    let id = asker.run_id;
+    let sealed = variables::seal_own(deps, id, &new.variables)?;
+    let revisions::Code { branch, commit, upload } = revisions::choose(tx, workspace, new, origin).await?;
+    // Uploaded code never reaches the apply phase without an approval.
+    let skips_apply = new.auto_approve_skip_apply || upload.is_some();
+    let insert = InsertRun {
+        id,
+        unit,
+        workspace_id: workspace.id,
+        kind: workspace.kind,
+        command: new.command,
+        waiting,
+        branch: &branch,
+        message: new.message.as_deref(),
+        variables_sealed: sealed.as_deref(),
+        auto_approve_if_no_changes: mutates && new.auto_approve_if_no_changes,
+        auto_approve_skip_apply: mutates && new.auto_approve_if_no_changes && skips_apply,
+        allow_destroy: new.allow_destroy,
+        triggered_by: asker.actor.user_id(),
+        triggered_by_key: if let Actor::Key { id: key, .. } = &asker.actor { Some(*key) } else { None },
+        trigger_source: origin.source.as_str(),
+        promoted_from: origin.from,
+        traceparent: asker.traceparent.as_ref().map(TraceParent::as_str),
+        break_glass: new.break_glass.as_deref(),
+        options: &new.options,
+        commit: commit.as_deref(),
+        upload,
+        authors: asker.authors,
+    };
+    insertion::insert(tx, &insert).await?;
+    if mutates && !waiting {
+        workspaces::service::set_active_run(tx, workspace.id, Some(id)).await?;
+    }
+    if !waiting {
+        let mut task = records::task(TaskKind::RunPlan, unit, id, asker.traceparent);
+        if origin.source == Source::DriftScan {
+            task.priority = tasks::background::PRIORITY;
+        }
+        tasks::service::enqueue(tx, deps.ids, &task).await?;
+    }
+    let StoredRun { run, upload_sha256, .. } =
+        store::find(tx, None, id).await?.ok_or(RunError::NotFound("run"))?;
+    if let Some(reason) = &new.break_glass {
+        records::record_break_glass(tx, &run, asker.actor.clone(), reason).await?;
+    }
+    let mut details = asker.details;
+    details["command"] = json!(run.command);
+    details["branch"] = json!(run.branch);
+    if let Some(sha256) = upload_sha256 {
+        details["upload_id"] = json!(upload);
+        details["upload_sha256"] = json!(sha256);
+    }
+    details["waiting"] = json!(waiting);
+    details["source"] = json!(origin.source.as_str());
+    audit::service::record(tx, &records::entry(&run, asker.actor, Action::RunTrigger, details)).await?;
+    Ok(run)
+}
+
+fn validate(new: &NewRun) -> Result<(), RunError> {
+    let invalid =
+        |field: &str, reason: &str| Err(RunError::Invalid { field: field.into(), reason: reason.into() });
+    if let Some(branch) = &new.branch {
+        workspaces::check_branch(branch)
+            .map_err(|reason| RunError::Invalid { field: "branch".into(), reason: reason.to_string() })?;
+    }
+    check_words("message", new.message.as_deref())?;
+    check_break_glass(new.break_glass.as_deref())?;
+    if new.auto_approve_skip_apply && !new.auto_approve_if_no_changes {
+        return invalid("auto_approve_skip_apply", "requires auto_approve_if_no_changes");
+    }
+    new.options
+        .check(new.command)
+        .map_err(|(field, reason)| RunError::Invalid { field: field.into(), reason: reason.into() })?;
+    variables::check_own(&new.variables)
+}

@@ -1,0 +1,48 @@
+//! The code of a new run: a branch, a commit or an upload.
+
+use super::Origin;
+use crate::delivery::runs::origin::Source;
+use crate::delivery::runs::{NewRun, RunError, store};
+use crate::formats::ids::SourceUploadId;
+use crate::formats::protocol::RunCommand;
+use crate::formats::uploads;
+use crate::platform::db::Query;
+use crate::targets::workspaces::Workspace;
+
+pub(super) struct Code {
+    pub(super) branch: String,
+    /// `None` for the branch's tip, and for an upload.
+    pub(super) commit: Option<String>,
+    pub(super) upload: Option<SourceUploadId>,
+}
+
+/// A destroy that names no code uses the code that was applied last, because it may have been deleted since. So does a drift
+/// check of a workspace without a repository. The catalog pins the versions of its own modules.
+pub(super) async fn choose(
+    query: &impl Query,
+    workspace: &Workspace,
+    new: &NewRun,
+    origin: &Origin<'_>,
+) -> Result<Code, RunError> {
+    if origin.upload.is_some() {
+        return Ok(Code { branch: uploads::BRANCH.to_owned(), commit: None, upload: origin.upload });
+    }
+    let lacks_repository = workspace.repo_url.is_empty();
+    let is_open = new.branch.is_none() && origin.commit.is_none() && origin.source != Source::Instance;
+    if (new.command == RunCommand::Destroy || (new.command == RunCommand::Drift && lacks_repository))
+        && is_open
+        && let Some(row) = query.query_opt(store::deployments::LAST_APPLIED, &[&workspace.id]).await?
+    {
+        return Ok(Code {
+            branch: row.get("branch"),
+            commit: row.get("commit_sha"),
+            upload: row.get("upload_id"),
+        });
+    }
+    if lacks_repository {
+        let reason = "has no repository; upload the code with `plumb run plan --local-dir` or `plumb run apply --local-dir`";
+        return Err(RunError::Invalid { field: "workspace".into(), reason: reason.into() });
+    }
+    let branch = new.branch.as_ref().unwrap_or(&workspace.repo_ref);
+    Ok(Code { branch: branch.clone(), commit: origin.commit.map(str::to_owned), upload: None })
+}

@@ -1,0 +1,58 @@
+//! Runs of uploaded code.
+
+use super::{Origin, author, authorize_trigger, create, validate};
+use crate::Deps;
+use crate::delivery::runs::origin::Source;
+use crate::delivery::runs::store::StoredRun;
+use crate::delivery::runs::{NewRun, Run, RunError};
+use crate::delivery::source_uploads;
+use crate::formats::ids::SourceUploadId;
+use crate::formats::protocol::RunCommand;
+use crate::formats::uploads::UploadMode;
+use crate::platform::access::Ctx;
+use crate::platform::db::{Query, Tx};
+use crate::platform::grants::{self, Operation};
+use crate::targets::workspaces::Workspace;
+
+/// [`super::trigger`] with an upload instead of a branch.
+#[plumbline_macros::boxed]
+pub async fn trigger(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    new: &NewRun,
+    upload: SourceUploadId,
+) -> Result<Run, RunError> {
+    authorize_trigger(tx, ctx, new).await?;
+    let invalid = |reason: &str| RunError::Invalid { field: "upload_id".into(), reason: reason.into() };
+    if new.branch.is_some() {
+        return Err(invalid("cannot be combined with branch"));
+    }
+    if new.command == RunCommand::Drift {
+        return Err(invalid("cannot be used for a drift check; start a plan"));
+    }
+    validate(new)?;
+    let origin = Origin { source: Source::User, from: None, commit: None, upload: Some(upload) };
+    create(tx, deps, ctx, new, &origin, Vec::new()).await
+}
+
+/// Refuses unless the caller may start a run of the upload. Returns the uploader as an author of that run.
+pub(crate) async fn admit(
+    query: &impl Query,
+    ctx: &Ctx,
+    workspace: &Workspace,
+    upload: SourceUploadId,
+    command: RunCommand,
+) -> Result<Vec<String>, RunError> {
+    // Even to plan: the code reads the workspace's secrets, state and credentials, and nobody has reviewed it.
+    grants::service::require::<RunError>(query, ctx, workspace.id, Operation::Apply).await?;
+    let needed = if command.mutates() { UploadMode::Apply } else { UploadMode::Plan };
+    source_uploads::service::require_mode(query, workspace, needed).await?;
+    let uploader = source_uploads::service::get_usable(query, workspace, upload).await?.uploaded_by;
+    Ok(if uploader.is_some() { author(uploader) } else { Vec::new() })
+}
+
+/// The upload that a repetition or promotion of the run uses. A drift check always uses the code that was applied last.
+pub(crate) fn reused(run: &StoredRun) -> Option<SourceUploadId> {
+    run.upload_id.filter(|_| run.run.command != RunCommand::Drift)
+}

@@ -1,0 +1,177 @@
+//! Approval without a user: of an empty plan, by a rule, or for the catalog.
+
+use super::facts::{self, Moment};
+use super::start_apply;
+use crate::Deps;
+use crate::delivery::auto_apply::{
+    self, AutoApplyOutcome, AutoApplyVerdict, AutomaticRefusal, NewAutoApplyRule,
+};
+use crate::delivery::drift::repairs;
+use crate::delivery::runs::decision::{Approver, Objection, Permit, decide};
+use crate::delivery::runs::origin::Source;
+use crate::delivery::runs::service::records::notices;
+use crate::delivery::runs::store::{self, StoredRun};
+use crate::delivery::runs::{Run, RunError, RunStatus};
+use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
+use crate::formats::notices::Notice;
+use crate::platform::access::Scope;
+use crate::platform::db::{DbError, Query, Tx};
+use crate::platform::selectors;
+use crate::targets::workspaces::{self, Workspace};
+
+/// The most reasons that a refusal keeps.
+const REASONS_MAX: usize = 20;
+
+/// A permit for a plan that is empty, if its run asked to continue then. If a user must decide, a notice says why.
+pub(crate) async fn if_empty(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    run: &StoredRun,
+    workspace: &Workspace,
+) -> Result<Option<Permit<'static>>, RunError> {
+    if !run.run.auto_approve_if_no_changes || run.run.has_changes != Some(false) {
+        return Ok(None);
+    }
+    unless_withheld(tx, deps, run, workspace, Approver::NoChanges).await
+}
+
+/// Approves the run of a catalog instance, unless it needs users. Returns whether it did.
+pub(crate) async fn approve_order(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    workspace: &Workspace,
+    id: RunId,
+) -> Result<bool, RunError> {
+    let run = store::lock(tx, None, id).await?.ok_or(RunError::NotFound("run"))?;
+    let Some(permit) = unless_withheld(tx, deps, &run, workspace, Approver::Order).await? else {
+        return Ok(false);
+    };
+    start_apply(tx, deps, &run, permit).await.map(|()| true)
+}
+
+async fn unless_withheld(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    run: &StoredRun,
+    workspace: &Workspace,
+    approver: Approver<'static>,
+) -> Result<Option<Permit<'static>>, RunError> {
+    let objections = match decide(&facts::load_and_record(tx, deps, run, workspace).await?, approver) {
+        Ok(permit) => return Ok(Some(permit)),
+        Err(objections) => objections,
+    };
+    // The run shows approval rules and risk anyway, and it is decided again after a lock.
+    let is_shown = |one: &Objection| {
+        matches!(one, Objection::Locked(_) | Objection::ApprovalRule(_) | Objection::LosesData)
+    };
+    if let Some(why) = objections.iter().find(|one| !is_shown(one)) {
+        let notice =
+            Notice::warning("approval_withheld", format!("Not approved automatically, because {why}"));
+        notices::add(tx, run.run.id, &[notice]).await?;
+    }
+    Ok(None)
+}
+
+/// Lets the rules decide about a plan that was just stored. Returns whether one approved it. Auto-apply rules never cover
+/// a drift repair.
+#[plumbline_macros::boxed]
+pub(crate) async fn ask_rules(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    run: &StoredRun,
+    workspace: &Workspace,
+) -> Result<bool, RunError> {
+    let id = run.run.id;
+    if run.run.source() == Source::DriftRepair {
+        let Some(repair) = repairs::automatic::assess(tx, workspace, id).await? else { return Ok(false) };
+        let approver = Approver::Repair { rule: &repair.rule, types: &repair.types, beyond: &repair.beyond };
+        let refusal = first_of(tx, deps, run, workspace, &[(&repair.rule, approver)]).await?;
+        if let Some(refusal) = &refusal {
+            repairs::automatic::record_refusal(tx, id, &refusal.reasons).await?;
+        }
+        return Ok(refusal.is_none());
+    }
+    let subject =
+        selectors::store::subject(tx, workspace.id).await?.ok_or(RunError::NotFound("workspace"))?;
+    let rules = auto_apply::service::concerning(tx, workspace.business_unit_id, &subject).await?;
+    let approvers = Vec::from_iter(rules.iter().map(|rule| (&rule.name, Approver::Rule(rule))));
+    Ok(!approvers.is_empty() && first_of(tx, deps, run, workspace, &approvers).await?.is_none())
+}
+
+/// Starts the apply in the name of the first rule that nothing stops. Otherwise stores and returns the refusal of the rule
+/// with the fewest objections.
+async fn first_of(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    run: &StoredRun,
+    workspace: &Workspace,
+    rules: &[(&String, Approver<'_>)],
+) -> Result<Option<AutomaticRefusal>, RunError> {
+    let facts = facts::load(tx, deps, run, workspace, Moment::Now).await?;
+    let decided = rules.iter().map(|(name, approver)| (name, decide(&facts, *approver)));
+    let best = decided.min_by_key(|(_, decision)| decision.as_ref().err().map(Vec::len));
+    match best.ok_or(RunError::NotFound("rule"))? {
+        (_, Ok(permit)) => start_apply(tx, deps, run, permit).await.map(|()| None),
+        (name, Err(objections)) => {
+            let refusal = AutomaticRefusal { rule: (*name).clone(), reasons: explain(&objections).1 };
+            store::automatic::set(tx, run.run.id, Err(&refusal)).await?;
+            Ok(Some(refusal))
+        }
+    }
+}
+
+/// The known objections or, without any, the missing facts.
+fn explain(objections: &[Objection]) -> (AutoApplyOutcome, Vec<String>) {
+    let (missing, known): (Vec<_>, Vec<_>) =
+        objections.iter().partition(|one| matches!(one, Objection::Unknown(_)));
+    let (outcome, shown) = match (known.is_empty(), missing.is_empty()) {
+        (true, true) => (AutoApplyOutcome::Applied, known),
+        (true, false) => (AutoApplyOutcome::Unknown, missing),
+        (false, _) => (AutoApplyOutcome::UserDecides, known),
+    };
+    let mut reasons: Vec<String> = Vec::new();
+    for reason in shown.iter().map(ToString::to_string) {
+        if reasons.len() < REASONS_MAX && !reasons.contains(&reason) {
+            reasons.push(reason);
+        }
+    }
+    (outcome, reasons)
+}
+
+/// What a rule would have done with the newest runs of these workspaces. Needs no lock.
+pub(crate) async fn dry_run(
+    query: &impl Query,
+    deps: &Deps,
+    unit: BusinessUnitId,
+    rule: &NewAutoApplyRule,
+    covered: Vec<WorkspaceId>,
+    limit: i64,
+) -> Result<Vec<AutoApplyVerdict>, DbError> {
+    let mut verdicts = Vec::new();
+    for (id, was_locked) in
+        store::automatic::recent(query, unit, covered, Source::DriftRepair.as_str(), limit).await?
+    {
+        // Its workspace may have been deleted since.
+        let Some(stored) = store::find(query, Some(unit), id).await? else { continue };
+        let Run { workspace_id, status, created_at, risk, .. } = stored.run;
+        let Some(workspace) = workspaces::service::find(query, Scope::One(unit), workspace_id).await? else {
+            continue;
+        };
+        let moment =
+            if status == RunStatus::AwaitingApproval { Moment::Now } else { Moment::Past { was_locked } };
+        let facts = facts::load(query, deps, &stored, &workspace, moment).await.map_err(RunError::into_db)?;
+        let (outcome, reasons) = explain(&decide(&facts, Approver::Rule(rule)).err().unwrap_or_default());
+        let workspace_name = workspace.name;
+        verdicts.push(AutoApplyVerdict {
+            run_id: id,
+            workspace_id,
+            workspace_name,
+            status,
+            created_at,
+            risk,
+            outcome,
+            reasons,
+        });
+    }
+    Ok(verdicts)
+}

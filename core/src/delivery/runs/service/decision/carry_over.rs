@@ -1,0 +1,119 @@
+//! Carries approvals from the plan of a pull request over to the run that applies it, if the plans are equivalent.
+
+use std::time::Duration;
+
+use super::approvals::approved;
+use super::{facts, refusal, start_apply};
+use crate::Deps;
+use crate::delivery::approval_rules;
+use crate::delivery::notifications::{self, News};
+use crate::delivery::runs::decision::{Approver, Objection, decide};
+use crate::delivery::runs::service::records::followers;
+use crate::delivery::runs::store::{self, StoredRun, git};
+use crate::delivery::runs::{CarryOver, RunError, RunStatus, rules};
+use crate::formats::ids::RunId;
+use crate::platform::db::Tx;
+use crate::targets::workspaces::Workspace;
+
+/// Older approvals are not carried over.
+const VOTE_AGE_MAX: Duration = Duration::from_secs(7 * 24 * 60 * 60);
+
+/// Approves the run if it can. Returns whether its plan must be discarded, because it passed its policies with an
+/// `allow_destroy` that was approved for a different plan. The caller has locked the workspace.
+pub(crate) async fn attempt(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    workspace: &Workspace,
+    id: RunId,
+    notifies: bool,
+) -> Result<bool, RunError> {
+    let run = store::lock(tx, None, id).await?;
+    let Some(run) = run.filter(|run| run.run.status == RunStatus::AwaitingApproval) else { return Ok(false) };
+    let mut compared = Vec::new();
+    let effect = git::effect(tx, id).await?;
+    for plan in git::approved_plans(tx, workspace.id, id).await? {
+        let planned = store::find(tx, None, plan).await?.ok_or(RunError::NotFound("run"))?;
+        let same_state = planned.base() == run.base();
+        compared.push((
+            rules::differences(git::effect(tx, plan).await?.as_ref(), effect.as_ref(), same_state),
+            planned,
+        ));
+    }
+    // The first of equals, which is the newest.
+    let best = compared.into_iter().min_by_key(|(differences, _)| !differences.is_empty());
+    if run.allow_destroy {
+        let approving =
+            best.as_ref().filter(|(differences, plan)| differences.is_empty() && plan.allow_destroy);
+        let Some((_, plan)) = approving else { return Ok(true) };
+        if valid_votes(tx, workspace, plan).await?.is_empty() {
+            return Ok(true);
+        }
+    }
+    if let Some((differences, plan)) = best {
+        let is_approved = differences.is_empty();
+        let result = CarryOver { from_run_id: plan.run.id, is_approved, differences, reason: None };
+        // First, because the approval must end with its audit entry.
+        git::set_carry_over(tx, id, &result).await?;
+        if is_approved {
+            let Err(reason) = carry_votes(tx, deps, workspace, &plan, &run).await? else { return Ok(false) };
+            git::set_carry_over(tx, id, &CarryOver { is_approved: false, reason: Some(reason), ..result })
+                .await?;
+        }
+        followers::progressed(tx, deps.ids, &run.run).await?;
+    }
+    if notifies {
+        notifications::service::announce(tx, deps.ids, &run.run, News::AwaitingApproval).await?;
+    }
+    Ok(false)
+}
+
+/// Repeats each vote that is still valid, and starts the apply if they are enough. The inner error is why not.
+async fn carry_votes(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    workspace: &Workspace,
+    plan: &StoredRun,
+    run: &StoredRun,
+) -> Result<Result<(), String>, RunError> {
+    let facts = facts::load_and_record(tx, deps, run, workspace).await?;
+    let why = |objection| refusal(&facts, objection).to_string();
+    let before = decide(&facts, Approver::CarryOver { plan: plan.run.id, counted: Some(&[]) }).err();
+    // Under a lock the votes are kept, so that they count when a user approves the run afterwards.
+    if let Some(objection) = before.into_iter().flatten().find(|one| !matches!(one, Objection::Locked(_))) {
+        return Ok(Err(why(objection)));
+    }
+    let approved = approved(&run.run, workspace, facts.digest);
+    let mut counted =
+        Err("the approvals are over 7 days old, or their users can no longer approve".to_owned());
+    for vote in valid_votes(tx, workspace, plan).await? {
+        match approval_rules::service::vote(tx, &approved, Some(vote.user_id), vote.comment.as_deref())
+            .await?
+        {
+            Ok(states) => counted = Ok(states),
+            Err(why) if counted.is_err() => counted = Err(format!("an approval does not count now: {why}")),
+            Err(_) => {}
+        }
+    }
+    let states = match counted {
+        Ok(states) => states,
+        Err(why) => return Ok(Err(why)),
+    };
+    let permit = match decide(&facts, Approver::CarryOver { plan: plan.run.id, counted: Some(&states) }) {
+        Ok(permit) => permit,
+        Err(mut found) => return Ok(Err(found.pop().map(why).unwrap_or_default())),
+    };
+    let started =
+        approval_rules::service::start_if_still_met(tx, &approved, start_apply(tx, deps, run, permit))
+            .await?;
+    Ok(started.map_err(|_| "an approval no longer counts, or an approval rule has just changed".to_owned()))
+}
+
+async fn valid_votes(
+    tx: &Tx<'_>,
+    workspace: &Workspace,
+    plan: &StoredRun,
+) -> Result<Vec<approval_rules::Vote>, RunError> {
+    let digest = plan.run.approval_digest.ok_or(RunError::NotFound("plan"))?;
+    Ok(approval_rules::service::valid_votes(tx, &approved(&plan.run, workspace, digest), VOTE_AGE_MAX)
+        .await?)
+}

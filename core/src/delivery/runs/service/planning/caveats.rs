@@ -1,0 +1,93 @@
+//! Notices about what a finished plan and its gates did not examine.
+
+use crate::delivery::gates::{GateKind, GateResult, Verdict};
+use crate::delivery::policies;
+use crate::delivery::runs::service::records::notices;
+use crate::delivery::runs::{Run, store};
+use crate::formats::notices::{Notice, OUTDATED_BASE_CODE};
+use crate::formats::plans::PlanSummary;
+use crate::formats::protocol::{PlanDone, PolicyText};
+use crate::formats::runs::RunOptions;
+use crate::platform::db::{DbError, Query};
+
+/// Adds the notices of a plan that its gates let through.
+pub(super) async fn add(query: &impl Query, run: &Run, done: &PlanDone) -> Result<(), DbError> {
+    let mut found = done.summary.as_ref().map_or_else(Vec::new, |summary| of_plan(&run.options, summary));
+    found.extend(done.gates.iter().filter_map(|result| of_gate(&result.clone().corrected())));
+    notices::add(query, run.id, &found).await
+}
+
+/// Adds a notice for each policy without a valid version, whatever the verdict of the policy gate.
+pub(super) async fn add_invalid_policies(
+    query: &impl Query,
+    run: &Run,
+    gates: &[GateResult],
+) -> Result<(), DbError> {
+    if !gates.iter().any(|result| result.gate == GateKind::Policy && result.verdict != Verdict::Off) {
+        return Ok(());
+    }
+    let invalid = policies::service::without_valid_version(query, run.business_unit_id).await?;
+    let found = invalid.iter().map(|PolicyText { name, .. }| {
+        Notice::warning(
+            "policy_not_applied",
+            format!("Policy {name} checked nothing: it has no valid version"),
+        )
+        .remedy(format!("See why with `plumb policy versions {name}`, then correct or disable the policy"))
+    });
+    notices::add(query, run.id, &Vec::from_iter(found)).await
+}
+
+fn of_plan(options: &RunOptions, summary: &PlanSummary) -> Vec<Notice> {
+    let mut found = Vec::new();
+    // Only an empty plan can be mistaken for "everything matches". Terraform calls every targeted plan incomplete.
+    let is_empty = !PlanSummary { complete: true, ..summary.clone() }.has_changes();
+    if let Some(unexamined) = unexamined(options).filter(|_| is_empty) {
+        found.push(
+            Notice::warning("partial_plan", unexamined)
+                .remedy("Start a run without this option to compare everything"),
+        );
+    }
+    if summary.deferred > 0 {
+        let text = format!("The plan is incomplete. Changes deferred to a later run: {}", summary.deferred);
+        found.push(Notice::warning("partial_plan", text).remedy("Start another run after the apply"));
+    }
+    let uncounted = summary.invoke.saturating_add(summary.unknown);
+    if uncounted > 0 {
+        let text =
+            format!("Provider actions or unrecognized changes that the plan's counts leave out: {uncounted}");
+        found.push(
+            Notice::warning("uncounted_changes", text).remedy("Read the full plan before you approve it"),
+        );
+    }
+    found
+}
+
+fn unexamined(options: &RunOptions) -> Option<&'static str> {
+    if !options.targets.is_empty() {
+        Some("Only the targeted resources were planned; others may have changes")
+    } else if options.refresh_only {
+        Some("This refresh-only plan did not compare the configuration, which may have changes")
+    } else if options.refresh == Some(false) {
+        Some("This plan skipped the refresh, so changes made outside of Terraform are not shown")
+    } else {
+        None
+    }
+}
+
+/// A gate that only warns, or that break-glass overrides, does not stop a run that it could not check.
+fn of_gate(result: &GateResult) -> Option<Notice> {
+    (result.verdict == Verdict::Broken).then(|| Notice {
+        detail: result.reason.clone(),
+        ..Notice::warning("gate_incomplete", format!("The {} gate did not complete its check", result.gate))
+    })
+}
+
+/// Warns the reviewers of a pull request's plan if another pull request was applied and is not merged yet.
+pub(super) async fn warn_of_hold(query: &impl Query, run: &Run) -> Result<(), DbError> {
+    let Some(pull_request) = run.pull_request_id else { return Ok(()) };
+    let holders = store::git::other_holders(query, vec![run.workspace_id], pull_request).await?;
+    let Some((_, number)) = holders.first() else { return Ok(()) };
+    let summary = format!("This plan would undo pull request {number}, which was applied but is not merged");
+    let remedy = format!("Wait until pull request {number} is merged or closed, then comment `plumb plan`.");
+    notices::add(query, run.id, &[Notice::warning(OUTDATED_BASE_CODE, summary).remedy(remedy)]).await
+}

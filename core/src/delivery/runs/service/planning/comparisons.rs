@@ -1,0 +1,64 @@
+//! What the executor of a run that Git started needs to merge a pull request and to compare plans.
+
+use hmac::{Hmac, Mac};
+use serde_json::json;
+use sha2::Sha256;
+
+use crate::Deps;
+use crate::delivery::runs::RunError;
+use crate::delivery::runs::store::{StoredRun, git};
+use crate::formats::inputs::InputSpec;
+use crate::formats::protocol::{EffectSettings, Merge};
+use crate::platform::db::{DbError, Query};
+use crate::targets::workspaces::Workspace;
+use crate::targets::workspaces::backends::Backend;
+
+/// The base that the head of a pull request is merged into.
+pub(crate) fn merge(run: &StoredRun) -> Option<Merge> {
+    Some(Merge { base_commit: run.run.base_sha.clone()?, head_ref: run.head_ref.clone()? })
+}
+
+/// Asks for the plan's effect if an approval may be carried over from or to the run.
+pub(crate) async fn settings(
+    query: &impl Query,
+    deps: &Deps,
+    run: &StoredRun,
+    workspace: &Workspace,
+) -> Result<Option<EffectSettings>, RunError> {
+    if !run.run.source().is_git() {
+        return Ok(None);
+    }
+    let root = deps.keys.key(crate::platform::secrets::Domain::Executors);
+    let root = root.map_err(|error| DbError::Row(error.to_string()))?;
+    let mac = <Hmac<Sha256> as Mac>::new_from_slice(root).expect("HMAC takes a key of any length");
+    let key = hex::encode(mac.chain_update(format!("effect/{}", workspace.id)).finalize().into_bytes());
+    let mut target = json!([
+        workspace.aws_account_id,
+        workspace.state_aws_account_id,
+        workspace.region,
+        workspace.azure_subscription_id,
+        workspace.gcp_project_id,
+        workspace.cluster_id,
+        workspace.terraform_workspace,
+    ]);
+    // The default adds nothing, so that the digests of stored plans still match.
+    if let (Some(profile), Some(parts)) = (&run.executor_profile, target.as_array_mut()) {
+        parts.push(json!(profile));
+    }
+    if let Some(parts) = target.as_array_mut().filter(|_| run.backend != Backend::default()) {
+        parts.push(json!(run.backend));
+    }
+    let aws_profiles = crate::targets::workspaces::aws_profiles::find(query, workspace.id).await?;
+    if let Some(parts) = target.as_array_mut().filter(|_| !aws_profiles.is_empty()) {
+        parts.push(json!(aws_profiles));
+    }
+    let (trigger_paths, directories) = git::triggers(query, workspace.id).await?;
+    let inputs = InputSpec {
+        kind: workspace.kind,
+        working_dir: workspace.tf_working_dir.clone(),
+        var_files: workspace.var_files.clone(),
+        trigger_paths,
+        nested: InputSpec::nested_in(&workspace.tf_working_dir, &directories),
+    };
+    Ok(Some(EffectSettings { key, target: target.to_string(), inputs }))
+}

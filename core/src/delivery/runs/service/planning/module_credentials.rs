@@ -1,0 +1,50 @@
+//! Gives a plan's supervisor the business unit's Git credential for one module repository, and records the use.
+
+use crate::Deps;
+use crate::delivery::runs::RunError;
+use crate::delivery::runs::service::records::leases::require_lease;
+use crate::delivery::runs::tasks::unopened;
+use crate::formats::protocol::{GitCredential, RunPhase};
+use crate::formats::repositories::{LocalRepos, RepoUrl};
+use crate::platform::access::Scope;
+use crate::platform::attempts::ExecutorCaller;
+use crate::platform::tasks;
+use crate::targets::git_credentials::GitCredentialError;
+use crate::targets::git_credentials::uses::{self, UsedBy};
+use crate::targets::workspaces::{self, WorkspaceKind};
+
+/// `None` if no credential covers the URL. Only the plan of a Terraform workspace downloads modules, so no other attempt
+/// gets one.
+#[plumbline_macros::boxed]
+pub async fn find(
+    deps: &Deps,
+    caller: &ExecutorCaller,
+    repo_url: &str,
+) -> Result<Option<GitCredential>, RunError> {
+    require_lease(caller)?;
+    let Ok(repository) = RepoUrl::parse(repo_url, LocalRepos::Refused) else { return Ok(None) };
+    let unit = caller.business_unit_id;
+    deps.db
+        .transaction(async |tx| {
+            tasks::service::lock_held(tx, caller.lease).await?;
+            let workspace = workspaces::service::find(tx, Scope::One(unit), caller.workspace_id).await?;
+            let is_terraform = workspace.is_some_and(|workspace| workspace.kind == WorkspaceKind::Terraform);
+            if caller.phase != RunPhase::Plan || !is_terraform {
+                return Ok(None);
+            }
+            let opened = uses::find(tx, deps, unit, &repository).await.map_err(unusable)?;
+            let used_by =
+                UsedBy::Run { workspace_id: caller.workspace_id, run_id: caller.run_id, phase: caller.phase };
+            uses::record(tx, opened.as_slice(), used_by, repository.as_str()).await?;
+            Ok::<_, RunError>(opened.map(GitCredential::from))
+        })
+        .await
+}
+
+/// An executor repeats a request after a server error, and a public module must not wait for a credential's repair.
+fn unusable(error: GitCredentialError) -> RunError {
+    let GitCredentialError::Seal(_) = error else { return unopened(error) };
+    let reason =
+        "its Git credential cannot be decrypted; replace the secret with `plumb git-credential update`";
+    RunError::Invalid { field: "repo_url".into(), reason: reason.into() }
+}

@@ -1,0 +1,107 @@
+//! Accepts the scan findings of a run as its workspace's baseline.
+
+use serde::Deserialize;
+
+use super::findings::findings;
+use crate::Deps;
+use crate::delivery::gates::baselines::{self, Addition};
+use crate::delivery::gates::waivers::REASON_CHARS_MAX;
+use crate::delivery::gates::{Acceptable, BaselineChange, GateKind, GateReport, Verdict};
+use crate::delivery::runs::{Run, RunError, store};
+use crate::formats::ids::{RunId, WorkspaceId};
+use crate::formats::text::is_line;
+use crate::platform::access::{Ctx, Permission};
+use crate::platform::business_units;
+use crate::platform::db::Query;
+use crate::targets::workspaces;
+
+/// Request to add a run's blocking scan findings to the baseline.
+#[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BaselineRequest {
+    /// Justification, shown next to each accepted finding.
+    pub reason: String,
+    /// Run to take the findings from. Defaults to the newest completed scan of the workspace's branch that does not belong
+    /// to a pull request.
+    #[serde(default)]
+    pub run_id: Option<RunId>,
+    /// Return the findings without accepting them.
+    #[serde(default)]
+    pub dry_run: bool,
+}
+
+/// Adds a run's blocking scan findings to the baseline of its workspace.
+#[plumbline_macros::boxed]
+pub async fn accept(
+    deps: &Deps,
+    ctx: &Ctx,
+    workspace_id: WorkspaceId,
+    request: &BaselineRequest,
+) -> Result<BaselineChange, RunError> {
+    ctx.require(Permission::AdministerGates)?;
+    if !is_line(&request.reason, REASON_CHARS_MAX) {
+        return Err(invalid("reason", "must be one line of 1 to 1,000 characters"));
+    }
+    let run = choose_run(deps, ctx, workspace_id, request.run_id).await?;
+    let scan = findings(deps, ctx, run.id).await?.into_iter().find(is_completed_scan);
+    let found = Acceptable::of(&scan.ok_or_else(|| invalid("run_id", "the run has no completed scan"))?);
+    let addition = Addition {
+        workspace_id,
+        run_id: run.id,
+        reason: &request.reason,
+        findings: found.findings,
+        is_dry_run: request.dry_run,
+    };
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    let accepted = baselines::add(&tx, deps, ctx, addition).await?;
+    tx.commit().await?;
+    Ok(BaselineChange {
+        run_id: run.id,
+        branch: run.branch,
+        pull_request_id: run.pull_request_id,
+        accepted,
+        not_acceptable: found.not_acceptable,
+        not_listed: found.not_listed,
+    })
+}
+
+// Other branches and pull requests contain unmerged code, and a fork's branch can have any name. A scan that passed counts
+// too: the findings of an older scan have been fixed since.
+const NEWEST_SCAN: &str = "
+    SELECT id FROM runs
+    WHERE workspace_id = $1 AND branch = $2 AND pull_request_id IS NULL
+      AND EXISTS (SELECT FROM jsonb_array_elements(gate_results) AS result
+                  WHERE result ->> 'gate' = 'scan' AND result ->> 'verdict' IN ('passed', 'warned', 'violated'))
+    ORDER BY id DESC LIMIT 1";
+
+async fn choose_run(
+    deps: &Deps,
+    ctx: &Ctx,
+    workspace_id: WorkspaceId,
+    named: Option<RunId>,
+) -> Result<Run, RunError> {
+    let conn = deps.db.conn().await?;
+    let workspace = workspaces::service::find(&conn, ctx.scope, workspace_id).await?;
+    let workspace = workspace.ok_or(RunError::NotFound("workspace"))?;
+    // Before the findings are read, because that is audited.
+    business_units::service::require_in_use::<RunError>(&conn, ctx, workspace.business_unit_id).await?;
+    let branch = workspace.repo_ref;
+    let id: RunId = if let Some(id) = named {
+        id
+    } else {
+        let newest = conn.query_opt(NEWEST_SCAN, &[&workspace_id, &branch]).await?;
+        let advice = format!("no run has scanned {branch} yet; plan the workspace first, or specify a run");
+        newest.ok_or_else(|| invalid("run_id", &advice))?.get("id")
+    };
+    let run = store::find(&conn, ctx.scope.unit(), id).await?.map(|stored| stored.run);
+    run.filter(|run| run.workspace_id == workspace_id).ok_or(RunError::NotFound("run"))
+}
+
+fn is_completed_scan(report: &GateReport) -> bool {
+    report.result.gate == GateKind::Scan && !matches!(report.result.verdict, Verdict::Off | Verdict::Broken)
+}
+
+fn invalid(field: &str, reason: &str) -> RunError {
+    RunError::Invalid { field: field.into(), reason: reason.into() }
+}

@@ -1,0 +1,134 @@
+//! What people find of a run and take with them: its artifacts, and the logs of its steps.
+//!
+//! Bytes come from the object store by a signed URL. A log is moved there when its run has ended; until then a short one
+//! is answered as it is.
+
+use serde_json::json;
+
+use crate::Deps;
+use crate::delivery::runs::service::records::{self, access, artifacts, reading};
+use crate::delivery::runs::{ArtifactName, ArtifactView, RunError, store};
+use crate::formats::digest::Sha256Digest;
+use crate::formats::ids::{BusinessUnitId, RunId};
+use crate::formats::protocol::{ArtifactKind, Presigned};
+use crate::platform::access::{Ctx, Permission};
+use crate::platform::audit::{self, Action};
+use crate::platform::db::{DbError, Query};
+use crate::platform::grants::Operation;
+
+/// Longest log that is answered as it is, in bytes. The answer of a function has room for six megabytes, and a byte of
+/// a log may take six in it.
+pub const LIVE_LOG_BYTES_MAX: i64 = 768 << 10;
+
+/// Where the bytes are.
+#[derive(Debug)]
+pub enum Download {
+    /// In the object store.
+    Elsewhere(Presigned),
+    /// Here: a log that still grows.
+    Log(Vec<u8>),
+}
+
+/// The operation of downloading an artifact or a log. `None` if nobody may.
+#[doc(hidden)]
+pub fn needed_to_read(name: ArtifactName) -> Option<Operation> {
+    let ArtifactName::Kind(kind) = name else { return Some(Operation::ReadLogs) };
+    match kind {
+        // They can hold every secret of the plan; only the apply phase reads them.
+        ArtifactKind::PlanFile | ArtifactKind::WorkingDirectory => None,
+        ArtifactKind::PlanText
+        | ArtifactKind::PlanJsonRedacted
+        | ArtifactKind::PlanViews
+        | ArtifactKind::LockFile
+        | ArtifactKind::GateResults
+        | ArtifactKind::Costs => Some(Operation::ReadLogs),
+        ArtifactKind::PlanJson | ArtifactKind::Outputs | ArtifactKind::ErroredState => {
+            Some(Operation::ReadState)
+        }
+    }
+}
+
+const LIST: &str = include_str!("../../sql/list_artifacts.sql");
+
+/// What a run has produced: artifacts by kind, then the steps' logs in order.
+pub async fn list(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Vec<ArtifactView>, RunError> {
+    ctx.require(Permission::Read)?;
+    let conn = deps.db.conn().await?;
+    store::find(&conn, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
+    let mut views = Vec::new();
+    for row in conn.query(LIST, &[&id]).await? {
+        let word: String = row.get("name");
+        let kind = ArtifactName::parse(&word)
+            .ok_or_else(|| DbError::Row(format!("unknown artifact name {word:?}")))?;
+        let sha256: Option<Vec<u8>> = row.get("sha256");
+        views.push(ArtifactView {
+            kind,
+            size_bytes: row.get("size_bytes"),
+            sha256: sha256.and_then(|bytes| Sha256Digest::from_slice(&bytes)),
+            created_at: row.get("created_at"),
+        });
+    }
+    Ok(views)
+}
+
+/// The bytes of an artifact or a log, for a person.
+#[plumbline_macros::boxed]
+pub async fn get(deps: &Deps, ctx: &Ctx, id: RunId, name: ArtifactName) -> Result<Download, RunError> {
+    match name {
+        ArtifactName::Kind(kind) => artifact(deps, ctx, id, kind).await.map(Download::Elsewhere),
+        ArtifactName::Log(position) => log(deps, ctx, id, position).await,
+    }
+}
+
+/// Where the bytes of an artifact are, for a person.
+pub async fn artifact(deps: &Deps, ctx: &Ctx, id: RunId, kind: ArtifactKind) -> Result<Presigned, RunError> {
+    let key = artifact_key(deps, ctx, id, kind).await?;
+    Ok(deps.blobs.presign_get(&key, deps.limits.download_url_age).await?)
+}
+
+/// Authorizes and audits the download of an artifact, and returns its object key. Internal.
+#[doc(hidden)]
+pub async fn artifact_key(deps: &Deps, ctx: &Ctx, id: RunId, kind: ArtifactKind) -> Result<String, RunError> {
+    let operation =
+        needed_to_read(ArtifactName::Kind(kind)).ok_or(RunError::NotFound("downloadable artifact"))?;
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    let run = access::get(&tx, ctx, id, operation).await?;
+    let found = artifacts::find(&tx, id, kind).await?.ok_or(RunError::NotFound("artifact"))?;
+    let details = json!({ "artifact": kind });
+    audit::service::record(&tx, &records::entry(&run.run, ctx.actor.clone(), Action::RunRead, details))
+        .await?;
+    tx.commit().await?;
+    Ok(found.key)
+}
+
+/// Where the plan of a unit's run lies without its secrets; `None` if there is none.
+pub async fn find_redacted_plan(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    id: RunId,
+) -> Result<Option<String>, DbError> {
+    if store::find(query, Some(unit), id).await?.is_none() {
+        return Ok(None);
+    }
+    Ok(artifacts::find(query, id, ArtifactKind::PlanJsonRedacted).await?.map(|plan| plan.key))
+}
+
+const LOG: &str = include_str!("../../sql/whole_log.sql");
+
+async fn log(deps: &Deps, ctx: &Ctx, id: RunId, position: i16) -> Result<Download, RunError> {
+    let conn = deps.db.conn().await?;
+    let run = access::get(&conn, ctx, id, Operation::ReadLogs).await?;
+    let step = conn.query_opt(LOG, &[&id, &position, &LIVE_LOG_BYTES_MAX]).await?;
+    let step = step.ok_or(RunError::NotFound("log"))?;
+    reading::record(&conn, &run.run, ctx, json!({ "log": position })).await?;
+    drop(conn);
+    if let Some(key) = step.get::<_, Option<String>>("key") {
+        return Ok(Download::Elsewhere(deps.blobs.presign_get(&key, deps.limits.download_url_age).await?));
+    }
+    let length: i64 = step.get("log_bytes");
+    if length > LIVE_LOG_BYTES_MAX {
+        return Err(RunError::LogNotStored { bytes: length });
+    }
+    Ok(Download::Log(step.get::<_, Option<Vec<u8>>>("bytes").unwrap_or_default()))
+}

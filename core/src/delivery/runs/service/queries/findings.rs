@@ -1,0 +1,33 @@
+//! What the gates of a run found.
+
+use serde_json::json;
+
+use crate::Deps;
+use crate::delivery::gates::{GateKind, GateReport};
+use crate::delivery::runs::RunError;
+use crate::delivery::runs::service::records::{access, artifacts, reading};
+use crate::formats::ids::RunId;
+use crate::formats::protocol::ArtifactKind;
+use crate::platform::access::Ctx;
+use crate::platform::grants::Operation;
+
+/// What the gates of a run's newest plan found. Empty if none was asked.
+#[plumbline_macros::boxed]
+pub async fn findings(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Vec<GateReport>, RunError> {
+    let conn = deps.db.conn().await?;
+    let run = access::get(&conn, ctx, id, Operation::ReadLogs).await?;
+    let found = artifacts::find(&conn, id, ArtifactKind::GateResults).await?;
+    let Some(found) = found.filter(|_| !run.run.gates.is_empty()) else { return Ok(Vec::new()) };
+    reading::record(&conn, &run.run, ctx, json!({ "artifact": ArtifactKind::GateResults })).await?;
+    drop(conn);
+    let bytes = deps.blobs.get(&found.key).await?;
+    // An executor wrote it: what cannot be read is its fault, and the artifact can be downloaded as it is.
+    let mut reports: Vec<GateReport> = serde_json::from_slice(&bytes)
+        .map_err(|_| RunError::Artifact { kind: "gate_results", reason: "has an invalid format" })?;
+    if let Some(report) = reports.iter_mut().find(|report| report.result.is_unscanned_pass())
+        && let Some(corrected) = run.run.gates.into_iter().find(|result| result.gate == GateKind::Scan)
+    {
+        report.result = corrected;
+    }
+    Ok(reports)
+}

@@ -1,0 +1,103 @@
+//! Reads runs for users and for other features. It may import every stage.
+
+mod actions;
+pub mod baselines;
+pub mod costs;
+pub mod downloads;
+pub(crate) mod findings;
+pub mod plans;
+pub(crate) mod remote;
+#[doc(hidden)]
+pub mod review;
+#[doc(hidden)]
+pub mod search;
+pub mod views;
+
+use crate::Deps;
+use crate::delivery::runs::origin::Source;
+use crate::delivery::runs::store::{self, StoredRun};
+use crate::delivery::runs::{Run, RunError, RunFilter, RunSearch, Step};
+use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
+use crate::platform::access::{Ctx, Permission};
+use crate::platform::db::{DbError, Query};
+use crate::platform::page::{Page, PageRequest};
+use crate::targets::workspaces::backends::Backend;
+
+/// Those of the runs that exist, in no order.
+pub(crate) async fn find_all(query: &impl Query, ids: Vec<RunId>) -> Result<Vec<Run>, DbError> {
+    store::find_all(query, ids).await
+}
+
+/// The workspace of a run of the unit.
+pub async fn find_workspace_of(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    id: RunId,
+) -> Result<Option<WorkspaceId>, DbError> {
+    Ok(store::find(query, Some(unit), id).await?.map(|run| run.run.workspace_id))
+}
+
+/// The branch of a run of the unit. For a pull request it is the head's ref: its code is not on the target branch.
+pub async fn find_branch(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    id: RunId,
+) -> Result<Option<String>, DbError> {
+    Ok(store::find(query, Some(unit), id).await?.map(|run| run.head_ref.unwrap_or(run.run.branch)))
+}
+
+/// The executor profile that a run pinned. `None` is the default profile.
+pub(crate) async fn find_executor_profile(query: &impl Query, id: RunId) -> Result<Option<String>, DbError> {
+    store::find_executor_profile(query, id).await
+}
+
+/// The backend settings that a run pinned, and whether it is a drift repair.
+pub(crate) async fn find_extras(query: &impl Query, id: RunId) -> Result<(Backend, bool), DbError> {
+    let extras = |stored: StoredRun| (stored.backend, stored.run.source() == Source::DriftRepair);
+    Ok(store::find(query, None, id).await?.map(extras).unwrap_or_default())
+}
+
+/// The newest run that brought a workspace to a commit as a whole.
+pub async fn find_last_applied(query: &impl Query, workspace: WorkspaceId) -> Result<Option<Run>, DbError> {
+    Ok(store::find_last_applied(query, workspace).await?.map(|found| found.run))
+}
+
+/// The same for a task that may be about no run.
+pub async fn find_workspace_of_task(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    run: Option<RunId>,
+) -> Result<Option<WorkspaceId>, DbError> {
+    match run {
+        Some(run) => find_workspace_of(query, unit, run).await,
+        None => Ok(None),
+    }
+}
+
+/// Runs, newest first.
+pub async fn list(
+    deps: &Deps,
+    ctx: &Ctx,
+    filter: &RunFilter,
+    page: PageRequest,
+) -> Result<Page<Run>, RunError> {
+    search(deps, ctx, &RunSearch { filter: filter.clone(), ..RunSearch::default() }, page).await
+}
+
+/// [`list`] with more filters.
+pub async fn search(
+    deps: &Deps,
+    ctx: &Ctx,
+    wanted: &RunSearch,
+    page: PageRequest,
+) -> Result<Page<Run>, RunError> {
+    search::list(deps, ctx, &search::RunQuery { search: wanted.clone(), ..Default::default() }, page).await
+}
+
+/// The steps of a run, in order.
+pub async fn steps(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Vec<Step>, RunError> {
+    ctx.require(Permission::Read)?;
+    let conn = deps.db.conn().await?;
+    store::find(&conn, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
+    Ok(store::steps::steps(&conn, id).await?)
+}

@@ -1,0 +1,119 @@
+//! Serves the log of a phase by offset.
+
+use std::ops::Range;
+
+use serde_json::json;
+
+use super::log_tokens::LogToken;
+use crate::Deps;
+use crate::delivery::runs::RunError;
+use crate::delivery::runs::remote::summaries::Summary;
+use crate::delivery::runs::remote::transcripts::{self, Part, StepLog};
+use crate::delivery::runs::remote::{self};
+use crate::delivery::runs::service::queries::views;
+use crate::delivery::runs::service::records::leases::step_phase;
+use crate::delivery::runs::service::records::{access, doubts, logs, notices, reading};
+use crate::delivery::runs::store::{self, StoredRun};
+use crate::formats::ids::RunId;
+use crate::formats::links;
+use crate::formats::protocol::RunPhase;
+use crate::platform::access::Ctx;
+use crate::platform::db::Query;
+use crate::platform::grants::Operation;
+
+const PAGE_BYTES_MAX: usize = 1 << 20;
+
+/// Creates a token for [`read`], and audits that the caller reads the log.
+#[plumbline_macros::boxed]
+pub async fn token(deps: &Deps, ctx: &Ctx, id: RunId, phase: RunPhase) -> Result<String, RunError> {
+    let conn = deps.db.conn().await?;
+    let run = access::get(&conn, ctx, id, Operation::ReadLogs).await?.run;
+    reading::record(&conn, &run, ctx, json!({ "log": phase })).await?;
+    let was_waiting = match phase {
+        RunPhase::Plan => run.waiting.is_some(),
+        RunPhase::Apply => remote::is_confirmable(&run),
+    };
+    Ok(LogToken { run_id: id, phase, was_waiting, created_at: ctx.now }.sign(&deps.keys)?)
+}
+
+/// At most `limit` bytes from `offset`. Empty if there are none yet.
+#[plumbline_macros::boxed]
+pub async fn read(
+    deps: &Deps,
+    token: &str,
+    offset: usize,
+    limit: Option<usize>,
+) -> Result<Vec<u8>, RunError> {
+    let token = LogToken::verify(&deps.keys, token).ok_or(RunError::NotFound("log"))?;
+    let (id, phase) = (token.run_id, token.phase);
+    let conn = deps.db.conn().await?;
+    // The run before its steps: if its phase has ended, the steps are final.
+    let run = store::find(&conn, None, id).await?.ok_or(RunError::NotFound("log"))?;
+    if let Some(completed_at) = run.run.completed_at
+        && store::remote::now(&conn).await? >= token.expires_at(completed_at)
+    {
+        return Err(RunError::NotFound("log"));
+    }
+    let steps = store::remote::step_logs(&conn, id, step_phase(phase)).await?;
+    let url = links::run(&deps.public_url, id);
+    let summary = match remote::phase_status(&run.run, phase).has_ended() {
+        true => Some(summary(&conn, &run, phase, &url).await?),
+        false => None,
+    };
+    drop(conn);
+    // Not the run that holds the workspace: that can change, and the offsets of a log must not.
+    let awaited = token.was_waiting.then(|| match phase {
+        RunPhase::Plan => links::workspace(&deps.public_url, run.run.workspace_id),
+        RunPhase::Apply => url,
+    });
+    let parts = transcripts::parts(phase, awaited.as_deref(), &steps, summary.as_deref());
+    let limit = limit.unwrap_or(PAGE_BYTES_MAX).min(PAGE_BYTES_MAX);
+    let mut page = Vec::new();
+    for (part, range) in transcripts::window(parts, offset, limit) {
+        let end = page.len() + range.len();
+        match part {
+            Part::Text(text) => page.extend_from_slice(&text.as_bytes()[range]),
+            Part::Padding(_) => page.resize(end, b' '),
+            Part::Step(step) => page.extend(read_step(deps, id, step, range).await?),
+        }
+        // A sweep has just moved the log to the object store. The client's next request finds it there.
+        if page.len() < end {
+            break;
+        }
+    }
+    Ok(page)
+}
+
+async fn read_step(deps: &Deps, id: RunId, step: &StepLog, range: Range<usize>) -> Result<Vec<u8>, RunError> {
+    let [from, to] = [range.start, range.end].map(|at| i64::try_from(at).unwrap_or(i64::MAX));
+    let mut bytes: Vec<u8> = match &step.key {
+        Some(key) => deps.blobs.get_part(key, from.unsigned_abs()..to.unsigned_abs()).await?.into(),
+        None => logs::live(&deps.db.conn().await?, id, step.position, step.attempt, from, to).await?,
+    };
+    transcripts::mask_markers(&mut bytes);
+    Ok(bytes)
+}
+
+async fn summary(
+    query: &impl Query,
+    run: &StoredRun,
+    phase: RunPhase,
+    url: &str,
+) -> Result<String, RunError> {
+    let (mut shown, added) = notices::of_phase(query, run.run.id, step_phase(phase)).await?;
+    // Changed inputs are recorded at approval, when a client may still be reading the plan's summary.
+    for notice in added {
+        if doubts::CHANGED_INPUTS.contains(&notice.code.as_str()) == (phase == RunPhase::Apply) {
+            shown.push(notice);
+        }
+    }
+    let cost_change = views::of(query, run.run.clone()).await?.cost_change;
+    let summary = Summary {
+        run: &run.run,
+        remote: run.remote.unwrap_or_default(),
+        cost_change: cost_change.as_ref(),
+        notices: &shown,
+        url,
+    };
+    Ok(summary.text(phase))
+}

@@ -1,0 +1,165 @@
+//! What a reviewer must know about a plan besides its changes.
+
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::Deps;
+use crate::delivery::runs::decision::{Approver, Ballot, Facts, Objection, Undoing, findings, stops};
+use crate::delivery::runs::remote::is_confirmable;
+use crate::delivery::runs::service::decision::facts::{self, Moment};
+use crate::delivery::runs::service::records::reading;
+use crate::delivery::runs::store::{self, StoredRun};
+use crate::delivery::runs::{RunError, RunStatus};
+use crate::formats::effects::{ApplyCommand, Caution};
+use crate::formats::ids::{RunId, WorkspaceId};
+use crate::formats::protocol::RunCommand;
+use crate::platform::access::{Actor, Ctx, Permission, Scope};
+use crate::platform::db::Query;
+use crate::platform::grants::{self, Operation};
+use crate::targets::workspaces;
+
+/// The effects of a plan beyond its changes, and what speaks against applying it.
+#[derive(Clone, Debug, Default, Serialize, ToSchema)]
+pub struct RunReview {
+    /// Whether the plan was examined for commands and cautions. `false` without a plan, or if an older executor planned it.
+    pub is_examined: bool,
+    /// Commands that the apply runs.
+    pub commands: Vec<ApplyCommand>,
+    /// Changes that are harmful although they delete nothing.
+    pub cautions: Vec<Caution>,
+    /// How many further commands, cautions and resource types were left out.
+    pub omitted: u32,
+    /// For a destroy that is not applied yet, the deployed workspaces that depend on this one.
+    pub dependents: Vec<RunDependent>,
+    /// Earlier decisions of users that the plan may reverse.
+    pub undoes: Vec<RunUndoing>,
+    /// What speaks against the apply. Empty unless the plan can be approved.
+    pub objections: Vec<RunObjection>,
+}
+
+/// A workspace that depends on the run's workspace.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct RunDependent {
+    /// Workspace ID.
+    pub id: WorkspaceId,
+    /// Workspace name.
+    pub name: String,
+    /// Environment of the workspace.
+    pub environment: String,
+}
+
+/// An apply that the plan may undo, or a rejected plan that it may repeat.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct RunUndoing {
+    /// `undoes_deployment` or `rejected_change`.
+    pub code: &'static str,
+    /// ID of the earlier run.
+    pub run_id: RunId,
+    /// A clause for display.
+    pub message: String,
+}
+
+/// Something that speaks against applying a plan.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct RunObjection {
+    /// The kind of objection, such as `stale` or `command`. Later releases can add codes.
+    pub code: &'static str,
+    /// A clause for display.
+    pub message: String,
+    /// Who can approve the plan despite it.
+    pub overruled_by: Overruler,
+    /// What resolves it.
+    pub remedy: Option<String>,
+}
+
+/// Who can approve a plan despite an objection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Overruler {
+    /// Any user who can approve. It only stops automatic approval.
+    User,
+    /// An admin, with an emergency override.
+    Admin,
+    /// Nobody.
+    Nobody,
+}
+
+/// The review of a run. Only callers who can read its logs get the text of commands.
+#[plumbline_macros::boxed]
+pub async fn get(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<RunReview, RunError> {
+    ctx.require(Permission::Read)?;
+    let conn = deps.db.conn().await?;
+    let run = store::find(&conn, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
+    let mut review = of(&conn, deps, &run).await?;
+    if !grants::service::allows(&conn, ctx, run.run.workspace_id, Operation::ReadLogs).await? {
+        review.commands.iter_mut().for_each(|command| command.text = None);
+    }
+    Ok(review)
+}
+
+/// The review of a run that the caller may read, with the text of its commands.
+pub(crate) async fn of(query: &impl Query, deps: &Deps, stored: &StoredRun) -> Result<RunReview, RunError> {
+    let run = &stored.run;
+    if run.approval_digest.is_none() || run.command == RunCommand::Drift {
+        return Ok(RunReview::default());
+    }
+    let workspace = workspaces::service::find(query, Scope::All, run.workspace_id).await?;
+    let workspace = workspace.ok_or(RunError::NotFound("workspace"))?;
+    let moment = if is_confirmable(run) {
+        Moment::Now
+    } else if reading::is_pull_request_plan(query, run).await? {
+        Moment::InAdvance
+    } else {
+        Moment::Past { was_locked: false }
+    };
+    let facts = facts::load(query, deps, stored, &workspace, moment).await?;
+    let found = findings(&facts);
+    let undoes = found.iter().filter_map(|objection| match objection {
+        Objection::Undoes(Undoing::Deployment { run, .. } | Undoing::Rejection { run }) => {
+            Some(RunUndoing { code: objection.code(), run_id: *run, message: objection.to_string() })
+        }
+        _ => None,
+    });
+    let is_pending = !matches!(moment, Moment::Past { .. });
+    let objections = found.iter().filter(|_| is_pending).map(|objection| RunObjection {
+        code: objection.code(),
+        message: objection.to_string(),
+        overruled_by: overruler(objection, &facts),
+        remedy: objection.remedy(),
+    });
+    let mut dependents = Vec::new();
+    if stored.planned_command() == RunCommand::Destroy && (is_pending || run.status == RunStatus::Planned) {
+        dependents = store::deployments::deployed_dependents(query, workspace.id).await?;
+    }
+    let effects = facts.plan.effects.as_ref();
+    Ok(RunReview {
+        is_examined: effects.is_some(),
+        commands: facts.plan.commands.clone(),
+        cautions: effects.map(|effects| effects.cautions.clone()).unwrap_or_default(),
+        omitted: effects.map_or(0, |effects| effects.omitted),
+        dependents: (dependents.into_iter())
+            .map(|(id, name, environment)| RunDependent { id, name, environment })
+            .collect(),
+        undoes: undoes.collect(),
+        objections: objections.collect(),
+    })
+}
+
+fn overruler(objection: &Objection, facts: &Facts) -> Overruler {
+    let stops_user = |break_glass| {
+        let ballot = Ballot {
+            actor: &Actor::System,
+            traceparent: None,
+            comment: None,
+            seen: None,
+            break_glass,
+            counted: None,
+        };
+        stops(objection, facts, Approver::User(ballot))
+    };
+    match (stops_user(None), stops_user(Some(""))) {
+        (false, _) => Overruler::User,
+        (true, false) => Overruler::Admin,
+        (true, true) => Overruler::Nobody,
+    }
+}

@@ -1,0 +1,122 @@
+//! Runs and their approvals with the names of what they refer to.
+
+use chrono::{DateTime, Utc};
+use serde::Serialize;
+
+use super::actions;
+use crate::Deps;
+use crate::delivery::approval_rules::{RuleStanding, RuleState, Vote};
+use crate::delivery::runs::service::decision::approvals;
+use crate::delivery::runs::service::records::reading;
+use crate::delivery::runs::{Run, RunError, RunView, store};
+use crate::formats::ids::{RunId, UserId};
+use crate::platform::access::{Ctx, Permission};
+use crate::platform::db::Query;
+
+/// Approval status of a plan.
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+#[schema(as = ApprovalsViewRecord)]
+pub struct ApprovalsView {
+    /// Approvals given so far.
+    pub approvals: Vec<VoteView>,
+    /// Approval rules that apply to the plan. If empty, one approval from any user with permission is enough.
+    pub rules: Vec<RuleState>,
+}
+
+/// Approval status of a plan. While the plan can be approved, votes are counted against the current rules, teams, roles and
+/// grants.
+#[doc(hidden)]
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+#[schema(as = Approvals)]
+pub struct ApprovalStatus {
+    /// Approvals that count. For a run that is already decided, all approvals that were given.
+    pub approvals: Vec<VoteView>,
+    /// Approvals that were given but no longer count.
+    pub uncounted: Vec<UncountedVote>,
+    /// Approval rules that apply to the plan, as they and their teams are now. If empty, one approval from any user with
+    /// permission is enough.
+    pub rules: Vec<RuleStanding>,
+    /// The fewest approvals that the rules would still require after the caller's.
+    pub missing_after_caller: i16,
+}
+
+/// An approval that no longer counts.
+#[doc(hidden)]
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+pub struct UncountedVote {
+    /// The approval.
+    #[serde(flatten)]
+    pub vote: VoteView,
+    /// Why it does not count.
+    pub reason: String,
+}
+
+/// A user's approval of a plan.
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+#[schema(as = Vote)]
+pub struct VoteView {
+    /// ID of the approver.
+    pub user_id: UserId,
+    /// The approver's display name, or else email address. `Deleted user` if the account no longer exists.
+    pub user_name: String,
+    /// The approver's comment.
+    pub comment: Option<String>,
+    /// When the approval was given.
+    pub at: DateTime<Utc>,
+}
+
+/// The views of runs that the caller has read, in their order and with one query. A run whose workspace was deleted in
+/// the meantime is omitted, because it was deleted too.
+pub async fn of_all(deps: &Deps, ctx: &Ctx, runs: Vec<Run>) -> Result<Vec<RunView>, RunError> {
+    ctx.require(Permission::Read)?;
+    if runs.is_empty() {
+        return Ok(Vec::new());
+    }
+    let conn = deps.db.conn().await?;
+    Ok(store::views::views(&conn, runs).await?)
+}
+
+/// The view of a run that the caller has read or created.
+pub async fn of(query: &impl Query, run: Run) -> Result<RunView, RunError> {
+    store::views::views(query, vec![run]).await?.pop().ok_or(RunError::NotFound("run"))
+}
+
+/// One run, with its staleness and what the caller can do with it.
+#[plumbline_macros::boxed]
+pub async fn get(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<RunView, RunError> {
+    ctx.require(Permission::Read)?;
+    let conn = deps.db.conn().await?;
+    let stored = reading::get_with_hold(&conn, ctx, id).await?;
+    let is_stale = actions::is_stale(&conn, &stored).await?;
+    let actions = Some(actions::available(&conn, deps, ctx, &stored).await?);
+    Ok(RunView { is_stale, actions, ..of(&conn, stored.run).await? })
+}
+
+/// [`approvals::standing`] with the approvers' names.
+pub async fn standing(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<ApprovalsView, RunError> {
+    let ApprovalStatus { approvals, rules, .. } = approval_status(deps, ctx, id).await?;
+    Ok(ApprovalsView { approvals, rules: rules.into_iter().map(|rule| rule.state).collect() })
+}
+
+/// [`standing`] with the votes that no longer count and the rules that cannot be met.
+#[doc(hidden)]
+#[plumbline_macros::boxed]
+pub async fn approval_status(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<ApprovalStatus, RunError> {
+    let tally = approvals::tally(deps, ctx, id).await?;
+    let mut ids: Vec<UserId> = tally.counted.iter().map(|vote| vote.user_id).collect();
+    ids.extend(tally.uncounted.iter().map(|(vote, _)| vote.user_id));
+    let conn = deps.db.conn().await?;
+    let names = store::views::user_names(&conn, ids).await?;
+    let named = |Vote { user_id, comment, at }: Vote| {
+        let user_name = names.get(&user_id).cloned().unwrap_or_else(|| "Deleted user".into());
+        VoteView { user_id, user_name, comment, at }
+    };
+    let uncounted =
+        tally.uncounted.into_iter().map(|(vote, reason)| UncountedVote { vote: named(vote), reason });
+    Ok(ApprovalStatus {
+        approvals: tally.counted.into_iter().map(named).collect(),
+        uncounted: uncounted.collect(),
+        rules: tally.rules,
+        missing_after_caller: tally.missing_after_reader,
+    })
+}

@@ -1,0 +1,205 @@
+//! What executors report of an external state: before a plan, before an apply, and after it.
+
+use serde_json::json;
+
+use crate::Deps;
+use crate::delivery::runs::RunError;
+use crate::delivery::runs::service::records::{leases, reading, variables};
+use crate::delivery::runs::store::{self, StoredRun};
+use crate::formats::ids::StateUploadId;
+use crate::formats::notices::{Notice, UNACCEPTED_BACKEND};
+use crate::formats::protocol::external::{ExternalReport, ExternalVerdict};
+use crate::formats::protocol::{RunCommand, RunPhase};
+use crate::formats::states::locations::BackendLocation;
+use crate::platform::access::{Actor, Scope};
+use crate::platform::attempts::ExecutorCaller;
+use crate::platform::audit::{self, ActionName, Entry};
+use crate::platform::db::{DbError, Tx};
+use crate::state_backend::tfstates::pins::{self, Found, Pin};
+use crate::state_backend::tfstates::service::{BegunCopy, StagedCopy, check_copy, find_head};
+use crate::state_backend::tfstates::{StateHead, external};
+use crate::targets::workspaces::{self, Workspace};
+
+const PIN: ActionName = ActionName("state.pin");
+
+/// Records what a run found, compares it with the pin, and asks for a copy if Plumbline's is behind.
+#[plumbline_macros::boxed]
+pub async fn report(
+    deps: &Deps,
+    caller: &ExecutorCaller,
+    report: &ExternalReport,
+) -> Result<ExternalVerdict, RunError> {
+    let found = found_in(report)?;
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    let (run, workspace) = lock(&tx, caller).await?;
+    let (id, has_applied) = (run.run.id, run.apply_begun_at.is_some());
+    if !has_applied {
+        store::external::set_found(&tx, id, caller.phase, &found).await?;
+    }
+    if caller.phase == RunPhase::Apply && !has_applied {
+        // `apply/begin` compares it with the plan.
+        tx.commit().await?;
+        return Ok(ExternalVerdict::default());
+    }
+    if super::find_adoption(&tx, &run).await?.is_some() {
+        return Err(adopted());
+    }
+    if !has_applied {
+        let (lineage, serial) = found.base().unzip();
+        store::set_base(&tx, id, run.run.base_state_version_id, lineage, serial).await?;
+    }
+    let is_trusted = has_applied || plans_tracked_code(&tx, &run, &workspace).await?;
+    let pin = external::find_pin(&tx, workspace.id).await?;
+    let problem = find_problem(&tx, &run, pin.as_ref(), &found, is_trusted).await?;
+    let mut begun = None;
+    if is_trusted && !has_applied {
+        external::set_unaccepted(&tx, workspace.id, problem.as_ref().map(|_| id)).await?;
+    }
+    if is_trusted && problem.is_some() {
+        external::set_confirmed(&tx, workspace.id, false).await?;
+    } else if is_trusted {
+        let pinned = pin.as_ref().and_then(|pin| pin.lineage.as_deref());
+        let lineage = pinned.or(found.lineage_to_pin());
+        external::set_pin(&tx, workspace.id, Some(&found.location), lineage).await?;
+        let head = find_head(&tx, workspace.id).await?;
+        if may_copy(&tx, &run, &workspace, head.as_ref(), found.base()).await? {
+            if version_of(head.as_ref()) == found.base() {
+                external::set_confirmed(&tx, workspace.id, true).await?;
+            } else if let Some(tfstate) = &report.tfstate {
+                begun = Some((BegunCopy::register(&tx, deps, caller, tfstate).await?, tfstate));
+            }
+        }
+        if lineage != pinned {
+            let details = json!({ "location": found.location.to_string(), "lineage": lineage });
+            let unit = Some(workspace.business_unit_id);
+            let entry = Entry::new(unit, Actor::System, PIN, "tfstate", workspace.id, details);
+            audit::service::record_named(&tx, &entry.in_workspace(workspace.id).in_run(id)).await?;
+        }
+    }
+    tx.commit().await?;
+    drop(conn);
+    let upload = match begun {
+        Some((begun, tfstate)) => Some(begun.presign(deps, tfstate).await?),
+        None => None,
+    };
+    Ok(ExternalVerdict { problem, upload })
+}
+
+/// Makes an uploaded state the copy, unless a newer one has arrived first. A repeated commit changes nothing.
+#[plumbline_macros::boxed]
+pub async fn commit_copy(deps: &Deps, caller: &ExecutorCaller, id: StateUploadId) -> Result<(), RunError> {
+    leases::require_lease(caller)?;
+    let Some(copy) = StagedCopy::find(deps, caller, id).await? else { return Ok(()) };
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    let (run, workspace) = lock(&tx, caller).await?;
+    let head = find_head(&tx, workspace.id).await?;
+    // An adoption has removed the pin, or an admin has accepted another state, while the bytes were on their way.
+    let pin = external::find_pin(&tx, workspace.id).await?;
+    let is_wanted = pin.is_some_and(|pin| pin.lineage.is_none_or(|lineage| lineage == copy.version().0))
+        && version_of(head.as_ref()) != Some(copy.version())
+        && may_copy(&tx, &run, &workspace, head.as_ref(), Some(copy.version())).await?;
+    if is_wanted {
+        external::set_confirmed(&tx, workspace.id, true).await?;
+    }
+    let is_kept = copy.settle(&tx, deps, is_wanted).await?;
+    if is_wanted && caller.phase == RunPhase::Plan {
+        let version = find_head(&tx, workspace.id).await?.map(|head| head.version_id);
+        let (lineage, serial) = run.base().unzip();
+        store::set_base(&tx, run.run.id, version, lineage, serial).await?;
+    }
+    tx.commit().await?;
+    drop(conn);
+    copy.clean_up(deps, is_kept).await;
+    Ok(())
+}
+
+/// The executor has removed the secrets already, but it runs the repository's code.
+fn found_in(report: &ExternalReport) -> Result<Found, RunError> {
+    report.tfstate.as_ref().map(check_copy).transpose()?;
+    let BackendLocation { kind, settings, workspace } = &report.location;
+    Ok(Found {
+        location: BackendLocation::new(kind, settings, workspace.as_deref()),
+        version: report.tfstate.as_ref().map(|tfstate| (tfstate.lineage.clone(), tfstate.serial)),
+        is_empty: report.is_empty || report.tfstate.is_none(),
+    })
+}
+
+async fn lock(tx: &Tx<'_>, caller: &ExecutorCaller) -> Result<(StoredRun, Workspace), RunError> {
+    let run = leases::lock(tx, caller).await?;
+    if !run.backend.is_external() {
+        return Err(RunError::NotFound("external state"));
+    }
+    let workspace = workspaces::service::find(tx, Scope::All, caller.workspace_id).await?;
+    Ok((run, workspace.ok_or(RunError::NotFound("workspace"))?))
+}
+
+fn adopted() -> RunError {
+    let reason = "the workspace's state has moved into Plumbline since this run was created; start a new run";
+    RunError::Invalid { field: "state_mode".into(), reason: reason.into() }
+}
+
+/// OpenTofu and Terragrunt evaluate variables in the backend, so a run with its own is not the tracked code.
+async fn plans_tracked_code(tx: &Tx<'_>, run: &StoredRun, workspace: &Workspace) -> Result<bool, DbError> {
+    Ok(run.run.branch == workspace.repo_ref
+        && run.run.pull_request_id.is_none()
+        && variables::sealed_variables(tx, run.run.id).await?.is_none())
+}
+
+async fn find_problem(
+    tx: &Tx<'_>,
+    run: &StoredRun,
+    pin: Option<&Pin>,
+    found: &Found,
+    is_trusted: bool,
+) -> Result<Option<Notice>, DbError> {
+    let (id, workspace, at) = (run.run.id, run.run.workspace_id, &found.location);
+    let mut summary = pins::mismatch(pin, found);
+    let is_unpinned = pin.is_none_or(|pin| pin.location.is_none());
+    let pinned = pin.and_then(|pin| pin.lineage.as_deref());
+    let is_new = is_unpinned || found.lineage_to_pin().is_some_and(|lineage| Some(lineage) != pinned);
+    if (is_new || summary.is_some())
+        && let Some(owner) = external::find_owner(tx, workspace, found).await?
+    {
+        let before = summary.map(|summary| summary + "; ").unwrap_or_default();
+        summary = Some(format!("{before}the state in {at} belongs to the workspace {owner}"));
+    }
+    if summary.is_none() && is_unpinned && !is_trusted && run.run.command.mutates() {
+        summary = Some(format!(
+            "the backend {at} is not pinned yet: that takes a run of the tracked branch without run variables"
+        ));
+    }
+    let case = if found.is_empty { "If the stack is new" } else { "If this is the right state" };
+    let remedy = format!(
+        "{case}, an admin can run `plumb workspace accept-backend {workspace} --run {id}`. Otherwise, correct the \
+         backend configuration or move the state"
+    );
+    let notice = if run.run.command == RunCommand::Plan { Notice::warning } else { Notice::error };
+    Ok(summary.map(|summary| notice(UNACCEPTED_BACKEND, summary).remedy(remedy)))
+}
+
+/// A plan must not replace a copy that is newer than its pull, nor confirm one that an apply is overtaking.
+async fn may_copy(
+    tx: &Tx<'_>,
+    run: &StoredRun,
+    workspace: &Workspace,
+    head: Option<&StateHead>,
+    pulled: Option<(&str, i64)>,
+) -> Result<bool, DbError> {
+    if run.apply_begun_at.is_some() {
+        return Ok(true);
+    }
+    if let Some(active) = workspace.active_run_id
+        && reading::has_begun_apply(tx, active).await?
+    {
+        return Ok(false);
+    }
+    let is_newer =
+        version_of(head).zip(pulled).is_some_and(|(head, pulled)| head.0 == pulled.0 && head.1 <= pulled.1);
+    Ok(is_newer || super::is_ahead_of_copy(run, head.map(|head| head.version_id)))
+}
+
+fn version_of(head: Option<&StateHead>) -> Option<(&str, i64)> {
+    head.map(|head| (head.lineage.as_str(), head.serial))
+}

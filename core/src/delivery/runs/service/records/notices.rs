@@ -1,0 +1,210 @@
+//! A run's notices. Each step holds those of its last attempt, and the run holds those that the server added.
+
+use std::collections::{BTreeSet, HashMap};
+
+use serde::Serialize;
+use serde_json::json;
+
+use super::leases::{require_lease, step_phase};
+use super::{doubts, reading, variables};
+use crate::Deps;
+use crate::delivery::auto_apply::{AutomaticApproval, AutomaticRefusal};
+use crate::delivery::runs::{Run, RunError, StepPhase, remote, store};
+use crate::formats::ids::RunId;
+use crate::formats::notices::{Notice, Notices};
+use crate::formats::protocol::RunCommand;
+use crate::platform::access::{Ctx, Permission};
+use crate::platform::attempts::{self, ExecutorCaller};
+use crate::platform::db::{DbError, Query, Row};
+use crate::platform::grants::{self, Operation};
+use crate::targets::variables::Origin;
+use crate::targets::workspaces::guesses;
+
+const SET_OF_STEP: &str = "
+    UPDATE run_steps s SET notices = $4
+    FROM tasks t
+    WHERE s.run_id = $1 AND s.position = $2 AND s.phase = $3
+      AND t.id = $5 AND t.lease_token = $6 AND t.status = 'running'";
+
+/// Replaces the notices of a step with those that its executor reports.
+pub async fn report(
+    deps: &Deps,
+    caller: &ExecutorCaller,
+    position: i16,
+    reported: Notices,
+) -> Result<(), RunError> {
+    require_lease(caller)?;
+    let mut bounded = Notices::default();
+    bounded.merge(reported);
+    let (phase, lease, list) = (step_phase(caller.phase).as_str(), caller.lease, json!(bounded));
+    let conn = deps.db.conn().await?;
+    let written = conn
+        .execute(SET_OF_STEP, &[&caller.run_id, &position, &phase, &list, &lease.task_id, &lease.token])
+        .await?;
+    if written > 0 {
+        Ok(())
+    } else if attempts::still_holds(&conn, caller).await? {
+        Err(RunError::NotFound("step in this run phase"))
+    } else {
+        Err(RunError::LeaseLost)
+    }
+}
+
+const ADD: &str = "UPDATE runs SET notices = notices || $2 WHERE id = $1 AND NOT notices @> $2";
+
+/// Adds notices of the server to a run, whose row this locks. Adding the same notices again changes nothing. They are
+/// not redacted, so they must not hold values.
+pub async fn add(query: &impl Query, run: RunId, notices: &[Notice]) -> Result<(), DbError> {
+    if !notices.is_empty() {
+        let lists = json!([Notices::from_iter(notices.iter().cloned())]);
+        query.execute(ADD, &[&run, &lists]).await?;
+    }
+    Ok(())
+}
+
+/// The stored notices of a run, errors first, with their details.
+pub async fn of(query: &impl Query, run: RunId) -> Result<Vec<Notice>, DbError> {
+    Ok(list_of(query, run).await?.notices)
+}
+
+/// [`of`] with the number of omitted notices.
+pub(crate) async fn list_of(query: &impl Query, run: RunId) -> Result<Notices, DbError> {
+    Ok(of_all(query, &[run]).await?.remove(&run).unwrap_or_default())
+}
+
+const STORED: &str = "
+    SELECT run_id, position, 0 AS number, notices, summary -> 'warnings' AS warnings
+    FROM run_steps WHERE run_id = ANY ($1) AND (notices IS NOT NULL OR summary -> 'warnings' IS NOT NULL)
+    UNION ALL
+    SELECT id, NULL, added.number, added.list, NULL
+    FROM runs, jsonb_array_elements(notices) WITH ORDINALITY AS added (list, number) WHERE id = ANY ($1)
+    ORDER BY number, position";
+
+/// The stored notices of the runs that have any.
+pub(crate) async fn of_all(query: &impl Query, runs: &[RunId]) -> Result<HashMap<RunId, Notices>, DbError> {
+    let mut all: HashMap<RunId, Notices> = HashMap::new();
+    for row in query.query(STORED, &[&runs.to_vec()]).await? {
+        all.entry(row.get("run_id")).or_default().merge_step(list(&row)?);
+    }
+    Ok(all)
+}
+
+const OF_PHASE: &str = "
+    SELECT position, 0 AS number, notices, summary -> 'warnings' AS warnings
+    FROM run_steps WHERE run_id = $1 AND phase = $2
+    UNION ALL
+    SELECT NULL, added.number, added.list, NULL
+    FROM runs, jsonb_array_elements(notices) WITH ORDINALITY AS added (list, number) WHERE id = $1
+    ORDER BY number, position";
+
+/// The notices of a phase's steps, and those that the server added in any phase.
+pub(crate) async fn of_phase(
+    query: &impl Query,
+    run: RunId,
+    phase: StepPhase,
+) -> Result<(Notices, Vec<Notice>), DbError> {
+    let (mut of_steps, mut added) = (Notices::default(), Vec::new());
+    for row in query.query(OF_PHASE, &[&run, &phase.as_str()]).await? {
+        match row.get::<_, Option<i16>>("position") {
+            Some(_) => of_steps.merge_step(list(&row)?),
+            None => added.extend(list(&row)?.notices),
+        }
+    }
+    Ok((of_steps, added))
+}
+
+/// A failure message, extended by the summary and location of the run's first error unless it has them.
+pub(crate) async fn with_first_error(query: &impl Query, run: RunId, error: &str) -> Result<String, DbError> {
+    let Some(first) = of(query, run).await?.into_iter().find(Notice::is_error) else {
+        return Ok(error.to_owned());
+    };
+    let one_line = Vec::from_iter(error.split_whitespace()).join(" ");
+    Ok(match first.location() {
+        _ if !one_line.contains(first.summary.trim_end_matches('…')) => {
+            format!("{error}: {}", first.headline())
+        }
+        Some(location) if first.file.as_ref().is_some_and(|file| !error.contains(file)) => {
+            format!("{error} ({location})")
+        }
+        _ => error.to_owned(),
+    })
+}
+
+/// What a reviewer needs to know beside the plan.
+#[derive(Clone, Serialize, utoipa::ToSchema)]
+pub struct RunNotices {
+    /// Errors, then warnings that put the plan in doubt, then other warnings. Repeats are grouped.
+    pub notices: Vec<Notice>,
+    /// How many further notices were left out.
+    pub notices_omitted: u32,
+    /// Codes of the notices that put the plan in doubt. They stop automatic approval and carry-over.
+    pub doubt_codes: Vec<String>,
+    /// Codes of the other notices that qualify the plan's summary, such as a failed or incomplete check. Advisory warnings,
+    /// such as deprecations, are in neither list.
+    pub caveat_codes: Vec<String>,
+    /// Positions of the steps that reported a notice.
+    pub steps_with_notices: Vec<i16>,
+    /// Names of the variables that were given to this run only. Set once the run has started.
+    pub one_off_variables: Vec<String>,
+    /// Executor profile of the plan and the apply, pinned when the run was created. Null for the default profile.
+    pub executor_profile: Option<String>,
+    /// The rule that approved the run. Null if no rule did.
+    pub automatic_approval: Option<AutomaticApproval>,
+    /// Why a rule that covers the workspace left the decision to a user. Null if it did not, or without such a rule.
+    pub automatic_refusal: Option<AutomaticRefusal>,
+}
+
+/// The notices of a run that the caller has read. While its plan can be approved, those about changed inputs reflect
+/// the current variables and shared outputs.
+#[plumbline_macros::boxed]
+pub async fn show(deps: &Deps, ctx: &Ctx, run: &Run) -> Result<RunNotices, RunError> {
+    ctx.require(Permission::Read)?;
+    let conn = deps.db.conn().await?;
+    let (mut all, mut steps_with_notices) = (Notices::default(), Vec::new());
+    // Collected before the lists are merged, which can omit a caveat.
+    let mut caveat_codes = BTreeSet::new();
+    // Clients poll this while they follow a run, so these statements share one round trip.
+    let stored = async { conn.query(STORED, &[&vec![run.id]]).await };
+    let (guess, rows, pinned, (executor_profile, automatic_approval, automatic_refusal)) = futures::try_join!(
+        guesses::notice(&conn, run.workspace_id),
+        stored,
+        variables::pinned_variables(&conn, run.id),
+        store::automatic::details(&conn, run.id)
+    )?;
+    for row in rows {
+        let found = list(&row)?;
+        caveat_codes.extend(codes(&found, Notice::is_caveat));
+        steps_with_notices.extend(row.get::<_, Option<i16>>("position").filter(|_| !found.is_empty()));
+        all.merge_step(found);
+    }
+    if remote::is_confirmable(run) || reading::is_pull_request_plan(&conn, run).await? {
+        all.notices.retain(|notice| !doubts::CHANGED_INPUTS.contains(&notice.code.as_str()));
+        all.merge(doubts::changed_inputs(&conn, deps, run).await?.into_iter().collect());
+    }
+    if let Some(guess) = guess.filter(|_| run.command != RunCommand::Drift) {
+        all.push_ahead(guess);
+    }
+    if !grants::service::allows(&conn, ctx, run.workspace_id, Operation::ReadLogs).await? {
+        all = all.without_details();
+    }
+    let pins = pinned.into_iter().flat_map(|pinned| pinned.pins);
+    Ok(RunNotices {
+        doubt_codes: Vec::from_iter(codes(&all, Notice::doubts_plan)),
+        caveat_codes: Vec::from_iter(caveat_codes),
+        notices: all.notices,
+        notices_omitted: all.notices_omitted,
+        steps_with_notices,
+        one_off_variables: pins.filter(|pin| pin.source == Origin::Run).map(|pin| pin.key).collect(),
+        executor_profile,
+        automatic_approval,
+        automatic_refusal,
+    })
+}
+
+fn codes(list: &Notices, is_wanted: fn(&Notice) -> bool) -> BTreeSet<String> {
+    list.notices.iter().filter(|notice| is_wanted(notice)).map(|notice| notice.code.clone()).collect()
+}
+
+fn list(row: &Row) -> Result<Notices, DbError> {
+    store::notices::parse(row.get("notices"), row.get("warnings"))
+}

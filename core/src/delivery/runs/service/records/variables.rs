@@ -1,0 +1,238 @@
+//! The variables of a run: its own, sealed when it was asked for, and all that terraform gets, pinned when it first begins.
+
+use chrono::{DateTime, Utc};
+use serde_json::Value;
+
+use super::notices;
+use crate::Deps;
+use crate::delivery::runs::origin::Source;
+use crate::delivery::runs::store::{self, StoredRun};
+use crate::delivery::runs::{Run, RunError, RunVariable};
+use crate::formats::ids::RunId;
+use crate::formats::notices::Notice;
+use crate::formats::protocol::{RunCommand, Variable};
+use crate::formats::variables::helm;
+use crate::platform::access::{Ctx, Permission};
+use crate::platform::db::{DbError, Query, Tx};
+use crate::platform::secrets::{Domain, Place, SealError};
+use crate::targets::variables::pins::{self, PinnedVariables};
+use crate::targets::variables::{EffectiveVariables, Origin, VariableCategory, VariableError, check_secrecy};
+use crate::targets::workspaces::WorkspaceKind;
+
+/// Variables that a request may give a run.
+const OWN_MAX: usize = 200;
+
+/// The variables of a run, without secret values: where each comes from, and what it won over. Before the run has begun
+/// these are its own.
+pub async fn list(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<EffectiveVariables, RunError> {
+    ctx.require(Permission::Read)?;
+    let conn = deps.db.conn().await?;
+    store::find(&conn, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
+    let pinned = pinned_variables(&conn, id).await?;
+    let own = match &pinned {
+        Some(_) => Vec::new(),
+        None => open_own(&conn, deps, id).await?,
+    };
+    let removed_at = removed_at(&conn, id).await?;
+    Ok(EffectiveVariables { removed_at, ..pins::show(deps, id, pinned.as_ref(), &own)? })
+}
+
+/// The Terraform variables and the environment variables of an attempt. The first attempt merges and pins them; every later
+/// one, including the apply, gets the same.
+pub(crate) async fn for_attempt(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    run: &StoredRun,
+    kind: WorkspaceKind,
+) -> Result<(Vec<Variable>, Vec<Variable>), RunError> {
+    let id = run.run.id;
+    let (values, pinned) = match pinned_variables(tx, id).await? {
+        Some(pinned) => (pins::replay(deps, id, &pinned)?, pinned),
+        None => {
+            let mut own = all_own(tx, deps, &run.run).await?;
+            for reused in reused_with_upload(tx, deps, run).await? {
+                if !own.iter().any(|one| one.category == reused.category && one.key == reused.key) {
+                    own.push(reused);
+                }
+            }
+            let (unit, workspace) = (run.run.business_unit_id, run.run.workspace_id);
+            let (pinned, values) = pins::pin(tx, deps, unit, workspace, id, own).await?;
+            pin_variables(tx, id, &pinned).await?;
+            if kind == WorkspaceKind::Terraform {
+                notices::add(tx, id, unused_helm_values(&pinned).as_slice()).await?;
+            }
+            (values, pinned)
+        }
+    };
+    let (mut inputs, mut environment) = (Vec::new(), Vec::new());
+    for (variable, pin) in values.into_iter().zip(&pinned.pins) {
+        match variable.category {
+            VariableCategory::Terraform if kind == WorkspaceKind::Terraform && helm::is_value(&pin.key) => {}
+            VariableCategory::Terraform => inputs.push(for_executor(variable, &pin.source)),
+            VariableCategory::Env => environment.push(for_executor(variable, &pin.source)),
+        }
+    }
+    Ok((inputs, environment))
+}
+
+// The last apply of the upload. If it was only uploaded to destroy, the first destroy: later ones reused its variables.
+const APPLIED_WITH: &str = "
+    SELECT id FROM runs
+    WHERE upload_id = $1 AND workspace_id = $2 AND (apply_begun_at IS NOT NULL OR status = 'applied')
+      AND trigger_source <> 'drift_repair'
+    ORDER BY CASE WHEN command = 'apply' THEN id END DESC NULLS LAST, id LIMIT 1";
+
+/// A drift check, repair or destroy of an applied upload gets the run variables with which it was applied.
+async fn reused_with_upload(
+    query: &impl Query,
+    deps: &Deps,
+    stored: &StoredRun,
+) -> Result<Vec<RunVariable>, RunError> {
+    let run = &stored.run;
+    let reuses =
+        matches!(run.command, RunCommand::Drift | RunCommand::Destroy) || run.source() == Source::DriftRepair;
+    let Some(upload) = stored.upload_id.filter(|_| reuses) else { return Ok(Vec::new()) };
+    let Some(row) = query.query_opt(APPLIED_WITH, &[&upload, &run.workspace_id]).await? else {
+        return Ok(Vec::new());
+    };
+    let applied: RunId = row.get("id");
+    open_own(query, deps, applied).await
+}
+
+/// Shared Helm values are expected to reach Terraform workspaces too.
+fn unused_helm_values(pinned: &PinnedVariables) -> Option<Notice> {
+    let own = pinned.pins.iter().filter(|pin| matches!(pin.source, Origin::Workspace | Origin::Run));
+    let keys: Vec<&str> = own.map(|pin| pin.key.as_str()).filter(|key| helm::is_value(key)).collect();
+    let summary = format!("Helm values have no effect in a Terraform workspace: {}", keys.join(", "));
+    (!keys.is_empty()).then(|| Notice::warning("unused_variable", summary))
+}
+
+fn for_executor(variable: RunVariable, source: &Origin) -> Variable {
+    Variable {
+        key: variable.key,
+        value: variable.value.as_str().to_owned(),
+        is_secret: variable.is_secret,
+        is_hcl: variable.is_hcl,
+        warn_if_unused: matches!(source, Origin::Workspace | Origin::Run),
+    }
+}
+
+/// Refuses variables that a run cannot have of its own.
+pub(crate) fn check_own(own: &[RunVariable]) -> Result<(), RunError> {
+    let invalid = |field: String, reason: &str| Err(RunError::Invalid { field, reason: reason.into() });
+    if own.len() > OWN_MAX {
+        return invalid("variables".into(), "must list at most 200 variables");
+    }
+    let mut keys = std::collections::BTreeSet::new();
+    for variable in own {
+        let field = format!("variables.{}", variable.key);
+        let checked = variable.category.check(&variable.key, variable.value.as_str(), variable.is_hcl);
+        if let Err(error) = checked.and_then(|()| check_secrecy(&variable.key, variable.is_secret)) {
+            return invalid(field, &error.reason);
+        }
+        if !keys.insert((variable.category, &variable.key)) {
+            return invalid(field, "is specified more than once");
+        }
+    }
+    Ok(())
+}
+
+/// Seals the run's own variables for its row.
+pub(crate) fn seal_own(deps: &Deps, run: RunId, own: &[RunVariable]) -> Result<Option<String>, RunError> {
+    if own.is_empty() {
+        return Ok(None);
+    }
+    let text =
+        zeroize::Zeroizing::new(serde_json::to_string(own).expect("plain strings and booleans are JSON"));
+    Ok(Some(deps.keys.seal(Domain::Variables, place(run), &text)?))
+}
+
+/// What a run was given: by a person, or by the instance that it is for.
+pub(crate) async fn all_own(
+    query: &impl Query,
+    deps: &Deps,
+    run: &Run,
+) -> Result<Vec<RunVariable>, RunError> {
+    let mut own = open_own(query, deps, run.id).await?;
+    own.extend(ordered_with(query, run).await?);
+    Ok(own)
+}
+
+/// The run's own variables.
+pub(super) async fn open_own(
+    query: &impl Query,
+    deps: &Deps,
+    run: RunId,
+) -> Result<Vec<RunVariable>, RunError> {
+    let Some(sealed) = sealed_variables(query, run).await? else { return Ok(Vec::new()) };
+    let text = match deps.keys.open(Domain::Variables, place(run), &sealed) {
+        Ok(text) => text,
+        Err(SealError::Unreadable(reason)) => return Err(VariableError::Lost(reason).into()),
+        Err(error @ SealError::Key(_)) => return Err(error.into()),
+    };
+    serde_json::from_str(&text).map_err(|_| VariableError::Lost("not a valid variable list").into())
+}
+
+fn place(run: RunId) -> Place {
+    Place { table: "runs", column: "variables_sealed", row: run.0 }
+}
+
+const SEALED_VARIABLES: &str = "SELECT variables_sealed FROM runs WHERE id = $1";
+
+/// The run's own variables, sealed. Not among the columns of a run: they may be long, and lists have no use for them.
+pub(crate) async fn sealed_variables(query: &impl Query, id: RunId) -> Result<Option<String>, DbError> {
+    Ok(query.query_one(SEALED_VARIABLES, &[&id]).await?.get(0))
+}
+
+const REMOVED_AT: &str = "SELECT variables_removed_at FROM runs WHERE id = $1";
+
+/// When the values were removed; `None` while there are any, or if there never were.
+pub(crate) async fn removed_at(query: &impl Query, id: RunId) -> Result<Option<DateTime<Utc>>, DbError> {
+    Ok(query.query_one(REMOVED_AT, &[&id]).await?.get(0))
+}
+
+const PINNED_VARIABLES: &str = "SELECT pinned_variables, pinned_variables_sealed FROM runs WHERE id = $1";
+
+/// What the run was pinned with; `None` before it has begun.
+pub(crate) async fn pinned_variables(
+    query: &impl Query,
+    id: RunId,
+) -> Result<Option<PinnedVariables>, DbError> {
+    store::variables::pinned(&query.query_one(PINNED_VARIABLES, &[&id]).await?)
+}
+
+// What is pinned stays: a second writer changes nothing.
+const PIN_VARIABLES: &str = "
+    UPDATE runs SET pinned_variables = $2, pinned_variables_sealed = $3
+    WHERE id = $1 AND pinned_variables IS NULL";
+
+/// Pins what the run gets.
+async fn pin_variables(query: &impl Query, id: RunId, pinned: &PinnedVariables) -> Result<(), DbError> {
+    query.execute(PIN_VARIABLES, &[&id, &serde_json::json!(pinned.pins), &pinned.sealed]).await?;
+    Ok(())
+}
+
+/// The variables that a run was ordered with; none for other runs.
+async fn ordered_with(query: &impl Query, run: &Run) -> Result<Vec<RunVariable>, DbError> {
+    if run.source() != Source::Instance {
+        return Ok(Vec::new());
+    }
+    let (_, given) = store::ordered::get(query, run.id).await?;
+    Ok(given.as_object().into_iter().flatten().map(|(key, value)| variable(key, value)).collect())
+}
+
+fn variable(key: &str, value: &Value) -> RunVariable {
+    let text = match value {
+        Value::String(text) => text.clone(),
+        // JSON is HCL, but for templates in its strings: what a tenant has written is never evaluated.
+        other => other.to_string().replace('$', r"\u0024").replace('%', r"\u0025"),
+    };
+    let category = VariableCategory::Terraform;
+    RunVariable {
+        key: key.to_owned(),
+        category,
+        value: text.into(),
+        is_secret: false,
+        is_hcl: !value.is_string(),
+    }
+}

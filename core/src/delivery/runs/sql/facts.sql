@@ -1,0 +1,60 @@
+-- What the decision needs to know about run $1 beyond its row. It follows `outdated_reads.sql`. $2 and $3 name the cost step and
+-- the Helm plan step. The history of a run that is no longer pending ($4) is that of the time of its plan.
+SELECT r.is_commit_pinned, r.effects, r.pinned_variables, r.pinned_variables_sealed,
+    r.gate_modes -> 'blocking_policies' AS blocking_policies,
+    coalesce(r.automatic_approval ->> 'kind' = 'auto_apply', false) AS was_auto_applied,
+    r.triggered_by_key IS NOT NULL
+        AND NOT EXISTS (SELECT k.id FROM api_keys k WHERE k.id = r.triggered_by_key AND k.revoked_at IS NULL) AS is_key_revoked,
+    (SELECT summary FROM run_steps WHERE run_id = r.id AND name = $2) AS costs,
+    (SELECT summary FROM run_steps WHERE run_id = r.id AND name = $3) AS helm,
+    -- The lists are not merged, which could omit notices.
+    (SELECT coalesce(jsonb_agg(jsonb_build_array(notices, summary -> 'warnings')), '[]')
+     FROM run_steps WHERE run_id = r.id AND phase = 'plan') AS step_notices,
+    r.notices AS added_notices,
+    (SELECT coalesce(jsonb_agg(jsonb_build_array(a.code, a.summary)), '[]')
+     FROM accepted_notices a WHERE a.workspace_id = w.id) AS accepted_notices,
+    ARRAY(SELECT u.name FROM outdated_reads o JOIN workspaces u ON u.id = o.workspace_id WHERE o.run_id = r.id ORDER BY u.name)
+        AS changed_upstreams,
+    -- A push starts a run only if it changes the workspace's inputs.
+    EXISTS (
+        SELECT 1 FROM runs later
+        WHERE later.workspace_id = r.workspace_id AND later.trigger_source = 'push' AND later.commit_sha <> r.commit_sha
+          AND later.id > r.id AND later.created_at >= r.started_at AND later.created_at <= moment.at
+    ) AS has_later_push,
+    w.webhook_enabled AND w.fingerprint IS NOT NULL AND w.path_status = 'ok' AS follows_pushes,
+    repository.branches -> w.repo_ref ->> 'commit' AS tip,
+    coalesce(repository.synced_at >= r.started_at, false) AS is_synced_since_start,
+    w.environment_guessed, w.held_by_pull_request_id IS NOT NULL AS is_held,
+    t.head_version_id, t.head_lineage, t.head_serial,
+    (SELECT jsonb_build_array(d.run_id, d.deviation) FROM deployment_deviation(w.id, moment.at) d) AS deviation,
+    -- Once a user has approved a plan here that read those outputs, they are no news.
+    (SELECT coalesce(jsonb_agg(jsonb_build_array(u.name, d.deviation) ORDER BY u.name), '[]')
+     FROM workspaces u CROSS JOIN deployment_deviation(u.id, moment.at) d JOIN runs x ON x.id = d.run_id
+     WHERE u.id = ANY (w.depends_on || ARRAY(SELECT workspace_id FROM shared_reads WHERE run_id = r.id)) AND u.id <> w.id
+       AND NOT EXISTS (
+           SELECT 1 FROM runs seen
+           WHERE seen.workspace_id = w.id AND seen.started_at >= x.completed_at AND seen.completed_at <= moment.at
+             AND is_whole_apply(seen) AND seen.has_changes AND seen.automatic_approval IS NULL)) AS deviating_upstreams,
+    (SELECT x.id FROM runs x
+     WHERE x.workspace_id = w.id AND x.status_reason = 'rejected' AND x.id <> r.id AND x.completed_at <= moment.at
+       -- Plans whose changes are not known in full may overlap.
+       AND (coalesce((x.effects -> 'has_more_addresses')::boolean OR (r.effects -> 'has_more_addresses')::boolean, true)
+            OR x.effects -> 'addresses' ?| ARRAY(SELECT jsonb_array_elements_text(r.effects -> 'addresses'))
+            OR (x.effects -> 'commands' <> '[]' AND r.effects -> 'commands' <> '[]'))
+       AND CASE WHEN x.pull_request_id IS NOT NULL THEN EXISTS (
+                SELECT 1 FROM pull_request_workspaces l
+                WHERE l.pull_request_id = x.pull_request_id AND l.workspace_id = w.id AND l.apply_run_id = r.id
+                  AND x.id >= l.plan_run_id)
+           -- The change is settled when a user approves the tracked branch, or when that has nothing to apply.
+           ELSE x.command = 'apply' AND x.branch = w.repo_ref AND x.trigger_source <> 'drift_repair' AND NOT EXISTS (
+                SELECT 1 FROM runs later
+                WHERE later.workspace_id = w.id AND later.completed_at >= x.completed_at AND later.completed_at <= moment.at
+                  AND is_whole_apply(later) AND later.branch = w.repo_ref AND later.automatic_approval IS NULL
+                  AND later.trigger_source <> 'drift_repair' AND later.is_commit_pinned IS NOT TRUE) END
+     ORDER BY x.id DESC LIMIT 1) AS rejection
+FROM runs r
+JOIN workspaces w ON w.id = r.workspace_id
+CROSS JOIN LATERAL (SELECT CASE WHEN $4 THEN 'infinity' ELSE r.planned_at END AS at) moment
+LEFT JOIN tfstates t ON t.workspace_id = w.id
+LEFT JOIN repositories repository ON repository.id = w.repository_id AND w.linked_url = w.repo_url
+WHERE r.id = $1

@@ -1,0 +1,96 @@
+//! The one statement that loads the stored facts of a decision.
+
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+use crate::delivery::runs::decision::{Estimate, History};
+use crate::delivery::runs::pipeline::names;
+use crate::formats::effects::Effects;
+use crate::formats::ids::{RunId, StateVersionId};
+use crate::formats::notices::Notices;
+use crate::formats::releases::SideEffects;
+use crate::platform::db::{DbError, Query, Row};
+use crate::targets::variables::pins::PinnedVariables;
+
+const LOAD: &str =
+    concat!("WITH\n", include_str!("../sql/outdated_reads.sql"), include_str!("../sql/facts.sql"));
+
+pub(crate) struct StoredFacts {
+    pub(crate) effects: Option<Effects>,
+    pub(crate) estimate: Option<Estimate>,
+    pub(crate) side_effects: Option<SideEffects>,
+    /// The lists of the plan's steps and of the server.
+    pub(crate) notices: Vec<Notices>,
+    /// Code and summary of the notices that an admin has accepted for the workspace.
+    pub(crate) accepted_notices: Vec<(String, String)>,
+    pub(crate) variables: Option<PinnedVariables>,
+    /// Workspaces whose outputs have changed since the plan read them.
+    pub(crate) changed_upstreams: Vec<String>,
+    /// Digests of the blocking policies that the plan was checked against. Releases up to 0.2.0 did not record them.
+    pub(crate) blocking_policies: Option<Vec<Value>>,
+    /// ID, lineage and serial of the current state.
+    pub(crate) state: Option<(StateVersionId, String, i64)>,
+    pub(crate) history: History,
+    pub(crate) branch: Branch,
+    /// An auto-apply rule approved the run, so its commit was the head and its workspace was ready.
+    pub(crate) was_auto_applied: bool,
+    /// An API key started the run, and has been revoked or deleted since.
+    pub(crate) is_key_revoked: bool,
+    pub(crate) is_environment_guessed: bool,
+    /// An applied pull request holds the workspace.
+    pub(crate) is_held: bool,
+}
+
+/// What the last sync saw of the run's branch.
+pub(crate) struct Branch {
+    pub(crate) is_commit_pinned: Option<bool>,
+    /// A push changed the workspace's inputs during the plan.
+    pub(crate) has_later_push: bool,
+    /// Such a push would start a run.
+    pub(crate) follows_pushes: bool,
+    /// `None` without a synced repository.
+    pub(crate) tip: Option<String>,
+    pub(crate) is_synced_since_start: bool,
+}
+
+pub(crate) async fn load(query: &impl Query, id: RunId, is_pending: bool) -> Result<StoredFacts, DbError> {
+    let row = query.query_one(LOAD, &[&id, &names::COST, &names::HELM_DIFF, &is_pending]).await?;
+    let steps: Vec<(Option<Value>, Option<Value>)> = required(&row, "step_notices")?;
+    let steps = steps.into_iter().map(|(list, warnings)| super::notices::parse(list, warnings));
+    let mut notices: Vec<Notices> = steps.collect::<Result<_, _>>()?;
+    notices.extend(required::<Vec<Notices>>(&row, "added_notices")?);
+    let version: Option<StateVersionId> = row.get("head_version_id");
+    Ok(StoredFacts {
+        effects: super::optional(&row, "effects"),
+        estimate: super::optional(&row, "costs"),
+        side_effects: super::optional(&row, "helm"),
+        notices,
+        accepted_notices: required(&row, "accepted_notices")?,
+        variables: super::variables::pinned(&row)?,
+        changed_upstreams: row.get("changed_upstreams"),
+        blocking_policies: super::optional(&row, "blocking_policies"),
+        state: version.map(|version| (version, row.get("head_lineage"), row.get("head_serial"))),
+        history: History {
+            deviation: required(&row, "deviation")?,
+            upstreams: required(&row, "deviating_upstreams")?,
+            rejection: row.get("rejection"),
+        },
+        branch: Branch {
+            is_commit_pinned: row.get("is_commit_pinned"),
+            has_later_push: row.get("has_later_push"),
+            follows_pushes: row.get("follows_pushes"),
+            tip: row.get("tip"),
+            is_synced_since_start: row.get("is_synced_since_start"),
+        },
+        was_auto_applied: row.get("was_auto_applied"),
+        is_key_revoked: row.get("is_key_revoked"),
+        is_environment_guessed: row.get("environment_guessed"),
+        is_held: row.get("is_held"),
+    })
+}
+
+/// Refuses a column of another format, which must not be mistaken for an absent objection.
+fn required<T: DeserializeOwned>(row: &Row, column: &str) -> Result<T, DbError> {
+    let value = row.get::<_, Option<Value>>(column).unwrap_or_default();
+    serde_json::from_value(value).map_err(|error| DbError::Row(format!("{column}: {error}")))
+}
