@@ -1,5 +1,6 @@
 //! The database's address and its TLS.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use plumbline_core::formats::text::percent_encode as encode;
@@ -62,20 +63,28 @@ fn mode(environment: &Environment) -> Result<PgMode, SettingError> {
 
 /// The URL as the driver understands it, and what it says about TLS.
 fn address(environment: &Environment) -> Result<(String, Tls), SettingError> {
-    let url = match environment.find(URL) {
-        Some(url) => with_ssl_mode(url, environment)?,
-        None => from_parts(environment)?,
+    let mut url = environment.find(URL).map_or_else(|| from_parts(environment), |url| Ok(url.to_owned()))?;
+    let has_authority = environment.find(ROOT_CERTIFICATES).is_some();
+    let at = match find_ssl_mode(&url) {
+        ModeSlot::Present(at) => at,
+        // As in libpq, the environment supplies a missing mode. A CA file without a mode implies TLS.
+        ModeSlot::Absent { separator } => {
+            let Some(mode) = ssl_mode(environment)?.or(has_authority.then_some("require")) else {
+                return Ok((url, Tls::Off));
+            };
+            url = format!("{url}{separator}sslmode={mode}");
+            url.len() - mode.len()..url.len()
+        }
+    };
+    let tls = match url[at.clone()].trim_matches('\'') {
+        // Anyone can get a certificate from a public CA, so with those only the host name identifies the server.
+        "verify-ca" if has_authority => Tls::VerifyCa,
+        "verify-full" | "verify-ca" | "require" => Tls::Required,
+        _ => return Ok((url, Tls::Off)),
     };
     // The driver knows fewer modes than libpq; ours are never weaker than what was asked for.
-    for strict in ["sslmode=verify-full", "sslmode=verify-ca", "sslmode=require"] {
-        if url.contains(strict) {
-            // Anyone can get a certificate from a public CA, so with those only the host name identifies the server.
-            let skips_name = strict == "sslmode=verify-ca" && environment.find(ROOT_CERTIFICATES).is_some();
-            let tls = if skips_name { Tls::VerifyCa } else { Tls::Required };
-            return Ok((url.replace(strict, "sslmode=require"), tls));
-        }
-    }
-    Ok((url, Tls::Off))
+    url.replace_range(at, "require");
+    Ok((url, tls))
 }
 
 fn ssl_mode(environment: &Environment) -> Result<Option<&str>, SettingError> {
@@ -89,19 +98,52 @@ fn ssl_mode(environment: &Environment) -> Result<Option<&str>, SettingError> {
     }
 }
 
-/// As in libpq, the environment supplies the mode of a URL that has none. A CA file without a mode implies TLS.
-fn with_ssl_mode(url: &str, environment: &Environment) -> Result<String, SettingError> {
-    if url.contains("sslmode=") {
-        return Ok(url.to_owned());
-    }
-    // The driver also accepts libpq's `host=db user=plumb`.
-    let separator = match (url.contains("://"), url.contains('?')) {
-        (false, _) => ' ',
-        (true, false) => '?',
-        (true, true) => '&',
+/// Where a connection string has the value of `sslmode`, or how to append the parameter.
+enum ModeSlot {
+    Present(Range<usize>),
+    Absent { separator: &'static str },
+}
+
+/// Splits the text as the driver does. The last of several modes counts.
+fn find_ssl_mode(url: &str) -> ModeSlot {
+    let is_url = ["postgres://", "postgresql://"].iter().any(|scheme| url.starts_with(scheme));
+    let (mut rest, separator) = if is_url {
+        // Everything up to the first `@` is the user and the password, even a `?`.
+        match url.split_once('@').map_or(url, |(_, rest)| rest).split_once('?') {
+            Some((_, query)) if query.is_empty() || query.ends_with('&') => (query, ""),
+            Some((_, query)) => (query, "&"),
+            None => ("", "?"),
+        }
+    } else {
+        // libpq's `host=db user=plumb`.
+        (url, " ")
     };
-    let mode = ssl_mode(environment)?.or(environment.find(ROOT_CERTIFICATES).and(Some("require")));
-    Ok(mode.map_or_else(|| url.to_owned(), |mode| format!("{url}{separator}sslmode={mode}")))
+    let mut slot = ModeSlot::Absent { separator };
+    while let Some((key, value)) = rest.split_once('=') {
+        let value = if is_url { value } else { value.trim_start() };
+        let length = if is_url { value.find('&').unwrap_or(value.len()) } else { word_length(value) };
+        if key.trim_start_matches('&').trim() == "sslmode" {
+            let start = url.len() - value.len();
+            slot = ModeSlot::Present(start..start + length);
+        }
+        rest = &value[length..];
+    }
+    slot
+}
+
+/// The length of the value that a text starts with: up to white space, or in single quotes. A backslash escapes.
+fn word_length(text: &str) -> usize {
+    let is_quoted = text.starts_with('\'');
+    let mut characters = text.char_indices().skip(usize::from(is_quoted));
+    while let Some((at, character)) = characters.next() {
+        match character {
+            '\\' => _ = characters.next(),
+            '\'' if is_quoted => return at + 1,
+            _ if character.is_whitespace() && !is_quoted => return at,
+            _ => {}
+        }
+    }
+    text.len()
 }
 
 /// libpq's variables as a URL.
@@ -231,6 +273,26 @@ mod tests {
         }
         let misspelled = [(URL, "postgres://u@h/d"), ("PGSSLMODE", "verify_full")].into_iter().collect();
         assert!(address(&misspelled).expect_err("an unknown mode").to_string().contains("PGSSLMODE"));
+    }
+
+    #[test]
+    fn a_password_is_not_mistaken_for_parameters() {
+        for (url, expected) in [
+            ("postgres://u:a?b@h/d", "postgres://u:a?b@h/d?sslmode=require"),
+            ("postgres://u:?sslmode=disable@h/d?", "postgres://u:?sslmode=disable@h/d?sslmode=require"),
+            (
+                "postgres://u:sslmode=verify-ca@h?sslmode=verify-full&port=1",
+                "postgres://u:sslmode=verify-ca@h?sslmode=require&port=1",
+            ),
+            ("host=h password=a://b?c", "host=h password=a://b?c sslmode=require"),
+            (r"password='a\' sslmode=b' host=h", r"password='a\' sslmode=b' host=h sslmode=require"),
+            ("sslmode = 'verify-full' host=h", "sslmode = require host=h"),
+        ] {
+            let environment = [(URL, url), ("PGSSLMODE", "verify-full")].into_iter().collect();
+            assert_eq!(address(&environment), Ok((expected.to_owned(), Tls::Required)));
+        }
+        let plain = "postgres://u:sslmode=require@h/d";
+        assert_eq!(address(&[(URL, plain)].into_iter().collect()), Ok((plain.to_owned(), Tls::Off)));
     }
 
     #[test]
