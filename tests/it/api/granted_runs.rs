@@ -52,6 +52,7 @@ impl<'w> Viewer<'w> {
         assert!(problem["detail"].as_str().unwrap().contains(names), "{path}: {problem}");
         let names_grant = problem["detail"].as_str().unwrap().contains("plumb access explain");
         assert_eq!(problem["grantable"] == true, names_grant, "{path}: {problem}");
+        assert!(!names_grant || problem["required_role"].is_null(), "{path}: {problem}");
     }
 
     async fn call(&self, method: &str, path: &str, body: Option<Value>) -> (StatusCode, Value) {
@@ -212,6 +213,23 @@ async fn a_schedule_pauses_when_the_grant_that_allowed_it_ends_until_another_use
     admin.ok("PATCH", &path, json!({ "enabled": true })).await;
     let resumed = after_an_hour().await;
     assert!(resumed["last"]["run_id"].as_str().is_some_and(|run| run != first), "{resumed}");
+}
+
+#[tokio::test]
+async fn a_grant_changes_only_the_schedules_that_a_grant_allowed() {
+    let world = WorkspaceFixture::new().await;
+    let (planner, teammate) = (Viewer::with(&world, "plan").await, Viewer::with(&world, "plan").await);
+    let schedules = format!("workspaces/{}/schedules", world.workspace);
+    let new = |name: &str| json!({ "name": name, "cron": "@hourly", "command": "drift" });
+    let of_admin = format!("schedules/{}", id(&world.post(&schedules, new("admin")).await.1));
+    let of_planner = format!("schedules/{}", id(&planner.ok("POST", &schedules, new("own")).await));
+    let yearly = json!({ "cron": "@yearly" });
+
+    planner.refused("PATCH", &of_admin, yearly.clone(), "a grant cannot change it").await;
+    planner.refused("DELETE", &of_admin, None, "a grant cannot change it").await;
+    assert_eq!(world.get(&of_admin).await.1["cron"], "@hourly");
+    teammate.ok("PATCH", &of_planner, yearly).await;
+    planner.ok("DELETE", &of_planner, None).await;
 }
 
 #[tokio::test]

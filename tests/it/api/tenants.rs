@@ -32,7 +32,8 @@ const VARIABLES: [(&str, &str); 4] = [
 ];
 
 /// What decides about plans.
-const GATES: [(&str, &str); 3] = [
+const GATES: [(&str, &str); 4] = [
+    ("accepted-notices", "01890000-0000-7000-8000-000000001155"),
     ("auto-apply-rules", "01890000-0000-7000-8000-0000000000d7"),
     ("gate-waivers", "01890000-0000-7000-8000-0000000000d1"),
     ("approval-rules", "01890000-0000-7000-8000-0000000000d2"),
@@ -216,7 +217,12 @@ impl Foreign {
         const RULE: &str = "
             INSERT INTO approval_rules (id, business_unit_id, name, risk_min, approvers_min, not_author, approvers)
             VALUES ($1, $2, 'theirs', 'stateful_destroy', 1, false, '{}') ON CONFLICT DO NOTHING";
+        const NOTICE: &str = "
+            INSERT INTO accepted_notices (id, business_unit_id, workspace_id, code, summary)
+            VALUES ($1, $2, $3, 'ignored_setting', 'Theirs') ON CONFLICT DO NOTHING";
         let conn = self.plane().db().conn().await.unwrap();
+        let id = self.ids["accepted-notices"].parse::<uuid::Uuid>().unwrap();
+        conn.execute(NOTICE, &[&id, &self.backend.unit, &self.backend.workspace]).await.unwrap();
         for (name, statement) in
             [("gate-waivers", WAIVER), ("approval-rules", RULE), ("auto-apply-rules", AUTO_APPLY)]
         {
@@ -228,8 +234,8 @@ impl Foreign {
     /// A schedule, and a comment of nobody who is here: made again where somebody who may has removed them.
     pub(super) async fn ensure_schedule_and_comment(&self) {
         const SCHEDULED: &str = "
-            INSERT INTO schedules (id, business_unit_id, workspace_id, name, command, cron, time_zone)
-            VALUES ($1, $2, $3, 'theirs', 'plan', '@daily', 'UTC') ON CONFLICT DO NOTHING";
+            INSERT INTO schedules (id, business_unit_id, workspace_id, name, command, cron, time_zone, grantee_id)
+            VALUES ($1, $2, $3, 'theirs', 'plan', '@daily', 'UTC', gen_random_uuid()) ON CONFLICT DO NOTHING";
         const SAID: &str = "
             INSERT INTO run_comments (id, business_unit_id, run_id, author, text)
             VALUES ($1, $2, $3, 'somebody', 'why now?') ON CONFLICT DO NOTHING";
@@ -423,6 +429,7 @@ async fn ids_of_another_unit_in_parameters_and_bodies_find_nothing() {
         format!("workspaces?cursor={NOTHING}"),
         format!("deliveries?repository_id={}", id("repositories")),
         format!("pull-requests?repository_id={}", id("repositories")),
+        format!("accepted-notices?workspace_id={}", id("workspaces")),
         "repositories".into(),
         "forge-identities".into(),
         "modules".into(),
@@ -449,6 +456,7 @@ async fn ids_of_another_unit_in_parameters_and_bodies_find_nothing() {
         ("POST", "/api/v1/users", json!({ "email": "new@plumbline.test", "memberships": membership })),
         ("PATCH", &myself, json!({ "add_memberships": membership })),
         ("PATCH", &myself, json!({ "remove_memberships": [id("business-units")] })),
+        ("POST", "/api/v1/accepted-notices", json!({ "run_id": id("runs"), "code": "ignored_setting" })),
         ("POST", "/api/v1/changelog/sync", json!({ "repository_id": id("repositories") })),
         ("POST", "/api/v1/inventory/import-blocks", json!({ "ids": [id("inventory")] })),
         ("POST", "/api/v1/presence", json!({ "bu_slug": "default" })),

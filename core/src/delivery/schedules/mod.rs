@@ -3,6 +3,7 @@
 //! Invariants: a due time starts at most one run, however many reconcilers look. After an outage a schedule runs once, not
 //! once for each time that was missed. While its last run is under way it starts none, and says so. Nothing that is wrong
 //! with one schedule keeps another from its time. A schedule that only a grant allowed pauses when its user loses the right.
+//! A grant cannot change any other schedule, and its drift schedule does not replace the business unit's drift interval.
 
 #[cfg(feature = "store")]
 mod error;

@@ -124,6 +124,13 @@ pub(super) async fn lock(tx: &Tx<'_>, scope: Scope, id: ScheduleId) -> Result<Op
     tx.query_opt(LOCK, &[&id, &scope.unit()]).await?.as_ref().map(schedule).transpose()
 }
 
+const IS_GRANTED: &str = "SELECT grantee_id IS NOT NULL FROM schedules WHERE id = $1";
+
+/// Whether a locked schedule was last set by a user whose role alone would not have been enough.
+pub(super) async fn is_granted(tx: &Tx<'_>, id: ScheduleId) -> Result<bool, DbError> {
+    Ok(tx.query_one(IS_GRANTED, &[&id]).await?.get(0))
+}
+
 const LIST: &str = concat!(
     "SELECT ",
     columns!(),

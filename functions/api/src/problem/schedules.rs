@@ -2,6 +2,7 @@
 
 use axum::http::StatusCode;
 use plumbline_core::delivery::schedules::ScheduleError;
+use plumbline_core::delivery::schedules::service::OWNER_FIELD;
 
 use super::Problem;
 use crate::etag;
@@ -12,6 +13,9 @@ impl From<ScheduleError> for Problem {
         let conflict = |slug, title, detail: String| Self::new(StatusCode::CONFLICT, slug, title, detail);
         match error {
             ScheduleError::NotFound(what) => Self::not_found(what),
+            ScheduleError::Invalid(error) if error.field == OWNER_FIELD => {
+                Self::new(StatusCode::FORBIDDEN, "forbidden", "Permission denied", error.reason)
+            }
             ScheduleError::Invalid(error) => error.into(),
             ScheduleError::Exists => conflict("schedule-exists", "The schedule already exists", sentence),
             ScheduleError::TooMany(_) => conflict("too-many-schedules", "Too many schedules", sentence),

@@ -173,6 +173,19 @@ async fn workspaces_that_cannot_be_checked_are_skipped_and_a_refusal_holds_up_no
 }
 
 #[tokio::test]
+async fn the_schedule_of_a_grant_does_not_replace_the_interval() {
+    let world = fleet(4, &["granted"]).await;
+    let yearly = "
+        INSERT INTO schedules (id, business_unit_id, workspace_id, name, command, cron, time_zone, next_due_at, grantee_id)
+        SELECT id, business_unit_id, id, 'rare', 'drift', '@yearly', 'UTC', plumbline_now() + interval '1 year', id
+        FROM workspaces WHERE name = 'granted'";
+    world.run_sql(yearly).await;
+    enable(&world).await;
+    tick(&world).await;
+    assert_eq!(dispatch(&world).await, ["granted"]);
+}
+
+#[tokio::test]
 async fn an_overdue_or_failing_check_is_stale_and_repeated_failures_notify_once() {
     let world = fleet(4, &["app"]).await;
     set_interval(&world, 0).await;

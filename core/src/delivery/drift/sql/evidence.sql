@@ -10,9 +10,9 @@ SELECT f.id, f.drift_status, f.drift_checked_at, f.modified, f.deleted, f.mismat
        coalesce(x.command <> 'drift', false) AS is_apply,
        coalesce(f.requested_at > f.drift_checked_at AND f.obstacle IS NOT NULL, false) AS is_skipped,
        coalesce(f.attempted_at > x.completed_at AND NOT f.is_under_way, false) AS is_unfinished,
-       coalesce((SELECT min(extract(epoch FROM coalesce(s.next_due_at - s.last_due_at, interval '1 day')))::bigint
-                 FROM schedules s WHERE s.workspace_id = f.id AND s.command = 'drift' AND s.next_due_at IS NOT NULL),
-                nullif(f.interval_seconds, 0)) AS period_seconds,
+       least((SELECT min(extract(epoch FROM coalesce(s.next_due_at - s.last_due_at, interval '1 day')))::bigint
+              FROM schedules s WHERE s.workspace_id = f.id AND s.command = 'drift' AND s.next_due_at IS NOT NULL),
+             CASE WHEN NOT f.has_schedule THEN nullif(f.interval_seconds, 0) END) AS period_seconds,
        -- A word of `ChangedInput`.
        CASE WHEN f.drift_status <> 'clean' OR x.id IS NULL THEN NULL
             WHEN (SELECT v.created_at FROM tfstates t JOIN state_versions v ON v.id = t.head_version_id

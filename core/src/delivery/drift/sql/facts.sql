@@ -15,8 +15,10 @@ WITH facts AS (
            u.archived_at IS NULL AS is_unit_active,
            3600 * CASE WHEN jsonb_typeof(c.value) = 'number' THEN c.value::bigint
                        ELSE (SELECT default_drift_interval_hours FROM installation) END AS interval_seconds,
+           -- A grant may add checks, but not make them rarer than the interval.
            EXISTS (SELECT 1 FROM schedules s
-                   WHERE s.workspace_id = w.id AND s.command = 'drift' AND s.next_due_at IS NOT NULL) AS has_schedule,
+                   WHERE s.workspace_id = w.id AND s.command = 'drift' AND s.next_due_at IS NOT NULL
+                     AND s.grantee_id IS NULL) AS has_schedule,
            EXISTS (SELECT 1 FROM runs x
                    WHERE x.business_unit_id = w.business_unit_id AND x.status IN ('pending', 'running', 'planning')
                      AND x.workspace_id = w.id AND x.command = 'drift'
@@ -28,7 +30,7 @@ WITH facts AS (
                 WHEN w.path_status = 'orphaned' THEN 'directory_missing'
                 WHEN CASE WHEN w.kind = 'helm'
                     THEN (SELECT x.command FROM runs x WHERE x.workspace_id = w.id AND x.status = 'applied'
-                          ORDER BY x.id DESC LIMIT 1) IS DISTINCT FROM 'apply'
+                          ORDER BY x.completed_at DESC LIMIT 1) IS DISTINCT FROM 'apply'
                     -- The resources of an encrypted state cannot be counted.
                     ELSE t.head_version_id IS NULL OR t.head_resource_count IS NOT DISTINCT FROM 0 END THEN 'not_applied'
                 -- Its state can have been migrated or pushed without a run.
