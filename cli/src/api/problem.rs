@@ -44,6 +44,8 @@ impl Problem {
             ("unit-required", _) => {
                 "Select a business unit with --business-unit SLUG or PLUMB_BUSINESS_UNIT."
             }
+            ("access-unconfirmed", _) => "To confirm it, run the command again with --confirm-access.",
+            ("target-ambiguous", _) => "Select the target with --to WORKSPACE.",
             ("stale-plan", _) => {
                 "The state has changed since this plan was created. Plan again: plumb run apply WORKSPACE"
             }
@@ -66,7 +68,7 @@ impl Problem {
             ("instance-status", _) => "Check the instance's status and events: plumb instance status ID",
             ("wrong-credentials", _) => "",
             (_, 401) => "Sign in: plumb login",
-            (_, 403) if self.facts.contains_key("grantable") => "Ask an admin for a grant or a role.",
+            (_, 403) if self.facts.contains_key("grantable") => "Ask an admin for a grant.",
             (_, 403) => "Check your roles with `plumb whoami`, or select another --business-unit SLUG.",
             (_, 404) => "Check the ID. If it belongs to another business unit, pass --business-unit SLUG.",
             (_, 409) => "Check the current status with the matching `show` command, then try again.",
@@ -140,7 +142,9 @@ impl ApiError {
         problem
             .facts
             .iter()
-            .filter(|(name, _)| !matches!(name.as_str(), "instance" | "grantable"))
+            .filter(|(name, _)| {
+                !matches!(name.as_str(), "instance" | "required_role" | "grantable" | "selectors")
+            })
             .filter_map(|(name, value)| match value {
                 Value::String(text) => Some(format!("{name}: {text}")),
                 Value::Null => None,

@@ -29,7 +29,8 @@ mod workspaces;
 
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use plumbline_core::platform::grants::{Operation, ROLE_REFUSAL, missing_rights};
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::grants::{Operation, missing_rights};
 use serde::Serialize;
 use serde_json::{Map, Value};
 
@@ -155,7 +156,11 @@ impl From<plumbline_core::platform::access::AccessError> for Problem {
                 "A single business unit must be selected",
                 error.to_string(),
             ),
-            AccessError::Forbidden { .. }
+            AccessError::Forbidden { needs: Some(role), .. } => {
+                Self::new(StatusCode::FORBIDDEN, "forbidden", "Permission denied", error.to_string())
+                    .with("required_role", role.as_str())
+            }
+            AccessError::Forbidden { needs: None, .. }
             | AccessError::KeyForbidden { .. }
             | AccessError::KeysForbidden
             | AccessError::KeyConfined
@@ -287,10 +292,11 @@ impl From<plumbline_core::platform::ports::BlobError> for Problem {
 
 /// Converts the error of a request that needs the operations on one workspace. If the caller's role was too low, the
 /// detail names the rights that a grant would have to give, and `grantable` is set.
-pub(crate) fn naming_rights(error: impl Into<Problem>, operations: &[Operation]) -> Problem {
+#[doc(hidden)]
+pub fn naming_rights(error: impl Into<Problem>, operations: &[Operation]) -> Problem {
     let mut problem = error.into();
-    // Every feature wraps `AccessError` in its own type, so the message is what they have in common.
-    if problem.detail == ROLE_REFUSAL.to_string() {
+    if problem.facts.get("required_role").is_some_and(|role| role == Role::Operator.as_str()) {
+        problem.facts.remove("required_role");
         problem.detail = missing_rights(operations);
         return problem.with("grantable", true);
     }

@@ -10,9 +10,10 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::BytesMut;
 use http_body_util::BodyExt as _;
-use plumbline_api::problem::Problem;
+use plumbline_api::problem::{Problem, naming_rights};
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::WorkspaceId;
+use plumbline_core::platform::grants::Operation;
 use plumbline_core::state_backend::tfstates::service::{self, InlineWrite, StateActor, StateBody};
 use plumbline_core::state_backend::tfstates::{LockInfo, StateError};
 use url::form_urlencoded;
@@ -124,7 +125,8 @@ async fn read(
     workspace: WorkspaceId,
     headers: &HeaderMap,
 ) -> Result<Response, Problem> {
-    body(service::read(deps, actor, workspace).await?, headers)
+    let state = service::read(deps, actor, workspace).await;
+    body(state.map_err(|error| naming_rights(error, &[Operation::ReadState]))?, headers)
 }
 
 /// A state on the wire.

@@ -129,6 +129,27 @@ async fn an_invalid_grant_is_refused_with_the_valid_choices() {
 }
 
 #[tokio::test]
+async fn a_grant_on_a_workspace_with_uploads_names_the_rights_that_the_cloud_block_lacks() {
+    let unit = Unit::new().await;
+    unit.world.run_sql("UPDATE workspaces SET uploads = 'apply' WHERE name = 'net'").await;
+    for (workspace, rights, missing) in [
+        ("net", json!(["plan"]), [true, true]),
+        ("net", json!(["apply", "approve"]), [false, true]),
+        ("net", json!(["apply", "read_state"]), [false, false]),
+        ("net", json!(["approve"]), [false, false]),
+        ("shop", json!(["apply"]), [false, false]),
+    ] {
+        let new = json!({ "team": "web", "rights": rights, "selector": { "names": [workspace] } });
+        let warnings = unit.create(new).await["warnings"].to_string();
+        assert_eq!(
+            ["apply", "read_state"].map(|right| warnings.contains(right)),
+            missing,
+            "{rights}: {warnings}"
+        );
+    }
+}
+
+#[tokio::test]
 async fn a_grant_without_effect_has_warnings() {
     let unit = Unit::new().await;
     unit.guess_dev().await;

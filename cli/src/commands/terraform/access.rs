@@ -23,8 +23,8 @@ pub(super) async fn check(
     let may_read = permissions.is_none_or(|all| all.iter().any(|one| one == READ_STATE));
     anyhow::ensure!(
         may_read || !(line.evaluates() || line.writes_state()),
-        "you may not read the state of workspace {name}. Ask an admin for the operator role or a read_state grant; an API \
-         key also needs the apply capability"
+        "you may not read the state of workspace {name}. Ask an admin for a read_state grant; an API key also \
+         needs the apply capability"
     );
     let is_plan = line.name() == "plan";
     if !is_plan && !line.writes_state() {

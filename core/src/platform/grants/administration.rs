@@ -179,12 +179,30 @@ async fn views(
     let workspaces = selectors::store::of_unit(query, unit).await?;
     let ids = Vec::from_iter(grants.iter().map(|grant| grant.id));
     let mut grantees = store::grantees(query, unit, ids).await?;
+    let with_uploads = store::workspaces_with_uploads(query, unit).await?;
+    let with_uploads = Vec::from_iter(workspaces.iter().filter(|one| with_uploads.contains(&one.id)));
     let view = |grant: Grant| {
         let mut coverage = grant.selector.coverage(&workspaces);
         coverage.warnings.extend(grantee_warning(&grant, grantees.remove(&grant.id).unwrap_or_default()));
+        if with_uploads.iter().any(|one| grant.selector.matches(&one.subject)) {
+            coverage.warnings.extend(cloud_block_warning(&grant.rights));
+        }
         GrantView { grant, coverage }
     };
     Ok(grants.into_iter().map(view).collect())
+}
+
+/// `terraform init` downloads the state. Nothing less can be served instead, because a client would take it for the state.
+fn cloud_block_warning(rights: &[Right]) -> Option<String> {
+    let needed = [
+        (Right::Apply, "apply, because even `terraform plan` uploads code"),
+        (Right::ReadState, "read_state, because `terraform init` downloads the state"),
+    ];
+    let missing =
+        Vec::from_iter(needed.iter().filter(|(right, _)| !rights.contains(right)).map(|(_, why)| *why));
+    let starts_runs = rights.contains(&Right::Plan) || rights.contains(&Right::Apply);
+    (starts_runs && !missing.is_empty())
+        .then(|| format!("To use Terraform's cloud block, a viewer also needs {}.", missing.join(", and ")))
 }
 
 fn grantee_warning(grant: &Grant, Grantees { users, operators, admins }: Grantees) -> Option<String> {

@@ -19,7 +19,7 @@ pub fn missing_rights(operations: &[Operation]) -> String {
     };
     let rights = operations.iter().map(rights_for).collect::<Vec<_>>().join(" and ");
     format!(
-        "this action requires the operator role or a grant of {rights} on this workspace; your role is viewer. \
-         List your rights with `plumb access explain USER WORKSPACE`"
+        "this action requires a grant of {rights} on this workspace; your role is viewer. List your rights with \
+         `plumb access explain USER WORKSPACE`"
     )
 }

@@ -1,6 +1,6 @@
 //! SQL of grants.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use serde_json::json;
 use tokio_postgres::types::Json;
@@ -8,7 +8,7 @@ use uuid::Uuid;
 
 use super::model::{Grantees, User};
 use super::{Grant, HeldGrant, Right};
-use crate::formats::ids::{BusinessUnitId, TeamId, UserId};
+use crate::formats::ids::{BusinessUnitId, TeamId, UserId, WorkspaceId};
 use crate::platform::access::{Authority, Role};
 use crate::platform::db::{DbError, Query, Row, Tx};
 use crate::platform::selectors::Selector;
@@ -112,6 +112,19 @@ pub(super) async fn grantees(
         (row.get("id"), Grantees { users, operators, admins })
     };
     Ok(query.query(include_str!("sql/grantees.sql"), &[&ids, &unit]).await?.iter().map(read).collect())
+}
+
+// A workspace without a repository accepts uploads by default.
+const WITH_UPLOADS: &str = "
+    SELECT id FROM workspaces
+    WHERE business_unit_id = $1 AND kind = 'terraform' AND coalesce(uploads <> 'off', repo_url = '')";
+
+/// The workspaces in which Terraform's `cloud` block can start runs.
+pub(super) async fn workspaces_with_uploads(
+    query: &impl Query,
+    unit: BusinessUnitId,
+) -> Result<HashSet<WorkspaceId>, DbError> {
+    Ok(query.query(WITH_UPLOADS, &[&unit]).await?.iter().map(|row| row.get(0)).collect())
 }
 
 const COUNT: &str = "SELECT count(*) FROM grants WHERE business_unit_id = $1";

@@ -1,20 +1,23 @@
 //! Outputs. Lists omit sensitive values, which clients then request one by one.
 
 use axum::extract::State;
+use axum::http::HeaderMap;
 use plumbline_core::Deps;
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::ids::{BusinessUnitId, StateVersionId, WorkspaceId};
 use plumbline_core::platform::access::{Ctx, Permission};
-use plumbline_core::state_backend::tfstates::StateOutput;
+use plumbline_core::platform::grants::Operation;
 use plumbline_core::state_backend::tfstates::service::{self, tfe};
+use plumbline_core::state_backend::tfstates::{StateError, StateOutput};
 use serde_json::{Value, json};
 use uuid::fmt::Simple;
 
 use super::documents::{Document, Resource};
+use super::requests::CLIENT_VERSION;
 use super::{Access, Located, Route, Subject, handler, ids};
 use crate::body::Path;
 use crate::caller::Caller;
-use crate::problem::Problem;
+use crate::problem::{Problem, naming_rights};
 
 /// The type of an output.
 pub(super) const KIND: &str = "state-version-outputs";
@@ -114,11 +117,18 @@ async fn get(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<String>,
+    headers: HeaderMap,
 ) -> Result<Document, Problem> {
     let version = version_in(&id)?;
     let mut output = pick(tfe::outputs(&deps, &ctx, version, false).await?, &id)?;
     if output.sensitive {
-        output = pick(tfe::outputs(&deps, &ctx, version, true).await?, &id)?;
+        match tfe::outputs(&deps, &ctx, version, true).await {
+            Ok(outputs) => output = pick(outputs, &id)?,
+            // `terraform output` requests every sensitive value, and shows no output at all if one is refused. Other
+            // clients, such as the tfe provider, would use the null as an input.
+            Err(StateError::Access(_)) if headers.contains_key(CLIENT_VERSION) => {}
+            Err(error) => return Err(naming_rights(error, &[Operation::ReadState])),
+        }
     }
     Ok(Document::one(resource(KIND, version, &output)))
 }

@@ -11,6 +11,8 @@ use serde_json::Value;
 use crate::body::{Query, decode, invalid_field, read_within};
 use crate::problem::Problem;
 
+/// Terraform and OpenTofu send this header with both kinds of backend. API libraries do not.
+pub(super) const CLIENT_VERSION: &str = "terraform-version";
 const PAGE_SIZE_DEFAULT: usize = 20;
 const PAGE_SIZE_MAX: usize = 100;
 

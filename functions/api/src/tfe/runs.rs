@@ -17,18 +17,16 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::documents::{Document, Resource};
-use super::requests::{Input, Lenient, Params};
+use super::requests::{CLIENT_VERSION, Input, Lenient, Params};
 use super::{
     Access, Located, Route, Subject, configuration_versions, handler, ids, not_supported, phases,
     run_requests, workspaces,
 };
 use crate::body::Path;
 use crate::caller::Caller;
-use crate::problem::Problem;
+use crate::problem::{Problem, naming_rights};
 
 const STATUS_FILTER: &str = "filter[status]";
-/// Terraform and OpenTofu send this header with both kinds of backend. API libraries do not.
-const CLIENT_VERSION: &str = "terraform-version";
 
 #[rustfmt::skip]
 pub(super) fn routes() -> Vec<Route> {
@@ -55,7 +53,12 @@ async fn create(
     Located(workspace): Located,
     input: Input<run_requests::Attributes>,
 ) -> Result<Document, Problem> {
-    let id = service::remote::create(&deps, &ctx, run_requests::read(workspace, input)?).await?;
+    let request = run_requests::read(workspace, input)?;
+    // The guard has required `plan`.
+    let mut needs = vec![Operation::Apply];
+    needs.extend(request.is_auto_approved.then_some(Operation::Approve));
+    let id =
+        service::remote::create(&deps, &ctx, request).await.map_err(|error| naming_rights(error, &needs))?;
     Ok(Document::one(resource(&service::remote::get(&deps, &ctx, id).await?)).created())
 }
 
@@ -157,12 +160,13 @@ async fn cancel(
     Lenient(action): Lenient<Action>,
 ) -> Result<StatusCode, Problem> {
     let id: RunId = ids::parse(ids::RUN, &id)?;
+    let naming_apply = |error: RunError| naming_rights(error, &[Operation::Apply]);
     if !headers.contains_key(CLIENT_VERSION) {
-        service::cancel(&deps, &ctx, id, action.comment.as_deref()).await?;
+        service::cancel(&deps, &ctx, id, action.comment.as_deref()).await.map_err(naming_apply)?;
         return Ok(StatusCode::ACCEPTED);
     }
     let url = links::run(&deps.public_url, id);
-    let detail = if confirmations::interrupt(&deps, &ctx, id).await? {
+    let detail = if confirmations::interrupt(&deps, &ctx, id).await.map_err(naming_apply)? {
         format!("The run was cancelled, and nothing was applied. This error only sets the exit code.\n{url}")
     } else {
         format!("The apply continues: {url}\nTo stop it, possibly halfway, run: plumb run cancel {id}")

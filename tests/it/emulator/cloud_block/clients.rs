@@ -82,6 +82,16 @@ impl Installation {
         stored["credentials"][&self.host]["token"].as_str().unwrap().to_owned()
     }
 
+    /// Replaces the token that `login` has stored.
+    pub(super) fn store_token(&self, token: &str) {
+        let stored = json!({ "credentials": { self.host.as_str(): { "token": token } } });
+        std::fs::write(
+            self.scratch.path().join("user/.terraform.d/credentials.tfrc.json"),
+            stored.to_string(),
+        )
+        .unwrap();
+    }
+
     /// A directory for the workspace with this name, which `init` has created.
     pub(super) async fn workspace(&self, backend: Backend, name: &str) -> Directory<'_> {
         self.directory(backend, name, &format!("name = \"{name}\"")).await

@@ -53,6 +53,13 @@ async fn terraform_logs_in_plans_applies_and_reads_outputs() {
 
     let me = installation.admin.get("me").await;
     assert_eq!(web.last_run().await["approved_by"], me["id"]);
+
+    // A `plan` key cannot read the state.
+    let key = installation.admin.post("api-keys", json!({ "name": "ci", "capability": "plan" })).await;
+    installation.store_token(key["token"].as_str().unwrap());
+    let shown = web.run("output", 0).await;
+    assert!(shown.contains("size = \"small\"") && shown.contains("password = <sensitive>"), "{shown}");
+    assert!(!web.run("output -raw password", 1).await.contains("hidden-value"));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
