@@ -1,6 +1,8 @@
 //! The files that Plumbline changes in a checkout for the whole run. Git does not report them, and a plan that may read them
 //! names them.
 
+mod readers;
+
 use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::io;
@@ -14,14 +16,12 @@ use crate::child::{Output, Program};
 use crate::error::StepError;
 use crate::logs::Log;
 use crate::session::Session;
-use crate::terraform::LOCK_FILE;
+use crate::terraform::{LOCK_FILE, Terraform};
 use crate::{environment, links};
 
 /// A process runs one attempt.
 static CHANGED: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
 
-/// Signs of code that reads whole directories or configuration files.
-const READERS: [&str; 6] = ["fileset(", "source_dir", "source_path", "\"external\"", ".tf\")", ".tofu\")"];
 /// A notice's summary has room for these.
 const NAMED_FILES_MAX: usize = 5;
 /// The owners and inode numbers in Git's index change when the checkout is handed over or restored. Its top
@@ -71,17 +71,16 @@ pub(crate) async fn hide_from_git(session: &Session, log: &Log) -> Result<(), St
 }
 
 /// Names the changed files: in a notice if one of the modules may read them, otherwise in the log.
-pub(crate) fn report(session: &Session, tool: &str, modules: &[PathBuf], log: &Log) {
+pub(crate) fn report(session: &Session, terraform: &Terraform<'_>, modules: &[PathBuf], log: &Log) {
     // The copy of a linked lock file has the same content.
-    if changed().iter().all(|path| path.ends_with(LOCK_FILE)) {
+    let changed = Vec::from_iter(changed().into_iter().filter(|path| !path.ends_with(LOCK_FILE)));
+    if changed.is_empty() {
         return;
     }
-    let may_read = |directory: &PathBuf| {
-        let files = read_files(tool, directory, &session.layout.repo).unwrap_or_default().0;
-        files.iter().any(|(_, bytes)| {
-            let text = String::from_utf8_lossy(bytes);
-            READERS.iter().any(|reader| text.contains(reader))
-        })
+    let may_read = |module: &PathBuf| {
+        let files = read_files(terraform.tool_name(), module, &session.layout.repo).unwrap_or_default().0;
+        let scope = readers::Scope { root: terraform.directory(), module };
+        files.iter().any(|(_, bytes)| scope.may_read(&String::from_utf8_lossy(bytes), &changed))
     };
     let summary = format!("Plumbline changed {} in this run's checkout", names(session));
     if modules.iter().any(may_read) {

@@ -28,8 +28,8 @@ pub(crate) struct Configuration {
     pub(crate) helm: Option<Result<HelmBlock, YamlError>>,
     /// Commands at certain points of a run.
     pub(crate) hooks: Hooks,
-    /// Unknown keys, which are ignored.
-    pub(crate) warnings: Vec<String>,
+    /// Unknown keys, which are ignored, each with its line.
+    pub(crate) warnings: Vec<(String, Option<usize>)>,
 }
 
 #[derive(Deserialize)]
@@ -73,10 +73,11 @@ fn parse(text: &[u8]) -> Result<Configuration, String> {
     let root = yaml::parse(text, Dialect::Strict).map_err(|error| error.to_string())?;
     let document: Document = root.read().map_err(|error| error.to_string())?;
     let helm = root.get("helm").and_then(|block| block.read::<Option<HelmBlock>>().transpose());
-    let mut warnings: Vec<String> = root.unknown_keys(&KEYS).iter().map(ToString::to_string).collect();
+    let warning = |block: &str, key: &YamlError| (format!("{block}{}", key.problem()), key.line());
+    let mut warnings = Vec::from_iter(root.unknown_keys(&KEYS).iter().map(|key| warning("", key)));
     if let Some(terraform) = root.get("terraform") {
         warnings
-            .extend(terraform.unknown_keys(&TERRAFORM_KEYS).iter().map(|key| format!("terraform: {key}")));
+            .extend(terraform.unknown_keys(&TERRAFORM_KEYS).iter().map(|key| warning("terraform: ", key)));
     }
     hooks::check(&document.hooks)?;
     let versions = [document.terraform.and_then(|terraform| terraform.version), document.tool_version];
@@ -140,9 +141,9 @@ mod tests {
         assert_eq!(
             parse(text.as_bytes()).unwrap().warnings,
             [
-                "unknown key `tool-version`; the nearest known key is `tool_version` (line 1)",
-                "unknown key `hook`; the nearest known key is `hooks` (line 2)",
-                "terraform: unknown key `verison`; the nearest known key is `version` (line 4)",
+                ("unknown key `tool-version`; the nearest known key is `tool_version`".to_owned(), Some(1)),
+                ("unknown key `hook`; the nearest known key is `hooks`".to_owned(), Some(2)),
+                ("terraform: unknown key `verison`; the nearest known key is `version`".to_owned(), Some(4)),
             ]
         );
         for (text, part) in [

@@ -128,8 +128,12 @@ pub(crate) fn load_configuration(
     match configuration::load(directory, &session.layout.repo)? {
         Some((name, found)) => {
             log.line(&format!("Using {name}"));
-            for warning in &found.warnings {
-                log.warning(Notice::warning("ignored_setting", format!("{name}: {warning}")));
+            for (warning, line) in &found.warnings {
+                let remedy = line.map(|line| format!("Correct or remove line {line}"));
+                log.warning(Notice {
+                    remedy,
+                    ..Notice::warning("ignored_setting", format!("{name}: {warning}"))
+                });
             }
             Ok(Some(found))
         }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use plumbline_formats::notices::Notice;
+use plumbline_formats::notices::{Notice, UNUSED_SETTING};
 use plumbline_formats::protocol::RunCommand;
 use plumbline_formats::releases::{
     Action, ClaimDeletion, Evidence, Fact, History, HookObjects, LiveRelease, Manifest, Object, ObjectKey,
@@ -147,7 +147,7 @@ fn warn_of_unused(client: &Client<'_>, rendered: &Manifest, log: &Log) {
     for field in &client.ignored_fields {
         if !rendered.resources().any(|object| field.applies_to(&object.key)) {
             let summary = format!("helm.ignore_drift lists {field}, which matches no object of the release");
-            log.warning(Notice::warning("ignored_setting", summary));
+            log.warning(Notice::warning(UNUSED_SETTING, summary));
         }
     }
 }

@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use plumbline_formats::notices::Notice;
+use plumbline_formats::notices::{Notice, UNUSED_SETTING};
 use plumbline_formats::terragrunt::mocks::MARKER;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::Value;
 
+use super::arguments;
 use super::record::Role;
 use super::shim::Outputs;
 
@@ -59,6 +60,22 @@ pub(super) struct Dependencies {
 #[derive(Deserialize)]
 struct ExtraArguments {
     commands: Option<Vec<String>>,
+    arguments: Option<Vec<String>>,
+    required_var_files: Option<Vec<String>>,
+    optional_var_files: Option<Vec<String>>,
+    env_vars: Option<BTreeMap<String, IgnoredAny>>,
+}
+
+impl ExtraArguments {
+    /// Whether it sets only limits, prompts and the display.
+    fn is_inconsequential(&self) -> bool {
+        let mut given = self.arguments.clone().unwrap_or_default();
+        given.retain(|argument| argument.trim_start_matches('-') != "auto-approve");
+        arguments::sort(&given, false)
+            .is_ok_and(|kept| kept.variables.is_empty() && kept.backend_config.is_empty())
+            && self.required_var_files.iter().chain(&self.optional_var_files).all(Vec::is_empty)
+            && self.env_vars.iter().all(BTreeMap::is_empty)
+    }
 }
 
 #[derive(Deserialize)]
@@ -167,26 +184,32 @@ impl Rendered {
         let block = &self.terraform;
         let has =
             |commands: &Option<Vec<String>>, wanted: &str| commands.iter().flatten().any(|one| one == wanted);
-        let mut ignored = Vec::from_iter(block.error_hook.keys().map(|name| format!("error_hook {name:?}")));
-        ignored.extend(self.errors.map(|_| "the errors block".to_owned()));
+        let notice = |is_harmless: bool, what: &str| {
+            let code = if is_harmless { UNUSED_SETTING } else { "ignored_setting" };
+            Notice::warning(code, format!("The run ignores {what}"))
+        };
+        // Error handling acts only after a command has failed.
+        let error_hooks = block.error_hook.keys().map(|name| notice(true, &format!("error_hook {name:?}")));
+        let mut ignored = Vec::from_iter(error_hooks);
+        ignored.extend(self.errors.map(|_| notice(true, "the errors block")));
         for (name, extra) in &block.extra_arguments {
             if has(&extra.commands, command) && !has(&extra.commands, "plan") {
-                ignored.push(format!("extra_arguments {name:?}, which applies only to {command}"));
+                let what = format!("extra_arguments {name:?}, which applies only to {command}");
+                ignored.push(notice(extra.is_inconsequential(), &what));
             }
         }
         for (name, hook) in &block.after_hook {
             if hook.run_on_error == Some(true)
                 && (has(&hook.commands, command) || has(&hook.commands, "plan"))
             {
-                ignored.push(format!("run_on_error of after_hook {name:?}"));
+                ignored.push(notice(true, &format!("run_on_error of after_hook {name:?}")));
             }
         }
         let binary = Path::new(&self.terraform_binary).file_name();
         if let Some(binary) = binary.filter(|binary| *binary != tool) {
-            ignored.push(format!("terraform_binary = {binary:?}: it uses {tool}, the workspace's tool"));
+            let what = format!("terraform_binary = {binary:?}: it uses {tool}, the workspace's tool");
+            ignored.push(notice(false, &what));
         }
-        let ignored =
-            ignored.iter().map(|what| Notice::warning("ignored_setting", format!("The run ignores {what}")));
         let disabled =
             self.dependency.iter().filter(|(_, one)| !one.is_enabled() && one.mock_outputs.is_some());
         let constants = disabled.map(|(name, _)| {
@@ -194,7 +217,7 @@ impl Rendered {
                 format!("The dependency {name:?} is disabled, so its mock_outputs are applied as constants");
             Notice::warning("disabled_dependency", summary)
         });
-        ignored.chain(constants).collect()
+        ignored.into_iter().chain(constants).collect()
     }
 }
 
@@ -253,8 +276,26 @@ mod tests {
             "errors": {}, "terraform_binary": "/bin/tofu", "iam_role": "arn", "iam_assume_role_duration": 7200,
         });
         let rendered: Rendered = serde_json::from_value(rendered).unwrap();
-        assert_eq!(rendered.notices("tofu", "apply").len(), 3);
-        assert_eq!(rendered.notices("terraform", "apply").len(), 4);
+        let caveats = |tool| Vec::from_iter(rendered.notices(tool, "apply").iter().map(Notice::is_caveat));
+        assert_eq!(caveats("tofu"), [false, false, false]);
+        assert_eq!(caveats("terraform"), [false, false, false, true]);
         assert_eq!(rendered.role().unwrap().unwrap().duration_seconds, 3600);
+    }
+
+    #[test]
+    fn ignored_arguments_are_a_caveat_only_if_they_could_change_the_result() {
+        for (setting, value, is_caveat) in [
+            ("arguments", json!(["-parallelism=5", "-auto-approve", "-lock-timeout", "5m"]), false),
+            ("env_vars", json!(null), false),
+            ("arguments", json!(["-parallelism=5", "-var", "size=2"]), true),
+            ("arguments", json!(["-target=a.b"]), true),
+            ("optional_var_files", json!(["prod.tfvars"]), true),
+            ("env_vars", json!({ "AWS_REGION": "eu-west-1" }), true),
+        ] {
+            let extra = json!({ "late": { "commands": ["apply"], setting: value } });
+            let rendered = json!({ "terraform": { "extra_arguments": extra } });
+            let rendered: Rendered = serde_json::from_value(rendered).unwrap();
+            assert_eq!(rendered.notices("tofu", "apply")[0].is_caveat(), is_caveat, "{extra}");
+        }
     }
 }

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use plumbline_formats::configurations::VersionConstraint;
-use plumbline_formats::notices::Notice;
+use plumbline_formats::notices::{Notice, UNUSED_SETTING};
 use plumbline_formats::{protocol, text_files};
 use semver::Version;
 
@@ -55,7 +55,7 @@ impl Wish {
             Err(_) if VersionConstraint::parse(&text).is_some() => self.constraints.push(text),
             Err(_) if matches!(text.as_str(), "latest" | "latest-allowed" | "latest-stable") => {}
             Err(_) if text == "min-required" || text.starts_with("latest:") => {
-                log.warning(Notice::warning("ignored_setting", format!(
+                log.warning(Notice::warning(UNUSED_SETTING, format!(
                     "{file}: {text} is not supported; using the newest version that required_version allows"
                 )));
             }

@@ -34,6 +34,12 @@ pub const TERRAGRUNT_HOOK: &str = "terragrunt_hook";
 /// A `-target` address matches no resource.
 #[doc(hidden)]
 pub const UNMATCHED_TARGET: &str = "unmatched_target";
+/// A setting has no effect in a run, and that cannot change what the plan applies. Otherwise it is `ignored_setting`.
+#[doc(hidden)]
+pub const UNUSED_SETTING: &str = "unused_setting";
+/// A pull request conflicts with its target branch. The summary names only the branch and files.
+#[doc(hidden)]
+pub const MERGE_CONFLICT: &str = "merge_conflict";
 /// A warning in the step summary of an executor up to 0.2.0.
 pub const STEP_WARNING: &str = "step_warning";
 
@@ -57,7 +63,10 @@ const ADVISORIES: &[&str] = &[
     "helm_warning",
     "helm_lint",
     TERRAGRUNT_HOOK,
+    UNUSED_SETTING,
     "unused_variable",
+    "adopted_upstream_state",
+    "assumed_version",
     "no_cost_estimate",
     "assumed_region",
     "missing_archive",
@@ -94,6 +103,7 @@ pub struct Notice {
     /// Severity.
     pub severity: NoticeSeverity,
     /// One line that says what is wrong.
+    // Admins accept a notice by its code and summary, so times and line numbers belong in other fields.
     pub summary: String,
     /// The full message, redacted like a log. Null for callers who cannot read logs.
     pub detail: Option<String>,
@@ -285,6 +295,13 @@ impl Notices {
     #[doc(hidden)]
     pub fn may_hide_codes(&self) -> bool {
         self.notices_omitted > 0 && self.notices.len() >= PER_SEVERITY_MAX
+    }
+
+    /// Whether an omitted notice may have this code.
+    #[doc(hidden)]
+    pub fn may_omit(&self, code: &str) -> bool {
+        let listed = self.notices.iter().filter(|notice| notice.code == code).count();
+        self.may_hide_codes() || (self.notices_omitted > 0 && listed >= PER_CODE_MAX)
     }
 
     /// Adds another list, with the number that it omitted.
