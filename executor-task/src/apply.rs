@@ -42,7 +42,7 @@ pub(crate) struct Left {
 pub(crate) async fn run(session: &Session, left: &mut Left) -> Result<(), StepError> {
     let upstream: Arc<dyn Upstream> = Arc::new(session.callback.clone());
     let delivery = Delivery::start(Arc::clone(&upstream), &session.layout.ours);
-    let live = Live { upstream, delivery, child: Child::Run, unlock_patience: None };
+    let live = Live { upstream, delivery: delivery.clone(), child: Child::Run, unlock_patience: None };
     let proxy = terraform::start_proxy(session, Backing::Live(live)).await?;
     let Prepared { terraform, configuration, tracked, _occupied, _restored } = session
         .step(names::PREPARE, async |log, report| {
@@ -53,12 +53,13 @@ pub(crate) async fn run(session: &Session, left: &mut Left) -> Result<(), StepEr
             Ok(prepared)
         })
         .await?;
+    tracked.outputs.watch(&delivery);
     let configuration = configuration.as_ref();
     hooks::run_for(session, configuration, Point::PreApply, &terraform).await?;
     let summary = session
         .step(names::APPLY, async |log, report| {
             terraform::tell(&proxy, log);
-            let applied = apply(session, &terraform, &proxy, log, left).await;
+            let applied = apply(session, &terraform, &proxy, &tracked, log, left).await;
             report.summary = match &applied {
                 Ok(summary) => summary.clone(),
                 Err(_) => Some(summarise_touched(&left.touched)),
@@ -130,7 +131,7 @@ async fn prepare<'a>(session: &'a Session, proxy: &StateProxy, log: &Log) -> Res
     cli_config::write(session)?;
     let wish = tools::wish(&session.bundle.tool, configuration.as_ref())?;
     let terraform = Terraform::choose(session, log, directory, &wish).await?.with_record(record);
-    let tracked = Box::pin(redaction_set::complete_for_apply(session)).await?;
+    let tracked = Box::pin(redaction_set::complete_for_apply(session, &terraform)).await?;
     match reference.working_directory_sha256 {
         Some(_) => terraform.init_restored(log, proxy).await?,
         None => terraform.init(log, proxy).await?,
@@ -148,6 +149,7 @@ async fn apply(
     session: &Session,
     terraform: &Terraform<'_>,
     proxy: &StateProxy,
+    tracked: &Tracked,
     log: &Log,
     left: &mut Left,
 ) -> Result<Option<Value>, StepError> {
@@ -182,7 +184,7 @@ async fn apply(
     let delivered = proxy.close().await;
     let is_in_place = match session.extras.external {
         Some(_) => {
-            Box::pin(external::copy_applied(session, terraform, proxy, log)).await
+            Box::pin(external::copy_applied(session, terraform, proxy, &tracked.outputs, log)).await
                 && (left.touched.is_empty() || external::pulled_state(session).exists())
         }
         None => proxy.was_locked(),

@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use plumbline_formats::configurations::is_configuration_file;
+use plumbline_formats::effects::{Effects, PlanResult};
 use plumbline_formats::plans::{
-    Known, PlanDrift, PlanIndex, PlanUnreadable, find_drift, inspect_and_read_plan, unmet_requests,
+    Known, PlanDrift, PlanIndex, PlanUnreadable, Sources, examine_plan, find_drift, unmet_requests,
 };
 use plumbline_formats::protocol::{ArtifactKind, PlanDone, RunCommand};
 use plumbline_formats::runs::step_names as names;
@@ -27,8 +28,8 @@ use crate::terraform::{self, LOCK_FILE, Terraform};
 use crate::tools::{self, Wish};
 use crate::uploads::upload;
 use crate::{
-    additions, adopted_outputs, archive, checkout_changes, checkout_path, cli_config, effect, external, git,
-    module_usage, modules, outside_files, prior_state, redaction_set, restorations, upstreams,
+    additions, adopted_outputs, apply_commands, archive, checkout_changes, checkout_path, cli_config, effect,
+    external, git, module_usage, modules, outside_files, prior_state, redaction_set, restorations, upstreams,
     workspace_name,
 };
 
@@ -96,11 +97,12 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
     if let Some(effect) = &mut effect {
         effect::add_terraform(effect, session, &terraform, lock_file.as_deref())?;
     }
-    session
+    let sources = session
         .step(names::PLAN, async |log, report| {
             terraform::tell(&proxy, log);
+            let sources = apply_commands::of_terraform(session, configuration, &terraform)?;
             Box::pin(adopted_outputs::serve(session, &terraform, &modules, log)).await?;
-            checkout_changes::report(session, terraform.tool_name(), &modules, log);
+            checkout_changes::report(session, &terraform, &modules, log);
             let planned = plan(session, &terraform, &proxy, log).await;
             if matches!(planned, Err(StepError::Permanent(_))) {
                 Box::pin(upstreams::explain_failure(session, &terraform, &modules, log)).await;
@@ -109,17 +111,18 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
             if !findings.is_empty() {
                 report.summary = Some(json!({ "findings": findings }));
             }
-            Ok(())
+            Ok(sources)
         })
         .await?;
-    let mut done = session
+    let (mut done, effects) = session
         .step(names::DERIVE, async |log, _| {
             if read_lock_file(&terraform)? != lock_file {
                 return Err(StepError::Permanent(format!(
                     "{LOCK_FILE} changed while planning; the plan is not trusted"
                 )));
             }
-            let (mut done, sensitive) = derive(session, &terraform, lock_file.as_deref(), log).await?;
+            let (mut done, effects, sensitive) =
+                derive(session, &terraform, lock_file.as_deref(), sources, log).await?;
             gates.settle_scan(log).await?;
             done.effect =
                 effect.take().map(|effect| effect::finish_terraform(effect, session)).transpose()?;
@@ -138,7 +141,7 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
                 done.working_directory_sha256 =
                     Some(archive::save(session, terraform.directory(), &modules, &sensitive, log).await?);
             }
-            Ok(done)
+            Ok((done, effects))
         })
         .await?;
     let plan_json = session.layout.ours.join(REDACTED_JSON);
@@ -147,7 +150,16 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
     gates.cost(&plan_json).await?;
     let told = gates.finish().await?;
     (done.gates, done.gates_sha256) = (told.results, told.sha256);
-    session.callback.tell(Method::POST, "plan/complete", &done).await
+    report(session, done, effects).await
+}
+
+/// Ends the phase of any kind of plan. An older server takes the plan without its effects.
+pub(crate) async fn report(session: &Session, done: PlanDone, effects: Effects) -> Result<(), StepError> {
+    let result = PlanResult { done, effects: Some(effects) };
+    if session.callback.tell_if_served(Method::POST, "plan/result", &result).await? {
+        return Ok(());
+    }
+    session.callback.tell(Method::POST, "plan/complete", &result.done).await
 }
 
 /// What `init` leaves for the plan.
@@ -180,7 +192,7 @@ async fn initialize(
         prepared = Some(prepare().await?);
     }
     // `init` reads no shared outputs, so it need not wait for their values.
-    let shared = Box::pin(redaction_set::add_shared(session, searched));
+    let shared = Box::pin(redaction_set::add_shared(session, terraform, searched));
     let (initialized, shared) = tokio::join!(terraform.init(log, &proxy), shared);
     shared.and(initialized)?;
     Box::pin(redaction_set::add_decrypted(session, terraform, &proxy, log)).await?;
@@ -333,8 +345,9 @@ async fn derive(
     session: &Session,
     terraform: &Terraform<'_>,
     lock_file: Option<&[u8]>,
+    sources: Sources,
     log: &Log,
-) -> Result<(PlanDone, BTreeSet<String>), StepError> {
+) -> Result<(PlanDone, Effects, BTreeSet<String>), StepError> {
     let layout = &session.layout;
     let plan = layout.given.join(PLAN_NAME);
     let copied = copy_left_by_child(&layout.made.join(PLAN_NAME), &plan);
@@ -357,18 +370,18 @@ async fn derive(
     let add_sensitive = |plan: &Value| sensitive = redaction_set::add_planned(session, plan);
     // Not `try_join`: the plan is published also if its upstream outputs fail the run.
     let (done, reported, restored, lock_file, checked) = tokio::join!(
-        Box::pin(publish(session, &plan, &json, add_sensitive, log)),
+        Box::pin(publish(session, &plan, &json, sources, add_sensitive, log)),
         Box::pin(additions::report(session, terraform.tool_name(), &directory, &json)),
         Box::pin(restorations::report(session, &json)),
         Box::pin(upload_lock_file(session, lock_file)),
         Box::pin(upstreams::check(session, &json, log)),
     );
-    let mut done = done?;
+    let (mut done, effects) = done?;
     external::bind_plan(&plan, &mut done)?;
     done.lock_file_sha256 = lock_file?.map(|found| found.sha256);
     reported.and(restored).and(checked)?;
     check_requests(session, &json, log)?;
-    Ok((done, sensitive))
+    Ok((done, effects, sensitive))
 }
 
 /// Fails if a requested replacement is not planned: an apply would pass for the rotation of a key that is still in use.
@@ -397,16 +410,17 @@ pub(crate) async fn publish(
     session: &Session,
     plan: &Path,
     json: &[u8],
+    sources: Sources,
     inspect: impl FnOnce(&Value),
     log: &Log,
-) -> Result<PlanDone, StepError> {
+) -> Result<(PlanDone, Effects), StepError> {
     let at = |name: &str| session.layout.ours.join(name);
     let mut lists_drift = false;
     let inspect = |parsed: &Value| {
         lists_drift = parsed["resource_drift"].as_array().is_some_and(|entries| !entries.is_empty());
         inspect(parsed);
     };
-    let (mut views, drift) = redact(session, json, inspect, at)?;
+    let (mut views, effects, drift) = redact(session, json, sources, inspect, at)?;
     // OpenTofu and older versions of Terraform do not report whether the refresh changes the state.
     if session.bundle.options.refresh_only {
         views.summary.applyable.get_or_insert(lists_drift);
@@ -421,7 +435,7 @@ pub(crate) async fn publish(
         send(ArtifactKind::PlanText, "plan.txt"),
     )?;
     log.line(&format!("Plan sha256 {}", plan_file.sha256));
-    Ok(PlanDone {
+    let done = PlanDone {
         plan_sha256: plan_file.sha256,
         plan_json_sha256: plan_json.sha256,
         lock_file_sha256: None,
@@ -434,7 +448,8 @@ pub(crate) async fn publish(
         gates_sha256: None,
         effect: None,
         drift,
-    })
+    };
+    Ok((done, effects))
 }
 
 /// What was read before any provider ran: `show` runs providers too, and they could change the file once more.
@@ -446,13 +461,14 @@ async fn upload_lock_file(session: &Session, lock_file: Option<&[u8]>) -> Result
 }
 
 /// Writes what people may see of the plan: its JSON, views and text without what is sensitive. A plan that cannot be read
-/// cannot be redacted either, so there is none then. Returns the findings of a drift check too.
+/// cannot be redacted either, so there is none then. Also returns its effects, and a drift check's findings.
 fn redact(
     session: &Session,
     json: &[u8],
+    sources: Sources,
     inspect: impl FnOnce(&Value),
     at: impl Fn(&str) -> PathBuf,
-) -> Result<(PlanIndex, Option<PlanDrift>), StepError> {
+) -> Result<(PlanIndex, Effects, Option<PlanDrift>), StepError> {
     let failed = || StepError::machine("failed to redact the plan");
     let secret = session.bundle.variables.iter().filter(|variable| variable.is_secret);
     let inputs = crate::environment::inputs(&session.bundle).filter(|(_, variable)| variable.is_secret);
@@ -460,13 +476,14 @@ fn redact(
         secret.map(|variable| variable.key.as_str()).chain(inputs.map(|(name, _)| name)).collect();
     let scrub = |text: &str| session.secrets.redact_text(text);
     let unreadable = |error: PlanUnreadable| StepError::Permanent(format!("terraform show -json: {error}"));
-    let plan = inspect_and_read_plan(json, Known { variables: &variables, scrub: &scrub }, inspect)
-        .map_err(unreadable)?;
+    let (plan, effects) =
+        examine_plan(json, Known { variables: &variables, scrub: &scrub }, sources, inspect)
+            .map_err(unreadable)?;
     let is_drift_check = session.bundle.command == RunCommand::Drift;
     let drift = is_drift_check.then(|| find_drift(json, &scrub)).transpose().map_err(unreadable)?;
     std::fs::write(at(REDACTED_JSON), plan.json).map_err(failed())?;
     std::fs::write(at("plan.views"), plan.book.bytes).map_err(failed())?;
     let text = std::fs::read(at(RAW_TEXT)).map_err(failed())?;
     std::fs::write(at("plan.txt"), session.secrets.redact(&text)).map_err(failed())?;
-    Ok((plan.book.index, drift))
+    Ok((plan.book.index, effects, drift))
 }

@@ -19,14 +19,19 @@ use crate::error::StepError;
 use crate::log_redaction::occurring_in;
 use crate::logs::Log;
 use crate::plan::unread;
+use crate::redacted_outputs::OutputReporter;
 use crate::session::Session;
 use crate::terraform::Terraform;
 
 /// Digests in one request.
 const REPORTED_MAX: usize = 5_000;
 
-/// The values that the server may keep for later runs of the workspace.
-pub(crate) struct Tracked(BTreeSet<String>);
+/// The secrets that reach a state from outside.
+pub(crate) struct Tracked {
+    /// The values that the server may keep for later runs of the workspace.
+    values: BTreeSet<String>,
+    pub(crate) outputs: OutputReporter,
+}
 
 /// Adds the sensitive values of the variables and the prior state, and returns the state. Call it before `init`.
 pub(crate) fn add_own(session: &Session, state: Option<&Path>) -> Result<Option<Vec<u8>>, StepError> {
@@ -38,19 +43,25 @@ pub(crate) fn add_own(session: &Session, state: Option<&Path>) -> Result<Option<
     Ok(state)
 }
 
-/// Adds the sensitive values of shared outputs, and reports which values the prior state contains. Call it before
-/// Terraform plans or applies.
-pub(crate) async fn add_shared(session: &Session, state: Option<Vec<u8>>) -> Result<Tracked, StepError> {
+/// Adds the sensitive values of shared outputs, and reports which values the prior state and its outputs contain. Call it
+/// before Terraform plans or applies.
+pub(crate) async fn add_shared(
+    session: &Session,
+    terraform: &Terraform<'_>,
+    state: Option<Vec<u8>>,
+) -> Result<Tracked, StepError> {
     let shared: SharedSecrets =
         session.callback.post_if_served("secrets/shared", &()).await?.unwrap_or_default();
     let mut values = BTreeSet::from_iter(shared.secrets);
     session.secrets.add_many(&values);
     values.extend(of_variables(session).into_iter().chain(session.bundle.secrets.iter().cloned()));
-    let tracked = Tracked(values);
+    let of_terragrunt = terraform.record().into_iter().flat_map(|record| &record.secrets);
+    let outputs = OutputReporter::new(session, values.iter().chain(of_terragrunt));
     if let Some(state) = state {
-        tracked.report(session, &state, false).await?;
+        report(session, &values, &state, false).await?;
+        outputs.report(&state).await?;
     }
-    Ok(tracked)
+    Ok(Tracked { values, outputs })
 }
 
 /// Repeats [`add_own`] and [`add_shared`] for a state that OpenTofu encrypts, in which they found nothing. Call it after
@@ -63,7 +74,7 @@ pub(crate) async fn add_decrypted(
 ) -> Result<(), StepError> {
     let Some(path) = encryption::decrypt_state(session, terraform, proxy, log).await? else { return Ok(()) };
     let state = add_own(session, Some(&path))?;
-    add_shared(session, state).await.map(drop)
+    add_shared(session, terraform, state).await.map(drop)
 }
 
 fn of_variables(session: &Session) -> BTreeSet<String> {
@@ -78,13 +89,16 @@ pub(crate) fn add_planned(session: &Session, plan: &Value) -> BTreeSet<String> {
 }
 
 /// [`add_own`] and [`add_shared`] for an apply, which has no pinned state.
-pub(crate) async fn complete_for_apply(session: &Session) -> Result<Tracked, StepError> {
+pub(crate) async fn complete_for_apply(
+    session: &Session,
+    terraform: &Terraform<'_>,
+) -> Result<Tracked, StepError> {
     let file = temporary_file(session)?;
     // `external::inspect` adds an external state, after `init`.
     let exists = session.extras.external.is_none()
         && plumbline_state_proxy::download(&session.callback, &file).await.map_err(unread)?;
     let state = add_own(session, exists.then_some(&*file))?;
-    add_shared(session, state).await
+    add_shared(session, terraform, state).await
 }
 
 /// Adds the sensitive values of the state that the apply stored.
@@ -112,34 +126,39 @@ async fn download_state(session: &Session) -> Result<Option<Vec<u8>>, StepError>
 impl Tracked {
     /// Reports which values the state still contains after a successful apply.
     pub(crate) async fn settle(&self, session: &Session) -> Result<(), StepError> {
-        if self.0.is_empty() {
+        if self.values.is_empty() {
             return Ok(());
         }
         let Some(state) = download_state(session).await? else { return Ok(()) };
         // A resource that was not refreshed may hold a value that a failed apply deployed and did not record.
         let options = &session.bundle.options;
         let is_refreshed = options.targets.is_empty() && options.refresh != Some(false);
-        self.report(session, &state, is_refreshed && secrets_in_state(&state).is_some()).await
+        report(session, &self.values, &state, is_refreshed && secrets_in_state(&state).is_some()).await
     }
+}
 
-    async fn report(&self, session: &Session, state: &[u8], is_complete: bool) -> Result<(), StepError> {
-        let present = occurring_in(&self.0, state);
-        for values in Vec::from_iter(&self.0).chunks(REPORTED_MAX) {
-            let mut report = DeployedSecrets::default();
-            for value in values {
-                let digest = Sha256Digest::of(value.as_bytes());
-                if present.contains(value.as_str()) {
-                    report.present.push(digest);
-                } else if is_complete {
-                    report.absent.push(digest);
-                }
-            }
-            if !report.present.is_empty() || !report.absent.is_empty() {
-                session.callback.post_if_served::<_, ()>("secrets/deployed", &report).await?;
+async fn report(
+    session: &Session,
+    tracked: &BTreeSet<String>,
+    state: &[u8],
+    is_complete: bool,
+) -> Result<(), StepError> {
+    let present = occurring_in(tracked, state);
+    for values in Vec::from_iter(tracked).chunks(REPORTED_MAX) {
+        let mut report = DeployedSecrets::default();
+        for value in values {
+            let digest = Sha256Digest::of(value.as_bytes());
+            if present.contains(value.as_str()) {
+                report.present.push(digest);
+            } else if is_complete {
+                report.absent.push(digest);
             }
         }
-        Ok(())
+        if !report.present.is_empty() || !report.absent.is_empty() {
+            session.callback.post_if_served::<_, ()>("secrets/deployed", &report).await?;
+        }
     }
+    Ok(())
 }
 
 /// Reports which values a Helm release has: the installed ones in a plan, and the new ones after a successful apply.
@@ -147,7 +166,7 @@ pub(crate) async fn report_release(session: &Session, values: &Value) -> Result<
     let bundle = &session.bundle;
     let mut tracked = secrets_in_variables(bundle.variables.iter().filter(|one| helm::is_value(&one.key)));
     tracked.extend(bundle.secrets.iter().cloned());
-    Tracked(tracked).report(session, values.to_string().as_bytes(), bundle.phase == RunPhase::Apply).await
+    report(session, &tracked, values.to_string().as_bytes(), bundle.phase == RunPhase::Apply).await
 }
 
 /// A path that the child cannot read. The file is deleted when the path is dropped.

@@ -17,6 +17,7 @@ use super::backend;
 use crate::child::Output;
 use crate::error::StepError;
 use crate::logs::Log;
+use crate::redacted_outputs::OutputReporter;
 use crate::redaction_set;
 use crate::session::Session;
 use crate::terraform::Terraform;
@@ -63,7 +64,7 @@ pub(crate) async fn inspect(
     let report = pull(session, terraform, proxy, log).await?;
     if report.tfstate.is_some() {
         let state = redaction_set::add_own(session, Some(&pulled_state(session)))?;
-        Box::pin(redaction_set::add_shared(session, state)).await?;
+        Box::pin(redaction_set::add_shared(session, terraform, state)).await?;
     }
     INSPECTED
         .get_or_init(|| report.tfstate.as_ref().map(|tfstate| (tfstate.lineage.clone(), tfstate.serial)));
@@ -96,12 +97,19 @@ pub(crate) async fn copy_applied(
     session: &Session,
     terraform: &Terraform<'_>,
     proxy: &StateProxy,
+    outputs: &OutputReporter,
     log: &Log,
 ) -> bool {
     if session.stop.is_fenced() {
         return false;
     }
-    let copied = async { send(session, &pull(session, terraform, proxy, log).await?, log).await };
+    let copied = async {
+        let report = pull(session, terraform, proxy, log).await?;
+        if let Some(tfstate) = &report.tfstate {
+            outputs.clone().report_file(pulled_state(session), tfstate.sha256).await;
+        }
+        send(session, &report, log).await
+    };
     let why = match Box::pin(copied).await {
         Ok(None) => return true,
         Ok(Some(problem)) => problem.summary,

@@ -6,6 +6,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use plumbline_formats::digest::Sha256Digest;
+use plumbline_formats::effects::ApplyCommand;
 use plumbline_formats::protocol::Variable;
 use plumbline_formats::variables::environment::INPUT_PREFIX;
 use serde::{Deserialize, Serialize};
@@ -48,7 +49,7 @@ pub(crate) struct Record {
     /// Of the prepared files, if the plan has an effect digest.
     pub(super) files_sha256: Option<Sha256Digest>,
     /// Values to redact that the apply cannot find itself.
-    pub(super) secrets: BTreeSet<String>,
+    pub(crate) secrets: BTreeSet<String>,
 }
 
 /// `iam_role`.
@@ -68,6 +69,11 @@ impl Record {
     /// Whether Terragrunt has hooks at this point.
     pub(crate) fn has_hooks(&self, point: Point) -> bool {
         self.hooks.iter().any(|hook| hook.point == point)
+    }
+
+    /// The hooks that run with the apply.
+    pub(crate) fn apply_commands(&self) -> impl Iterator<Item = ApplyCommand> {
+        self.hooks.iter().filter_map(Hook::apply_command)
     }
 
     /// The files of `-var-file`, in order.

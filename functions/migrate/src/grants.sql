@@ -211,6 +211,8 @@ GRANT SELECT (author) ON pull_requests TO plumbline_callback;
 -- The redaction set: earlier secret values, and who shares outputs. The reconciler expires and re-encrypts the values.
 GRANT SELECT, INSERT, UPDATE (unseen_since), DELETE ON deployed_secrets TO plumbline_callback;
 GRANT SELECT ON state_consumers TO plumbline_callback;
+GRANT INSERT, UPDATE (plain_in) ON redacted_outputs TO plumbline_callback;
+GRANT SELECT ON redacted_outputs TO plumbline_api, plumbline_tfstate, plumbline_callback, plumbline_worker, plumbline_reconciler;
 GRANT SELECT, UPDATE (value_sealed), DELETE ON deployed_secrets TO plumbline_reconciler;
 -- To mask them in the attributes of a resource.
 GRANT SELECT ON deployed_secrets TO plumbline_api;
@@ -352,7 +354,7 @@ GRANT SELECT ON repositories, deliveries, pull_requests, pull_request_workspaces
     TO plumbline_api, plumbline_worker, plumbline_reconciler, plumbline_outbound;
 GRANT INSERT, UPDATE ON repositories TO plumbline_api, plumbline_reconciler;
 GRANT UPDATE (branches, pull_requests_since, pull_requests_etag, unannounced_at, sync_version, attempted_at, synced_at, last_error,
-    key, url, version, show_diffs, awaits_visibility, forge_id) ON repositories TO plumbline_worker;
+    key, url, version, show_diffs, awaits_visibility, forge_id, last_error_code) ON repositories TO plumbline_worker;
 GRANT UPDATE (verdict, reason) ON deliveries TO plumbline_worker, plumbline_reconciler;
 GRANT DELETE ON deliveries TO plumbline_reconciler;
 GRANT INSERT, UPDATE ON pull_requests TO plumbline_worker, plumbline_reconciler;
@@ -395,12 +397,14 @@ GRANT UPDATE (is_acknowledged) ON pull_request_commands TO plumbline_outbound;
 GRANT UPDATE (paused_until, polls_held_until) ON git_credentials TO plumbline_outbound;
 -- callback queues the reports of the runs it advances, and withholds API credentials from executors.
 GRANT SELECT ON pull_request_workspaces TO plumbline_callback;
-GRANT SELECT (id, status, number) ON pull_requests TO plumbline_callback;
+GRANT SELECT (id, status, number, base_branch) ON pull_requests TO plumbline_callback;
 GRANT SELECT (business_unit_id, api_credential_id) ON repositories TO plumbline_callback;
 
 -- Auto-apply. callback decides when it stores a plan, and needs the approval rules and the last sync of the branch.
 GRANT SELECT, INSERT, UPDATE, DELETE ON auto_apply_rules TO plumbline_api;
 GRANT SELECT ON auto_apply_rules, approval_rules TO plumbline_callback;
+GRANT SELECT, INSERT, DELETE ON accepted_notices TO plumbline_api;
+GRANT SELECT ON accepted_notices TO plumbline_callback, plumbline_worker, plumbline_reconciler;
 -- Whether the user or API key that started a run can still apply.
 GRANT SELECT (id, is_superadmin, disabled_at) ON users TO plumbline_callback;
 GRANT SELECT (id, revoked_at) ON api_keys TO plumbline_callback;
@@ -418,7 +422,7 @@ GRANT SELECT (business_unit_id, subscription_id, oidc_audience) ON azure_subscri
 GRANT SELECT (business_unit_id, project_id, workload_identity_provider) ON gcp_projects TO plumbline_drift;
 GRANT SELECT (business_unit_id, key, value, is_set) ON unit_config TO plumbline_drift;
 GRANT SELECT ON workspaces, state_indexes, inventory_counts, drift_reports TO plumbline_drift;
-GRANT SELECT (business_unit_id, workspace_id, command, next_due_at) ON schedules TO plumbline_drift, plumbline_worker;
+GRANT SELECT (business_unit_id, workspace_id, command, next_due_at, grantee_id) ON schedules TO plumbline_drift, plumbline_worker;
 GRANT SELECT (id, business_unit_id, workspace_id, command, status) ON runs TO plumbline_drift;
 GRANT SELECT (business_unit_id, workspace_id, head_version_id, head_resource_count, lock_id) ON tfstates TO plumbline_drift;
 GRANT SELECT (id, business_unit_id, subject_id, dedupe_key, status), INSERT, UPDATE (dedupe_key) ON tasks TO plumbline_drift;
@@ -441,7 +445,7 @@ GRANT SELECT, INSERT, UPDATE ON drift_reports TO plumbline_api, plumbline_callba
 GRANT SELECT ON drift_findings TO plumbline_worker, plumbline_reconciler;
 -- api clears a report when unlocking a workspace completes an apply without changes.
 GRANT SELECT, INSERT, UPDATE, DELETE ON drift_findings TO plumbline_api, plumbline_callback;
-GRANT SELECT (branch) ON runs TO plumbline_drift;
+GRANT SELECT (branch, completed_at) ON runs TO plumbline_drift;
 GRANT SELECT, INSERT, UPDATE, DELETE ON drift_additions
     TO plumbline_api, plumbline_callback, plumbline_worker, plumbline_reconciler;
 GRANT SELECT ON run_additions, managed_members, drift_acceptances
@@ -487,6 +491,10 @@ GRANT UPDATE (state_mode, backend_config, wrapper, unaccepted_run_id, version, u
 -- Grants to teams and users. The state backend, comment commands and votes read them.
 GRANT SELECT, INSERT, UPDATE, DELETE ON grants TO plumbline_api;
 GRANT SELECT ON grants, team_members TO plumbline_tfstate, plumbline_worker, plumbline_reconciler;
+
+-- Imports and proposals audit the rules that cover a new workspace.
+GRANT SELECT (id, business_unit_id, name, selector) ON auto_apply_rules, drift_repair_rules
+    TO plumbline_outbound, plumbline_worker, plumbline_reconciler;
 
 -- The daily samples behind the estate's charts.
 GRANT SELECT ON estate_samples TO plumbline_api;

@@ -57,6 +57,7 @@ const ROUTES: &[Route] = &[
     route("POST", "/plan-keys", Takes::Nothing),
     route("POST", "/secrets/shared", Takes::Nothing),
     route("POST", "/secrets/deployed", json_with(&[], &[])),
+    route("POST", "/secrets/outputs", json_with(&[], &[])),
     route("POST", "/adopted-outputs", json_with(&[], &[])),
     route("POST", "/adopted-upstreams", json_with(&[], &[])),
     route("POST", "/external-state", json_with(&["tfstate"], &[])),
@@ -88,6 +89,7 @@ const ROUTES: &[Route] = &[
             &[],
         ),
     ),
+    route("POST", "/plan/result", json_with(&["effects"], &["effects"])),
     route("POST", "/apply/begin", json_with(&[], &[])),
     route("POST", "/apply/touched", json_with(&[], &[])),
     route("POST", "/apply/progress", json_with(&["result"], &[])),
@@ -126,6 +128,7 @@ impl Route {
             "/module-credential" => json!({ "repo_url": "https://git.example.com/org/modules.git" }),
             "/release" => json!({ "namespace": "shop", "name": "web" }),
             "/secrets/deployed" => json!({ "present": [digest], "absent": [] }),
+            "/secrets/outputs" => json!({ "tfstate_sha256": digest, "names": [] }),
             "/adopted-outputs" => json!({ "backends": ["s3"] }),
             "/upstream-unit" => json!({ "directory": "live/vpc" }),
             "/adopted-upstreams" => json!({ "locations": ["s3 (bucket=b)"] }),
@@ -148,6 +151,9 @@ impl Route {
                                         "gates": [], "gates_sha256": digest,
                                         "lock_file_sha256": digest, "base_lineage": "l", "base_serial": 1,
                                         "summary": plumbline_core::delivery::runs::PlanSummary::default() }),
+            "/plan/result" => {
+                json!({ "done": { "plan_sha256": digest, "plan_json_sha256": digest }, "effects": {} })
+            }
             "/apply/begin" => json!({ "plan_sha256": digest }),
             "/apply/complete" => json!({ "summary": {} }),
             "/apply/touched" => json!({ "resources": [{ "address": "a", "action": "create", "id": "i" }] }),

@@ -147,6 +147,9 @@ async fn no_current_earlier_shared_or_stored_secret_appears_in_any_output() {
         .await;
     stage.rotate(1).await;
     session.apply(&stage.app).await;
+    let served = session.get(&format!("workspaces/{}/outputs", stage.app)).await;
+    let upstream = served["items"].as_array().unwrap().iter().find(|one| one["name"] == "upstream");
+    assert_eq!(upstream.unwrap()["withheld"], "sensitive", "{served}");
 
     stage.terminal.ok("plumb var delete deleted --workspace app").await;
     stage.rotate(2).await;

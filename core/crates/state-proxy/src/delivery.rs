@@ -6,9 +6,11 @@
 use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
+use futures::future::BoxFuture;
+use plumbline_formats::digest::Sha256Digest;
 use tokio::sync::{Notify, watch};
 
 use crate::digests::Digests;
@@ -40,8 +42,11 @@ struct Progress {
     refused: Option<String>,
 }
 
+type BeforeSend = Box<dyn Fn(PathBuf, Sha256Digest) -> BoxFuture<'static, ()> + Send + Sync>;
+
 struct Shared {
     upstream: Arc<dyn Upstream>,
+    before_send: OnceLock<BeforeSend>,
     directory: PathBuf,
     queue: Mutex<Queue>,
     more: Notify,
@@ -74,6 +79,7 @@ impl Delivery {
     pub fn start(upstream: Arc<dyn Upstream>, directory: &Path) -> Self {
         let shared = Shared {
             upstream,
+            before_send: OnceLock::new(),
             directory: directory.to_owned(),
             queue: Mutex::default(),
             more: Notify::new(),
@@ -82,6 +88,15 @@ impl Delivery {
         let delivery = Self { shared: Arc::new(shared) };
         tokio::spawn(send_all(delivery.clone()));
         delivery
+    }
+
+    /// Awaits `action` with the path and digest of each body before it is sent. Only the first action is kept.
+    #[doc(hidden)]
+    pub fn before_send(
+        &self,
+        action: impl Fn(PathBuf, Sha256Digest) -> BoxFuture<'static, ()> + Send + Sync + 'static,
+    ) {
+        self.shared.before_send.get_or_init(|| Box::new(action));
     }
 
     /// A fresh file for a body. Nothing counts as settled until it is delivered or dropped.
@@ -177,6 +192,9 @@ async fn send_all(delivery: Delivery) {
             delivery.shared.more.notified().await;
             continue;
         };
+        if let Some(action) = delivery.shared.before_send.get() {
+            action(next.path.clone(), next.digests.sha256).await;
+        }
         let result = send(&*delivery.shared.upstream, &next).await;
         // Before terraform is told: what lies here is what the control plane does not have.
         match &result {

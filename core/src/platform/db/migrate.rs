@@ -125,6 +125,13 @@ migrations! {
     1150 "terraform_logins";
     1151 "module_registry";
     1152 "module_usage";
+    1153 "plan_effects";
+    1154 "deployments";
+    1155 "auto_apply_limits";
+    1156 "approval_rule_selectors";
+    1157 "former_workspace_names";
+    1158 "redacted_outputs";
+    1159 "repository_error_codes";
 }
 
 const CREATE_TABLE: &str = "

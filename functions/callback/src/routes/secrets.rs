@@ -6,7 +6,7 @@ use plumbline_api::body::Body;
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
 use plumbline_core::delivery::runs::service::secrets;
-use plumbline_core::formats::protocol::{DeployedSecrets, SharedSecrets};
+use plumbline_core::formats::protocol::{DeployedSecrets, RedactedOutputs, SharedSecrets};
 
 use crate::caller::Attempt;
 
@@ -23,4 +23,12 @@ pub(crate) async fn deployed(
     Body(report): Body<DeployedSecrets>,
 ) -> Result<Json<()>, Problem> {
     Ok(Json(secrets::report(&deps, &caller, &report).await?))
+}
+
+pub(crate) async fn outputs(
+    State(deps): State<Deps>,
+    Attempt(caller): Attempt,
+    Body(report): Body<RedactedOutputs>,
+) -> Result<Json<()>, Problem> {
+    Ok(Json(secrets::report_outputs(&deps, &caller, &report).await?))
 }

@@ -174,6 +174,8 @@ pub(super) async fn executor_request(stage: &AuditFixture, method: &str, path: &
         "release" => of(&executor, unit, method, below).with(json!({ "namespace": "shop", "name": "web" })),
         "plan-keys" | "secrets/shared" => of(&executor, unit, method, below),
         "secrets/deployed" => of(&executor, unit, method, below).with(json!({ "present": [], "absent": [] })),
+        "secrets/outputs" => of(&executor, unit, method, below)
+            .with(json!({ "tfstate_sha256": Sha256Digest::of(b"state"), "names": ["url"] })),
         "adopted-outputs" => of(&executor, unit, method, below).with(json!({ "backends": [] })),
         "upstream-unit" => of(&executor, unit, method, below).with(json!({ "directory": "live/vpc" })),
         "adopted-upstreams" => of(&executor, unit, method, below).with(json!({ "locations": [] })),
@@ -329,6 +331,9 @@ async fn plan(stage: &AuditFixture, unit: &Unit, method: &str, below: &str) -> R
             (below.to_owned(), json!({ "gates": results, "gates_sha256": sha256 }))
         }
         "plan/complete" => (below.to_owned(), stage.finished_plan(&executor).await),
+        "plan/result" => {
+            (below.to_owned(), json!({ "done": stage.finished_plan(&executor).await, "effects": {} }))
+        }
         "code" => (below.to_owned(), json!({ "other_paths": [] })),
         "steps/{position}" => ("steps/1".into(), json!({ "status": "running" })),
         "steps/{position}/log" => ("steps/1/log?offset=0".into(), json!("a line")),

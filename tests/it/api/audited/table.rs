@@ -66,6 +66,8 @@ const AUTO_APPLY_CREATE: &str = "auto_apply_rule.create";
 const AUTO_APPLY_DELETE: &str = "auto_apply_rule.delete";
 const AUTO_APPLY_UPDATE: &str = "auto_apply_rule.update";
 const APPROVAL_RULE_UPDATE: &str = "approval_rule.update";
+const NOTICE_ACCEPT: &str = "notice.accept";
+const NOTICE_REVOKE: &str = "notice.revoke";
 const DRIFT_ACCEPT: &str = "drift.accept";
 const HOST_ALIAS_CREATE: &str = "host_alias.create";
 const HOST_ALIAS_DELETE: &str = "host_alias.delete";
@@ -107,6 +109,9 @@ macro_rules! rows {
 
 #[rustfmt::skip]
 rows! {
+    "GET /api/v1/accepted-notices"                                     nothing NAMES;
+    "POST /api/v1/accepted-notices"                                    named NOTICE_ACCEPT;
+    "DELETE /api/v1/accepted-notices/{id}"                             named NOTICE_REVOKE;
     "POST /api/v1/admin/after-restore"                                 platform InstallationAfterRestore;
     "GET /api/v1/admin/executor-startup"                               nothing NAMES;
     "POST /api/v1/admin/pause"                                         platform InstallationPause;
@@ -377,6 +382,7 @@ rows! {
     "POST /api/v1/runs/{id}/promote"                                   unit RunTrigger;
     "POST /api/v1/runs/{id}/release"                                   unit RunRelease;
     "POST /api/v1/runs/{id}/repeat"                                    unit RunTrigger;
+    "GET /api/v1/runs/{id}/review"                                     nothing RUNS;
     "GET /api/v1/runs/{id}/steps"                                      nothing RUNS;
     "GET /api/v1/runs/{id}/unrecorded-resources"                       unit RunRead;
     "GET /api/v1/runs/{id}/variables"                                  nothing NAMES;
@@ -525,6 +531,7 @@ rows! {
     "POST /executor/v1/plan-keys"                                      nothing OF_THE_RUN;
     "POST /executor/v1/secrets/shared"                                 nothing OF_THE_RUN;
     "POST /executor/v1/secrets/deployed"                               nothing PROGRESS;
+    "POST /executor/v1/secrets/outputs"                                nothing PROGRESS;
     "POST /executor/v1/adopted-outputs"                                nothing OF_THE_RUN;
     "POST /executor/v1/adopted-upstreams"                              nothing OF_THE_RUN;
     "POST /executor/v1/upstream-unit"                                  nothing OF_THE_RUN;
@@ -543,6 +550,7 @@ rows! {
     "PUT /executor/v1/plan/additions"                                  nothing PROGRESS;
     "POST /executor/v1/plan/blocked"                                   system RunEnd;
     "POST /executor/v1/plan/complete"                                  system RunPlanned;
+    "POST /executor/v1/plan/result"                                    system RunPlanned;
     "PUT /executor/v1/plan/usage"                                      nothing PROGRESS;
     "PUT /executor/v1/plan/restoration"                                nothing PROGRESS;
     "POST /executor/v1/apply/begin"                                    system RunApplyBegin;

@@ -3,12 +3,13 @@
 use axum::body::Body;
 use http::{Request, StatusCode, header};
 use lambda_http::request::RequestContext;
+use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::platform::access::Role;
 use serde_json::{Value, json};
 
 use super::{Tfe, refusal};
 use crate::executors::{FakeExecutor, NO_CHANGES};
-use crate::store::state_client::Backend;
+use crate::store::state_client::{Backend, state};
 use crate::world::post;
 
 const BY_NAME: &str = "/organizations/default/workspaces/net";
@@ -68,6 +69,104 @@ async fn outputs_are_listed_whole_and_a_sensitive_value_needs_the_right_to_read_
         assert_eq!(workspace["included"][1]["attributes"]["output-type"], "array");
     }
     assert_eq!(backend.audited().await.iter().filter(|action| *action == "state.read").count(), 2);
+}
+
+#[tokio::test]
+async fn without_read_state_terraform_gets_a_sensitive_output_without_its_value_and_no_state() {
+    let backend = Backend::start().await;
+    write(&backend, 1, "a", "hunter2-hunter2").await;
+    let token = backend.plane.user(Role::Viewer).await;
+    backend.grant_to(&token, &["apply"], json!({ "names": ["net"] })).await;
+    let applier = Tfe::new(&backend.plane, &token);
+    let password = path_of(&applier.get(&by_id(&backend, "/current-state-version-outputs")).await["data"][0]);
+    let version = applier.get(&by_id(&backend, "/current-state-version")).await;
+    let download = format!("/state-versions/{}/download", version["data"]["id"].as_str().unwrap());
+    let as_terraform = async |path: &str| {
+        let request = Request::get(format!("/api/v2{path}")).header("terraform-version", "1.11.4");
+        let request = request.header(header::AUTHORIZATION, format!("Bearer {token}"));
+        crate::plane::read(backend.plane.send(request.body(Body::empty()).unwrap()).await).await
+    };
+
+    let (status, _, output) = as_terraform(&password).await;
+    let shown = ["sensitive", "value"].map(|name| &output["data"]["attributes"][name]);
+    assert_eq!((status, json!(shown)), (StatusCode::OK, json!([true, null])));
+
+    let of_api = backend
+        .call_as(
+            &token,
+            "GET",
+            &format!("workspaces/{}/outputs?sensitive=true", backend.workspace),
+            Value::Null,
+        )
+        .await
+        .1;
+    let of_library = applier.call("GET", &password, Value::Null).await.2;
+    let of_http = backend.send_as(&token, "GET", &backend.path(), "").await.2;
+    let of_init = as_terraform(&download).await.2;
+    let refusals = [of_api, of_library, of_init, serde_json::from_slice(&of_http).unwrap()];
+    for refusal in refusals.map(|refusal| refusal.to_string()) {
+        assert!(refusal.contains("a grant of read_state") && !refusal.contains("operator"), "{refusal}");
+    }
+}
+
+#[tokio::test]
+async fn an_output_in_which_a_run_found_a_secret_is_sensitive_until_a_run_finds_none() {
+    let backend = Backend::start().await;
+    let (plane, token) = (&backend.plane, backend.token.as_str());
+    let viewer = plane.user(Role::Viewer).await;
+    let plan = async |workspace: Value, variables: Value| {
+        let new = json!({ "workspace_id": workspace, "command": "plan", "variables": variables });
+        backend.call_ok("POST", "runs", new).await;
+        let executor = FakeExecutor::start(plane).await;
+        executor.call(http::Method::POST, "secrets/shared", json!({})).await;
+        executor
+    };
+    let report = async |executor: &FakeExecutor<'_>, tfstate: &str, names: Value| {
+        let report = json!({ "tfstate_sha256": Sha256Digest::of(tfstate.as_bytes()), "names": names });
+        assert_eq!(executor.call(http::Method::POST, "secrets/outputs", report).await.0, StatusCode::OK);
+    };
+    let write = async |tfstate: &str| assert_eq!(backend.write(None, tfstate).await.0, StatusCode::OK);
+    let seen = async |of: &str| {
+        backend.call_as(&viewer, "GET", &format!("{of}/outputs"), Value::Null).await.1["items"][0]["value"]
+            .take()
+    };
+    let current = format!("workspaces/{}", backend.workspace);
+    let (leaking, by_hand) = (state(1, "l", "db://hunter2-1"), state(2, "l", "db://hunter2-2"));
+
+    let executor = plan(json!(backend.workspace), json!([])).await;
+    report(&executor, &leaking, json!(["value"])).await;
+    write(&leaking).await;
+    assert_eq!(seen(&current).await, Value::Null);
+    write(&by_hand).await;
+    assert_eq!(seen(&current).await, Value::Null, "no run has examined this version");
+    let listed = Tfe::new(plane, &viewer).get(&by_id(&backend, "/current-state-version-outputs")).await;
+    assert!(listed["data"][0]["attributes"]["sensitive"] == true && !listed.to_string().contains("hunter2"));
+    let revealed = backend.call_ok("GET", &format!("{current}/outputs?sensitive=true"), Value::Null).await;
+    assert_eq!(revealed["items"][0]["value"], "db://hunter2-2");
+    assert_eq!(backend.read().await.2, by_hand.as_bytes(), "the state itself has no mark");
+
+    let app = json!({ "name": "app", "environment": "dev", "repo_url": "https://git.example.com/app.git" });
+    let app = post(plane, token, "/api/v1/workspaces", app).await.1["id"].take();
+    backend.call_ok("PUT", &format!("{current}/state-consumers"), json!({ "workspace_ids": [app] })).await;
+    let reader = plan(app, json!([])).await;
+    let redacted = reader.call(http::Method::POST, "secrets/shared", json!({})).await.1;
+    assert_eq!(redacted["secrets"], json!(["db://hunter2-2"]));
+    let shared =
+        Tfe::new(plane, &reader.bundle.run_password).get(&format!("{BY_NAME}?include=outputs")).await;
+    assert_eq!(shared["included"][0]["attributes"]["sensitive"], true);
+
+    let older = format!("state-versions/{}", backend.versions().await[0]["id"].as_str().unwrap());
+    let fixed = state(3, "l", "db://db");
+    report(&executor, &fixed, json!([])).await;
+    write(&fixed).await;
+    assert_eq!([seen(&current).await, seen(&older).await], [json!("db://db"), Value::Null]);
+
+    for finished in [executor, reader] {
+        finished.fail("permanent", "done").await;
+    }
+    let chosen = json!([{ "key": "a", "value": "db://db", "is_secret": true }]);
+    report(&plan(json!(backend.workspace), chosen).await, &fixed, json!(["value"])).await;
+    assert_eq!(seen(&current).await, "db://db", "a plan with one-off variables decides nothing");
 }
 
 #[tokio::test]

@@ -72,6 +72,8 @@ pub use reports::{
     TouchedResource, UploadAnswer, UploadBegin,
 };
 #[doc(hidden)]
+#[doc(hidden)]
+pub use secrets::RedactedOutputs;
 pub use secrets::{DeployedSecrets, SharedSecrets};
 #[doc(hidden)]
 pub use upstreams::{

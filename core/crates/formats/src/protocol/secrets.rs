@@ -1,5 +1,7 @@
 //! What an executor asks and reports to complete its redaction set.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use crate::digest::Sha256Digest;
@@ -19,4 +21,15 @@ pub struct DeployedSecrets {
     pub present: Vec<Sha256Digest>,
     /// The state does not contain these, after a complete apply.
     pub absent: Vec<Sha256Digest>,
+}
+
+/// `POST /executor/v1/secrets/outputs`: the outputs of a state that contain a secret and are not marked as sensitive.
+#[doc(hidden)]
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct RedactedOutputs {
+    /// The digest of the state file, which the server may not have yet.
+    pub tfstate_sha256: Sha256Digest,
+    /// The names of those outputs. The state's other outputs contain no secret of the attempt.
+    pub names: BTreeSet<String>,
 }

@@ -20,7 +20,7 @@ const ANSWER_BYTES_MAX: usize = 2 << 20;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Withheld {
-    /// The output is marked as sensitive.
+    /// The output is sensitive.
     Sensitive,
     /// The value exceeds 64 KiB, or the response would be too large.
     TooLong,
@@ -35,7 +35,7 @@ pub struct StateOutput {
     #[serde(rename = "type")]
     #[schema(value_type = Object)]
     pub kind: Value,
-    /// Whether the configuration marks it as sensitive.
+    /// Whether the configuration marks it as sensitive, or a run has found a secret in it.
     pub sensitive: bool,
     /// Output value. `null` if it is withheld.
     #[schema(value_type = Object)]
@@ -62,13 +62,14 @@ pub struct StateOutputs {
     pub truncated: bool,
 }
 
-struct Reading {
+struct Reading<'a> {
+    redacted: &'a [String],
     shows_sensitive: bool,
     bytes_left: usize,
     outputs: StateOutputs,
 }
 
-impl Visitor for Reading {
+impl Visitor for Reading<'_> {
     type Kept = ();
 
     fn instance(&mut self) {}
@@ -87,7 +88,8 @@ impl Visitor for Reading {
             self.outputs.truncated = true;
             return Ok(());
         }
-        let is_hidden = output.is_sensitive && !self.shows_sensitive;
+        let sensitive = output.is_sensitive || self.redacted.iter().any(|one| one == name);
+        let is_hidden = sensitive && !self.shows_sensitive;
         let (value, withheld) = match output.value {
             _ if is_hidden => (Value::Null, Some(Withheld::Sensitive)),
             Copied::Whole(json) if json.len() <= self.bytes_left => {
@@ -103,7 +105,7 @@ impl Visitor for Reading {
         self.outputs.items.push(StateOutput {
             name: name.to_owned(),
             kind,
-            sensitive: output.is_sensitive,
+            sensitive,
             value,
             withheld,
             size_bytes: (!is_hidden).then_some(output.value_bytes),
@@ -116,13 +118,14 @@ fn parse(json: &[u8]) -> Result<Value, Unreadable> {
     serde_json::from_slice(json).map_err(|_| Unreadable::Broken)
 }
 
-/// The outputs, with their sensitive values only if `shows_sensitive`.
+/// The outputs, with their sensitive values only if `shows_sensitive`. Those named in `redacted` are sensitive too.
 pub(in crate::state_backend::tfstates) fn outputs(
     source: impl Read,
+    redacted: &[String],
     shows_sensitive: bool,
 ) -> Result<StateOutputs, Unreadable> {
     let outputs = StateOutputs::default();
-    let mut reading = Reading { shows_sensitive, bytes_left: ANSWER_BYTES_MAX, outputs };
+    let mut reading = Reading { redacted, shows_sensitive, bytes_left: ANSWER_BYTES_MAX, outputs };
     walk(source, &mut reading)?;
     Ok(reading.outputs)
 }

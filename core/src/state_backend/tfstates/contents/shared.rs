@@ -19,14 +19,16 @@ pub(in crate::state_backend::tfstates) enum Shared {
     TooLong,
 }
 
-struct Sharing {
+struct Sharing<'a> {
+    /// The outputs that get a mark which the state lacks.
+    redacted: &'a [String],
     /// The fields of an object, without its braces.
     outputs: Vec<u8>,
     bytes_max: usize,
     is_too_long: bool,
 }
 
-impl Visitor for Sharing {
+impl Visitor for Sharing<'_> {
     type Kept = ();
 
     fn instance(&mut self) {}
@@ -51,9 +53,10 @@ impl Visitor for Sharing {
         if self.is_too_long {
             return Ok(());
         }
+        let is_sensitive = output.is_sensitive || self.redacted.iter().any(|one| one == name);
         let name = json!(name).to_string();
         let between: &[u8] = if self.outputs.is_empty() { b"" } else { b"," };
-        let mark: &[u8] = if output.is_sensitive { b",\"sensitive\":true}" } else { b"}" };
+        let mark: &[u8] = if is_sensitive { b",\"sensitive\":true}" } else { b"}" };
         for part in [between, name.as_bytes(), b":{\"value\":", value, b",\"type\":", kind, mark] {
             self.outputs.extend_from_slice(part);
         }
@@ -66,11 +69,12 @@ impl Visitor for Sharing {
 /// version of the format.
 pub(in crate::state_backend::tfstates) fn shared(
     source: impl Read,
+    redacted: &[String],
     serial: i64,
     lineage: &str,
     bytes_max: usize,
 ) -> Result<Shared, Unreadable> {
-    let mut sharing = Sharing { outputs: Vec::new(), bytes_max, is_too_long: false };
+    let mut sharing = Sharing { redacted, outputs: Vec::new(), bytes_max, is_too_long: false };
     let contents = walk(source, &mut sharing)?;
     if contents.says.version.is_some_and(|version| version != VERSION) {
         return Err(Unreadable::NoState);

@@ -148,7 +148,7 @@ fn sensitive_outputs_are_withheld_and_long_ones_too() {
             "odd":{{"sensitive":"perhaps","value":"hunter3","type":"string"}},
             "long":{{"value":"{long}","type":"string"}}}},"resources":[]"#
     ));
-    let masked = outputs(Drops(body.as_bytes(), 7), false).unwrap();
+    let masked = outputs(Drops(body.as_bytes(), 7), &[], false).unwrap();
     assert!(!serde_json::to_string(&masked).unwrap().contains("hunter"));
     let facts: Vec<_> = masked
         .items
@@ -165,9 +165,9 @@ fn sensitive_outputs_are_withheld_and_long_ones_too() {
         ]
     );
     assert_eq!(masked.items[1].kind, json!("string"), "the type is shown");
-    let shown = outputs(body.as_bytes(), true).unwrap();
+    let shown = outputs(body.as_bytes(), &[], true).unwrap();
     assert_eq!(shown.items[1].value, json!("hunter2"));
-    assert_eq!(outputs(br#"{"encrypted_data":"A"}"#.as_slice(), true), Err(Unreadable::Encrypted));
+    assert_eq!(outputs(br#"{"encrypted_data":"A"}"#.as_slice(), &[], true), Err(Unreadable::Encrypted));
 }
 
 fn indexed(resource: &Value) -> Vec<IndexedResource> {
@@ -280,7 +280,7 @@ fn of_a_state_that_cannot_be_read_nothing_is_indexed() {
 }
 
 fn shared_of(body: &str, bytes_max: usize) -> Result<Option<Value>, Unreadable> {
-    Ok(match shared(body.as_bytes(), 7, "l", bytes_max)? {
+    Ok(match shared(body.as_bytes(), &[], 7, "l", bytes_max)? {
         Shared::State(state) => Some(serde_json::from_slice(&state).unwrap()),
         Shared::TooLong => None,
     })
@@ -340,7 +340,7 @@ fn a_state_of_version_3_is_indexed_and_counted_like_what_terraform_upgrades_it_t
 #[test]
 fn a_state_of_version_3_has_the_outputs_of_its_root_module_and_hides_the_sensitive_ones() {
     let [legacy, upgraded] = [LEGACY, UPGRADED].map(|state| {
-        let found = outputs(state.as_bytes(), false).unwrap().items.into_iter();
+        let found = outputs(state.as_bytes(), &[], false).unwrap().items.into_iter();
         Vec::from_iter(found.map(|output| (output.name, output.value, output.withheld)))
     });
     assert_eq!(legacy, upgraded);

@@ -30,6 +30,7 @@ mod writes;
 
 use serde_json::Value;
 
+pub use super::released::{commit_adoption, promote, rollback};
 use super::rules;
 use super::store::{self, StateRow};
 use super::{EXTERNAL_STATE, HeldBy, StateError, StateHead, StateWrites, WriteFence};
@@ -45,22 +46,21 @@ use crate::platform::grants::{self, Operation};
 
 #[doc(hidden)]
 pub use adopted_files::adopt_file;
+pub use adoptions::begin_adoption;
 #[doc(hidden)]
 pub use adoptions::finish_adoption;
-pub use adoptions::{begin_adoption, commit_adoption};
 pub(crate) use contents::{look_into, note};
 pub(crate) use copies::{BegunCopy, StagedCopy, check_copy};
 #[doc(hidden)]
 pub use history::resource_history;
 pub(crate) use instances::{read_instance, read_instance_pair};
 pub use locks::{count_locks_of_people, force_unlock, get_lock, lock, unlock};
-#[doc(hidden)]
-pub use modes::change_backend;
-pub(crate) use outputs::newest_outputs;
+pub(crate) use modes::follow_mode;
+pub(crate) use outputs::{newest_outputs, note_redacted_outputs};
 pub use outputs::{version_outputs, workspace_outputs};
 #[doc(hidden)]
 pub use quarantine::try_promote;
-pub use quarantine::{accept_next_lineage, discard, list_quarantined, promote};
+pub use quarantine::{accept_next_lineage, discard, list_quarantined};
 pub(crate) use reads::object_ids;
 pub use reads::{StateBody, addresses, download, download_link, read};
 pub(crate) use restores::{HeadCheck, check_head};
@@ -74,7 +74,7 @@ pub use uploads::{begin_upload, commit_upload, sweep_uploads};
 pub use upstreams::{adopted_outputs, adopted_upstreams};
 #[doc(hidden)]
 pub use versions::try_rollback;
-pub use versions::{diff_versions, get_version, list_versions, rollback};
+pub use versions::{diff_versions, get_version, list_versions};
 pub use writes::{InlineWrite, WriteOutcome, write_inline};
 
 /// Who speaks the state protocol.

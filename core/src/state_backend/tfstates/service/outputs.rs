@@ -1,4 +1,7 @@
 //! Outputs of a state, for people who may not see the state itself.
+//!
+//! An output in which a run has found a secret is served as sensitive. The state itself is never changed: Terraform would
+//! plan to remove the mark.
 
 use serde_json::json;
 
@@ -6,11 +9,16 @@ use super::bodies::stream;
 use super::{Author, find_row, require_read};
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, StateVersionId, WorkspaceId};
+use crate::formats::protocol::RedactedOutputs;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::audit::{self, Action};
+use crate::platform::db::{DbError, Query};
 use crate::state_backend::tfstates::contents;
 use crate::state_backend::tfstates::store::{self, VersionRow};
 use crate::state_backend::tfstates::{StateError, StateOutputs, StateVersionView};
+
+/// Longer names do not fit an index.
+const NAME_BYTES_MAX: usize = 2_000;
 
 /// The outputs of a version. Sensitive values are a part of the state: they need its permission and are audited.
 #[plumbline_macros::boxed]
@@ -51,6 +59,16 @@ pub(crate) async fn newest_outputs(
 ) -> Result<Option<StateOutputs>, StateError> {
     let Some(version) = find_newest(deps, None, workspace_id).await? else { return Ok(None) };
     outputs_of(deps, &version, shows_sensitive).await.map(Some)
+}
+
+/// Records which outputs of a state file are sensitive from now on, and that its others are not.
+pub(crate) async fn note_redacted_outputs(
+    query: &impl Query,
+    workspace_id: WorkspaceId,
+    report: &RedactedOutputs,
+) -> Result<(), DbError> {
+    let names = report.names.iter().filter(|name| name.len() <= NAME_BYTES_MAX && !name.contains('\0'));
+    store::put_redacted_outputs(query, workspace_id, report.tfstate_sha256, names.cloned().collect()).await
 }
 
 async fn find_newest(
@@ -101,6 +119,6 @@ pub(super) async fn outputs_of(
     version: &VersionRow,
     shows_sensitive: bool,
 ) -> Result<StateOutputs, StateError> {
-    let body = version.body(deps).await?;
-    Ok(stream(&body, move |body| contents::outputs(body, shows_sensitive)).await??)
+    let (body, redacted) = (version.body(deps).await?, version.redacted_outputs.clone());
+    Ok(stream(&body, move |body| contents::outputs(body, &redacted, shows_sensitive)).await??)
 }

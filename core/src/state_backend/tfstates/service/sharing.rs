@@ -104,7 +104,11 @@ pub async fn read_shared(
     if matches!(pinned, Pinned::Nothing) && secrets_in_state(&bytes).is_none_or(|found| !found.is_empty()) {
         return Err(StateError::HeadMoved);
     }
-    let digest = outputs_digest(&bytes);
+    let digest = if version.redacted_outputs.is_empty() {
+        outputs_digest(&bytes)
+    } else {
+        outputs_digest(&shared_state(deps, &version.as_written()).await?)
+    };
     store::add_shared_read(&deps.db.conn().await?, reader.run_id, (workspace_id, id), digest).await?;
     Ok(StateBody::Inline { md5: md5::Md5::digest(&bytes).into(), bytes: bytes.into() })
 }
@@ -141,7 +145,7 @@ pub(crate) async fn digest_shared(
     }
     let Some(version) = store::find_version(&conn, None, id).await? else { return Ok(()) };
     drop(conn);
-    if let Some(state) = readable_state(deps, &version).await? {
+    if let Some(state) = readable_state(deps, &version.as_written()).await? {
         store::set_outputs_digest(&deps.db.conn().await?, id, outputs_digest(&state)).await?;
     }
     Ok(())
@@ -161,7 +165,7 @@ pub(super) async fn note_backend_read(
     };
     drop(conn);
     let state = match &version {
-        Some(version) => readable_state(deps, version).await?,
+        Some(version) => readable_state(deps, &version.as_written()).await?,
         None => None,
     };
     // Unknown outputs differ from those of every later version.
@@ -223,8 +227,8 @@ async fn readable_state(deps: &Deps, version: &VersionRow) -> Result<Option<Vec<
 pub(super) async fn shared_state(deps: &Deps, version: &VersionRow) -> Result<Vec<u8>, StateError> {
     let bytes_max = deps.limits.inline_state_bytes_max;
     let (serial, lineage) = (version.view.serial, version.view.lineage.clone());
-    let body = version.body(deps).await?;
-    match stream(&body, move |body| contents::shared(body, serial, &lineage, bytes_max)).await?? {
+    let (body, redacted) = (version.body(deps).await?, version.redacted_outputs.clone());
+    match stream(&body, move |body| contents::shared(body, &redacted, serial, &lineage, bytes_max)).await?? {
         Shared::State(bytes) => Ok(bytes),
         Shared::TooLong => Err(StateError::OutputsTooLong { max_bytes: bytes_max }),
     }

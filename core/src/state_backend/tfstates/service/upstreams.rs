@@ -110,7 +110,7 @@ async fn has_same_outputs(deps: &Deps, unit: BusinessUnitId, adopted: &Adopted) 
     for id in [then, now] {
         let version = store::find_version(&deps.db.conn().await?, Some(unit), id).await?;
         let Some(version) = version else { return Ok(false) };
-        match outputs_of(deps, &version, true).await {
+        match outputs_of(deps, &version.as_written(), true).await {
             Ok(outputs)
                 if !outputs.truncated && outputs.items.iter().all(|output| output.withheld.is_none()) =>
             {

@@ -88,13 +88,9 @@ pub(super) async fn begin_comparison(
     Ok((older, newer))
 }
 
-/// Makes an old version's content the newest version: the same body with the next serial. Nothing of the history is
-/// changed, and nothing in the cloud. Asked again, it answers the version that it made.
-pub async fn rollback(deps: &Deps, ctx: &Ctx, id: StateVersionId) -> Result<StateVersionView, StateError> {
-    Ok(try_rollback(deps, ctx, id).await??)
-}
-
-/// [`rollback`] with an inner error that names the workspace that has the state.
+/// Makes an old version's content the newest version: the same body with the next serial. It changes neither the
+/// history nor the cloud, and a repeated request returns the same version. The inner error names another workspace that
+/// has the state.
 #[plumbline_macros::boxed]
 pub async fn try_rollback(
     deps: &Deps,
@@ -196,6 +192,11 @@ async fn commit(
 impl VersionRow {
     pub(super) async fn body(&self, deps: &Deps) -> Result<BodyAt, StateError> {
         BodyAt::open(deps, self.store_id, &self.key, self.view.size_bytes).await
+    }
+
+    /// With only the body's own marks, for comparing outputs: a run can add others at any time.
+    pub(super) fn as_written(&self) -> Self {
+        Self { redacted_outputs: Vec::new(), ..self.clone() }
     }
 }
 

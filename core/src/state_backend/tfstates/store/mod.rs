@@ -4,6 +4,7 @@ mod adoptions;
 mod consumers;
 mod history;
 mod quarantine;
+mod redacted_outputs;
 mod retention;
 mod staged;
 mod units;
@@ -32,6 +33,7 @@ pub(super) use history::{WriteRow, find_applied_action, list_writes};
 pub(super) use quarantine::{
     QuarantinedRow, find_quarantined, insert_quarantined, list_quarantined, resolve_quarantined,
 };
+pub(super) use redacted_outputs::put_redacted_outputs;
 pub(super) use retention::{
     Removal, claim_unchecked, expire_quarantined, expire_versions, list_expired_quarantined,
     list_expired_versions, list_settled_uploads, remove_quarantined, remove_uploads, remove_versions,

@@ -39,6 +39,8 @@ pub(in crate::state_backend::tfstates) struct VersionRow {
     pub key: String,
     /// `None`: in the platform's own store.
     pub store_id: Option<StateStoreId>,
+    /// The outputs that are served as sensitive although the body does not mark them.
+    pub redacted_outputs: Vec<String>,
 }
 
 const ACCEPT: &str = include_str!("../sql/accept.sql");
@@ -88,7 +90,9 @@ macro_rules! select {
     ($rest:literal) => {
         concat!(
             "SELECT v.*, v.id = t.head_version_id AS is_current, s.region AS store_region, s.bucket AS store_bucket,
-                    s.storage_account AS store_account, s.prefix AS store_prefix
+                    s.storage_account AS store_account, s.prefix AS store_prefix,
+                    ARRAY(SELECT r.name FROM redacted_outputs r
+                          WHERE r.workspace_id = v.workspace_id AND v.sha256 <> ALL (r.plain_in)) AS redacted_outputs
              FROM state_versions v JOIN tfstates t ON t.workspace_id = v.workspace_id
              LEFT JOIN state_stores s ON s.id = v.store_id ",
             $rest
@@ -216,6 +220,7 @@ fn read(row: &Row) -> Result<VersionRow, DbError> {
         md5: super::md5(row.get("md5"))?,
         key: row.get("key"),
         store_id: row.get("store_id"),
+        redacted_outputs: row.get("redacted_outputs"),
         view: StateVersionView {
             id: row.get("id"),
             workspace_id: row.get("workspace_id"),
