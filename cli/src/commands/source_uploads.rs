@@ -16,7 +16,7 @@ use plumbline_core::formats::digest::{Sha256Digest, Sha256Hasher};
 use plumbline_core::formats::protocol::Presigned;
 use plumbline_core::formats::uploads::BRANCH;
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use self::roots::{Selection, Target};
 use crate::api::routes;
@@ -128,17 +128,6 @@ pub(super) async fn download(app: &App, run_id: &str) -> anyhow::Result<reqwest:
     let run: RunUpload = app.client.call(routes::GET_RUN, [run_id]).send().await?.read()?;
     let upload = run.upload.context("this run has no uncommitted code; `plumb run show` names its commit")?;
     app.client.call(routes::DOWNLOAD_SOURCE_UPLOAD, [&upload.workspace_id, &upload.id]).download().await
-}
-
-/// Sets what a workspace does with uploads, and prints the server's warnings.
-pub(super) async fn set_mode(app: &App, workspace_id: &str, mode: &str) -> anyhow::Result<()> {
-    let call = app.client.call(routes::SET_UPLOAD_MODE, [workspace_id]).body(json!({ "uploads": mode }));
-    let response: Value = call.send().await?.read()?;
-    for warning in response["warnings"].as_array().into_iter().flatten().filter_map(Value::as_str) {
-        // Printed even with --quiet: it is about who can use the workspace's credentials.
-        eprintln!("warning: {}", plain(warning));
-    }
-    Ok(())
 }
 
 fn digest(mut file: &File) -> std::io::Result<Sha256Digest> {

@@ -7,7 +7,6 @@ pub(crate) mod backends;
 mod candidates;
 mod create;
 pub(crate) mod default_branch;
-mod execution_modes;
 mod find;
 mod git;
 mod import;
@@ -18,6 +17,7 @@ pub(crate) mod profiles;
 mod promote;
 mod share;
 mod view;
+mod writes;
 
 use clap::{Args, Subcommand};
 use serde_json::{Map, Value, json};
@@ -47,6 +47,7 @@ pub enum WorkspaceCommand {
     #[command(after_help = "Examples:
   plumb workspace create web-prod --environment prod --repo-url https://git.example.com/infra.git --dir stacks/web
   plumb workspace create shop --kind helm --cluster prod --environment prod --repo-url https://git.example.com/shop.git")]
+    #[command(mut_arg("confirm_access", |flag| flag.hide(true)))]
     Create {
         /// Name of the workspace.
         name: String,
@@ -84,8 +85,8 @@ pub enum WorkspaceCommand {
         #[arg(long, short)]
         yes: bool,
     },
-    /// Plan a workspace's last applied commit in the next environment (admin only). Creates the target workspace if
-    /// needed.
+    /// Plan a workspace's last applied commit in the next environment (admin only). Uses that environment's
+    /// workspace, or else creates a copy.
     Promote(Box<promote::PromoteArgs>),
     /// List the branches of a workspace's repository.
     Branches {
@@ -219,6 +220,9 @@ pub struct Fields {
     /// Workspace tag; repeat for more. With `update`, replaces all existing tags.
     #[arg(long = "tag", value_name = "KEY=VALUE", value_parser = pair)]
     tags: Vec<(String, String)>,
+    /// Let grants and automation rules follow the workspace into a new --environment that their selectors do not name.
+    #[arg(long)]
+    confirm_access: bool,
 }
 
 /// The inputs that distinguish several deployments of one directory.
@@ -269,6 +273,14 @@ impl Fields {
             named.insert("tool_version".into(), Value::Null);
         }
         Ok(named)
+    }
+
+    /// The fields that were named and that also have their own routes, added to those of the backend.
+    fn separate(&self, mut backend: Map<String, Value>) -> Map<String, Value> {
+        backend.extend(given(json!({
+            "executor_profile": self.profile, "execution_mode": self.execution_mode, "uploads": self.uploads,
+        })));
+        backend
     }
 }
 
@@ -334,32 +346,14 @@ async fn list(app: &App, args: ListArgs) -> anyhow::Result<Outcome> {
 }
 
 async fn update(app: &App, text: &str, name: Option<String>, fields: &Fields) -> anyhow::Result<Outcome> {
-    let (named, profile) = (fields.named(app, name).await?, fields.profile.as_deref());
-    let backend = fields.backend.change();
-    let has_mode = fields.uploads.is_some() || fields.execution_mode.is_some();
-    let has_more = has_mode || profile.is_some() || !backend.is_empty();
-    let body = if named.is_empty() && has_more { None } else { Some(require_changes(named)?) };
-    profiles::require_available(app, profile).await?;
-    let mut document = get(app, text).await?;
-    let current: Workspace = document.read()?;
-    if let Some(body) = body {
-        let call = app.client.call(routes::UPDATE_WORKSPACE, [&current.id]).if_match(&document);
-        document = call.body(body).send().await?;
+    let (mut basic, separate) = (fields.named(app, name).await?, fields.separate(fields.backend.change()));
+    if separate.is_empty() {
+        require_changes(basic.clone())?;
     }
-    if !backend.is_empty() {
-        document = backends::send(app, &current.id, backend).await?;
-    }
-    if let Some(profile) = profile {
-        document = profiles::select(app, &current.id, profile).await?;
-    }
-    if let Some(mode) = &fields.execution_mode {
-        document = execution_modes::set(app, &current.id, mode).await?;
-    }
-    if let Some(mode) = &fields.uploads {
-        super::source_uploads::set_mode(app, &current.id, mode).await?;
-        document = get(app, &current.id).await?;
-    }
-    view::show(app, &document).await
+    basic.extend(given(json!({ "confirm_access": fields.confirm_access.then_some(true) })));
+    profiles::require_available(app, fields.profile.as_deref()).await?;
+    let current = get(app, text).await?;
+    view::show(app, &writes::update(app, &current, writes::Settings { basic, separate }).await?).await
 }
 
 async fn delete(app: &App, text: &str, force: bool, yes: bool) -> anyhow::Result<Outcome> {

@@ -39,3 +39,6 @@ pub mod self_tests;
 pub mod stored_objects;
 #[cfg(feature = "store")]
 pub mod sweeps;
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod workspace_edits;

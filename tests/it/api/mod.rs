@@ -77,4 +77,7 @@ mod workspace_health;
 mod workspace_locks;
 mod workspace_overviews;
 mod workspace_search;
+mod workspace_writes;
 mod workspaces;
+
+pub(crate) use runs::uploads::{archive, send as send_upload};

@@ -344,6 +344,99 @@ async fn a_workspace_that_a_promotion_creates_has_the_executor_profile_of_its_so
     let target = world.workspace(promotion["workspace_id"].as_str().unwrap()).await;
     let run = world.run(promotion["run_id"].as_str().unwrap()).await;
     assert_eq!([&target["executor_profile"], &run["executor_profile"]], ["tools", "tools"]);
-    let entries = world.get("audit?action=workspace.update").await.1;
-    assert_eq!(entries["items"][0]["resource_id"], target["id"]);
+    let entries = world.get("audit?action=workspace.create").await.1;
+    assert_eq!(entries["items"][0]["details"]["executor_profile"]["to"], "tools");
+}
+
+#[tokio::test]
+async fn a_copy_gets_the_grants_and_rules_of_its_sources_name_only_when_that_is_confirmed() {
+    let world = WorkspaceFixture::new().await;
+    world.applied().await;
+    let viewer = world.plane.user(Role::Viewer).await;
+    let email = world.read_as(&viewer, "me").await["email"].clone();
+    let net = json!({ "names": ["net"] });
+    let grant = world.made("grants", json!({ "user": email, "rights": ["approve"], "selector": net })).await;
+    let rule = world
+        .made("auto-apply-rules", json!({ "name": "net", "selector": net, "max_risk": "in_place" }))
+        .await;
+    let ids = |selections: &Value| {
+        Value::from_iter(selections.as_array().unwrap().iter().map(|one| one["id"].clone()))
+    };
+    let before = world.plane.every_row().await;
+
+    let problem =
+        world.refused(&world.workspace, json!({}), StatusCode::CONFLICT, "access-unconfirmed").await;
+
+    assert_eq!(
+        (ids(&problem["selectors"]), &problem["environment"]),
+        (json!([grant, rule]), &json!("staging"))
+    );
+    assert!(text(&problem["detail"]).contains("auto-apply rule net (name net)"), "{problem}");
+    assert_eq!(world.plane.every_row().await, before);
+
+    let promotion = world.promoted(&world.workspace, json!({ "confirm_access": true })).await;
+    let selectors = &promotion["selectors"];
+    assert_eq!(
+        [ids(&selectors["gained"]), ids(&selectors["carried"])],
+        [json!([grant, rule]), json!([grant, rule])]
+    );
+    for action in ["workspace.create", "workspace.promote"] {
+        let entries = world.get(&format!("audit?action={action}")).await.1;
+        assert_eq!(entries["items"][0]["details"]["selectors"], *selectors, "{action}");
+    }
+    let again = world.promoted(&world.workspace, json!({})).await;
+    assert_eq!(again.get("selectors"), None, "an existing target gains nothing");
+}
+
+#[tokio::test]
+async fn rules_that_name_the_next_environment_or_all_workspaces_need_no_confirmation() {
+    let world = WorkspaceFixture::new().await;
+    for (name, selector) in [
+        ("all", json!({ "names": ["*"] })),
+        ("dev", json!({ "names": ["net"], "environments": ["dev"] })),
+        ("staging", json!({ "environments": ["staging"] })),
+    ] {
+        world
+            .made("auto-apply-rules", json!({ "name": name, "selector": selector, "max_risk": "additive" }))
+            .await;
+    }
+
+    let selectors = world.promoted(&world.workspace, json!({ "branch": "main" })).await["selectors"].take();
+
+    let gained = Vec::from_iter(selectors["gained"].as_array().unwrap().iter().map(|one| text(&one["name"])));
+    assert_eq!((gained, &selectors["carried"]), (vec!["all", "staging"], &json!([])));
+}
+
+#[tokio::test]
+async fn the_proven_commit_is_planned_in_the_next_environments_own_directory() {
+    let world = WorkspaceFixture::new().await;
+    let (own, any) = (format!("/api/v1/workspaces/{}", world.workspace), [("If-Match", "*")]);
+    let moved = json!({ "tf_working_dir": "envs/dev" });
+    assert_eq!(world.plane.call_with("PUT", &own, &*world.token, moved, &any).await.0, StatusCode::OK);
+    world.applied().await;
+    let in_staging = async |name: &str, directory: &str| {
+        let repository = "https://git.example.com/infra.git";
+        let new = json!({ "name": name, "environment": "staging", "repo_url": repository, "tf_working_dir": directory });
+        world.made("workspaces", new).await
+    };
+    let unrelated = in_staging("dns", "dns").await;
+    let invalid = async |body: Value| {
+        let status = StatusCode::UNPROCESSABLE_ENTITY;
+        let problem = world.refused(&world.workspace, body, status, "invalid-field").await;
+        assert_eq!(problem["field"], "target_workspace_id");
+        text(&problem["detail"]).to_owned()
+    };
+    assert!(invalid(json!({})).await.contains("a copy would use the directory envs/dev"));
+
+    let staging = in_staging("staging", "envs/staging").await;
+    let promotion = world.promoted(&world.workspace, json!({})).await;
+
+    assert_eq!((&promotion["workspace_id"], &promotion["created"]), (&json!(staging), &json!(false)));
+    let run = world.run(text(&promotion["run_id"])).await;
+    assert_eq!([&run["workspace_id"], &run["commit_sha"]], [staging.as_str(), COMMIT]);
+
+    assert!(invalid(json!({ "target_workspace_id": world.workspace })).await.contains("in staging"));
+    for body in [json!({ "target_workspace_id": unrelated }), json!({})] {
+        assert_eq!(world.promoted(&world.workspace, body).await["workspace_id"], unrelated);
+    }
 }

@@ -174,7 +174,8 @@ async fn the_audit_entry_of_an_edit_names_the_grants_and_rules_that_it_gains_and
     let shift = edits.audited_shift().await;
     assert_eq!([&shift["gained"][0]["id"], &shift["lost"]], [&json!(of_web), &json!([])]);
 
-    let assignments = json!({ "assignments": [{ "pattern": ".", "environment": "qa" }] });
+    let assignments =
+        json!({ "assignments": [{ "pattern": ".", "environment": "qa" }], "confirm_access": true });
     backend.call_ok("POST", "workspaces/assign", assignments).await;
     let shift = edits.audited_shift().await;
     assert_eq!([&shift["gained"][0]["kind"], &shift["gained"][0]["name"]], ["auto_apply", "small"]);

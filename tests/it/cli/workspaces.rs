@@ -290,42 +290,66 @@ async fn a_promotion_says_what_is_planned_where_and_what_is_still_to_be_set() {
 }
 
 #[tokio::test]
-async fn create_and_update_select_a_profile_and_an_unknown_one_changes_nothing() {
+async fn create_and_update_send_all_settings_at_once_and_print_the_grants_that_they_gain() {
     let server = FakeServer::start().await;
     let plumb = Plumb::signed_in(&server).await;
-    let (mut web, select) = (workspace(ID, "web", "prod"), format!("/workspaces/{ID}/executor-profile"));
+    let (mut web, path) = (workspace(ID, "web", "prod"), format!("/workspaces/{ID}"));
     let profiles = json!({ "items": [{ "name": "large", "description": "" }] });
     server.on("GET", "/executor-profiles", [Reply::json(&profiles)]);
+    server.on("GET", &path, [Reply::json(&web)]);
+    web["selectors"] = json!({ "gained": [{ "id": OTHER, "summary": "grant of apply to shop (name web)" }] });
     server.on("POST", "/workspaces", [Reply::status(201, &web)]);
-    server.on("GET", &format!("/workspaces/{ID}"), [Reply::json(&web)]);
-    web["executor_profile"] = json!("large");
-    server.on("PUT", &select, [Reply::json(&web)]);
-    let create =
-        "workspace create web --environment prod --repo-url https://git.example.com/a.git --repo-ref main";
+    server.on(
+        "PUT",
+        &path,
+        [Reply::problem(409, "access-unconfirmed", "It would cover web."), Reply::json(&web)],
+    );
     let run = async |line: String| plumb.run(&Vec::from_iter(line.split(' '))).await;
+    let create = "workspace create web --environment prod --uploads plan --keep-backend --profile";
+    let update = format!("workspace update {ID} --environment prod --execution-mode local");
 
-    let unknown = run(format!("{create} --profile lrage")).await;
+    let unknown = run(format!("{create} lrage")).await;
     assert!(unknown.code == 1 && unknown.stderr.contains("available: default, large"), "{unknown:?}");
-    assert!(server.asked("POST", "/workspaces").is_empty());
+    let refused = run(update.clone()).await;
+    assert!(refused.code == 1 && refused.stderr.contains("--confirm-access"), "{refused:?}");
+    for line in [format!("{create} large"), format!("{update} --confirm-access")] {
+        let ran = run(line).await;
+        assert!(ran.code == 0 && ran.stderr.contains("covered by:\n  grant of apply to shop"), "{ran:?}");
+    }
 
-    let created = run(format!("{create} --profile large --json")).await;
-    assert_eq!(created.json()["executor_profile"], "large", "{created:?}");
-    let updated = run(format!("workspace update {ID} --profile default")).await;
-    assert!(updated.code == 0 && updated.stdout.contains("executor profile"), "{updated:?}");
-    let bodies = Vec::from_iter(server.asked("PUT", &select).into_iter().map(|asked| asked.body));
-    assert_eq!(bodies, [json!({ "profile": "large" }), json!({ "profile": "default" })]);
+    let created = json!({ "name": "web", "environment": "prod", "repo_url": "", "uploads": "plan",
+                          "state_mode": "external", "executor_profile": "large" });
+    assert_eq!(
+        Vec::from_iter(server.asked("POST", "/workspaces").into_iter().map(|asked| asked.body)),
+        [created]
+    );
+    let updated = json!({ "environment": "prod", "execution_mode": "local", "confirm_access": true });
+    assert_eq!(server.asked("PUT", &path)[1].body, updated);
 }
 
 #[tokio::test]
-async fn update_sets_the_execution_mode_alone() {
+async fn an_older_server_gets_the_settings_that_it_rejects_at_their_own_routes() {
     let server = FakeServer::start().await;
     let plumb = Plumb::signed_in(&server).await;
-    let (mut web, path) = (workspace(ID, "web", "prod"), format!("/workspaces/{ID}/execution-mode"));
-    server.on("GET", &format!("/workspaces/{ID}"), [Reply::json(&web)]);
-    web["execution_mode"] = json!("local");
-    server.on("PUT", &path, [Reply::json(&web)]);
+    let (web, path) = (workspace(ID, "web", "prod"), format!("/workspaces/{ID}"));
+    let rejection =
+        || Reply::problem(422, "invalid-field", "`uploads`: unknown field `uploads`, expected `name`.");
+    server.on("POST", "/workspaces", [rejection(), Reply::status(201, &web)]);
+    server.on("PUT", &path, [rejection()]);
+    server.on("GET", &path, [Reply::json(&web)]);
+    let uploads = format!("{path}/upload-mode");
+    server.on("PUT", &uploads, [Reply::json(&json!({ "warnings": ["no plan role"] }))]);
 
-    let updated = plumb.run(&["workspace", "update", ID, "--execution-mode", "local"]).await;
-    assert!(updated.code == 0 && updated.stdout.contains("execution mode"), "{updated:?}");
-    assert_eq!(server.asked("PUT", &path)[0].body, json!({ "execution_mode": "local" }));
+    for line in [
+        "workspace create web --environment prod --uploads plan".to_owned(),
+        format!("workspace update {ID} --uploads apply"),
+    ] {
+        let ran = plumb.run(&Vec::from_iter(line.split(' '))).await;
+        assert!(ran.code == 0 && ran.stderr.contains("warning: no plan role"), "{ran:?}");
+    }
+
+    let basic = json!({ "name": "web", "environment": "prod", "repo_url": "" });
+    assert_eq!(server.asked("POST", "/workspaces")[1].body, basic);
+    let modes = server.asked("PUT", &uploads).into_iter().map(|asked| asked.body["uploads"].clone());
+    assert_eq!(Vec::from_iter(modes), ["plan", "apply"]);
 }

@@ -27,6 +27,11 @@ async fn the_commit_that_was_applied_is_planned_and_applied_in_staging_with_a_st
     std::fs::write(&services, text.replace("replicas = 2", "replicas = 1")).expect("written");
     commit_and_push(&repository.root.join("work")).await;
 
+    // No copy gets a directory that names the source's environment.
+    let staging = json!({ "name": "staging", "environment": "staging", "repo_url": repository.url,
+                          "tf_working_dir": "environments/dev" });
+    session.post("workspaces", staging).await;
+
     let promotion = session.post(&format!("environments/{dev}/promote"), json!({})).await;
 
     let (staging, run) = (&promotion["workspace_id"], &promotion["run_id"]);

@@ -127,6 +127,9 @@ async fn the_author_of_a_new_directory_cannot_name_its_workspace_into_a_grant() 
     flow.merge(number).await;
     let created = flow.list("workspaces").await.pop().unwrap();
     assert_eq!(created["name"], "apps-mine");
+    let gained =
+        flow.audited("workspace.create").await.pop().unwrap()["details"]["selectors"]["gained"].take();
+    assert!(gained[0]["summary"].to_string().contains("(name apps-*)") && gained[1].is_null(), "{gained}");
     let path = format!("workspaces/{}", created["id"].as_str().unwrap());
     assert_eq!((flow.may_plan(&erin, &path).await, flow.may_plan(&bob, &path).await), (false, true));
 

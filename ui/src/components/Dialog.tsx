@@ -76,6 +76,8 @@ export interface FormDialogProps<T> extends DialogProps, Omit<FormProps, "onSubm
   onSubmit(values: FormValues): Promise<T> | T;
   /** Replaces the form with a view of the result, instead of closing the dialog. */
   result?(result: T): ReactNode;
+  /** Closes the dialog after all if this returns false. */
+  hasResult?(result: T): boolean;
   /** Text that the user must type, for actions that cannot be undone. */
   confirmText?: string;
   /** The label of the button that closes the dialog, where "Cancel" would be ambiguous. */
@@ -89,6 +91,7 @@ export function FormDialog<T>({
   onClose,
   onSubmit,
   result,
+  hasResult = () => true,
   confirmText,
   dismiss = "Cancel",
   actions,
@@ -104,7 +107,7 @@ export function FormDialog<T>({
     }
     setPending(true);
     const value = await (async () => onSubmit(values))().finally(() => setPending(false));
-    if (result) setDone({ value });
+    if (result && hasResult(value)) setDone({ value });
     else onClose();
   }
   return (

@@ -4,6 +4,7 @@ use clap::Subcommand;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use super::writes::SelectorChanges;
 use crate::api::routes;
 use crate::app::App;
 use crate::outcome::Outcome;
@@ -40,6 +41,9 @@ Example:
         /// Show the changes without making them.
         #[arg(long)]
         dry_run: bool,
+        /// Let grants and automation rules follow workspaces into an environment that their selectors do not name.
+        #[arg(long)]
+        confirm_access: bool,
         /// Skip the confirmation prompt.
         #[arg(long, short, conflicts_with = "dry_run")]
         yes: bool,
@@ -58,6 +62,8 @@ struct Changed {
     repo_url: String,
     path: String,
     changes: Vec<Setting>,
+    #[serde(default)]
+    selectors: SelectorChanges,
 }
 
 #[derive(Deserialize)]
@@ -83,9 +89,12 @@ pub(super) fn parse(text: &str) -> Result<Value, String> {
 }
 
 pub(crate) async fn run(app: &App, command: AssignCommand) -> anyhow::Result<Outcome> {
-    let AssignCommand::Assign { assignments, repo_url, dry_run, yes } = command;
+    let AssignCommand::Assign { assignments, repo_url, dry_run, confirm_access, yes } = command;
     let send = |dry_run: bool| {
-        let fields = json!({ "assignments": assignments, "repo_url": repo_url, "dry_run": dry_run });
+        let fields = json!({
+            "assignments": assignments, "repo_url": repo_url, "dry_run": dry_run,
+            "confirm_access": confirm_access.then_some(true),
+        });
         app.client.call(routes::ASSIGN_WORKSPACES, []).fields(fields).send()
     };
     let mut document = send(!yes).await?;
@@ -93,6 +102,9 @@ pub(crate) async fn run(app: &App, command: AssignCommand) -> anyhow::Result<Out
     let asks = !yes && !dry_run && !assigned.workspaces.is_empty();
     if !app.screen.json {
         print(&app.screen, &assigned)?;
+    }
+    for Changed { name, selectors, .. } in &assigned.workspaces {
+        selectors.note(&app.screen, &format!("With this change, {name}"));
     }
     for pattern in &assigned.unmatched {
         app.screen.note(&format!("warning: {pattern} selects no workspace"));
@@ -127,7 +139,7 @@ fn print(screen: &Screen, assigned: &Assigned) -> anyhow::Result<()> {
             from => format!("{name} {from} -> {to}"),
         }
     };
-    for Changed { name, repo_url, path, changes } in &assigned.workspaces {
+    for Changed { name, repo_url, path, changes, .. } in &assigned.workspaces {
         let changes = Vec::from_iter(changes.iter().map(describe)).join(", ");
         table.row([name.clone(), repo_url.clone(), path.clone(), changes]);
     }

@@ -1,6 +1,5 @@
 //! Workspaces that keep their backend: the options of `create` and `update`, and `plumb workspace accept-backend`.
 
-use anyhow::Context as _;
 use chrono::Utc;
 use clap::{Args, Subcommand};
 use plumbline_core::state_backend::tfstates::ExternalStateView;
@@ -9,7 +8,7 @@ use serde_json::{Map, Value, json};
 use uuid::Uuid;
 
 use super::find::get;
-use crate::api::{Document, given, routes};
+use crate::api::{given, routes};
 use crate::app::App;
 use crate::outcome::Outcome;
 use crate::output::ago;
@@ -108,12 +107,6 @@ impl KeptBackend {
         }));
         Some(lines.join("\n"))
     }
-}
-
-/// Returns the workspace with its new settings.
-pub(super) async fn send(app: &App, id: &str, change: Map<String, Value>) -> anyhow::Result<Document> {
-    let call = app.client.call(routes::CHANGE_BACKEND, [id]).body(change.into());
-    call.send().await.with_context(|| format!("cannot set the backend of workspace {id}"))
 }
 
 pub(crate) async fn run(app: &App, command: BackendCommand) -> anyhow::Result<Outcome> {

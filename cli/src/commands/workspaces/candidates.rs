@@ -92,6 +92,12 @@ pub(super) fn print_imported(screen: &Screen, result: &Value) -> anyhow::Result<
     note_skipped(screen, rows(result, &["skipped"]).iter());
     note_settings(screen, result, created);
     note_warnings(screen, created);
+    for gain in rows(result, &["gained"]) {
+        let names = Vec::from_iter(texts(gain, "examples"));
+        let more = gain["workspace_count"].as_u64().unwrap_or(0).saturating_sub(names.len() as u64);
+        let more = if more == 0 { String::new() } else { format!(" and {more} more") };
+        screen.note(&format!("The {} covers {}{more}", text(gain, "summary"), names.join(", ")));
+    }
     let updated = rows(result, &["updated"]);
     for row in updated {
         let upstream = Vec::from_iter(texts(row, "depends_on")).join(", ");

@@ -8,11 +8,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::import::rows;
-use super::{Fields, backends, default_branch, execution_modes, profiles};
+use super::{Fields, default_branch, profiles, writes};
 use crate::api::views::Workspace;
 use crate::api::{given, routes};
 use crate::app::App;
-use crate::commands::{source_uploads, tasks};
+use crate::commands::tasks;
 use crate::failure::Usage;
 use crate::outcome::Outcome;
 
@@ -56,26 +56,8 @@ pub(super) async fn run(
     if let Ok(Some(kind)) = &kind {
         body.insert("kind".into(), json!(kind));
     }
-    let call = app.client.call(routes::CREATE_WORKSPACE, []).body(body.into()).creates(None);
-    let mut created = call.send().await?;
-    let backend = fields.backend.initial();
-    if !backend.is_empty() {
-        let sent = backends::send(app, &created.read::<Workspace>()?.id, backend).await;
-        created = sent.context("the workspace was created; complete it with `plumb workspace update`")?;
-    }
-    if let Some(profile) = &fields.profile {
-        created = profiles::select(app, &created.read::<Workspace>()?.id, profile).await?;
-    }
-    if let Some(mode) = &fields.execution_mode {
-        let sent = execution_modes::set(app, &created.read::<Workspace>()?.id, mode).await;
-        created = sent.context("the workspace was created; complete it with `plumb workspace update`")?;
-    }
-    if let Some(mode) = &fields.uploads {
-        let id = created.read::<Workspace>()?.id;
-        let set = source_uploads::set_mode(app, &id, mode).await;
-        set.context("the workspace was created; complete it with `plumb workspace update --uploads`")?;
-        created = super::get(app, &id).await?;
-    }
+    let settings = writes::Settings { basic: body, separate: fields.separate(fields.backend.initial()) };
+    let mut created = writes::create(app, settings).await?;
     if let Err(error) = &kind {
         // Printed even with --quiet: the default may be wrong, and it is permanent.
         eprintln!(

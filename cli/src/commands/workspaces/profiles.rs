@@ -4,9 +4,8 @@ use anyhow::{Context as _, ensure};
 use clap::Subcommand;
 use plumbline_core::platform::profiles::DEFAULT;
 use serde::Deserialize;
-use serde_json::json;
 
-use crate::api::{Document, routes};
+use crate::api::routes;
 use crate::app::App;
 use crate::outcome::Outcome;
 use crate::output::Table;
@@ -41,7 +40,7 @@ pub(crate) async fn list(app: &App) -> anyhow::Result<Outcome> {
     })
 }
 
-/// Selecting a profile is a second request, so a wrong name is rejected before the first one changes anything.
+/// Rejects a wrong name with the list of valid ones, and before an older server has stored the other settings.
 pub(super) async fn require_available(app: &App, profile: Option<&str>) -> anyhow::Result<()> {
     let Some(profile) = profile else { return Ok(()) };
     let listed = app.client.call(routes::LIST_EXECUTOR_PROFILES, []).send().await;
@@ -53,10 +52,4 @@ pub(super) async fn require_available(app: &App, profile: Option<&str>) -> anyho
         names.join(", ")
     );
     Ok(())
-}
-
-/// Returns the workspace with its new profile.
-pub(super) async fn select(app: &App, id: &str, profile: &str) -> anyhow::Result<Document> {
-    let call = app.client.call(routes::SELECT_EXECUTOR_PROFILE, [id]).body(json!({ "profile": profile }));
-    call.send().await.with_context(|| format!("cannot select the executor profile of workspace {id}"))
 }

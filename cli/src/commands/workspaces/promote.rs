@@ -3,7 +3,7 @@
 use clap::Args;
 use serde_json::json;
 
-use super::{Inputs, find_id};
+use super::{Inputs, find_id, find_optional_id, writes};
 use crate::api::views::Promotion;
 use crate::api::{given, routes};
 use crate::app::App;
@@ -18,6 +18,13 @@ use crate::outcome::Outcome;
 pub struct PromoteArgs {
     /// Name or ID of the workspace whose last applied commit to promote.
     workspace: String,
+    /// Name or ID of the target workspace in the next environment (default: the previous target, or the workspace whose
+    /// directory or name differs only by the environment).
+    #[arg(long, value_name = "WORKSPACE")]
+    to: Option<String>,
+    /// Let grants and automation rules cover a new target although their selectors do not name its environment.
+    #[arg(long)]
+    confirm_access: bool,
     /// AWS account number of the target workspace.
     #[arg(long, value_name = "ACCOUNT")]
     aws_account_id: Option<String>,
@@ -55,10 +62,12 @@ pub(super) async fn run(app: &App, args: &PromoteArgs) -> anyhow::Result<Outcome
         "aws_account_id": args.aws_account_id, "region": args.region, "cluster_id": args.cluster_id,
         "state_aws_account_id": args.state_aws_account_id, "azure_subscription_id": args.azure_subscription_id,
         "gcp_project_id": args.gcp_project_id, "branch": args.branch, "message": args.message,
+        "target_workspace_id": find_optional_id(app, args.to.as_deref()).await?,
+        "confirm_access": args.confirm_access.then_some(true),
     }));
     body.extend(args.inputs.named());
     let call = app.client.call(routes::PROMOTE_WORKSPACE, [&id]).body(body.into());
-    let document = call.creates(args.idempotency_key.clone()).send().await?;
+    let document = writes::report(app, call.creates(args.idempotency_key.clone()).send().await?)?;
     app.look_up(&document, &["workspace_id", "run_id"]).await;
     app.show(&document, |screen, promotion: Promotion| {
         let Promotion { promoted_from: from, promoted_to: to, workspace_id, run_id, .. } = &promotion;

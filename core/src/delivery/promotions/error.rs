@@ -5,6 +5,7 @@ use crate::delivery::runs::RunError;
 use crate::platform::access::AccessError;
 use crate::platform::db::DbError;
 use crate::targets::variables::VariableError;
+use crate::targets::workspaces::writes::WriteError;
 use crate::targets::workspaces::{InvalidField, WorkspaceError};
 
 /// Why nothing was promoted.
@@ -29,8 +30,8 @@ pub enum PromotionError {
     NothingApplied(&'static str),
     /// Several workspaces could be meant.
     #[error(
-        "{environment} has several workspaces for this directory; specify the account, the region, the var files \
-         or the Terraform workspace"
+        "several workspaces in {environment} could be the target; name one, or specify its account, region, var files \
+         or Terraform workspace"
     )]
     Ambiguous {
         /// The next environment.
@@ -54,4 +55,22 @@ pub enum PromotionError {
     /// The database.
     #[error(transparent)]
     Db(#[from] DbError),
+}
+
+/// A [`PromotionError`], which cannot get a variant, or the refusal to write the copy.
+#[derive(Debug, thiserror::Error)]
+pub enum PromotionFailure {
+    #[error(transparent)]
+    Copy(WriteError),
+    #[error(transparent)]
+    Promotion(PromotionError),
+}
+
+impl<T> From<T> for PromotionFailure
+where
+    PromotionError: From<T>,
+{
+    fn from(error: T) -> Self {
+        Self::Promotion(error.into())
+    }
 }

@@ -2,8 +2,10 @@
 //!
 //! Invariants: source and target never share a state, because a state belongs to a workspace, nor a release of a chart,
 //! because they may not share a cluster. What is planned is the commit that the source's last apply left, unless somebody
-//! names a branch. A workspace has one target, however many promote it at once, and keeps it.
+//! names a branch. A workspace has one target, however many promote it at once, and keeps it until an admin names
+//! another. No copy gets a directory or var file that names the source's environment.
 
+mod counterparts;
 mod model;
 mod rules;
 
@@ -19,4 +21,7 @@ mod tests;
 pub use crate::formats::workspaces::Chain;
 #[cfg(feature = "store")]
 pub use error::PromotionError;
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub use error::PromotionFailure;
 pub use model::{NewPromotion, Promotion};

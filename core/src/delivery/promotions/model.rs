@@ -34,6 +34,7 @@ pub struct NewPromotion {
 
 /// Result of a promotion.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+#[schema(as = PromotionRecord)]
 pub struct Promotion {
     /// Source environment.
     pub promoted_from: String,

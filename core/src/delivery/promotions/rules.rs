@@ -6,7 +6,7 @@ use crate::targets::workspaces::{
     InvalidField, NewWorkspace, Workspace, WorkspaceKind, check_terraform_workspace, check_var_files,
 };
 
-/// The workspaces of the next environment that have the same code as the source.
+/// The workspaces of the next environment that could be the target.
 pub(super) struct Candidates<'a> {
     pub(super) there: &'a [Workspace],
     /// Where the source was promoted to before.
@@ -130,6 +130,8 @@ pub(super) fn check_found(target: &Workspace, new: &NewPromotion) -> Result<(), 
     let differs = |named: &Option<String>, has: &Option<String>| named.is_some() && named != has;
     let azure = new.azure_subscription_id.as_ref().map(|id| id.to_ascii_lowercase());
     let fields = [
+        ("aws_account_id", new.aws_account_id.as_ref().is_some_and(|id| *id != target.aws_account_id)),
+        ("region", new.region.as_ref().is_some_and(|region| *region != target.region)),
         ("state_aws_account_id", differs(&new.state_aws_account_id, &target.state_aws_account_id)),
         ("azure_subscription_id", differs(&azure, &target.azure_subscription_id)),
         ("gcp_project_id", differs(&new.gcp_project_id, &target.gcp_project_id)),

@@ -1,12 +1,13 @@
 //! The use case: find or make the counterpart in the next environment, and plan there what was proven here.
 
+use serde::Serialize;
 use serde_json::json;
 
 use super::rules::{self, Ambiguous, Candidates};
-use super::{Chain, NewPromotion, Promotion, PromotionError, store};
+use super::{Chain, NewPromotion, Promotion, PromotionError, PromotionFailure, counterparts, store};
 use crate::Deps;
 use crate::delivery::runs::{self, NewRun, Run, RunOptions};
-use crate::formats::ids::{BusinessUnitId, WorkspaceId};
+use crate::formats::ids::WorkspaceId;
 use crate::formats::protocol::RunCommand;
 use crate::formats::workspaces::Next;
 use crate::platform::access::{AccessError, Ctx, Permission};
@@ -15,11 +16,34 @@ use crate::platform::business_units;
 use crate::platform::config::{self, registry};
 use crate::platform::db::{Query, Tx};
 use crate::targets::variables::copies::{self, Copied};
+use crate::targets::workspaces::selections::Shift;
+use crate::targets::workspaces::writes::{self, Consent, Written};
 use crate::targets::workspaces::{self, InvalidField, Workspace, WorkspaceError, check_branch};
 
+/// A [`NewPromotion`] with the fields that the released type lacks.
+#[doc(hidden)]
+#[derive(Debug, Default)]
+pub struct Request {
+    pub new: NewPromotion,
+    pub target: Option<WorkspaceId>,
+    pub consent: Consent,
+}
+
+/// Result of a promotion.
+#[doc(hidden)]
+#[derive(Debug, Serialize, utoipa::ToSchema)]
+#[schema(as = Promotion)]
+pub struct Promoted {
+    #[serde(flatten)]
+    pub promotion: Promotion,
+    /// The grants and rules that cover the target, if this promotion created it and there are any.
+    #[serde(skip_serializing_if = "Shift::is_empty")]
+    pub selectors: Shift,
+}
+
 /// Plans in the next environment what was applied in this workspace, all in the caller's transaction. Wake the worker
-/// after the commit.
-#[plumbline_macros::boxed]
+/// after the commit. Fails if a grant or an automation rule would follow a copy into an environment that its selector
+/// does not name.
 pub async fn promote(
     tx: &Tx<'_>,
     deps: &Deps,
@@ -27,6 +51,24 @@ pub async fn promote(
     id: WorkspaceId,
     new: NewPromotion,
 ) -> Result<Promotion, PromotionError> {
+    match promote_with(tx, deps, ctx, id, Request { new, ..Request::default() }).await {
+        Ok(promoted) => Ok(promoted.promotion),
+        Err(PromotionFailure::Copy(error)) => Err(error.into_released().into()),
+        Err(PromotionFailure::Promotion(error)) => Err(error),
+    }
+}
+
+/// [`promote`] for a caller who can name the target and confirm access.
+#[doc(hidden)]
+#[plumbline_macros::boxed]
+pub async fn promote_with(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    id: WorkspaceId,
+    request: Request,
+) -> Result<Promoted, PromotionFailure> {
+    let new = &request.new;
     ctx.require(Permission::AdministerWorkspaces)?;
     ctx.require(Permission::ApplyRuns)?;
     if let Some(branch) = &new.branch {
@@ -43,22 +85,28 @@ pub async fn promote(
         Some(_) => None,
         None => Some(last_applied(tx, id).await?),
     };
-    let found = find_target(tx, &source, &environment, &new).await?;
-    let (target, copied) = match &found {
+    let (target, written, copied) = match find_target(tx, &source, &environment, &request).await? {
         Some(target) => {
-            rules::check_found(target, &new)?;
-            rules::check_cluster(&source, target.cluster_id)?;
-            (target.clone(), Copied::default())
+            rules::check_found(&target, new)?;
+            // Another directory can name another release. If it does not, the release's owner stops the apply.
+            if target.tf_working_dir == source.tf_working_dir {
+                rules::check_cluster(&source, target.cluster_id)?;
+            }
+            (target, None, Copied::default())
         }
-        None => make_target(tx, deps, ctx, &source, &environment, &new).await?,
+        None => {
+            let written = create_target(tx, deps, ctx, &source, &environment, &request).await?;
+            let copied = copies::copy(tx, deps, unit, id, written.workspace.id).await?;
+            (written.workspace.clone(), Some(written), copied)
+        }
     };
     store::remember(tx, unit, id, target.id).await?;
-    let run = plan(tx, deps, ctx, &source, &target, &new, proven.as_ref()).await?;
+    let run = plan(tx, deps, ctx, &source, &target, new, proven.as_ref()).await?;
     let promotion = Promotion {
         promoted_from: source.environment.clone(),
         promoted_to: environment,
         workspace_id: target.id,
-        created: found.is_none(),
+        created: written.is_some(),
         run_id: run.id,
         commit_sha: run.commit_sha,
         shared_with_source: rules::shared(&source, &target),
@@ -66,13 +114,12 @@ pub async fn promote(
         variable_sets_not_attached: copied.sets,
     };
     // The audit log's head is locked last by everybody, so nothing was recorded before the run was there.
-    if promotion.created {
-        workspaces::service::record_creation(tx, ctx, &target).await?;
-        workspaces::profiles::record_copy(tx, ctx, &target).await?;
-        workspaces::backends::record_copy(tx, ctx, &target).await?;
+    if let Some(written) = &written {
+        written.record(tx, ctx).await?;
     }
-    record(tx, ctx, &source, &promotion, &copied.keys).await?;
-    Ok(promotion)
+    let promoted = Promoted { promotion, selectors: written.map(|it| it.selectors).unwrap_or_default() };
+    record(tx, ctx, &source, &promoted, &copied.keys).await?;
+    Ok(promoted)
 }
 
 async fn next_environment(query: &impl Query, source: &Workspace) -> Result<String, PromotionError> {
@@ -106,36 +153,36 @@ async fn find_target(
     tx: &Tx<'_>,
     source: &Workspace,
     environment: &str,
-    new: &NewPromotion,
+    request: &Request,
 ) -> Result<Option<Workspace>, PromotionError> {
-    let there = workspaces::service::counterparts(tx, source, environment).await?;
+    let there = workspaces::service::siblings(tx, source, environment).await?;
+    if let Some(id) = request.target {
+        let reason = format!("must be a workspace in {environment} with the source's repository and kind");
+        let named = there.into_iter().find(|one| one.id == id);
+        return Ok(Some(named.ok_or_else(|| InvalidField::new("target_workspace_id", reason))?));
+    }
     let known = store::find(tx, source.business_unit_id, source.id, there.iter().map(|one| one.id)).await?;
     let of_source = |(from, _): &&(WorkspaceId, WorkspaceId)| *from == source.id;
     let remembered = known.iter().find(of_source).map(|(_, to)| *to);
     let taken: Vec<WorkspaceId> = known.iter().filter(|pair| !of_source(pair)).map(|(_, to)| *to).collect();
     let candidates = Candidates { there: &there, remembered, taken: &taken };
-    rules::choose(source, new, &candidates)
-        .map(Option::<&Workspace>::cloned)
+    counterparts::select(source, environment, &request.new, &candidates)
         .map_err(|Ambiguous| PromotionError::Ambiguous { environment: environment.to_owned() })
 }
 
-async fn make_target(
+async fn create_target(
     tx: &Tx<'_>,
     deps: &Deps,
     ctx: &Ctx,
     source: &Workspace,
     environment: &str,
-    new: &NewPromotion,
-) -> Result<(Workspace, Copied), PromotionError> {
-    rules::require_inputs(source, new)?;
+    Request { new, consent, .. }: &Request,
+) -> Result<Written, PromotionFailure> {
     let copy = rules::copy_of(source, environment, new);
+    counterparts::check_copy(source, &copy)?;
+    rules::require_inputs(source, new)?;
     rules::check_cluster(source, copy.cluster_id)?;
-    let unit: BusinessUnitId = source.business_unit_id;
-    let target = workspaces::service::insert(tx, deps, ctx, unit, copy).await?;
-    workspaces::profiles::copy(tx, source.id, target.id).await?;
-    workspaces::backends::copy(tx, source.id, target.id).await?;
-    let copied = copies::copy(tx, deps, unit, source.id, target.id).await?;
-    Ok((target, copied))
+    writes::copy(tx, deps, ctx, source, copy, *consent).await.map_err(PromotionFailure::Copy)
 }
 
 /// Asks for a run that waits for an approval.
@@ -168,16 +215,16 @@ async fn record(
     tx: &Tx<'_>,
     ctx: &Ctx,
     source: &Workspace,
-    promotion: &Promotion,
+    promoted: &Promoted,
     copied: &[String],
 ) -> Result<(), PromotionError> {
-    let mut details = json!(promotion);
+    let mut details = json!(promoted);
     details["variables_copied"] = json!(copied);
     let unit = Some(source.business_unit_id);
     let actor = ctx.actor.clone();
     let entry = Entry::new(unit, actor, Action::WorkspacePromote, "workspace", source.id, details)
         .in_workspace(source.id)
-        .in_run(promotion.run_id);
+        .in_run(promoted.promotion.run_id);
     audit::service::record(tx, &entry).await?;
     Ok(())
 }

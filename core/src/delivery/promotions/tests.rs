@@ -1,5 +1,6 @@
 //! The pure rules, as tables.
 
+use super::counterparts::{check_copy, select};
 use super::rules::{Ambiguous, Candidates, check_cluster, check_found, choose, copy_of, shared};
 use super::{Chain, NewPromotion};
 use crate::formats::ids::{ClusterId, WorkspaceId};
@@ -128,4 +129,65 @@ fn var_files_select_among_deployments_of_one_directory() {
     // A mistyped file is an error, not a second workspace.
     assert_eq!(chosen(&there[1..], &[], file("stagin-b.tfvars")), Ok(Some(there[1].id)));
     assert_eq!(check_found(&there[1], &file("stagin-b.tfvars")).unwrap_err().field, "var_files");
+}
+
+/// A workspace from `NAME:DIRECTORY`.
+fn placed(number: u128, environment: &str, text: &str) -> Workspace {
+    let (name, directory) = text.split_once(':').unwrap();
+    Workspace {
+        name: name.into(),
+        tf_working_dir: directory.into(),
+        ..workspace(number, environment, "global", "global")
+    }
+}
+
+#[test]
+fn the_target_differs_from_the_source_only_by_the_environment() {
+    for (source, there, expected) in [
+        ("dev:envs/dev", &["db:envs/prod/db", "live:envs/prod"][..], Ok(Some("live"))),
+        ("a:live/development/app", &["b:live/production/db", "c:live/production/app"], Ok(Some("c"))),
+        ("a:app-dev", &["b:app-prod", "c:web-prod"], Ok(Some("b"))),
+        ("app-dev:111/app", &["app-prod:222/app", "web-prod:222/web"], Ok(Some("app-prod"))),
+        ("app-dev:stack", &["web-prod:stack", "app-prod:stack"], Ok(Some("app-prod"))),
+        ("app:team-a/app", &["app:team-b/app"], Ok(None)),
+        ("app:envs/dev", &["app:envs/dev"], Ok(Some("app"))),
+        ("a:envs/dev", &["b:envs/prod", "c:envs/production"], Err(Ambiguous)),
+        ("dev:envs/dev", &["dev:envs/dev", "prod:envs/prod"], Ok(Some("prod"))),
+    ] {
+        let there = Vec::from_iter((2..).zip(there).map(|(number, text)| placed(number, "prod", text)));
+        let all = Candidates { there: &there, remembered: None, taken: &[] };
+        let found = select(&placed(1, "dev", source), "prod", &named(None, None), &all);
+        let found = found.map(|found| found.map(|one| one.name));
+        assert_eq!(found, expected.map(|name| name.map(str::to_owned)), "{source}");
+    }
+}
+
+#[test]
+fn a_remembered_copy_of_the_sources_directory_is_ambiguous_beside_the_next_environments_own() {
+    let there = [placed(2, "prod", "dev:envs/dev"), placed(3, "prod", "prod:envs/prod")];
+    let found = |remembered: &Workspace| {
+        let all = Candidates { there: &there, remembered: Some(remembered.id), taken: &[] };
+        select(&placed(1, "dev", "dev:envs/dev"), "prod", &named(None, None), &all)
+    };
+    assert_eq!(found(&there[0]), Err(Ambiguous));
+    assert_eq!(found(&there[1]), Ok(Some(there[1].clone())));
+}
+
+#[test]
+fn a_copy_names_the_sources_environment_in_no_path() {
+    for (from, to, directory, file, refused) in [
+        ("dev", "prod", "envs/dev", "a.tfvars", Some("target_workspace_id")),
+        ("dev", "prod", "envs/development", "a.tfvars", Some("target_workspace_id")),
+        ("blue", "green", "app-blue", "a.tfvars", Some("target_workspace_id")),
+        ("qa", "test", "envs/qa", "a.tfvars", Some("target_workspace_id")),
+        ("dev", "prod", "app", "env/development.tfvars", Some("var_files")),
+        ("dev", "prod", "devices/load-test", "prod.tfvars", None),
+        ("qa", "test", "app", "test.tfvars", None),
+        ("prod", "prod-eu", "app", "prod-eu.tfvars", None),
+    ] {
+        let source = placed(1, from, &format!("app:{directory}"));
+        let new = NewPromotion { var_files: Some(vec![file.into()]), ..named(None, None) };
+        let found = check_copy(&source, &copy_of(&source, to, &new)).err().map(|error| error.field);
+        assert_eq!(found, refused, "{directory} {file}");
+    }
 }

@@ -23,6 +23,7 @@ use crate::targets::workspaces::backends::{self, Backend, StateMode};
 use crate::targets::workspaces::guesses;
 use crate::targets::workspaces::patterns;
 use crate::targets::workspaces::proposals::{self, Proposal};
+use crate::targets::workspaces::selections::Selections;
 
 /// Most workspaces that one pull request creates.
 const PROPOSALS_MAX: usize = 20;
@@ -170,9 +171,10 @@ impl Proposer<'_, '_> {
         }
         let mut details = json!({ "is_proposed": true, "rule": rule.pattern, "settings": wanted });
         if discovery::contradicts(&rule.pattern, directory, &wanted.environment) {
-            guesses::mark(tx, vec![proposal.id]).await?;
+            guesses::mark(tx, proposal.id).await?;
             details["environment_guessed"] = true.into();
         }
+        Selections::of_unit(tx, unit).await?.since(tx, proposal.id, None).await?.add_to(&mut details);
         self.batch.record(audit_entry(repository, pull, Action::WorkspaceCreate, &proposal, details));
         outcome.kept.push(proposal);
         Ok(None)
@@ -219,11 +221,14 @@ pub(super) async fn conclude(session: &mut Session<'_, '_>, outcome: Outcome) ->
     if pull.status != PullRequestStatus::Merged || outcome.kept.is_empty() {
         return Ok(());
     }
+    let selections = Selections::of_unit(tx, unit).await?;
     for mut one in outcome.kept {
+        let before = selections.locate(tx, one.id).await?;
         // A proposal reserves no name.
         one.name = proposals::free_name(tx, unit, id, &one.directory).await?;
         proposals::accept(tx, one.id, repository.id, &one.name).await?;
-        let details = json!({ "is_proposed": false });
+        let mut details = json!({ "is_proposed": false });
+        selections.since(tx, one.id, before.as_ref()).await?.add_to(&mut details);
         session.batch.record(audit_entry(repository, pull, Action::WorkspaceUpdate, &one, details));
     }
     // Other pull requests may add the same directories.

@@ -105,7 +105,7 @@ async fn join(
     let mut descriptions = crate::targets::workspaces::descriptions::of_workspaces(query, &ids).await?;
     let mut profiles = profiles::of_workspaces(query, &ids).await?;
     let mut modes = modes::of_workspaces(query, &ids).await?;
-    let guessed = crate::targets::workspaces::guesses::notices(query, &ids).await?;
+    let guessed = crate::targets::workspaces::guesses::confirmable(query, &ids).await?;
     let mut aws_profiles = crate::targets::workspaces::aws_profiles::of_workspaces(query, &ids).await?;
     let mut backends = backends::of_workspaces(query, &ids).await?;
     let kept = backends.iter().filter(|(_, backend)| backend.is_external()).map(|(id, _)| *id).collect();
@@ -123,7 +123,10 @@ async fn join(
             external_state: external.remove(&id),
             aws_profiles: aws_profiles.remove(&id).unwrap_or_default(),
             environment_guessed: guessed.contains_key(&id),
+            environment_confirmable: guessed.get(&id) == Some(&true),
             permissions: permissions.remove(&id)?,
+            selectors: Default::default(),
+            warnings: Vec::new(),
             view,
         })
     };

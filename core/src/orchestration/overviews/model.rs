@@ -11,6 +11,7 @@ use crate::formats::text::words;
 use crate::formats::workspaces::backends::Backend;
 use crate::state_backend::tfstates::ExternalStateView;
 use crate::targets::workspaces::Workspace;
+use crate::targets::workspaces::selections::Shift;
 
 /// A workspace with its latest run and the size of its state.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
@@ -51,8 +52,16 @@ pub struct AssessedWorkspace {
     pub aws_profiles: std::collections::BTreeMap<String, String>,
     /// Whether the environment is a guess that no admin has confirmed. An update that specifies `environment` confirms it.
     pub environment_guessed: bool,
+    /// Whether that guess can be confirmed now. It cannot while a pull request only proposes the workspace.
+    pub environment_confirmable: bool,
     /// What the caller may do on this workspace, by role or by a grant.
     pub permissions: Vec<crate::platform::grants::Operation>,
+    /// Only in the response to a write: the grants and rules that the workspace gained or lost, if any.
+    #[serde(skip_serializing_if = "Shift::is_empty")]
+    pub selectors: Shift,
+    /// Only in the response to a write: risks of the new settings, if any.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// The verdicts of a workspace.

@@ -7,6 +7,10 @@ use serde::Serialize;
 use super::{Candidate, ImportedWorkspace, Oddity, Readiness, SkippedEntry};
 use crate::formats::ids::WorkspaceId;
 use crate::formats::workspaces::backends::{StateMode, Wrapper};
+use crate::targets::workspaces::selections::Selection;
+
+/// Workspaces that an [`ImportGain`] names.
+const EXAMPLES_MAX: usize = 5;
 
 /// Result of a discovery task.
 #[doc(hidden)]
@@ -39,6 +43,9 @@ pub struct ImportOutcome {
     /// Terragrunt units that were imported earlier, and whose dependencies have changed in the code.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub updated: Vec<UpdatedDependencies>,
+    /// The grants and rules that cover new workspaces.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub gained: Vec<ImportGain>,
     /// Entries that were skipped, with the reasons.
     pub skipped: Vec<SkippedEntry>,
     /// Number of skipped entries that should have become a workspace: their directory has no code, or a setting is invalid.
@@ -90,6 +97,33 @@ impl From<Candidate> for CandidateDetail {
             readiness: Readiness::default(),
             moved_from: None,
             listed_name: String::new(),
+        }
+    }
+}
+
+/// A grant or rule that covers workspaces of an import.
+#[doc(hidden)]
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+pub struct ImportGain {
+    #[serde(flatten)]
+    pub selection: Selection,
+    /// Number of new workspaces that it covers.
+    pub workspace_count: usize,
+    /// Names of the first five.
+    pub examples: Vec<String>,
+}
+
+impl ImportGain {
+    /// Counts a workspace for each grant and rule that it gained.
+    pub(super) fn add(all: &mut Vec<Self>, workspace: &str, gained: &[Selection]) {
+        for selection in gained {
+            let at = all.iter().position(|known| known.selection.id == selection.id).unwrap_or_else(|| {
+                all.push(Self { selection: selection.clone(), workspace_count: 0, examples: Vec::new() });
+                all.len() - 1
+            });
+            let Self { workspace_count, examples, .. } = &mut all[at];
+            *workspace_count += 1;
+            examples.extend((examples.len() < EXAMPLES_MAX).then(|| workspace.to_owned()));
         }
     }
 }

@@ -128,6 +128,34 @@ pub(super) fn words(name: &str) -> Vec<String> {
     words
 }
 
+/// Whether a path belongs to `environment`, in any of its spellings, rather than to `next`.
+pub(crate) fn names_environment(path: &str, environment: &str, next: &str) -> bool {
+    let has = |text: &str, name: &str| {
+        let name = words(name);
+        words(text).windows(name.len().max(1)).any(|found| found == name)
+    };
+    // `prod-eu` contains `prod`.
+    let is_literal = has(path, environment) && !(has(next, environment) && has(path, next));
+    let spelled = find(path.split(['/', '.'])).filter(|found| !found.is_guess).map(|found| found.name);
+    is_literal || (spelled.is_some() && spelled == usual_name(environment) && spelled != usual_name(next))
+}
+
+/// The words of a path or name, without those that spell one of the environments.
+pub(crate) fn without_environments(text: &str, environments: [&str; 2]) -> Vec<String> {
+    let mut left = words(text);
+    for environment in environments {
+        let (literal, usual) = (words(environment), usual_name(environment));
+        let spellings =
+            SPELLINGS.iter().find(|(name, _)| Some(*name) == usual).map_or(&[][..], |found| found.1);
+        left.retain(|word| !literal.contains(word) && !spellings.contains(&word.as_str()));
+    }
+    left
+}
+
+fn usual_name(environment: &str) -> Option<&'static str> {
+    find([environment]).map(|found| found.name)
+}
+
 fn evaluate(word: &str, is_alone: bool, is_last: bool) -> Option<(&'static str, Strength)> {
     let stem = word.trim_matches(|c: char| c.is_ascii_digit());
     if let Some((name, _)) = SPELLINGS.iter().find(|(_, spellings)| spellings.contains(&stem)) {

@@ -28,6 +28,7 @@ mod names;
 #[cfg(feature = "store")]
 mod needs;
 mod places;
+mod released;
 mod releases;
 #[cfg(feature = "store")]
 mod requests;
@@ -51,11 +52,12 @@ mod var_files;
 #[cfg(feature = "store")]
 #[doc(hidden)]
 pub use details::{
-    AtlantisFile, CandidateDetail, DiscoveryOutcome, ImportOutcome, ImportedWorkspaceDetail, MovedWorkspace,
-    ProjectSettings, UpdatedDependencies,
+    AtlantisFile, CandidateDetail, DiscoveryOutcome, ImportGain, ImportOutcome, ImportedWorkspaceDetail,
+    MovedWorkspace, ProjectSettings, UpdatedDependencies,
 };
 #[cfg(feature = "store")]
 pub(crate) use environments::contradicts;
+pub(crate) use environments::{names_environment, without_environments};
 pub use model::{
     Candidate, DeclaredBackend, DiscoverRequest, Discovered, ImportEntry, ImportRequest, ImportResult,
     ImportedWorkspace, Oddity, SkippedEntry,
@@ -63,11 +65,11 @@ pub use model::{
 #[cfg(feature = "store")]
 #[doc(hidden)]
 pub use needs::{Declarations, DeclaredVariable, Need, ProposedSettings, Readiness};
+#[allow(deprecated)]
+pub use released::candidate_at;
 #[cfg(feature = "store")]
 #[doc(hidden)]
 pub use requests::{DiscoverBody, EntryBody, ImportBody};
-#[allow(deprecated)]
-pub use rules::candidate_at;
 pub use rules::{CANDIDATES_MAX, Found, discover, repository_name};
 #[cfg(feature = "store")]
 pub(super) use {

@@ -7,7 +7,6 @@ use serde_json::json;
 
 use super::unit_edges::Node;
 use crate::formats::ids::{BusinessUnitId, UserId, WorkspaceId};
-use crate::formats::workspaces::backends::{StateMode, Wrapper};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::targets::workspaces::WorkspaceKind;
 
@@ -15,28 +14,17 @@ use crate::targets::workspaces::WorkspaceKind;
 #[derive(Serialize)]
 pub(super) struct Initial<'a> {
     pub id: WorkspaceId,
-    pub tool_version: Option<&'a str>,
     pub trigger_paths: &'a [String],
     pub depends_on: &'a [WorkspaceId],
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub wrapper: Option<Wrapper>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub state_mode: Option<StateMode>,
-    pub backend_config: &'a [String],
 }
 
 // The version keeps a repeated attempt from undoing a user's edit, and from being audited twice.
 const SET_INITIAL: &str = "
     UPDATE workspaces w
-    SET tool_version = new.tool_version, trigger_paths = new.trigger_paths, depends_on = new.depends_on,
-        wrapper = coalesce(new.wrapper, w.wrapper), state_mode = coalesce(new.state_mode, w.state_mode),
-        backend_config = new.backend_config, version = w.version + 1
-    FROM jsonb_to_recordset($2::jsonb)
-        AS new (id uuid, tool_version text, trigger_paths text[], depends_on uuid[], wrapper text, state_mode text,
-                backend_config text[])
+    SET trigger_paths = new.trigger_paths, depends_on = new.depends_on, version = w.version + 1
+    FROM jsonb_to_recordset($2::jsonb) AS new (id uuid, trigger_paths text[], depends_on uuid[])
     WHERE w.business_unit_id = $1 AND w.id = new.id AND w.version = 1
-        AND (new.tool_version IS NOT NULL OR new.trigger_paths <> '{}' OR new.depends_on <> '{}'
-             OR new.wrapper IS NOT NULL OR new.state_mode IS NOT NULL)
+        AND (new.trigger_paths <> '{}' OR new.depends_on <> '{}')
     RETURNING w.id";
 
 /// Returns the workspaces that changed.

@@ -1,9 +1,10 @@
 //! The queued tasks of discovery and import.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
+use super::details::ImportGain;
 use super::listing::{self, Known};
 use super::needs::{self, Choices, Supplies};
 use super::rules::Survey;
@@ -23,8 +24,9 @@ use crate::platform::db::Tx;
 use crate::platform::tasks::service::database;
 use crate::platform::tasks::{self, ClaimedTask, FailedAttempt};
 use crate::targets::git_credentials;
-use crate::targets::workspaces::guesses;
-use crate::targets::workspaces::imports::{self, BATCH_MAX, Batch, Existing, ImportError};
+use crate::targets::workspaces::backends::{Backend, StateMode};
+use crate::targets::workspaces::imports::{self, BATCH_MAX, Batch, Existing, Findings, ImportError};
+use crate::targets::workspaces::selections::Shift;
 use crate::targets::workspaces::tasks::git;
 use crate::targets::workspaces::{RepoUrl, Settings, WorkspaceKind};
 
@@ -58,13 +60,14 @@ pub async fn import(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtte
     let mut outcome = ImportOutcome {
         created: Vec::new(),
         updated: Vec::new(),
+        gained: Vec::new(),
         skipped,
         failed,
         is_connected,
         atlantis: found.atlantis,
     };
     let (valid, details) = validate(deps, task, &payload, &found.reference, found.candidates, &mut outcome);
-    let mut made = BTreeSet::new();
+    let mut made = BTreeMap::new();
     for (workspaces, details) in valid.chunks(BATCH_MAX).zip(details.chunks(BATCH_MAX)) {
         let batch =
             Batch { unit: task.business_unit_id, actor: &payload.actor, lease: task.lease, workspaces };
@@ -77,7 +80,8 @@ pub async fn import(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtte
     }
     let mut created = Vec::new();
     for ((id, _), detail) in valid.into_iter().zip(details) {
-        if made.contains(&id) {
+        if let Some(shift) = made.get(&id) {
+            ImportGain::add(&mut outcome.gained, &detail.candidate.name, &shift.gained);
             created.push((id, detail));
         } else {
             let reason = "a workspace already exists for this directory, account, region and environment";
@@ -90,6 +94,7 @@ pub async fn import(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtte
         deps.db.transaction(async |tx| store_settings(tx, task, &payload, &created, &upstream).await);
     stored.await.map_err(not_stored)?;
     if !graph.is_empty() {
+        let made = BTreeSet::from_iter(made.into_keys());
         let updated = deps.db.transaction(async |tx| {
             unit_imports::update(tx, task, &payload, &found.reference, &graph, &made).await
         });
@@ -104,11 +109,17 @@ async fn store_batch(
     tx: &Tx<'_>,
     batch: &Batch<'_>,
     details: &[CandidateDetail],
-) -> Result<Vec<WorkspaceId>, ImportError> {
-    let made = imports::import(tx, batch).await?;
-    let guessed = batch.workspaces.iter().zip(details).filter(|(_, one)| one.candidate.environment_guessed);
-    let guessed = Vec::from_iter(guessed.map(|((id, _), _)| *id));
-    guesses::mark(tx, guessed).await?;
+) -> Result<BTreeMap<WorkspaceId, Shift>, ImportError> {
+    let findings = details.iter().map(|CandidateDetail { candidate, settings, .. }| Findings {
+        backend: Backend {
+            state_mode: settings.state_mode.unwrap_or(StateMode::Managed),
+            backend_config: settings.backend_config.clone(),
+            wrapper: settings.wrapper,
+        },
+        is_environment_guessed: candidate.environment_guessed,
+    });
+    let findings = Vec::from_iter(findings);
+    let made = imports::import_with(tx, batch, &findings).await?;
     let with_state = batch.workspaces.iter().zip(details).filter(|(_, one)| one.readiness.needs_state());
     let with_state = Vec::from_iter(with_state.map(|((id, _), _)| *id));
     store::set_declares_state(tx, with_state, true).await?;
@@ -170,7 +181,7 @@ fn validate(
     (valid, details)
 }
 
-/// Stores and audits the settings that the insert does not cover. `upstream` is in the order of `created`.
+/// Stores and audits the Git triggers. `upstream` is in the order of `created`.
 async fn store_settings(
     tx: &Tx<'_>,
     task: &ClaimedTask,
@@ -179,15 +190,7 @@ async fn store_settings(
     upstream: &[Vec<WorkspaceId>],
 ) -> Result<(), ImportError> {
     let rows = created.iter().zip(upstream).map(|((id, CandidateDetail { settings, .. }), upstream)| {
-        store::Initial {
-            id: *id,
-            tool_version: settings.tool_version.as_deref(),
-            trigger_paths: &settings.trigger_paths,
-            depends_on: upstream,
-            wrapper: settings.wrapper,
-            state_mode: settings.state_mode,
-            backend_config: &settings.backend_config,
-        }
+        store::Initial { id: *id, trigger_paths: &settings.trigger_paths, depends_on: upstream }
     });
     let rows = Vec::from_iter(rows);
     let changed = store::set_initial(tx, task.business_unit_id, &rows).await?;

@@ -4,15 +4,16 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
 
-use super::patterns;
+use super::selections::{Selections, Shift};
+use super::writes::{self, Consent, Edit, WriteError};
 use super::{
-    InvalidField, RepoUrl, Workspace, WorkspaceChange, WorkspaceError, guesses, imports, rules, selections,
-    service, store,
+    InvalidField, RepoUrl, Workspace, WorkspaceChange, WorkspaceError, guesses, imports, patterns, rules,
+    store,
 };
 use crate::Deps;
 use crate::formats::ids::WorkspaceId;
 use crate::platform::access::{Ctx, Permission};
-use crate::platform::{audit, business_units};
+use crate::platform::business_units;
 
 const ASSIGNMENTS_MAX: usize = 100;
 /// Workspaces that one request changes at most.
@@ -50,6 +51,9 @@ pub struct AssignRequest {
     /// Reports the changes without storing them.
     #[serde(default)]
     pub dry_run: bool,
+    /// Lets grants and automation rules follow a workspace into an environment that their selectors do not name.
+    #[serde(default)]
+    pub confirm_access: bool,
 }
 
 /// Result of assigning settings by path.
@@ -74,6 +78,9 @@ pub struct AssignedWorkspace {
     pub path: String,
     /// The settings that change. A guessed environment that is only confirmed has the same `from` and `to`.
     pub changes: Vec<AssignedSetting>,
+    /// The grants and rules that it gains or loses, if any.
+    #[serde(skip_serializing_if = "Shift::is_empty")]
+    pub selectors: Shift,
 }
 
 /// One changed setting.
@@ -158,10 +165,10 @@ pub(crate) fn combined(
 
 /// Changes all selected workspaces or none. A dry run fails where the real request would.
 #[plumbline_macros::boxed]
-pub async fn assign(deps: &Deps, ctx: &Ctx, request: AssignRequest) -> Result<Assigned, WorkspaceError> {
+pub async fn assign(deps: &Deps, ctx: &Ctx, request: AssignRequest) -> Result<Assigned, WriteError> {
     ctx.require(Permission::AdministerWorkspaces)?;
     let (unit, local) = (ctx.unit()?, deps.local_repos());
-    let AssignRequest { repo_url, mut assignments, dry_run } = request;
+    let AssignRequest { repo_url, mut assignments, dry_run, confirm_access } = request;
     check(&mut assignments)?;
     let repository = repo_url.map(|url| RepoUrl::parse(&url, local)).transpose();
     let repository = repository.map_err(|reason| InvalidField::new("repo_url", reason))?;
@@ -183,8 +190,8 @@ pub async fn assign(deps: &Deps, ctx: &Ctx, request: AssignRequest) -> Result<As
     }
     let unmatched = assignments.iter().filter(|one| !all.iter().any(|(_, it)| selects(one, it)));
     let unmatched = Vec::from_iter(unmatched.map(|one| one.pattern.clone()));
-    let (mut workspaces, mut entries) = (Vec::new(), Vec::new());
-    let selections = selections::of_unit(&tx, unit).await?;
+    let (mut workspaces, mut results) = (Vec::new(), Vec::new());
+    let selections = Selections::of_unit(&tx, unit).await?;
     // They are ordered by ID, as other transactions lock them.
     for (id, _) in all {
         let Some(before) = store::lock(&tx, ctx.scope, id).await? else { continue };
@@ -201,15 +208,17 @@ pub async fn assign(deps: &Deps, ctx: &Ctx, request: AssignRequest) -> Result<As
             azure_subscription_id: wanted.azure_subscription_id.map(Some),
             ..WorkspaceChange::default()
         };
-        let (after, mut entry) = service::update_locked(&tx, ctx, before, change, local, &selections).await?;
-        entry.details["assigned"] = json!(changes);
-        entries.push(entry);
-        let Workspace { name, repo_url, tf_working_dir: path, .. } = after;
-        workspaces.push(AssignedWorkspace { id, name, repo_url, path, changes });
+        let edit = Edit { change: Some(change), consent: Consent::of(confirm_access), ..Edit::default() };
+        let mut written = writes::update_locked(&tx, deps, ctx, before, edit, &selections).await?;
+        written.details["assigned"] = json!(changes);
+        let Workspace { name, repo_url, tf_working_dir: path, .. } = written.workspace.clone();
+        let selectors = written.selectors.clone();
+        workspaces.push(AssignedWorkspace { id, name, repo_url, path, changes, selectors });
+        results.push(written);
     }
     if !dry_run {
-        for entry in &entries {
-            audit::service::record(&tx, entry).await?;
+        for written in &results {
+            written.record(&tx, ctx).await?;
         }
         tx.commit().await?;
     }

@@ -4,14 +4,10 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use super::{InvalidField, Workspace, WorkspaceError, WorkspaceKind, drift, service, store};
-use crate::Deps;
+use super::{InvalidField, Workspace, WorkspaceError, WorkspaceKind};
 use crate::formats::ids::WorkspaceId;
-use crate::platform::access::{AccessError, Ctx, Permission};
-use crate::platform::audit::{self, Action};
-use crate::platform::business_units;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::targets::cloud_accounts::aws::is_profile_name;
 use crate::targets::cloud_accounts::credentials::aws_number;
@@ -23,25 +19,13 @@ pub type AwsProfiles = BTreeMap<String, String>;
 const PROFILES_MAX: usize = 32;
 const FIELD: &str = "aws_profiles";
 
-const STORE: &str = "UPDATE workspaces SET aws_profiles = $2, version = version + 1, updated_at = plumbline_now() WHERE id = $1";
-
-/// Links each named profile to its account, or removes it. Other profiles stay.
-#[plumbline_macros::boxed]
-pub async fn update(
-    deps: &Deps,
-    ctx: &Ctx,
-    id: WorkspaceId,
+/// The validated profiles after linking or removing the named ones.
+pub(super) async fn over(
+    tx: &Tx<'_>,
+    workspace: &Workspace,
+    before: &AwsProfiles,
     changes: BTreeMap<String, Option<String>>,
-) -> Result<Workspace, WorkspaceError> {
-    ctx.require(Permission::AdministerWorkspaces)?;
-    if ctx.workspaces().is_some() {
-        return Err(AccessError::KeyConfined.into());
-    }
-    let mut conn = deps.db.conn().await?;
-    let tx = conn.begin().await?;
-    let workspace = store::lock(&tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)?;
-    business_units::service::require_in_use::<WorkspaceError>(&tx, ctx, workspace.business_unit_id).await?;
-    let before = find(&tx, id).await?;
+) -> Result<AwsProfiles, WorkspaceError> {
     let mut after = before.clone();
     for (name, account) in changes {
         match account {
@@ -49,21 +33,11 @@ pub async fn update(
             None => after.remove(&name),
         };
     }
-    if after != before {
-        check(&workspace, &after)?;
-        lock_accounts(&tx, &workspace, &after).await?;
-        if let Some(run_id) = workspace.active_run_id {
-            return Err(WorkspaceError::RunActive { run_id });
-        }
-        tx.execute(STORE, &[&id, &json!(after)]).await?;
-        drift::doubt(&tx, id).await?;
+    if after != *before {
+        check(workspace, &after)?;
+        lock_accounts(tx, workspace, &after).await?;
     }
-    let workspace = store::find(&tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)?;
-    let changed = Vec::from_iter((after != before).then_some(FIELD));
-    let details = json!({ "changed": changed, FIELD: { "from": before, "to": after } });
-    audit::service::record(&tx, &service::entry(ctx, Action::WorkspaceUpdate, &workspace, details)).await?;
-    tx.commit().await?;
-    Ok(workspace)
+    Ok(after)
 }
 
 pub(crate) async fn find(query: &impl Query, id: WorkspaceId) -> Result<AwsProfiles, DbError> {

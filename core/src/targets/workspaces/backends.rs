@@ -3,13 +3,11 @@
 use std::collections::HashMap;
 
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use super::{InvalidField, Workspace, WorkspaceKind, check_var_files, service};
+use super::{InvalidField, Workspace, WorkspaceKind, check_var_files};
 use crate::formats::ids::WorkspaceId;
 use crate::formats::states::locations::is_public_setting;
-use crate::platform::access::Ctx;
-use crate::platform::audit::{self, Action};
 use crate::platform::db::{DbError, Query, Row, Tx};
 
 pub use crate::formats::workspaces::backends::{Backend, StateMode, Wrapper};
@@ -34,6 +32,11 @@ pub struct BackendChange {
 }
 
 impl BackendChange {
+    /// `None` if it names no setting.
+    pub fn unless_empty(self) -> Option<Self> {
+        (self.state_mode.is_some() || self.backend_config.is_some() || self.wrapper.is_some()).then_some(self)
+    }
+
     /// The validated settings after this change.
     pub(crate) fn over(self, before: &Backend, workspace: &Workspace) -> Result<Backend, InvalidField> {
         let state_mode = self.state_mode.unwrap_or(before.state_mode);
@@ -45,18 +48,6 @@ impl BackendChange {
         };
         validate(wanted, workspace.kind, &workspace.tf_working_dir)
     }
-}
-
-/// Gives the target of a promotion the settings of its source, without `backend_config`, which selects the source's state.
-/// The caller audits that later, with [`record_copy`].
-pub(crate) async fn copy(tx: &Tx<'_>, source: WorkspaceId, target: WorkspaceId) -> Result<(), DbError> {
-    store(tx, target, &Backend { backend_config: Vec::new(), ..find(tx, source).await? }).await
-}
-
-/// Audits the settings of a new workspace, unless they are the defaults.
-pub(crate) async fn record_copy(tx: &Tx<'_>, ctx: &Ctx, target: &Workspace) -> Result<(), DbError> {
-    let (default, backend) = (Backend::default(), find(tx, target.id).await?);
-    if backend == default { Ok(()) } else { record(tx, ctx, target, &default, &backend).await }
 }
 
 /// The settings with canonical paths. `working_dir` must be canonical.
@@ -96,21 +87,6 @@ fn validate(mut backend: Backend, kind: WorkspaceKind, working_dir: &str) -> Res
     Ok(backend)
 }
 
-/// Audits a change.
-pub(crate) async fn record(
-    tx: &Tx<'_>,
-    ctx: &Ctx,
-    workspace: &Workspace,
-    before: &Backend,
-    after: &Backend,
-) -> Result<(), DbError> {
-    let (from, to) = (json!(before), json!(after));
-    let changed =
-        ["state_mode", "backend_config", "wrapper"].into_iter().filter(|name| from[name] != to[name]);
-    let details = json!({ "changed": Vec::from_iter(changed), "backend": { "from": from, "to": to } });
-    audit::service::record(tx, &service::entry(ctx, Action::WorkspaceUpdate, workspace, details)).await
-}
-
 const FIND: &str = "SELECT backend_of($1) AS backend";
 
 /// The current settings. The defaults if the workspace does not exist.
@@ -140,7 +116,6 @@ pub(crate) fn read(row: &Row) -> Result<Backend, DbError> {
 }
 
 const STORE: &str = "UPDATE workspaces SET state_mode = $2, backend_config = $3, wrapper = $4 WHERE id = $1";
-const TOUCH: &str = "UPDATE workspaces SET version = version + 1, updated_at = plumbline_now() WHERE id = $1";
 
 /// Stores validated settings of a new workspace. The caller audits them.
 pub(crate) async fn store(tx: &Tx<'_>, id: WorkspaceId, backend: &Backend) -> Result<(), DbError> {
@@ -151,5 +126,5 @@ pub(crate) async fn store(tx: &Tx<'_>, id: WorkspaceId, backend: &Backend) -> Re
 /// Stores validated settings of an existing workspace that the caller has locked.
 pub(crate) async fn update(tx: &Tx<'_>, id: WorkspaceId, backend: &Backend) -> Result<(), DbError> {
     store(tx, id, backend).await?;
-    tx.execute(TOUCH, &[&id]).await.map(drop)
+    super::store::touch(tx, id).await
 }

@@ -21,6 +21,16 @@ pub(crate) async fn notice(query: &impl Query, id: WorkspaceId) -> Result<Option
 const GUESSED: &str = "
     SELECT id, name, environment, proposed_by IS NOT NULL FROM workspaces WHERE id = ANY ($1) AND environment_guessed";
 
+/// The workspaces whose environment is a guess, each with whether an admin can confirm it now. That of a workspace which a
+/// pull request proposes waits for the merge.
+pub(crate) async fn confirmable(
+    query: &impl Query,
+    ids: &[WorkspaceId],
+) -> Result<HashMap<WorkspaceId, bool>, DbError> {
+    let rows = query.query(GUESSED, &[&ids.to_vec()]).await?;
+    Ok(rows.iter().map(|row| (row.get(0), !row.get::<_, bool>(3))).collect())
+}
+
 /// [`notice`] for each of the workspaces that has one.
 pub(crate) async fn notices(
     query: &impl Query,
@@ -42,12 +52,11 @@ pub(crate) async fn notices(
     Ok(query.query(GUESSED, &[&ids.to_vec()]).await?.iter().map(read).collect())
 }
 
-// The version keeps a repeated import from undoing a confirmation.
-const MARK: &str = "UPDATE workspaces SET environment_guessed = true WHERE id = ANY ($1) AND version = 1";
+const MARK: &str = "UPDATE workspaces SET environment_guessed = true WHERE id = $1";
 
-/// Marks new workspaces, in the transaction that creates them.
-pub(crate) async fn mark(tx: &Tx<'_>, ids: Vec<WorkspaceId>) -> Result<(), DbError> {
-    tx.execute(MARK, &[&ids]).await.map(drop)
+/// Marks a new workspace, in the transaction that creates it.
+pub(crate) async fn mark(tx: &Tx<'_>, id: WorkspaceId) -> Result<(), DbError> {
+    tx.execute(MARK, &[&id]).await.map(drop)
 }
 
 const CONFIRM: &str = "UPDATE workspaces SET environment_guessed = false WHERE id = $1";

@@ -1,13 +1,18 @@
 //! Storing what an import found, many workspaces at once.
 
+use std::collections::BTreeMap;
+
 use serde_json::json;
 
 use super::Settings;
+use super::backends::Backend;
 use super::imports_store::{self as store, Import};
+use super::selections::{Selections, Shift};
 use crate::formats::ids::{BusinessUnitId, ClusterId, WorkspaceId};
 use crate::platform::access::Actor;
 use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::{DbError, Query, Tx};
+use crate::platform::selectors;
 use crate::platform::tasks::{self, Lease, TaskError};
 
 /// Workspaces that one transaction stores at most.
@@ -26,23 +31,48 @@ pub struct Batch<'a> {
     pub workspaces: &'a [(WorkspaceId, Settings)],
 }
 
+/// What discovery found out about a workspace besides its [`Settings`].
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Findings {
+    pub backend: Backend,
+    pub is_environment_guessed: bool,
+}
+
 /// Stores those that are not there, each with its audit entry. Returns the ids of those that this import made, now
 /// or in an earlier attempt; the others exist already.
 pub async fn import(tx: &Tx<'_>, batch: &Batch<'_>) -> Result<Vec<WorkspaceId>, ImportError> {
-    let Some((_, first)) = batch.workspaces.first() else { return Ok(Vec::new()) };
+    let findings = vec![Findings::default(); batch.workspaces.len()];
+    Ok(import_with(tx, batch, &findings).await?.into_keys().collect())
+}
+
+/// Like [`import`], and returns the grants and rules that cover each workspace. `findings` is in the order of the batch.
+pub(crate) async fn import_with(
+    tx: &Tx<'_>,
+    batch: &Batch<'_>,
+    findings: &[Findings],
+) -> Result<BTreeMap<WorkspaceId, Shift>, ImportError> {
+    let Some((_, first)) = batch.workspaces.first() else { return Ok(BTreeMap::new()) };
     let shared = Import {
         unit: batch.unit,
         created_by: batch.actor.user_id(),
         repo_url: first.repo_url(),
         repo_ref: first.repo_ref(),
     };
-    let made = store::import(tx, &shared, batch.workspaces).await?;
+    let made = store::import(tx, &shared, batch.workspaces, findings).await?;
     // An attempt that lost its lease must not store beside its successor.
     tasks::service::lock_held(tx, batch.lease).await?;
     let ids: Vec<WorkspaceId> = batch.workspaces.iter().map(|(id, _)| *id).collect();
-    let ours = store::existing(tx, batch.unit, ids).await?;
-    for (id, settings) in batch.workspaces.iter().filter(|(id, _)| made.contains(id)) {
-        audit::service::record(tx, &entry(batch, *id, settings)).await?;
+    let selections = Selections::of_unit(tx, batch.unit).await?;
+    let stored = selectors::store::candidates(tx, &ids).await?;
+    let stored = stored.iter().filter(|workspace| workspace.business_unit_id == batch.unit);
+    let ours =
+        BTreeMap::from_iter(stored.map(|workspace| (workspace.id, selections.shift(None, Some(workspace)))));
+    for ((id, settings), found) in batch.workspaces.iter().zip(findings) {
+        if let Some(shift) = ours.get(id).filter(|_| made.contains(id)) {
+            let mut entry = entry(batch, *id, settings, found);
+            shift.add_to(&mut entry.details);
+            audit::service::record(tx, &entry).await?;
+        }
     }
     Ok(ours)
 }
@@ -116,7 +146,7 @@ pub enum ImportError {
     Db(#[from] DbError),
 }
 
-fn entry(batch: &Batch<'_>, id: WorkspaceId, settings: &Settings) -> Entry {
+fn entry(batch: &Batch<'_>, id: WorkspaceId, settings: &Settings, found: &Findings) -> Entry {
     let details = json!({
         "name": settings.name(),
         "aws_account_id": settings.aws_account_id(),
@@ -126,6 +156,8 @@ fn entry(batch: &Batch<'_>, id: WorkspaceId, settings: &Settings) -> Entry {
         "tf_working_dir": settings.tf_working_dir(),
         "var_files": settings.var_files(),
         "terraform_workspace": settings.terraform_workspace(),
+        "tool_version": settings.tool_version(),
+        "backend": found.backend,
         "task_id": batch.lease.task_id,
     });
     Entry::new(Some(batch.unit), batch.actor.clone(), Action::WorkspaceImport, "workspace", id, details)

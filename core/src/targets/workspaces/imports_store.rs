@@ -3,7 +3,7 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::imports::Existing;
+use super::imports::{Existing, Findings};
 use super::{Links, Settings};
 use crate::formats::ids::{BusinessUnitId, ClusterId, UserId, WorkspaceId};
 use crate::platform::db::{DbError, Query, Row, Tx};
@@ -21,6 +21,7 @@ pub(super) async fn import(
     tx: &Tx<'_>,
     import: &Import<'_>,
     new: &[(WorkspaceId, Settings)],
+    findings: &[Findings],
 ) -> Result<Vec<WorkspaceId>, DbError> {
     fn column<'a>(new: &'a [(WorkspaceId, Settings)], of: impl Fn(&'a Settings) -> &'a str) -> Vec<&'a str> {
         new.iter().map(|(_, settings)| of(settings)).collect()
@@ -52,20 +53,13 @@ pub(super) async fn import(
                 &new.iter().map(|(_, settings)| settings.terraform_workspace()).collect::<Vec<_>>(),
                 &column(new, |settings| settings.tool().as_str()),
                 &clusters,
+                &new.iter().map(|(_, settings)| settings.tool_version()).collect::<Vec<_>>(),
+                &findings.iter().map(|found| json!(found.backend)).collect::<Vec<_>>(),
+                &findings.iter().map(|found| found.is_environment_guessed).collect::<Vec<_>>(),
             ],
         )
         .await?;
     Ok(rows.iter().map(|row| row.get("id")).collect())
-}
-
-const EXISTING: &str = "SELECT id FROM workspaces WHERE business_unit_id = $1 AND id = ANY ($2)";
-
-pub(super) async fn existing(
-    tx: &Tx<'_>,
-    unit: BusinessUnitId,
-    ids: Vec<WorkspaceId>,
-) -> Result<Vec<WorkspaceId>, DbError> {
-    Ok(tx.query(EXISTING, &[&unit, &ids]).await?.iter().map(|row| row.get("id")).collect())
 }
 
 const REGISTERED_CLUSTERS: &str = "SELECT id FROM clusters WHERE business_unit_id = $1 AND id = ANY ($2)";

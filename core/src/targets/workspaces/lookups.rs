@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap};
 
 use serde_json::json;
 
-use super::{NewWorkspace, Workspace, store};
+use super::{Workspace, store};
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
 use crate::platform::access::Scope;
 use crate::platform::db::{DbError, Query};
@@ -66,25 +66,13 @@ pub async fn named(query: &impl Query, unit: BusinessUnitId, name: &str) -> Resu
 
 const RENAMED: &str = "
     SELECT name FROM workspaces
-    WHERE business_unit_id = $1 AND aws_account_id = $2 AND region = $3 AND environment = $4 AND repo_url = $5
-      AND tf_working_dir = $6 AND terraform_workspace = $7 AND instance_id IS NULL AND proposed_by IS NULL
-    ORDER BY id LIMIT 1";
+    WHERE business_unit_id = $1 AND kind = 'terraform' AND instance_id IS NULL AND proposed_by IS NULL
+      AND EXISTS (SELECT 1 FROM unnest(former_names) AS former WHERE lower(former) = lower($2))
+    ORDER BY name";
 
-/// The current name of a workspace that was created like `new`. Renaming keeps the Terraform workspace.
-#[doc(hidden)]
-pub async fn renamed(
-    query: &impl Query,
-    unit: BusinessUnitId,
-    new: &NewWorkspace,
-) -> Result<Option<String>, DbError> {
-    let NewWorkspace { aws_account_id, region, environment, repo_url, tf_working_dir, .. } = new;
-    let row = query
-        .query_opt(
-            RENAMED,
-            &[&unit, aws_account_id, region, environment, repo_url, tf_working_dir, &new.terraform_workspace],
-        )
-        .await?;
-    Ok(row.map(|row| row.get("name")))
+/// The current names of the Terraform workspaces that once had this name, ignoring case.
+pub async fn renamed(query: &impl Query, unit: BusinessUnitId, name: &str) -> Result<Vec<String>, DbError> {
+    Ok(query.query(RENAMED, &[&unit, &name]).await?.iter().map(|row| row.get("name")).collect())
 }
 
 const MATCHING: &str = r#"

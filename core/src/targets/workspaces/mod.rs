@@ -21,12 +21,13 @@ pub mod aws_profiles;
 #[doc(hidden)]
 pub mod backends;
 #[cfg(feature = "store")]
+mod consent;
+#[cfg(feature = "store")]
 pub mod deletion;
 #[cfg(feature = "store")]
 mod deletion_store;
 #[cfg(feature = "store")]
-#[doc(hidden)]
-pub mod descriptions;
+pub(crate) mod descriptions;
 #[cfg(feature = "store")]
 pub mod drift;
 #[cfg(feature = "store")]
@@ -54,15 +55,25 @@ pub mod lookups;
 pub mod modes;
 #[cfg(feature = "store")]
 #[doc(hidden)]
+pub mod options;
+#[cfg(feature = "store")]
+mod options_store;
+#[cfg(feature = "store")]
+#[doc(hidden)]
 pub mod profiles;
 #[cfg(feature = "store")]
 pub(crate) mod proposals;
+#[cfg(feature = "store")]
+mod released;
 #[cfg(feature = "store")]
 pub(crate) mod releases;
 #[cfg(feature = "store")]
 pub mod search;
 #[cfg(feature = "store")]
-mod selections;
+#[doc(hidden)]
+pub mod selections;
+#[cfg(feature = "store")]
+mod selections_store;
 #[cfg(feature = "store")]
 pub mod service;
 #[cfg(feature = "store")]
@@ -74,6 +85,9 @@ mod tests;
 #[cfg(feature = "store")]
 #[doc(hidden)]
 pub mod upload_modes;
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod writes;
 
 pub use crate::formats::fields::InvalidField;
 pub use crate::formats::repositories::{
@@ -83,7 +97,8 @@ pub use crate::formats::workspaces::{NewWorkspace, StateWrites, Tool, WorkspaceK
 #[cfg(feature = "store")]
 pub use error::WorkspaceError;
 pub(crate) use inputs::{check_terraform_workspace, check_var_files};
-pub(crate) use model::present;
+#[doc(hidden)]
+pub use model::present;
 pub use model::{
     Blocked, DriftStatus, Locked, PathStatus, Workspace, WorkspaceChange, WorkspaceFilter, WorkspaceOrder,
     WorkspaceSearch,

@@ -191,7 +191,8 @@ pub struct WorkspaceChange {
 }
 
 /// Tells `null` (clear it) from an absent field (keep it).
-pub(crate) fn present<'de, D, T>(deserializer: D) -> Result<Option<Option<T>>, D::Error>
+#[doc(hidden)]
+pub fn present<'de, D, T>(deserializer: D) -> Result<Option<Option<T>>, D::Error>
 where
     D: Deserializer<'de>,
     T: Deserialize<'de>,

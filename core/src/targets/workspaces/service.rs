@@ -2,55 +2,21 @@
 
 use serde_json::{Value, json};
 
-use super::selections::{self, Selection, Shift};
 use super::store;
-use super::{
-    NewWorkspace, Settings, Workspace, WorkspaceChange, WorkspaceError, WorkspaceFilter, WorkspaceSearch,
-};
+use super::{Workspace, WorkspaceError, WorkspaceFilter, WorkspaceSearch};
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, RunId, TaskId, WorkspaceId};
-use crate::platform::access::{AccessError, Ctx, Permission, Scope};
+use crate::platform::access::{Ctx, Permission, Scope};
 use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::page::{Page, PageRequest};
 use crate::platform::tasks::{self, NewTask, TaskKind};
 
+pub use super::released::{counterparts, create, insert, record_creation, update};
+
 /// Longest note with which a person unblocks a workspace, in characters.
 const NOTE_CHARS_MAX: usize = 1000;
-
-/// Makes a workspace in the caller's transaction, so that an idempotency key can commit with it.
-pub async fn create(
-    tx: &Tx<'_>,
-    deps: &Deps,
-    ctx: &Ctx,
-    new: NewWorkspace,
-) -> Result<Workspace, WorkspaceError> {
-    ctx.require(Permission::AdministerWorkspaces)?;
-    let made = insert(tx, deps, ctx, ctx.unit()?, new).await?;
-    record_creation(tx, ctx, &made).await?;
-    Ok(made)
-}
-
-/// Makes a workspace for a transaction that goes on to lock other rows: its audit entry comes after all of them, by
-/// [`record_creation`].
-pub async fn insert(
-    tx: &Tx<'_>,
-    deps: &Deps,
-    ctx: &Ctx,
-    unit: BusinessUnitId,
-    new: NewWorkspace,
-) -> Result<Workspace, WorkspaceError> {
-    let settings = Settings::validate_with(new, deps.local_repos(), false)?;
-    let id: WorkspaceId = deps.ids.mint();
-    store::insert(tx, id, unit, ctx.actor.user_id(), None, &settings).await?;
-    store::find(tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)
-}
-
-/// Records that a workspace was made.
-pub async fn record_creation(tx: &Tx<'_>, ctx: &Ctx, made: &Workspace) -> Result<(), DbError> {
-    audit::service::record(tx, &entry(ctx, Action::WorkspaceCreate, made, place(made))).await
-}
 
 /// One workspace.
 pub async fn get(deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<Workspace, WorkspaceError> {
@@ -67,87 +33,6 @@ pub async fn list(
 ) -> Result<Page<Workspace>, WorkspaceError> {
     let search = WorkspaceSearch { filter: filter.clone(), ..WorkspaceSearch::default() };
     super::search::list(deps, ctx, search, page).await
-}
-
-/// Edits a workspace. `version` is the one that the caller saw; `None` edits whatever is there.
-#[plumbline_macros::boxed]
-pub async fn update(
-    deps: &Deps,
-    ctx: &Ctx,
-    id: WorkspaceId,
-    version: Option<i32>,
-    change: WorkspaceChange,
-) -> Result<Workspace, WorkspaceError> {
-    ctx.require(Permission::AdministerWorkspaces)?;
-    let local = deps.local_repos();
-    deps.db
-        .transaction(async |tx| {
-            let before = lock_version(tx, ctx.scope, id, version).await?;
-            business_units::service::require_in_use::<WorkspaceError>(tx, ctx, before.business_unit_id)
-                .await?;
-            let mut selections = Vec::new();
-            if selections::concern(ctx, &change) {
-                selections = selections::of_unit(tx, before.business_unit_id).await?;
-            }
-            let (after, entry) = update_locked(tx, ctx, before, change, local, &selections).await?;
-            audit::service::record(tx, &entry).await?;
-            Ok(after)
-        })
-        .await
-}
-
-/// Edits a locked workspace. The caller records the audit entry after its last lock, and rolls back on an error.
-pub(super) async fn update_locked(
-    tx: &Tx<'_>,
-    ctx: &Ctx,
-    before: Workspace,
-    change: WorkspaceChange,
-    local: super::LocalRepos,
-    all: &[Selection],
-) -> Result<(Workspace, Entry), WorkspaceError> {
-    let id = before.id;
-    let confirms = change.environment.is_some() && super::guesses::is_guess(tx, id).await?;
-    let sets_name = change.name.is_some();
-    let covered = selections::covering(tx, all, id).await?;
-    // A workspace can get a repository, but not lose it.
-    let settings = Settings::validate_with(change.over(before.clone()), local, !before.repo_url.is_empty())?;
-    // A key of some workspaces could reach the clouds of all others by it.
-    if ctx.workspaces().is_some() && changes_credentials(&before, &settings) {
-        return Err(AccessError::KeyConfined.into());
-    }
-    // A run under way pinned these; under its feet they would name another state or another code.
-    if let Some(run_id) = before.active_run_id.filter(|_| moves(&before, &settings)) {
-        return Err(WorkspaceError::RunActive { run_id });
-    }
-    if !store::update(tx, id, before.version, &settings).await? {
-        return Err(WorkspaceError::VersionMismatch { actual: before.version });
-    }
-    if moves(&before, &settings) || before.repo_ref != settings.repo_ref() {
-        super::drift::doubt(tx, id).await?;
-    }
-    let after = store::find(tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)?;
-    let changed = changed_fields(&before, &after);
-    let mut details = json!({ "changed": changed });
-    if confirms {
-        super::guesses::confirm(tx, id).await?;
-        details["environment_confirmed"] =
-            json!({ "guess": before.environment, "environment": after.environment });
-    }
-    let confirms_name = sets_name && selections::confirm_name(tx, id).await?;
-    if confirms_name {
-        details["name_confirmed"] = true.into();
-    }
-    let shift = Shift { before: covered, after: selections::covering(tx, all, id).await? };
-    if ctx.workspaces().is_some() {
-        let confirmed = [confirms.then_some("environment"), confirms_name.then_some("name")];
-        let edited = changed.iter().map(String::as_str).chain(confirmed.into_iter().flatten());
-        shift.check_confined(&Vec::from_iter(edited))?;
-    }
-    if let Some(shifted) = shift.details() {
-        details["selectors"] = shifted;
-    }
-    let entry = entry(ctx, Action::WorkspaceUpdate, &after, details);
-    Ok((after, entry))
 }
 
 /// A person has looked at what a lost apply left behind, and lets the workspace go on. In the caller's transaction,
@@ -263,13 +148,13 @@ pub async fn at_host(
     store::naming(query, unit, host_name, limit).await
 }
 
-/// The workspaces of another environment with the code of this one: repository, directory and kind.
-pub async fn counterparts(
+/// The workspaces of another environment with the repository and kind of this one.
+pub(crate) async fn siblings(
     query: &impl Query,
     of: &Workspace,
     environment: &str,
 ) -> Result<Vec<Workspace>, DbError> {
-    store::counterparts(query, of, environment).await
+    store::siblings(query, of, environment).await
 }
 
 /// What identifies a workspace to people, for the audit log.
@@ -284,53 +169,6 @@ pub(super) fn place(workspace: &Workspace) -> Value {
         "var_files": workspace.var_files,
         "terraform_workspace": workspace.terraform_workspace,
     })
-}
-
-async fn lock_version(
-    tx: &Tx<'_>,
-    scope: Scope,
-    id: WorkspaceId,
-    version: Option<i32>,
-) -> Result<Workspace, WorkspaceError> {
-    let workspace = store::lock(tx, scope, id).await?.ok_or(WorkspaceError::NotFound)?;
-    match version {
-        Some(seen) if seen != workspace.version => {
-            Err(WorkspaceError::VersionMismatch { actual: workspace.version })
-        }
-        _ => Ok(workspace),
-    }
-}
-
-fn moves(before: &Workspace, after: &Settings) -> bool {
-    before.repo_url != after.repo_url()
-        || before.tf_working_dir != after.tf_working_dir()
-        || before.var_files != after.var_files()
-        || before.terraform_workspace.as_deref() != after.terraform_workspace()
-        || before.region != after.region()
-        || before.tool != after.tool()
-        || changes_credentials(before, after)
-}
-
-/// Whether runs would get other credentials after an edit.
-fn changes_credentials(before: &Workspace, after: &Settings) -> bool {
-    let links = after.links();
-    before.aws_account_id != after.aws_account_id()
-        || before.state_aws_account_id != links.state_aws_account_id
-        || before.azure_subscription_id != links.azure_subscription_id
-        || before.gcp_project_id != links.gcp_project_id
-        || before.cluster_id != links.cluster_id
-}
-
-/// The names of the fields that an edit changed; their values may be long.
-fn changed_fields(before: &Workspace, after: &Workspace) -> Vec<String> {
-    let (before, after) = (json!(before), json!(after));
-    let fields = before.as_object().into_iter().flatten();
-    fields
-        .filter(|(name, value)| {
-            !["version", "updated_at"].contains(&name.as_str()) && after[*name] != **value
-        })
-        .map(|(name, _)| name.clone())
-        .collect()
 }
 
 pub(crate) fn entry(ctx: &Ctx, action: Action, workspace: &Workspace, details: Value) -> Entry {

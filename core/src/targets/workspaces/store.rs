@@ -226,23 +226,19 @@ fn readings(tag: &TagFilter) -> Vec<Value> {
     text.match_indices(':').map(|(at, _)| reading(at)).collect()
 }
 
-const COUNTERPARTS: &str = select!(
-    "WHERE business_unit_id = $1 AND environment = $2 AND repo_url = $3 AND tf_working_dir = $4 AND kind = $5
+const SIBLINGS: &str = select!(
+    "WHERE business_unit_id = $1 AND environment = $2 AND repo_url = $3 AND kind = $4
        AND instance_id IS NULL AND proposed_by IS NULL
      ORDER BY id"
 );
 
-pub(super) async fn counterparts(
+pub(super) async fn siblings(
     query: &impl Query,
     of: &Workspace,
     environment: &str,
 ) -> Result<Vec<Workspace>, DbError> {
-    let rows = query
-        .query(
-            COUNTERPARTS,
-            &[&of.business_unit_id, &environment, &of.repo_url, &of.tf_working_dir, &of.kind.as_str()],
-        )
-        .await?;
+    let rows =
+        query.query(SIBLINGS, &[&of.business_unit_id, &environment, &of.repo_url, &of.kind.as_str()]).await?;
     rows.iter().map(workspace).collect()
 }
 
@@ -282,6 +278,20 @@ pub(super) async fn update(
         )
         .await?;
     Ok(changed == 1)
+}
+
+const TOUCH: &str = "UPDATE workspaces SET version = version + 1, updated_at = plumbline_now() WHERE id = $1";
+
+pub(super) async fn touch(tx: &Tx<'_>, id: WorkspaceId) -> Result<(), DbError> {
+    tx.execute(TOUCH, &[&id]).await.map(drop)
+}
+
+const CONFIRM_NAME: &str =
+    "UPDATE workspaces SET selector_name = NULL WHERE id = $1 AND selector_name IS NOT NULL";
+
+/// Lets selectors match the whole name of a locked workspace. Returns whether they did not before.
+pub(super) async fn confirm_name(tx: &Tx<'_>, id: WorkspaceId) -> Result<bool, DbError> {
+    Ok(tx.execute(CONFIRM_NAME, &[&id]).await? > 0)
 }
 
 const OF_INSTANCE: &str = "SELECT id FROM workspaces WHERE instance_id = $1";

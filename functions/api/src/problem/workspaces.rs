@@ -1,7 +1,9 @@
 //! What can go wrong with a workspace, on the wire.
 
 use axum::http::StatusCode;
+use plumbline_core::targets::workspaces::writes::WriteError;
 use plumbline_core::targets::workspaces::{InvalidField, Locked, WorkspaceError};
+use serde_json::json;
 
 use super::Problem;
 use crate::body::invalid_field;
@@ -59,6 +61,20 @@ impl From<WorkspaceError> for Problem {
             WorkspaceError::Blob(error) => error.into(),
             WorkspaceError::Db(error) => error.into(),
             WorkspaceError::Seal(error) => Self::internal(&error),
+        }
+    }
+}
+
+impl From<WriteError> for Problem {
+    fn from(error: WriteError) -> Self {
+        match error {
+            WriteError::Unconfirmed(refusal) => {
+                let detail = refusal.to_string();
+                Self::new(StatusCode::CONFLICT, "access-unconfirmed", "The access must be confirmed", detail)
+                    .with("environment", refusal.environment)
+                    .with("selectors", json!(refusal.selections))
+            }
+            WriteError::Workspace(error) => error.into(),
         }
     }
 }

@@ -3,15 +3,14 @@
 use std::collections::BTreeMap;
 
 use axum::extract::State;
-use axum::http::HeaderMap;
 use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::orchestration::overviews::AssessedWorkspace;
-use plumbline_core::targets::workspaces::aws_profiles;
+use plumbline_core::targets::workspaces::options::Options;
 use serde::Deserialize;
 
-use super::workspaces::answer;
+use super::workspaces::set;
 use crate::body::{Body, Path};
 use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
@@ -44,6 +43,5 @@ async fn update_aws_profiles(
     Path(id): Path<WorkspaceId>,
     Body(change): Body<AwsProfilesChange>,
 ) -> Result<Response, Problem> {
-    let workspace = aws_profiles::update(&deps, &ctx, id, change.aws_profiles).await?;
-    answer(&deps, &ctx, &HeaderMap::new(), workspace).await
+    set(&deps, &ctx, id, Options { aws_profiles: Some(change.aws_profiles), ..Options::default() }).await
 }

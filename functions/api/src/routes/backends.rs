@@ -7,10 +7,10 @@ use plumbline_core::Deps;
 use plumbline_core::delivery::runs::service::external::{self, BackendAcceptance};
 use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::orchestration::overviews::AssessedWorkspace;
-use plumbline_core::state_backend::tfstates;
 use plumbline_core::targets::workspaces::backends::BackendChange;
+use plumbline_core::targets::workspaces::options::Options;
 
-use super::workspaces::answer;
+use super::workspaces::{answer, set};
 use crate::body::{Body, Path};
 use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
@@ -35,8 +35,7 @@ async fn change_workspace_backend(
     Path(id): Path<WorkspaceId>,
     Body(change): Body<BackendChange>,
 ) -> Result<Response, Problem> {
-    let workspace = tfstates::service::change_backend(&deps, &ctx, id, change).await?;
-    answer(&deps, &ctx, &HeaderMap::new(), workspace).await
+    set(&deps, &ctx, id, Options { backend: Some(change), ..Options::default() }).await
 }
 
 /// Accept a new, moved or replaced state in a workspace's own backend. If it is empty, the next apply creates every

@@ -1,15 +1,15 @@
 //! Where Terraform runs for a configuration with a `cloud` block.
 
 use axum::extract::State;
-use axum::http::HeaderMap;
 use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::orchestration::overviews::AssessedWorkspace;
-use plumbline_core::targets::workspaces::execution_modes::{self, ExecutionMode};
+use plumbline_core::targets::workspaces::execution_modes::ExecutionMode;
+use plumbline_core::targets::workspaces::options::Options;
 use serde::Deserialize;
 
-use super::workspaces::answer;
+use super::workspaces::set;
 use crate::body::{Body, Path};
 use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
@@ -41,6 +41,5 @@ async fn set_workspace_execution_mode(
     Path(id): Path<WorkspaceId>,
     Body(request): Body<SetExecutionMode>,
 ) -> Result<Response, Problem> {
-    let workspace = execution_modes::set(&deps, &ctx, id, request.execution_mode).await?;
-    answer(&deps, &ctx, &HeaderMap::new(), workspace).await
+    set(&deps, &ctx, id, Options { execution_mode: Some(request.execution_mode), ..Options::default() }).await
 }

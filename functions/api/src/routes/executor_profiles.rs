@@ -7,11 +7,15 @@ use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::orchestration::overviews::AssessedWorkspace;
+use plumbline_core::orchestration::workspace_edits;
+use plumbline_core::targets::workspaces::WorkspaceError;
+use plumbline_core::targets::workspaces::options::Options;
 use plumbline_core::targets::workspaces::profiles::{self, ExecutorProfile};
+use plumbline_core::targets::workspaces::writes::WriteError;
 use serde::{Deserialize, Serialize};
 
 use super::workspaces::answer;
-use crate::body::{Body, Path};
+use crate::body::{Body, Path, invalid_field};
 use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
 use crate::problem::Problem;
@@ -59,6 +63,13 @@ async fn select_executor_profile(
     Path(id): Path<WorkspaceId>,
     Body(request): Body<SelectExecutorProfile>,
 ) -> Result<Response, Problem> {
-    let workspace = profiles::select(&deps, &ctx, id, &request.profile).await?;
-    answer(&deps, &ctx, &HeaderMap::new(), workspace).await
+    let options = Options { executor_profile: Some(request.profile), ..Options::default() };
+    match workspace_edits::set(&deps, &ctx, id, options).await {
+        Ok(written) => answer(&deps, &ctx, &HeaderMap::new(), written.workspace).await,
+        // This route has another name for the field.
+        Err(WriteError::Workspace(WorkspaceError::Invalid(wrong))) => {
+            Err(invalid_field("profile", &wrong.reason))
+        }
+        Err(error) => Err(error.into()),
+    }
 }

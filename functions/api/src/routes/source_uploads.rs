@@ -13,9 +13,10 @@ use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::ids::{SourceUploadId, WorkspaceId};
 use plumbline_core::formats::protocol::Presigned;
 use plumbline_core::formats::uploads::UploadMode;
+use plumbline_core::orchestration::workspace_edits;
 use plumbline_core::platform::access::Ctx;
 use plumbline_core::platform::grants::Operation;
-use plumbline_core::targets::workspaces::upload_modes;
+use plumbline_core::targets::workspaces::options::Options;
 use serde::{Deserialize, Serialize};
 
 use super::downloads::{DownloadLink, DownloadQuery};
@@ -56,7 +57,11 @@ async fn set_workspace_upload_mode(
     Body(request): Body<SetUploadMode>,
 ) -> Result<Json<UploadModeResult>, Problem> {
     let uploads = request.uploads;
-    Ok(Json(UploadModeResult { uploads, warnings: upload_modes::set(&deps, &ctx, id, uploads).await? }))
+    let options = Options { uploads: Some(uploads), ..Options::default() };
+    Ok(Json(UploadModeResult {
+        uploads,
+        warnings: workspace_edits::set(&deps, &ctx, id, options).await?.warnings,
+    }))
 }
 
 /// An empty object.

@@ -2,16 +2,15 @@
 
 use axum::Json;
 use axum::extract::State;
-use axum::http::HeaderMap;
 use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::orchestration::deployments::{self, WorkspaceDeployment};
 use plumbline_core::orchestration::overviews::AssessedWorkspace;
-use plumbline_core::targets::workspaces::descriptions;
+use plumbline_core::targets::workspaces::options::Options;
 use serde::Deserialize;
 
-use super::workspaces::answer;
+use super::workspaces::set;
 use crate::body::{Body, Path};
 use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
@@ -51,6 +50,5 @@ async fn set_workspace_description(
     Path(id): Path<WorkspaceId>,
     Body(request): Body<SetWorkspaceDescription>,
 ) -> Result<Response, Problem> {
-    let workspace = descriptions::set(&deps, &ctx, id, &request.description).await?;
-    answer(&deps, &ctx, &HeaderMap::new(), workspace).await
+    set(&deps, &ctx, id, Options { description: Some(request.description), ..Options::default() }).await
 }

@@ -1,5 +1,8 @@
 //! Workspaces, and the short tasks that look into repositories.
 
+mod creation;
+mod edits;
+
 use std::time::Duration;
 
 use axum::Json;
@@ -12,18 +15,23 @@ use plumbline_core::formats::ids::{TaskId, WorkspaceId};
 use plumbline_core::orchestration::overviews::{
     self, AssessedWorkspace, HealthStatus, WorkspaceView, health,
 };
+use plumbline_core::orchestration::workspace_edits;
 use plumbline_core::platform::access::Ctx;
 use plumbline_core::platform::page::{Page, PageRequest};
 use plumbline_core::targets::discovery::{self, DiscoverBody, ImportBody};
 use plumbline_core::targets::workspaces::assignments::{self, AssignRequest, Assigned};
 use plumbline_core::targets::workspaces::facets::{self, WorkspaceFacets};
+use plumbline_core::targets::workspaces::options::Options;
+use plumbline_core::targets::workspaces::writes::{self, Written};
 use plumbline_core::targets::workspaces::{
-    self, DriftStatus, NewWorkspace, TagFilter, Workspace, WorkspaceChange, WorkspaceFilter, WorkspaceKind,
-    WorkspaceOrder, WorkspaceSearch, deletion,
+    self, DriftStatus, TagFilter, Workspace, WorkspaceFilter, WorkspaceKind, WorkspaceOrder, WorkspaceSearch,
+    deletion,
 };
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
+use self::creation::CreateWorkspace;
+use self::edits::UpdateWorkspace;
 use crate::body::{Body, Path, Query, invalid_field};
 use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
@@ -141,8 +149,8 @@ async fn get_workspace_facets(
     Ok(Json(facets::get(&deps, &ctx).await?))
 }
 
-/// Create a workspace.
-#[utoipa::path(post, path = "/workspaces", tag = "workspaces", request_body = NewWorkspace,
+/// Create a workspace with all of its settings. `selectors` in the response lists the grants and rules that cover it.
+#[utoipa::path(post, path = "/workspaces", tag = "workspaces", request_body = CreateWorkspace,
     params(("Idempotency-Key" = Option<String>, Header)),
     responses(
         (status = 201, body = AssessedWorkspace),
@@ -151,13 +159,18 @@ async fn get_workspace_facets(
 async fn create_workspace(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-    once: Once<NewWorkspace>,
+    once: Once<CreateWorkspace>,
 ) -> Result<Response, Problem> {
-    once.answer(&deps, &ctx, async |tx, new| {
-        let made = workspaces::service::create(tx, &deps, &ctx, new).await?;
-        let location = format!("/api/v1/workspaces/{}", made.id);
-        let view = WorkspaceView { workspace: made, last_run: None, resource_count: None };
-        Ok(Created::at(location, health::add_one(tx, &ctx, view).await?))
+    once.answer(&deps, &ctx, async |tx, request| {
+        let (new, options) = request.split();
+        let Written { workspace, selectors, warnings, .. } =
+            writes::create(tx, &deps, &ctx, new, options).await?;
+        let location = format!("/api/v1/workspaces/{}", workspace.id);
+        let view = WorkspaceView { workspace, last_run: None, resource_count: None };
+        Ok(Created::at(
+            location,
+            AssessedWorkspace { selectors, warnings, ..health::add_one(tx, &ctx, view).await? },
+        ))
     })
     .await
 }
@@ -177,29 +190,34 @@ async fn get_workspace(
     answer(&deps, &ctx, &headers, workspace).await
 }
 
-/// Update a workspace. Omitted fields are unchanged.
-#[utoipa::path(put, path = "/workspaces/{id}", tag = "workspaces", request_body = WorkspaceChange,
+/// Update a workspace. Omitted fields are unchanged. `selectors` in the response lists the grants and rules that it
+/// gained or lost.
+#[utoipa::path(put, path = "/workspaces/{id}", tag = "workspaces", request_body = UpdateWorkspace,
     params(("id" = Uuid, Path), ("If-Match" = String, Header)),
     responses(
         (status = 200, body = AssessedWorkspace),
-        (status = 409, description = "The change would duplicate another workspace, or a run is in progress."),
+        (status = 409, description = "The change would duplicate another workspace, needs `confirm_access`, or a run is in progress."),
     ))]
 async fn update_workspace(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
     seen: IfMatch,
-    Body(change): Body<WorkspaceChange>,
+    Body(request): Body<UpdateWorkspace>,
 ) -> Result<Response, Problem> {
-    let workspace = workspaces::service::update(&deps, &ctx, id, seen.version, change).await?;
-    answer(&deps, &ctx, &HeaderMap::new(), workspace).await
+    let Written { workspace, selectors, warnings, .. } =
+        workspace_edits::edit(&deps, &ctx, id, request.into_edit(seen.version)).await?;
+    respond(
+        &HeaderMap::new(),
+        &AssessedWorkspace { selectors, warnings, ..assess(&deps, &ctx, workspace).await? },
+    )
 }
 
 /// Set the environment, account and region of workspaces by path. All selected workspaces change, or none.
 #[utoipa::path(post, path = "/workspaces/assign", tag = "workspaces", request_body = AssignRequest,
     responses(
         (status = 200, body = Assigned),
-        (status = 409, description = "A change would duplicate another workspace, or a run is in progress."),
+        (status = 409, description = "A change would duplicate another workspace, needs `confirm_access`, or a run is in progress."),
     ))]
 async fn assign_workspaces(
     State(deps): State<Deps>,
@@ -392,9 +410,27 @@ pub(super) async fn answer(
     headers: &HeaderMap,
     workspace: Workspace,
 ) -> Result<Response, Problem> {
+    respond(headers, &assess(deps, ctx, workspace).await?)
+}
+
+/// Sets some settings of a workspace, and responds with it.
+pub(super) async fn set(
+    deps: &Deps,
+    ctx: &Ctx,
+    id: WorkspaceId,
+    options: Options,
+) -> Result<Response, Problem> {
+    let written = workspace_edits::set(deps, ctx, id, options).await?;
+    answer(deps, ctx, &HeaderMap::new(), written.workspace).await
+}
+
+async fn assess(deps: &Deps, ctx: &Ctx, workspace: Workspace) -> Result<AssessedWorkspace, Problem> {
     let view = overviews::service::view(deps, workspace).await?;
-    let (version, conn) = (view.workspace.version, deps.db.conn().await?);
-    let response = etag::respond(headers, &health::add_one(&conn, ctx, view).await?, Some(version))?;
+    Ok(health::add_one(&deps.db.conn().await?, ctx, view).await?)
+}
+
+fn respond(headers: &HeaderMap, workspace: &AssessedWorkspace) -> Result<Response, Problem> {
+    let response = etag::respond(headers, workspace, Some(workspace.view.workspace.version))?;
     // The version covers only the settings: a browser that revalidated with it would keep an outdated `last_run`.
     Ok(([(header::CACHE_CONTROL, "no-store")], response).into_response())
 }

@@ -7,6 +7,7 @@ use axum::http::StatusCode;
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::platform::access::{Ctx, Permission};
+use plumbline_core::targets::workspaces::options::Options;
 use plumbline_core::targets::workspaces::{Workspace, WorkspaceChange, service};
 use serde::Deserialize;
 use serde_json::json;
@@ -141,7 +142,7 @@ async fn replace(
         return Ok(workspace);
     }
     let change = WorkspaceChange { tags: Some(tags), ..WorkspaceChange::default() };
-    Ok(service::update(deps, ctx, workspace.id, Some(workspace.version), change).await?)
+    super::workspace_edits::write(deps, ctx, &workspace, Some(change), Options::default()).await
 }
 
 fn bindings(kind: &'static str, workspace: &Workspace) -> Document {

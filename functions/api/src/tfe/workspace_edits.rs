@@ -7,9 +7,12 @@ use axum::http::StatusCode;
 use plumbline_core::Deps;
 use plumbline_core::formats::workspaces::StateBackend;
 use plumbline_core::formats::workspaces::tags::environment_of;
+use plumbline_core::orchestration::workspace_edits;
 use plumbline_core::platform::access::{Ctx, Permission};
 use plumbline_core::platform::business_units;
-use plumbline_core::targets::workspaces::execution_modes::{self, ExecutionMode};
+use plumbline_core::targets::workspaces::execution_modes::ExecutionMode;
+use plumbline_core::targets::workspaces::options::Options;
+use plumbline_core::targets::workspaces::writes::{self, Consent, Edit};
 use plumbline_core::targets::workspaces::{
     NewWorkspace, StateWrites, Tool, Workspace, WorkspaceChange, WorkspaceKind, deletion, lookups, service,
 };
@@ -70,16 +73,17 @@ async fn create(
         let detail = format!("A {} workspace is already named {}.", existing.kind, existing.name);
         return Err(duplicate(detail));
     }
-    if let Some(name) = lookups::renamed(&tx, unit, &new).await? {
-        let old = &new.name;
+    let renamed = lookups::renamed(&tx, unit, &new.name).await?;
+    if !renamed.is_empty() {
         return Err(duplicate(format!(
-            "The workspace that was created as {old} is now named {name}. Use that name in the configuration."
+            "The workspace {} is now named {}. Use that name in the configuration. To reuse the old name for a new \
+             workspace, create it with `plumb workspace create`.",
+            new.name,
+            renamed.join(" or ")
         )));
     }
-    let id = service::create(&tx, &deps, &ctx, new).await?.id;
-    if input.attributes.execution_mode == Some(ExecutionMode::Local) {
-        execution_modes::set_in(&tx, &ctx, id, ExecutionMode::Local).await?;
-    }
+    let options = Options { execution_mode: input.attributes.execution_mode, ..Options::default() };
+    let id = writes::create(&tx, &deps, &ctx, new, options).await?.workspace.id;
     tx.commit().await?;
     drop(conn);
     Ok(Document::one(resource(&deps, &ctx, id).await?).created())
@@ -141,19 +145,27 @@ async fn edit(
     }
     let tags = Some(with_tags(workspace.tags.clone(), &input)?).filter(|tags| *tags != workspace.tags);
     let Attributes { name, working_directory, execution_mode, .. } = input.attributes;
-    // First, so that a refused mode changes nothing else.
-    if let Some(mode) = execution_mode {
-        mode.check(&workspace)?;
-    }
-    if name.is_some() || working_directory.is_some() || tags.is_some() {
-        let tf_working_dir = working_directory.as_deref().map(directory);
-        let change = WorkspaceChange { name, tf_working_dir, tags, ..WorkspaceChange::default() };
-        service::update(deps, ctx, workspace.id, Some(workspace.version), change).await?;
-    }
-    if let Some(mode) = execution_mode {
-        execution_modes::set(deps, ctx, workspace.id, mode).await?;
+    let tf_working_dir = working_directory.as_deref().map(directory);
+    let has_change = name.is_some() || tf_working_dir.is_some() || tags.is_some();
+    let change =
+        has_change.then(|| WorkspaceChange { name, tf_working_dir, tags, ..WorkspaceChange::default() });
+    if has_change || execution_mode.is_some() {
+        write(deps, ctx, &workspace, change, Options { execution_mode, ..Options::default() }).await?;
     }
     Ok(Document::one(resource(deps, ctx, workspace.id).await?))
+}
+
+/// Edits the workspace as it was read. `terraform init` sends the tags that any author of the configuration chose, and
+/// shows no response, so the edit must not give access.
+pub(super) async fn write(
+    deps: &Deps,
+    ctx: &Ctx,
+    workspace: &Workspace,
+    change: Option<WorkspaceChange>,
+    options: Options,
+) -> Result<Workspace, Problem> {
+    let edit = Edit { version: Some(workspace.version), change, options, consent: Consent::Unseen };
+    Ok(workspace_edits::edit(deps, ctx, workspace.id, edit).await?.workspace)
 }
 
 fn new_workspace(input: &Input<Attributes>) -> Result<NewWorkspace, Problem> {

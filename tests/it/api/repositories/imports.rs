@@ -72,6 +72,26 @@ async fn discovered_projects_are_stored_with_all_their_settings_once() {
 }
 
 #[tokio::test]
+async fn an_import_returns_and_audits_the_rules_that_cover_its_workspaces() {
+    let plane = plane().await;
+    let admin = plane.user(Role::Admin).await;
+    let repository = Repository::with(&["envs/dev/main.tf", "envs/prod/main.tf", "dns/main.tf"]);
+    let server = GitServer::serve(&repository, None).await;
+    let rule = json!({ "name": "dev", "selector": { "environments": ["dev"] }, "max_risk": "additive" });
+    let (_, _, rule) = plane.call("POST", "/api/v1/auto-apply-rules", &*admin, rule).await;
+
+    let result = plane.short(IMPORT, &admin, json!({ "repo_url": server.url })).await;
+
+    // The environment of `dns` is a guess, which the rule does not match.
+    let gain = &result["gained"][0];
+    assert_eq!([&gain["id"], &gain["workspace_count"]], [&rule["id"], &json!(1)], "{result}");
+    let (_, _, log) = plane.call("GET", "/api/v1/audit?action=workspace.import", &*admin, None).await;
+    let details = log["items"].as_array().unwrap().iter().map(|entry| &entry["details"]);
+    let covered = details.filter(|details| details["selectors"]["gained"][0]["id"] == rule["id"]);
+    assert_eq!(Vec::from_iter(covered.map(|details| &details["tf_working_dir"])), ["envs/dev"]);
+}
+
+#[tokio::test]
 async fn a_malformed_file_fails_with_its_line_unless_it_is_ignored() {
     let plane = plane().await;
     let admin = plane.user(Role::Admin).await;

@@ -97,6 +97,44 @@ async fn init_creates_a_workspace_without_a_repository_in_the_environment_of_its
 }
 
 #[tokio::test]
+async fn init_creates_no_workspace_under_any_former_name_of_another() {
+    let backend = Backend::start().await;
+    let tfe = Tfe::new(&backend.plane, &backend.token);
+    for name in ["network", "core"] {
+        backend.call_ok("PUT", &format!("workspaces/{}", backend.workspace), json!({ "name": name })).await;
+    }
+    for former in ["net", "Network"] {
+        let answer = tfe.call("POST", ALL, attributes(json!({ "name": former }))).await;
+        assert_eq!(refusal(&answer), (409, "workspace-exists"));
+        assert!(answer.2.to_string().contains("now named core"), "{}", answer.2);
+    }
+    assert_eq!(names(&tfe.get(ALL).await), ["core"]);
+
+    backend
+        .call_ok("POST", "workspaces", json!({ "name": "net", "environment": "dev", "repo_url": "" }))
+        .await;
+    assert_eq!(names(&tfe.get(ALL).await), ["core", "net"]);
+}
+
+#[tokio::test]
+async fn the_tags_of_a_configuration_bring_only_a_new_workspace_under_a_grant() {
+    let backend = Backend::start().await;
+    let viewer = backend.plane.user(Role::Viewer).await;
+    let grant = backend.grant_to(&viewer, &["apply"], json!({ "tags": { "team": "web" } })).await;
+    let team = tags(&[json!({ "key": "team", "value": "web" })]);
+    let tfe = Tfe::new(&backend.plane, &backend.token);
+
+    let refused = tfe.call("PATCH", &format!("{}/tag-bindings", path_of(&backend)), team.clone()).await;
+    assert_eq!(refusal(&refused), (409, "access-unconfirmed"));
+    let stored = backend.call_ok("GET", &format!("workspaces/{}", backend.workspace), Value::Null).await;
+    assert_eq!(stored["tags"], json!({}));
+
+    create(&backend, "web", json!({ "tag-bindings": team })).await;
+    let log = backend.call_ok("GET", "audit?action=workspace.create", Value::Null).await;
+    assert_eq!(log["items"][0]["details"]["selectors"]["gained"][0]["id"], grant);
+}
+
+#[tokio::test]
 async fn an_ambiguous_name_is_refused_unless_the_key_reaches_only_one_of_its_workspaces() {
     let backend = Backend::start().await;
     let tfe = Tfe::new(&backend.plane, &backend.token);

@@ -1,5 +1,5 @@
-import type { ReactNode } from "react";
-import { useApi } from "@/api/queries";
+import { type ReactNode, useState } from "react";
+import { useApi, useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useAccess } from "@/app/access";
 import { useSearch } from "@/app/location";
@@ -10,12 +10,15 @@ import { TextArea } from "@/components/Fields";
 import { Message } from "@/components/Message";
 import { Notice } from "@/components/Status";
 import { Time } from "@/components/Time";
+import { isBlocking } from "@/features/review/checks/gates";
+import type { Run } from "@/features/review/queries";
 import { IncompleteBackend, isUnpinned, UnacceptedBackend } from "@/features/state/KeptBackend";
 import { UnadoptedState } from "@/features/state/UnadoptedState";
 import { MissingVariables } from "@/features/variables/MissingVariables";
 import { ConfirmEnvironmentButton } from "@/features/workspaces/ConfirmEnvironmentButton";
 import { lookOfReason } from "@/features/workspaces/HealthStatus";
 import { MissingAccounts } from "@/features/workspaces/MissingAccounts";
+import { SelectorChanges } from "@/features/workspaces/SelectorChanges";
 import { AcceptFindingsButton } from "./Baseline";
 
 type Props = { workspace: Schema<"Workspace"> };
@@ -23,9 +26,8 @@ type Props = { workspace: Schema<"Workspace"> };
 /** Health reasons that have a notice of their own, or a tab. */
 const SHOWN_ELSEWHERE = ["blocked", "directory_missing", "drifted", "unaccepted_backend", "unadopted_state"];
 
-/** A reason does not name its gate, but only a violated scan recommends the baseline. */
-const isFailedScan = ({ summary }: Schema<"HealthReason">): boolean =>
-  summary.includes("accept existing ones");
+/** Health reasons whose run may have failed a gate. */
+const FAILURES = ["gate_failed", "run_failed"];
 
 /** What is wrong with the workspace or keeps it from being changed, each with its remedy. */
 export function Notices({ workspace }: Props): ReactNode {
@@ -47,7 +49,7 @@ export function Notices({ workspace }: Props): ReactNode {
       )}
       {isNew && workspace.repo_url && tab !== "variables" && <MissingVariables workspace={workspace} quiet />}
       {workspace.repo_url && (isNew || isUnpinned(workspace)) && <MissingAccounts workspace={workspace} />}
-      {workspace.environment_guessed && <GuessedEnvironment workspace={workspace} />}
+      <GuessedEnvironment key={id} workspace={workspace} />
       {workspace.health.reasons
         .filter(({ code }) => !SHOWN_ELSEWHERE.includes(code))
         .map((reason) => (
@@ -60,8 +62,8 @@ export function Notices({ workspace }: Props): ReactNode {
                   <LinkButton small href={path(`runs/${reason.run_id}`)}>
                     Open the run
                   </LinkButton>
-                  {isFailedScan(reason) && can("administer_gates") && (
-                    <AcceptFindingsButton id={id} label="Accept as baseline" small />
+                  {FAILURES.includes(reason.code) && can("administer_gates") && (
+                    <AcceptFailedScan runId={reason.run_id} />
                   )}
                 </>
               )
@@ -89,6 +91,14 @@ export function Notices({ workspace }: Props): ReactNode {
       )}
     </>
   );
+}
+
+/** Offers a baseline if the findings of a scan failed the run. */
+function AcceptFailedScan({ runId }: { runId: string }): ReactNode {
+  const run = useRead("/api/v1/runs/{id}", { path: { id: runId } }).data as Run | undefined;
+  const scan = run?.gates.find(({ gate, verdict }) => gate === "scan" && verdict === "violated");
+  if (!run || !scan || !isBlocking(scan, run)) return null;
+  return <AcceptFindingsButton id={run.workspace_id} label="Accept as baseline" small />;
 }
 
 export function LockButton({ workspace: { id, name } }: Props): ReactNode {
@@ -119,11 +129,14 @@ export function LockButton({ workspace: { id, name } }: Props): ReactNode {
 }
 
 function GuessedEnvironment({ workspace }: Props): ReactNode {
+  // The confirmation removes the notice with its dialog, so its consequences take the notice's place.
+  const [changes, setChanges] = useState<Schema<"SelectorChanges">>();
+  if (!workspace.environment_guessed) return <SelectorChanges changes={changes} />;
   return (
     <Notice
       tone="warning"
       title={`The environment ${workspace.environment} is a guess`}
-      actions={<ConfirmEnvironmentButton workspace={workspace} />}
+      actions={<ConfirmEnvironmentButton workspace={workspace} onConfirmed={setChanges} />}
     >
       Approval rules and policies depend on the environment. Approvers see a warning until an admin confirms
       or corrects it.

@@ -9,6 +9,7 @@ import { SelectField, TextArea, TextField } from "@/components/Fields";
 import type { FormValues } from "@/components/formValues";
 import { Section } from "@/components/Page";
 import { Notice } from "@/components/Status";
+import { SelectorChanges, useAccessConfirmation } from "@/features/workspaces/SelectorChanges";
 
 type Props = { workspace: Schema<"Workspace"> };
 
@@ -53,17 +54,31 @@ export function Promotion({ workspace }: Props): ReactNode {
 }
 
 function PromotionDialog({ workspace, next, onClose }: Props & { next: string; onClose(): void }): ReactNode {
-  const api = useApi();
+  const [api, access] = [useApi(), useAccessConfirmation()];
+  const query = { environment: next, kind: workspace.kind, order: "name" as const, limit: 200 };
+  const inNext = useAll("/api/v1/workspaces", { query }).data ?? [];
+  const targets = inNext.filter(({ repo_url }) => repo_url === workspace.repo_url);
   const hasCluster = workspace.kind === "helm" || Boolean(workspace.cluster_id);
   const clusters = useAll("/api/v1/clusters", {}, { enabled: hasCluster }).data ?? [];
   function promote(values: FormValues): Promise<Schema<"Promotion">> {
-    const names = [...TARGET_FIELDS.map(([name]) => name), "cluster_id", "branch", "message"];
+    const names = [
+      ...TARGET_FIELDS.map(([name]) => name),
+      "target_workspace_id",
+      "cluster_id",
+      "branch",
+      "message",
+    ];
     const files = values.optional("var_files");
     const body = {
       ...Object.fromEntries(names.map((name) => [name, values.optional(name)])),
       var_files: files === undefined ? undefined : files === "none" ? [] : values.lines("var_files"),
     };
-    return api.post("/api/v1/environments/{id}/promote", { path: { id: workspace.id }, body });
+    return access.send(values, (confirmation) =>
+      api.post("/api/v1/environments/{id}/promote", {
+        path: { id: workspace.id },
+        body: { ...body, ...confirmation },
+      }),
+    );
   }
   return (
     <FormDialog
@@ -74,9 +89,20 @@ function PromotionDialog({ workspace, next, onClose }: Props & { next: string; o
       onClose={onClose}
     >
       <p>
-        The target is the {next} workspace with the same repository and directory. If there is none, this
-        workspace is copied without its state, secrets and variable sets. Enter what differs in the copy.
+        The target is the {next} workspace of this repository whose directory or name differs at most by the
+        environment. If there is none, this workspace is copied without its state, secrets and variable sets.
+        Enter what differs in the copy.
       </p>
+      {targets.length > 0 && (
+        <SelectField
+          name="target_workspace_id"
+          label="Target"
+          options={[
+            ["", "Automatic"],
+            ...targets.map(({ id, name, tf_working_dir }) => [id, `${name} (${tf_working_dir})`] as const),
+          ]}
+        />
+      )}
       {TARGET_FIELDS.filter(([name]) => workspace[name]).map(([name, label]) => (
         <TextField
           key={name}
@@ -111,6 +137,7 @@ function PromotionDialog({ workspace, next, onClose }: Props & { next: string; o
         hint="Plans this branch's latest commit instead of the applied commit."
       />
       <TextField name="message" label="Message" />
+      {access.field}
     </FormDialog>
   );
 }
@@ -127,6 +154,7 @@ function Result({ promotion }: { promotion: Schema<"Promotion"> }): ReactNode {
       <Notice tone="good" role="status">
         Started a run in the {promotion.created ? "new" : "existing"} {promotion.promoted_to} workspace.
       </Notice>
+      <SelectorChanges changes={promotion.selectors} />
       {warnings.map(
         ([title, names]) =>
           names.length > 0 && (

@@ -11,6 +11,7 @@ import { Facts, Section } from "@/components/Page";
 import { Notice } from "@/components/Status";
 import { Time } from "@/components/Time";
 import { BackendSettings } from "@/features/state/KeptBackend";
+import { showingChanges, useAccessConfirmation } from "@/features/workspaces/SelectorChanges";
 import { WorkspaceFields, workspaceValues } from "@/features/workspaces/WorkspaceFields";
 import { count } from "@/text/format";
 import { AwsProfiles } from "./AwsProfiles";
@@ -50,8 +51,39 @@ export function SettingsTab({ workspace }: Props): ReactNode {
   );
 }
 
+function EditDialog({ workspace, onClose }: Props & { onClose(): void }): ReactNode {
+  const [api, access] = [useApi(), useAccessConfirmation()];
+  const { id, kind } = workspace;
+  const save = (values: FormValues) =>
+    access.send(values, (confirmation) =>
+      api.put("/api/v1/workspaces/{id}", {
+        path: { id },
+        body: {
+          ...workspaceValues(values, kind),
+          // Sending an unchanged environment would confirm a guess.
+          ...(values.text("environment") === workspace.environment && { environment: undefined }),
+          ...confirmation,
+        },
+        version: values.version,
+      }),
+    );
+  return (
+    <FormDialog
+      title={`Edit ${workspace.name}`}
+      wide
+      submit="Save settings"
+      version={workspace.version}
+      onSubmit={save}
+      {...showingChanges}
+      onClose={onClose}
+    >
+      <WorkspaceFields kind={kind} workspace={workspace} />
+      {access.field}
+    </FormDialog>
+  );
+}
+
 function General({ workspace }: Props): ReactNode {
-  const api = useApi();
   const { id, kind, cluster_id } = workspace;
   const isTerraform = kind === "terraform";
   const cluster = useRead(
@@ -60,34 +92,13 @@ function General({ workspace }: Props): ReactNode {
     { enabled: Boolean(cluster_id) },
   );
   const code = (text?: string | null) => text && <code className="prose">{text}</code>;
-  const save = (values: FormValues) =>
-    api.put("/api/v1/workspaces/{id}", {
-      path: { id },
-      body: {
-        ...workspaceValues(values, kind),
-        // Sending an unchanged environment would confirm a guess.
-        ...(values.text("environment") === workspace.environment && { environment: undefined }),
-      },
-      version: values.version,
-    });
   return (
     <Section
       title="General"
       actions={
         useUnit().can("administer_workspaces") && (
           <DialogButton label="Edit settings">
-            {(close) => (
-              <FormDialog
-                title={`Edit ${workspace.name}`}
-                wide
-                submit="Save settings"
-                version={workspace.version}
-                onSubmit={save}
-                onClose={close}
-              >
-                <WorkspaceFields kind={kind} workspace={workspace} />
-              </FormDialog>
-            )}
+            {(close) => <EditDialog workspace={workspace} onClose={close} />}
           </DialogButton>
         )
       }

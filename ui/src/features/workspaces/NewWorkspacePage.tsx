@@ -9,6 +9,7 @@ import { Form } from "@/components/Form";
 import type { FormValues } from "@/components/formValues";
 import { Link } from "@/components/Link";
 import { AddWorkspacesPage } from "./AddWorkspacesPage";
+import { SelectorChanges } from "./SelectorChanges";
 import { WorkspaceFields, workspaceValues } from "./WorkspaceFields";
 
 type Kind = Schema<"WorkspaceKind">;
@@ -16,12 +17,31 @@ type Kind = Schema<"WorkspaceKind">;
 export default function NewWorkspacePage(): ReactNode {
   const [api, { path }, goTo] = [useApi(), useUnit(), useGoTo()];
   const [kind, setKind] = useState<Kind>("terraform");
+  const [created, setCreated] = useState<Schema<"Workspace">>();
 
   async function create(values: FormValues): Promise<void> {
-    const { id } = await api.post("/api/v1/workspaces", { body: { kind, ...workspaceValues(values, kind) } });
-    goTo(path(`workspaces/${id}`));
+    const workspace = await api.post("/api/v1/workspaces", {
+      body: { kind, ...workspaceValues(values, kind) },
+    });
+    if (workspace.selectors) setCreated(workspace);
+    else goTo(path(`workspaces/${workspace.id}`));
   }
 
+  if (created) {
+    return (
+      <AddWorkspacesPage
+        title={`Created ${created.name}`}
+        description={<p>Grants or rules already select this workspace.</p>}
+      >
+        <SelectorChanges changes={created.selectors} />
+        <div className="row">
+          <LinkButton variant="primary" href={path(`workspaces/${created.id}`)}>
+            View workspace
+          </LinkButton>
+        </div>
+      </AddWorkspacesPage>
+    );
+  }
   return (
     <AddWorkspacesPage
       title="New workspace"

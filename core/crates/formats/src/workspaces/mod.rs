@@ -2,7 +2,8 @@
 
 #[doc(hidden)]
 pub mod backends;
-mod request;
+#[doc(hidden)]
+pub mod request;
 #[doc(hidden)]
 pub mod tags;
 

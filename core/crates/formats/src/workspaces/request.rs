@@ -112,26 +112,26 @@ pub struct NewWorkspace {
     pub cluster_id: Option<ClusterId>,
 }
 
-fn terraform_kind() -> WorkspaceKind {
+pub fn terraform_kind() -> WorkspaceKind {
     WorkspaceKind::Terraform
 }
 
-fn terraform_tool() -> Tool {
+pub fn terraform_tool() -> Tool {
     Tool::Terraform
 }
 
-fn runs_only() -> StateWrites {
+pub fn runs_only() -> StateWrites {
     StateWrites::RunsOnly
 }
 
-fn global() -> String {
+pub fn global() -> String {
     "global".into()
 }
 
-fn main_ref() -> String {
+pub fn main_ref() -> String {
     "main".into()
 }
 
-fn root_dir() -> String {
+pub fn root_dir() -> String {
     ".".into()
 }

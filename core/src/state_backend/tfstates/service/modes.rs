@@ -2,45 +2,16 @@
 //!
 //! An external state becomes a managed one only by an adoption, and a managed one never becomes external.
 
-use crate::Deps;
 use crate::formats::ids::WorkspaceId;
-use crate::platform::access::{Ctx, Permission};
-use crate::platform::business_units;
 use crate::platform::db::{DbError, Tx};
 use crate::state_backend::tfstates::{external, store};
-use crate::targets::workspaces::backends::{self, Backend, BackendChange, StateMode};
-use crate::targets::workspaces::{self, InvalidField, Workspace, WorkspaceError};
+use crate::targets::workspaces::backends::{self, Backend, StateMode};
+use crate::targets::workspaces::{InvalidField, WorkspaceError};
 
-/// Changes the backend settings of a workspace.
-#[plumbline_macros::boxed]
-pub async fn change_backend(
-    deps: &Deps,
-    ctx: &Ctx,
-    id: WorkspaceId,
-    change: BackendChange,
-) -> Result<Workspace, WorkspaceError> {
-    ctx.require(Permission::AdministerState)?;
-    let mut conn = deps.db.conn().await?;
-    let tx = conn.begin().await?;
-    let workspace = workspaces::service::lock(&tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)?;
-    business_units::service::require_in_use::<WorkspaceError>(&tx, ctx, workspace.business_unit_id).await?;
-    let before = backends::find(&tx, id).await?;
-    let after = change.over(&before, &workspace)?;
-    if after != before {
-        if let Some(run_id) = workspace.active_run_id {
-            return Err(WorkspaceError::RunActive { run_id });
-        }
-        if after.state_mode != before.state_mode {
-            require_no_state(&tx, id, after.state_mode).await?;
-            external::remove_pin(&tx, id).await?;
-        }
-        backends::update(&tx, id, &after).await?;
-        workspaces::drift::doubt(&tx, id).await?;
-    }
-    let changed = workspaces::service::find(&tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)?;
-    backends::record(&tx, ctx, &changed, &before, &after).await?;
-    tx.commit().await?;
-    Ok(changed)
+/// Follows an edit of a workspace's `state_mode` in its transaction, or refuses it. The caller has locked the workspace.
+pub(crate) async fn follow_mode(tx: &Tx<'_>, id: WorkspaceId, to: StateMode) -> Result<(), WorkspaceError> {
+    require_no_state(tx, id, to).await?;
+    Ok(external::remove_pin(tx, id).await?)
 }
 
 /// Makes an external state a managed one, in the transaction that adopts it. The caller has locked the workspace, then its

@@ -2,6 +2,7 @@
 
 import { hasStatus, invalidField } from "@/api/errors";
 import type { Api } from "@/api/transport";
+import { describeChanges } from "../SelectorChanges";
 import type { Perform } from "./batch";
 
 const CONFLICTS_MAX = 5;
@@ -49,8 +50,11 @@ export function editTags(api: Api, added: Record<string, string>, removed: strin
       if (isSame) return { status: "skipped", detail: "The tags need no change" };
       try {
         const body = { tags: Object.fromEntries(tags) };
-        await api.put("/api/v1/workspaces/{id}", { path: { id }, version, body });
-        return { status: "done", detail: "Tags changed" };
+        const { selectors } = await api.put("/api/v1/workspaces/{id}", { path: { id }, version, body });
+        const changes = describeChanges(selectors).map(
+          ([title, selections]) => `${title}: ${selections.map(({ summary }) => summary).join("; ")}`,
+        );
+        return { status: "done", detail: ["Tags changed", ...changes].join(". ") };
       } catch (error) {
         if (!hasStatus(error, 412) || conflicts === CONFLICTS_MAX) throw error;
       }

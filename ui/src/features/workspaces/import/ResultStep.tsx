@@ -7,7 +7,7 @@ import { Link } from "@/components/Link";
 import { Section } from "@/components/Page";
 import { Notice } from "@/components/Status";
 import { LongTable } from "@/components/Table";
-import { count, shellWord } from "@/text/format";
+import { capitalize, count, shellWord } from "@/text/format";
 import { WorkspaceLink } from "../WorkspaceLink";
 import { OptIn } from "./OptIn";
 import { AtlantisNotice, Directory, Environment, Notes, SkippedTable } from "./parts";
@@ -17,7 +17,7 @@ import { isUnadopted, Remedies, without } from "./Remedies";
 const NAMES_IN_COMMAND_MAX = 10;
 
 export function ResultStep({
-  imported: { created: initial, updated, skipped, failed, is_connected, atlantis },
+  imported: { created: initial, updated, gained, skipped, failed, is_connected, atlantis },
 }: {
   imported: Schema<"ImportOutcome">;
 }): ReactNode {
@@ -43,6 +43,16 @@ export function ResultStep({
         )}
       </Notice>
       {created.length > 0 && is_connected && <OptIn created={created} />}
+      {gained && (
+        <Notice title="Grants and rules that cover the new workspaces">
+          {gained.map(({ id, summary, examples, workspace_count }) => (
+            <p key={id}>
+              {capitalize(summary)}: {examples.join(", ")}
+              {workspace_count > examples.length && ` and ${workspace_count - examples.length} more`}
+            </p>
+          ))}
+        </Notice>
+      )}
       {atlantis && <AtlantisNotice file={atlantis} />}
       {toAdopt.length > 0 && (
         <Notice tone="warning" title={`State not adopted in ${count(toAdopt.length, "workspace")}`}>

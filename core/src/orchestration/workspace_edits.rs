@@ -1,0 +1,27 @@
+//! The transaction that edits a workspace. It is in this domain because the state backend has a say in `state_mode`.
+
+use crate::Deps;
+use crate::formats::ids::WorkspaceId;
+use crate::platform::access::Ctx;
+use crate::state_backend::tfstates;
+use crate::targets::workspaces::options::Options;
+use crate::targets::workspaces::writes::{self, Edit, WriteError, Written};
+
+/// Stores and audits the whole edit, or nothing.
+#[plumbline_macros::boxed]
+pub async fn edit(deps: &Deps, ctx: &Ctx, id: WorkspaceId, edit: Edit) -> Result<Written, WriteError> {
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    let written = writes::update(&tx, deps, ctx, id, edit).await?;
+    if let Some(mode) = written.new_state_mode {
+        tfstates::service::follow_mode(&tx, id, mode).await?;
+    }
+    written.record(&tx, ctx).await?;
+    tx.commit().await?;
+    Ok(written)
+}
+
+/// An [`edit`] of only these settings, whatever the workspace's version.
+pub async fn set(deps: &Deps, ctx: &Ctx, id: WorkspaceId, options: Options) -> Result<Written, WriteError> {
+    edit(deps, ctx, id, Edit { options, ..Edit::default() }).await
+}

@@ -1,0 +1,155 @@
+//! The settings that [`Workspace`] lacks, as one part of a write. Each setting's module has its rules.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Map, Value, json};
+
+use super::backends::{BackendChange, StateMode};
+use super::execution_modes::ExecutionMode;
+use super::options_store::{self, Stored};
+use super::{Workspace, WorkspaceError, aws_profiles, backends, descriptions, drift, profiles, upload_modes};
+use crate::Deps;
+use crate::formats::uploads::UploadMode;
+use crate::platform::access::{AccessError, Ctx, Permission};
+use crate::platform::db::Tx;
+use crate::platform::profiles::DEFAULT;
+
+/// `None` leaves a setting as it is, or at its default in a new workspace.
+#[derive(Clone, Debug, Default)]
+pub struct Options {
+    pub backend: Option<BackendChange>,
+    /// Account IDs by profile name. `None` removes a profile, and other profiles stay.
+    pub aws_profiles: Option<BTreeMap<String, Option<String>>>,
+    /// Blank text removes the description.
+    pub description: Option<String>,
+    pub execution_mode: Option<ExecutionMode>,
+    /// A profile's name, which may be that of the default.
+    pub executor_profile: Option<String>,
+    pub uploads: Option<UploadMode>,
+}
+
+/// What writing the options did.
+#[derive(Default)]
+pub(super) struct Applied {
+    pub(super) is_stored: bool,
+    /// The names of the fields whose values changed.
+    pub(super) changed: Vec<&'static str>,
+    /// For the audit entry.
+    pub(super) details: Map<String, Value>,
+    pub(super) warnings: Vec<String>,
+    pub(super) new_state_mode: Option<StateMode>,
+}
+
+impl Options {
+    /// What the caller needs beyond the permission to administer the workspace.
+    pub(super) fn authorize(&self, ctx: &Ctx) -> Result<(), AccessError> {
+        if self.backend.is_some() {
+            ctx.require(Permission::AdministerState)?;
+        }
+        if ctx.workspaces().is_some() && self.reach_other_workspaces() {
+            return Err(AccessError::KeyConfined);
+        }
+        Ok(())
+    }
+
+    /// Validates and stores them, without raising the version. `workspace` is locked and has its other new settings.
+    pub(super) async fn apply(
+        self,
+        tx: &Tx<'_>,
+        deps: &Deps,
+        workspace: &Workspace,
+    ) -> Result<Applied, WorkspaceError> {
+        if !self.reach_other_workspaces() && self.description.is_none() && self.execution_mode.is_none() {
+            return Ok(Applied::default());
+        }
+        let before = options_store::get(tx, workspace.id).await?;
+        let (after, mut applied) = self.over(tx, deps, workspace, &before).await?;
+        // A run under way pinned these.
+        let moves = after.backend != before.backend || after.aws_profiles != before.aws_profiles;
+        if let Some(run_id) = workspace.active_run_id.filter(|_| moves) {
+            return Err(WorkspaceError::RunActive { run_id });
+        }
+        // Other tools, or another network, can find other differences.
+        if moves || after.executor_profile != before.executor_profile {
+            drift::doubt(tx, workspace.id).await?;
+        }
+        applied.is_stored = after != before;
+        if applied.is_stored {
+            options_store::set(tx, workspace.id, &after).await?;
+        }
+        applied.changed = changed_fields(&before, &after);
+        applied.new_state_mode =
+            Some(after.backend.state_mode).filter(|mode| *mode != before.backend.state_mode);
+        Ok(applied)
+    }
+
+    /// Whether they choose credentials, a network, a state or unreviewed code, which other workspaces may share.
+    fn reach_other_workspaces(&self) -> bool {
+        let Self { backend, aws_profiles, executor_profile, uploads, description: _, execution_mode: _ } =
+            self;
+        backend.is_some() || aws_profiles.is_some() || executor_profile.is_some() || uploads.is_some()
+    }
+
+    async fn over(
+        self,
+        tx: &Tx<'_>,
+        deps: &Deps,
+        workspace: &Workspace,
+        before: &Stored,
+    ) -> Result<(Stored, Applied), WorkspaceError> {
+        let (mut after, mut applied) = (before.clone(), Applied::default());
+        let mut audit = |name: &str, value| applied.details.insert(name.to_owned(), value);
+        if let Some(change) = self.backend {
+            after.backend = change.over(&before.backend, workspace)?;
+            audit("backend", json!({ "from": before.backend, "to": after.backend }));
+        }
+        if let Some(changes) = self.aws_profiles {
+            after.aws_profiles = aws_profiles::over(tx, workspace, &before.aws_profiles, changes).await?;
+            audit("aws_profiles", json!({ "from": before.aws_profiles, "to": after.aws_profiles }));
+        }
+        if let Some(text) = self.description {
+            after.description = descriptions::check(&text)?;
+        }
+        if let Some(mode) = self.execution_mode {
+            mode.check(workspace)?;
+            after.execution_mode = mode;
+            audit("execution_mode", json!(mode));
+        }
+        if let Some(name) = self.executor_profile {
+            after.executor_profile = profiles::check(tx, deps, workspace.business_unit_id, &name).await?;
+            let from = before.executor_profile.as_deref().unwrap_or(DEFAULT);
+            audit("executor_profile", json!({ "from": from, "to": name }));
+        }
+        if let Some(mode) = self.uploads {
+            after.uploads = Some(mode);
+            audit("uploads", json!({ "from": upload_modes::get(tx, workspace.id).await?, "to": mode }));
+            applied.warnings = upload_modes::warnings(tx, workspace.id, mode, &after.aws_profiles).await?;
+        }
+        Ok((after, applied))
+    }
+}
+
+/// What the copy of a workspace inherits. `backend_config` selects the source's state, and AWS profiles its accounts.
+pub(super) async fn inherited(tx: &Tx<'_>, source: &Workspace) -> Result<Options, WorkspaceError> {
+    let Stored { backend, executor_profile, .. } = options_store::get(tx, source.id).await?;
+    let backend = (backend != backends::Backend::default()).then_some(BackendChange {
+        state_mode: Some(backend.state_mode),
+        backend_config: None,
+        wrapper: Some(backend.wrapper),
+    });
+    Ok(Options { backend, executor_profile, ..Options::default() })
+}
+
+fn changed_fields(before: &Stored, after: &Stored) -> Vec<&'static str> {
+    let fields = [
+        ("state_mode", before.backend.state_mode != after.backend.state_mode),
+        ("backend_config", before.backend.backend_config != after.backend.backend_config),
+        ("wrapper", before.backend.wrapper != after.backend.wrapper),
+        ("aws_profiles", before.aws_profiles != after.aws_profiles),
+        ("description", before.description != after.description),
+        ("execution_mode", before.execution_mode != after.execution_mode),
+        ("executor_profile", before.executor_profile != after.executor_profile),
+        ("uploads", before.uploads != after.uploads),
+    ];
+    fields.into_iter().filter(|(_, is_changed)| *is_changed).map(|(name, _)| name).collect()
+}

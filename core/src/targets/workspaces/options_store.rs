@@ -1,0 +1,64 @@
+//! SQL of the settings that [`super::Workspace`] lacks.
+
+use serde_json::json;
+use tokio_postgres::types::Json;
+
+use super::aws_profiles::AwsProfiles;
+use super::backends::{self, Backend, Wrapper};
+use super::execution_modes::ExecutionMode;
+use crate::formats::ids::WorkspaceId;
+use crate::formats::uploads::UploadMode;
+use crate::platform::db::{DbError, Query, Tx, word};
+
+#[derive(Clone, PartialEq)]
+pub(super) struct Stored {
+    pub(super) backend: Backend,
+    pub(super) aws_profiles: AwsProfiles,
+    pub(super) description: Option<String>,
+    pub(super) execution_mode: ExecutionMode,
+    /// `None` is the default profile.
+    pub(super) executor_profile: Option<String>,
+    /// `None` until an admin sets it: the mode then depends on whether the workspace has a repository.
+    pub(super) uploads: Option<UploadMode>,
+}
+
+const GET: &str = "
+    SELECT backend_of(id) AS backend, aws_profiles, description, execution_mode, executor_profile, uploads
+    FROM workspaces WHERE id = $1";
+
+pub(super) async fn get(query: &impl Query, id: WorkspaceId) -> Result<Stored, DbError> {
+    let row = query.query_one(GET, &[&id]).await?;
+    Ok(Stored {
+        backend: backends::read(&row)?,
+        aws_profiles: row.try_get::<_, Json<AwsProfiles>>("aws_profiles")?.0,
+        description: row.get("description"),
+        execution_mode: word(&row, "execution_mode", ExecutionMode::parse)?,
+        executor_profile: row.get("executor_profile"),
+        uploads: row.get::<_, Option<&str>>("uploads").and_then(UploadMode::parse),
+    })
+}
+
+const SET: &str = "
+    UPDATE workspaces
+    SET state_mode = $2, backend_config = $3, wrapper = $4, aws_profiles = $5, description = $6, execution_mode = $7,
+        executor_profile = $8, uploads = $9
+    WHERE id = $1";
+
+pub(super) async fn set(tx: &Tx<'_>, id: WorkspaceId, stored: &Stored) -> Result<(), DbError> {
+    tx.execute(
+        SET,
+        &[
+            &id,
+            &stored.backend.state_mode.as_str(),
+            &stored.backend.backend_config,
+            &stored.backend.wrapper.map(Wrapper::as_str),
+            &json!(stored.aws_profiles),
+            &stored.description,
+            &stored.execution_mode.as_str(),
+            &stored.executor_profile,
+            &stored.uploads.map(UploadMode::as_str),
+        ],
+    )
+    .await
+    .map(drop)
+}

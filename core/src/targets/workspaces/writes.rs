@@ -1,0 +1,259 @@
+//! The use case that creates or edits a workspace: all of its settings or none, with one audit entry.
+//!
+//! Invariants: every write returns and audits the grants and rules that the workspace gains or loses. No grant or
+//! automation rule follows a workspace into an environment that its selector does not name, unless an admin confirms it.
+//! Imports and proposals have no caller to ask, and take only the audit from here ([`Selections`]).
+
+use serde_json::{Value, json};
+
+use super::backends::StateMode;
+use super::options::{self, Applied, Options};
+use super::selections::{Selections, Shift};
+use super::{
+    NewWorkspace, Settings, Workspace, WorkspaceChange, WorkspaceError, drift, guesses, service, store,
+};
+use crate::Deps;
+use crate::formats::ids::{BusinessUnitId, WorkspaceId};
+use crate::platform::access::{AccessError, Ctx, Permission};
+use crate::platform::audit::{self, Action};
+use crate::platform::business_units;
+use crate::platform::db::{DbError, Tx};
+
+pub use super::consent::{Consent, Unconfirmed, WriteError};
+
+/// Changes to an existing workspace.
+#[derive(Debug, Default)]
+pub struct Edit {
+    /// The version that the caller saw. `None` edits whatever is there.
+    pub version: Option<i32>,
+    /// Raises the version, even if it changes nothing.
+    pub change: Option<WorkspaceChange>,
+    pub options: Options,
+    pub consent: Consent,
+}
+
+/// A workspace after a write.
+#[derive(Debug)]
+pub struct Written {
+    pub workspace: Workspace,
+    pub selectors: Shift,
+    /// Risks of the new settings, as text.
+    pub warnings: Vec<String>,
+    /// The state backend must agree to it before the commit.
+    pub(crate) new_state_mode: Option<StateMode>,
+    pub(super) details: Value,
+    action: Action,
+}
+
+impl Written {
+    /// Audits the write. The log's head is the last lock of a transaction, so the caller chooses the moment.
+    pub(crate) async fn record(&self, tx: &Tx<'_>, ctx: &Ctx) -> Result<(), DbError> {
+        let mut details = self.details.clone();
+        self.selectors.add_to(&mut details);
+        audit::service::record(tx, &service::entry(ctx, self.action, &self.workspace, details)).await
+    }
+
+    fn new(
+        action: Action,
+        workspace: Workspace,
+        selectors: Shift,
+        mut details: Value,
+        applied: Applied,
+    ) -> Self {
+        for (name, value) in applied.details {
+            details[name] = value;
+        }
+        let Applied { warnings, new_state_mode, .. } = applied;
+        Self { workspace, selectors, warnings, new_state_mode, details, action }
+    }
+}
+
+/// Creates and audits a workspace in the caller's transaction, so that an idempotency key can commit with it.
+#[plumbline_macros::boxed]
+pub async fn create(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    new: NewWorkspace,
+    options: Options,
+) -> Result<Written, WorkspaceError> {
+    ctx.require(Permission::AdministerWorkspaces)?;
+    options.authorize(ctx)?;
+    let written = insert(tx, deps, ctx, ctx.unit()?, new, options).await?;
+    written.record(tx, ctx).await?;
+    Ok(written)
+}
+
+/// Creates the copy of a workspace in another environment. The caller authorizes, records it, and rolls back on an error.
+pub(crate) async fn copy(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    source: &Workspace,
+    new: NewWorkspace,
+    consent: Consent,
+) -> Result<Written, WriteError> {
+    let options = options::inherited(tx, source).await?;
+    let mut written = insert(tx, deps, ctx, source.business_unit_id, new, options).await?;
+    let Shift { gained, carried, .. } = &mut written.selectors;
+    carried.extend(gained.iter().filter(|one| one.permits_in_unnamed_environments()).cloned());
+    consent.check(&written)?;
+    Ok(written)
+}
+
+/// Edits a workspace. The caller records the result after its last lock, and rolls back on an error.
+#[plumbline_macros::boxed]
+pub(crate) async fn update(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    id: WorkspaceId,
+    edit: Edit,
+) -> Result<Written, WriteError> {
+    ctx.require(Permission::AdministerWorkspaces)?;
+    edit.options.authorize(ctx)?;
+    let before = store::lock(tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)?;
+    if edit.version.is_some_and(|seen| seen != before.version) {
+        return Err(WorkspaceError::VersionMismatch { actual: before.version }.into());
+    }
+    business_units::service::require_in_use::<WorkspaceError>(tx, ctx, before.business_unit_id).await?;
+    let selections = match edit.change {
+        Some(_) => Selections::of_unit(tx, before.business_unit_id).await?,
+        None => Selections::default(),
+    };
+    update_locked(tx, deps, ctx, before, edit, &selections).await
+}
+
+/// [`update`] for a caller that has authorized it and locked the workspace.
+pub(super) async fn update_locked(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    before: Workspace,
+    edit: Edit,
+    selections: &Selections,
+) -> Result<Written, WriteError> {
+    let (id, has_change) = (before.id, edit.change.is_some());
+    let selected = selections.locate(tx, id).await?;
+    let (mut details, mut confirmed) = (json!({}), Vec::new());
+    if let Some(change) = edit.change {
+        let (environment, sets_name) = (change.environment.clone(), change.name.is_some());
+        store_change(tx, deps, ctx, &before, change).await?;
+        if environment.is_some() && guesses::is_guess(tx, id).await? {
+            guesses::confirm(tx, id).await?;
+            details["environment_confirmed"] =
+                json!({ "guess": before.environment, "environment": environment });
+            confirmed.push("environment");
+        }
+        if sets_name && store::confirm_name(tx, id).await? {
+            details["name_confirmed"] = true.into();
+            confirmed.push("name");
+        }
+    }
+    let changed_workspace = get(tx, ctx, id).await?;
+    let applied = edit.options.apply(tx, deps, &changed_workspace).await?;
+    if applied.is_stored && !has_change {
+        store::touch(tx, id).await?;
+    }
+    let after = if applied.is_stored { get(tx, ctx, id).await? } else { changed_workspace };
+    let fields = changed_fields(&before, &after);
+    let changed = Vec::from_iter(fields.iter().map(String::as_str).chain(applied.changed.iter().copied()));
+    details["changed"] = json!(changed);
+    let now_selected = selections.locate(tx, id).await?;
+    let shift = selections.shift(selected.as_ref(), now_selected.as_ref());
+    if ctx.workspaces().is_some() {
+        let is_automated = now_selected.is_some_and(|workspace| selections.automate(&workspace));
+        shift.check_confined(&[changed, confirmed].concat(), is_automated)?;
+    }
+    let written = Written::new(Action::WorkspaceUpdate, after, shift, details, applied);
+    edit.consent.check(&written)?;
+    Ok(written)
+}
+
+/// Stores a new workspace. The caller authorizes and records it.
+pub(super) async fn insert(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    unit: BusinessUnitId,
+    new: NewWorkspace,
+    options: Options,
+) -> Result<Written, WorkspaceError> {
+    let settings = Settings::validate_with(new, deps.local_repos(), false)?;
+    let id: WorkspaceId = deps.ids.mint();
+    store::insert(tx, id, unit, ctx.actor.user_id(), None, &settings).await?;
+    let workspace = get(tx, ctx, id).await?;
+    let applied = options.apply(tx, deps, &workspace).await?;
+    Ok(created(tx, workspace, applied).await?)
+}
+
+/// The result of creating a workspace that is stored.
+pub(super) async fn created(tx: &Tx<'_>, workspace: Workspace, applied: Applied) -> Result<Written, DbError> {
+    let selections = Selections::of_unit(tx, workspace.business_unit_id).await?;
+    let (shift, details) = (selections.since(tx, workspace.id, None).await?, service::place(&workspace));
+    Ok(Written::new(Action::WorkspaceCreate, workspace, shift, details, applied))
+}
+
+async fn get(tx: &Tx<'_>, ctx: &Ctx, id: WorkspaceId) -> Result<Workspace, WorkspaceError> {
+    store::find(tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)
+}
+
+async fn store_change(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    before: &Workspace,
+    change: WorkspaceChange,
+) -> Result<(), WorkspaceError> {
+    // A workspace can get a repository, but not lose it.
+    let needs_repository = !before.repo_url.is_empty();
+    let settings =
+        Settings::validate_with(change.over(before.clone()), deps.local_repos(), needs_repository)?;
+    // A key of some workspaces could reach the clouds of all others by it.
+    if ctx.workspaces().is_some() && changes_credentials(before, &settings) {
+        return Err(AccessError::KeyConfined.into());
+    }
+    // A run under way pinned these; under its feet they would name another state or another code.
+    if let Some(run_id) = before.active_run_id.filter(|_| moves(before, &settings)) {
+        return Err(WorkspaceError::RunActive { run_id });
+    }
+    if !store::update(tx, before.id, before.version, &settings).await? {
+        return Err(WorkspaceError::VersionMismatch { actual: before.version });
+    }
+    if moves(before, &settings) || before.repo_ref != settings.repo_ref() {
+        drift::doubt(tx, before.id).await?;
+    }
+    Ok(())
+}
+
+fn moves(before: &Workspace, after: &Settings) -> bool {
+    before.repo_url != after.repo_url()
+        || before.tf_working_dir != after.tf_working_dir()
+        || before.var_files != after.var_files()
+        || before.terraform_workspace.as_deref() != after.terraform_workspace()
+        || before.region != after.region()
+        || before.tool != after.tool()
+        || changes_credentials(before, after)
+}
+
+/// Whether runs would get other credentials after an edit.
+fn changes_credentials(before: &Workspace, after: &Settings) -> bool {
+    let links = after.links();
+    before.aws_account_id != after.aws_account_id()
+        || before.state_aws_account_id != links.state_aws_account_id
+        || before.azure_subscription_id != links.azure_subscription_id
+        || before.gcp_project_id != links.gcp_project_id
+        || before.cluster_id != links.cluster_id
+}
+
+/// The names of the fields that an edit changed; their values may be long.
+fn changed_fields(before: &Workspace, after: &Workspace) -> Vec<String> {
+    let (before, after) = (json!(before), json!(after));
+    let fields = before.as_object().into_iter().flatten();
+    fields
+        .filter(|(name, value)| {
+            !["version", "updated_at", "is_drift_stale"].contains(&name.as_str()) && after[*name] != **value
+        })
+        .map(|(name, _)| name.clone())
+        .collect()
+}
