@@ -54,7 +54,7 @@ dist: ## Build a release tarball and its SHA256SUMS in target/dist
 bench: ## Run the benchmarks and fail over budget; BENCH='queue state' selects groups
 	@infra/scripts/bench.sh $(BENCH)
 
-soak: ## Run seeded fault schedules; set SEED, MINUTES or WHAT to adjust
+soak: ## Run seeded fault schedules and the simulation; set SEED, MINUTES, OPERATIONS or WHAT to adjust
 	@infra/scripts/soak.sh
 
 conformance: ## Test a state backend with terraform: URL=https://host/state/{} [TOKEN, USER_NAME, METHODS=twins]

@@ -2,7 +2,8 @@
 # Runs fault schedules of the queue, then histories of the state service, seed after seed, each until MINUTES are over or
 # one breaks an invariant; the failing seed is the last line. SEED is where to begin: the same seed gives the same
 # schedule. Then services: MINUTES of random kills with that seed, and bad versions on a fleet of 200 real releases.
-# WHAT=schedule, states, services or fleet runs only one of them.
+# Then the simulation of users, rules and runs: OPERATIONS (default 100,000) from that seed, on two cores.
+# WHAT=schedule, states, services, fleet or simulation runs only one of them.
 set -euo pipefail
 # shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -25,6 +26,16 @@ soak() {
   say "$what: $(grep -c '^seed ' "$log" || true) seeds passed"
 }
 
+# Each of its two tests prints its counts, or a failing seed with a shortened sequence and the command that repeats it.
+simulate() {
+  local operations=${OPERATIONS:-100000}
+  say "simulation: $operations operations from seed $PLUMBLINE_TEST_SEED"
+  PLUMBLINE_TEST_OPERATIONS=$operations PLUMBLINE_TEST_REUSE_DATABASES=1 "$BIN/plumbline-emulator" with-postgres -- \
+    cargo test -q --no-default-features --test it -- seed_breaks_a_property --nocapture --test-threads 2 2>&1 | tee "$log" ||
+    die "simulation: a seed failed"
+  ! grep -q '^running 0 tests' "$log" || die "simulation: no test matches"
+}
+
 # The functions' own programs are what is killed.
 build_all --test it
 use_postgres
@@ -35,6 +46,7 @@ case ${WHAT:-all} in
   all | services | fleet) use_helm ;;&
   all | services) soak services instances::storm::whoever_is_killed "$PLUMBLINE_TEST_MINUTES" ;;&
   all | fleet) "$BIN/plumbline-emulator" with-postgres -- cargo test -q --no-default-features --test it -- instances::rollouts:: --nocapture ;;&
-  all | schedule | states | services | fleet) ;;
-  *) die "WHAT must be schedule, states, services or fleet" ;;
+  all | simulation) simulate ;;&
+  all | schedule | states | services | fleet | simulation) ;;
+  *) die "WHAT must be schedule, states, services, fleet or simulation" ;;
 esac

@@ -47,6 +47,7 @@ mod reconcile;
 mod secret_scan;
 mod sensitive_plans;
 mod server;
+mod simulation;
 mod soak;
 mod store;
 mod tf;

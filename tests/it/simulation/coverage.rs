@@ -1,0 +1,72 @@
+//! Counts what has happened, so that a simulation in which little happens cannot pass.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use super::episode::Episode;
+use super::model::Approver;
+use super::operations::{Outcome, Workspace};
+
+/// What half of [`super::OPERATIONS`] must reach.
+const KINDS_MIN: usize = 20;
+const PAIRS_MIN: usize = 300;
+const APPLIES_MIN: usize = 20;
+
+#[derive(Default)]
+pub struct Coverage {
+    pub operations: usize,
+    runs: usize,
+    /// By kind of action: how many succeeded, and how many were refused.
+    actions: BTreeMap<String, (usize, usize)>,
+    /// Kinds of action of which the second followed the first in one workspace.
+    pairs: BTreeSet<(String, String)>,
+    /// Runs that ended as applied.
+    applies: BTreeMap<Approver, usize>,
+}
+
+impl Coverage {
+    pub fn add(&mut self, episode: &Episode<'_>) {
+        self.operations += episode.performed.len();
+        let mut earlier = BTreeMap::<Workspace, BTreeSet<String>>::new();
+        for (operation, outcome) in &episode.performed {
+            let (action, kind) = (operation.action, operation.action.kind());
+            let (done, refused) = self.actions.entry(kind.clone()).or_default();
+            *if *outcome == Outcome::Done { done } else { refused } += 1;
+            if *outcome != Outcome::Done || action.is_progress() {
+                continue;
+            }
+            for workspace in Workspace::all().filter(|one| action.is_global() || *one == operation.workspace)
+            {
+                let kinds = earlier.entry(workspace).or_default();
+                self.pairs.extend(kinds.iter().map(|first| (first.clone(), kind.clone())));
+                kinds.insert(kind.clone());
+            }
+        }
+        self.runs += episode.world.model.runs.len();
+        for run in episode.world.model.runs.values().filter(|run| run.progress.status == "applied") {
+            *self.applies.entry(run.approver.unwrap()).or_default() += 1;
+        }
+    }
+
+    pub fn assert_sufficient(&self, approvers: &[Approver]) {
+        let kinds = self.actions.values().filter(|(done, _)| *done > 0).count();
+        assert!(kinds >= KINDS_MIN, "only {kinds} kinds of action succeeded");
+        assert!(self.pairs.len() >= PAIRS_MIN, "only {} pairs of actions met", self.pairs.len());
+        let applies: usize = self.applies.values().sum();
+        assert!(applies >= APPLIES_MIN, "only {applies} runs were applied");
+        for approver in approvers {
+            assert!(self.applies.contains_key(approver), "no apply had the approver {approver:?}");
+        }
+    }
+}
+
+impl fmt::Display for Coverage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { operations, runs, actions, pairs, applies } = self;
+        let kinds = BTreeSet::from_iter(pairs.iter().flat_map(|(first, second)| [first, second])).len();
+        writeln!(f, "{operations} operations, {runs} runs; applies by approver: {applies:?}")?;
+        writeln!(f, "{} of {} ordered pairs of actions met on one workspace", pairs.len(), kinds * kinds)?;
+        let counts = actions.iter().map(|(kind, (done, refused))| format!("{kind} {done}/{refused}"));
+        write!(f, "succeeded/refused: {}", Vec::from_iter(counts).join(", "))
+    }
+}

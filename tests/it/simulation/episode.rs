@@ -1,0 +1,84 @@
+//! One sequence of operations on an installation of its own.
+
+use std::panic::AssertUnwindSafe;
+
+use futures::FutureExt as _;
+
+use super::generator::Generator;
+use super::model::Violation;
+use super::operations::{Action, Operation, Outcome, Workspace};
+use super::world::World;
+use crate::plane::TestPlane;
+
+/// Generated operations of one seed. The operations that end its runs follow them.
+const OPERATIONS: usize = 450;
+const CLOSING_OPERATIONS_MAX: usize = 1_000;
+
+pub struct Episode<'p> {
+    pub world: World<'p>,
+    /// Without those that were skipped.
+    pub performed: Vec<(Operation, Outcome)>,
+}
+
+impl<'p> Episode<'p> {
+    pub async fn start(plane: &'p TestPlane) -> Self {
+        Self { world: Box::pin(World::start(plane)).await, performed: Vec::new() }
+    }
+
+    /// Plays a seed up to its first violation.
+    pub async fn play(&mut self, seed: u64) -> Result<(), Violation> {
+        for operation in Generator::new(seed) {
+            self.perform(operation).await?;
+            if self.performed.len() == OPERATIONS {
+                break;
+            }
+        }
+        self.close().await
+    }
+
+    /// Fails with the first violation that the operation reveals. A panic is a violation too, so that it is shortened.
+    pub async fn perform(&mut self, operation: Operation) -> Result<Outcome, Violation> {
+        let stepped = AssertUnwindSafe(Box::pin(self.world.step(operation))).catch_unwind().await;
+        let outcome = stepped.unwrap_or_else(|panic| {
+            let details = || panic.downcast_ref::<String>().cloned().unwrap_or_default();
+            self.world.model.require(
+                false,
+                "no request or task fails unexpectedly",
+                operation.workspace,
+                details,
+            );
+            Outcome::Refused
+        });
+        if outcome != Outcome::Skipped {
+            self.performed.push((operation, outcome));
+        }
+        self.world.model.violations.drain(..).next().map_or(Ok(outcome), Err)
+    }
+
+    /// The admin removes each cause of waiting and follows the offered actions, which must end every run (property 7).
+    async fn close(&mut self) -> Result<(), Violation> {
+        use Action::{CompareRecords, Execute, Follow, Launch, Unblock, Unlock, Work};
+        let everywhere =
+            |action| Workspace::all().map(move |workspace| Operation::by_admin(workspace, action));
+        'next: for _ in 0..CLOSING_OPERATIONS_MAX {
+            for operation in [Work, Execute, Launch, Unlock, Unblock, Follow, CompareRecords]
+                .into_iter()
+                .flat_map(everywhere)
+            {
+                if self.perform(operation).await? != Outcome::Skipped {
+                    continue 'next;
+                }
+            }
+            break;
+        }
+        let Some(run) = self.world.model.runs.values().find(|run| !run.progress.is_finished) else {
+            return Ok(());
+        };
+        let details = format!("{:?}", run.progress);
+        Err(Violation {
+            check: "7: following the offered actions ends every run",
+            workspace: run.workspace,
+            details,
+        })
+    }
+}

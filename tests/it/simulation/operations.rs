@@ -1,0 +1,247 @@
+//! The operations of the simulation. They name no IDs, so a sequence stays valid when operations are removed from it.
+
+use std::fmt;
+
+use super::code::Item;
+use super::policies::{Kind, Policy, Terms};
+
+/// Ann and Ben are operators. Cat and Dan are viewers, who depend on grants.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum User {
+    Admin,
+    Ann,
+    Ben,
+    Cat,
+    Dan,
+}
+
+impl User {
+    pub const ALL: [Self; 5] = [Self::Admin, Self::Ann, Self::Ben, Self::Cat, Self::Dan];
+
+    /// The user's account on the forge.
+    pub fn login(self) -> String {
+        format!("{self:?}").to_lowercase()
+    }
+}
+
+/// The directories of the repository. In `dev`, each depends on the one before it.
+pub const STACKS: [&str; 3] = ["net", "db", "app"];
+
+/// A stack in an environment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Workspace {
+    pub is_prod: bool,
+    /// An index of [`STACKS`].
+    pub stack: usize,
+}
+
+impl Workspace {
+    pub fn all() -> impl Iterator<Item = Self> {
+        [false, true]
+            .into_iter()
+            .flat_map(|is_prod| (0..STACKS.len()).map(move |stack| Self { is_prod, stack }))
+    }
+
+    pub fn environment(self) -> &'static str {
+        if self.is_prod { "prod" } else { "dev" }
+    }
+
+    /// Direct and indirect upstream workspaces, nearest first.
+    pub fn upstreams(self) -> impl Iterator<Item = Self> {
+        (0..self.stack).rev().filter(move |_| !self.is_prod).map(move |stack| Self { stack, ..self })
+    }
+}
+
+impl fmt::Display for Workspace {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}@{}", STACKS[self.stack], self.environment())
+    }
+}
+
+/// One step. An action that concerns no user or no workspace ignores that field.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Operation {
+    pub user: User,
+    pub workspace: Workspace,
+    pub action: Action,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Action {
+    Push(Item, Extent),
+    /// Pushes to the feature branch of the workspace's stack.
+    PushBranch(Item, Extent),
+    OpenPull,
+    MergePull,
+    /// Merges only if the pull request's newest plan has an approval.
+    MergeApproved,
+    ClosePull,
+    /// Changes a resource outside of Terraform.
+    Tamper,
+
+    Start(Command, Source, Extra),
+    Decide(Verb),
+    /// Takes the offered action that moves a waiting run on.
+    Follow,
+    Read(View),
+    /// Notes the record of the newest finished run.
+    Record,
+    /// Compares the noted records with the current ones.
+    CompareRecords,
+
+    SetVariable,
+    SetSecret,
+    Lock,
+    Unlock,
+    Unblock,
+    Rename(&'static str),
+    ToggleTag,
+    PromoteWorkspace {
+        confirms_access: bool,
+    },
+    AcceptNotice,
+
+    Add(Policy),
+    /// Edits the newest policy of the same kind.
+    Edit(Terms),
+    /// Deletes the oldest policy of this kind.
+    Delete(Kind),
+    ToggleMember(User),
+
+    /// The worker launches the next executor.
+    Launch,
+    /// The workspace's oldest executor takes its next step.
+    Execute,
+    /// The worker runs the short tasks that are due.
+    Work,
+    FailExecutor,
+    KillExecutor,
+    /// Running executors die, and then the reconciler runs every sweep.
+    Wait {
+        hours: u32,
+    },
+}
+
+/// The stacks that a commit changes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Extent {
+    Alone,
+    WithDependent,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Command {
+    Plan,
+    Apply,
+    Destroy,
+    Drift,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Source {
+    Tracked,
+    Branch,
+    /// The tracked branch with an uncommitted change.
+    Upload(Item),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Extra {
+    Plain,
+    Variable,
+    Target(Item),
+    ApproveIfNoChanges,
+    SkipIfNoChanges,
+}
+
+/// What a user does with a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Verb {
+    Approve,
+    /// Approves only a run whose code, variables or options the user chose.
+    ApproveOwn,
+    Reject,
+    ApprovePull,
+    RejectPull,
+    Cancel,
+    Release,
+    /// Repeats the newest apply or destroy run if that was not applied.
+    Retry {
+        at_same_commit: bool,
+    },
+    /// Repeats a run that applied changes. `back` counts from the newest.
+    Repeat {
+        back: usize,
+        at_same_commit: bool,
+    },
+    PromotePlan,
+}
+
+/// A view of a workspace or of its newest run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum View {
+    Run,
+    Review,
+    Changes,
+    Logs,
+    PlanJson,
+    RunVariables,
+    Variables,
+    Outputs,
+    SensitiveOutputs,
+    Drift,
+    Permissions,
+}
+
+/// What came of an operation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Outcome {
+    /// It had nothing to act on, and does not count as an operation.
+    Skipped,
+    Refused,
+    Done,
+}
+
+impl Action {
+    /// Whether it only lets the workers and executors make progress.
+    pub fn is_progress(self) -> bool {
+        matches!(self, Self::Launch | Self::Execute | Self::Work)
+    }
+
+    /// Whether it ignores the operation's workspace.
+    pub fn is_global(self) -> bool {
+        use Action::{Add, Delete, Edit, Launch, ToggleMember, Wait, Work};
+        matches!(self, Add(_) | Edit(_) | Delete(_) | ToggleMember(_) | Launch | Work | Wait { .. })
+    }
+
+    /// Its name in the coverage counts.
+    pub fn kind(self) -> String {
+        let name = match self {
+            Self::Start(Command::Apply, Source::Tracked, extra) => format!("Apply{extra:?}"),
+            Self::Start(Command::Apply, source, _) => format!("Apply{source:?}"),
+            Self::Start(command, ..) => format!("{command:?}"),
+            Self::Decide(verb) => format!("{verb:?}"),
+            Self::Add(Policy { terms, .. }) | Self::Edit(terms) => format!("{:?}", terms.kind()),
+            Self::Delete(kind) => format!("{kind:?}"),
+            other => format!("{other:?}"),
+        };
+        name.chars().take_while(char::is_ascii_alphabetic).collect()
+    }
+}
+
+impl Operation {
+    pub fn by_admin(workspace: Workspace, action: Action) -> Self {
+        Self { user: User::Admin, workspace, action }
+    }
+}
+
+impl fmt::Display for Operation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { user, workspace, action } = self;
+        if action.is_global() {
+            write!(f, "{action:?}")
+        } else {
+            write!(f, "{user:?} in {workspace}: {action:?}")
+        }
+    }
+}

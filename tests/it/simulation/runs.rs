@@ -1,0 +1,221 @@
+//! What users do with runs. Before they act on a run, they look at the actions that it offers (property 7).
+
+use plumbline_core::formats::digest::Sha256Digest;
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::code::Item;
+use super::model::{Origin, Run};
+use super::operations::{Command, Extra, Operation, Outcome, Source, Verb, Workspace};
+use super::policies::Right;
+use super::world::{World, id_of};
+use crate::api::{archive, send_upload};
+use crate::forges::MAIN;
+
+/// Users start no run in a workspace that has this many unfinished ones.
+const UNFINISHED_MAX: usize = 2;
+
+impl World<'_> {
+    pub async fn start_run(
+        &mut self,
+        operation: Operation,
+        command: Command,
+        source: Source,
+        extra: Extra,
+    ) -> Outcome {
+        let Operation { user, workspace, .. } = operation;
+        if self.is_busy(workspace) {
+            return Outcome::Skipped;
+        }
+        let mutates = matches!(command, Command::Apply | Command::Destroy);
+        let mut new = json!({ "workspace_id": self.workspaces[&workspace], "command": format!("{command:?}").to_lowercase() });
+        match source {
+            Source::Tracked => {}
+            Source::Branch => match self.repository.feature(workspace.stack) {
+                Some(branch) => new["branch"] = json!(branch),
+                None => return Outcome::Skipped,
+            },
+            Source::Upload(item) => match self.upload(operation, item).await {
+                Ok(id) => new["upload_id"] = id,
+                Err(_) => return Outcome::Refused,
+            },
+        }
+        let approves_no_changes =
+            mutates && matches!(extra, Extra::ApproveIfNoChanges | Extra::SkipIfNoChanges);
+        new["auto_approve_if_no_changes"] = json!(approves_no_changes);
+        new["auto_approve_skip_apply"] = json!(mutates && extra == Extra::SkipIfNoChanges);
+        match extra {
+            Extra::Variable => {
+                new["variables"] = json!([{ "key": "size", "value": self.next_version().to_string() }])
+            }
+            Extra::Target(item) => new["options"] = json!({ "targets": [item.address()] }),
+            Extra::Plain | Extra::ApproveIfNoChanges | Extra::SkipIfNoChanges => {}
+        }
+        let needs = if mutates { Right::Apply } else { Right::Plan };
+        let Ok(run) = self.call(operation.post(needs, "runs"), new).await else { return Outcome::Refused };
+        let has_chosen = source != Source::Tracked || matches!(extra, Extra::Variable | Extra::Target(_));
+        let origin = Origin {
+            starter: Some(user),
+            choosers: has_chosen.then_some(user).into_iter().collect(),
+            is_pinned: false,
+            has_variables: extra == Extra::Variable,
+            approves_no_changes: approves_no_changes
+                && self.model.policies.may(user, workspace, Right::Approve),
+        };
+        self.model.runs.insert(id_of(&run["id"]), Run::new(workspace, origin));
+        Outcome::Done
+    }
+
+    pub async fn decide(&mut self, operation: Operation, verb: Verb) -> Outcome {
+        let Some(id) = self.subject(operation.workspace, verb) else { return Outcome::Skipped };
+        let (run, approves) = (&self.model.runs[&id], name(verb) == "approve");
+        let has_tried = run.refused.contains(&operation.user) || run.votes.contains_key(&operation.user);
+        let is_foreign = verb == Verb::ApproveOwn && !run.origin.choosers.contains(&operation.user);
+        if approves && (has_tried || is_foreign) {
+            return Outcome::Skipped;
+        }
+        let shown = self.look(operation, id).await;
+        let outcome = self.act(operation, id, verb, &shown).await;
+        self.model
+            .run(id)
+            .refused
+            .extend((approves && outcome == Outcome::Refused).then_some(operation.user));
+        outcome
+    }
+
+    /// Approves, releases or else cancels the oldest run that waits for a user.
+    pub async fn follow(&mut self, operation: Operation) -> Outcome {
+        let workspace = operation.workspace;
+        let waiting = self.subject(workspace, Verb::Approve).or(self.subject(workspace, Verb::Release));
+        let Some(id) = waiting else { return Outcome::Skipped };
+        let shown = self.look(operation, id).await;
+        let offered =
+            [Verb::Approve, Verb::Release, Verb::Cancel].into_iter().find(|verb| is_offered(&shown, *verb));
+        self.model
+            .require(offered.is_some(), "7: a waiting run offers an action", workspace, || shown.to_string());
+        self.act(operation, id, offered.unwrap_or(Verb::Cancel), &shown).await
+    }
+
+    fn subject(&self, workspace: Workspace, verb: Verb) -> Option<Uuid> {
+        let is_empty = |run: &Run| run.plan.as_ref().is_some_and(|plan| plan.changes.is_empty());
+        let runs = self.model.runs_of(workspace).map(|(id, run)| (id, run, &run.progress));
+        let mut matching = runs.filter(|(_, run, progress)| match verb {
+            Verb::Approve | Verb::ApproveOwn | Verb::Reject => progress.status == "awaiting_approval",
+            Verb::ApprovePull | Verb::RejectPull => progress.source == "pull_request",
+            Verb::Cancel => !progress.is_finished,
+            Verb::Release => progress.is_waiting && progress.is_held && !progress.is_finished,
+            Verb::Retry { .. } => run.mutates(),
+            Verb::Repeat { .. } => progress.status == "applied" && !is_empty(run),
+            Verb::PromotePlan => progress.command == "plan" && run.origin.starter.is_some(),
+        });
+        let found = match verb {
+            Verb::Approve | Verb::ApproveOwn | Verb::Reject | Verb::Cancel | Verb::Release => matching.next(),
+            Verb::ApprovePull | Verb::RejectPull => matching.next_back().filter(|(_, run, progress)| {
+                progress.status == "planned"
+                    && self.repository.has_pull(workspace.stack)
+                    && run.votes.len() < 2
+            }),
+            Verb::Retry { .. } => matching
+                .next_back()
+                .filter(|(_, _, progress)| progress.is_finished && progress.status != "applied"),
+            Verb::Repeat { back, .. } => matching.nth_back(back).filter(|_| !self.is_busy(workspace)),
+            // Only while it is the workspace's newest run.
+            Verb::PromotePlan => matching.next_back().filter(|(id, _, progress)| {
+                progress.status == "planned" && self.model.runs_of(workspace).all(|(other, _)| other <= *id)
+            }),
+        };
+        found.map(|(id, ..)| id)
+    }
+
+    async fn look(&mut self, operation: Operation, id: Uuid) -> Value {
+        let shown = self.call(operation.get(Right::Read, &format!("runs/{id}")), None).await.unwrap();
+        let has_text = |value: &Value| value.as_str().is_some_and(|text| !text.is_empty());
+        let mut actions = shown["actions"].as_object().unwrap().values();
+        let explains = actions.all(|action| action["allowed"] == true || has_text(&action["reason"]))
+            && (!self.model.runs[&id].progress.is_waiting || has_text(&shown["waiting"]["reason"]));
+        let check = "7: a run says why it waits, and why an action is not offered";
+        self.model.require(explains, check, operation.workspace, || shown.to_string());
+        shown
+    }
+
+    /// Tries the action even if it is not offered.
+    async fn act(&mut self, operation: Operation, id: Uuid, verb: Verb, shown: &Value) -> Outcome {
+        let Operation { user, workspace, .. } = operation;
+        let to_start = if self.model.runs[&id].mutates() { Right::Apply } else { Right::Plan };
+        let (needs, collection, body) = match verb {
+            Verb::Approve | Verb::ApproveOwn | Verb::ApprovePull => {
+                (Right::Approve, "approvals", json!({ "digest": shown["approval_digest"] }))
+            }
+            Verb::Reject | Verb::RejectPull => (Right::Approve, "approvals", json!({})),
+            Verb::Cancel => (to_start, "runs", json!({})),
+            Verb::Release | Verb::PromotePlan => (Right::Apply, "runs", json!({})),
+            Verb::Retry { at_same_commit } | Verb::Repeat { at_same_commit, .. } => (
+                to_start,
+                "runs",
+                json!({ "at_same_commit": at_same_commit && shown["commit_sha"].is_string() }),
+            ),
+        };
+        let (path, is_pinned) = (format!("{collection}/{id}/{}", name(verb)), body["at_same_commit"] == true);
+        let result = self.call(operation.post(needs, &path), body).await;
+        let details = || format!("{user:?}: POST {path}: {result:?}");
+        self.model.require(
+            result.is_ok() || !is_offered(shown, verb),
+            "7: an offered action succeeds",
+            workspace,
+            details,
+        );
+        let Ok(answer) = result else { return Outcome::Refused };
+        match verb {
+            Verb::Approve | Verb::ApproveOwn | Verb::ApprovePull => self.model.voted(id, user),
+            Verb::Reject | Verb::RejectPull => self.model.rejected(id),
+            Verb::Cancel => {}
+            Verb::Release => self.model.run(id).is_released = true,
+            Verb::Retry { .. } | Verb::Repeat { .. } | Verb::PromotePlan => {
+                let mut origin = Origin { starter: Some(user), ..self.model.runs[&id].origin.clone() };
+                origin.is_pinned = is_pinned || verb == Verb::PromotePlan;
+                origin.choosers.extend(origin.is_pinned.then_some(user));
+                origin.approves_no_changes &= self.model.policies.may(user, workspace, Right::Approve);
+                self.model.runs.insert(id_of(&answer["id"]), Run::new(workspace, origin));
+            }
+        }
+        Outcome::Done
+    }
+
+    /// Returns the upload's ID.
+    async fn upload(&mut self, operation: Operation, item: Item) -> Result<Value, Value> {
+        let (version, mut tree) = (self.next_version(), self.repository.tip(MAIN).tree.clone());
+        tree[operation.workspace.stack].edit(item, version);
+        let bytes = archive(&format!("{version}.tf"));
+        self.uploads.insert(Sha256Digest::of(&bytes).to_string(), tree);
+        let path = self.path(operation.workspace, "/uploads");
+        let created = self.call(operation.post(Right::Apply, &path), json!({})).await?;
+        send_upload(self.plane, &created, bytes).await;
+        let finish = format!("{path}/{}/finish", id_of(&created["id"]));
+        Ok(self.call(operation.post(Right::Apply, &finish), json!({})).await.unwrap()["id"].take())
+    }
+
+    pub fn has_approved_pull(&self, workspace: Workspace) -> bool {
+        let newest = self.model.runs_of(workspace).rfind(|(_, run)| run.progress.source == "pull_request");
+        newest.is_some_and(|(_, run)| !run.votes.is_empty())
+    }
+
+    pub fn is_busy(&self, workspace: Workspace) -> bool {
+        self.model.runs_of(workspace).filter(|(_, run)| !run.progress.is_finished).count() >= UNFINISHED_MAX
+    }
+}
+
+/// In the run's `actions`, and in the path of the request.
+fn name(verb: Verb) -> &'static str {
+    match verb {
+        Verb::Approve | Verb::ApproveOwn | Verb::ApprovePull => "approve",
+        Verb::Reject | Verb::RejectPull => "reject",
+        Verb::Cancel => "cancel",
+        Verb::Release => "release",
+        Verb::Retry { .. } | Verb::Repeat { .. } => "repeat",
+        Verb::PromotePlan => "promote",
+    }
+}
+
+fn is_offered(run: &Value, verb: Verb) -> bool {
+    run["actions"][name(verb)]["allowed"].as_bool().unwrap()
+}

@@ -1,0 +1,132 @@
+//! The worker, the reconciler, and the platform that runs executors.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use plumbline_core::Deps;
+use plumbline_core::formats::ids::TaskId;
+use plumbline_core::orchestration::executors::liveness;
+use plumbline_core::orchestration::{leases, sweeps};
+use plumbline_core::platform::limits::Limits;
+use plumbline_core::platform::ports::{ExecutorFate, LaunchError, LaunchRequest, Launcher};
+use plumbline_runtime::Function;
+
+use super::executor::{Executor, Stage, accepted};
+use super::operations::{Outcome, Workspace};
+use super::world::World;
+use crate::executors::{prepare_on, record};
+use crate::git_flow::functions::OutboundFunction;
+
+/// The handles of the executors that are running.
+#[derive(Debug)]
+struct Platform(BTreeSet<String>);
+
+#[async_trait]
+impl Launcher for Platform {
+    fn name(&self) -> &'static str {
+        "local"
+    }
+
+    async fn launch(&self, _request: &LaunchRequest) -> Result<String, LaunchError> {
+        unreachable!("only `World::launch` claims executor tasks")
+    }
+
+    async fn find(&self, _task_id: TaskId, _lease_token: i64) -> Result<Option<String>, LaunchError> {
+        Ok(None)
+    }
+
+    async fn describe(&self, handles: &[String]) -> Result<Vec<ExecutorFate>, LaunchError> {
+        let stopped = ExecutorFate::Stopped { reason: "exit code 137".into() };
+        let fate = |handle| if self.0.contains(handle) { ExecutorFate::Running } else { stopped.clone() };
+        Ok(handles.iter().map(fate).collect())
+    }
+
+    async fn stop(&self, _handle: &str, _reason: &str) -> Result<(), LaunchError> {
+        Ok(())
+    }
+}
+
+impl<'p> World<'p> {
+    pub async fn launch(&mut self) -> Outcome {
+        if !self.queue.has_executor_task {
+            return Outcome::Skipped;
+        }
+        let (task, launch) = prepare_on(self.plane, "local").await.expect("a due task can be claimed");
+        let (run, handle) = (task.subject_id, launch.executor_id.to_string());
+        record(self.plane, &launch, &handle).await;
+        let (workspace, stage) = (self.model.runs[&run].workspace, Stage::Trade(Box::new(launch)));
+        self.executors.push(Executor { run, workspace, handle, stage });
+        Outcome::Done
+    }
+
+    pub async fn execute(&mut self, workspace: Workspace) -> Outcome {
+        let Some(at) = self.executor_of(workspace) else { return Outcome::Skipped };
+        let executor = self.executors.remove(at);
+        if let Some(executor) = Box::pin(self.advance(executor)).await {
+            self.executors.insert(at, executor);
+        }
+        Outcome::Done
+    }
+
+    /// Runs the short tasks one at a time, so that their order is reproducible.
+    pub async fn work(&mut self) -> Outcome {
+        if !self.queue.has_short_task {
+            return Outcome::Skipped;
+        }
+        let deps = self.plane.as_function(Function::Worker);
+        let limits =
+            Arc::new(Limits { unit_executors_max: 0, unit_short_tasks_max: 1, ..(*deps.limits).clone() });
+        let outbound = OutboundFunction(self.plane.as_function(Function::Outbound));
+        Box::pin(plumbline_worker::handle(&Deps { limits, ..deps }, &self.platform(), &outbound))
+            .await
+            .unwrap();
+        self.assert_no_task_failed().await;
+        Outcome::Done
+    }
+
+    /// Terraform fails, and leaves a complete state.
+    pub async fn fail_executor(&mut self, workspace: Workspace) -> Outcome {
+        let Some(at) = self.executor_of(workspace) else { return Outcome::Skipped };
+        let Some(session) = self.executors[at].stage.session() else { return Outcome::Skipped };
+        accepted(session.fail("permanent", "quota exceeded").await);
+        self.executors.remove(at);
+        Outcome::Done
+    }
+
+    pub async fn kill_executor(&mut self, workspace: Workspace) -> Outcome {
+        let Some(at) = self.executor_of(workspace) else { return Outcome::Skipped };
+        self.kill(at);
+        let reconciler = self.plane.as_function(Function::Reconciler);
+        Box::pin(liveness::refresh_fates(&reconciler, &self.platform())).await.unwrap();
+        Box::pin(leases::judge_silent(&reconciler)).await.unwrap();
+        Outcome::Done
+    }
+
+    pub async fn wait(&mut self, hours: u32) -> Outcome {
+        while !self.executors.is_empty() {
+            self.kill(0);
+        }
+        self.model.hours += hours;
+        self.plane.advance(Duration::from_hours(hours.into())).await;
+        let reconciler = self.plane.as_function(Function::Reconciler);
+        for report in Box::pin(sweeps::run_all(&reconciler, &self.platform())).await {
+            assert!(report.outcome.is_ok(), "{report:?}");
+        }
+        Outcome::Done
+    }
+
+    fn kill(&mut self, at: usize) {
+        let executor = self.executors.remove(at);
+        self.model.history(executor.workspace).is_blocked |= executor.stage.has_begun_apply();
+    }
+
+    fn executor_of(&self, workspace: Workspace) -> Option<usize> {
+        self.executors.iter().position(|executor| executor.workspace == workspace)
+    }
+
+    fn platform(&self) -> Platform {
+        Platform(self.executors.iter().map(|executor| executor.handle.clone()).collect())
+    }
+}
