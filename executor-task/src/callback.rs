@@ -226,10 +226,20 @@ impl Callback {
 
     /// A report to a route that older servers lack, so 404 is no error.
     pub(crate) async fn put_if_served<B: Serialize>(&self, path: &str, body: &B) -> Result<(), StepError> {
+        self.tell_if_served(Method::PUT, path, body).await.map(drop)
+    }
+
+    /// The same with any method. Returns whether the server has the route.
+    pub(crate) async fn tell_if_served<B: Serialize>(
+        &self,
+        method: Method,
+        path: &str,
+        body: &B,
+    ) -> Result<bool, StepError> {
         let body = &storable(body)?;
-        match self.send(|| self.request(Method::PUT, path).json(body).timeout(CALL_TIMEOUT)).await? {
+        match self.send(|| self.request(method.clone(), path).json(body).timeout(CALL_TIMEOUT)).await? {
             Err(refusal) if refusal.status != StatusCode::NOT_FOUND => Err(refusal.into_error(path)),
-            _ => Ok(()),
+            answer => Ok(answer.is_ok()),
         }
     }
 

@@ -6,6 +6,7 @@ use std::ffi::OsString;
 use std::path::Path;
 use std::time::Duration;
 
+use plumbline_formats::effects::{ApplyCommand, PLUMBLINE_HOOK};
 use plumbline_formats::runs::step_names as names;
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{MapAccess, Visitor};
@@ -170,6 +171,19 @@ pub(crate) async fn run_commands(
         run_one(session, hook, directory, more, log).await?;
     }
     Ok(())
+}
+
+/// The commands that run before and after an apply.
+pub(crate) fn apply_commands(configuration: Option<&Configuration>) -> Vec<ApplyCommand> {
+    let of = |(point, name): (Point, &'static str)| {
+        commands(configuration, point).iter().map(move |hook| ApplyCommand {
+            resource_type: PLUMBLINE_HOOK.to_owned(),
+            attribute: None,
+            source: format!("{name} in plumbline.yaml"),
+            text: Some(hook.line.clone()),
+        })
+    };
+    [(Point::PreApply, "pre_apply"), (Point::PostApply, "post_apply")].into_iter().flat_map(of).collect()
 }
 
 fn commands(configuration: Option<&Configuration>, point: Point) -> &[Hook] {

@@ -8,8 +8,8 @@ use md5::Digest as _;
 use plumbline_core::delivery::gates::{GateKind, GateMode, GateReport, GateResult, conclude};
 use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::digest::Sha256Digest;
-use plumbline_core::formats::plans::RiskClass;
-use plumbline_core::formats::plans::{Known, find_drift, read_plan};
+use plumbline_core::formats::effects::{Effects, PlanResult};
+use plumbline_core::formats::plans::{Known, RiskClass, assess_plan, find_drift, read_plan};
 use plumbline_core::formats::protocol::capabilities::CapableTrade;
 use plumbline_core::formats::protocol::{
     ArtifactKind, Bundle, Effect, PlanDone, RunCommand, TradeRequest, UploadAnswer, UploadBegin, VERSION,
@@ -41,6 +41,10 @@ pub struct FakeExecutor<'p> {
     pub working_directory: Option<Sha256Digest>,
     /// The effect that its plan reports.
     pub effect: Option<Effect>,
+    /// The effects that its plan reports, instead of those in the plan JSON.
+    pub effects: Option<Effects>,
+    /// Whether it ends a plan as executors up to 0.3.0 do, without effects.
+    pub is_older: bool,
 }
 
 /// Claims one executor task and launches nothing for it: the ticket is in the test's hands.
@@ -124,7 +128,7 @@ impl<'p> FakeExecutor<'p> {
 
     /// One whose ticket the test has traded.
     pub fn traded(plane: &'p TestPlane, launch: LaunchRequest, bundle: Bundle) -> Self {
-        Self { plane, launch, bundle, working_directory: None, effect: None }
+        Self { plane, launch, bundle, working_directory: None, effect: None, effects: None, is_older: false }
     }
 
     /// Any call with a JSON body.
@@ -280,7 +284,11 @@ impl<'p> FakeExecutor<'p> {
                 .then(|| find_drift(plan_json.as_bytes(), Known::NOTHING.scrub))
                 .and_then(Result::ok),
         };
-        self.call(Method::POST, "plan/complete", serde_json::to_value(done).unwrap()).await
+        if self.is_older {
+            return self.call(Method::POST, "plan/complete", json!(done)).await;
+        }
+        let effects = self.effects.clone().or_else(|| effects_of(plan_json));
+        self.call(Method::POST, "plan/result", json!(PlanResult { done, effects })).await
     }
 
     /// Uploads what gates say, if any was asked. Returns it as a report names it.
@@ -309,6 +317,16 @@ impl<'p> FakeExecutor<'p> {
     pub async fn fail(&self, kind: &str, error: &str) -> (StatusCode, Value) {
         self.call(Method::POST, "fail", json!({"kind": kind, "error": error, "is_state_whole": true})).await
     }
+}
+
+/// The effects of a test's plan, in which a resource without a type is a `terraform_data`.
+fn effects_of(plan_json: &str) -> Option<Effects> {
+    let mut plan: Value = serde_json::from_str(plan_json).ok()?;
+    let resources = plan.get_mut("resource_changes").and_then(Value::as_array_mut).into_iter().flatten();
+    for resource in resources.filter_map(Value::as_object_mut) {
+        resource.entry("type").or_insert_with(|| "terraform_data".into());
+    }
+    assess_plan(plan.to_string().as_bytes()).ok().map(|(_, effects)| effects)
 }
 
 /// A state with one output, as `state pull` prints it.

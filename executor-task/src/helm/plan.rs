@@ -1,14 +1,14 @@
 //! The plan phase: packs the chart, renders the package and compares it with the cluster.
 
+use plumbline_formats::effects::Effects;
 use plumbline_formats::gates::{GateKind, GateMode};
 use plumbline_formats::notices::Notice;
-use plumbline_formats::plans::EffectBuilder;
+use plumbline_formats::plans::{EffectBuilder, Sources};
 use plumbline_formats::protocol::{PlanDone, RunCommand};
 use plumbline_formats::releases::{
     ChartSource, Expectation, Fact, History, Manifest, ReleaseName, ReleaseSettings, SideEffects,
 };
 use plumbline_formats::runs::step_names as names;
-use reqwest::Method;
 
 use super::client::{Client, Reach};
 use super::compare::compare_render;
@@ -24,7 +24,7 @@ use crate::error::StepError;
 use crate::gates::Gates;
 use crate::hooks::{self, Point};
 use crate::logs::Log;
-use crate::plan::{RAW_JSON, RAW_TEXT, REDACTED_JSON, publish};
+use crate::plan::{RAW_JSON, RAW_TEXT, REDACTED_JSON, publish, report};
 use crate::session::Session;
 use crate::{effect, git, terraform};
 
@@ -89,11 +89,14 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
         };
         session.step(names::HELM_LINT, lint).await?;
     }
-    let (mut done, rendered) = session
+    let (mut done, effects, rendered) = session
         .step(names::HELM_DIFF, async |log, report| {
-            let (done, rendered, effects) = compare(&client, &settings, &package, effect.take(), log).await?;
-            report.summary = Some(serde_json::json!(effects));
-            Ok((done, rendered))
+            let sources =
+                Sources { hooks: hooks::apply_commands(configuration.as_ref()), ..Sources::default() };
+            let (done, effects, rendered, counts) =
+                compare(&client, &settings, &package, effect.take(), sources, log).await?;
+            report.summary = Some(serde_json::json!(counts));
+            Ok((done, effects, rendered))
         })
         .await?;
     let plan_json = session.layout.ours.join(REDACTED_JSON);
@@ -104,7 +107,7 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
     gates.policy(&session.layout.ours.join(POLICY_INPUT)).await?;
     let told = gates.finish().await?;
     (done.gates, done.gates_sha256) = (told.results, told.sha256);
-    session.callback.tell(Method::POST, "plan/complete", &done).await
+    report(session, done, effects).await
 }
 
 fn settings(session: &Session, configuration: Option<&Configuration>) -> Result<ReleaseSettings, StepError> {
@@ -126,8 +129,9 @@ async fn compare(
     settings: &ReleaseSettings,
     package: &Package<'_>,
     effect: Option<EffectBuilder>,
+    mut sources: Sources,
     log: &Log,
-) -> Result<(PlanDone, Option<Manifest>, SideEffects), StepError> {
+) -> Result<(PlanDone, Effects, Option<Manifest>, SideEffects), StepError> {
     let session = client.session;
     let (release, history) = managed_release(client, &settings.release, log).await?;
     ownership::require(session, release).await?;
@@ -176,15 +180,17 @@ async fn compare(
         std::fs::write(at(POLICY_INPUT), compared.unmasked_document(&history)?.to_string())
             .map_err(failed())?;
     }
-    let mut done = publish(session, &at("package.zip"), document.as_bytes(), |_| {}, log).await?;
+    sources.hooks.extend(plan.hook_commands());
+    let (mut done, effects) =
+        publish(session, &at("package.zip"), document.as_bytes(), sources, |_| {}, log).await?;
     if let Some(mut effect) = effect {
         effect.add("tool version", format!("helm {}", client.version()));
         add_package(&mut effect, &compared.contents, &reviewed);
         add_objects(&mut effect, plan, rendered);
         done.effect = Some(effect::finish(effect, session));
     }
-    let effects = SideEffects::of(plan);
-    Ok((done, compared.rendered, effects))
+    let counts = SideEffects::of(plan);
+    Ok((done, effects, compared.rendered, counts))
 }
 
 /// The release to plan, and its history. After a rename, only a destroy is possible until the earlier release is gone.

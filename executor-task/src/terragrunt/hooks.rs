@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 
+use plumbline_formats::effects::{self, ApplyCommand};
 use plumbline_formats::notices::{Notice, TERRAGRUNT_HOOK};
 use serde::{Deserialize, Serialize};
 
@@ -31,16 +32,30 @@ pub(super) struct Hook {
 }
 
 impl Hook {
+    /// `None` unless it runs with the apply.
+    pub(super) fn apply_command(&self) -> Option<ApplyCommand> {
+        Some(ApplyCommand {
+            resource_type: effects::TERRAGRUNT_HOOK.to_owned(),
+            attribute: None,
+            source: format!("{}_hook {:?}", self.side_of_apply()?, self.name),
+            text: Some(self.execute.join(" ")),
+        })
+    }
+
     /// What approvers see of a hook that runs with the apply's credentials.
     pub(super) fn notice(&self) -> Option<Notice> {
-        let when = match self.point {
-            Point::PreApply => "before",
-            Point::PostApply => "after",
-            Point::PrePlan | Point::PostPlan => return None,
-        };
+        let when = self.side_of_apply()?;
         let summary =
             format!("The Terragrunt hook {:?} runs {when} the apply, with its credentials", self.name);
         Some(Notice::warning(TERRAGRUNT_HOOK, summary).detail(self.execute.join(" ")))
+    }
+
+    fn side_of_apply(&self) -> Option<&'static str> {
+        match self.point {
+            Point::PreApply => Some("before"),
+            Point::PostApply => Some("after"),
+            Point::PrePlan | Point::PostPlan => None,
+        }
     }
 }
 

@@ -4,6 +4,7 @@ mod additions;
 mod approved;
 mod buckets;
 mod checkouts;
+mod commands;
 mod external;
 mod failures;
 mod granted;

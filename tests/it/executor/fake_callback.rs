@@ -12,6 +12,7 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::{any, get, post, put};
 use axum::{Json, Router};
 use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::effects::{Effects, PlanResult};
 use plumbline_core::formats::notices::Notices;
 use plumbline_core::formats::protocol::*;
 use serde_json::{Value, json};
@@ -31,7 +32,7 @@ pub(crate) struct Told {
     pub(crate) applied_commit: Option<String>,
     pub(crate) code: Option<code::CodeReport>,
     pub(crate) rejects_code: bool,
-    /// Whether to answer like a server up to 0.2.0, which has no route for notices.
+    /// Whether to answer like a server up to 0.2.0, which has no routes for notices and effects.
     pub(crate) rejects_notices: bool,
     /// Why the release is refused, if it has another owner.
     pub(crate) release_refusal: Option<String>,
@@ -41,6 +42,7 @@ pub(crate) struct Told {
     pub(crate) artifacts: BTreeMap<String, Bytes>,
     pub(crate) scan_result: Option<ScanResult>,
     pub(crate) plan_done: Option<PlanDone>,
+    pub(crate) effects: Option<Effects>,
     pub(crate) plan_blocked: Option<PlanBlocked>,
     pub(crate) apply_begun: bool,
     /// What it told of resources, in order.
@@ -117,6 +119,7 @@ impl FakeCallback {
             .route("/scan-result", put(scan_result))
             .route("/plan/blocked", post(plan_blocked))
             .route("/plan/complete", post(plan_complete))
+            .route("/plan/result", post(plan_result))
             .route("/apply/begin", post(apply_begin))
             .route("/apply/touched", post(apply_touched))
             .route("/apply/complete", post(apply_complete))
@@ -333,6 +336,15 @@ async fn plan_blocked(State(fake): State<FakeCallback>, Json(blocked): Json<Plan
 
 async fn plan_complete(State(fake): State<FakeCallback>, Json(done): Json<PlanDone>) -> StatusCode {
     fake.told().plan_done = Some(done);
+    StatusCode::NO_CONTENT
+}
+
+async fn plan_result(State(fake): State<FakeCallback>, Json(result): Json<PlanResult>) -> StatusCode {
+    let mut told = fake.told();
+    if told.rejects_notices {
+        return StatusCode::NOT_FOUND;
+    }
+    (told.plan_done, told.effects) = (Some(result.done), result.effects);
     StatusCode::NO_CONTENT
 }
 

@@ -21,7 +21,7 @@ const ASKED_ONCE: [(&str, &str); 9] = [
     ("PUT", "/steps/1"),
     ("POST", "/artifacts"),
     ("POST", "/commit"),
-    ("POST", "/plan/complete"),
+    ("POST", "/plan/result"),
     ("POST", "/apply/begin"),
     ("POST", "/state/lock"),
     ("PUT", "/state"),

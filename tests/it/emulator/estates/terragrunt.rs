@@ -8,7 +8,7 @@ use super::buckets::{ACCOUNT, Bucket};
 use super::{Estate, installed};
 use crate::executor::providers::{assert_used_image_terraform, image_terraform_directory};
 
-const MANAGED: &str = "--terragrunt --state-mode managed";
+pub(super) const MANAGED: &str = "--terragrunt --state-mode managed";
 const PASSWORD: &str = "correct-horse-battery";
 const MODULE: &str = r#"
 variable "name" {}
@@ -20,11 +20,11 @@ output "id" { value = "${var.name}-of-${var.upstream}" }
 const LOCAL_SOURCE: &str = "terraform {\n  source = \"../modules//node\"\n}\n";
 const INCLUDE: &str = "include \"root\" {\n  path = find_in_parent_folders(\"root.hcl\")\n}\n";
 
-fn terragrunt() -> Option<PathBuf> {
+pub(super) fn terragrunt() -> Option<PathBuf> {
     installed("PLUMBLINE_TEST_TERRAGRUNT")
 }
 
-fn with(terragrunt: &Path) -> impl FnOnce(&mut Options) {
+pub(super) fn with(terragrunt: &Path) -> impl FnOnce(&mut Options) {
     move |options| {
         // Terragrunt's own directory also has the unpinned Terraform that its conda package depends on.
         let directory = options.cache.join("terragrunt-only");

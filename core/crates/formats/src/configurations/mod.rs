@@ -13,6 +13,7 @@ mod model;
 mod outputs;
 mod parser;
 mod programs;
+mod provisioners;
 mod redirects;
 mod reduction;
 mod requirements;
@@ -46,6 +47,9 @@ pub(crate) use parser::parse_template;
 pub use parser::{SyntaxError, parse_body};
 #[doc(hidden)]
 pub use programs::Program;
+pub(crate) use provisioners::Provisioner;
+#[doc(hidden)]
+pub use provisioners::Provisioners;
 #[doc(hidden)]
 pub use redirects::{Redirect, redirect_readers};
 pub use reduction::backend_only;

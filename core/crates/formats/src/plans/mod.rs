@@ -5,11 +5,13 @@
 
 mod actions;
 mod book;
+mod cautions;
 mod changes;
 mod decode;
 mod diff;
 mod drift;
 mod effect;
+mod examination;
 mod format;
 mod graph;
 mod redaction;
@@ -31,6 +33,8 @@ pub use drift::{DriftType, PlanDrift, ResourceDrift, find_drift};
 #[doc(hidden)]
 pub use drift::{Restoration, RestoredAttribute, additions, find_restoration, is_local_file};
 pub use effect::EffectBuilder;
+#[doc(hidden)]
+pub use examination::Sources;
 pub use graph::{EdgeKind, GraphEdge, GraphNode, PlanGraph};
 #[doc(hidden)]
 pub use redaction::MASK;
@@ -45,9 +49,9 @@ pub use requests::{UnmetRequests, unmet_requests};
 pub(crate) use risk::is_stateful;
 pub use risk::{PlanRisk, RiskClass};
 pub use summary::{PlanSummary, summarise};
-#[doc(hidden)]
-pub use views::inspect_and_read_plan;
 pub use views::{ReadPlan, read_plan};
+#[doc(hidden)]
+pub use views::{assess_plan, examine_plan};
 
 /// The `action_reason` of an object of a Helm release that changes only in values that its chart generates on every render.
 pub(crate) const REASON_GENERATED: &str = "generated_on_every_render";

@@ -7,11 +7,13 @@ use super::changes::{ChangeKind, PlanChange};
 use super::decode::decode;
 use super::diff::{Differences, differences};
 use super::drift;
+use super::examination::{Examination, Sources};
 use super::graph::graph;
 use super::redaction::{Known, MASK, MASK_CHANGED, redact_plan};
 use super::risk::{self, Facts, PlanRisk, RiskClass};
 use super::summary::summarise_value;
 use super::{PlanAction, PlanUnreadable};
+use crate::effects::Effects;
 
 /// A plan without what is sensitive in it.
 pub struct ReadPlan {
@@ -23,33 +25,47 @@ pub struct ReadPlan {
 
 /// Reads the output of `terraform show -json <plan>`, hides what is sensitive, and makes the views.
 pub fn read_plan(json: &[u8], known: Known<'_>) -> Result<ReadPlan, PlanUnreadable> {
-    inspect_and_read_plan(json, known, |_| {})
+    examine_plan(json, known, Sources::default(), |_| {}).map(|(plan, _)| plan)
 }
 
-/// [`read_plan`], which first passes the unredacted plan to `inspect`, so that it is parsed only once.
-pub fn inspect_and_read_plan(
+/// The risk and the effects of a plan, from its JSON alone.
+pub fn assess_plan(json: &[u8]) -> Result<(PlanRisk, Effects), PlanUnreadable> {
+    let (plan, effects) = examine_plan(json, Known::NOTHING, Sources::default(), |_| {})?;
+    Ok((plan.book.index.risk, effects))
+}
+
+/// [`read_plan`] with the plan's effects. It first passes the unredacted plan to `inspect`, so that it is parsed only once.
+pub fn examine_plan(
     json: &[u8],
     known: Known<'_>,
+    sources: Sources,
     inspect: impl FnOnce(&Value),
-) -> Result<ReadPlan, PlanUnreadable> {
+) -> Result<(ReadPlan, Effects), PlanUnreadable> {
     let mut plan: Value =
         serde_json::from_str(&decode(json)?).map_err(|error| PlanUnreadable::unfit(&error))?;
     inspect(&plan);
     let drift = drift::counted(&plan);
+    let mut examination = Examination::begin(&plan, sources, known.scrub);
     let hidden_by_name = redact_plan(&mut plan, known);
-    let book = write(&plan, &drift, hidden_by_name)?;
-    Ok(ReadPlan { json: to_json(&plan), book })
+    let book = write(&plan, &drift, hidden_by_name, &mut examination)?;
+    Ok((ReadPlan { json: to_json(&plan), book }, examination.finish(known.scrub)))
 }
 
-fn write(plan: &Value, drift: &[bool], hidden_by_name: bool) -> Result<PlanBook, PlanUnreadable> {
+fn write(
+    plan: &Value,
+    drift: &[bool],
+    hidden_by_name: bool,
+    examination: &mut Examination,
+) -> Result<PlanBook, PlanUnreadable> {
     let summary = summarise_value(plan, drift)?;
     let mut entries = Entries::default();
-    for resource in list(plan, "resource_changes") {
-        entries.add_resource(resource, ChangeKind::Resource, None);
+    for (at, resource) in list(plan, "resource_changes").enumerate() {
+        let classify = |facts: &Facts<'_>| examination.classify(at, &address(resource), facts);
+        entries.add_resource(resource, ChangeKind::Resource, None, classify);
     }
     for deferred in list(plan, "deferred_changes") {
         let resource = deferred.get("resource_change").unwrap_or(&Value::Null);
-        entries.add_resource(resource, ChangeKind::Deferred, text(deferred, "reason"));
+        entries.add_resource(resource, ChangeKind::Deferred, text(deferred, "reason"), risk::classify);
     }
     for (name, change) in plan.get("output_changes").and_then(Value::as_object).into_iter().flatten() {
         entries.add_output(name, change);
@@ -61,7 +77,7 @@ fn write(plan: &Value, drift: &[bool], hidden_by_name: bool) -> Result<PlanBook,
     let classes = entries.0.iter().flat_map(|entry| entry.classes.iter().copied());
     let risk = if summary.errored { PlanRisk::unknown() } else { PlanRisk::of(classes) };
     for (resource, _) in list(plan, "resource_drift").zip(drift).filter(|(_, counts)| **counts) {
-        entries.add_resource(resource, ChangeKind::Drift, None);
+        entries.add_resource(resource, ChangeKind::Drift, None, |_| vec![RiskClass::NoOp]);
     }
     let terraform_version = text(plan, "terraform_version");
     let facts = BookFacts { summary, risk, hidden_by_name, terraform_version };
@@ -112,7 +128,13 @@ impl Entries {
     }
 
     /// Leaves out what stays as it is.
-    fn add_resource(&mut self, resource: &Value, kind: ChangeKind, reason: Option<String>) {
+    fn add_resource(
+        &mut self,
+        resource: &Value,
+        kind: ChangeKind,
+        reason: Option<String>,
+        classify: impl FnOnce(&Facts<'_>) -> Vec<RiskClass>,
+    ) {
         let change = resource.get("change").unwrap_or(&Value::Null);
         let mode = resource.get("mode").and_then(Value::as_str);
         let actions = change.get("actions").and_then(Value::as_array).into_iter().flatten();
@@ -126,17 +148,14 @@ impl Entries {
         // What Terraform calls no change has none, whatever its values say.
         let found = if action == PlanAction::NoOp { Differences::default() } else { differences(change) };
         let resource_type = text(resource, "type");
-        let risk = match kind {
-            ChangeKind::Drift => vec![RiskClass::NoOp],
-            _ => risk::classify(&Facts {
-                resource_type: resource_type.as_deref().unwrap_or_default(),
-                action,
-                reason: resource["action_reason"].as_str(),
-                is_adopted,
-                change,
-                changed: &found.changed,
-            }),
-        };
+        let risk = classify(&Facts {
+            resource_type: resource_type.as_deref().unwrap_or_default(),
+            action,
+            reason: resource["action_reason"].as_str(),
+            is_adopted,
+            change,
+            changed: &found.changed,
+        });
         self.add(PlanChange {
             resource_type,
             module: text(resource, "module_address"),

@@ -4,12 +4,12 @@ use serde_json::{Value, json};
 
 use super::{of, plan, with_example};
 use crate::costs::{PricedPlan, RunRegions};
-use crate::plans::{Known, MASK, inspect_and_read_plan};
+use crate::plans::{Known, MASK, read_plan};
 
 const SECRET: &str = "ap-secret-1";
 
 fn priced(raw: &[u8], aws: Option<&str>) -> PricedPlan {
-    let redacted = inspect_and_read_plan(raw, Known::NOTHING, |_| {}).expect("a plan").json;
+    let redacted = read_plan(raw, Known::NOTHING).expect("a plan").json;
     let run = RunRegions { aws, google: None, is_secret: &|text| text.contains(SECRET) };
     PricedPlan::new(&redacted, raw, &run).expect("a plan")
 }

@@ -11,7 +11,7 @@ mod findings;
 mod local_files;
 mod model;
 mod outputs;
-mod paths;
+pub(super) mod paths;
 mod restorations;
 
 pub(super) use findings::counted;
@@ -21,7 +21,7 @@ pub use model::{DriftType, PlanDrift, ResourceDrift};
 pub use restorations::{Restoration, RestoredAttribute, find_restoration};
 use serde_json::Value;
 
-fn list(value: &Value) -> &[Value] {
+pub(super) fn list(value: &Value) -> &[Value] {
     value.as_array().map(Vec::as_slice).unwrap_or_default()
 }
 
@@ -36,7 +36,7 @@ fn state_resources(plan: &Value) -> Vec<&Value> {
 }
 
 /// The address of a resource in the configuration: `module.a.x.y` for `module.a["k"].x.y[0]`.
-fn without_keys(address: &str) -> String {
+pub(super) fn without_keys(address: &str) -> String {
     let (mut plain, mut rest) = (String::new(), address);
     while let Some((before, key)) = rest.split_once('[') {
         plain.push_str(before);

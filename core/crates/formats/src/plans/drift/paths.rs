@@ -10,18 +10,18 @@ use crate::plans::Scrub;
 use crate::plans::diff::paths::{Step, Trail};
 
 /// A way into a value.
-pub(super) type Path<'a> = Vec<Step<'a>>;
+pub(in crate::plans) type Path<'a> = Vec<Step<'a>>;
 
 /// One attribute that differs. The values are not redacted.
-pub(super) struct Difference<'a> {
-    pub(super) path: Path<'a>,
+pub(in crate::plans) struct Difference<'a> {
+    pub(in crate::plans) path: Path<'a>,
     pub(super) before: &'a Value,
     /// `None` if it is known only after the apply.
     pub(super) after: Option<&'a Value>,
 }
 
 /// What Terraform's `change` object changes, ordered by path. `null` equals an empty value.
-pub(super) fn differences(change: &Value) -> Vec<Difference<'_>> {
+pub(in crate::plans) fn differences(change: &Value) -> Vec<Difference<'_>> {
     differences_from(&change["before"], change)
 }
 
@@ -67,7 +67,7 @@ fn is_unset(value: &Value) -> bool {
 }
 
 /// Whether any part of `after_unknown` or of sensitivity marks is set.
-pub(super) fn has_mark(marks: &Value) -> bool {
+pub(in crate::plans) fn has_mark(marks: &Value) -> bool {
     match marks {
         Value::Object(members) => members.values().any(has_mark),
         Value::Array(items) => items.iter().any(has_mark),
@@ -125,10 +125,23 @@ impl<'a> Paths<'a> {
     }
 }
 
-/// The first paths as text. Map keys can be secret, so a path ends at whatever one of `changes` marks as sensitive.
+/// The first paths as text, without repetitions.
 pub(super) fn describe(paths: &[Path<'_>], changes: &[&Value], scrub: Scrub<'_>) -> Vec<String> {
+    let mut seen = HashSet::new();
+    let texts =
+        path_texts(paths, changes, scrub).filter(|text| !text.is_empty() && seen.insert(text.clone()));
+    texts.take(ATTRIBUTES_MAX).collect()
+}
+
+/// Each path as text. Map keys can be secret, so a path ends at whatever one of `changes` marks as sensitive, and may be
+/// empty.
+pub(in crate::plans) fn path_texts<'a>(
+    paths: &'a [Path<'a>],
+    changes: &[&'a Value],
+    scrub: Scrub<'a>,
+) -> impl Iterator<Item = String> + use<'a> {
     let (mut marks, mut hidden_keys) = (Vec::new(), HashSet::new());
-    for change in changes {
+    for change in changes.iter().filter(|_| !paths.is_empty()) {
         for (side, mark) in [("before", "before_sensitive"), ("after", "after_sensitive")] {
             marks.push(&change[mark]);
             collect_hidden_keys(&change[side], &change[mark], &mut hidden_keys);
@@ -136,20 +149,10 @@ pub(super) fn describe(paths: &[Path<'_>], changes: &[&Value], scrub: Scrub<'_>)
     }
     // Providers copy maps without their marks, such as `tags` to `tags_all`. Old plan formats have no marks at all.
     let is_unmarked = marks.iter().all(|mark| mark.is_null());
-    let is_secret = |key: &str, depth: usize| {
+    let is_secret = move |key: &str, depth: usize| {
         scrub(key).is_some() || (depth > 0 && (is_unmarked || hidden_keys.contains(key)))
     };
-    let mut texts: Vec<String> = Vec::new();
-    for path in paths {
-        let text = visible_part(path, marks.clone(), is_secret);
-        if !text.is_empty() && !texts.contains(&text) {
-            texts.push(text);
-        }
-        if texts.len() == ATTRIBUTES_MAX {
-            break;
-        }
-    }
-    texts
+    paths.iter().map(move |path| visible_part(path, marks.clone(), &is_secret))
 }
 
 fn visible_part(

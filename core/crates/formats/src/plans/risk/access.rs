@@ -126,7 +126,7 @@ pub(super) fn widens(facts: &Facts<'_>) -> bool {
         && (starts_one(&GRANTS) || (starts_one(&PROVIDERS) && (is_named_grant || exposure::grows(facts))));
     let frees = facts.action != PlanAction::Create
         && (starts_one(&GUARDS) || exposure::is_protection(facts.resource_type));
-    if facts.action == PlanAction::NoOp || facts.action == PlanAction::Forget {
+    if matches!(facts.action, PlanAction::NoOp | PlanAction::Forget) || exposure::only_tightens(facts) {
         return false;
     }
     gives

@@ -9,14 +9,31 @@ use serde_json::{Map, Value};
 const COMPARISONS_MAX: usize = 200_000;
 
 /// Whether a text is a policy document.
-pub(super) fn is_policy(text: &str) -> bool {
+pub(in crate::plans) fn is_policy(text: &str) -> bool {
     text.trim_start().starts_with('{') && text.contains("\"Statement\"")
 }
 
 /// Whether the new document allows more than the old one. Absent ones allow nothing and deny nothing.
 pub(super) fn widens(before: Option<&str>, after: Option<&str>) -> bool {
-    let read = |text: Option<&str>| text.map_or(Some(Vec::new()), statements);
-    let (Some(old), Some(new)) = (read(before), read(after)) else { return true };
+    allows_more(read(before), read(after))
+}
+
+/// Whether the new document allows less than the old one, apart from requiring TLS.
+pub(in crate::plans) fn narrows(before: Option<&str>, after: Option<&str>) -> bool {
+    let requires_tls = |statement: &Statement| {
+        let mut tests = statement.condition.values();
+        statement.effect == "Deny" && tests.any(|test| test.get("aws:SecureTransport").is_some())
+    };
+    let new = read(after).map(|all| all.into_iter().filter(|one| !requires_tls(one)).collect());
+    allows_more(new, read(before))
+}
+
+fn read(text: Option<&str>) -> Option<Vec<Statement>> {
+    text.map_or(Some(Vec::new()), statements)
+}
+
+fn allows_more(old: Option<Vec<Statement>>, new: Option<Vec<Statement>>) -> bool {
+    let (Some(old), Some(new)) = (old, new) else { return true };
     let mut comparisons = 0;
     let mut all_covered = |effect: &str, wide: &[Statement], narrow: &[Statement]| {
         let (wide, narrow) = (of_effect(effect, wide), of_effect(effect, narrow));

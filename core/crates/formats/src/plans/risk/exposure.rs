@@ -75,8 +75,26 @@ pub(super) fn is_protection(resource_type: &str) -> bool {
         && PROTECTIONS.iter().any(|(name, ..)| resource_type.starts_with(name))
 }
 
+/// Whether an update of a protection does nothing but set attributes to their safe values.
+pub(super) fn only_tightens(facts: &Facts<'_>) -> bool {
+    let is_safe = |name: &&str| {
+        let value = &facts.change["after"][name];
+        (is_s3_block(facts.resource_type) && S3_BLOCKS.contains(name) && *value == true)
+            || PROTECTIONS.iter().any(|(kind, pointer, safe)| {
+                facts.resource_type.starts_with(kind)
+                    && pointer.strip_prefix('/') == Some(name)
+                    && serde_json::from_str::<Value>(safe).is_ok_and(|safe| safe == *value)
+            })
+    };
+    facts.action == PlanAction::Update && !facts.changed.is_empty() && facts.changed.iter().all(is_safe)
+}
+
+fn is_s3_block(resource_type: &str) -> bool {
+    resource_type.starts_with("aws_s3_") && resource_type.ends_with("_public_access_block")
+}
+
 fn lacks_protection(resource_type: &str, after: &Value) -> bool {
-    if resource_type.starts_with("aws_s3_") && resource_type.ends_with("_public_access_block") {
+    if is_s3_block(resource_type) {
         return S3_BLOCKS.iter().any(|name| after[name] != true);
     }
     PROTECTIONS.iter().any(|(name, pointer, safe)| {

@@ -3,7 +3,7 @@
 //! When in doubt, a change is in the heavier class.
 
 mod access;
-mod documents;
+pub(super) mod documents;
 mod exposure;
 mod firewalls;
 mod stateful;
@@ -14,6 +14,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 pub(crate) use self::stateful::is_stateful;
+use super::diff::paths::Step;
+use super::drift::paths::differences;
 use super::redaction::{MASK, MASK_CHANGED};
 use super::{PlanAction, REASON_HOOK_DELETES_DATA};
 use crate::text::words;
@@ -121,7 +123,7 @@ pub(super) fn classify(facts: &Facts<'_>) -> Vec<RiskClass> {
     if base == RiskClass::TagOnly && facts.is_adopted {
         classes.insert(RiskClass::Additive);
     }
-    if base > RiskClass::TagOnly && access::widens(facts) {
+    if base > RiskClass::TagOnly && !facts.only_describes() && access::widens(facts) {
         classes.insert(RiskClass::IamWidening);
     }
     heaviest_first(&classes)
@@ -135,12 +137,33 @@ impl Facts<'_> {
         // In a cluster, labels decide what belongs together.
         !self.changed.is_empty()
             && !self.resource_type.starts_with("kubernetes_")
-            && self.changed.iter().all(|name| TAGS.contains(name))
+            && self.changed.iter().all(|name| self.is_tag(name))
+    }
+
+    /// Google Cloud describes with labels. Its tags select firewall rules, routes and IAM conditions.
+    fn is_tag(&self, name: &str) -> bool {
+        TAGS.contains(&name) && !(name == "tags" && self.resource_type.starts_with("google_"))
+    }
+
+    /// Whether an update changes only tags, labels or descriptions, so that it grants what it granted before.
+    pub(super) fn only_describes(&self) -> bool {
+        let describes = |path: &[Step<'_>]| match path {
+            // The labels of a ClusterRole can aggregate it into other roles.
+            [Step::Name("metadata"), Step::At(0), Step::Name("labels"), ..] => {
+                !self.resource_type.starts_with("kubernetes_cluster_role")
+            }
+            [Step::Name(name), ..] => *name == "description" || self.is_tag(name),
+            _ => false,
+        };
+        self.action == PlanAction::Update
+            && !self.changed.is_empty()
+            && self.changed.iter().all(|name| ["metadata", "description"].contains(name) || self.is_tag(name))
+            && differences(self.change).iter().all(|difference| describes(&difference.path))
     }
 }
 
 /// A value as a list. Providers write an unset attribute as null in a plan, but as `""` or `[]` in a state.
-fn items(value: &Value) -> &[Value] {
+pub(super) fn items(value: &Value) -> &[Value] {
     match value {
         Value::Array(items) => items,
         _ if value.is_null() || value == "" => &[],
@@ -149,11 +172,11 @@ fn items(value: &Value) -> &[Value] {
 }
 
 /// Whether a redacted value was sensitive.
-fn is_hidden(value: &Value) -> bool {
+pub(super) fn is_hidden(value: &Value) -> bool {
     value.as_str().is_some_and(|text| text == MASK || text == MASK_CHANGED)
 }
 
 /// Whether an entry of `after_unknown` marks a value, or an item of a list, as unknown until apply.
-fn is_unknown(mark: &Value) -> bool {
+pub(super) fn is_unknown(mark: &Value) -> bool {
     items(mark).contains(&Value::Bool(true))
 }

@@ -65,7 +65,7 @@ fn only_the_open_value_of_a_setting_widens_access() {
         ("azurerm_storage_container", set("container_access_type", json!("blob"), json!("private"))),
         ("google_compute_firewall_policy_rule", set("action", json!("allow"), json!("deny"))),
         ("google_bigquery_dataset", set("access", json!([{ "iam_member": "allUsers" }]), json!([]))),
-        ("kubernetes_manifest", set("manifest", json!({ "kind": "RoleBinding" }), json!({ "kind": "Job" }))),
+        ("kubernetes_manifest", set("manifest", json!({ "kind": "RoleBinding" }), json!({ "kind": "Pod" }))),
         (
             "kubernetes_service_v1",
             set("spec", json!([{ "type": "NodePort" }]), json!([{ "type": "ClusterIP" }])),
@@ -73,7 +73,9 @@ fn only_the_open_value_of_a_setting_widens_access() {
     ];
     for (kind, [open, closed]) in cases {
         assert_eq!(created(kind, &open, &json!({})), RiskClass::IamWidening, "{kind}");
-        assert_eq!(created(kind, &closed, &json!({})), RiskClass::Additive, "{kind}");
+        // A rule that denies traffic is a caution.
+        let class = if closed["action"] == "deny" { RiskClass::InPlace } else { RiskClass::Additive };
+        assert_eq!(created(kind, &closed, &json!({})), class, "{kind}");
         assert_eq!(risk(kind, &json!({ "before": closed, "after": open })), RiskClass::IamWidening, "{kind}");
     }
 }

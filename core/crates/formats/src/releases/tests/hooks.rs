@@ -1,6 +1,6 @@
 use serde_json::{Value, json};
 
-use crate::plans::{Known, RiskClass, find_drift, read_plan, summarise};
+use crate::plans::{Known, RiskClass, assess_plan, find_drift, read_plan, summarise};
 use crate::releases::{
     Evidence, History, HookObjects, LiveRelease, Manifest, ReleaseName, ReleasePlan, SideEffects,
     WantedRelease,
@@ -187,4 +187,26 @@ fn a_service_account_counts_unless_only_hooks_run_as_it() {
         let plan = Evidence::default().plan(&release, wanted, live).unwrap();
         assert_eq!(summarise(plan.document().to_string().as_bytes()).unwrap().destroy, deleted, "{more}");
     }
+}
+
+#[test]
+fn a_hook_is_a_command_of_the_operations_that_run_it() {
+    let mut job = hook("Job", "pre-upgrade", None);
+    let container = json!({ "image": "app:2", "command": ["migrate"], "args": ["--all"] });
+    job["spec"] = json!({ "template": { "spec": { "containers": [container] } } });
+    let upgrade = plan("upgrade", &job, &[], &Evidence::default());
+    let expected = json!([{
+        "resource_type": "helm_hook", "attribute": null, "source": "Job team/data (runs at pre-upgrade)",
+        "text": "app:2 migrate --all",
+    }]);
+    assert_eq!(json!(upgrade.hook_commands()), expected);
+    assert!(plan("install", &job, &[], &Evidence::default()).hook_commands().is_empty());
+}
+
+#[test]
+fn a_job_that_is_no_hook_is_a_caution_of_a_known_type() {
+    let job = json!({ "apiVersion": "batch/v1", "kind": "Job", "metadata": { "name": "load" } });
+    let document = plan("install", &job, &[], &Evidence::default()).document();
+    let (_, effects) = assess_plan(document.to_string().as_bytes()).unwrap();
+    assert_eq!((effects.cautions[0].code.as_str(), effects.types[0].is_known), ("runs_code", true));
 }

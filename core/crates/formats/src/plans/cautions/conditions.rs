@@ -1,0 +1,118 @@
+//! The directions in which a value can change for the worse.
+
+use serde_json::Value;
+
+use super::measures::{self, is_one_of, is_set, is_stopped, numbers, switch, text};
+use crate::plans::risk::{documents, is_hidden};
+
+/// How a harmful change of an attribute looks.
+#[derive(Clone, Copy)]
+pub(super) enum Condition {
+    /// It differs in any way.
+    Differs,
+    /// It had no value, and gets one.
+    Added,
+    /// It had a value, and gets another or none.
+    Changed,
+    /// The same, except for numbers and switches.
+    Repointed,
+    /// It had a value, and gets none.
+    Removed,
+    /// It gets one of these values, in lower case and with `*` for any characters. `(any)` is a literal `*`.
+    Becomes(&'static str),
+    /// A switch goes off.
+    Off,
+    /// A switch that was off or unset goes on.
+    On,
+    /// The same for a switch that is on by default, so that it counts only if it was explicitly off.
+    BackOn,
+    /// A number falls. A negative one is no limit.
+    Falls,
+    /// A lifetime is set for the first time, or falls.
+    Expires,
+    /// A number falls to 0, to 1, or below half.
+    Shrinks,
+    /// A number grows tenfold.
+    Soars,
+    /// A word is replaced by a weaker one.
+    Weakens,
+    /// A machine type has less than half the size.
+    Smaller,
+    /// An older version of TLS is accepted.
+    OlderTls,
+    /// A dotted version gets another major number, or falls.
+    Leaps,
+    /// A policy document allows less, or denies more.
+    Narrows,
+}
+
+impl Condition {
+    /// Whether the change is harmful. `None` if the condition does not apply to such values, so that a later rule decides.
+    pub(super) fn holds(self, before: &Value, after: &Value) -> Option<bool> {
+        let only_if = |holds: bool| holds.then_some(true);
+        let (was, is) = (switch(before), switch(after));
+        match self {
+            Self::Differs => Some(true),
+            Self::Added => only_if(!is_set(before) && is_set(after)),
+            Self::Changed => only_if(is_set(before) && text(before) != text(after)),
+            Self::Repointed => only_if(self.may_hold(before)),
+            Self::Removed => only_if(is_set(before) && !is_set(after)),
+            Self::Becomes(words) => {
+                only_if(is_one_of(words, &text(after).replace('*', "(any)")) && text(before) != text(after))
+            }
+            Self::Off if is == Some(true) => Some(false),
+            Self::Off => only_if(was == Some(true) || (was.is_none() && is_stopped(after))),
+            Self::On if is == Some(true) || after == "1" => Some(was != Some(true)),
+            Self::BackOn if is == Some(true) => Some(was == Some(false)),
+            Self::On | Self::BackOn => was.or(is).map(|_| false),
+            Self::Falls => numbers(before, after).map(|[old, new]| new >= 0.0 && (new < old || old < 0.0)),
+            Self::Expires => Some(match numbers(before, after) {
+                Some([old, new]) => new > 0.0 && (old <= 0.0 || new < old),
+                None => is_set(after) && after != -1,
+            }),
+            Self::Shrinks => numbers(before, after)
+                .map(|[old, new]| new >= 0.0 && new < old && (new * 2.0 < old || new == 1.0)),
+            Self::Soars => numbers(before, after).map(|[old, new]| old > 0.0 && new >= old * 10.0),
+            Self::Weakens => measures::is_weaker(&text(before), &text(after)),
+            Self::Smaller if is_set(before) && is_set(after) => {
+                let sizes = measures::machine_size(&text(before)).zip(measures::machine_size(&text(after)));
+                Some(sizes.is_some_and(|(old, new)| new * 2.0 < old))
+            }
+            Self::OlderTls if is_set(before) && is_set(after) => {
+                Some(measures::tls_version(&text(after)) < measures::tls_version(&text(before)))
+            }
+            Self::Smaller | Self::OlderTls => None,
+            Self::Leaps => {
+                let (old, new) = measures::version(before).zip(measures::version(after))?;
+                Some(new[0] != old[0] || new < old)
+            }
+            Self::Narrows => {
+                let [old, new] = [before, after].map(|side| side.as_str().filter(|text| !text.is_empty()));
+                [old, new]
+                    .into_iter()
+                    .flatten()
+                    .any(documents::is_policy)
+                    .then(|| documents::narrows(old, new))
+            }
+        }
+    }
+
+    /// Whether a value that is sensitive, or unknown until the apply, can be harmful in place of this one.
+    pub(super) fn may_hold(self, before: &Value) -> bool {
+        let is_number = numbers(before, before).is_some();
+        is_hidden(before)
+            || match self {
+                Self::Differs => true,
+                Self::Added => !is_set(before),
+                Self::Changed | Self::Removed | Self::Smaller | Self::OlderTls => is_set(before),
+                Self::Repointed => is_set(before) && !is_number && switch(before).is_none(),
+                Self::Becomes(_) => is_set(before) && !before.is_array(),
+                Self::Expires => is_number || before.is_null(),
+                Self::Off => switch(before) == Some(true),
+                Self::On | Self::BackOn => switch(before) == Some(false),
+                Self::Falls | Self::Shrinks | Self::Soars => is_number,
+                Self::Leaps => measures::version(before).is_some(),
+                Self::Weakens | Self::Narrows => false,
+            }
+    }
+}
