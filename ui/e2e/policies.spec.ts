@@ -132,9 +132,11 @@ test("an admin creates and removes a waiver and an approval rule", async ({ page
   await page.getByRole("tab", { name: "Approval rules" }).click();
   await inspect(page, "policies-rules-empty", { filled: false });
   await press("New rule");
-  await dialog.getByLabel("Name").fill(MARKUP);
+  await dialog.getByLabel("Name", { exact: true }).fill(MARKUP);
   await dialog.getByLabel("Applies to").selectOption("stateful_destroy");
-  await dialog.getByLabel("Environment").fill("prod");
+  await dialog.getByLabel("All workspaces, including future ones").uncheck();
+  await dialog.getByLabel("Environments").fill("prod");
+  await dialog.getByLabel("Tags", { exact: true }).fill("tier=1");
   await dialog.getByLabel("Approvals needed").fill("2");
   await dialog.getByLabel("The run's author cannot approve").check();
   await dialog.getByLabel(unit.admin.name).check();
@@ -149,7 +151,9 @@ test("an admin creates and removes a waiver and an approval rule", async ({ page
   await dialog.getByLabel("Time zone").fill("Europe/Vienna");
   await press("Create rule");
   const rule = page.getByRole("row", { name: MARKUP });
-  await expect(rule).toContainText("of the prod environment, a plan that destroys data needs 2 approvals.");
+  await expect(rule).toContainText(
+    "with environment prod, tag tier=1, a plan that destroys data needs 2 approvals.",
+  );
   await expect(rule).toContainText(/Only Example \w+ and Example \w+ can approve. The run's author cannot/);
   await expect(rule).toContainText("on Mon, Tue, Wed, Thu from 09:00 to 17:00 (Europe/Vienna).");
   await inspect(page, "policies-rules");

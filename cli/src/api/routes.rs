@@ -261,6 +261,9 @@ routes! {
     GET_APPROVAL_RULE: 1 = Get "/api/v1/approval-rules/{id}";
     UPDATE_APPROVAL_RULE: 1 = Patch "/api/v1/approval-rules/{id}";
     DELETE_APPROVAL_RULE: 1 = Delete "/api/v1/approval-rules/{id}";
+    LIST_ACCEPTED_NOTICES: 0 = Get "/api/v1/accepted-notices";
+    ACCEPT_NOTICES: 0 = Post "/api/v1/accepted-notices";
+    REVOKE_ACCEPTED_NOTICE: 1 = Delete "/api/v1/accepted-notices/{id}";
     LIST_AUTO_APPLY_RULES: 0 = Get "/api/v1/auto-apply-rules";
     CREATE_AUTO_APPLY_RULE: 0 = Post "/api/v1/auto-apply-rules";
     DRY_RUN_AUTO_APPLY_RULE: 0 = Post "/api/v1/auto-apply-rules/dry-run";
@@ -339,6 +342,7 @@ routes! {
     CREATE_RUN_COMMENT: 1 = Post "/api/v1/runs/{id}/comments";
     DELETE_RUN_COMMENT: 2 = Delete "/api/v1/runs/{id}/comments/{comment_id}";
     LIST_FINDINGS: 1 = Get "/api/v1/runs/{id}/findings";
+    GET_RUN_REVIEW: 1 = Get "/api/v1/runs/{id}/review";
     GET_APPROVALS: 1 = Get "/api/v1/runs/{id}/approvals";
     LIST_ARTIFACTS: 1 = Get "/api/v1/runs/{id}/artifacts";
     LIST_UNRECORDED: 1 = Get "/api/v1/runs/{id}/unrecorded-resources";

@@ -1,5 +1,6 @@
 //! Approval rules: who must approve which plans.
 
+mod limits;
 mod update;
 
 use std::convert::Infallible;
@@ -10,12 +11,14 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use self::limits::{LimitArgs, RemovalArgs};
 use self::update::UpdateCommand;
-use crate::api::{Document, Page, routes};
+use crate::api::{Document, Page, given, routes};
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::commands::lookups::APPROVAL_RULES;
-use crate::commands::{users, workspaces};
+use crate::commands::selector::Selector;
+use crate::commands::users;
 use crate::outcome::Outcome;
 use crate::output::Table;
 
@@ -31,6 +34,7 @@ pub enum ApprovalRuleCommand {
     #[command(after_help = "Examples:
   plumb approval-rule create two-for-destroy --risk destroy --approvers 2
   plumb approval-rule create data --risk stateful_destroy --team dba
+  plumb approval-rule create payments --workspace 'pay-*' --tag tier=1 --approvers 2
   plumb approval-rule create prod --environment prod --not-author --days mon,tue,wed,thu \\
     --from 09:00 --to 16:00 --zone Europe/Vienna")]
     Create(Box<CreateArgs>),
@@ -63,12 +67,8 @@ pub struct CreateArgs {
     /// Count only approvals from the members of this team, and from --by; repeat for more.
     #[arg(long = "team", value_name = "TEAM")]
     teams: Vec<String>,
-    /// Apply the rule only to this workspace (name or ID).
-    #[arg(long, short)]
-    workspace: Option<String>,
-    /// Apply the rule only to workspaces in this environment.
-    #[arg(long)]
-    environment: Option<String>,
+    #[command(flatten)]
+    limits: LimitArgs,
     #[command(flatten)]
     window: WindowArgs,
 }
@@ -112,6 +112,7 @@ struct ApprovalRule {
     environment: Option<String>,
     workspace_id: Option<String>,
     workspace_name: Option<String>,
+    selector: Option<Selector>,
     window: Option<Window>,
     obstacle: Option<String>,
     mismatch: Option<String>,
@@ -132,7 +133,10 @@ impl ApprovalRule {
 
     fn place(&self) -> String {
         let workspace = self.workspace_name.as_deref().or(self.workspace_id.as_deref());
-        let places: Vec<&str> = self.environment.as_deref().into_iter().chain(workspace).collect();
+        let selector =
+            self.selector.as_ref().filter(|selector| **selector != Selector::all()).map(Selector::to_string);
+        let places: Vec<&str> =
+            self.environment.as_deref().into_iter().chain(workspace).chain(selector.as_deref()).collect();
         if places.is_empty() { "all workspaces".into() } else { places.join(", ") }
     }
 
@@ -229,22 +233,28 @@ async fn list(app: &App, page: &PageArgs) -> anyhow::Result<Outcome> {
 
 async fn create(app: &App, args: CreateArgs) -> anyhow::Result<Outcome> {
     let users = user_ids(app, &args.people).await?;
-    let body = json!({
+    let mut body = args.limits.fields(app, &RemovalArgs::default(), None).await?;
+    let has_selector = body.contains_key("selector");
+    body.extend(given(json!({
         "name": args.name, "risk_min": args.risk, "approvers_min": args.approvers,
-        "not_author": args.not_author.then_some(true), "environment": args.environment,
+        "not_author": args.not_author.then_some(true),
         "approvers": (!users.is_empty()).then_some(&users),
         "teams": (!args.teams.is_empty()).then_some(&args.teams),
-        "workspace_id": workspaces::find_optional_id(app, args.workspace.as_deref()).await?,
         "window": args.window.to_json(),
-    });
-    let made = app.client.call(routes::CREATE_APPROVAL_RULE, []).fields(body).creates(None).send().await?;
+    })));
+    let made =
+        app.client.call(routes::CREATE_APPROVAL_RULE, []).fields(body.into()).creates(None).send().await?;
     let rule: ApprovalRule = made.read()?;
-    // An older server ignores `teams`, and its rule would accept any user.
-    if rule.teams.is_empty() && !args.teams.is_empty() {
+    // An older server ignores these fields. Its rule would accept any user, or cover other workspaces.
+    let ignored = [
+        (rule.teams.is_empty() && !args.teams.is_empty(), "teams"),
+        (rule.selector.is_none() && has_selector, "tags, globs or several workspaces or environments"),
+    ];
+    if let Some((_, what)) = ignored.into_iter().find(|(is_ignored, _)| *is_ignored) {
         let deleted = app.client.call(routes::DELETE_APPROVAL_RULE, [&rule.id.to_string()]).send().await;
-        deleted.with_context(|| format!("the server ignored --team; delete approval rule {}", rule.name))?;
+        deleted.with_context(|| format!("the server ignored {what}; delete approval rule {}", rule.name))?;
         bail!(
-            "this server does not support teams in approval rules, so the rule was not kept; upgrade the server"
+            "this server does not support {what} in approval rules, so the rule was not kept; upgrade the server"
         );
     }
     tell(app, &made, "Created")

@@ -7,12 +7,14 @@ use plumbline_core::formats::plans::RiskClass;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
+use super::accepted_notices::{self, NoticeCommand};
 use super::lookups::AUTO_APPLY_RULES;
 use super::require_changes;
 use super::selector::{Selector, SelectorArgs};
 use crate::api::{given, routes};
 use crate::app::App;
 use crate::args::PageArgs;
+use crate::failure::Usage;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, ago, facts};
 
@@ -33,7 +35,8 @@ pub(crate) enum AutoApplyCommand {
     /// Create an auto-apply rule (admin only). Runs that already await approval keep waiting.
     #[command(after_help = "Examples:
   plumb auto-apply create dev --environment dev --max-risk additive --dry-run
-  plumb auto-apply create web --workspace 'web-*' --max-risk in_place --max-changes 10 --max-cost-increase 50")]
+  plumb auto-apply create web --workspace 'web-*' --max-risk in_place --max-changes 10 --max-cost-increase 50
+  plumb auto-apply create deploys --tag kind=service --max-risk in_place --allow aws_ecs_service:task_definition")]
     Create {
         /// Name of the rule.
         name: String,
@@ -63,6 +66,8 @@ pub(crate) enum AutoApplyCommand {
         /// Rule name or ID.
         rule: String,
     },
+    #[command(flatten)]
+    Notice(NoticeCommand),
 }
 
 // Not a doc comment: it would replace the help of the commands that flatten it.
@@ -79,6 +84,11 @@ pub(crate) struct Settings {
     /// Currency of --max-cost-increase (default: USD).
     #[arg(long, value_name = "CODE")]
     currency: Option<String>,
+    /// Limit the rule to this resource type, or to updates of one of its attributes; * in the type matches any characters.
+    /// Commands, cautions and unknown providers need an entry that names them. Repeat it for more, or pass `none` to remove
+    /// all entries (the default). An update replaces the whole list.
+    #[arg(long, value_name = "TYPE[:ATTRIBUTE]")]
+    allow: Vec<String>,
     /// Show which of the last 100 runs the rule would have applied, and save nothing.
     #[arg(long)]
     dry_run: bool,
@@ -91,16 +101,25 @@ impl Settings {
         name: Option<String>,
         max_risk: Option<String>,
         selector: Option<Value>,
-    ) -> Map<String, Value> {
+    ) -> anyhow::Result<Map<String, Value>> {
+        let allow: Option<&[String]> = match self.allow.as_slice() {
+            [] => None,
+            [only] if only == "none" => Some(&[]),
+            entries if entries.iter().any(|entry| entry == "none") => {
+                return Err(Usage::error("--allow none cannot be combined with other entries"));
+            }
+            entries => Some(entries),
+        };
         let currency = self.currency.as_deref().map(str::to_ascii_uppercase);
-        let mut fields =
-            given(json!({ "name": name, "max_risk": max_risk, "selector": selector, "currency": currency }));
+        let mut fields = given(
+            json!({ "name": name, "max_risk": max_risk, "selector": selector, "currency": currency, "allow": allow }),
+        );
         for (field, limit) in
             [("max_changes", &self.max_changes), ("max_cost_increase", &self.max_cost_increase)]
         {
             fields.extend(limit.clone().map(|limit| (field.to_owned(), limit)));
         }
-        fields
+        Ok(fields)
     }
 }
 
@@ -127,6 +146,9 @@ struct Rule {
     max_changes: Option<i32>,
     max_cost_increase: Option<i32>,
     currency: String,
+    /// Older servers neither send nor accept it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    allow: Vec<String>,
 }
 
 impl Rule {
@@ -135,6 +157,10 @@ impl Rule {
         let cost = self.max_cost_increase.map(|amount| format!("{amount} {}/month", self.currency));
         [self.max_changes.map(|count| count.to_string()), cost]
             .map(|limit| limit.unwrap_or_else(|| "none".into()))
+    }
+
+    fn allowed(&self) -> Option<String> {
+        (!self.allow.is_empty()).then(|| self.allow.join(", "))
     }
 }
 
@@ -158,10 +184,12 @@ pub(crate) async fn run(app: &App, command: AutoApplyCommand) -> anyhow::Result<
     match command {
         AutoApplyCommand::List { page } => {
             let rules = app.client.call(routes::LIST_AUTO_APPLY_RULES, []).page(&page).send().await?;
-            let table = Table::new(&["NAME", "WORKSPACES", "MAX RISK", "MAX CHANGES", "MAX COST INCREASE"]);
+            let table =
+                Table::new(&["NAME", "WORKSPACES", "MAX RISK", "MAX CHANGES", "MAX COST INCREASE", "ALLOW"]);
             app.table(&rules, table, "No auto-apply rules.", |rule: Rule| {
                 let [changes, cost] = rule.limits();
-                [rule.name, rule.selector.to_string(), rule.max_risk, changes, cost]
+                let allowed = rule.allowed().unwrap_or_else(|| "-".into());
+                [rule.name, rule.selector.to_string(), rule.max_risk, changes, cost, allowed]
             })
         }
         AutoApplyCommand::Show { rule } => {
@@ -169,7 +197,7 @@ pub(crate) async fn run(app: &App, command: AutoApplyCommand) -> anyhow::Result<
             app.show(&app.client.call(routes::GET_AUTO_APPLY_RULE, [&id]).send().await?, print_rule)
         }
         AutoApplyCommand::Create { name, max_risk, settings } => {
-            let fields = settings.fields(Some(name), Some(max_risk), Some(settings.selector.required()?));
+            let fields = settings.fields(Some(name), Some(max_risk), Some(settings.selector.required()?))?;
             if settings.dry_run {
                 return dry_run(app, fields).await;
             }
@@ -177,7 +205,7 @@ pub(crate) async fn run(app: &App, command: AutoApplyCommand) -> anyhow::Result<
             app.show(&call.creates(None).send().await?, print_rule)
         }
         AutoApplyCommand::Update { rule, name, max_risk, settings } => {
-            let changes = settings.fields(name, max_risk, settings.selector.optional()?);
+            let changes = settings.fields(name, max_risk, settings.selector.optional()?)?;
             let body = if settings.dry_run { None } else { Some(require_changes(changes.clone())?) };
             let id = AUTO_APPLY_RULES.id(app, &rule).await?;
             let seen = app.client.call(routes::GET_AUTO_APPLY_RULE, [&id]).send().await?;
@@ -194,11 +222,12 @@ pub(crate) async fn run(app: &App, command: AutoApplyCommand) -> anyhow::Result<
             app.client.call(routes::DELETE_AUTO_APPLY_RULE, [&id]).send().await?;
             app.say("Deleted the auto-apply rule.")
         }
+        AutoApplyCommand::Notice(command) => accepted_notices::run(app, command).await,
     }
 }
 
 fn print_rule(screen: &Screen, rule: Rule) -> anyhow::Result<()> {
-    let [changes, cost] = rule.limits();
+    let ([changes, cost], allowed) = (rule.limits(), rule.allowed());
     screen.print(&facts(&[
         ("rule", Some(rule.name)),
         ("id", Some(rule.id)),
@@ -206,6 +235,7 @@ fn print_rule(screen: &Screen, rule: Rule) -> anyhow::Result<()> {
         ("max risk", Some(rule.max_risk)),
         ("max changes", Some(changes)),
         ("max cost increase", Some(cost)),
+        ("allow", allowed),
     ]))
 }
 

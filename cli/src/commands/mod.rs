@@ -1,5 +1,6 @@
 //! One file per feature, named as the feature is everywhere else.
 
+mod accepted_notices;
 pub mod admin;
 pub mod api_keys;
 pub mod approval_rules;

@@ -35,14 +35,7 @@ impl SelectorArgs {
 
     /// The `selector` of an update request; `None` if no option was passed.
     pub(crate) fn optional(&self) -> anyhow::Result<Option<Value>> {
-        let mut tags = BTreeMap::new();
-        for (key, value) in &self.tags {
-            if tags.insert(key.to_ascii_lowercase(), value.clone()).is_some() {
-                return Err(Usage::error(format!(
-                    "--tag {key} is given twice; a workspace has one value per tag"
-                )));
-            }
-        }
+        let tags = tags(&self.tags)?;
         let selector = if self.all_workspaces {
             Selector::all()
         } else {
@@ -50,4 +43,17 @@ impl SelectorArgs {
         };
         Ok((selector != Selector::default()).then(|| json!(selector)))
     }
+}
+
+/// The values of `--tag`, as a selector holds them.
+pub(super) fn tags(pairs: &[(String, String)]) -> anyhow::Result<BTreeMap<String, String>> {
+    let mut tags = BTreeMap::new();
+    for (key, value) in pairs {
+        if tags.insert(key.to_ascii_lowercase(), value.clone()).is_some() {
+            return Err(Usage::error(format!(
+                "--tag {key} is given twice; a workspace has one value per tag"
+            )));
+        }
+    }
+    Ok(tags)
 }

@@ -14,6 +14,9 @@ pub mod schedules;
 pub mod webhooks;
 
 #[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod accepted_notices;
+#[cfg(feature = "store")]
 pub mod changelog;
 #[cfg(feature = "store")]
 #[doc(hidden)]

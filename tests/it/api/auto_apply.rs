@@ -1,5 +1,9 @@
 //! Auto-apply rules and the runs that users start.
 
+mod accepted_notices;
+mod allow;
+mod history;
+
 use http::StatusCode;
 use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::notices::Notice;
@@ -59,6 +63,11 @@ async fn start_as<'a>(world: &'a WorkspaceFixture, token: &str) -> (FakeExecutor
 async fn decision(world: &WorkspaceFixture, executor: &FakeExecutor<'_>) -> String {
     let (status, answer) = executor.plan(ADDS_ONE).await;
     assert_eq!(status, StatusCode::NO_CONTENT, "{answer}");
+    outcome(world, executor).await
+}
+
+/// [`decision`] for a finished plan.
+async fn outcome(world: &WorkspaceFixture, executor: &FakeExecutor<'_>) -> String {
     let id = executor.bundle.run_id.to_string();
     let run = world.run(&id).await;
     send(world, "POST", &format!("runs/{id}/cancel"), json!({})).await;
@@ -245,6 +254,7 @@ async fn an_invalid_rule_is_refused_with_its_cause() {
         (json!({ "max_changes": -1 }), "max_changes"),
         (json!({ "max_cost": 1 }), "max_cost"),
         (json!({ "currency": "dollars" }), "currency"),
+        (json!({ "allow": ["aws_ecs_service:"] }), "TYPE:ATTRIBUTE"),
     ] {
         let (status, problem) = world.post(RULES, with(auto_apply_rule("other"), &fields)).await;
         assert_eq!(status, StatusCode::UNPROCESSABLE_ENTITY, "{fields}: {problem}");

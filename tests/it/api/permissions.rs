@@ -109,7 +109,7 @@ impl Everybody {
         if route.pattern.contains("variable") {
             self.unit.ensure_variables().await;
         }
-        if ["gate-waivers", "approval-rules", "auto-apply-rules"]
+        if ["gate-waivers", "approval-rules", "auto-apply-rules", "accepted-notices"]
             .iter()
             .any(|one| route.pattern.contains(one))
         {
@@ -197,6 +197,9 @@ impl Everybody {
             ("POST", "/approval-rules") => Some(approval_rule(&format!("rule-{n}"))),
             ("POST", "/auto-apply-rules" | "/auto-apply-rules/dry-run") => {
                 Some(super::auto_apply::auto_apply_rule(&n.to_string()))
+            }
+            ("POST", "/accepted-notices") => {
+                Some(json!({ "run_id": self.unit.ids["runs"], "code": "ignored_setting" }))
             }
             ("POST", "/grants") => Some(super::grants::grant(&self.unit.ids["users"])),
             ("POST", "/ci-trust-rules") => {

@@ -1,6 +1,7 @@
 //! Tests of cli, one file per feature: the real program against a small scripted server.
 
 mod answers;
+mod approval_rules;
 mod approvals;
 mod audit;
 mod audit_files;
@@ -11,6 +12,7 @@ mod contract;
 mod doctor;
 mod downloads;
 mod drift;
+mod effects;
 mod failed_gates;
 mod git_credentials;
 mod help;

@@ -4,11 +4,11 @@ use anyhow::ensure;
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 
+use super::limits::{LimitArgs, RemovalArgs};
 use super::{ApprovalRule, WindowArgs, tell, user_ids};
 use crate::api::{given, routes};
 use crate::app::App;
 use crate::commands::lookups::APPROVAL_RULES;
-use crate::commands::workspaces;
 use crate::failure::Usage;
 use crate::outcome::Outcome;
 
@@ -61,18 +61,10 @@ pub(super) struct UpdateArgs {
     /// Remove all teams and users, so that any user with permission to approve counts.
     #[arg(long, conflicts_with_all = ["add_team", "remove_team", "add_user", "remove_user"])]
     any_approver: bool,
-    /// Apply the rule only to this workspace (name or ID).
-    #[arg(long, short)]
-    workspace: Option<String>,
-    /// Remove the limit to one workspace.
-    #[arg(long, conflicts_with = "workspace")]
-    any_workspace: bool,
-    /// Apply the rule only to workspaces in this environment.
-    #[arg(long)]
-    environment: Option<String>,
-    /// Remove the limit to one environment.
-    #[arg(long, conflicts_with = "environment")]
-    any_environment: bool,
+    #[command(flatten)]
+    limits: LimitArgs,
+    #[command(flatten)]
+    removed_limits: RemovalArgs,
     #[command(flatten)]
     window: WindowArgs,
     /// Remove the approval window.
@@ -106,18 +98,16 @@ pub(super) async fn run(app: &App, UpdateCommand::Update(args): UpdateCommand) -
         ));
     }
     let mut body = given(json!({
-        "name": args.name, "risk_min": args.risk, "approvers_min": args.approvers, "environment": args.environment,
+        "name": args.name, "risk_min": args.risk, "approvers_min": args.approvers,
         "not_author": (args.not_author || args.allow_author).then_some(args.not_author),
         "teams": (args.add_team.len() + args.remove_team.len() > 0).then_some(teams),
         "users": (added.len() + removed.len() > 0).then_some(users),
-        "workspace_id": workspaces::find_optional_id(app, args.workspace.as_deref()).await?,
         "window": args.window.to_json(),
     }));
+    body.extend(args.limits.fields(app, &args.removed_limits, rule.selector.as_ref()).await?);
     let cleared = [
         (args.any_approver, "teams", json!([])),
         (args.any_approver, "users", json!([])),
-        (args.any_workspace, "workspace_id", Value::Null),
-        (args.any_environment, "environment", Value::Null),
         (args.any_time, "window", Value::Null),
     ];
     body.extend(

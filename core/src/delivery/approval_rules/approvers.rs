@@ -1,45 +1,49 @@
-//! Finds the rules that cannot be met, because too few of their users can approve.
+//! Finds the rules that match no workspace, or that cannot be met because too few of their users can approve.
 
 use std::collections::HashMap;
+use std::collections::hash_map::Entry;
 
 use super::store::{self, Member};
 use super::{ApprovalRuleView, demands, rules};
 use crate::formats::ids::{BusinessUnitId, UserId, WorkspaceId};
 use crate::platform::db::{DbError, Query};
 use crate::platform::grants::service::{Held, Operation};
-use crate::platform::selectors::{self, Subject};
+use crate::platform::selectors::{self, Candidate, Restriction, Selector};
 
-/// A workspace and an environment, each of which may be any.
-type Place = (Option<WorkspaceId>, Option<String>);
-
-/// The enabled users of a business unit. Grants and workspaces are read only where roles are not enough.
+/// The enabled users of a business unit. Grants and workspaces are read only when they are needed.
 pub(super) struct Approvers {
     unit: BusinessUnitId,
     members: Vec<Member>,
     held: HashMap<UserId, Held>,
-    subjects: HashMap<Place, Vec<Subject>>,
+    /// One workspace, or all of the unit.
+    workspaces: HashMap<Option<WorkspaceId>, Vec<Candidate>>,
 }
 
 impl Approvers {
     pub(super) async fn load(query: &impl Query, unit: BusinessUnitId) -> Result<Self, DbError> {
         let members = store::members(query, unit).await?;
-        Ok(Self { unit, members, held: HashMap::new(), subjects: HashMap::new() })
+        Ok(Self { unit, members, held: HashMap::new(), workspaces: HashMap::new() })
     }
 
     pub(super) fn those(&self, is_eligible: impl Fn(UserId) -> bool) -> Vec<Member> {
         self.members.iter().filter(|member| is_eligible(member.id)).copied().collect()
     }
 
-    /// Why a rule cannot be met in some workspace that it covers.
-    pub(super) async fn obstacle_of_rule(
+    /// Sets the rule's `obstacle` and `mismatch`.
+    pub(super) async fn assess(
         &mut self,
         query: &impl Query,
-        view: &ApprovalRuleView,
-    ) -> Result<Option<String>, DbError> {
-        let asked = &view.rule.asked;
+        view: &mut ApprovalRuleView,
+    ) -> Result<(), DbError> {
         let eligible = self.those(|user| rules::lists(&view.rule, user));
-        let place = (asked.workspace_id, asked.environment.clone());
-        self.obstacle(query, view, place, &eligible, asked.approvers_min).await
+        let needed = view.rule.asked.approvers_min;
+        view.obstacle = self.obstacle(query, view, &view.restriction, &eligible, needed).await?;
+        if view.restriction.selector != Selector::default() {
+            let only = view.restriction.workspace_id;
+            self.load_workspaces(query, only).await?;
+            view.mismatch = view.find_mismatch(&self.workspaces[&only]);
+        }
+        Ok(())
     }
 
     /// Why fewer than `needed` of the `eligible` users can approve in some workspace of `place`.
@@ -47,7 +51,7 @@ impl Approvers {
         &mut self,
         query: &impl Query,
         view: &ApprovalRuleView,
-        place: Place,
+        place: &Restriction,
         eligible: &[Member],
         needed: i16,
     ) -> Result<Option<String>, DbError> {
@@ -80,7 +84,7 @@ impl Approvers {
     async fn count_by_workspace(
         &mut self,
         query: &impl Query,
-        place: Place,
+        place: &Restriction,
         users: &[UserId],
     ) -> Result<Vec<usize>, DbError> {
         if users.is_empty() {
@@ -91,14 +95,24 @@ impl Approvers {
                 self.held.insert(*user, Held::of_user(query, self.unit, *user).await?);
             }
         }
-        if !self.subjects.contains_key(&place) {
-            let ids = store::workspaces(query, self.unit, place.0, place.1.as_deref()).await?;
-            let subjects = selectors::store::subjects(query, &ids).await?;
-            self.subjects.insert(place.clone(), subjects.into_values().collect());
-        }
-        let able = |subject: &Subject| {
+        self.load_workspaces(query, place.workspace_id).await?;
+        let able = |Candidate { subject, .. }: &Candidate| {
             users.iter().filter(|user| self.held[*user].allows(subject, Operation::Approve)).count()
         };
-        Ok(self.subjects[&place].iter().map(able).collect())
+        Ok(self.workspaces[&place.workspace_id].iter().filter(|one| place.covers(one)).map(able).collect())
+    }
+
+    async fn load_workspaces(
+        &mut self,
+        query: &impl Query,
+        only: Option<WorkspaceId>,
+    ) -> Result<(), DbError> {
+        if let Entry::Vacant(slot) = self.workspaces.entry(only) {
+            slot.insert(match only {
+                Some(id) => selectors::store::candidates(query, &[id]).await?,
+                None => selectors::store::of_unit(query, self.unit).await?,
+            });
+        }
+        Ok(())
     }
 }

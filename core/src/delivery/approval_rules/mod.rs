@@ -2,7 +2,7 @@
 //!
 //! Invariants: a user counts once, however often and with whichever key they approve. Every matching rule must be met.
 //! Votes are counted against the current rules, teams, roles and grants. A team without members never means "any user".
-//! A plan that provably changes nothing needs no approval.
+//! Only `selectors::Restriction` decides which workspaces a rule covers. A plan that provably changes nothing needs no approval.
 
 #[cfg(feature = "store")]
 mod approvers;

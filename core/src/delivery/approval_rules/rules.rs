@@ -1,5 +1,6 @@
 //! Decisions about approvals.
 
+use super::view::Settings;
 use super::{ApprovalRule, NewApprovalRule, RuleState, Vote, Weekday, Window};
 use crate::formats::ids::UserId;
 use crate::formats::plans::RiskClass;
@@ -136,6 +137,19 @@ fn minute_of(text: &str) -> Option<u16> {
         text.parse::<u16>().ok().filter(|number| is_plain && *number < below)
     };
     Some(number(hours, 24)? * 60 + number(minutes, 60)?)
+}
+
+impl Settings {
+    /// The first invalid field, and why.
+    pub(super) fn check(&self, has_teams: bool) -> Result<(), (&'static str, String)> {
+        self.rule.check(has_teams)?;
+        let Some(selector) = &self.selector else { return Ok(()) };
+        if self.rule.environment.is_some() && !selector.environments.is_empty() {
+            let reason = "cannot be combined with selector.environments; set one of them to null";
+            return Err(("environment", reason.into()));
+        }
+        selector.check().map_err(|invalid| (invalid.field, invalid.reason))
+    }
 }
 
 impl NewApprovalRule {

@@ -6,6 +6,7 @@ use std::collections::hash_map::Entry as Slot;
 use serde_json::{Value, json};
 
 use super::approvers::Approvers;
+use super::view::Settings;
 pub use super::votes::{Approved, standing, vote};
 pub(crate) use super::votes::{
     Tally, find_objection, start_if_still_met, tally, valid_votes, vote_in_advance,
@@ -21,6 +22,7 @@ use crate::platform::access::{Ctx, Permission, Scope};
 use crate::platform::audit::{self, Action, ActionName, Entry};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::page::{Page, PageRequest};
+use crate::platform::selectors::{self, Selector};
 use crate::platform::teams::TeamError;
 use crate::platform::{business_units, teams};
 use crate::targets::workspaces;
@@ -48,17 +50,18 @@ pub async fn create(
     ctx: &Ctx,
     new: &NewApprovalRule,
 ) -> Result<ApprovalRule, GateError> {
-    Ok(create_with_teams(tx, deps, ctx, new, &[]).await?.rule)
+    Ok(create_view(tx, deps, ctx, new, None, &[]).await?.rule)
 }
 
-/// [`create`] for a rule that may name teams.
+/// [`create`] for a rule that may have a selector and name teams.
 #[doc(hidden)]
 #[plumbline_macros::boxed]
-pub async fn create_with_teams(
+pub async fn create_view(
     tx: &Tx<'_>,
     deps: &Deps,
     ctx: &Ctx,
     new: &NewApprovalRule,
+    selector: Option<&Selector>,
     teams: &[String],
 ) -> Result<ApprovalRuleView, GateError> {
     ctx.require(Permission::AdministerGates)?;
@@ -66,13 +69,14 @@ pub async fn create_with_teams(
     if !business_units::service::lock(tx, unit).await? {
         return Err(GateError::NotFound("business unit"));
     }
-    let teams = validate(tx, unit, new, teams).await?;
+    let new = Settings { rule: new.clone(), selector: selector.cloned() };
+    let teams = validate(tx, unit, &new, teams).await?;
     if store::count(tx, unit).await? >= RULES_MAX {
         let reason = format!("the limit of {RULES_MAX} approval rules is reached; delete one first");
         return Err(GateError::Invalid { field: "name", reason });
     }
     let id = deps.ids.mint();
-    store::insert(tx, id, unit, ctx.actor.user_id(), new, &teams).await.map_err(duplicate)?;
+    store::insert(tx, id, unit, ctx.actor.user_id(), &new, &teams).await.map_err(duplicate)?;
     let (_, made) = read(tx, Some(unit), id).await?;
     record(tx, deps, ctx, unit, &made, Action::ApprovalRuleCreate.into(), settings(&made)).await?;
     Ok(made)
@@ -100,7 +104,7 @@ pub async fn update(
     let teams = validate(&tx, unit, &edited, change.teams.as_ref().unwrap_or(&before.teams)).await?;
     store::update(&tx, id, unit, &edited, &teams).await.map_err(duplicate)?;
     let (_, after) = read(&tx, Some(unit), id).await?;
-    let details = json!({ "name": edited.name, "before": settings(&before), "after": settings(&after) });
+    let details = json!({ "name": edited.rule.name, "before": settings(&before), "after": settings(&after) });
     record(&tx, deps, ctx, unit, &after, UPDATE, details).await?;
     tx.commit().await?;
     Ok(Ok(after))
@@ -149,10 +153,17 @@ pub async fn list_views(
             Slot::Occupied(loaded) => loaded.into_mut(),
             Slot::Vacant(slot) => slot.insert(Approvers::load(&conn, unit).await?),
         };
-        view.obstacle = approvers.obstacle_of_rule(&conn, &view).await?;
+        approvers.assess(&conn, &mut view).await?;
         views.push(shown_to(ctx, view));
     }
-    Ok(Page::from_rows(views, page.limit, |view| view.rule.id.0))
+    let mut page = Page::from_rows(views, page.limit, |view| view.rule.id.0);
+    if let Some(own) = ctx.workspaces() {
+        // A selector can name other workspaces, so a workspace-scoped API key sees only those that concern it.
+        let own = selectors::store::candidates(&conn, own).await?;
+        page.items
+            .retain(|view| view.selector.is_none() || own.iter().any(|one| view.restriction.covers(one)));
+    }
+    Ok(page)
 }
 
 /// Whether the database, whose clock decides, knows a zone.
@@ -160,7 +171,8 @@ pub(crate) async fn knows_zone(query: &impl Query, zone: &str) -> Result<bool, D
     store::knows_zone(query, zone).await
 }
 
-/// Names of the rules that apply to a plan of this risk in the workspace. It reads only `approval_rules`.
+/// Names of the rules that apply to a plan of this risk in the workspace. It is one statement, which reads only
+/// `approval_rules` and `workspaces`.
 pub(crate) async fn matching(
     query: &impl Query,
     workspace: &Workspace,
@@ -178,15 +190,14 @@ fn shown_to(ctx: &Ctx, mut view: ApprovalRuleView) -> ApprovalRuleView {
     view
 }
 
-/// A rule with its obstacle.
+/// A rule with its obstacle and mismatch.
 async fn read(
     query: &impl Query,
     unit: Option<BusinessUnitId>,
     id: ApprovalRuleId,
 ) -> Result<(BusinessUnitId, ApprovalRuleView), GateError> {
     let (unit, mut view) = store::find(query, unit, id).await?.ok_or(NOT_FOUND)?;
-    let mut approvers = Approvers::load(query, unit).await?;
-    view.obstacle = approvers.obstacle_of_rule(query, &view).await?;
+    Approvers::load(query, unit).await?.assess(query, &mut view).await?;
     Ok((unit, view))
 }
 
@@ -206,10 +217,10 @@ async fn lock(
 async fn validate(
     tx: &Tx<'_>,
     unit: BusinessUnitId,
-    rule: &NewApprovalRule,
+    settings @ Settings { rule, .. }: &Settings,
     teams: &[String],
 ) -> Result<Vec<TeamId>, GateError> {
-    rule.check(!teams.is_empty()).map_err(|(field, reason)| GateError::Invalid { field, reason })?;
+    settings.check(!teams.is_empty()).map_err(|(field, reason)| GateError::Invalid { field, reason })?;
     if let Some(workspace_id) = rule.workspace_id {
         let found = workspaces::service::find(tx, Scope::One(unit), workspace_id).await?;
         found.ok_or(GateError::NotFound("workspace"))?;

@@ -121,7 +121,7 @@ fn view(name: &str, users: &[u128], members: Option<&[u128]>) -> ApprovalRuleVie
         ..two_people()
     };
     let teams = Vec::from_iter(members.map(|_| name.to_owned()));
-    ApprovalRuleView::new(rule(asked), teams, &ids(members.unwrap_or_default()), 1)
+    ApprovalRuleView::new(rule(asked), None, teams, &ids(members.unwrap_or_default()), 1)
 }
 
 fn demands(views: Vec<ApprovalRuleView>) -> Demands {

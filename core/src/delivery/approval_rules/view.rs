@@ -1,5 +1,7 @@
 //! Approval rules with their teams, as the API shows and edits them.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
@@ -7,6 +9,7 @@ use super::{ApprovalRule, NewApprovalRule, RuleState, Window};
 use crate::formats::ids::{UserId, WorkspaceId};
 use crate::formats::plans::RiskClass;
 use crate::formats::text::similar_name;
+use crate::platform::selectors::{Candidate, Restriction, Selector};
 use crate::targets::workspaces::present;
 
 /// Environments that a mismatch lists.
@@ -23,6 +26,11 @@ pub struct ApprovalRuleView {
     /// The rule.
     #[serde(flatten)]
     pub rule: ApprovalRule,
+    /// Limits the rule to the matching workspaces, in addition to `workspace_id` and `environment`. Null for no such limit.
+    pub selector: Option<Selector>,
+    /// The three limits together.
+    #[serde(skip)]
+    pub(super) restriction: Restriction,
     /// Names of the teams whose members can approve.
     pub teams: Vec<String>,
     /// IDs of the users whom the rule names directly.
@@ -33,14 +41,30 @@ pub struct ApprovalRuleView {
     pub version: i32,
     /// Why the rule cannot be met with the current members and permissions. Null if it can.
     pub obstacle: Option<String>,
-    /// Why the rule matches no workspace, and so protects nothing. Null if it matches one or has no environment, and for a
-    /// workspace-scoped API key.
+    /// Why the rule matches no workspace, and so protects nothing. Null if it matches one or has neither an environment nor a
+    /// selector, and for a workspace-scoped API key.
     pub mismatch: Option<String>,
+}
+
+/// The settings of a rule, except for its teams.
+#[derive(Serialize)]
+pub(super) struct Settings {
+    #[serde(flatten)]
+    pub(super) rule: NewApprovalRule,
+    pub(super) selector: Option<Selector>,
 }
 
 impl ApprovalRuleView {
     /// `rule` lists only the users whom it names; `members` are those of `teams`.
-    pub(super) fn new(mut rule: ApprovalRule, teams: Vec<String>, members: &[UserId], version: i32) -> Self {
+    pub(super) fn new(
+        mut rule: ApprovalRule,
+        selector: Option<Selector>,
+        teams: Vec<String>,
+        members: &[UserId],
+        version: i32,
+    ) -> Self {
+        let restriction =
+            Restriction::new(rule.asked.workspace_id, rule.asked.environment.clone(), selector.clone());
         let approvers = &mut rule.asked.approvers;
         approvers.retain(|user| teams.is_empty() || *user != NOBODY);
         let users = approvers.clone();
@@ -48,17 +72,40 @@ impl ApprovalRuleView {
         if approvers.is_empty() && !teams.is_empty() {
             approvers.push(NOBODY);
         }
-        Self { rule, teams, users, workspace_name: None, version, obstacle: None, mismatch: None }
+        Self {
+            rule,
+            selector,
+            restriction,
+            teams,
+            users,
+            workspace_name: None,
+            version,
+            obstacle: None,
+            mismatch: None,
+        }
     }
 
-    /// `used` are the environments of the unit's workspaces, or of the one that the rule is limited to.
-    pub(super) fn find_mismatch(&self, used: &[String]) -> Option<String> {
-        let wanted = self.rule.asked.environment.as_ref().filter(|wanted| !used.contains(wanted))?;
+    /// `workspaces` are those of the unit, or the one that the rule is limited to.
+    pub(super) fn find_mismatch(&self, workspaces: &[Candidate]) -> Option<String> {
+        if workspaces.iter().any(|workspace| self.restriction.covers(workspace)) {
+            return None;
+        }
+        let used = BTreeSet::from_iter(workspaces.iter().map(|one| one.subject.environment.as_str()));
+        let selector = &self.restriction.selector;
+        let wanted = match selector.environments.as_slice() {
+            [only] if !used.contains(only.as_str()) => only,
+            _ => {
+                return Some(match &self.workspace_name {
+                    Some(workspace) => format!("workspace {workspace} does not have {selector}"),
+                    None => format!("none has {selector}"),
+                });
+            }
+        };
         if let Some((workspace, actual)) = self.workspace_name.as_ref().zip(used.first()) {
             return Some(format!("workspace {workspace} is in environment {actual}, not {wanted}"));
         }
         let typed = wanted.to_lowercase();
-        let mut shown = Vec::from_iter(used.iter().map(String::as_str));
+        let mut shown = Vec::from_iter(used);
         shown.sort_by_cached_key(|name| {
             let name = name.to_lowercase();
             let shares_prefix = name.starts_with(&typed) || typed.starts_with(&name);
@@ -71,8 +118,9 @@ impl ApprovalRuleView {
     }
 
     /// The settings as they were saved, without the teams' members.
-    pub(super) fn settings(&self) -> NewApprovalRule {
-        NewApprovalRule { approvers: self.users.clone(), ..self.rule.asked.clone() }
+    pub(super) fn settings(&self) -> Settings {
+        let rule = NewApprovalRule { approvers: self.users.clone(), ..self.rule.asked.clone() };
+        Settings { rule, selector: self.selector.clone() }
     }
 
     /// Such as `team dba or sre`. `None` if the rule names no team.
@@ -104,6 +152,10 @@ pub struct ApprovalRuleChange {
     #[serde(deserialize_with = "present")]
     #[schema(value_type = Option<String>)]
     pub environment: Option<Option<String>>,
+    /// Replaces the whole selector. `null` removes it.
+    #[serde(deserialize_with = "present")]
+    #[schema(value_type = Option<Selector>)]
+    pub selector: Option<Option<Selector>>,
     /// Lowest risk class that the rule applies to.
     pub risk_min: Option<RiskClass>,
     /// Number of distinct users who must approve.
@@ -122,8 +174,8 @@ pub struct ApprovalRuleChange {
 
 impl ApprovalRuleChange {
     /// The settings after the edit, except for the teams. They are not yet validated.
-    pub(super) fn over(&self, now: NewApprovalRule) -> NewApprovalRule {
-        NewApprovalRule {
+    pub(super) fn over(&self, Settings { rule: now, selector }: Settings) -> Settings {
+        let rule = NewApprovalRule {
             name: self.name.clone().unwrap_or(now.name),
             workspace_id: self.workspace_id.unwrap_or(now.workspace_id),
             environment: self.environment.clone().unwrap_or(now.environment),
@@ -132,7 +184,8 @@ impl ApprovalRuleChange {
             not_author: self.not_author.unwrap_or(now.not_author),
             approvers: self.users.clone().unwrap_or(now.approvers),
             window: self.window.clone().unwrap_or(now.window),
-        }
+        };
+        Settings { rule, selector: self.selector.clone().unwrap_or(selector) }
     }
 }
 

@@ -10,6 +10,7 @@ use crate::formats::ids::{RunId, UserId, WorkspaceId};
 use crate::formats::plans::RiskClass;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::grants::service::{Operation, user_may};
+use crate::platform::selectors::Restriction;
 use crate::targets::workspaces::Workspace;
 
 /// What is to be approved.
@@ -129,8 +130,8 @@ pub(crate) async fn tally(
                 None => approvers.insert(Approvers::load(query, approved.workspace.business_unit_id).await?),
             };
             let eligible = approvers.those(|user| demands.could_count(view, user, &votes));
-            let place = (Some(approved.workspace.id), None);
-            obstacle = approvers.obstacle(query, view, place, &eligible, state.needed).await?;
+            let place = Restriction::new(Some(approved.workspace.id), None, None);
+            obstacle = approvers.obstacle(query, view, &place, &eligible, state.needed).await?;
         }
         let adds_one = reader.is_some_and(|user| {
             rules::counts(&view.rule, user, &demands.authors) && !demands.has_counted(user, &votes)

@@ -9,14 +9,13 @@ use crate::formats::ids::{BusinessUnitId, RunId, UserId, WorkspaceId};
 use crate::formats::plans::RiskClass;
 use crate::platform::db::{DbError, Query};
 use crate::platform::grants::service::{Held, Operation};
-use crate::platform::selectors;
+use crate::platform::selectors::{self, Candidate};
 
 /// The plan of a run that awaits approval.
 pub(crate) struct WaitingPlan {
     pub(crate) run_id: RunId,
     pub(crate) unit: BusinessUnitId,
     pub(crate) workspace_id: WorkspaceId,
-    pub(crate) environment: String,
     pub(crate) author: Option<UserId>,
     pub(crate) risk: RiskClass,
     /// Whether break-glass has lifted the approval rules.
@@ -32,14 +31,17 @@ pub(crate) async fn waiting_for(
     user: UserId,
     plans: &[WaitingPlan],
 ) -> Result<HashSet<RunId>, DbError> {
-    let plans = permitted(query, user, plans).await?;
+    let ids = Vec::from_iter(plans.iter().map(|plan| plan.workspace_id));
+    let workspaces = selectors::store::candidates(query, &ids).await?;
+    let workspaces = HashMap::from_iter(workspaces.into_iter().map(|workspace| (workspace.id, workspace)));
+    let plans = permitted(query, user, plans, &workspaces).await?;
     if plans.is_empty() {
         return Ok(HashSet::new());
     }
     let by_unit = store::of_units(query, plans.iter().map(|plan| plan.unit).collect()).await?;
     let rules_of = |plan: &WaitingPlan| {
         let of_unit = by_unit.get(&plan.unit).into_iter().flatten();
-        Vec::from_iter(of_unit.filter(|(view, _)| covers(view, plan)))
+        Vec::from_iter(of_unit.filter(|(view, _)| applies(view, plan, &workspaces[&plan.workspace_id])))
     };
     let excludes_authors = |rule: &&(ApprovalRuleView, Moment)| rule.0.rule.asked.not_author;
     let authored = plans.iter().filter(|plan| rules_of(plan).iter().any(excludes_authors));
@@ -67,25 +69,20 @@ async fn permitted<'a>(
     query: &impl Query,
     user: UserId,
     plans: &'a [WaitingPlan],
+    workspaces: &HashMap<WorkspaceId, Candidate>,
 ) -> Result<Vec<&'a WaitingPlan>, DbError> {
     let units: HashSet<BusinessUnitId> = plans.iter().map(|plan| plan.unit).collect();
     let mut held = HashMap::new();
     for unit in units {
         held.insert(unit, Held::of_user(query, unit, user).await?);
     }
-    let workspaces = Vec::from_iter(plans.iter().map(|plan| plan.workspace_id));
-    let subjects = selectors::store::subjects(query, &workspaces).await?;
     let is_allowed = |plan: &&WaitingPlan| {
-        let subject = subjects.get(&plan.workspace_id);
-        subject.is_some_and(|subject| held[&plan.unit].allows(subject, Operation::Approve))
+        let workspace = workspaces.get(&plan.workspace_id);
+        workspace.is_some_and(|workspace| held[&plan.unit].allows(&workspace.subject, Operation::Approve))
     };
     Ok(plans.iter().filter(is_allowed).collect())
 }
 
-fn covers(view: &ApprovalRuleView, plan: &WaitingPlan) -> bool {
-    let asked = &view.rule.asked;
-    !plan.is_overridden
-        && asked.workspace_id.is_none_or(|id| id == plan.workspace_id)
-        && asked.environment.as_ref().is_none_or(|environment| *environment == plan.environment)
-        && rules::applies(&view.rule, plan.risk)
+fn applies(view: &ApprovalRuleView, plan: &WaitingPlan, workspace: &Candidate) -> bool {
+    !plan.is_overridden && rules::applies(&view.rule, plan.risk) && view.restriction.covers(workspace)
 }

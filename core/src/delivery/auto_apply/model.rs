@@ -28,6 +28,10 @@ pub struct NewAutoApplyRule {
     /// Currency of `max_cost_increase`. Default: `USD`.
     #[serde(default = "default_currency")]
     pub currency: String,
+    /// Limits the rule to these resource types, each as `TYPE` or `TYPE:ATTRIBUTE`. `*` in a type matches any characters.
+    /// Commands, cautions and types of unknown providers are approved only if an entry names them. Default: any type.
+    #[serde(default)]
+    pub allow: Vec<String>,
 }
 
 fn default_currency() -> String {
@@ -53,6 +57,8 @@ pub struct AutoApplyRule {
     pub max_cost_increase: Option<i32>,
     /// Currency of `max_cost_increase`.
     pub currency: String,
+    /// The resource types and attributes that the rule is limited to, each as `TYPE` or `TYPE:ATTRIBUTE`. Empty for any type.
+    pub allow: Vec<String>,
     /// Incremented by every update.
     pub version: i32,
     /// When the rule was created.
@@ -63,8 +69,10 @@ pub struct AutoApplyRule {
 
 impl From<AutoApplyRule> for NewAutoApplyRule {
     fn from(rule: AutoApplyRule) -> Self {
-        let AutoApplyRule { name, selector, max_risk, max_changes, max_cost_increase, currency, .. } = rule;
-        Self { name, selector, max_risk, max_changes, max_cost_increase, currency }
+        let AutoApplyRule {
+            name, selector, max_risk, max_changes, max_cost_increase, currency, allow, ..
+        } = rule;
+        Self { name, selector, max_risk, max_changes, max_cost_increase, currency, allow }
     }
 }
 
@@ -88,6 +96,8 @@ pub struct AutoApplyRuleChange {
     pub max_cost_increase: Option<Option<i32>>,
     /// New currency.
     pub currency: Option<String>,
+    /// Replaces the allowed types and attributes. An empty list removes them.
+    pub allow: Option<Vec<String>>,
 }
 
 impl AutoApplyRuleChange {
@@ -100,6 +110,7 @@ impl AutoApplyRuleChange {
             max_changes: self.max_changes.unwrap_or(old.max_changes),
             max_cost_increase: self.max_cost_increase.unwrap_or(old.max_cost_increase),
             currency: self.currency.unwrap_or(old.currency),
+            allow: self.allow.unwrap_or(old.allow),
         }
     }
 }

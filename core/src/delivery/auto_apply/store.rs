@@ -11,8 +11,8 @@ use crate::platform::page::PageRequest;
 
 macro_rules! columns {
     () => {
-        "id, business_unit_id, name, selector, max_risk, max_changes, max_cost_increase, currency, version, created_at,
-         updated_at"
+        "id, business_unit_id, name, selector, max_risk, max_changes, max_cost_increase, currency, allow, version,
+         created_at, updated_at"
     };
 }
 
@@ -33,6 +33,7 @@ fn rule(row: &Row) -> Result<AutoApplyRule, DbError> {
         max_changes: row.get("max_changes"),
         max_cost_increase: row.get("max_cost_increase"),
         currency: row.get("currency"),
+        allow: row.get("allow"),
         version: row.get("version"),
         created_at: row.get("created_at"),
         updated_at: row.get("updated_at"),
@@ -78,10 +79,10 @@ pub(super) async fn lock(
 
 const SAVE: &str = concat!(
     "INSERT INTO auto_apply_rules AS saved
-        (id, business_unit_id, name, selector, max_risk, max_changes, max_cost_increase, currency)
-     VALUES ($1, $2, $3, $4, $5, $6, $7, $8)
+        (id, business_unit_id, name, selector, max_risk, max_changes, max_cost_increase, currency, allow)
+     VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)
      ON CONFLICT (id) DO UPDATE
-     SET name = $3, selector = $4, max_risk = $5, max_changes = $6, max_cost_increase = $7, currency = $8,
+     SET name = $3, selector = $4, max_risk = $5, max_changes = $6, max_cost_increase = $7, currency = $8, allow = $9,
          version = saved.version + 1, updated_at = plumbline_now()
      RETURNING ",
     columns!()
@@ -94,7 +95,7 @@ pub(super) async fn save(
     unit: BusinessUnitId,
     new: &NewAutoApplyRule,
 ) -> Result<AutoApplyRule, DbError> {
-    let params: [&dyn Param; 8] = [
+    let params: [&dyn Param; 9] = [
         &id,
         &unit,
         &new.name,
@@ -103,6 +104,7 @@ pub(super) async fn save(
         &new.max_changes,
         &new.max_cost_increase,
         &new.currency,
+        &new.allow,
     ];
     rule(&query.query_one(SAVE, &params).await?)
 }

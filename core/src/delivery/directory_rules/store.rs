@@ -67,7 +67,9 @@ pub(super) async fn delete(tx: &Tx<'_>, id: RepositoryId, pattern: &str) -> Resu
 
 const ENVIRONMENTS: &str = "
     SELECT environment FROM workspaces WHERE business_unit_id = $1 AND instance_id IS NULL
-    UNION SELECT environment FROM approval_rules WHERE business_unit_id = $1 AND environment IS NOT NULL ORDER BY 1";
+    UNION SELECT environment FROM approval_rules WHERE business_unit_id = $1 AND environment IS NOT NULL
+    UNION SELECT jsonb_array_elements_text(selector -> 'environments') FROM approval_rules WHERE business_unit_id = $1
+    ORDER BY 1";
 
 /// The environments that the business unit uses.
 pub(super) async fn environments(query: &impl Query, unit: BusinessUnitId) -> Result<Vec<String>, DbError> {

@@ -201,7 +201,6 @@ pub(super) async fn awaiting(
             run_id: row.get("id"),
             unit: row.get("business_unit_id"),
             workspace_id: row.get("workspace_id"),
-            environment: row.get("environment"),
             author: row.get("triggered_by"),
             // As in an approval, a plan that could not be read counts as the most dangerous.
             risk: row

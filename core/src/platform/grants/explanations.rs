@@ -87,7 +87,7 @@ pub async fn explain(
     let conn = deps.db.conn().await?;
     let found = selectors::store::locate(&conn, workspace).await?;
     let is_visible = |unit| ctx.reaches(workspace) && ctx.scope.unit().is_none_or(|own| own == unit);
-    let Candidate { business_unit_id: unit, name, subject } =
+    let Candidate { business_unit_id: unit, name, subject, .. } =
         found.filter(|found| is_visible(found.business_unit_id)).ok_or(GrantError::NotFound("workspace"))?;
     let user = explained_user(&conn, ctx, unit, user).await?;
     let archived = business_units::service::find_archived(&conn, &[unit]).await?;

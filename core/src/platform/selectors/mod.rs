@@ -2,8 +2,10 @@
 //!
 //! Invariants: only what an admin has set can select a workspace, so a guessed environment matches no condition. A
 //! selector without a condition matches nothing. Matching never backtracks, and a selector's size is bounded.
+//! Approval rules match through a [`Restriction`], which resolves every doubt the other way.
 
 mod model;
+mod restriction;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;
@@ -13,4 +15,5 @@ pub mod store;
 mod tests;
 
 pub use model::{Candidate, Coverage, Selector, Subject};
+pub use restriction::Restriction;
 pub use rules::Miss;

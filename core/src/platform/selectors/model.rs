@@ -7,7 +7,7 @@ use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;
 
-use crate::formats::ids::BusinessUnitId;
+use crate::formats::ids::{BusinessUnitId, WorkspaceId};
 
 /// The glob that matches every workspace.
 const EVERY_NAME: &str = "*";
@@ -42,6 +42,7 @@ pub struct Subject {
 /// A stored workspace.
 #[derive(Clone, Debug)]
 pub struct Candidate {
+    pub id: WorkspaceId,
     pub business_unit_id: BusinessUnitId,
     /// The name that users see.
     pub name: String,

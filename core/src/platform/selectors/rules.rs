@@ -67,13 +67,21 @@ impl Selector {
 
     /// What the selector matches among all the workspaces of a business unit, which are sorted by name.
     pub fn coverage(&self, workspaces: &[Candidate]) -> Coverage {
+        self.coverage_by(workspaces, |workspace| self.matches(&workspace.subject))
+    }
+
+    pub(super) fn coverage_by(
+        &self,
+        workspaces: &[Candidate],
+        covers: impl Fn(&Candidate) -> bool,
+    ) -> Coverage {
         let (mut matched, mut guessed) = (Vec::new(), Vec::new());
         for namesakes in workspaces.chunk_by(|one, next| one.name == next.name) {
-            for Candidate { name, subject, .. } in namesakes {
+            for workspace @ Candidate { name, subject, .. } in namesakes {
                 let is_shared = namesakes.len() > 1;
                 let shown =
                     || if is_shared { format!("{name}@{}", subject.environment) } else { name.clone() };
-                if self.matches(subject) {
+                if covers(workspace) {
                     matched.push(shown());
                 } else if self.misses(subject).eq([Miss::GuessedEnvironment]) {
                     guessed.push(shown());

@@ -1,14 +1,14 @@
 //! Shows what a selector matches before it is saved.
 
-use super::{Coverage, Selector, store};
+use super::{Coverage, Restriction, Selector, store};
 use crate::Deps;
 use crate::formats::fields::InvalidField;
 use crate::formats::ids::BusinessUnitId;
 use crate::platform::access::{AccessError, Ctx, Permission};
 use crate::platform::db::{DbError, Query};
 
-/// Validates a selector, and returns what it matches in the caller's business unit.
-pub async fn preview<E>(deps: &Deps, ctx: &Ctx, selector: &Selector) -> Result<Coverage, E>
+/// Validates a selector, and returns what it matches in the caller's business unit, in an approval rule if it `restricts`.
+pub async fn preview<E>(deps: &Deps, ctx: &Ctx, selector: Selector, restricts: bool) -> Result<Coverage, E>
 where
     E: From<DbError> + From<AccessError> + From<InvalidField>,
 {
@@ -16,7 +16,11 @@ where
     let unit = ctx.unit()?;
     selector.check()?;
     let conn = deps.db.conn().await?;
-    Ok(coverage(&conn, unit, selector).await?)
+    let workspaces = store::of_unit(&conn, unit).await?;
+    Ok(match restricts {
+        true => Restriction { workspace_id: None, selector }.coverage(&workspaces),
+        false => selector.coverage(&workspaces),
+    })
 }
 
 /// What a selector matches now.

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 
 use tokio_postgres::types::Json;
 
-use super::{Candidate, Subject};
+use super::{Candidate, Restriction, Selector, Subject};
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
 use crate::platform::db::{DbError, Query, Row};
 
@@ -23,8 +23,12 @@ pub async fn subjects(
     query: &impl Query,
     ids: &[WorkspaceId],
 ) -> Result<HashMap<WorkspaceId, Subject>, DbError> {
-    let rows = query.query(BY_ID, &[&ids.to_vec()]).await?;
-    rows.iter().map(|row| Ok((row.get("id"), read(row)?.subject))).collect()
+    Ok(candidates(query, ids).await?.into_iter().map(|found| (found.id, found.subject)).collect())
+}
+
+/// Like [`subjects`], with each workspace's name and business unit.
+pub async fn candidates(query: &impl Query, ids: &[WorkspaceId]) -> Result<Vec<Candidate>, DbError> {
+    query.query(BY_ID, &[&ids.to_vec()]).await?.iter().map(read).collect()
 }
 
 /// Like [`subject`], with the workspace's name and business unit.
@@ -33,13 +37,19 @@ pub async fn locate(query: &impl Query, id: WorkspaceId) -> Result<Option<Candid
 }
 
 const OF_UNIT: &str = "
-    SELECT business_unit_id, name AS shown_name, coalesce(selector_name, name) AS name, environment,
+    SELECT id, business_unit_id, name AS shown_name, coalesce(selector_name, name) AS name, environment,
         environment_guessed, tags
     FROM workspaces WHERE business_unit_id = $1 ORDER BY shown_name, id";
 
 /// Every workspace of a business unit, sorted by name.
 pub async fn of_unit(query: &impl Query, unit: BusinessUnitId) -> Result<Vec<Candidate>, DbError> {
     query.query(OF_UNIT, &[&unit]).await?.iter().map(read).collect()
+}
+
+/// Reads the columns `workspace_id`, `environment` and `selector` of an approval rule.
+pub fn restriction(row: &Row) -> Result<Restriction, DbError> {
+    let selector = row.try_get::<_, Option<Json<Selector>>>("selector")?.map(|Json(selector)| selector);
+    Ok(Restriction::new(row.get("workspace_id"), row.get("environment"), selector))
 }
 
 fn read(row: &Row) -> Result<Candidate, DbError> {
@@ -49,5 +59,10 @@ fn read(row: &Row) -> Result<Candidate, DbError> {
         is_environment_guessed: row.get("environment_guessed"),
         tags: row.try_get::<_, Json<BTreeMap<String, String>>>("tags")?.0,
     };
-    Ok(Candidate { business_unit_id: row.get("business_unit_id"), name: row.get("shown_name"), subject })
+    Ok(Candidate {
+        id: row.get("id"),
+        business_unit_id: row.get("business_unit_id"),
+        name: row.get("shown_name"),
+        subject,
+    })
 }

@@ -1,6 +1,6 @@
 use serde_json::{Value, json};
 
-use super::{Candidate, Miss, Selector, Subject};
+use super::{Candidate, Miss, Restriction, Selector, Subject};
 
 fn selector(value: Value) -> Selector {
     serde_json::from_value(value).unwrap()
@@ -9,6 +9,11 @@ fn selector(value: Value) -> Selector {
 fn subject(name: &str, environment: &str) -> Subject {
     let tags = [("team".to_owned(), "web".to_owned())].into();
     Subject { name: name.into(), environment: environment.into(), tags, ..Subject::default() }
+}
+
+fn candidate(subject: Subject) -> Candidate {
+    let nil = uuid::Uuid::nil();
+    Candidate { id: nil.into(), business_unit_id: nil.into(), name: subject.name.clone(), subject }
 }
 
 #[test]
@@ -72,11 +77,7 @@ fn an_invalid_selector_names_the_key_and_the_rule() {
 #[test]
 fn coverage_warns_about_no_match_an_unused_environment_and_guesses() {
     let guessed = Subject { is_environment_guessed: true, ..subject("b", "dev") };
-    let all = [subject("a", "dev"), guessed, subject("c", "prod")].map(|subject| Candidate {
-        business_unit_id: uuid::Uuid::nil().into(),
-        name: subject.name.clone(),
-        subject,
-    });
+    let all = [subject("a", "dev"), guessed, subject("c", "prod")].map(candidate);
 
     let dev = selector(json!({ "environments": ["dev"] })).coverage(&all);
     assert_eq!((dev.workspace_count, dev.examples, dev.warnings.len()), (1, vec!["a".to_owned()], 1));
@@ -102,8 +103,40 @@ fn a_selector_is_displayed_as_its_conditions() {
 
 #[test]
 fn coverage_adds_the_environment_to_a_name_that_workspaces_share() {
-    let all = [subject("api", "prod"), subject("web", "dev"), subject("web", "prod")].map(|subject| {
-        Candidate { business_unit_id: uuid::Uuid::nil().into(), name: subject.name.clone(), subject }
-    });
+    let all = [subject("api", "prod"), subject("web", "dev"), subject("web", "prod")].map(candidate);
     assert_eq!(selector(json!({ "environments": ["prod"] })).coverage(&all).examples, ["api", "web@prod"]);
+}
+
+#[test]
+fn a_restriction_needs_all_of_its_limits_and_accepts_a_guessed_environment() {
+    let web = candidate(Subject { is_environment_guessed: true, ..subject("web", "dev") });
+    let covers = |id, environment: Option<&str>, value: Option<Value>| {
+        Restriction::new(id, environment.map(Into::into), value.map(selector)).covers(&web)
+    };
+    assert!(covers(None, None, None));
+    assert!(covers(Some(web.id), Some("dev"), Some(json!({ "names": ["w*"], "tags": { "team": "web" } }))));
+    assert!(covers(None, None, Some(json!({ "environments": ["prod", "dev"] }))));
+    assert!(!covers(Some(uuid::Uuid::max().into()), None, None));
+    assert!(!covers(Some(web.id), Some("prod"), None));
+    assert!(!covers(None, Some("dev"), Some(json!({ "names": ["db"] }))));
+    assert!(!covers(None, Some("dev"), Some(json!({ "tags": { "team": "db" } }))));
+}
+
+#[test]
+fn a_restriction_covers_every_name_that_an_author_could_have_chosen() {
+    let chosen = Candidate { name: "apps-web-prod-2".into(), ..candidate(subject("apps-*-prod", "prod")) };
+    for (glob, expected) in [
+        ("apps-*", true),
+        ("*-prod", true),
+        ("*billing*", true),
+        ("apps-billing-*", true),
+        ("apps-billing-prod", true),
+        ("apps-web-prod-2", true),
+        ("*-dev", false),
+        ("data-*", false),
+        ("apps-billing-dev", false),
+    ] {
+        let restriction = Restriction::new(None, None, Some(selector(json!({ "names": [glob] }))));
+        assert_eq!(restriction.covers(&chosen), expected, "{glob}");
+    }
 }

@@ -105,6 +105,9 @@ const fn delete(below: &'static str, need: Need, reach: Reach) -> Rule {
 /// Every route, sorted by path.
 #[rustfmt::skip]
 pub const RULES: &[Rule] = &[
+    get   ("/accepted-notices",                                       May(Read),                      Unit),
+    post  ("/accepted-notices",                                       May(AdministerGates),           Unit),
+    delete("/accepted-notices/{id}",                                  May(AdministerGates),           Unit),
     post  ("/admin/after-restore",                                    May(AdministerPlatform),       Unit),
     post  ("/admin/pause",                                            May(AdministerPlatform),       Unit),
     get   ("/admin/rekey",                                            May(AdministerPlatform),        Unit),
@@ -375,6 +378,7 @@ pub const RULES: &[Rule] = &[
     post  ("/runs/{id}/promote",                                      May(ApplyRuns),                 Run),
     post  ("/runs/{id}/release",                                      May(ApplyRuns),                 Run),
     post  ("/runs/{id}/repeat",                                       May(PlanRuns),                  Run),
+    get   ("/runs/{id}/review",                                       May(Read),                      Run),
     get   ("/runs/{id}/steps",                                        May(Read),                      Run),
     get   ("/runs/{id}/unrecorded-resources",                         May(ReadState),                 Run),
     get   ("/runs/{id}/variables",                                    May(Read),                      Run),

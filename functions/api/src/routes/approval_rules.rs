@@ -10,6 +10,7 @@ use plumbline_core::delivery::runs::views::{self, ApprovalStatus};
 use plumbline_core::formats::ids::{ApprovalRuleId, RunId, UserId};
 use plumbline_core::formats::text::similar_name;
 use plumbline_core::platform::page::Page;
+use plumbline_core::platform::selectors::Selector;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use serde_json::{Map, Value, json};
@@ -39,6 +40,10 @@ pub(super) fn routes() -> Vec<Endpoint> {
 struct NewRule {
     #[serde(flatten)]
     rule: NewApprovalRule,
+    /// Limits the rule to the matching workspaces, in addition to `workspace_id` and `environment`. Unlike in a grant, a
+    /// guessed environment matches, and so does any name that a pull request's author could have chosen.
+    #[serde(default)]
+    selector: Option<Selector>,
     /// Names of teams whose members can approve, in addition to the listed users.
     #[serde(default)]
     teams: Vec<String>,
@@ -69,7 +74,15 @@ async fn create_approval_rule(
 ) -> Result<Response, Problem> {
     let new = decode_rule(once.body().get().as_bytes())?;
     once.answer(&deps, &ctx, async |tx, _| {
-        let made = approval_rules::service::create_with_teams(tx, &deps, &ctx, &new.rule, &new.teams).await?;
+        let made = approval_rules::service::create_view(
+            tx,
+            &deps,
+            &ctx,
+            &new.rule,
+            new.selector.as_ref(),
+            &new.teams,
+        )
+        .await?;
         Ok(Created::at(format!("/api/v1/approval-rules/{}", made.rule.id), made))
     })
     .await

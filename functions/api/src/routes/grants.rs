@@ -102,6 +102,9 @@ async fn delete_grant(
 #[derive(Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 struct SelectorPreview {
+    /// Match as an approval rule does, which also covers guessed environments and unconfirmed names. Default: false.
+    #[serde(default)]
+    restricts: bool,
     /// The selector of a grant or an automation rule.
     selector: Selector,
 }
@@ -114,7 +117,7 @@ async fn preview_selector(
     Caller(ctx): Caller,
     Body(request): Body<SelectorPreview>,
 ) -> Result<Json<Coverage>, Problem> {
-    selectors::service::preview(&deps, &ctx, &request.selector).await.map(Json)
+    selectors::service::preview(&deps, &ctx, request.selector, request.restricts).await.map(Json)
 }
 
 /// Whose access to explain.

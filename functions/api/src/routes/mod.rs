@@ -1,5 +1,6 @@
 //! One file per feature; each gives its routes relative to `/api/v1`.
 
+mod accepted_notices;
 mod api_keys;
 mod approval_rules;
 mod approvals;
@@ -84,6 +85,7 @@ pub fn all() -> OpenApiRouter<Deps> {
 
 pub(crate) fn endpoints() -> Vec<Endpoint> {
     [
+        accepted_notices::routes(),
         api_keys::routes(),
         approval_rules::routes(),
         approvals::routes(),

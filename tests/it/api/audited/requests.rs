@@ -1,5 +1,6 @@
 //! How each route of the API succeeds.
 
+use plumbline_core::formats::notices::Notice;
 use serde_json::{Value, json};
 
 use super::super::auto_apply::auto_apply_rule;
@@ -67,6 +68,7 @@ pub(super) async fn request(stage: &AuditFixture, route: &Route) -> Request {
     let feature = path.split('/').next().unwrap_or_default();
     match feature {
         "auth" | "me" | "sessions" | "terraform-logins" => sign_in(stage, unit, &route.method, path).await,
+        "accepted-notices" => accepted_notices(stage, unit, &route.method, path).await,
         "teams" => super::teams::request(stage, unit, &route.method, path).await,
         "modules" | "host-aliases" => registry(stage, unit, &route.method, path).await,
         "users" => people(stage, unit, &route.method, path).await,
@@ -83,6 +85,17 @@ pub(super) async fn request(stage: &AuditFixture, route: &Route) -> Request {
         "runs" | "approvals" => runs(stage, unit, &route.method, path).await,
         _ => others(stage, unit, &route.method, path).await,
     }
+}
+
+async fn accepted_notices(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -> Request {
+    let executor = stage.planning(unit).await;
+    executor.report_notices(&[Notice::warning("ignored_setting", "The run ignores a setting")]).await;
+    let body = json!({ "run_id": executor.bundle.run_id, "code": "ignored_setting" });
+    if method == "POST" {
+        return Request::of(&stage.admin, unit, method, path).with(body);
+    }
+    let accepted = stage.made(unit, "POST", "accepted-notices", body).await;
+    Request::of(&stage.admin, unit, method, &path.replace("{id}", &text(&accepted["items"][0]["id"])))
 }
 
 async fn registry(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -> Request {

@@ -6,6 +6,7 @@ mod caveats;
 mod context;
 mod requests;
 mod scan_results;
+mod selected_rules;
 mod team_rules;
 
 use http::{Method, StatusCode};

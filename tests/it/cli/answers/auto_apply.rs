@@ -8,6 +8,7 @@ use super::world::id;
 
 const RULE: &str =
     "rule dev\nid L\nworkspaces environment dev\nmax risk additive\nmax changes 5\nmax cost increase none";
+const NOTICES: &str = "ID WORKSPACE CODE SUMMARY\nL W ignored_setting Ignored";
 const DRY_RUN: &str = "RUN WORKSPACE CREATED STATUS DECISION\nR web - applied would apply\n\
     R web - cancelled unknown: a fact is missing\nRuns that the rule would have applied: 1 of 2. Not known: 1.";
 
@@ -16,7 +17,11 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
         "max_changes": 5, "max_cost_increase": null, "currency": "USD" });
     let run = |status: &str, outcome: &str, reasons: &[&str]| json!({ "run_id": id('R'), "workspace_name": "web", "status": status, "outcome": outcome, "reasons": reasons });
     let runs = [run("applied", "applied", &[]), run("cancelled", "unknown", &["a fact is missing"])];
+    let notices = json!({ "items": [{ "id": id('L'), "workspace_id": id('W'), "code": "ignored_setting", "summary": "Ignored" }] });
     vec![
+        ("GET /accepted-notices", 200, notices.clone()),
+        ("POST /accepted-notices", 200, notices),
+        ("DELETE /accepted-notices/L", 204, Value::Null),
         ("GET /auto-apply-rules", 200, json!({ "items": [rule.clone()] })),
         ("POST /auto-apply-rules", 201, rule.clone()),
         ("POST /auto-apply-rules/dry-run", 200, json!({ "warnings": [], "runs": runs })),
@@ -32,7 +37,7 @@ pub(super) fn rows() -> Vec<Row> {
             "auto-apply list",
             "GET /auto-apply-rules",
             Get("GET /auto-apply-rules"),
-            "NAME WORKSPACES MAX RISK MAX CHANGES MAX COST INCREASE\ndev environment dev additive 5 none",
+            "NAME WORKSPACES MAX RISK MAX CHANGES MAX COST INCREASE ALLOW\ndev environment dev additive 5 none -",
         ),
         ("auto-apply show dev", "GET /auto-apply-rules/L", Get("GET /auto-apply-rules/L"), RULE),
         (
@@ -59,6 +64,31 @@ pub(super) fn rows() -> Vec<Row> {
             Get("POST /auto-apply-rules/dry-run"),
             DRY_RUN,
         ),
+        (
+            "auto-apply update dev --allow aws_sqs_* --allow aws_ecs_service:task_definition",
+            r#"PATCH /auto-apply-rules/L {"allow":["aws_sqs_*","aws_ecs_service:task_definition"]}"#,
+            Get("PATCH /auto-apply-rules/L"),
+            RULE,
+        ),
+        (
+            "auto-apply update dev --allow none",
+            r#"PATCH /auto-apply-rules/L {"allow":[]}"#,
+            Get("PATCH /auto-apply-rules/L"),
+            RULE,
+        ),
+        (
+            "auto-apply accept-notice R ignored_setting",
+            r#"POST /accepted-notices {"code":"ignored_setting","run_id":"R"}"#,
+            Get("POST /accepted-notices"),
+            NOTICES,
+        ),
+        (
+            "auto-apply notices -w W",
+            "GET /accepted-notices?workspace_id=W",
+            Get("GET /accepted-notices"),
+            NOTICES,
+        ),
+        ("auto-apply revoke-notice L", "DELETE /accepted-notices/L", Nothing, "Revoked the accepted notice."),
         ("auto-apply delete dev", "DELETE /auto-apply-rules/L", Nothing, "Deleted the auto-apply rule."),
     ]
 }

@@ -11,8 +11,14 @@ import { countMatches } from "./SelectorSummary";
 
 type Selector = Schema<"Selector">;
 
+interface Props {
+  selector?: Selector;
+  /** Matches as an approval rule does, which also covers guessed environments and unconfirmed names. */
+  restricts?: boolean;
+}
+
 /** The fields of a selector inside a `Form`, with the workspaces that it matches. Read them with `readSelector`. */
-export function SelectorFields({ selector }: { selector?: Selector }): ReactNode {
+export function SelectorFields({ selector, restricts }: Props): ReactNode {
   const wasAll = selector !== undefined && describeSelector(selector) === "all workspaces";
   const [isAll, setAll] = useState(wasAll);
   const [typed, setTyped] = useState(selector);
@@ -47,7 +53,7 @@ export function SelectorFields({ selector }: { selector?: Selector }): ReactNode
           <TextField
             name="environments"
             label="Environments"
-            hint="Separate them with commas. A guessed environment never matches."
+            hint={`Separate them with commas. A guessed environment ${restricts ? "also" : "never"} matches.`}
             defaultValue={initial?.environments?.join(", ")}
             mono
           />
@@ -64,16 +70,16 @@ export function SelectorFields({ selector }: { selector?: Selector }): ReactNode
         </div>
       </div>
       <div className="stack" role="status">
-        {typed && <Matches selector={typed} />}
+        {typed && <Matches selector={typed} restricts={restricts} />}
       </div>
     </div>
   );
 }
 
-function Matches({ selector }: { selector: Selector }): ReactNode {
+function Matches({ selector, restricts }: Props & { selector: Selector }): ReactNode {
   const settled = useSettled(selector);
-  const { data, error } = useLoad(["selector-preview", settled], (api, signal) =>
-    api.post("/api/v1/selectors/preview", { body: { selector: settled }, signal }),
+  const { data, error } = useLoad(["selector-preview", settled, restricts], (api, signal) =>
+    api.post("/api/v1/selectors/preview", { body: { selector: settled, restricts }, signal }),
   );
   if (error) return <p className="muted small">Cannot count the workspaces. {error.message}</p>;
   if (!data) return <p className="muted small">Counting workspaces…</p>;

@@ -95,6 +95,7 @@ const RESOURCES: Record<string, [noun: string, verbs: Record<string, string>]> =
   jwt_secret: ["Access token secret", { create: "created", rotate: "rotated" }],
   membership: ["Role", { grant: "granted", revoke: "revoked" }],
   module: ["Module", { ...CHANGES, publish: "version published" }],
+  notice: ["Notice", { accept: "accepted", revoke: "acceptance revoked" }],
   policy: ["Policy", { ...TESTED, restore: "restored" }],
   pull_request: ["Pull request", { unlock: "unlocked" }],
   rekey: ["Re-encryption", { begin: "started", end: "ended" }],

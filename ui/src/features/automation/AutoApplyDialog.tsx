@@ -4,7 +4,7 @@ import type { Schema } from "@/api/types";
 import { ErrorNotice } from "@/components/Await";
 import { Button } from "@/components/Button";
 import { FormDialog } from "@/components/Dialog";
-import { SelectField, TextField } from "@/components/Fields";
+import { SelectField, TextArea, TextField } from "@/components/Fields";
 import { FormValues } from "@/components/formValues";
 import { SelectorFields } from "@/features/access/SelectorFields";
 import { readSelector } from "@/features/access/selectors";
@@ -15,6 +15,7 @@ const read = (values: FormValues) => ({
   name: values.text("name"),
   selector: readSelector(values),
   max_risk: values.text<Schema<"RiskClass">>("max_risk"),
+  allow: values.lines("allow"),
   max_changes: values.number("max_changes") ?? null,
   max_cost_increase: values.number("max_cost_increase") ?? null,
   currency: values.text("currency").toUpperCase(),
@@ -66,6 +67,13 @@ export function AutoApplyDialog({
           hint="Wider access is recognized only for known resource types. Cover others with a policy or an approval rule."
           defaultValue={rule?.max_risk ?? "additive"}
           options={Object.entries(MAX_RISKS)}
+        />
+        <TextArea
+          name="allow"
+          label="Allowed types and attributes"
+          hint="One per line, such as aws_sqs_* or aws_ecs_service:task_definition. Without entries, any type is allowed. Commands, cautions and unknown providers need an entry that names them."
+          defaultValue={rule?.allow.join("\n")}
+          mono
         />
         <TextField
           name="max_changes"

@@ -7,6 +7,7 @@ import { Dialog, DialogButton, FormDialog } from "@/components/Dialog";
 import { Page } from "@/components/Page";
 import { PagedTable } from "@/components/Table";
 import { SelectorSummary } from "@/features/access/SelectorSummary";
+import { AcceptedNotices } from "./AcceptedNotices";
 import { AutoApplyDialog } from "./AutoApplyDialog";
 import { DryRun } from "./DryRun";
 import { describeLimits, MAX_RISKS, settingsOf } from "./sentences";
@@ -46,12 +47,16 @@ export default function AutoApplyPage(): ReactNode {
               <>
                 <div>{MAX_RISKS[rule.max_risk]}</div>
                 <div className="muted small">{describeLimits(settingsOf(rule))}</div>
+                {rule.allow.length > 0 && (
+                  <div className="muted small prose">Allows {rule.allow.join(", ")}</div>
+                )}
               </>
             ),
           },
           canEdit && { header: "", cell: (rule) => <Actions rule={rule} /> },
         ]}
       />
+      <AcceptedNotices />
     </Page>
   );
 }

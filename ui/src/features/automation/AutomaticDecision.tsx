@@ -2,6 +2,7 @@ import type { ReactNode } from "react";
 import type { Schema } from "@/api/types";
 import { Notice } from "@/components/Status";
 import { sentence } from "@/text/format";
+import { AcceptNotices } from "./AcceptedNotices";
 
 const KINDS: Record<Schema<"AutomaticKind">, string> = {
   auto_apply: "auto-apply",
@@ -20,7 +21,10 @@ export function AutomaticDecision({ run }: { run: Schema<"RunDetail"> }): ReactN
   }
   if (!refusal || run.approved_at) return null;
   return (
-    <Notice title={`The rule “${refusal.rule}” did not approve this plan`}>
+    <Notice
+      title={`The rule “${refusal.rule}” did not approve this plan`}
+      actions={run.caveat_codes.length > 0 && <AcceptNotices run={run} />}
+    >
       {refusal.reasons.map((reason) => (
         <p key={reason}>{sentence(reason)}</p>
       ))}

@@ -16,8 +16,8 @@ export const MAX_RISKS: Record<Schema<"RiskClass">, string> = {
 };
 
 export function settingsOf(rule: Schema<"AutoApplyRule">): Settings {
-  const { name, selector, max_risk, max_changes, max_cost_increase, currency } = rule;
-  return { name, selector, max_risk, max_changes, max_cost_increase, currency };
+  const { name, selector, max_risk, max_changes, max_cost_increase, currency, allow } = rule;
+  return { name, selector, max_risk, max_changes, max_cost_increase, currency, allow };
 }
 
 export function describeLimits({ max_changes, max_cost_increase, currency }: Settings): string {
@@ -26,6 +26,24 @@ export function describeLimits({ max_changes, max_cost_increase, currency }: Set
     typeof max_cost_increase === "number" && `${number(max_cost_increase)} ${currency} more per month`,
   ].filter(Boolean);
   return limits.length > 0 ? `At most ${limits.join(" and ")}` : "No limit on changes or cost";
+}
+
+/** The warnings that stop automatic approvals and that the server accepts, by code. */
+export function acceptableNotices(
+  { notices, caveat_codes }: Pick<Schema<"RunDetail">, "notices" | "caveat_codes">,
+  accepted: Pick<Schema<"AcceptedNotice">, "code" | "summary">[],
+): { code: string; summaries: string[] }[] {
+  // All failed check blocks have the same summary.
+  const codes = caveat_codes.filter((code) => code !== "check_failed");
+  return codes.flatMap((code) => {
+    const found = notices.filter((notice) => notice.code === code);
+    const summaries = [...new Set(found.map(({ summary }) => summary))].filter(
+      (summary) => !accepted.some((one) => one.code === code && one.summary === summary),
+    );
+    return summaries.length > 0 && found.every(({ severity }) => severity === "warning")
+      ? [{ code, summaries }]
+      : [];
+  });
 }
 
 export function describeDryRun(runs: Pick<Schema<"AutoApplyVerdict">, "outcome">[]): string {

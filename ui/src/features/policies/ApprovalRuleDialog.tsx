@@ -1,6 +1,6 @@
 import { type ReactNode, useId, useState } from "react";
 import { invalidField } from "@/api/errors";
-import { useAll, useApi, useRead } from "@/api/queries";
+import { useAll, useApi } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useUnit } from "@/app/user";
 import { ErrorNotice } from "@/components/Await";
@@ -8,8 +8,10 @@ import { FormDialog } from "@/components/Dialog";
 import { Checkbox, Field, type FieldProps, SelectField, TextField } from "@/components/Fields";
 import formStyles from "@/components/Form.module.css";
 import type { FormValues } from "@/components/formValues";
+import { SelectorFields } from "@/features/access/SelectorFields";
 import { WorkspacePicker } from "@/features/workspaces/WorkspacePicker";
 import { words } from "@/text/format";
+import { readLimits, selectorOf } from "./limits";
 import styles from "./Policies.module.css";
 
 export const DAYS: Schema<"Weekday">[] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
@@ -37,7 +39,10 @@ export function ApprovalRuleDialog({ rule, onClose }: Props): ReactNode {
   const unit = useUnit();
   const listId = useId();
   const [hasWindow, setHasWindow] = useState(Boolean(rule?.window));
-  const facets = useRead("/api/v1/workspaces/facets", {});
+  const [hasWorkspace, setHasWorkspace] = useState(Boolean(rule?.workspace_id));
+  const selector = rule && selectorOf(rule);
+  // A rule with both kinds of limit shows both, so that saving cannot drop one.
+  const hasSelector = !hasWorkspace || Boolean(rule?.workspace_id && selector);
   const users = useAll("/api/v1/users", { query: { business_unit_id: unit.id } });
   const grants = useAll("/api/v1/grants", {});
   const isGranted = (id: string) =>
@@ -64,7 +69,7 @@ export function ApprovalRuleDialog({ rule, onClose }: Props): ReactNode {
     const body = {
       name: values.text("name"),
       risk_min: values.text<Schema<"RiskClass">>("risk_min"),
-      environment: values.optional("environment") ?? null,
+      ...(hasSelector ? readLimits(values) : { environment: null, selector: null }),
       workspace_id: values.optional("workspace_id") ?? null,
       approvers_min: values.number("approvers_min"),
       not_author: values.flag("not_author"),
@@ -103,19 +108,16 @@ export function ApprovalRuleDialog({ rule, onClose }: Props): ReactNode {
         defaultValue={rule?.risk_min ?? "tag_only"}
         options={Object.entries(RISKS).map(([risk, text]) => [risk, words(text.replace(/,$/, ""))])}
       />
-      <div className={styles.pair}>
-        <TextField
-          name="environment"
-          label="Environment"
-          list={`${listId}-environments`}
-          defaultValue={rule?.environment ?? undefined}
-        />
-        <WorkspacePicker name="workspace_id" label="Workspace" defaultValue={rule?.workspace_id} />
-      </div>
-      <Suggestions
-        id={`${listId}-environments`}
-        values={facets.data?.environments.map(({ value }) => value)}
+      <Checkbox
+        name="has_workspace"
+        label="Only one workspace, even if it is renamed"
+        checked={hasWorkspace}
+        onChange={(event) => setHasWorkspace(event.target.checked)}
       />
+      {hasWorkspace && (
+        <WorkspacePicker name="workspace_id" label="Workspace" defaultValue={rule?.workspace_id} required />
+      )}
+      {hasSelector && <SelectorFields selector={selector ?? { names: ["*"] }} restricts />}
       <TextField
         name="approvers_min"
         label="Approvals needed"

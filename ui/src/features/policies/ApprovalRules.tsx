@@ -7,10 +7,12 @@ import { DialogButton, FormDialog } from "@/components/Dialog";
 import { Section } from "@/components/Page";
 import { Notice } from "@/components/Status";
 import { PagedTable } from "@/components/Table";
+import { describeSelector } from "@/features/access/selectors";
 import { UserName } from "@/features/users/UserName";
 import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
 import { count, words } from "@/text/format";
 import { ApprovalRuleDialog, DAYS, RISKS } from "./ApprovalRuleDialog";
+import { selectorOf } from "./limits";
 
 export function ApprovalRules(): ReactNode {
   const canEdit = useUnit().can("administer_gates");
@@ -76,18 +78,19 @@ function Buttons({ rule }: { rule: Schema<"ApprovalRule"> }): ReactNode {
 }
 
 function Sentences({ rule }: { rule: Schema<"ApprovalRule"> }): ReactNode {
-  const { workspace_id, environment, risk_min, approvers_min = 1, teams, users, not_author, window } = rule;
+  const { workspace_id, risk_min, approvers_min = 1, teams, users, not_author, window } = rule;
   const approvers = [
     ...teams.map((team) => ({ key: team, node: `members of team ${team}` })),
     ...users.map((id) => ({ key: id, node: <UserName id={id} /> })),
   ];
+  const selector = selectorOf(rule);
   const days = DAYS.filter((day) => window?.days.includes(day)).map(words);
   return (
     <div className="stack tight">
       <strong className="prose">{rule.name}</strong>
       <p>
         In {workspace_id ? <WorkspaceLink id={workspace_id} /> : "every workspace"}
-        {environment && ` of the ${environment} environment`}, {RISKS[risk_min]} needs{" "}
+        {selector && ` with ${describeSelector(selector)}`}, {RISKS[risk_min]} needs{" "}
         {count(approvers_min, "approval")}.
       </p>
       <p className="muted">

@@ -4,22 +4,25 @@ mod votes;
 
 use std::collections::HashMap;
 
+use tokio_postgres::types::Json;
+
 pub(super) use self::votes::{
-    Member, authors, ballots, end_savepoint, members, pull_requests_with_votes, savepoint, vote, workspaces,
+    Member, authors, ballots, end_savepoint, members, pull_requests_with_votes, savepoint, vote,
 };
-use super::view::NOBODY;
+use super::view::{NOBODY, Settings};
 use super::{ApprovalRule, ApprovalRuleView, Moment, NewApprovalRule, Weekday, Window};
 use crate::formats::ids::{ApprovalRuleId, BusinessUnitId, TeamId, UserId};
 use crate::formats::plans::RiskClass;
 use crate::platform::db::{DbError, Param, Query, Row};
 use crate::platform::page::PageRequest;
+use crate::platform::selectors::{self, Candidate, Selector, Subject};
 use crate::targets::workspaces::Workspace;
 
 macro_rules! columns {
     () => {
-        "id, business_unit_id, name, workspace_id, environment, risk_min, approvers_min, not_author, approvers, window_days,
-         to_char(window_from, 'HH24:MI') AS window_from, to_char(window_to, 'HH24:MI') AS window_to, window_zone,
-         created_by, created_at, version,
+        "id, business_unit_id, name, workspace_id, environment, selector, risk_min, approvers_min, not_author, approvers,
+         window_days, to_char(window_from, 'HH24:MI') AS window_from, to_char(window_to, 'HH24:MI') AS window_to,
+         window_zone, created_by, created_at, version,
          ARRAY(SELECT t.name FROM approval_rule_teams l JOIN teams t ON t.id = l.team_id
                WHERE l.rule_id = approval_rules.id ORDER BY 1) AS teams,
          ARRAY(SELECT DISTINCT m.user_id FROM team_members m
@@ -29,38 +32,25 @@ macro_rules! columns {
     };
 }
 
-/// What `with_unit` reads.
-macro_rules! columns_with_environments {
-    () => {
-        concat!(
-            columns!(),
-            ", ARRAY(SELECT DISTINCT w.environment FROM workspaces w
-                     WHERE approval_rules.environment IS NOT NULL AND w.business_unit_id = approval_rules.business_unit_id
-                       AND w.id = coalesce(approval_rules.workspace_id, w.id) ORDER BY 1) AS environments"
-        )
-    };
-}
-
+/// Adds the one fact that selectors need and `Workspace` lacks. The filter only saves rows; `covering` decides.
 macro_rules! from_rules_of_workspace {
     () => {
-        " FROM approval_rules
-          WHERE business_unit_id = $1 AND (workspace_id IS NULL OR workspace_id = $2)
-            AND (environment IS NULL OR environment = $3)
-          ORDER BY name"
+        ", (SELECT w.selector_name FROM workspaces w WHERE w.id = $2) AS selector_name
+         FROM approval_rules WHERE business_unit_id = $1 AND (workspace_id IS NULL OR workspace_id = $2) ORDER BY name"
     };
 }
 
 const INSERT: &str = "
     INSERT INTO approval_rules (id, business_unit_id, name, workspace_id, environment, risk_min, approvers_min,
-        not_author, approvers, window_days, window_from, window_to, window_zone, created_by)
-    VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11::text::time, $12::text::time, $13, $14)";
+        not_author, approvers, window_days, window_from, window_to, window_zone, selector, created_by)
+    VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11::text::time, $12::text::time, $13, $14, $15)";
 
 pub(super) async fn insert(
     query: &impl Query,
     id: ApprovalRuleId,
     unit: BusinessUnitId,
     by: Option<UserId>,
-    rule: &NewApprovalRule,
+    rule: &Settings,
     teams: &[TeamId],
 ) -> Result<(), DbError> {
     write(query, INSERT, (id, unit), rule, teams, Some(by)).await
@@ -70,14 +60,14 @@ const UPDATE: &str = "
     WITH unlinked AS (DELETE FROM approval_rule_teams WHERE rule_id = $1)
     UPDATE approval_rules SET name = $3, workspace_id = $4, environment = $5, risk_min = $6, approvers_min = $7,
         not_author = $8, approvers = $9, window_days = $10, window_from = $11::text::time, window_to = $12::text::time,
-        window_zone = $13, version = version + 1
+        window_zone = $13, selector = $14, version = version + 1
     WHERE id = $1 AND business_unit_id = $2";
 
 pub(super) async fn update(
     query: &impl Query,
     id: ApprovalRuleId,
     unit: BusinessUnitId,
-    rule: &NewApprovalRule,
+    rule: &Settings,
     teams: &[TeamId],
 ) -> Result<(), DbError> {
     write(query, UPDATE, (id, unit), rule, teams, None).await
@@ -91,7 +81,7 @@ async fn write(
     query: &impl Query,
     statement: &'static str,
     (id, unit): (ApprovalRuleId, BusinessUnitId),
-    rule: &NewApprovalRule,
+    Settings { rule, selector }: &Settings,
     teams: &[TeamId],
     creator: Option<Option<UserId>>,
 ) -> Result<(), DbError> {
@@ -102,6 +92,7 @@ async fn write(
     let mut approvers = rule.approvers.clone();
     // See the comment on `approval_rule_teams` in its migration.
     approvers.extend((!teams.is_empty()).then_some(NOBODY));
+    let selector = selector.as_ref().map(|selector| serde_json::json!(selector));
     let mut params: Vec<&dyn Param> = vec![
         &id,
         &unit,
@@ -116,6 +107,7 @@ async fn write(
         &from,
         &to,
         &zone,
+        &selector,
     ];
     if let Some(creator) = &creator {
         params.push(creator);
@@ -142,7 +134,7 @@ pub(super) async fn count(query: &impl Query, unit: BusinessUnitId) -> Result<i6
 
 const FIND: &str = concat!(
     "SELECT ",
-    columns_with_environments!(),
+    columns!(),
     " FROM approval_rules WHERE id = $1 AND ($2::uuid IS NULL OR business_unit_id = $2)"
 );
 
@@ -156,7 +148,7 @@ pub(super) async fn find(
 
 const LIST: &str = concat!(
     "SELECT ",
-    columns_with_environments!(),
+    columns!(),
     " FROM approval_rules
       WHERE ($1::uuid IS NULL OR business_unit_id = $1) AND ($2::uuid IS NULL OR id < $2)
         AND ($3::uuid[] IS NULL OR workspace_id IS NULL OR workspace_id = ANY ($3))
@@ -197,8 +189,7 @@ pub(super) async fn of_workspace(
     query: &impl Query,
     workspace: &Workspace,
 ) -> Result<Vec<(ApprovalRuleView, Moment)>, DbError> {
-    let params: [&dyn Param; 3] = [&workspace.business_unit_id, &workspace.id, &workspace.environment];
-    query.query(OF_WORKSPACE, &params).await?.iter().map(with_moment).collect()
+    covering(query, OF_WORKSPACE, workspace).await?.iter().map(with_moment).collect()
 }
 
 const OF_UNITS: &str = concat!(
@@ -226,21 +217,45 @@ fn with_moment(row: &Row) -> Result<(ApprovalRuleView, Moment), DbError> {
     Ok((view(row)?, Moment { day, minute: u16::try_from(minute).unwrap_or(0) }))
 }
 
-const THRESHOLDS: &str = concat!("SELECT name, risk_min", from_rules_of_workspace!());
+const THRESHOLDS: &str =
+    concat!("SELECT name, risk_min, workspace_id, environment, selector", from_rules_of_workspace!());
 
 /// The name and lowest risk class of each rule that covers a workspace.
 pub(super) async fn thresholds(
     query: &impl Query,
     workspace: &Workspace,
 ) -> Result<Vec<(String, RiskClass)>, DbError> {
-    let params: [&dyn Param; 3] = [&workspace.business_unit_id, &workspace.id, &workspace.environment];
-    query.query(THRESHOLDS, &params).await?.iter().map(|row| Ok((row.get("name"), risk_min(row)?))).collect()
+    let rows = covering(query, THRESHOLDS, workspace).await?;
+    rows.iter().map(|row| Ok((row.get("name"), risk_min(row)?))).collect()
+}
+
+/// The rows of a statement with `from_rules_of_workspace` whose rules cover the workspace.
+async fn covering(
+    query: &impl Query,
+    statement: &'static str,
+    workspace: &Workspace,
+) -> Result<Vec<Row>, DbError> {
+    let Workspace { id, business_unit_id, name, environment, tags, .. } = workspace;
+    let rows = query.query(statement, &[business_unit_id, id]).await?;
+    let selector_name = rows.first().and_then(|row| row.get::<_, Option<String>>("selector_name"));
+    let subject = Subject {
+        name: selector_name.unwrap_or_else(|| name.clone()),
+        environment: environment.clone(),
+        tags: tags.clone(),
+        ..Subject::default()
+    };
+    let candidate = Candidate { id: *id, business_unit_id: *business_unit_id, name: name.clone(), subject };
+    let mut found = Vec::new();
+    for row in rows {
+        if selectors::store::restriction(&row)?.covers(&candidate) {
+            found.push(row);
+        }
+    }
+    Ok(found)
 }
 
 fn with_unit(row: &Row) -> Result<(BusinessUnitId, ApprovalRuleView), DbError> {
-    let mut found = view(row)?;
-    found.mismatch = found.find_mismatch(&row.get::<_, Vec<String>>("environments"));
-    Ok((row.get("business_unit_id"), found))
+    Ok((row.get("business_unit_id"), view(row)?))
 }
 
 fn risk_min(row: &Row) -> Result<RiskClass, DbError> {
@@ -272,6 +287,7 @@ fn view(row: &Row) -> Result<ApprovalRuleView, DbError> {
         created_by: row.get("created_by"),
         created_at: row.get("created_at"),
     };
-    let view = ApprovalRuleView::new(rule, row.get("teams"), &users("members"), row.get("version"));
+    let selector = row.try_get::<_, Option<Json<Selector>>>("selector")?.map(|Json(selector)| selector);
+    let view = ApprovalRuleView::new(rule, selector, row.get("teams"), &users("members"), row.get("version"));
     Ok(ApprovalRuleView { workspace_name: row.get("workspace_name"), ..view })
 }

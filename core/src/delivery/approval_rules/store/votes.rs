@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::delivery::approval_rules::Vote;
 use crate::formats::digest::Sha256Digest;
-use crate::formats::ids::{BusinessUnitId, PullRequestId, RunId, UserId, WorkspaceId};
+use crate::formats::ids::{BusinessUnitId, PullRequestId, RunId, UserId};
 use crate::platform::access::Role;
 use crate::platform::db::{DbError, Query, Row, Tx};
 use crate::platform::grants::service::Operation;
@@ -93,25 +93,6 @@ fn approves_by_role(row: &Row) -> bool {
     let role = row.get::<_, Option<&str>>("role").and_then(Role::parse);
     let least = Operation::Approve.permission().least_role();
     row.get("is_superadmin") || role.zip(least).is_some_and(|(role, least)| role >= least)
-}
-
-const WORKSPACES: &str = "
-    SELECT id FROM workspaces
-    WHERE business_unit_id = $1 AND ($2::uuid IS NULL OR id = $2) AND ($3::text IS NULL OR environment = $3)";
-
-/// The workspaces that a rule with these limits covers.
-pub(crate) async fn workspaces(
-    query: &impl Query,
-    unit: BusinessUnitId,
-    workspace: Option<WorkspaceId>,
-    environment: Option<&str>,
-) -> Result<Vec<WorkspaceId>, DbError> {
-    Ok(query
-        .query(WORKSPACES, &[&unit, &workspace, &environment])
-        .await?
-        .iter()
-        .map(|row| row.get(0))
-        .collect())
 }
 
 // The subquery hides the array's length, so that one cached plan serves any number of runs.

@@ -1,0 +1,81 @@
+//! The `plumb auto-apply` commands for notices that do not stop automatic approvals.
+
+use clap::Subcommand;
+use serde::Deserialize;
+use serde_json::json;
+use uuid::Uuid;
+
+use super::workspaces;
+use crate::api::{Document, routes};
+use crate::app::App;
+use crate::args::PageArgs;
+use crate::outcome::Outcome;
+use crate::output::Table;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum NoticeCommand {
+    /// Accept a run's warnings for its workspace, so that they no longer stop automatic approvals (admin only).
+    #[command(
+        after_help = "A warning with the same code and another summary still needs a user. Runs that already await
+approval keep waiting.
+
+Example:
+  plumb auto-apply accept-notice 3f9a1c2e ignored_setting"
+    )]
+    AcceptNotice {
+        /// ID of a run that has the warnings.
+        run: Uuid,
+        /// Notice code, such as `ignored_setting`. A rule's refusal shows it in parentheses, with spaces for underscores.
+        code: String,
+    },
+    /// List accepted notices.
+    Notices {
+        /// List only those of this workspace (name or ID).
+        #[arg(long, short)]
+        workspace: Option<String>,
+        #[command(flatten)]
+        page: PageArgs,
+    },
+    /// Revoke an accepted notice (admin only). Runs that are already approved continue.
+    RevokeNotice {
+        /// ID of the accepted notice.
+        id: Uuid,
+    },
+}
+
+#[derive(Deserialize)]
+struct AcceptedNotice {
+    id: String,
+    workspace_id: String,
+    code: String,
+    summary: String,
+}
+
+pub(super) async fn run(app: &App, command: NoticeCommand) -> anyhow::Result<Outcome> {
+    match command {
+        NoticeCommand::AcceptNotice { run, code } => {
+            let call =
+                app.client.call(routes::ACCEPT_NOTICES, []).body(json!({ "run_id": run, "code": code }));
+            let outcome = print(app, &call.send().await?).await?;
+            app.screen.note("Accepted for future plans. Runs that already await approval keep waiting.");
+            Ok(outcome)
+        }
+        NoticeCommand::Notices { workspace, page } => {
+            let id = workspaces::find_optional_id(app, workspace.as_deref()).await?;
+            let call = app.client.call(routes::LIST_ACCEPTED_NOTICES, []).query("workspace_id", id);
+            print(app, &call.page(&page).send().await?).await
+        }
+        NoticeCommand::RevokeNotice { id } => {
+            app.client.call(routes::REVOKE_ACCEPTED_NOTICE, [&id.to_string()]).send().await?;
+            app.say("Revoked the accepted notice.")
+        }
+    }
+}
+
+async fn print(app: &App, notices: &Document) -> anyhow::Result<Outcome> {
+    app.look_up(notices, &["workspace_id"]).await;
+    let table = Table::new(&["ID", "WORKSPACE", "CODE", "SUMMARY"]);
+    app.table(notices, table, "No accepted notices.", |notice: AcceptedNotice| {
+        [notice.id, notice.workspace_id, notice.code, notice.summary]
+    })
+}

@@ -1,0 +1,58 @@
+//! The options that limit an approval rule to some workspaces.
+
+use serde_json::{Value, json};
+
+use super::server::{FakeServer, Plumb, Reply};
+
+const RULE: &str = "0190f3c2-0000-7000-8000-000000000092";
+const WORKSPACE: &str = "0190f3c2-0000-7000-8000-0000000000b1";
+
+fn rule(selector: &Value) -> Value {
+    json!({ "id": RULE, "name": "two", "risk_min": "destroy", "approvers_min": 2, "not_author": false, "selector": selector })
+}
+
+#[tokio::test]
+async fn each_option_of_an_update_replaces_only_its_own_limit() {
+    let (server, path) = (FakeServer::start().await, format!("/approval-rules/{RULE}"));
+    let stored = rule(&json!({ "names": ["web-*"], "tags": { "tier": "1" } }));
+    server.on("GET", &path, [Reply::json(&stored).header("etag", "\"1\"")]);
+    server.on("PATCH", &path, [Reply::json(&stored)]);
+    let plumb = Plumb::signed_in(&server).await;
+    for (options, expected) in [
+        ("--environment prod", json!({ "environment": "prod" })),
+        ("--tag Team=db", json!({ "selector": { "names": ["web-*"], "tags": { "team": "db" } } })),
+        ("-w db-* --any-tag", json!({ "workspace_id": null, "selector": { "names": ["db-*"] } })),
+        (
+            format!("-w {WORKSPACE} --any-tag").as_str(),
+            json!({ "workspace_id": WORKSPACE, "selector": null }),
+        ),
+        (
+            "--any-workspace --environment qa --environment prod",
+            json!({ "workspace_id": null, "environment": null,
+                "selector": { "environments": ["qa", "prod"], "tags": { "tier": "1" } } }),
+        ),
+    ] {
+        let words = Vec::from_iter(["approval-rule", "update", RULE].into_iter().chain(options.split(' ')));
+        let ran = plumb.run(&words).await;
+
+        assert_eq!(ran.code, 0, "{ran:?}");
+        assert_eq!(server.asked("PATCH", &path).pop().unwrap().body, expected, "{options}");
+    }
+    let with_id = plumb.run(&["approval-rule", "update", RULE, "-w", "web", "-w", WORKSPACE]).await;
+    assert_eq!(with_id.code, 2, "{with_id:?}");
+}
+
+#[tokio::test]
+async fn a_rule_is_not_kept_if_an_older_server_ignored_its_selector() {
+    let (server, path) = (FakeServer::start().await, format!("/approval-rules/{RULE}"));
+    server.on("POST", "/approval-rules", [Reply::status(201, &rule(&Value::Null))]);
+    server.on("DELETE", &path, [Reply::empty(204)]);
+    let plumb = Plumb::signed_in(&server).await;
+
+    let plain = plumb.run(&["approval-rule", "create", "two", "--environment", "prod"]).await;
+    let tagged = plumb.run(&["approval-rule", "create", "two", "--tag", "tier=1"]).await;
+
+    assert_eq!(plain.code, 0, "{plain:?}");
+    assert!(tagged.code == 1 && tagged.stderr.contains("upgrade the server"), "{tagged:?}");
+    assert_eq!(server.asked("DELETE", &path).len(), 1);
+}
