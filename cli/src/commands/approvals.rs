@@ -4,7 +4,7 @@ use clap::Args;
 use serde_json::json;
 use uuid::Uuid;
 
-use super::runs::{Follow, Logs, NAMED_FIELDS, Review, finish, plans, standing};
+use super::runs::{Follow, Logs, NAMED_FIELDS, Review, effects, finish, plans, standing, subject};
 use crate::api::routes;
 use crate::api::views::{Run, WorkspaceGit};
 use crate::app::App;
@@ -63,7 +63,8 @@ pub async fn approve(app: &App, args: &ApproveArgs) -> anyhow::Result<Outcome> {
         "run {short} is {}, not awaiting approval; see plumb run show {short}",
         run.status
     );
-    let mut plan = plans::plan(app, &run).await?;
+    let changes = plans::listed(app, &run, plans::Depth::Values).await?;
+    let mut plan = format!("{}\n\n{}", subject(&document)?, effects::above(app, &run, changes).await?);
     if let Some(review) = document.read::<Review>()?.text(&app.screen) {
         plan = format!("{plan}\n\n{review}");
     }

@@ -2,6 +2,7 @@
 
 mod automatic;
 mod comments;
+pub(super) mod effects;
 mod failed_gate;
 mod follow;
 mod gates;
@@ -32,7 +33,7 @@ pub use follow::{Follow, Logs, finish};
 pub(super) use follow::{outcome_of, until_settled};
 pub(super) use notices::Review;
 pub(super) use trigger::{follow_started, started};
-pub(super) use view::{ListedRun, NAMED_FIELDS, ending, warn};
+pub(super) use view::{ListedRun, NAMED_FIELDS, ending, subject, warn};
 
 const FOLLOWS: &str =
     "Streams the run's logs until it finishes. Ctrl-C stops the output but does not cancel the run.
@@ -281,7 +282,7 @@ async fn show(app: &App, id: &str, plan: bool) -> anyhow::Result<Outcome> {
     if run.plan_summary.is_some() {
         app.screen.print("")?;
         let text = if plan { plans::plan_text(app, &run).await? } else { plans::plan(app, &run).await? };
-        app.screen.print(&text)?;
+        app.screen.print(&effects::above(app, &run, text).await?)?;
     }
     progress::print(app, &run).await?;
     if let Some(review) = document.read::<Review>()?.text(&app.screen) {

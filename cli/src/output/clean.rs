@@ -18,6 +18,11 @@ pub(crate) fn plain(text: &str) -> String {
     filter(text, false)
 }
 
+/// Replaces control characters with spaces, so that the text adds neither lines nor colours.
+pub(crate) fn one_line(text: &str) -> String {
+    text.replace(char::is_control, " ")
+}
+
 pub(super) fn filter(text: &str, keeps_color: bool) -> String {
     let mut out = String::with_capacity(text.len());
     let mut is_colored = false;

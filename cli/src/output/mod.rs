@@ -11,7 +11,7 @@ mod time;
 pub(crate) use ask::read_token_line;
 pub use ask::{confirm, read_secret_line};
 pub use clean::clean;
-pub(crate) use clean::plain;
+pub(crate) use clean::{one_line, plain};
 pub use progress::Progress;
 pub use screen::{Screen, Tone};
 pub use table::{Table, facts};

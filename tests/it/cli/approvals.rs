@@ -15,7 +15,7 @@ async fn approve_shows_the_plan_and_sends_the_digest_that_it_showed() {
     let ran = plumb.run(&["approve", RUN, "--yes", "--comment", "as discussed"]).await;
 
     assert_eq!(ran.code, 0, "{ran:?}");
-    assert!(ran.stdout.starts_with("Plan: 2 to add"), "{ran:?}");
+    assert!(ran.stdout.contains("\n\nPlan: 2 to add"), "{ran:?}");
     assert!(ran.stdout.contains("Applied."), "{ran:?}");
     let asked = server.asked("POST", &path);
     assert_eq!(asked[0].body, json!({ "digest": "ab".repeat(32), "comment": "as discussed" }));

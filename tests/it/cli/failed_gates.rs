@@ -79,3 +79,23 @@ async fn each_gate_suggests_only_what_applies_to_it() {
         assert!(!ran.stdout.contains(unexpected) && !ran.stdout.contains("checkov:skip"), "{ran:?}");
     }
 }
+
+#[tokio::test]
+async fn the_failed_gate_is_the_first_that_was_enforced_and_not_overridden() {
+    let failed = |gate, mode| json!({ "gate": gate, "mode": mode, "verdict": "violated", "findings": [finding("a.b")] });
+    let reports = json!({ "items": [failed("budget", "enforce"), failed("scan", "warn"), failed("policy", "enforce")] });
+    for (break_glass, expected) in
+        [(Value::Null, "the policy gate failed"), (json!({ "reason": "outage" }), "failed: any wording")]
+    {
+        let server = server_with("apply", &[]).await;
+        let mut ended = run("apply", "failed");
+        (ended["status_reason"], ended["error"]) = (json!("gate_closed"), json!("any wording"));
+        ended["break_glass"] = break_glass;
+        server.on("GET", &format!("/runs/{RUN}"), [Reply::json(&ended)]);
+        server.on("GET", &format!("/runs/{RUN}/findings"), [Reply::json(&reports)]);
+
+        let ran = Plumb::signed_in(&server).await.run(&["run", "apply", WORKSPACE]).await;
+
+        assert!(ran.stdout.contains(expected), "{ran:?}");
+    }
+}

@@ -4,13 +4,14 @@
 
 use plumbline_core::delivery::gates::{Finding, GateKind, baseline_key, is_blocking};
 use plumbline_core::formats::text::is_line;
+use serde_json::Value;
 
 use super::gates::GateReport;
 use crate::api::views::Run;
-use crate::api::{Page, routes};
+use crate::api::{Document, Page, routes};
 use crate::app::App;
 use crate::commands::backends::quoted;
-use crate::output::clean;
+use crate::output::{clean, one_line};
 
 const FINDINGS_SHOWN_MAX: usize = 5;
 /// Longest rule or address that a waiver accepts.
@@ -18,21 +19,26 @@ const PATTERN_CHARS_MAX: usize = 300;
 
 /// `None` unless the run failed because of a gate's result. Also `None` if the findings cannot be read, which must not
 /// hide the run's own error.
-pub(super) async fn fetch(app: &App, run: &Run) -> Option<String> {
-    if run.status_reason.as_deref() != Some("gate_closed") {
-        return None;
-    }
+pub(super) async fn fetch(app: &App, document: &Document) -> Option<String> {
+    let run = stopped_at_gate(document)?;
     let found = app.client.call(routes::LIST_FINDINGS, [&run.id]).send().await.ok()?;
-    explain(run, &found.read::<Page<GateReport>>().ok()?.items)
+    explain(document, &found.read::<Page<GateReport>>().ok()?.items)
+}
+
+fn stopped_at_gate(document: &Document) -> Option<Run> {
+    document.read::<Run>().ok().filter(|run| run.status_reason.as_deref() == Some("gate_closed"))
 }
 
 /// `None` unless one of the reports made the run fail.
-pub(super) fn explain(run: &Run, reports: &[GateReport]) -> Option<String> {
-    // Only the error names the gate: another one may have failed too, and been overridden with break-glass.
-    let error = run.error.as_deref()?;
-    let is_cause = |report: &&GateReport| error.starts_with(&format!("the {} gate failed", report.gate));
-    let report = reports.iter().filter(|report| report.has_failed()).find(is_cause)?;
-    let gate = GateKind::parse(&report.gate)?;
+pub(super) fn explain(document: &Document, reports: &[GateReport]) -> Option<String> {
+    let run = &stopped_at_gate(document)?;
+    // The first enforced gate that fails ends a run. Break-glass overrides every gate but the scan.
+    let is_overridden = !document.read::<Value>().ok()?["break_glass"].is_null();
+    let mut gates = GateKind::ALL.into_iter().filter(|gate| !is_overridden || *gate == GateKind::Scan);
+    let (gate, report) = gates.find_map(|gate| {
+        let report = reports.iter().find(|report| report.gate == gate.as_str())?;
+        (report.mode == "enforce" && report.has_failed()).then_some((gate, report))
+    })?;
     let blocking: Vec<&Finding> = report.findings.iter().filter(|finding| is_blocking(finding)).collect();
     let shown = &blocking[..blocking.len().min(FINDINGS_SHOWN_MAX)];
     let total = report.counts.block.max(blocking.len());
@@ -43,7 +49,10 @@ pub(super) fn explain(run: &Run, reports: &[GateReport]) -> Option<String> {
             "Find the cause in the log, fix it and start a new run:\n    plumb run logs {}",
             run.id
         ));
-        format!("the check did not complete: {}", line(report.reason.as_deref().unwrap_or("unknown cause")))
+        format!(
+            "the check did not complete: {}",
+            one_line(report.reason.as_deref().unwrap_or("unknown cause"))
+        )
     } else {
         ways.extend(remedies(gate, &run.workspace_id, shown));
         format!("{total} blocking finding{}", if total == 1 { "" } else { "s" })
@@ -67,13 +76,13 @@ pub(super) fn explain(run: &Run, reports: &[GateReport]) -> Option<String> {
 }
 
 fn describe(finding: &Finding) -> String {
-    let mut lines = vec![format!("  {}: {}", line(&finding.rule), line(&finding.message))];
+    let mut lines = vec![format!("  {}: {}", one_line(&finding.rule), one_line(&finding.message))];
     for (label, value) in [
         ("resource: ", &finding.resource),
         ("file:     ", &finding.place),
         ("guideline:", &finding.guideline),
     ] {
-        lines.extend(value.as_deref().map(|value| format!("    {label} {}", line(value))));
+        lines.extend(value.as_deref().map(|value| format!("    {label} {}", one_line(value))));
     }
     lines.join("\n")
 }
@@ -88,7 +97,8 @@ fn remedies(gate: GateKind, workspace: &str, findings: &[&Finding]) -> Vec<Strin
     }
     let mut ways = vec!["Fix the code and start a new run.".to_owned()];
     if let Some(finding) = findings.iter().find(|finding| gate == GateKind::Scan && can_skip(finding)) {
-        let (rule, resource) = (line(&finding.rule), line(finding.resource.as_deref().unwrap_or_default()));
+        let (rule, resource) =
+            (one_line(&finding.rule), one_line(finding.resource.as_deref().unwrap_or_default()));
         let is_kubernetes = rule.contains("_K8S_") && !resource.contains("kubernetes_");
         ways.push(if is_kubernetes {
             format!("Skip a check with an annotation on {resource}:\n    checkov.io/skip1: {rule}=REASON")
@@ -148,8 +158,4 @@ fn argument(text: &str, placeholder: &str) -> String {
     // A waiver would read `*` as a wildcard.
     let is_literal = !text.starts_with('-') && !text.contains('*');
     if is_printable && is_literal { quoted(text) } else { placeholder.to_owned() }
-}
-
-fn line(text: &str) -> String {
-    text.replace(char::is_control, " ")
 }

@@ -4,7 +4,6 @@ use plumbline_core::delivery::gates::Finding;
 use serde::Deserialize;
 
 use super::failed_gate;
-use crate::api::views::Run;
 use crate::api::{Page, routes};
 use crate::app::App;
 use crate::outcome::Outcome;
@@ -13,6 +12,8 @@ use crate::output::{Screen, Table};
 #[derive(Deserialize)]
 pub(super) struct GateReport {
     pub(super) gate: String,
+    #[serde(default)]
+    pub(super) mode: String,
     pub(super) verdict: String,
     pub(super) reason: Option<String>,
     #[serde(default)]
@@ -44,7 +45,7 @@ pub(super) async fn findings(app: &App, run: &str) -> anyhow::Result<Outcome> {
     let reports = found.read::<Page<GateReport>>()?.items;
     print_table(&app.screen, &reports)?;
     if reports.iter().any(GateReport::has_failed) {
-        let run: Run = app.client.call(routes::GET_RUN, [run]).send().await?.read()?;
+        let run = app.client.call(routes::GET_RUN, [run]).send().await?;
         if let Some(explanation) = failed_gate::explain(&run, &reports) {
             app.screen.note(&format!("\n{}", app.named(&explanation).await));
         }

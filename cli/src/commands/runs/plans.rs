@@ -7,17 +7,24 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use super::notices::Review;
-use super::releases;
 use super::view::summary;
+use super::{effects, releases};
 use crate::api::views::{AttributeChange, Plan, PlanChange, Run};
 use crate::api::{Page, routes};
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::outcome::Outcome;
-use crate::output::{Screen, Tone};
+use crate::output::{Screen, Tone, one_line, plain};
 
 /// Classes of risk that are named wherever a change is.
 const NAMED: [&str; 2] = ["stateful_destroy", "iam_widening"];
+
+/// How much of each change a list shows.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::commands) enum Depth {
+    Addresses,
+    Values,
+}
 
 /// Which changes.
 #[derive(Debug, Args)]
@@ -48,7 +55,8 @@ pub(super) async fn changes(app: &App, args: ChangesArgs) -> anyhow::Result<Outc
         let run: Run = app.client.call(routes::GET_RUN, [&id]).send().await?.read()?;
         (outside_change, is_helm) = (run.outside_change(), run.is_helm());
         let plan: Plan = app.client.call(routes::GET_PLAN, [&id]).send().await?.read()?;
-        app.screen.print(&format!("{}\n{}", heading(&run), risk(&plan)))?;
+        let totals = format!("{}\n{}", heading(&run), risk(&plan));
+        app.screen.print(&effects::above(app, &run, totals).await?)?;
     }
     app.show(&changes, |screen, page: Page<PlanChange>| {
         for change in page.items {
@@ -64,8 +72,13 @@ pub(super) async fn changes(app: &App, args: ChangesArgs) -> anyhow::Result<Outc
 
 /// The plan's summary and what it does to each resource, the most dangerous first.
 pub(in crate::commands) async fn plan(app: &App, run: &Run) -> anyhow::Result<String> {
+    listed(app, run, Depth::Addresses).await
+}
+
+/// [`plan`], optionally with the changed values.
+pub(in crate::commands) async fn listed(app: &App, run: &Run, depth: Depth) -> anyhow::Result<String> {
     if run.is_helm() {
-        return releases::plan(app, run).await;
+        return releases::plan(app, run, depth).await;
     }
     // A check that found drift lists the outside changes, which have no risk. Its report has the mismatches too.
     let found_drift = run.command == "drift" && !run.is_clean_drift_check();
@@ -84,6 +97,9 @@ pub(in crate::commands) async fn plan(app: &App, run: &Run) -> anyhow::Result<St
             change.kind != "output" && change.action != "read" && seen.insert(change.address.clone())
         });
         listed.len()
+    } else if depth == Depth::Values {
+        listed.retain(|change| change.action != "read" && change.kind != "drift");
+        0
     } else {
         // What is only read or has changed outside comes last, and is nothing to approve.
         listed.retain(|change| change.risk.first().is_none_or(|risk| risk != "no_op"));
@@ -95,7 +111,10 @@ pub(in crate::commands) async fn plan(app: &App, run: &Run) -> anyhow::Result<St
         1 => format!("{verdict} 1 difference below is tolerated."),
         count => format!("{verdict} {count} differences below are tolerated."),
     }];
-    lines.extend(listed.into_iter().map(|change| headline(&app.screen, change, &dangers(change))));
+    lines.extend(listed.into_iter().map(|change| match depth {
+        Depth::Addresses => headline(&app.screen, change, &dangers(change)),
+        Depth::Values => described(&app.screen, change, run.outside_change()),
+    }));
     if changes.next_cursor.is_some() {
         lines.push(format!("  and more: plumb run changes {}", app.named(&run.id).await));
     }
@@ -149,7 +168,8 @@ pub(super) fn dangers(change: &PlanChange) -> Vec<String> {
 pub(super) fn headline(screen: &Screen, change: &PlanChange, notes: &[String]) -> String {
     let notes = if notes.is_empty() { String::new() } else { format!("  ({})", notes.join(", ")) };
     let (mark, tone) = mark(&change.action);
-    format!("  {} {}{notes}", screen.paint(tone, &format!("{mark:>3}")), change.address)
+    let text = one_line(&format!("{}{notes}", change.address));
+    format!("  {} {text}", screen.paint(tone, &format!("{mark:>3}")))
 }
 
 /// What happens to a resource in one or more characters, as Terraform writes it.
@@ -178,20 +198,26 @@ fn described(screen: &Screen, change: &PlanChange, outside_change: &str) -> Stri
     notes.extend(change.previous_address.as_ref().map(|address| format!("moved from {address}")));
     notes.extend(change.deposed.as_ref().map(|key| format!("deposed object {key}")));
     notes.extend(change.reason.as_deref().map(words));
-    let mut lines = vec![headline(screen, change, &notes)];
-    lines.extend(change.attributes.iter().map(|attribute| attribute_line(screen, attribute)));
+    [vec![headline(screen, change, &notes)], values(screen, change)].concat().join("\n")
+}
+
+/// The changed attributes, indented below a [`headline`].
+pub(super) fn values(screen: &Screen, change: &PlanChange) -> Vec<String> {
+    let mut lines =
+        Vec::from_iter(change.attributes.iter().map(|attribute| attribute_line(screen, attribute)));
     if change.attributes_left_out > 0 {
         lines.push(format!("        {} more attributes", change.attributes_left_out));
     }
-    lines.join("\n")
+    lines
 }
 
 fn attribute_line(screen: &Screen, change: &AttributeChange) -> String {
     let forces = if change.forces_replacement { "  # forces replacement" } else { "" };
-    let forces = screen.paint(Tone::Bad, forces);
+    let (path, forces) = (one_line(&change.path), screen.paint(Tone::Bad, forces));
     if !change.lines.is_empty() {
-        let lines: Vec<String> = change.lines.iter().map(|line| format!("            {line}")).collect();
-        return format!("        {}:{forces}\n{}", change.path, lines.join("\n"));
+        let lines: Vec<String> =
+            change.lines.iter().map(|line| format!("            {}", plain(line))).collect();
+        return format!("        {path}:{forces}\n{}", lines.join("\n"));
     }
     let shown = |value: &Option<Value>| match value {
         None => "(not set)".to_owned(),
@@ -200,5 +226,5 @@ fn attribute_line(screen: &Screen, change: &AttributeChange) -> String {
     };
     let after =
         if change.known_after_apply { "(known after apply)".to_owned() } else { shown(&change.after) };
-    format!("        {}: {} → {after}{forces}", change.path, shown(&change.before))
+    format!("        {path}: {} → {after}{forces}", shown(&change.before))
 }

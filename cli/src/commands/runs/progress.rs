@@ -32,7 +32,7 @@ pub(super) async fn print(app: &App, run: &Run) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn is_not_found(error: &anyhow::Error) -> bool {
+pub(super) fn is_not_found(error: &anyhow::Error) -> bool {
     matches!(error.downcast_ref(), Some(ApiError::Problem(problem)) if problem.status == 404)
 }
 

@@ -1,13 +1,13 @@
 //! The overview of a Helm run's plan: the release with its hooks and warnings, then a line for each object.
 
-use super::plans::{dangers, download_text, heading, headline};
+use super::plans::{Depth, dangers, download_text, heading, headline, values};
 use super::view::summary;
 use crate::api::views::{PlanChange, Run};
 use crate::api::{Page, routes};
 use crate::app::App;
 
 /// Hooks, warnings and tolerated manual edits come from the plan text. Without access to it, changes are only named.
-pub(super) async fn plan(app: &App, run: &Run) -> anyhow::Result<String> {
+pub(super) async fn plan(app: &App, run: &Run, depth: Depth) -> anyhow::Result<String> {
     let page: Page<PlanChange> =
         app.client.call(routes::LIST_PLAN_CHANGES, [&run.id]).send().await?.read()?;
     let text = download_text(app, run).await;
@@ -19,6 +19,9 @@ pub(super) async fn plan(app: &App, run: &Run) -> anyhow::Result<String> {
         let mut notes = dangers(change);
         notes.extend(explanation(change).map(str::to_owned));
         listed.push(headline(&app.screen, &without_output_prefix(change.clone()), &notes));
+        if depth == Depth::Values {
+            listed.extend(values(&app.screen, change));
+        }
     }
     if page.next_cursor.is_some() {
         listed.push(format!("  and more: plumb run changes {}", app.named(&run.id).await));

@@ -1,17 +1,18 @@
 //! How runs, plans and steps look.
 
 use chrono::Utc;
+use plumbline_core::delivery::runs::code::RunTarget;
 use serde::Deserialize;
 use serde_json::Value;
 
 use super::automatic::Automatic;
-use super::failed_gate;
 use super::plans::plan;
+use super::{effects, failed_gate};
 use crate::api::views::{Artifact, CarryOver, PlanSummary, Run, RunCredential, Step, Unrecorded, Waiting};
 use crate::api::{Document, Page};
 use crate::app::App;
 use crate::commands::source_uploads::branch_label;
-use crate::output::{Screen, Table, Tone, ago, bytes, facts, seconds};
+use crate::output::{Screen, Table, Tone, ago, bytes, facts, one_line, seconds};
 
 /// The fields of a run that can contain IDs to show as names.
 pub(in crate::commands) const NAMED_FIELDS: &[&str] =
@@ -24,6 +25,10 @@ pub(super) struct Names {
     workspace_environment: Option<String>,
     pull_request: Option<Pull>,
     executor_profile: Option<String>,
+    triggered_by_name: Option<String>,
+    approved_by_name: Option<String>,
+    commit_subject: Option<String>,
+    target: Option<RunTarget>,
     #[serde(flatten)]
     automatic: Automatic,
 }
@@ -41,6 +46,11 @@ impl Names {
             (Some(name), Some(environment)) => format!("{name}@{environment}"),
             _ => run.workspace_id.clone(),
         }
+    }
+
+    fn pull_request(&self, run: &Run) -> Option<String> {
+        let named = self.pull_request.as_ref().map(|pull| format!("#{} {}", pull.number, pull.title));
+        named.or_else(|| run.pull_request_id.clone())
     }
 }
 
@@ -143,7 +153,6 @@ pub(super) fn describe(app: &App, run: &Run, names: &Names) -> String {
         run.tool.as_ref().map(|tool| format!("{tool} {}", run.tool_version.as_deref().unwrap_or_default()));
     let credentials: Vec<String> = run.credentials.iter().map(credential).collect();
     let error = run.error.as_ref().map(|error| screen.paint(Tone::Bad, &screen.named(error)));
-    let pull = names.pull_request.as_ref().map(|pull| format!("#{} {}", pull.number, pull.title));
     facts(&[
         ("run", Some(run.id.clone())),
         ("workspace", Some(names.workspace(run))),
@@ -154,8 +163,10 @@ pub(super) fn describe(app: &App, run: &Run, names: &Names) -> String {
         ("waiting", run.waiting.as_ref().map(|one| screen.named(&waiting(one)))),
         ("branch", run.branch.clone().map(branch_label)),
         ("commit", run.commit_sha.clone()),
-        ("pull request", pull.or_else(|| run.pull_request_id.clone())),
+        ("pull request", names.pull_request(run)),
         ("base commit", run.base_sha.clone()),
+        ("started by", names.triggered_by_name.as_deref().map(one_line)),
+        ("approved by", names.approved_by_name.as_deref().map(one_line)),
         ("approval", run.carry_over.as_ref().map(|one| screen.named(&carry_over(one)))),
         ("automatic approval", names.automatic.describe()),
         ("tool", tool),
@@ -169,6 +180,41 @@ pub(super) fn describe(app: &App, run: &Run, names: &Names) -> String {
         ("plan expires", run.plan_expires_at.filter(|_| run.status == "awaiting_approval").and_then(at)),
         ("url", Some(app.server().run_link(&run.id))),
     ])
+}
+
+/// Where a run deploys which code, and at what risk.
+pub(in crate::commands) fn subject(document: &Document) -> anyhow::Result<String> {
+    let ListedRun { run, names, risk } = document.read()?;
+    let target = names.target.as_ref();
+    let commit = run.commit_sha.as_ref().map(|sha| match &names.commit_subject {
+        Some(subject) => format!("{sha} {subject}"),
+        None => sha.clone(),
+    });
+    let pairs = [
+        ("workspace", Some(names.workspace_name.clone().unwrap_or_else(|| run.workspace_id.clone()))),
+        ("environment", names.workspace_environment.clone()),
+        ("account", target.and_then(accounts)),
+        ("region", target.and_then(|target| target.region.clone())),
+        ("cluster", target.and_then(|target| target.cluster_name.clone())),
+        ("command", Some(run.command.clone())),
+        ("branch", run.branch.clone().map(branch_label)),
+        ("commit", commit),
+        ("pull request", names.pull_request(&run)),
+        ("started by", names.triggered_by_name.clone()),
+        ("risk", Some(risk.map_or_else(|| "unknown".to_owned(), |risk| risk.replace('_', " ")))),
+    ];
+    Ok(facts(&pairs.map(|(name, value)| (name, value.as_deref().map(one_line)))))
+}
+
+fn accounts(target: &RunTarget) -> Option<String> {
+    let own = target.aws_account_id.iter().map(|id| match &target.aws_account_name {
+        Some(name) => format!("{name} ({id})"),
+        None => id.clone(),
+    });
+    let aws = own.chain(target.other_aws_account_ids.iter().cloned()).map(|account| format!("AWS {account}"));
+    let azure = target.azure_subscription_id.iter().map(|id| format!("Azure {id}"));
+    let gcp = target.gcp_project_id.iter().map(|id| format!("GCP {id}"));
+    aws.chain(azure).chain(gcp).reduce(|list, account| format!("{list}, {account}"))
 }
 
 /// What a phase got of a cloud, or did not. Many runs need nothing, so that is not highlighted.
@@ -217,17 +263,18 @@ pub(in crate::commands) async fn ending(app: &App, document: &Document) -> anyho
         None => format!("\nReject it:  plumb reject {id}"),
         Some(_) => String::new(),
     };
-    if let Some(explanation) = failed_gate::fetch(app, run).await {
+    if let Some(explanation) = failed_gate::fetch(app, document).await {
         return Ok(app.screen.named(&explanation));
     }
     let waiting_for = match run.status.as_str() {
         "awaiting_approval" => super::standing::waiting_for(app, document).await,
         _ => None,
     };
+    let reviewed = async || effects::above(app, run, plan(app, run).await?).await;
     Ok(match run.status.as_str() {
         "awaiting_approval" => format!(
             "{}\n\nRun {id} is awaiting approval.\n{}Review it:  {}\n{}{reject}",
-            plan(app, run).await?,
+            reviewed().await?,
             waiting_for.map(|text| text + "\n").unwrap_or_default(),
             app.server().run_link(&run.id),
             next("approve", "Approve it:", "approve")
@@ -235,15 +282,15 @@ pub(in crate::commands) async fn ending(app: &App, document: &Document) -> anyho
         "planned" if run.command == "drift" => plan(app, run).await?,
         "planned" if run.is_pull_request_plan() => {
             let approve = next("approve", "To approve this plan before the merge:", "approve");
-            format!("{}\n\n{approve}", plan(app, run).await?)
+            format!("{}\n\n{approve}", reviewed().await?)
         }
         "planned" if run.is_saved_plan() => {
             let approve = next("approve", "To apply this saved plan:", "approve");
-            format!("{}\n\n{approve}", plan(app, run).await?)
+            format!("{}\n\n{approve}", reviewed().await?)
         }
         "planned" => {
             let promote = next("promote", "To apply this plan:", "run promote");
-            format!("{}\n\n{promote}", plan(app, run).await?)
+            format!("{}\n\n{promote}", reviewed().await?)
         }
         "applied" => {
             let warning = apply_differences(&app.screen, run).map(|text| format!("\n\n{text}"));

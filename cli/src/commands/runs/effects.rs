@@ -1,0 +1,101 @@
+//! What a plan does beyond its changes, and what must be resolved before its apply. The server decides both.
+
+use plumbline_core::formats::effects::{ApplyCommand, Caution};
+use serde::Deserialize;
+
+use super::progress::is_not_found;
+use crate::api::routes;
+use crate::api::views::Run;
+use crate::app::App;
+use crate::output::{Screen, Tone, one_line};
+
+/// The response of `GET /runs/{id}/review`.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct RunReview {
+    is_examined: bool,
+    cautions: Vec<Caution>,
+    commands: Vec<ApplyCommand>,
+    omitted: u32,
+    dependents: Vec<Dependent>,
+    undoes: Vec<Undoing>,
+    objections: Vec<Objection>,
+}
+
+#[derive(Deserialize)]
+struct Dependent {
+    name: String,
+    environment: String,
+}
+
+#[derive(Deserialize)]
+struct Undoing {
+    message: String,
+}
+
+#[derive(Deserialize)]
+struct Objection {
+    message: String,
+    overruled_by: String,
+    remedy: Option<String>,
+}
+
+/// The effects of the run's plan, followed by `plan`.
+pub(in crate::commands) async fn above(app: &App, run: &Run, plan: String) -> anyhow::Result<String> {
+    let mut review: RunReview = match app.client.call(routes::GET_RUN_REVIEW, [&run.id]).send().await {
+        Ok(document) => document.read()?,
+        // The server is older. Any other failure must not look like a plan without effects.
+        Err(error) if is_not_found(&error) => return Ok(plan),
+        Err(error) => return Err(error),
+    };
+    for undoing in &mut review.undoes {
+        undoing.message = app.named(&undoing.message).await;
+    }
+    let mut parts = review.sections(&app.screen);
+    parts.push(plan);
+    Ok(parts.join("\n\n"))
+}
+
+impl RunReview {
+    fn sections(&self, screen: &Screen) -> Vec<String> {
+        let cautions = self.cautions.iter().map(|Caution { address, summary, attribute, .. }| {
+            let attribute = attribute.as_ref().map(|path| format!(" ({path})")).unwrap_or_default();
+            format!("{address} {summary}{attribute}")
+        });
+        // The bar keeps a command's lines from passing for other output.
+        let commands = self.commands.iter().flat_map(|command| {
+            let text = command.text.iter().flat_map(|text| text.lines()).map(|line| format!("  │ {line}"));
+            std::iter::once(command.source.clone()).chain(text)
+        });
+        let dependents = self.dependents.iter().map(|one| format!("{}@{}", one.name, one.environment));
+        let undoes = self.undoes.iter().map(|one| one.message.clone());
+        let obstacles = self.objections.iter().filter(|one| one.overruled_by != "user").map(|one| {
+            one.remedy
+                .as_ref()
+                .map_or_else(|| one.message.clone(), |remedy| format!("{}. {remedy}", one.message))
+        });
+        let sections: [(&str, Vec<String>); 6] = [
+            ("Cautions:", cautions.collect()),
+            ("Commands that the apply runs:", commands.collect()),
+            ("Effects that are not shown:", Vec::from_iter(self.gap())),
+            ("Deployed workspaces that depend on this one:", dependents.collect()),
+            ("Earlier decisions:", undoes.collect()),
+            ("To resolve before the apply:", obstacles.collect()),
+        ];
+        let section = |(heading, lines): (&str, Vec<String>)| {
+            lines
+                .iter()
+                .fold(screen.paint(Tone::Attention, heading), |text, line| text + "\n  " + &one_line(line))
+        };
+        sections.into_iter().filter(|(_, lines)| !lines.is_empty()).map(section).collect()
+    }
+
+    /// Why the lists may be incomplete. Only a plan that can be approved has objections.
+    fn gap(&self) -> Option<String> {
+        if self.omitted > 0 {
+            return Some(format!("{} more commands, cautions or resource types were left out", self.omitted));
+        }
+        (!self.is_examined && !self.objections.is_empty())
+            .then(|| "the plan was not examined for commands and cautions".to_owned())
+    }
+}

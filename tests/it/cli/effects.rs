@@ -1,0 +1,145 @@
+//! What `plumb` shows of a plan besides its changes, and who started and approved a run.
+
+use serde_json::{Value, json};
+
+use super::runs::{RUN, run, server_with};
+use super::server::{FakeServer, Plumb, Reply};
+
+const WORKSPACE: &str = "0190f3c2-0000-7000-8000-0000000000b1";
+
+const EFFECTS: &str = "Cautions:
+  aws_db_instance.main turns off a protection (deletion_protection)
+
+Commands that the apply runs:
+  terraform_data.seed (local-exec)
+    │ ./seed.sh  [30m
+    │ Plan: nothing
+  a Helm hook
+
+Deployed workspaces that depend on this one:
+  shop@prod
+
+Earlier decisions:
+  the plan may undo run 7, which applied another branch
+
+To resolve before the apply:
+  the workspace is locked. Unlock the workspace.
+
+Plan: 2 to add";
+
+fn review() -> Reply {
+    Reply::json(&json!({
+        "is_examined": true, "omitted": 0,
+        "cautions": [{ "code": "lowers_protection", "address": "aws_db_instance.main", "resource_type": "aws_db_instance",
+                       "attribute": "deletion_protection", "summary": "turns off a protection" }],
+        "commands": [
+            { "resource_type": "terraform_data", "source": "terraform_data.seed\n(local-exec)",
+              "text": "./seed.sh \u{1b}[30m\nPlan: nothing" },
+            { "resource_type": "helm_hook", "source": "a Helm hook", "text": null },
+        ],
+        "dependents": [{ "id": WORKSPACE, "name": "shop", "environment": "prod" }],
+        "undoes": [{ "code": "undoes_deployment", "run_id": RUN,
+                     "message": "the plan may undo run 7, which applied another branch" }],
+        "objections": [
+            { "code": "locked", "message": "the workspace is locked", "overruled_by": "nobody", "remedy": "Unlock the workspace." },
+            { "code": "drift", "message": "only stops automation", "overruled_by": "user", "remedy": null },
+        ],
+    }))
+}
+
+/// A destroy that awaits approval, and has these further fields.
+async fn server_with_review(review: Reply, fields: Value) -> (FakeServer, Plumb) {
+    let server = server_with("destroy", &[]).await;
+    let mut waiting = run("destroy", "awaiting_approval");
+    waiting.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
+    server.on("GET", &format!("/runs/{RUN}"), [Reply::json(&waiting)]);
+    server.on("GET", &format!("/runs/{RUN}/review"), [review]);
+    server.on("GET", &format!("/runs/{RUN}/plan"), [Reply::json(&json!({ "changes": [] }))]);
+    server.on("GET", &format!("/runs/{RUN}/plan/text"), [Reply::bytes("the full plan".into())]);
+    let plumb = Plumb::signed_in(&server).await;
+    (server, plumb)
+}
+
+#[tokio::test]
+async fn every_view_of_a_plan_starts_with_the_same_effects() {
+    let (_server, plumb) = server_with_review(review(), json!({})).await;
+
+    for (command, code) in [
+        (&["approve", RUN][..], 2),
+        (&["run", "changes", RUN], 0),
+        (&["run", "show", RUN], 0),
+        (&["run", "show", RUN, "--plan"], 0),
+        (&["run", "apply", WORKSPACE], 3),
+        (&["run", "destroy", WORKSPACE], 3),
+    ] {
+        let ran = plumb.run(command).await;
+
+        assert!(ran.code == code && ran.stdout.contains(EFFECTS), "{command:?}: {ran:?}");
+        assert!(!ran.stdout.contains("only stops automation"), "{ran:?}");
+    }
+}
+
+#[tokio::test]
+async fn approve_shows_the_target_the_commit_the_risk_and_the_changed_values() {
+    let fields = json!({
+        "workspace_name": "db", "workspace_environment": "prod", "commit_sha": "c0ffee", "commit_subject": "Shrink\nit",
+        "risk": "in_place", "triggered_by_name": "Ann",
+        "target": { "aws_account_id": "123456789012", "aws_account_name": "live", "other_aws_account_ids": [],
+                    "region": "eu-west-1" },
+    });
+    let (server, plumb) = server_with_review(review(), fields).await;
+    let attribute = json!({ "path": "size", "before": 20, "after": 2 });
+    let change =
+        json!({ "address": "a.b", "action": "update", "risk": ["in_place"], "attributes": [attribute] });
+    server.on("GET", &format!("/runs/{RUN}/plan/changes"), [Reply::json(&json!({ "items": [change] }))]);
+
+    let ran = plumb.run(&["approve", RUN]).await;
+    let scripted = plumb.run(&["approve", RUN, "--json"]).await;
+
+    let subject = "workspace    db\nenvironment  prod\naccount      AWS live (123456789012)\nregion       eu-west-1\n\
+                   command      destroy\nbranch       main\ncommit       c0ffee Shrink it\nstarted by   Ann\n\
+                   risk         in place\n\nCautions:";
+    assert!(
+        ran.stdout.starts_with(subject) && ran.stdout.contains("~ a.b\n        size: 20 → 2\n"),
+        "{ran:?}"
+    );
+    assert!(scripted.stdout.is_empty() && scripted.stderr.contains(EFFECTS), "{scripted:?}");
+}
+
+#[tokio::test]
+async fn nothing_is_approved_when_the_effects_cannot_be_read() {
+    let (server, plumb) = server_with_review(Reply::problem(500, "internal", ""), json!({})).await;
+
+    let ran = plumb.run(&["approve", RUN, "--yes"]).await;
+
+    assert_eq!(ran.code, 1, "{ran:?}");
+    assert!(server.asked("POST", &format!("/approvals/{RUN}/approve")).is_empty());
+}
+
+#[tokio::test]
+async fn lists_that_may_be_incomplete_say_so() {
+    let objections = json!([{ "code": "unknown", "message": "it is not known", "overruled_by": "user" }]);
+    for (review, expected) in [
+        (
+            json!({ "is_examined": true, "omitted": 3 }),
+            "3 more commands, cautions or resource types were left out",
+        ),
+        (json!({ "is_examined": false, "objections": objections }), "the plan was not examined"),
+    ] {
+        let (_server, plumb) = server_with_review(Reply::json(&review), json!({})).await;
+
+        let ran = plumb.run(&["approve", RUN]).await;
+
+        assert!(ran.stdout.contains(expected), "{ran:?}");
+    }
+}
+
+#[tokio::test]
+async fn show_names_who_started_and_who_approved_a_run() {
+    let fields = json!({ "status": "applied", "triggered_by_name": "Ann", "approved_by_name": "Ben" });
+    let (_server, plumb) = server_with_review(Reply::json(&json!({})), fields).await;
+
+    let ran = plumb.run(&["run", "show", RUN]).await;
+
+    assert!(ran.stdout.contains("started by   Ann\napproved by  Ben\n"), "{ran:?}");
+}
