@@ -44,6 +44,7 @@ metadata: { name: data, annotations: { helm.sh/hook: "pre-install,pre-upgrade" }
 spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }`;
 
 const verdict = (page: Page) => page.getByRole("region", { name: "Verdict" });
+const effects = (page: Page) => page.getByRole("list", { name: "Effects of the plan" });
 const notices = (page: Page) => page.getByRole("list", { name: "Errors and warnings" });
 const change = (page: Page, address: string) =>
   page
@@ -67,11 +68,14 @@ test("a partial apply shows each result, and needs attention even after a later 
   await expect(change(page, "terraform_data.created")).not.toContainText("known after apply");
   await expect(change(page, "terraform_data.failed")).toContainText(/Failed\s*local-exec provisioner error/);
   await expect(change(page, "terraform_data.not_started")).toContainText("Not started");
+  await expect(effects(page)).toContainText(/Commands that the apply runs.*terraform_data\.failed/);
+  await expect(effects(page)).toContainText(`echo 'quota exceeded ${MARKUP}'`);
   await inspect(page, "review-partial-apply");
 
   const viewer = await pageAs(unit.viewer);
   await viewer.goto(unit.path(`runs/${run.id}`));
   await expect(notices(viewer)).toContainText("local-exec provisioner error");
+  await expect(effects(viewer)).toContainText("terraform_data.failed");
   await expect(viewer.getByText("only users who can plan or approve here see them")).toBeVisible();
   await expect(viewer.getByRole("main")).not.toContainText("quota exceeded");
 

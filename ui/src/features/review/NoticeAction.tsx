@@ -9,9 +9,7 @@ import { ConfirmEnvironmentButton } from "@/features/workspaces/ConfirmEnvironme
 
 export const isAboutState = ({ code }: Schema<"Notice">): boolean => code === "unadopted_state";
 
-/** The environment of a workspace that a pull request proposes is confirmed only after the merge. */
-const isAboutEnvironment = ({ code, remedy }: Schema<"Notice">): boolean =>
-  code === "guessed_environment" && !remedy?.startsWith("After the merge");
+const isAboutEnvironment = ({ code }: Schema<"Notice">): boolean => code === "guessed_environment";
 
 const isAboutVariables = ({ code, address }: Schema<"Notice">): boolean =>
   code === "unused_variable" || Boolean(address?.startsWith("var."));
@@ -33,7 +31,7 @@ export function NoticeAction({ notice, id }: { notice: Schema<"Notice">; id: str
 
 function Confirmation({ id }: { id: string }): ReactNode {
   const workspace = useRead("/api/v1/workspaces/{id}", { path: { id } }).data;
-  return workspace && <ConfirmEnvironmentButton workspace={workspace} />;
+  return workspace?.environment_confirmable && <ConfirmEnvironmentButton workspace={workspace} />;
 }
 
 function Adoption({ id }: { id: string }): ReactNode {

@@ -3,6 +3,7 @@ import { hasStatus } from "@/api/errors";
 import { useAccess } from "@/app/access";
 import { type Search, useParam, useSearch } from "@/app/location";
 import { NotFound } from "@/app/NotFound";
+import { useUnit } from "@/app/user";
 import { Await, Loading } from "@/components/Await";
 import { Tabs } from "@/components/Tabs";
 import { number } from "@/text/format";
@@ -12,7 +13,17 @@ import { Comments } from "./decision/Comments";
 import { DecisionPanel } from "./decision/DecisionPanel";
 import { LogsTab } from "./logs/LogsTab";
 import { NoticeList } from "./NoticeList";
-import { changeFilters, hasPlan, type Progress, type Run, useChanges, usePlan, useProgress } from "./queries";
+import { PlanEffects } from "./PlanEffects";
+import {
+  changeFilters,
+  hasPlan,
+  type Progress,
+  type Run,
+  useChanges,
+  usePlan,
+  useProgress,
+  useReview,
+} from "./queries";
 import { Recovery } from "./Recovery";
 import styles from "./ReviewPage.module.css";
 import { RunNotices } from "./RunNotices";
@@ -36,6 +47,7 @@ export default function ReviewPage(): ReactNode {
 
 function Review({ run, steps, approvals }: Progress): ReactNode {
   const { may, isPending } = useAccess(run);
+  const { path } = useUnit();
   const [search] = useSearch();
   const initial = openingTab(run, search, may("read_logs") && steps.some(({ started_at }) => started_at));
   const filters = (search.tab ?? initial) === "changes" ? changeFilters(search) : {};
@@ -43,7 +55,9 @@ function Review({ run, steps, approvals }: Progress): ReactNode {
   const plan = planQuery.data;
   const changes = useChanges(run, filters);
   const leading = useChanges(run, {}).data?.items;
-  const seen = useSeenPlan(run, planQuery, changes);
+  const reviewQuery = useReview(run);
+  const review = reviewQuery.data;
+  const seen = useSeenPlan(run, planQuery, changes, reviewQuery);
   const apply = useApply(run);
   const reads = run.plan_summary?.read ?? 0;
   const total =
@@ -58,12 +72,13 @@ function Review({ run, steps, approvals }: Progress): ReactNode {
   return (
     <RunPage run={run}>
       <Verdict {...{ run, steps, approvals, plan, leading }} apply={apply.data} />
+      <PlanEffects review={review} path={path} />
       <NoticeList run={run} />
       <RunNotices run={run} seen={seen} />
       <Recovery run={run} />
       <div className={styles.columns} data-wide={isWide || undefined}>
         <div className={styles.side}>
-          <DecisionPanel {...{ run, approvals, plan, leading, seen }} />
+          <DecisionPanel {...{ run, approvals, plan, leading, review, seen }} />
           <Comments run={run} />
         </div>
         <div className={styles.tabs}>

@@ -53,6 +53,7 @@ function progressQuery(unit: string | undefined, id: string) {
       // The changes load beside the steps, not after the first render.
       if (hasPlan(run) && !queryClient.getQueryState(planQuery(unit, run).queryKey)) {
         void queryClient.prefetchQuery(planQuery(unit, run));
+        void queryClient.prefetchQuery(reviewQuery(unit, run));
         void queryClient.prefetchInfiniteQuery(changesQuery(unit, run, {}));
       }
       const [steps, approvals] = await Promise.all([
@@ -75,6 +76,19 @@ function planQuery(unit: string | undefined, run: Run) {
     ["plan", run.id, run.approval_digest],
     (api, signal) => api.get("/api/v1/runs/{id}/plan", { path: { id: run.id }, signal }),
     { enabled: hasPlan(run), immutable: true },
+  );
+}
+
+export function useReview(run: Run): UseQueryResult<Schema<"RunReview">> {
+  return useQuery(reviewQuery(useUnit().slug, run));
+}
+
+function reviewQuery(unit: string | undefined, run: Run) {
+  return loadQuery(
+    unit,
+    ["run-review", run.id, run.approval_digest],
+    (api, signal) => api.get("/api/v1/runs/{id}/review", { path: { id: run.id }, signal }),
+    { enabled: hasPlan(run), poll: POLL_LIST_MS },
   );
 }
 

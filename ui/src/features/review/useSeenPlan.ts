@@ -11,7 +11,12 @@ export interface SeenPlan {
   objection?: string;
 }
 
-export function useSeenPlan(run: Run, plan: Loadable<unknown>, changes: Changes): SeenPlan {
+export function useSeenPlan(
+  run: Run,
+  plan: Loadable<unknown>,
+  changes: Changes,
+  review: Loadable<unknown>,
+): SeenPlan {
   const current = (run.planned_at && run.approval_digest) || undefined;
   const [digest, setDigest] = useState(current);
   if (current && !digest) setDigest(current);
@@ -19,9 +24,11 @@ export function useSeenPlan(run: Run, plan: Loadable<unknown>, changes: Changes)
   const objection = () => {
     if (changes.error ?? plan.error)
       return "The changes could not be loaded, so they cannot be approved here.";
+    if (review.error && !review.data)
+      return "The plan's cautions and commands could not be loaded, so it cannot be approved here.";
     if (hasChanged) return "The plan has changed. Review it and acknowledge the new plan first.";
     // While a filter changes, the previous filter's rows stay on screen.
-    return plan.data && changes.data && !changes.isPlaceholderData && digest
+    return plan.data && review.data && changes.data && !changes.isPlaceholderData && digest
       ? undefined
       : "The changes have not loaded yet.";
   };

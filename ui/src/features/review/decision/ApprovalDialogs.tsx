@@ -1,6 +1,7 @@
 import type { ReactNode } from "react";
 import { useApi } from "@/api/queries";
 import type { Schema } from "@/api/types";
+import { useUnit } from "@/app/user";
 import { Button } from "@/components/Button";
 import { FormDialog } from "@/components/Dialog";
 import { TextArea } from "@/components/Fields";
@@ -11,6 +12,7 @@ import { count } from "@/text/format";
 import { Dangers } from "../changes/Dangers";
 import { isUnchecked } from "../checks/gates";
 import { NoticeList } from "../NoticeList";
+import { hasEffects, PlanEffects } from "../PlanEffects";
 import { hasNotice, type Run } from "../queries";
 import { planSentence, violations } from "../sentences";
 import { targetText } from "../target";
@@ -46,7 +48,7 @@ export function ApproveDialog(props: DialogProps): ReactNode {
             ? `The apply starts after ${atLeast}${count(others, "more approval")}.`
             : "The apply starts immediately."}
       </p>
-      <TextArea name="comment" label="Comment" maxLength={TEXT_MAX} autoFocus={!hasWarnings(run)} />
+      <TextArea name="comment" label="Comment" maxLength={TEXT_MAX} autoFocus={!hasWarnings(props)} />
     </FormDialog>
   );
 }
@@ -73,7 +75,7 @@ export function BreakGlassDialog(props: DialogProps): ReactNode {
         label="Reason"
         maxLength={TEXT_MAX}
         required
-        autoFocus={!hasWarnings(run)}
+        autoFocus={!hasWarnings(props)}
       />
     </FormDialog>
   );
@@ -113,8 +115,8 @@ function useApprove({ run, seen }: DialogProps): (body: Schema<"Approve">) => Pr
 }
 
 /** Focusing a field would scroll past them. */
-function hasWarnings(run: Run): boolean {
-  return run.notices.length > 0 || Boolean(run.upload);
+function hasWarnings({ run, review }: DialogProps): boolean {
+  return run.notices.length > 0 || Boolean(run.upload) || hasEffects(review);
 }
 
 /** A plan without a risk class could not be read, and may destroy data too. */
@@ -122,7 +124,8 @@ function confirmTextOf(run: Run): string | undefined {
   return !run.risk || run.risk === "stateful_destroy" ? run.workspace_name : undefined;
 }
 
-function Effect({ run, plan, leading, seen }: DialogProps): ReactNode {
+function Effect({ run, plan, leading, review, seen }: DialogProps): ReactNode {
+  const { path } = useUnit();
   const { tone, text } = planSentence(run, plan, leading);
   const unenforced = violations(run.gates.filter(({ mode }) => mode !== "enforce"));
   const cost = run.cost_change;
@@ -143,6 +146,7 @@ function Effect({ run, plan, leading, seen }: DialogProps): ReactNode {
         {isUnchecked(run) && <p>No checks ran</p>}
         {cost && <p>Monthly cost change: {costText(cost)}</p>}
       </Notice>
+      <PlanEffects review={review} path={path} />
       <UncommittedCode run={run} />
       <Conditions run={run} />
       <NoticeList run={run} />

@@ -17,6 +17,7 @@ export interface Decision {
   plan?: Schema<"PlanView">;
   /** The loaded changes, unfiltered and highest risk first. */
   leading?: Schema<"PlanChange">[];
+  review?: Schema<"RunReview">;
   seen: SeenPlan;
 }
 
