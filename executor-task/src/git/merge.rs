@@ -1,6 +1,7 @@
 //! Merges the head of a pull request into its base the way a forge does: without a working tree, so that no
 //! `.gitattributes` file can select a merge driver or a filter.
 
+use plumbline_formats::notices::{MERGE_CONFLICT, Notice};
 use plumbline_formats::protocol::Merge;
 use plumbline_formats::repositories::is_commit_id;
 
@@ -94,7 +95,11 @@ impl Git<'_> {
         let mut fields = output.split_terminator('\0');
         match (code, fields.next()) {
             (Some(0), Some(tree)) => Ok(tree.to_owned()),
-            (Some(1), Some(_)) => Err(conflict(branch, &fields.collect::<Vec<_>>())),
+            (Some(1), Some(_)) => {
+                let message = conflict(branch, &fields.collect::<Vec<_>>());
+                self.log.notice(Notice::error(MERGE_CONFLICT, &message));
+                Err(StepError::Permanent(message))
+            }
             _ => Err(StepError::Transient("git merge-tree failed; it requires Git 2.38 or later".into())),
         }
     }
@@ -108,13 +113,13 @@ impl Git<'_> {
     }
 }
 
-fn conflict(branch: &str, files: &[&str]) -> StepError {
+fn conflict(branch: &str, files: &[&str]) -> String {
     let (shown, more) = files.split_at(files.len().min(CONFLICTS_SHOWN_MAX));
     let mut list = shown.iter().map(|file| format!("{file:?}")).collect::<Vec<_>>().join(", ");
     if !more.is_empty() {
         list += &format!(" and {} more", more.len());
     }
-    StepError::Permanent(format!(
+    format!(
         "the pull request conflicts with {branch} in {list}; merge or rebase on {branch}, resolve the conflicts and push"
-    ))
+    )
 }

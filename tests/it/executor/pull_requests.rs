@@ -149,8 +149,13 @@ async fn a_conflict_far_from_the_merge_base_names_ten_files_and_ignores_merge_dr
     }
     world.bundle.merge.as_mut().unwrap().base_commit = world.commit(&[]);
 
-    let error = permanent_error(&world).await;
+    let finished = world.run().await;
 
+    let told = finished.fake.told();
+    let failed = told.failed.as_ref().expect("the run failed");
+    let error = &failed.error;
+    assert_eq!(failed.kind, FailureKind::Permanent, "{error}");
+    assert!(told.notices.notices.iter().any(|notice| notice.code == "merge_conflict"));
     assert!(error.contains(r#"conflicts with main in "10.tf", "11.tf""#), "{error}");
     assert!(error.contains(r#""19.tf" and 2 more; merge or rebase"#), "{error}");
 }

@@ -11,6 +11,7 @@ mod carry_over;
 mod commands;
 mod dependencies;
 mod directory_rules;
+mod effects;
 mod everyday;
 mod grants;
 mod notices;

@@ -259,6 +259,10 @@ async fn another_repository_at_the_same_path_starts_nothing_until_it_is_connecte
         poll_after(&flow, POLL_PERIOD).await;
 
         assert_says(&flow.get(&flow.repository).await["last_error"], "another repository has taken the path");
+        assert_eq!(
+            flow.count("SELECT count(*) FROM repositories WHERE last_error_code = 'replaced'").await,
+            1
+        );
         assert!(flow.list("runs").await.is_empty());
 
         flow.ok("POST", "repositories", json!({ "url": flow.forge.url() })).await;

@@ -17,11 +17,11 @@ pub async fn sync(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttemp
     let (unit, id) = (Some(task.business_unit_id), RepositoryId(task.subject_id));
     let conn = deps.db.conn().await.map_err(database)?;
     let found = repositories::store::find(&conn, unit, id).await.map_err(database)?;
-    let repository =
-        found.ok_or_else(|| FailedAttempt::Permanent("the repository was deleted".into()))?.shown;
+    let repository = found.ok_or_else(|| FailedAttempt::Permanent("the repository was deleted".into()))?;
+    let (is_replaced, repository) = (repository.is_replaced(), repository.shown);
     drop(conn);
 
-    let access = Access { deps, task, repository: &repository, is_audited: true };
+    let access = Access { deps, task, repository: &repository, is_audited: true, is_replaced };
     let client = access.forge().await.map_err(|error| access::failure(&error))?;
     let listed = client.forge.pull_requests(None).await;
     let pulls = client.settle(deps, listed).await.map_err(|error| access::failure(&error))?;

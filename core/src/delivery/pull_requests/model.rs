@@ -6,6 +6,8 @@ use serde_json::Value;
 
 use crate::delivery::repositories::ApplyMode;
 use crate::delivery::runs::Run;
+use crate::delivery::runs::decision::Deviation;
+use crate::formats::effects::Effects;
 use crate::formats::forges::PullRequestStatus;
 use crate::formats::ids::{
     BusinessUnitId, ForgeIdentityId, PullRequestId, RepositoryId, RunId, UserId, WorkspaceId,
@@ -327,4 +329,8 @@ pub(crate) struct ReportRow {
     pub(crate) changes: Vec<PlanChange>,
     pub(crate) changes_left_out: usize,
     pub(crate) notices: crate::formats::notices::Notices,
+    /// Without types and addresses.
+    pub(crate) effects: Effects,
+    /// An apply that the plan may undo, because it deployed something else than the tracked branch.
+    pub(crate) undoes: Option<(RunId, Deviation)>,
 }

@@ -89,12 +89,13 @@ pub async fn observe(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtt
     let conn = deps.db.conn().await.map_err(database)?;
     let stored = store::find(&conn, unit, id).await.map_err(database)?.ok_or_else(deleted)?;
     let repository = repositories::store::find(&conn, unit, stored.repository_id).await.map_err(database)?;
-    let repository = repository.ok_or_else(deleted)?.shown;
+    let repository = repository.ok_or_else(deleted)?;
+    let (is_replaced, repository) = (repository.is_replaced(), repository.shown);
     let executed = replies::executed(&conn, id).await.map_err(database)?;
     let rows = store::workspaces_of(&conn, id).await.map_err(database)?;
     drop(conn);
 
-    let access = Access { deps, task, repository: &repository, is_audited: true };
+    let access = Access { deps, task, repository: &repository, is_audited: true, is_replaced };
     let seen = async {
         if repository.forge == ForgeKind::None {
             return Err(ForgeError::NotFound("the repository is not connected to a forge".into()));

@@ -28,13 +28,14 @@ pub async fn publish(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtt
     let repository = repositories::store::find(&conn, Some(task.business_unit_id), turn.stored.repository_id);
     let repository = repository.await.map_err(database)?;
     let repository =
-        repository.ok_or_else(|| FailedAttempt::Permanent("the pull request was deleted".into()))?.shown;
+        repository.ok_or_else(|| FailedAttempt::Permanent("the pull request was deleted".into()))?;
+    let (is_replaced, repository) = (repository.is_replaced(), repository.shown);
     drop(conn);
     let Some(pull) = turn.stored.shown.clone().filter(|_| repository.forge != ForgeKind::None) else {
         return Ok(json!({}));
     };
 
-    let access = Access { deps, task, repository: &repository, is_audited: true };
+    let access = Access { deps, task, repository: &repository, is_audited: true, is_replaced };
     let written = async {
         let client = access.forge().await?;
         client.settle(deps, write(access, &*client.forge, &mut turn.stored, pull).await).await
@@ -204,10 +205,10 @@ async fn write_comment(
     {
         return Ok(());
     }
-    let body = comment::render(report);
-    put_comment(deps, forge, stored, report, &body).await?;
-    match stored.comment_id {
-        Some(id) => showings::record(deps, forge, report, id, &body).await,
+    let rendered = comment::render(report);
+    put_comment(deps, forge, stored, report, &rendered.text).await?;
+    match stored.comment_id.filter(|_| !rendered.is_cut) {
+        Some(id) => showings::record(deps, forge, report, id, &rendered.text).await,
         None => Ok(()),
     }
 }

@@ -3,8 +3,8 @@
 use super::actions::run_ids;
 use super::model::{Detail, Report, ReportRow};
 use super::{
-    PullRequest, auto_merge, deferrals, dependents, directories, dropped_approvals, removed_outputs, replies,
-    reverts, reviews, rules, store,
+    PullRequest, auto_merge, deferrals, dependents, directories, dropped_approvals, effects, removed_outputs,
+    replies, reverts, reviews, rules, store,
 };
 use crate::Deps;
 use crate::delivery::approval_rules::RuleStanding;
@@ -67,6 +67,8 @@ pub(super) async fn gather(
             changes: Vec::new(),
             changes_left_out: 0,
             notices: shown.and_then(|run| notices.remove(&run)).unwrap_or_default(),
+            effects: Default::default(),
+            undoes: None,
             workspace,
         };
         row.notices.notices.extend(guesses.remove(&row.workspace.workspace_id));
@@ -86,6 +88,7 @@ pub(super) async fn gather(
         }
         rows.push(row);
     }
+    effects::mark(&conn, pull.id, &mut rows).await?;
     let automation = auto_merge::automation(&conn, pull.id).await?;
     let mut replies = replies::current(&conn, pull.id).await?;
     if automation.reviews_since.is_some() && code.is_some() {

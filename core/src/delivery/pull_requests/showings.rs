@@ -14,9 +14,6 @@ use crate::formats::links;
 use crate::platform::db::{DbError, Query};
 use crate::targets::forges::{Forge, ForgeError};
 
-/// How a comment says that it leaves out workspaces or changes.
-const OMISSION: &str = " did not fit. ";
-
 const GET: &str = "SELECT shown_plans FROM pull_requests WHERE id = $1";
 const SET: &str = "UPDATE pull_requests SET shown_plans = $2 WHERE id = $1";
 
@@ -35,7 +32,7 @@ pub(super) fn key(plan: &Run, opted_in_at: DateTime<Utc>) -> Option<String> {
     Some(format!("{} {digest} {}", plan.id, opted_in_at.timestamp_micros()))
 }
 
-/// Call this once the forge has `body`, the comment of `report`.
+/// Call this once the forge has `body`, the comment of `report`, unless that leaves something out for lack of room.
 pub(super) async fn record(
     deps: &Deps,
     forge: &dyn Forge,
@@ -56,7 +53,7 @@ pub(super) async fn record(
         }
         current.push(key);
     }
-    if new.is_empty() || body.contains(OMISSION) {
+    if new.is_empty() {
         return Ok(());
     }
     let at = forge.comment_time(report.pull.number, comment_id).await?;

@@ -20,6 +20,8 @@ pub(crate) struct Access<'a> {
     pub(crate) repository: &'a Repository,
     /// Whether the use of a credential is written to the audit log.
     pub(crate) is_audited: bool,
+    /// Whether the last sync found another repository at this one's path.
+    pub(crate) is_replaced: bool,
 }
 
 /// A forge's API and the credential that it is called with.
@@ -50,7 +52,7 @@ impl Access<'_> {
 
     /// The forge's API, unless its credential is paused for a rate limit or another repository has taken the path.
     pub(crate) async fn forge(&self) -> Result<Client, ForgeError> {
-        if moves::is_replaced(self.repository) {
+        if self.is_replaced {
             return Err(ForgeError::Refused(moves::replaced_error(self.repository)));
         }
         let (credential, url) = self.api_credential().await?;

@@ -13,6 +13,7 @@ use super::access::{Access, Client};
 use crate::formats::forges::{ForgeKind, repository_key};
 use crate::formats::ids::WorkspaceId;
 use crate::formats::repositories::{LocalRepos, RepoUrl};
+use crate::formats::text::words;
 use crate::platform::access::Actor;
 use crate::platform::audit::{ActionName, Entry};
 use crate::platform::db::{DbError, Query, Tx};
@@ -21,11 +22,32 @@ use crate::targets::git_credentials::{GitCredentialError, forge_apis, uses};
 
 const MOVE: ActionName = ActionName("repository.move");
 /// The start of the error of a move that was not followed.
-pub(super) const MOVED: &str = "the repository has moved to";
+const MOVED: &str = "the repository has moved to";
 /// The start of the error of a repository whose path leads to another forge ID.
 const REPLACED: &str = "another repository has taken the path";
 /// Workspaces for which the error of a move has a command.
 const COMMANDS_MAX: usize = 5;
+
+words! {
+    /// Why a repository is not at its stored path.
+    Displacement {
+        /// It has moved, and the move was not followed.
+        Moved => "moved",
+        /// Another repository has taken the path.
+        Replaced => "replaced",
+    }
+}
+
+impl Displacement {
+    /// The displacement that a stored error reports. Releases up to 0.3.0 store no code.
+    pub(super) fn of(error: &str, code: Option<&str>) -> Option<Self> {
+        match code {
+            Some(code) => Self::parse(code),
+            None if error.starts_with(REPLACED) => Some(Self::Replaced),
+            None => error.starts_with(MOVED).then_some(Self::Moved),
+        }
+    }
+}
 
 /// Where a repository is now.
 #[derive(Debug, Serialize, Deserialize)]
@@ -40,11 +62,6 @@ pub(super) struct Move {
 pub(super) async fn identify(access: Access<'_>, client: &Client) -> Option<Identity> {
     let identity = client.forge.identify().await;
     client.settle(access.deps, identity).await.ok()?
-}
-
-/// Whether the last sync found another repository at this one's path.
-pub(super) fn is_replaced(repository: &Repository) -> bool {
-    repository.last_error.as_deref().is_some_and(|error| error.starts_with(REPLACED))
 }
 
 pub(super) fn replaced_error(repository: &Repository) -> String {
@@ -199,6 +216,18 @@ mod tests {
             (ForgeKind::Forgejo, "https://git.example/gitea/a/b.git", "https://git.example/gitea/c/d.git"),
         ] {
             assert_eq!(moved(old, forge, "c/d").as_deref(), Some(new));
+        }
+    }
+
+    #[test]
+    fn a_displacement_is_read_from_its_code_or_else_from_the_error_of_an_older_release() {
+        for (error, code, expected) in [
+            ("any wording", Some("replaced"), Some(Displacement::Replaced)),
+            ("another repository has taken the path a/b", None, Some(Displacement::Replaced)),
+            ("the repository has moved to a/c", None, Some(Displacement::Moved)),
+            ("the forge is unavailable", None, None),
+        ] {
+            assert_eq!(Displacement::of(error, code), expected, "{error}");
         }
     }
 

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::access::Access;
 use super::listing::{self, NO_PULL_REQUESTS, Origin, Reported};
-use super::moves::{self, MOVED, Move};
+use super::moves::{self, Move};
 use super::store::{self, SeenBranch, Stored};
 use super::tracked::{self, Tracked};
 use crate::Deps;
@@ -41,6 +41,9 @@ pub(super) struct Observation {
     pub(super) moved: Option<Move>,
     #[serde(default)]
     pub(super) forge_id: Option<i64>,
+    /// Whether another repository has taken the path.
+    #[serde(default)]
+    pub(super) is_replaced: bool,
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -82,7 +85,7 @@ pub async fn observe(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtt
     drop(conn);
 
     let is_audited = task.requested_by.is_some() || is_first_of_the_hour(&stored);
-    let access = Access { deps, task, repository, is_audited };
+    let access = Access { deps, task, repository, is_audited, is_replaced: stored.is_replaced() };
     let lists = repository.forge != ForgeKind::None && workspaces.iter().any(|one| one.is_opted_in);
     let origin = Origin::of(task);
     let read_forge = async {
@@ -103,7 +106,7 @@ pub async fn observe(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtt
     }
     let is_replaced = stored.forge_id.is_some_and(|known| match &identity {
         Some(identity) => identity.id != known,
-        None => moves::is_replaced(repository),
+        None => stored.is_replaced(),
     });
     if is_replaced {
         (git, forge, identity) = (Err(moves::replaced_error(repository)), Reported::default(), None);
@@ -119,12 +122,11 @@ pub async fn observe(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtt
         return Err(FailedAttempt::RetryAfter(NO_PULL_REQUESTS.into(), FIRST_PUSH_DELAY));
     }
     let (sync_version, started_at) = (stored.sync_version, stored.now);
-    Ok(json!(Observation { sync_version, started_at, merged, git, forge, moved, forge_id }))
+    Ok(json!(Observation { sync_version, started_at, merged, git, forge, moved, forge_id, is_replaced }))
 }
 
 /// Whether a poll must request the repository's identity. It need not for a known, idle repository that works.
 fn may_have_moved(stored: &Stored, git: &Result<Branches, String>, forge: &Reported) -> bool {
-    let last_error = stored.shown.last_error.as_deref();
     // A forge may keep serving the old path, or serve another repository there.
     let has_news = git.as_ref().is_ok_and(|git| !git.new_tips(stored).is_empty())
         || (stored.pull_requests_etag.is_some()
@@ -132,10 +134,9 @@ fn may_have_moved(stored: &Stored, git: &Result<Branches, String>, forge: &Repor
             && forge.etag != stored.pull_requests_etag);
     has_news
         || (stored.forge_id.is_none() && is_first_of_the_hour(stored))
-        || moves::is_replaced(&stored.shown)
+        || stored.displacement.is_some()
         || forge.is_rejected
-        || (git.is_err() && (last_error.is_none() || is_first_of_the_hour(stored)))
-        || last_error.is_some_and(|error| error.starts_with(MOVED))
+        || (git.is_err() && (stored.shown.last_error.is_none() || is_first_of_the_hour(stored)))
 }
 
 /// An audit entry for every poll would bury all others.

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::Repository;
+use super::moves::Displacement;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::forges::ForgeKind;
 use crate::formats::ids::{BusinessUnitId, RepositoryId};
@@ -22,6 +23,8 @@ pub(crate) struct Stored {
     pub(super) pull_requests_etag: Option<String>,
     /// The forge's ID of the repository, once a sync has read it.
     pub(super) forge_id: Option<i64>,
+    /// Set if that is why the last sync failed.
+    pub(super) displacement: Option<Displacement>,
     /// `show_diffs` is yet to be set from the repository's visibility.
     pub(super) awaits_visibility: bool,
     pub(crate) sync_version: i64,
@@ -29,6 +32,13 @@ pub(crate) struct Stored {
     pub(crate) attempted_at: Option<DateTime<Utc>>,
     /// The database's time when the row was read.
     pub(crate) now: DateTime<Utc>,
+}
+
+impl Stored {
+    /// Whether the last sync found another repository at this one's path.
+    pub(crate) fn is_replaced(&self) -> bool {
+        self.displacement == Some(Displacement::Replaced)
+    }
 }
 
 /// A branch need not be read again while both values are unchanged.
@@ -43,7 +53,7 @@ macro_rules! select {
         concat!(
             "SELECT id, business_unit_id, key, url, forge, api_credential_id, allow_forks, trusted_bots, show_diffs, branches,
                     pull_requests_since, pull_requests_etag, awaits_visibility, sync_version, attempted_at, synced_at, last_error,
-                    forge_id, version, created_at, plumbline_now() AS now
+                    last_error_code, forge_id, version, created_at, plumbline_now() AS now
              FROM repositories WHERE ($1::uuid IS NULL OR business_unit_id = $1) ",
             $rest
         )
@@ -68,6 +78,10 @@ fn stored(row: &Row) -> Result<Stored, DbError> {
         created_at: row.get("created_at"),
     };
     Ok(Stored {
+        displacement: shown
+            .last_error
+            .as_deref()
+            .and_then(|error| Displacement::of(error, row.get("last_error_code"))),
         shown,
         branches: serde_json::from_value(row.get("branches")).map_err(|_| invalid("branches"))?,
         pull_requests_since: row.get("pull_requests_since"),
@@ -200,6 +214,7 @@ pub(super) async fn synced(tx: &Tx<'_>, repository: &Stored, progress: &Progress
             &progress.has_listed_pulls,
             &progress.new_tips,
             &repository.forge_id,
+            &repository.displacement.map(Displacement::as_str),
         ],
     )
     .await

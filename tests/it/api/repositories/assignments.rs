@@ -41,7 +41,8 @@ async fn a_guess_is_shown_on_runs_until_an_admin_confirms_it() {
         json!([{ "field": "environment", "from": "dev", "to": "dev" }])
     );
     assert_eq!(preview["unmatched"], json!(["typo"]));
-    assert_eq!(get(format!("workspaces/{billing}")).await["environment_guessed"], true);
+    let guessed = get(format!("workspaces/{billing}")).await;
+    assert_eq!([&guessed["environment_guessed"], &guessed["environment_confirmable"]], [true, true]);
     assert_eq!(get(run.clone()).await["notices"][0]["code"], "guessed_environment");
 
     let (_, _, done) = plane.call("POST", ASSIGN, &*admin, json!({ "assignments": assignments })).await;

@@ -145,6 +145,12 @@ impl<'a> Entry<'a> {
         self.row.notices.notices.iter().any(|notice| notice.code == crate::formats::notices::MOCK_OUTPUTS)
     }
 
+    /// Whether it has a run that is neither withdrawn nor replaced.
+    pub(super) fn is_current(&self) -> bool {
+        self.run.is_some()
+            && !matches!(self.stage, Stage::Superseded | Stage::Cancelled | Stage::Rejected | Stage::Deferred)
+    }
+
     /// Whether the plan finished but could not be parsed.
     pub(super) fn is_unreadable(&self) -> bool {
         self.run.is_some_and(|run| run.has_changes == Some(true) && run.risk.is_none())

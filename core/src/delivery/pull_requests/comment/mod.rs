@@ -6,6 +6,7 @@
 mod dependents;
 mod details;
 mod directories;
+mod effects;
 mod entries;
 mod markdown;
 mod next_step;
@@ -37,14 +38,21 @@ const MESSAGE_CHARS_MAX: usize = 800;
 const NAME_CHARS_MAX: usize = 64;
 const SHORT_SHA_CHARS: usize = 7;
 
+/// A rendered comment.
+pub(super) struct Comment {
+    /// Markdown that starts with the marker.
+    pub(super) text: String,
+    /// Whether workspaces, effects, notices or changes were left out for lack of room.
+    pub(super) is_cut: bool,
+}
+
 /// The invisible first line of a business unit's comment.
 pub(super) fn marker(unit_slug: &str) -> String {
     let slug = unit_slug.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-').take(NAME_CHARS_MAX);
     format!("<!-- plumbline:{} -->", slug.collect::<String>())
 }
 
-/// The comment in Markdown, starting with its marker.
-pub(super) fn render(report: &Report) -> String {
+pub(super) fn render(report: &Report) -> Comment {
     let entries = Entry::list(report);
     let (unchanged, listed): (Vec<&Entry<'_>>, Vec<&Entry<'_>>) =
         entries.iter().partition(|entry| entry.stage == Stage::Unchanged);
@@ -61,19 +69,42 @@ pub(super) fn render(report: &Report) -> String {
 
     let fixed = opening.len() + remarks.len() + ending.len() + OMISSION_BYTES_MAX + url.len();
     let room = COMMENT_BYTES_MAX.saturating_sub(fixed);
+    let (effects, are_effects_cut) =
+        fit(&effects::items(report, &entries), "cautions and commands", room / 4);
+    let room = room - effects.len();
     let (table, shown) = table::render(report, &listed, room);
     if shown < listed.len() {
         let omitted = counted(listed.len() - shown, "more workspace");
-        return format!(
-            "{opening}{table}{omitted} did not fit. See the [full list]({url}).\n\n{remarks}{ending}"
+        let text = format!(
+            "{opening}{effects}{table}{omitted} did not fit. See the [full list]({url}).\n\n{remarks}{ending}"
         );
+        return Comment { text, is_cut: true };
     }
-    let notices = notices::render(report.detail, &entries, (room - table.len()) / 2);
-    let (mut details, is_cut) = details::render(report.detail, &listed, room - table.len() - notices.len());
-    if is_cut {
+    let room = room - table.len();
+    let (notices, are_notices_cut) =
+        fit(&notices::items(report.detail, &entries), "errors and warnings", room / 2);
+    let (mut details, are_details_cut) = details::render(report.detail, &listed, room - notices.len());
+    if are_details_cut {
         details += "The remaining changes did not fit. Open the runs to see them.\n\n";
     }
-    format!("{opening}{table}{remarks}{notices}{details}{ending}")
+    Comment {
+        text: format!("{opening}{effects}{table}{remarks}{notices}{details}{ending}"),
+        is_cut: are_effects_cut || are_notices_cut || are_details_cut,
+    }
+}
+
+/// A list of the first items that fit into `bytes_max`, and whether any are left out.
+fn fit(items: &[String], noun: &str, bytes_max: usize) -> (String, bool) {
+    let cut = format!("- Further {noun} did not fit. Open the runs to see them.\n\n");
+    let Some(room) = bytes_max.checked_sub(cut.len()) else { return (String::new(), !items.is_empty()) };
+    let mut list = String::new();
+    for item in items {
+        if list.len() + item.len() > room {
+            return (list + &cut, true);
+        }
+        list += item;
+    }
+    (if list.is_empty() { list } else { list + "\n" }, false)
 }
 
 /// Where a link to the pull request in Plumbline leads.

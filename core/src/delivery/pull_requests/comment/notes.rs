@@ -5,6 +5,7 @@ use super::markdown::{code, counted, prose};
 use crate::delivery::pull_requests::model::{Detail, Leftover, Report, Revert};
 use crate::delivery::runs::{CarryOver, EndReason, Run};
 use crate::formats::links;
+use crate::formats::notices::{MERGE_CONFLICT, Notice};
 use crate::formats::protocol::OUTDATED_BASE;
 
 const REASON_CHARS_MAX: usize = 300;
@@ -51,10 +52,13 @@ fn reverted(public_url: &str, revert: Revert) -> String {
 
 fn of_run(detail: Detail, entry: &Entry<'_>, run: &Run) -> Vec<String> {
     let mut notes = Vec::new();
+    let notices = &entry.row.notices.notices;
+    let is_cause =
+        |notice: &Notice| notice.is_error() && (notice.file.is_some() || notice.code == MERGE_CONFLICT);
     // The list of notices has the cause.
     let is_explained = detail != Detail::Counts
         && run.status_reason == Some(EndReason::Error)
-        && entry.row.notices.notices.iter().any(|notice| notice.is_error() && notice.file.is_some());
+        && notices.iter().any(is_cause);
     if entry.stage.is_unsuccessful() && !is_explained {
         notes.extend(failure(detail, run));
     }
@@ -73,7 +77,10 @@ fn of_run(detail: Detail, entry: &Entry<'_>, run: &Run) -> Vec<String> {
         notes.push(format!("is waiting: {}", prose(&waiting.reason, REASON_CHARS_MAX)));
     }
     if entry.stage == Stage::AwaitingApproval {
-        notes.extend(run.carry_over.as_ref().and_then(|carry_over| comparison(detail, carry_over)));
+        let is_doubted = notices.iter().any(Notice::doubts_plan);
+        notes.extend(
+            run.carry_over.as_ref().and_then(|carry_over| comparison(detail, carry_over, is_doubted)),
+        );
     }
     for (rule, missing) in missing_approvals(entry).iter().take(RULES_MAX) {
         let rule = if detail == Detail::Counts {
@@ -107,6 +114,7 @@ fn failure(detail: Detail, run: &Run) -> Option<String> {
     // Other errors may quote logs or values, which readers of the pull request may not be allowed to see.
     let error = run.error.as_deref().filter(|error| match detail {
         Detail::Counts => false,
+        // Executors up to 0.3.0 report a conflict without a notice.
         Detail::Addresses => {
             run.status_reason == Some(EndReason::GateClosed)
                 || error.contains("the pull request conflicts with")
@@ -133,16 +141,17 @@ fn failure(detail: Detail, run: &Run) -> Option<String> {
     Some(format!("stopped: {reason}"))
 }
 
-fn comparison(detail: Detail, carry_over: &CarryOver) -> Option<String> {
+fn comparison(detail: Detail, carry_over: &CarryOver, is_doubted: bool) -> Option<String> {
     if carry_over.is_approved {
         return None;
     }
-    // The other reasons name rules, policies and users.
-    let is_public =
-        |why: &str| why.starts_with("the approvals are over") || why.starts_with("the plan is in doubt");
+    // A stored reason can name rules, policies and users.
     let reason = carry_over.reason.as_deref().map(|why| match detail {
-        Detail::Counts if !is_public(why) => "the state, a gate, an approval rule or a lock prevents it",
-        _ => why,
+        Detail::Counts if is_doubted => "the plan is in doubt",
+        Detail::Counts => {
+            "the approvals have expired, or the state, a gate, an approval rule or a lock prevents it"
+        }
+        Detail::Addresses | Detail::Diffs => why,
     });
     let reason = reason.map(|reason| prose(reason, REASON_CHARS_MAX));
     if carry_over.differences.is_empty() {

@@ -3,7 +3,7 @@
 //! Every line of a detail starts with a bar of ours, so user text can neither close its code block nor become a GitLab
 //! quick action.
 
-use super::entries::{Entry, Stage};
+use super::entries::Entry;
 use super::markdown::{code, counted, line, prose};
 use crate::delivery::pull_requests::model::Detail;
 use crate::formats::notices::{GUESSED_ENVIRONMENT, Notice};
@@ -12,30 +12,13 @@ use crate::formats::notices::{GUESSED_ENVIRONMENT, Notice};
 const NOTICES_MAX: usize = 5;
 const TEXT_CHARS_MAX: usize = 400;
 const DETAIL_LINES_MAX: usize = 15;
-const CUT: &str = "- Further errors and warnings did not fit. Open the runs to see them.\n";
 
-/// As many lists as fit into `bytes_max`, in the order of the entries.
-pub(super) fn render(detail: Detail, entries: &[Entry<'_>], bytes_max: usize) -> String {
-    let Some(room) = bytes_max.checked_sub(CUT.len() + 1) else { return String::new() };
-    let is_current = |entry: &&Entry<'_>| {
-        entry.run.is_some()
-            && !matches!(
-                entry.stage,
-                Stage::Superseded | Stage::Cancelled | Stage::Rejected | Stage::Deferred
-            )
-    };
-    let mut text = String::new();
-    for item in entries.iter().filter(is_current).flat_map(|entry| items(detail, entry)) {
-        if text.len() + item.len() > room {
-            text += CUT;
-            break;
-        }
-        text += &item;
-    }
-    if text.is_empty() { text } else { text + "\n" }
+/// The list items in the order of the entries, each ending in a line break.
+pub(super) fn items(detail: Detail, entries: &[Entry<'_>]) -> Vec<String> {
+    entries.iter().filter(|entry| entry.is_current()).flat_map(|entry| of_entry(detail, entry)).collect()
 }
 
-fn items(detail: Detail, entry: &Entry<'_>) -> Vec<String> {
+fn of_entry(detail: Detail, entry: &Entry<'_>) -> Vec<String> {
     let (name, list) = (entry.name(code), &entry.row.notices);
     // Reviewers always see a guessed environment, which reveals nothing about the plan.
     let (guess, others): (Vec<&Notice>, Vec<&Notice>) =

@@ -4,13 +4,16 @@ use serde_json::json;
 
 use super::{HEAD, change, empty_plan, ended, landed, open, row, run};
 use crate::delivery::pull_requests::commands::HELP;
-use crate::delivery::pull_requests::comment::{marker, render};
+use crate::delivery::pull_requests::comment::{self, marker};
 use crate::delivery::pull_requests::directories;
 use crate::delivery::pull_requests::model::{Dependent, Detail, RemovedOutputs, Report, ReportRow};
 use crate::delivery::repositories::ApplyMode;
+use crate::delivery::runs::decision::Deviation;
 use crate::delivery::runs::{CarryOver, EndReason, PlanSummary, Run, RunStatus, Waiting};
+use crate::formats::effects::{ApplyCommand, Caution, Effects};
 use crate::formats::forges::PullRequestStatus;
 use crate::formats::gates::{FindingCounts, GateKind, GateMode, GateResult, Verdict};
+use crate::formats::notices::{GUESSED_ENVIRONMENT, MERGE_CONFLICT, Notice, VARIABLES_CHANGED};
 use crate::formats::plans::{AttributeChange, RiskClass};
 use crate::targets::changes::{Uncovered, UncoveredKind};
 
@@ -61,6 +64,25 @@ fn gate(verdict: Verdict, reason: &str) -> GateResult {
     }
 }
 
+fn render(report: &Report) -> String {
+    comment::render(report).text
+}
+
+/// One caution and one command, with `text` in every field that is shown.
+fn effects_with(text: &str) -> Effects {
+    let owned = || text.to_owned();
+    let caution = Caution {
+        code: owned(),
+        address: owned(),
+        resource_type: owned(),
+        attribute: Some(owned()),
+        summary: owned(),
+    };
+    let command =
+        ApplyCommand { resource_type: owned(), attribute: None, source: owned(), text: Some(owned()) };
+    Effects { cautions: vec![caution], commands: vec![command], ..Effects::default() }
+}
+
 fn compared(status: RunStatus, differences: &[&str], reason: Option<&str>) -> Run {
     let run = run(status);
     let carry_over = CarryOver {
@@ -105,6 +127,7 @@ fn filled_with(text: &str) -> Report {
         row.uncounted_approvals = vec![owned()];
         row.cost = Some(json!({"currency": text, "delta": "1.00"}));
         row.changes = vec![changed.clone()];
+        row.effects = effects_with(text);
         let dependents = vec![Dependent { name: owned(), is_affected: true }];
         row.removed_outputs = Some(RemovedOutputs { names: vec![owned()], dependents });
         row
@@ -302,7 +325,6 @@ fn a_suggested_command_repeats_no_shell_syntax_from_a_path() {
 
 #[test]
 fn a_guessed_environment_is_shown_even_where_other_notices_are_only_counted() {
-    use crate::formats::notices::{GUESSED_ENVIRONMENT, Notice};
     let mut report = open(vec![row("db", Some(run(RunStatus::Planned)))]);
     report.detail = Detail::Counts;
     report.rows[0].notices.notices = vec![
@@ -310,4 +332,57 @@ fn a_guessed_environment_is_shown_even_where_other_notices_are_only_counted() {
         Notice::warning(GUESSED_ENVIRONMENT, "A guess"),
     ];
     assert_contains(&report, &["**Warning:** A guess", "has 1 notice in its run"]);
+}
+
+#[test]
+fn effects_precede_the_table_and_show_only_what_its_readers_may_see() {
+    let plan = run(RunStatus::Planned);
+    let undoes = Some((plan.id, Deviation::OtherBranch));
+    let mut db = ReportRow { effects: effects_with("a.b"), undoes, ..row("db", Some(plan)) };
+    db.effects.commands[0].text = Some("seed --all".to_owned());
+    let mut report = Report { detail: Detail::Diffs, ..open(vec![db]) };
+    assert_contains(
+        &report,
+        &[
+            "- `db` **Caution:** `a.b` `a.b` (`a.b`)\n- `db` **Command:** `a.b` runs `seed --all`\n- `db` **may undo** an [",
+            "), which applied another branch\n\n| Workspace |",
+        ],
+    );
+
+    report.detail = Detail::Addresses;
+    assert_contains(&report, &["**Command:** `a.b`\n"]);
+
+    report.detail = Detail::Counts;
+    assert_contains(&report, &["- `db` has **1 caution, 1 command**: review its run\n", "**may undo**"]);
+    assert!(["a.b", "seed", "another branch"].iter().all(|text| !render(&report).contains(text)));
+}
+
+#[test]
+fn a_comment_is_cut_when_its_effects_do_not_fit_whatever_its_text_says() {
+    let mut template =
+        ReportRow { effects: effects_with(&"x".repeat(200)), ..row("a", Some(run(RunStatus::Planned))) };
+    template.effects.commands = vec![template.effects.commands[0].clone(); 7];
+    let replies = vec![("ada".to_owned(), "It did not fit. Sorry.".to_owned())];
+
+    let one = comment::render(&Report { replies, ..open(vec![template.clone()]) });
+    let many = comment::render(&open(vec![template; 30]));
+
+    assert!(!one.is_cut && one.text.contains("has **2 more commands**"), "{}", one.text);
+    assert!(many.is_cut && many.text.contains("Further cautions and commands did not fit"), "{}", many.text);
+}
+
+#[test]
+fn conflicts_and_doubts_are_recognized_by_their_codes() {
+    let mut conflicting = row("a", Some(ended(RunStatus::Failed, EndReason::Error, "any wording")));
+    conflicting.notices.notices = vec![Notice::error(MERGE_CONFLICT, "any wording")];
+    let report = open(vec![conflicting]);
+    assert_contains(&report, &["**Error:** any wording"]);
+    assert!(!render(&report).contains("stopped"));
+
+    let apply =
+        Some(compared(RunStatus::AwaitingApproval, &[], Some("the plan is in doubt, says a secret rule")));
+    let mut report = Report { detail: Detail::Counts, ..landed(vec![ReportRow { apply, ..row("a", None) }]) };
+    assert_contains(&report, &["did not keep its approval: the approvals have expired, or"]);
+    report.rows[0].notices.notices = vec![Notice::warning(VARIABLES_CHANGED, "size")];
+    assert_contains(&report, &["did not keep its approval: the plan is in doubt\n"]);
 }

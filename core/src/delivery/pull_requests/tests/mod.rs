@@ -78,6 +78,8 @@ fn row(name: &str, plan: Option<Run>) -> ReportRow {
         changes: Vec::new(),
         changes_left_out: 0,
         notices: Default::default(),
+        effects: Default::default(),
+        undoes: None,
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::{PhaseStatus, RemoteOptions, phase_status};
 use crate::delivery::gates::GateMode;
+use crate::delivery::runs::decision::Objection;
 use crate::delivery::runs::{CostChange, EndReason, Run};
 use crate::formats::notices::Notices;
 use crate::formats::protocol::RunPhase;
@@ -15,6 +16,10 @@ pub struct Summary<'a> {
     pub cost_change: Option<&'a CostChange>,
     /// Those of the phase.
     pub notices: &'a Notices,
+    /// What spoke against the plan when it was made. Empty for an apply.
+    pub(crate) findings: &'a [Objection],
+    /// Commands, cautions and resource types that the findings leave out.
+    pub(crate) omitted: u32,
     /// The run's page in the console.
     pub url: &'a str,
 }
@@ -45,7 +50,8 @@ impl Summary<'_> {
     }
 
     fn review(&self) -> Vec<String> {
-        let mut lines = Vec::from_iter(self.run.risk.map(|risk| format!("Risk: {}", risk.as_str())));
+        let mut lines = self.effects();
+        lines.extend(self.run.risk.map(|risk| format!("Risk: {}", risk.as_str())));
         for result in self.run.gates.iter().filter(|result| result.mode != GateMode::Off) {
             let (gate, mode) = (result.gate.as_str(), result.mode.as_str());
             lines.push(format!("Gate {gate} ({mode}): {}", result.describe()));
@@ -58,6 +64,27 @@ impl Summary<'_> {
             lines.push(format!("Cost: {:+.2} {} per month{unpriced}", cost.monthly, cost.currency));
         }
         lines
+    }
+
+    /// Cautions, then commands, then what the plan undoes.
+    fn effects(&self) -> Vec<String> {
+        let (mut cautions, mut commands, mut undoes) = (Vec::new(), Vec::new(), Vec::new());
+        for finding in self.findings {
+            match finding {
+                Objection::Caution(_) => cautions.push(format!("Caution: {finding}")),
+                Objection::Command(command) => {
+                    commands.push(format!("Command: {}", command.source));
+                    // Terraform would interpret a line that is JSON.
+                    commands.extend(
+                        command.text.iter().flat_map(|text| text.lines()).map(|line| format!("  | {line}")),
+                    );
+                }
+                Objection::Undoes(_) => undoes.push(format!("Warning: {finding}")),
+                _ => {}
+            }
+        }
+        commands.extend((self.omitted > 0).then(|| format!("Effects not shown: {}", self.omitted)));
+        [cautions, commands, undoes].concat().iter().map(|line| line.replace('\n', " ")).collect()
     }
 
     fn saved_plan(&self) -> Option<String> {

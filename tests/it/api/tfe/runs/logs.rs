@@ -99,3 +99,33 @@ async fn a_failed_hook_after_the_apply_is_a_warning() {
     let log = terraform.log(&terraform.log_path("applies/apply", &id).await, 0).await;
     assert!(log.contains("Warning: The hook failed\n"), "{log}");
 }
+
+#[tokio::test]
+async fn a_plan_log_ends_with_its_effects_and_its_approval_does_not_change_them() {
+    const EFFECTS: &str = r#"UPDATE runs SET effects = '{
+        "commands": [{"resource_type": "terraform_data", "source": "a.seed\n(local-exec)", "text": "./seed.sh\u001b\n{}"}],
+        "cautions": [{"code": "lowers_protection", "address": "a.db", "resource_type": "a", "summary": "turns off a protection"}]
+    }' WHERE status = 'awaiting_approval'"#;
+    let world = WorkspaceFixture::new().await;
+    let terraform = Terraform::of(&world).await;
+    let earlier = terraform.planned(json!({}), ADDS_ONE).await;
+    terraform.act(&earlier, "apply").await;
+    let executor = FakeExecutor::start(&world.plane).await;
+    executor.begin_apply().await;
+    executor.apply_done().await;
+    let id = terraform.planned(json!({}), ADDS_ONE).await;
+    world.run_sql(EFFECTS).await;
+
+    let path = terraform.log_path("plans/plan", &id).await;
+    let log = terraform.log(&path, 0).await;
+
+    let expected = format!(
+        "--- summary ---\nCaution: a.db turns off a protection\nCommand: a.seed (local-exec)\n  | ./seed.sh\n  | {{}}\n\
+         Warning: the plan may undo run {}, which applied uploaded code\nRisk: ",
+        executor.bundle.run_id
+    );
+    assert!(log.contains(&expected), "{log}");
+    terraform.act(&id, "apply").await;
+    assert_eq!(terraform.run(&id).await["status"], "applying");
+    assert_eq!(terraform.log(&path, 0).await, log);
+}

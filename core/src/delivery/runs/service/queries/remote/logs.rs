@@ -7,9 +7,11 @@ use serde_json::json;
 use super::log_tokens::LogToken;
 use crate::Deps;
 use crate::delivery::runs::RunError;
+use crate::delivery::runs::decision::{Objection, findings};
 use crate::delivery::runs::remote::summaries::Summary;
 use crate::delivery::runs::remote::transcripts::{self, Part, StepLog};
 use crate::delivery::runs::remote::{self};
+use crate::delivery::runs::service::decision::facts::{self, Moment};
 use crate::delivery::runs::service::queries::views;
 use crate::delivery::runs::service::records::leases::step_phase;
 use crate::delivery::runs::service::records::{access, doubts, logs, notices, reading};
@@ -17,9 +19,10 @@ use crate::delivery::runs::store::{self, StoredRun};
 use crate::formats::ids::RunId;
 use crate::formats::links;
 use crate::formats::protocol::RunPhase;
-use crate::platform::access::Ctx;
+use crate::platform::access::{Ctx, Scope};
 use crate::platform::db::Query;
 use crate::platform::grants::Operation;
+use crate::targets::workspaces;
 
 const PAGE_BYTES_MAX: usize = 1 << 20;
 
@@ -57,7 +60,7 @@ pub async fn read(
     let steps = store::remote::step_logs(&conn, id, step_phase(phase)).await?;
     let url = links::run(&deps.public_url, id);
     let summary = match remote::phase_status(&run.run, phase).has_ended() {
-        true => Some(summary(&conn, &run, phase, &url).await?),
+        true => Some(summary(&conn, deps, &run, phase, &url).await?),
         false => None,
     };
     drop(conn);
@@ -96,6 +99,7 @@ async fn read_step(deps: &Deps, id: RunId, step: &StepLog, range: Range<usize>) 
 
 async fn summary(
     query: &impl Query,
+    deps: &Deps,
     run: &StoredRun,
     phase: RunPhase,
     url: &str,
@@ -108,12 +112,30 @@ async fn summary(
         }
     }
     let cost_change = views::of(query, run.run.clone()).await?.cost_change;
+    let (findings, omitted) = match phase {
+        RunPhase::Plan if run.run.approval_digest.is_some() => findings_of(query, deps, run).await?,
+        RunPhase::Plan | RunPhase::Apply => (Vec::new(), 0),
+    };
     let summary = Summary {
         run: &run.run,
         remote: run.remote.unwrap_or_default(),
         cost_change: cost_change.as_ref(),
         notices: &shown,
+        findings: &findings,
+        omitted,
         url,
     };
     Ok(summary.text(phase))
+}
+
+/// The findings as of the plan, which its approval does not change, and the number of effects that they leave out.
+async fn findings_of(
+    query: &impl Query,
+    deps: &Deps,
+    run: &StoredRun,
+) -> Result<(Vec<Objection>, u32), RunError> {
+    let workspace = workspaces::service::find(query, Scope::All, run.run.workspace_id).await?;
+    let workspace = workspace.ok_or(RunError::NotFound("log"))?;
+    let facts = facts::load(query, deps, run, &workspace, Moment::Past { was_locked: false }).await?;
+    Ok((findings(&facts), facts.plan.effects.as_ref().map_or(0, |effects| effects.omitted)))
 }

@@ -1,0 +1,46 @@
+//! Cautions, commands and undone applies in the comment of a pull request.
+
+use plumbline_core::platform::db::Query as _;
+use serde_json::json;
+
+use super::harness::{Flow, assert_says, run_path};
+use crate::forges::Host as _;
+
+#[tokio::test]
+async fn a_comment_shows_as_much_of_the_effects_as_its_readers_may_know() {
+    const SET_EFFECTS: &str = "UPDATE runs SET effects = $1 WHERE pull_request_id IS NOT NULL";
+    let effects = json!({
+        "commands": [{ "resource_type": "terraform_data", "source": "a.seed (local-exec)", "text": "./load.sh" }],
+        "cautions": [{ "code": "lowers_protection", "address": "a.db", "resource_type": "a", "summary": "turns off a protection" }],
+    });
+    let flow = Flow::github().await;
+    flow.push("hotfix", "net/hotfix.tf", 1).await;
+    let hotfix = json!({ "workspace_id": flow.workspaces["net"], "command": "apply", "branch": "hotfix" });
+    let hotfix = run_path(&flow.ok("POST", "runs", hotfix).await);
+    flow.settle().await;
+    flow.approve("net").await;
+    flow.settle().await;
+    let plan = async |branch: &str| {
+        let number = flow.open(branch, &format!("net/{branch}.tf")).await;
+        flow.receive().await;
+        assert!(flow.execute().await);
+        flow.plane.db().conn().await.unwrap().execute(SET_EFFECTS, &[&effects]).await.unwrap();
+        flow.settle().await;
+        flow.comment(number).await.body
+    };
+
+    flow.ok("PATCH", &flow.repository, json!({ "show_diffs": false })).await;
+    let private = plan("private").await;
+    assert_says(&private, "- `net` **Caution:** `a.db` turns off a protection\n");
+    assert_says(&private, "- `net` **Command:** `a.seed (local-exec)`\n");
+    assert_says(&private, &format!("{hotfix}), which applied another branch\n"));
+
+    flow.ok("PATCH", &flow.repository, json!({ "show_diffs": true })).await;
+    assert_says(plan("diffs").await, "`a.seed (local-exec)` runs `./load.sh`\n");
+
+    flow.forge.set_private(false).await;
+    let public = plan("public").await;
+    assert_says(&public, "- `net` has **1 caution, 1 command**");
+    assert_says(&public, "**may undo**");
+    assert!(["a.db", "a.seed", "load.sh"].iter().all(|text| !public.contains(text)), "{public}");
+}
