@@ -40,11 +40,12 @@ impl OutputReporter {
 
     /// Reports a state that is in memory.
     pub(crate) async fn report(&self, state: &[u8]) -> Result<(), StepError> {
+        let found = names(self.secrets.as_deref(), state);
         // Only an apply can remove a secret from an output.
-        if self.secrets.is_none() && self.phase == RunPhase::Plan {
+        if found.as_ref().is_some_and(BTreeSet::is_empty) && self.phase == RunPhase::Plan {
             return Ok(());
         }
-        self.send(Sha256Digest::of(state), names(self.secrets.as_deref(), state)).await
+        self.send(Sha256Digest::of(state), found).await
     }
 
     /// Reports a state file. A failure is only logged, because the state must be stored in any case.
