@@ -5,6 +5,7 @@ mod domains;
 mod images;
 mod landmarks;
 mod layers;
+mod runs;
 mod scripts;
 mod secret_fields;
 mod targets;

@@ -94,7 +94,7 @@ fn imports() -> Vec<(String, String)> {
 }
 
 /// The paths into `plumbline-core` in a source file, relative to the crate root. `module` is `None` in other crates.
-fn paths<'a>(source: &'a str, module: Option<&[&'a str]>) -> Vec<String> {
+pub(super) fn paths<'a>(source: &'a str, module: Option<&[&'a str]>) -> Vec<String> {
     let (mut tokens, mut found) = (tokens(source), Vec::new());
     // One entry per open brace: the name of the inline module that it opens, if any.
     let mut blocks = Vec::new();

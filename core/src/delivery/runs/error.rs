@@ -140,14 +140,22 @@ impl From<GateError> for RunError {
             GateError::NotFound(what) => Self::NotFound(what),
             GateError::Invalid { field, reason } => Self::Invalid { field: field.into(), reason },
             GateError::Seal(error) => Self::Seal(error),
-            GateError::Db(error) | GateError::Git(GitCredentialError::Db(error)) => Self::Db(error),
-            GateError::Git(GitCredentialError::Seal(error)) => Self::Seal(error),
-            GateError::Git(error) => Self::Db(DbError::Row(error.to_string())),
+            GateError::Db(error) => Self::Db(error),
+            GateError::Git(error) => Self::of_git_credential(error),
         }
     }
 }
 
 impl RunError {
+    /// Why a run cannot use a Git credential of its business unit.
+    pub(crate) fn of_git_credential(error: GitCredentialError) -> Self {
+        match error {
+            GitCredentialError::Db(error) => Self::Db(error),
+            GitCredentialError::Seal(error) => Self::Seal(error),
+            other => Self::Db(DbError::Row(other.to_string())),
+        }
+    }
+
     /// Turns any failure into an internal error, for work that no caller can correct.
     pub(crate) fn into_db(self) -> DbError {
         if let Self::Db(error) = self { error } else { DbError::Row(self.to_string()) }

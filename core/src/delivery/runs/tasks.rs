@@ -4,7 +4,6 @@
 use serde_json::json;
 
 use super::origin::Source;
-use super::remote::transcripts::STEP_RESERVE_BYTES;
 pub(crate) use super::service::ending::failures::block_unless_begun;
 pub use super::service::ending::failures::dead_lettered;
 use super::service::planning::{comparisons, gates};
@@ -12,7 +11,7 @@ pub use super::service::records::leases::lock_subject;
 use super::service::records::leases::step_phase;
 use super::service::records::uploads;
 use super::store::{self, StoredRun};
-use super::{RunError, RunOptions, RunStatus, StepPhase, variables};
+use super::{RunError, RunOptions, RunStatus, variables};
 use crate::Deps;
 use crate::formats::ids::RunId;
 use crate::formats::protocol;
@@ -20,13 +19,13 @@ use crate::formats::protocol::{GateSettings, PinnedState, PlanReference, RunPhas
 use crate::formats::releases::ReleaseName;
 use crate::platform::access::{Actor, Scope};
 use crate::platform::audit::{self, Action, Entry};
-use crate::platform::db::{DbError, Query, Tx};
+use crate::platform::db::Tx;
 use crate::platform::tasks::TaskKind;
 use crate::state_backend::tfstates;
 use crate::targets::cloud_accounts::UsedCredential;
 use crate::targets::cloud_accounts::credentials::{self, Asked, Granted};
+use crate::targets::git_credentials;
 use crate::targets::git_credentials::uses::Opened;
-use crate::targets::git_credentials::{self, GitCredentialError};
 use crate::targets::workspaces::{self, Workspace, WorkspaceKind};
 
 /// What an attempt works with: everything of the bundle that belongs to the run.
@@ -114,7 +113,7 @@ pub async fn begin_attempt(
     if run.run.status == RunStatus::Pending {
         store::advance(tx, id, RunStatus::Running).await?;
     }
-    reset_steps(tx, id, step_phase(phase), attempt).await?;
+    store::steps::reset(tx, id, step_phase(phase), attempt).await?;
     let git_credentials = find_git_credentials(tx, deps, &workspace, &run).await?;
     let asked = Asked { workspace: &workspace, run_id: id, phase };
     let mut granted = credentials::for_attempt(tx, deps, asked).await?;
@@ -153,7 +152,7 @@ pub async fn begin_attempt(
         terraform: terraform_settings(&workspace, &run),
         variables,
         environment_variables,
-        steps: steps(tx, id, phase).await?,
+        steps: store::steps::specs(tx, id, step_phase(phase)).await?,
         gates,
         policy_credentials,
         state,
@@ -199,18 +198,6 @@ async fn pin_state(tx: &Tx<'_>, run: &StoredRun) -> Result<Option<PinnedState>, 
     }))
 }
 
-const RESET_STEPS: &str = "
-    UPDATE run_steps
-    SET status = 'pending', attempt = $3, summary = NULL, log_bytes = 0, log_truncated = false, log_blob_id = NULL,
-        notices = NULL, started_at = NULL, completed_at = NULL,
-        log_discarded_bytes = log_discarded_bytes + CASE WHEN log_bytes > 0 THEN log_bytes + $4 ELSE 0 END
-    WHERE run_id = $1 AND phase = $2";
-
-async fn reset_steps(query: &impl Query, run: RunId, phase: StepPhase, attempt: i32) -> Result<(), RunError> {
-    query.execute(RESET_STEPS, &[&run, &phase.as_str(), &attempt, &STEP_RESERVE_BYTES]).await?;
-    Ok(())
-}
-
 /// An apply that restores its working directory needs none, unless it checks the base of a pull request.
 async fn find_git_credentials(
     tx: &Tx<'_>,
@@ -222,7 +209,9 @@ async fn find_git_credentials(
         return Ok(Vec::new());
     }
     let unit = run.run.business_unit_id;
-    git_credentials::uses::find_for_run(tx, deps, unit, &workspace.repo_url).await.map_err(unopened)
+    git_credentials::uses::find_for_run(tx, deps, unit, &workspace.repo_url)
+        .await
+        .map_err(RunError::of_git_credential)
 }
 
 fn source(
@@ -239,15 +228,6 @@ fn source(
         credentials: git_credentials.iter().cloned().map(Into::into).collect(),
         allow_private_addresses: deps.allow_private_addresses,
         private_networks: deps.private_networks.clone(),
-    }
-}
-
-/// Why a run gets no Git credential that its unit has.
-pub(crate) fn unopened(error: GitCredentialError) -> RunError {
-    match error {
-        GitCredentialError::Db(error) => error.into(),
-        GitCredentialError::Seal(error) => error.into(),
-        other => RunError::Db(DbError::Row(other.to_string())),
     }
 }
 
@@ -276,12 +256,4 @@ fn approved_plan(run: &StoredRun) -> Result<PlanReference, RunError> {
         lock_file_sha256: run.lock_file_sha256,
         working_directory_sha256: run.working_directory_sha256,
     })
-}
-
-const STEPS: &str = "SELECT position, name FROM run_steps WHERE run_id = $1 AND phase = $2 ORDER BY position";
-
-/// The stored steps: a run that an earlier version created can have other positions than a new one.
-async fn steps(query: &impl Query, run: RunId, phase: RunPhase) -> Result<Vec<StepSpec>, RunError> {
-    let rows = query.query(STEPS, &[&run, &step_phase(phase).as_str()]).await?;
-    Ok(rows.iter().map(|row| StepSpec { position: row.get("position"), name: row.get("name") }).collect())
 }

@@ -90,7 +90,9 @@ async fn chart_login(
         return Ok(None);
     }
     let address = order.target.address();
-    let found = uses::find_for_charts(tx, deps, operator, address).await.map_err(runs::tasks::unopened)?;
+    let found = uses::find_for_charts(tx, deps, operator, address)
+        .await
+        .map_err(runs::RunError::of_git_credential)?;
     uses::record(tx, found.as_slice(), UsedBy::Task(task.lease.task_id), address).await?;
     let token = found.and_then(|opened| opened.secret.into_token());
     Ok(token.map(|(username, password)| ChartLogin { repository: address.to_owned(), username, password }))

@@ -1,7 +1,7 @@
 //! SQL of comments on runs.
 
 use crate::delivery::runs::Run;
-use crate::delivery::runs::service::comments::{Decision, RunComment};
+use crate::delivery::runs::comment::{Decision, RunComment};
 use crate::formats::ids::{RunCommentId, RunId};
 use crate::platform::access::Actor;
 use crate::platform::db::{DbError, Param, Query, Row, Tx};

@@ -2,15 +2,17 @@
 
 use serde_json::{Value, json};
 
+use crate::delivery::runs::StepPhase;
 use crate::formats::ids::RunId;
 use crate::formats::notices::{Notice, Notices, STEP_WARNING, UNADOPTED_STATE};
-use crate::platform::db::{DbError, Query};
+use crate::platform::attempts::ExecutorCaller;
+use crate::platform::db::{DbError, Param, Query, Row};
 
 /// How executors up to 0.2.0 word their warning about unadopted state.
 const UNADOPTED_WORDS: &str = "Plumbline has no state for this workspace";
 
 /// The notices of a step. Executors up to 0.2.0 report only the `warnings` in its summary.
-pub(crate) fn parse(list: Option<Value>, warnings: Option<Value>) -> Result<Notices, DbError> {
+pub(super) fn parse(list: Option<Value>, warnings: Option<Value>) -> Result<Notices, DbError> {
     if let Some(list) = list {
         return serde_json::from_value(list).map_err(|error| DbError::Row(format!("notices: {error}")));
     }
@@ -42,4 +44,84 @@ pub(crate) async fn replace(
 ) -> Result<(), DbError> {
     let lists = Vec::from_iter((!with.is_empty()).then(|| Notices::from_iter(with.iter().cloned())));
     query.execute(REPLACE, &[&run, &codes, &json!(lists)]).await.map(drop)
+}
+
+const SET_OF_STEP: &str = "
+    UPDATE run_steps s SET notices = $4
+    FROM tasks t
+    WHERE s.run_id = $1 AND s.position = $2 AND s.phase = $3
+      AND t.id = $5 AND t.lease_token = $6 AND t.status = 'running'";
+
+/// Replaces the notices of a step. `false` if the phase has no such step, or the lease is lost.
+pub(crate) async fn set_of_step(
+    query: &impl Query,
+    caller: &ExecutorCaller,
+    phase: StepPhase,
+    position: i16,
+    notices: &Notices,
+) -> Result<bool, DbError> {
+    let (phase, lease, list) = (phase.as_str(), caller.lease, json!(notices));
+    let params: [&dyn Param; 6] = [&caller.run_id, &position, &phase, &list, &lease.task_id, &lease.token];
+    Ok(query.execute(SET_OF_STEP, &params).await? > 0)
+}
+
+const ADD: &str = "UPDATE runs SET notices = notices || $2 WHERE id = $1 AND NOT notices @> $2";
+
+/// Adds notices of the server to a run, whose row this locks. Adding the same notices again changes nothing. They are
+/// not redacted, so they must not hold values.
+pub async fn add(query: &impl Query, run: RunId, notices: &[Notice]) -> Result<(), DbError> {
+    if !notices.is_empty() {
+        let lists = json!([Notices::from_iter(notices.iter().cloned())]);
+        query.execute(ADD, &[&run, &lists]).await?;
+    }
+    Ok(())
+}
+
+/// The notices of one step, or those that the server added together.
+pub(crate) struct StoredList {
+    /// The step's position. `None` for the server.
+    pub(crate) position: Option<i16>,
+    pub(crate) list: Notices,
+}
+
+const STORED: &str = "
+    SELECT run_id, position, 0 AS number, notices, summary -> 'warnings' AS warnings
+    FROM run_steps WHERE run_id = ANY ($1) AND (notices IS NOT NULL OR summary -> 'warnings' IS NOT NULL)
+    UNION ALL
+    SELECT id, NULL, added.number, added.list, NULL
+    FROM runs, jsonb_array_elements(notices) WITH ORDINALITY AS added (list, number) WHERE id = ANY ($1)
+    ORDER BY number, position";
+
+/// The lists of the runs: those of steps first, then the server's.
+pub(crate) async fn of_runs(
+    query: &impl Query,
+    runs: Vec<RunId>,
+) -> Result<Vec<(RunId, StoredList)>, DbError> {
+    query
+        .query(STORED, &[&runs])
+        .await?
+        .iter()
+        .map(|row| Ok((row.get("run_id"), stored_list(row)?)))
+        .collect()
+}
+
+const OF_PHASE: &str = "
+    SELECT position, 0 AS number, notices, summary -> 'warnings' AS warnings
+    FROM run_steps WHERE run_id = $1 AND phase = $2
+    UNION ALL
+    SELECT NULL, added.number, added.list, NULL
+    FROM runs, jsonb_array_elements(notices) WITH ORDINALITY AS added (list, number) WHERE id = $1
+    ORDER BY number, position";
+
+/// The lists of a phase's steps, then all of the server's.
+pub(crate) async fn of_phase(
+    query: &impl Query,
+    run: RunId,
+    phase: StepPhase,
+) -> Result<Vec<StoredList>, DbError> {
+    query.query(OF_PHASE, &[&run, &phase.as_str()]).await?.iter().map(stored_list).collect()
+}
+
+fn stored_list(row: &Row) -> Result<StoredList, DbError> {
+    Ok(StoredList { position: row.get("position"), list: parse(row.get("notices"), row.get("warnings"))? })
 }

@@ -1,14 +1,30 @@
 //! SQL of run lists.
 
+use chrono::{DateTime, Utc};
 use uuid::Uuid;
 
 use super::stored_run;
-use crate::delivery::runs::service::search::RunQuery;
-use crate::delivery::runs::{Run, RunStatus};
+use crate::delivery::runs::{Run, RunSearch, RunStatus};
 use crate::formats::ids::BusinessUnitId;
 use crate::formats::protocol::RunCommand;
 use crate::platform::db::{DbError, Param, Query};
 use crate::platform::page::PageRequest;
+
+/// A [`RunSearch`] with further conditions. A run must meet all of them.
+#[derive(Clone, Debug, Default)]
+pub struct RunQuery {
+    /// Workspace, statuses, command and origin.
+    pub search: RunSearch,
+    /// Each word starts a word of the message, commit subject, branch or commit ID, or each starts a word of the pull
+    /// request's title.
+    pub text: Option<String>,
+    /// The workspace's current environment.
+    pub environment: Option<String>,
+    /// Created at or after this time.
+    pub from: Option<DateTime<Utc>>,
+    /// Created before this time.
+    pub to: Option<DateTime<Utc>>,
+}
 
 macro_rules! filters {
     () => {

@@ -1,11 +1,13 @@
-//! SQL of the steps of runs, but for what executors report.
+//! SQL of the steps of runs.
 
 use chrono::{DateTime, Utc};
 
+use crate::delivery::runs::remote::transcripts::STEP_RESERVE_BYTES;
 use crate::delivery::runs::{Step, StepPhase};
 use crate::formats::ids::RunId;
-use crate::formats::protocol::StepStatus;
-use crate::platform::db::{DbError, Query, Row, word};
+use crate::formats::protocol::{StepReport, StepSpec, StepStatus};
+use crate::platform::attempts::ExecutorCaller;
+use crate::platform::db::{DbError, Param, Query, Row, word};
 
 const STEPS: &str = "
     SELECT position, phase, name, attempt, status, summary, log_bytes, log_truncated, started_at, completed_at
@@ -75,4 +77,74 @@ const CLOSE_PHASE: &str = "
 /// Closes the steps of a phase that has succeeded.
 pub(crate) async fn close_phase(query: &impl Query, id: RunId, phase: StepPhase) -> Result<(), DbError> {
     query.execute(CLOSE_PHASE, &[&id, &phase.as_str()]).await.map(drop)
+}
+
+const SPECS: &str = "SELECT position, name FROM run_steps WHERE run_id = $1 AND phase = $2 ORDER BY position";
+
+/// The stored steps of a phase: a run that an earlier version created can have other positions than a new one.
+pub(crate) async fn specs(query: &impl Query, id: RunId, phase: StepPhase) -> Result<Vec<StepSpec>, DbError> {
+    let rows = query.query(SPECS, &[&id, &phase.as_str()]).await?;
+    Ok(rows.iter().map(|row| StepSpec { position: row.get("position"), name: row.get("name") }).collect())
+}
+
+const RESET_STEPS: &str = "
+    UPDATE run_steps
+    SET status = 'pending', attempt = $3, summary = NULL, log_bytes = 0, log_truncated = false, log_blob_id = NULL,
+        notices = NULL, started_at = NULL, completed_at = NULL,
+        log_discarded_bytes = log_discarded_bytes + CASE WHEN log_bytes > 0 THEN log_bytes + $4 ELSE 0 END
+    WHERE run_id = $1 AND phase = $2";
+
+/// Clears the steps of a phase for a new attempt.
+pub(crate) async fn reset(
+    query: &impl Query,
+    id: RunId,
+    phase: StepPhase,
+    attempt: i32,
+) -> Result<(), DbError> {
+    query.execute(RESET_STEPS, &[&id, &phase.as_str(), &attempt, &STEP_RESERVE_BYTES]).await.map(drop)
+}
+
+const SET_STEP: &str = include_str!("../sql/set_step.sql");
+
+/// Stores a step's status and summary. `false` if the step is missing or further on, or the lease is lost.
+pub(crate) async fn set(
+    query: &impl Query,
+    caller: &ExecutorCaller,
+    phase: StepPhase,
+    position: i16,
+    report: &StepReport,
+) -> Result<bool, DbError> {
+    let (phase, status, lease) = (phase.as_str(), report.status.as_str(), caller.lease);
+    let params: [&dyn Param; 7] =
+        [&caller.run_id, &position, &phase, &status, &report.summary, &lease.task_id, &lease.token];
+    Ok(query.execute(SET_STEP, &params).await? > 0)
+}
+
+const STEP_EXISTS: &str = "SELECT 1 FROM run_steps WHERE run_id = $1 AND position = $2 AND phase = $3";
+
+pub(crate) async fn exists(
+    query: &impl Query,
+    id: RunId,
+    phase: StepPhase,
+    position: i16,
+) -> Result<bool, DbError> {
+    Ok(query.query_opt(STEP_EXISTS, &[&id, &position, &phase.as_str()]).await?.is_some())
+}
+
+const PIN: &str = "
+    UPDATE runs
+    SET commit_sha = coalesce(commit_sha, $2), tool_version = coalesce(tool_version, $3), tool = coalesce(tool, $4),
+        commit_subject = coalesce(commit_subject, $5)
+    WHERE id = $1 AND coalesce(commit_sha = $2, true) AND coalesce(tool_version = $3, true)
+      AND coalesce(tool = $4, true) AND (upload_id IS NULL OR $2 IS NULL)";
+
+/// Pins the commit and the tool that a step reports. `false` if the run has others.
+pub(crate) async fn pin(
+    query: &impl Query,
+    id: RunId,
+    report: &StepReport,
+    commit_subject: Option<&str>,
+) -> Result<bool, DbError> {
+    let params: [&dyn Param; 5] = [&id, &report.commit, &report.tool_version, &report.tool, &commit_subject];
+    Ok(query.execute(PIN, &params).await? > 0)
 }

@@ -5,10 +5,10 @@
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 
-use crate::delivery::runs::Run;
+use crate::delivery::runs::{Run, store};
 use crate::formats::protocol::RunCommand;
 use crate::formats::releases::{ReleaseName, Revision, check_namespace};
-use crate::platform::db::{DbError, Query as _, Tx};
+use crate::platform::db::{DbError, Tx};
 use crate::targets::workspaces;
 
 const DIFFERENCES_MAX: usize = 20;
@@ -17,20 +17,17 @@ const OBJECTS_MAX: usize = 500;
 /// Helm's limit.
 const RELEASE_NAME_CHARS_MAX: usize = 53;
 
-const SET_DIFFERENCES: &str = "UPDATE runs SET apply_differences = $2 WHERE id = $1";
-const SET_INSTALLED: &str = "UPDATE runs SET helm_installed = $2 WHERE id = $1";
-
 /// The caller has locked the workspace and the run. Older executors send no summary, so their release is unknown.
 pub(super) async fn record(tx: &Tx<'_>, run: &Run, summary: Option<&Value>) -> Result<(), DbError> {
     let installed = summary.and_then(release).filter(|_| run.command != RunCommand::Destroy);
     workspaces::releases::set(tx, run.workspace_id, installed.as_ref()).await?;
     if let Some(revision) = summary.zip(installed).and_then(|(summary, release)| revision(summary, &release))
     {
-        tx.execute(SET_INSTALLED, &[&run.id, &revision]).await?;
+        store::helm::set_installed(tx, run.id, &revision).await?;
     }
     let found: Vec<String> = summary.map(differences).unwrap_or_default();
     if !found.is_empty() {
-        tx.execute(SET_DIFFERENCES, &[&run.id, &found]).await?;
+        store::helm::set_differences(tx, run.id, &found).await?;
     }
     Ok(())
 }

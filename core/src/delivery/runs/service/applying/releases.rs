@@ -2,24 +2,21 @@
 //! Also the keys of its plan file.
 
 use hmac::{Hmac, Mac};
-use serde_json::{Value, json};
 use sha2::Sha256;
 
 use super::helm_applies;
 use crate::Deps;
 use crate::delivery::runs::service::records::leases::require_lease;
 use crate::delivery::runs::service::records::variables;
-use crate::delivery::runs::{Run, RunError};
+use crate::delivery::runs::{Run, RunError, store};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::protocol::{PlanKeys, ReleaseCheck, ReleaseVerdict, RunCommand};
 use crate::formats::releases::ReleaseName;
 use crate::formats::variables::helm;
 use crate::platform::attempts::ExecutorCaller;
-use crate::platform::db::{Query as _, Tx};
+use crate::platform::db::Tx;
 use crate::platform::secrets::{Domain, SealError};
 use crate::targets::workspaces::releases;
-
-const REPORT: &str = "UPDATE runs SET helm_release = $2, helm_executor_id = $3 WHERE id = $1";
 
 /// Records the release of an attempt, and returns whether it has another owner.
 #[plumbline_macros::boxed]
@@ -34,7 +31,7 @@ pub async fn check(
         return Err(invalid("name", "must be a valid release name in a valid namespace"));
     }
     let conn = deps.db.conn().await?;
-    conn.execute(REPORT, &[&caller.run_id, &json!(release), &caller.executor_id]).await?;
+    store::helm::set_release(&conn, caller.run_id, &release, caller.executor_id).await?;
     let refusal = releases::conflict(&conn, caller.business_unit_id, caller.workspace_id, &release).await?;
     Ok(ReleaseVerdict { refusal })
 }
@@ -52,29 +49,22 @@ pub fn plan_keys(deps: &Deps, caller: &ExecutorCaller) -> Result<PlanKeys, RunEr
     Ok(PlanKeys { current, others: keys.collect() })
 }
 
-const IS_REPORTED_BY: &str = "SELECT helm_executor_id IS NOT DISTINCT FROM $2 FROM runs WHERE id = $1";
-
 /// Refuses the plan or apply of an executor that would ignore the run's Helm values.
 pub(crate) async fn require_values(tx: &Tx<'_>, caller: &ExecutorCaller, run: &Run) -> Result<(), RunError> {
     let pins = variables::pinned_variables(tx, run.id).await?.map(|pinned| pinned.pins).unwrap_or_default();
     if run.command == RunCommand::Destroy || !pins.iter().any(|pin| helm::is_value(&pin.key)) {
         return Ok(());
     }
-    if tx.query_one(IS_REPORTED_BY, &[&run.id, &caller.executor_id]).await?.get(0) {
+    if store::helm::is_reported_by(tx, run.id, caller.executor_id).await? {
         return Ok(());
     }
     Err(invalid("variables", "this executor cannot set Helm values from variables; upgrade it"))
 }
 
-const REPORTED: &str = "SELECT helm_release FROM runs WHERE id = $1";
-
 /// Makes the workspace the owner of the run's release as its apply begins, so that only one of two first applies starts.
 /// The caller has locked the workspace and the run.
 pub(super) async fn claim(tx: &Tx<'_>, run: &Run) -> Result<(), RunError> {
-    let reported: Option<Value> = tx.query_one(REPORTED, &[&run.id]).await?.get(0);
-    let Some(release) = reported.and_then(|release| serde_json::from_value(release).ok()) else {
-        return Ok(());
-    };
+    let Some(release) = store::helm::find_release(tx, run.id).await? else { return Ok(()) };
     let refusal = releases::claim(tx, run.business_unit_id, run.workspace_id, &release).await?;
     refusal.map_or(Ok(()), |reason| Err(invalid("release", &reason)))
 }

@@ -6,13 +6,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::Deps;
-use crate::delivery::runs::RunError;
 use crate::delivery::runs::service::records::{access, reading};
+use crate::delivery::runs::{RunError, store};
 use crate::formats::ids::RunId;
 use crate::formats::protocol::{RunPhase, TouchedReport, TouchedResource};
 use crate::platform::access::Ctx;
 use crate::platform::attempts::ExecutorCaller;
-use crate::platform::db::Query;
 use crate::platform::grants::Operation;
 use crate::state_backend::tfstates;
 
@@ -23,8 +22,6 @@ const SHOWN_MAX: usize = 1_000;
 
 /// What an executor and Terraform write in place of a secret.
 const MASKS: [&str; 2] = ["(secret)", "<sensitive>"];
-
-const REPORT: &str = include_str!("../../sql/report_touched.sql");
 
 /// Keeps what an apply has begun or done to its resources; a creation counts, or else the latest report.
 /// Taken without the lease, too: an apply that was given up goes on changing things, and then it matters most.
@@ -37,12 +34,8 @@ pub async fn report(deps: &Deps, caller: &ExecutorCaller, report: &TouchedReport
         report.resources.iter().partition(|resource| resource.action == "create");
     let newest: BTreeMap<&str, &TouchedResource> =
         others.into_iter().chain(created).map(|resource| (resource.address.as_str(), resource)).collect();
-    let addresses: Vec<&str> = newest.keys().copied().collect();
-    let actions: Vec<&str> = newest.values().map(|resource| resource.action.as_str()).collect();
-    let ids: Vec<Option<&str>> = newest.values().map(|resource| resource.id.as_deref()).collect();
-    let conn = deps.db.conn().await?;
-    conn.execute(REPORT, &[&caller.business_unit_id, &caller.run_id, &addresses, &actions, &ids, &KEPT_MAX])
-        .await?;
+    let resources = Vec::from_iter(newest.into_values());
+    store::touched::put(&deps.db.conn().await?, caller, &resources, KEPT_MAX).await?;
     Ok(())
 }
 
@@ -87,18 +80,13 @@ pub struct UnrecordedResources {
     pub is_state_readable: bool,
 }
 
-const CREATED: &str = "
-    SELECT address, resource_id FROM touched_resources WHERE run_id = $1 AND action = 'create' ORDER BY address";
-
 /// What a run's apply made, as far as it could report, and the newest state does not have.
 #[plumbline_macros::boxed]
 pub async fn unrecorded(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<UnrecordedResources, RunError> {
     let conn = deps.db.conn().await?;
     let run = access::get(&conn, ctx, id, Operation::ReadState).await?;
     reading::record(&conn, &run.run, ctx, json!({ "unrecorded_resources": true })).await?;
-    let rows = conn.query(CREATED, &[&id]).await?;
-    let created: Vec<(String, Option<String>)> =
-        rows.iter().map(|row| (row.get("address"), row.get("resource_id"))).collect();
+    let created = store::touched::created(&conn, id).await?;
     let head = tfstates::service::find_head(&conn, run.run.workspace_id).await?;
     drop(conn);
     let recorded = tfstates::service::object_ids(deps, head.as_ref().filter(|_| !created.is_empty())).await?;

@@ -8,31 +8,15 @@ use std::time::Duration;
 use futures::StreamExt as _;
 
 use crate::Deps;
-use crate::delivery::runs::RunError;
-use crate::formats::ids::RunId;
+use crate::delivery::runs::{RunError, store};
 use crate::formats::protocol::ArtifactKind;
 use crate::platform::config;
-use crate::platform::db::Query as _;
 
 /// These hold every secret of the plan, and only the apply reads them.
 const FOR_APPLY_ONLY: [ArtifactKind; 2] = [ArtifactKind::PlanFile, ArtifactKind::WorkingDirectory];
 /// Objects of one class that one sweep deletes.
 const BATCH: i64 = 500;
 const DELETES_AT_ONCE: usize = 8;
-
-const EXPIRED: &str = include_str!("../../sql/expired_objects.sql");
-const DELETE_ROWS: &str = "
-    WITH artifact AS (DELETE FROM artifacts WHERE blob_id = ANY ($1)),
-    step AS (
-        UPDATE run_steps
-        SET log_blob_id = NULL, log_bytes = 0, log_truncated = true,
-            -- The details of notices quote the log.
-            notices = jsonb_set(notices, '{notices}', (
-                SELECT coalesce(jsonb_agg(notice - 'detail' ORDER BY number), '[]')
-                FROM jsonb_array_elements(notices -> 'notices') WITH ORDINALITY AS listed (notice, number)))
-        WHERE run_id = ANY ($2) AND log_blob_id = ANY ($1)
-    )
-    DELETE FROM blobs WHERE id = ANY ($1)";
 
 /// Returns how many objects were deleted.
 pub async fn sweep(deps: &Deps) -> Result<usize, RunError> {
@@ -52,23 +36,20 @@ pub async fn sweep(deps: &Deps) -> Result<usize, RunError> {
 }
 
 async fn delete(deps: &Deps, kinds: &[&str], age: Duration) -> Result<usize, RunError> {
-    let expired = deps.db.conn().await?.query(EXPIRED, &[&kinds, &age.as_secs_f64(), &BATCH]).await?;
-    let deletions = futures::stream::iter(expired).map(async |row| {
-        let key: String = row.get("key");
-        match deps.blobs.delete(&key).await {
-            Ok(()) => Some((row.get::<_, uuid::Uuid>("id"), row.get::<_, Option<RunId>>("run_id"))),
+    let expired = store::retention::expired(&deps.db.conn().await?, kinds, age, BATCH).await?;
+    let deletions = futures::stream::iter(expired).map(async |object| {
+        match deps.blobs.delete(&object.key).await {
+            Ok(()) => Some(object),
             Err(error) => {
-                tracing::warn!(blob.key = key, %error, "failed to delete an expired run artifact or log");
+                tracing::warn!(blob.key = object.key, %error, "failed to delete an expired run artifact or log");
                 None
             }
         }
     });
-    let deleted: Vec<_> = deletions.buffer_unordered(DELETES_AT_ONCE).collect().await;
-    let blobs: Vec<uuid::Uuid> = deleted.iter().flatten().map(|(blob, _)| *blob).collect();
-    let runs: Vec<uuid::Uuid> =
-        deleted.iter().flatten().filter_map(|(_, run)| Some(run.as_ref()?.0)).collect();
-    if !blobs.is_empty() {
-        deps.db.conn().await?.execute(DELETE_ROWS, &[&blobs, &runs]).await?;
+    let results: Vec<_> = deletions.buffer_unordered(DELETES_AT_ONCE).collect().await;
+    let deleted = Vec::from_iter(results.into_iter().flatten());
+    if !deleted.is_empty() {
+        store::retention::delete(&deps.db.conn().await?, &deleted).await?;
     }
-    Ok(blobs.len())
+    Ok(deleted.len())
 }

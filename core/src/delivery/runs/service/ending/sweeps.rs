@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::{Ending, cancellation};
 use crate::Deps;
 use crate::delivery::runs::service::ending;
-use crate::delivery::runs::service::records::{logs, secrets};
+use crate::delivery::runs::service::records::logs;
 use crate::delivery::runs::store::{self, waiting};
 use crate::delivery::runs::{EndReason, RunError, RunStatus, remote};
 use crate::platform::access::{Actor, Scope};
@@ -91,7 +91,7 @@ pub async fn forget_values(deps: &Deps) -> Result<usize, RunError> {
     let mut forgotten = 0;
     for _ in 0..FORGET_BATCHES_MAX {
         let batch = store::sweeps::remove_values(&conn, age, BATCH).await?;
-        let expired = secrets::expire(&conn, age, BATCH).await?;
+        let expired = store::secrets::expire(&conn, age, BATCH).await?;
         forgotten += usize::try_from(batch).unwrap_or(usize::MAX);
         if batch + expired == 0 {
             break;

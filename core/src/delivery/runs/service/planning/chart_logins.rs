@@ -4,7 +4,6 @@
 use crate::Deps;
 use crate::delivery::runs::RunError;
 use crate::delivery::runs::service::records::leases::require_lease;
-use crate::delivery::runs::tasks::unopened;
 use crate::formats::protocol::{ChartLogin, RunPhase};
 use crate::platform::access::Scope;
 use crate::platform::attempts::ExecutorCaller;
@@ -38,7 +37,9 @@ pub async fn find(
                 && workspace.is_some_and(|workspace| workspace.kind == WorkspaceKind::Helm);
             let mut found: Vec<(Opened, String)> = Vec::new();
             for repository in repositories.into_iter().filter(|_| fetches) {
-                let opened = uses::find_for_charts(tx, deps, unit, &repository).await.map_err(unopened)?;
+                let opened = uses::find_for_charts(tx, deps, unit, &repository)
+                    .await
+                    .map_err(RunError::of_git_credential)?;
                 found.extend(opened.map(|opened| (opened, repository)));
             }
             let used_by =

@@ -17,13 +17,10 @@ use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::RunId;
 use crate::formats::protocol::{ArtifactKind, GateSettings, PlanBlocked, RunCommand, RunPhase};
 use crate::platform::attempts::ExecutorCaller;
-use crate::platform::db::{Query, Tx};
+use crate::platform::db::Tx;
 use crate::platform::tasks::{self, FinishedOutcome};
 use crate::targets::git_credentials::uses::Opened;
 use crate::targets::workspaces::Workspace;
-
-const PIN_MODES: &str =
-    "UPDATE runs SET gate_modes = $2, gate_results = '[]', gates_sha256 = NULL WHERE id = $1";
 
 /// What the attempt of a plan is told; it will be judged by these modes.
 pub(crate) async fn for_attempt(
@@ -52,11 +49,9 @@ pub(crate) async fn for_attempt(
         let is_destroy = run.planned_command() == RunCommand::Destroy;
         settings.policies.facts["context"]["run"]["is_destroy"] = json!(is_destroy);
     }
-    tx.execute(PIN_MODES, &[&run.run.id, &gate_settings::with_modes(&settings)]).await?;
+    store::gates::pin_modes(tx, run.run.id, &gate_settings::with_modes(&settings)).await?;
     Ok((settings, opened))
 }
-
-const STORE: &str = "UPDATE runs SET gate_results = $2, gates_sha256 = $3 WHERE id = $1";
 
 /// Stores results whose findings were uploaded under `digest`.
 async fn store_results(
@@ -67,9 +62,7 @@ async fn store_results(
     digest: Sha256Digest,
 ) -> Result<(), RunError> {
     artifacts::require_committed(tx, caller, &[(ArtifactKind::GateResults, Some(digest))]).await?;
-    let digest: &[u8] = &digest.0;
-    tx.execute(STORE, &[&run, &json!(results), &digest]).await?;
-    Ok(())
+    Ok(store::gates::set_results(tx, run, results, digest).await?)
 }
 
 /// Keeps what the gates say of a plan. Returns the one that keeps the run out, if any does.

@@ -3,7 +3,6 @@
 use crate::Deps;
 use crate::delivery::runs::RunError;
 use crate::delivery::runs::service::records::leases::require_lease;
-use crate::delivery::runs::tasks::unopened;
 use crate::formats::protocol::{GitCredential, RunPhase};
 use crate::formats::repositories::{LocalRepos, RepoUrl};
 use crate::platform::access::Scope;
@@ -43,7 +42,7 @@ pub async fn find(
 
 /// An executor repeats a request after a server error, and a public module must not wait for a credential's repair.
 fn unusable(error: GitCredentialError) -> RunError {
-    let GitCredentialError::Seal(_) = error else { return unopened(error) };
+    let GitCredentialError::Seal(_) = error else { return RunError::of_git_credential(error) };
     let reason =
         "its Git credential cannot be decrypted; replace the secret with `plumb git-credential update`";
     RunError::Invalid { field: "repo_url".into(), reason: reason.into() }

@@ -15,9 +15,6 @@ use crate::platform::business_units;
 use crate::platform::db::{DbError, Query};
 use crate::targets::workspaces::{self, Workspace};
 
-const STARTER: &str = "SELECT email, display_name FROM run_starter($1)";
-const PULL_REQUEST: &str = "SELECT number, author FROM pull_requests WHERE id = $1";
-
 /// The run's own part of `input.plumbline`.
 pub(super) fn of_run(run: &StoredRun) -> Facts<'_> {
     Facts { command: run.run.command.as_str(), allow_destroy: run.allow_destroy, branch: &run.run.branch }
@@ -27,19 +24,12 @@ pub(super) fn of_run(run: &StoredRun) -> Facts<'_> {
 pub(super) async fn context(query: &impl Query, run: &Run, workspace: &Workspace) -> Result<Value, DbError> {
     let slug = business_units::service::find_slug(query, run.business_unit_id).await?.unwrap_or_default();
     let pins = pinned_variables(query, run.id).await?.map(|pinned| pinned.pins).unwrap_or_default();
-    let starter = query.query_opt(STARTER, &[&run.id]).await?;
+    let created_by = store::gates::find_starter(query, run.id).await?;
     let pull_request = match run.pull_request_id {
-        Some(id) => query.query_opt(PULL_REQUEST, &[&id]).await?,
+        Some(id) => store::gates::find_pull_request(query, id).await?,
         None => None,
     };
-    let context = RunContext {
-        run,
-        workspace,
-        unit_slug: &slug,
-        variables: &pins,
-        created_by: starter.map(|row| (row.get(0), row.get(1))),
-        pull_request: pull_request.map(|row| (row.get(0), row.get(1))),
-    };
+    let context = RunContext { run, workspace, unit_slug: &slug, variables: &pins, created_by, pull_request };
     let mut context = context.to_json();
     if run.branch == uploads::BRANCH
         && let Some(upload) = source_uploads::service::find_of_run(query, run.id).await?

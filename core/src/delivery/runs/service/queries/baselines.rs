@@ -12,7 +12,6 @@ use crate::formats::ids::{RunId, WorkspaceId};
 use crate::formats::text::is_line;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::business_units;
-use crate::platform::db::Query;
 use crate::targets::workspaces;
 
 /// Request to add a run's blocking scan findings to the baseline.
@@ -66,15 +65,6 @@ pub async fn accept(
     })
 }
 
-// Other branches and pull requests contain unmerged code, and a fork's branch can have any name. A scan that passed counts
-// too: the findings of an older scan have been fixed since.
-const NEWEST_SCAN: &str = "
-    SELECT id FROM runs
-    WHERE workspace_id = $1 AND branch = $2 AND pull_request_id IS NULL
-      AND EXISTS (SELECT FROM jsonb_array_elements(gate_results) AS result
-                  WHERE result ->> 'gate' = 'scan' AND result ->> 'verdict' IN ('passed', 'warned', 'violated'))
-    ORDER BY id DESC LIMIT 1";
-
 async fn choose_run(
     deps: &Deps,
     ctx: &Ctx,
@@ -90,9 +80,9 @@ async fn choose_run(
     let id: RunId = if let Some(id) = named {
         id
     } else {
-        let newest = conn.query_opt(NEWEST_SCAN, &[&workspace_id, &branch]).await?;
+        let newest = store::gates::find_newest_scan(&conn, workspace_id, &branch).await?;
         let advice = format!("no run has scanned {branch} yet; plan the workspace first, or specify a run");
-        newest.ok_or_else(|| invalid("run_id", &advice))?.get("id")
+        newest.ok_or_else(|| invalid("run_id", &advice))?
     };
     let run = store::find(&conn, ctx.scope.unit(), id).await?.map(|stored| stored.run);
     run.filter(|run| run.workspace_id == workspace_id).ok_or(RunError::NotFound("run"))

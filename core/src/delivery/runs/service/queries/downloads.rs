@@ -8,7 +8,6 @@ use serde_json::json;
 use crate::Deps;
 use crate::delivery::runs::service::records::{self, access, artifacts, reading};
 use crate::delivery::runs::{ArtifactName, ArtifactView, RunError, store};
-use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{BusinessUnitId, RunId};
 use crate::formats::protocol::{ArtifactKind, Presigned};
 use crate::platform::access::{Ctx, Permission};
@@ -48,27 +47,12 @@ pub fn needed_to_read(name: ArtifactName) -> Option<Operation> {
     }
 }
 
-const LIST: &str = include_str!("../../sql/list_artifacts.sql");
-
 /// What a run has produced: artifacts by kind, then the steps' logs in order.
 pub async fn list(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Vec<ArtifactView>, RunError> {
     ctx.require(Permission::Read)?;
     let conn = deps.db.conn().await?;
     store::find(&conn, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
-    let mut views = Vec::new();
-    for row in conn.query(LIST, &[&id]).await? {
-        let word: String = row.get("name");
-        let kind = ArtifactName::parse(&word)
-            .ok_or_else(|| DbError::Row(format!("unknown artifact name {word:?}")))?;
-        let sha256: Option<Vec<u8>> = row.get("sha256");
-        views.push(ArtifactView {
-            kind,
-            size_bytes: row.get("size_bytes"),
-            sha256: sha256.and_then(|bytes| Sha256Digest::from_slice(&bytes)),
-            created_at: row.get("created_at"),
-        });
-    }
-    Ok(views)
+    Ok(store::artifacts::list(&conn, id).await?)
 }
 
 /// The bytes of an artifact or a log, for a person.
@@ -114,21 +98,18 @@ pub async fn find_redacted_plan(
     Ok(artifacts::find(query, id, ArtifactKind::PlanJsonRedacted).await?.map(|plan| plan.key))
 }
 
-const LOG: &str = include_str!("../../sql/whole_log.sql");
-
 async fn log(deps: &Deps, ctx: &Ctx, id: RunId, position: i16) -> Result<Download, RunError> {
     let conn = deps.db.conn().await?;
     let run = access::get(&conn, ctx, id, Operation::ReadLogs).await?;
-    let step = conn.query_opt(LOG, &[&id, &position, &LIVE_LOG_BYTES_MAX]).await?;
+    let step = store::logs::find_whole(&conn, id, position, LIVE_LOG_BYTES_MAX).await?;
     let step = step.ok_or(RunError::NotFound("log"))?;
     reading::record(&conn, &run.run, ctx, json!({ "log": position })).await?;
     drop(conn);
-    if let Some(key) = step.get::<_, Option<String>>("key") {
+    if let Some(key) = step.key {
         return Ok(Download::Elsewhere(deps.blobs.presign_get(&key, deps.limits.download_url_age).await?));
     }
-    let length: i64 = step.get("log_bytes");
-    if length > LIVE_LOG_BYTES_MAX {
-        return Err(RunError::LogNotStored { bytes: length });
+    if step.length > LIVE_LOG_BYTES_MAX {
+        return Err(RunError::LogNotStored { bytes: step.length });
     }
-    Ok(Download::Log(step.get::<_, Option<Vec<u8>>>("bytes").unwrap_or_default()))
+    Ok(Download::Log(step.bytes))
 }

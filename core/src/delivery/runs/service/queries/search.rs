@@ -1,30 +1,15 @@
 //! Filtered lists of runs.
 
-use chrono::{DateTime, Datelike as _, Utc};
+use chrono::Datelike as _;
 
 use crate::Deps;
 use crate::delivery::runs::origin::Source;
-use crate::delivery::runs::{Run, RunError, RunSearch, store};
+pub use crate::delivery::runs::store::search::RunQuery;
+use crate::delivery::runs::{Run, RunError, store};
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::page::{Page, PageRequest};
 
 const TEXT_CHARS_MAX: usize = 200;
-
-/// A [`RunSearch`] with further conditions. A run must meet all of them.
-#[derive(Clone, Debug, Default)]
-pub struct RunQuery {
-    /// Workspace, statuses, command and origin.
-    pub search: RunSearch,
-    /// Each word starts a word of the message, commit subject, branch or commit ID, or each starts a word of the pull
-    /// request's title.
-    pub text: Option<String>,
-    /// The workspace's current environment.
-    pub environment: Option<String>,
-    /// Created at or after this time.
-    pub from: Option<DateTime<Utc>>,
-    /// Created before this time.
-    pub to: Option<DateTime<Utc>>,
-}
 
 /// One page of the matching runs that the caller can access, newest first.
 #[plumbline_macros::boxed]

@@ -1,12 +1,14 @@
 //! Named outputs of runs: uploaded by executors straight to the object store. People download them: `downloads`.
 
 use crate::Deps;
+use crate::delivery::runs::store::artifacts::NewArtifact;
+pub(crate) use crate::delivery::runs::store::artifacts::find;
 use crate::delivery::runs::{RunError, store};
 use crate::formats::digest::Sha256Digest;
-use crate::formats::ids::{ArtifactId, BlobId, RunId};
+use crate::formats::ids::RunId;
 use crate::formats::protocol::{ArtifactKind, Presigned, RunPhase, UploadBegin};
 use crate::platform::attempts::ExecutorCaller;
-use crate::platform::db::{DbError, Param, Query};
+use crate::platform::db::{DbError, Query};
 use crate::platform::ports::{self, UploadTerms};
 
 const ARTIFACT_BYTES_MAX: u64 = 1 << 30;
@@ -42,12 +44,6 @@ fn content_type(kind: ArtifactKind) -> &'static str {
     }
 }
 
-const BEGIN: &str = include_str!("../../sql/begin_artifact.sql");
-const OF_ATTEMPT: &str = "
-    SELECT b.id, b.key, b.size_bytes, b.sha256, b.content_type
-    FROM artifacts a JOIN blobs b ON b.id = a.blob_id
-    WHERE a.run_id = $1 AND a.kind = $2 AND a.lease_token = $3";
-
 /// Asks for a URL to upload an artifact. The same request again gives a fresh URL; other content is refused.
 pub async fn begin(
     deps: &Deps,
@@ -62,63 +58,37 @@ pub async fn begin(
         return Err(RunError::Artifact { kind, reason: "exceeds the 1 GiB size limit" });
     }
     let key = format!("runs/{}/{}/{}/{}", caller.business_unit_id, caller.run_id, caller.lease.token, kind);
-    let sha256: &[u8] = &upload.sha256.0;
-    let size = i64::try_from(upload.size_bytes).unwrap_or(i64::MAX);
-    let conn = deps.db.conn().await?;
-    let (blob, artifact): (BlobId, ArtifactId) = (deps.ids.mint(), deps.ids.mint());
-    let params: [&dyn Param; 12] = [
-        &blob,
-        &caller.business_unit_id,
-        &key,
-        &size,
-        &sha256,
-        &content_type(upload.kind),
-        &deps.limits.upload_url_age.as_secs_f64(),
-        &artifact,
-        &caller.run_id,
-        &kind,
-        &caller.lease.token,
-        &caller.lease.task_id,
-    ];
-    let row = match conn.query_opt(BEGIN, &params).await {
-        // The same request, repeated while the first was under way, waited for it: now it finds what that wrote.
-        Err(error) if error.is_duplicate_of("blobs_key") => conn.query_opt(BEGIN, &params).await?,
-        first => first?,
-    };
-    let Some(row) = row else { return Err(RunError::LeaseLost) };
-    if row.get::<_, Vec<u8>>("sha256") != sha256 || row.get::<_, i64>("size_bytes") != size {
-        return Err(RunError::Artifact { kind, reason: "this attempt already declared different content" });
-    }
-    drop(conn);
     let terms = UploadTerms {
         size_bytes: upload.size_bytes,
         sha256: upload.sha256,
         content_type: content_type(upload.kind).into(),
     };
+    let new = NewArtifact {
+        blob_id: deps.ids.mint(),
+        id: deps.ids.mint(),
+        kind: upload.kind,
+        key: &key,
+        terms: &terms,
+        url_age: deps.limits.upload_url_age,
+    };
+    let declared = store::artifacts::begin(&deps.db.conn().await?, caller, &new).await?;
+    if declared.ok_or(RunError::LeaseLost)? != (upload.size_bytes, Some(upload.sha256)) {
+        return Err(RunError::Artifact { kind, reason: "this attempt already declared different content" });
+    }
     Ok(deps.blobs.presign_put(&key, &terms, deps.limits.upload_url_age).await?)
 }
-
-const COMMIT: &str = "UPDATE blobs SET committed_at = coalesce(committed_at, plumbline_now()) WHERE id = $1";
 
 /// The bytes are uploaded: the object store confirms it.
 pub async fn commit(deps: &Deps, caller: &ExecutorCaller, kind: ArtifactKind) -> Result<(), RunError> {
     let missing = RunError::Artifact { kind: kind.as_str(), reason: "has not been uploaded" };
-    let conn = deps.db.conn().await?;
-    let row = conn.query_opt(OF_ATTEMPT, &[&caller.run_id, &kind.as_str(), &caller.lease.token]).await?;
-    drop(conn);
-    let Some(row) = row else { return Err(missing) };
-    let size_bytes = u64::try_from(row.get::<_, i64>("size_bytes")).unwrap_or(0);
-    let sha256 = Sha256Digest::from_slice(row.get("sha256")).ok_or_else(|| DbError::Row("sha256".into()))?;
-    if !ports::holds(&*deps.blobs, row.get("key"), size_bytes, sha256).await? {
+    let upload = store::artifacts::find_upload(&deps.db.conn().await?, caller, kind).await?;
+    let Some(upload) = upload else { return Err(missing) };
+    if !ports::holds(&*deps.blobs, &upload.key, upload.size_bytes, upload.sha256).await? {
         return Err(missing);
     }
-    deps.db.conn().await?.execute(COMMIT, &[&row.get::<_, BlobId>("id")]).await?;
+    store::artifacts::commit(&deps.db.conn().await?, upload.blob_id).await?;
     Ok(())
 }
-
-const COMMITTED: &str = "
-    SELECT a.kind, b.sha256 FROM artifacts a JOIN blobs b ON b.id = a.blob_id
-    WHERE a.run_id = $1 AND a.lease_token = $2 AND b.committed_at IS NOT NULL";
 
 /// Refuses unless this attempt has uploaded each kind, with the given digest if one is given.
 pub(crate) async fn require_committed(
@@ -126,40 +96,17 @@ pub(crate) async fn require_committed(
     caller: &ExecutorCaller,
     wanted: &[(ArtifactKind, Option<Sha256Digest>)],
 ) -> Result<(), RunError> {
-    let rows = query.query(COMMITTED, &[&caller.run_id, &caller.lease.token]).await?;
+    let committed = store::artifacts::committed(query, caller).await?;
     for (kind, digest) in wanted {
         let kind = kind.as_str();
-        let Some(row) = rows.iter().find(|row| row.get::<_, &str>("kind") == kind) else {
+        let Some((_, uploaded)) = committed.iter().find(|(found, _)| found == kind) else {
             return Err(RunError::Artifact { kind, reason: "has not been uploaded" });
         };
-        if digest.is_some() && *digest != Sha256Digest::from_slice(row.get("sha256")) {
+        if digest.is_some() && digest != uploaded {
             return Err(RunError::Artifact { kind, reason: "does not match the reported checksum" });
         }
     }
     Ok(())
-}
-
-const NEWEST: &str = "
-    SELECT b.key, b.sha256 FROM artifacts a JOIN blobs b ON b.id = a.blob_id
-    WHERE a.run_id = $1 AND a.kind = $2 AND b.committed_at IS NOT NULL
-    ORDER BY a.lease_token DESC LIMIT 1";
-
-/// An artifact of the newest attempt that has one.
-pub(crate) struct StoredArtifact {
-    pub(crate) key: String,
-    pub(crate) sha256: Option<Sha256Digest>,
-}
-
-pub(crate) async fn find(
-    query: &impl Query,
-    run: RunId,
-    kind: ArtifactKind,
-) -> Result<Option<StoredArtifact>, DbError> {
-    let row = query.query_opt(NEWEST, &[&run, &kind.as_str()]).await?;
-    Ok(row.map(|row| StoredArtifact {
-        key: row.get("key"),
-        sha256: Sha256Digest::from_slice(&row.get::<_, Vec<u8>>("sha256")),
-    }))
 }
 
 pub(crate) async fn has(query: &impl Query, run: RunId, kind: ArtifactKind) -> Result<bool, DbError> {

@@ -1,16 +1,14 @@
 //! What people say about a run. What they say when they approve or reject it stands in the same list, and stays.
 
-use chrono::{DateTime, Utc};
-use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::access;
 use crate::Deps;
+pub use crate::delivery::runs::comment::{Decision, RunComment};
 use crate::delivery::runs::service::records;
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{Run, RunError};
-use crate::formats::ids::{IdSource, RunCommentId, RunId, UserId};
-use crate::formats::text::words;
+use crate::formats::ids::{IdSource, RunCommentId, RunId};
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::audit::{self, Action};
 use crate::platform::business_units;
@@ -20,33 +18,6 @@ use crate::platform::page::{Page, PageRequest};
 
 /// Longest comment, in characters.
 const TEXT_CHARS_MAX: usize = 5_000;
-
-words! {
-    /// A user's decision on a plan.
-    Decision {
-        /// The user approved the plan.
-        Approved => "approved",
-        /// The user rejected the plan.
-        Rejected => "rejected",
-    }
-}
-
-/// A comment on a run.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
-pub struct RunComment {
-    /// Comment ID.
-    pub id: RunCommentId,
-    /// ID of the author. Null for an API key that has no owner.
-    pub user_id: Option<UserId>,
-    /// The author's email address or API key name at the time of the comment.
-    pub author: String,
-    /// Comment body, in plain text.
-    pub text: String,
-    /// The approval or rejection that the comment was submitted with, if any.
-    pub decision: Option<Decision>,
-    /// When the comment was created.
-    pub created_at: DateTime<Utc>,
-}
 
 /// What is said about a run, newest first.
 pub async fn list(

@@ -17,12 +17,6 @@ const REMEDY: &str = "This run keeps the earlier values. Start a new run to use 
 /// The codes of [`changed_inputs`].
 pub(crate) const CHANGED_INPUTS: [&str; 2] = [VARIABLES_CHANGED, SHARED_OUTPUTS_CHANGED];
 
-const CHANGED_UPSTREAMS: &str = concat!(
-    "WITH\n",
-    include_str!("../../sql/outdated_reads.sql"),
-    "SELECT w.name FROM outdated_reads o JOIN workspaces w ON w.id = o.workspace_id WHERE o.run_id = $1 ORDER BY w.name"
-);
-
 /// The notices about changed inputs that hold now.
 pub(crate) async fn changed_inputs(
     query: &impl Query,
@@ -30,8 +24,7 @@ pub(crate) async fn changed_inputs(
     run: &Run,
 ) -> Result<Vec<Notice>, DbError> {
     let pinned = variables::pinned_variables(query, run.id).await?;
-    let upstreams: Vec<String> =
-        query.query(CHANGED_UPSTREAMS, &[&run.id]).await?.iter().map(|row| row.get(0)).collect();
+    let upstreams = store::shared_reads::changed_upstreams(query, run.id).await?;
     compare_inputs(query, deps, run, pinned.as_ref(), &upstreams).await
 }
 

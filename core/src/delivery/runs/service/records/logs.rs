@@ -4,8 +4,9 @@ use serde_json::json;
 
 use super::{access, leases, reading};
 use crate::Deps;
-use crate::delivery::runs::{LogPage, RunError};
-use crate::formats::ids::{BlobId, RunId};
+use crate::delivery::runs::{LogPage, RunError, store};
+use crate::formats::digest::Sha256Digest;
+use crate::formats::ids::RunId;
 use crate::platform::access::Ctx;
 use crate::platform::attempts::{self, ExecutorCaller};
 use crate::platform::db::{DbError, Query};
@@ -15,9 +16,6 @@ use crate::platform::grants::Operation;
 const PAGE_BYTES_MAX: i64 = 256 << 10;
 /// What a log may have beyond its limit: the note about what was cut, and the last chunk.
 const SLACK_BYTES: i64 = 1 << 20;
-
-const APPEND: &str = include_str!("../../sql/append_log.sql");
-const LENGTH: &str = "SELECT log_bytes FROM run_steps WHERE run_id = $1 AND position = $2 AND phase = $3";
 
 /// Appends a chunk and returns where the next one begins. A repeated chunk is accepted once; a gap is refused.
 pub async fn append(
@@ -38,37 +36,21 @@ pub async fn append(
     if end > limit {
         return Err(RunError::Step { position, reason: "the log exceeds the size limit" });
     }
-    let phase = leases::step_phase(caller.phase).as_str();
+    let phase = leases::step_phase(caller.phase);
     let conn = deps.db.conn().await?;
     if bytes.is_empty() {
         return Ok(offset);
     }
-    let written = conn
-        .query_opt(
-            APPEND,
-            &[&caller.run_id, &position, &phase, &offset, &bytes, &caller.lease.task_id, &caller.lease.token],
-        )
-        .await?;
-    if let Some(row) = written {
-        return Ok(row.get(0));
+    if let Some(length) = store::logs::append(&conn, caller, phase, position, offset, bytes).await? {
+        return Ok(length);
     }
-    let length = conn.query_opt(LENGTH, &[&caller.run_id, &position, &phase]).await?;
-    let length: i64 = length.ok_or(RunError::NotFound("step in this run phase"))?.get(0);
+    let length = store::logs::find_length(&conn, caller.run_id, phase, position).await?;
+    let length = length.ok_or(RunError::NotFound("step in this run phase"))?;
     if !attempts::still_holds(&conn, caller).await? {
         return Err(RunError::LeaseLost);
     }
     if end <= length { Ok(length) } else { Err(RunError::LogGap { expected: length }) }
 }
-
-const STEP: &str = "
-    SELECT s.attempt, s.log_bytes, s.status IN ('succeeded', 'failed', 'skipped') AS closed, b.key
-    FROM run_steps s LEFT JOIN blobs b ON b.id = s.log_blob_id
-    WHERE s.run_id = $1 AND s.position = $2";
-const CHUNKS: &str = "
-    SELECT offset_bytes, bytes FROM log_chunks
-    WHERE run_id = $1 AND position = $2 AND attempt = $3 AND offset_bytes + length(bytes) > $4
-      AND offset_bytes < $5
-    ORDER BY offset_bytes";
 
 /// A piece of a step's log from an offset on: only what is new.
 #[plumbline_macros::boxed]
@@ -82,18 +64,17 @@ pub async fn read(
 ) -> Result<LogPage, RunError> {
     let conn = deps.db.conn().await?;
     let run = access::get(&conn, ctx, id, Operation::ReadLogs).await?;
-    let step = conn.query_opt(STEP, &[&id, &position]).await?.ok_or(RunError::NotFound("step"))?;
+    let step = store::logs::find(&conn, id, position).await?.ok_or(RunError::NotFound("step"))?;
     reading::record(&conn, &run.run, ctx, json!({ "log": position })).await?;
-    let length: i64 = step.get("log_bytes");
-    let closed: bool = step.get("closed");
+    let (length, closed) = (step.length, step.is_closed);
     let from = offset.clamp(0, length);
     let to = length.min(from + limit.unwrap_or(PAGE_BYTES_MAX).clamp(1, PAGE_BYTES_MAX));
-    let bytes = match step.get::<_, Option<String>>("key") {
+    let bytes = match step.key {
         Some(key) => {
             drop(conn);
             deps.blobs.get_part(&key, from.unsigned_abs()..to.unsigned_abs()).await?.into()
         }
-        None => live(&conn, id, position, step.get("attempt"), from, to).await?,
+        None => live(&conn, id, position, step.attempt, from, to).await?,
     };
     let at_end = from + i64::try_from(bytes.len()).unwrap_or(0) >= length && closed;
     let whole = if at_end { bytes.len() } else { end_of_last_character(&bytes) };
@@ -116,9 +97,8 @@ pub(crate) async fn live(
     to: i64,
 ) -> Result<Vec<u8>, DbError> {
     let mut out = Vec::new();
-    for row in query.query(CHUNKS, &[&id, &position, &attempt, &from, &to]).await? {
-        let bytes: Vec<u8> = row.get("bytes");
-        out.extend_from_slice(slice(&bytes, row.get("offset_bytes"), from, to));
+    for (start, bytes) in store::logs::chunks(query, id, position, attempt, from, to).await? {
+        out.extend_from_slice(slice(&bytes, start, from, to));
     }
     Ok(out)
 }
@@ -146,53 +126,21 @@ fn end_of_last_character(bytes: &[u8]) -> usize {
     bytes.len()
 }
 
-const TO_COMPACT: &str = "
-    SELECT s.run_id, s.position, s.attempt, s.log_bytes, s.business_unit_id
-    FROM run_steps s JOIN runs r ON r.id = s.run_id
-    WHERE s.log_bytes > 0 AND s.log_blob_id IS NULL AND r.completed_at IS NOT NULL
-    ORDER BY r.completed_at LIMIT $1";
-const NEXT_CHUNKS: &str = "
-    SELECT bytes FROM log_chunks
-    WHERE run_id = $1 AND position = $2 AND attempt = $3 AND offset_bytes >= $4 ORDER BY offset_bytes LIMIT 16";
-const MOVED: &str = include_str!("../../sql/log_moved.sql");
-
 /// Moves logs of ended runs into the object store and drops their chunks. Returns how many were moved.
 pub async fn compact(deps: &Deps, batch: i64) -> Result<usize, RunError> {
     let conn = deps.db.conn().await?;
-    let due = conn.query(TO_COMPACT, &[&batch]).await?;
     let mut moved = 0;
-    for step in &due {
-        let (run, position, attempt): (RunId, i16, i32) =
-            (step.get("run_id"), step.get("position"), step.get("attempt"));
-        let unit: crate::formats::ids::BusinessUnitId = step.get("business_unit_id");
-        let log = whole(&conn, run, position, attempt).await?;
+    for log in store::logs::ended(&conn, batch).await? {
+        let bytes = store::logs::read_all(&conn, &log).await?;
         // Another sweep was faster, and has removed the chunks that we were reading.
-        if i64::try_from(log.len()).unwrap_or(i64::MAX) != step.get::<_, i64>("log_bytes") {
+        if i64::try_from(bytes.len()) != Ok(log.length) {
             continue;
         }
-        let key = format!("runs/{unit}/{run}/logs/{position}-{attempt}");
-        let sha256 = crate::formats::digest::Sha256Digest::of(&log);
-        let size = i64::try_from(log.len()).unwrap_or(i64::MAX);
+        let key = format!("runs/{}/{}/logs/{}-{}", log.unit, log.run, log.position, log.attempt);
+        let sha256 = Sha256Digest::of(&bytes);
         // Two sweeps at once write the same bytes under the same key: the second write changes nothing.
-        deps.blobs.put(&key, log.into(), "text/plain; charset=utf-8").await?;
-        let digest: &[u8] = &sha256.0;
-        let id: BlobId = deps.ids.mint();
-        let done =
-            conn.execute(MOVED, &[&run, &position, &attempt, &id, &unit, &key, &size, &digest]).await?;
-        moved += usize::from(done > 0);
+        deps.blobs.put(&key, bytes.into(), "text/plain; charset=utf-8").await?;
+        moved += usize::from(store::logs::set_moved(&conn, &log, deps.ids.mint(), &key, sha256).await?);
     }
     Ok(moved)
-}
-
-/// All chunks of a log, read a few at a time: a log is long enough without a second copy of it.
-async fn whole(query: &impl Query, run: RunId, position: i16, attempt: i32) -> Result<Vec<u8>, DbError> {
-    let mut log = Vec::new();
-    loop {
-        let next = i64::try_from(log.len()).unwrap_or(i64::MAX);
-        let rows = query.query(NEXT_CHUNKS, &[&run, &position, &attempt, &next]).await?;
-        if rows.is_empty() {
-            return Ok(log);
-        }
-        rows.iter().for_each(|row| log.extend_from_slice(row.get(0)));
-    }
 }

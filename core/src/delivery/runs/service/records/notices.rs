@@ -3,28 +3,22 @@
 use std::collections::{BTreeSet, HashMap};
 
 use serde::Serialize;
-use serde_json::json;
 
 use super::leases::{require_lease, step_phase};
 use super::{doubts, reading, variables};
 use crate::Deps;
 use crate::delivery::auto_apply::{AutomaticApproval, AutomaticRefusal};
+pub use crate::delivery::runs::store::notices::add;
 use crate::delivery::runs::{Run, RunError, StepPhase, remote, store};
 use crate::formats::ids::RunId;
 use crate::formats::notices::{Notice, Notices};
 use crate::formats::protocol::RunCommand;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::attempts::{self, ExecutorCaller};
-use crate::platform::db::{DbError, Query, Row};
+use crate::platform::db::{DbError, Query};
 use crate::platform::grants::{self, Operation};
 use crate::targets::variables::Origin;
 use crate::targets::workspaces::guesses;
-
-const SET_OF_STEP: &str = "
-    UPDATE run_steps s SET notices = $4
-    FROM tasks t
-    WHERE s.run_id = $1 AND s.position = $2 AND s.phase = $3
-      AND t.id = $5 AND t.lease_token = $6 AND t.status = 'running'";
 
 /// Replaces the notices of a step with those that its executor reports.
 pub async fn report(
@@ -36,30 +30,14 @@ pub async fn report(
     require_lease(caller)?;
     let mut bounded = Notices::default();
     bounded.merge(reported);
-    let (phase, lease, list) = (step_phase(caller.phase).as_str(), caller.lease, json!(bounded));
     let conn = deps.db.conn().await?;
-    let written = conn
-        .execute(SET_OF_STEP, &[&caller.run_id, &position, &phase, &list, &lease.task_id, &lease.token])
-        .await?;
-    if written > 0 {
+    if store::notices::set_of_step(&conn, caller, step_phase(caller.phase), position, &bounded).await? {
         Ok(())
     } else if attempts::still_holds(&conn, caller).await? {
         Err(RunError::NotFound("step in this run phase"))
     } else {
         Err(RunError::LeaseLost)
     }
-}
-
-const ADD: &str = "UPDATE runs SET notices = notices || $2 WHERE id = $1 AND NOT notices @> $2";
-
-/// Adds notices of the server to a run, whose row this locks. Adding the same notices again changes nothing. They are
-/// not redacted, so they must not hold values.
-pub async fn add(query: &impl Query, run: RunId, notices: &[Notice]) -> Result<(), DbError> {
-    if !notices.is_empty() {
-        let lists = json!([Notices::from_iter(notices.iter().cloned())]);
-        query.execute(ADD, &[&run, &lists]).await?;
-    }
-    Ok(())
 }
 
 /// The stored notices of a run, errors first, with their details.
@@ -72,30 +50,14 @@ pub(crate) async fn list_of(query: &impl Query, run: RunId) -> Result<Notices, D
     Ok(of_all(query, &[run]).await?.remove(&run).unwrap_or_default())
 }
 
-const STORED: &str = "
-    SELECT run_id, position, 0 AS number, notices, summary -> 'warnings' AS warnings
-    FROM run_steps WHERE run_id = ANY ($1) AND (notices IS NOT NULL OR summary -> 'warnings' IS NOT NULL)
-    UNION ALL
-    SELECT id, NULL, added.number, added.list, NULL
-    FROM runs, jsonb_array_elements(notices) WITH ORDINALITY AS added (list, number) WHERE id = ANY ($1)
-    ORDER BY number, position";
-
 /// The stored notices of the runs that have any.
 pub(crate) async fn of_all(query: &impl Query, runs: &[RunId]) -> Result<HashMap<RunId, Notices>, DbError> {
     let mut all: HashMap<RunId, Notices> = HashMap::new();
-    for row in query.query(STORED, &[&runs.to_vec()]).await? {
-        all.entry(row.get("run_id")).or_default().merge_step(list(&row)?);
+    for (run, stored) in store::notices::of_runs(query, runs.to_vec()).await? {
+        all.entry(run).or_default().merge_step(stored.list);
     }
     Ok(all)
 }
-
-const OF_PHASE: &str = "
-    SELECT position, 0 AS number, notices, summary -> 'warnings' AS warnings
-    FROM run_steps WHERE run_id = $1 AND phase = $2
-    UNION ALL
-    SELECT NULL, added.number, added.list, NULL
-    FROM runs, jsonb_array_elements(notices) WITH ORDINALITY AS added (list, number) WHERE id = $1
-    ORDER BY number, position";
 
 /// The notices of a phase's steps, and those that the server added in any phase.
 pub(crate) async fn of_phase(
@@ -104,10 +66,10 @@ pub(crate) async fn of_phase(
     phase: StepPhase,
 ) -> Result<(Notices, Vec<Notice>), DbError> {
     let (mut of_steps, mut added) = (Notices::default(), Vec::new());
-    for row in query.query(OF_PHASE, &[&run, &phase.as_str()]).await? {
-        match row.get::<_, Option<i16>>("position") {
-            Some(_) => of_steps.merge_step(list(&row)?),
-            None => added.extend(list(&row)?.notices),
+    for stored in store::notices::of_phase(query, run, phase).await? {
+        match stored.position {
+            Some(_) => of_steps.merge_step(stored.list),
+            None => added.extend(stored.list.notices),
         }
     }
     Ok((of_steps, added))
@@ -164,18 +126,16 @@ pub async fn show(deps: &Deps, ctx: &Ctx, run: &Run) -> Result<RunNotices, RunEr
     // Collected before the lists are merged, which can omit a caveat.
     let mut caveat_codes = BTreeSet::new();
     // Clients poll this while they follow a run, so these statements share one round trip.
-    let stored = async { conn.query(STORED, &[&vec![run.id]]).await };
-    let (guess, rows, pinned, (executor_profile, automatic_approval, automatic_refusal)) = futures::try_join!(
+    let (guess, lists, pinned, (executor_profile, automatic_approval, automatic_refusal)) = futures::try_join!(
         guesses::notice(&conn, run.workspace_id),
-        stored,
+        store::notices::of_runs(&conn, vec![run.id]),
         variables::pinned_variables(&conn, run.id),
         store::automatic::details(&conn, run.id)
     )?;
-    for row in rows {
-        let found = list(&row)?;
-        caveat_codes.extend(codes(&found, Notice::is_caveat));
-        steps_with_notices.extend(row.get::<_, Option<i16>>("position").filter(|_| !found.is_empty()));
-        all.merge_step(found);
+    for (_, stored) in lists {
+        caveat_codes.extend(codes(&stored.list, Notice::is_caveat));
+        steps_with_notices.extend(stored.position.filter(|_| !stored.list.is_empty()));
+        all.merge_step(stored.list);
     }
     if remote::is_confirmable(run) || reading::is_pull_request_plan(&conn, run).await? {
         all.notices.retain(|notice| !doubts::CHANGED_INPUTS.contains(&notice.code.as_str()));
@@ -203,8 +163,4 @@ pub async fn show(deps: &Deps, ctx: &Ctx, run: &Run) -> Result<RunNotices, RunEr
 
 fn codes(list: &Notices, is_wanted: fn(&Notice) -> bool) -> BTreeSet<String> {
     list.notices.iter().filter(|notice| is_wanted(notice)).map(|notice| notice.code.clone()).collect()
-}
-
-fn list(row: &Row) -> Result<Notices, DbError> {
-    store::notices::parse(row.get("notices"), row.get("warnings"))
 }

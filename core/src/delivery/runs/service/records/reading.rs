@@ -7,6 +7,7 @@ use serde_json::Value;
 use super::executor_stops;
 use crate::Deps;
 use crate::delivery::runs::service::records;
+pub use crate::delivery::runs::store::progress::has_begun_apply;
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{Run, RunError, RunStatus, Waiting};
 use crate::formats::ids::RunId;
@@ -51,11 +52,4 @@ pub(crate) async fn is_pull_request_plan(query: &impl Query, run: &Run) -> Resul
     Ok(run.status == RunStatus::Planned
         && run.pull_request_id.is_some()
         && store::git::is_current_plan(query, run.workspace_id, run.id).await?)
-}
-
-const BEGUN: &str = "SELECT apply_begun_at IS NOT NULL FROM runs WHERE id = $1";
-
-/// Whether a run's apply has begun to change things.
-pub async fn has_begun_apply(query: &impl Query, id: RunId) -> Result<bool, DbError> {
-    Ok(query.query_opt(BEGUN, &[&id]).await?.is_some_and(|row| row.get(0)))
 }

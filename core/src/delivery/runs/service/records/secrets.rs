@@ -5,7 +5,6 @@
 //! it. Other values expire like the variables of ended runs.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use uuid::Uuid;
 
@@ -13,7 +12,8 @@ use super::leases::require_lease;
 use super::notices;
 use super::variables::pinned_variables;
 use crate::Deps;
-use crate::delivery::runs::RunError;
+use crate::delivery::runs::store::secrets::Received;
+use crate::delivery::runs::{RunError, store};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
 use crate::formats::notices::Notice;
@@ -21,7 +21,7 @@ use crate::formats::plans::{is_common_word, secrets_in_variables};
 use crate::formats::protocol::{Bundle, DeployedSecrets, RedactedOutputs, RunPhase, Variable};
 use crate::formats::variables::helm;
 use crate::platform::attempts::ExecutorCaller;
-use crate::platform::db::{DbError, Query};
+use crate::platform::db::Query;
 use crate::platform::secrets::{Domain, Place, SealError, SecretText};
 use crate::state_backend::tfstates;
 use crate::targets::variables::{Origin, effective};
@@ -79,10 +79,6 @@ pub async fn shared(deps: &Deps, caller: &ExecutorCaller) -> Result<Vec<String>,
     Ok(values.into_iter().collect())
 }
 
-const MARK: &str = "
-    UPDATE deployed_secrets SET unseen_since = CASE WHEN id <> ALL ($1) THEN plumbline_now() END
-    WHERE id = ANY ($1) AND unseen_since IS NOT NULL OR id = ANY ($2) AND unseen_since IS NULL";
-
 /// Records which values the workspace's state contains. A plan may run beside an apply, so only an apply proves absence.
 #[plumbline_macros::boxed]
 pub async fn report(deps: &Deps, caller: &ExecutorCaller, report: &DeployedSecrets) -> Result<(), RunError> {
@@ -95,7 +91,7 @@ pub async fn report(deps: &Deps, caller: &ExecutorCaller, report: &DeployedSecre
         kept.iter().filter(is_listed).map(|kept| kept.id).collect()
     };
     let absent = if caller.phase == RunPhase::Apply { ids(&report.absent) } else { Vec::new() };
-    conn.execute(MARK, &[&ids(&report.present), &absent]).await?;
+    store::secrets::mark(&conn, &ids(&report.present), &absent).await?;
     Ok(())
 }
 
@@ -118,31 +114,10 @@ pub async fn report_outputs(
     Ok(tfstates::service::note_redacted_outputs(&conn, caller.workspace_id, report).await?)
 }
 
-const EXPIRE: &str = "
-    DELETE FROM deployed_secrets WHERE id = ANY (ARRAY(
-        SELECT id FROM deployed_secrets WHERE unseen_since <= (SELECT plumbline_now()) - make_interval(secs => $1)
-        ORDER BY unseen_since LIMIT $2 FOR UPDATE SKIP LOCKED))";
-
-/// Deletes values that have not been deployed for `age`, and returns their number.
-pub(crate) async fn expire(query: &impl Query, age: Duration, limit: i64) -> Result<u64, DbError> {
-    query.execute(EXPIRE, &[&age.as_secs_f64(), &limit]).await
-}
-
 struct Kept {
     id: Uuid,
     text: SecretText,
 }
-
-// $4: the rows whose values the attempt received again. $5: whether it is an apply. $6: the rows that do not fit.
-const KEEP: &str = "
-    WITH added AS (
-        INSERT INTO deployed_secrets (id, workspace_id, value_sealed, unseen_since)
-        SELECT id, $1, sealed, CASE WHEN NOT $5 THEN plumbline_now() END FROM unnest($2::uuid[], $3::text[]) AS new (id, sealed)
-    ), renewed AS (
-        UPDATE deployed_secrets SET unseen_since = CASE WHEN NOT $5 THEN plumbline_now() END
-        WHERE id = ANY ($4) AND unseen_since IS NOT NULL
-    )
-    DELETE FROM deployed_secrets WHERE id = ANY ($6)";
 
 /// Stores the values that an attempt receives, and returns the workspace's other values.
 async fn keep(
@@ -172,7 +147,8 @@ async fn keep(
     let (others, dropped): (Vec<Kept>, Vec<Kept>) =
         others.into_iter().partition(|kept| fits(kept.text.expose()));
     let [known, dropped] = [known, dropped].map(|rows| Vec::from_iter(rows.iter().map(|kept| kept.id)));
-    query.execute(KEEP, &[&workspace, &ids, &sealed, &known, &(phase == RunPhase::Apply), &dropped]).await?;
+    let change = Received { ids, sealed, known, dropped, is_apply: phase == RunPhase::Apply };
+    store::secrets::keep(query, workspace, &change).await?;
     if count > VALUES_MAX || bytes > VALUES_BYTES_MAX {
         let summary = "The workspace has more than 5,000 or 2 MiB of current and earlier secret values, so some earlier \
                        values are redacted only where Terraform marks them as sensitive";
@@ -181,15 +157,10 @@ async fn keep(
     Ok(others)
 }
 
-// Deployed values come first, so that the limits drop others.
-const LIST: &str = "
-    SELECT id, value_sealed FROM deployed_secrets WHERE workspace_id = $1 ORDER BY unseen_since DESC NULLS FIRST, id DESC";
-
 async fn list(query: &impl Query, deps: &Deps, workspace: WorkspaceId) -> Result<Vec<Kept>, RunError> {
     let mut kept = Vec::new();
-    for row in query.query(LIST, &[&workspace]).await? {
-        let id = row.get(0);
-        match deps.keys.open(Domain::Variables, place(id), row.get(1)) {
+    for (id, sealed) in store::secrets::list(query, workspace).await? {
+        match deps.keys.open(Domain::Variables, place(id), &sealed) {
             Ok(text) => kept.push(Kept { id, text }),
             // Users cannot replace such a row, so it must not stop their runs.
             Err(SealError::Unreadable(reason)) => {

@@ -40,34 +40,17 @@ pub async fn report(
     Ok(())
 }
 
-const SET_STEP: &str = include_str!("../../sql/set_step.sql");
-const STEP_EXISTS: &str = "SELECT 1 FROM run_steps WHERE run_id = $1 AND position = $2 AND phase = $3";
-
 async fn set_step(
     query: &impl Query,
     caller: &ExecutorCaller,
     position: i16,
     report: &StepReport,
 ) -> Result<(), RunError> {
-    let phase = leases::step_phase(caller.phase).as_str();
-    let written = query
-        .execute(
-            SET_STEP,
-            &[
-                &caller.run_id,
-                &position,
-                &phase,
-                &report.status.as_str(),
-                &report.summary,
-                &caller.lease.task_id,
-                &caller.lease.token,
-            ],
-        )
-        .await?;
-    if written > 0 {
+    let phase = leases::step_phase(caller.phase);
+    if store::steps::set(query, caller, phase, position, report).await? {
         return Ok(());
     }
-    if query.query_opt(STEP_EXISTS, &[&caller.run_id, &position, &phase]).await?.is_none() {
+    if !store::steps::exists(query, caller.run_id, phase, position).await? {
         return Err(RunError::NotFound("step in this run phase"));
     }
     if !attempts::still_holds(query, caller).await? {
@@ -75,13 +58,6 @@ async fn set_step(
     }
     Err(RunError::Step { position, reason: "a step cannot return to an earlier status" })
 }
-
-const PIN: &str = "
-    UPDATE runs
-    SET commit_sha = coalesce(commit_sha, $2), tool_version = coalesce(tool_version, $3), tool = coalesce(tool, $4),
-        commit_subject = coalesce(commit_subject, $5)
-    WHERE id = $1 AND coalesce(commit_sha = $2, true) AND coalesce(tool_version = $3, true)
-      AND coalesce(tool = $4, true) AND (upload_id IS NULL OR $2 IS NULL)";
 
 /// Pins the commit and the tool at the first report; later attempts must report the same.
 async fn pin(
@@ -100,8 +76,7 @@ async fn pin(
         return Err(RunError::Step { position, reason: "the tool version must be an exact version" });
     }
     let subject = report.commit.as_ref().and(report.commit_subject.as_deref()).and_then(commit_subject);
-    let pinned = [&report.commit, &report.tool_version, &report.tool];
-    if query.execute(PIN, &[&caller.run_id, pinned[0], pinned[1], pinned[2], &subject]).await? == 0 {
+    if !store::steps::pin(query, caller.run_id, report, subject.as_deref()).await? {
         return Err(RunError::Step { position, reason: "the run is pinned to another commit or tool" });
     }
     Ok(())

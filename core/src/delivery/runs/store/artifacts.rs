@@ -1,0 +1,138 @@
+//! SQL of a run's artifacts.
+
+use std::time::Duration;
+
+use super::digest;
+use crate::delivery::runs::{ArtifactName, ArtifactView};
+use crate::formats::digest::Sha256Digest;
+use crate::formats::ids::{ArtifactId, BlobId, RunId};
+use crate::formats::protocol::ArtifactKind;
+use crate::platform::attempts::ExecutorCaller;
+use crate::platform::db::{Conn, DbError, Param, Query, Row};
+use crate::platform::ports::UploadTerms;
+
+/// An artifact that an attempt is about to upload.
+pub(crate) struct NewArtifact<'a> {
+    pub(crate) id: ArtifactId,
+    pub(crate) blob_id: BlobId,
+    pub(crate) kind: ArtifactKind,
+    pub(crate) key: &'a str,
+    pub(crate) terms: &'a UploadTerms,
+    pub(crate) url_age: Duration,
+}
+
+/// An upload as its attempt declared it.
+pub(crate) struct Upload {
+    pub(crate) blob_id: BlobId,
+    pub(crate) key: String,
+    pub(crate) size_bytes: u64,
+    pub(crate) sha256: Sha256Digest,
+}
+
+/// An artifact of the newest attempt that has one.
+pub(crate) struct StoredArtifact {
+    pub(crate) key: String,
+    pub(crate) sha256: Option<Sha256Digest>,
+}
+
+const BEGIN: &str = include_str!("../sql/begin_artifact.sql");
+
+/// Returns the size and digest that the attempt first declared for the kind. `None` if the lease is lost.
+pub(crate) async fn begin(
+    conn: &Conn,
+    caller: &ExecutorCaller,
+    new: &NewArtifact<'_>,
+) -> Result<Option<(u64, Option<Sha256Digest>)>, DbError> {
+    let sha256: &[u8] = &new.terms.sha256.0;
+    let params: [&dyn Param; 12] = [
+        &new.blob_id,
+        &caller.business_unit_id,
+        &new.key,
+        &i64::try_from(new.terms.size_bytes).unwrap_or(i64::MAX),
+        &sha256,
+        &new.terms.content_type,
+        &new.url_age.as_secs_f64(),
+        &new.id,
+        &caller.run_id,
+        &new.kind.as_str(),
+        &caller.lease.token,
+        &caller.lease.task_id,
+    ];
+    let row = match conn.query_opt(BEGIN, &params).await {
+        // The same request, repeated while the first was under way, waited for it: now it finds what that wrote.
+        Err(error) if error.is_duplicate_of("blobs_key") => conn.query_opt(BEGIN, &params).await?,
+        first => first?,
+    };
+    Ok(row.map(|row| (size_bytes(&row), digest(&row, "sha256"))))
+}
+
+const OF_ATTEMPT: &str = "
+    SELECT b.id, b.key, b.size_bytes, b.sha256, b.content_type
+    FROM artifacts a JOIN blobs b ON b.id = a.blob_id
+    WHERE a.run_id = $1 AND a.kind = $2 AND a.lease_token = $3";
+
+pub(crate) async fn find_upload(
+    query: &impl Query,
+    caller: &ExecutorCaller,
+    kind: ArtifactKind,
+) -> Result<Option<Upload>, DbError> {
+    let row = query.query_opt(OF_ATTEMPT, &[&caller.run_id, &kind.as_str(), &caller.lease.token]).await?;
+    let Some(row) = row else { return Ok(None) };
+    let sha256 = digest(&row, "sha256").ok_or_else(|| DbError::Row("sha256".into()))?;
+    Ok(Some(Upload { blob_id: row.get("id"), key: row.get("key"), size_bytes: size_bytes(&row), sha256 }))
+}
+
+const COMMIT: &str = "UPDATE blobs SET committed_at = coalesce(committed_at, plumbline_now()) WHERE id = $1";
+
+pub(crate) async fn commit(query: &impl Query, blob: BlobId) -> Result<(), DbError> {
+    query.execute(COMMIT, &[&blob]).await.map(drop)
+}
+
+const COMMITTED: &str = "
+    SELECT a.kind, b.sha256 FROM artifacts a JOIN blobs b ON b.id = a.blob_id
+    WHERE a.run_id = $1 AND a.lease_token = $2 AND b.committed_at IS NOT NULL";
+
+/// The kinds and digests of the attempt's committed artifacts.
+pub(crate) async fn committed(
+    query: &impl Query,
+    caller: &ExecutorCaller,
+) -> Result<Vec<(String, Option<Sha256Digest>)>, DbError> {
+    let rows = query.query(COMMITTED, &[&caller.run_id, &caller.lease.token]).await?;
+    Ok(rows.iter().map(|row| (row.get("kind"), digest(row, "sha256"))).collect())
+}
+
+const NEWEST: &str = "
+    SELECT b.key, b.sha256 FROM artifacts a JOIN blobs b ON b.id = a.blob_id
+    WHERE a.run_id = $1 AND a.kind = $2 AND b.committed_at IS NOT NULL
+    ORDER BY a.lease_token DESC LIMIT 1";
+
+pub(crate) async fn find(
+    query: &impl Query,
+    run: RunId,
+    kind: ArtifactKind,
+) -> Result<Option<StoredArtifact>, DbError> {
+    let row = query.query_opt(NEWEST, &[&run, &kind.as_str()]).await?;
+    Ok(row.map(|row| StoredArtifact { key: row.get("key"), sha256: digest(&row, "sha256") }))
+}
+
+const LIST: &str = include_str!("../sql/list_artifacts.sql");
+
+/// Artifacts by kind, then the steps' logs in order.
+pub(crate) async fn list(query: &impl Query, run: RunId) -> Result<Vec<ArtifactView>, DbError> {
+    query.query(LIST, &[&run]).await?.iter().map(view).collect()
+}
+
+fn view(row: &Row) -> Result<ArtifactView, DbError> {
+    let name: &str = row.get("name");
+    Ok(ArtifactView {
+        kind: ArtifactName::parse(name)
+            .ok_or_else(|| DbError::Row(format!("unknown artifact name {name:?}")))?,
+        size_bytes: row.get("size_bytes"),
+        sha256: digest(row, "sha256"),
+        created_at: row.get("created_at"),
+    })
+}
+
+fn size_bytes(row: &Row) -> u64 {
+    u64::try_from(row.get::<_, i64>("size_bytes")).unwrap_or(0)
+}

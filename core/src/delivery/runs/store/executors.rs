@@ -1,0 +1,38 @@
+//! SQL of what the platform reported about a run's executors.
+
+use crate::formats::ids::RunId;
+use crate::platform::db::{DbError, Query};
+use crate::platform::tasks::Lease;
+
+/// An executor that the platform started or tried to start.
+pub(crate) struct Started {
+    /// The platform's reason, once the executor has stopped.
+    pub(crate) stop_reason: Option<String>,
+    pub(crate) profile: Option<String>,
+    pub(crate) workspace_name: String,
+}
+
+// Until an executor has stopped, its `stop_reason` is only Plumbline's own request.
+const STARTED: &str = "
+    SELECT CASE WHEN x.status = 'stopped' THEN x.stop_reason END, r.executor_profile, w.name
+    FROM executors x JOIN runs r ON r.id = x.subject_id JOIN workspaces w ON w.id = r.workspace_id
+    WHERE x.task_id = $1 AND x.lease_token = $2 AND r.completed_at IS NULL AND r.cancel_requested_at IS NULL
+      AND (x.traded_at IS NOT NULL
+           OR (x.handle IS NOT NULL AND (x.status = 'stopped' OR x.startup_reason IS NOT NULL)))";
+
+/// The executor of an attempt. `None` also if its run has ended or is being cancelled.
+pub(crate) async fn find_started(query: &impl Query, lease: Lease) -> Result<Option<Started>, DbError> {
+    let row = query.query_opt(STARTED, &[&lease.task_id, &lease.token]).await?;
+    Ok(row.map(|row| Started { stop_reason: row.get(0), profile: row.get(1), workspace_name: row.get(2) }))
+}
+
+// The previous launch's reason stays visible until the next launch has one of its own, or connects.
+const STARTUP_REASON: &str = "
+    SELECT CASE WHEN traded_at IS NULL THEN startup_reason END FROM executors
+    WHERE subject_id = $1 AND (traded_at IS NOT NULL OR startup_reason IS NOT NULL)
+    ORDER BY id DESC LIMIT 1";
+
+/// The platform's reason why the run's executor has not started.
+pub(crate) async fn find_startup_reason(query: &impl Query, run: RunId) -> Result<Option<String>, DbError> {
+    Ok(query.query_opt(STARTUP_REASON, &[&run]).await?.and_then(|row| row.get(0)))
+}

@@ -1,0 +1,67 @@
+//! SQL of a run's gates: their modes, their results, and the facts that policies are given.
+
+use serde_json::{Value, json};
+
+use crate::delivery::gates::GateResult;
+use crate::formats::digest::Sha256Digest;
+use crate::formats::ids::{PullRequestId, RunId, WorkspaceId};
+use crate::platform::db::{DbError, Query};
+
+const PIN_MODES: &str =
+    "UPDATE runs SET gate_modes = $2, gate_results = '[]', gates_sha256 = NULL WHERE id = $1";
+
+/// Stores the modes of a new attempt, and clears the results of the previous one.
+pub(crate) async fn pin_modes(query: &impl Query, run: RunId, modes: &Value) -> Result<(), DbError> {
+    query.execute(PIN_MODES, &[&run, modes]).await.map(drop)
+}
+
+const STORE: &str = "UPDATE runs SET gate_results = $2, gates_sha256 = $3 WHERE id = $1";
+
+/// `digest` is that of the artifact with the findings.
+pub(crate) async fn set_results(
+    query: &impl Query,
+    run: RunId,
+    results: &[GateResult],
+    digest: Sha256Digest,
+) -> Result<(), DbError> {
+    let digest: &[u8] = &digest.0;
+    query.execute(STORE, &[&run, &json!(results), &digest]).await.map(drop)
+}
+
+// Other branches and pull requests contain unmerged code, and a fork's branch can have any name. A scan that passed counts
+// too: the findings of an older scan have been fixed since.
+const NEWEST_SCAN: &str = "
+    SELECT id FROM runs
+    WHERE workspace_id = $1 AND branch = $2 AND pull_request_id IS NULL
+      AND EXISTS (SELECT FROM jsonb_array_elements(gate_results) AS result
+                  WHERE result ->> 'gate' = 'scan' AND result ->> 'verdict' IN ('passed', 'warned', 'violated'))
+    ORDER BY id DESC LIMIT 1";
+
+/// The newest run that completed a scan of the branch.
+pub(crate) async fn find_newest_scan(
+    query: &impl Query,
+    workspace: WorkspaceId,
+    branch: &str,
+) -> Result<Option<RunId>, DbError> {
+    Ok(query.query_opt(NEWEST_SCAN, &[&workspace, &branch]).await?.map(|row| row.get("id")))
+}
+
+const STARTER: &str = "SELECT email, display_name FROM run_starter($1)";
+
+/// The email address and display name of the user who started the run.
+pub(crate) async fn find_starter(
+    query: &impl Query,
+    run: RunId,
+) -> Result<Option<(String, Option<String>)>, DbError> {
+    Ok(query.query_opt(STARTER, &[&run]).await?.map(|row| (row.get(0), row.get(1))))
+}
+
+const PULL_REQUEST: &str = "SELECT number, author FROM pull_requests WHERE id = $1";
+
+/// The number and author of a pull request.
+pub(crate) async fn find_pull_request(
+    query: &impl Query,
+    id: PullRequestId,
+) -> Result<Option<(i64, String)>, DbError> {
+    Ok(query.query_opt(PULL_REQUEST, &[&id]).await?.map(|row| (row.get(0), row.get(1))))
+}
