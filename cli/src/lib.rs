@@ -3,6 +3,8 @@
 //! It speaks only the public HTTP API, and only the calls declared in [`api::routes`]. What it prints to stdout is the
 //! answer (a table, or with `--json` exactly the API's document); everything else, progress included, goes to stderr.
 //! Tokens are never printed.
+//!
+//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 pub mod api;
 pub mod app;

@@ -1,5 +1,7 @@
 //! Identity tokens for attempts of runs, inventory scans and catalog instances: their claims, and who gets one.
 
+mod released;
+
 use std::collections::BTreeMap;
 
 use chrono::{DateTime, Utc};
@@ -7,6 +9,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+pub use self::released::issue;
 use crate::Deps;
 use crate::delivery::runs;
 use crate::formats::assets::AssetProvider;
@@ -88,17 +91,8 @@ struct Grant {
     session_tags: BTreeMap<String, String>,
 }
 
-/// A token of a run's attempt for an account that trusts the issuer. The account decides the audience, never the caller.
-#[plumbline_macros::boxed]
-pub async fn issue(
-    deps: &Deps,
-    caller: &ExecutorCaller,
-    wanted: TokenFor,
-) -> Result<IdentityToken, IssuerError> {
-    issue_requested(deps, caller, &wanted.into()).await
-}
-
-/// [`issue`] for a request that may name one of the workspace's AWS profiles.
+/// A token of a run's attempt for an account that trusts the issuer, which may be that of one of the workspace's AWS
+/// profiles. The account decides the audience, never the caller.
 #[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn issue_requested(

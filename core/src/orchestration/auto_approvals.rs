@@ -10,8 +10,6 @@ use crate::formats::ids::RunId;
 use crate::identity::api_keys;
 use crate::platform::tasks::{self, ClaimedTask, FinishedOutcome};
 
-pub use crate::delivery::runs::service::remote::confirmations::is_vote;
-
 /// Votes for the plan of the task's run, or ends the run if the vote is refused. Finishes the task.
 #[plumbline_macros::boxed]
 pub async fn complete(deps: &Deps, task: &ClaimedTask) -> Result<(), RunError> {

@@ -1,12 +1,15 @@
 //! What the reconciler does each minute. Every sweep is itself a claim, commits by itself, and is safe at any
 //! parallelism.
 
+mod released;
+
 use std::future::Future;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use futures::future::BoxFuture;
 
+pub use self::released::run_all;
 use crate::Deps;
 use crate::delivery::{modules, policies, repositories, runs, schedules};
 use crate::identity::{api_keys, oidc_logins, presence, sessions};
@@ -28,14 +31,9 @@ pub struct SweepReport {
     pub elapsed: Duration,
 }
 
-/// Runs every sweep, one after the other. One that fails does not keep the others from running: what it left is found
-/// by the next tick. The order matters only for speed: fates are known before leases are judged, leases are judged
-/// before unwanted executors are stopped.
-pub async fn run_all(deps: &Deps, launcher: &dyn Launcher) -> Vec<SweepReport> {
-    run_due(deps, launcher, &Pace::default()).await
-}
-
-/// Internal. Like [`run_all`], but runs the retention sweeps only if they are due.
+/// Runs the sweeps one after the other, and the retention sweeps only if they are due. A failed sweep does not stop the
+/// others: the next tick finds what it left. The order matters only for speed: executors' statuses are read before
+/// leases are evaluated, and leases before unwanted executors are stopped.
 #[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn run_due(deps: &Deps, launcher: &dyn Launcher, pace: &Pace) -> Vec<SweepReport> {

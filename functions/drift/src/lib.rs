@@ -1,5 +1,7 @@
 //! The drift function: runs the liveness watchdog, then queues due drift checks and inventory scans. It has no keys, and
 //! invocations may overlap.
+//!
+//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod watchdog;
 

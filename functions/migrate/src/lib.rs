@@ -2,6 +2,8 @@
 //! deploy that leaves out a root key which values are still sealed with. [`deploy`] adds the optional steps.
 //!
 //! Never run on a request path. Running it again changes nothing.
+//!
+//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod aws_secrets;
 mod deployment;

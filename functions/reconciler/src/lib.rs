@@ -1,4 +1,6 @@
 //! The reconciler: runs every sweep, then the claim routine. It does not assume that it is alone.
+//!
+//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 use plumbline_core::Deps;
 use plumbline_core::orchestration::sweeps::{self, Pace, SweepReport};

@@ -4,6 +4,8 @@
 //! `docs/reference/configuration.md` lists the settings.
 //!
 //! A wrong setting is named in a sentence with its meaning, never with its value: values may be secrets.
+//!
+//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod account_stores;
 mod database;

@@ -1,6 +1,8 @@
 //! All functions in one process, for Docker Compose and Kubernetes. Each function keeps its own Postgres role and keys.
 //!
 //! A server holds no state, so any number of replicas can run. The emulator uses the same [`Routes`] and [`Timers`].
+//!
+//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod background;
 mod copy;

@@ -4,6 +4,8 @@
 //! It may not write outside its tables but for named SQL functions. Nothing here ever answers 301, 302 or 303: a client
 //! that follows one of those on a write loses the state silently. Business refusals are 4xx, because clients repeat a
 //! 5xx and then hide the reason.
+//!
+//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod adoptions;
 mod caller;

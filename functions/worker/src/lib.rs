@@ -1,6 +1,8 @@
 //! The worker: claims tasks until there is nothing to claim, launches executors, and hands short tasks to `outbound`.
 //!
 //! It may not call an address that a tenant chose. Short tasks that read tenants' states and call nobody it does itself. The wake-up's content is ignored: what to do stands in the database.
+//!
+//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod executors;
 #[cfg(feature = "aws")]
@@ -83,6 +85,7 @@ fn span_of(task: &ClaimedTask, slug: Option<&str>) -> Span {
         otel.name = format_args!("claim {}", task.kind.as_str()),
         task.id = %task.lease.task_id,
         task.kind = task.kind.as_str(),
+        task.job = task.job().as_str(),
         task.attempt = task.attempts,
         business_unit.id = %task.business_unit_id,
         business_unit.slug = slug,

@@ -2,6 +2,8 @@
 //!
 //! A launch carries `clientToken` = task id and lease token, so that ECS starts one task per attempt however often it
 //! is asked; the overrides hold no secret but the one-time ticket and have the same bytes at every try of an attempt.
+//!
+//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod failures;
 mod settings;

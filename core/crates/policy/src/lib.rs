@@ -7,6 +7,8 @@
 //! Invariants: a policy that could not be evaluated is in `errors`, and one that did not get its input is reported
 //! as such: neither is silently without findings. No policy sees or changes another; the caller waits no longer than
 //! [`Limits::seconds`].
+//!
+//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod annotations;
 mod applicability;

@@ -4,6 +4,8 @@
 //! arrive damaged. Signed uploads carry the SHA-256 too, as a signed header: sent again they can only write the same
 //! bytes, so they need no condition, and a client whose answer was lost just sends again. Large objects of ours come in
 //! parts, each with its SHA-256; the condition stands in the completion. S3 keeps no SHA-256 of such an object as a whole.
+//!
+//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod client;
 mod errors;

@@ -6,6 +6,8 @@
 //!   as a whole.
 //! - What terraform was told is kept, is on disk until the control plane has it: an outage delays a state, it loses none.
 //! - The lock is given back only after everything written under it is settled.
+//!
+//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod adopting;
 mod delivery;

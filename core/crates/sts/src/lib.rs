@@ -9,6 +9,8 @@
 //! or its own role's.
 //!
 //! No SDK: these are three small requests, and an executor that links one would take a minute longer to build.
+//!
+//! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 #[cfg(feature = "verify")]
 mod callers;

@@ -16,7 +16,7 @@ use crate::platform::db::{DbError, Query};
 use crate::platform::grants;
 use crate::platform::page::PageRequest;
 
-/// [`service::summary`] with verdicts. `outcome` filters the page, like `filter`.
+/// The drift summary with verdicts. `outcome` filters the page, like `filter`.
 #[plumbline_macros::boxed]
 pub async fn summary(
     deps: &Deps,

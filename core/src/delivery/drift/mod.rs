@@ -19,6 +19,8 @@ pub mod assessments;
 #[cfg(feature = "store")]
 pub mod checks;
 #[cfg(feature = "store")]
+mod released;
+#[cfg(feature = "store")]
 pub(crate) mod reports;
 #[cfg(feature = "store")]
 pub mod service;

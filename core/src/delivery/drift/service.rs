@@ -5,7 +5,8 @@ use std::time::Duration;
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{DriftFleetCounts, DriftReport, DriftSummary, FleetDriftScan, RequestedScan, store};
+pub use super::released::{request_checks, summary};
+use super::{DriftFleetCounts, DriftReport, DriftSummary, RequestedScan, store};
 use crate::Deps;
 use crate::delivery::runs::{self, NewRun, Run, RunError};
 use crate::formats::ids::WorkspaceId;
@@ -16,18 +17,7 @@ use crate::platform::page::{Page, PageRequest};
 use crate::platform::tasks::background;
 use crate::targets::workspaces::DriftStatus;
 
-/// Totals of all workspaces that the caller reaches, and one page of those with the status.
-pub async fn summary(
-    deps: &Deps,
-    ctx: &Ctx,
-    filter: super::DriftFilter,
-    page: PageRequest,
-) -> Result<DriftSummary, RunError> {
-    ctx.require(Permission::Read)?;
-    summary_of(&deps.db.conn().await?, ctx, filter, ctx.workspaces_param(), page).await
-}
-
-/// [`summary`] whose page has `only` some of the workspaces that the caller can access.
+/// The drift totals of the workspaces that the caller can access, and a page of those among `only`.
 pub(super) async fn summary_of(
     query: &impl Query,
     ctx: &Ctx,
@@ -71,13 +61,8 @@ pub async fn check(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Resu
     runs::service::trigger(tx, deps, ctx, &NewRun::drift_check(id)).await
 }
 
-/// Requests a background check of every workspace that can be checked now, regardless of intervals and schedules.
-#[plumbline_macros::boxed]
-pub async fn request_checks(deps: &Deps, ctx: &Ctx) -> Result<FleetDriftScan, RunError> {
-    Ok(request_scan(deps, ctx).await?.scan)
-}
-
-/// [`request_checks`], with the workspaces that it skips.
+/// Requests a background check of every workspace that can be checked now, regardless of intervals and schedules. Also
+/// returns the skipped workspaces.
 #[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn request_scan(deps: &Deps, ctx: &Ctx) -> Result<RequestedScan, RunError> {

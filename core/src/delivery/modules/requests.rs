@@ -6,10 +6,8 @@ use uuid::Uuid;
 use super::store;
 use crate::formats::ids::{BusinessUnitId, IdSource};
 use crate::platform::db::{DbError, Tx};
-use crate::platform::tasks::{self, NewTask, TaskKind};
+use crate::platform::tasks::{self, Job, NewTask};
 
-/// The payload's `read` in a module's sync. It shares its kind with discovery, because `TaskKind` is a released enum.
-pub(super) const MODULE_TAGS: &str = "module_tags";
 /// Syncs yield to the short tasks that runs and pull requests wait for.
 const SYNC_PRIORITY: i32 = 150;
 const POLL_PRIORITY: i32 = 190;
@@ -35,9 +33,8 @@ pub(super) async fn sync(tx: &Tx<'_>, ids: IdSource, unit: BusinessUnitId, id: U
 }
 
 pub(super) fn task(unit: BusinessUnitId, id: Uuid, is_poll: bool) -> NewTask {
-    NewTask {
-        payload: json!({ "read": MODULE_TAGS, "is_poll": is_poll }),
-        priority: if is_poll { POLL_PRIORITY } else { SYNC_PRIORITY },
-        ..NewTask::new(TaskKind::RepositoryDiscover, unit, id, format!("module_sync:{id}"))
-    }
+    let mut task = NewTask::of_job(Job::ModuleSync, unit, id);
+    task.payload["is_poll"] = json!(is_poll);
+    task.priority = if is_poll { POLL_PRIORITY } else { SYNC_PRIORITY };
+    task
 }

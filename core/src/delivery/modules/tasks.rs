@@ -38,11 +38,6 @@ struct Remote {
     tags: BTreeMap<String, String>,
 }
 
-/// Whether a `repository_discover` task is for [`sync`].
-pub fn is_requested(task: &ClaimedTask) -> bool {
-    task.payload["read"] == requests::MODULE_TAGS
-}
-
 /// Compares the tags with the published versions, and publishes new ones. A poll leaves publishing to another task.
 #[plumbline_macros::boxed]
 pub async fn sync(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {

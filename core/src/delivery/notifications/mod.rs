@@ -8,6 +8,8 @@
 pub mod messages;
 mod model;
 mod redaction;
+#[cfg(feature = "store")]
+mod released;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;

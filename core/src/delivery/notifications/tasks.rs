@@ -5,6 +5,7 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use super::messages::{Message, mail, slack, teams, webhook};
+pub use super::released::open;
 use super::{Channel, Encryption, Errand, encryption_at, rules, store};
 use crate::Deps;
 use crate::formats::notices::Notices;
@@ -104,13 +105,8 @@ struct Said {
     for_programs: Value,
 }
 
-/// The message of a task, and where it goes now. `Ok(Err(_))` says in a sentence why it goes nowhere: what the unit had set
-/// up is gone, or cannot be used.
-pub async fn open(deps: &Deps, task: &ClaimedTask) -> Result<Result<Delivery, String>, FailedAttempt> {
-    Ok(open_outgoing(deps, task).await?.map(|outgoing| outgoing.delivery))
-}
-
-/// Like [`open`], with the OAuth credentials of an email.
+/// The message of a task and its current destination, with the OAuth credentials of an email. `Ok(Err(_))` explains why
+/// it cannot be sent: the business unit's channel was removed or is unusable.
 #[doc(hidden)]
 pub async fn open_outgoing(
     deps: &Deps,

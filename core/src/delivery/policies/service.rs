@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use super::model::{
     NewPolicy, Policy, PolicyChange, PolicySource, PolicyVersion, PolicyVersionSource, PolicyWithSource,
 };
+pub use super::released::list;
 use super::store::{self, NewVersion};
 use super::{PolicyError, rules, tasks};
 use crate::Deps;
@@ -71,12 +72,7 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: PolicyId) -> Result<PolicyWithSourc
     store::find(&deps.db.conn().await?, ctx.scope, id).await?.ok_or(PolicyError::NotFound("policy"))
 }
 
-/// The policies of the scope, newest first.
-pub async fn list(deps: &Deps, ctx: &Ctx, page: PageRequest) -> Result<Page<Policy>, PolicyError> {
-    Ok(list_with_source(deps, ctx, page).await?.map(|found| found.policy))
-}
-
-/// [`list`], with the source of each policy's latest version.
+/// The policies of the scope, newest first, each with the source of its latest version.
 #[doc(hidden)]
 pub async fn list_with_source(
     deps: &Deps,

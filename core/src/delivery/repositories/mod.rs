@@ -30,6 +30,8 @@ pub(crate) mod push_runs;
 #[cfg(feature = "store")]
 mod quotas;
 #[cfg(feature = "store")]
+mod released;
+#[cfg(feature = "store")]
 pub(crate) mod requests;
 #[cfg(feature = "store")]
 pub mod service;

@@ -19,7 +19,11 @@ mod rules;
 mod view;
 
 #[cfg(feature = "store")]
+mod comment;
+#[cfg(feature = "store")]
 mod error;
+#[cfg(feature = "store")]
+mod released;
 #[cfg(feature = "store")]
 pub mod service;
 #[cfg(feature = "store")]

@@ -6,6 +6,7 @@
 
 mod model;
 pub mod payloads;
+mod released;
 pub mod signatures;
 
 #[cfg(feature = "store")]

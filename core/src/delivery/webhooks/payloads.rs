@@ -7,6 +7,7 @@ use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::value::RawValue;
 use sha2::{Digest as _, Sha256};
 
+pub use super::released::read;
 use super::{Hint, MalformedPayload, Payload, Push, RawDelivery};
 use crate::formats::forges::{ForgeKind, may_be_command, repository_key};
 use crate::formats::repositories::{LocalRepos, RepoUrl, check_branch, is_commit_id};
@@ -47,12 +48,7 @@ pub(super) fn is_noise(hint: &Hint) -> bool {
     matches!(hint, Hint::Irrelevant { reason, .. } if [OWN_COMMENT, UNRELATED_PIPELINE].contains(reason))
 }
 
-/// Reads a delivery whose signature has been verified.
-pub fn read(delivery: &RawDelivery<'_>) -> Result<Payload, MalformedPayload> {
-    read_with_id(delivery).map(|(payload, _)| payload)
-}
-
-/// [`read`], and the forge's ID of the repository.
+/// Reads a delivery whose signature has been verified. Also returns the forge's ID of the repository.
 pub(super) fn read_with_id(delivery: &RawDelivery<'_>) -> Result<(Payload, Option<i64>), MalformedPayload> {
     let (event_headers, id_headers): (&[&str], &[&str]) = match delivery.forge {
         ForgeKind::Github | ForgeKind::None => (&["x-github-event"], &["x-github-delivery"]),

@@ -6,10 +6,12 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde_json::json;
 
+#[expect(deprecated, reason = "a released path")]
+pub use super::released::admit;
 use super::rules::CODE_AGE;
 use super::settings::Provider;
 use super::store::{self, NewCode};
-use super::{Cli, Identity, OidcError, Refusal, RoleMapping};
+use super::{Identity, OidcError, Refusal, RoleMapping};
 use crate::Deps;
 use crate::formats::digest::Sha256Digest;
 use crate::identity::sessions::Origin;
@@ -34,20 +36,8 @@ pub async fn claim(deps: &Deps, state: &str) -> Result<(), OidcError> {
     }
 }
 
-/// Lets somebody in: finds, links or makes them, gives what their groups give, and makes a one-time code.
-#[deprecated(note = "use `admit_with_challenge`")]
-pub async fn admit(
-    deps: &Deps,
-    provider: &Provider,
-    state: &str,
-    cli: Option<&Cli>,
-    who: &Identity,
-    attempt: Attempt,
-) -> Result<String, OidcError> {
-    admit_with_challenge(deps, provider, state, cli.map(|cli| cli.challenge), who, attempt).await
-}
-
-/// Like [`admit`], for any client. `challenge` is the SHA-256 digest of the secret that must accompany the code.
+/// Signs a user in: finds, links or creates the account, applies its groups, and returns a one-time code. `challenge`
+/// is the SHA-256 digest of the secret that must accompany the code.
 #[plumbline_macros::boxed]
 pub async fn admit_with_challenge(
     deps: &Deps,

@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 
 use super::provided_store::{self as rows, Known, Mapped};
+pub use super::released::admit;
 use super::rules::{self, Power};
 use super::service::{MembershipChange, entry, membership_entry};
 use super::store;
@@ -61,19 +62,8 @@ pub struct Admitted {
     pub entries: Vec<Entry>,
 }
 
-/// Lets somebody in, in the caller's transaction, and brings what we have of them up to date.
-pub async fn admit(
-    tx: &Tx<'_>,
-    ids: IdSource,
-    who: &Identity,
-    granted: &Granted,
-) -> Result<Admitted, ProvidedError> {
-    let (admitted, team_entries) = admit_with_teams(tx, ids, who, granted).await?;
-    audit::service::record_mixed(tx, &[], &team_entries).await?;
-    Ok(admitted)
-}
-
-/// Like [`admit`], but returns the audit entries of team changes, so that the caller records all entries in lock order.
+/// Signs a user in and updates the account, in the caller's transaction. Returns the audit entries of team changes, so
+/// that the caller records all entries in lock order.
 pub(crate) async fn admit_with_teams(
     tx: &Tx<'_>,
     ids: IdSource,

@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::model::{Me, UserFilter, UserView};
+pub use super::released::list;
 use super::rules::{Administrator, Power, Reach};
 use super::store::{InsertUser, Selection, StoredUser};
 use super::{UserError, passwords, rules, store};
@@ -95,17 +96,8 @@ impl FirstAdmin {
     }
 }
 
-/// People, newest first: all of them for a superadmin, otherwise the members of the units where the caller is admin.
-pub async fn list(
-    deps: &Deps,
-    ctx: &Ctx,
-    filter: &UserFilter,
-    page: PageRequest,
-) -> Result<Page<UserView>, UserError> {
-    search(deps, ctx, filter, None, page).await
-}
-
-/// [`list`], of the users whose name or email address contains the text.
+/// Users, newest first: all for a superadmin, otherwise the members of the business units that the caller administers.
+/// `text` must be part of the name or email address.
 #[doc(hidden)]
 pub async fn search(
     deps: &Deps,

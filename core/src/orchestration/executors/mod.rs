@@ -25,6 +25,8 @@ mod liveness_store;
 pub mod profiles;
 #[cfg(feature = "store")]
 pub mod readers;
+#[cfg(feature = "store")]
+mod released;
 mod rules;
 #[cfg(feature = "store")]
 #[doc(hidden)]

@@ -2,11 +2,10 @@
 
 use crate::Deps;
 use crate::delivery::runs;
-use crate::orchestration::self_tests::is_self_test;
 use crate::platform::db::{DbError, Query as _};
 use crate::platform::ports::{LaunchError, LaunchRequest, Launcher};
 use crate::platform::profiles;
-use crate::platform::tasks::ClaimedTask;
+use crate::platform::tasks::{ClaimedTask, Job};
 
 const PINNED: &str = "
     SELECT r.executor_profile, w.name, u.slug
@@ -22,7 +21,7 @@ pub async fn launch(
     request: &LaunchRequest,
 ) -> Result<Result<String, LaunchError>, DbError> {
     // Its grant was checked when the test was started, at most minutes ago.
-    if let Some(profile) = task.payload["profile"].as_str().filter(|_| is_self_test(task)) {
+    if let Some(profile) = task.payload["profile"].as_str().filter(|_| task.job() == Job::SelfTest) {
         return Ok(launcher.launch_profile(request, profile).await);
     }
     let pinned = match runs::tasks::run_of(task.kind, task.subject_id) {

@@ -5,6 +5,7 @@ use std::time::Duration;
 use serde_json::json;
 use subtle::ConstantTimeEq;
 
+pub use super::released::trade;
 use super::service::{derive, hash};
 use super::store::{self, Ticket};
 use super::{ExecutorError, extras, identity, readers};
@@ -18,13 +19,12 @@ use crate::formats::protocol::{
     Assignment, Bundle, LeaseTerms, RunPhase, TradeRequest, VERSION, capabilities,
 };
 use crate::orchestration::dispatch;
-use crate::orchestration::self_tests::is_self_test;
 use crate::platform::access::Actor;
 use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::Tx;
 use crate::platform::secrets::SealError;
 use crate::platform::tasks::{
-    self, ClaimedTask, FailedAttempt, FinishedOutcome, Lease, TaskError, TaskKind, background,
+    self, ClaimedTask, FailedAttempt, FinishedOutcome, Job, Lease, TaskError, background,
 };
 use crate::provisioning::instances::{self, InstanceError};
 use crate::targets::cloud_accounts::CredentialsError;
@@ -34,18 +34,8 @@ use crate::targets::git_credentials::{self, uses::UsedBy};
 /// Shortest nonce in characters.
 const NONCE_CHARS_MIN: usize = 32;
 
-/// Trades a ticket for its bundle. Who does not prove to be its task learns nothing of it. The same ticket with the same
-/// nonce gives the same token again.
-pub async fn trade(deps: &Deps, request: &TradeRequest) -> Result<Assignment, ExecutorError> {
-    match trade_with(deps, request, &[]).await? {
-        Traded::Run(run) => Ok(Assignment::Run(Box::new(run.bundle))),
-        Traded::Work(assignment) => Ok(assignment),
-        // It requires a capability, and none was reported.
-        Traded::SelfTest(_) => Err(ExecutorError::TicketVoid),
-    }
-}
-
-/// [`trade`] for an executor that reports its capabilities.
+/// Redeems a ticket for its bundle, if the executor has reported the required capabilities. A caller that cannot prove
+/// its identity learns nothing about the task. The same ticket and nonce return the same token again.
 #[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn trade_with(
@@ -80,7 +70,7 @@ pub async fn trade_with(
         tx.commit().await?;
         return Err(ExecutorError::TicketVoid);
     }
-    if is_self_test(&task) {
+    if task.job() == Job::SelfTest {
         let bundle = super::self_tests::issue(tx, deps, (&ticket, &request.nonce), &task).await?;
         return Ok(Traded::SelfTest(Box::new(bundle)));
     }
@@ -117,7 +107,7 @@ async fn required_capabilities(
 ) -> Result<Vec<&'static str>, ExecutorError> {
     let lease = task.lease;
     let mut required = Vec::new();
-    if is_self_test(task) {
+    if task.job() == Job::SelfTest {
         required.push(capabilities::SELF_TEST);
     }
     if super::instances::has_enforced_gate(tx, deps, lease).await? {
@@ -133,7 +123,7 @@ async fn issue(
     task: ClaimedTask,
     request: &TradeRequest,
 ) -> Result<Traded, ExecutorError> {
-    if task.kind == TaskKind::InventoryKeylessScan {
+    if task.job() == Job::InventoryKeylessScan {
         let bundle = super::inventory::issue(tx, deps, ticket, &task, request).await?;
         return Ok(Traded::Work(Assignment::Inventory(Box::new(bundle))));
     }
@@ -339,7 +329,7 @@ async fn end_unissued(
         }
         Unissued::Outdated(why) => {
             tasks::service::finish(tx, task.lease, FinishedOutcome::Superseded, Some(&why), None).await?;
-            if task.kind == TaskKind::InventoryKeylessScan {
+            if task.job() == Job::InventoryKeylessScan {
                 background::request_dispatch(tx, deps.ids, task.business_unit_id).await?;
             }
         }

@@ -12,5 +12,5 @@ mod store;
 mod tests;
 
 pub use model::{CheckStatus, CurrentSelfTest, NewSelfTest, SelfTest, SelfTestCheck, SelfTestError};
-pub(crate) use rules::{TIME_LIMIT, is_self_test};
+pub(crate) use rules::TIME_LIMIT;
 pub(crate) use store::MARKER;

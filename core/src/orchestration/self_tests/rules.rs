@@ -7,17 +7,11 @@ use super::{CheckStatus, SelfTest, SelfTestCheck};
 use crate::formats::ids::WorkspaceId;
 use crate::formats::protocol::self_tests::{Probe, SelfTestReport};
 use crate::platform::ports::LaunchError;
-use crate::platform::tasks::ClaimedTask;
 
 /// Longer than an executor tries to reach the server, so that its exit is the reported reason.
 pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(600);
 /// Longer than the interval of the reconciler, which makes up for a lost wake-up of the worker.
 pub(super) const CLAIM_WITHIN: Duration = Duration::from_secs(90);
-
-/// Whether a task is a self-test, rather than the inventory scan whose kind it shares.
-pub(crate) fn is_self_test(task: &ClaimedTask) -> bool {
-    task.payload["self_test"] == true
-}
 
 /// What the database knows about a self-test.
 #[derive(Clone, Debug, Default)]

@@ -13,7 +13,7 @@ use crate::platform::audit::{self, ActionName, Entry};
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Tx};
 use crate::platform::profiles;
-use crate::platform::tasks::{self, NewTask, TaskKind};
+use crate::platform::tasks::{self, Job, NewTask};
 
 const START: ActionName = ActionName("installation.self_test");
 
@@ -44,13 +44,11 @@ pub async fn start(deps: &Deps, ctx: &Ctx, new: &NewSelfTest) -> Result<SelfTest
     if !store::insert(&tx, id, unit).await? {
         return Err(SelfTestError::Running);
     }
-    let task = NewTask {
-        payload: json!({ "self_test": true, "profile": profile }),
-        // Ahead of a backlog of runs, which would look like a fault.
-        priority: 0,
-        requested_by: ctx.actor.user_id(),
-        ..NewTask::new(TaskKind::InventoryKeylessScan, unit, id, format!("self_test:{id}"))
-    };
+    let mut task = NewTask::of_job(Job::SelfTest, unit, id.0);
+    task.payload["profile"] = json!(profile);
+    // Ahead of a backlog of runs, which would look like a fault.
+    task.priority = 0;
+    task.requested_by = ctx.actor.user_id();
     tasks::service::enqueue(&tx, deps.ids, &task).await?;
     let details = json!({ "profile": profile });
     let entry = Entry::new(Some(unit), ctx.actor.clone(), START, "self_test", id, details);

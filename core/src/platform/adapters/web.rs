@@ -15,6 +15,7 @@ use reqwest::header::{CONTENT_TYPE, HeaderName, HeaderValue, RETRY_AFTER};
 use reqwest::{ClientBuilder, Method, StatusCode};
 use url::Url;
 
+pub use super::released::get;
 use crate::Deps;
 use crate::formats::repositories::PrivateNetworks;
 use crate::platform::secrets::SecretText;
@@ -145,17 +146,7 @@ impl std::fmt::Debug for Answer {
     }
 }
 
-/// The document at an address, at most `bytes_max` long. Without encryption only where private addresses are allowed.
-pub async fn get(
-    url: &Url,
-    allow_private: bool,
-    timeout: Duration,
-    bytes_max: usize,
-) -> Result<Bytes, WebError> {
-    get_within(url, Bounds { allow_private, timeout, bytes_max }.into()).await
-}
-
-/// Like [`get`], but can also reach the private networks of `reach`.
+/// The document at a URL, within the limits of `reach`. Unencrypted only where private addresses are allowed.
 pub async fn get_within(url: &Url, reach: Reach) -> Result<Bytes, WebError> {
     let host = url.host_str().unwrap_or_default();
     match ask(Question::get(url), reach).await? {

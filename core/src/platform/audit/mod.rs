@@ -19,6 +19,8 @@ mod keys;
 mod model;
 #[cfg(feature = "store")]
 mod redaction;
+#[cfg(feature = "store")]
+mod released;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;

@@ -13,6 +13,7 @@ use crate::platform::db::{DbError, Query};
 use crate::platform::page::PageRequest;
 
 pub use super::checkpoints::checkpoint;
+pub use super::released::list;
 pub use super::verification::{chains, export, verify};
 
 /// Appends an entry to its chain. In a transaction, call it last: it locks the chain's head until the transaction ends.
@@ -51,18 +52,6 @@ pub async fn record_read(query: &impl Query, entry: &Entry, period: Duration) ->
     if store::says(query, entry, period).await? { Ok(()) } else { record(query, entry).await }
 }
 
-/// The entries of the caller's scope, newest first: a unit's member sees the unit's chain, a superadmin in all units
-/// sees every chain, the platform's included. Entries are redacted for callers without `Permission::ReadAudit`.
-pub async fn list(
-    deps: &Deps,
-    ctx: &Ctx,
-    filter: &Filter,
-    cursor: Option<&str>,
-    limit: Option<i64>,
-) -> Result<EntryPage, AuditError> {
-    list_selected(deps, ctx, filter, Selection::default(), cursor, limit).await
-}
-
 /// The conditions that the released [`Filter`] lacks.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default)]
@@ -73,7 +62,8 @@ pub struct Selection {
     pub exclude_reads: bool,
 }
 
-/// [`list`] with a [`Selection`].
+/// The entries of the caller's scope, newest first: a unit's member sees the unit's chain, a superadmin in all units
+/// sees every chain, the platform's included. Entries are redacted for callers without `Permission::ReadAudit`.
 #[doc(hidden)]
 pub async fn list_selected(
     deps: &Deps,

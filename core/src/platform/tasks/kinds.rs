@@ -1,6 +1,7 @@
-//! Every kind of task, with its stored name, class, subject and retry policy.
+//! Every kind of task, with its stored name, class, subject and retry policy, and the jobs that are stored under it.
 
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 use super::TaskClass;
 use crate::platform::access::Permission;
@@ -18,6 +19,9 @@ macro_rules! kinds {
     ($(
         $(#[$doc:meta])*
         $kind:ident => $word:literal, $class:ident, $subject:ident, $attempts:literal, $replay:expr;
+    )* @shared $(
+        $(#[$job_doc:meta])*
+        $job:ident => $job_word:literal, $shared:ident, $field:literal = $marker:literal;
     )*) => {
         /// Type of background task.
         #[derive(
@@ -60,6 +64,37 @@ macro_rules! kinds {
             pub(super) fn replay_needs(self) -> Option<Permission> {
                 use Permission::*;
                 match self { $(Self::$kind => $replay,)* }
+            }
+        }
+
+        /// The work that a task does. [`TaskKind`] is released and cannot grow, so a newer job is stored under an existing
+        /// kind, with a marker in its payload.
+        #[doc(hidden)]
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub enum Job {
+            $($kind,)*
+            $($(#[$job_doc])* $job,)*
+        }
+
+        impl Job {
+            /// The name in logs.
+            pub fn as_str(self) -> &'static str {
+                match self { $(Self::$kind => $word,)* $(Self::$job => $job_word,)* }
+            }
+
+            pub(super) fn parse(kind: TaskKind, payload: &Value) -> Self {
+                match kind {
+                    $(TaskKind::$shared if payload[$field] == $marker => Self::$job,)*
+                    $(TaskKind::$kind => Self::$kind,)*
+                }
+            }
+
+            /// The kind and payload that [`Self::parse`] reads as this job.
+            pub(super) fn stored(self) -> (TaskKind, Value) {
+                match self {
+                    $(Self::$kind => (TaskKind::$kind, serde_json::json!({})),)*
+                    $(Self::$job => (TaskKind::$shared, serde_json::json!({ $field: $marker })),)*
+                }
             }
         }
     };
@@ -139,6 +174,17 @@ kinds! {
     InventoryKeylessScan => "inventory_keyless_scan", Executor, InventoryScope, 3, None;
     /// Compare a business unit's cloud listings with its states.
     InventoryClassify => "inventory_classify", Short, Other, 3, Some(ReplayTasks);
+
+    // Columns: name, the kind that the job is stored under, its marker in the payload.
+    @shared
+    /// Publish a module's new tags.
+    ModuleSync => "module_sync", RepositoryDiscover, "read" = "module_tags";
+    /// Read what a workspace's code declares.
+    WorkspaceDeclarations => "workspace_declarations", WorkspaceBranches, "read" = "declarations";
+    /// Cast the vote of `terraform apply -auto-approve`.
+    AutoApprove => "auto_approve", ApprovalCarryOver, "auto_approve" = true;
+    /// Check in an executor what every run needs.
+    SelfTest => "self_test", InventoryKeylessScan, "self_test" = true;
 }
 
 impl TaskKind {

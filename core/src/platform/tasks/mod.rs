@@ -32,6 +32,8 @@ mod sweeps_store;
 #[cfg(test)]
 mod tests;
 
+#[doc(hidden)]
+pub use kinds::Job;
 #[cfg(feature = "store")]
 pub(crate) use kinds::Subject;
 pub use kinds::TaskKind;

@@ -6,7 +6,7 @@ use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::TaskKind;
+use super::{Job, TaskKind};
 use crate::formats::ids::{BusinessUnitId, TaskId, UserId};
 use crate::formats::text::words;
 use crate::platform::access::TraceParent;
@@ -125,6 +125,12 @@ impl NewTask {
             requested_by: None,
         }
     }
+
+    /// The same for a job, with the dedupe key `JOB:SUBJECT`. Add to its payload instead of replacing it.
+    pub(crate) fn of_job(job: Job, unit: BusinessUnitId, subject: uuid::Uuid) -> Self {
+        let (kind, payload) = job.stored();
+        Self { payload, ..Self::new(kind, unit, subject, format!("{}:{subject}", job.as_str())) }
+    }
 }
 
 /// What became of an enqueue.
@@ -186,6 +192,14 @@ pub struct ClaimedTask {
     pub requested_by: Option<UserId>,
     /// How long the task was due before it was claimed.
     pub waited: Duration,
+}
+
+impl ClaimedTask {
+    /// The work to do.
+    #[doc(hidden)]
+    pub fn job(&self) -> Job {
+        Job::parse(self.kind, &self.payload)
+    }
 }
 
 /// How an attempt failed.

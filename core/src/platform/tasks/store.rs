@@ -6,13 +6,16 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use super::{
-    ClaimedTask, FinishedOutcome, Lease, LeasePhase, LiveLease, NewTask, TaskClass, TaskKind, TaskStatus,
-    TaskView,
+    ClaimedTask, FinishedOutcome, Job, Lease, LeasePhase, LiveLease, NewTask, TaskClass, TaskKind,
+    TaskStatus, TaskView,
 };
 use crate::formats::ids::{BusinessUnitId, TaskId, UserId};
 use crate::platform::access::TraceParent;
 use crate::platform::db::{DbError, Param, Query, Row};
 use crate::platform::page::PageRequest;
+
+/// The job that lists omit. Self-tests have their own route.
+const UNLISTED: Job = Job::SelfTest;
 
 /// How a class of tasks is claimed.
 #[derive(Debug)]
@@ -261,6 +264,7 @@ pub(super) async fn list(
                 &page.cursor,
                 &(page.limit + 1),
                 &None::<TaskId>,
+                &UNLISTED.as_str(),
             ],
         )
         .await?;
@@ -277,7 +281,7 @@ pub(super) async fn find(
     let row = query
         .query_opt(
             include_str!("sql/list.sql"),
-            &[&unit, &none.0, &none.0, &none.1, &none.1, &1_i64, &Some(id)],
+            &[&unit, &none.0, &none.0, &none.1, &none.1, &1_i64, &Some(id), &UNLISTED.as_str()],
         )
         .await?;
     row.as_ref().map(view_from_row).transpose()

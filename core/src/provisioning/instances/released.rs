@@ -1,14 +1,18 @@
-//! The use cases with their released signatures, which have no instance name.
+//! Released functions that forward to their successors. Nothing else in this workspace calls them.
 
+use super::tasks::begin_attempt_with_secrets;
 use super::{
     ChangeRequest, Instance, InstanceChange, InstanceDetail, InstanceError, InstanceStatus, NewInstance,
     OrderRequest, service,
 };
 use crate::Deps;
-use crate::formats::ids::InstanceId;
+use crate::formats::ids::{ClusterId, InstanceId};
+use crate::formats::protocol::{InstanceOrder, Operation};
 use crate::platform::access::Ctx;
 use crate::platform::db::Tx;
 use crate::platform::page::{Page, PageRequest};
+use crate::platform::secrets::Keyring;
+use crate::platform::tasks::ClaimedTask;
 
 /// Orders an instance with the default name, in the caller's transaction.
 pub async fn create(
@@ -58,4 +62,15 @@ pub async fn retry(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: InstanceId) -> Resul
 /// Starts to delete an instance, unless it is being deleted or is deleted.
 pub async fn delete(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<Instance, InstanceError> {
     Ok(service::start_deletion(deps, ctx, id).await?.instance)
+}
+
+/// [`begin_attempt_with_secrets`] without keys. It fails for an instance that has generated secrets.
+#[deprecated(note = "use `begin_attempt_with_secrets`")]
+pub async fn begin_attempt(
+    tx: &Tx<'_>,
+    task: &ClaimedTask,
+    operation: Operation,
+) -> Result<(InstanceOrder, ClusterId), InstanceError> {
+    let (order, cluster_id, _) = begin_attempt_with_secrets(tx, &Keyring::empty(), task, operation).await?;
+    Ok((order, cluster_id))
 }

@@ -6,6 +6,8 @@ use std::time::Duration;
 use super::definitions_store::{self, Definition};
 pub use super::ending::dead_lettered;
 use super::ending::{self, Ended};
+#[expect(deprecated, reason = "a released path")]
+pub use super::released::begin_attempt;
 use super::store::{self, Installed, StoredInstance};
 use super::wishes::Cause;
 use super::{InstanceError, InstanceStatus, health, rules, secrets};
@@ -61,17 +63,6 @@ pub(super) async fn lock(
         catalog::store::find_locked(tx, &service).await?;
     }
     store::lock(tx, Scope::All, id).await
-}
-
-/// [`begin_attempt_with_secrets`] without keys. It fails for an instance that has generated secrets.
-#[deprecated(note = "use `begin_attempt_with_secrets`")]
-pub async fn begin_attempt(
-    tx: &Tx<'_>,
-    task: &ClaimedTask,
-    operation: Operation,
-) -> Result<(InstanceOrder, ClusterId), InstanceError> {
-    let (order, cluster_id, _) = begin_attempt_with_secrets(tx, &Keyring::empty(), task, operation).await?;
-    Ok((order, cluster_id))
 }
 
 /// Begins an executor's attempt, unless the instance's status has changed. Returns the order, its cluster, and the instance's

@@ -9,6 +9,8 @@ mod model;
 #[cfg(feature = "store")]
 mod error;
 #[cfg(feature = "store")]
+mod released;
+#[cfg(feature = "store")]
 pub mod service;
 #[cfg(feature = "store")]
 mod store;

@@ -1,23 +1,13 @@
 //! Searching the index.
 
+pub use super::released::search;
 use super::store;
-use super::{ListedResource, ResourceError, ResourceView, Search};
+use super::{ListedResource, ResourceError, Search};
 use crate::Deps;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::page::{Page, PageRequest};
 
-/// Resources of all workspaces that the caller sees, those that came into the index last first.
-pub async fn search(
-    deps: &Deps,
-    ctx: &Ctx,
-    search: &Search,
-    page: PageRequest,
-) -> Result<Page<ResourceView>, ResourceError> {
-    let Page { items, next_cursor } = list(deps, ctx, search, page).await?;
-    Ok(Page { items: items.into_iter().map(|listed| listed.resource).collect(), next_cursor })
-}
-
-/// [`search`] with the status of each resource.
+/// The resources of all workspaces that the caller can read, most recently indexed first, each with its status.
 #[doc(hidden)]
 pub async fn list(
     deps: &Deps,

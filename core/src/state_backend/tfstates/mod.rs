@@ -26,6 +26,8 @@ mod error;
 #[cfg(feature = "store")]
 pub(crate) mod external;
 #[cfg(feature = "store")]
+mod released;
+#[cfg(feature = "store")]
 pub mod service;
 #[cfg(feature = "store")]
 mod store;

@@ -19,17 +19,11 @@ use crate::platform::adapters::{Git, Snapshot};
 use crate::platform::tasks::service::{database, find_recent_result};
 use crate::platform::tasks::{ClaimedTask, FailedAttempt};
 use crate::targets::git_credentials;
-use crate::targets::workspaces::service::DECLARATIONS;
 use crate::targets::workspaces::tasks::git;
 use crate::targets::workspaces::{self, RepoUrl, Workspace};
 
 /// How long after its last use a result is reused.
 const REUSE_AGE_MAX: Duration = Duration::from_secs(600);
-
-/// Whether a `workspace_branches` task is for [`read`].
-pub fn is_requested(task: &ClaimedTask) -> bool {
-    task.payload["read"] == DECLARATIONS
-}
 
 /// Returns the [`Declarations`], and records on the workspace whether its code shows a state.
 #[plumbline_macros::boxed]

@@ -34,16 +34,6 @@ pub fn discover<'p>(files: impl IntoIterator<Item = &'p str>, repository: &str) 
     Survey::new(&without_contents(files), repository).found()
 }
 
-/// The candidate in one directory, also where discovery would skip it. `None` if there is no code in it.
-#[deprecated(note = "it ignores file contents and var files; import the directory by its path instead")]
-pub fn candidate_at<'p>(
-    files: impl IntoIterator<Item = &'p str>,
-    path: &str,
-    repository: &str,
-) -> Option<Candidate> {
-    Survey::new(&without_contents(files), repository).candidate(path, &Deployment::default())
-}
-
 /// The last word of a repository's address, for naming a stack in its root.
 pub fn repository_name(repo_url: &str) -> &str {
     let name = repo_url.trim_end_matches('/').rsplit(['/', ':']).next().unwrap_or_default();
@@ -246,7 +236,7 @@ pub(crate) fn key(path: &str) -> &str {
     if path == "." { "" } else { path }
 }
 
-fn without_contents<'p>(files: impl IntoIterator<Item = &'p str>) -> Tree {
+pub(super) fn without_contents<'p>(files: impl IntoIterator<Item = &'p str>) -> Tree {
     Tree { paths: files.into_iter().map(str::to_owned).collect(), ..Tree::default() }
 }
 

@@ -6,7 +6,8 @@ use uuid::Uuid;
 
 use super::dependencies::UPSTREAM_MAX;
 use super::places::clouds_of;
-use super::{DiscoverBody, DiscoverRequest, EntryBody, ImportBody, ImportRequest};
+pub use super::released::{request_discovery, request_import};
+use super::{DiscoverBody, EntryBody, ImportBody};
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, ClusterId, TaskId};
 use crate::formats::inputs::check_trigger_paths;
@@ -64,27 +65,7 @@ struct SealedLogin {
     token: SecretText,
 }
 
-/// Asks for the candidates of a repository.
-pub async fn request_discovery(
-    tx: &Tx<'_>,
-    deps: &Deps,
-    ctx: &Ctx,
-    request: DiscoverRequest,
-) -> Result<TaskId, WorkspaceError> {
-    start_discovery(tx, deps, ctx, request.into()).await
-}
-
-/// Asks for workspaces for the named directories, or for all candidates.
-pub async fn request_import(
-    tx: &Tx<'_>,
-    deps: &Deps,
-    ctx: &Ctx,
-    request: ImportRequest,
-) -> Result<TaskId, WorkspaceError> {
-    start_import(tx, deps, ctx, request.into()).await
-}
-
-/// Like [`request_discovery`], with every field of the API.
+/// Queues the search for the candidates of a repository.
 #[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn start_discovery(
@@ -110,7 +91,7 @@ pub async fn start_discovery(
     enqueue(tx, deps, ctx, TaskKind::RepositoryDiscover, asked).await
 }
 
-/// Like [`request_import`], with every field of the API.
+/// Queues the import of the named directories, or of all candidates.
 #[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn start_import(

@@ -28,7 +28,7 @@ pub(crate) async fn plan_complete(
     Attempt(caller): Attempt,
     Body(done): Body<PlanDone>,
 ) -> Result<StatusCode, Problem> {
-    reports::plan_done(&deps, &caller, &done).await?;
+    reports::plan_result(&deps, &caller, &done, None).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

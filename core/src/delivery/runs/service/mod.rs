@@ -20,12 +20,12 @@ pub use self::applying::touched;
 pub(crate) use self::creation::checks::check_releasable;
 #[doc(hidden)]
 pub use self::creation::copies::repeat_with;
-pub use self::creation::copies::{promote, repeat, trigger_proven};
+pub use self::creation::copies::{promote, trigger_proven};
 #[doc(hidden)]
 pub use self::creation::uploaded;
 pub(crate) use self::creation::{bases, batches, ordered, repairs};
 pub use self::creation::{scheduled, trigger};
-pub use self::decision::{approvals, locks};
+pub use self::decision::locks;
 pub(crate) use self::decision::{automatic, carry_over};
 pub use self::ending::cancellation::cancel;
 pub(crate) use self::ending::cancellation::{cancel_by, cancel_unless_ended};
@@ -36,7 +36,7 @@ pub use self::planning::{chart_logins, module_credentials, scan_results};
 pub use self::queries::review;
 pub use self::queries::{
     baselines, costs, downloads, find_branch, find_last_applied, find_workspace_of, find_workspace_of_task,
-    list, plans, search, steps, views,
+    plans, search, steps, views,
 };
 pub(crate) use self::queries::{find_all, find_executor_profile, find_extras};
 #[doc(hidden)]
@@ -47,15 +47,23 @@ pub use self::records::{artifacts, comments, logs, steps, variables};
 pub(crate) use self::records::{executor_stops, followers};
 #[doc(hidden)]
 pub use self::records::{external, notices, secrets};
+pub use super::released::{list, repeat, search};
+
+/// Approvals and rejections by users.
+pub mod approvals {
+    pub use super::decision::approvals::*;
+    pub use crate::delivery::runs::released::standing;
+}
 
 /// Use cases of executors: the ends of phases. Each is refused once the lease is lost.
 pub mod reports {
     pub use super::applying::apply_done;
     pub use super::decision::begin::begin_apply;
     pub use super::ending::failures::attempt_failed;
-    pub use super::planning::{plan_done, plan_result};
+    pub use super::planning::plan_result;
     pub(crate) use super::records::leases::require_lease;
     pub use super::records::reading::has_begun_apply;
+    pub use crate::delivery::runs::released::plan_done;
 }
 
 /// The results of a run's gates.

@@ -115,24 +115,6 @@ impl<'a> Git<'a> {
         Ok(parse_branches(&String::from_utf8_lossy(&output)))
     }
 
-    /// The files of a branch or tag, or of the default branch. Fetches one commit's trees, and no file's content from
-    /// servers that can leave it out.
-    #[deprecated(note = "Plumbline no longer lists files this way")]
-    pub async fn list_files(
-        &self,
-        repository: &RepoUrl,
-        reference: Option<&str>,
-        login: Option<&GitLogin>,
-    ) -> Result<FileList, GitError> {
-        let snapshot = Snapshot::open(self, repository, reference, login).await?;
-        let kinds = [EntryKind::File, EntryKind::Symlink, EntryKind::Submodule];
-        let paths = kinds.into_iter().flat_map(|kind| snapshot.paths(kind));
-        let mut paths: Vec<String> =
-            paths.filter(|path| !path.contains(char::REPLACEMENT_CHARACTER)).map(str::to_owned).collect();
-        paths.sort();
-        Ok(FileList { reference: snapshot.reference, commit_sha: snapshot.commit_sha, paths })
-    }
-
     /// A command that may reach the repository and nothing else, and the address to give it.
     async fn prepare(
         &self,

@@ -58,20 +58,8 @@ pub(super) async fn begin(
     Ok(AdoptionAnswer { effect, upload: Some(uploads::presign(deps, &adoption.tfstate, begun).await?) })
 }
 
-/// Decides again, and makes the uploaded state the head. A repeated commit succeeds and changes nothing.
-pub async fn commit_adoption(
-    deps: &Deps,
-    ctx: &Ctx,
-    ids: (WorkspaceId, StateUploadId),
-    adoption: &Adoption,
-) -> Result<AdoptionAnswer, StateError> {
-    finish_adoption(deps, ctx, ids, adoption, false).await.map_err(|error| match error {
-        AdoptionError::Held(held) => held.into(),
-        AdoptionError::State(error) => error,
-    })
-}
-
-/// [`commit_adoption`] with an error that names the workspace that has the state. `replaces` allows a different lineage.
+/// Decides again, and makes the uploaded state the head. A repeated commit succeeds and changes nothing. `replaces`
+/// allows a different lineage.
 #[plumbline_macros::boxed]
 pub async fn finish_adoption(
     deps: &Deps,

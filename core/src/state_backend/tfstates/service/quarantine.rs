@@ -36,12 +36,8 @@ pub async fn list_quarantined(
     Ok(Page::from_rows(rows, page.limit, |quarantined| quarantined.id.0))
 }
 
-/// Makes a quarantined body the head. If its serial is not above the head's, it gets the next one.
-pub async fn promote(deps: &Deps, ctx: &Ctx, id: QuarantinedStateId) -> Result<StateVersionView, StateError> {
-    Ok(try_promote(deps, ctx, id).await??)
-}
-
-/// [`promote`] with an inner error that names the workspace that has the state.
+/// Makes a quarantined body the head. If its serial is not above the head's, it gets the next one. The inner error
+/// names another workspace that has the state.
 #[plumbline_macros::boxed]
 pub async fn try_promote(
     deps: &Deps,

@@ -13,7 +13,7 @@ use crate::world::post;
 async fn cast_vote(world: &WorkspaceFixture) {
     let deps = world.plane.as_function(Function::Worker);
     let claimed = tasks::service::claim(&deps.db, TaskClass::Short, "test", 5, &deps.limits).await.unwrap();
-    let vote = claimed.iter().find(|task| auto_approvals::is_vote(task)).expect("a vote is queued");
+    let vote = claimed.iter().find(|task| task.job() == tasks::Job::AutoApprove).expect("a vote is queued");
     auto_approvals::complete(&deps, vote).await.unwrap();
 }
 

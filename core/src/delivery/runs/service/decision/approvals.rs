@@ -201,13 +201,7 @@ pub struct Approvals {
     pub rules: Vec<RuleState>,
 }
 
-/// Who has approved a run's plan, and what its rules still require.
-pub async fn standing(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Approvals, RunError> {
-    let Tally { counted, rules, .. } = tally(deps, ctx, id).await?;
-    Ok(Approvals { approvals: counted, rules: rules.into_iter().map(|rule| rule.state).collect() })
-}
-
-/// [`standing`] with the votes that no longer count and the rules that cannot be met.
+/// Who has approved a run's plan, which votes no longer count, and what its rules still require.
 pub(crate) async fn tally(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Tally, RunError> {
     ctx.require(Permission::Read)?;
     let conn = deps.db.conn().await?;

@@ -17,11 +17,8 @@ use crate::platform::access::Ctx;
 use crate::platform::audit::{self, Action};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::grants::{self, Operation};
-use crate::platform::tasks::{self, ClaimedTask, NewTask, TaskKind};
+use crate::platform::tasks::{self, Job, NewTask};
 use crate::targets::workspaces;
-
-/// Marks the vote in a task's payload. `TaskKind` is released and cannot get another variant.
-const VOTE: &str = "auto_approve";
 
 /// Votes for the plan. Also succeeds if the run then waits for other users, or was approved concurrently. A stale or
 /// expired plan can never be applied, so its refusal also ends the run and frees the workspace.
@@ -84,16 +81,9 @@ pub async fn discard(deps: &Deps, ctx: &Ctx, id: RunId, comment: Option<&str>) -
     Ok(())
 }
 
-/// Whether the task casts the vote of `-auto-approve`.
-pub fn is_vote(task: &ClaimedTask) -> bool {
-    task.kind == TaskKind::ApprovalCarryOver && task.payload[VOTE] == true
-}
-
 /// Queues the vote of `-auto-approve`. `callback`, which stores the plan, cannot read keys or votes.
 pub(crate) async fn enqueue_vote(tx: &Tx<'_>, ids: IdSource, run: &Run) -> Result<(), DbError> {
-    let key = format!("{VOTE}:{}", run.id);
-    let mut task = NewTask::new(TaskKind::ApprovalCarryOver, run.business_unit_id, run.id, key);
-    task.payload = json!({ VOTE: true });
+    let task = NewTask::of_job(Job::AutoApprove, run.business_unit_id, run.id.0);
     tasks::service::enqueue_all(tx, ids, &[task]).await
 }
 

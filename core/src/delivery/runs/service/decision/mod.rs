@@ -1,6 +1,6 @@
 //! Asks `runs::decision::decide` whether a plan is applied, and starts the apply. Callers have locked the workspace and the run.
 
-pub mod approvals;
+pub(crate) mod approvals;
 pub(crate) mod automatic;
 pub(crate) mod begin;
 pub(crate) mod carry_over;

@@ -44,11 +44,6 @@ enum Next {
     Users,
 }
 
-/// Stores a plan without its effects, as older executors report it. See [`plan_result`].
-pub async fn plan_done(deps: &Deps, caller: &ExecutorCaller, done: &PlanDone) -> Result<(), RunError> {
-    plan_result(deps, caller, done, None).await
-}
-
 /// Stores the plan, ends its task, and approves it if no user is needed.
 #[doc(hidden)]
 #[plumbline_macros::boxed]

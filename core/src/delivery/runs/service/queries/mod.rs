@@ -16,11 +16,10 @@ pub mod views;
 use crate::Deps;
 use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::store::{self, StoredRun};
-use crate::delivery::runs::{Run, RunError, RunFilter, RunSearch, Step};
+use crate::delivery::runs::{Run, RunError, Step};
 use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::db::{DbError, Query};
-use crate::platform::page::{Page, PageRequest};
 use crate::targets::workspaces::backends::Backend;
 
 /// Those of the runs that exist, in no order.
@@ -72,26 +71,6 @@ pub async fn find_workspace_of_task(
         Some(run) => find_workspace_of(query, unit, run).await,
         None => Ok(None),
     }
-}
-
-/// Runs, newest first.
-pub async fn list(
-    deps: &Deps,
-    ctx: &Ctx,
-    filter: &RunFilter,
-    page: PageRequest,
-) -> Result<Page<Run>, RunError> {
-    search(deps, ctx, &RunSearch { filter: filter.clone(), ..RunSearch::default() }, page).await
-}
-
-/// [`list`] with more filters.
-pub async fn search(
-    deps: &Deps,
-    ctx: &Ctx,
-    wanted: &RunSearch,
-    page: PageRequest,
-) -> Result<Page<Run>, RunError> {
-    search::list(deps, ctx, &search::RunQuery { search: wanted.clone(), ..Default::default() }, page).await
 }
 
 /// The steps of a run, in order.

@@ -9,6 +9,7 @@ use serde_json::json;
 
 use crate::Deps;
 use crate::delivery::runs::progress::PlannedChange;
+pub use crate::delivery::runs::released::changes;
 use crate::delivery::runs::service::records::{artifacts, reading};
 use crate::delivery::runs::{Run, RunError, store};
 use crate::formats::ids::RunId;
@@ -122,18 +123,7 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<PlanView, RunError
     })
 }
 
-/// What changes. Who may not read logs gets no values.
-pub async fn changes(
-    deps: &Deps,
-    ctx: &Ctx,
-    id: RunId,
-    filter: &ChangeFilter,
-    page: (Option<usize>, Option<usize>),
-) -> Result<PlanChanges, RunError> {
-    search(deps, ctx, id, &ChangeSearch { filter: filter.clone(), ..ChangeSearch::default() }, page).await
-}
-
-/// [`changes`] with more filters.
+/// A page of the plan's matching changes. Values are omitted unless the caller can read logs.
 pub async fn search(
     deps: &Deps,
     ctx: &Ctx,
@@ -195,7 +185,7 @@ async fn output_names(
 }
 
 /// A run with every entry of its plan, without their attributes.
-pub(crate) async fn all_changes(
+pub(in crate::delivery::runs) async fn all_changes(
     deps: &Deps,
     ctx: &Ctx,
     id: RunId,

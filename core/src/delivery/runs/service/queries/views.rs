@@ -6,6 +6,7 @@ use serde::Serialize;
 use super::actions;
 use crate::Deps;
 use crate::delivery::approval_rules::{RuleStanding, RuleState, Vote};
+pub use crate::delivery::runs::released::standing_with_names as standing;
 use crate::delivery::runs::service::decision::approvals;
 use crate::delivery::runs::service::records::reading;
 use crate::delivery::runs::{Run, RunError, RunView, store};
@@ -92,13 +93,7 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<RunView, RunError>
     Ok(RunView { is_stale, actions, ..of(&conn, stored.run).await? })
 }
 
-/// [`approvals::standing`] with the approvers' names.
-pub async fn standing(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<ApprovalsView, RunError> {
-    let ApprovalStatus { approvals, rules, .. } = approval_status(deps, ctx, id).await?;
-    Ok(ApprovalsView { approvals, rules: rules.into_iter().map(|rule| rule.state).collect() })
-}
-
-/// [`standing`] with the votes that no longer count and the rules that cannot be met.
+/// Who has approved a run's plan, by name, which votes no longer count, and what its rules still require.
 #[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn approval_status(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<ApprovalStatus, RunError> {
