@@ -39,14 +39,14 @@ test("markup inside code stays text", () => {
 test("only pages that the console has become links", () => {
   const links = [
     "../reference/cli.md#install",
-    "#limits",
+    "#troubleshooting",
     "../README.md",
     "../../CHANGELOG.md",
     "../examples/",
   ];
-  expect(links.map((link) => pathOf(link, "guides/web-console"))).toEqual([
+  expect(links.map((link) => pathOf(link, "guides/runs"))).toEqual([
     "/manual/reference/cli#install",
-    "/manual/guides/web-console#limits",
+    "/manual/guides/runs#troubleshooting",
     "/manual",
     undefined,
     undefined,
