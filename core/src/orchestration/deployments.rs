@@ -93,17 +93,17 @@ const APPLIED: &str = "
         coalesce(r.options -> 'targets' <> '[]', false) AS is_targeted, cost.summary AS cost
     FROM runs r LEFT JOIN run_steps cost ON cost.run_id = r.id AND cost.name = $2
     WHERE r.workspace_id = $1 AND r.status = 'applied' AND r.options ->> 'refresh_only' IS DISTINCT FROM 'true'
-    ORDER BY r.id DESC LIMIT 1";
+    ORDER BY r.completed_at DESC LIMIT 1";
 const INCOMPLETE: &str = "
     SELECT id FROM runs
     WHERE workspace_id = $1 AND status IN ('failed', 'cancelled') AND apply_begun_at IS NOT NULL
-      AND ($2::uuid IS NULL OR id > $2)
-    ORDER BY id DESC LIMIT 1";
+      AND completed_at > coalesce($2::timestamptz, '-infinity')
+    ORDER BY completed_at DESC LIMIT 1";
 // A run that skipped its apply left the release as it was.
 const INSTALLED: &str = "
     SELECT helm_installed || jsonb_build_object('run_id', id, 'applied_at', completed_at) FROM runs
     WHERE workspace_id = $1 AND status = 'applied' AND apply_begun_at IS NOT NULL
-    ORDER BY id DESC LIMIT 1";
+    ORDER BY completed_at DESC LIMIT 1";
 
 /// What a workspace has deployed. Every reader of the workspace may know it.
 #[plumbline_macros::boxed]
@@ -116,7 +116,7 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<WorkspaceDep
     if let Some(run) = applied.as_mut().filter(|run| run.commit_sha.is_none()) {
         run.upload = source_uploads::service::find_of_run(&conn, run.run_id).await?;
     }
-    let since = applied.as_ref().map(|run| run.run_id);
+    let since = applied.as_ref().and_then(|run| run.applied_at);
     let incomplete_run_id = conn.query_opt(INCOMPLETE, &[&id, &since]).await?.map(|row| row.get(0));
     Ok(WorkspaceDeployment { applied, incomplete_run_id, release: release(&conn, id).await? })
 }

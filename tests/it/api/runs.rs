@@ -4,6 +4,7 @@ mod actions;
 mod approvals;
 mod artifacts;
 mod attempts;
+mod authors;
 mod code;
 mod costs;
 mod decisions;

@@ -51,3 +51,26 @@ async fn a_push_during_the_plan_needs_a_user_only_if_it_changes_the_workspace() 
         flow.ok("POST", &format!("{path}/cancel"), json!({})).await;
     }
 }
+
+#[tokio::test]
+async fn a_rejected_pull_request_needs_a_user_after_its_merge_even_if_its_own_run_is_cancelled() {
+    let flow = covered().await;
+    let number = flow.open("vpc", "net/vpc.tf").await;
+    flow.settle().await;
+    let plan = flow.latest("net").await["id"].take();
+    flow.ok("POST", &format!("approvals/{}/reject", plan.as_str().unwrap()), json!({})).await;
+    flow.merge(number).await;
+    assert_eq!(flow.last("net").await, "push apply awaiting_approval");
+
+    flow.ok("POST", &format!("{}/cancel", run_path(&flow.latest("net").await)), json!({})).await;
+    flow.push(MAIN, "net/dns.tf", 1).await;
+    flow.settle().await;
+    let review = flow.get(&format!("{}/review", run_path(&flow.latest("net").await))).await;
+    assert_eq!((flow.applied().len(), &review["undoes"][0]["run_id"]), (0, &plan), "{review}");
+
+    flow.approve("net").await;
+    flow.settle().await;
+    flow.push(MAIN, "net/nat.tf", 1).await;
+    flow.settle().await;
+    assert_eq!(flow.applied(), ["net/dns.tf=1", "net/vpc.tf=1", "net/nat.tf=1"]);
+}

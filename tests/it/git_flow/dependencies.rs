@@ -1,11 +1,12 @@
 //! Workspaces that apply after others. Here `app` depends on `db`, which depends on `net`.
 
 use plumbline_core::delivery::repositories::dependencies;
+use plumbline_core::platform::access::Role;
 use plumbline_core::targets::forges::StatusState::{Failure, Pending, Success};
 use serde_json::json;
 
-use super::harness::{Flow, assert_says, run_path};
-use crate::forges::MAIN;
+use super::harness::{Flow, approval_path, assert_says, run_path};
+use crate::forges::{ALICE, MAIN};
 
 async fn chain() -> Flow {
     let flow = Flow::github().await;
@@ -68,6 +69,72 @@ async fn after_an_upstream_failure_a_run_waits_until_it_is_released() {
     let entries = flow.audited("run.release").await;
     assert_eq!((entries.len(), &entries[0]["run_id"]), (1, &held["id"]));
     assert_says(flow.refused("POST", &release, json!({})).await, "not waiting");
+}
+
+#[tokio::test]
+async fn after_an_upstream_failure_only_an_apply_that_includes_its_change_releases_a_run() {
+    let flow = chain().await;
+    let apply = async || {
+        flow.settle().await;
+        flow.approve("net").await;
+        flow.settle().await;
+        assert_eq!(flow.latest("net").await["status"], "applied");
+    };
+    flow.push(MAIN, "net/vpc.tf", 1).await;
+    apply().await;
+    let repeat = format!("{}/repeat", run_path(&flow.latest("net").await));
+    for path in ["net/vpc.tf", "db/users.tf"] {
+        flow.push(MAIN, path, 2).await;
+    }
+    flow.settle().await;
+    flow.approve("net").await;
+    flow.fail_apply(false).await;
+    flow.push("hotfix", "net/vpc.tf", 3).await;
+    flow.settle().await;
+
+    let net = &flow.workspaces["net"];
+    for (path, request) in [
+        ("runs", json!({ "workspace_id": net, "command": "destroy" })),
+        (repeat.as_str(), json!({ "at_same_commit": true })),
+        ("runs", json!({ "workspace_id": net, "command": "apply", "branch": "hotfix" })),
+    ] {
+        flow.ok("POST", path, request.clone()).await;
+        apply().await;
+        assert_eq!(flow.history("db").await, ["push apply pending"], "after {request}");
+    }
+
+    flow.trigger("net", "apply").await;
+    apply().await;
+    assert_eq!(flow.history("db").await, ["push apply awaiting_approval"]);
+}
+
+#[tokio::test]
+async fn a_dependent_run_inherits_the_authors_of_its_cause_even_from_another_repository() {
+    const UNLINK: &str = "
+        WITH db AS (UPDATE workspaces SET repository_id = NULL WHERE name = 'db' RETURNING id) SELECT count(*) FROM db";
+    let flow = chain().await;
+    let alice = flow.plane.login(&flow.link(ALICE, Role::Operator).await).await;
+    let (starter, reviewer) = (flow.plane.user(Role::Operator).await, flow.plane.user(Role::Operator).await);
+    flow.add_rule("db", json!({ "not_author": true })).await;
+    // A change without a run or an author, so that the plan of `db` needs approval.
+    flow.cloud.lock().unwrap().resources.remove("db");
+    flow.push(MAIN, "net/outputs.tf", 1).await;
+    flow.settle().await;
+    let pushed = run_path(&flow.latest("net").await);
+    flow.ok("POST", &format!("{pushed}/cancel"), json!({})).await;
+    assert!(flow.call(&starter, "POST", &format!("{pushed}/repeat"), json!({})).await.0.is_success());
+    flow.settle().await;
+    flow.approve("net").await;
+    flow.settle().await;
+    assert_eq!(flow.history("db").await, ["dependency apply awaiting_approval"]);
+    assert_eq!(flow.count(UNLINK).await, 1);
+
+    let approve = approval_path(&flow.latest("db").await);
+    for author in [&alice, &starter] {
+        assert_says(flow.call(author, "POST", &approve, json!({})).await.1, "your own run");
+    }
+    let (_, run) = flow.call(&reviewer, "POST", &approve, json!({})).await;
+    assert_eq!(run["status"], "applying", "no author is unknown: {run}");
 }
 
 #[tokio::test]

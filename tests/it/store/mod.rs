@@ -1,5 +1,6 @@
 //! Tests of store, one file per feature.
 
+mod applies;
 mod audit;
 mod audit_restore;
 mod blob_faults;
@@ -24,6 +25,7 @@ pub mod resources;
 mod reused_databases;
 mod root_keys;
 mod round_trips;
+mod run_statements;
 mod schema;
 mod sealed_columns;
 mod sessions;

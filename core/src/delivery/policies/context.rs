@@ -6,6 +6,7 @@ use serde_json::{Map, Value, json};
 use uuid::Uuid;
 
 use crate::delivery::runs::Run;
+use crate::delivery::runs::origin::Source;
 use crate::formats::ids::BusinessUnitId;
 use crate::formats::protocol::RunCommand;
 use crate::formats::repositories::{LocalRepos, RepoUrl};
@@ -92,12 +93,19 @@ fn workspace(workspace: &Workspace) -> Value {
 }
 
 fn source(run: &Run) -> &'static str {
-    match run.trigger_source.as_str() {
+    match run.source() {
         _ if run.command == RunCommand::Drift => "drift",
         _ if run.pull_request_id.is_some() => "pull_request",
-        "schedule" => "schedule",
-        "push" => "push",
-        _ => "api",
+        Source::Schedule => "schedule",
+        Source::Push => "push",
+        Source::User
+        | Source::Promotion
+        | Source::Repetition
+        | Source::Instance
+        | Source::PullRequest
+        | Source::Dependency
+        | Source::DriftScan
+        | Source::DriftRepair => "api",
     }
 }
 

@@ -13,7 +13,8 @@ use crate::delivery::repositories::push_runs::{self, Wanted};
 use crate::delivery::repositories::tracked::{self, Tracked};
 use crate::delivery::repositories::{ApplyMode, Repository, dependencies};
 use crate::delivery::runs::approvals::{self, Approval};
-use crate::delivery::runs::batches::{Batch, GitRun, PULL_REQUEST, PUSH, PullRequestMerge};
+use crate::delivery::runs::batches::{Batch, GitRun, PullRequestMerge};
+use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::{self, Run, RunError, RunStatus};
 use crate::formats::forges::{PullRequestStatus, account_key};
 use crate::formats::ids::{PullRequestId, RunId, WorkspaceId};
@@ -142,7 +143,7 @@ impl Session<'_, '_> {
             let message = format!("pull request {} was applied but not merged", self.seen.pull.number);
             wanted.push(Wanted {
                 workspace,
-                source: PUSH,
+                source: Source::Push,
                 message,
                 authors: Vec::new(),
                 allow_destroy: false,
@@ -362,7 +363,7 @@ impl Session<'_, '_> {
             id: self.deps.ids.mint(),
             workspace_id,
             command,
-            source: PULL_REQUEST,
+            source: Source::PullRequest,
             branch: pull.base_branch.clone(),
             commit_sha: pull.head_sha.clone(),
             message: format!("pull request {}", pull.number),

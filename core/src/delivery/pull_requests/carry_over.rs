@@ -5,7 +5,8 @@ use std::time::Duration;
 use crate::Deps;
 use crate::delivery::repositories::push_runs::{self, Wanted};
 use crate::delivery::repositories::{RepositoryError, tracked};
-use crate::delivery::runs::batches::{Batch, PUSH};
+use crate::delivery::runs::batches::Batch;
+use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::{self, carry_over};
 use crate::formats::ids::RunId;
 use crate::platform::access::Scope;
@@ -34,7 +35,7 @@ pub async fn complete(deps: &Deps, task: &ClaimedTask) -> Result<(), RepositoryE
         let locked = tracked::find_all(&tx, vec![workspace.id]).await?;
         let wanted = locked.iter().filter(|one| one.push_run_id == Some(id)).map(|workspace| Wanted {
             workspace,
-            source: PUSH,
+            source: Source::Push,
             message: "planned again without --allow-destroy".into(),
             authors: Vec::new(),
             allow_destroy: false,

@@ -11,8 +11,9 @@ use super::{requests, reverts, store};
 use crate::delivery::repositories::push_runs::{self, Wanted};
 use crate::delivery::repositories::store::Stored;
 use crate::delivery::repositories::{Repository, tracked};
-use crate::delivery::runs::batches::{Batch, PUSH};
+use crate::delivery::runs::batches::Batch;
 use crate::delivery::runs::followers;
+use crate::delivery::runs::origin::Source;
 use crate::formats::ids::{BusinessUnitId, PullRequestId, RepositoryId, RunId, WorkspaceId};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::tasks;
@@ -194,7 +195,7 @@ pub(crate) async fn bind(
     }
     let wanted = again.iter().map(|workspace| Wanted {
         workspace,
-        source: PUSH,
+        source: Source::Push,
         message: "merge of a pull request".into(),
         authors: Vec::new(),
         allow_destroy: destroying.contains(&workspace.id),

@@ -18,8 +18,7 @@ pub(super) async fn mark(tx: &Tx<'_>, id: PullRequestId, workspace: WorkspaceId)
 const OF: &str = "
     SELECT l.workspace_id, w.push_run_id, (
         SELECT r.id FROM runs r
-        WHERE r.workspace_id = w.id AND r.created_at >= l.released_at AND r.upload_id IS NULL
-          AND (r.status = 'applied' OR (r.command = 'apply' AND r.status_reason = 'no_changes'))
+        WHERE r.workspace_id = w.id AND r.created_at >= l.released_at AND is_whole_apply(r) AND r.branch = w.repo_ref
         ORDER BY r.id LIMIT 1)
     FROM pull_request_workspaces l JOIN workspaces w ON w.id = l.workspace_id
     WHERE l.pull_request_id = $1 AND l.released_at IS NOT NULL";

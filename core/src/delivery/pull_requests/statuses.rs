@@ -3,7 +3,7 @@
 use super::comment::pull_request_url;
 use super::model::{FollowUpProgress, Report, ReportRow};
 use crate::delivery::repositories::ApplyMode;
-use crate::delivery::runs::batches::PULL_REQUEST;
+use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::{EndReason, Run, RunStatus};
 use crate::formats::forges::PullRequestStatus;
 use crate::targets::forges::{CommitStatus, StatusState};
@@ -158,7 +158,7 @@ fn plan_outcome(row: &ReportRow) -> Outcome {
 
 /// A merged pull request is never planned again, so the plan of the run that applies it replaces a missing plan.
 fn merged_plan_outcome(row: &ReportRow) -> Outcome {
-    let Some(run) = row.apply.as_ref().filter(|run| run.trigger_source != PULL_REQUEST) else {
+    let Some(run) = row.apply.as_ref().filter(|run| run.source() != Source::PullRequest) else {
         return Outcome::Missing;
     };
     let is_planned = run.approved_at.is_some() || run.status == RunStatus::AwaitingApproval;
@@ -170,7 +170,7 @@ fn early_apply_outcome(report: &Report, row: &ReportRow) -> Outcome {
     // The apply of an earlier head does not cover what was pushed since.
     let apply = row.apply.as_ref().filter(|run| run.commit_sha.as_deref().is_none_or(|sha| sha == head_sha));
     // After the merge, a run of the target branch covers the head.
-    let merged = row.apply.as_ref().filter(|run| run.trigger_source != PULL_REQUEST);
+    let merged = row.apply.as_ref().filter(|run| run.source() != Source::PullRequest);
     if matches!(merged.map(outcome), Some(Outcome::Done | Outcome::Unchanged)) {
         return Outcome::Done;
     }

@@ -8,7 +8,8 @@ use super::RepositoryError;
 use super::push_runs::{self, Wanted};
 use super::tracked::{self, Tracked};
 use crate::Deps;
-use crate::delivery::runs::batches::{Batch, DEPENDENCY, GitRun};
+use crate::delivery::runs::batches::{Batch, GitRun};
+use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::{self, Run, RunStatus};
 use crate::formats::ids::{BusinessUnitId, RunId, TaskId, WorkspaceId};
 use crate::platform::access::Ctx;
@@ -57,7 +58,7 @@ pub async fn complete(deps: &Deps, task: &ClaimedTask) -> Result<(), RepositoryE
             |id| latest.iter().any(|run| run.workspace_id == id && run.status == RunStatus::Pending);
         let wanted = dependents.iter().copied().filter(|one| !will_plan(one.id)).map(|workspace| Wanted {
             workspace,
-            source: DEPENDENCY,
+            source: Source::Dependency,
             message: "the outputs of an upstream workspace changed".into(),
             authors: Vec::new(),
             allow_destroy: false,

@@ -3,6 +3,7 @@
 use super::tracked::{self, Tracked};
 use super::{ApplyMode, dependencies};
 use crate::delivery::runs::batches::{Batch, GitRun};
+use crate::delivery::runs::origin::Source;
 use crate::formats::protocol::RunCommand;
 use crate::platform::access::Actor;
 use crate::platform::db::{DbError, Tx};
@@ -10,7 +11,7 @@ use crate::platform::db::{DbError, Tx};
 /// A run of the tip that the last sync handled.
 pub(crate) struct Wanted<'a> {
     pub(crate) workspace: &'a Tracked,
-    pub(crate) source: &'static str,
+    pub(crate) source: Source,
     pub(crate) message: String,
     pub(crate) authors: Vec<String>,
     pub(crate) allow_destroy: bool,

@@ -6,6 +6,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::deliveries::{self, Subject};
+use super::moves::Displacement;
 use super::observation::{Branches, Observation};
 use super::push_runs::{self, Wanted};
 use super::store::{self, Progress, Stored};
@@ -14,7 +15,8 @@ use super::{DeliveryVerdict, RepositoryError, moves};
 use crate::Deps;
 use crate::delivery::pull_requests::landing;
 use crate::delivery::runs::bases;
-use crate::delivery::runs::batches::{Batch, PUSH};
+use crate::delivery::runs::batches::Batch;
+use crate::delivery::runs::origin::Source;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::RepositoryId;
 use crate::platform::audit;
@@ -50,6 +52,10 @@ pub async fn complete(deps: &Deps, task: &ClaimedTask, observed: Value) -> Resul
         None => None,
     };
     let (git, forge) = (observed.git.as_ref(), &observed.forge);
+    stored.displacement = match refused_move {
+        Some(_) => Some(Displacement::Moved),
+        None => observed.is_replaced.then_some(Displacement::Replaced),
+    };
     let error = refused_move.or_else(|| error_of(&observed));
     let mut batch = Batch::new(deps.ids, unit);
     note(&tx, &mut batch, &mut stored, &observed, error.as_deref()).await?;
@@ -161,7 +167,7 @@ async fn follow(
     }
     let wanted = changed.iter().map(|&workspace| Wanted {
         workspace,
-        source: PUSH,
+        source: Source::Push,
         message: format!("push to {}", workspace.branch),
         authors: authors.get(&workspace.branch).cloned().unwrap_or_default(),
         allow_destroy: false,

@@ -148,9 +148,7 @@ const SET_PUSH_RUNS: &str = "
         FROM new JOIN workspaces w ON w.id = new.workspace_id JOIN runs old ON old.id = w.push_run_id
         WHERE l.workspace_id = w.id AND l.apply_run_id = old.id AND new.run_id IS NOT NULL
           AND (old.status_reason = 'superseded' OR (old.status = 'failed' AND old.cancel_requested_at IS NULL AND NOT EXISTS (
-              SELECT 1 FROM runs r
-              WHERE r.workspace_id = w.id AND r.id > old.id AND r.command = 'apply' AND r.status = 'applied'
-                AND r.commit_sha = old.commit_sha AND NOT r.options ?| ARRAY['targets', 'refresh_only'])))
+              SELECT 1 FROM runs r WHERE includes_change(r, old) AND r.pull_request_id IS NULL)))
     )
     UPDATE workspaces w SET push_run_id = new.run_id FROM new WHERE w.id = new.workspace_id";
 

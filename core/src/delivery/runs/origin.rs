@@ -1,9 +1,13 @@
-//! What started a run.
+//! What started a run, and who its authors are. The SQL function `inherited_authors` passes them on to copies and dependent runs.
+
+use serde::Serialize;
 
 use super::Run;
+use crate::formats::ids::UserId;
 
 /// [`Run::trigger_source`], parsed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
 pub(crate) enum Source {
     User,
     Promotion,
@@ -61,4 +65,9 @@ impl Run {
     pub(crate) fn source(&self) -> Source {
         Source::ALL.into_iter().find(|source| source.as_str() == self.trigger_source).unwrap_or(Source::User)
     }
+}
+
+/// A user's entry in the column `runs.authors`.
+pub(crate) fn author(user: Option<UserId>) -> String {
+    user.map_or_else(|| "unknown".to_owned(), |user| format!("user/{user}"))
 }

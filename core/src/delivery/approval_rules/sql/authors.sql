@@ -1,5 +1,5 @@
--- The users who wrote the change of run `wanted.id`, if the system started it; NULL for an author who is unknown or not
--- linked. This is resolved at each vote, so the order in which pushes, merges and links are seen does not matter.
+-- The authors of run `wanted.id`, besides the user who started it; NULL for an author who is unknown or not linked.
+-- This is resolved at each vote, so the order in which pushes, merges and links are seen does not matter.
 WITH run AS (
     SELECT r.id, r.business_unit_id, r.workspace_id, r.authors, w.repository_id
     FROM runs r JOIN workspaces w ON w.id = r.workspace_id WHERE r.id = wanted.id
@@ -7,10 +7,12 @@ WITH run AS (
     -- A merge belongs to the author of its pull request, and any other commit to its pushers.
     SELECT coalesce('account/' || p.author_account, 'account/' || d.sender_account, stored.name) AS author
     FROM run CROSS JOIN unnest(run.authors) AS stored (name)
-    LEFT JOIN pull_requests p ON p.repository_id = run.repository_id AND p.merge_commit_sha = substr(stored.name, 8)
-        AND starts_with(stored.name, 'commit/')
-    LEFT JOIN deliveries d ON d.repository_id = run.repository_id AND d.commit_sha = substr(stored.name, 8)
-        AND starts_with(stored.name, 'commit/') AND p.id IS NULL
+    -- An inherited commit names its repository.
+    CROSS JOIN LATERAL (
+        SELECT split_part(stored.name, '/', 2) AS sha, CASE WHEN starts_with(stored.name, 'commit/')
+            THEN coalesce(nullif(split_part(stored.name, '/', 3), '')::uuid, run.repository_id) END AS repository_id) pushed
+    LEFT JOIN pull_requests p ON p.repository_id = pushed.repository_id AND p.merge_commit_sha = pushed.sha
+    LEFT JOIN deliveries d ON d.repository_id = pushed.repository_id AND d.commit_sha = pushed.sha AND p.id IS NULL
     UNION
     SELECT 'account/' || p.author_account
     FROM run

@@ -22,13 +22,9 @@ LEFT JOIN runs plan ON plan.id = l.plan_run_id
 LEFT JOIN tfstates s ON s.workspace_id = w.id
 -- The first run with which a user applied the merged change after its own run did not succeed.
 LEFT JOIN LATERAL (
-    SELECT r.id FROM runs old JOIN runs r ON r.workspace_id = old.workspace_id AND r.id > old.id AND r.branch = old.branch
+    SELECT r.id FROM runs old JOIN runs r ON includes_change(r, old)
     WHERE p.is_landed AND old.id = l.apply_run_id AND old.status IN ('failed', 'cancelled')
-      AND r.command = 'apply' AND r.status = 'applied' AND r.trigger_source NOT IN ('push', 'pull_request', 'dependency', 'drift_repair')
-      AND NOT r.options ?| ARRAY['targets', 'refresh_only']
-      -- A repeat of an earlier run may be pinned to a commit without the change.
-      AND (r.commit_sha = old.commit_sha OR NOT EXISTS (
-          SELECT 1 FROM runs e WHERE e.workspace_id = old.workspace_id AND e.id < old.id AND e.commit_sha = r.commit_sha))
+      AND r.trigger_source NOT IN ('push', 'pull_request', 'dependency')
     ORDER BY r.id LIMIT 1
 ) retry ON true
 WHERE l.pull_request_id = ANY ($1) AND l.is_affected

@@ -17,11 +17,8 @@ LEFT JOIN LATERAL (
     LEFT JOIN pull_request_workspaces l ON l.pull_request_id = held.pull_request_id AND l.workspace_id = w.id
     JOIN runs latest ON latest.id = coalesce(l.apply_run_id, w.push_run_id) AND latest.command = 'apply'
     WHERE upstream.run_id = held.id AND (
-        -- A later apply of the whole workspace, such as a repeat of a failed run, counts too.
-        NOT EXISTS (
-            SELECT 1 FROM runs r
-            WHERE r.workspace_id = w.id AND r.id >= latest.id AND r.status = 'applied' AND r.trigger_source <> 'drift_repair'
-              AND r.upload_id IS NULL AND NOT r.options ?| ARRAY['targets', 'refresh_only'])
+        -- A later run, such as a repeat of a failed one, can make up for it.
+        NOT EXISTS (SELECT 1 FROM runs change JOIN runs r ON includes_change(r, change) WHERE change.id = latest.id)
         -- Its check may yet start a run in a workspace between the two.
         OR EXISTS (SELECT 1 FROM tasks t WHERE t.subject_id = w.id AND t.kind = 'dependency_check' AND t.id IS DISTINCT FROM $2))
     ORDER BY latest.status IN ('failed', 'cancelled') DESC, w.name

@@ -1,32 +1,71 @@
-//! What the applies of a workspace have left.
+//! What the applies of a workspace have left. The SQL functions that define "applied" are in migration 1154.
 
-use crate::delivery::runs::Run;
-use crate::formats::ids::{SourceUploadId, WorkspaceId};
+use chrono::{DateTime, Utc};
+
+use crate::formats::ids::{RunId, SourceUploadId, WorkspaceId};
 use crate::platform::db::{DbError, Query};
 
-// A failed or targeted apply counts: it has written the state, too. A drift repair only repeats an earlier commit.
-pub(crate) const LAST_APPLIED: &str = "
-    SELECT branch, commit_sha, upload_id FROM runs
-    WHERE workspace_id = $1 AND (commit_sha IS NOT NULL OR upload_id IS NOT NULL)
-      AND (apply_begun_at IS NOT NULL OR status = 'applied') AND trigger_source <> 'drift_repair'
-    ORDER BY id DESC LIMIT 1";
-
-const HAS_UPLOAD: &str = "SELECT 1 FROM runs WHERE id = $1 AND upload_id = $2";
-
-/// Whether the run uses the upload that was applied last.
-pub(crate) async fn uses_last_applied_upload(query: &impl Query, run: &Run) -> Result<bool, DbError> {
-    let last = query.query_opt(LAST_APPLIED, &[&run.workspace_id]).await?;
-    let upload: Option<SourceUploadId> = last.and_then(|row| row.get("upload_id"));
-    Ok(query.query_opt(HAS_UPLOAD, &[&run.id, &upload]).await?.is_some())
+/// The code of a run.
+pub(crate) struct Code {
+    pub(crate) branch: String,
+    /// `None` for the branch's tip, and for an upload.
+    pub(crate) commit: Option<String>,
+    pub(crate) upload: Option<SourceUploadId>,
 }
 
-/// ID, name and environment of the deployed workspaces that depend on this one.
+// A drift repair only repeats earlier code.
+const LAST_CODE: &str = "
+    SELECT branch, commit_sha, upload_id FROM runs r
+    WHERE workspace_id = $1 AND has_applied(r) AND trigger_source <> 'drift_repair'
+      AND (commit_sha IS NOT NULL OR upload_id IS NOT NULL)
+    ORDER BY completed_at DESC LIMIT 1";
+
+/// The code that wrote the state last, even in a failed or targeted apply.
+pub(crate) async fn find_last_code(
+    query: &impl Query,
+    workspace: WorkspaceId,
+) -> Result<Option<Code>, DbError> {
+    let row = query.query_opt(LAST_CODE, &[&workspace]).await?;
+    Ok(row.map(|row| Code { branch: row.get(0), commit: row.get(1), upload: row.get(2) }))
+}
+
+const IS_UPLOAD_APPLIED: &str = "SELECT 1 FROM runs r WHERE upload_id = $1 AND has_applied(r) LIMIT 1";
+
+pub(crate) async fn is_upload_applied(query: &impl Query, upload: SourceUploadId) -> Result<bool, DbError> {
+    Ok(query.query_opt(IS_UPLOAD_APPLIED, &[&upload]).await?.is_some())
+}
+
+const APPLY_OF_UPLOAD: &str = "
+    SELECT id FROM runs r
+    WHERE upload_id = $1 AND workspace_id = $2 AND has_applied(r) AND trigger_source <> 'drift_repair'
+    ORDER BY command = 'apply' DESC, CASE WHEN command = 'apply' THEN completed_at END DESC, completed_at LIMIT 1";
+
+/// The last apply of an upload. If it was only uploaded to destroy, the first destroy: later ones reused its variables.
+pub(crate) async fn find_apply_of_upload(
+    query: &impl Query,
+    workspace: WorkspaceId,
+    upload: SourceUploadId,
+) -> Result<Option<RunId>, DbError> {
+    Ok(query.query_opt(APPLY_OF_UPLOAD, &[&upload, &workspace]).await?.map(|row| row.get(0)))
+}
+
+const APPLY_ENDED: &str = "
+    SELECT EXISTS (SELECT 1 FROM runs WHERE workspace_id = $1 AND apply_begun_at IS NOT NULL AND completed_at > $2)";
+
+/// Whether an apply that was not skipped has ended after that time.
+pub(crate) async fn has_apply_ended_since(
+    query: &impl Query,
+    workspace: WorkspaceId,
+    since: DateTime<Utc>,
+) -> Result<bool, DbError> {
+    Ok(query.query_one(APPLY_ENDED, &[&workspace, &since]).await?.get(0))
+}
+
+/// ID, name and environment of the deployed workspaces that depend on this one, or were deployed with its outputs.
 pub(crate) async fn deployed_dependents(
     query: &impl Query,
     workspace: WorkspaceId,
 ) -> Result<Vec<(WorkspaceId, String, String)>, DbError> {
-    let rows = query
-        .query("SELECT id, name, environment FROM workspaces WHERE $1 = ANY (depends_on)", &[&workspace])
-        .await?;
+    let rows = query.query(include_str!("../sql/deployed_dependents.sql"), &[&workspace]).await?;
     Ok(rows.iter().map(|row| (row.get(0), row.get(1), row.get(2))).collect())
 }

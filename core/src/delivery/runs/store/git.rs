@@ -105,9 +105,8 @@ const SHOWING: &str = "
             WHERE w.id = l.workspace_id AND r.id = l.apply_run_id AND r.status IN ('failed', 'cancelled')))
         -- It shows the run that reverts it, until an earlier run has done so.
         OR (l.released_at IS NOT NULL AND NOT EXISTS (
-            SELECT 1 FROM runs r
-            WHERE r.workspace_id = l.workspace_id AND r.created_at >= l.released_at AND r.id <> ALL ($2) AND r.upload_id IS NULL
-              AND (r.status = 'applied' OR (r.command = 'apply' AND r.status_reason = 'no_changes')))))
+            SELECT 1 FROM workspaces w JOIN runs r ON r.workspace_id = w.id AND r.branch = w.repo_ref
+            WHERE w.id = l.workspace_id AND r.created_at >= l.released_at AND r.id <> ALL ($2) AND is_whole_apply(r))))
     UNION
     -- It shows the runs that its apply caused in dependent workspaces. A user's run may have made up for that apply.
     SELECT l.pull_request_id FROM unnest($2::uuid[]) AS run (id)
@@ -135,10 +134,12 @@ pub(crate) async fn pull_requests_showing(
 }
 
 const ADD_CAUSE: &str = "
-    UPDATE runs r SET caused_by = ARRAY(SELECT unnest(r.caused_by) UNION SELECT $2::uuid UNION SELECT causes_of($2))
+    UPDATE runs r SET caused_by = ARRAY(SELECT unnest(r.caused_by) UNION SELECT $2::uuid UNION SELECT causes_of($2)),
+        authors = ARRAY(SELECT DISTINCT unnest(r.authors || (SELECT inherited_authors($2, true))))
     FROM workspaces w WHERE w.id = ANY ($1) AND r.id = w.push_run_id AND r.status = 'pending' RETURNING r.id";
 
-/// Records that the pending runs of the workspaces' branches will read the outputs of `cause`. Returns those runs.
+/// Records that the pending runs of the workspaces' branches will read the outputs of `cause`, whose authors they inherit.
+/// Returns those runs.
 pub(crate) async fn add_cause(
     query: &impl Query,
     workspaces: Vec<WorkspaceId>,
@@ -184,7 +185,7 @@ const RELEASE_UNUSED_HOLDS: &str = "
     UPDATE workspaces w SET held_by_pull_request_id = NULL
     WHERE w.id = ANY ($1) AND w.held_by_pull_request_id IS NOT NULL AND NOT EXISTS (
         SELECT 1 FROM runs r WHERE r.workspace_id = w.id AND r.pull_request_id = w.held_by_pull_request_id
-          AND r.id IS DISTINCT FROM $2 AND (r.apply_begun_at IS NOT NULL OR r.status IN ('applying', 'applied')))";
+          AND r.id IS DISTINCT FROM $2 AND (has_applied(r) OR r.status = 'applying'))";
 
 /// Ends the holds of pull requests that have applied nothing and have no approved run other than `ending`.
 pub(crate) async fn release_unused_holds(

@@ -2,8 +2,9 @@
 
 use serde_json::json;
 
+use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::{RunOptions, pipeline};
-use crate::formats::ids::{ApiKeyId, BusinessUnitId, RunId, SourceUploadId, UserId, WorkspaceId};
+use crate::formats::ids::{ApiKeyId, BusinessUnitId, RunId, ScheduleId, SourceUploadId, UserId, WorkspaceId};
 use crate::formats::protocol::RunCommand;
 use crate::platform::db::{DbError, Query};
 use crate::targets::workspaces::WorkspaceKind;
@@ -26,7 +27,7 @@ pub(crate) struct InsertRun<'a> {
     pub(crate) allow_destroy: bool,
     pub(crate) triggered_by: Option<UserId>,
     pub(crate) triggered_by_key: Option<ApiKeyId>,
-    pub(crate) trigger_source: &'a str,
+    pub(crate) source: Source,
     pub(crate) promoted_from: Option<RunId>,
     pub(crate) traceparent: Option<&'a str>,
     pub(crate) break_glass: Option<&'a str>,
@@ -34,7 +35,7 @@ pub(crate) struct InsertRun<'a> {
     /// Known from the beginning only if an earlier run was at it.
     pub(crate) commit: Option<&'a str>,
     pub(crate) upload: Option<SourceUploadId>,
-    /// See the column `runs.authors`. Those of `promoted_from` are added.
+    /// See the column `runs.authors`. It also inherits those of `promoted_from`.
     pub(crate) authors: Vec<String>,
 }
 
@@ -60,7 +61,7 @@ pub(crate) async fn insert(query: &impl Query, new: &InsertRun<'_>) -> Result<()
                 &new.auto_approve_skip_apply,
                 &new.allow_destroy,
                 &new.triggered_by,
-                &new.trigger_source,
+                &new.source.as_str(),
                 &new.promoted_from,
                 &new.traceparent,
                 &positions,
@@ -76,4 +77,15 @@ pub(crate) async fn insert(query: &impl Query, new: &InsertRun<'_>) -> Result<()
         )
         .await?;
     Ok(())
+}
+
+const SCHEDULE_EDITORS: &str = "SELECT created_by, updated_by, command_set_by FROM schedules WHERE id = $1";
+
+/// A schedule's creator, its last editor, and the user who last changed its command.
+pub(crate) async fn schedule_editors(
+    query: &impl Query,
+    id: ScheduleId,
+) -> Result<[Option<UserId>; 3], DbError> {
+    let row = query.query_opt(SCHEDULE_EDITORS, &[&id]).await?;
+    Ok(row.map_or([None; 3], |row| [row.get(0), row.get(1), row.get(2)]))
 }

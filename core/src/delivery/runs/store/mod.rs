@@ -1,18 +1,29 @@
 //! SQL of runs and their steps.
 
+pub(super) mod artifacts;
 pub(super) mod automatic;
 pub(super) mod comments;
 pub(super) mod deployments;
+pub(super) mod executors;
 pub(super) mod external;
 pub(super) mod facts;
+pub(super) mod gates;
 pub(super) mod git;
+pub(super) mod helm;
 pub(super) mod insertion;
+pub(super) mod logs;
 pub(super) mod notices;
 pub(super) mod ordered;
 pub(super) mod plans;
+pub(super) mod progress;
 pub(super) mod remote;
+pub(super) mod retention;
+pub(super) mod scan_results;
+pub(super) mod secrets;
+pub(super) mod shared_reads;
 pub(super) mod steps;
 pub(super) mod sweeps;
+pub(super) mod touched;
 pub(super) mod variables;
 pub(super) mod views;
 pub(super) mod waiting;
@@ -305,28 +316,14 @@ pub(super) async fn find_all(query: &impl Query, ids: Vec<RunId>) -> Result<Vec<
     query.query(FIND_ALL, &[&ids]).await?.iter().map(|row| Ok(stored_run(row)?.run)).collect()
 }
 
-// Part of a workspace, or its state alone, proves nothing of a commit. Nor does a pull request, whose head was merged first.
-const LAST_APPLIED: &str = concat!(
-    "SELECT ",
-    run_columns!(),
-    " FROM runs r",
-    held!(),
-    " WHERE r.workspace_id = $1 AND r.status = $2 AND NOT r.options ?| ARRAY['targets', 'refresh_only'] AND r.pull_request_id IS NULL
-        AND r.trigger_source <> 'drift_repair'
-      ORDER BY r.id DESC LIMIT 1"
-);
+const LAST_APPLIED: &str = concat!("SELECT ", run_columns!(), " FROM deployment_of($1) r", held!());
 
-/// The newest run that applied or destroyed a workspace as a whole.
+/// The last run that applied or destroyed a workspace as a whole.
 pub(super) async fn find_last_applied(
     query: &impl Query,
     workspace: WorkspaceId,
 ) -> Result<Option<StoredRun>, DbError> {
-    query
-        .query_opt(LAST_APPLIED, &[&workspace, &RunStatus::Applied.as_str()])
-        .await?
-        .as_ref()
-        .map(stored_run)
-        .transpose()
+    query.query_opt(LAST_APPLIED, &[&workspace]).await?.as_ref().map(stored_run).transpose()
 }
 
 /// Locks the row until the transaction ends. Lock the workspace first where both are needed.

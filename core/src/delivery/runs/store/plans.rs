@@ -83,3 +83,10 @@ const BEGIN_APPLY: &str = "
 pub(crate) async fn begin_apply(query: &impl Query, id: RunId) -> Result<bool, DbError> {
     Ok(query.execute(BEGIN_APPLY, &[&id]).await? == 1)
 }
+
+const SET_HAS_CHANGES: &str = "UPDATE runs SET has_changes = true WHERE id = $1";
+
+/// A drift check has found something that its plan does not show.
+pub(crate) async fn set_has_changes(query: &impl Query, id: RunId) -> Result<(), DbError> {
+    query.execute(SET_HAS_CHANGES, &[&id]).await.map(drop)
+}

@@ -25,12 +25,12 @@ const REMOVE_VALUES: &str = "
     UPDATE runs r SET pinned_variables_sealed = NULL, variables_removed_at = plumbline_now(),
         variables_sealed = (
             SELECT r.variables_sealed FROM source_uploads u
-            WHERE u.id = r.upload_id AND u.status = 'uploaded' AND (r.apply_begun_at IS NOT NULL OR r.status = 'applied'))
+            WHERE u.id = r.upload_id AND u.status = 'uploaded' AND has_applied(r))
     WHERE id = ANY(ARRAY(
         SELECT id FROM runs x
         WHERE completed_at <= (SELECT plumbline_now()) - make_interval(secs => $1)
           AND (variables_sealed IS NOT NULL OR pinned_variables_sealed IS NOT NULL)
-          AND (pinned_variables_sealed IS NOT NULL OR upload_id IS NULL OR (apply_begun_at IS NULL AND status <> 'applied')
+          AND (pinned_variables_sealed IS NOT NULL OR upload_id IS NULL OR NOT has_applied(x)
                OR (SELECT u.status FROM source_uploads u WHERE u.id = x.upload_id) <> 'uploaded')
         ORDER BY completed_at LIMIT $2 FOR NO KEY UPDATE SKIP LOCKED))";
 

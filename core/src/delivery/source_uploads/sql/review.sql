@@ -9,11 +9,8 @@ SET is_staged = false, check_at = plumbline_now() + make_interval(secs => $3),
             SELECT 1 FROM runs r
             WHERE r.upload_id = u.id AND (
                 r.completed_at IS NULL OR r.completed_at > plumbline_now() - make_interval(secs => $2)
-                OR ((r.apply_begun_at IS NOT NULL OR r.status = 'applied') AND NOT EXISTS (
-                    SELECT 1 FROM runs later
-                    WHERE later.workspace_id = r.workspace_id AND later.id > r.id AND later.completed_at >= r.completed_at
-                      AND later.status = 'applied' AND later.pull_request_id IS NULL
-                      AND later.trigger_source <> 'drift_repair' AND NOT later.options ?| '{targets,refresh_only}')))
+                OR (has_applied(r) AND NOT EXISTS (
+                    SELECT 1 FROM deployment_of(r.workspace_id) d WHERE d.completed_at > r.completed_at)))
         ) THEN u.status
         ELSE 'expired' END
 WHERE u.id = $1

@@ -17,10 +17,8 @@ SELECT w.kind = 'helm' AS is_helm,
            (SELECT CASE WHEN x.status <> 'applied' THEN 'failed' WHEN x.pull_request_id IS NOT NULL THEN 'pull_request' ELSE 'partial' END
             FROM runs x WHERE x.workspace_id = w.id AND x.apply_begun_at IS NOT NULL AND x.completed_at > applied.completed_at
             ORDER BY x.completed_at DESC LIMIT 1),
-           CASE WHEN applied.upload_id IS NOT NULL AND w.repo_url <> '' THEN 'upload'
-                WHEN applied.upload_id IS NULL AND applied.branch <> w.repo_ref THEN 'branch'
-                WHEN applied.upload_id IS NULL AND applied.pinned_variables @> '[{"source": {"scope": "run"}}]'
-                THEN 'variables' END) AS caveat,
+           -- A repair applies that earlier commit again.
+           nullif(applied.deviation, 'earlier_commit')) AS caveat,
        latest.id, latest.status, latest.rule, latest.created_at, latest.completed_at, latest.is_empty, latest.reasons, latest.drift,
        (SELECT coalesce(jsonb_agg(p.drift), '[]') FROM drift_repairs p JOIN runs x ON x.id = p.run_id
         WHERE p.workspace_id = w.id AND p.rule IS NOT NULL AND x.status = 'applied' AND x.apply_begun_at IS NOT NULL
@@ -29,13 +27,12 @@ FROM workspaces w
 JOIN business_units u ON u.id = w.business_unit_id
 LEFT JOIN drift_reports r ON r.workspace_id = w.id
 LEFT JOIN runs checked ON checked.id = r.run_id
--- Not by ID: a run that an upstream workspace held back is applied after runs that were created later.
+-- Unlike `deployment_of`, this can be a repair, which resolves the failed and partial applies before it.
 LEFT JOIN LATERAL (
-    SELECT branch, upload_id, pinned_variables, completed_at, CASE WHEN command = 'apply' THEN commit_sha END AS commit_sha,
-           CASE WHEN command = 'apply' THEN upload_sha256 END AS upload_sha256
-    FROM runs
-    WHERE workspace_id = w.id AND status = 'applied' AND pull_request_id IS NULL AND NOT options ?| '{targets,refresh_only}'
-    ORDER BY completed_at DESC LIMIT 1) applied ON true
+    SELECT x.branch, x.upload_id, x.commit_sha, x.upload_sha256, a.completed_at, a.deviation
+    FROM applies_of(w.id) a JOIN runs x ON x.id = a.run_id
+    WHERE a.is_whole AND x.pull_request_id IS NULL
+    ORDER BY a.completed_at DESC LIMIT 1) applied ON applied.deviation IS DISTINCT FROM 'destroyed'
 LEFT JOIN LATERAL (
     SELECT x.id, x.status, p.rule, x.created_at, x.completed_at, p.reasons, p.drift,
            x.status = 'applied' AND x.apply_begun_at IS NULL AS is_empty

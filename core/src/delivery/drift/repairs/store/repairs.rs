@@ -73,7 +73,7 @@ fn caveat(word: &str) -> &'static str {
     match word {
         "failed" => "an apply has failed since the last applied commit",
         "pull_request" => "a pull request was applied since the last applied commit",
-        "branch" => "the last applied commit is not from the tracked branch",
+        "other_branch" => "the last applied commit is not from the tracked branch",
         "upload" => "the last apply used uploaded code, not the tracked branch",
         "variables" => "the last apply had one-off variables, which a repair does not have",
         _ => "a targeted or refresh-only run was applied since the last applied commit",

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 use serde_json::{Value, json};
 
+use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::service::ending::cancellation::finish_cancelled;
 use crate::delivery::runs::service::records::followers;
 use crate::delivery::runs::store::{git, waiting};
@@ -18,20 +19,13 @@ use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks::{self, NewTask, TaskKind};
 
-/// The `trigger_source` of a run for a commit on the workspace's branch.
-pub(crate) const PUSH: &str = "push";
-/// The `trigger_source` of a run for the head of an open pull request.
-pub(crate) const PULL_REQUEST: &str = "pull_request";
-/// The `trigger_source` of a run that follows a change of an upstream workspace's outputs.
-pub(crate) const DEPENDENCY: &str = "dependency";
-
 /// A run to create. The field names are those of `sql/insert_all.sql`.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct GitRun {
     pub(crate) id: RunId,
     pub(crate) workspace_id: WorkspaceId,
     pub(crate) command: RunCommand,
-    pub(crate) source: &'static str,
+    pub(crate) source: Source,
     pub(crate) branch: String,
     pub(crate) commit_sha: String,
     pub(crate) message: String,

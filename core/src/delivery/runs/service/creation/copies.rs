@@ -1,12 +1,12 @@
 //! Runs that copy an earlier run: promotions and repetitions.
 
-use super::{Origin, author, checks, create, remote, uploaded, validate};
+use super::{Origin, checks, create, remote, uploaded, validate};
 use crate::Deps;
 use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::service::records::access::{operation_for, permission_for};
 use crate::delivery::runs::service::records::{check_break_glass, variables};
 use crate::delivery::runs::store::{self, StoredRun};
-use crate::delivery::runs::{NewRun, Run, RunError, RunOptions};
+use crate::delivery::runs::{NewRun, Run, RunError};
 use crate::formats::ids::RunId;
 use crate::formats::protocol::RunCommand;
 use crate::platform::access::{Ctx, Permission};
@@ -26,7 +26,7 @@ pub async fn trigger_proven(
     validate(new)?;
     let commit = proven.and_then(|run| run.commit_sha.as_deref());
     let origin = Origin { source: Source::Promotion, from: proven.map(|run| run.id), commit, upload: None };
-    create(tx, deps, ctx, new, &origin, Vec::new()).await
+    create(tx, deps, ctx, new, &origin).await
 }
 
 /// Turns a finished plan-only run into a run that can be applied: the same commit and variables, planned again on
@@ -46,23 +46,11 @@ pub async fn promote(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: RunId) -> Result<R
     let commit = from.run.commit_sha.as_deref();
     let origin =
         Origin { source: Source::Promotion, from: Some(id), commit, upload: uploaded::reused(&from) };
-    create(tx, deps, ctx, &new, &origin, input_author(&from.run, &new)).await
+    create(tx, deps, ctx, &new, &origin).await
 }
 
-/// Asks for the same once more: an ended run's command, branch, variables and options, planned anew on today's state. At the
-/// commit that it was at, or at the newest one.
-#[plumbline_macros::boxed]
-pub async fn repeat(
-    tx: &Tx<'_>,
-    deps: &Deps,
-    ctx: &Ctx,
-    id: RunId,
-    at_same_commit: bool,
-) -> Result<Run, RunError> {
-    repeat_with(tx, deps, ctx, id, at_same_commit, None).await
-}
-
-/// [`repeat`], with an emergency override if `break_glass` gives a reason.
+/// Plans an ended run's command, branch, variables and options again on the current state, at the same commit or at the
+/// newest. `break_glass` is the reason for an emergency override.
 #[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn repeat_with(
@@ -93,7 +81,7 @@ pub async fn repeat_with(
     }
     let origin =
         Origin { source: Source::Repetition, from: Some(id), commit, upload: uploaded::reused(&from) };
-    create(tx, deps, ctx, &new, &origin, input_author(&from.run, &new)).await
+    create(tx, deps, ctx, &new, &origin).await
 }
 
 /// What a person would send to get the same run again.
@@ -113,11 +101,4 @@ async fn as_asked(tx: &Tx<'_>, deps: &Deps, from: &StoredRun) -> Result<NewRun, 
         break_glass: None,
         options: from.run.options.clone(),
     })
-}
-
-/// The user who chose the one-off variables or options that `new` takes from `from`. Later copies inherit the author.
-fn input_author(from: &Run, new: &NewRun) -> Vec<String> {
-    let has_inputs = !new.variables.is_empty() || new.options != RunOptions::default();
-    let has_chosen = has_inputs && from.source() == Source::User && from.triggered_by.is_some();
-    if has_chosen { author(from.triggered_by) } else { Vec::new() }
 }

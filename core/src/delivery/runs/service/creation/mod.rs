@@ -18,10 +18,11 @@ use crate::Deps;
 use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::service::records::access::operation_for;
 use crate::delivery::runs::service::records::{self, check_break_glass, check_words, variables};
+use crate::delivery::runs::store::deployments::Code;
 use crate::delivery::runs::store::insertion::{self, InsertRun};
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{NewRun, Run, RunError};
-use crate::formats::ids::{RunId, SourceUploadId, UserId};
+use crate::formats::ids::{RunId, SourceUploadId};
 use crate::formats::protocol::RunCommand;
 use crate::platform::access::{Actor, Ctx, Permission, TraceParent};
 use crate::platform::audit::{self, Action};
@@ -38,7 +39,7 @@ pub async fn trigger(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: &NewRun) -> Resul
     authorize_trigger(tx, ctx, new).await?;
     validate(new)?;
     let origin = Origin { source: Source::User, from: None, commit: None, upload: None };
-    create(tx, deps, ctx, new, &origin, Vec::new()).await
+    create(tx, deps, ctx, new, &origin).await
 }
 
 async fn authorize_trigger(tx: &Tx<'_>, ctx: &Ctx, new: &NewRun) -> Result<(), RunError> {
@@ -74,27 +75,22 @@ struct Asker {
     authors: Vec<String>,
 }
 
-/// Names the user on whose behalf the system starts a run, for `not_author` rules.
-fn author(user: Option<UserId>) -> Vec<String> {
-    vec![user.map_or_else(|| "unknown".to_owned(), |user| format!("user/{user}"))]
-}
-
 async fn create(
     tx: &Tx<'_>,
     deps: &Deps,
     ctx: &Ctx,
     new: &NewRun,
     origin: &Origin<'_>,
-    mut authors: Vec<String>,
 ) -> Result<Run, RunError> {
     // The workspace's row lock serialises this with the end of the run that holds it: no wake-up is lost.
     let workspace = workspaces::service::lock(tx, ctx.scope, new.workspace_id)
         .await?
         .ok_or(RunError::NotFound("workspace"))?;
     business_units::service::require_in_use::<RunError>(tx, ctx, workspace.business_unit_id).await?;
-    if let Some(upload) = origin.upload {
-        authors.extend(uploaded::admit(tx, ctx, &workspace, upload, new.command).await?);
-    }
+    let authors = match origin.upload {
+        Some(upload) => uploaded::admit(tx, ctx, &workspace, upload, new.command).await?,
+        None => Vec::new(),
+    };
     let asker = Asker {
         run_id: deps.ids.mint(),
         actor: ctx.actor.clone(),
@@ -134,7 +130,7 @@ async fn insert_run(
     crate::targets::variables::effective::measure(tx, unit, workspace.id, &new.variables).await?;
     let id = asker.run_id;
     let sealed = variables::seal_own(deps, id, &new.variables)?;
-    let revisions::Code { branch, commit, upload } = revisions::choose(tx, workspace, new, origin).await?;
+    let Code { branch, commit, upload } = revisions::choose(tx, workspace, new, origin).await?;
     // Uploaded code never reaches the apply phase without an approval.
     let skips_apply = new.auto_approve_skip_apply || upload.is_some();
     let insert = InsertRun {
@@ -152,7 +148,7 @@ async fn insert_run(
         allow_destroy: new.allow_destroy,
         triggered_by: asker.actor.user_id(),
         triggered_by_key: if let Actor::Key { id: key, .. } = &asker.actor { Some(*key) } else { None },
-        trigger_source: origin.source.as_str(),
+        source: origin.source,
         promoted_from: origin.from,
         traceparent: asker.traceparent.as_ref().map(TraceParent::as_str),
         break_glass: new.break_glass.as_deref(),

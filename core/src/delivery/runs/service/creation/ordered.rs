@@ -3,10 +3,10 @@
 
 use serde_json::{Value, json};
 
-use super::{Asker, Origin, author, create_in};
+use super::{Asker, Origin, create_in};
 use crate::Deps;
 use crate::delivery::notifications::{self, News};
-use crate::delivery::runs::origin::Source;
+use crate::delivery::runs::origin::{Source, author};
 pub(crate) use crate::delivery::runs::service::decision::automatic::approve_order;
 use crate::delivery::runs::service::ending::cancellation::cancel_in;
 use crate::delivery::runs::service::records::artifacts;
@@ -57,7 +57,7 @@ pub(crate) async fn trigger(
         actor: Actor::System,
         traceparent: task.traceparent.clone(),
         details: json!({ "instance_id": task.subject_id }),
-        authors: author(task.requested_by),
+        authors: vec![author(task.requested_by)],
     };
     let run = create_in(
         tx,

@@ -2,19 +2,12 @@
 
 use super::Origin;
 use crate::delivery::runs::origin::Source;
-use crate::delivery::runs::{NewRun, RunError, store};
-use crate::formats::ids::SourceUploadId;
+use crate::delivery::runs::store::deployments::{self, Code};
+use crate::delivery::runs::{NewRun, RunError};
 use crate::formats::protocol::RunCommand;
 use crate::formats::uploads;
 use crate::platform::db::Query;
 use crate::targets::workspaces::Workspace;
-
-pub(super) struct Code {
-    pub(super) branch: String,
-    /// `None` for the branch's tip, and for an upload.
-    pub(super) commit: Option<String>,
-    pub(super) upload: Option<SourceUploadId>,
-}
 
 /// A destroy that names no code uses the code that was applied last, because it may have been deleted since. So does a drift
 /// check of a workspace without a repository. The catalog pins the versions of its own modules.
@@ -31,13 +24,9 @@ pub(super) async fn choose(
     let is_open = new.branch.is_none() && origin.commit.is_none() && origin.source != Source::Instance;
     if (new.command == RunCommand::Destroy || (new.command == RunCommand::Drift && lacks_repository))
         && is_open
-        && let Some(row) = query.query_opt(store::deployments::LAST_APPLIED, &[&workspace.id]).await?
+        && let Some(code) = deployments::find_last_code(query, workspace.id).await?
     {
-        return Ok(Code {
-            branch: row.get("branch"),
-            commit: row.get("commit_sha"),
-            upload: row.get("upload_id"),
-        });
+        return Ok(code);
     }
     if lacks_repository {
         let reason = "has no repository; upload the code with `plumb run plan --local-dir` or `plumb run apply --local-dir`";

@@ -2,17 +2,15 @@
 
 use serde_json::json;
 
-use super::{Asker, Origin, author, create_in};
+use super::{Asker, Origin, create_in};
 use crate::Deps;
-use crate::delivery::runs::origin::Source;
+use crate::delivery::runs::origin::{Source, author};
 use crate::delivery::runs::{NewRun, RunError, RunOptions, store};
-use crate::formats::ids::{BusinessUnitId, RunId, ScheduleId, UserId};
+use crate::formats::ids::{BusinessUnitId, RunId, ScheduleId};
 use crate::formats::protocol::RunCommand;
 use crate::platform::access::Actor;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::targets::workspaces::Workspace;
-
-const AUTHORS: &str = "SELECT created_by, updated_by, command_set_by FROM schedules WHERE id = $1";
 
 /// What a schedule asks for.
 pub struct Scheduled<'a> {
@@ -81,12 +79,8 @@ pub async fn is_under_way(query: &impl Query, unit: BusinessUnitId, id: RunId) -
     Ok(run.is_some_and(|run| run.run.completed_at.is_none()))
 }
 
-/// The schedule's creator, its last editor, and the user who last changed its command.
+/// An unknown creator is an unknown author. A schedule need not have been edited.
 async fn authors(query: &impl Query, id: ScheduleId) -> Result<Vec<String>, DbError> {
-    let row = query.query_opt(AUTHORS, &[&id]).await?;
-    let user = |column: &str| -> Option<UserId> { row.as_ref()?.get(column) };
-    let mut authors = author(user("created_by"));
-    let editors = [user("updated_by"), user("command_set_by")];
-    authors.extend(editors.into_iter().filter(Option::is_some).flat_map(author));
-    Ok(authors)
+    let [creator, editors @ ..] = store::insertion::schedule_editors(query, id).await?;
+    Ok([creator].into_iter().chain(editors.into_iter().filter(Option::is_some)).map(author).collect())
 }

@@ -1,8 +1,8 @@
 //! Runs of uploaded code.
 
-use super::{Origin, author, authorize_trigger, create, validate};
+use super::{Origin, authorize_trigger, create, validate};
 use crate::Deps;
-use crate::delivery::runs::origin::Source;
+use crate::delivery::runs::origin::{Source, author};
 use crate::delivery::runs::store::StoredRun;
 use crate::delivery::runs::{NewRun, Run, RunError};
 use crate::delivery::source_uploads;
@@ -33,7 +33,7 @@ pub async fn trigger(
     }
     validate(new)?;
     let origin = Origin { source: Source::User, from: None, commit: None, upload: Some(upload) };
-    create(tx, deps, ctx, new, &origin, Vec::new()).await
+    create(tx, deps, ctx, new, &origin).await
 }
 
 /// Refuses unless the caller may start a run of the upload. Returns the uploader as an author of that run.
@@ -49,7 +49,7 @@ pub(crate) async fn admit(
     let needed = if command.mutates() { UploadMode::Apply } else { UploadMode::Plan };
     source_uploads::service::require_mode(query, workspace, needed).await?;
     let uploader = source_uploads::service::get_usable(query, workspace, upload).await?.uploaded_by;
-    Ok(if uploader.is_some() { author(uploader) } else { Vec::new() })
+    Ok(Vec::from_iter(uploader.is_some().then(|| author(uploader))))
 }
 
 /// The upload that a repetition or promotion of the run uses. A drift check always uses the code that was applied last.

@@ -7,8 +7,8 @@ use crate::delivery::drift::reports::Stale;
 use crate::delivery::drift::{repairs, reports as drift_reports};
 use crate::delivery::module_usage;
 use crate::delivery::runs::origin::Source;
-use crate::delivery::runs::service::records::{notices, reading, staleness, variables};
-use crate::delivery::runs::store::{self, StoredRun};
+use crate::delivery::runs::service::records::{notices, reading, staleness};
+use crate::delivery::runs::store::{self, StoredRun, deployments};
 use crate::delivery::runs::{Run, RunError, RunStatus, rules};
 use crate::formats::ids::IdSource;
 use crate::formats::notices::Notice;
@@ -17,8 +17,6 @@ use crate::platform::access::Scope;
 use crate::platform::db::{Query, Tx};
 use crate::platform::tasks::background;
 use crate::targets::workspaces::{self, Workspace, WorkspaceKind};
-
-const FOUND_DRIFT: &str = "UPDATE runs SET has_changes = true WHERE id = $1";
 
 /// A drift check has its plan.
 pub(crate) async fn conclude(
@@ -30,7 +28,7 @@ pub(crate) async fn conclude(
     let (ids, workspace) = (deps.ids, workspace_of(tx, &run.run).await?);
     let (mut recorded, mut is_modified) = (None, false);
     // An apply that ended during the check has updated the report, and knows more.
-    if plans_tracked_code(tx, &run.run, &workspace).await? && !has_apply_ended_since(tx, &run.run).await? {
+    if plans_tracked_code(tx, run, &workspace).await? && !has_apply_ended_since(tx, &run.run).await? {
         // With pending changes, the planned versions may not be the deployed ones.
         if !rules::has_changes(done.summary.as_ref()) {
             module_usage::service::make_current(tx, &run.run).await?;
@@ -63,7 +61,7 @@ pub(crate) async fn conclude(
         None => additions::count_found(tx, &workspace, &run.run).await?,
     };
     if count > 0 {
-        tx.execute(FOUND_DRIFT, &[&run.run.id]).await?;
+        store::plans::set_has_changes(tx, run.run.id).await?;
     }
     note_additions(tx, &run.run, count).await?;
     release_slot(tx, ids, &run.run).await?;
@@ -85,7 +83,7 @@ pub(super) async fn ended(
     let mut is_repeated_failure = false;
     if run.command == RunCommand::Drift && to == RunStatus::Failed {
         let workspace = workspace_of(tx, run).await?;
-        if plans_tracked_code(tx, run, &workspace).await? {
+        if plans_tracked_code(tx, stored, &workspace).await? {
             let was_stale = drift_reports::mark_stale(tx, &workspace, Stale::Failed).await?;
             is_repeated_failure = was_stale && run.source() == Source::DriftScan;
         }
@@ -93,7 +91,7 @@ pub(super) async fn ended(
         let workspace = workspace_of(tx, run).await?;
         let is_full = to == RunStatus::Applied
             && is_full_apply(run, &workspace)
-            && plans_tracked_code(tx, run, &workspace).await?;
+            && plans_tracked_code(tx, stored, &workspace).await?;
         if is_full {
             match doubt_in(tx, run).await? {
                 None => drift_reports::clear(tx, &workspace, run).await?,
@@ -141,9 +139,15 @@ async fn note_additions(tx: &Tx<'_>, run: &Run, count: usize) -> Result<(), RunE
 /// Whether the run planned the tip of the tracked branch with the workspace's own variables. A promotion, repetition or
 /// drift repair plans an earlier commit, and a refresh-only plan ignores the code. Without a repository, the last applied
 /// upload is the tracked code, together with the run variables of its apply.
-async fn plans_tracked_code(query: &impl Query, run: &Run, workspace: &Workspace) -> Result<bool, RunError> {
+async fn plans_tracked_code(
+    query: &impl Query,
+    stored: &StoredRun,
+    workspace: &Workspace,
+) -> Result<bool, RunError> {
+    let run = &stored.run;
     let is_tracked = if workspace.repo_url.is_empty() {
-        store::deployments::uses_last_applied_upload(query, run).await?
+        let last = deployments::find_last_code(query, workspace.id).await?;
+        stored.upload_id.is_some() && last.is_some_and(|code| code.upload == stored.upload_id)
     } else {
         run.branch == workspace.repo_ref
     };
@@ -152,7 +156,7 @@ async fn plans_tracked_code(query: &impl Query, run: &Run, workspace: &Workspace
         && run.pull_request_id.is_none()
         && !matches!(run.source(), Source::Promotion | Source::Repetition | Source::DriftRepair)
         && !run.options.refresh_only
-        && (applies_upload || variables::sealed_variables(query, run.id).await?.is_none()))
+        && (applies_upload || store::variables::sealed_variables(query, run.id).await?.is_none()))
 }
 
 /// The first notice that puts the run's plan in doubt.
@@ -183,12 +187,9 @@ async fn workspace_of(query: &impl Query, run: &Run) -> Result<Workspace, RunErr
         .ok_or(RunError::NotFound("workspace"))
 }
 
-const APPLY_ENDED: &str = "
-    SELECT EXISTS (SELECT 1 FROM runs WHERE workspace_id = $1 AND apply_begun_at IS NOT NULL AND completed_at > $2)";
-
 async fn has_apply_ended_since(query: &impl Query, check: &Run) -> Result<bool, RunError> {
     let started_at = check.started_at.unwrap_or(check.created_at);
-    Ok(query.query_one(APPLY_ENDED, &[&check.workspace_id, &started_at]).await?.get(0))
+    Ok(deployments::has_apply_ended_since(query, check.workspace_id, started_at).await?)
 }
 
 /// Whether an apply is in progress or the state has changed. The check then compared an old state with new objects.

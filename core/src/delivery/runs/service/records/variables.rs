@@ -1,11 +1,12 @@
 //! The variables of a run: its own, sealed when it was asked for, and all that terraform gets, pinned when it first begins.
 
-use chrono::{DateTime, Utc};
 use serde_json::Value;
 
 use super::notices;
 use crate::Deps;
 use crate::delivery::runs::origin::Source;
+use crate::delivery::runs::store::variables::pin_variables;
+pub(crate) use crate::delivery::runs::store::variables::{pinned_variables, removed_at, sealed_variables};
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{Run, RunError, RunVariable};
 use crate::formats::ids::RunId;
@@ -75,13 +76,6 @@ pub(crate) async fn for_attempt(
     Ok((inputs, environment))
 }
 
-// The last apply of the upload. If it was only uploaded to destroy, the first destroy: later ones reused its variables.
-const APPLIED_WITH: &str = "
-    SELECT id FROM runs
-    WHERE upload_id = $1 AND workspace_id = $2 AND (apply_begun_at IS NOT NULL OR status = 'applied')
-      AND trigger_source <> 'drift_repair'
-    ORDER BY CASE WHEN command = 'apply' THEN id END DESC NULLS LAST, id LIMIT 1";
-
 /// A drift check, repair or destroy of an applied upload gets the run variables with which it was applied.
 async fn reused_with_upload(
     query: &impl Query,
@@ -92,11 +86,10 @@ async fn reused_with_upload(
     let reuses =
         matches!(run.command, RunCommand::Drift | RunCommand::Destroy) || run.source() == Source::DriftRepair;
     let Some(upload) = stored.upload_id.filter(|_| reuses) else { return Ok(Vec::new()) };
-    let Some(row) = query.query_opt(APPLIED_WITH, &[&upload, &run.workspace_id]).await? else {
-        return Ok(Vec::new());
-    };
-    let applied: RunId = row.get("id");
-    open_own(query, deps, applied).await
+    match store::deployments::find_apply_of_upload(query, run.workspace_id, upload).await? {
+        Some(applied) => open_own(query, deps, applied).await,
+        None => Ok(Vec::new()),
+    }
 }
 
 /// Shared Helm values are expected to reach Terraform workspaces too.
@@ -175,41 +168,6 @@ pub(super) async fn open_own(
 
 fn place(run: RunId) -> Place {
     Place { table: "runs", column: "variables_sealed", row: run.0 }
-}
-
-const SEALED_VARIABLES: &str = "SELECT variables_sealed FROM runs WHERE id = $1";
-
-/// The run's own variables, sealed. Not among the columns of a run: they may be long, and lists have no use for them.
-pub(crate) async fn sealed_variables(query: &impl Query, id: RunId) -> Result<Option<String>, DbError> {
-    Ok(query.query_one(SEALED_VARIABLES, &[&id]).await?.get(0))
-}
-
-const REMOVED_AT: &str = "SELECT variables_removed_at FROM runs WHERE id = $1";
-
-/// When the values were removed; `None` while there are any, or if there never were.
-pub(crate) async fn removed_at(query: &impl Query, id: RunId) -> Result<Option<DateTime<Utc>>, DbError> {
-    Ok(query.query_one(REMOVED_AT, &[&id]).await?.get(0))
-}
-
-const PINNED_VARIABLES: &str = "SELECT pinned_variables, pinned_variables_sealed FROM runs WHERE id = $1";
-
-/// What the run was pinned with; `None` before it has begun.
-pub(crate) async fn pinned_variables(
-    query: &impl Query,
-    id: RunId,
-) -> Result<Option<PinnedVariables>, DbError> {
-    store::variables::pinned(&query.query_one(PINNED_VARIABLES, &[&id]).await?)
-}
-
-// What is pinned stays: a second writer changes nothing.
-const PIN_VARIABLES: &str = "
-    UPDATE runs SET pinned_variables = $2, pinned_variables_sealed = $3
-    WHERE id = $1 AND pinned_variables IS NULL";
-
-/// Pins what the run gets.
-async fn pin_variables(query: &impl Query, id: RunId, pinned: &PinnedVariables) -> Result<(), DbError> {
-    query.execute(PIN_VARIABLES, &[&id, &serde_json::json!(pinned.pins), &pinned.sealed]).await?;
-    Ok(())
 }
 
 /// The variables that a run was ordered with; none for other runs.
