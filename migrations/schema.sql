@@ -1,5 +1,34 @@
 -- A fresh database after all migrations. Written by `make schema`; a test compares it. Not for running.
 
+CREATE OR REPLACE FUNCTION public.applies_of(workspace uuid)
+ RETURNS TABLE(run_id uuid, begun_at timestamp with time zone, completed_at timestamp with time zone, is_whole boolean, deviation text)
+ LANGUAGE sql
+ STABLE
+AS $function$
+    SELECT r.id, r.apply_begun_at, r.completed_at, public.is_whole_apply(r), CASE
+        WHEN r.command = 'destroy' THEN 'destroyed'
+        -- The catalog chooses the code and the variables of its instances.
+        WHEN r.trigger_source = 'instance' THEN NULL
+        -- Without a repository, an upload with its run variables takes the place of the branch.
+        WHEN r.upload_id IS NOT NULL THEN CASE WHEN w.repo_url <> '' THEN 'upload' END
+        WHEN r.pull_request_id IS NOT NULL AND (
+            SELECT p.status = 'merged' AND p.base_branch = r.branch FROM public.pull_requests p WHERE p.id = r.pull_request_id
+        ) IS NOT TRUE THEN 'pull_request'
+        WHEN r.branch <> w.repo_ref THEN 'other_branch'
+        -- Retention removes the values, but not this list.
+        WHEN r.pinned_variables @> '[{"source": {"scope": "run"}}]' THEN 'variables'
+        WHEN r.is_commit_pinned AND (
+            SELECT true FROM public.runs newer
+            WHERE newer.workspace_id = r.workspace_id AND public.has_applied(newer)
+              AND newer.completed_at BETWEEN r.commit_seen_at AND coalesce(r.completed_at, 'infinity')
+              AND newer.branch = r.branch AND newer.commit_sha <> r.commit_sha
+              AND coalesce(newer.commit_seen_at, newer.started_at) > r.commit_seen_at
+            LIMIT 1) THEN 'earlier_commit' END
+    FROM public.runs r JOIN public.workspaces w ON w.id = r.workspace_id
+    WHERE r.workspace_id = workspace AND public.has_applied(r)
+$function$
+;
+
 CREATE OR REPLACE FUNCTION public.audit_append(chain uuid, before text, middle text, after text)
  RETURNS bigint
  LANGUAGE plpgsql
@@ -98,17 +127,96 @@ AS $function$
 $function$
 ;
 
+CREATE OR REPLACE FUNCTION public.deployment_deviation(workspace uuid, before timestamp with time zone)
+ RETURNS TABLE(run_id uuid, deviation text)
+ LANGUAGE sql
+ STABLE ROWS 1
+AS $function$
+    SELECT * FROM (
+        SELECT a.run_id, a.deviation FROM public.applies_of(workspace) a
+        WHERE CASE WHEN a.deviation IS NULL THEN a.is_whole AND a.completed_at <= before ELSE a.begun_at <= before END
+        ORDER BY a.completed_at DESC LIMIT 1) decisive
+    WHERE decisive.deviation IS NOT NULL
+$function$
+;
+
+CREATE OR REPLACE FUNCTION public.deployment_of(workspace uuid)
+ RETURNS SETOF runs
+ LANGUAGE sql
+ STABLE ROWS 1
+AS $function$
+    SELECT * FROM public.runs r
+    WHERE r.workspace_id = workspace AND public.is_whole_apply(r) AND r.pull_request_id IS NULL AND r.trigger_source <> 'drift_repair'
+    ORDER BY r.completed_at DESC LIMIT 1
+$function$
+;
+
+CREATE OR REPLACE FUNCTION public.has_applied(r runs)
+ RETURNS boolean
+ LANGUAGE sql
+ IMMUTABLE PARALLEL SAFE
+AS $function$
+    SELECT r.apply_begun_at IS NOT NULL OR r.status = 'applied'
+$function$
+;
+
+CREATE OR REPLACE FUNCTION public.includes_change(r runs, change runs)
+ RETURNS boolean
+ LANGUAGE sql
+ IMMUTABLE PARALLEL SAFE
+AS $function$
+    SELECT r.workspace_id = change.workspace_id AND r.id >= change.id AND public.is_whole_apply(r) AND r.command = 'apply'
+        AND r.branch = change.branch AND r.upload_id IS NULL AND r.trigger_source <> 'drift_repair'
+        AND CASE WHEN change.pull_request_id IS NOT NULL
+                 THEN r.pull_request_id = change.pull_request_id AND r.commit_sha = change.commit_sha
+                 ELSE r.is_commit_pinned IS NOT TRUE OR r.commit_sha = change.commit_sha OR r.commit_seen_at >= change.created_at
+            END IS TRUE
+$function$
+;
+
+CREATE OR REPLACE FUNCTION public.inherited_authors(run uuid, is_cause boolean)
+ RETURNS text[]
+ LANGUAGE sql
+ STABLE STRICT
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+    SELECT ARRAY(
+        -- The other run's workspace may have another repository, so a commit becomes `commit/<SHA>/<repository ID>`.
+        SELECT CASE WHEN name ~ '^commit/[^/]+$' THEN concat_ws('/', name, w.repository_id) ELSE name END
+        FROM unnest(r.authors) AS name
+        UNION
+        SELECT 'account/' || p.author_account
+        FROM pull_request_workspaces l JOIN pull_requests p ON p.id = l.pull_request_id
+        WHERE l.workspace_id = w.id AND l.apply_run_id = r.id
+        UNION
+        SELECT 'user/' || r.triggered_by
+        WHERE r.triggered_by IS NOT NULL AND (
+            is_cause OR r.branch <> w.repo_ref OR r.is_commit_pinned OR r.options <> '{}'
+            OR r.variables_sealed IS NOT NULL OR r.pinned_variables @> '[{"source": {"scope": "run"}}]'))
+    FROM runs r JOIN workspaces w ON w.id = r.workspace_id WHERE r.id = run
+$function$
+;
+
 CREATE OR REPLACE FUNCTION public.is_caught_up(run uuid)
  RETURNS boolean
  LANGUAGE sql
  STABLE
  SET search_path TO 'public', 'pg_temp'
 AS $function$
-    SELECT r.pull_request_id IS NULL AND NOT r.options ?| ARRAY['targets', 'refresh_only'] AND r.trigger_source <> 'drift_repair'
-        AND r.upload_id IS NULL
-        AND (r.status = 'applied'
-             OR (r.status = 'planned' AND r.remote IS NULL AND (r.command = 'apply' OR r.trigger_source IN ('push', 'dependency'))))
-    FROM runs r WHERE r.id = run
+    SELECT r.upload_id IS NULL AND CASE
+        WHEN r.trigger_source IN ('push', 'dependency') THEN r.status IN ('planned', 'applied')
+        ELSE is_whole_apply(r) AND r.command = 'apply' AND r.branch = w.repo_ref AND r.pull_request_id IS NULL
+            AND r.trigger_source <> 'drift_repair' END
+    FROM runs r JOIN workspaces w ON w.id = r.workspace_id WHERE r.id = run
+$function$
+;
+
+CREATE OR REPLACE FUNCTION public.is_whole_apply(r runs)
+ RETURNS boolean
+ LANGUAGE sql
+ IMMUTABLE PARALLEL SAFE
+AS $function$
+    SELECT r.status = 'applied' AND NOT r.options ?| '{targets,refresh_only}'
 $function$
 ;
 
@@ -157,6 +265,20 @@ AS $function$
     SELECT u.email, u.display_name FROM runs r JOIN users u ON u.id = r.triggered_by WHERE r.id = run
 $function$
 ;
+
+CREATE TABLE accepted_notices (
+    id uuid NOT NULL,
+    business_unit_id uuid NOT NULL,
+    workspace_id uuid NOT NULL,
+    code text NOT NULL,
+    summary text NOT NULL,
+    accepted_by uuid,
+    accepted_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    CONSTRAINT accepted_notices_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
+    CONSTRAINT accepted_notices_business_unit_id_workspace_id_fkey FOREIGN KEY (business_unit_id, workspace_id) REFERENCES workspaces(business_unit_id, id) ON DELETE CASCADE,
+    CONSTRAINT accepted_notices_notice UNIQUE (workspace_id, code, summary),
+    CONSTRAINT accepted_notices_pkey PRIMARY KEY (id)
+);
 
 CREATE TABLE api_key_workspaces (
     business_unit_id uuid NOT NULL,
@@ -239,6 +361,7 @@ CREATE TABLE approval_rules (
     created_by uuid,
     created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     version integer DEFAULT 1 NOT NULL,
+    selector jsonb,
     CONSTRAINT approval_rules_approvers_min_check CHECK (((approvers_min >= 1) AND (approvers_min <= 10))),
     CONSTRAINT approval_rules_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
     CONSTRAINT approval_rules_business_unit_id_workspace_id_fkey FOREIGN KEY (business_unit_id, workspace_id) REFERENCES workspaces(business_unit_id, id) ON DELETE CASCADE,
@@ -313,6 +436,7 @@ CREATE TABLE auto_apply_rules (
     version integer DEFAULT 1 NOT NULL,
     created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     updated_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    allow text[] DEFAULT '{}'::text[] NOT NULL,
     CONSTRAINT auto_apply_rules_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
     CONSTRAINT auto_apply_rules_max_changes_check CHECK ((max_changes >= 0)),
     CONSTRAINT auto_apply_rules_max_cost_increase_check CHECK ((max_cost_increase >= 0)),
@@ -1490,6 +1614,14 @@ CREATE TABLE rate_limits (
     CONSTRAINT rate_limits_pkey PRIMARY KEY (principal_id)
 );
 
+CREATE TABLE redacted_outputs (
+    workspace_id uuid NOT NULL,
+    name text NOT NULL,
+    plain_in bytea[] DEFAULT '{}'::bytea[] NOT NULL,
+    CONSTRAINT redacted_outputs_pkey PRIMARY KEY (workspace_id, name),
+    CONSTRAINT redacted_outputs_workspace_id_fkey FOREIGN KEY (workspace_id) REFERENCES workspaces(id) ON DELETE CASCADE
+);
+
 CREATE TABLE rekey_columns (
     rekey_id uuid NOT NULL,
     table_name text NOT NULL,
@@ -1563,6 +1695,7 @@ CREATE TABLE repositories (
     awaits_visibility boolean DEFAULT false NOT NULL,
     count_reviews_since timestamp with time zone,
     auto_merge boolean DEFAULT false NOT NULL,
+    last_error_code text,
     CONSTRAINT repositories_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
     CONSTRAINT repositories_forge_check CHECK ((forge = ANY (ARRAY['github'::text, 'forgejo'::text, 'gitlab'::text, 'none'::text]))),
     CONSTRAINT repositories_key UNIQUE (business_unit_id, key),
@@ -1746,6 +1879,8 @@ CREATE TABLE runs (
     upload_sha256 bytea,
     remote jsonb,
     module_usage jsonb,
+    effects jsonb,
+    commit_seen_at timestamp with time zone,
     CONSTRAINT runs_break_glass CHECK (((break_glass_at IS NULL) = (break_glass_reason IS NULL))),
     CONSTRAINT runs_pkey PRIMARY KEY (id),
     CONSTRAINT runs_status_check CHECK ((status = ANY (ARRAY['pending'::text, 'running'::text, 'planning'::text, 'planned'::text, 'awaiting_approval'::text, 'applying'::text, 'applied'::text, 'failed'::text, 'cancelled'::text]))),
@@ -2396,6 +2531,7 @@ CREATE TABLE workspaces (
     uploads text,
     execution_mode text DEFAULT 'remote'::text NOT NULL,
     module_usage_run_id uuid,
+    former_names text[] DEFAULT '{}'::text[] NOT NULL,
     CONSTRAINT workspaces_active_run FOREIGN KEY (business_unit_id, active_run_id) REFERENCES runs(business_unit_id, id) DEFERRABLE INITIALLY DEFERRED,
     CONSTRAINT workspaces_azure_subscription FOREIGN KEY (business_unit_id, azure_subscription_id) REFERENCES azure_subscriptions(business_unit_id, subscription_id),
     CONSTRAINT workspaces_blocked CHECK (((blocked_at IS NULL) = (blocked_reason IS NULL))),
@@ -2569,6 +2705,8 @@ CREATE INDEX run_comments_of_run ON public.run_comments USING btree (run_id, id)
 
 CREATE INDEX run_steps_to_compact ON public.run_steps USING btree (run_id) WHERE ((log_bytes > 0) AND (log_blob_id IS NULL));
 
+CREATE INDEX runs_applied ON public.runs USING btree (workspace_id, completed_at DESC) WHERE ((apply_begun_at IS NOT NULL) OR (status = 'applied'::text));
+
 CREATE INDEX runs_by_completion ON public.runs USING btree (business_unit_id, completed_at) WHERE (completed_at IS NOT NULL);
 
 CREATE INDEX runs_by_pull_request ON public.runs USING btree (pull_request_id, id DESC) WHERE (pull_request_id IS NOT NULL);
@@ -2596,6 +2734,8 @@ CREATE INDEX runs_held ON public.runs USING btree (business_unit_id) WHERE (wait
 CREATE INDEX runs_of_unit ON public.runs USING btree (business_unit_id, id DESC);
 
 CREATE INDEX runs_of_workspace ON public.runs USING btree (workspace_id, id DESC);
+
+CREATE INDEX runs_rejected ON public.runs USING btree (workspace_id, id DESC) WHERE (status_reason = 'rejected'::text);
 
 CREATE INDEX runs_saved ON public.runs USING btree (plan_expires_at) WHERE ((status = 'planned'::text) AND (completed_at IS NULL));
 

@@ -46,6 +46,10 @@ async fn accept(listener: TcpListener, server: String, trips: Arc<AtomicUsize>) 
     while let Ok((client, _)) = listener.accept().await {
         // Closing the client's end says that the server is away.
         let Ok(upstream) = TcpStream::connect(&server).await else { continue };
+        // Messages are passed on one by one, and must not wait for acknowledgments.
+        if client.set_nodelay(true).and(upstream.set_nodelay(true)).is_err() {
+            continue;
+        }
         let (mut from_client, to_client) = client.into_split();
         let (from_server, mut to_server) = upstream.into_split();
         tokio::spawn(async move { tokio::io::copy(&mut from_client, &mut to_server).await });

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{
-    AutoApplyDryRun, AutoApplyError, AutoApplyRule, AutoApplyRuleChange, AutoApplyVerdict, NewAutoApplyRule,
+    AutoApplyDryRun, AutoApplyError, AutoApplyRule, AutoApplyRuleChange, NewAutoApplyRule,
     rules, store,
 };
 use crate::Deps;
@@ -117,21 +117,8 @@ pub async fn dry_run(
     let mut subjects = selectors::store::subjects(&conn, &store::workspaces(&conn, unit).await?).await?;
     subjects.retain(|_, subject| rules::concerns(&rule.selector, subject));
 
-    let recent = automatic::recent(&conn, deps, unit, &subjects, DRY_RUN_RUNS_MAX).await?;
-    let runs = recent.into_iter().map(|(run, workspace_name, facts)| {
-        let objections = rules::evaluate(rule, &facts);
-        AutoApplyVerdict {
-            run_id: run.id,
-            workspace_id: run.workspace_id,
-            workspace_name,
-            status: run.status,
-            created_at: run.created_at,
-            risk: run.risk,
-            outcome: objections.outcome(),
-            reasons: objections.into_reasons(),
-        }
-    });
-    let runs = runs.collect();
+    let covered = subjects.into_keys().collect();
+    let runs = automatic::dry_run(&conn, deps, unit, rule, covered, DRY_RUN_RUNS_MAX).await?;
     let warnings = selectors::service::coverage(&conn, unit, &rule.selector).await?.warnings;
     Ok(AutoApplyDryRun { warnings, runs })
 }

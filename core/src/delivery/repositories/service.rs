@@ -5,9 +5,10 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::automation::{self, RepositoryEdit, RepositoryView};
+pub use super::released::update;
 use super::{
-    ConnectRepository, ConnectedRepository, Delivery, Repository, RepositoryChange, RepositoryError,
-    deliveries, requests, settings, store, tracked,
+    ConnectRepository, ConnectedRepository, Delivery, Repository, RepositoryError, deliveries, requests,
+    settings, store, tracked,
 };
 use crate::Deps;
 use crate::delivery::runs::batches::Batch;
@@ -48,10 +49,11 @@ pub async fn connect(
     }
     let id = store::ensure(tx, deps.ids.mint(), unit, &key, url.as_str()).await?;
     link_new_workspaces(tx, unit, id, &key).await?;
-    let known = store::find(tx, Some(unit), id).await?.ok_or(NOT_FOUND)?.shown;
-    if super::moves::is_replaced(&known) {
+    let known = store::find(tx, Some(unit), id).await?.ok_or(NOT_FOUND)?;
+    if known.is_replaced() {
         store::clear_forge_id(tx, id).await?;
     }
+    let known = known.shown;
     let implied = match url.transport() {
         Transport::Local => Some(ForgeKind::None),
         _ if known.version > 1 => Some(known.forge),
@@ -122,18 +124,6 @@ pub async fn list_views(
 }
 
 /// Edits a repository. `version` is the one that the caller saw; `None` skips that check.
-#[plumbline_macros::boxed]
-pub async fn update(
-    deps: &Deps,
-    ctx: &Ctx,
-    id: RepositoryId,
-    version: Option<i32>,
-    change: RepositoryChange,
-) -> Result<Repository, RepositoryError> {
-    Ok(edit(deps, ctx, id, version, change.into()).await?.repository)
-}
-
-/// [`update`] with all settings.
 #[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn edit(
