@@ -9,7 +9,7 @@ use crate::protocol::PlanDone;
 pub const TERRAGRUNT_HOOK: &str = "terragrunt_hook";
 /// The same for a hook of a Helm chart.
 pub const HELM_HOOK: &str = "helm_hook";
-/// The same for `before_apply` and `after_apply` in `plumbline.yaml`.
+/// The same for `pre_apply` and `post_apply` in `plumbline.yaml`.
 pub const PLUMBLINE_HOOK: &str = "plumbline_hook";
 /// [`ApplyCommand::attribute`] of a provisioner.
 pub const PROVISIONER: &str = "provisioner";

@@ -1,7 +1,7 @@
 //! Identifiers, file formats and the executor protocol. Without features it is pure: no database, clock or network.
 //!
-//! `plumbline-core` re-exports this crate as `formats`. Items marked `#[doc(hidden)]` are internal: they are public only
-//! for the other crates of the workspace, and can change in any release.
+//! `plumbline-core` re-exports this crate as `formats`. `#[doc(hidden)]` items that were added after 0.2.0 are internal:
+//! they are public only for the other crates of the workspace, and can change in any release.
 
 pub mod assets;
 pub mod aws;

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::measures::{self, is_one_of, is_set, is_stopped, numbers, switch, text};
-use crate::plans::risk::{documents, is_hidden};
+use crate::plans::risk::{documents, is_hidden, loses_word};
 
 /// How a harmful change of an attribute looks.
 #[derive(Clone, Copy)]
@@ -16,6 +16,16 @@ pub(super) enum Condition {
     Changed,
     /// The same, except for numbers and switches.
     Repointed,
+    /// A text is replaced by another.
+    Replaced,
+    /// It had a value, and the new one is sensitive or unknown.
+    Opaque,
+    /// Both values match one of these patterns.
+    Stays(&'static str),
+    /// A text loses a word that matches this pattern.
+    Loses(&'static str),
+    /// A text named production, and now names a test environment.
+    LeavesProduction,
     /// It had a value, and gets none.
     Removed,
     /// It gets one of these values, in lower case and with `*` for any characters. `(any)` is a literal `*`.
@@ -32,14 +42,20 @@ pub(super) enum Condition {
     Expires,
     /// A number falls to 0, to 1, or below half.
     Shrinks,
-    /// A number grows tenfold.
-    Soars,
+    /// A number falls to a fifth or less.
+    Plummets,
+    /// A number grows by at least this factor.
+    Grows(f64),
     /// A word is replaced by a weaker one.
     Weakens,
     /// A machine type has less than half the size.
     Smaller,
     /// An older version of TLS is accepted.
     OlderTls,
+    /// An engine's version changes by more than a patch release.
+    Upgrades,
+    /// A container image becomes `latest`, or is that of a data store and gets another major version.
+    RiskyImage,
     /// A dotted version gets another major number, or falls.
     Leaps,
     /// A policy document allows less, or denies more.
@@ -56,6 +72,11 @@ impl Condition {
             Self::Added => only_if(!is_set(before) && is_set(after)),
             Self::Changed => only_if(is_set(before) && text(before) != text(after)),
             Self::Repointed => only_if(self.may_hold(before)),
+            Self::Replaced => only_if(self.may_hold(before) && is_set(after)),
+            Self::Opaque => None,
+            Self::Stays(words) => only_if([before, after].iter().all(|side| is_one_of(words, &text(side)))),
+            Self::Loses(pattern) => Some(loses_word(pattern, before.as_str()?, after.as_str()?)),
+            Self::LeavesProduction => only_if(measures::leaves_production(&text(before), &text(after))),
             Self::Removed => only_if(is_set(before) && !is_set(after)),
             Self::Becomes(words) => {
                 only_if(is_one_of(words, &text(after).replace('*', "(any)")) && text(before) != text(after))
@@ -72,7 +93,12 @@ impl Condition {
             }),
             Self::Shrinks => numbers(before, after)
                 .map(|[old, new]| new >= 0.0 && new < old && (new * 2.0 < old || new == 1.0)),
-            Self::Soars => numbers(before, after).map(|[old, new]| old > 0.0 && new >= old * 10.0),
+            Self::Plummets => {
+                numbers(before, after).map(|[old, new]| new >= 0.0 && new < old && new * 5.0 <= old)
+            }
+            Self::Grows(factor) => {
+                numbers(before, after).and_then(|[old, new]| only_if(old > 0.0 && new >= old * factor))
+            }
             Self::Weakens => measures::is_weaker(&text(before), &text(after)),
             Self::Smaller if is_set(before) && is_set(after) => {
                 let sizes = measures::machine_size(&text(before)).zip(measures::machine_size(&text(after)));
@@ -82,6 +108,8 @@ impl Condition {
                 Some(measures::tls_version(&text(after)) < measures::tls_version(&text(before)))
             }
             Self::Smaller | Self::OlderTls => None,
+            Self::Upgrades => Self::Changed.holds(before, after).map(|_| !measures::is_patch(before, after)),
+            Self::RiskyImage => only_if(measures::is_risky_image(&text(before), &text(after))),
             Self::Leaps => {
                 let (old, new) = measures::version(before).zip(measures::version(after))?;
                 Some(new[0] != old[0] || new < old)
@@ -100,19 +128,31 @@ impl Condition {
     /// Whether a value that is sensitive, or unknown until the apply, can be harmful in place of this one.
     pub(super) fn may_hold(self, before: &Value) -> bool {
         let is_number = numbers(before, before).is_some();
-        is_hidden(before)
+        let needs_values =
+            matches!(self, Self::Stays(_) | Self::Loses(_) | Self::LeavesProduction | Self::RiskyImage);
+        (is_hidden(before) && !needs_values)
             || match self {
                 Self::Differs => true,
                 Self::Added => !is_set(before),
-                Self::Changed | Self::Removed | Self::Smaller | Self::OlderTls => is_set(before),
-                Self::Repointed => is_set(before) && !is_number && switch(before).is_none(),
+                Self::Changed
+                | Self::Opaque
+                | Self::Removed
+                | Self::Smaller
+                | Self::OlderTls
+                | Self::Upgrades => is_set(before),
+                Self::Repointed | Self::Replaced => is_set(before) && !is_number && switch(before).is_none(),
                 Self::Becomes(_) => is_set(before) && !before.is_array(),
                 Self::Expires => is_number || before.is_null(),
                 Self::Off => switch(before) == Some(true),
                 Self::On | Self::BackOn => switch(before) == Some(false),
-                Self::Falls | Self::Shrinks | Self::Soars => is_number,
+                Self::Falls | Self::Shrinks | Self::Plummets | Self::Grows(_) => is_number,
                 Self::Leaps => measures::version(before).is_some(),
-                Self::Weakens | Self::Narrows => false,
+                Self::Weakens
+                | Self::Narrows
+                | Self::Stays(_)
+                | Self::Loses(_)
+                | Self::LeavesProduction
+                | Self::RiskyImage => false,
             }
     }
 }

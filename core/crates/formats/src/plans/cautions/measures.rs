@@ -4,14 +4,14 @@ use serde_json::Value;
 
 use crate::text::{matches_wildcard, parse_seconds};
 
-const ON: &str =
-    "true on yes enable enabled active running started required enforce enforced enforcing prevention always";
+const ON: &str = "true on yes enable enabled enhanced active running started required enforce enforced enforcing \
+    prevention always";
 const STOPPED: &str = "off disable disabled inactive stopped suspended paused terminated deallocated";
 /// Other words for off. Unlike the ones above, these are common defaults.
 const OFF: &str = "false no none never optional";
 
 /// Words from the weakest to the strongest. Equal ones are separated by `|`.
-const LADDERS: [&str; 23] = [
+const LADDERS: [&str; 24] = [
     "public internal private",
     "loadbalancer nodeport clusterip",
     "ingress_traffic_all|allow_all|all ingress_traffic_internal*|allow_internal*|internal*",
@@ -20,6 +20,7 @@ const LADDERS: [&str; 23] = [
     "http|http-only|allow-all|plaintext match-viewer|tls_plaintext https|https-only|redirect-to-https|tls",
     "allow_unencrypted_and_encrypted encrypted_only trusted_client_certificate_required",
     "disable*|off|none permissive|audit|detection|evaluate|monitor|count|log|warn|dryrun* strict|enforce*|prevention|active",
+    "count|log|simulate block",
     "essentially_off low medium high",
     "mutable immutable",
     "admin maintain write|push triage read|pull",
@@ -36,6 +37,10 @@ const LADDERS: [&str; 23] = [
     "b_* gp_* mo_*|bc_*",
     "standard|sc1|st1|pd-standard gp2|gp3|pd-balanced io1|io2|pd-ssd",
 ];
+
+/// Images that cannot open the data files of another major version, or migrate them for good.
+const DATA_STORES: &str = "postgres* postgis timescaledb* mysql mariadb mongo mongodb elasticsearch opensearch \
+    cassandra etcd kafka rabbitmq influxdb neo4j";
 
 const UNITS: [(&str, f64); 12] = [
     ("", 1.0),
@@ -72,7 +77,7 @@ pub(super) fn text(value: &Value) -> String {
     }
 }
 
-pub(super) fn is_one_of(words: &str, text: &str) -> bool {
+pub(in crate::plans) fn is_one_of(words: &str, text: &str) -> bool {
     words.split_ascii_whitespace().any(|word| matches_wildcard(word, text))
 }
 
@@ -150,6 +155,31 @@ pub(super) fn tls_version(name: &str) -> Vec<u32> {
 pub(super) fn version(value: &Value) -> Option<Vec<u32>> {
     let numbers: Vec<u32> = digits(value.as_str().filter(|text| text.contains('.'))?).take(3).collect();
     (numbers.len() > 1).then_some(numbers)
+}
+
+/// Whether a version rises only after its second number, or is a minor release of PostgreSQL 12 or later.
+pub(super) fn is_patch(before: &Value, after: &Value) -> bool {
+    version(before).zip(version(after)).is_some_and(|(old, new)| {
+        let fixed = if old.len() == 2 && old[0] >= 12 { 1 } else { 2 };
+        old[..fixed] == new[..fixed] && new >= old
+    })
+}
+
+pub(super) fn is_risky_image(before: &str, after: &str) -> bool {
+    let [old, new] = [before, after].map(|image| image.rsplit('/').next()?.split_once(':'));
+    old.zip(new).is_some_and(|((_, old), (name, new))| {
+        (new == "latest" && old != new)
+            || (is_one_of(DATA_STORES, name) && digits(old).next() != digits(new).next())
+    })
+}
+
+pub(super) fn leaves_production(before: &str, after: &str) -> bool {
+    let names =
+        |words, text: &str| text.split(|c: char| !c.is_alphabetic()).any(|word| is_one_of(words, word));
+    let is_production = |text| names("prod production prd live", text);
+    is_production(before)
+        && !is_production(after)
+        && names("dev development qa sandbox stage staging stg test uat", after)
 }
 
 fn digits(text: &str) -> impl Iterator<Item = u32> {

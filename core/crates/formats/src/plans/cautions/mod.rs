@@ -6,17 +6,20 @@
 
 mod attributes;
 mod conditions;
+mod creations;
 mod measures;
 mod names;
+mod new_objects;
 mod pairs;
-mod types;
+mod rules;
+mod scopes;
 mod walk;
 
 use std::collections::HashMap;
 
 use serde_json::Value;
 
-use self::types::NewObjects;
+use self::new_objects::NewObjects;
 use self::walk::{Matches, Walk};
 use super::drift::paths::path_texts;
 use super::risk::Facts;
@@ -79,7 +82,7 @@ impl Harm {
 /// Finds the cautions of one plan.
 pub(super) struct Finder {
     new_objects: NewObjects,
-    entries: HashMap<String, Option<types::Entry>>,
+    entries: HashMap<String, Option<creations::Entry>>,
     matches: Matches,
 }
 
@@ -108,13 +111,13 @@ impl Finder {
             }
         };
         let kind = names::of_type(facts.resource_type, &facts.change["after"]);
-        let listed = *self.entries.entry(kind.clone()).or_insert_with(|| types::find(&kind));
+        let listed = *self.entries.entry(kind.clone()).or_insert_with(|| creations::find(&kind));
         let listed = listed.filter(|(_, parent)| !self.new_objects.has_parent(parent, facts.change));
         // A Helm hook is reported as a command.
         let cause =
             listed.and_then(|(harm, _)| harm).filter(|_| facts.reason != Some(REASON_HOOK)).filter(|harm| {
                 let is_repeated = matches!(harm, Harm::GrantsAccess | Harm::RunsCode | Harm::Locks);
-                !is_update || (is_repeated && !facts.only_describes())
+                !is_update || (is_repeated && !facts.grants_no_more())
             });
         let walk = Walk {
             kind: &kind,
@@ -130,6 +133,10 @@ impl Finder {
         let mut found: Vec<_> = cause.map(|harm| (None, harm)).into_iter().chain(texts.zip(harms)).collect();
         if classes.contains(&RiskClass::IamWidening) {
             found.retain(|(_, harm)| !matches!(harm, Harm::Exposes | Harm::GrantsAccess));
+        }
+        // A name that is generated during the apply, such as that of a certificate's validation record, is not in use.
+        if facts.change["after_unknown"]["name"] == true {
+            found.retain(|(attribute, _)| attribute.as_deref() != Some("allow_overwrite"));
         }
         found.dedup_by(|one, other| one.0 == other.0);
         let caution = |(attribute, harm): (_, Harm)| Caution {

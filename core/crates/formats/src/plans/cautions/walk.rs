@@ -4,11 +4,12 @@ use std::collections::{BTreeSet, HashMap};
 
 use serde_json::Value;
 
-use super::attributes::{DOCUMENTS, EVERY, RULES, Rule};
-use super::{Harm, names, pairs};
+use super::attributes::{DOCUMENTS, RULE_LISTS};
+use super::rules::{EVERY, Rule};
+use super::{Harm, names, pairs, scopes};
 use crate::plans::diff::paths::Step;
 use crate::plans::drift::paths::{Path, has_mark};
-use crate::plans::risk::{is_hidden, items};
+use crate::plans::risk::{MEMBER_LISTS, is_hidden, items};
 use crate::yaml::{self, Dialect};
 
 /// Larger JSON or YAML documents in attributes are compared as texts.
@@ -47,7 +48,8 @@ impl Walk<'_> {
 
     fn visit<'v>(&mut self, sides: Sides<'v>, path: &mut Path<'v>, found: &mut Found<'v>) {
         let [before, after, unknown] = sides;
-        let is_opaque = *unknown == true || is_hidden(before) || is_hidden(after);
+        let is_opaque =
+            *unknown == true || is_hidden(after) || (is_hidden(before) && !items(after).is_empty());
         if !is_opaque && (before.is_array() || after.is_array()) {
             self.visit_items(sides, path, found);
         } else if !is_opaque && (before.is_object() || after.is_object()) {
@@ -85,10 +87,16 @@ impl Walk<'_> {
     fn visit_items<'v>(&mut self, sides: Sides<'v>, path: &mut Path<'v>, found: &mut Found<'v>) {
         let [before, after, unknown] = sides;
         let (before, after) = (items(before), items(after));
+        // Members leave all the time. Losing most of them at once is a mistake more often than not.
+        let may_shrink = matches!(&self.names[..], [name] if MEMBER_LISTS.contains(&name.as_str()))
+            && after.len() * 2 >= before.len();
         for [old_at, new_at] in pairs::differing(before, after) {
             let old = old_at.map_or(&Value::Null, |at| &before[at]);
             let [new, unknown] = new_at.map_or([&Value::Null; 2], |at| [&after[at], &unknown[at]]);
-            if new.is_null() && !self.is_update {
+            if (new.is_null() && !self.is_update)
+                || (new_at.is_none() && may_shrink)
+                || is_housekeeping(old, new)
+            {
                 continue;
             }
             if new_at.is_none() && old.is_object() && pairs::setting_name(old).is_none() {
@@ -98,7 +106,15 @@ impl Walk<'_> {
             }
             let depth = path.len();
             path.extend(new_at.or(old_at).filter(|_| old.is_object() || new.is_object()).map(Step::At));
+            let is_further_block = old_at.is_none()
+                && !before.is_empty()
+                && new.is_object()
+                && pairs::setting_name(new).is_none()
+                && !names::selects(RULE_LISTS, self.kind, &self.names);
+            let was_new = self.is_new;
+            self.is_new |= is_further_block;
             self.visit([old, new, unknown], path, found);
+            self.is_new = was_new;
             path.truncate(depth);
         }
     }
@@ -129,7 +145,7 @@ impl Walk<'_> {
         let Self { kind, is_new, names, .. } = self;
         let rules =
             self.matches.entry((*is_new, format!("{kind}:{}", names.join(".")))).or_insert_with(|| {
-                let relevant = RULES.iter().filter(|rule| rule.covers_new || !*is_new);
+                let relevant = scopes::rules(kind, names).iter().filter(|rule| rule.covers_new || !*is_new);
                 relevant.filter(|rule| names::selects(rule.patterns, kind, names)).collect()
             });
         rules.iter().find_map(|rule| {
@@ -141,4 +157,20 @@ impl Walk<'_> {
             is_harmful.map(|is_harmful| rule.harm.filter(|_| is_harmful))
         })?
     }
+}
+
+/// Whether a lifecycle rule only moves objects to another class, or is new and spares current data. Cloud Storage and
+/// image registries say so in values, where patterns of names cannot see it.
+fn is_housekeeping(old: &Value, new: &Value) -> bool {
+    let keeps = |rule: &Value| {
+        let action = &rule["action"][0]["type"];
+        rule.is_null() || action == "SetStorageClass" || action == "AbortIncompleteMultipartUpload"
+    };
+    let exceeds = |name: &str, least| new["condition"][0][name].as_u64() > Some(least);
+    let spares = exceeds("num_newer_versions", 1)
+        || exceeds("days_since_noncurrent_time", 3)
+        || new["condition"][0]["tag_state"] == "UNTAGGED"
+        || new["selection"]["tagStatus"] == "untagged";
+    // An unknown item is null too.
+    new.is_object() && ((keeps(old) && keeps(new)) || (old.is_null() && spares))
 }

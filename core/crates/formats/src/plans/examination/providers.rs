@@ -3,16 +3,21 @@
 use serde_json::Value;
 
 /// Each provider's name, and the namespaces that publish it besides [`REGISTRY_OWNERS`].
-const KNOWN: [(&str, &[&str]); 28] = [
+const KNOWN: [(&str, &[&str]); 45] = [
+    ("acme", &["vancluever"]),
     ("archive", &[]),
     ("aws", &[]),
     ("azuread", &[]),
     ("azurerm", &[]),
+    ("better-uptime", &["betterstackhq"]),
+    ("checkly", &["checkly"]),
     ("cloudflare", &["cloudflare"]),
     ("cloudinit", &[]),
     ("datadog", &["datadog"]),
     ("digitalocean", &["digitalocean"]),
     ("dns", &[]),
+    ("dnsimple", &["dnsimple"]),
+    ("fastly", &["fastly"]),
     ("github", &["integrations"]),
     ("gitlab", &["gitlabhq"]),
     ("google", &[]),
@@ -20,18 +25,30 @@ const KNOWN: [(&str, &[&str]); 28] = [
     ("grafana", &["grafana"]),
     ("hcloud", &["hetznercloud"]),
     ("helm", &[]),
+    ("honeycombio", &["honeycombio"]),
     ("kubectl", &["alekc", "gavinbunney"]),
     ("kubernetes", &[]),
     ("local", &[]),
     ("mongodbatlas", &["mongodb"]),
+    ("netlify", &["netlify"]),
+    ("newrelic", &["newrelic"]),
+    ("ns1", &["ns1-terraform"]),
     ("null", &[]),
+    ("onepassword", &["1password"]),
+    ("opensearch", &["opensearch-project"]),
+    ("opsgenie", &["opsgenie"]),
     ("pagerduty", &["pagerduty"]),
+    ("pingdom", &["drfaust92", "russellcardullo"]),
     ("postgresql", &["cyrilgdn"]),
     ("random", &[]),
+    ("sentry", &["jianyuan"]),
+    ("statuscake", &["statuscakedev"]),
     ("terraform", &["builtin"]),
     ("time", &[]),
     ("tls", &[]),
+    ("uptimerobot", &["uptimerobot"]),
     ("vault", &[]),
+    ("vercel", &["vercel"]),
 ];
 const REGISTRY_OWNERS: [&str; 2] = ["hashicorp", "opentofu"];
 

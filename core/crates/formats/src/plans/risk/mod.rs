@@ -15,10 +15,10 @@ use serde_json::Value;
 
 pub(crate) use self::stateful::is_stateful;
 use super::diff::paths::Step;
-use super::drift::paths::differences;
+use super::drift::paths::{differences, has_mark};
 use super::redaction::{MASK, MASK_CHANGED};
 use super::{PlanAction, REASON_HOOK_DELETES_DATA};
-use crate::text::words;
+use crate::text::{matches_wildcard, words};
 
 words! {
     /// Risk class of a change, listed from lowest to highest.
@@ -123,7 +123,7 @@ pub(super) fn classify(facts: &Facts<'_>) -> Vec<RiskClass> {
     if base == RiskClass::TagOnly && facts.is_adopted {
         classes.insert(RiskClass::Additive);
     }
-    if base > RiskClass::TagOnly && !facts.only_describes() && access::widens(facts) {
+    if base > RiskClass::TagOnly && !facts.grants_no_more() && access::widens(facts) {
         classes.insert(RiskClass::IamWidening);
     }
     heaviest_first(&classes)
@@ -131,6 +131,14 @@ pub(super) fn classify(facts: &Facts<'_>) -> Vec<RiskClass> {
 
 /// Attributes that only describe.
 const TAGS: [&str; 6] = ["tags", "tags_all", "labels", "user_labels", "effective_labels", "terraform_labels"];
+
+/// Attributes that list who holds a grant.
+pub(super) const MEMBER_LISTS: [&str; 7] =
+    ["member", "members", "subject", "team", "user", "usernames", "users"];
+
+/// Parts of the names of the annotations that decide who reaches an Ingress, and how.
+const ACCESS_ANNOTATIONS: &str = "alias allow auth cidr class cors deny entrypoint group.name limit listen mirror \
+    protocol redirect satisfy scheme secur snippet source-range ssl subnet tls upstream waf";
 
 impl Facts<'_> {
     fn changes_only_tags(&self) -> bool {
@@ -145,9 +153,30 @@ impl Facts<'_> {
         TAGS.contains(&name) && !(name == "tags" && self.resource_type.starts_with("google_"))
     }
 
-    /// Whether an update changes only tags, labels or descriptions, so that it grants what it granted before.
-    pub(super) fn only_describes(&self) -> bool {
+    /// Whether this is an update that only describes a grant, or takes members or permissions out of it.
+    pub(super) fn grants_no_more(&self) -> bool {
+        self.action == PlanAction::Update
+            && !self.changed.is_empty()
+            && (self.only_describes() || self.only_revokes())
+    }
+
+    fn only_revokes(&self) -> bool {
+        let shrinks = |name: &str| {
+            let [before, after] = ["before", "after"].map(|side| items(&self.change[side][name]));
+            (MEMBER_LISTS.contains(&name) || name.ends_with("permissions"))
+                && !has_mark(&self.change["after_unknown"][name])
+                && after.len() < before.len()
+                && after.iter().all(|item| before.contains(item) && !is_hidden(item))
+        };
+        let mut changed = self.changed.iter().filter(|name| **name != "etag").peekable();
+        changed.peek().is_some() && changed.all(|name| shrinks(name))
+    }
+
+    fn only_describes(&self) -> bool {
         let describes = |path: &[Step<'_>]| match path {
+            [Step::Name("metadata"), Step::At(0), Step::Name("annotations"), Step::Name(name)] => {
+                self.resource_type.starts_with("kubernetes_ingress") && !self.annotation_may_open(name)
+            }
             // The labels of a ClusterRole can aggregate it into other roles.
             [Step::Name("metadata"), Step::At(0), Step::Name("labels"), ..] => {
                 !self.resource_type.starts_with("kubernetes_cluster_role")
@@ -155,11 +184,23 @@ impl Facts<'_> {
             [Step::Name(name), ..] => *name == "description" || self.is_tag(name),
             _ => false,
         };
-        self.action == PlanAction::Update
-            && !self.changed.is_empty()
-            && self.changed.iter().all(|name| ["metadata", "description"].contains(name) || self.is_tag(name))
+        self.changed.iter().all(|name| ["metadata", "description"].contains(name) || self.is_tag(name))
             && differences(self.change).iter().all(|difference| describes(&difference.path))
     }
+
+    fn annotation_may_open(&self, name: &str) -> bool {
+        let [before, after] = ["before", "after"]
+            .map(|side| self.change[side]["metadata"][0]["annotations"][name].as_str().unwrap_or_default());
+        ACCESS_ANNOTATIONS.split_ascii_whitespace().any(|part| name.contains(part))
+            || (name.ends_with("middlewares") && loses_word("*", before, after))
+    }
+}
+
+/// Whether a word of the old text that matches the pattern is missing in the new one.
+pub(super) fn loses_word(pattern: &str, before: &str, after: &str) -> bool {
+    let is_separator = |c: char| c.is_whitespace() || ",\"{}".contains(c);
+    let kept: BTreeSet<&str> = after.split(is_separator).chain([""]).collect();
+    before.split(is_separator).any(|word| matches_wildcard(pattern, word) && !kept.contains(word))
 }
 
 /// A value as a list. Providers write an unset attribute as null in a plan, but as `""` or `[]` in a state.

@@ -63,9 +63,13 @@ fn harmful_changes_have_a_caution_and_harmless_ones_have_none() {
     let table = String::from_utf8(read(&corpus().join("cautions.txt"))).unwrap();
     let rows: Vec<&str> = table.lines().filter(|line| !line.is_empty() && !line.starts_with('#')).collect();
     let mut wrong = Vec::new();
-    for row in &rows {
-        let [expected, kind, before, after] = Vec::from_iter(row.split(" | "))[..] else { panic!("{row}") };
-        let (risk, effects) = assess(&[resource(kind, before, after)]);
+    for plan in rows.chunk_by(|_, next| next.starts_with('+')) {
+        let resources = plan.iter().map(|row| {
+            let [_, kind, before, after] = Vec::from_iter(row.split(" | "))[..] else { panic!("{row}") };
+            resource(kind, before, after)
+        });
+        let (row, (risk, effects)) = (plan[0], assess(&Vec::from_iter(resources)));
+        let (expected, _) = row.split_once(" | ").unwrap();
         let mut found = Vec::from_iter(effects.cautions.iter().map(|caution| caution.code.as_str()));
         found.dedup();
         assert!(found.is_empty() || risk >= RiskClass::InPlace, "{row}");

@@ -1,35 +1,35 @@
 //! The resource types that act on something that exists when they are created.
 
-use std::collections::HashMap;
-
-use serde_json::Value;
-
 use super::Harm::{self, *};
-use super::names;
-use crate::plans::risk::is_unknown;
 use crate::text::matches_wildcard;
 
 /// Entries are `TYPE[:ATTRIBUTE]`, with `*` for any characters, and the first match decides. The attribute names the object
-/// that the resource acts on: if the plan creates that too, the resource is an ordinary new one.
+/// that the resource acts on: if the plan creates that too, the resource is an ordinary new one. Alternatives are
+/// separated by `|`, and `+TYPE` is met if the plan creates any object of that type.
 ///
 /// With a harm, the creation itself is a caution. Without one, the rules for attributes of existing objects apply.
 #[rustfmt::skip]
 const TYPES: &[(Option<Harm>, &str)] = &[
     // They would match a broader entry below.
     (None, "*target_group_attachment aws_autoscaling_attachment aws_iam_*_policy_attachment aws_volume_attachment \
-        *data_disk_attachment *backend_address_pool_association aws_vpc_ipv*_cidr_block_association"),
+        *data_disk_attachment *backend_address_pool_association aws_vpc_ipv*_cidr_block_association \
+        google_compute_disk_resource_policy_attachment"),
     (Some(RunsCode), "*_invocation aws_ssm_association aws_cloudformation_stack* aws_cloudcontrolapi_resource \
         aws_redshiftdata_statement *_template_deployment *_deployment_script* *_run_command \
         azurerm_virtual_machine_extension:virtual_machine_id google_bigquery_job google_storage_transfer_job \
         google_deployment_manager_deployment google_os_config_patch_deployment kubernetes_job \
-        vault_generic_endpoint"),
+        vault_generic_endpoint postgresql_function postgresql_event_trigger *_restore_job *_outage_simulation"),
     (Some(Locks), "*_vault_lock* *object_lock_configuration *_immutability_policy azurerm_management_lock \
         aws_*_reserved_* *_commitment *_savings_plan aws_ec2_capacity_block_reservation aws_shield_subscription \
-        aws_route53domains_domain"),
+        aws_route53domains_domain *_backup_compliance_policy postgresql_*replication_slot"),
+    (Some(Exposes), "grafana_dashboard_public datadog_shared_dashboard cloudflare_r2_*_domain:bucket_name"),
     (Some(TurnsOff), "*_instance_state *_shutdown_schedule:virtual_machine_id"),
     (Some(ReducesMonitoring), "google_logging_*_exclusion *_suppression *_downtime* pagerduty_maintenance_window \
-        *_mute_* *_snooze aws_guardduty_filter aws_guardduty_ipset"),
-    (Some(ExpiresData), "google_bigtable_gc_policy:table google_firestore_field"),
+        *_mute_* *_snooze aws_guardduty_filter aws_guardduty_ipset \
+        *_muting_rule statuscake_maintenance_window sentry_*_filter opsgenie_maintenance \
+        datadog_*_filter datadog_metric_tag_configuration pagerduty_*_rule"),
+    (Some(ExpiresData), "google_bigtable_gc_policy:table google_firestore_field \
+        opensearch_ism_policy* mongodbatlas_online_archive cloudflare_r2_bucket_lifecycle:bucket_name"),
     (Some(ChangesCredentials), "aws_secretsmanager_secret_rotation:secret_id \
         aws_secretsmanager_secret_version:secret_id google_secret_manager_secret_version:secret \
         *_customer_managed_key:storage_account_id *_rotate_root vault_*_static_role"),
@@ -47,7 +47,9 @@ const TYPES: &[(Option<Harm>, &str)] = &[
         kubernetes_authorization_policy:namespace kubernetes_peer_authentication:namespace \
         kubernetes_cluster_policy cloudflare_zone_lockdown cloudflare_rate_limit cloudflare_*access_application \
         github_organization_ruleset github_organization_block vault_quota_* digitalocean_firewall:droplet_ids \
-        digitalocean_database_firewall:cluster_id"),
+        digitalocean_database_firewall:cluster_id cloudflare_bot_management cloudflare_waiting_room \
+        cloudflare_*_gateway_policy cloudflare_authenticated_origin_pulls *_ip_allowlist datadog_restriction_policy \
+        gitlab_*_freeze_period gitlab_*_push_rules"),
     (Some(ChangesRoute), "aws_route:route_table_id aws_route_table_association:subnet_id \
         aws_main_route_table_association:vpc_id aws_ec2_transit_gateway_route:transit_gateway_route_table_id \
         aws_vpc_dhcp_options_association:vpc_id aws_eip_association:allocation_id \
@@ -56,10 +58,12 @@ const TYPES: &[(Option<Harm>, &str)] = &[
         aws_s3_bucket_replication_configuration:bucket azurerm_route:route_table_name \
         azurerm_subnet_route_table_association:subnet_id azurerm_subnet_nat_gateway_association:subnet_id \
         azurerm_virtual_network_dns_servers:virtual_network_id azurerm_*_active_slot \
-        azurerm_private_dns_zone_virtual_network_link:virtual_network_id google_compute_route:network \
-        google_compute_policy_based_route google_dns_policy google_dns_response_policy_rule \
-        google_app_engine_service_split_traffic google_app_engine_application_url_dispatch_rules \
-        cloudflare_worker*_route"),
+        azurerm_private_dns_zone_virtual_network_link:virtual_network_id|+azurerm_private_endpoint|+*_flexible_server \
+        google_compute_route:network google_compute_policy_based_route google_dns_policy \
+        google_dns_response_policy_rule google_app_engine_service_split_traffic \
+        google_app_engine_application_url_dispatch_rules cloudflare_worker*_route cloudflare_load_balancer \
+        cloudflare_email_routing_catch_all *_ip_assignment hcloud_network_route:network_id gitlab_*_mirror \
+        postgresql_subscription"),
     (Some(TakesOver), "aws_default_security_group:vpc_id aws_default_*:default_*_id aws_*_exclusive \
         aws_iam_policy_attachment aws_iam_group_membership aws_s3_bucket_notification:bucket aws_iam_account_* \
         aws_account_* aws_*_account_setting* aws_*_account_policy aws_s3_account_public_access_block \
@@ -72,17 +76,29 @@ const TYPES: &[(Option<Harm>, &str)] = &[
         google_logging_*_bucket_config azurerm_management_group_subscription_association \
         azurerm_*_active_directory_administrator:server_* kubernetes_labels kubernetes_annotations kubernetes_env \
         kubernetes_*_v1_data kubernetes_default_service_account:namespace github_branch_default:repository \
-        github_organization_settings github_actions_*_permissions cloudflare_zone_settings_override \
+        github_organization_settings github_actions_*_permissions:repository cloudflare_zone_settings_override \
         cloudflare_zone_dnssec datadog_organization_settings datadog_logs_*_order grafana_notification_policy \
-        vault_*_backend_config"),
-    (Some(GrantsAccess), "*_member *_members *_membership *_memberships *_collaborator *_collaborators \
-        *_permission *_permissions *_grant *_grant_role *_default_privileges *_role_assignment *_deploy_key \
-        *_deploy_token *_access_token *_account_token *_api_token *_application_key github_team_repository \
+        opensearch_cluster_settings github_*_oidc_* gitlab_application_settings gitlab_project_level_mr_approvals \
+        cloudflare_*tunnel*_config:tunnel_id pagerduty_event_orchestration_*:event_orchestration|service \
+        grafana_sso_settings mongodbatlas_*_schedule:cluster_name mongodbatlas_auditing \
+        mongodbatlas_encryption_at_rest digitalocean_database_*_config:cluster_id digitalocean_*_policy:bucket \
+        fastly_*_entries:*_id fastly_*_items:*_id"),
+    (Some(GrantsAccess), "*_member *_members *_membership *_memberships *_collaborator:repository \
+        *_collaborators:repository github_team_repository:repository *_permission *_permissions *_grant \
+        *_grant_role *_default_privileges *_role_assignment *_deploy_key *_deploy_token *_access_token \
+        *_account_token *_api_token *_application_key \
         github_*_role_* github_*_security_manager github_app_installation_* github_*_webhook github_user_ssh_key \
         gitlab_*_share_group gitlab_*_hook cloudflare_*access_policy datadog_user datadog_user_role \
         datadog_api_key pagerduty_user grafana_user vault_token vault_*_auth_backend_role \
         vault_*_auth_backend_user vault_identity_*_policies mongodbatlas_database_user aws_cognito_user_in_group \
-        azuread_directory_role_* azurerm_*_sas"),
+        azuread_directory_role_* azurerm_*_sas fastly_user fastly_service_authorization newrelic_user \
+        newrelic_api_access_key newrelic_group* ns1_user ns1_apikey ns1_team opensearch_role* opensearch_user \
+        opsgenie_user honeycombio_api_key vercel_access_group* vercel_*_bypass* github_*_role \
+        gitlab_user gitlab_*_sshkey gitlab_group_*_link gitlab_*_job_token_scope* cloudflare_*access_group \
+        datadog_role datadog_authn_mapping grafana_role* *_permission_item *_invitation azuread_*_pre_authorized \
+        mongodbatlas_*_role mongodbatlas_*api_key postgresql_user_mapping"),
+    // Vault has no separate request to create: a write replaces what is at its path.
+    (Some(TakesOver), "vault_*:+vault_mount|+vault_*_backend|+vault_namespace"),
     (None, "aws_s3_bucket_*:bucket aws_ecr_*_policy:repository aws_iam_role_policy:role aws_iam_user_policy:user \
         aws_iam_group_policy:group aws_sqs_queue_*:queue_url aws_sns_topic_policy:arn \
         aws_efs_*_policy:file_system_id aws_network_acl_rule:network_acl_id aws_*lb_listener_rule:listener_arn \
@@ -96,40 +112,6 @@ const TYPES: &[(Option<Harm>, &str)] = &[
     (Some(TakesOver), "*_association:*_id *_attachment:*_id"),
 ];
 
-/// The types of the objects that a plan creates, by their names.
-pub(super) struct NewObjects(HashMap<String, Vec<String>>);
-
-impl NewObjects {
-    pub(super) fn of(resources: &[Value]) -> Self {
-        let mut types = HashMap::<String, Vec<String>>::new();
-        for resource in resources.iter().filter(|resource| resource["change"]["actions"][0] == "create") {
-            let after = &resource["change"]["after"];
-            let name = ["name", "bucket"].into_iter().find_map(|key| attribute(after, key).as_str());
-            if let Some(name) = name.filter(|_| resource["change"]["before"].is_null()) {
-                let kind = names::of_type(resource["type"].as_str().unwrap_or_default(), after);
-                types.entry(name.to_owned()).or_default().push(kind);
-            }
-        }
-        Self(types)
-    }
-
-    /// Whether an attribute that matches the pattern refers to a new object.
-    pub(super) fn has_parent(&self, pattern: &str, change: &Value) -> bool {
-        let members =
-            ["after", "after_unknown"].into_iter().filter_map(|side| change[side].as_object()).flatten();
-        let mut keys = members.map(|(key, _)| key.as_str()).chain(["namespace"]);
-        keys.any(|key| matches_wildcard(pattern, key) && self.includes(key, change))
-    }
-
-    /// The ID of a new object is not known yet. Its name is, but objects of other types can have the same.
-    fn includes(&self, key: &str, change: &Value) -> bool {
-        let noun = key.trim_end_matches("_name").trim_end_matches("_id");
-        let types = attribute(&change["after"], key).as_str().and_then(|name| self.0.get(name));
-        is_unknown(attribute(&change["after_unknown"], key))
-            || types.into_iter().flatten().any(|kind| kind.ends_with(noun))
-    }
-}
-
 /// The entry of a type: its harm, and the pattern of the attribute that names the object which it acts on.
 pub(super) type Entry = (Option<Harm>, &'static str);
 
@@ -140,10 +122,4 @@ pub(super) fn find(kind: &str) -> Option<Entry> {
         let (pattern, parent) = entry.split_once(':').unwrap_or((entry, ""));
         matches_wildcard(pattern, kind).then_some((harm, parent))
     })
-}
-
-/// An attribute of a resource, or of its Kubernetes metadata.
-fn attribute<'a>(object: &'a Value, key: &str) -> &'a Value {
-    let places = [object, &object["metadata"], &object["metadata"][0], &object["manifest"]["metadata"]];
-    places.into_iter().find_map(|place| place.get(key)).unwrap_or(&Value::Null)
 }
