@@ -152,7 +152,7 @@ async fn notices_locks_guesses_approval_rules_and_a_changed_state_need_a_user() 
     world.move_state(7).await;
     assert_eq!(
         decision(&world, &executor).await,
-        "approval rule \"two\" applies; the workspace's environment is a guess; the state changed during the plan"
+        "the state changed after the plan started; approval rule \"two\" applies; the workspace's environment is a guess"
     );
 }
 

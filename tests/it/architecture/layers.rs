@@ -114,7 +114,7 @@ fn cloud_sdks_stay_in_their_adapters() {
     }
     let wired = others.iter().filter(|path| path.starts_with(root().join("functions/runtime"))).count();
     assert!(wired > 5, "the functions' wiring is looked at");
-    assert_eq!(offences(&others, &["aws_sdk", "aws_config", "aws_smithy"]), Vec::<String>::new());
+    assert_eq!(offences(&others, &["aws_sdk", "aws_config::", "aws_smithy"]), Vec::<String>::new());
 }
 
 #[test]

@@ -285,7 +285,9 @@ fn runs() -> Vec<Row> {
             "approve R --yes --no-wait --comment fine",
             r#"POST /approvals/R/approve {"comment":"fine","digest":"abababababababababababababababababababababababababababababababab"}"#,
             Get("POST /approvals/R/approve"),
-            "Plan: 2 to add, 1 to change, 0 to destroy.\n+ terraform_data.web (iam widening)\n\
+            "workspace web\nenvironment prod\ncommand apply\nbranch main\nrisk unknown\n\n\
+             Plan: 2 to add, 1 to change, 0 to destroy.\n+ terraform_data.web (iam widening)\n\
+             input.size: (not set) → 2\nid: (not set) → (known after apply)\n1 more attributes\n\
              Approved run R. Follow it: plumb run logs R --follow",
         ),
         (

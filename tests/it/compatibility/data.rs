@@ -198,6 +198,20 @@ impl Estate {
                         list["items"].as_array_mut().unwrap().retain(|item| item["kind"] != "plan_file");
                     }
                 }
+                // A grant's warnings are not stored. Releases up to 0.3.0 lack the one about the `cloud` block.
+                if path.starts_with("grants") {
+                    let grants = match &mut documents[1] {
+                        list if list["items"].is_array() => {
+                            list["items"].as_array_mut().unwrap().as_mut_slice()
+                        }
+                        grant => std::slice::from_mut(grant),
+                    };
+                    for warnings in
+                        grants.iter_mut().filter_map(|grant| grant.get_mut("warnings")?.as_array_mut())
+                    {
+                        warnings.retain(|warning| !text(warning).contains("cloud block"));
+                    }
+                }
                 compare(path, &documents[0], &documents[1], &mut differences);
             }
         }

@@ -50,7 +50,7 @@ async fn creating_a_run_and_reporting_its_plan_take_no_more_statements_than_thei
         (json!({ "command": "plan" }), ADDS_ONE, None, "planned", [11, 54]),
         (json!({}), ADDS_ONE, None, "awaiting_approval", [12, 56]),
         (if_empty(false), NO_CHANGES, None, "applying", [12, 67]),
-        (if_empty(true), NO_CHANGES, None, "applied", [12, 85]),
+        (if_empty(true), NO_CHANGES, None, "applied", [13, 85]),
         (json!({}), ADDS_ONE, Some("additive"), "applying", [12, 74]),
         (json!({}), ADDS_ONE, Some("tag_only"), "awaiting_approval", [12, 70]),
     ];

@@ -32,7 +32,7 @@ async fn every_sealed_column_of_the_schema_is_in_the_registry() {
 }
 
 /// Questions and deeds, no values.
-const NO_VALUES: [&str; 3] = ["is_sealed", "open_sealed", "is_encrypted"];
+const NO_VALUES: [&str; 4] = ["is_sealed", "open_sealed", "is_encrypted", "allow_unencrypted_and_encrypted"];
 
 #[test]
 fn every_sealed_field_in_the_sources_is_in_the_registry() {

@@ -66,7 +66,7 @@ pub struct TriggerArgs {
     /// Seconds that the apply waits for the state lock, at most 3600 (default: 0).
     #[arg(long, value_name = "SECONDS")]
     lock_timeout: Option<u32>,
-    /// Approve the plan automatically if it has no changes.
+    /// Approve the plan automatically if it has no changes and its apply runs no commands.
     #[arg(long)]
     auto_approve_if_no_changes: bool,
     /// With --auto-approve-if-no-changes, finish the run without running the empty apply.

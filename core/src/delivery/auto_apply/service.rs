@@ -4,8 +4,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{
-    AutoApplyDryRun, AutoApplyError, AutoApplyRule, AutoApplyRuleChange, NewAutoApplyRule,
-    rules, store,
+    AutoApplyDryRun, AutoApplyError, AutoApplyRule, AutoApplyRuleChange, NewAutoApplyRule, rules, store,
 };
 use crate::Deps;
 use crate::delivery::runs::automatic;

@@ -8,6 +8,7 @@ use crate::formats::ids::{ClusterId, RunId, WorkspaceId};
 /// from the source workspace.
 #[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schema(as = NewPromotionRecord)]
 pub struct NewPromotion {
     /// AWS account of the target workspace: a 12-digit ID or `global`.
     pub aws_account_id: Option<String>,

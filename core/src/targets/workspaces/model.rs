@@ -147,6 +147,7 @@ impl Workspace {
 #[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields, default)]
 #[expect(missing_docs, reason = "the fields are those of NewWorkspace")]
+#[schema(as = WorkspaceChangeRecord)]
 pub struct WorkspaceChange {
     pub name: Option<String>,
     /// Specifying it, even unchanged, confirms a guessed environment.

@@ -11,7 +11,7 @@ use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::page::{Page, PageRequest};
-use crate::platform::tasks::{self, NewTask, TaskKind};
+use crate::platform::tasks::{self, Job, NewTask};
 
 pub use super::released::{counterparts, create, insert, record_creation, update};
 
@@ -71,11 +71,8 @@ pub async fn request_branches(
     ctx: &Ctx,
     id: WorkspaceId,
 ) -> Result<TaskId, WorkspaceError> {
-    request_read(tx, deps, ctx, id, "branches").await
+    request_read(tx, deps, ctx, id, Job::WorkspaceBranches).await
 }
-
-/// The `read` in the payload of a task of [`request_declarations`].
-pub(crate) const DECLARATIONS: &str = "declarations";
 
 /// Asks for what the code of a workspace declares. It is the result of the task.
 #[doc(hidden)]
@@ -85,7 +82,7 @@ pub async fn request_declarations(
     ctx: &Ctx,
     id: WorkspaceId,
 ) -> Result<TaskId, WorkspaceError> {
-    request_read(tx, deps, ctx, id, DECLARATIONS).await
+    request_read(tx, deps, ctx, id, Job::WorkspaceDeclarations).await
 }
 
 async fn request_read(
@@ -93,7 +90,7 @@ async fn request_read(
     deps: &Deps,
     ctx: &Ctx,
     id: WorkspaceId,
-    read: &str,
+    job: Job,
 ) -> Result<TaskId, WorkspaceError> {
     ctx.require(Permission::Read)?;
     let workspace = store::find(tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)?;
@@ -103,10 +100,8 @@ async fn request_read(
     }
     // Only who asked may read the result, so two people's requests are two tasks.
     let asked_by = ctx.person()?;
-    let kind = TaskKind::WorkspaceBranches;
-    let key = format!("workspace_{read}:{id}:{asked_by}");
-    let mut task = NewTask::new(kind, workspace.business_unit_id, id, key);
-    task.payload = json!({ "read": read });
+    let mut task = NewTask::of_job(job, workspace.business_unit_id, id.0);
+    task.dedupe_key = format!("{}:{asked_by}", task.dedupe_key);
     task.traceparent = ctx.traceparent.clone();
     task.requested_by = Some(asked_by);
     Ok(tasks::service::enqueue(tx, deps.ids, &task).await?.task_id())

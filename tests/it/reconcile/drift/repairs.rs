@@ -202,7 +202,7 @@ async fn a_report_about_another_plan_a_lock_and_a_deleted_rule_each_need_a_user(
     world.post(&format!("workspaces/{}/lock", world.workspace), json!({ "reason": "incident" })).await;
     assert_eq!(world.plane.call("DELETE", &rule, world.token.as_str(), None).await.0, StatusCode::NO_CONTENT);
     let run = plan_repair(&world, &plan(&[TAG])).await;
-    let expected = json!([format!("no rule allows tags.team of {TAG}"), "the workspace is locked"]);
+    let expected = json!(["the workspace is locked", format!("no rule allows tags.team of {TAG}")]);
     assert_eq!((&run["status"], reasons(&world).await), (&json!("awaiting_approval"), expected));
 }
 

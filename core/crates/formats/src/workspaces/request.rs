@@ -50,6 +50,7 @@ words! {
 /// Request to create a workspace.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
+#[schema(as = NewWorkspaceRecord)]
 pub struct NewWorkspace {
     /// Name of at most 255 characters: letters, digits and `_ . / -`.
     pub name: String,

@@ -7,9 +7,8 @@ use crate::formats::protocol::RunCommand;
 
 /// Caveats that are not about what the apply does, or that repeat a fact which is evaluated directly. Any other caveat
 /// needs a user, including one that a later release adds.
-const HARMLESS_CAVEATS: [&str; 7] = [
+const HARMLESS_CAVEATS: [&str; 6] = [
     "approval_withheld",
-    "assumed_version",
     "gate_incomplete",
     "partial_plan",
     "too_many_secrets",

@@ -109,11 +109,13 @@ impl Objection {
     pub(crate) fn remedy(&self) -> Option<String> {
         let allow = |kind: &str, attribute: Option<&str>| {
             let entry = attribute.map_or_else(|| kind.to_owned(), |path| format!("{kind}:{path}"));
-            format!("An auto-apply rule approves this only with `--allow '{entry}'`.")
+            format!(
+                "An auto-apply rule needs `--allow '{entry}'` for this, and `--allow '*'` to keep allowing other types."
+            )
         };
         Some(match self {
             Self::Expired | Self::Stale { .. } | Self::GateClosed { .. } | Self::Doubt(_) => {
-                "Reject this plan and start a new run.".into()
+                "Cancel this run and start a new one.".into()
             }
             Self::MockOutputs => "Apply the upstream units, and start a new run.".into(),
             Self::Locked(_) => "Unlock the workspace.".into(),

@@ -70,6 +70,8 @@ async fn collect(
     let is_pending = !matches!(moment, Moment::Past { .. });
     let mut seen = store::facts::load(query, run.id, is_pending).await?;
     let hides_codes = seen.notices.iter().any(Notices::may_hide_codes);
+    // A notice that was omitted may have another summary.
+    seen.accepted_notices.retain(|(code, _)| !seen.notices.iter().any(|list| list.may_omit(code)));
     // The stored notices about changed inputs are from some time after the plan.
     let (recorded, mut notices): (Vec<Notice>, Vec<Notice>) = (seen.notices.drain(..))
         .flat_map(|list| list.notices)

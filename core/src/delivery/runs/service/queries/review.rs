@@ -91,6 +91,7 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<RunReview, RunErro
     let conn = deps.db.conn().await?;
     let run = store::find(&conn, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
     let mut review = of(&conn, deps, &run).await?;
+    review.dependents.retain(|dependent| ctx.reaches(dependent.id));
     if !grants::service::allows(&conn, ctx, run.run.workspace_id, Operation::ReadLogs).await? {
         review.commands.iter_mut().for_each(|command| command.text = None);
     }
