@@ -186,6 +186,21 @@ pub(crate) fn apply_commands(configuration: Option<&Configuration>) -> Vec<Apply
     [(Point::PreApply, "pre_apply"), (Point::PostApply, "post_apply")].into_iter().flat_map(of).collect()
 }
 
+/// Refuses a checkout whose apply hooks are not those that reviewers are shown: the apply reads the file again.
+pub(crate) fn check_unchanged(
+    session: &Session,
+    listed: Option<&Configuration>,
+    directory: &Path,
+) -> Result<(), StepError> {
+    let now = crate::configuration::load(directory, &session.layout.repo)?;
+    if apply_commands(now.as_ref().map(|(_, found)| found)) != apply_commands(listed) {
+        return Err(StepError::Permanent(
+            "the apply hooks in plumbline.yaml changed while planning; commit them instead".into(),
+        ));
+    }
+    Ok(())
+}
+
 fn commands(configuration: Option<&Configuration>, point: Point) -> &[Hook] {
     configuration.and_then(|found| found.hooks.get(&point)).map_or(&[][..], Vec::as_slice)
 }

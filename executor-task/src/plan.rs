@@ -137,6 +137,7 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
             }
             // A plan-only run is never applied.
             if session.bundle.command.mutates() {
+                hooks::check_unchanged(session, configuration, &directory)?;
                 let _record = terraform.record().map(|record| record.place(session)).transpose()?;
                 done.working_directory_sha256 =
                     Some(archive::save(session, terraform.directory(), &modules, &sensitive, log).await?);

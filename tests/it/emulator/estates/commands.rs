@@ -70,3 +70,16 @@ async fn a_terragrunt_hook_is_reviewed_and_makes_a_plan_without_changes_wait() {
     assert_eq!(commands_of_waiting_apply(&estate).await, expected);
     estate.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_plan_cannot_add_an_apply_hook_that_reviewers_would_not_see() {
+    let files = [
+        ("app/main.tf", PLAIN),
+        ("app/plumbline.yaml", "hooks:\n  pre_plan: [sh add.sh]\n"),
+        ("app/add.sh", "echo '  pre_apply: [echo hidden]' >>plumbline.yaml\n"),
+    ];
+    let estate = Estate::with(&files).await;
+    estate.create("app", "").await;
+    estate.expect("run apply app", 1, &["the apply hooks in plumbline.yaml changed while planning"]).await;
+    estate.stop().await;
+}

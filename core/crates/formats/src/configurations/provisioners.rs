@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 use super::syntax::{each, labelled};
-use super::templates::parse_templates;
+use super::templates::parse_as_written;
 
 /// The arguments that say what a provisioner does.
 const ARGUMENTS: [&str; 7] =
@@ -61,7 +61,7 @@ impl Provisioners {
         let relevant = files.iter().filter(|(name, bytes)| {
             name.ends_with(".json") || String::from_utf8_lossy(bytes).contains("provisioner")
         });
-        let parsed: Vec<_> = relevant.map(|(name, bytes)| parse_templates(name, bytes)).collect();
+        let parsed: Vec<_> = relevant.map(|(name, bytes)| parse_as_written(name, bytes)).collect();
         let is_whole = parsed.iter().all(Result::is_ok);
         for file in parsed.iter().flatten() {
             let resources = labelled(&file["resource"]).flat_map(|(kind, named)| {

@@ -17,6 +17,23 @@ const TEMPLATE_BYTES_MAX: usize = 16 << 10;
 
 /// Parses a file with its expressions. A name that ends in `.json` selects the JSON syntax. The error never quotes the file.
 pub fn parse_templates(name: &str, bytes: &[u8]) -> Result<Value, String> {
+    parse_with(name, bytes, convert)
+}
+
+/// [`parse_templates`] for display: a template with `%{ if }` or `%{ for }` keeps its source.
+pub(super) fn parse_as_written(name: &str, bytes: &[u8]) -> Result<Value, String> {
+    parse_with(name, bytes, as_written)
+}
+
+fn as_written(expression: &Expression) -> Value {
+    match (expression, convert(expression)) {
+        (Expression::Array(items), _) => items.iter().map(as_written).collect(),
+        (_, Value::String(text)) if text.contains(UNKNOWN) => expression.to_string().trim().into(),
+        (_, converted) => converted,
+    }
+}
+
+fn parse_with(name: &str, bytes: &[u8], convert: fn(&Expression) -> Value) -> Result<Value, String> {
     let text = String::from_utf8_lossy(bytes);
     if name.ends_with(".json") {
         return syntax::parse(&text, true);

@@ -9,7 +9,8 @@ use crate::plans::drift::list;
 use crate::plans::drift::paths::has_mark;
 
 /// Data sources that run a program or a function, and the attribute that names it.
-const RUNNING_DATA_SOURCES: [(&str, &str); 3] = [
+const RUNNING_DATA_SOURCES: [(&str, &str); 4] = [
+    ("local_command", "command"),
     ("external", "program"),
     ("aws_lambda_invocation", "function_name"),
     ("shell_script", "lifecycle_commands"),

@@ -63,9 +63,16 @@ impl Examination {
             );
             let is_adopted = !(change["importing"].is_null() && resource["previous_address"].is_null());
             if resource["mode"] == "data" || (action == PlanAction::NoOp && !is_adopted) {
-                effects
-                    .commands
-                    .extend(commands::of_data_source(resource).filter(|_| action == PlanAction::Read));
+                match commands::of_data_source(resource) {
+                    _ if action != PlanAction::Read => {}
+                    Some(command) => effects.commands.push(command),
+                    None if providers::is_known(resource) => {}
+                    // It is read during the apply, and may run anything.
+                    None => {
+                        let kind = resource["type"].as_str().unwrap_or_default();
+                        types.insert(kind, Changes { is_known: false, paths: None });
+                    }
+                }
                 declared.push(Declared::default());
                 continue;
             }

@@ -83,6 +83,23 @@ fn without_a_readable_source_every_provisioner_counts() {
 }
 
 #[test]
+fn a_template_directive_hides_no_part_of_a_command() {
+    let source = SOURCE.replace("load ${var.file}", "load%{ if true }; wipe%{ endif }");
+    let (_, effects) = examine(&provisioned("seed", &["create"]), &[&source]);
+    assert!(commands(&effects)[0].contains("load%{ if true }; wipe%{ endif }"), "{effects:?}");
+}
+
+#[test]
+fn a_deferred_data_source_of_an_unknown_provider_is_an_unknown_type() {
+    let read = json!({ "address": "data.acme_run.a", "mode": "data", "type": "acme_run", "change": { "actions": ["read"] } });
+    let (_, effects) = assess(&[read]);
+    assert_eq!(
+        Vec::from_iter(effects.types.iter().map(|one| (&*one.resource_type, one.is_known))),
+        [("acme_run", false)]
+    );
+}
+
+#[test]
 fn actions_and_deferred_programs_are_commands_and_reads_are_no_changes() {
     let read = |kind: &str, marks: Value| {
         let change =
