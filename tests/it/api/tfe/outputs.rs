@@ -110,7 +110,7 @@ async fn without_read_state_terraform_gets_a_sensitive_output_without_its_value_
 }
 
 #[tokio::test]
-async fn an_output_in_which_a_run_found_a_secret_is_sensitive_until_a_run_finds_none() {
+async fn an_output_in_which_a_run_found_a_secret_is_sensitive_until_an_apply_finds_none() {
     let backend = Backend::start().await;
     let (plane, token) = (&backend.plane, backend.token.as_str());
     let viewer = plane.user(Role::Viewer).await;
@@ -159,11 +159,18 @@ async fn an_output_in_which_a_run_found_a_secret_is_sensitive_until_a_run_finds_
     let fixed = state(3, "l", "db://db");
     report(&executor, &fixed, json!([])).await;
     write(&fixed).await;
-    assert_eq!([seen(&current).await, seen(&older).await], [json!("db://db"), Value::Null]);
-
+    assert_eq!(seen(&current).await, Value::Null, "a plan reveals no output");
     for finished in [executor, reader] {
         finished.fail("permanent", "done").await;
     }
+    let run = backend
+        .call_ok("POST", "runs", json!({ "workspace_id": backend.workspace, "command": "apply" }))
+        .await;
+    FakeExecutor::start(plane).await.plan(crate::executors::ADDS_ONE).await;
+    backend.call_ok("POST", &format!("approvals/{}/approve", run["id"].as_str().unwrap()), json!({})).await;
+    report(&FakeExecutor::start(plane).await, &fixed, json!([])).await;
+    assert_eq!([seen(&current).await, seen(&older).await], [json!("db://db"), Value::Null]);
+
     let chosen = json!([{ "key": "a", "value": "db://db", "is_secret": true }]);
     report(&plan(json!(backend.workspace), chosen).await, &fixed, json!(["value"])).await;
     assert_eq!(seen(&current).await, "db://db", "a plan with one-off variables decides nothing");

@@ -61,14 +61,22 @@ pub(crate) async fn newest_outputs(
     outputs_of(deps, &version, shows_sensitive).await.map(Some)
 }
 
-/// Records which outputs of a state file are sensitive from now on, and that its others are not.
+/// Records which outputs of a state file are sensitive from now on and, if the report `is_complete`, that its others are not.
 pub(crate) async fn note_redacted_outputs(
     query: &impl Query,
     workspace_id: WorkspaceId,
     report: &RedactedOutputs,
+    is_complete: bool,
 ) -> Result<(), DbError> {
     let names = report.names.iter().filter(|name| name.len() <= NAME_BYTES_MAX && !name.contains('\0'));
-    store::put_redacted_outputs(query, workspace_id, report.tfstate_sha256, names.cloned().collect()).await
+    store::put_redacted_outputs(
+        query,
+        workspace_id,
+        report.tfstate_sha256,
+        names.cloned().collect(),
+        is_complete,
+    )
+    .await
 }
 
 async fn find_newest(

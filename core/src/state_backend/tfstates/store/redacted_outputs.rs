@@ -14,14 +14,18 @@ const PUT: &str = "
         WHERE $2 = ANY (old.plain_in)
     )
     UPDATE redacted_outputs SET plain_in = (array_prepend($2, plain_in))[1:$4::integer]
-    WHERE workspace_id = $1 AND name <> ALL ($3) AND $2 <> ALL (plain_in)";
+    WHERE $5 AND workspace_id = $1 AND name <> ALL ($3) AND $2 <> ALL (plain_in)";
 
-/// Records that exactly these outputs of a state file contain a secret.
+/// Records that these outputs of a state file contain a secret and, if the list `is_complete`, that its others do not.
 pub(in crate::state_backend::tfstates) async fn put_redacted_outputs(
     query: &impl Query,
     workspace: WorkspaceId,
     tfstate: Sha256Digest,
     names: Vec<String>,
+    is_complete: bool,
 ) -> Result<(), DbError> {
-    query.execute(PUT, &[&workspace, &tfstate.0.as_slice(), &names, &PLAIN_STATES_MAX]).await.map(drop)
+    query
+        .execute(PUT, &[&workspace, &tfstate.0.as_slice(), &names, &PLAIN_STATES_MAX, &is_complete])
+        .await
+        .map(drop)
 }

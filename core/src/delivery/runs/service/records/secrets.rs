@@ -111,7 +111,9 @@ pub async fn report_outputs(
             return Ok(());
         }
     }
-    Ok(tfstates::service::note_redacted_outputs(&conn, caller.workspace_id, report).await?)
+    // The plan of another branch may not know every secret, so only an apply makes an output plain again.
+    let is_complete = caller.phase == RunPhase::Apply;
+    Ok(tfstates::service::note_redacted_outputs(&conn, caller.workspace_id, report, is_complete).await?)
 }
 
 struct Kept {
