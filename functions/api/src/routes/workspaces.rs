@@ -207,6 +207,8 @@ async fn update_workspace(
 ) -> Result<Response, Problem> {
     let Written { workspace, selectors, warnings, .. } =
         workspace_edits::edit(&deps, &ctx, id, request.into_edit(seen.version)).await?;
+    // A workspace-scoped key cannot read grants and rules.
+    let selectors = if ctx.workspaces().is_some() { Default::default() } else { selectors };
     respond(
         &HeaderMap::new(),
         &AssessedWorkspace { selectors, warnings, ..assess(&deps, &ctx, workspace).await? },

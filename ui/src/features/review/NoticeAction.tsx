@@ -1,4 +1,4 @@
-import type { ReactNode } from "react";
+import { type ReactNode, useState } from "react";
 import { useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useUnit } from "@/app/user";
@@ -6,6 +6,7 @@ import { LinkButton } from "@/components/Button";
 import { Status } from "@/components/Status";
 import { AdoptStateButton } from "@/features/state/AdoptStateButton";
 import { ConfirmEnvironmentButton } from "@/features/workspaces/ConfirmEnvironmentButton";
+import { SelectorChanges } from "@/features/workspaces/SelectorChanges";
 
 export const isAboutState = ({ code }: Schema<"Notice">): boolean => code === "unadopted_state";
 
@@ -31,7 +32,9 @@ export function NoticeAction({ notice, id }: { notice: Schema<"Notice">; id: str
 
 function Confirmation({ id }: { id: string }): ReactNode {
   const workspace = useRead("/api/v1/workspaces/{id}", { path: { id } }).data;
-  return workspace?.environment_confirmable && <ConfirmEnvironmentButton workspace={workspace} />;
+  const [changes, setChanges] = useState<Schema<"SelectorChanges">>();
+  if (!workspace?.environment_confirmable) return <SelectorChanges changes={changes} />;
+  return <ConfirmEnvironmentButton workspace={workspace} onConfirmed={setChanges} />;
 }
 
 function Adoption({ id }: { id: string }): ReactNode {
