@@ -1880,6 +1880,7 @@ CREATE TABLE runs (
     remote jsonb,
     module_usage jsonb,
     effects jsonb,
+    was_released boolean DEFAULT false NOT NULL,
     commit_seen_at timestamp with time zone,
     CONSTRAINT runs_break_glass CHECK (((break_glass_at IS NULL) = (break_glass_reason IS NULL))),
     CONSTRAINT runs_pkey PRIMARY KEY (id),

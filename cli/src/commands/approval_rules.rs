@@ -58,7 +58,7 @@ pub struct CreateArgs {
     /// Number of different users who must approve, 1 to 10.
     #[arg(long, value_name = "NUMBER", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=10))]
     approvers: u32,
-    /// Do not count an approval from the user who started the run.
+    /// Do not count an approval from the run's author.
     #[arg(long)]
     not_author: bool,
     /// Count only approvals from this user (email address or ID), and from --team; repeat for more.

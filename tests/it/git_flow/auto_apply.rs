@@ -74,3 +74,57 @@ async fn a_rejected_pull_request_needs_a_user_after_its_merge_even_if_its_own_ru
     flow.settle().await;
     assert_eq!(flow.applied(), ["net/dns.tf=1", "net/vpc.tf=1", "net/nat.tf=1"]);
 }
+
+#[tokio::test]
+async fn a_held_push_run_does_not_undo_a_newer_commit_that_a_user_applied_before_its_sync() {
+    let flow = Flow::github().await;
+    let rule = json!({ "name": "app", "selector": { "names": ["app"] }, "max_risk": "destroy" });
+    flow.ok("POST", "auto-apply-rules", rule).await;
+    flow.configure("app", json!({ "depends_on": [flow.workspaces["net"]] })).await;
+    for path in ["app/web.tf", "net/vpc.tf"] {
+        flow.push(MAIN, path, 1).await;
+    }
+    flow.settle().await;
+
+    flow.push(MAIN, "app/web.tf", 2).await;
+    flow.trigger("app", "apply").await;
+    flow.drain().await;
+    flow.approve("net").await;
+    flow.drain().await;
+    assert_eq!(flow.applied(), ["app/web.tf=2", "net/vpc.tf=1"]);
+    assert!(flow.history("app").await.iter().any(|run| run.ends_with("awaiting_approval")));
+}
+
+#[tokio::test]
+async fn a_dependent_needs_a_user_after_its_release_or_a_failed_upstream_hook() {
+    const FAIL_HOOK: &str = r#"
+        WITH step AS (
+            UPDATE run_steps SET notices = '{"notices": [{"code": "post_apply_failed", "severity": "error", "summary": "x", "count": 1}],
+                                             "notices_omitted": 0}'
+            WHERE name = 'After Apply' AND run_id IN (SELECT id FROM runs WHERE status = 'applied') RETURNING run_id)
+        SELECT count(*) FROM step"#;
+    let flow = Flow::github().await;
+    let rule = json!({ "name": "app", "selector": { "names": ["app"] }, "max_risk": "destroy" });
+    flow.ok("POST", "auto-apply-rules", rule).await;
+    flow.configure("app", json!({ "depends_on": [flow.workspaces["net"]] })).await;
+    for path in ["app/web.tf", "net/vpc.tf"] {
+        flow.push(MAIN, path, 1).await;
+    }
+    flow.settle().await;
+    let released = run_path(&flow.latest("app").await);
+    flow.ok("POST", &format!("{released}/release"), json!({})).await;
+    flow.settle().await;
+    assert_says(&flow.get(&released).await["automatic_refusal"], "released ahead of an upstream");
+
+    flow.approve("net").await;
+    flow.settle().await;
+    assert_eq!(flow.count(FAIL_HOOK).await, 1);
+    flow.push(MAIN, "app/web.tf", 2).await;
+    flow.settle().await;
+    let run = flow.latest("app").await;
+    assert_eq!(run["status"], "awaiting_approval");
+    assert_says(
+        &flow.get(&format!("{}/review", run_path(&run))).await["undoes"],
+        "failed a check after its apply",
+    );
+}

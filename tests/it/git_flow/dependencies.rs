@@ -198,3 +198,22 @@ async fn a_pull_request_follows_the_runs_that_its_outputs_cause_in_dependents() 
     }
     assert_eq!(flow.verdict(MAIN, "apply").await.0, Success);
 }
+
+#[tokio::test]
+async fn after_an_upstream_failure_an_apply_of_its_new_tracked_branch_releases_a_run() {
+    const SWITCH: &str = "WITH net AS (UPDATE workspaces SET repo_ref = 'trunk' WHERE name = 'net' RETURNING id) SELECT count(*) FROM net";
+    let flow = chain().await;
+    for path in ["net/vpc.tf", "db/users.tf"] {
+        flow.push(MAIN, path, 1).await;
+    }
+    flow.push("trunk", "README.md", 1).await;
+    flow.settle().await;
+    flow.ok("POST", &format!("{}/cancel", run_path(&flow.latest("net").await)), json!({})).await;
+    assert_eq!(flow.count(SWITCH).await, 1);
+
+    flow.trigger("net", "apply").await;
+    flow.drain().await;
+    flow.approve("net").await;
+    flow.drain().await;
+    assert_eq!(flow.history("db").await, ["push apply awaiting_approval"]);
+}

@@ -111,7 +111,7 @@ pub async fn release(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Run, Repositor
     tracked::lock(&tx, [run.workspace_id]).await?;
     runs::service::check_releasable(&tx, id).await?;
     let mut batch = Batch::new(deps.ids, run.business_unit_id);
-    batch.set_holds(&tx, vec![(id, None)]).await?;
+    batch.release(&tx, id).await?;
     let details = json!({ "reason": run.waiting.map(|waiting| waiting.reason) });
     let unit = Some(run.business_unit_id);
     batch.record(

@@ -132,6 +132,7 @@ migrations! {
     1157 "former_workspace_names";
     1158 "redacted_outputs";
     1159 "repository_error_codes";
+    1160 "former_names_backfill";
 }
 
 const CREATE_TABLE: &str = "

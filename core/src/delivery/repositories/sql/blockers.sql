@@ -19,6 +19,9 @@ LEFT JOIN LATERAL (
     WHERE upstream.run_id = held.id AND (
         -- A later run, such as a repeat of a failed one, can make up for it.
         NOT EXISTS (SELECT 1 FROM runs change JOIN runs r ON includes_change(r, change) WHERE change.id = latest.id)
+            -- So can an apply of the branch that the workspace tracks now, if that is another one.
+            AND NOT (latest.branch <> w.repo_ref AND EXISTS (
+                SELECT 1 FROM deployment_of(w.id) d WHERE d.id > latest.id AND d.command = 'apply' AND d.branch = w.repo_ref))
         -- Its check may yet start a run in a workspace between the two.
         OR EXISTS (SELECT 1 FROM tasks t WHERE t.subject_id = w.id AND t.kind = 'dependency_check' AND t.id IS DISTINCT FROM $2))
     ORDER BY latest.status IN ('failed', 'cancelled') DESC, w.name

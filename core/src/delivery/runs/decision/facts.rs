@@ -34,6 +34,8 @@ pub(crate) struct Request {
     pub(crate) revision: Revision,
     pub(crate) options: RunOptions,
     pub(crate) has_one_off_variables: bool,
+    /// A user started it ahead of an upstream workspace.
+    pub(crate) was_released: bool,
     /// Policies were told that the run may destroy.
     pub(crate) allows_destroy: bool,
     pub(crate) is_break_glass: bool,
@@ -70,7 +72,7 @@ pub(crate) struct History {
     /// The run that made the workspace's deployment deviate.
     pub(crate) deviation: Option<(RunId, Deviation)>,
     /// Upstream workspaces that deviate since a user last approved an apply here.
-    pub(crate) upstreams: Vec<(String, Deviation)>,
+    pub(crate) upstreams: Vec<(String, RunId, Deviation)>,
     /// A rejected run whose changes overlap with this plan's.
     pub(crate) rejection: Option<RunId>,
 }
@@ -131,6 +133,8 @@ pub(crate) enum Deviation {
     Variables,
     EarlierCommit,
     Destroyed,
+    /// Only of an upstream workspace: a step after its last apply failed.
+    FailedHook,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

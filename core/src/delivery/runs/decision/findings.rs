@@ -106,9 +106,11 @@ fn of_history(found: &mut Vec<Objection>, history: &History) {
     let History { deviation, upstreams, rejection } = history.clone();
     found.extend(deviation.map(|(run, deviation)| Objection::Undoes(Undoing::Deployment { run, deviation })));
     found.extend(rejection.map(|run| Objection::Undoes(Undoing::Rejection { run })));
-    found.extend(
-        upstreams.into_iter().map(|(workspace, deviation)| Objection::Upstream { workspace, deviation }),
-    );
+    found.extend(upstreams.into_iter().map(|(workspace, run, deviation)| Objection::Upstream {
+        workspace,
+        run,
+        deviation,
+    }));
 }
 
 fn of_request(found: &mut Vec<Objection>, request: &Request) {
@@ -117,6 +119,7 @@ fn of_request(found: &mut Vec<Objection>, request: &Request) {
         revision,
         options,
         has_one_off_variables,
+        was_released,
         allows_destroy,
         is_break_glass,
         has_starter_lost_access,
@@ -137,6 +140,7 @@ fn of_request(found: &mut Vec<Objection>, request: &Request) {
     }
     let choices = [
         (*has_one_off_variables, "has one-off variables"),
+        (*was_released, "was released ahead of an upstream workspace"),
         (*is_break_glass, "uses break-glass"),
         (*allows_destroy && *command != RunCommand::Destroy, "uses --allow-destroy"),
         (!options.targets.is_empty(), "uses --target"),

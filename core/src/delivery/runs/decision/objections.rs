@@ -43,6 +43,7 @@ pub(crate) enum Objection {
     Undoes(Undoing),
     Upstream {
         workspace: String,
+        run: RunId,
         deviation: Deviation,
     },
     /// Someone may be handling an incident.
@@ -179,7 +180,7 @@ impl fmt::Display for Objection {
             Self::Undoes(Undoing::Rejection { run }) => {
                 write!(f, "the plan may repeat a change of run {run}, which a user rejected")
             }
-            Self::Upstream { workspace, deviation } => {
+            Self::Upstream { workspace, deviation, .. } => {
                 write!(f, "a run in upstream workspace {workspace} {deviation}")
             }
             Self::Drift => f.write_str("resources were changed outside of Plumbline"),
@@ -212,6 +213,7 @@ impl fmt::Display for Deviation {
             Self::Variables => "applied one-off variables",
             Self::EarlierCommit => "went back to an earlier commit",
             Self::Destroyed => "destroyed resources",
+            Self::FailedHook => "failed a check after its apply",
         })
     }
 }

@@ -51,7 +51,7 @@ const AUTOMATION: &str = "rule carry-over repair order no-changes";
 /// A change to the facts, the code of its objection, and the approvers that it stops. `admin` uses break-glass.
 type Fault = (fn(&mut Facts), &'static str, &'static str);
 
-const FAULTS: [Fault; 46] = [
+const FAULTS: [Fault; 47] = [
     (|facts| ready(facts).upload_refusal = Some("off".into()), "uploads_disallowed", ALL),
     (|facts| facts.plan.doubts.push("mock_outputs".into()), "mock_outputs", ALL),
     (|facts| ready(facts).locked = Some(lock()), "locked", ALL),
@@ -80,7 +80,11 @@ const FAULTS: [Fault; 46] = [
     (|facts| facts.history.deviation = Some((run(1), Deviation::EarlierCommit)), "undoes_deployment", "rule"),
     (|facts| facts.history.rejection = Some(run(1)), "rejected_change", "rule repair"),
     (|facts| facts.history.rejection = Some(run(3)), "rejected_change", "rule carry-over repair"),
-    (|facts| facts.history.upstreams.push(("network".into(), Deviation::Variables)), "upstream", "rule"),
+    (
+        |facts| facts.history.upstreams.push(("network".into(), run(1), Deviation::Variables)),
+        "upstream",
+        "rule",
+    ),
     (|facts| facts.request.has_starter_lost_access = true, "starter_lost_access", "rule repair no-changes"),
     (|facts| facts.request.command = RunCommand::Destroy, "request", "rule repair"),
     (|facts| facts.request.options.targets.push("a.b".into()), "request", "rule repair"),
@@ -88,6 +92,7 @@ const FAULTS: [Fault; 46] = [
     (|facts| facts.request.options.refresh_only = true, "request", "rule repair"),
     (|facts| facts.request.options.refresh = Some(false), "request", "rule repair"),
     (|facts| facts.request.has_one_off_variables = true, "request", "rule repair"),
+    (|facts| facts.request.was_released = true, "request", "rule repair"),
     (|facts| facts.request.allows_destroy = true, "request", "rule repair"),
     (|facts| facts.request.is_break_glass = true, "request", "rule repair"),
     (|facts| facts.request.revision = Revision::Outdated, "code", "rule"),
@@ -225,6 +230,7 @@ fn facts(changes: &[Change]) -> Facts {
             revision: Revision::Head,
             options: RunOptions { parallelism: Some(2), ..RunOptions::default() },
             has_one_off_variables: false,
+            was_released: false,
             allows_destroy: false,
             is_break_glass: false,
             has_starter_lost_access: false,

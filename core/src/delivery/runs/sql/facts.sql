@@ -1,6 +1,6 @@
 -- What the decision needs to know about run $1 beyond its row. It follows `outdated_reads.sql`. $2 and $3 name the cost step and
 -- the Helm plan step. The history of a run that is no longer pending ($4) is that of the time of its plan.
-SELECT r.is_commit_pinned, r.effects, r.pinned_variables, r.pinned_variables_sealed,
+SELECT r.is_commit_pinned, r.was_released, r.effects, r.pinned_variables, r.pinned_variables_sealed,
     r.gate_modes -> 'blocking_policies' AS blocking_policies,
     coalesce(r.automatic_approval ->> 'kind' = 'auto_apply', false) AS was_auto_applied,
     r.triggered_by_key IS NOT NULL
@@ -20,18 +20,30 @@ SELECT r.is_commit_pinned, r.effects, r.pinned_variables, r.pinned_variables_sea
         SELECT 1 FROM runs later
         WHERE later.workspace_id = r.workspace_id AND later.trigger_source = 'push' AND later.commit_sha <> r.commit_sha
           AND later.id > r.id AND later.created_at >= r.started_at AND later.created_at <= moment.at
-    ) AS has_later_push,
+    -- A user's run may have cloned and applied a commit that no sync has seen yet.
+    ) OR r.trigger_source IN ('push', 'dependency') AND (
+        SELECT true FROM runs newer
+        WHERE newer.workspace_id = w.id AND has_applied(newer) AND newer.commit_seen_at IS NULL
+          AND newer.completed_at BETWEEN repository.synced_at AND moment.at AND newer.started_at > repository.synced_at
+          AND newer.branch = r.branch AND newer.commit_sha <> r.commit_sha LIMIT 1) IS TRUE AS has_later_push,
     w.webhook_enabled AND w.fingerprint IS NOT NULL AND w.path_status = 'ok' AS follows_pushes,
     repository.branches -> w.repo_ref ->> 'commit' AS tip,
     coalesce(repository.synced_at >= r.started_at, false) AS is_synced_since_start,
     w.environment_guessed, w.held_by_pull_request_id IS NOT NULL AS is_held,
     t.head_version_id, t.head_lineage, t.head_serial,
     (SELECT jsonb_build_array(d.run_id, d.deviation) FROM deployment_deviation(w.id, moment.at) d) AS deviation,
-    (SELECT coalesce(jsonb_agg(jsonb_build_array(u.name, d.deviation) ORDER BY u.name), '[]')
+    (SELECT coalesce(jsonb_agg(jsonb_build_array(u.name, d.run_id, d.deviation) ORDER BY u.name), '[]')
      FROM workspaces u CROSS JOIN LATERAL (
          -- The plan may have read outputs that the upstream workspace has replaced since.
-         SELECT d.deviation FROM unnest(ARRAY[moment.at, r.started_at]) AS read (at)
-         CROSS JOIN deployment_deviation(u.id, read.at) d JOIN runs x ON x.id = d.run_id
+         SELECT d.run_id, d.deviation FROM unnest(ARRAY[moment.at, r.started_at]) AS read (at)
+         CROSS JOIN LATERAL (
+             SELECT * FROM deployment_deviation(u.id, read.at)
+             UNION ALL
+             SELECT last.run_id, 'failed_hook'
+             FROM (SELECT a.run_id FROM applies_of(u.id) a WHERE a.begun_at IS NOT NULL AND a.completed_at <= read.at
+                   ORDER BY a.completed_at DESC LIMIT 1) last
+             JOIN run_steps s ON s.run_id = last.run_id AND s.notices @> '{"notices": [{"code": "post_apply_failed"}]}') d
+         JOIN runs x ON x.id = d.run_id
          -- A user who approved changes here afterwards has seen what those outputs cause.
          WHERE (SELECT true FROM runs seen
                 WHERE seen.workspace_id = w.id AND is_whole_apply(seen) AND seen.started_at >= x.completed_at
@@ -46,6 +58,12 @@ SELECT r.is_commit_pinned, r.effects, r.pinned_variables, r.pinned_variables_sea
      -- The run with which the rejected code arrived on its branch.
      JOIN runs change ON change.id = coalesce(l.apply_run_id, x.id)
      WHERE x.workspace_id = w.id AND x.status_reason = 'rejected' AND x.id <> r.id AND x.completed_at <= moment.at
+       -- A shortcut past the rejections that the last reviewed apply of the branch's head has settled.
+       AND (x.pull_request_id IS NOT NULL OR x.completed_at > coalesce((
+           SELECT s.created_at FROM applies_of(w.id) a JOIN runs s ON s.id = a.run_id
+           WHERE a.is_whole AND a.deviation IS NULL AND a.completed_at <= moment.at AND s.upload_id IS NULL
+             AND s.is_commit_pinned IS NOT TRUE AND (s.automatic_approval IS NULL OR NOT s.has_changes)
+           ORDER BY a.completed_at DESC LIMIT 1), '-infinity'))
        -- A rejected repair holds back further repairs by itself.
        AND x.trigger_source <> 'drift_repair' AND (x.command <> 'destroy' OR r.plan_summary -> 'destroy' <> '0')
        -- Plans whose changes are not known in full may overlap.

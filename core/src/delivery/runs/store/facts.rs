@@ -36,6 +36,7 @@ pub(crate) struct StoredFacts {
     pub(crate) was_auto_applied: bool,
     /// An API key started the run, and has been revoked or deleted since.
     pub(crate) is_key_revoked: bool,
+    pub(crate) was_released: bool,
     pub(crate) is_environment_guessed: bool,
     /// An applied pull request holds the workspace.
     pub(crate) is_held: bool,
@@ -83,6 +84,7 @@ pub(crate) async fn load(query: &impl Query, id: RunId, is_pending: bool) -> Res
             is_synced_since_start: row.get("is_synced_since_start"),
         },
         was_auto_applied: row.get("was_auto_applied"),
+        was_released: row.get("was_released"),
         is_key_revoked: row.get("is_key_revoked"),
         is_environment_guessed: row.get("environment_guessed"),
         is_held: row.get("is_held"),

@@ -91,3 +91,9 @@ pub(crate) async fn free_workspaces_with_waiting(
 ) -> Result<Vec<WorkspaceId>, DbError> {
     Ok(query.query(WORKSPACES_WITH_WAITING, &[&limit]).await?.iter().map(|row| row.get(0)).collect())
 }
+
+const MARK_RELEASED: &str = "UPDATE runs SET was_released = true WHERE id = $1";
+
+pub(crate) async fn mark_released(query: &impl Query, id: RunId) -> Result<(), DbError> {
+    query.execute(MARK_RELEASED, &[&id]).await.map(drop)
+}

@@ -187,6 +187,12 @@ impl Batch {
         Ok(())
     }
 
+    /// Lets a held run start ahead of its upstream workspaces. No rule approves it afterwards.
+    pub(crate) async fn release(&mut self, tx: &Tx<'_>, id: RunId) -> Result<(), DbError> {
+        waiting::mark_released(tx, id).await?;
+        self.set_holds(tx, vec![(id, None)]).await
+    }
+
     /// Makes [`Self::finish`] start the next waiting run of a workspace whose hold has ended, and update the comments of
     /// its open pull requests.
     pub(crate) fn include(&mut self, workspace: WorkspaceId) {

@@ -48,10 +48,10 @@ pub struct RunDependent {
     pub environment: String,
 }
 
-/// An apply that the plan may undo, or a rejected plan that it may repeat.
+/// An apply that the plan may undo, a rejected plan that it may repeat, or an unusual upstream apply that it builds on.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct RunUndoing {
-    /// `undoes_deployment` or `rejected_change`.
+    /// `undoes_deployment`, `rejected_change` or `upstream`.
     pub code: &'static str,
     /// ID of the earlier run.
     pub run_id: RunId,
@@ -116,7 +116,8 @@ pub(crate) async fn of(query: &impl Query, deps: &Deps, stored: &StoredRun) -> R
     let facts = facts::load(query, deps, stored, &workspace, moment).await?;
     let found = findings(&facts);
     let undoes = found.iter().filter_map(|objection| match objection {
-        Objection::Undoes(Undoing::Deployment { run, .. } | Undoing::Rejection { run }) => {
+        Objection::Undoes(Undoing::Deployment { run, .. } | Undoing::Rejection { run })
+        | Objection::Upstream { run, .. } => {
             Some(RunUndoing { code: objection.code(), run_id: *run, message: objection.to_string() })
         }
         _ => None,
