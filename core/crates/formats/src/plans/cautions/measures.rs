@@ -5,7 +5,7 @@ use serde_json::Value;
 use crate::text::{matches_wildcard, parse_seconds};
 
 const ON: &str = "true on yes enable enabled enhanced active running started required enforce enforced enforcing \
-    prevention always";
+    prevention always encrypted";
 const STOPPED: &str = "off disable disabled inactive stopped suspended paused terminated deallocated";
 /// Other words for off. Unlike the ones above, these are common defaults.
 const OFF: &str = "false no none never optional";
@@ -23,7 +23,7 @@ const LADDERS: [&str; 24] = [
     "count|log|simulate block",
     "essentially_off low medium high",
     "mutable immutable",
-    "admin maintain write|push triage read|pull",
+    "admin maintain write|push triage read|pull none",
     "all local_only selected",
     "eventual consistentprefix session boundedstaleness strong",
     "delete|recycle retain|abandon|prevent",
@@ -100,6 +100,43 @@ pub(super) fn switch(value: &Value) -> Option<bool> {
 
 pub(super) fn is_stopped(value: &Value) -> bool {
     is_one_of(STOPPED, &text(value))
+}
+
+/// Whether the values are different words like `RollingUpdate` or `round_robin`, and no switches.
+pub(super) fn is_other_word(before: &Value, after: &Value) -> bool {
+    let is_word = |value: &Value| {
+        let word = value.as_str().unwrap_or_default();
+        word.starts_with(char::is_alphabetic)
+            && word.chars().all(|c| c.is_alphabetic() || c == '_' || c == '-')
+            && switch(value).is_none()
+    };
+    is_word(before) && is_word(after) && text(before) != text(after)
+}
+
+/// Whether the values are different texts without spaces. Other digits alone mean a release, except in a cloud's references.
+pub(super) fn is_other_name(before: &Value, after: &Value) -> bool {
+    let [old, new] = [before, after].map(text);
+    let is_name =
+        |text: &str| !text.is_empty() && !text.contains(|c: char| c.is_whitespace() || "{<".contains(c));
+    let letters = |text: &str| text.replace(|c: char| !c.is_alphabetic(), "");
+    [&old, &new].into_iter().all(|text| is_name(text))
+        && switch(before).or(switch(after)).is_none()
+        && numbers(before, after).is_none()
+        && (letters(&old) != letters(&new) || (is_reference(before) && old != new))
+}
+
+pub(super) fn is_reference(value: &Value) -> bool {
+    is_one_of("arn:* projects/* https://*.googleapis.com/*projects/* /subscriptions/*", &text(value))
+}
+
+/// The smallest unit in which a cron or rate expression repeats, from 0 for minutes to 4 for years.
+pub(super) fn schedule_unit(schedule: &str) -> Option<usize> {
+    if schedule.starts_with("rate(") {
+        return ["minute", "hour", "day"].into_iter().position(|unit| schedule.contains(unit));
+    }
+    let fields = Vec::from_iter(schedule.trim_start_matches("cron(").split_ascii_whitespace());
+    let repeats = |field: &&str| field.contains(['*', '?', '/']);
+    (fields.len() > 4).then(|| fields[..4].iter().position(repeats).unwrap_or(4))
 }
 
 /// Both values in one unit, if both are numbers, durations (`36h`, `P7D`) or quantities (`500m`, `2Gi`, `25%`).

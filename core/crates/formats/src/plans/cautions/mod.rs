@@ -1,12 +1,14 @@
 //! Finds the changes that are harmful although they delete nothing.
 //!
-//! `attributes` recognizes them by an attribute's name and the direction of its change, in any provider. `types` lists the
-//! resources whose creation is the cause, or configures an existing object. A new object with ordinary settings is no
-//! caution.
+//! `attributes` recognizes them by an attribute's name and the direction of its change, in any provider, after
+//! `exceptions` and before `fallbacks`. `creations` lists the resources whose creation is the cause, or configures an
+//! existing object. A new object with ordinary settings is no caution.
 
 mod attributes;
 mod conditions;
 mod creations;
+mod exceptions;
+mod fallbacks;
 mod measures;
 mod names;
 mod new_objects;
@@ -21,7 +23,7 @@ use serde_json::Value;
 
 use self::new_objects::NewObjects;
 use self::walk::{Matches, Walk};
-use super::drift::paths::path_texts;
+use super::drift::paths::{has_mark, path_texts};
 use super::risk::Facts;
 use super::{PlanAction, REASON_HOOK, RiskClass};
 use crate::effects::Caution;
@@ -116,7 +118,14 @@ impl Finder {
         // A Helm hook is reported as a command.
         let cause =
             listed.and_then(|(harm, _)| harm).filter(|_| facts.reason != Some(REASON_HOOK)).filter(|harm| {
-                let is_repeated = matches!(harm, Harm::GrantsAccess | Harm::RunsCode | Harm::Locks);
+                let is_repeated = matches!(
+                    harm,
+                    Harm::GrantsAccess
+                        | Harm::RunsCode
+                        | Harm::Locks
+                        | Harm::ExpiresData
+                        | Harm::ReducesMonitoring
+                );
                 !is_update || (is_repeated && !facts.grants_no_more())
             });
         let walk = Walk {
@@ -137,6 +146,14 @@ impl Finder {
         // A name that is generated during the apply, such as that of a certificate's validation record, is not in use.
         if facts.change["after_unknown"]["name"] == true {
             found.retain(|(attribute, _)| attribute.as_deref() != Some("allow_overwrite"));
+        }
+        // New data in a Secret is routine, unless the plan generates it: then nobody else has it yet.
+        if is_update
+            && kind == "kubernetes_secret"
+            && has_mark(&facts.change["after_unknown"]["data"])
+            && self.new_objects.has_type("random_* tls_private_key")
+        {
+            found.push((Some("data".to_owned()), Harm::ChangesCredentials));
         }
         found.dedup_by(|one, other| one.0 == other.0);
         let caution = |(attribute, harm): (_, Harm)| Caution {

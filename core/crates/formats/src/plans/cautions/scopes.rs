@@ -1,10 +1,11 @@
 //! The places where names mean something else than in infrastructure, and which therefore have their own rules.
 
 use super::Harm::*;
-use super::attributes::RULES;
 use super::conditions::Condition::*;
-use super::names;
-use super::rules::{EVERY, Rule, except, existing};
+use super::rules::{EVERY, Rule, any, except, existing};
+use super::{attributes, exceptions, fallbacks, names};
+
+static INFRASTRUCTURE: [&[Rule]; 3] = [exceptions::RULES, attributes::RULES, fallbacks::RULES];
 
 /// The first scope that selects an attribute applies.
 #[rustfmt::skip]
@@ -28,14 +29,15 @@ static SCOPES: [(&str, &[Rule]); 3] = [
 /// A monitor only observes. Its URLs, filters and references route nothing, so all that counts is whether it still alerts.
 #[rustfmt::skip]
 static MONITORS: &[Rule] = &[
-    existing(ReducesMonitoring, LeavesProduction, "query filter expr dimensions+"),
+    existing(ReducesMonitoring, LeavesProduction, "query filter expr dimensions+ alarm_actions action_group* scopes"),
     except(Differs, "tags+ tags_all+ *labels+ annotations+ dimensions+"),
     existing(TurnsOff, Off, "enabled active activated status"),
     existing(TurnsOff, On, "*paused disabled muted"),
     existing(TurnsOff, Becomes("draft"), "draft_status"),
+    any(TurnsOff, Gains("*:ec2:stop *:ec2:terminate"), "*_actions"),
     existing(ReducesMonitoring, Loses("@*"), "message"),
     existing(ReducesMonitoring, Off, "actions_enabled notify_no_data"),
-    existing(ReducesMonitoring, Added, "silenced+"),
+    existing(ReducesMonitoring, Added, "silenced+ actions_suppressor+"),
     existing(ReducesMonitoring, Removed, "alarm_actions notification_channels action actions action_group* \
         *contact* assertion conditions criteria rule"),
     existing(ReducesMonitoring, Replaced, "comparison_operator comparison criteria.operator"),
@@ -52,15 +54,20 @@ static SETTINGS: &[Rule] = &[
         secret_key_ref+"),
     existing(ChangesRoute, Repointed, "*db_host* *db_name *db_url *db_endpoint *database *database_host \
         *database_name *database_ur* pghost *postgres*_host *mysql_host *mongo*_ur* *redis_host *redis_url \
-        *brokers *bootstrap_servers *queue_url *table_name *bucket *bucket_name *connection_string"),
-    existing(LowersProtection, On, "*insecure* *skip_verif* *skip_auth* *disable_auth* *auth_disabled"),
+        *brokers *bootstrap_servers *queue_url *table_name *bucket *bucket_name *connection_string *topic *topic_arn \
+        *queue_name *consumer_group *issuer *audience"),
+    existing(LowersProtection, On, "*insecure* *skip_verif* *skip_auth* *disable_auth* *auth_disabled *bypass_auth* \
+        *anonymous* *drop_* *purge_* *wipe_* *reset_d*"),
     existing(LowersProtection, Off, "*ssl* *tls* auth_* *_auth *_auth_* *verify* *csrf* *encrypt*"),
-    existing(TurnsOff, On, "*maintenance_mode *read_only"),
+    existing(TurnsOff, On, "*maintenance_mode *read_only azure_web_jobs*_disabled"),
+    existing(ExpiresData, Gains("create create-drop"), "*ddl_auto"),
+    existing(ChangesMode, Switches, "*dry_run functions_worker_runtime"),
     existing(ExpiresData, Falls, "*retention*"),
 ];
 
-/// The rules for the attribute at this path of names.
-pub(super) fn rules(kind: &str, path: &[String]) -> &'static [Rule] {
+/// The rules for the attribute at this path of names. The first one that selects it, and whose condition applies to its
+/// values, decides.
+pub(super) fn rules(kind: &str, path: &[String]) -> impl Iterator<Item = &'static Rule> {
     let scope = SCOPES.iter().find(|(patterns, _)| names::selects(patterns, kind, path));
-    scope.map_or(RULES, |(_, rules)| rules)
+    scope.map_or(&INFRASTRUCTURE[..], |(_, rules)| std::slice::from_ref(rules)).iter().copied().flatten()
 }

@@ -145,7 +145,7 @@ impl Walk<'_> {
         let Self { kind, is_new, names, .. } = self;
         let rules =
             self.matches.entry((*is_new, format!("{kind}:{}", names.join(".")))).or_insert_with(|| {
-                let relevant = scopes::rules(kind, names).iter().filter(|rule| rule.covers_new || !*is_new);
+                let relevant = scopes::rules(kind, names).filter(|rule| rule.covers_new || !*is_new);
                 relevant.filter(|rule| names::selects(rule.patterns, kind, names)).collect()
             });
         rules.iter().find_map(|rule| {

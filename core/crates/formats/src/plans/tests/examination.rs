@@ -91,11 +91,11 @@ fn a_template_directive_hides_no_part_of_a_command() {
 
 #[test]
 fn a_deferred_data_source_of_an_unknown_provider_is_an_unknown_type() {
-    let read = json!({ "address": "data.acme_run.a", "mode": "data", "type": "acme_run", "change": { "actions": ["read"] } });
+    let read = json!({ "address": "data.widgets_run.a", "mode": "data", "type": "widgets_run", "change": { "actions": ["read"] } });
     let (_, effects) = assess(&[read]);
     assert_eq!(
         Vec::from_iter(effects.types.iter().map(|one| (&*one.resource_type, one.is_known))),
-        [("acme_run", false)]
+        [("widgets_run", false)]
     );
 }
 
