@@ -54,7 +54,7 @@ const fn allow(
     Allowed { secret, place: (begins, ends), always, why }
 }
 
-const ALLOWED: [Allowed; 9] = [
+const ALLOWED: [Allowed; 8] = [
     allow(
         "",
         "answer to GET state/",
@@ -77,13 +77,6 @@ const ALLOWED: [Allowed; 9] = [
         "the same plan as JSON: admins alone read it, and that is recorded",
     ),
     allow("", "object ", "/outputs", true, "outputs are a part of the state"),
-    allow(
-        "",
-        "answer to GET workspaces/",
-        "/outputs",
-        true,
-        "outputs that the configuration does not mark as sensitive are for everybody in the unit",
-    ),
     allow("", "object ", ".tfstate", true, "a state holds every value, by Terraform's design"),
     allow(
         "the key of the object store",

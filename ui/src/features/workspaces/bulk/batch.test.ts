@@ -76,6 +76,7 @@ test("tags are merged into a concurrent edit, and removed only if their value ma
     if (stored.version === 1) stored = { version: 2, tags: { ...stored.tags, owner: "ada" } };
     if (version !== stored.version) throw new ApiError(412, {});
     stored = { version: version + 1, tags: body.tags };
+    return stored;
   }
   const api = { get: async () => stored, put } as unknown as Api;
   const perform = editTags(api, { team: "core" }, ["OLD", "tier=db"]);
