@@ -22,7 +22,7 @@ soak() {
     "$test" --nocapture 2>&1 | tee "$log" || status=$?
   [ "$status" -eq 0 ] ||
     die "$what: a seed failed; reproduce it with: make soak WHAT=$what MINUTES=$again SEED=$(sed -n 's/^seed //p' "$log" | tail -n 1)"
-  ! grep -q '^running 0 tests' "$log" || die "$what: no test matches $test"
+  grep -q '^running [1-9]' "$log" || die "$what: no test matches $test"
   say "$what: $(grep -c '^seed ' "$log" || true) seeds passed"
 }
 
@@ -33,7 +33,7 @@ simulate() {
   PLUMBLINE_TEST_OPERATIONS=$operations PLUMBLINE_TEST_REUSE_DATABASES=1 "$BIN/plumbline-emulator" with-postgres -- \
     cargo test -q --no-default-features --test it -- seed_breaks_a_property --nocapture --test-threads 2 2>&1 | tee "$log" ||
     die "simulation: a seed failed"
-  ! grep -q '^running 0 tests' "$log" || die "simulation: no test matches"
+  grep -q '^running [1-9]' "$log" || die "simulation: no test matches"
 }
 
 # The functions' own programs are what is killed.
