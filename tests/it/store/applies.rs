@@ -65,7 +65,9 @@ fn kinds() -> Vec<(Value, &'static str, &'static str, &'static str)> {
         (json!({ "branch": "fix" }), DEPLOYED, HOTFIX, HOTFIX),
         (json!({ "branch": "fix", "status": "failed" }), "applied", HOTFIX, HOTFIX),
         (json!({ "branch": "fix", "status": "applying" }), "applied", HOTFIX, HOTFIX),
-        (json!({ "branch": "fix", "unbegun": true }), DEPLOYED, "", HOTFIX),
+        (json!({ "branch": "fix", "unbegun": true }), "applied whole", "", HOTFIX),
+        (json!({ "upload": true, "unbegun": true }), "applied whole", "", HOTFIX),
+        (json!({ "upload": true, "unbegun": true, "repo_url": "" }), DEPLOYED, "", ""),
         (json!({ "upload": true }), DEPLOYED, "upload", "upload"),
         (json!({ "upload": true, "repo_url": "", "variables": "run" }), DEPLOYED, "", ""),
         // One-off variables, whose values have been removed.

@@ -133,6 +133,7 @@ migrations! {
     1158 "redacted_outputs";
     1159 "repository_error_codes";
     1160 "former_names_backfill";
+    1161 "deployment_limits";
 }
 
 const CREATE_TABLE: &str = "
