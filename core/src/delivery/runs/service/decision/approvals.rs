@@ -67,8 +67,7 @@ pub(crate) async fn approve_in(
     if approval.break_glass.is_some() {
         ctx.require(Permission::BreakGlass)?;
     }
-    let comment = approval.comment.as_deref();
-    check_words("comment", comment)?;
+    check_words("comment", approval.comment.as_deref())?;
     check_break_glass(approval.break_glass.as_deref())?;
     let peek = access::get(tx, ctx, id, Operation::Approve).await?;
     // A lock and an approval at once: whoever is second sees the first.
@@ -78,15 +77,28 @@ pub(crate) async fn approve_in(
     let workspace = workspace.ok_or(RunError::NotFound("workspace"))?;
     let plan = Approvable::load(tx, deps, ctx, &run, &workspace).await?;
     plan.check(ctx, approval)?;
+    Box::pin(cast(tx, deps, ctx, (&run, &workspace), &plan, approval)).await
+}
+
+/// Records a vote that [`Approvable::check`] has passed, and starts the apply if the votes are enough.
+pub(super) async fn cast(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    (run, workspace): (&StoredRun, &Workspace),
+    plan: &Approvable,
+    approval: &Approval,
+) -> Result<(), RunError> {
+    let (id, comment) = (run.run.id, approval.comment.as_deref());
     let was_saved = is_unconfirmed(&run.run);
     if was_saved {
         saved_plans::take_workspace(tx, &run.run).await?;
     }
-    comments::keep(tx, deps.ids, ctx, &run, Decision::Approved, comment).await?;
+    comments::keep(tx, deps.ids, ctx, run, Decision::Approved, comment).await?;
     if let Some(reason) = &approval.break_glass {
         store::break_glass(tx, id, ctx.actor.user_id(), reason).await?;
     }
-    let approved = approved(&run.run, &workspace, plan.facts.digest);
+    let approved = approved(&run.run, workspace, plan.facts.digest);
     let counted = if approval.break_glass.is_some() || run.run.break_glass.is_some() {
         Ok(Vec::new())
     } else if plan.is_in_advance {
@@ -101,7 +113,7 @@ pub(crate) async fn approve_in(
     {
         let start = async {
             doubts::record_changed_inputs(tx, deps, &run.run).await?;
-            start_apply(tx, deps, &run, permit).await
+            start_apply(tx, deps, run, permit).await
         };
         if states.is_empty() {
             return start.await;

@@ -147,7 +147,8 @@ async fn confirm_in(
     let objection = approval_rules::service::find_objection(tx, &approved, ctx.actor.user_id(), true).await?;
     let Some(objection) = objection.filter(|_| run.run.break_glass.is_none()) else {
         let approval = Approval { comment: comment.map(str::to_owned), ..Approval::default() };
-        return Box::pin(approvals::approve_in(tx, deps, ctx, id, &approval)).await;
+        records::check_words("comment", comment)?;
+        return Box::pin(approvals::cast(tx, deps, ctx, (&run, &workspace), &plan, &approval)).await;
     };
     if remote::is_unconfirmed(&run.run) {
         saved_plans::take_workspace(tx, &run.run).await?;
