@@ -44,3 +44,31 @@ async fn a_comment_shows_as_much_of_the_effects_as_its_readers_may_know() {
     assert_says(&public, "**may undo**");
     assert!(["a.db", "a.seed", "load.sh"].iter().all(|text| !public.contains(text)), "{public}");
 }
+
+#[tokio::test]
+async fn a_comment_names_an_unexamined_plan_a_rejection_and_an_upstream_hotfix() {
+    const REMOVE_EFFECTS: &str = "UPDATE runs SET effects = NULL WHERE pull_request_id IS NOT NULL";
+    let flow = Flow::github().await;
+    flow.configure("app", json!({ "depends_on": [flow.workspaces["net"]] })).await;
+    let mut earlier = Vec::new();
+    for (name, verb) in [("net", "approve"), ("app", "reject")] {
+        flow.push(name, &format!("{name}/hotfix.tf"), 1).await;
+        let run = json!({ "workspace_id": flow.workspaces[name], "command": "apply", "branch": name });
+        let run = flow.ok("POST", "runs", run).await;
+        flow.settle().await;
+        flow.ok("POST", &format!("approvals/{}/{verb}", run["id"].as_str().unwrap()), json!({})).await;
+        flow.settle().await;
+        earlier.push(run_path(&run));
+    }
+
+    let number = flow.open("web", "app/web.tf").await;
+    flow.receive().await;
+    assert!(flow.execute().await);
+    flow.plane.db().conn().await.unwrap().execute(REMOVE_EFFECTS, &[]).await.unwrap();
+    flow.settle().await;
+
+    let comment = flow.comment(number).await.body;
+    assert_says(&comment, "- `app` was **not examined** for commands and cautions\n- `app` **may repeat** a");
+    assert_says(&comment, &format!("{})\n- `app` **builds on** an", earlier[1]));
+    assert_says(&comment, &format!("{}), which applied another branch\n", earlier[0]));
+}

@@ -15,7 +15,6 @@ mod deferrals;
 mod dependents;
 mod directories;
 mod dropped_approvals;
-mod effects;
 mod heads;
 pub mod identities;
 pub(crate) mod landing;

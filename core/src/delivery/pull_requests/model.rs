@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use crate::delivery::repositories::ApplyMode;
 use crate::delivery::runs::Run;
-use crate::delivery::runs::decision::Deviation;
+use crate::delivery::runs::decision::History;
 use crate::formats::effects::Effects;
 use crate::formats::forges::PullRequestStatus;
 use crate::formats::ids::{
@@ -329,8 +329,8 @@ pub(crate) struct ReportRow {
     pub(crate) changes: Vec<PlanChange>,
     pub(crate) changes_left_out: usize,
     pub(crate) notices: crate::formats::notices::Notices,
-    /// Without types and addresses.
-    pub(crate) effects: Effects,
-    /// An apply that the plan may undo, because it deployed something else than the tracked branch.
-    pub(crate) undoes: Option<(RunId, Deviation)>,
+    /// Without types and addresses. `None` if the plan was not examined.
+    pub(crate) effects: Option<Effects>,
+    /// The earlier decisions that the plan found. `None` without a plan.
+    pub(crate) history: Option<History>,
 }

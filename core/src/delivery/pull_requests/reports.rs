@@ -3,8 +3,8 @@
 use super::actions::run_ids;
 use super::model::{Detail, Report, ReportRow};
 use super::{
-    PullRequest, auto_merge, deferrals, dependents, directories, dropped_approvals, effects, removed_outputs,
-    replies, reverts, reviews, rules, store,
+    PullRequest, auto_merge, deferrals, dependents, directories, dropped_approvals, removed_outputs, replies,
+    reverts, reviews, rules, store,
 };
 use crate::Deps;
 use crate::delivery::approval_rules::RuleStanding;
@@ -15,7 +15,7 @@ use crate::formats::ids::RunId;
 use crate::formats::notices::OUTDATED_BASE_CODE;
 use crate::platform::access::Scope;
 use crate::platform::business_units;
-use crate::platform::db::Query as _;
+use crate::platform::db::Query;
 use crate::targets::workspaces;
 
 /// Workspaces whose changes are read. A comment has no room for more.
@@ -67,8 +67,8 @@ pub(super) async fn gather(
             changes: Vec::new(),
             changes_left_out: 0,
             notices: shown.and_then(|run| notices.remove(&run)).unwrap_or_default(),
-            effects: Default::default(),
-            undoes: None,
+            effects: None,
+            history: None,
             workspace,
         };
         row.notices.notices.extend(guesses.remove(&row.workspace.workspace_id));
@@ -88,7 +88,7 @@ pub(super) async fn gather(
         }
         rows.push(row);
     }
-    effects::mark(&conn, pull.id, &mut rows).await?;
+    add_effects(&conn, &mut rows).await?;
     let automation = auto_merge::automation(&conn, pull.id).await?;
     let mut replies = replies::current(&conn, pull.id).await?;
     if automation.reviews_since.is_some() && code.is_some() {
@@ -139,6 +139,22 @@ fn missing(rule: RuleStanding, detail: Detail) -> Option<(String, String)> {
         None => missing,
     };
     Some((rule.state.name, text))
+}
+
+async fn add_effects(query: &impl Query, rows: &mut [ReportRow]) -> Result<(), RunError> {
+    let planned = |row: &ReportRow| {
+        row.apply.as_ref().or(row.plan.as_ref()).filter(|run| run.approval_digest.is_some()).map(|run| run.id)
+    };
+    let ids = Vec::from_iter(rows.iter().filter_map(planned));
+    if ids.is_empty() {
+        return Ok(());
+    }
+    for (id, effects, history) in runs::service::effects_and_histories(query, ids).await? {
+        if let Some(row) = rows.iter_mut().find(|row| planned(row) == Some(id)) {
+            (row.effects, row.history) = (effects, Some(history));
+        }
+    }
+    Ok(())
 }
 
 async fn add_changes(deps: &Deps, rows: &mut [ReportRow]) -> Result<(), RunError> {

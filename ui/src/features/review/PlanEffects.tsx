@@ -73,7 +73,7 @@ export function PlanEffects({ review, path }: Props): ReactNode {
       </Group>
       <Group title="Earlier decisions">
         {review.undoes.map(({ code, run_id: id, message }) => (
-          <p key={code} className="prose">
+          <p key={code + id} className="prose">
             {sentence(message)} <Link href={path(`runs/${id}`)}>Open that run</Link>
           </p>
         ))}

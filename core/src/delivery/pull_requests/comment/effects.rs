@@ -1,10 +1,10 @@
-//! Lists each plan's cautions and commands, and the apply that it may undo.
+//! Lists each plan's cautions and commands, and the earlier decisions that bear on it.
 
 use super::entries::{Entry, Stage};
 use super::markdown::{code, counted, prose};
 use crate::delivery::pull_requests::model::{Detail, Report};
-use crate::delivery::runs::decision::Deviation;
-use crate::formats::effects::{ApplyCommand, Caution};
+use crate::delivery::runs::decision::{Deviation, History};
+use crate::formats::effects::{ApplyCommand, Caution, Effects};
 use crate::formats::links;
 
 /// Cautions of one workspace, and commands.
@@ -22,7 +22,16 @@ pub(super) fn items(report: &Report, entries: &[Entry<'_>]) -> Vec<String> {
 }
 
 fn notes(report: &Report, entry: &Entry<'_>) -> Vec<String> {
-    let effects = &entry.row.effects;
+    let Some(history) = &entry.row.history else { return Vec::new() };
+    let mut notes = match &entry.row.effects {
+        Some(effects) => of_effects(report, effects),
+        None => vec!["was **not examined** for commands and cautions".to_owned()],
+    };
+    notes.extend(of_history(report, entry, history));
+    notes
+}
+
+fn of_effects(report: &Report, effects: &Effects) -> Vec<String> {
     // Addresses and commands name resources, which a public repository does not show.
     let shown_max = if report.detail == Detail::Counts { 0 } else { SHOWN_MAX };
     let mut notes = Vec::from_iter(effects.cautions.iter().take(shown_max).map(caution));
@@ -36,14 +45,24 @@ fn notes(report: &Report, entry: &Entry<'_>) -> Vec<String> {
     if !hidden.is_empty() {
         notes.push(format!("has **{}**: review its run", hidden.join(", ")));
     }
-    // The notes below the table name a pull request that holds the workspace.
-    let is_noted = |deviation| deviation == Deviation::PullRequest && entry.row.held_by.is_some();
-    if let Some((run, deviation)) = entry.row.undoes.filter(|(_, deviation)| !is_noted(*deviation)) {
-        let why =
-            if report.detail == Detail::Counts { String::new() } else { format!(", which {deviation}") };
-        notes.push(format!("**may undo** an [earlier run]({}){why}", links::run(&report.public_url, run)));
-    }
     notes
+}
+
+fn of_history(report: &Report, entry: &Entry<'_>, history: &History) -> Vec<String> {
+    let History { deviation, upstreams, rejection } = history;
+    let link = |text: &str, run| format!("[{text}]({})", links::run(&report.public_url, run));
+    let why = |deviation: Deviation| {
+        if report.detail == Detail::Counts { String::new() } else { format!(", which {deviation}") }
+    };
+    // The notes below the table name a pull request that holds the workspace.
+    let undone = deviation.filter(|(_, how)| *how != Deviation::PullRequest || entry.row.held_by.is_none());
+    let undone = undone.map(|(run, how)| format!("**may undo** an {}{}", link("earlier run", run), why(how)));
+    let rejected = rejection.map(|run| format!("**may repeat** a {}", link("rejected plan", run)));
+    let is_own = |id| report.rows.iter().any(|row| row.workspace.apply_run_id == Some(id));
+    let upstreams = (upstreams.iter())
+        .filter(|(_, run, _)| !is_own(*run))
+        .map(|(_, run, how)| format!("**builds on** an {}{}", link("upstream run", *run), why(*how)));
+    undone.into_iter().chain(rejected).chain(upstreams).collect()
 }
 
 fn caution(Caution { address, summary, attribute, .. }: &Caution) -> String {

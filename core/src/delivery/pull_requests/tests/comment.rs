@@ -127,7 +127,7 @@ fn filled_with(text: &str) -> Report {
         row.uncounted_approvals = vec![owned()];
         row.cost = Some(json!({"currency": text, "delta": "1.00"}));
         row.changes = vec![changed.clone()];
-        row.effects = effects_with(text);
+        row.effects = Some(effects_with(text));
         let dependents = vec![Dependent { name: owned(), is_affected: true }];
         row.removed_outputs = Some(RemovedOutputs { names: vec![owned()], dependents });
         row
@@ -337,9 +337,11 @@ fn a_guessed_environment_is_shown_even_where_other_notices_are_only_counted() {
 #[test]
 fn effects_precede_the_table_and_show_only_what_its_readers_may_see() {
     let plan = run(RunStatus::Planned);
-    let undoes = Some((plan.id, Deviation::OtherBranch));
-    let mut db = ReportRow { effects: effects_with("a.b"), undoes, ..row("db", Some(plan)) };
-    db.effects.commands[0].text = Some("seed --all".to_owned());
+    let deviation = Some((plan.id, Deviation::OtherBranch));
+    let mut effects = effects_with("a.b");
+    effects.commands[0].text = Some("seed --all".to_owned());
+    let mut db = ReportRow { effects: Some(effects), ..row("db", Some(plan)) };
+    db.history.as_mut().unwrap().deviation = deviation;
     let mut report = Report { detail: Detail::Diffs, ..open(vec![db]) };
     assert_contains(
         &report,
@@ -359,9 +361,9 @@ fn effects_precede_the_table_and_show_only_what_its_readers_may_see() {
 
 #[test]
 fn a_comment_is_cut_when_its_effects_do_not_fit_whatever_its_text_says() {
-    let mut template =
-        ReportRow { effects: effects_with(&"x".repeat(200)), ..row("a", Some(run(RunStatus::Planned))) };
-    template.effects.commands = vec![template.effects.commands[0].clone(); 7];
+    let mut effects = effects_with(&"x".repeat(200));
+    effects.commands = vec![effects.commands[0].clone(); 7];
+    let template = ReportRow { effects: Some(effects), ..row("a", Some(run(RunStatus::Planned))) };
     let replies = vec![("ada".to_owned(), "It did not fit. Sorry.".to_owned())];
 
     let one = comment::render(&Report { replies, ..open(vec![template.clone()]) });

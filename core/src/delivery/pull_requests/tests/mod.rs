@@ -78,8 +78,12 @@ fn row(name: &str, plan: Option<Run>) -> ReportRow {
         changes: Vec::new(),
         changes_left_out: 0,
         notices: Default::default(),
-        effects: Default::default(),
-        undoes: None,
+        effects: Some(Default::default()),
+        history: Some(crate::delivery::runs::decision::History {
+            deviation: None,
+            upstreams: Vec::new(),
+            rejection: None,
+        }),
     }
 }
 

@@ -133,6 +133,8 @@ pub(crate) enum Deviation {
     Variables,
     EarlierCommit,
     Destroyed,
+    /// The workspace has had another repository, directory, var file, tool or account since.
+    OtherSettings,
     /// Only of an upstream workspace: a step after its last apply failed.
     FailedHook,
 }

@@ -213,6 +213,7 @@ impl fmt::Display for Deviation {
             Self::Variables => "applied one-off variables",
             Self::EarlierCommit => "went back to an earlier commit",
             Self::Destroyed => "destroyed resources",
+            Self::OtherSettings => "was applied before the workspace's source or target changed",
             Self::FailedHook => "failed a check after its apply",
         })
     }

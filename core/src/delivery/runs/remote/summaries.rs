@@ -18,8 +18,8 @@ pub struct Summary<'a> {
     pub notices: &'a Notices,
     /// What spoke against the plan when it was made. Empty for an apply.
     pub(crate) findings: &'a [Objection],
-    /// Commands, cautions and resource types that the findings leave out.
-    pub(crate) omitted: u32,
+    /// Commands, cautions and resource types that the findings leave out. `None` if the plan was not examined.
+    pub(crate) omitted: Option<u32>,
     /// The run's page in the console.
     pub url: &'a str,
 }
@@ -79,11 +79,17 @@ impl Summary<'_> {
                         command.text.iter().flat_map(|text| text.lines()).map(|line| format!("  | {line}")),
                     );
                 }
-                Objection::Undoes(_) => undoes.push(format!("Warning: {finding}")),
+                Objection::Undoes(_) | Objection::Upstream { .. } => {
+                    undoes.push(format!("Warning: {finding}"))
+                }
                 _ => {}
             }
         }
-        commands.extend((self.omitted > 0).then(|| format!("Effects not shown: {}", self.omitted)));
+        commands.extend(match self.omitted {
+            None => Some("Warning: the plan was not examined for commands and cautions".to_owned()),
+            Some(0) => None,
+            Some(count) => Some(format!("Effects not shown: {count}")),
+        });
         [cautions, commands, undoes].concat().iter().map(|line| line.replace('\n', " ")).collect()
     }
 

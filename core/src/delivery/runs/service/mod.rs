@@ -48,6 +48,8 @@ pub(crate) use self::records::{executor_stops, followers};
 #[doc(hidden)]
 pub use self::records::{external, notices, secrets};
 pub use super::released::{list, repeat, search};
+pub(crate) use super::store::deployments::has_failed_after_apply;
+pub(crate) use super::store::facts::effects_and_histories;
 
 /// Approvals and rejections by users.
 pub mod approvals {

@@ -1,4 +1,4 @@
-//! What the applies of a workspace have left. The SQL functions that define "applied" are in migration 1154.
+//! What the applies of a workspace have left. The SQL functions that define "applied" are in `migrations/schema.sql`.
 
 use chrono::{DateTime, Utc};
 
@@ -15,10 +15,9 @@ pub(crate) struct Code {
 
 // A drift repair only repeats earlier code.
 const LAST_CODE: &str = "
-    SELECT branch, commit_sha, upload_id FROM runs r
-    WHERE workspace_id = $1 AND has_applied(r) AND trigger_source <> 'drift_repair'
-      AND (commit_sha IS NOT NULL OR upload_id IS NOT NULL)
-    ORDER BY completed_at DESC LIMIT 1";
+    SELECT branch, commit_sha, upload_id FROM applies_of($1) a JOIN runs r ON r.id = a.run_id
+    WHERE trigger_source <> 'drift_repair' AND (commit_sha IS NOT NULL OR upload_id IS NOT NULL)
+    ORDER BY a.completed_at DESC LIMIT 1";
 
 /// The code that wrote the state last, even in a failed or targeted apply.
 pub(crate) async fn find_last_code(
@@ -27,6 +26,16 @@ pub(crate) async fn find_last_code(
 ) -> Result<Option<Code>, DbError> {
     let row = query.query_opt(LAST_CODE, &[&workspace]).await?;
     Ok(row.map(|row| Code { branch: row.get(0), commit: row.get(1), upload: row.get(2) }))
+}
+
+const FAILED_AFTER_APPLY: &str = "SELECT 1 FROM failed_after_apply($1, 'infinity')";
+
+/// Whether a hook or another step failed after the workspace's last apply.
+pub(crate) async fn has_failed_after_apply(
+    query: &impl Query,
+    workspace: WorkspaceId,
+) -> Result<bool, DbError> {
+    Ok(query.query_opt(FAILED_AFTER_APPLY, &[&workspace]).await?.is_some())
 }
 
 const IS_UPLOAD_APPLIED: &str = "SELECT 1 FROM runs r WHERE upload_id = $1 AND has_applied(r) LIMIT 1";

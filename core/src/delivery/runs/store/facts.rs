@@ -1,4 +1,4 @@
-//! The one statement that loads the stored facts of a decision.
+//! Loads the stored facts of a decision in one statement.
 
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -12,8 +12,14 @@ use crate::formats::releases::SideEffects;
 use crate::platform::db::{DbError, Query, Row};
 use crate::targets::variables::pins::PinnedVariables;
 
-const LOAD: &str =
-    concat!("WITH\n", include_str!("../sql/outdated_reads.sql"), include_str!("../sql/facts.sql"));
+// The history of a run that is no longer pending ($4) is that of the time of its plan.
+const LOAD: &str = concat!(
+    "WITH moment AS (SELECT id AS run_id, CASE WHEN $4 THEN 'infinity' ELSE planned_at END AS at FROM runs WHERE id = $1),\n",
+    include_str!("../sql/history.sql"),
+    ",\n",
+    include_str!("../sql/outdated_reads.sql"),
+    include_str!("../sql/facts.sql")
+);
 
 pub(crate) struct StoredFacts {
     pub(crate) effects: Option<Effects>,
@@ -71,11 +77,7 @@ pub(crate) async fn load(query: &impl Query, id: RunId, is_pending: bool) -> Res
         changed_upstreams: row.get("changed_upstreams"),
         blocking_policies: super::optional(&row, "blocking_policies"),
         state: version.map(|version| (version, row.get("head_lineage"), row.get("head_serial"))),
-        history: History {
-            deviation: required(&row, "deviation")?,
-            upstreams: required(&row, "deviating_upstreams")?,
-            rejection: row.get("rejection"),
-        },
+        history: history(&row)?,
         branch: Branch {
             is_commit_pinned: row.get("is_commit_pinned"),
             has_later_push: row.get("has_later_push"),
@@ -88,6 +90,30 @@ pub(crate) async fn load(query: &impl Query, id: RunId, is_pending: bool) -> Res
         is_key_revoked: row.get("is_key_revoked"),
         is_environment_guessed: row.get("environment_guessed"),
         is_held: row.get("is_held"),
+    })
+}
+
+const OF_PLANS: &str = concat!(
+    "WITH moment AS (SELECT id AS run_id, planned_at AS at FROM runs WHERE id = ANY ($1)),\n",
+    include_str!("../sql/history.sql"),
+    "SELECT history.*, r.effects - 'addresses' - 'types' AS effects FROM history JOIN runs r ON r.id = history.run_id"
+);
+
+/// The effects of several plans, without types and addresses, and the history that each plan found. This is the part of
+/// [`load`] that `outbound` may read.
+pub(crate) async fn effects_and_histories(
+    query: &impl Query,
+    ids: Vec<RunId>,
+) -> Result<Vec<(RunId, Option<Effects>, History)>, DbError> {
+    let rows = query.query(OF_PLANS, &[&ids]).await?;
+    rows.iter().map(|row| Ok((row.get("run_id"), super::optional(row, "effects"), history(row)?))).collect()
+}
+
+fn history(row: &Row) -> Result<History, DbError> {
+    Ok(History {
+        deviation: required(row, "deviation")?,
+        upstreams: required(row, "deviating_upstreams")?,
+        rejection: row.get("rejection"),
     })
 }
 

@@ -129,3 +129,15 @@ async fn a_plan_log_ends_with_its_effects_and_its_approval_does_not_change_them(
     assert_eq!(terraform.run(&id).await["status"], "applying");
     assert_eq!(terraform.log(&path, 0).await, log);
 }
+
+#[tokio::test]
+async fn a_plan_log_says_that_its_effects_are_unknown() {
+    let world = WorkspaceFixture::new().await;
+    let terraform = Terraform::of(&world).await;
+    let id = terraform.planned(json!({}), ADDS_ONE).await;
+    world.run_sql("UPDATE runs SET effects = NULL").await;
+
+    let log = terraform.log(&terraform.log_path("plans/plan", &id).await, 0).await;
+
+    assert!(log.contains("Warning: the plan was not examined for commands and cautions\n"), "{log}");
+}

@@ -29,7 +29,7 @@ pub struct RunReview {
     pub cautions: Vec<Caution>,
     /// How many further commands, cautions and resource types were left out.
     pub omitted: u32,
-    /// For a destroy that is not applied yet, the deployed workspaces that depend on this one.
+    /// The deployed workspaces that depend on this one, if the plan is a destroy or removes an output, and is not applied yet.
     pub dependents: Vec<RunDependent>,
     /// Earlier decisions of users that the plan may reverse.
     pub undoes: Vec<RunUndoing>,
@@ -91,15 +91,33 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<RunReview, RunErro
     let conn = deps.db.conn().await?;
     let run = store::find(&conn, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
     let mut review = of(&conn, deps, &run).await?;
-    review.dependents.retain(|dependent| ctx.reaches(dependent.id));
     if !grants::service::allows(&conn, ctx, run.run.workspace_id, Operation::ReadLogs).await? {
         review.commands.iter_mut().for_each(|command| command.text = None);
     }
+    drop(conn);
+    review.dependents = dependents(deps, &run).await?;
+    review.dependents.retain(|dependent| ctx.reaches(dependent.id));
     Ok(review)
 }
 
-/// The review of a run that the caller may read, with the text of its commands.
-pub(crate) async fn of(query: &impl Query, deps: &Deps, stored: &StoredRun) -> Result<RunReview, RunError> {
+/// The deployed workspaces that would lose outputs which they may read.
+async fn dependents(deps: &Deps, stored: &StoredRun) -> Result<Vec<RunDependent>, RunError> {
+    let run = &stored.run;
+    let is_destroy = stored.planned_command() == RunCommand::Destroy;
+    let changes_outputs = run.plan_summary.as_ref().is_some_and(|summary| summary.outputs > 0);
+    let is_unapplied = matches!(run.status, RunStatus::Planned | RunStatus::AwaitingApproval);
+    if !is_unapplied || run.command == RunCommand::Drift || !(is_destroy || changes_outputs) {
+        return Ok(Vec::new());
+    }
+    let mut found = store::deployments::deployed_dependents(&deps.db.conn().await?, run.workspace_id).await?;
+    if !is_destroy && !found.is_empty() && super::plans::deleted_outputs(deps, run.id).await?.is_empty() {
+        found.clear();
+    }
+    Ok(found.into_iter().map(|(id, name, environment)| RunDependent { id, name, environment }).collect())
+}
+
+/// The review of a run that the caller may read, with the text of its commands and without dependents.
+async fn of(query: &impl Query, deps: &Deps, stored: &StoredRun) -> Result<RunReview, RunError> {
     let run = &stored.run;
     if run.approval_digest.is_none() || run.command == RunCommand::Drift {
         return Ok(RunReview::default());
@@ -129,19 +147,13 @@ pub(crate) async fn of(query: &impl Query, deps: &Deps, stored: &StoredRun) -> R
         overruled_by: overruler(objection, &facts),
         remedy: objection.remedy(),
     });
-    let mut dependents = Vec::new();
-    if stored.planned_command() == RunCommand::Destroy && (is_pending || run.status == RunStatus::Planned) {
-        dependents = store::deployments::deployed_dependents(query, workspace.id).await?;
-    }
     let effects = facts.plan.effects.as_ref();
     Ok(RunReview {
         is_examined: effects.is_some(),
         commands: facts.plan.commands.clone(),
         cautions: effects.map(|effects| effects.cautions.clone()).unwrap_or_default(),
         omitted: effects.map_or(0, |effects| effects.omitted),
-        dependents: (dependents.into_iter())
-            .map(|(id, name, environment)| RunDependent { id, name, environment })
-            .collect(),
+        dependents: Vec::new(),
         undoes: undoes.collect(),
         objections: objections.collect(),
     })

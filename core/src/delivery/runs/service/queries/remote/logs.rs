@@ -114,7 +114,7 @@ async fn summary(
     let cost_change = views::of(query, run.run.clone()).await?.cost_change;
     let (findings, omitted) = match phase {
         RunPhase::Plan if run.run.approval_digest.is_some() => findings_of(query, deps, run).await?,
-        RunPhase::Plan | RunPhase::Apply => (Vec::new(), 0),
+        RunPhase::Plan | RunPhase::Apply => (Vec::new(), Some(0)),
     };
     let summary = Summary {
         run: &run.run,
@@ -133,9 +133,9 @@ async fn findings_of(
     query: &impl Query,
     deps: &Deps,
     run: &StoredRun,
-) -> Result<(Vec<Objection>, u32), RunError> {
+) -> Result<(Vec<Objection>, Option<u32>), RunError> {
     let workspace = workspaces::service::find(query, Scope::All, run.run.workspace_id).await?;
     let workspace = workspace.ok_or(RunError::NotFound("log"))?;
     let facts = facts::load(query, deps, run, &workspace, Moment::Past { was_locked: false }).await?;
-    Ok((findings(&facts), facts.plan.effects.as_ref().map_or(0, |effects| effects.omitted)))
+    Ok((findings(&facts), facts.plan.effects.as_ref().map(|effects| effects.omitted)))
 }
