@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use http::StatusCode;
+use http::{Method, StatusCode};
+use plumbline_core::formats::notices::Notice;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
@@ -439,4 +440,67 @@ async fn the_proven_commit_is_planned_in_the_next_environments_own_directory() {
     for body in [json!({ "target_workspace_id": unrelated }), json!({})] {
         assert_eq!(world.promoted(&world.workspace, body).await["workspace_id"], unrelated);
     }
+}
+
+#[tokio::test]
+async fn a_copy_names_the_approval_rules_that_are_bound_to_its_source() {
+    let world = WorkspaceFixture::new().await;
+    world
+        .made("approval-rules", json!({ "name": "dev", "risk_min": "additive", "environment": "dev" }))
+        .await;
+    let bound = world
+        .made(
+            "approval-rules",
+            json!({ "name": "bound", "risk_min": "additive", "workspace_id": world.workspace }),
+        )
+        .await;
+
+    let selectors = world.promoted(&world.workspace, json!({ "branch": "main" })).await["selectors"].take();
+
+    assert_eq!(
+        Vec::from_iter(selectors["lost"].as_array().unwrap().iter().map(|one| text(&one["id"]))),
+        [bound]
+    );
+}
+
+#[tokio::test]
+async fn a_failed_step_after_the_apply_needs_attention_and_is_not_promoted() {
+    let world = WorkspaceFixture::new().await;
+    let (failed, executor) = world.applying().await;
+    let notices =
+        json!({ "notices": [Notice::error("post_apply_failed", "The hook failed")], "notices_omitted": 0 });
+    let path = format!("steps/{}/notices", executor.position("After Apply"));
+    assert_eq!(executor.call(Method::PUT, &path, notices).await.0, StatusCode::NO_CONTENT);
+    executor.apply_done().await;
+
+    let reason = world.workspace(&world.workspace).await["health"]["reasons"][0].take();
+    assert_eq!([&reason["code"], &reason["run_id"]], ["post_apply_failed", &failed]);
+    world.refused(&world.workspace, json!({}), StatusCode::CONFLICT, "nothing-applied").await;
+
+    world.applied().await;
+    assert_eq!(world.workspace(&world.workspace).await["health"]["reasons"], json!([]));
+    world.promoted(&world.workspace, json!({})).await;
+}
+
+#[tokio::test]
+async fn a_promoted_run_names_the_one_off_variables_that_it_lacks() {
+    let world = WorkspaceFixture::new().await;
+    let variables = json!([{ "key": "size", "value": "77", "is_secret": false }]);
+    let id = world
+        .made("runs", json!({ "workspace_id": world.workspace, "command": "apply", "variables": variables }))
+        .await;
+    FakeExecutor::start(&world.plane).await.plan(ADDS_ONE).await;
+    world.post(&format!("approvals/{id}/approve"), json!({})).await;
+    let executor = FakeExecutor::start(&world.plane).await;
+    executor.begin_apply().await;
+    executor.apply_done().await;
+
+    let promotion = world.promoted(&world.workspace, json!({})).await;
+    FakeExecutor::start(&world.plane).await.plan(ADDS_ONE).await;
+
+    let notice = world.run(text(&promotion["run_id"])).await["notices"][0].take();
+    assert!(
+        notice["code"] == "variables_not_promoted" && text(&notice["summary"]).ends_with(": size"),
+        "{notice}"
+    );
 }

@@ -12,6 +12,8 @@ mod rules;
 #[cfg(feature = "store")]
 mod error;
 #[cfg(feature = "store")]
+mod released;
+#[cfg(feature = "store")]
 pub mod service;
 #[cfg(feature = "store")]
 mod store;

@@ -3,6 +3,7 @@
 use serde::Serialize;
 use serde_json::json;
 
+pub use super::released::promote;
 use super::rules::{self, Ambiguous, Candidates};
 use super::{Chain, NewPromotion, Promotion, PromotionError, PromotionFailure, counterparts, store};
 use crate::Deps;
@@ -42,23 +43,7 @@ pub struct Promoted {
 }
 
 /// Plans in the next environment what was applied in this workspace, all in the caller's transaction. Wake the worker
-/// after the commit. Fails if a grant or an automation rule would follow a copy into an environment that its selector
-/// does not name.
-pub async fn promote(
-    tx: &Tx<'_>,
-    deps: &Deps,
-    ctx: &Ctx,
-    id: WorkspaceId,
-    new: NewPromotion,
-) -> Result<Promotion, PromotionError> {
-    match promote_with(tx, deps, ctx, id, Request { new, ..Request::default() }).await {
-        Ok(promoted) => Ok(promoted.promotion),
-        Err(PromotionFailure::Copy(error)) => Err(error.into_released().into()),
-        Err(PromotionFailure::Promotion(error)) => Err(error),
-    }
-}
-
-/// [`promote`] for a caller who can name the target and confirm access.
+/// after the commit.
 #[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn promote_with(
@@ -145,6 +130,9 @@ async fn last_applied(query: &impl Query, source: WorkspaceId) -> Result<Run, Pr
         _ if run.branch == crate::formats::uploads::BRANCH => {
             Err(PromotionError::NothingApplied("the workspace's last applied run used uploaded code"))
         }
+        _ if runs::service::has_failed_after_apply(query, source).await? => Err(
+            PromotionError::NothingApplied("a hook or another step failed after the workspace's last apply"),
+        ),
         RunCommand::Plan | RunCommand::Apply | RunCommand::Drift => Ok(run),
     }
 }

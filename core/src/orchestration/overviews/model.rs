@@ -102,8 +102,8 @@ pub struct Health {
 /// A problem of a workspace.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct HealthReason {
-    /// `blocked`, `apply_failed`, `unadopted_state`, `unaccepted_backend`, `directory_missing`, `drifted`, `run_failed`,
-    /// `gate_failed` or `check_failed`. Later releases can add codes.
+    /// `blocked`, `apply_failed`, `post_apply_failed`, `unadopted_state`, `unaccepted_backend`, `directory_missing`,
+    /// `drifted`, `run_failed`, `gate_failed` or `check_failed`. Later releases can add codes.
     pub code: &'static str,
     /// The problem as text.
     pub summary: String,

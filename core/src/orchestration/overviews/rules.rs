@@ -22,6 +22,8 @@ pub(super) struct Evidence {
     pub(super) blocked: Option<(String, Option<RunId>)>,
     /// An apply that began and failed, and that no later run has resolved.
     pub(super) failed_apply: Option<Failure>,
+    /// The last apply, if a later step of its run failed.
+    pub(super) failed_after_apply: Option<RunId>,
     /// The run that found the state in another backend, while Plumbline still has none.
     pub(super) unadopted_in: Option<RunId>,
     /// The same finding from discovery, which needs no run.
@@ -51,6 +53,10 @@ pub(super) fn evaluate(evidence: &Evidence, drift: &DriftVerdict) -> Health {
             quoting("An apply failed and may be incomplete", error.as_deref()),
             Some(*run_id),
         );
+    }
+    if let Some(run_id) = evidence.failed_after_apply {
+        let summary = "A hook or another step failed after the last apply. Fix the cause and apply again.";
+        add("post_apply_failed", summary.to_owned(), Some(run_id));
     }
     if evidence.lacks_declared_state || evidence.unadopted_in.is_some() {
         let summary = "The state has not been adopted, so an apply would create existing resources again.";

@@ -86,6 +86,7 @@ fn evidence(row: &Row) -> Evidence {
         failed_check,
         blocked: blocked_reason.map(|reason| (reason, row.get("blocked_run_id"))),
         failed_apply: failure("failed_apply_id", "failed_apply_error"),
+        failed_after_apply: row.get("failed_after_apply"),
         failed_gate: failure("failed_gate_id", "failed_gate_error"),
         unadopted_in: row.get::<_, Option<RunId>>("latest_id").filter(|_| row.get("is_unadopted")),
         lacks_declared_state: row.get("lacks_declared_state"),

@@ -63,7 +63,7 @@ pub(super) enum Reach {
 pub struct Shift {
     /// They cover the workspace now, and did not before.
     pub gained: Vec<Selection>,
-    /// They no longer cover it.
+    /// They no longer cover it. For a promoted copy, the approval rules that are bound to its source.
     pub lost: Vec<Selection>,
     /// Grants and automation rules that followed it into another environment, which their selectors do not name.
     pub carried: Vec<Selection>,
@@ -80,11 +80,16 @@ impl Selection {
     }
 
     /// A selector of all workspaces includes every environment on purpose.
-    pub(super) fn permits_in_unnamed_environments(&self) -> bool {
+    fn permits_in_unnamed_environments(&self) -> bool {
         match &self.reach {
             Reach::Permits(selector) => selector.environments.is_empty() && *selector != Selector::all(),
             Reach::Restricts(_) => false,
         }
+    }
+
+    /// An approval rule that is not meant for some environments only.
+    pub(super) fn restricts_in_any_environment(&self) -> bool {
+        matches!(&self.reach, Reach::Restricts(rule) if rule.selector.environments.is_empty())
     }
 
     fn covers(&self, workspace: &Candidate) -> bool {

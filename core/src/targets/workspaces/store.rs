@@ -362,3 +362,10 @@ pub(super) async fn naming(
     let rows = query.query(NAMING, &[&unit, &text, &limit]).await?;
     Ok(rows.iter().map(|row| (row.get("id"), row.get("name"), row.get("repo_url"))).collect())
 }
+
+const RETARGET: &str = "UPDATE workspaces SET retargeted_at = plumbline_now() WHERE id = $1";
+
+/// Records that the deployment was applied with other settings than the next plan will have.
+pub(super) async fn mark_retargeted(tx: &Tx<'_>, id: WorkspaceId) -> Result<(), DbError> {
+    tx.execute(RETARGET, &[&id]).await.map(drop)
+}

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::backends::StateMode;
 use super::options::{self, Applied, Options};
-use super::selections::{Selections, Shift};
+use super::selections::{Selection, Selections, Shift};
 use super::{
     NewWorkspace, Settings, Workspace, WorkspaceChange, WorkspaceError, drift, guesses, service, store,
 };
@@ -95,8 +95,11 @@ pub(crate) async fn copy(
 ) -> Result<Written, WriteError> {
     let options = options::inherited(tx, source).await?;
     let mut written = insert(tx, deps, ctx, source.business_unit_id, new, options).await?;
-    let Shift { gained, carried, .. } = &mut written.selectors;
-    carried.extend(gained.iter().filter(|one| one.permits_in_unnamed_environments()).cloned());
+    let selections = Selections::of_unit(tx, source.business_unit_id).await?;
+    let original = selections.locate(tx, source.id).await?;
+    let Shift { lost, carried, .. } = selections.since(tx, written.workspace.id, original.as_ref()).await?;
+    written.selectors.carried = carried;
+    written.selectors.lost = lost.into_iter().filter(Selection::restricts_in_any_environment).collect();
     consent.check(&written)?;
     Ok(written)
 }
@@ -219,6 +222,9 @@ async fn store_change(
     }
     if !store::update(tx, before.id, before.version, &settings).await? {
         return Err(WorkspaceError::VersionMismatch { actual: before.version });
+    }
+    if moves(before, &settings) {
+        store::mark_retargeted(tx, before.id).await?;
     }
     if moves(before, &settings) || before.repo_ref != settings.repo_ref() {
         drift::doubt(tx, before.id).await?;

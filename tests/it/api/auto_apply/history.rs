@@ -123,6 +123,33 @@ async fn an_empty_plan_of_the_tracked_branch_settles_a_hotfix_and_a_rejection() 
     assert_automatic(&world, ADDS_ONE).await;
 }
 
+#[tokio::test]
+async fn the_first_changes_after_a_new_directory_var_file_or_region_need_a_user() {
+    let (world, _) = covered(json!({})).await;
+    let path = format!("workspaces/{}", world.workspace);
+    for edit in [
+        json!({ "tf_working_dir": "other" }),
+        json!({ "var_files": ["b.tfvars"] }),
+        json!({ "region": "ap-south-1" }),
+    ] {
+        send(&world, "PUT", &path, json!({ "tags": { "after": "edit" } })).await;
+        let earlier = planned(&world, json!({})).await;
+        apply(&world).await;
+        send(&world, "PUT", &path, edit).await;
+        assert_needs_one_approval(&world, &earlier, "undoes_deployment", "source or target changed").await;
+    }
+}
+
+#[tokio::test]
+async fn a_destroy_does_not_run_the_code_of_a_branch_whose_apply_was_skipped() {
+    let world = WorkspaceFixture::new().await;
+    approve_and_apply(&world, &planned(&world, json!({})).await).await;
+    let skipped = json!({ "branch": "unreviewed", "auto_approve_if_no_changes": true, "auto_approve_skip_apply": true });
+    assert_eq!(world.status(&finish(start(&world, skipped).await, NO_CHANGES).await).await, "applied");
+
+    assert_eq!(start(&world, json!({ "command": "destroy" })).await.bundle.source.branch, "main");
+}
+
 /// Makes a run read the outputs of the workspace `net`.
 async fn read_outputs(world: &WorkspaceFixture, executor: &FakeExecutor<'_>) {
     let run = executor.bundle.run_id;
@@ -198,4 +225,21 @@ async fn the_review_of_a_destroy_lists_the_dependents_that_are_deployed() {
 
     let names = Vec::from_iter(shown["dependents"].as_array().unwrap().iter().map(|one| &one["name"]));
     assert_eq!(names, ["declared", "reader"], "{shown}");
+}
+
+#[tokio::test]
+async fn the_review_lists_dependents_if_the_plan_removes_an_output() {
+    let world = WorkspaceFixture::new().await;
+    approve_and_apply(&world, &planned(&world, add_dependent(&world, "app", true).await).await).await;
+    for (action, after, dependents) in [("update", json!("b"), 0), ("delete", Value::Null, 1)] {
+        let change = json!({ "actions": [action], "before": "a", "after": after });
+        let plan = json!({ "format_version": "1.2", "output_changes": { "vpc": change } });
+        let run = finish(start(&world, json!({ "command": "plan" })).await, &plan.to_string()).await;
+
+        assert_eq!(
+            review(&world, &run).await["dependents"].as_array().unwrap().len(),
+            dependents,
+            "{action}"
+        );
+    }
 }

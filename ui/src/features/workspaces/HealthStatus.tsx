@@ -16,6 +16,7 @@ export const HEALTH: Record<Health["status"], Look> = {
 const REASONS: Partial<Record<string, Look>> = {
   blocked: ["Blocked", "danger", "blocked"],
   apply_failed: ["Apply failed", "danger"],
+  post_apply_failed: ["Failed after apply", "danger"],
   unadopted_state: ["State not adopted", "warning"],
   unaccepted_backend: ["Backend not accepted", "warning"],
   directory_missing: ["Directory missing", "warning"],

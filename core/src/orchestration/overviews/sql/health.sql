@@ -3,6 +3,7 @@
 -- the runs of the workspace's branch: a plan of some upload says nothing about what is deployed.
 SELECT w.id, w.unaccepted_run_id, w.blocked_reason, w.blocked_run_id, w.path_status = 'orphaned' AS is_directory_missing,
        failed.id AS failed_apply_id, failed.error AS failed_apply_error,
+       (SELECT run_id FROM failed_after_apply(w.id, 'infinity')) AS failed_after_apply,
        latest.id AS latest_id, latest.error AS latest_error,
        coalesce(latest.has_failed, false) AS has_latest_failed,
        gated.id AS failed_gate_id, gated.error AS failed_gate_error,

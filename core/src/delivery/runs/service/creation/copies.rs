@@ -8,6 +8,7 @@ use crate::delivery::runs::service::records::{check_break_glass, variables};
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{NewRun, Run, RunError};
 use crate::formats::ids::RunId;
+use crate::formats::notices::Notice;
 use crate::formats::protocol::RunCommand;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::db::Tx;
@@ -26,7 +27,17 @@ pub async fn trigger_proven(
     validate(new)?;
     let commit = proven.and_then(|run| run.commit_sha.as_deref());
     let origin = Origin { source: Source::Promotion, from: proven.map(|run| run.id), commit, upload: None };
-    create(tx, deps, ctx, new, &origin).await
+    let run = create(tx, deps, ctx, new, &origin).await?;
+    let Some(proven) = proven else { return Ok(run) };
+    let names = variables::one_off_names(variables::pinned_variables(tx, proven.id).await?);
+    if !names.is_empty() {
+        let summary = format!(
+            "The source was applied with one-off variables that this run lacks: {}",
+            names.join(", ")
+        );
+        store::notices::add(tx, run.id, &[Notice::warning("variables_not_promoted", summary)]).await?;
+    }
+    Ok(run)
 }
 
 /// Turns a finished plan-only run into a run that can be applied: the same commit and variables, planned again on

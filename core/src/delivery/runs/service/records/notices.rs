@@ -17,7 +17,6 @@ use crate::platform::access::{Ctx, Permission};
 use crate::platform::attempts::{self, ExecutorCaller};
 use crate::platform::db::{DbError, Query};
 use crate::platform::grants::{self, Operation};
-use crate::targets::variables::Origin;
 use crate::targets::workspaces::guesses;
 
 /// Replaces the notices of a step with those that its executor reports.
@@ -147,14 +146,13 @@ pub async fn show(deps: &Deps, ctx: &Ctx, run: &Run) -> Result<RunNotices, RunEr
     if !grants::service::allows(&conn, ctx, run.workspace_id, Operation::ReadLogs).await? {
         all = all.without_details();
     }
-    let pins = pinned.into_iter().flat_map(|pinned| pinned.pins);
     Ok(RunNotices {
         doubt_codes: Vec::from_iter(codes(&all, Notice::doubts_plan)),
         caveat_codes: Vec::from_iter(caveat_codes),
         notices: all.notices,
         notices_omitted: all.notices_omitted,
         steps_with_notices,
-        one_off_variables: pins.filter(|pin| pin.source == Origin::Run).map(|pin| pin.key).collect(),
+        one_off_variables: variables::one_off_names(pinned),
         executor_profile,
         automatic_approval,
         automatic_refusal,

@@ -194,3 +194,9 @@ fn variable(key: &str, value: &Value) -> RunVariable {
         is_hcl: !value.is_string(),
     }
 }
+
+/// The names of the variables that were given to one run only.
+pub(crate) fn one_off_names(pinned: Option<PinnedVariables>) -> Vec<String> {
+    let pins = pinned.into_iter().flat_map(|pinned| pinned.pins);
+    pins.filter(|pin| pin.source == Origin::Run).map(|pin| pin.key).collect()
+}
