@@ -26,6 +26,8 @@ AS $function$
             LIMIT 1) THEN 'earlier_commit' END
     FROM public.runs r JOIN public.workspaces w ON w.id = r.workspace_id
     WHERE r.workspace_id = workspace AND public.has_applied(r)
+      AND (r.apply_begun_at IS NOT NULL OR r.branch = w.repo_ref OR w.repo_url = '' OR r.command = 'destroy'
+           OR r.trigger_source = 'instance')
 $function$
 ;
 
@@ -132,11 +134,12 @@ CREATE OR REPLACE FUNCTION public.deployment_deviation(workspace uuid, before ti
  LANGUAGE sql
  STABLE ROWS 1
 AS $function$
-    SELECT * FROM (
-        SELECT a.run_id, a.deviation FROM public.applies_of(workspace) a
+    SELECT decisive.run_id, coalesce(decisive.deviation, 'other_settings') FROM (
+        SELECT a.run_id, a.deviation, a.completed_at FROM public.applies_of(workspace) a
         WHERE CASE WHEN a.deviation IS NULL THEN a.is_whole AND a.completed_at <= before ELSE a.begun_at <= before END
         ORDER BY a.completed_at DESC LIMIT 1) decisive
     WHERE decisive.deviation IS NOT NULL
+       OR (SELECT w.retargeted_at BETWEEN decisive.completed_at AND before FROM public.workspaces w WHERE w.id = workspace)
 $function$
 ;
 
@@ -145,9 +148,23 @@ CREATE OR REPLACE FUNCTION public.deployment_of(workspace uuid)
  LANGUAGE sql
  STABLE ROWS 1
 AS $function$
-    SELECT * FROM public.runs r
-    WHERE r.workspace_id = workspace AND public.is_whole_apply(r) AND r.pull_request_id IS NULL AND r.trigger_source <> 'drift_repair'
-    ORDER BY r.completed_at DESC LIMIT 1
+    SELECT r.* FROM public.applies_of(workspace) a JOIN public.runs r ON r.id = a.run_id
+    WHERE a.is_whole AND r.pull_request_id IS NULL AND r.trigger_source <> 'drift_repair'
+    ORDER BY a.completed_at DESC LIMIT 1
+$function$
+;
+
+CREATE OR REPLACE FUNCTION public.failed_after_apply(workspace uuid, before timestamp with time zone)
+ RETURNS TABLE(run_id uuid)
+ LANGUAGE sql
+ STABLE ROWS 1
+AS $function$
+    SELECT last.id FROM (
+        SELECT r.id FROM public.runs r
+        WHERE r.workspace_id = workspace AND r.apply_begun_at IS NOT NULL AND r.completed_at <= before
+        ORDER BY r.completed_at DESC LIMIT 1) last
+    WHERE (SELECT true FROM public.run_steps s
+           WHERE s.run_id = last.id AND s.notices @> '{"notices": [{"code": "post_apply_failed"}]}' LIMIT 1)
 $function$
 ;
 
@@ -2533,6 +2550,7 @@ CREATE TABLE workspaces (
     execution_mode text DEFAULT 'remote'::text NOT NULL,
     module_usage_run_id uuid,
     former_names text[] DEFAULT '{}'::text[] NOT NULL,
+    retargeted_at timestamp with time zone,
     CONSTRAINT workspaces_active_run FOREIGN KEY (business_unit_id, active_run_id) REFERENCES runs(business_unit_id, id) DEFERRABLE INITIALLY DEFERRED,
     CONSTRAINT workspaces_azure_subscription FOREIGN KEY (business_unit_id, azure_subscription_id) REFERENCES azure_subscriptions(business_unit_id, subscription_id),
     CONSTRAINT workspaces_blocked CHECK (((blocked_at IS NULL) = (blocked_reason IS NULL))),
