@@ -101,7 +101,8 @@ CREATE OR REPLACE FUNCTION public.backend_of(workspace uuid)
  SET search_path TO 'public', 'pg_temp'
 AS $function$
     SELECT jsonb_build_object('state_mode', state_mode, 'backend_config', backend_config, 'wrapper', wrapper)
-    FROM workspaces WHERE id = workspace AND (state_mode <> 'managed' OR wrapper IS NOT NULL)
+        || jsonb_strip_nulls(jsonb_build_object('build_command', build_command, 'terragrunt_version', terragrunt_version))
+    FROM workspaces WHERE id = workspace AND (state_mode <> 'managed' OR wrapper IS NOT NULL OR build_command IS NOT NULL)
 $function$
 ;
 
@@ -280,6 +281,18 @@ CREATE OR REPLACE FUNCTION public.run_starter(run uuid)
  SET search_path TO 'public', 'pg_temp'
 AS $function$
     SELECT u.email, u.display_name FROM runs r JOIN users u ON u.id = r.triggered_by WHERE r.id = run
+$function$
+;
+
+CREATE OR REPLACE FUNCTION public.settings_files(var_files jsonb, backend_config text[], variant jsonb, build_command text)
+ RETURNS text[]
+ LANGUAGE sql
+ IMMUTABLE
+AS $function$
+    SELECT ARRAY(SELECT jsonb_array_elements_text(var_files))
+        || ARRAY(SELECT entry FROM unnest(backend_config) AS entry WHERE strpos(entry, '=') = 0)
+        || array_remove(ARRAY[variant ->> 'backend_file'], NULL)
+        || ARRAY(SELECT (regexp_matches(build_command, '(?<![\w./])\.\./[\w./-]+', 'g'))[1])
 $function$
 ;
 
@@ -2022,6 +2035,8 @@ CREATE TABLE source_uploads (
     check_at timestamp with time zone,
     is_speculative boolean DEFAULT false NOT NULL,
     is_provisional boolean DEFAULT false NOT NULL,
+    queue_key_id uuid,
+    queue_token_prefix text,
     CONSTRAINT source_uploads_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
     CONSTRAINT source_uploads_digest CHECK (((status <> 'uploaded'::text) OR (num_nulls(sha256, size_bytes) = 0))),
     CONSTRAINT source_uploads_pkey PRIMARY KEY (id),
@@ -2551,6 +2566,10 @@ CREATE TABLE workspaces (
     module_usage_run_id uuid,
     former_names text[] DEFAULT '{}'::text[] NOT NULL,
     retargeted_at timestamp with time zone,
+    shares_outputs_with_unit boolean DEFAULT false NOT NULL,
+    variant jsonb,
+    build_command text,
+    terragrunt_version text,
     CONSTRAINT workspaces_active_run FOREIGN KEY (business_unit_id, active_run_id) REFERENCES runs(business_unit_id, id) DEFERRABLE INITIALLY DEFERRED,
     CONSTRAINT workspaces_azure_subscription FOREIGN KEY (business_unit_id, azure_subscription_id) REFERENCES azure_subscriptions(business_unit_id, subscription_id),
     CONSTRAINT workspaces_blocked CHECK (((blocked_at IS NULL) = (blocked_reason IS NULL))),
@@ -2826,7 +2845,7 @@ CREATE INDEX workspaces_by_name ON public.workspaces USING btree (business_unit_
 
 CREATE INDEX workspaces_helm_release ON public.workspaces USING btree (helm_release) WHERE (helm_release IS NOT NULL);
 
-CREATE UNIQUE INDEX workspaces_identity ON public.workspaces USING btree (business_unit_id, aws_account_id, region, environment, repo_url, tf_working_dir, md5(((var_files)::text || COALESCE(terraform_workspace, ''::text)))) WHERE ((instance_id IS NULL) AND (proposed_by IS NULL));
+CREATE UNIQUE INDEX workspaces_identity ON public.workspaces USING btree (business_unit_id, aws_account_id, region, environment, repo_url, tf_working_dir, md5((((var_files)::text || COALESCE(terraform_workspace, ''::text)) || COALESCE((variant)::text, ''::text)))) WHERE ((instance_id IS NULL) AND (proposed_by IS NULL));
 
 CREATE INDEX workspaces_of_azure_subscription ON public.workspaces USING btree (business_unit_id, azure_subscription_id) WHERE (azure_subscription_id IS NOT NULL);
 

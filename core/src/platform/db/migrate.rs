@@ -134,6 +134,10 @@ migrations! {
     1159 "repository_error_codes";
     1160 "former_names_backfill";
     1161 "deployment_limits";
+    1162 "queued_uploads";
+    1163 "outputs_shared_with_unit";
+    1164 "workspace_variants";
+    1165 "build_settings";
 }
 
 const CREATE_TABLE: &str = "
