@@ -29,6 +29,8 @@ pub mod text_files;
 pub mod workspaces;
 pub mod yaml;
 
+mod evaluation;
+
 #[doc(hidden)]
 pub mod atlantis;
 #[doc(hidden)]

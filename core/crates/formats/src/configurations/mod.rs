@@ -41,6 +41,8 @@ pub use files::read_files;
 pub use files::resolve;
 pub use model::{Backend, Module, ModuleCall, RemoteState, Unreadable, is_configuration_file};
 #[doc(hidden)]
+pub use model::{is_location_setting, is_tool_directory};
+#[doc(hidden)]
 pub use outputs::{OutputBlock, output_blocks};
 pub(crate) use parser::parse_template;
 #[doc(hidden)]

@@ -24,6 +24,18 @@ const LOCATION_SETTINGS: [&str; 14] = [
     "schema_name",
 ];
 
+/// Whether a backend setting is part of the state's location.
+#[doc(hidden)]
+pub fn is_location_setting(name: &str) -> bool {
+    LOCATION_SETTINGS.contains(&name) || matches!(name, "address" | "workspaces" | "workspace_key_prefix")
+}
+
+/// Whether a directory with this name belongs to a tool, so that its code is not the repository's own.
+#[doc(hidden)]
+pub fn is_tool_directory(name: &str) -> bool {
+    matches!(name, ".git" | ".terraform" | ".terragrunt-cache" | "node_modules")
+}
+
 /// Whether Terraform or OpenTofu loads a file with this name.
 pub fn is_configuration_file(name: &str) -> bool {
     !name.starts_with('.') && split(name).is_some()

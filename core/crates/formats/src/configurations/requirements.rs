@@ -9,6 +9,16 @@ use super::syntax::{each, labelled};
 use super::templates::{Scope, UNKNOWN, parse_templates};
 use super::upstreams::{READERS, StateIdentity};
 
+/// Resource types and their arguments that name code to deploy.
+const PACKAGED: [(&str, &str); 4] = [
+    ("archive_file", "source_dir"),
+    ("archive_file", "source_file"),
+    ("aws_lambda_function", "filename"),
+    ("aws_lambda_layer_version", "filename"),
+];
+/// Resource types and their arguments that name a file to write.
+const WRITTEN: [(&str, &str); 2] = [("archive_file", "output_path"), ("local_file", "filename")];
+
 /// Values of input variables, as [`parse_templates`] returns them. `None` is a value that is set, but not known.
 pub type Assigned = BTreeMap<String, Option<Value>>;
 
@@ -123,6 +133,10 @@ pub struct Requirements {
     provisioners: Vec<Value>,
     /// `program` of `external` data sources.
     externals: Vec<Value>,
+    /// The paths that archives and functions are created from.
+    packaged: Vec<Value>,
+    /// The paths of the files that the module writes.
+    written: Vec<Value>,
     /// Bodies of the data sources that read another state, by address.
     readers: BTreeMap<String, Value>,
     /// The body of its `backend` block, if that is `s3`.
@@ -139,6 +153,8 @@ impl Requirements {
         self.providers.extend_from_slice(&other.providers);
         self.provisioners.extend_from_slice(&other.provisioners);
         self.externals.extend_from_slice(&other.externals);
+        self.packaged.extend_from_slice(&other.packaged);
+        self.written.extend_from_slice(&other.written);
         self.readers.extend(other.readers.clone());
         self.s3_backend = other.s3_backend.clone().or(self.s3_backend.take());
         self.clouds.extend(&other.clouds);
@@ -171,6 +187,12 @@ impl Requirements {
                         self.readers.entry(format!("{kind}.{name}")).or_insert_with(|| Map::new().into());
                     merged.as_object_mut().into_iter().for_each(|merged| merged.extend(members(body)));
                 }
+                let arguments = |table: &[(&str, &str)]| {
+                    let own = table.iter().filter(|(resource, _)| *resource == kind);
+                    Vec::from_iter(own.filter_map(|(_, argument)| body.get(*argument).cloned()))
+                };
+                self.packaged.extend(arguments(&PACKAGED));
+                self.written.extend(arguments(&WRITTEN));
                 let local = labelled(&body["provisioner"]).filter(|(kind, _)| *kind == "local-exec");
                 self.provisioners.extend(local.map(|(_, body)| body.clone()));
                 self.externals.extend((kind == "external").then(|| body["program"].clone()));
@@ -267,6 +289,42 @@ impl Requirements {
         readers
             .map(|(address, body)| (address.clone(), StateIdentity::of_reader(&scope, body, working_dir)))
             .collect()
+    }
+
+    /// The known relative paths of the code that the module packages and does not write. Empty if the module runs commands,
+    /// which may build that code. `assigned` is `None` for a child module.
+    pub fn packaged_paths(&self, assigned: Option<&Assigned>) -> Vec<String> {
+        if !self.provisioners.is_empty() || !self.externals.is_empty() {
+            return Vec::new();
+        }
+        let variable = |name: &str| self.value(assigned?, name);
+        let scope = Scope::new(&variable, &self.locals);
+        let [mut packaged, written] = [&self.packaged, &self.written].map(|paths| {
+            let paths = paths.iter().filter_map(|path| scope.text(path, &[]));
+            Vec::from_iter(paths.map(|path| path.trim_start_matches("./").to_owned()))
+        });
+        packaged.retain(|path| {
+            !path.contains(UNKNOWN)
+                && !path.starts_with('/')
+                && !written.iter().any(|file| std::path::Path::new(file).starts_with(path))
+        });
+        packaged
+    }
+
+    /// The values that the files of a root module expect in `terraform.workspace`. Var files are the automatic ones.
+    pub fn workspace_names(files: &[(&str, &[u8])]) -> BTreeSet<String> {
+        let (mut module, mut assigned, mut parsed) = (Self::default(), Assigned::new(), Vec::new());
+        for (name, bytes) in files {
+            let file = parse_templates(name, bytes).unwrap_or_default();
+            if name.contains(".tfvars") {
+                assigned.extend(members(&file).into_iter().map(|(name, value)| (name, Some(value))));
+            } else {
+                module.add(name, bytes);
+                parsed.push(file);
+            }
+        }
+        let variable = |name: &str| module.value(&assigned, name);
+        Scope::new(&variable, &module.locals).workspace_names(&parsed)
     }
 
     fn value<'a>(&'a self, assigned: &'a Assigned, name: &str) -> Option<&'a Value> {

@@ -1,18 +1,19 @@
-//! Reads both syntaxes into Terraform's JSON syntax, in which an expression is a template, and evaluates the templates that
-//! consist of literals, locals, variables and `merge`.
+//! Reads both syntaxes into Terraform's JSON syntax, in which an expression is a template, and evaluates the templates
+//! with the variables and local values of a module.
 
-use std::cell::Cell;
+use std::collections::BTreeSet;
 
-use hcl_edit::expr::{Expression, ObjectKey, TraversalOperator};
+use hcl_edit::expr::{Expression, ObjectKey};
 use hcl_edit::template::Element;
 use serde_json::{Map, Value};
 
 use super::syntax;
+use crate::evaluation::{self, Context, Members, Progress, Value as Partial};
 
 /// Stands for the parts of a text that cannot be evaluated.
 pub(super) const UNKNOWN: char = '\u{fffd}';
-/// Templates that are evaluated for one value. It also ends a cycle of references.
-const STEPS_MAX: usize = 40;
+/// Expressions that are evaluated for one value.
+const STEPS_MAX: usize = 20_000;
 const TEMPLATE_BYTES_MAX: usize = 16 << 10;
 
 /// Parses a file with its expressions. A name that ends in `.json` selects the JSON syntax. The error never quotes the file.
@@ -58,12 +59,12 @@ fn convert(expression: &Expression) -> Value {
         Expression::HeredocTemplate(text) => text.template.iter().map(element).collect::<String>().into(),
         Expression::Array(items) => items.iter().map(convert).collect(),
         Expression::Object(object) => {
-            let members = object.iter().filter_map(|(key, value)| {
+            let members = object.iter().map(|(key, value)| {
                 let key = match key {
                     ObjectKey::Ident(name) => name.as_str(),
-                    ObjectKey::Expression(key) => key.as_str()?,
+                    ObjectKey::Expression(key) => key.as_str().unwrap_or("\u{fffd}"),
                 };
-                Some((key.to_owned(), convert(value.expr())))
+                (key.to_owned(), convert(value.expr()))
             });
             members.collect::<Map<_, _>>().into()
         }
@@ -75,7 +76,6 @@ fn convert(expression: &Expression) -> Value {
 pub(super) struct Scope<'a> {
     variable: &'a dyn Fn(&str) -> Option<&'a Value>,
     locals: &'a Map<String, Value>,
-    steps_left: Cell<usize>,
 }
 
 impl<'a> Scope<'a> {
@@ -83,76 +83,103 @@ impl<'a> Scope<'a> {
         variable: &'a dyn Fn(&str) -> Option<&'a Value>,
         locals: &'a Map<String, Value>,
     ) -> Self {
-        Self { variable, locals, steps_left: Cell::default() }
+        Self { variable, locals }
     }
 
     /// The text at a path of keys and indexes, with [`UNKNOWN`] for what cannot be evaluated. `None` if there is none.
     pub(super) fn text(&self, value: &Value, path: &[&str]) -> Option<String> {
-        self.steps_left.set(STEPS_MAX);
-        self.at(value, path)
-    }
-
-    fn at(&self, value: &Value, path: &[&str]) -> Option<String> {
         match (value, path.split_first()) {
-            (Value::String(text), _) => self.template(text, path),
-            (Value::Number(number), None) => Some(number.to_string()),
-            (Value::Object(members), Some((key, rest))) => self.at(members.get(*key)?, rest),
+            (Value::Object(members), Some((key, rest))) => self.text(members.get(*key)?, rest),
             (Value::Array(items), Some((key, rest))) => match key.parse::<usize>() {
-                Ok(index) => self.at(items.get(index)?, rest),
+                Ok(index) => self.text(items.get(index)?, rest),
                 // A block.
-                Err(_) => self.at(items.last()?, path),
+                Err(_) => self.text(items.last()?, path),
             },
-            _ => None,
+            _ => {
+                let whole = self.start(Partial::unknown()).value(value);
+                let found = path.iter().fold(whole, |value, key| value.index(&Partial::text(*key)));
+                matches!(found, Partial::Text(_) | Partial::Either(_))
+                    .then(|| found.as_text().replace(evaluation::UNKNOWN, "\u{fffd}"))
+            }
         }
     }
 
-    fn template(&self, text: &str, path: &[&str]) -> Option<String> {
-        let steps_left = self.steps_left.get().checked_sub(1).filter(|_| text.len() <= TEMPLATE_BYTES_MAX);
-        let Some((steps_left, Ok(template))) = steps_left.map(|left| (left, super::parse_template(text)))
-        else {
-            return Some(UNKNOWN.into());
-        };
-        self.steps_left.set(steps_left);
-        if let [Element::Interpolation(only)] = Vec::from_iter(template.iter())[..] {
-            return self.expression(&only.expr, path);
+    /// The texts that these values compare with `terraform.workspace`, and the keys of the maps that it indexes.
+    pub(super) fn workspace_names(&self, values: &[Value]) -> BTreeSet<String> {
+        let mut evaluation = self.start(Partial::symbol("workspace"));
+        for value in self.locals.values().chain(values) {
+            evaluation.value(value);
         }
-        let part = |element: &Element| match element {
-            Element::Literal(text) => text.as_str().to_owned(),
-            Element::Interpolation(inner) => {
-                self.expression(&inner.expr, &[]).unwrap_or_else(|| UNKNOWN.into())
-            }
-            Element::Directive(_) => UNKNOWN.into(),
-        };
-        path.is_empty().then(|| template.iter().map(part).collect())
+        evaluation.progress.expected.remove("workspace").unwrap_or_default()
     }
 
-    fn expression(&self, expression: &Expression, path: &[&str]) -> Option<String> {
-        let unknown = || Some(UNKNOWN.to_string());
-        let traversal = match expression {
-            Expression::Traversal(traversal) => traversal,
-            Expression::Parenthesis(enclosed) => return self.expression(enclosed.inner(), path),
-            Expression::String(_) | Expression::Number(_) => return self.at(&convert(expression), path),
-            Expression::Object(_) if !path.is_empty() => return self.at(&convert(expression), path),
-            Expression::FuncCall(call) if call.name.name.as_str() == "merge" && !call.args.expand_final() => {
-                let maps = Vec::from_iter(call.args.iter());
-                return maps.into_iter().rev().find_map(|map| self.expression(map, path));
+    fn start(&self, workspace: Partial) -> InModule<'_, 'a> {
+        let mut progress = Progress::limited(STEPS_MAX, TEMPLATE_BYTES_MAX);
+        progress.keeps_alternatives = false;
+        InModule { scope: self, workspace, progress, named: Members::new() }
+    }
+}
+
+struct InModule<'s, 'a> {
+    scope: &'s Scope<'a>,
+    workspace: Partial,
+    progress: Progress,
+    /// The variables and local values that have been evaluated.
+    named: Members,
+}
+
+impl InModule<'_, '_> {
+    fn value(&mut self, value: &Value) -> Partial {
+        match value {
+            Value::Null => Partial::Null,
+            Value::Bool(flag) => Partial::Bool(*flag),
+            Value::Number(number) => Partial::text(number.to_string()),
+            Value::String(text) if text.len() > TEMPLATE_BYTES_MAX => Partial::unknown(),
+            Value::String(text) => {
+                let value = match text.contains('{').then(|| super::parse_template(text)) {
+                    None => Partial::text(text),
+                    Some(Ok(template)) => evaluation::evaluate_template(self, &template),
+                    Some(Err(_)) => Partial::Error,
+                };
+                match value {
+                    Partial::Text(text) => Partial::text(text.replace(UNKNOWN, "\0")),
+                    Partial::Error => Partial::unknown(),
+                    other => other,
+                }
             }
-            _ => return unknown(),
-        };
-        let keys = traversal.operators.iter().map(|operator| match operator.value() {
-            TraversalOperator::GetAttr(name) => Some(name.as_str().to_owned()),
-            TraversalOperator::Index(key) => self.expression(key, &[]).filter(|key| !key.contains(UNKNOWN)),
+            Value::Array(items) => Partial::list(items.iter().map(|item| self.value(item)).collect()),
+            Value::Object(members) => {
+                let known = members.iter().filter(|(key, _)| !key.contains(UNKNOWN) && !key.contains("${"));
+                let known = Members::from_iter(known.map(|(key, member)| (key.clone(), self.value(member))));
+                let is_open = known.len() < members.len();
+                Partial::map(known, is_open)
+            }
+        }
+    }
+}
+
+impl Context for InModule<'_, '_> {
+    fn progress(&mut self) -> &mut Progress {
+        &mut self.progress
+    }
+
+    fn lookup(&mut self, root: &str, name: Option<&str>) -> Partial {
+        let written = match (root, name) {
+            ("path", Some("module" | "root")) => return Partial::text("."),
+            ("terraform", Some("workspace")) => return self.workspace.clone(),
+            ("var", Some(name)) => (self.scope.variable)(name),
+            ("local", Some(name)) => self.scope.locals.get(name),
             _ => None,
-        });
-        let Some(keys) = keys.collect::<Option<Vec<String>>>() else { return unknown() };
-        let keys = Vec::from_iter(keys.iter().map(String::as_str).chain(path.iter().copied()));
-        let (value, rest) = match (traversal.expr.as_variable().map(|root| root.as_str()), keys.split_first())
-        {
-            (Some("path"), _) => return Some(".".into()),
-            (Some("var"), Some((name, rest))) => ((self.variable)(name), rest),
-            (Some("local"), Some((name, rest))) => (self.locals.get(*name), rest),
-            _ => return unknown(),
         };
-        value.map_or_else(unknown, |value| self.at(value, rest))
+        let Some((written, name)) = written.zip(name) else { return Partial::unknown() };
+        let key = format!("{root}.{name}");
+        if let Some(value) = self.named.get(&key) {
+            return value.clone();
+        }
+        // A value that refers to itself gets this one.
+        self.named.insert(key.clone(), Partial::unknown());
+        let value = self.value(written);
+        self.named.insert(key, value.clone());
+        value
     }
 }

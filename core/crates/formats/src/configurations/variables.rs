@@ -49,7 +49,8 @@ pub fn variable_blocks(files: &[(&str, &[u8])]) -> BTreeMap<String, VariableBloc
             block.kind = source["type"].as_str().map(str::to_owned).or(block.kind.take());
             block.description = description.or(block.description.take());
             block.default = default.or(block.default.take());
-            block.is_sensitive |= body["sensitive"] == true || body["ephemeral"] == true;
+            block.is_sensitive |=
+                ["sensitive", "ephemeral"].iter().any(|flag| body[flag] == true || body[flag] == "true");
         }
     }
     blocks

@@ -24,6 +24,12 @@ impl VersionConstraint {
         text.split(',').map(Condition::parse).collect::<Option<_>>().map(Self)
     }
 
+    /// Whether the text is a constraint that starts with an operator, and so cannot be a mistyped version.
+    #[doc(hidden)]
+    pub fn is_explicit(text: &str) -> bool {
+        OPERATORS.iter().any(|operator| text.starts_with(operator)) && Self::parse(text).is_some()
+    }
+
     /// Whether the version satisfies every condition.
     pub fn allows(&self, version: &Version) -> bool {
         self.0.iter().all(|condition| condition.allows(version))

@@ -2,11 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use hcl_edit::expr::{Expression, FuncCall, Traversal, TraversalOperator};
+use hcl_edit::expr::{Expression, FuncCall, TraversalOperator};
 use hcl_edit::structure::{Attribute, Body};
-use hcl_edit::template::Element;
 use hcl_edit::visit::{self, Visit};
 use serde_json::Value;
+
+use crate::evaluation::{
+    Context, Progress, UNKNOWN, Value as Partial, builtins, evaluate, evaluate_template, split_symbol,
+};
 
 /// Arguments that are paths however they are written.
 const PATH_ARGUMENTS: [&str; 6] =
@@ -49,6 +52,7 @@ pub(super) struct Strings {
     /// The literal defaults of variables, named as in [`Part::Variable`].
     pub defaults: Vec<(String, Vec<Part>)>,
     is_naming: bool,
+    progress: Progress,
 }
 
 /// Whether [`Strings::has_path`] can be true for a file in the native syntax. Much faster than parsing it.
@@ -121,7 +125,7 @@ impl Strings {
                     return;
                 }
                 let Ok(template) = crate::configurations::parse_template(text) else { return };
-                let parts = self.template(template.iter());
+                let parts = parts(&evaluate_template(self, &template));
                 if let ["locals", _] = keys[..] {
                     self.locals.push((name.to_owned(), parts));
                 } else {
@@ -151,52 +155,28 @@ impl Strings {
         }
     }
 
-    /// Also scans the operands of everything that is unknown.
     fn evaluate(&mut self, expression: &Expression) -> Vec<Part> {
-        let known = match expression {
-            Expression::String(text) => Some(vec![Part::Text(text.as_str().to_owned())]),
-            Expression::StringTemplate(template) => Some(self.template(template.iter())),
-            Expression::HeredocTemplate(heredoc) => Some(self.template(heredoc.template.iter())),
-            Expression::Parenthesis(inner) => Some(self.evaluate(inner.inner())),
-            Expression::Traversal(traversal) => reference(traversal).map(|part| vec![part]),
-            Expression::FuncCall(call) => self.call(call),
-            _ => None,
-        };
-        known.unwrap_or_else(|| {
-            visit::visit_expr(self, expression);
-            vec![Part::Unknown]
-        })
-    }
-
-    fn template<'e>(&mut self, elements: impl Iterator<Item = &'e Element>) -> Vec<Part> {
-        let mut parts = Vec::new();
-        for element in elements {
-            match element {
-                Element::Literal(text) => parts.push(Part::Text(text.as_str().to_owned())),
-                Element::Interpolation(inner) => parts.extend(self.evaluate(&inner.expr)),
-                Element::Directive(directive) => {
-                    self.visit_directive(directive);
-                    parts.push(Part::Unknown);
-                }
-            }
-        }
-        parts
+        parts(&evaluate(self, expression))
     }
 
     /// `None` if the arguments have not been scanned.
-    fn call(&mut self, call: &FuncCall) -> Option<Vec<Part>> {
+    fn scan_call(&mut self, call: &FuncCall) -> Option<Partial> {
         let arguments: Vec<&Expression> = call.args.iter().collect();
         match (call.name.name.as_str(), arguments.as_slice()) {
-            ("abspath" | "pathexpand", [path]) => return Some(self.evaluate(path)),
+            ("abspath" | "pathexpand", [path]) => return Some(evaluate(self, path)),
             ("dirname", [path]) => {
-                return Some([self.evaluate(path), vec![Part::Text("/..".into())]].concat());
+                return Some(Partial::text(format!("{}/..", evaluate(self, path).as_text())));
             }
-            ("format", [Expression::String(format), values @ ..]) => {
-                return Some(self.format(format, values));
+            ("format", [Expression::String(_), ..]) => {
+                return Some(self.build(&arguments, |values| builtins::call("format", values)));
             }
             ("join", [Expression::String(separator), Expression::Array(items)]) => {
-                let items: Vec<Vec<Part>> = items.iter().map(|item| self.evaluate(item)).collect();
-                return Some(items.join(&Part::Text(separator.as_str().to_owned())));
+                return Some(self.build(&Vec::from_iter(items.iter()), |items| {
+                    builtins::call(
+                        "join",
+                        &[Partial::text(separator.as_str()), Partial::list(items.to_vec())],
+                    )
+                }));
             }
             ("fileset", [directory, pattern]) => {
                 let used = (self.evaluate(directory), Usage::Set(self.evaluate(pattern)));
@@ -213,7 +193,7 @@ impl Strings {
             }
             _ => return None,
         }
-        Some(vec![Part::Unknown])
+        Some(Partial::unknown())
     }
 
     fn add_path(&mut self, path: &Expression) {
@@ -227,22 +207,55 @@ impl Strings {
         }
     }
 
-    /// Only `%s` and `%v` are evaluated. Everything from the first other verb on is unknown.
-    fn format(&mut self, format: &str, values: &[&Expression]) -> Vec<Part> {
-        let (mut pieces, mut values) = (format.split('%'), values.iter());
-        let mut parts = vec![Part::Text(pieces.next().unwrap_or_default().to_owned())];
-        for piece in pieces {
-            let Some((text, value)) =
-                piece.strip_prefix(['s', 'v']).and_then(|text| Some((text, values.next()?)))
-            else {
-                parts.push(Part::Unknown);
-                break;
-            };
-            parts.extend(self.evaluate(value));
-            parts.push(Part::Text(text.to_owned()));
+    /// Builds a text from operands. Those that the result lacks, other than a format, count on their own.
+    fn build(&mut self, operands: &[&Expression], function: impl Fn(&[Partial]) -> Partial) -> Partial {
+        let values = Vec::from_iter(operands.iter().map(|operand| evaluate(self, operand)));
+        let result = function(&values);
+        for value in &values {
+            if !value.as_text().contains('%') && !result.as_text().contains(value.as_text()) {
+                self.discard(value);
+            }
         }
-        values.for_each(|value| self.visit_expr(value));
-        parts
+        result
+    }
+}
+
+/// A file is scanned without the rest of its module, so references stay symbols.
+impl Context for Strings {
+    fn progress(&mut self) -> &mut Progress {
+        &mut self.progress
+    }
+
+    fn lookup(&mut self, root: &str, name: Option<&str>) -> Partial {
+        name.map_or_else(Partial::unknown, |name| Partial::symbol(&format!("{root}.{name}")))
+    }
+
+    /// Only texts are evaluated. Every branch and member of another expression counts, because a missed path is a missed run.
+    fn intercept(&mut self, expression: &Expression) -> Option<Partial> {
+        let scanned = match expression {
+            Expression::String(_)
+            | Expression::StringTemplate(_)
+            | Expression::HeredocTemplate(_)
+            | Expression::Parenthesis(_) => return None,
+            Expression::Traversal(traversal) => {
+                match (traversal.expr.as_variable(), &traversal.operators[..]) {
+                    (Some(_), [only]) if matches!(only.value(), TraversalOperator::GetAttr(_)) => {
+                        return None;
+                    }
+                    _ => None,
+                }
+            }
+            Expression::FuncCall(call) => self.scan_call(call),
+            _ => None,
+        };
+        Some(scanned.unwrap_or_else(|| {
+            visit::visit_expr(self, expression);
+            Partial::unknown()
+        }))
+    }
+
+    fn discard(&mut self, value: &Partial) {
+        self.add_text(parts(value));
     }
 }
 
@@ -258,14 +271,20 @@ impl Visit for Strings {
     }
 }
 
-fn reference(traversal: &Traversal) -> Option<Part> {
-    let [operator] = traversal.operators.as_slice() else { return None };
-    let TraversalOperator::GetAttr(name) = operator.value() else { return None };
-    match (traversal.expr.as_variable()?.as_str(), name.as_str()) {
-        ("path", "module") => Some(Part::Module),
-        ("path", "root" | "cwd") => Some(Part::Root),
-        ("var", name) => Some(Part::Variable(format!("var.{name}"))),
-        ("local", name) => Some(Part::Local(name.to_owned())),
-        _ => None,
+fn parts(value: &Partial) -> Vec<Part> {
+    let mut pieces = value.as_text().split(UNKNOWN);
+    let start = pieces.next().filter(|text| !text.is_empty() || value.known().is_some());
+    let mut parts = Vec::from_iter(start.map(|text| Part::Text(text.to_owned())));
+    for piece in pieces {
+        let (symbol, text) = split_symbol(piece).unwrap_or(("", piece));
+        parts.push(match symbol.split_once('.') {
+            Some(("path", "module")) => Part::Module,
+            Some(("path", "root" | "cwd")) => Part::Root,
+            Some(("var", _)) => Part::Variable(symbol.to_owned()),
+            Some(("local", name)) => Part::Local(name.to_owned()),
+            _ => Part::Unknown,
+        });
+        parts.extend((!text.is_empty()).then(|| Part::Text(text.to_owned())));
     }
+    parts
 }

@@ -8,6 +8,7 @@ use std::sync::OnceLock;
 
 use super::contents::{Contents, Format, Parsed, Request};
 use super::reads::{Base, Read, reads};
+use super::spec::is_settings_file;
 use super::tree::{NameIndex, Tree, join, join_lexically, parent, relative};
 use super::{InputSpec, globs};
 use crate::configurations::is_configuration_file;
@@ -60,6 +61,8 @@ pub(super) struct Facts {
     /// The real path of a workspace's working directory, if it exists.
     pub directory: Option<String>,
     pub has_release: bool,
+    /// Whether it is a unit with `atlantis_skip`.
+    pub is_skipped: bool,
     /// Whether it may refer to any file of the repository.
     pub is_opaque: bool,
 }
@@ -120,7 +123,13 @@ impl<'a, 'c> References<'a, 'c> {
         let Location::Directory(directory) = self.locate("", &spec.working_dir) else { return };
         let own = if spec.working_dir == "." { "" } else { spec.working_dir.as_str() };
         let nested = spec.nested.iter().filter_map(|nested| relative(own, nested));
-        let mut gaps: Vec<_> = nested.map(|nested| self.tree.below(&join(&directory, nested))).collect();
+        let gap = |path: String| {
+            self.tree
+                .find(&path)
+                .filter(|_| is_settings_file(&path))
+                .map_or_else(|| self.tree.below(&path), |at| at..at + 1)
+        };
+        let mut gaps: Vec<_> = nested.map(|nested| gap(join(&directory, nested))).collect();
         gaps.sort_by_key(|gap| gap.start);
         let Range { mut start, end } = self.tree.below(&directory);
         for gap in gaps {

@@ -45,6 +45,8 @@ pub struct Reach<'a> {
     pub includes: Vec<String>,
     /// Whether it has a `helm` block.
     pub has_release: bool,
+    /// Whether it is a unit with `atlantis_skip`.
+    pub is_skipped: bool,
     /// Whether it may have further inputs, because a file is unreadable or a module source is computed.
     pub is_opaque: bool,
 }
@@ -91,6 +93,7 @@ impl<'a, 's> Resolver<'a, 's> {
             sources: reached.iter().flat_map(|facts| facts.roots.iter().cloned()).collect(),
             includes: reached.iter().flat_map(|facts| facts.includes.iter().cloned()).collect(),
             has_release: own.has_release,
+            is_skipped: reached.iter().any(|facts| facts.is_skipped),
             is_opaque: reached.iter().any(|facts| facts.is_opaque),
         })
     }

@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use super::tree::join_lexically;
+use crate::configurations::is_backend_file;
 use crate::workspaces::WorkspaceKind;
 
 /// The settings of one workspace that determine its inputs.
@@ -17,7 +19,8 @@ pub struct InputSpec {
     pub var_files: Vec<String>,
     /// Globs of further inputs, relative to the repository root.
     pub trigger_paths: Vec<String>,
-    /// Working directories of other workspaces below this one.
+    /// Working directories of other workspaces below this one, and the var files and backend files that only other
+    /// workspaces of this directory use. Relative to the repository root.
     pub nested: Vec<String>,
 }
 
@@ -28,4 +31,29 @@ impl InputSpec {
         let below = directories.range(prefix.clone()..).take_while(|other| other.starts_with(&prefix));
         below.filter(|other| *other != ".").cloned().collect()
     }
+
+    /// The paths of its var files from the repository root.
+    #[doc(hidden)]
+    pub fn var_file_paths(&self) -> Vec<String> {
+        self.var_files.iter().filter_map(|file| join_lexically(&self.working_dir, file)).collect()
+    }
+
+    /// Adds the var files of the directory's other workspaces to `nested`. `files` is relative to the directory.
+    #[doc(hidden)]
+    pub fn exclude_files(&mut self, files: &BTreeSet<String>) {
+        let others = files
+            .iter()
+            .filter(|file| !file.starts_with("../") && !is_automatic(file) && !self.var_files.contains(file));
+        self.nested.extend(others.filter_map(|file| join_lexically(&self.working_dir, file)));
+    }
+}
+
+pub(super) fn is_settings_file(path: &str) -> bool {
+    path.trim_end_matches(".json").ends_with(".tfvars") || is_backend_file(path)
+}
+
+/// Whether Terraform loads a file, given relative to the root module, in every workspace.
+fn is_automatic(file: &str) -> bool {
+    let name = file.trim_start_matches("./").trim_end_matches(".json");
+    name == "terraform.tfvars" || (name.ends_with(".auto.tfvars") && !name.contains('/'))
 }

@@ -242,3 +242,21 @@ fn each_blob_is_requested_once_in_one_batch_per_level() {
     assert_eq!(inputs.contain_any(&strings(&["inner/b.tf"])), [true; 100]);
     assert_eq!(inputs.fingerprints()[7], fingerprint(&tree, &specs[7]));
 }
+
+#[test]
+fn the_var_file_of_another_workspace_is_an_input_only_if_it_is_read() {
+    let mut spec = InputSpec { var_files: strings(&["env/live.tfvars"]), ..spec("api") };
+    let all = ["env/live.tfvars", "env/qa.tfvars", "env/read.tfvars", "qa.tfbackend", "a.auto.tfvars"];
+    spec.exclude_files(&strings(&all).into_iter().collect());
+    assert_inputs(
+        &spec,
+        &[
+            ("api/main.tf", "locals {\n a = file(\"env/read.tfvars\")\n}\n"),
+            ("api/a.auto.tfvars", ""),
+            ("api/env/live.tfvars", ""),
+            ("api/env/read.tfvars", ""),
+            ("api/env/unused.tfvars", ""),
+        ],
+        &[("api/env/qa.tfvars", ""), ("api/qa.tfbackend", "")],
+    );
+}

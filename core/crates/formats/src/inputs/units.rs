@@ -33,6 +33,8 @@ impl References<'_, '_> {
             self.nodes.push(Node::Source(module));
         }
         self.facts.includes.extend(unit.includes);
+        self.facts.is_skipped = unit.is_skipped_by_atlantis;
+        self.nodes.extend(unit.trigger_paths.into_iter().map(Node::Glob));
     }
 
     /// Adds every module that a unit's `source` can be.

@@ -4,10 +4,15 @@ use std::collections::{BTreeMap, HashMap};
 
 use hcl_edit::structure::{Block, Body};
 
-use super::expressions::Scope;
+use super::environments::Environment;
 use super::paths::{PathPattern, parent};
-use super::values::{Members, Value};
+use super::scopes::Scope;
 use super::{Files, Unit};
+use crate::evaluation::{Members, Progress, Value};
+
+/// Expressions that are evaluated for one unit.
+const STEPS_MAX: usize = 200_000;
+pub(super) const TEXT_BYTES_MAX: usize = 4096;
 
 /// The evaluation of one unit.
 pub(super) struct Evaluator<'f, 'r> {
@@ -15,15 +20,26 @@ pub(super) struct Evaluator<'f, 'r> {
     /// The unit's directory.
     pub directory: &'r str,
     pub unit: Unit,
-    pub steps: usize,
-    pub depth: usize,
+    pub progress: Progress,
+    pub environment: Environment<'r>,
     /// The results of `read_terragrunt_config`, by path.
     configs: HashMap<String, Value>,
 }
 
 impl<'f, 'r> Evaluator<'f, 'r> {
-    pub(super) fn new(files: &'r mut dyn Files<'f>, directory: &'r str) -> Self {
-        Self { files, directory, unit: Unit::default(), steps: 0, depth: 0, configs: HashMap::new() }
+    pub(super) fn new(
+        files: &'r mut dyn Files<'f>,
+        directory: &'r str,
+        environment: Environment<'r>,
+    ) -> Self {
+        Self {
+            files,
+            directory,
+            unit: Unit::default(),
+            progress: Progress::limited(STEPS_MAX, TEXT_BYTES_MAX),
+            environment,
+            configs: HashMap::new(),
+        }
     }
 
     /// The contents of the files that Terragrunt merges, in order; the last is `file`. Empty if it cannot be read.
@@ -66,6 +82,9 @@ impl<'f, 'r> Evaluator<'f, 'r> {
         let Some(pattern) = PathPattern::new(&scope.directory, path) else { return Value::unknown() };
         let Some(path) = pattern.known() else {
             self.give_up(format!("{} reads the configuration {pattern}, whose path is computed", scope.file));
+            self.unit
+                .reads
+                .extend(matches!(self.environment, Environment::Symbolic).then(|| pattern.clone()));
             return Value::unknown();
         };
         if let Some(value) = self.configs.get(path) {

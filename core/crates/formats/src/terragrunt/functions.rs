@@ -1,14 +1,14 @@
 //! Terragrunt's own functions, and the functions that read files.
 
-use hcl_edit::template::Element;
-
 use super::UNIT_FILE;
-use super::builtins;
-use super::configs::Evaluator;
-use super::expressions::Scope;
-use super::paths::{PathPattern, ROOT, absolute, parent, relative};
-use super::values::{UNKNOWN, Value};
 
+use super::configs::{Evaluator, TEXT_BYTES_MAX};
+use super::paths::{PathPattern, absolute, parent, relative};
+use super::scopes::Scope;
+use crate::evaluation::{Context, Progress, ROOT, UNKNOWN, Value, builtins, evaluate_template};
+
+/// Expressions that are evaluated for one `templatefile` call.
+const TEMPLATE_STEPS_MAX: usize = 1000;
 const WORD_ENDS: [char; 11] = [' ', '\t', '\n', '"', '\'', ';', '=', '(', ')', '|', '&'];
 
 impl<'f> Evaluator<'f, '_> {
@@ -39,12 +39,7 @@ impl<'f> Evaluator<'f, '_> {
                 path if path.starts_with(['/', UNKNOWN]) => Value::text(path),
                 path => Value::text(format!("{}/{path}", absolute(self.directory))),
             }),
-            ("get_env", [name, default @ ..]) => {
-                for name in name.options().iter().filter_map(Value::known) {
-                    *self.unit.variables.entry(name.to_owned()).or_default() |= default.is_empty();
-                }
-                Value::either(default.iter().cloned().chain([Value::unknown()]))
-            }
+            ("get_env", [name, default @ ..]) => self.get_env(name, default.first()),
             ("read_terragrunt_config", [path, default @ ..]) => {
                 Value::combine(std::slice::from_ref(path), |path| {
                     match (self.read_config(scope, path[0].as_text()), default) {
@@ -74,11 +69,11 @@ impl<'f> Evaluator<'f, '_> {
                 let path = path.known().and_then(|path| PathPattern::new(parent(&scope.file), path));
                 let mut text = || self.files.text(path.as_ref()?.known()?);
                 let content = match (name, rest) {
-                    ("file", []) => text(),
+                    ("file", []) => text().map(Value::text),
                     ("templatefile", [variables]) => text().and_then(|text| render(&text, variables)),
                     _ => None,
                 };
-                content.map_or_else(Value::unknown, Value::text)
+                content.unwrap_or_else(Value::unknown)
             }
             _ => builtins::call(name, arguments),
         }
@@ -118,17 +113,29 @@ impl<'f> Evaluator<'f, '_> {
     }
 }
 
-/// Fills in the interpolations that are a plain variable. Everything else that is computed is unknown.
-fn render(template: &str, variables: &Value) -> Option<String> {
-    let part = |element: &Element| {
-        let text = match element {
-            Element::Literal(text) => Some(text.as_str()),
-            Element::Interpolation(inner) => {
-                inner.expr.as_variable().and_then(|name| variables.get(name.as_str())).map(Value::as_text)
-            }
-            Element::Directive(_) => None,
-        };
-        text.map_or_else(|| UNKNOWN.to_string(), str::to_owned)
-    };
-    Some(crate::configurations::parse_template(template).ok()?.iter().map(part).collect())
+fn render(template: &str, variables: &Value) -> Option<Value> {
+    let template = crate::configurations::parse_template(template).ok()?;
+    let mut progress = Progress::limited(TEMPLATE_STEPS_MAX, TEXT_BYTES_MAX);
+    progress.keeps_alternatives = false;
+    Some(Value::text(evaluate_template(&mut Template { variables, progress }, &template).as_text()))
+}
+
+/// The variables of `templatefile`.
+struct Template<'v> {
+    variables: &'v Value,
+    progress: Progress,
+}
+
+impl Context for Template<'_> {
+    fn progress(&mut self) -> &mut Progress {
+        &mut self.progress
+    }
+
+    fn lookup(&mut self, root: &str, name: Option<&str>) -> Value {
+        match (self.variables.get(root), name) {
+            (None | Some(Value::Error), _) => Value::unknown(),
+            (Some(value), Some(name)) => value.index(&Value::text(name)),
+            (Some(value), None) => value.clone(),
+        }
+    }
 }

@@ -4,8 +4,8 @@ use std::collections::HashSet;
 use std::rc::Rc;
 
 use super::configs::Evaluator;
-use super::paths::{PathPattern, ROOT};
-use super::values::{UNKNOWN, Value};
+use super::paths::PathPattern;
+use crate::evaluation::{ROOT, UNKNOWN, Value};
 
 const WORD_ENDS: [char; 17] =
     [' ', '\t', '\r', '\n', '"', '\'', ';', ':', ',', '=', '(', ')', '{', '}', '|', '&', '\\'];
@@ -67,7 +67,12 @@ fn texts(mut pending: Vec<&Value>) -> Vec<&str> {
             Value::Map { members, .. } if seen.insert(Rc::as_ptr(members).cast::<()>()) => {
                 pending.extend(members.values());
             }
-            Value::List(_) | Value::Either(_) | Value::Map { .. } | Value::Bool(_) | Value::Error => {}
+            Value::List(_)
+            | Value::Either(_)
+            | Value::Map { .. }
+            | Value::Bool(_)
+            | Value::Null
+            | Value::Error => {}
         }
     }
     found

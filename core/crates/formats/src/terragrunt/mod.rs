@@ -3,20 +3,21 @@
 //! The evaluation is partial: a conditional that cannot be decided gives both branches, and anything unknown becomes a
 //! wildcard. Invariant: a file or path that cannot be evaluated is named in the [`Unit`], never left out silently.
 
-mod builtins;
+pub mod commands;
 mod configs;
-mod expressions;
+mod environments;
 mod functions;
 mod mentions;
 pub mod mocks;
 mod paths;
 mod provisions;
 mod references;
+mod scopes;
 #[cfg(test)]
 mod tests;
 mod units;
-mod values;
 
+pub use environments::Expectations;
 pub use paths::PathPattern;
 pub use provisions::Provisions;
 pub use references::References;

@@ -2,14 +2,11 @@
 
 use std::fmt;
 
-use super::values::UNKNOWN;
-
-/// The absolute path of the checkout, whose name and depth are unknown.
-pub(super) const ROOT: &str = "/\u{1}";
+use crate::evaluation::{ROOT, UNKNOWN};
 
 /// A path from the repository root, in which a wildcard stands for any text. The root is the empty string.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct PathPattern(String);
+pub struct PathPattern(pub(super) String);
 
 impl PathPattern {
     /// The path, if it has no wildcard.

@@ -1,7 +1,7 @@
 //! What a unit gives its module, and which programs it starts.
 
-use super::values::{UNKNOWN, Value};
 use crate::configurations::{Argument, Assigned, Program};
+use crate::evaluation::{UNKNOWN, Value};
 
 /// What a unit gives its module, and which programs it starts. Its texts can hold credentials.
 #[derive(Default)]

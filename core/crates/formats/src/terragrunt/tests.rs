@@ -33,7 +33,8 @@ fn a_source_is_evaluated_as_far_as_it_is_known() {
     ];
     let head = "include \"root\" {\n path = find_in_parent_folders(\"root.hcl\")\n}\n\
                 locals {\n name = local.env.name\n env = read_terragrunt_config(find_in_parent_folders(\"env.hcl\")).locals\n}\n";
-    let cases: [(&str, &[&str], &[&str]); 11] = [
+    let cases: [(&str, &[&str], &[&str]); 12] = [
+        (r#"get_env("STAGE", "dev") == "dev" ? "../lib//m" : null"#, &["live/prod/lib/m"], &[]),
         (r#""../../..//modules/app""#, &["modules/app"], &[]),
         (r#""${include.root.locals.base}//${local.name}""#, &["modules/prod"], &[]),
         (r#""${get_path_to_repo_root()}/m/${path_relative_to_include()}""#, &["m/live/prod/app"], &[]),

@@ -6,9 +6,10 @@ use hcl_edit::structure::Body;
 
 use super::UNIT_FILE;
 use super::configs::Evaluator;
+use super::environments::{Environment, location};
 use super::paths::PathPattern;
-use super::values::Value;
 use crate::configurations::parse_native;
+use crate::evaluation::Value;
 
 /// A parsed configuration file.
 #[derive(Debug)]
@@ -54,6 +55,18 @@ pub struct Unit {
     pub has_remote_state: bool,
     /// Whether `terraform_binary` is OpenTofu.
     pub uses_tofu: bool,
+    /// Whether a given environment variable has the value that `get_env` returns without it.
+    pub is_default: bool,
+    /// Whether its `source` is `null`.
+    pub has_null_source: bool,
+    /// Whether `skip` or an `exclude` block is known to prevent its apply.
+    pub is_excluded: bool,
+    /// The local value `atlantis_skip`.
+    pub is_skipped_by_atlantis: bool,
+    /// The globs in the local value `extra_atlantis_dependencies`.
+    pub trigger_paths: BTreeSet<String>,
+    /// Only for comparisons.
+    pub(super) location: String,
     /// What it gives its module, and which programs it starts.
     pub provisions: super::Provisions,
 }
@@ -69,32 +82,68 @@ impl File {
 impl Unit {
     /// Evaluates the `terragrunt.hcl` of a directory. The repository root is the empty string.
     pub fn evaluate(files: &mut dyn Files<'_>, directory: &str) -> Self {
-        let mut evaluator = Evaluator::new(files, directory);
-        let layers = evaluator.load(format!("{directory}/{UNIT_FILE}").trim_start_matches('/'));
-        if let Some(source) = last(&layers, &["terraform", "source"]) {
-            evaluator.add_source(source);
-        }
-        evaluator.add_outputs(directory, &layers);
-        for layer in &layers {
-            evaluator.unit.provisions.add(layer);
-            evaluator.add_mentions(layer);
-            if let Some(paths) = find(layer, &["dependencies", "paths"]) {
-                evaluator.add_dependency("`dependencies`", directory, paths, false);
-            }
-            if let Some(terraform) = layer.get("terraform") {
-                evaluator.add_arguments(terraform);
-            }
-        }
-        let binary = last(&layers, &["terraform_binary"]).and_then(Value::known);
-        Self {
-            has_remote_state: last(&layers, &["remote_state"]).is_some(),
-            uses_tofu: binary.is_some_and(|binary| binary.ends_with("tofu")),
-            ..evaluator.unit
-        }
+        Self::evaluate_with(files, directory, &BTreeMap::new())
+    }
+
+    /// Like [`Self::evaluate`], with the values of some environment variables.
+    pub fn evaluate_with(
+        files: &mut dyn Files<'_>,
+        directory: &str,
+        variables: &BTreeMap<String, String>,
+    ) -> Self {
+        Evaluator::new(files, directory, Environment::Given(variables)).run()
     }
 }
 
 impl Evaluator<'_, '_> {
+    pub(super) fn run(&mut self) -> Unit {
+        let directory = self.directory;
+        let layers = self.load(format!("{directory}/{UNIT_FILE}").trim_start_matches('/'));
+        if let Some(source) = last(&layers, &["terraform", "source"]) {
+            self.add_source(source);
+        }
+        self.add_outputs(directory, &layers);
+        for layer in &layers {
+            self.unit.provisions.add(layer);
+            self.add_mentions(layer);
+            self.add_trigger_paths(layer);
+            if let Some(paths) = find(layer, &["dependencies", "paths"]) {
+                self.add_dependency("`dependencies`", directory, paths, false);
+            }
+            if let Some(terraform) = layer.get("terraform") {
+                self.add_arguments(terraform);
+            }
+        }
+        if self.progress.is_exhausted {
+            self.give_up("the configuration is too large or too deeply nested to evaluate".to_owned());
+        }
+        let binary = last(&layers, &["terraform_binary"]).and_then(Value::known);
+        let is_true = |keys: &[&str]| matches!(last(&layers, keys), Some(Value::Bool(true)));
+        let mut actions = last(&layers, &["exclude", "actions"]).into_iter().flat_map(Value::texts);
+        let excludes_apply = actions.any(|action| matches!(action, "apply" | "all" | "all_except_output"));
+        Unit {
+            has_remote_state: last(&layers, &["remote_state"]).is_some(),
+            uses_tofu: binary.is_some_and(|binary| binary.ends_with("tofu")),
+            has_null_source: matches!(last(&layers, &["terraform", "source"]), Some(Value::Null)),
+            is_excluded: is_true(&["skip"]) || (is_true(&["exclude", "if"]) && excludes_apply),
+            is_skipped_by_atlantis: is_true(&["locals", "atlantis_skip"]),
+            location: location(&layers),
+            ..std::mem::take(&mut self.unit)
+        }
+    }
+
+    fn add_trigger_paths(&mut self, layer: &Value) {
+        let paths =
+            find(layer, &["locals", "extra_atlantis_dependencies"]).into_iter().flat_map(Value::texts);
+        for path in paths.filter_map(|path| PathPattern::new(self.directory, path)) {
+            if path.known().is_some() {
+                self.unit.trigger_paths.insert(path.to_string());
+            } else {
+                self.unit.reads.insert(path);
+            }
+        }
+    }
+
     /// Adds the `dependency` blocks of a configuration. A block overrides the attributes of an included block of its name.
     pub(super) fn add_outputs(&mut self, directory: &str, layers: &[Value]) {
         let blocks = layers.iter().filter_map(|layer| layer.get("dependency")).flat_map(Value::members);

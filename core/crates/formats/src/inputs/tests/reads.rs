@@ -17,6 +17,8 @@ fn a_literal_path_is_an_input_however_it_is_written() {
         r#"filesha256(format("%s/../../%s/read.json", abspath(path.module), "policies"))"#,
         r#"filemd5(join("/", [dirname(dirname(path.cwd)), "policies", "read.json"]))"#,
         r#"[for name in fileset(path.module, "../../policies/r*.json") : name]"#,
+        r#""%{ if var.strict }check ${path.module}/../../policies/read.json%{ endif }""#,
+        r#"format("check %q", "../../policies/read.json")"#,
         r#"split(",", file("../../policies/read.json"))"#,
         r#""check --policy=${path.module}/../../policies/read.json ${var.flags}""#,
         "<<-END\n    cat '../../policies/read.json' | check\n  END",

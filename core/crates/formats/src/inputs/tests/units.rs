@@ -132,3 +132,13 @@ generate "copied" {
         &[("modules/db/main.tf", "")],
     );
 }
+
+#[test]
+fn extra_atlantis_dependencies_are_inputs() {
+    let unit = "locals {\n extra_atlantis_dependencies = [\"../common/*.txt\"]\n}\n";
+    assert_inputs(
+        &spec("app"),
+        &[("app/terragrunt.hcl", unit), ("common/ami.txt", "")],
+        &[("common/a.md", "")],
+    );
+}

@@ -1,15 +1,16 @@
 //! The functions of Terraform's language that configurations build paths with. Any other gives an unknown value.
 
-use super::paths::ROOT;
-use super::values::{Members, UNKNOWN, Value};
+use super::values::{Members, ROOT, UNKNOWN, Value};
 
 const REPLACEMENTS_MAX: usize = 64;
 
-pub(super) fn call(name: &str, arguments: &[Value]) -> Value {
+pub(crate) fn call(name: &str, arguments: &[Value]) -> Value {
     match (name, arguments) {
         ("try", _) => first_success(arguments),
         ("lookup", [map, key, default @ ..]) => first_success(&[&[map.index(key)], default].concat()),
-        ("coalesce", _) => Value::either(arguments.iter().cloned()),
+        ("coalesce", _) => Value::either(
+            arguments.iter().flat_map(Value::options).filter(|one| !matches!(one, Value::Null)).cloned(),
+        ),
         _ => Value::combine(arguments, |arguments| apply(name, arguments).unwrap_or_else(Value::unknown)),
     }
 }
@@ -87,6 +88,10 @@ fn apply(name: &str, arguments: &[&Value]) -> Option<Value> {
             }
             Value::list(all)
         }
+        ("contains", [Value::List(items), item]) => {
+            let items: Vec<&str> = items.iter().map(Value::known).collect::<Option<_>>()?;
+            Value::Bool(items.contains(&item.known()?))
+        }
         ("merge", maps) => merge(maps),
         _ => return None,
     })
@@ -95,7 +100,7 @@ fn apply(name: &str, arguments: &[&Value]) -> Option<Value> {
 fn merge(maps: &[&Value]) -> Value {
     let (mut merged, mut is_open) = (Members::new(), false);
     for map in maps {
-        if !matches!(map, Value::Map { is_open: false, .. }) {
+        if !matches!(map, Value::Map { is_open: false, .. } | Value::Null) {
             // An unknown member may replace any earlier one.
             merged.values_mut().for_each(|value| *value = Value::either([value.clone(), Value::unknown()]));
             is_open = true;
