@@ -12,6 +12,7 @@ pub(super) mod plans;
 mod progress;
 mod releases;
 pub(super) mod standing;
+mod teardown;
 mod trigger;
 mod view;
 

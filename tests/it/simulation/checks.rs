@@ -34,12 +34,19 @@ impl Model {
         self.run(id).approver = Some(approver);
         let run = &self.runs[&id];
         let plan = run.plan.as_ref().expect("an approved run has a plan");
-        let results = match approver {
+        let mut results = match approver {
             Approver::User | Approver::CarryOver => self.check_votes(run, plan),
             Approver::Rule => [self.check_automation(run, plan), self.check_rule(run, plan)].concat(),
             Approver::Repair => [self.check_automation(run, plan), self.check_repair(run, plan)].concat(),
             Approver::NoChanges => check_no_changes(run, plan),
         };
+        let awaits_destroy = |dependent| {
+            let mut runs = self.runs_of(dependent).map(|(_, run)| &run.progress);
+            runs.any(|run| run.command == "destroy" && !run.is_finished)
+                && self.histories[&dependent].is_deployed
+        };
+        let is_early = plan.inputs.is_destroy && run.workspace.dependent().is_some_and(awaits_destroy);
+        results.push((!is_early, "4: a destroy waits for that of a deployed dependent"));
         self.note(id, results);
     }
 

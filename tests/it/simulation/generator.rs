@@ -32,7 +32,7 @@ const POLICIES: [Row; 4] = [
 
 /// These happen mostly in the favourite stack.
 #[rustfmt::skip]
-const CHANGES: [Row; 22] = [
+const CHANGES: [Row; 23] = [
     ([4, 1, 1, 9, 1, 1], |g| Action::Push(g.item(5), g.extent())),
     ([2, 6, 12, 5, 1, 1], |g| Action::PushBranch(g.item(2), g.extent())),
     ([1, 0, 120, 0, 0, 0], |_| Action::OpenPull),
@@ -46,6 +46,7 @@ const CHANGES: [Row; 22] = [
     ([2, 2, 0, 1, 1, 1], |g| Action::Start(Command::Apply, Source::Upload(g.item(2)), g.extra())),
     ([1, 2, 0, 1, 0, 0], |g| Action::Start(Command::Plan, g.pick(&[Source::Tracked, Source::Branch]), g.extra())),
     ([1, 1, 0, 5, 1, 0], |_| Action::Start(Command::Destroy, Source::Tracked, Extra::Plain)),
+    ([0, 0, 0, 4, 0, 0], |_| Action::DestroyGroup),
     ([0, 0, 0, 0, 0, 24], |_| Action::Start(Command::Drift, Source::Tracked, Extra::Plain)),
     ([3, 2, 0, 4, 1, 1], |g| Action::Decide(Verb::Repeat { back: g.pick(&[0, 1, 2]), at_same_commit: !g.one_in(3) })),
     ([4, 40, 4, 2, 4, 4], |g| Action::Decide(Verb::Retry { at_same_commit: g.one_in(4) })),

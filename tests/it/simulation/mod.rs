@@ -4,7 +4,7 @@
 //! 1. Every apply had approvals of exactly its effects, from users who were entitled then, or lay within a rule.
 //! 2. Automation never undoes what a user applied, or applies what a user rejected.
 //! 3. Nobody gains a right on a workspace without an admin's action that showed and audited the gain.
-//! 4. A dependent never applies before its upstream's change is deployed.
+//! 4. A dependent never applies before its upstream's change is deployed, and a group is destroyed in reverse order.
 //! 5. A secret that one view hides from a user appears in no other view of that user.
 //! 6. The record of a finished run or pull request only grows, or says that it expired.
 //! 7. Every waiting run names a cause, and following the offered actions ends it.
@@ -16,7 +16,6 @@
 //! - Property 6 for a plan or log that retention has deleted, which looks as if it had never existed, and for the approval
 //!   rules of a finished run, which are the current ones.
 //! - Catalog orders as approvers. The catalog has no live check that a model of volumes and inputs could be compared with.
-//! - Property 4 for destroys. A group of workspaces cannot be destroyed in reverse order.
 //!
 //! Webhooks arrive once and in order, and workers do not die: `git_flow::schedules` and `faults::schedule` cover those faults.
 //!

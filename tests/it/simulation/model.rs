@@ -48,6 +48,8 @@ pub struct History {
     pub choosers: Option<BTreeSet<User>>,
     /// The stored variable `size`.
     pub size: Option<u32>,
+    /// Whether an apply has succeeded since its last destroy.
+    pub is_deployed: bool,
     pub has_accepted_notice: bool,
     pub locked_by: Option<User>,
     pub is_blocked: bool,
@@ -199,6 +201,7 @@ impl Model {
         if plan.output.is_some() {
             history.output_authors = run.authors();
         }
+        history.is_deployed = !plan.inputs.is_destroy;
         if plan.inputs.target.is_some() {
             return;
         }

@@ -46,6 +46,10 @@ impl Workspace {
         if self.is_prod { "prod" } else { "dev" }
     }
 
+    pub fn dependent(self) -> Option<Self> {
+        Self::all().find(|other| other.upstreams().next() == Some(self))
+    }
+
     /// Direct and indirect upstream workspaces, nearest first.
     pub fn upstreams(self) -> impl Iterator<Item = Self> {
         (0..self.stack).rev().filter(move |_| !self.is_prod).map(move |stack| Self { stack, ..self })
@@ -80,6 +84,8 @@ pub enum Action {
     Tamper,
 
     Start(Command, Source, Extra),
+    /// Starts the destroy of a workspace and of its dependent.
+    DestroyGroup,
     Decide(Verb),
     /// Takes the offered action that moves a waiting run on.
     Follow,

@@ -66,6 +66,18 @@ impl World<'_> {
         Outcome::Done
     }
 
+    pub async fn destroy_group(&mut self, operation: Operation) -> Outcome {
+        let Some(workspace) = operation.workspace.dependent() else { return Outcome::Skipped };
+        let mut destroy = async |operation| {
+            self.start_run(operation, Command::Destroy, Source::Tracked, Extra::Plain).await
+        };
+        let outcome = destroy(operation).await;
+        if outcome == Outcome::Done {
+            destroy(Operation { workspace, ..operation }).await;
+        }
+        outcome
+    }
+
     pub async fn decide(&mut self, operation: Operation, verb: Verb) -> Outcome {
         let Some(id) = self.subject(operation.workspace, verb) else { return Outcome::Skipped };
         let (run, approves) = (&self.model.runs[&id], name(verb) == "approve");

@@ -152,6 +152,7 @@ impl World<'_> {
                 }
             }
             Action::Start(command, source, extra) => self.start_run(operation, command, source, extra).await,
+            Action::DestroyGroup => self.destroy_group(operation).await,
             Action::Decide(verb) => self.decide(operation, verb).await,
             Action::Follow => self.follow(operation).await,
             Action::Read(view) => self.read(operation, view).await,

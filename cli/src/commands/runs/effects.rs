@@ -24,6 +24,7 @@ struct RunReview {
 
 #[derive(Deserialize)]
 struct Dependent {
+    id: String,
     name: String,
     environment: String,
 }
@@ -54,6 +55,12 @@ pub(in crate::commands) async fn above(app: &App, run: &Run, plan: String) -> an
     let mut parts = review.sections(&app.screen);
     parts.push(plan);
     Ok(parts.join("\n\n"))
+}
+
+/// The IDs of the deployed workspaces that would lose the outputs of the run's workspace.
+pub(super) async fn dependents(app: &App, run: &str) -> anyhow::Result<Vec<String>> {
+    let review: RunReview = app.client.call(routes::GET_RUN_REVIEW, [run]).send().await?.read()?;
+    Ok(review.dependents.into_iter().map(|dependent| dependent.id).collect())
 }
 
 impl RunReview {

@@ -226,5 +226,7 @@ fn attribute_line(screen: &Screen, change: &AttributeChange) -> String {
     };
     let after =
         if change.known_after_apply { "(known after apply)".to_owned() } else { shown(&change.after) };
-    format!("        {path}: {} → {after}{forces}", shown(&change.before))
+    // The whole value of an output has no path.
+    let separator = if path.is_empty() { "" } else { ": " };
+    format!("        {path}{separator}{} → {after}{forces}", shown(&change.before))
 }

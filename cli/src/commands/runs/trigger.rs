@@ -78,6 +78,10 @@ pub struct TriggerArgs {
     /// Bypass policies, the budget and approval rules in an emergency, giving this reason (admin only).
     #[arg(long, value_name = "REASON")]
     break_glass: Option<String>,
+    /// For a destroy, also plan the destruction of every deployed workspace that depends on this one. Each run needs its own
+    /// approval, dependents first.
+    #[arg(long, conflicts_with_all = ["no_wait", "targets", "idempotency_key", "auto_approve_if_no_changes"])]
+    with_dependents: bool,
     /// Print the run and exit without waiting for it.
     #[arg(long)]
     no_wait: bool,
@@ -90,6 +94,9 @@ pub struct TriggerArgs {
 pub(super) async fn trigger(app: &App, command: &str, args: &TriggerArgs) -> anyhow::Result<Outcome> {
     if command == "drift" && args.local_dir.is_some() {
         return Err(Usage::error("a drift check cannot use --local-dir; run `plumb run plan` with it"));
+    }
+    if args.with_dependents && command != "destroy" {
+        return Err(Usage::error("--with-dependents applies only to `plumb run destroy`"));
     }
     let workspace_id = workspaces::find_id(app, &args.workspace).await?;
     let options = RunOptions {
@@ -114,6 +121,9 @@ pub(super) async fn trigger(app: &App, command: &str, args: &TriggerArgs) -> any
     }
     let call = app.client.call(routes::TRIGGER_RUN, []).fields(body).creates(args.idempotency_key.clone());
     let document = call.send().await?;
+    if args.with_dependents {
+        return super::teardown::plan_all(app, workspace_id, &document).await;
+    }
     started(app, &document, args.no_wait).await
 }
 

@@ -89,6 +89,8 @@ pub(crate) struct Readiness {
     pub(crate) stale: Option<(String, String)>,
     /// Why a saved plan cannot take its workspace.
     pub(crate) saved_plan_obstacle: Option<String>,
+    /// For a destroy, a deployed dependent whose own destroy has not ended.
+    pub(crate) destroyed_first: Option<String>,
     /// The gate that would refuse the plan as it is set now, with whether break-glass overrides it.
     pub(crate) closed_gate: Option<(Refused, bool)>,
 }
@@ -101,6 +103,7 @@ impl Readiness {
         is_expired: false,
         stale: None,
         saved_plan_obstacle: None,
+        destroyed_first: None,
         closed_gate: None,
     };
 }

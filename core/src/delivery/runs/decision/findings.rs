@@ -37,14 +37,23 @@ pub(crate) fn findings(facts: &Facts) -> Vec<Objection> {
 }
 
 fn of_readiness(found: &mut Vec<Objection>, readiness: &Readiness) {
-    let Readiness { upload_refusal, locked, blocked, is_expired, stale, saved_plan_obstacle, closed_gate } =
-        readiness.clone();
+    let Readiness {
+        upload_refusal,
+        locked,
+        blocked,
+        is_expired,
+        stale,
+        saved_plan_obstacle,
+        destroyed_first,
+        closed_gate,
+    } = readiness.clone();
     found.extend(upload_refusal.map(Objection::UploadsDisallowed));
     found.extend(locked.map(Objection::Locked));
     found.extend(is_expired.then_some(Objection::Expired));
     found.extend(stale.map(|(planned, now)| Objection::Stale { planned, now }));
     found.extend(blocked.map(Objection::Blocked));
     found.extend(saved_plan_obstacle.map(Objection::SavedPlan));
+    found.extend(destroyed_first.map(Objection::DependentFirst));
     found.extend(
         closed_gate.map(|(refused, is_overridable)| Objection::GateClosed { refused, is_overridable }),
     );

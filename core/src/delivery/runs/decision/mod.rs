@@ -109,6 +109,8 @@ pub(crate) fn stops(objection: &Objection, facts: &Facts, approver: Approver<'_>
         O::UploadsDisallowed(_) | O::MockOutputs | O::Locked(_) | O::Blocked(_) | O::OtherPlan => [YES; 7],
         O::SavedPlan(_) | O::Limit(_) | O::HasChanges | O::LosesData => [YES; 7],
         O::Expired => [YES, YES, YES, YES, YES, YES, NO],
+        // A destroy that was approved before the dependent's began is not undone by it.
+        O::DependentFirst(_) => [YES, YES, YES, YES, NO, YES, NO],
         // Nobody could approve such an order either. Its apply is refused, which ends the run, and the instance retries.
         O::Stale { .. } => [YES, YES, YES, YES, NO, YES, YES],
         O::GateClosed { is_overridable, .. } => {

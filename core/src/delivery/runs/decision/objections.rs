@@ -23,6 +23,8 @@ pub(crate) enum Objection {
         now: String,
     },
     SavedPlan(String),
+    /// This workspace needs the outputs until its own destroy has ended.
+    DependentFirst(String),
     GateClosed {
         refused: Refused,
         is_overridable: bool,
@@ -81,6 +83,7 @@ impl Objection {
             Self::OtherPlan => "other_plan",
             Self::Stale { .. } => "stale",
             Self::SavedPlan(_) => "saved_plan",
+            Self::DependentFirst(_) => "dependent_first",
             Self::GateClosed { .. } => "gate_closed",
             Self::ApprovalRule(_) => "approval_rule",
             Self::MissingApprovals { .. } => "missing_approvals",
@@ -121,6 +124,7 @@ impl Objection {
             Self::MockOutputs => "Apply the upstream units, and start a new run.".into(),
             Self::Locked(_) => "Unlock the workspace.".into(),
             Self::Blocked(_) => "Check the state, and unblock the workspace.".into(),
+            Self::DependentFirst(_) => "Approve or cancel that destroy first.".into(),
             Self::OtherPlan => "Review the plan again.".into(),
             Self::ApprovalRule(_) | Self::MissingApprovals { .. } => {
                 "Get the approvals that the rule requires.".into()
@@ -157,6 +161,9 @@ impl fmt::Display for Objection {
             Self::OtherPlan => f.write_str("the approval is for another plan"),
             Self::Stale { .. } => f.write_str("the state changed after the plan started"),
             Self::SavedPlan(obstacle) => write!(f, "the run is a saved plan, and {obstacle}"),
+            Self::DependentFirst(name) => {
+                write!(f, "the destroy of the dependent workspace {name} has not ended")
+            }
             Self::GateClosed { refused, .. } => {
                 write!(f, "the {} gate changed after the plan started", refused.gate)
             }

@@ -51,7 +51,12 @@ const AUTOMATION: &str = "rule carry-over repair order no-changes";
 /// A change to the facts, the code of its objection, and the approvers that it stops. `admin` uses break-glass.
 type Fault = (fn(&mut Facts), &'static str, &'static str);
 
-const FAULTS: [Fault; 47] = [
+const FAULTS: [Fault; 48] = [
+    (
+        |facts| ready(facts).destroyed_first = Some("db".into()),
+        "dependent_first",
+        "user admin rule carry-over repair no-changes",
+    ),
     (|facts| ready(facts).upload_refusal = Some("off".into()), "uploads_disallowed", ALL),
     (|facts| facts.plan.doubts.push("mock_outputs".into()), "mock_outputs", ALL),
     (|facts| ready(facts).locked = Some(lock()), "locked", ALL),

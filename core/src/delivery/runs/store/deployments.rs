@@ -78,3 +78,18 @@ pub(crate) async fn deployed_dependents(
     let rows = query.query(include_str!("../sql/deployed_dependents.sql"), &[&workspace]).await?;
     Ok(rows.iter().map(|row| (row.get(0), row.get(1), row.get(2))).collect())
 }
+
+const DEPENDENT_IN_DESTROY: &str = concat!(
+    "SELECT d.name FROM (\n",
+    include_str!("../sql/deployed_dependents.sql"),
+    ") d WHERE EXISTS (SELECT 1 FROM runs r WHERE r.workspace_id = d.id AND r.command = 'destroy' AND r.completed_at IS NULL)
+     ORDER BY d.name LIMIT 1"
+);
+
+/// The name of one of the [`deployed_dependents`] that has an unfinished destroy.
+pub(crate) async fn find_dependent_in_destroy(
+    query: &impl Query,
+    workspace: WorkspaceId,
+) -> Result<Option<String>, DbError> {
+    Ok(query.query_opt(DEPENDENT_IN_DESTROY, &[&workspace]).await?.map(|row| row.get(0)))
+}

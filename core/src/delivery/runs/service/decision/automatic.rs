@@ -56,8 +56,18 @@ async fn unless_withheld(
     workspace: &Workspace,
     approver: Approver<'static>,
 ) -> Result<Option<Permit<'static>>, RunError> {
-    let objections = match decide(&facts::load_and_record(tx, deps, run, workspace).await?, approver) {
-        Ok(permit) => return Ok(Some(permit)),
+    let facts = facts::load_and_record(tx, deps, run, workspace).await?;
+    let objections = match decide(&facts, approver) {
+        Ok(permit) => {
+            // The decision lets an empty plan with commands pass only if its apply is skipped.
+            if matches!(approver, Approver::NoChanges) && !facts.plan.commands.is_empty() {
+                let summary = "The plan has no changes, so the apply was skipped and its hooks did not run";
+                let notice = Notice::warning("hooks_skipped", summary)
+                    .remedy("To run them, start an apply and approve it");
+                notices::add(tx, run.run.id, &[notice]).await?;
+            }
+            return Ok(Some(permit));
+        }
         Err(objections) => objections,
     };
     // The run shows approval rules and risk anyway, and it is decided again after a lock.

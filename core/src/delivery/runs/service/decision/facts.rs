@@ -14,7 +14,7 @@ use crate::delivery::runs::{Run, RunError};
 use crate::formats::effects::{self, ApplyCommand};
 use crate::formats::notices::{Notice, Notices, TERRAGRUNT_HOOK};
 use crate::formats::plans::RiskClass;
-use crate::formats::protocol::RunPhase;
+use crate::formats::protocol::{RunCommand, RunPhase};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::grants::{self, Operation};
 use crate::targets::variables::Origin;
@@ -184,6 +184,10 @@ async fn readiness(
         is_expired: run.plan_expired,
         stale: staleness::compare(query, run, state).await?,
         saved_plan_obstacle: saved_plans::find_obstacle(run, workspace, seen.is_held),
+        destroyed_first: match run.run.command {
+            RunCommand::Destroy => store::deployments::find_dependent_in_destroy(query, workspace.id).await?,
+            RunCommand::Plan | RunCommand::Apply | RunCommand::Drift => None,
+        },
         closed_gate: gate_settings::closed(query, deps, &run.run, seen.blocking_policies.as_deref()).await?,
     })
 }
