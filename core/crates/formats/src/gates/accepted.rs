@@ -106,8 +106,11 @@ fn mark_accepted(findings: &mut [Finding], baseline: &[AcceptedFindings]) {
         }
     }
     for finding in findings.iter_mut().filter(|finding| finding.waived.is_none()) {
-        let reason =
-            baseline_key(finding).and_then(|key| reasons.get(&key).map(|why| format!("baseline: {why}")));
+        let reason = baseline_key(finding).and_then(|(rule, resource)| {
+            // The source scan names no resources in JSON files, so such an entry names the file.
+            let by_file = || reasons.get(&(rule, without_line(finding.place.as_deref()?)));
+            reasons.get(&(rule, resource)).or_else(by_file).map(|why| format!("baseline: {why}"))
+        });
         finding.waived = reason.map(|reason| Waived { reason, waiver_id: None });
     }
 }
@@ -151,6 +154,7 @@ mod tests {
             (finding("CKV_1", Some("a.b[\"new\"]"), "main.tf:1"), false),
             (finding("CKV_10", Some("a.b[\"*\"]"), "main.tf:1"), false),
             (finding("CKV_1", None, "main.tf.json:9"), true),
+            (finding("CKV_1", Some("a.planned"), "main.tf.json"), true),
             (finding("CKV_1", None, "other.tf.json:1"), false),
         ] {
             let waived = scan(std::slice::from_ref(&later), &settings).findings.remove(0).waived;

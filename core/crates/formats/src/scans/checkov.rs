@@ -30,7 +30,10 @@ pub const CHECKOV: Scanner = Scanner {
 
 /// Longest error text that is shown, in characters.
 const ERROR_CHARS_MAX: usize = 200;
-const UNREADABLE_FILE: &str = "unreadable-file";
+/// Internal: the rule of the finding that no check applied.
+pub const NOTHING_CHECKED: &str = "nothing-checked";
+/// Internal: the rule of a finding about a file that was not read.
+pub const UNREADABLE_FILE: &str = "unreadable-file";
 /// Marks an internal error in Checkov's log.
 const ERROR_MARK: &str = "[ERROR]";
 
@@ -51,12 +54,33 @@ pub fn checked_files(ended: &Ended<'_>, root: &str) -> BTreeSet<String> {
     files.map(|file| from_root(&file, root)).collect()
 }
 
+/// Internal: the rule and resource of each passed check that follows references between resources.
+pub fn passed_connections(ended: &Ended<'_>) -> Vec<(String, String)> {
+    let results = reports(ended.stdout).into_iter().flatten().filter_map(|report| report.results);
+    let connections = results.flat_map(|results| results.passed_checks).filter_map(|check| {
+        // Such a check selects one end of the connection by its type.
+        let keys = check.check_result?.evaluated_keys;
+        let is_connection = keys.as_array()?.iter().any(|key| key == "resource_type");
+        check.check_id.zip(check.resource).filter(|_| is_connection)
+    });
+    connections.collect()
+}
+
+/// Internal: the arguments for a directory that contains a plan as JSON.
+pub fn plan_arguments(directory: &str) -> Vec<String> {
+    framework_arguments(directory, &["terraform_plan"])
+}
+
 fn arguments(directory: &str, code: Code) -> Vec<String> {
     let frameworks: &[&str] = match code {
         // The first does not read `.tf.json`.
         Code::Terraform => &["terraform", "terraform_json"],
         Code::Manifests => &["kubernetes"],
     };
+    framework_arguments(directory, frameworks)
+}
+
+fn framework_arguments(directory: &str, frameworks: &[&str]) -> Vec<String> {
     // One word, not two: after `--directory DIR` Checkov takes settings from a file in there, which could switch off every
     // check and name Python to run.
     let mut arguments = vec![format!("--directory={directory}")];
@@ -86,7 +110,10 @@ struct ResultsJson {
 
 #[derive(Deserialize)]
 struct PassedJson {
+    check_id: Option<String>,
+    check_result: Option<CheckResultJson>,
     file_abs_path: Option<String>,
+    resource: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -104,6 +131,8 @@ struct CheckJson {
 #[derive(Deserialize)]
 struct CheckResultJson {
     suppress_comment: Option<String>,
+    #[serde(default)]
+    evaluated_keys: serde_json::Value,
 }
 
 fn findings(ended: &Ended<'_>, root: &str) -> Result<Vec<Finding>, String> {
@@ -138,7 +167,7 @@ fn findings(ended: &Ended<'_>, root: &str) -> Result<Vec<Finding>, String> {
     }
     findings.extend(String::from_utf8_lossy(ended.stderr).lines().filter_map(logged_error));
     if checks == 0 && findings.is_empty() {
-        findings.push(finding("nothing-checked", Severity::Info, "No Checkov checks apply to this code"));
+        findings.push(finding(NOTHING_CHECKED, Severity::Info, "No Checkov checks apply to this code"));
     }
     Ok(findings)
 }

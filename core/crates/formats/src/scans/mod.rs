@@ -11,9 +11,9 @@ mod resources;
 #[cfg(test)]
 mod tests;
 
-#[doc(hidden)]
-pub use checkov::checked_files;
 pub use checkov::{CHECKOV, is_complete};
+#[doc(hidden)]
+pub use checkov::{NOTHING_CHECKED, UNREADABLE_FILE, checked_files, passed_connections, plan_arguments};
 pub(crate) use manifests::OBJECT_NOT_SCANNED;
 #[doc(hidden)]
 pub use manifests::ScannedObjects;
