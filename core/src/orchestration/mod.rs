@@ -24,6 +24,9 @@ pub mod leases;
 pub mod overviews;
 #[cfg(feature = "store")]
 #[doc(hidden)]
+pub mod remote_requests;
+#[cfg(feature = "store")]
+#[doc(hidden)]
 pub mod resource_details;
 #[cfg(feature = "store")]
 pub mod restores;

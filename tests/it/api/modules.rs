@@ -240,6 +240,9 @@ async fn an_archive_has_only_what_its_module_uses_and_is_deleted_with_it() {
     registry.commit("labels/main.tf", "locals { kept = 1 }");
     registry.commit("private/main.tf", "locals { unrelated = 1 }");
     registry.commit("vpc/broken.tf", "{");
+    registry.commit("other/main.tf", "locals { wrapped = 1 }");
+    registry.commit("vpc/wrappers/main.tf", "module \"a\" { source = \"../../other\" }");
+    registry.commit("vpc/examples/main.tf", "module \"a\" { source = \"../../private\" }");
     registry.commit("vpc/main.tf", "module \"labels\" { source = \"../labels\" }");
     registry.git(&["tag", "v1.0.0"]);
     let module = registry.add("vpc").await;
@@ -251,7 +254,7 @@ async fn an_archive_has_only_what_its_module_uses_and_is_deleted_with_it() {
 
     let archive = blobs.get(key).await.unwrap();
     let text = std::io::read_to_string(flate2::read::GzDecoder::new(&archive[..])).unwrap();
-    assert!(text.contains("kept") && !text.contains("unrelated"));
+    assert!(text.contains("kept") && text.contains("wrapped") && !text.contains("unrelated"));
     let version = registry.ok("GET", &format!("{module}/versions/1.0.0"), None).await;
     assert!(version["warnings"].to_string().contains("broken.tf"), "{version}");
     assert_eq!(version["has_warnings"], true);

@@ -504,3 +504,15 @@ async fn a_promoted_run_names_the_one_off_variables_that_it_lacks() {
         "{notice}"
     );
 }
+
+#[tokio::test]
+async fn a_workspace_whose_state_a_variable_selects_is_not_copied() {
+    let world = WorkspaceFixture::new().await;
+    world.run_sql(r#"UPDATE workspaces SET variant = '{"variables": {"STAGE": "dev"}}'"#).await;
+
+    let path = format!("/api/v1/environments/{}/promote", world.workspace);
+    let (status, _, problem) =
+        world.plane.call("POST", &path, world.token.as_str(), json!({ "branch": "main" })).await;
+
+    assert!(status == 422 && problem.to_string().contains("--each STAGE=VALUE"), "{problem}");
+}

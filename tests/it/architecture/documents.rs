@@ -238,6 +238,7 @@ fn every_setting_is_documented() {
         "PLUMBLINE_ASKPASS_FILE",
         "PLUMBLINE_GIT_LOGIN_FILE",
         "PLUMBLINE_TASK_ID",
+        "PLUMBLINE_TERRAGRUNT_COMMAND",
         "PLUMBLINE_TERRAGRUNT_SOCKET",
         "PLUMBLINE_TICKET",
         "PLUMBLINE_WORK_DIR",

@@ -1,11 +1,13 @@
 //! Workspaces that apply after others. Here `app` depends on `db`, which depends on `net`.
 
 use plumbline_core::delivery::repositories::dependencies;
+use plumbline_core::formats::notices::{Notice, UNIT_EXCLUDED};
 use plumbline_core::platform::access::Role;
 use plumbline_core::targets::forges::StatusState::{Failure, Pending, Success};
 use serde_json::json;
 
 use super::harness::{Flow, approval_path, assert_says, run_path};
+use crate::executors::FakeExecutor;
 use crate::forges::{ALICE, MAIN};
 
 async fn chain() -> Flow {
@@ -216,4 +218,23 @@ async fn after_an_upstream_failure_an_apply_of_its_new_tracked_branch_releases_a
     flow.approve("net").await;
     flow.drain().await;
     assert_eq!(flow.history("db").await, ["push apply awaiting_approval"]);
+}
+
+#[tokio::test]
+async fn the_run_of_an_excluded_unit_is_cancelled_and_holds_no_dependent() {
+    let flow = chain().await;
+    flow.ok("PUT", &format!("{}/backend", flow.workspace("net")), json!({ "wrapper": "terragrunt" })).await;
+    for path in ["db/rds.tf", "net/vpc.tf"] {
+        flow.push(MAIN, path, 1).await;
+    }
+    flow.receive().await;
+
+    let executor = FakeExecutor::start(&flow.plane).await;
+    executor.report_notices(&[Notice::warning(UNIT_EXCLUDED, "Skipped")]).await;
+    executor.fail("permanent", "the unit is excluded").await;
+    flow.settle().await;
+
+    let skipped = flow.latest("net").await;
+    assert_eq!([&skipped["status"], &skipped["error"]], ["cancelled", "the unit is excluded"]);
+    assert_eq!(flow.last("db").await, "push apply awaiting_approval");
 }

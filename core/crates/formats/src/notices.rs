@@ -31,6 +31,9 @@ pub const MOCK_OUTPUTS: &str = "mock_outputs";
 /// A Terragrunt hook runs with the credentials of the apply.
 #[doc(hidden)]
 pub const TERRAGRUNT_HOOK: &str = "terragrunt_hook";
+/// An `exclude` block keeps a run that no user started away from its Terragrunt unit. The run is cancelled.
+#[doc(hidden)]
+pub const UNIT_EXCLUDED: &str = "unit_excluded";
 /// A `-target` address matches no resource.
 #[doc(hidden)]
 pub const UNMATCHED_TARGET: &str = "unmatched_target";

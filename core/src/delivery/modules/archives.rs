@@ -81,9 +81,13 @@ async fn select<'t>(
     Ok((selected.collect(), warnings))
 }
 
-/// The module, and the submodules that a consumer can select with `//modules/NAME`.
+/// The module, and the submodules that a consumer can select with `//DIRECTORY`.
 fn specs(tree: &Tree, path: &str) -> Vec<InputSpec> {
-    let nested = tree.entries_below(&format!("{path}/modules")).iter();
+    let standard = format!("{path}/modules/");
+    let nested = tree
+        .entries_below(path)
+        .iter()
+        .filter(|entry| entry.path.starts_with(&standard) || !completeness::is_auxiliary(&entry.path, path));
     let nested = nested.filter_map(|entry| entry.path.rsplit_once('/'));
     let nested = nested.filter(|(_, name)| is_configuration_file(name)).map(|(directory, _)| directory);
     let directories: BTreeSet<&str> = nested.chain([path]).collect();

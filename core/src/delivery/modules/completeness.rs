@@ -21,8 +21,7 @@ pub(super) fn check(
     omitted.extend(pointers.map(|(path, _)| Omission { path: (*path).to_owned(), what: "a Git LFS file" }));
     let mut warnings = Vec::new();
     for Omission { path, what } in omitted {
-        let mut names = relative(&path, directory).unwrap_or(path.as_str()).split('/');
-        if !names.any(|name| name.starts_with('.') || AUXILIARY_NAMES.contains(&name)) {
+        if !is_auxiliary(&path, directory) {
             return Err(format!(
                 "{path:?} is {what}, which cannot be included. Commit its content or remove it, and tag again"
             ));
@@ -31,6 +30,12 @@ pub(super) fn check(
     }
     check_calls(all, directory)?;
     Ok(warnings)
+}
+
+/// Whether consumers of the module in `directory` are not expected to use the path.
+pub(super) fn is_auxiliary(path: &str, directory: &str) -> bool {
+    let mut names = relative(path, directory).unwrap_or(path).split('/');
+    names.any(|name| name.starts_with('.') || AUXILIARY_NAMES.contains(&name))
 }
 
 /// The files that are directly in a directory, by name. The root is the empty string.

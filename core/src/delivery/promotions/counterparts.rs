@@ -3,6 +3,7 @@
 use super::NewPromotion;
 use super::rules::{self, Ambiguous, Candidates};
 use crate::targets::discovery::{names_environment, without_environments};
+use crate::targets::workspaces::variants::Variant;
 use crate::targets::workspaces::{InvalidField, NewWorkspace, Workspace};
 
 /// The target among all workspaces of `next` with the source's repository and kind; `None` if it is still to be created.
@@ -53,4 +54,18 @@ pub(super) fn check_copy(source: &Workspace, copy: &NewWorkspace) -> Result<(), 
         source.name
     );
     Err(InvalidField::new(field, reason))
+}
+
+/// A copy has no variant, so `get_env` would return its default, which names another environment.
+pub(super) fn check_variant(
+    source: &Workspace,
+    variant: Option<&Variant>,
+    next: &str,
+) -> Result<(), InvalidField> {
+    let Some(name) = variant.and_then(|variant| variant.variables.keys().next()) else { return Ok(()) };
+    let reason = format!(
+        "no workspace in {next} matches {}, whose state {name} selects; import one with --each {name}=VALUE",
+        source.name
+    );
+    Err(InvalidField::new("target_workspace_id", reason))
 }

@@ -167,7 +167,9 @@ async fn create_target(
     Request { new, consent, .. }: &Request,
 ) -> Result<Written, PromotionFailure> {
     let copy = rules::copy_of(source, environment, new);
+    let variants = workspaces::imports::variants(tx, &[source.id]).await?;
     counterparts::check_copy(source, &copy)?;
+    counterparts::check_variant(source, variants.get(&source.id), environment)?;
     rules::require_inputs(source, new)?;
     rules::check_cluster(source, copy.cluster_id)?;
     writes::copy(tx, deps, ctx, source, copy, *consent).await.map_err(PromotionFailure::Copy)

@@ -5,9 +5,10 @@ use serde_json::{Value, json};
 use super::model::{DirectoryKind, UnplannedDirectory};
 use super::selection::Named;
 use crate::delivery::directory_rules::DirectoryRule;
+use crate::formats::configurations::is_backend_file;
 use crate::formats::ids::{PullRequestId, RepositoryId};
 use crate::platform::db::{DbError, Query, Tx};
-use crate::targets::changes::{Uncovered, UncoveredKind};
+use crate::targets::changes::{Uncovered, UncoveredKind, UnusedFile};
 
 /// Longest value that a suggested command repeats.
 const ARGUMENT_BYTES_MAX: usize = 200;
@@ -18,6 +19,7 @@ pub(super) fn not_opted_in(workspace: &Named, kind: DirectoryKind) -> UnplannedD
         directory: workspace.directory.clone(),
         kind,
         is_new: false,
+        is_file: false,
         moved_from: None,
         workspace_id: Some(workspace.id),
         workspace_name: Some(workspace.name.clone()),
@@ -37,11 +39,7 @@ pub(super) fn uncovered(
     let directory = argument(&found.directory, "DIRECTORY");
     let name = found.directory.trim_matches('.').replace('/', "-");
     let name = argument(&name, "NAME");
-    let create = format!(
-        "plumb workspace create {name} --environment ENVIRONMENT --repo-url {} --repo-ref {} --dir {directory}",
-        argument(url, "URL"),
-        argument(branch, "BRANCH"),
-    );
+    let create = create(name, url, branch, directory);
     let (kind, commands) = match found.kind {
         UncoveredKind::Terraform => (DirectoryKind::Terraform, vec![create, opt_in(name)]),
         UncoveredKind::Helm => {
@@ -55,6 +53,7 @@ pub(super) fn uncovered(
         directory: found.directory.clone(),
         kind,
         is_new: found.is_new,
+        is_file: false,
         moved_from: None,
         workspace_id: None,
         workspace_name: None,
@@ -75,6 +74,33 @@ pub(super) fn uncovered(
     });
     let moved = Vec::from_iter(moved);
     if moved.is_empty() { vec![new] } else { moved }
+}
+
+/// A new environment of a directory that has workspaces. Directory rules create no workspace for it.
+pub(super) fn unused_file(file: &UnusedFile, url: &str, branch: &str) -> UnplannedDirectory {
+    let create = create("NAME", url, branch, argument(&file.working_dir, "DIRECTORY"));
+    let option =
+        if is_backend_file(&file.argument) { "--keep-backend --backend-config" } else { "--var-file" };
+    UnplannedDirectory {
+        directory: file.path.clone(),
+        kind: DirectoryKind::Terraform,
+        is_new: false,
+        is_file: true,
+        moved_from: None,
+        workspace_id: None,
+        workspace_name: None,
+        commands: vec![format!("{create} {option} {}", argument(&file.argument, "FILE")), opt_in("NAME")],
+        ignored_by: None,
+        rule_obstacle: None,
+    }
+}
+
+fn create(name: &str, url: &str, branch: &str, directory: &str) -> String {
+    format!(
+        "plumb workspace create {name} --environment ENVIRONMENT --repo-url {} --repo-ref {} --dir {directory}",
+        argument(url, "URL"),
+        argument(branch, "BRANCH"),
+    )
 }
 
 /// The text if it is safe to paste into a shell, and otherwise a placeholder. The author of a pull request chooses its paths.

@@ -87,6 +87,9 @@ pub struct UnplannedDirectory {
     pub kind: DirectoryKind,
     /// Whether the pull request adds it.
     pub is_new: bool,
+    /// Whether `directory` is instead a new var file or backend file that no workspace uses. `is_new` is then false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_file: bool,
     /// The working directory that the pull request moves here.
     pub moved_from: Option<String>,
     /// The workspace that is moved here, or else the directory's workspace, which is not opted in.

@@ -257,7 +257,11 @@ async fn compare(
         return Ok(Changes::default());
     }
     let specs = Vec::from_iter(workspaces.iter().map(|one| one.spec.clone()));
-    let known = Vec::from_iter(others.into_iter().map(|one| one.spec.working_dir));
+    let known = Vec::from_iter(
+        others
+            .into_iter()
+            .flat_map(|one| one.spec.var_file_paths().into_iter().chain([one.spec.working_dir])),
+    );
     let examined = async {
         let (url, login) = access.git().await?;
         let remote = Remote { deps: access.deps, url: &url, login: login.as_ref() };
@@ -293,13 +297,12 @@ async fn compare(
             _ => {}
         }
     }
-    for found in &examined.uncovered {
-        changes.unplanned.extend(directories::uncovered(
-            found,
-            &tracking,
-            &repository.url,
-            &pull.base_branch,
-        ));
-    }
+    let (url, branch) = (&repository.url, &pull.base_branch);
+    changes.unplanned.extend(
+        examined.uncovered.iter().flat_map(|found| directories::uncovered(found, &tracking, url, branch)),
+    );
+    changes
+        .unplanned
+        .extend(examined.unused_files.iter().map(|file| directories::unused_file(file, url, branch)));
     Ok(changes)
 }

@@ -1,6 +1,6 @@
 //! SQL of the columns of `workspaces` that belong to the Git flow.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::ApplyMode;
 use super::observation::ReadBranch;
@@ -33,7 +33,8 @@ pub(crate) struct Tracked {
 macro_rules! select {
     ($rest:literal) => {
         concat!(
-            "SELECT w.id, r.id AS repository_id, w.repo_ref, w.kind, w.tf_working_dir, w.var_files, w.trigger_paths,
+            "SELECT w.id, r.id AS repository_id, w.repo_ref, w.kind, w.tf_working_dir, w.trigger_paths,
+                    settings_files(w.var_files, w.backend_config, w.variant, w.build_command) AS var_files,
                     w.webhook_enabled, w.apply_mode, w.depends_on, w.fingerprint, w.path_status, w.push_run_id,
                     w.held_by_pull_request_id, r.branches -> w.repo_ref ->> 'commit' AS tip
              FROM workspaces w LEFT JOIN repositories r ON r.id = w.repository_id AND w.linked_url = w.repo_url ",
@@ -51,7 +52,7 @@ fn tracked(row: &Row) -> Result<Tracked, DbError> {
         spec: InputSpec {
             kind: WorkspaceKind::parse(row.get("kind")).ok_or_else(|| invalid("kind"))?,
             working_dir: row.get("tf_working_dir"),
-            var_files: serde_json::from_value(row.get("var_files")).map_err(|_| invalid("var_files"))?,
+            var_files: row.get("var_files"),
             trigger_paths: row.get("trigger_paths"),
             nested: Vec::new(),
         },
@@ -73,8 +74,14 @@ pub(crate) async fn of_repository(query: &impl Query, id: RepositoryId) -> Resul
     let mut all: Vec<Tracked> =
         query.query(OF_REPOSITORY, &[&id]).await?.iter().map(tracked).collect::<Result<_, _>>()?;
     let directories: BTreeSet<String> = all.iter().map(|one| one.spec.working_dir.clone()).collect();
+    let mut files = BTreeMap::<String, BTreeSet<String>>::new();
+    for Tracked { spec, .. } in &all {
+        files.entry(spec.working_dir.clone()).or_default().extend(spec.var_files.iter().cloned());
+    }
     for one in &mut all {
         one.spec.nested = InputSpec::nested_in(&one.spec.working_dir, &directories);
+        let siblings = &files[&one.spec.working_dir];
+        one.spec.exclude_files(siblings);
     }
     Ok(all)
 }

@@ -16,6 +16,8 @@ pub(super) enum Hold {
         /// In their words.
         reason: String,
     },
+    /// The state lock of this user.
+    StateLocked(String),
     /// An upstream workspace, described by this phrase.
     Upstream(String),
     /// A pull request that was applied before merging.
@@ -24,11 +26,23 @@ pub(super) enum Hold {
     Run,
 }
 
+const HOLDER_CHARS_MAX: usize = 100;
+
+impl Hold {
+    /// From the lock's JSON, as the client sent it.
+    pub(super) fn of_state_lock(info: &str) -> Self {
+        let info: serde_json::Value = serde_json::from_str(info).unwrap_or_default();
+        let who = info["Who"].as_str().filter(|who| !who.is_empty()).unwrap_or("a user");
+        Self::StateLocked(who.chars().filter(|it| !it.is_control()).take(HOLDER_CHARS_MAX).collect())
+    }
+}
+
 /// Why a run waits, for people.
 pub(super) fn waiting_reason(position: i64, hold: Hold) -> String {
     let holder = match hold {
         Hold::Blocked(reason) => format!("the workspace is blocked ({reason})"),
         Hold::Locked { who, reason } => format!("the workspace is locked by {who} ({reason})"),
+        Hold::StateLocked(who) => format!("the state is locked by {who}"),
         Hold::Upstream(reason) => reason,
         Hold::PullRequest => {
             "an open pull request was applied here and holds the workspace until it is merged, closed \

@@ -125,6 +125,7 @@ pub async fn begin_attempt(
     // Before the gates: policies read the names of the pinned variables.
     let (variables, mut environment_variables) =
         variables::for_attempt(tx, deps, &run, workspace.kind).await?;
+    variables::add_hcp_environment(tx, &workspace, &mut environment_variables).await?;
     granted.take_azure_client_id(&mut environment_variables);
     let (gates, policy_credentials) = match phase {
         RunPhase::Plan => gates::for_attempt(tx, deps, &run, &workspace).await?,

@@ -6,6 +6,7 @@
 
 mod archive;
 pub mod configuration_versions;
+pub(crate) mod declarations;
 mod model;
 pub mod service;
 mod staging;

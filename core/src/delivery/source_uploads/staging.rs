@@ -14,7 +14,7 @@ use crate::formats::uploads::ARCHIVE_BYTES_MAX;
 use crate::platform::ports::{BlobError, BlobStore, PartWriter};
 
 /// Three pieces are in memory at most, beside the store's own buffer.
-const PIECE_BYTES: u64 = 2 << 20;
+pub(super) const PIECE_BYTES: u64 = 2 << 20;
 
 /// What was found under the staging key.
 pub(super) enum Staged {
@@ -93,9 +93,9 @@ async fn copy(
 }
 
 /// The pieces as a blocking stream, which ends when the sender is dropped.
-struct Received {
-    pieces: mpsc::Receiver<Bytes>,
-    rest: Bytes,
+pub(super) struct Received {
+    pub(super) pieces: mpsc::Receiver<Bytes>,
+    pub(super) rest: Bytes,
 }
 
 impl Read for Received {

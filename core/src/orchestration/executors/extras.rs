@@ -4,6 +4,7 @@ use super::ExecutorError;
 use crate::Deps;
 use crate::delivery::repositories::dependencies;
 use crate::delivery::runs;
+use crate::delivery::runs::origin::Source;
 use crate::delivery::source_uploads;
 use crate::formats::protocol::AwsCredentials;
 use crate::formats::protocol::Bundle;
@@ -22,12 +23,14 @@ use crate::targets::workspaces::{self, Workspace, WorkspaceKind};
 
 /// Runs in the trade's transaction, which is undone if the executor lacks a required capability.
 pub(super) async fn load(tx: &Tx<'_>, deps: &Deps, bundle: &Bundle) -> Result<RunExtras, ExecutorError> {
-    let (backend, is_drift_repair) = runs::service::find_extras(tx, bundle.run_id).await?;
+    let (backend, source) =
+        runs::service::find_extras(tx, bundle.run_id).await?.ok_or(ExecutorError::TicketVoid)?;
     let workspace = workspaces::service::find(tx, Scope::All, bundle.workspace_id).await?;
     let workspace = workspace.ok_or(ExecutorError::TicketVoid)?;
     let mut variables = bundle.variables.iter().chain(&bundle.environment_variables);
     Ok(RunExtras {
-        is_drift_repair,
+        is_drift_repair: source == Source::DriftRepair,
+        build_command: backend.build_command.clone(),
         // Signed after the commit, because signing can call the network.
         upload: None,
         applied_commit: runs::code::service::find_applied_commit(tx, bundle).await?,
@@ -38,6 +41,11 @@ pub(super) async fn load(tx: &Tx<'_>, deps: &Deps, bundle: &Bundle) -> Result<Ru
         terragrunt: match backend.wrapper {
             Some(Wrapper::Terragrunt) => Some(TerragruntSettings {
                 unordered: dependencies::unordered_units(tx, bundle.workspace_id).await?,
+                version: backend.terragrunt_version.clone(),
+                is_unattended: matches!(
+                    source,
+                    Source::Push | Source::Dependency | Source::Schedule | Source::DriftRepair
+                ),
             }),
             None => None,
         },

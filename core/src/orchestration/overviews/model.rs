@@ -48,6 +48,9 @@ pub struct AssessedWorkspace {
     pub backend: Backend,
     /// The backend that its runs must find. Null unless `state_mode` is `external`.
     pub external_state: Option<ExternalStateView>,
+    /// What selects its state among those of its directory. Only an import sets it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub variant: Option<crate::targets::workspaces::variants::Variant>,
     /// IDs of the further AWS accounts whose credentials runs get, by profile name.
     pub aws_profiles: std::collections::BTreeMap<String, String>,
     /// Whether the environment is a guess that no admin has confirmed. An update that specifies `environment` confirms it.

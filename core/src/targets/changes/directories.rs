@@ -106,13 +106,14 @@ impl<'t> Directories<'t> {
         match directory.kind() {
             UncoveredKind::Helm if directory.has_chart => reach.has_release || !usage.charts.contains(path),
             UncoveredKind::Helm => reach.has_release || reach.is_opaque,
-            UncoveredKind::Terragrunt => !usage.included.contains(path),
+            UncoveredKind::Terragrunt => !usage.included.contains(path) && !reach.is_skipped,
             UncoveredKind::Terraform if usage.sources.contains(path) => false,
             UncoveredKind::Terraform => {
                 let has_state = module.backend.as_ref().is_some_and(|backend| !backend.settings.is_empty());
                 let looks_like_root = module.backend.is_some() || !module.providers.is_empty();
                 let is_called = usage.modules.get(path).is_some_and(|is_real| *is_real || !looks_like_root);
-                let is_module = !has_state && (is_called || is_below(path, &MODULE_DIRECTORIES));
+                let is_module = (is_called && !has_state)
+                    || (module.backend.is_none() && is_below(path, &MODULE_DIRECTORIES));
                 let is_linked = |file: &str| usage.linked.contains(file);
                 let is_shared = !reach.files.is_empty()
                     && reach

@@ -1,6 +1,7 @@
 //! Reads from Git which workspaces a branch or a pull request changes. Nothing is checked out or run.
 
 mod directories;
+mod environments;
 mod merges;
 mod moves;
 mod uncovered;
@@ -16,6 +17,8 @@ use crate::formats::repositories::RepoUrl;
 use crate::platform::adapters::{BareClone, Blob, Git, GitError, GitLogin};
 use crate::targets::discovery::key;
 
+#[doc(hidden)]
+pub use environments::UnusedFile;
 #[doc(hidden)]
 pub use uncovered::{Uncovered, UncoveredKind};
 
@@ -61,6 +64,8 @@ pub struct Examined {
     pub base_fingerprints: Vec<Option<Sha256Digest>>,
     /// Sorted by directory.
     pub uncovered: Vec<Uncovered>,
+    /// Sorted by path.
+    pub unused_files: Vec<UnusedFile>,
 }
 
 /// How a pull request affects one workspace.
@@ -100,7 +105,7 @@ impl Remote<'_> {
     }
 
     /// [`Self::compare`], and the changed root modules and charts that are neither a spec's working directory nor one of
-    /// `known_dirs`.
+    /// `known_dirs`, which also lists the var files of workspaces without a spec.
     #[doc(hidden)]
     pub async fn examine(
         &self,
@@ -146,7 +151,8 @@ impl Remote<'_> {
         let known = others.map(|path| key(path)).chain(tracked.clone()).collect();
         let change = uncovered::Change { clone: &clone, base: &base, merged: &merged, tracked, known };
         let uncovered = Box::pin(change.uncovered(&changed, &mut contents)).await?;
-        Ok(Examined { comparison, base_fingerprints, uncovered })
+        let unused_files = environments::unused_files((&base, &merged), &changed, specs, known_dirs);
+        Ok(Examined { comparison, base_fingerprints, uncovered, unused_files })
     }
 }
 

@@ -164,7 +164,8 @@ fn candidate(
     let mut label = survey.deployment(path, &inputs.var_files).label;
     label.extend(workspace.iter().flat_map(|name| environments::words(name)));
     label.extend(project.name.clone());
-    let found = survey.candidate(path, &Deployment { label, files: inputs.var_files });
+    let deployment = Deployment { label, files: inputs.var_files, ..Deployment::default() };
+    let found = survey.candidate(path, &deployment);
     let mut candidate = found.filter(|one| one.kind == WorkspaceKind::Terraform)?;
     candidate.terraform_workspace = workspace;
     candidate.tool = project.tool().unwrap_or(candidate.tool);

@@ -79,6 +79,10 @@ async fn declarations(
     let select = |tree: &Tree| if is_unit { all_code(tree) } else { root_files(tree, workspace) };
     let mut tree = read_tree(&snapshot, select).await.map_err(git)?;
     tree.paths.retain(|path| is_unit || split(path).1 != UNIT_FILE);
+    let conn = deps.db.conn().await.map_err(database)?;
+    let variant =
+        workspaces::imports::variants(&conn, &[workspace.id]).await.map_err(database)?.remove(&workspace.id);
+    drop(conn);
     let (workspace, commit_sha) = (workspace.clone(), Some(snapshot.commit_sha.clone()));
     let parsing = tokio::task::spawn_blocking(move || {
         let survey = Survey::new(&tree, repository_name(&workspace.repo_url));
@@ -87,7 +91,13 @@ async fn declarations(
             commit_sha,
             workspace_version: Some(workspace.version),
             is_terragrunt_unit: is_unit,
-            ..Declarations::read((&survey, &tree), tf_working_dir, var_files, *tool)
+            ..Declarations::read(
+                (&survey, &tree),
+                tf_working_dir,
+                var_files,
+                variant.unwrap_or_default(),
+                *tool,
+            )
         }
     });
     parsing.await.map_err(|_| FailedAttempt::Permanent("the repository could not be parsed".into()))

@@ -4,10 +4,12 @@ use std::fmt;
 
 use serde::Serialize;
 
+use super::var_files::Deployment;
 use super::{Candidate, ImportedWorkspace, Oddity, Readiness, SkippedEntry};
 use crate::formats::ids::WorkspaceId;
 use crate::formats::workspaces::backends::{StateMode, Wrapper};
 use crate::targets::workspaces::selections::Selection;
+use crate::targets::workspaces::variants::Variant;
 
 /// Workspaces that an [`ImportGain`] names.
 const EXAMPLES_MAX: usize = 5;
@@ -87,6 +89,15 @@ pub struct CandidateDetail {
     /// The name that discovery shows, by which dependents refer to it even if its entry renames it.
     #[serde(skip)]
     pub(super) listed_name: String,
+    #[serde(skip)]
+    pub(super) deployment: Deployment,
+}
+
+impl CandidateDetail {
+    pub(super) fn new((candidate, deployment): (Candidate, Deployment)) -> Self {
+        let settings = ProjectSettings { variant: deployment.variant.clone(), ..ProjectSettings::default() };
+        Self { settings, deployment, ..candidate.into() }
+    }
 }
 
 impl From<Candidate> for CandidateDetail {
@@ -97,6 +108,7 @@ impl From<Candidate> for CandidateDetail {
             readiness: Readiness::default(),
             moved_from: None,
             listed_name: String::new(),
+            deployment: Deployment::default(),
         }
     }
 }
@@ -171,6 +183,9 @@ pub struct ProjectSettings {
     /// For an external state, the `-backend-config` file that matches the var file.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub backend_config: Vec<String>,
+    /// What selects its state among those of its directory.
+    #[serde(default, skip_serializing_if = "Variant::is_empty")]
+    pub variant: Variant,
     /// Names of the upstream workspaces.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub depends_on: Vec<String>,
@@ -195,7 +210,7 @@ pub struct AtlantisFile {
 pub struct MovedWorkspace {
     /// Name of the workspace.
     pub name: String,
-    /// The missing directory.
+    /// The missing directory or var file.
     pub path: String,
     /// The command that points the workspace to the new directory and keeps its state.
     pub command: String,

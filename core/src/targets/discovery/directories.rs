@@ -3,10 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::releases::{self, SETTINGS_FILES};
+use super::selectors::Selectors;
 use super::tree::{Tree, ancestors, shown, split};
 use super::units::{self, Units};
 use super::{environments, var_files};
-use crate::formats::configurations::{Module, Unreadable, is_configuration_file, parse_literals};
+use crate::formats::configurations::{
+    Module, Unreadable, is_backend_file, is_configuration_file, parse_literals,
+};
 use crate::formats::releases::ChartSource;
 use crate::formats::terragrunt::UNIT_FILE;
 use crate::targets::workspaces::{Tool, WorkspaceKind};
@@ -38,6 +41,8 @@ pub(super) struct Directory<'t> {
     pub files: Vec<&'t str>,
     has_chart: bool,
     has_encryption: bool,
+    /// Whether the nearest version file is only for OpenTofu.
+    pins_tofu: bool,
     /// The chart of its `helm` block, or why its settings file is invalid.
     release: Option<Result<ChartSource, String>>,
     has_var_files: bool,
@@ -86,7 +91,7 @@ impl Directory<'_> {
     /// Terraform would ignore `.tofu` files without a warning, and reject an `encryption` block.
     pub(super) fn tool(&self) -> Tool {
         let has_tofu = self.files.iter().any(|file| file.trim_end_matches(".json").ends_with(".tofu"));
-        if has_tofu || self.has_encryption { Tool::Tofu } else { Tool::Terraform }
+        if has_tofu || self.has_encryption || self.pins_tofu { Tool::Tofu } else { Tool::Terraform }
     }
 }
 
@@ -114,14 +119,16 @@ pub(super) fn is_read(path: &str) -> bool {
     (is_configuration_file(name)
         || is_settings
         || is_template
-        || name.ends_with(".tfbackend")
+        || is_backend_file(path)
         || var_files::stem(name).is_some())
         && below(directory, &TOOL_DIRECTORIES).is_none()
+        || (super::pipelines::is_pipeline(path)
+            && !path.split('/').any(crate::formats::configurations::is_tool_directory))
 }
 
 impl<'t> Directories<'t> {
     /// Parses all code. `repository` is the repository's name, to recognize Git module sources that point back to it.
-    pub(super) fn parse(tree: &'t Tree, repository: &str) -> Self {
+    pub(super) fn parse(tree: &'t Tree, repository: &str, given: &Selectors) -> Self {
         let mut all: BTreeMap<&str, Directory<'_>> = BTreeMap::new();
         for path in &tree.paths {
             let (directory, name) = split(path);
@@ -145,12 +152,13 @@ impl<'t> Directories<'t> {
                 directory.has_state_file |= name == "terraform.tfstate";
             }
         }
-        let units = Units::evaluate(tree, repository);
+        let units = Units::evaluate(tree, repository, given);
         let reads = units.reads();
         let mut callers: BTreeMap<String, Vec<&str>> = BTreeMap::new();
         for (path, directory) in &mut all {
             directory.module = parse_module(tree, &directory.files);
             directory.has_encryption = has_encryption(tree, &directory.files);
+            directory.pins_tofu = pins_tofu(tree, path);
             directory.is_snippets = is_snippets(tree, directory, &reads);
             let sources = directory.module.calls.iter().map(|call| call.source.clone());
             directory.calls = sources.filter_map(|source| target(tree, path, &source, repository)).collect();
@@ -188,7 +196,12 @@ impl<'t> Directories<'t> {
             return Some(format!("example or test code (inside {part})"));
         }
         if directory.is_unit {
-            return None;
+            return self
+                .units
+                .all
+                .get(path)?
+                .is_skipped_by_atlantis
+                .then(|| "the unit sets `atlantis_skip`".to_owned());
         }
         if directory.kind() == Some(WorkspaceKind::Helm) {
             if directory.release.is_some() {
@@ -207,7 +220,7 @@ impl<'t> Directories<'t> {
         if let Some(caller) = self.caller(path, directory).filter(|_| !has_state) {
             return Some(format!("module called by {}", shown(caller)));
         }
-        if let Some(part) = below(path, &MODULE_DIRECTORIES).filter(|_| !has_state) {
+        if let Some(part) = below(path, &MODULE_DIRECTORIES).filter(|_| directory.module.backend.is_none()) {
             return Some(format!("module (inside {part}, no backend configured)"));
         }
         if directory.is_snippets {
@@ -309,6 +322,14 @@ fn is_snippets(tree: &Tree, directory: &Directory<'_>, reads: &BTreeSet<&str>) -
     directory.files.iter().any(|path| reads.contains(path))
         && !directory.has_state_file
         && directory.files.iter().all(|path| is_copied(path) || deploys_nothing(path))
+}
+
+fn pins_tofu(tree: &Tree, directory: &str) -> bool {
+    let mut found = ancestors(directory).map(|above| {
+        [".opentofu-version", ".terraform-version"]
+            .map(|name| tree.paths.contains(format!("{above}/{name}").trim_start_matches('/')))
+    });
+    found.find(|files| files.contains(&true)) == Some([true, false])
 }
 
 fn has_encryption(tree: &Tree, files: &[&str]) -> bool {

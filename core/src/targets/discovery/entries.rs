@@ -30,8 +30,13 @@ pub(super) fn complete(
         let here = Vec::from_iter(listed.iter().filter(|one| one.candidate.path == path));
         let mut suggested = projects(entry, &here);
         if suggested.is_empty() && entry.atlantis_project.is_none() {
-            suggested.extend(suggestions(survey, entry, &path).into_iter().map(|one| as_listed(one, &here)));
-            suggested.iter_mut().for_each(|one| unit_edges::link(survey, &names, one));
+            suggested.extend(
+                suggestions(survey, entry, &path).into_iter().map(|one| as_listed(one, entry, &here)),
+            );
+            for one in &mut suggested {
+                let stage = unit_edges::Stage::of(&with_settings(one.clone(), entry));
+                unit_edges::link(survey, &names, &stage, one);
+            }
         }
         if entry.already_imported || suggested.is_empty() {
             let reason = match (entry.already_imported, &entry.atlantis_project) {
@@ -85,15 +90,24 @@ fn projects(entry: &EntryBody, here: &[&CandidateDetail]) -> Vec<CandidateDetail
 }
 
 /// Adds what discovery shows for the same directory and var files.
-fn as_listed(candidate: Candidate, here: &[&CandidateDetail]) -> CandidateDetail {
-    let mut detail = CandidateDetail::from(candidate);
+fn as_listed(mut detail: CandidateDetail, entry: &EntryBody, here: &[&CandidateDetail]) -> CandidateDetail {
     let is_same = |one: &&&CandidateDetail| {
-        one.settings.atlantis_project.is_none() && one.candidate.var_files == detail.candidate.var_files
+        one.settings.atlantis_project.is_none()
+            && one.candidate.var_files == detail.candidate.var_files
+            && one.settings.variant == detail.settings.variant
+            && one.deployment.workspace == detail.deployment.workspace
     };
     if let Some(same) = here.iter().find(is_same) {
         detail.candidate.name.clone_from(&same.listed_name);
         detail.listed_name.clone_from(&same.listed_name);
         detail.moved_from.clone_from(&same.moved_from);
+        // The database would not recognize a workspace that has this state and no variant.
+        let is_same_state = !same.settings.variant.is_empty()
+            && entry
+                .terraform_workspace
+                .as_ref()
+                .is_none_or(|name| Some(name) == same.candidate.terraform_workspace.as_ref());
+        detail.candidate.already_imported = same.candidate.already_imported && is_same_state;
     } else {
         detail.moved_from = here.iter().find_map(|one| one.moved_from.clone());
     }
@@ -119,26 +133,40 @@ fn with_settings(mut detail: CandidateDetail, entry: &EntryBody) -> CandidateDet
     detail
 }
 
-/// Without `var_files`, an entry means each deployment of its directory, or those of the environment that it specifies.
-fn suggestions(survey: &Survey<'_>, entry: &EntryBody, path: &str) -> Vec<Candidate> {
-    if let Some(files) = &entry.var_files {
-        let files = check_var_files(files, path).unwrap_or_else(|_| files.clone());
-        return survey.candidate(path, &survey.deployment(path, &files)).into_iter().collect();
-    }
+/// An entry means each deployment of its directory that its var files, variant, Terraform workspace and environment select.
+fn suggestions(survey: &Survey<'_>, entry: &EntryBody, path: &str) -> Vec<CandidateDetail> {
+    let files =
+        entry.var_files.as_ref().map(|files| check_var_files(files, path).unwrap_or_else(|_| files.clone()));
     let mut found = survey.candidates(path);
-    if found.iter().all(|one| one.var_files.is_empty()) {
-        return found;
+    found.retain(|(_, one)| {
+        files.as_ref().is_none_or(|files| *files == one.files)
+            && entry.variant.as_ref().is_none_or(|variant| *variant == one.variant)
+            && entry
+                .terraform_workspace
+                .as_ref()
+                .zip(one.workspace.as_ref())
+                .is_none_or(|(wanted, own)| wanted == own)
+    });
+    let is_clear = match &found[..] {
+        [] => true,
+        [(_, only)] => files.is_some() || entry.variant.is_some() || only.files.is_empty(),
+        _ => false,
+    };
+    let warning = if found.iter().any(|(_, one)| one.is_split) {
+        "the directory has several states, but the entry selects none; set its variant or terraform_workspace"
+    } else {
+        "the directory has var files, but the entry selects none; set them with --var-file"
+    };
+    found.retain(|(one, _)| {
+        is_clear || entry.environment.as_ref().is_none_or(|wanted| *wanted == one.environment)
+    });
+    if found.is_empty() || (found.len() > 1 && entry.name.is_some()) {
+        let mut deployment = survey.deployment(path, &files.unwrap_or_default());
+        deployment.variant = entry.variant.clone().unwrap_or(deployment.variant);
+        found = Vec::from_iter(survey.candidate(path, &deployment).map(|one| (one, deployment)));
+        found.iter_mut().filter(|_| !is_clear).for_each(|(one, _)| one.warnings.push(warning.into()));
     }
-    found.retain(|one| entry.environment.as_ref().is_none_or(|wanted| *wanted == one.environment));
-    if found.len() == 1 || (found.len() > 1 && entry.name.is_none()) {
-        return found;
-    }
-    let plain = survey.candidate(path, &survey.deployment(path, &[]));
-    let warning = "the directory has var files, but the entry selects none; set them with --var-file";
-    plain
-        .into_iter()
-        .map(|one| Candidate { warnings: [one.warnings, vec![warning.into()]].concat(), ..one })
-        .collect()
+    found.into_iter().map(CandidateDetail::new).collect()
 }
 
 fn overridden(suggested: Candidate, entry: &EntryBody) -> Candidate {
@@ -156,7 +184,7 @@ fn overridden(suggested: Candidate, entry: &EntryBody) -> Candidate {
     }
     Candidate {
         cluster_id: entry.cluster_id,
-        name: entry.name.unwrap_or(suggested.name),
+        name: entry.name.filter(|_| !suggested.already_imported).unwrap_or(suggested.name),
         aws_account_id: entry.aws_account_id.unwrap_or(suggested.aws_account_id),
         region: entry.region.unwrap_or(suggested.region),
         environment: entry.environment.unwrap_or(suggested.environment),

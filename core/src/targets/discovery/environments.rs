@@ -108,6 +108,26 @@ pub(super) fn choose<'s>(segments: impl Iterator<Item = &'s str> + Clone) -> Opt
     Some(Environment { is_guess: found.is_guess || (is_qualified && found.name == PROD), ..found })
 }
 
+/// The items that can belong to a directory. If its path states an environment, those are the items that spell it alike,
+/// or else the items that name no other environment.
+pub(super) fn suiting<T>(directory: &str, mut items: Vec<T>, label: impl Fn(&T) -> Vec<String>) -> Vec<T> {
+    let Some(stated) = find(directory.split('/')).filter(|found| !found.is_guess && found.name != SHARED)
+    else {
+        return items;
+    };
+    let own = words(directory);
+    let is_spelled =
+        |item: &T| label(item).iter().any(|word| own.contains(word) && usual_name(word) == Some(stated.name));
+    if items.iter().any(is_spelled) {
+        items.retain(is_spelled);
+    } else {
+        items.retain(|item| {
+            find(label(item).iter().map(String::as_str)).is_none_or(|found| found.name == stated.name)
+        });
+    }
+    items
+}
+
 /// The lower-case words of a name, split at punctuation and in camel case. `pre-prod` and `non-prod` are one word.
 pub(super) fn words(name: &str) -> Vec<String> {
     let mut spaced = String::new();
@@ -152,7 +172,7 @@ pub(crate) fn without_environments(text: &str, environments: [&str; 2]) -> Vec<S
     left
 }
 
-fn usual_name(environment: &str) -> Option<&'static str> {
+pub(super) fn usual_name(environment: &str) -> Option<&'static str> {
     find([environment]).map(|found| found.name)
 }
 

@@ -24,7 +24,7 @@ pub(super) fn apply(survey: &Survey<'_>, keep_backend: bool, candidates: &mut [C
         }
         if settings.state_mode == Some(StateMode::External) {
             settings.backend_config =
-                Vec::from_iter(survey.backend_file(&candidate.path, &candidate.var_files));
+                Vec::from_iter(survey.backend_file(&candidate.path, &candidate.var_files, &settings.variant));
         }
     }
 }

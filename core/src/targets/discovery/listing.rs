@@ -2,10 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::environments::usual_name;
 use super::rules::Survey;
+use super::selectors::{Selectors, WORKSPACE};
 use super::tree::Tree;
+use super::var_files::Deployment;
 use super::{Candidate, CandidateDetail, Found, Oddity, SkippedEntry, atlantis, moves, names, unit_edges};
 use crate::formats::ids::WorkspaceId;
+use crate::formats::text::shell_word;
 use crate::targets::workspaces::WorkspaceKind;
 use crate::targets::workspaces::imports::Existing;
 
@@ -17,6 +21,8 @@ pub(super) struct Known {
     pub kind_on_branch: Option<WorkspaceKind>,
     /// Whether it runs Terragrunt on that branch.
     pub is_unit: bool,
+    /// The names of its stored environment variables.
+    pub variables: BTreeSet<String>,
 }
 
 pub(super) struct Listing {
@@ -32,8 +38,8 @@ pub(super) fn list(
     branch: &str,
     existing: &[Known],
 ) -> Listing {
-    let Found { candidates, oddities, skipped } = survey.found();
-    let candidates = candidates.into_iter().map(CandidateDetail::from).collect();
+    let (Found { candidates, oddities, skipped }, deployments) = survey.found_with_deployments();
+    let candidates = candidates.into_iter().zip(deployments).map(CandidateDetail::new).collect();
     let mut listing = Listing { candidates, errors: oddities, skipped };
     if let Some(file) = file {
         atlantis::apply(survey, tree, file, branch, &mut listing);
@@ -46,18 +52,41 @@ pub(super) fn list(
     rename(survey, colliding, &taken);
     set_listed_names(&mut listing.candidates);
     let names = unit_edges::names(&listing.candidates, existing);
-    listing.candidates.iter_mut().for_each(|one| unit_edges::link(survey, &names, one));
+    listing
+        .candidates
+        .iter_mut()
+        .for_each(|one| unit_edges::link(survey, &names, &unit_edges::Stage::of(one), one));
     moves::mark(survey, tree, existing, &mut listing);
     listing.candidates.sort_by(|one, other| one.candidate.path.cmp(&other.candidate.path));
     listing
 }
 
+/// Reports the variables of a request that select nothing, since a typo would otherwise leave one workspace per directory.
+pub(super) fn unused_selectors(given: &Selectors, candidates: &[CandidateDetail]) -> Vec<Oddity> {
+    let is_used = |name: &str| {
+        candidates.iter().any(|one| {
+            one.settings.variant.variables.contains_key(name)
+                || (name == WORKSPACE && one.deployment.workspace.is_some())
+        })
+    };
+    let reason = |name| {
+        format!(
+            "no directory is known to have a state for each value of {name}; list its workspaces as entries"
+        )
+    };
+    given
+        .keys()
+        .filter(|name| !is_used(name))
+        .map(|name| Oddity { path: ".".into(), reason: reason(name) })
+        .collect()
+}
+
 /// Gives the candidates names that differ from each other and from `taken`.
 pub(super) fn rename(survey: &Survey<'_>, candidates: Vec<&mut CandidateDetail>, taken: &BTreeSet<String>) {
     let (mut taken, mut others) = (taken.clone(), Vec::new());
-    for CandidateDetail { candidate, settings, .. } in candidates {
+    for CandidateDetail { candidate, settings, deployment, .. } in candidates {
         if settings.atlantis_project.is_none() {
-            others.push(candidate);
+            others.push((candidate, &*deployment));
             continue;
         }
         let longer = names::sanitize(&format!("{}-{}", survey.repository, candidate.name));
@@ -100,17 +129,107 @@ fn mark_imported(candidates: &mut [CandidateDetail], existing: &[Known]) {
                 known.workspace.tf_working_dir == candidate.path
                     && match is_project {
                         true => likeness(candidate, known, has_siblings) == Some(wanted),
+                        false if one.deployment.is_split => {
+                            variant_likeness(candidate, &one.deployment, known, has_siblings) == Some(wanted)
+                        }
                         false => has_same_inputs(candidate, &known.workspace, has_siblings),
                     }
             };
             let Some(at) = unclaimed.iter().position(is_same) else { continue };
             candidate.already_imported = true;
             candidate.name.clone_from(&unclaimed[at].workspace.name);
-            if is_project {
+            candidate.warnings.extend(unused_var_files(&candidate.var_files, &unclaimed[at].workspace));
+            if is_project || one.deployment.is_split {
                 unclaimed.remove(at);
             }
         }
     }
+    for one in candidates.iter_mut().filter(|one| one.deployment.is_split && !one.candidate.already_imported)
+    {
+        let unclear = existing.iter().map(|known| &known.workspace).find(|other| {
+            other.is_of_repository && other.tf_working_dir == one.candidate.path && is_plain(other)
+        });
+        let warning = unclear
+            .map(|other| format!("check that workspace {} of this directory has another state", other.name));
+        one.candidate.warnings.extend(warning);
+    }
+}
+
+/// An import never changes the var files of a workspace.
+fn unused_var_files(found: &[String], workspace: &Existing) -> Option<String> {
+    let unused = found.iter().find(|file| !workspace.var_files.contains(file))?;
+    Some(format!(
+        "the workspace does not use {unused}; if it should, run `{}`",
+        set_var_files(&workspace.name, found)
+    ))
+}
+
+pub(super) fn set_var_files(workspace: &str, files: &[String]) -> String {
+    let options = Vec::from_iter(files.iter().map(|file| format!("--var-file {}", shell_word(file))));
+    format!("plumb workspace update {workspace} {}", options.join(" "))
+}
+
+/// Surveys a repository with the values that a request gives. Other variables also keep the values of earlier imports.
+pub(super) fn survey<'t>(
+    tree: &'t Tree,
+    repository: &'t str,
+    given: &Selectors,
+    existing: &[Known],
+) -> Survey<'t> {
+    let mut survey = Survey::with_selectors(tree, repository, given);
+    let units = existing.iter().filter(|known| known.is_unit).map(|known| &known.workspace);
+    let found = survey.directories.units.variants.values().flat_map(BTreeMap::keys);
+    let found = BTreeSet::from_iter(found.flat_map(|variant| variant.variables.clone()));
+    let mut imported = BTreeSet::from_iter(units.clone().flat_map(|one| one.variant.variables.clone()));
+    imported.retain(|(name, _)| !given.contains_key(name));
+    if !imported.is_subset(&found) {
+        let mut all = given.clone();
+        for (name, value) in &imported | &found {
+            all.entry(name).or_default().insert(value);
+        }
+        survey = Survey::with_selectors(tree, repository, &all);
+    }
+    survey
+        .directories
+        .units
+        .add_variants(tree, units.map(|one| (super::key(&one.tf_working_dir), &one.variant)));
+    survey
+}
+
+/// Whether only its variables, which discovery cannot read, can select its state.
+fn is_plain(workspace: &Existing) -> bool {
+    workspace.variant.is_empty()
+        && workspace.terraform_workspace.is_none()
+        && workspace.backend_config.iter().all(|entry| entry.contains('='))
+}
+
+/// How a deployment that var files do not distinguish resembles a workspace of its directory.
+fn variant_likeness(
+    candidate: &Candidate,
+    deployment: &Deployment,
+    Known { workspace, variables, .. }: &Known,
+    has_siblings: bool,
+) -> Option<Likeness> {
+    if let Some(name) = &deployment.workspace {
+        return (workspace.terraform_workspace.as_deref().unwrap_or("default") == name)
+            .then_some(Likeness::SameInputs);
+    }
+    let file = deployment.variant.backend_file.as_ref();
+    if workspace.variant == deployment.variant
+        || file.is_some_and(|file| workspace.backend_config.contains(file))
+    {
+        return Some(Likeness::SameInputs);
+    }
+    if deployment.variant.variables.keys().any(|name| !variables.contains(name)) {
+        return (is_plain(workspace) && deployment.is_default).then_some(Likeness::Compatible);
+    }
+    if workspace.name == candidate.name && is_plain(workspace) {
+        return Some(Likeness::SameName);
+    }
+    let is_same_environment =
+        !candidate.environment_guessed && usual_name(&workspace.environment) == Some(&candidate.environment);
+    ((is_same_environment && is_plain(workspace)) || (file.is_some() && !has_siblings))
+        .then_some(Likeness::Compatible)
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]

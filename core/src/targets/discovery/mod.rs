@@ -6,6 +6,7 @@
 
 #[cfg(feature = "store")]
 mod atlantis;
+mod backend_files;
 #[cfg(feature = "store")]
 #[doc(hidden)]
 pub mod declarations;
@@ -27,12 +28,14 @@ mod moves;
 mod names;
 #[cfg(feature = "store")]
 mod needs;
+mod pipelines;
 mod places;
 mod released;
 mod releases;
 #[cfg(feature = "store")]
 mod requests;
 mod rules;
+mod selectors;
 #[cfg(feature = "store")]
 pub mod service;
 #[cfg(feature = "store")]
@@ -77,4 +80,5 @@ pub(super) use {
     releases::SETTINGS_FILES,
     rules::key,
     tree::{ancestors, shown, split},
+    var_files::{is_alternative, relative},
 };

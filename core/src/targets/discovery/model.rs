@@ -109,7 +109,7 @@ pub struct Candidate {
     pub environment_guessed: bool,
     /// Type of code in the directory.
     pub kind: WorkspaceKind,
-    /// `tofu` if the directory has `.tofu` files or an `encryption` block.
+    /// `tofu` if the directory has `.tofu` files, an `encryption` block or an `.opentofu-version`.
     #[serde(default = "terraform_tool")]
     pub tool: Tool,
     /// Kubernetes cluster. Discovery suggests none; set it when importing the candidate as an entry.

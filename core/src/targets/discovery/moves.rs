@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use super::listing::{Known, Listing};
+use super::listing::{Known, Listing, set_var_files};
 use super::rules::{Survey, key};
 use super::tree::{Tree, split};
 use super::{CandidateDetail, MovedWorkspace, Oddity};
@@ -41,6 +41,24 @@ pub(super) fn mark(survey: &Survey<'_>, tree: &Tree, existing: &[Known], listing
             let command = format!("plumb workspace update {name} --dir {}", shell_word(&one.candidate.path));
             one.moved_from.get_or_insert(MovedWorkspace { name: name.clone(), path: path.clone(), command });
         }
+    }
+    for known in existing.iter().filter(|known| known.kind_on_branch.is_some()) {
+        mark_renamed_var_file(tree, &known.workspace, listing);
+    }
+}
+
+/// If a workspace's last var file is gone, any new environment of its directory may be the same under another name.
+fn mark_renamed_var_file(tree: &Tree, workspace: &Existing, listing: &mut Listing) {
+    let Existing { name, tf_working_dir: directory, var_files, .. } = workspace;
+    let file = var_files.last().and_then(|file| tree.resolve(&format!("{directory}/{file}")));
+    let Some(path) = file.filter(|path| !tree.paths.contains(path)) else { return };
+    for one in listing
+        .candidates
+        .iter_mut()
+        .filter(|one| one.candidate.path == *directory && !one.candidate.already_imported)
+    {
+        let command = set_var_files(name, &one.candidate.var_files);
+        one.moved_from.get_or_insert(MovedWorkspace { name: name.clone(), path: path.clone(), command });
     }
 }
 

@@ -1,5 +1,7 @@
 //! The request bodies of discovery and import. They extend the types in `model`, which cannot get more fields.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use serde::{Deserialize, Serialize};
 
 use super::details::MovedWorkspace;
@@ -8,6 +10,7 @@ use crate::formats::ids::ClusterId;
 use crate::formats::workspaces::backends::{StateMode, Wrapper};
 use crate::platform::secrets::SecretText;
 use crate::targets::workspaces::assignments::PathAssignment;
+use crate::targets::workspaces::variants::Variant;
 use crate::targets::workspaces::{Tool, WorkspaceKind};
 
 /// Request to scan a repository for workspaces.
@@ -37,6 +40,10 @@ pub struct DiscoverBody {
     /// Uses the accounts and regions that discovery proposes from the provider configuration.
     #[serde(default)]
     pub accept_proposed: bool,
+    /// The values of each environment variable that selects a state, instead of those that the repository suggests. Each value
+    /// gets its own workspaces. `TF_WORKSPACE` lists Terraform workspaces.
+    #[serde(default)]
+    pub each: BTreeMap<String, BTreeSet<String>>,
 }
 
 /// Request to import workspaces from a repository.
@@ -75,6 +82,10 @@ pub struct ImportBody {
     /// Uses the accounts and regions that discovery proposes from the provider configuration.
     #[serde(default)]
     pub accept_proposed: bool,
+    /// The values of each environment variable that selects a state, instead of those that the repository suggests. Each value
+    /// gets its own workspaces. `TF_WORKSPACE` lists Terraform workspaces.
+    #[serde(default)]
+    pub each: BTreeMap<String, BTreeSet<String>>,
 }
 
 /// One directory to import. Absent fields get the values that discovery suggests. Every candidate is a valid entry.
@@ -119,6 +130,9 @@ pub struct EntryBody {
     /// Selects one of the directory's projects in `atlantis.yaml`, as discovery shows it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub atlantis_project: Option<String>,
+    /// Selects one of the directory's states.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub variant: Option<Variant>,
     /// Exact version of the tool.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tool_version: Option<String>,
@@ -166,6 +180,7 @@ impl From<DiscoverRequest> for DiscoverBody {
             token,
             assignments: Vec::new(),
             accept_proposed: false,
+            each: BTreeMap::new(),
             ignore_atlantis: false,
         }
     }
@@ -185,6 +200,7 @@ impl From<ImportRequest> for ImportBody {
             keep_backend: false,
             assignments: Vec::new(),
             accept_proposed: false,
+            each: BTreeMap::new(),
             ignore_atlantis: false,
         }
     }

@@ -2,13 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::backend_files::BackendFiles;
 use super::directories::{Directories, Directory};
 use super::environments::{self, Environment};
 use super::places::{GLOBAL, account_and_region};
+use super::selectors::{self, Selectors};
 use super::tree::{Tree, shown};
 use super::var_files::{self, Deployment};
-use super::{Candidate, DeclaredBackend, Oddity, SkippedEntry, names, units};
+use super::{Candidate, DeclaredBackend, Oddity, SkippedEntry, names};
 use crate::formats::configurations::{Backend, backend_file, is_backend_file};
+use crate::targets::workspaces::variants::Variant;
 use crate::targets::workspaces::{WorkspaceKind, check_working_dir};
 
 /// Candidates that one discovery returns at most.
@@ -54,7 +57,12 @@ pub(super) struct Survey<'t> {
 
 impl<'t> Survey<'t> {
     pub(super) fn new(tree: &'t Tree, repository: &'t str) -> Self {
-        let directories = Directories::parse(tree, repository);
+        Self::with_selectors(tree, repository, &Selectors::new())
+    }
+
+    /// `given` replaces the values that the repository suggests for these environment variables.
+    pub(super) fn with_selectors(tree: &'t Tree, repository: &'t str, given: &Selectors) -> Self {
+        let directories = Directories::parse(tree, repository, given);
         let (mut roots, mut oddities, mut skipped) = (BTreeSet::new(), Vec::new(), Vec::new());
         let mut skip =
             |path: &str, reason: String| skipped.push(SkippedEntry { path: path.to_owned(), reason });
@@ -86,7 +94,10 @@ impl<'t> Survey<'t> {
         };
         let modules = roots.iter().copied().filter(is_terraform).collect();
         let mut unused = Vec::new();
-        let deployments = var_files::assign(tree, &directories, &modules, &mut unused);
+        let backends = BackendFiles::find(tree, &directories, &modules);
+        let mut deployments = var_files::assign(tree, &directories, &modules, &backends.paths(), &mut unused);
+        unused.extend(backends.assign(&mut deployments));
+        selectors::split_roots(tree, &directories, &roots, given, &mut deployments);
         let reads = directories.units.reads();
         skipped.extend(unused.into_iter().filter(|file| !reads.contains(file.path.as_str())));
         skipped.sort_by(|one, other| one.path.cmp(&other.path));
@@ -97,8 +108,13 @@ impl<'t> Survey<'t> {
 
     /// All candidates, with names that are unique among them.
     pub(super) fn found(&self) -> Found {
-        let mut candidates: Vec<Candidate> =
-            self.roots.iter().flat_map(|root| self.candidates(shown(root))).collect();
+        self.found_with_deployments().0
+    }
+
+    /// Also returns the deployment of each candidate.
+    pub(super) fn found_with_deployments(&self) -> (Found, Vec<Deployment>) {
+        let (mut candidates, deployments): (Vec<_>, Vec<_>) =
+            self.roots.iter().flat_map(|root| self.candidates(shown(root))).unzip();
         let (mut oddities, mut skipped) = (self.oddities.clone(), self.skipped.clone());
         let mut limit = |count: usize, max: usize, what: &str| {
             if count > max {
@@ -112,15 +128,18 @@ impl<'t> Survey<'t> {
         oddities.truncate(oddities.len() - self.oddities.len().saturating_sub(REPORTED_MAX));
         skipped.truncate(REPORTED_MAX);
         candidates.truncate(CANDIDATES_MAX);
-        self.rename(candidates.iter_mut().collect(), &BTreeSet::new());
-        Found { candidates, oddities, skipped }
+        self.rename(candidates.iter_mut().zip(&deployments).collect(), &BTreeSet::new());
+        (Found { candidates, oddities, skipped }, deployments)
     }
 
     /// The candidates in a directory, one for each deployment. Empty if there is no code in it.
-    pub(super) fn candidates(&self, path: &str) -> Vec<Candidate> {
+    pub(super) fn candidates(&self, path: &str) -> Vec<(Candidate, Deployment)> {
         let only = [Deployment::default()];
         let deployments = self.deployments.get(key(path)).map_or(only.as_slice(), Vec::as_slice);
-        deployments.iter().filter_map(|deployment| self.candidate(path, deployment)).collect()
+        deployments
+            .iter()
+            .filter_map(|deployment| Some((self.candidate(path, deployment)?, deployment.clone())))
+            .collect()
     }
 
     /// The candidate for one deployment of a directory. Its name may not be unique.
@@ -148,11 +167,9 @@ impl<'t> Survey<'t> {
         };
         let cloud_name = directory.module.backend.as_ref().and_then(Backend::cloud_workspace);
         let uses_name = cloud_name.is_none() && self.directories.uses_workspace_name(key(path));
-        let guessed_name = (uses_name && !deployment.label.is_empty()).then(|| workspace_name(deployment));
-        let mut warnings = self.warnings(path, directory, uses_name, guessed_name.as_deref());
-        warnings.retain(|warning| {
-            warning != SHARED_BACKEND || self.backend_file(path, &deployment.files).is_none()
-        });
+        let guessed_name = (uses_name && !deployment.label.is_empty() && !deployment.is_split)
+            .then(|| workspace_name(deployment));
+        let warnings = self.warnings(path, directory, deployment, uses_name, guessed_name.as_deref());
         Some(Candidate {
             path: path.to_owned(),
             name: names::choices(key(path), &deployment.label, self.repository).into_iter().next()?,
@@ -165,34 +182,46 @@ impl<'t> Survey<'t> {
             cluster_id: None,
             var_files: deployment.files.clone(),
             warnings,
-            terraform_workspace: cloud_name.map(str::to_owned).or(guessed_name),
+            terraform_workspace: cloud_name
+                .map(str::to_owned)
+                .or(guessed_name)
+                .or(deployment.workspace.clone()),
             backend,
             already_imported: false,
         })
     }
 
     /// The `-backend-config` file of a directory's deployment with these var files, relative to the directory.
-    pub(super) fn backend_file(&self, path: &str, var_files: &[String]) -> Option<String> {
+    pub(super) fn backend_file(&self, path: &str, var_files: &[String], variant: &Variant) -> Option<String> {
         let backend = self.directories.all.get(key(path))?.module.backend.as_ref()?;
-        backend_file(path, var_files, &self.backend_files).filter(|_| backend.kind != "cloud")
+        variant
+            .backend_file
+            .clone()
+            .or_else(|| backend_file(path, var_files, &self.backend_files))
+            .filter(|_| backend.kind != "cloud")
     }
 
     /// The deployment of a directory with these var files, whether discovery found it or a user specified it.
     pub(super) fn deployment(&self, path: &str, files: &[String]) -> Deployment {
-        let found = self.deployments.get(key(path)).and_then(|all| all.iter().find(|one| one.files == files));
+        let found = self
+            .deployments
+            .get(key(path))
+            .and_then(|all| all.iter().find(|one| one.files == files && !one.is_split));
         found.cloned().unwrap_or_else(|| Deployment {
             label: files.last().map(|file| var_files::label(file, key(path))).unwrap_or_default(),
             files: files.to_vec(),
+            ..Deployment::default()
         })
     }
 
     /// Gives the candidates names that differ from each other and from `taken`.
-    pub(super) fn rename(&self, candidates: Vec<&mut Candidate>, taken: &BTreeSet<String>) {
-        let choices = |one: &&mut Candidate| {
-            names::choices(key(&one.path), &self.deployment(&one.path, &one.var_files).label, self.repository)
-        };
-        let choices: Vec<Vec<String>> = candidates.iter().map(choices).collect();
-        for (candidate, name) in candidates.into_iter().zip(names::unique(&choices, taken)) {
+    pub(super) fn rename(&self, candidates: Vec<(&mut Candidate, &Deployment)>, taken: &BTreeSet<String>) {
+        let choices = Vec::from_iter(
+            candidates
+                .iter()
+                .map(|(one, deployment)| names::choices(key(&one.path), &deployment.label, self.repository)),
+        );
+        for ((candidate, _), name) in candidates.into_iter().zip(names::unique(&choices, taken)) {
             candidate.name = name;
         }
     }
@@ -201,20 +230,31 @@ impl<'t> Survey<'t> {
         &self,
         path: &str,
         directory: &Directory<'_>,
+        deployment: &Deployment,
         uses_name: bool,
         name: Option<&str>,
     ) -> Vec<String> {
         let mut warnings = Vec::from_iter(directory.helm_warning());
-        warnings.extend(self.directories.units.all.get(key(path)).into_iter().flat_map(units::warnings));
+        warnings.extend(self.directories.units.warnings(key(path), &deployment.variant));
+        let backend_file = self.backend_file(path, &deployment.files, &deployment.variant);
+        if backend_file.as_ref().is_some_and(|file| file.starts_with("../")) {
+            warnings.push(
+                "its backend file is outside its directory; check that it is deployed with that file".into(),
+            );
+        }
         let has_siblings = self.deployments.get(key(path)).is_some_and(|all| all.len() > 1);
         if let Some(name) = name {
             warnings
                 .push(format!("the code uses terraform.workspace; `{name}` is a guess from the var file"));
-        } else if uses_name {
+        } else if uses_name && deployment.workspace.is_none() {
             warnings.push(
                 "the code uses terraform.workspace; set --terraform-workspace unless it is `default`".into(),
             );
-        } else if has_siblings && directory.module.backend.is_some() {
+        } else if has_siblings
+            && directory.module.backend.is_some()
+            && backend_file.is_none()
+            && !deployment.is_split
+        {
             warnings.push(SHARED_BACKEND.into());
         }
         if !directory.module.unreadable.is_empty() {

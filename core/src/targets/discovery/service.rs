@@ -7,11 +7,13 @@ use uuid::Uuid;
 use super::dependencies::UPSTREAM_MAX;
 use super::places::clouds_of;
 pub use super::released::{request_discovery, request_import};
+use super::selectors::{Selectors, VALUES_MAX, VARIABLES_MAX, WORKSPACE};
 use super::{DiscoverBody, EntryBody, ImportBody};
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, ClusterId, TaskId};
 use crate::formats::inputs::check_trigger_paths;
 use crate::formats::text_files::trim_token;
+use crate::formats::variables::environment::check_name;
 use crate::platform::access::{Actor, Ctx, Permission};
 use crate::platform::adapters::GitLogin;
 use crate::platform::audit::{self, Action, Entry};
@@ -20,9 +22,10 @@ use crate::platform::secrets::{Domain, Place, SealError, SecretText};
 use crate::platform::tasks::{self, NewTask, TaskKind};
 use crate::targets::state_stores::StateBackend;
 use crate::targets::workspaces::assignments::{self, PathAssignment};
+use crate::targets::workspaces::variants::check_value;
 use crate::targets::workspaces::{
     InvalidField, NewWorkspace, RepoUrl, Settings, StateWrites, Tool, WorkspaceError, WorkspaceKind,
-    check_branch, imports,
+    check_branch, check_working_dir, imports,
 };
 
 /// Entries that one import takes at most.
@@ -54,6 +57,8 @@ pub(super) struct Payload {
     pub assignments: Vec<PathAssignment>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub accept_proposed: bool,
+    #[serde(default, skip_serializing_if = "Selectors::is_empty")]
+    pub each: Selectors,
     /// Who asked, for the audit entries of what the task makes.
     pub actor: Actor,
 }
@@ -74,8 +79,16 @@ pub async fn start_discovery(
     ctx: &Ctx,
     request: DiscoverBody,
 ) -> Result<TaskId, WorkspaceError> {
-    let DiscoverBody { repo_url, reference, username, token, assignments, accept_proposed, ignore_atlantis } =
-        request;
+    let DiscoverBody {
+        repo_url,
+        reference,
+        username,
+        token,
+        assignments,
+        accept_proposed,
+        each,
+        ignore_atlantis,
+    } = request;
     let asked = ImportBody {
         repo_url,
         reference,
@@ -86,6 +99,7 @@ pub async fn start_discovery(
         keep_backend: false,
         assignments,
         accept_proposed,
+        each,
         ignore_atlantis,
     };
     enqueue(tx, deps, ctx, TaskKind::RepositoryDiscover, asked).await
@@ -166,6 +180,12 @@ async fn enqueue(
         check_branch(reference).map_err(|reason| InvalidField::new("ref", reason))?;
     }
     assignments::check(&mut asked.assignments)?;
+    for variant in asked.entries.iter().flatten().filter_map(|entry| entry.variant.clone()) {
+        for (name, value) in variant.variables {
+            asked.each.entry(name).or_default().insert(value);
+        }
+    }
+    check_selectors(&asked.each).map_err(|reason| InvalidField::new("each", reason))?;
     check_clusters(tx, unit, &asked).await?;
     let subject: Uuid = deps.ids.mint();
     let login_sealed = login(deps, &repository, asked.username, asked.token)?
@@ -188,6 +208,7 @@ async fn enqueue(
         cluster_id: asked.cluster_id,
         assignments: asked.assignments,
         accept_proposed: asked.accept_proposed,
+        each: asked.each,
         actor: ctx.actor.clone(),
     };
     let mut task = NewTask::new(kind, unit, subject, format!("{}:{subject}", kind.as_str()));
@@ -202,6 +223,18 @@ async fn enqueue(
     let entry = Entry::new(Some(unit), ctx.actor.clone(), action, "task", task_id, details);
     audit::service::record(tx, &entry).await?;
     Ok(task_id)
+}
+
+fn check_selectors(selectors: &Selectors) -> Result<(), String> {
+    if selectors.len() > VARIABLES_MAX
+        || selectors.values().any(|values| !(1..=VALUES_MAX).contains(&values.len()))
+    {
+        return Err(format!(
+            "must have at most {VARIABLES_MAX} variables, each with 1 to {VALUES_MAX} values"
+        ));
+    }
+    selectors.keys().filter(|name| *name != WORKSPACE).try_for_each(|name| check_name(name))?;
+    selectors.values().flatten().try_for_each(|value| check_value(value))
 }
 
 async fn check_clusters(tx: &Tx<'_>, unit: BusinessUnitId, asked: &ImportBody) -> Result<(), WorkspaceError> {
@@ -285,6 +318,12 @@ fn check_entries(entries: &[EntryBody], repo_url: &str, deps: &Deps) -> Result<(
                 .map(assignments::check_link)
                 .transpose()
                 .map_err(|reason| invalid(format!("{field}: {reason}")))?;
+        }
+        if let Some(variant) = &entry.variant {
+            check_working_dir(&entry.path)
+                .map_err(String::from)
+                .and_then(|path| variant.check(&path))
+                .map_err(|reason| invalid(format!("variant: {reason}")))?;
         }
         check_trigger_paths(entry.trigger_paths.as_deref().unwrap_or_default())
             .map_err(|reason| invalid(format!("trigger_paths: {reason}")))?;

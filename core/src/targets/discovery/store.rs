@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 use serde_json::json;
+use tokio_postgres::types::Json;
 
-use super::unit_edges::Node;
+use super::unit_edges::{Node, Stage};
 use crate::formats::ids::{BusinessUnitId, UserId, WorkspaceId};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::targets::workspaces::WorkspaceKind;
@@ -85,7 +86,8 @@ pub(super) async fn is_connected(
 }
 
 const NODES: &str = "
-    SELECT id, name, depends_on, wrapper IS NOT NULL AS is_unit,
+    SELECT id, name, depends_on, wrapper IS NOT NULL AS is_unit, coalesce(variant, '{}') AS variant,
+           terraform_workspace, environment, aws_account_id, region,
            CASE WHEN repo_url = $2 AND repo_ref = $3 THEN tf_working_dir END AS directory
     FROM workspaces WHERE business_unit_id = $1 ORDER BY name, id";
 
@@ -97,14 +99,21 @@ pub(super) async fn list_nodes(
     branch: &str,
 ) -> Result<Vec<Node>, DbError> {
     let rows = query.query(NODES, &[&unit, &repo_url, &branch]).await?;
-    let nodes = rows.iter().map(|row| Node {
-        id: row.get("id"),
-        name: row.get("name"),
-        directory: row.get("directory"),
-        is_unit: row.get("is_unit"),
-        depends_on: row.get("depends_on"),
+    let nodes = rows.iter().map(|row| {
+        Ok(Node {
+            id: row.get("id"),
+            name: row.get("name"),
+            directory: row.get("directory"),
+            is_unit: row.get("is_unit"),
+            depends_on: row.get("depends_on"),
+            stage: Stage {
+                variant: row.try_get::<_, Json<_>>("variant")?.0,
+                terraform_workspace: row.get("terraform_workspace"),
+                place: ["environment", "aws_account_id", "region"].map(|column| row.get(column)),
+            },
+        })
     });
-    Ok(nodes.collect())
+    nodes.collect()
 }
 
 const SET_DEPENDENCIES: &str = "

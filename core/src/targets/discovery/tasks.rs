@@ -7,7 +7,6 @@ use serde_json::{Value, json};
 use super::details::ImportGain;
 use super::listing::{self, Known};
 use super::needs::{self, Choices, Supplies};
-use super::rules::Survey;
 use super::service::{Payload, settings_for};
 use super::tree::Tree;
 use super::{
@@ -115,7 +114,9 @@ async fn store_batch(
             state_mode: settings.state_mode.unwrap_or(StateMode::Managed),
             backend_config: settings.backend_config.clone(),
             wrapper: settings.wrapper,
+            ..Backend::default()
         },
+        variant: settings.variant.clone(),
         is_environment_guessed: candidate.environment_guessed,
     });
     let findings = Vec::from_iter(findings);
@@ -157,7 +158,8 @@ fn validate(
             _ if candidate.already_imported => format!("already imported as {}", candidate.name),
             (_, Some(moved)) => moved.to_string(),
             (Ok(settings), None) => {
-                let id = derived_id(deps, task, &payload.repo_url, &Existing::from(&settings));
+                let new = Existing { variant: detail.settings.variant.clone(), ..Existing::from(&settings) };
+                let id = derived_id(deps, task, &payload.repo_url, &new);
                 match valid.iter().position(|(other, _)| *other == id).map(|at| &details[at]) {
                     None => {
                         valid.push((id, settings));
@@ -248,18 +250,24 @@ async fn discover(
         .filter(|(id, workspace)| *id != derived_id(deps, task, &payload.repo_url, workspace))
         .map(|(id, workspace)| {
             let (kind_on_branch, is_unit) = kinds.get(&id).copied().unzip();
-            Known { id, workspace, kind_on_branch, is_unit: is_unit == Some(true) }
+            Known {
+                id,
+                workspace,
+                kind_on_branch,
+                is_unit: is_unit == Some(true),
+                variables: supplies.environment_of(id),
+            }
         })
         .collect();
     let (repo_url, requested) = (payload.repo_url.clone(), payload.entries.clone());
     let ignore_atlantis = payload.ignore_atlantis;
-    let keep_backend = payload.keep_backend;
+    let (keep_backend, each) = (payload.keep_backend, payload.each.clone());
     let choices =
         Choices { assignments: payload.assignments.clone(), accept_proposed: payload.accept_proposed };
     // Parsing a large repository takes seconds, in which the runtime must keep serving.
     let parsing = tokio::task::spawn_blocking(move || {
         let file = if ignore_atlantis { None } else { atlantis::read(&tree)? };
-        let survey = Survey::new(&tree, repository_name(&repo_url));
+        let survey = listing::survey(&tree, repository_name(&repo_url), &each, &existing);
         let mut listed = listing::list(&survey, &tree, file.as_ref(), &reference, &existing);
         let graph = unit_edges::graph(&survey, &listed.candidates);
         if let Some(requested) = requested {
@@ -270,6 +278,7 @@ async fn discover(
         super::kept_backends::apply(&survey, keep_backend, &mut listed.candidates);
         needs::assess((&survey, &tree), (&existing, &supplies), &choices, &mut listed.candidates);
         listed.errors.extend(choices.unmatched(&listed.candidates));
+        listed.errors.extend(listing::unused_selectors(&each, &listed.candidates));
         let listing::Listing { candidates, errors, skipped } = listed;
         let atlantis = file.map(|file| file.summary);
         Ok((
@@ -294,6 +303,8 @@ fn derived_id(deps: &Deps, task: &ClaimedTask, repo_url: &str, workspace: &Exist
     place.extend(workspace.var_files.iter().map(String::as_str));
     // No var file is empty, so the separator keeps a workspace name from being read as one.
     place.extend(workspace.terraform_workspace.iter().flat_map(|name| ["", name.as_str()]));
+    let variant = (!workspace.variant.is_empty()).then(|| json!(workspace.variant).to_string());
+    place.extend(variant.as_deref());
     deps.ids.derive(task.lease.task_id.into(), &place.join("\n"))
 }
 

@@ -5,6 +5,8 @@ mod layouts;
 mod listings;
 #[cfg(feature = "store")]
 mod units;
+#[cfg(feature = "store")]
+mod variants;
 
 use super::rules::Survey;
 use super::tree::Tree;
@@ -188,7 +190,7 @@ fn a_named_directory_is_found_where_discovery_does_not_look() {
     let at = |path: &str| {
         let mut found = survey.candidates(path);
         assert!(found.len() <= 1, "{path}: {found:?}");
-        found.pop().map(|found| (found.name, found.aws_account_id))
+        found.pop().map(|(found, _)| (found.name, found.aws_account_id))
     };
     assert_eq!(at("modules/vpc"), Some(("vpc".into(), "global".into())));
     assert_eq!(at("account-1/x"), Some(("x".into(), "global".into())));

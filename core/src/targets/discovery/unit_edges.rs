@@ -8,12 +8,56 @@ use super::rules::{Survey, key};
 use super::tree::shown;
 use super::{CandidateDetail, UpdatedDependencies};
 use crate::formats::ids::WorkspaceId;
+use crate::formats::inputs::check_trigger_paths;
 use crate::formats::workspaces::backends::{StateMode, Wrapper};
+use crate::targets::workspaces::variants::Variant;
 
 /// The workspace names of each working directory.
-pub(super) type Names = BTreeMap<String, Vec<String>>;
-/// By the working directory of each unit.
-pub(super) type Graph = BTreeMap<String, Upstream>;
+pub(super) type Names = BTreeMap<String, Vec<(String, Stage)>>;
+/// By the working directory and variant of each unit. The empty variant stands for any other.
+pub(super) type Graph = BTreeMap<(String, Variant), Upstream>;
+
+/// What tells the workspaces of one directory apart.
+#[derive(Clone, Default)]
+pub(super) struct Stage {
+    pub variant: Variant,
+    pub terraform_workspace: Option<String>,
+    /// Environment, AWS account and region.
+    pub place: [String; 3],
+}
+
+impl Stage {
+    pub(super) fn of(CandidateDetail { candidate, settings, .. }: &CandidateDetail) -> Self {
+        Self {
+            variant: settings.variant.clone(),
+            terraform_workspace: candidate.terraform_workspace.clone(),
+            place: [&candidate.environment, &candidate.aws_account_id, &candidate.region].map(String::clone),
+        }
+    }
+
+    /// Those workspaces of an upstream directory that resemble this one most. One with another value of the same variable
+    /// never does, because Terragrunt evaluates a dependency with the reader's variables.
+    fn peers<'a, T>(&self, others: &'a [(T, Self)]) -> Vec<&'a T> {
+        let likeness = |other: &Self| {
+            let shared = self
+                .variant
+                .variables
+                .iter()
+                .filter_map(|(name, value)| Some(other.variant.variables.get(name)? == value));
+            let shared = Vec::from_iter(shared);
+            let [own, theirs] =
+                [self, other].map(|stage| stage.terraform_workspace.as_deref().unwrap_or("default"));
+            (!shared.contains(&false))
+                .then(|| (shared.len(), own == theirs, [0, 1, 2].map(|at| self.place[at] == other.place[at])))
+        };
+        let best = others.iter().filter_map(|(_, stage)| likeness(stage)).max();
+        others
+            .iter()
+            .filter(|(_, stage)| best.is_some() && likeness(stage) == best)
+            .map(|(one, _)| one)
+            .collect()
+    }
+}
 
 /// The working directories that one unit needs.
 #[derive(Default)]
@@ -34,6 +78,7 @@ pub(super) struct Node {
     pub directory: Option<String>,
     pub is_unit: bool,
     pub depends_on: Vec<WorkspaceId>,
+    pub stage: Stage,
 }
 
 /// What an import stores.
@@ -49,19 +94,36 @@ pub(super) struct Changes {
 pub(super) fn names(listed: &[CandidateDetail], existing: &[Known]) -> Names {
     let mut names = Names::new();
     let known = existing.iter().filter(|known| known.kind_on_branch.is_some());
-    let known = known.map(|known| (&known.workspace.tf_working_dir, &known.workspace.name));
-    for (path, name) in listed.iter().map(|one| (&one.candidate.path, &one.listed_name)).chain(known) {
+    let known = known.map(|Known { workspace: one, .. }| {
+        let place = [&one.environment, &one.aws_account_id, &one.region].map(String::clone);
+        let stage = Stage {
+            variant: one.variant.clone(),
+            terraform_workspace: one.terraform_workspace.clone(),
+            place,
+        };
+        (&one.tf_working_dir, &one.name, stage)
+    });
+    for (path, name, stage) in
+        known.chain(listed.iter().map(|one| (&one.candidate.path, &one.listed_name, Stage::of(one))))
+    {
         let names = names.entry(path.clone()).or_default();
-        names.extend((!names.contains(name)).then(|| name.clone()));
+        if names.iter().all(|(other, _)| other != name) {
+            names.push((name.clone(), stage));
+        }
     }
     names
 }
 
-/// Gives a unit's candidate its wrapper, its external state and its `depends_on`.
-pub(super) fn link(survey: &Survey<'_>, names: &Names, detail: &mut CandidateDetail) {
+/// Gives a unit's candidate its wrapper, its external state, its trigger paths and its `depends_on`.
+pub(super) fn link(survey: &Survey<'_>, names: &Names, stage: &Stage, detail: &mut CandidateDetail) {
     let CandidateDetail { candidate, settings, .. } = detail;
-    let Some(unit) = survey.directories.units.all.get(key(&candidate.path)) else { return };
+    let Some(unit) = survey.directories.units.find(key(&candidate.path), &stage.variant) else { return };
     (settings.wrapper, settings.state_mode) = (Some(Wrapper::Terragrunt), Some(StateMode::External));
+    // Change detection also reads them from the code, so a list that cannot be stored loses nothing.
+    let paths = Vec::from_iter(unit.trigger_paths.iter().cloned());
+    if settings.trigger_paths.is_empty() && check_trigger_paths(&paths).is_ok() {
+        settings.trigger_paths = paths;
+    }
     for path in unit.dependencies.keys().map(|path| shown(path)) {
         let Some(upstream) = names.get(path) else {
             let exists = survey.directories.units.all.contains_key(key(path));
@@ -70,7 +132,13 @@ pub(super) fn link(survey: &Survey<'_>, names: &Names, detail: &mut CandidateDet
             candidate.warnings.push(format!("the dependency on {path} is left out: {why}"));
             continue;
         };
-        for name in upstream {
+        let peers = stage.peers(upstream);
+        if peers.is_empty() {
+            candidate.warnings.push(format!(
+                "the dependency on {path} is left out: it has no workspace in this environment"
+            ));
+        }
+        for name in peers {
             if settings.depends_on.contains(name) {
                 continue;
             }
@@ -85,25 +153,29 @@ pub(super) fn link(survey: &Survey<'_>, names: &Names, detail: &mut CandidateDet
 
 /// `listed` adds the order that `atlantis.yaml` specifies.
 pub(super) fn graph(survey: &Survey<'_>, listed: &[CandidateDetail]) -> Graph {
-    let units = &survey.directories.units.all;
-    let mut graph = Graph::new();
-    for (path, unit) in units {
+    let units = &survey.directories.units;
+    let (mut graph, any) = (Graph::new(), Variant::default());
+    let variants = units
+        .variants
+        .iter()
+        .flat_map(|(path, all)| all.iter().map(move |(variant, unit)| (path, variant, unit)));
+    for (path, variant, unit) in units.all.iter().map(|(path, unit)| (path, &any, unit)).chain(variants) {
         let (mut outputs, mut pending) = (BTreeSet::new(), vec![unit]);
         while let Some(unit) = pending.pop() {
             for (upstream, _) in unit.dependencies.iter().filter(|(_, reads_outputs)| **reads_outputs) {
                 // Without `remote_state`, Terragrunt evaluates the whole upstream unit, with its own dependencies.
                 if outputs.insert(shown(upstream).to_owned()) {
-                    pending.extend(units.get(upstream.as_str()).filter(|unit| !unit.has_remote_state));
+                    pending.extend(units.find(upstream, variant).filter(|unit| !unit.has_remote_state));
                 }
             }
         }
         let before = unit.dependencies.keys().map(|path| shown(path).to_owned()).collect();
         let is_complete = unit.problems.is_empty() && unit.unresolved.is_empty();
-        graph.insert(shown(path).to_owned(), Upstream { before, outputs, is_complete });
+        graph.insert((shown(path).to_owned(), variant.clone()), Upstream { before, outputs, is_complete });
     }
     let paths = BTreeMap::from_iter(listed.iter().map(|one| (&one.listed_name, &one.candidate.path)));
     for one in listed {
-        if let Some(upstream) = graph.get_mut(&one.candidate.path) {
+        if let Some(upstream) = graph.get_mut(&(one.candidate.path.clone(), one.settings.variant.clone())) {
             let ordered = one.settings.depends_on.iter().filter_map(|name| paths.get(name));
             upstream.before.extend(ordered.map(|path| (*path).clone()));
         }
@@ -114,16 +186,25 @@ pub(super) fn graph(survey: &Survey<'_>, listed: &[CandidateDetail]) -> Graph {
 /// Only edges between the units of the branch are removed. The `created` workspaces already have their edges.
 pub(super) fn reconcile(graph: &Graph, nodes: &[Node], created: &BTreeSet<WorkspaceId>) -> Changes {
     let by_id = BTreeMap::from_iter(nodes.iter().map(|node| (node.id, node)));
-    let mut by_directory: BTreeMap<&str, Vec<WorkspaceId>> = BTreeMap::new();
-    for (directory, id) in nodes.iter().filter_map(|node| Some((node.directory.as_deref()?, node.id))) {
-        by_directory.entry(directory).or_default().push(id);
+    let mut by_directory: BTreeMap<&str, Vec<(WorkspaceId, Stage)>> = BTreeMap::new();
+    for (directory, node) in nodes.iter().filter_map(|node| Some((node.directory.as_deref()?, node))) {
+        by_directory.entry(directory).or_default().push((node.id, node.stage.clone()));
     }
     let ids = |paths: &BTreeSet<String>, own: WorkspaceId| {
-        let ids = paths.iter().filter_map(|path| by_directory.get(path.as_str())).flatten();
+        let ids = paths.iter().filter_map(|path| by_directory.get(path.as_str())).flat_map(|all| {
+            let (node, mut peers) = (by_id[&own], by_id[&own].stage.peers(all));
+            // A user has chosen among equally close workspaces.
+            if peers.iter().any(|id| node.depends_on.contains(id)) {
+                peers.retain(|id| node.depends_on.contains(id));
+            }
+            peers
+        });
         Vec::from_iter(ids.copied().filter(|id| *id != own))
     };
-    let units = nodes.iter().filter(|node| node.is_unit);
-    let units = Vec::from_iter(units.filter_map(|node| Some((node, graph.get(node.directory.as_ref()?)?))));
+    let units = Vec::from_iter(nodes.iter().filter(|node| node.is_unit).filter_map(|node| {
+        let find = |variant: Variant| graph.get(&(node.directory.clone()?, variant));
+        Some((node, find(node.stage.variant.clone()).or_else(|| find(Variant::default()))?))
+    }));
     let mut edges = BTreeMap::from_iter(nodes.iter().map(|node| (node.id, node.depends_on.clone())));
     let mut changes = Changes::default();
     // All removals come first, or a dependency that was reversed would look like a cycle.

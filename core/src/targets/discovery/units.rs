@@ -4,14 +4,22 @@ use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::directories::{SAMPLE_DIRECTORIES, TOOL_DIRECTORIES, below, target};
+use super::environments::{suiting, words};
+use super::selectors::{self, Selectors};
 use super::tree::{Tree, shown, split};
-use crate::formats::terragrunt::{File, Files, PathPattern, UNIT_FILE, Unit};
+use crate::formats::configurations::is_configuration_file;
+use crate::formats::terragrunt::{Expectations, File, Files, PathPattern, UNIT_FILE, Unit};
+use crate::targets::workspaces::variants::Variant;
 
 /// Every `terragrunt.hcl`, and how they refer to other directories.
 #[derive(Default)]
 pub(super) struct Units<'t> {
     /// By directory. It includes the files that are only included by others.
     pub all: BTreeMap<&'t str, Unit>,
+    /// The units whose state an environment variable selects, evaluated for each of its values.
+    pub variants: BTreeMap<&'t str, BTreeMap<Variant, Unit>>,
+    /// The environment variables in the location of each unit's state.
+    locating: BTreeMap<&'t str, Vec<String>>,
     /// For each directory whose `terragrunt.hcl` is included, one unit that includes it.
     includers: BTreeMap<String, &'t str>,
     /// For each directory that is a `source`, one unit that uses it.
@@ -34,23 +42,37 @@ pub(super) fn is_configuration(name: &str) -> bool {
 
 impl<'t> Units<'t> {
     /// `repository` is the repository's name, to recognize Git sources that point back to it.
-    pub(super) fn evaluate(tree: &'t Tree, repository: &str) -> Self {
-        let paths = tree.paths.iter().map(String::as_str).filter(|path| is_configuration(split(path).1));
-        let shared: BTreeMap<&str, _> = paths.map(|path| (path, OnceCell::new())).collect();
-        let mut units = Self::default();
+    pub(super) fn evaluate(tree: &'t Tree, repository: &str, given: &Selectors) -> Self {
+        let shared = shared_files(tree);
+        let (mut units, mut expected) = (Self::default(), Expectations::default());
         for path in &tree.paths {
             let (directory, name) = split(path);
             if name != UNIT_FILE || below(directory, &TOOL_DIRECTORIES).is_some() {
                 continue;
             }
             let own = parse(tree, path);
-            let unit = Unit::evaluate(&mut Reader { tree, own: (path, &own), shared: &shared }, directory);
+            let mut reader = Reader { tree, own: (path, &own), shared: &shared };
+            let unit = Unit::evaluate(&mut reader, directory);
+            if !unit.variables.is_empty() && below(directory, &SAMPLE_DIRECTORIES).is_none() {
+                units.locating.insert(directory, expected.add(&mut reader, directory));
+            }
             for (included, name) in unit.includes.iter().map(|file| split(file)) {
                 if name == UNIT_FILE && included != directory {
                     units.includers.entry(included.to_owned()).or_insert(directory);
                 }
             }
             units.all.insert(directory, unit);
+        }
+        let names = units.all.values().flat_map(|unit| unit.variables.keys()).collect();
+        let selectors = selectors::of_units(tree, &names, &expected, given);
+        for directory in units.locating.keys().filter(|_| !selectors.is_empty()) {
+            let path = format!("{directory}/{UNIT_FILE}");
+            let path = path.trim_start_matches('/');
+            let own = parse(tree, path);
+            let mut reader = Reader { tree, own: (path, &own), shared: &shared };
+            let found =
+                selectors.iter().find_map(|selector| reader.variants(&units.all[directory], selector));
+            units.variants.extend(found.map(|found| (*directory, found)));
         }
         for (path, unit) in &units.all {
             // An example does not hide the module that it shows.
@@ -65,6 +87,41 @@ impl<'t> Units<'t> {
             }
         }
         units
+    }
+
+    /// Evaluates units for the variants of existing workspaces, whose values the repository need not mention.
+    #[cfg(feature = "store")]
+    pub(super) fn add_variants<'w>(
+        &mut self,
+        tree: &Tree,
+        wanted: impl Iterator<Item = (&'w str, &'w Variant)>,
+    ) {
+        let shared = shared_files(tree);
+        for (directory, variant) in wanted.filter(|(_, variant)| !variant.variables.is_empty()) {
+            let Some((&directory, _)) = self.all.get_key_value(directory) else { continue };
+            self.variants.entry(directory).or_default().entry(variant.clone()).or_insert_with(|| {
+                let path = format!("{directory}/{UNIT_FILE}");
+                let path = path.trim_start_matches('/');
+                let own = parse(tree, path);
+                Unit::evaluate_with(
+                    &mut Reader { tree, own: (path, &own), shared: &shared },
+                    directory,
+                    &variant.variables,
+                )
+            });
+        }
+    }
+
+    /// A unit as it is evaluated for a variant, or else for any environment.
+    pub(super) fn find(&self, path: &str, variant: &Variant) -> Option<&Unit> {
+        self.variants.get(path).and_then(|all| all.get(variant)).or_else(|| self.all.get(path))
+    }
+
+    pub(super) fn warnings(&self, path: &str, variant: &Variant) -> Vec<String> {
+        let mut warnings = self.find(path, variant).map(warnings).unwrap_or_default();
+        let names = self.locating.get(path).filter(|names| !names.is_empty() && variant.is_empty());
+        warnings.extend(names.map(|names| format!("the location of its state depends on {}; for a workspace per value, pass --each NAME=VALUE,VALUE", names.join(", "))));
+        warnings
     }
 
     /// Why a directory's `terragrunt.hcl` is not a unit.
@@ -84,7 +141,12 @@ impl<'t> Units<'t> {
 
     /// The files that units are known to read.
     pub(super) fn reads(&self) -> BTreeSet<&str> {
-        self.all.values().flat_map(|unit| &unit.reads).filter_map(PathPattern::known).collect()
+        self.all
+            .values()
+            .chain(self.variants.values().flat_map(BTreeMap::values))
+            .flat_map(|unit| &unit.reads)
+            .filter_map(PathPattern::known)
+            .collect()
     }
 }
 
@@ -99,7 +161,7 @@ pub(super) fn modules(tree: &Tree, unit: &Unit, repository: &str) -> Vec<String>
 }
 
 /// What could not be evaluated, and the environment variables that the unit reads.
-pub(super) fn warnings(unit: &Unit) -> Vec<String> {
+fn warnings(unit: &Unit) -> Vec<String> {
     let problems = unit.problems.iter().map(|problem| {
         format!("{problem}; dependencies may be missing, and any change in the repository can start a run")
     });
@@ -125,6 +187,45 @@ pub(super) fn warnings(unit: &Unit) -> Vec<String> {
         (!names.is_empty()).then(|| format!("get_env uses a default unless the workspace sets {names}")),
     );
     warnings
+}
+
+impl Reader<'_> {
+    /// The unit for each value with which it deploys something. `None` unless each of those selects its own state.
+    fn variants(
+        &mut self,
+        general: &Unit,
+        (name, values): &(String, BTreeSet<String>),
+    ) -> Option<BTreeMap<Variant, Unit>> {
+        general.variables.get(name)?;
+        let directory = split(self.own.0).0;
+        let below =
+            self.tree.paths.range(directory.to_owned()..).take_while(|path| path.starts_with(directory));
+        let has_code = below
+            .map(|path| split(path))
+            .any(|(parent, name)| parent == directory && is_configuration_file(name));
+        let mut found = BTreeMap::<Variant, Unit>::new();
+        let (parent, own) = split(directory);
+        let has_unit = |value: &&String| {
+            self.tree.paths.contains(format!("{parent}/{value}/{UNIT_FILE}").trim_start_matches('/'))
+        };
+        let wanted = match values.get(own) {
+            // Each value has a directory of its own.
+            Some(own) if values.iter().filter(has_unit).count() > 1 => vec![own],
+            _ => suiting(directory, Vec::from_iter(values), |value| words(value)),
+        };
+        for value in wanted {
+            let variant = Variant { variables: [(name.clone(), value.clone())].into(), backend_file: None };
+            let unit = Unit::evaluate_with(self, directory, &variant.variables);
+            if unit.is_excluded || (unit.has_null_source && !has_code) {
+                continue;
+            }
+            if found.values().any(|other| other.shares_state_with(&unit)) {
+                return None;
+            }
+            found.insert(variant, unit);
+        }
+        found.values().any(|unit| unit.differs_in_state_from(general)).then_some(found)
+    }
 }
 
 impl<'f> Files<'f> for Reader<'f> {
@@ -154,6 +255,11 @@ impl<'f> Files<'f> for Reader<'f> {
         let content = contents.get(path).or_else(|| contents.get(&self.tree.resolve(path)?))?;
         String::from_utf8(content.as_ref().ok()?.clone()).ok()
     }
+}
+
+fn shared_files(tree: &Tree) -> BTreeMap<&str, OnceCell<Result<File, String>>> {
+    let paths = tree.paths.iter().map(String::as_str).filter(|path| is_configuration(split(path).1));
+    paths.map(|path| (path, OnceCell::new())).collect()
 }
 
 fn parse(tree: &Tree, path: &str) -> Result<File, String> {

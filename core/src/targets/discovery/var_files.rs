@@ -10,6 +10,7 @@ use super::environments::{self, words};
 use super::places::is_region;
 use super::tree::{Tree, ancestors, shown, split};
 use crate::formats::configurations;
+use crate::targets::workspaces::variants::Variant;
 
 /// Words of a path that mean "var files are here".
 const CONTAINER_WORDS: [&str; 20] = [
@@ -35,19 +36,33 @@ const CONTAINER_WORDS: [&str; 20] = [
     "deployments",
 ];
 /// Words of a file that is passed in addition to a deployment's own file.
-const COMMON_WORDS: [&str; 9] =
+pub(super) const COMMON_WORDS: [&str; 9] =
     ["common", "global", "globals", "default", "defaults", "base", "all", "secret", "secrets"];
 const TOOL_WORDS: [&str; 3] = ["terraform", "tofu", "tf"];
-const SAMPLE_WORDS: [&str; 8] =
+pub(super) const SAMPLE_WORDS: [&str; 8] =
     ["example", "examples", "sample", "samples", "template", "tests", "fixture", "fixtures"];
 
 /// One deployment of a root module.
-#[derive(Clone, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Deployment {
     /// What distinguishes it from the others, such as `["prod", "eu"]`. Empty if it is the only one.
     pub label: Vec<String>,
     /// Relative to the root module, common files first.
     pub files: Vec<String>,
+    pub variant: Variant,
+    /// The Terraform workspace, if that distinguishes it.
+    pub workspace: Option<String>,
+    /// Whether its variant or its Terraform workspace distinguishes it, and its var files do not.
+    pub is_split: bool,
+    /// Whether a workspace that lacks the variables of its variant has the same state.
+    pub is_default: bool,
+}
+
+impl Deployment {
+    /// One of several deployments with the same var files.
+    pub(super) fn split(&self, label: Vec<String>) -> Self {
+        Self { label, is_split: true, ..self.clone() }
+    }
 }
 
 /// The name of a var file without its extension; `None` for other files.
@@ -60,6 +75,7 @@ pub(super) fn assign<'t>(
     tree: &'t Tree,
     directories: &Directories<'t>,
     roots: &BTreeSet<&'t str>,
+    backend_files: &BTreeSet<&str>,
     skipped: &mut Vec<SkippedEntry>,
 ) -> BTreeMap<&'t str, Vec<Deployment>> {
     // Terraform loads these automatically, usually through a symlink if they are outside the module.
@@ -71,10 +87,11 @@ pub(super) fn assign<'t>(
         .collect();
     let mut assigned: BTreeMap<&str, Vec<VarFile<'_>>> = BTreeMap::new();
     for path in tree.paths.iter().filter(|path| stem(split(path).1).is_some()) {
-        if is_automatic(path, directories) || linked.contains(path) {
+        if is_automatic(path, directories) || linked.contains(path) || backend_files.contains(path.as_str()) {
             continue;
         }
-        let found = VarFile::read(tree, path).and_then(|file| Ok((file.roots(directories, roots)?, file)));
+        let found =
+            VarFile::read(tree, path).and_then(|file| Ok((file.roots(tree, directories, roots)?, file)));
         match found {
             Ok((owners, file)) => {
                 for root in owners {
@@ -101,6 +118,19 @@ pub(super) fn label(relative: &str, root: &str) -> Vec<String> {
     label.retain(|word| !generic.contains(&word.as_str()));
     label.dedup();
     label
+}
+
+/// Whether `file` is to another deployment of `root` what `used` is to an existing one: their paths differ in one name,
+/// which labels both.
+#[cfg(feature = "store")]
+pub(crate) fn is_alternative(file: &str, used: &str, root: &str) -> bool {
+    let kind =
+        |path: &str| (stem(path).is_some(), configurations::is_backend_file(path), path.matches('/').count());
+    let differing = Vec::from_iter(file.split('/').zip(used.split('/')).filter(|(new, old)| new != old));
+    let is_label = |name: &str| {
+        !label(name, root).is_empty() && !has_word(name, &SAMPLE_WORDS) && !name.contains(".auto.")
+    };
+    kind(file) == kind(used) && matches!(differing[..], [(new, old)] if is_label(new) && is_label(old))
 }
 
 /// The AWS region in a label.
@@ -131,6 +161,7 @@ impl<'t> VarFile<'t> {
     /// The root modules that use the file: the one above it, or those near it that declare its variables.
     fn roots(
         &self,
+        tree: &Tree,
         directories: &Directories<'t>,
         roots: &BTreeSet<&'t str>,
     ) -> Result<Vec<&'t str>, String> {
@@ -166,7 +197,9 @@ impl<'t> VarFile<'t> {
             let is_used = is_deployment && !has_word(&relative, &SAMPLE_WORDS);
             return is_used.then(|| vec![root]).ok_or_else(|| unassigned("its path names no environment"));
         }
-        if above.is_some_and(|above| !above.is_empty()) {
+        // A directory of shared declarations can hold the var files of the root modules below it.
+        let has_roots = |above: &str| roots.iter().any(|root| ancestors(root).any(|parent| parent == above));
+        if above.is_some_and(|above| !above.is_empty() && !has_roots(above)) {
             return Err(unassigned("its directory is skipped"));
         }
         let near = nearest(directory, roots);
@@ -181,9 +214,12 @@ impl<'t> VarFile<'t> {
         let is_certain = near.len() == 1 || !named.is_empty();
         let is_common = has_word(split(self.path).1, &COMMON_WORDS);
         found.retain(|root| {
-            let is_match =
-                is_certain || (!self.keys.is_empty() && (is_common || declared(root) == self.keys.len()));
-            is_match && may_use(root) && self.suits_environment_of(root)
+            let is_match = is_certain
+                || (!self.keys.is_empty()
+                    && (is_common
+                        || declared(root) == self.keys.len()
+                        || self.supplies(tree, directories, root)));
+            is_match && may_use(root) && self.suits_environment_of(tree, root)
         });
         if found.is_empty() {
             Err(unassigned("no root module matches its name or variables"))
@@ -192,25 +228,52 @@ impl<'t> VarFile<'t> {
         }
     }
 
+    /// Whether it sets most variables of a root module that has no var files of its own.
+    fn supplies(&self, tree: &Tree, directories: &Directories<'_>, root: &str) -> bool {
+        let variables = &directories.all[root].module.variables;
+        let shared = self.keys.intersection(variables).count();
+        shared > 1 && shared * 2 > variables.len() && var_files_below(tree, root).next().is_none()
+    }
+
+    /// Whether it sets variables that a file beside it sets for an environment.
+    fn is_among_environments(&self, tree: &Tree) -> bool {
+        let directory = split(self.path).0;
+        var_files_below(tree, directory).any(|path| {
+            split(path).0 == directory
+                && environments::find(stem(split(path).1)).is_some()
+                && VarFile::read(tree, path)
+                    .is_ok_and(|other| other.keys.intersection(&self.keys).count() * 2 > other.keys.len())
+        })
+    }
+
     /// Whether a file outside a root module names an environment, and not a different one than the module's path does.
-    fn suits_environment_of(&self, root: &str) -> bool {
+    fn suits_environment_of(&self, tree: &Tree, root: &str) -> bool {
         let of_file = environments::find(words(&relative(root, self.path)).iter().map(String::as_str));
         let of_root = environments::find(root.split('/')).filter(|found| !found.is_guess);
         match (of_file, of_root) {
             (Some(of_file), Some(of_root)) => of_file.name == of_root.name,
             (Some(_), None) => true,
+            (None, None) if is_container(split(self.path).0) && self.is_among_environments(tree) => true,
             (None, _) => label(&relative(root, self.path), root).is_empty(),
         }
     }
 }
 
-fn is_automatic(path: &str, directories: &Directories<'_>) -> bool {
+fn var_files_below<'t>(tree: &'t Tree, directory: &str) -> impl Iterator<Item = &'t String> + use<'t> {
+    let prefix = format!("{directory}/");
+    tree.paths
+        .range(prefix.clone()..)
+        .take_while(move |path| path.starts_with(&prefix))
+        .filter(|path| stem(path).is_some())
+}
+
+pub(super) fn is_automatic(path: &str, directories: &Directories<'_>) -> bool {
     let (directory, name) = split(path);
     stem(name).is_some_and(|stem| stem == "terraform" || stem.ends_with(".auto"))
         && directories.all.contains_key(directory)
 }
 
-fn has_word(text: &str, wanted: &[&str]) -> bool {
+pub(super) fn has_word(text: &str, wanted: &[&str]) -> bool {
     words(text).iter().any(|word| wanted.contains(&word.as_str()))
 }
 
@@ -223,7 +286,7 @@ fn nearest<'t>(directory: &str, roots: &BTreeSet<&'t str>) -> Vec<&'t str> {
 }
 
 /// The path of a file relative to a directory.
-fn relative(directory: &str, path: &str) -> String {
+pub(crate) fn relative(directory: &str, path: &str) -> String {
     let from: Vec<&str> = directory.split('/').filter(|part| !part.is_empty()).collect();
     let shared = from.iter().zip(path.split('/')).take_while(|(one, other)| *one == other).count();
     std::iter::repeat_n("..", from.len() - shared)
@@ -234,7 +297,7 @@ fn relative(directory: &str, path: &str) -> String {
 
 fn group(root: &str, mut files: Vec<VarFile<'_>>) -> Vec<Deployment> {
     let is_common = |file: &VarFile<'_>| has_word(split(file.path).1, &COMMON_WORDS);
-    files.sort_by_key(|file| !is_common(file));
+    files.sort_by_key(|file| (!is_common(file), !relative(root, file.path).starts_with("../")));
     let mut groups: BTreeMap<Vec<String>, Vec<&VarFile<'_>>> = BTreeMap::new();
     for file in &files {
         let path = relative(root, file.path);
@@ -263,7 +326,7 @@ fn group(root: &str, mut files: Vec<VarFile<'_>>) -> Vec<Deployment> {
         .map(|label| {
             let layers = groups.iter().filter(|(base, _)| *base == label || is_base_of(base, label));
             let files = layers.flat_map(|(_, files)| files).map(|file| relative(root, file.path));
-            Deployment { label: label.clone(), files: files.collect() }
+            Deployment { label: label.clone(), files: files.collect(), ..Deployment::default() }
         })
         .collect()
 }

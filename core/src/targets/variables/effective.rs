@@ -39,7 +39,7 @@ pub async fn of_workspace(
     for one in merged {
         let opened = match sealed.get(&one.value.id) {
             Some(sealed) => readable(open_sealed(deps, one.value.id, sealed))?,
-            None => None,
+            None => one.value.plain.clone().map(VariableValue::from),
         };
         let is_readable = opened.is_some() || !fits;
         let store::Contender { category, is_secret, is_hcl, .. } = one.value;

@@ -39,6 +39,8 @@ pub use model::{
     RunVariable, Variable, VariableCategory, VariableChange, VariableScope, VariableSet, VariableSetChange,
     VariableValue,
 };
+#[doc(hidden)]
+pub use rules::check_room;
 #[cfg(feature = "store")]
 pub(crate) use rules::check_secrecy;
 pub use rules::{

@@ -62,6 +62,9 @@ pub async fn pin(
     for Merged { key, source, value, overrides } in merged {
         let variable = match value {
             Candidate::Own(variable) => variable,
+            Candidate::Stored(Contender { plain: Some(value), category, .. }) => {
+                RunVariable { key, category, value: value.into(), is_secret: false, is_hcl: false }
+            }
             Candidate::Stored(Contender { id, category, is_secret, is_hcl, .. }) => {
                 let gone = || DbError::TryAgain("a variable was deleted concurrently".into());
                 let sealed = sealed.get(&id).ok_or_else(gone)?;
@@ -129,6 +132,7 @@ pub(crate) async fn changed(
             Some((pin, None)) => pin.source == source && stored.updated_at <= pinned_at,
             Some((pin, Some(old))) => {
                 let new = sealed.get(&stored.id).and_then(|sealed| open_sealed(deps, stored.id, sealed).ok());
+                let new = new.or_else(|| stored.plain.clone().map(VariableValue::from));
                 pin.is_hcl == stored.is_hcl && new.as_ref() == Some(&old.value)
             }
         };

@@ -145,7 +145,7 @@ pub fn check_total(count: usize, bytes: i64) -> Result<(), String> {
 }
 
 /// Refuses what one owner has no room for.
-pub(super) fn check_room(count: i64, bytes: i64) -> Result<(), InvalidVariable> {
+pub fn check_room(count: i64, bytes: i64) -> Result<(), InvalidVariable> {
     if count > OWNER_VARIABLES_MAX {
         let reason = format!("a scope can have at most {OWNER_VARIABLES_MAX} variables");
         return Err(InvalidVariable::new("key", reason));
@@ -176,7 +176,8 @@ pub(super) fn check_description(description: Option<&str>) -> Result<(), Invalid
 
 impl NewVariable {
     /// Checks every field.
-    pub(super) fn check(&self) -> Result<(), InvalidVariable> {
+    #[doc(hidden)]
+    pub fn check(&self) -> Result<(), InvalidVariable> {
         self.category.check(&self.key, self.value.as_str(), self.is_hcl)?;
         check_secrecy(&self.key, self.is_secret)?;
         check_description(self.description.as_deref())
@@ -185,7 +186,8 @@ impl NewVariable {
 
 impl NewVariableSet {
     /// Checks every field.
-    pub(super) fn check(&self) -> Result<(), InvalidVariable> {
+    #[doc(hidden)]
+    pub fn check(&self) -> Result<(), InvalidVariable> {
         let length = self.name.chars().count();
         let is_clean = !self.name.chars().any(char::is_control) && self.name.trim() == self.name;
         if !(1..=SET_NAME_CHARS_MAX).contains(&length) || !is_clean {

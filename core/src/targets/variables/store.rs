@@ -225,6 +225,8 @@ pub(super) struct Contender {
     pub is_secret: bool,
     pub is_hcl: bool,
     pub updated_at: chrono::DateTime<chrono::Utc>,
+    /// The value, if it is from the workspace's variant. `id` then names no variable.
+    pub plain: Option<String>,
 }
 
 fn reaching(row: &Row) -> (Origin, String, Contender) {
@@ -235,6 +237,7 @@ fn reaching(row: &Row) -> (Origin, String, Contender) {
         is_secret: row.get("is_secret"),
         is_hcl: row.get("is_hcl"),
         updated_at: row.get("updated_at"),
+        plain: row.get("plain"),
     };
     let origin = match row.get("set_id") {
         Some(id) => Origin::VariableSet { priority: row.get("set_priority"), name: row.get("set_name"), id },

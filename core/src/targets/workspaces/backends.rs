@@ -8,15 +8,17 @@ use serde_json::Value;
 use super::{InvalidField, Workspace, WorkspaceKind, check_var_files};
 use crate::formats::ids::WorkspaceId;
 use crate::formats::states::locations::is_public_setting;
+use crate::formats::workspaces::backends::OLDEST_TERRAGRUNT;
 use crate::platform::db::{DbError, Query, Row, Tx};
 
 pub use crate::formats::workspaces::backends::{Backend, StateMode, Wrapper};
 
+const COMMAND_BYTES_MAX: usize = 2000;
 const CONFIG_ENTRIES_MAX: usize = 20;
 const CONFIG_ENTRY_BYTES_MAX: usize = 1024;
 
 /// Request to change where a workspace's state is stored. Omitted fields are unchanged.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, utoipa::ToSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BackendChange {
     /// `external` requires that Plumbline has no state for the workspace. Only an adoption changes it back.
@@ -29,22 +31,31 @@ pub struct BackendChange {
     #[serde(default, deserialize_with = "super::present")]
     #[schema(value_type = Option<Wrapper>)]
     pub wrapper: Option<Option<Wrapper>>,
+    /// A shell command that runs in the working directory before each plan, with the workspace's environment variables.
+    /// Blank text removes it.
+    pub build_command: Option<String>,
+    /// The exact Terragrunt version, which overrides `.terragrunt-version`. Blank text removes it.
+    pub terragrunt_version: Option<String>,
 }
 
 impl BackendChange {
     /// `None` if it names no setting.
     pub fn unless_empty(self) -> Option<Self> {
-        (self.state_mode.is_some() || self.backend_config.is_some() || self.wrapper.is_some()).then_some(self)
+        (self != Self::default()).then_some(self)
     }
 
     /// The validated settings after this change.
     pub(crate) fn over(self, before: &Backend, workspace: &Workspace) -> Result<Backend, InvalidField> {
         let state_mode = self.state_mode.unwrap_or(before.state_mode);
         let kept = if state_mode == before.state_mode { before.backend_config.clone() } else { Vec::new() };
+        let wrapper = self.wrapper.unwrap_or(before.wrapper);
+        let text = |new: Option<String>, old| new.or(old).filter(|text| !text.trim().is_empty());
         let wanted = Backend {
             state_mode,
             backend_config: self.backend_config.unwrap_or(kept),
-            wrapper: self.wrapper.unwrap_or(before.wrapper),
+            wrapper,
+            build_command: text(self.build_command, before.build_command.clone()),
+            terragrunt_version: text(self.terragrunt_version, wrapper.and(before.terragrunt_version.clone())),
         };
         validate(wanted, workspace.kind, &workspace.tf_working_dir)
     }
@@ -53,8 +64,13 @@ impl BackendChange {
 /// The settings with canonical paths. `working_dir` must be canonical.
 fn validate(mut backend: Backend, kind: WorkspaceKind, working_dir: &str) -> Result<Backend, InvalidField> {
     let invalid = |reason: String| InvalidField::new("backend_config", reason);
+    check_build(&backend)?;
     if kind == WorkspaceKind::Helm && backend != Backend::default() {
-        let field = if backend.wrapper.is_some() { "wrapper" } else { "state_mode" };
+        let field = match (backend.wrapper, &backend.build_command) {
+            (Some(_), _) => "wrapper",
+            (None, Some(_)) => "build_command",
+            (None, None) => "state_mode",
+        };
         return Err(InvalidField::new(field, "applies only to Terraform workspaces"));
     }
     if !backend.is_external() && !backend.backend_config.is_empty() {
@@ -87,6 +103,21 @@ fn validate(mut backend: Backend, kind: WorkspaceKind, working_dir: &str) -> Res
     Ok(backend)
 }
 
+fn check_build(backend: &Backend) -> Result<(), InvalidField> {
+    let is_invalid = |line: &String| line.len() > COMMAND_BYTES_MAX || line.contains(char::is_control);
+    if backend.build_command.as_ref().is_some_and(is_invalid) {
+        let reason = format!("must be one line of at most {COMMAND_BYTES_MAX} bytes");
+        return Err(InvalidField::new("build_command", reason));
+    }
+    let Some(version) = &backend.terragrunt_version else { return Ok(()) };
+    let reason = match semver::Version::parse(version.trim_start_matches('v')) {
+        _ if backend.wrapper.is_none() => "applies only to Terragrunt workspaces".to_owned(),
+        Ok(version) if version >= OLDEST_TERRAGRUNT => return Ok(()),
+        _ => format!("must be an exact version, {OLDEST_TERRAGRUNT} or newer"),
+    };
+    Err(InvalidField::new("terragrunt_version", reason))
+}
+
 const FIND: &str = "SELECT backend_of($1) AS backend";
 
 /// The current settings. The defaults if the workspace does not exist.
@@ -96,7 +127,7 @@ pub(crate) async fn find(query: &impl Query, id: WorkspaceId) -> Result<Backend,
 
 const OF_WORKSPACES: &str = "
     SELECT id, backend_of(id) AS backend FROM workspaces
-    WHERE id = ANY ($1) AND (state_mode <> 'managed' OR wrapper IS NOT NULL)";
+    WHERE id = ANY ($1) AND (state_mode <> 'managed' OR wrapper IS NOT NULL OR build_command IS NOT NULL)";
 
 /// Omits the workspaces that have the defaults.
 pub(crate) async fn of_workspaces(
@@ -117,7 +148,7 @@ pub(crate) fn read(row: &Row) -> Result<Backend, DbError> {
 
 const STORE: &str = "UPDATE workspaces SET state_mode = $2, backend_config = $3, wrapper = $4 WHERE id = $1";
 
-/// Stores validated settings of a new workspace. The caller audits them.
+/// Stores validated settings of a new workspace, except its build command and Terragrunt version. The caller audits them.
 pub(crate) async fn store(tx: &Tx<'_>, id: WorkspaceId, backend: &Backend) -> Result<(), DbError> {
     let (mode, wrapper) = (backend.state_mode.as_str(), backend.wrapper.map(Wrapper::as_str));
     tx.execute(STORE, &[&id, &mode, &backend.backend_config, &wrapper]).await.map(drop)

@@ -6,8 +6,10 @@ use serde_json::json;
 
 use super::Settings;
 use super::backends::Backend;
+pub(crate) use super::imports_store::variants;
 use super::imports_store::{self as store, Import};
 use super::selections::{Selections, Shift};
+use super::variants::Variant;
 use crate::formats::ids::{BusinessUnitId, ClusterId, WorkspaceId};
 use crate::platform::access::Actor;
 use crate::platform::audit::{self, Action, Entry};
@@ -35,6 +37,7 @@ pub struct Batch<'a> {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Findings {
     pub backend: Backend,
+    pub variant: Variant,
     pub is_environment_guessed: bool,
 }
 
@@ -100,6 +103,8 @@ pub(crate) struct Existing {
     pub tf_working_dir: String,
     pub var_files: Vec<String>,
     pub terraform_workspace: Option<String>,
+    pub variant: Variant,
+    pub backend_config: Vec<String>,
 }
 
 impl From<&Settings> for Existing {
@@ -113,6 +118,8 @@ impl From<&Settings> for Existing {
             tf_working_dir: settings.tf_working_dir().to_owned(),
             var_files: settings.var_files().to_vec(),
             terraform_workspace: settings.terraform_workspace().map(str::to_owned),
+            variant: Variant::default(),
+            backend_config: Vec::new(),
         }
     }
 }
@@ -158,6 +165,7 @@ fn entry(batch: &Batch<'_>, id: WorkspaceId, settings: &Settings, found: &Findin
         "terraform_workspace": settings.terraform_workspace(),
         "tool_version": settings.tool_version(),
         "backend": found.backend,
+        "variant": found.variant,
         "task_id": batch.lease.task_id,
     });
     Entry::new(Some(batch.unit), batch.actor.clone(), Action::WorkspaceImport, "workspace", id, details)

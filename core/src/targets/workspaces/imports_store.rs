@@ -1,9 +1,13 @@
 //! SQL of imports.
 
+use std::collections::HashMap;
+
 use serde_json::json;
+use tokio_postgres::types::Json;
 use uuid::Uuid;
 
 use super::imports::{Existing, Findings};
+use super::variants::Variant;
 use super::{Links, Settings};
 use crate::formats::ids::{BusinessUnitId, ClusterId, UserId, WorkspaceId};
 use crate::platform::db::{DbError, Query, Row, Tx};
@@ -56,6 +60,7 @@ pub(super) async fn import(
                 &new.iter().map(|(_, settings)| settings.tool_version()).collect::<Vec<_>>(),
                 &findings.iter().map(|found| json!(found.backend)).collect::<Vec<_>>(),
                 &findings.iter().map(|found| found.is_environment_guessed).collect::<Vec<_>>(),
+                &findings.iter().map(|found| json!(found.variant)).collect::<Vec<_>>(),
             ],
         )
         .await?;
@@ -74,7 +79,7 @@ pub(super) async fn registered_clusters(
 
 const LIST_EXISTING: &str = "
     SELECT id, name, repo_url = $2 AS is_of_repository, aws_account_id, region, environment, tf_working_dir, var_files,
-           terraform_workspace
+           terraform_workspace, coalesce(variant, '{}') AS variant, backend_config
     FROM workspaces WHERE business_unit_id = $1 AND instance_id IS NULL AND proposed_by IS NULL ORDER BY id";
 
 pub(super) async fn list_existing(
@@ -93,8 +98,21 @@ pub(super) async fn list_existing(
             var_files: serde_json::from_value(row.get("var_files"))
                 .map_err(|_| DbError::Row("workspaces.var_files is not a list of paths".into()))?,
             terraform_workspace: row.get("terraform_workspace"),
+            variant: row.try_get::<_, Json<Variant>>("variant")?.0,
+            backend_config: row.get("backend_config"),
         };
         Ok((row.get("id"), workspace))
     };
     query.query(LIST_EXISTING, &[&unit, &repo_url]).await?.iter().map(read).collect()
+}
+
+const VARIANTS: &str = "SELECT id, variant FROM workspaces WHERE id = ANY ($1) AND variant IS NOT NULL";
+
+/// Omits the workspaces that have none.
+pub(crate) async fn variants(
+    query: &impl Query,
+    ids: &[WorkspaceId],
+) -> Result<HashMap<WorkspaceId, Variant>, DbError> {
+    let rows = query.query(VARIANTS, &[&ids.to_vec()]).await?;
+    rows.iter().map(|row| Ok((row.get("id"), row.try_get::<_, Json<Variant>>("variant")?.0))).collect()
 }

@@ -85,6 +85,8 @@ mod tests;
 #[cfg(feature = "store")]
 #[doc(hidden)]
 pub mod upload_modes;
+#[doc(hidden)]
+pub mod variants;
 #[cfg(feature = "store")]
 #[doc(hidden)]
 pub mod writes;

@@ -96,7 +96,7 @@ pub struct Workspace {
     pub terraform_workspace: Option<String>,
     /// Tool that runs plans and applies.
     pub tool: Tool,
-    /// Exact tool version. If absent, runs use the newest supported version available.
+    /// Tool version or version constraint. If absent, runs use the newest supported version available.
     pub tool_version: Option<String>,
     /// Key-value tags. Keys are lowercase.
     pub tags: BTreeMap<String, String>,
@@ -164,7 +164,7 @@ pub struct WorkspaceChange {
     #[schema(value_type = Option<String>)]
     pub terraform_workspace: Option<Option<String>>,
     pub tool: Option<Tool>,
-    /// Exact tool version. `null` selects the newest version available.
+    /// Tool version or version constraint. `null` selects the newest version available.
     #[serde(deserialize_with = "present")]
     #[schema(value_type = Option<String>)]
     pub tool_version: Option<Option<String>>,

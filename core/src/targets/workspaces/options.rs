@@ -69,6 +69,9 @@ impl Options {
         if let Some(run_id) = workspace.active_run_id.filter(|_| moves) {
             return Err(WorkspaceError::RunActive { run_id });
         }
+        if moves {
+            super::store::mark_retargeted(tx, workspace.id).await?;
+        }
         // Other tools, or another network, can find other differences.
         if moves || after.executor_profile != before.executor_profile {
             drift::doubt(tx, workspace.id).await?;
@@ -101,6 +104,13 @@ impl Options {
         let mut audit = |name: &str, value| applied.details.insert(name.to_owned(), value);
         if let Some(change) = self.backend {
             after.backend = change.over(&before.backend, workspace)?;
+            if after.backend.is_external()
+                && !before.backend.is_external()
+                && after.backend.backend_config.is_empty()
+            {
+                let variant = super::imports::variants(tx, &[workspace.id]).await?.remove(&workspace.id);
+                after.backend.backend_config.extend(variant.and_then(|variant| variant.backend_file));
+            }
             audit("backend", json!({ "from": before.backend, "to": after.backend }));
         }
         if let Some(changes) = self.aws_profiles {
@@ -136,6 +146,8 @@ pub(super) async fn inherited(tx: &Tx<'_>, source: &Workspace) -> Result<Options
         state_mode: Some(backend.state_mode),
         backend_config: None,
         wrapper: Some(backend.wrapper),
+        build_command: backend.build_command,
+        terragrunt_version: backend.terragrunt_version,
     });
     Ok(Options { backend, executor_profile, ..Options::default() })
 }
@@ -145,6 +157,8 @@ fn changed_fields(before: &Stored, after: &Stored) -> Vec<&'static str> {
         ("state_mode", before.backend.state_mode != after.backend.state_mode),
         ("backend_config", before.backend.backend_config != after.backend.backend_config),
         ("wrapper", before.backend.wrapper != after.backend.wrapper),
+        ("build_command", before.backend.build_command != after.backend.build_command),
+        ("terragrunt_version", before.backend.terragrunt_version != after.backend.terragrunt_version),
         ("aws_profiles", before.aws_profiles != after.aws_profiles),
         ("description", before.description != after.description),
         ("execution_mode", before.execution_mode != after.execution_mode),

@@ -41,7 +41,7 @@ pub(super) async fn get(query: &impl Query, id: WorkspaceId) -> Result<Stored, D
 const SET: &str = "
     UPDATE workspaces
     SET state_mode = $2, backend_config = $3, wrapper = $4, aws_profiles = $5, description = $6, execution_mode = $7,
-        executor_profile = $8, uploads = $9
+        executor_profile = $8, uploads = $9, build_command = $10, terragrunt_version = $11
     WHERE id = $1";
 
 pub(super) async fn set(tx: &Tx<'_>, id: WorkspaceId, stored: &Stored) -> Result<(), DbError> {
@@ -57,6 +57,8 @@ pub(super) async fn set(tx: &Tx<'_>, id: WorkspaceId, stored: &Stored) -> Result
             &stored.execution_mode.as_str(),
             &stored.executor_profile,
             &stored.uploads.map(UploadMode::as_str),
+            &stored.backend.build_command,
+            &stored.backend.terragrunt_version,
         ],
     )
     .await

@@ -6,6 +6,7 @@ use super::{
     InvalidField, LocalRepos, NewWorkspace, RepoUrl, StateWrites, Tool, WorkspaceKind, check_branch,
     check_environment, check_working_dir, inputs,
 };
+use crate::formats::configurations::VersionConstraint;
 use crate::formats::ids::ClusterId;
 use crate::formats::workspaces::tags::{TAGS_MAX, check_tag_key, check_tag_value};
 use crate::targets::state_stores::StateBackend;
@@ -55,7 +56,8 @@ impl Settings {
     }
 
     /// Unless `needs_repository`, an empty `repo_url` is a workspace that runs only uploaded code.
-    pub(super) fn validate_with(
+    #[doc(hidden)]
+    pub fn validate_with(
         new: NewWorkspace,
         local: LocalRepos,
         needs_repository: bool,
@@ -65,7 +67,9 @@ impl Settings {
         check_account(&new.aws_account_id).map_err(|reason| InvalidField::new("aws_account_id", reason))?;
         check_region(&new.region).map_err(|reason| InvalidField::new("region", reason))?;
         check_branch(&new.repo_ref).map_err(|reason| InvalidField::new("repo_ref", reason))?;
-        if let Some(version) = &new.tool_version {
+        if let Some(version) = &new.tool_version
+            && !(new.kind == WorkspaceKind::Terraform && VersionConstraint::is_explicit(version))
+        {
             check_version(version).map_err(|reason| InvalidField::new("tool_version", reason))?;
         }
         let tf_working_dir = check_working_dir(&new.tf_working_dir)

@@ -38,7 +38,7 @@ fn the_error_names_the_field() {
     assert_eq!(field_refused(|new| new.region = "EU-west-1".into()), "region");
     assert_eq!(field_refused(|new| new.repo_ref = "--upload-pack=x".into()), "repo_ref");
     assert_eq!(field_refused(|new| new.tf_working_dir = "../x".into()), "tf_working_dir");
-    assert_eq!(field_refused(|new| new.tool_version = Some("~> 1.5".into())), "tool_version");
+    assert_eq!(field_refused(|new| new.tool_version = Some("~> new".into())), "tool_version");
     assert_eq!(field_refused(|new| new.tool_version = Some("v1.5.0".into())), "tool_version");
     assert_eq!(field_refused(|new| new.repo_url = "/srv/git".into()), "repo_url");
     let clash = BTreeMap::from([("Team".into(), "a".into()), ("team".into(), "b".into())]);

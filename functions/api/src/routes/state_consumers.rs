@@ -22,15 +22,20 @@ pub(super) fn routes() -> Vec<Endpoint> {
 struct StateConsumers {
     /// Sorted by name.
     items: Vec<StateConsumer>,
+    /// Whether every other workspace of the business unit can read them too.
+    all_workspaces: bool,
 }
 
 /// The complete new list of state consumers.
 #[derive(Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 struct ShareState {
-    /// Workspaces in the same business unit. An empty list disables sharing.
+    /// Workspaces in the same business unit. Without `all_workspaces`, an empty list disables sharing.
     #[schema(value_type = Vec<Uuid>)]
     workspace_ids: Vec<WorkspaceId>,
+    /// Also share with every present and future workspace of the business unit. Default: false.
+    #[serde(default)]
+    all_workspaces: bool,
 }
 
 /// List the workspaces that can read this workspace's outputs.
@@ -41,7 +46,8 @@ async fn list_state_consumers(
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
 ) -> Result<Json<StateConsumers>, Problem> {
-    Ok(Json(StateConsumers { items: service::list_consumers(&deps, &ctx, id).await? }))
+    let items = service::list_consumers(&deps, &ctx, id).await?;
+    Ok(Json(StateConsumers { items, all_workspaces: service::shares_with_unit(&deps, id).await? }))
 }
 
 /// Set the workspaces that can read this workspace's outputs. Replaces the current list. Their runs can read the
@@ -56,8 +62,10 @@ async fn set_state_consumers(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
-    Body(request): Body<ShareState>,
+    Body(ShareState { workspace_ids, all_workspaces }): Body<ShareState>,
 ) -> Result<Json<StateConsumers>, Problem> {
-    let shared = deps.db.transaction(async |tx| service::share(tx, &ctx, id, &request.workspace_ids).await);
-    Ok(Json(StateConsumers { items: shared.await? }))
+    let shared = deps
+        .db
+        .transaction(async |tx| service::set_sharing(tx, &ctx, id, &workspace_ids, all_workspaces).await);
+    Ok(Json(StateConsumers { items: shared.await?, all_workspaces }))
 }

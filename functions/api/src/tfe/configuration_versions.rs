@@ -52,21 +52,18 @@ async fn create(
     input: Input<Attributes>,
 ) -> Result<Document, Problem> {
     let Attributes { auto_queue_runs, speculative, provisional } = input.attributes;
-    // The default of HCP Terraform is `true`.
-    if auto_queue_runs != Some(false) {
-        return Err(not_supported(
-            "An upload does not start a run. Set auto-queue-runs to false, and create the run.",
-        ));
-    }
-    let purpose =
-        Purpose { is_speculative: speculative == Some(true), is_provisional: provisional == Some(true) };
+    let purpose = Purpose {
+        is_speculative: speculative == Some(true),
+        is_provisional: provisional == Some(true),
+        queues_run: auto_queue_runs != Some(false),
+    };
     let (upload, put) = configuration_versions::create(&deps, &ctx, workspace, purpose).await?;
     if !put.headers.is_empty() {
         return Err(not_supported(
             "This installation's object store requires headers that Terraform does not send. Use plumb run plan --local-dir.",
         ));
     }
-    let url = if relays::is_terraform_before_1_6(&headers) {
+    let url = if purpose.queues_run || relays::sends_token_with_code(&headers) {
         relays::upload_url(&deps, configuration_versions::staging_token(&deps, upload.id))?
     } else {
         put.url
@@ -112,7 +109,7 @@ fn resource(upload: &SourceUpload, purpose: Purpose, upload_url: Option<&str>) -
         "status": status,
         "error-message": upload.error,
         "source": "tfe-api",
-        "auto-queue-runs": false,
+        "auto-queue-runs": purpose.queues_run,
         "speculative": purpose.is_speculative,
         "provisional": purpose.is_provisional,
         "upload-url": upload_url,

@@ -28,6 +28,11 @@ pub fn parse<T: From<Uuid>>(prefix: &str, text: &str) -> Result<T, Problem> {
     id.map(T::from).ok_or_else(not_found)
 }
 
+/// The UUID in an ID with any prefix. That of an output is its state version's.
+pub(super) fn uuid_in(text: &str) -> Option<Uuid> {
+    Uuid::try_parse(text.split_once('-')?.1.get(..uuid::fmt::Simple::LENGTH)?).ok()
+}
+
 /// The ID of something that has only a name: the name in hexadecimal.
 pub fn encode(prefix: &str, name: &str) -> String {
     name.bytes().fold(prefix.to_owned(), |id, byte| format!("{id}{byte:02x}"))

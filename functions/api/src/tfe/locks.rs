@@ -2,9 +2,12 @@
 //!
 //! Clients replace the text of a 409 by "already locked" or "already unlocked", so other conflicts are sent as 423.
 
+use std::time::Duration;
+
 use axum::extract::State;
 use axum::http::StatusCode;
 use plumbline_core::Deps;
+use plumbline_core::delivery::runs;
 use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::platform::access::{Ctx, Permission};
 use plumbline_core::state_backend::tfstates::StateError;
@@ -25,6 +28,14 @@ pub(super) fn routes() -> Vec<Route> {
         Route::new("POST", "/workspaces/{id}/actions/unlock",       write, Subject::Workspace, handler!(unlock)),
         Route::new("POST", "/workspaces/{id}/actions/force-unlock", write, Subject::Workspace, handler!(force_unlock)),
     ]
+}
+
+/// Starts the run that waited for the lock. After a failure, a sweep does.
+pub(super) async fn start_waiting(deps: &Deps, id: WorkspaceId) {
+    match deps.db.transaction(async |tx| runs::service::start_waiting(tx, deps, id).await).await {
+        Ok(()) => deps.waker.wake(Duration::ZERO).await,
+        Err(error) => tracing::warn!(%error, workspace.id = %id, "failed to start a waiting run"),
+    }
 }
 
 async fn lock(
@@ -76,7 +87,10 @@ async fn unlocked(
     outcome: Result<bool, StateError>,
 ) -> Result<Document, Problem> {
     let mut problem = match outcome {
-        Ok(true) => return Ok(Document::one(workspaces::resource(deps, ctx, id).await?)),
+        Ok(true) => {
+            start_waiting(deps, id).await;
+            return Ok(Document::one(workspaces::resource(deps, ctx, id).await?));
+        }
         Ok(false) => state_versions::quarantined(),
         Err(error @ StateError::NotLocked) => return Err(error.into()),
         Err(error) => Problem::from(error),

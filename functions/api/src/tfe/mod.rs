@@ -1,5 +1,5 @@
-//! The part of the HCP Terraform API that Terraform's `cloud` block uses, under `/api/v2`. Internal: its Rust items are
-//! public only for the tests.
+//! The part of the HCP Terraform API that Terraform's `cloud` block and API-driven runs use, under `/api/v2`. Internal: its
+//! Rust items are public only for the tests.
 //!
 //! Handlers translate between JSON:API and the use cases that `/api/v1` calls. They return [`Problem`]s, which are
 //! converted here. Each file lists its own routes, and a [`Route`] cannot be declared without its access rule.
@@ -12,6 +12,7 @@ mod table;
 
 mod configuration_versions;
 mod discovery;
+mod lists;
 mod locks;
 mod organizations;
 mod outputs;
@@ -53,6 +54,7 @@ pub static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
     [
         configuration_versions::routes(),
         discovery::routes(),
+        lists::routes(),
         locks::routes(),
         organizations::routes(),
         outputs::routes(),
@@ -72,9 +74,12 @@ pub static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
 
 /// The routes, the answer for unsupported ones, and the discovery document.
 pub(crate) fn router() -> Router<Deps> {
-    let paths = ROUTES.iter().map(|route| route.path).chain(["", "/", "/{*unsupported}"]);
+    let paths = ROUTES.iter().map(|route| route.path).chain([""]);
+    // Some libraries end a path with a slash.
+    let paths =
+        paths.flat_map(|path| [path.to_owned(), format!("{path}/")]).chain(["/{*unsupported}".to_owned()]);
     let router = Router::new().route("/.well-known/terraform.json", get(discovery::services));
-    let paths: BTreeSet<&str> = paths.collect();
+    let paths: BTreeSet<String> = paths.collect();
     paths.into_iter().fold(router, |router, path| router.route(&format!("{PREFIX}{path}"), any(serve)))
 }
 
@@ -116,7 +121,8 @@ async fn dispatch(deps: Deps, request: Request) -> Result<Response, Problem> {
 
 /// A path can have a route for runs and another for users. The token selects between them.
 fn find_route(request: &Request) -> Option<&'static Route> {
-    let path = request.extensions().get::<MatchedPath>()?.as_str().strip_prefix(PREFIX)?;
+    let path =
+        request.extensions().get::<MatchedPath>()?.as_str().strip_prefix(PREFIX)?.trim_end_matches('/');
     let method = if request.method() == Method::HEAD { "GET" } else { request.method().as_str() };
     let is_run = guard::has_run_password(request.headers());
     let candidates = ROUTES.iter().filter(|route| (route.method, route.path) == (method, path));

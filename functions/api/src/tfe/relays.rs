@@ -1,19 +1,22 @@
 //! Transfers for clients that would send their API token to a presigned URL, which Amazon S3 rejects.
 //!
+//! An upload that starts a run is relayed too, because the object store would not report its arrival.
 //! Other clients get presigned URLs, because on Lambda a relayed body must fit one event or response.
 
 use std::time::Duration;
 
 use axum::body::Body;
 use axum::extract::State;
-use axum::http::{HeaderMap, StatusCode, header};
+use axum::http::{HeaderMap, StatusCode};
 use futures::StreamExt as _;
 use plumbline_core::Deps;
 use plumbline_core::delivery::runs::RunError;
+use plumbline_core::orchestration::remote_requests;
 use plumbline_core::platform::ports::{BlobError, PartWriter, STAGED_BYTES_MAX};
 use plumbline_core::platform::secrets::SealError;
 use plumbline_core::platform::staging_tokens;
 
+use super::requests::is_client;
 use super::{Access, PREFIX, Route, Subject, handler};
 use crate::body::{Path, invalid_field};
 use crate::problem::Problem;
@@ -25,16 +28,17 @@ pub(super) fn routes() -> Vec<Route> {
     vec![Route::new("PUT", "/uploads/{id}", Access::Open, Subject::Listed, handler!(upload))]
 }
 
-/// These versions send their token when they upload code.
-pub(super) fn is_terraform_before_1_6(headers: &HeaderMap) -> bool {
+/// terrasnek and Terraform before 1.6 send their token when they upload code.
+pub(super) fn sends_token_with_code(headers: &HeaderMap) -> bool {
     let version = headers.get("terraform-version").and_then(|value| value.to_str().ok());
     let mut numbers = version.unwrap_or_default().split('.').map_while(|part| part.parse::<u32>().ok());
     numbers.next().zip(numbers.next()).is_some_and(|version| version < (1, 6))
+        || is_client(headers, "terrasnek")
 }
 
 /// pytfe sends its token when it uploads a state, and when it follows the redirect to a plan.
 pub(super) fn is_pytfe(headers: &HeaderMap) -> bool {
-    headers.get(header::USER_AGENT).is_some_and(|agent| agent.as_bytes().starts_with(b"pytfe/"))
+    is_client(headers, "pytfe/")
 }
 
 pub(super) fn upload_url(deps: &Deps, token: Result<String, SealError>) -> Result<String, Problem> {
@@ -64,7 +68,8 @@ async fn upload(State(deps): State<Deps>, Path(token): Path<String>, body: Body)
         }
         return Err(problem);
     }
-    writer.finish().await.map_err(not_stored)
+    writer.finish().await.map_err(not_stored)?;
+    Ok(remote_requests::queue_run(&deps, &key).await?)
 }
 
 async fn copy(body: Body, writer: &mut dyn PartWriter) -> Result<(), Problem> {

@@ -3,6 +3,7 @@
 
 use axum::extract::{FromRequest, FromRequestParts, Request};
 use axum::http::request::Parts;
+use axum::http::{HeaderMap, header};
 use plumbline_core::Deps;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -15,6 +16,11 @@ use crate::problem::Problem;
 pub(super) const CLIENT_VERSION: &str = "terraform-version";
 const PAGE_SIZE_DEFAULT: usize = 20;
 const PAGE_SIZE_MAX: usize = 100;
+
+/// Whether the `User-Agent` starts with this product name.
+pub(super) fn is_client(headers: &HeaderMap, product: &str) -> bool {
+    headers.get(header::USER_AGENT).is_some_and(|agent| agent.as_bytes().starts_with(product.as_bytes()))
+}
 
 /// A JSON object with any content type. An empty body and `null` count as `{}`.
 #[derive(Clone, Debug)]

@@ -45,7 +45,7 @@ pub(super) fn read(workspace_id: WorkspaceId, input: Input<Attributes>) -> Resul
     if let Some((name, _)) = others.find(|(_, value)| is_set(value)) {
         return Err(unsupported(name));
     }
-    // Terraform sends local `TF_VAR_` values without saying which are sensitive.
+    // Clients do not mark secrets. The use case unmasks what the uploaded code declares as not sensitive.
     let variables = asked.variables.into_iter().flatten().map(|Variable { key, value }| RunVariable {
         key,
         category: VariableCategory::Terraform,
@@ -68,6 +68,7 @@ pub(super) fn read(workspace_id: WorkspaceId, input: Input<Attributes>) -> Resul
         is_destroy: asked.is_destroy == Some(true),
         is_plan_only: asked.plan_only == Some(true),
         is_saved: asked.save_plan == Some(true),
+        is_auto_queued: false,
         is_auto_approved: asked.auto_apply == Some(true),
     })
 }

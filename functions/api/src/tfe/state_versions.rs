@@ -16,7 +16,7 @@ use serde_json::json;
 
 use super::documents::{Document, Resource};
 use super::requests::{Data, Input, Params};
-use super::{Access, Located, PREFIX, Route, Subject, handler, ids, outputs, relays};
+use super::{Access, Located, PREFIX, Route, Subject, handler, ids, locks, outputs, relays};
 use crate::body::{Path, decode, invalid_field, read_within};
 use crate::caller::Caller;
 use crate::problem::Problem;
@@ -26,6 +26,9 @@ const KIND: &str = "state-versions";
 const SNAPSHOT_INTERVAL: [(&str, &str); 1] = [("x-terraform-snapshot-interval", "60")];
 /// An inline state comes with its JSON representation and its outputs, each in base64.
 const INLINE_OVERHEAD: usize = 4;
+const FORCE_REFUSAL: &str = "The state was not stored, and you no longer hold its lock: -force cannot overwrite a newer \
+    state or another lineage. An admin can restore an earlier version with `plumb state rollback`, or allow another \
+    lineage with `plumb state accept-next-lineage`.";
 
 #[rustfmt::skip]
 pub(super) fn routes() -> Vec<Route> {
@@ -95,12 +98,12 @@ pub(super) fn refused(error: StateError, workspace: WorkspaceId) -> Problem {
     problem
 }
 
-/// `force` is ignored: only an admin can replace a lineage, with `plumb state accept-next-lineage`.
 #[derive(Default, Deserialize)]
 struct NewVersion {
     serial: Option<i64>,
     lineage: Option<String>,
     md5: Option<String>,
+    force: Option<bool>,
     #[serde(rename = "state")]
     tfstate: Option<String>,
 }
@@ -118,6 +121,13 @@ async fn create(
     let required = |name: &str| invalid_field(&format!("data.attributes.{name}"), "is required");
     let md5 = new.md5.ok_or_else(|| required("md5"))?;
     let explain = |error: StateError| suggest_upgrade(refused(error, workspace));
+    if let (Some(true), Some(serial), Some(lineage)) = (new.force, new.serial, &new.lineage) {
+        let forced = AnnouncedState { serial, lineage, md5: &md5, terraform_version: None };
+        if tfe::refuse_forced(&deps, &ctx, workspace, &forced).await.map_err(explain)? {
+            locks::start_waiting(&deps, workspace).await;
+            return Err(super::not_supported(FORCE_REFUSAL));
+        }
+    }
     let resource = if let Some(encoded) = new.tfstate {
         let version = stored(tfe::write(&deps, &ctx, workspace, &md5, &encoded).await.map_err(explain)?)?;
         resource(&version, &base(&deps))
@@ -225,6 +235,6 @@ fn stored(written: Written) -> Result<StateVersionView, Problem> {
     }
 }
 
-fn base(deps: &Deps) -> String {
+pub(super) fn base(deps: &Deps) -> String {
     format!("{}{PREFIX}/", deps.public_url)
 }

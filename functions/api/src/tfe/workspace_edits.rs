@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use axum::extract::State;
-use axum::http::StatusCode;
+use axum::http::{HeaderMap, StatusCode};
 use plumbline_core::Deps;
 use plumbline_core::formats::workspaces::StateBackend;
 use plumbline_core::formats::workspaces::tags::environment_of;
@@ -20,7 +20,7 @@ use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use super::documents::Document;
-use super::requests::{Input, is_set};
+use super::requests::{Input, is_client, is_set};
 use super::workspaces::{find_named, resource};
 use super::{Access, Located, Route, Subject, handler, not_supported, projects, tags};
 use crate::body::{Path, invalid_field};
@@ -51,6 +51,7 @@ pub(super) fn routes() -> Vec<Route> {
 #[serde(rename_all = "kebab-case")]
 struct Attributes {
     name: Option<String>,
+    description: Option<String>,
     working_directory: Option<String>,
     execution_mode: Option<ExecutionMode>,
     terraform_version: Option<String>,
@@ -58,13 +59,30 @@ struct Attributes {
     others: Map<String, Value>,
 }
 
-/// `terraform-version` is ignored: `backend "remote"` always sends its own, without saying which tool it is.
+impl Attributes {
+    /// Every workspace is reported with `latest`, so a client that sends it back must not remove a version.
+    fn tool_version(&self) -> Option<String> {
+        self.terraform_version.clone().filter(|version| !matches!(version.as_str(), "" | "latest"))
+    }
+
+    fn options(&self) -> Options {
+        Options {
+            execution_mode: self.execution_mode,
+            description: self.description.clone(),
+            ..Options::default()
+        }
+    }
+}
+
+/// `backend "remote"` sends its version with this request, and the `cloud` block in an update that follows.
 async fn create(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
+    headers: HeaderMap,
     input: Input<Attributes>,
 ) -> Result<Document, Problem> {
-    let (unit, new) = (ctx.unit()?, new_workspace(&input)?);
+    let tool = if is_client(&headers, "OpenTofu/") { Tool::Tofu } else { Tool::Terraform };
+    let (unit, new) = (ctx.unit()?, new_workspace(&input, tool)?);
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     // Names are not unique in the database. This keeps two requests from creating an ambiguous one.
@@ -82,8 +100,7 @@ async fn create(
             renamed.join(" or ")
         )));
     }
-    let options = Options { execution_mode: input.attributes.execution_mode, ..Options::default() };
-    let id = writes::create(&tx, &deps, &ctx, new, options).await?.workspace.id;
+    let id = writes::create(&tx, &deps, &ctx, new, input.attributes.options()).await?.workspace.id;
     tx.commit().await?;
     drop(conn);
     Ok(Document::one(resource(&deps, &ctx, id).await?).created())
@@ -139,18 +156,20 @@ async fn edit(
     input: Input<Attributes>,
 ) -> Result<Document, Problem> {
     refuse_unsupported(&input.attributes)?;
-    // `terraform init` sends this for a workspace that it has created, and only warns about the refusal.
-    if input.attributes.terraform_version.as_deref().is_some_and(|version| version != "latest") {
-        return Err(not_supported("Select the version with `plumb workspace update --tool-version`."));
-    }
+    let (tool_version, options) = (input.attributes.tool_version().map(Some), input.attributes.options());
     let tags = Some(with_tags(workspace.tags.clone(), &input)?).filter(|tags| *tags != workspace.tags);
-    let Attributes { name, working_directory, execution_mode, .. } = input.attributes;
+    let Attributes { name, working_directory, .. } = input.attributes;
     let tf_working_dir = working_directory.as_deref().map(directory);
-    let has_change = name.is_some() || tf_working_dir.is_some() || tags.is_some();
-    let change =
-        has_change.then(|| WorkspaceChange { name, tf_working_dir, tags, ..WorkspaceChange::default() });
-    if has_change || execution_mode.is_some() {
-        write(deps, ctx, &workspace, change, Options { execution_mode, ..Options::default() }).await?;
+    let has_change = name.is_some() || tf_working_dir.is_some() || tags.is_some() || tool_version.is_some();
+    let change = has_change.then(|| WorkspaceChange {
+        name,
+        tf_working_dir,
+        tags,
+        tool_version,
+        ..WorkspaceChange::default()
+    });
+    if has_change || options.execution_mode.is_some() || options.description.is_some() {
+        write(deps, ctx, &workspace, change, options).await?;
     }
     Ok(Document::one(resource(deps, ctx, workspace.id).await?))
 }
@@ -168,7 +187,7 @@ pub(super) async fn write(
     Ok(workspace_edits::edit(deps, ctx, workspace.id, edit).await?.workspace)
 }
 
-fn new_workspace(input: &Input<Attributes>) -> Result<NewWorkspace, Problem> {
+fn new_workspace(input: &Input<Attributes>, tool: Tool) -> Result<NewWorkspace, Problem> {
     let attributes = &input.attributes;
     refuse_unsupported(attributes)?;
     let name = attributes.name.clone().ok_or_else(|| invalid_field("name", "is required"))?;
@@ -188,8 +207,8 @@ fn new_workspace(input: &Input<Attributes>) -> Result<NewWorkspace, Problem> {
         var_files: Vec::new(),
         // As on HCP Terraform. It also tells apart workspaces that have no repository.
         terraform_workspace: Some(name.clone()),
-        tool: Tool::Terraform,
-        tool_version: None,
+        tool,
+        tool_version: attributes.tool_version(),
         state_writes: if is_local { StateWrites::RunsAndPeople } else { StateWrites::RunsOnly },
         state_backend: StateBackend::Automatic,
         webhook_enabled: false,

@@ -158,3 +158,53 @@ async fn an_import_reports_whether_its_repository_is_connected() {
     assert_eq!(status, StatusCode::CREATED, "{body}");
     assert_eq!([before, after].map(|result| result.unwrap()["is_connected"] == true), [false, true]);
 }
+
+#[tokio::test]
+async fn each_state_of_a_directory_is_imported_once_with_what_selects_it() {
+    let plane = plane().await;
+    let admin = plane.user(Role::Admin).await;
+    let repository =
+        Repository::with(&["app/main.tf", "net/main.tf", "web/qa.tfbackend", "web/test.tfbackend"]);
+    let state = "remote_state { config = { key = get_env(\"STAGE\", \"\") } }\n";
+    let app = format!("{state}dependency \"net\" {{ config_path = \"../net\" }}\n");
+    push(&repository, |work| {
+        std::fs::write(work.join("app/terragrunt.hcl"), app).unwrap();
+        std::fs::write(work.join("net/terragrunt.hcl"), state).unwrap();
+        std::fs::write(work.join("web/main.tf"), "terraform {\n backend \"s3\" {}\n}\n").unwrap();
+    });
+    let server = GitServer::serve(&repository, None).await;
+    // Both values are in the environment `dev`, so only the variant tells their workspaces apart.
+    let request = json!({ "repo_url": server.url, "each": { "STAGE": ["qa", "test"] } });
+    let found = plane.short(DISCOVER, &admin, request.clone()).await;
+
+    let result =
+        plane.short(IMPORT, &admin, json!({ "repo_url": server.url, "entries": found["candidates"] })).await;
+
+    let created = result["created"].as_array().unwrap();
+    assert_eq!(
+        Vec::from_iter(created.iter().map(|one| &one["name"])),
+        ["app-qa", "app-test", "net-qa", "net-test", "web-qa", "web-test"]
+    );
+    assert_eq!(created[1]["depends_on"], json!(["net-test"]));
+    let path = |at: usize| format!("/api/v1/workspaces/{}", created[at]["id"].as_str().unwrap());
+    let (_, _, variables) =
+        plane.call("GET", &format!("{}/variables/effective", path(1)), &*admin, None).await;
+    assert_eq!(
+        [&variables["items"][0]["key"], &variables["items"][0]["value"]],
+        ["STAGE", "test"],
+        "{variables}"
+    );
+    let (_, _, kept) = plane
+        .call("PUT", &format!("{}/backend", path(5)), &*admin, json!({ "state_mode": "external" }))
+        .await;
+    assert_eq!(kept["backend_config"], json!(["test.tfbackend"]), "{kept}");
+    for request in [request, json!({ "repo_url": server.url })] {
+        let again = plane.short(IMPORT, &admin, request).await;
+        assert_eq!([&again["created"], &again["updated"]], [&json!([]), &json!(null)], "{again}");
+    }
+    for variant in [json!({ "variables": { "LD_PRELOAD": "a" } }), json!({ "backend_file": "../../a" })] {
+        let request = json!({ "repo_url": server.url, "entries": [{ "path": "web", "variant": variant }] });
+        let (status, _, body) = plane.call("POST", IMPORT, &*admin, request).await;
+        assert_eq!(status, StatusCode::UNPROCESSABLE_ENTITY, "{body}");
+    }
+}

@@ -303,3 +303,55 @@ async fn readers_of_a_backend_notice_changed_outputs_without_sharing() {
         }
     }
 }
+
+#[tokio::test]
+async fn of_several_stacks_in_a_directory_a_unit_reads_that_of_its_own_environment() {
+    let world = WorkspaceFixture::new().await;
+    let add = async |directory: &str, environment: &str, name: Option<&str>| {
+        let fields = json!({
+            "name": format!("{directory}-{environment}"), "environment": environment, "terraform_workspace": name,
+            "repo_url": "https://git.example.com/live.git", "tf_working_dir": directory,
+        });
+        world.add_workspace(fields).await
+    };
+    for (environment, name) in [("dev", None), ("prod", None), ("live", Some("blue"))] {
+        add("vpc", environment, name).await;
+    }
+    for (environment, name, expected) in [
+        ("prod", None, "vpc-prod does not share"),
+        ("other", Some("blue"), "vpc-live does not share"),
+        ("dev", Some("green"), "vpc-dev has another Terraform workspace name"),
+        ("test", None, "several workspaces (vpc-dev, vpc-prod)"),
+    ] {
+        world
+            .post("runs", json!({ "workspace_id": add("app", environment, name).await, "command": "plan" }))
+            .await;
+        let executor = FakeExecutor::start(&world.plane).await;
+
+        let answer = executor.call(Method::POST, "upstream-unit", json!({ "directory": "vpc" })).await.1;
+
+        assert!(answer["outputs"]["refused"].as_str().unwrap().contains(expected), "{answer}");
+        executor.plan(NO_CHANGES).await;
+    }
+}
+
+#[tokio::test]
+async fn a_unit_never_reads_the_workspace_of_another_variant() {
+    let world = WorkspaceFixture::new().await;
+    let mut last = String::new();
+    for (directory, stage) in [("vpc", "dev"), ("app", "prod")] {
+        let fields = json!({ "name": directory, "repo_url": "https://git.example.com/live.git", "tf_working_dir": directory });
+        last = world.add_workspace(fields).await;
+        let variant = json!({ "variables": { "STAGE": stage } });
+        let conn = world.plane.db().conn().await.unwrap();
+        conn.execute("UPDATE workspaces SET variant = $2 WHERE name = $1", &[&directory, &variant])
+            .await
+            .unwrap();
+    }
+    world.post("runs", json!({ "workspace_id": last, "command": "plan" })).await;
+    let executor = FakeExecutor::start(&world.plane).await;
+
+    let answer = executor.call(Method::POST, "upstream-unit", json!({ "directory": "vpc" })).await.1;
+
+    assert_eq!((&answer["workspace"], &answer["outputs"]), (&json!(null), &json!("in_backend")));
+}

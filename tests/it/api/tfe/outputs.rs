@@ -242,3 +242,22 @@ async fn a_run_reads_only_shared_outputs_as_they_were_when_it_began() {
     assert_eq!(executor.plan(NO_CHANGES).await.0, StatusCode::NO_CONTENT);
     assert_eq!(read(&download).await.0, StatusCode::UNAUTHORIZED);
 }
+
+#[tokio::test]
+async fn outputs_shared_with_the_unit_reach_a_later_workspace_until_the_list_is_replaced() {
+    let backend = Backend::start().await;
+    write(&backend, 1, "a", "first-password").await;
+    let consumers = format!("workspaces/{}/state-consumers", backend.workspace);
+    backend.call_ok("PUT", &consumers, json!({ "workspace_ids": [], "all_workspaces": true })).await;
+    let app = json!({ "name": "app", "environment": "dev", "repo_url": "https://git.example.com/app.git" });
+    let app = backend.call_ok("POST", "workspaces", app).await["id"].take();
+    backend.call_ok("POST", "runs", json!({ "workspace_id": app, "command": "plan" })).await;
+    let executor = FakeExecutor::start(&backend.plane).await;
+    let run = Tfe::new(&backend.plane, &executor.bundle.run_password);
+
+    let read = run.get(&format!("{BY_NAME}?include=outputs")).await;
+    assert_eq!(read["included"][1]["attributes"]["value"], json!(["a"]));
+
+    backend.call_ok("PUT", &consumers, json!({ "workspace_ids": [] })).await;
+    assert_eq!(refusal(&run.call("GET", BY_NAME, Value::Null).await), (403, "state-not-shared"));
+}

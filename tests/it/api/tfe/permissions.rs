@@ -1,4 +1,4 @@
-//! Calls every route of `/api/v2` as every kind of caller. The table in the reference is the oracle.
+//! Calls every route of `/api/v2` as every kind of caller. The table in `routes.md` is the oracle.
 
 mod audit;
 mod protocols;
@@ -16,7 +16,7 @@ use crate::executors::FakeExecutor;
 use crate::plane::Answer;
 use crate::store::state_client::{Backend, insert_workspace, state};
 
-const REFERENCE: &str = include_str!("../../../../docs/reference/hcp-terraform-api.md");
+const REFERENCE: &str = include_str!("routes.md");
 const PROJECT: &str = "confidential";
 
 struct Row {
@@ -48,10 +48,12 @@ impl Row {
     }
 
     fn names_object(&self) -> bool {
-        self.path.contains("{id}") || self.path.contains("{name}") || self.path == "/runs"
+        self.path.contains("{id}")
+            || self.path.contains("{name}")
+            || ["/runs", "/vars", "/state-versions"].contains(&self.path)
     }
 
-    fn deletes_workspace(&self) -> bool {
+    fn deletes_object(&self) -> bool {
         self.path.ends_with("/safe-delete") || (self.method == "DELETE" && self.path.ends_with('}'))
     }
 }
@@ -81,9 +83,11 @@ impl Objects {
         let upload = tfe.ok("POST", &format!("{own}/configuration-versions"), upload).await;
         let version = tfe.get(&format!("{own}/current-state-version")).await;
         let outputs = tfe.get(&format!("{own}/current-state-version-outputs")).await;
+        let variable = tfe.ok("POST", &format!("{own}/vars"), attributes(json!({ "key": "size" }))).await;
         let id = |resource: &Value| resource["id"].as_str().unwrap().to_owned();
         let ids = BTreeMap::from([
             ("workspaces", workspace),
+            ("vars", id(&variable["data"])),
             ("configuration-versions", id(&upload["data"])),
             ("state-versions", id(&version["data"])),
             ("state-version-outputs", id(&outputs["data"][0])),
@@ -108,6 +112,11 @@ impl Objects {
     /// `fields` replaces the attributes and the comment, where a number is invalid.
     async fn call(&self, tfe: &Tfe<'_>, row: &Row, fields: Option<u8>) -> Answer {
         let mut path = row.path.replace("{org}", self.organization).replace("{name}", self.name);
+        path = path.replace("{variable}", &self.ids["vars"]);
+        if path == "/state-versions" {
+            let Self { organization, name, .. } = self;
+            path = format!("{path}?filter[organization][name]={organization}&filter[workspace][name]={name}");
+        }
         if path.contains("{id}") {
             let id = self.ids.get(row.path.split('/').nth(1).unwrap());
             path = path.replace("{id}", id.unwrap_or_else(|| panic!("no object for {}", row.path)));
@@ -123,7 +132,7 @@ impl Objects {
 
     /// An allowed caller sends an invalid body, so that the objects stay as they are for the next caller.
     async fn check(&self, tfe: &Tfe<'_>, who: &str, row: &Row, is_allowed: bool) {
-        if is_allowed && row.deletes_workspace() {
+        if is_allowed && row.deletes_object() {
             return;
         }
         let (status, _, body) = self.call(tfe, row, is_allowed.then_some(7)).await;
@@ -220,6 +229,7 @@ async fn objects_of_another_unit_or_outside_a_key_are_answered_like_nothing_and_
     let (plane, objects) = (&backend.plane, Objects::create(&backend).await);
     let other_admin = plane.member(plane.unit("other-unit").await, Role::Admin).await;
     let foreign = Tfe::with_key(plane, &other_admin, "admin", &[]).await;
+    let session = Tfe::new(plane, &other_admin);
     let sibling = insert_workspace(plane, backend.unit, "runs_and_people").await;
     backend.call_ok("PUT", &format!("workspaces/{sibling}"), json!({ "name": "sibling" })).await;
     let confined = Tfe::with_key(plane, &backend.token, "admin", &[sibling]).await;
@@ -234,8 +244,11 @@ async fn objects_of_another_unit_or_outside_a_key_are_answered_like_nothing_and_
         }
         if row.names_object() {
             hidden.push((&foreign, &via_own_unit, objects.missing("other-unit")));
+            hidden.push((&session, &via_own_unit, objects.missing("other-unit")));
             hidden.push((&confined, &objects, objects.missing("default")));
-        } else if row.method == "GET" {
+        } else if row.method == "GET"
+            && !["/varsets", "/registry-modules"].iter().any(|end| row.path.ends_with(end))
+        {
             for (tfe, asked) in [(&foreign, &via_own_unit), (&confined, &objects)] {
                 let (status, _, body) = asked.call(tfe, &row, None).await;
                 let text = body.to_string();

@@ -1,7 +1,9 @@
 //! Remote runs, with a client and an executor played by the test.
 
 mod confirmations;
+mod inputs;
 mod logs;
+mod queueing;
 mod requests;
 mod saved_plans;
 
@@ -50,6 +52,10 @@ impl<'a> Terraform<'a> {
     async fn try_start(&self, is_speculative: bool, options: Value) -> Answer {
         let (version, polled) = self.upload(is_speculative, archive("main.tf")).await;
         assert_eq!(polled.2["data"]["attributes"]["status"], "uploaded", "{}", polled.2);
+        self.create(Some(&version), options).await
+    }
+
+    async fn create(&self, version: Option<&str>, options: Value) -> Answer {
         let mut body = attributes(options);
         body["data"]["relationships"] = json!({
             "workspace": { "data": { "type": "workspaces", "id": self.workspace } },

@@ -53,7 +53,7 @@ impl<'a> Client<'a> {
 
     /// Creates a pending version for this content.
     async fn announce(&self, serial: i64, body: &str) -> Value {
-        let announced = json!({ "serial": serial, "lineage": "l", "md5": md5_of(body), "force": true });
+        let announced = json!({ "serial": serial, "lineage": "l", "md5": md5_of(body) });
         let (status, _, mut document) = self.call("POST", "state-versions", attributes(announced)).await;
         assert_eq!(status, StatusCode::CREATED, "{document}");
         document["data"].take()
@@ -303,4 +303,31 @@ async fn a_state_that_only_runs_write_or_that_is_kept_elsewhere_is_refused_with_
     ] {
         assert_eq!(refusal(&answer), (403, "state-external"));
     }
+}
+
+#[tokio::test]
+async fn a_refused_forced_push_names_the_remedy_and_releases_only_its_own_lock() {
+    let backend = Backend::start().await;
+    let (client, other) = (Client::new(&backend).await, Client::new(&backend).await);
+    backend.write(None, &state(5, "l", "current")).await;
+    let push = async |client: &Client<'_>, serial: i64, lineage: &str| {
+        let body = state(serial, lineage, "backup");
+        let forced = json!({
+            "serial": serial, "lineage": lineage, "md5": md5_of(&body), "state": STANDARD.encode(&body), "force": true,
+        });
+        client.call("POST", "state-versions", attributes(forced)).await
+    };
+    client.act("lock").await;
+    assert_eq!(refusal(&push(&other, 5, "l").await), (400, "not-supported"));
+    assert_eq!(refusal(&other.act("lock").await), (409, "state-locked"));
+
+    for (serial, lineage) in [(5, "l"), (4, "l"), (6, "other")] {
+        let refused = push(&client, serial, lineage).await.2;
+        assert!(refused.to_string().contains("plumb state rollback"), "{refused}");
+        assert_eq!(client.act("lock").await.0, StatusCode::OK);
+    }
+    for attempt in ["first", "repeated"] {
+        assert_eq!(push(&client, 6, "l").await.0, StatusCode::CREATED, "{attempt}");
+    }
+    assert_eq!((backend.versions().await.len(), backend.quarantined().await.len()), (2, 0));
 }

@@ -222,7 +222,7 @@ async fn local_execution_needs_state_writes_by_users_and_a_refused_update_change
     assert_eq!([&before["execution_mode"], &before["tf_working_dir"]], ["remote", "app"]);
     for (fields, expected) in [
         (json!({ "name": "new", "execution-mode": "local" }), (422, "invalid-field")),
-        (json!({ "name": "new", "terraform-version": "1.11.4" }), (400, "not-supported")),
+        (json!({ "name": "new", "terraform-version": "1.x" }), (422, "invalid-field")),
     ] {
         assert_eq!(refusal(&tfe.call("PATCH", &own, attributes(fields)).await), expected);
     }

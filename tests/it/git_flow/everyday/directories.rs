@@ -77,3 +77,51 @@ async fn a_move_is_reported_with_the_command_that_keeps_the_state() {
     assert_eq!(flow.verdict("move", "plan").await, (Pending, description));
     assert_eq!(flow.verdict("remove", "plan").await, (Success, "Workspaces: 1 removed".to_owned()));
 }
+
+#[tokio::test]
+async fn a_var_file_runs_only_its_own_workspace_and_a_new_one_is_named() {
+    let mut flow = Flow::github().await;
+    let files = ["api/main.tf", "api/env/qa.tfvars", "api/env/live.tfvars"].map(|path| (path, Some("")));
+    flow.forge.commit(ALICE, MAIN, &files).await;
+    for name in ["qa", "live"] {
+        let new = json!({
+            "name": name, "environment": name, "repo_url": flow.forge.url(), "repo_ref": MAIN,
+            "tf_working_dir": "api", "var_files": [format!("env/{name}.tfvars")],
+        });
+        let created = flow.ok("POST", "workspaces", new).await;
+        flow.workspaces.insert(name, created["id"].as_str().unwrap().to_owned());
+        flow.configure(name, json!({ "webhook_enabled": true })).await;
+    }
+    flow.settle().await;
+
+    flow.forge.commit(ALICE, MAIN, &[("api/env/qa.tfvars", Some("size = 2"))]).await;
+    flow.settle().await;
+    assert_eq!([flow.runs("qa").await.len(), flow.runs("live").await.len()], [1, 0]);
+
+    let files =
+        ["api/env/demo.tfvars", "api/env/example.tfvars", "db/env/qa.tfvars"].map(|path| (path, Some("")));
+    flow.forge.commit(ALICE, "demo", &files).await;
+    let number = flow.forge.open(NewPull::of("demo")).await;
+    flow.settle().await;
+    assert_eq!(
+        flow.verdict("demo", "plan").await,
+        (Pending, "1 changed directory is not planned. Workspaces: 3 unchanged".to_owned())
+    );
+    let comment = flow.comment(number).await.body;
+    assert_says(&comment, "`api/env/demo.tfvars` is a new environment without a workspace");
+    assert_says(&comment, "--dir api --var-file env/demo.tfvars`");
+}
+
+#[tokio::test]
+async fn a_script_that_the_build_command_names_is_an_input() {
+    let flow = Flow::github().await;
+    let path = format!("workspaces/{}/backend", flow.workspaces["app"]);
+    flow.ok("PUT", &path, json!({ "build_command": "sh '../scripts/build.sh' && true" })).await;
+    flow.forge.commit(ALICE, MAIN, &[("scripts/other.sh", Some(""))]).await;
+    flow.settle().await;
+    assert_eq!(flow.runs("app").await.len(), 0);
+
+    flow.forge.commit(ALICE, MAIN, &[("scripts/build.sh", Some(""))]).await;
+    flow.settle().await;
+    assert_eq!(flow.runs("app").await.len(), 1);
+}

@@ -32,17 +32,24 @@ export function Consumers({ id }: { id: string }): ReactNode {
       description="Runs of these workspaces can read all outputs, including sensitive ones, but no resources."
     >
       <Await query={query}>
-        {({ items }) => (
+        {({ items, all_workspaces }) => (
           <>
-            <WorkspaceList
-              items={items.map(({ workspace_id, name }) => ({ id: workspace_id, name }))}
-              field="workspace_ids"
-              add="Share outputs"
-              none="Not shared with any workspace."
-              removal="Its runs can no longer read these outputs, starting with the next plan."
-              onChange={can("administer_state") ? change : undefined}
-            />
-            {items.length > 0 && <Command text={example} label="Copy data source" />}
+            {all_workspaces ? (
+              <p>
+                Shared with every workspace of the business unit. To change this, run{" "}
+                <code>plumb workspace share-state</code>.
+              </p>
+            ) : (
+              <WorkspaceList
+                items={items.map(({ workspace_id, name }) => ({ id: workspace_id, name }))}
+                field="workspace_ids"
+                add="Share outputs"
+                none="Not shared with any workspace."
+                removal="Its runs can no longer read these outputs, starting with the next plan."
+                onChange={can("administer_state") ? change : undefined}
+              />
+            )}
+            {(all_workspaces || items.length > 0) && <Command text={example} label="Copy data source" />}
           </>
         )}
       </Await>

@@ -19,12 +19,22 @@ pub const TERRAGRUNT: &str = "terragrunt";
 pub const AWS_PROFILES: &str = "aws_profiles";
 /// Writes the variables that are files, and passes their paths.
 pub const SECRET_FILES: &str = "secret_files";
+/// Uses a workspace's build command and Terragrunt version.
+pub const BUILD_SETTINGS: &str = "build_settings";
 /// Unpacks uploaded code instead of cloning.
 pub const UPLOADED_SOURCE: &str = "uploaded_source";
 
 /// The capabilities of this version's executor.
-pub const ALL: &[&str] =
-    &[INSTANCE_GATES, SELF_TEST, EXTERNAL_STATE, TERRAGRUNT, AWS_PROFILES, SECRET_FILES, UPLOADED_SOURCE];
+pub const ALL: &[&str] = &[
+    INSTANCE_GATES,
+    SELF_TEST,
+    EXTERNAL_STATE,
+    TERRAGRUNT,
+    AWS_PROFILES,
+    SECRET_FILES,
+    BUILD_SETTINGS,
+    UPLOADED_SOURCE,
+];
 
 /// The body of `POST trade`. Older servers ignore the list, and older executors send none.
 #[derive(Clone, Debug, Serialize, Deserialize)]

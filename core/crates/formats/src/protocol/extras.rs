@@ -27,6 +27,8 @@ pub struct RunExtras {
     pub external: Option<ExternalState>,
     /// Set if Terragrunt prepares the working directory.
     pub terragrunt: Option<TerragruntSettings>,
+    /// The workspace's shell command that runs before each plan.
+    pub build_command: Option<String>,
     /// The workspace's further AWS accounts. Each has a profile name.
     pub aws_profiles: Vec<super::AwsCredentials>,
     /// Whether one of the bundle's variables is a secret file that the run uses.
@@ -48,6 +50,9 @@ impl RunExtras {
         required.extend(self.external.is_some().then_some(capabilities::EXTERNAL_STATE));
         required.extend(self.terragrunt.is_some().then_some(capabilities::TERRAGRUNT));
         required.extend((!self.aws_profiles.is_empty()).then_some(capabilities::AWS_PROFILES));
+        let has_version = self.terragrunt.as_ref().is_some_and(|settings| settings.version.is_some());
+        required
+            .extend((has_version || self.build_command.is_some()).then_some(capabilities::BUILD_SETTINGS));
         required.extend(self.has_secret_files.then_some(capabilities::SECRET_FILES));
         required
     }
@@ -90,4 +95,8 @@ pub struct TfeHosts {
 pub struct TerragruntSettings {
     /// The names of the branch's other units that the workspace does not depend on, even indirectly, by working directory.
     pub unordered: std::collections::BTreeMap<String, String>,
+    /// The workspace's version, which overrides `.terragrunt-version`.
+    pub version: Option<String>,
+    /// Whether a push, a schedule or a rule started the run. Like `run --all`, it skips a unit that is excluded.
+    pub is_unattended: bool,
 }

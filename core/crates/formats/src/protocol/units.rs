@@ -25,6 +25,9 @@ pub struct UpstreamUnit {
     pub workspace: Option<String>,
     /// Its outputs.
     pub outputs: UnitOutputs,
+    /// Unless it is empty, a state in the unit's backend must have one of these lineages.
+    #[serde(default)]
+    pub lineages: Vec<String>,
 }
 
 /// The outputs of a unit.

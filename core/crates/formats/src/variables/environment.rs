@@ -6,6 +6,9 @@ use super::{KEY_CHARS_MAX, check_key};
 pub const INPUT_PREFIX: &str = "TF_VAR_";
 /// Prefix of the environment variables that hold a registry's token.
 pub const TOKEN_PREFIX: &str = "TF_TOKEN_";
+/// Set in the runs that get the variables of HCP Terraform's run environment.
+#[doc(hidden)]
+pub const HCP_WORKSPACE_NAME: &str = "TFC_WORKSPACE_NAME";
 
 /// The login of an `http` backend. Only a workspace that keeps its own backend can run with them.
 #[doc(hidden)]

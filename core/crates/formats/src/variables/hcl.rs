@@ -18,6 +18,13 @@ pub fn check(text: &str) -> Result<(), &'static str> {
     tokens::check(&scan(text, &mut |_| {})?)
 }
 
+/// Adds the newline that a final heredoc needs. HCP Terraform stores values without it.
+#[doc(hidden)]
+pub fn terminated(text: &str) -> String {
+    let ended = format!("{text}\n");
+    if check(text).is_err() && check(&ended).is_ok() { ended } else { text.to_owned() }
+}
+
 /// The contents of the quoted strings in an expression, as Terraform reads them: what a log may show one by one.
 pub fn quoted_strings(text: &str) -> Vec<String> {
     let mut found = Vec::new();

@@ -4,6 +4,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::text::words;
 
+/// Runs need the `run` and `render` commands and the `TG_` settings of Terragrunt's current CLI.
+pub const OLDEST_TERRAGRUNT: semver::Version = semver::Version::new(0, 78, 0);
+
 words! {
     /// Who stores a workspace's state.
     StateMode {
@@ -32,6 +35,12 @@ pub struct Backend {
     pub backend_config: Vec<String>,
     /// The program that prepares the working directory, if any.
     pub wrapper: Option<Wrapper>,
+    /// A shell command that runs in the working directory before each plan.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub build_command: Option<String>,
+    /// The exact Terragrunt version. It overrides `.terragrunt-version`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub terragrunt_version: Option<String>,
 }
 
 impl Backend {
@@ -43,6 +52,12 @@ impl Backend {
 
 impl Default for Backend {
     fn default() -> Self {
-        Self { state_mode: StateMode::Managed, backend_config: Vec::new(), wrapper: None }
+        Self {
+            state_mode: StateMode::Managed,
+            backend_config: Vec::new(),
+            wrapper: None,
+            build_command: None,
+            terragrunt_version: None,
+        }
     }
 }

@@ -84,7 +84,7 @@ pub struct NewWorkspace {
     /// Tool that runs plans and applies.
     #[serde(default = "terraform_tool")]
     pub tool: Tool,
-    /// Exact tool version, such as `1.10.5`.
+    /// Tool version, such as `1.10.5`. Terraform and OpenTofu also take a constraint, such as `~> 1.10.0`.
     #[serde(default)]
     pub tool_version: Option<String>,
     /// Key-value tags. Keys are converted to lowercase.

@@ -41,6 +41,7 @@ fn explanation(one: &UnplannedDirectory) -> String {
         return format!("is ignored by the rule {}.", code(ignored, PATH_CHARS_MAX));
     }
     let noun = match one.kind {
+        DirectoryKind::Terraform if one.is_file => "new environment",
         DirectoryKind::Terraform => "root module",
         DirectoryKind::Helm => "Helm chart",
         DirectoryKind::Terragrunt => "Terragrunt unit",

@@ -22,6 +22,9 @@ LEFT JOIN LATERAL (
             -- So can an apply of the branch that the workspace tracks now, if that is another one.
             AND NOT (latest.branch <> w.repo_ref AND EXISTS (
                 SELECT 1 FROM deployment_of(w.id) d WHERE d.id > latest.id AND d.command = 'apply' AND d.branch = w.repo_ref))
+            -- An excluded Terragrunt unit has nothing to apply.
+            AND (SELECT true FROM run_steps s
+                 WHERE s.run_id = latest.id AND s.notices @> '{"notices": [{"code": "unit_excluded"}]}' LIMIT 1) IS NULL
         -- Its check may yet start a run in a workspace between the two.
         OR EXISTS (SELECT 1 FROM tasks t WHERE t.subject_id = w.id AND t.kind = 'dependency_check' AND t.id IS DISTINCT FROM $2))
     ORDER BY latest.status IN ('failed', 'cancelled') DESC, w.name

@@ -10,7 +10,7 @@ use crate::formats::text::words;
 #[derive(Clone, Debug)]
 pub struct RemoteRequest {
     pub workspace_id: WorkspaceId,
-    /// `None` runs the tracked branch.
+    /// `None` runs the tracked branch or, without a repository, the current upload.
     pub upload: Option<SourceUploadId>,
     pub message: Option<String>,
     pub variables: Vec<RunVariable>,
@@ -21,6 +21,8 @@ pub struct RemoteRequest {
     pub is_saved: bool,
     /// `-auto-approve`.
     pub is_auto_approved: bool,
+    /// The upload's arrival starts the run. A repeated transfer starts no second one.
+    pub is_auto_queued: bool,
 }
 
 /// What a run stores of a [`RemoteRequest`] beyond its usual columns.

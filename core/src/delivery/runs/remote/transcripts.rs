@@ -46,7 +46,7 @@ impl Part<'_> {
     }
 }
 
-/// The stream so far. `waiting_at` is the URL for the opening note, if the phase had to wait.
+/// The stream so far. `waiting_at` ends the opening note, if the phase had to wait.
 /// `summary` is set once the phase has ended.
 pub fn parts<'a>(
     phase: RunPhase,

@@ -8,8 +8,10 @@ use super::digest;
 use crate::delivery::runs::{CarryOver, RunStatus, pipeline};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{BusinessUnitId, PullRequestId, RunId, WorkspaceId};
+use crate::formats::inputs::InputSpec;
 use crate::formats::protocol::Effect;
 use crate::platform::db::{DbError, Query};
+use crate::targets::workspaces::Workspace;
 use crate::targets::workspaces::WorkspaceKind;
 
 pub(crate) async fn insert_all(
@@ -214,25 +216,28 @@ pub(crate) async fn other_holders(
         .collect())
 }
 
-const IS_HELD: &str = "SELECT 1 FROM workspaces WHERE id = $1 AND held_by_pull_request_id IS NOT NULL";
-
-pub(crate) async fn is_workspace_held(query: &impl Query, workspace: WorkspaceId) -> Result<bool, DbError> {
-    Ok(query.query_opt(IS_HELD, &[&workspace]).await?.is_some())
-}
-
 const TRIGGERS: &str = "
     SELECT w.trigger_paths, ARRAY(
         SELECT o.tf_working_dir FROM workspaces o
-        WHERE o.repository_id = w.repository_id AND (w.tf_working_dir = '.' OR starts_with(o.tf_working_dir, w.tf_working_dir)))
+        WHERE o.repository_id = w.repository_id AND (w.tf_working_dir = '.' OR starts_with(o.tf_working_dir, w.tf_working_dir))),
+        settings_files(w.var_files, w.backend_config, w.variant, w.build_command), ARRAY(
+        SELECT unnest(settings_files(o.var_files, o.backend_config, o.variant, o.build_command)) FROM workspaces o
+        WHERE o.repository_id = w.repository_id AND o.tf_working_dir = w.tf_working_dir)
     FROM workspaces w WHERE w.id = $1";
 
-/// A workspace's trigger paths, and the working directories in its repository that may be nested in its own.
-pub(crate) async fn triggers(
-    query: &impl Query,
-    workspace: WorkspaceId,
-) -> Result<(Vec<String>, BTreeSet<String>), DbError> {
-    let row = query.query_one(TRIGGERS, &[&workspace]).await?;
-    Ok((row.get(0), row.get::<_, Vec<String>>(1).into_iter().collect()))
+/// The settings that determine a workspace's inputs, as the sync of its repository sees them.
+pub(crate) async fn input_spec(query: &impl Query, workspace: &Workspace) -> Result<InputSpec, DbError> {
+    let row = query.query_one(TRIGGERS, &[&workspace.id]).await?;
+    let set = |column: usize| BTreeSet::from_iter(row.get::<_, Vec<String>>(column));
+    let mut spec = InputSpec {
+        kind: workspace.kind,
+        working_dir: workspace.tf_working_dir.clone(),
+        var_files: row.get(2),
+        trigger_paths: row.get(0),
+        nested: InputSpec::nested_in(&workspace.tf_working_dir, &set(1)),
+    };
+    spec.exclude_files(&set(3));
+    Ok(spec)
 }
 
 const EFFECT: &str = "SELECT effect_digest, effect_parts FROM runs WHERE id = $1";

@@ -88,6 +88,8 @@ macro_rules! run_columns {
          r.backend, r.pull_request_id, r.base_sha, r.head_ref, r.effect_digest, r.carry_over, r.hold_reason, r.executor_profile,
          r.upload_id, r.upload_sha256, r.remote,
          held.active_run_id, held.blocked_run_id, held.blocked_reason, held.locked_who, held.locked_reason,
+         CASE WHEN r.waiting THEN (SELECT t.lock_info FROM tfstates t
+             WHERE t.workspace_id = r.workspace_id AND t.lock_user_id IS NOT NULL) END AS state_lock_info,
          nullif(held.held_by_pull_request_id, r.pull_request_id) IS NOT NULL AS is_workspace_held"
     };
 }
@@ -153,7 +155,7 @@ fn hold(row: &Row) -> Hold {
         (None, None) => match row.get("hold_reason") {
             Some(reason) => Hold::Upstream(reason),
             None if row.get("is_workspace_held") => Hold::PullRequest,
-            None => Hold::Run,
+            None => row.get::<_, Option<&str>>("state_lock_info").map_or(Hold::Run, Hold::of_state_lock),
         },
     }
 }
@@ -163,7 +165,7 @@ fn waiting_at(row: &Row, position: i64) -> Waiting {
     let blocking_run_id = match hold {
         Hold::Blocked(_) => row.get("blocked_run_id"),
         Hold::Run => row.get("active_run_id"),
-        Hold::Locked { .. } | Hold::Upstream(_) | Hold::PullRequest => None,
+        Hold::Locked { .. } | Hold::StateLocked(_) | Hold::Upstream(_) | Hold::PullRequest => None,
     };
     Waiting { position, reason: rules::waiting_reason(position, hold), blocking_run_id }
 }

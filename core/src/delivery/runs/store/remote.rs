@@ -7,7 +7,7 @@ use super::{FIND_ALL, StoredRun, stored_run};
 use crate::delivery::runs::remote::transcripts::StepLog;
 use crate::delivery::runs::remote::{self, RemoteOptions, RemoteStatus};
 use crate::delivery::runs::{EndReason, RunStatus, StepPhase};
-use crate::formats::ids::{ApiKeyId, BusinessUnitId, RunId, WorkspaceId};
+use crate::formats::ids::{ApiKeyId, BusinessUnitId, RunId, SourceUploadId, WorkspaceId};
 use crate::platform::db::{DbError, Query, Row, word};
 
 // A regenerated key keeps its ID. The prefix identifies the token that created the run.
@@ -96,4 +96,14 @@ const NOW: &str = "SELECT plumbline_now()";
 
 pub(crate) async fn now(query: &impl Query) -> Result<DateTime<Utc>, DbError> {
     Ok(query.query_one(NOW, &[]).await?.get(0))
+}
+
+const OF_UPLOAD: &str = "SELECT id FROM runs WHERE workspace_id = $1 AND upload_id = $2 LIMIT 1";
+
+pub(crate) async fn find_of_upload(
+    query: &impl Query,
+    workspace: WorkspaceId,
+    upload: SourceUploadId,
+) -> Result<Option<RunId>, DbError> {
+    Ok(query.query_opt(OF_UPLOAD, &[&workspace, &upload]).await?.map(|row| row.get(0)))
 }

@@ -4,11 +4,13 @@ use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
 use crate::platform::access::TraceParent;
 use crate::platform::db::{DbError, Query};
 
-// A waiting run that neither an upstream workspace nor another pull request holds back.
+// A waiting run that no upstream workspace, other pull request or user's state lock holds back.
 macro_rules! eligible {
     () => {
         " FROM runs r JOIN workspaces w ON w.id = r.workspace_id
-          WHERE r.waiting AND r.hold_reason IS NULL AND nullif(w.held_by_pull_request_id, r.pull_request_id) IS NULL "
+          WHERE r.waiting AND r.hold_reason IS NULL AND nullif(w.held_by_pull_request_id, r.pull_request_id) IS NULL
+            AND NOT EXISTS (SELECT 1 FROM tfstates t
+                            WHERE t.workspace_id = w.id AND t.lock_id IS NOT NULL AND t.lock_user_id IS NOT NULL) "
     };
 }
 
@@ -72,6 +74,20 @@ pub(crate) async fn is_held(query: &impl Query, id: RunId) -> Result<bool, DbErr
     Ok(query.query_opt(IS_HELD, &[&id]).await?.is_some())
 }
 
+// Releasing a state lock does not start the next run in the same transaction, and a new run must not overtake it.
+const MUST_QUEUE: &str = concat!(
+    "SELECT 1 FROM workspaces WHERE id = $1 AND held_by_pull_request_id IS NOT NULL
+     UNION ALL SELECT 1 FROM tfstates WHERE workspace_id = $1 AND lock_id IS NOT NULL AND lock_user_id IS NOT NULL
+     UNION ALL SELECT 1",
+    eligible!(),
+    "AND r.workspace_id = $1 LIMIT 1"
+);
+
+/// Whether a pull request holds a free workspace, a user has locked its state, or an older run is about to take it.
+pub(crate) async fn must_queue(query: &impl Query, workspace: WorkspaceId) -> Result<bool, DbError> {
+    Ok(query.query_opt(MUST_QUEUE, &[&workspace]).await?.is_some())
+}
+
 const COUNT_WAITING: &str = "SELECT count(*) FROM runs WHERE workspace_id = $1 AND waiting";
 
 pub(crate) async fn count_waiting(query: &impl Query, workspace: WorkspaceId) -> Result<i64, DbError> {
@@ -84,7 +100,7 @@ const WORKSPACES_WITH_WAITING: &str = concat!(
     "AND w.active_run_id IS NULL AND w.blocked_at IS NULL AND w.locked_at IS NULL LIMIT $1"
 );
 
-/// Free workspaces that runs wait for: only after a crash between two transactions is there any.
+/// Free workspaces that runs wait for: after a crash between two transactions, or the release of a state lock.
 pub(crate) async fn free_workspaces_with_waiting(
     query: &impl Query,
     limit: i64,

@@ -68,6 +68,8 @@ pub use retention::sweep_versions;
 pub(crate) use sharing::{digest_shared, pin_shared};
 pub use sharing::{list_consumers, read_shared, share};
 #[doc(hidden)]
+pub use sharing::{set_sharing, shares_with_unit};
+#[doc(hidden)]
 pub use units::upstream_unit;
 pub use uploads::{begin_upload, commit_upload, sweep_uploads};
 #[doc(hidden)]

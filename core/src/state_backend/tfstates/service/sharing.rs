@@ -41,6 +41,11 @@ pub async fn list_consumers(
     Ok(store::list_consumers(&conn, workspace_id).await?)
 }
 
+/// Whether every workspace of the business unit can read the outputs. It does not authorize.
+pub async fn shares_with_unit(deps: &Deps, workspace_id: WorkspaceId) -> Result<bool, StateError> {
+    Ok(store::shares_with_unit(&deps.db.conn().await?, workspace_id).await?)
+}
+
 /// Says whose runs may read the workspace's outputs: these and no others. Counts from their next read on.
 #[plumbline_macros::boxed]
 pub async fn share(
@@ -48,6 +53,18 @@ pub async fn share(
     ctx: &Ctx,
     workspace_id: WorkspaceId,
     consumers: &[WorkspaceId],
+) -> Result<Vec<StateConsumer>, StateError> {
+    set_sharing(tx, ctx, workspace_id, consumers, false).await
+}
+
+/// [`share`], and with `all_workspaces` also with every present and future workspace of the business unit.
+#[plumbline_macros::boxed]
+pub async fn set_sharing(
+    tx: &Tx<'_>,
+    ctx: &Ctx,
+    workspace_id: WorkspaceId,
+    consumers: &[WorkspaceId],
+    all_workspaces: bool,
 ) -> Result<Vec<StateConsumer>, StateError> {
     ctx.require(Permission::AdministerState)?;
     let wanted: BTreeSet<WorkspaceId> = consumers.iter().copied().collect();
@@ -68,10 +85,13 @@ pub async fn share(
         return Err(StateError::BadConsumers("contains a workspace that is not in this business unit"));
     }
     let before: BTreeSet<WorkspaceId> = before.iter().map(|consumer| consumer.workspace_id).collect();
-    let details = json!({
+    let mut details = json!({
         "added": wanted.difference(&before).collect::<Vec<_>>(),
         "removed": before.difference(&wanted).collect::<Vec<_>>(),
     });
+    if store::share_with_unit(tx, workspace_id, all_workspaces).await? {
+        details["all_workspaces"] = all_workspaces.into();
+    }
     let after = store::list_consumers(tx, workspace_id).await?;
     let entry = Author::person(ctx).entry_in(unit, workspace_id, Action::StateShare, details);
     audit::service::record(tx, &entry).await?;

@@ -17,10 +17,8 @@ pub async fn upstream_unit(
 ) -> Result<UpstreamUnit, StateError> {
     // The database cannot compare a text with a NUL, and no directory has one.
     let directory = request.directory.replace('\0', "/");
-    let mut found = store::list_units(&deps.db.conn().await?, caller.workspace_id, &directory).await?;
-    if found.iter().any(|unit| unit.tracks_same_branch) {
-        found.retain(|unit| unit.tracks_same_branch);
-    }
+    let found = store::list_units(&deps.db.conn().await?, caller.workspace_id, &directory).await?;
+    let lineages = found.iter().map(|unit| unit.lineage.clone()).collect::<Option<_>>().unwrap_or_default();
     let workspace = found.first().map(|unit| unit.name.clone());
     let outputs = match found.as_slice() {
         all if all.iter().all(|unit| !unit.is_managed) => {
@@ -33,6 +31,11 @@ pub async fn upstream_unit(
             }
             UnitOutputs::InBackend
         }
+        [unit] if !unit.has_same_name => UnitOutputs::Refused(format!(
+            "the upstream workspace {} has another Terraform workspace name, so Terragrunt would not read its outputs; \
+             give both the same name with `plumb workspace update --terraform-workspace`",
+            unit.name
+        )),
         [unit] => {
             let reader = RunReader {
                 executor_id: caller.executor_id,
@@ -53,11 +56,12 @@ pub async fn upstream_unit(
             }
         }
         all => UnitOutputs::Refused(format!(
-            "the upstream unit {directory} has several workspaces ({}), so its outputs are ambiguous; keep one of them",
+            "the upstream unit {directory} has several workspaces ({}), so its outputs are ambiguous; select one with \
+             `plumb workspace git NAME --depends-on UPSTREAM`",
             Vec::from_iter(all.iter().map(|unit| unit.name.as_str())).join(", ")
         )),
     };
-    Ok(UpstreamUnit { workspace, outputs })
+    Ok(UpstreamUnit { workspace, outputs, lineages })
 }
 
 fn outputs_in(state: &[u8], workspace: &str) -> UnitOutputs {

@@ -41,9 +41,43 @@ pub(in crate::state_backend::tfstates) async fn replace_consumers(
     Ok(tx.query_one(REPLACE, &[&unit, &workspace, &consumers, &by]).await?.get(0))
 }
 
-const SHARED_HEADS: &str = "
-    SELECT t.head_version_id FROM state_consumers c JOIN tfstates t ON t.workspace_id = c.workspace_id
-    WHERE c.business_unit_id = $1 AND c.consumer_id = $2 AND t.head_version_id IS NOT NULL ORDER BY c.workspace_id";
+const SHARES_WITH_UNIT: &str = "SELECT 1 FROM workspaces WHERE id = $1 AND shares_outputs_with_unit";
+
+pub(in crate::state_backend::tfstates) async fn shares_with_unit(
+    query: &impl Query,
+    workspace: WorkspaceId,
+) -> Result<bool, DbError> {
+    Ok(query.query_opt(SHARES_WITH_UNIT, &[&workspace]).await?.is_some())
+}
+
+const SHARE_WITH_UNIT: &str =
+    "UPDATE workspaces SET shares_outputs_with_unit = $2 WHERE id = $1 AND shares_outputs_with_unit <> $2";
+
+/// Returns whether the setting changed.
+pub(in crate::state_backend::tfstates) async fn share_with_unit(
+    tx: &Tx<'_>,
+    workspace: WorkspaceId,
+    is_shared: bool,
+) -> Result<bool, DbError> {
+    Ok(tx.execute(SHARE_WITH_UNIT, &[&workspace, &is_shared]).await? == 1)
+}
+
+// The workspaces of unit $1 that share their outputs with $2. No admin has created a workspace that a pull request proposes,
+// so it does not count as part of the unit yet.
+macro_rules! producers {
+    () => {
+        "(SELECT workspace_id FROM state_consumers WHERE business_unit_id = $1 AND consumer_id = $2
+          UNION SELECT w.id FROM workspaces w JOIN workspaces reader USING (business_unit_id)
+          WHERE business_unit_id = $1 AND w.shares_outputs_with_unit AND w.id <> $2
+            AND reader.id = $2 AND reader.proposed_by IS NULL) p"
+    };
+}
+
+const SHARED_HEADS: &str = concat!(
+    "SELECT t.head_version_id FROM ",
+    producers!(),
+    " JOIN tfstates t USING (workspace_id) WHERE t.head_version_id IS NOT NULL ORDER BY workspace_id"
+);
 
 /// The latest versions of the workspaces that share their outputs with a consumer.
 pub(in crate::state_backend::tfstates) async fn list_shared_heads(
@@ -91,8 +125,7 @@ pub(in crate::state_backend::tfstates) async fn find_pinned(
     })
 }
 
-const IS_SHARED: &str = "
-    SELECT 1 FROM state_consumers WHERE business_unit_id = $1 AND workspace_id = $2 AND consumer_id = $3";
+const IS_SHARED: &str = concat!("SELECT 1 FROM ", producers!(), " WHERE workspace_id = $3");
 
 pub(in crate::state_backend::tfstates) async fn is_shared(
     query: &impl Query,
@@ -100,7 +133,7 @@ pub(in crate::state_backend::tfstates) async fn is_shared(
     workspace: WorkspaceId,
     consumer: WorkspaceId,
 ) -> Result<bool, DbError> {
-    Ok(query.query_opt(IS_SHARED, &[&unit, &workspace, &consumer]).await?.is_some())
+    Ok(query.query_opt(IS_SHARED, &[&unit, &consumer, &workspace]).await?.is_some())
 }
 
 const ADD_READ: &str = "
@@ -134,7 +167,7 @@ pub(in crate::state_backend::tfstates) async fn add_backend_read(
 
 const MAY_HAVE_READERS: &str = "
     SELECT 1 FROM workspaces w JOIN tfstates t ON t.workspace_id = w.id
-    WHERE w.id = $1 AND (w.state_mode = 'external' OR t.adopted_from IS NOT NULL
+    WHERE w.id = $1 AND (w.state_mode = 'external' OR t.adopted_from IS NOT NULL OR w.shares_outputs_with_unit
                          OR EXISTS (SELECT 1 FROM state_consumers c WHERE c.workspace_id = w.id))";
 
 /// Whether the workspace shares its outputs, or has or had a backend in which other runs can read them.

@@ -27,7 +27,7 @@ pub(super) use adoptions::{
 };
 pub(super) use consumers::{
     Pinned, add_backend_read, add_shared_read, find_pinned, is_shared, list_consumers, list_shared_heads,
-    may_have_readers, replace_consumers, set_outputs_digest, set_pinned,
+    may_have_readers, replace_consumers, set_outputs_digest, set_pinned, share_with_unit, shares_with_unit,
 };
 pub(super) use history::{WriteRow, find_applied_action, list_writes};
 pub(super) use quarantine::{

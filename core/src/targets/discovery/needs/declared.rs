@@ -11,8 +11,10 @@ use crate::formats::states::locations::can_keep;
 use crate::formats::text::truncate;
 use crate::targets::discovery::rules::{Survey, key};
 use crate::targets::discovery::tree::{Tree, shown};
+use crate::targets::discovery::var_files::Deployment;
 use crate::targets::discovery::{CandidateDetail, DeclaredBackend};
 use crate::targets::variables::VariableCategory;
+use crate::targets::workspaces::variants::Variant;
 use crate::targets::workspaces::{Tool, WorkspaceKind};
 
 const VARIABLES_MAX: usize = 500;
@@ -80,15 +82,16 @@ impl Declarations {
         (survey, tree): (&Survey<'_>, &Tree),
         directory: &str,
         var_files: &[String],
+        variant: Variant,
         tool: Tool,
     ) -> Self {
-        let deployment = survey.deployment(directory, var_files);
+        let deployment = Deployment { variant, ..survey.deployment(directory, var_files) };
         let found = tree.resolve(directory).and_then(|path| survey.candidate(shown(&path), &deployment));
         let Some(mut candidate) = found.filter(|found| found.kind == WorkspaceKind::Terraform) else {
             return Self::unread(&format!("the directory {directory} has no Terraform code"));
         };
         candidate.tool = tool;
-        let detail = CandidateDetail::from(candidate);
+        let detail = CandidateDetail::new((candidate, deployment));
         let mut reader = Reader::new(survey, tree);
         let stack = reader.stack(&detail, var_files, &Variables::default());
         let mut problems = problems(survey, &stack);
@@ -115,7 +118,7 @@ impl Declarations {
             can_keep_backend: stack.is_unit
                 || backend.as_ref().is_some_and(|backend| can_keep(&backend.kind)),
             backend,
-            backend_file: survey.backend_file(&detail.candidate.path, var_files),
+            backend_file: survey.backend_file(&detail.candidate.path, var_files, &detail.settings.variant),
             declares_state: Readiness { needs, proposed: None }.needs_state(),
         }
     }

@@ -4,6 +4,7 @@
 //! read from the database, and only values in the form of an ID or a name are taken from the code.
 
 mod accounts;
+mod builds;
 mod declared;
 mod stacks;
 mod supplies;
@@ -47,7 +48,7 @@ pub struct Readiness {
 /// Something that a stack needs.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct Need {
-    /// `variable`, `account`, `program`, `state` or `dependency`. Later releases can add kinds.
+    /// `variable`, `account`, `program`, `build`, `state` or `dependency`. Later releases can add kinds.
     pub kind: String,
     /// What is needed, or what could not be determined.
     pub summary: String,
@@ -146,6 +147,7 @@ pub(super) fn assess(
         let mut needs = variable_needs(&stack, &name);
         needs.extend(accounts::needs(&stack, (&has, &variables), supplies, &name));
         needs.extend(program_needs(&stack, &has, &name));
+        needs.extend(build_need(&stack, &has, &name));
         needs.extend(state_need(detail, &stack, &has, &name));
         needs.extend(stack.gaps);
         reads.extend((!stack.upstreams.is_empty()).then_some((at, stack.upstreams)));
@@ -247,6 +249,13 @@ fn program_needs(stack: &Stack, has: &Supplied, name: &str) -> Vec<Need> {
         }
     }
     needs
+}
+
+fn build_need(stack: &Stack, has: &Supplied, name: &str) -> Option<Need> {
+    let reasons = Vec::from_iter(stack.builds.iter().take(LISTED_MAX).map(String::as_str)).join("; ");
+    let command = format!("plumb workspace update {name} --build-command COMMAND");
+    (!reasons.is_empty() && !has.has_build_command)
+        .then(|| Need::new("build", format!("a build step, probably: {reasons}"), command))
 }
 
 fn state_need(detail: &CandidateDetail, stack: &Stack, has: &Supplied, name: &str) -> Option<Need> {

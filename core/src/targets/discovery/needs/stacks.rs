@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use super::Need;
 use super::supplies::Variables;
+use super::{Need, builds};
 use crate::formats::configurations::{
     Argument, Assigned, Cloud, Program, Provider, Requirements, StateIdentity, is_configuration_file,
     parse_templates,
@@ -48,6 +48,8 @@ pub(super) struct Stack {
     pub reader_profiles: Vec<Argument>,
     pub programs: BTreeSet<(Program, &'static str)>,
     pub has_state_file: bool,
+    /// Why a build seems necessary before a plan.
+    pub builds: BTreeSet<String>,
     /// The data sources that read another state, each with that state if it is known.
     pub upstreams: Vec<(String, Option<StateIdentity>)>,
     /// What could not be read.
@@ -75,7 +77,7 @@ impl<'a, 't> Reader<'a, 't> {
     ) -> Stack {
         let (directory, is_tofu) = (key(&detail.candidate.path), detail.candidate.tool == Tool::Tofu);
         let survey = self.survey;
-        let unit = survey.directories.units.all.get(directory);
+        let unit = survey.directories.units.find(directory, &detail.settings.variant);
         let mut stack = Stack { is_unit: unit.is_some(), ..Stack::default() };
         // Terragrunt copies the unit's files over those of its source.
         let sources = unit.map(|unit| units::modules(self.tree, unit, survey.repository)).unwrap_or_default();
@@ -121,30 +123,27 @@ impl<'a, 't> Reader<'a, 't> {
             }
         };
         stack.reader_profiles = root.reader_profiles(Some(&assigned));
+        stack.builds.extend(builds::reasons(self.tree, &roots, &root.packaged_paths(Some(&assigned))));
         stack.clouds = root.clouds;
         stack.has_state_file = self.tree.paths.contains(&join(directory, "terraform.tfstate"));
-        let backend = unit.and_then(|unit| unit.provisions.backend.as_deref());
-        let backend = backend.or(detail.candidate.backend.as_ref().map(|it| it.kind.as_str()));
-        if backend.is_some_and(|kind| kind != "s3") {
-            stack.backend_profile = Argument::Absent;
-        }
-        stack.backend_cloud = match backend {
-            Some("s3") => Some(Cloud::Aws),
-            Some("gcs") => Some(Cloud::Google),
-            Some("azurerm") => Some(Cloud::Azure),
-            _ => None,
-        };
+        add_backend_cloud(unit, detail, &mut stack);
         if let Some(unit) = unit {
             add_unit(unit, source.is_some(), stored, &mut stack);
         }
         self.add_called(&roots, is_tofu, &mut stack);
+        if builds::has_hook(self.tree, directory) {
+            stack.builds.clear();
+        }
         stack
     }
 
     /// The profile in the `-backend-config` file, which overrides that of the block.
     fn configured_profile(&self, detail: &CandidateDetail, var_files: &[String]) -> Option<Argument> {
         let path = &detail.candidate.path;
-        let file = self.tree.resolve(&join(key(path), &self.survey.backend_file(path, var_files)?))?;
+        let file = self.tree.resolve(&join(
+            key(path),
+            &self.survey.backend_file(path, var_files, &detail.settings.variant)?,
+        ))?;
         let settings = parse_templates(&file, self.tree.contents.get(&file)?.as_ref().ok()?).ok()?;
         let profile = settings["profile"].as_str()?;
         Some(if profile.is_empty() { Argument::Absent } else { Argument::Known(profile.to_owned()) })
@@ -162,6 +161,8 @@ impl<'a, 't> Reader<'a, 't> {
             if !roots.contains(&path.as_str()) {
                 let module = self.module(&path, is_tofu);
                 stack.clouds.extend(&module.clouds);
+                let starts = [&[path.as_str()], roots].concat();
+                stack.builds.extend(builds::reasons(tree, &starts, &module.packaged_paths(None)));
                 stack.reader_profiles.extend(module.reader_profiles(None));
                 stack.programs.extend(module.programs(&Assigned::new()));
                 stack.upstreams.extend(module.upstreams(None, roots.last().copied().unwrap_or_default()));
@@ -228,6 +229,20 @@ impl<'a, 't> Reader<'a, 't> {
         let commands = hooks.filter_map(|hook| hook.get("run").unwrap_or(hook).text());
         commands.flat_map(Program::of_shell).map(|program| (program, "a hook")).collect()
     }
+}
+
+fn add_backend_cloud(unit: Option<&Unit>, detail: &CandidateDetail, stack: &mut Stack) {
+    let backend = unit.and_then(|unit| unit.provisions.backend.as_deref());
+    let backend = backend.or(detail.candidate.backend.as_ref().map(|it| it.kind.as_str()));
+    if backend.is_some_and(|kind| kind != "s3") {
+        stack.backend_profile = Argument::Absent;
+    }
+    stack.backend_cloud = match backend {
+        Some("s3") => Some(Cloud::Aws),
+        Some("gcs") => Some(Cloud::Google),
+        Some("azurerm") => Some(Cloud::Azure),
+        _ => None,
+    };
 }
 
 fn add_generated(unit: &Unit, root: &mut Requirements, assigned: &mut Assigned, stack: &mut Stack) {

@@ -45,6 +45,7 @@ pub(super) struct Supplied {
     pub azure_subscription_id: Option<String>,
     pub aws_profiles: BTreeSet<String>,
     pub executor_profile: Option<String>,
+    pub has_build_command: bool,
     pub keeps_backend: bool,
     pub has_state: bool,
     /// Names of the upstream workspaces.
@@ -75,6 +76,7 @@ const AZURE_SUBSCRIPTIONS: &str =
 const WORKSPACES: &str = "
     SELECT w.id, coalesce(w.state_aws_account_id, nullif(w.aws_account_id, 'global')) AS aws_account_id,
            nullif(w.region, 'global') AS region, w.gcp_project_id, w.azure_subscription_id, w.executor_profile,
+           w.build_command IS NOT NULL AS has_build_command,
            ARRAY(SELECT jsonb_object_keys(w.aws_profiles)) AS aws_profiles, w.state_mode = 'external' AS keeps_backend,
            ARRAY(SELECT u.name::text FROM workspaces u
                  WHERE u.business_unit_id = $1 AND u.id = ANY (w.depends_on)) AS depends_on,
@@ -104,6 +106,7 @@ impl Supplies {
                 azure_subscription_id: row.get("azure_subscription_id"),
                 aws_profiles: BTreeSet::from_iter(row.get::<_, Vec<String>>("aws_profiles")),
                 executor_profile: row.get("executor_profile"),
+                has_build_command: row.get("has_build_command"),
                 keeps_backend: row.get("keeps_backend"),
                 has_state: row.get("has_state"),
                 depends_on: row.get("depends_on"),
@@ -121,6 +124,10 @@ impl Supplies {
             all.environment.extend(some.environment.iter().cloned());
         }
         all
+    }
+
+    pub(in crate::targets::discovery) fn environment_of(&self, workspace: WorkspaceId) -> BTreeSet<String> {
+        self.variables(Some(workspace)).environment
     }
 
     pub(super) fn is_registered(&self, cloud: Cloud, id: &str) -> bool {

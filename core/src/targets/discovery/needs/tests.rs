@@ -114,7 +114,7 @@ provider "aws" {
 }
 provider "aws" {
   alias   = "other"
-  profile = lower("X")
+  profile = md5("X")
 }
 provider "google" { project = "shop-1" }
 "#;
@@ -290,4 +290,22 @@ fn a_stack_needs_a_dependency_on_each_stack_whose_state_it_reads() {
         ]
     );
     assert!(assessed(&files, &Supplies::default(), &Choices::default())[0].settings.depends_on.is_empty());
+}
+
+#[test]
+fn packaged_code_needs_a_build_if_it_or_its_libraries_are_missing() {
+    let code = "data \"archive_file\" \"f\" {\n source_dir = \"${path.module}/src\"\n output_path = \"f.zip\"\n}\n\
+                resource \"aws_lambda_function\" \"f\" { filename = \"f.zip\" }\n";
+    let builds = |others: &[(&str, &str)]| {
+        let files = [&[("app/main.tf", code)], others].concat();
+        let needs = assessed(&files, &Supplies::default(), &Choices::default()).remove(0).readiness.needs;
+        String::from_iter(needs.into_iter().filter(|need| need.kind == "build").map(|need| need.summary))
+    };
+    let gemfile = ("app/src/Gemfile", "");
+
+    assert!(builds(&[]).contains("app/src is packaged, but is not in the repository"));
+    assert!(builds(&[gemfile]).contains("app/src is packaged without the libraries in its Gemfile"));
+    assert_eq!(builds(&[("app/src/main.rb", "")]), "");
+    assert_eq!(builds(&[gemfile, ("app/src/vendor/a.rb", "")]), "");
+    assert_eq!(builds(&[gemfile, ("app/plumbline.yaml", "hooks: {pre_plan: [bundle]}")]), "");
 }

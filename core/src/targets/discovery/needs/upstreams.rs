@@ -11,6 +11,7 @@ use crate::targets::discovery::CandidateDetail;
 use crate::targets::discovery::listing::Known;
 use crate::targets::discovery::rules::{Survey, key};
 use crate::targets::discovery::tree::Tree;
+use crate::targets::workspaces::variants::Variant;
 
 const KIND: &str = "dependency";
 
@@ -91,14 +92,21 @@ fn owners(
     candidates: &[CandidateDetail],
 ) -> (Vec<Owner>, Graph) {
     let (mut owners, mut graph) = (Vec::new(), Graph::new());
-    let mut add = |name: &str, path: &str, var_files: &[String], workspace: Option<&str>| {
-        let state = state(survey, tree, path, var_files, workspace);
-        let is_unit = survey.directories.units.all.contains_key(key(path));
-        owners.push(Owner { name: name.to_owned(), state, is_unit });
-    };
+    let mut add =
+        |name: &str, path: &str, var_files: &[String], workspace: Option<&str>, variant: &Variant| {
+            let state = state(survey, tree, path, var_files, workspace, variant);
+            let is_unit = survey.directories.units.all.contains_key(key(path));
+            owners.push(Owner { name: name.to_owned(), state, is_unit });
+        };
     for Known { id, workspace: one, kind_on_branch, .. } in existing {
         if kind_on_branch.is_some() {
-            add(&one.name, &one.tf_working_dir, &one.var_files, one.terraform_workspace.as_deref());
+            add(
+                &one.name,
+                &one.tf_working_dir,
+                &one.var_files,
+                one.terraform_workspace.as_deref(),
+                &one.variant,
+            );
         }
         if let Some(has) = supplies.workspaces.get(id) {
             graph.insert(one.name.clone(), has.depends_on.iter().cloned().collect());
@@ -107,7 +115,7 @@ fn owners(
     let renamed = BTreeMap::from_iter(candidates.iter().map(|one| (&one.listed_name, &one.candidate.name)));
     for CandidateDetail { candidate: one, settings, .. } in candidates {
         if !one.already_imported {
-            add(&one.name, &one.path, &one.var_files, one.terraform_workspace.as_deref());
+            add(&one.name, &one.path, &one.var_files, one.terraform_workspace.as_deref(), &settings.variant);
             let upstream = settings.depends_on.iter().map(|name| renamed.get(name).copied().unwrap_or(name));
             graph.insert(one.name.clone(), upstream.cloned().collect());
         }
@@ -122,9 +130,11 @@ fn state(
     path: &str,
     var_files: &[String],
     workspace: Option<&str>,
+    variant: &Variant,
 ) -> Option<StateIdentity> {
     let directory = key(path);
-    if let Some(unit) = survey.directories.units.all.get(directory).filter(|unit| unit.has_remote_state) {
+    if let Some(unit) = survey.directories.units.find(directory, variant).filter(|unit| unit.has_remote_state)
+    {
         let settings = Value::Object(unit.provisions.backend_settings.clone());
         return StateIdentity::of_backend(
             unit.provisions.backend.as_deref()?,
@@ -136,7 +146,7 @@ fn state(
     let Some(backend) = &survey.directories.all.get(directory)?.module.backend else {
         return StateIdentity::of_backend("local", &Value::Null, workspace, directory);
     };
-    let file = survey.backend_file(path, var_files).and_then(|file| {
+    let file = survey.backend_file(path, var_files, variant).and_then(|file| {
         let file = tree.resolve(&format!("{directory}/{file}"))?;
         parse_literals(&file, tree.contents.get(&file)?.as_ref().ok()?).ok()
     });

@@ -5,8 +5,7 @@ use uuid::Uuid;
 
 use super::layouts::tree;
 use crate::formats::ids::WorkspaceId;
-use crate::targets::discovery::listing::{Known, Listing, list};
-use crate::targets::discovery::rules::Survey;
+use crate::targets::discovery::listing::{Known, Listing, list, survey};
 use crate::targets::discovery::{CandidateDetail, EntryBody, atlantis, dependencies, entries};
 use crate::targets::workspaces::WorkspaceKind;
 use crate::targets::workspaces::imports::Existing;
@@ -16,11 +15,11 @@ const TWO_WORKSPACES: &str = "version: 3\nprojects:\n- {name: net, dir: net}\n\
                               - {dir: app, workspace: dev}\n";
 
 /// A repository with empty files, and the entries completed if there are any.
-fn listed(config: &str, files: &[&str], existing: &[Known], requested: Value) -> Listing {
+pub(super) fn listed(config: &str, files: &[&str], existing: &[Known], requested: Value) -> Listing {
     let mut files = Vec::from_iter(files.iter().map(|file| file.split_once('=').unwrap_or((file, ""))));
     files.extend((!config.is_empty()).then_some(("atlantis.yaml", config)));
     let tree = tree(&files);
-    let survey = Survey::new(&tree, "infra");
+    let survey = survey(&tree, "infra", &Default::default(), existing);
     let mut found = list(&survey, &tree, atlantis::read(&tree).unwrap().as_ref(), "main", existing);
     if let Some(requested) = serde_json::from_value::<Option<Vec<EntryBody>>>(requested).unwrap() {
         found.candidates =
@@ -29,7 +28,7 @@ fn listed(config: &str, files: &[&str], existing: &[Known], requested: Value) ->
     found
 }
 
-fn known(name: &str, path: &str, terraform_workspace: Option<&str>) -> Known {
+pub(super) fn known(name: &str, path: &str, terraform_workspace: Option<&str>) -> Known {
     let workspace = Existing {
         name: name.into(),
         is_of_repository: true,
@@ -39,8 +38,11 @@ fn known(name: &str, path: &str, terraform_workspace: Option<&str>) -> Known {
         tf_working_dir: path.into(),
         var_files: Vec::new(),
         terraform_workspace: terraform_workspace.map(str::to_owned),
+        variant: Default::default(),
+        backend_config: Vec::new(),
     };
     Known {
+        variables: Default::default(),
         id: WorkspaceId(Uuid::max()),
         workspace,
         kind_on_branch: Some(WorkspaceKind::Terraform),
@@ -49,7 +51,7 @@ fn known(name: &str, path: &str, terraform_workspace: Option<&str>) -> Known {
 }
 
 /// Some fields of each candidate, as a client sees them.
-fn fields(found: &Listing, names: &[&str]) -> Value {
+pub(super) fn fields(found: &Listing, names: &[&str]) -> Value {
     let row = |one: &CandidateDetail| Value::from_iter(names.iter().map(|name| json!(one)[name].clone()));
     found.candidates.iter().map(row).collect()
 }

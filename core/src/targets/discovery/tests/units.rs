@@ -8,7 +8,7 @@ use super::layouts::tree;
 use crate::formats::ids::WorkspaceId;
 use crate::targets::discovery::listing::list;
 use crate::targets::discovery::rules::Survey;
-use crate::targets::discovery::unit_edges::{Node, graph, reconcile};
+use crate::targets::discovery::unit_edges::{Node, Stage, graph, reconcile};
 
 const INCLUDE: &str = "include {\n path = find_in_parent_folders()\n}\n";
 
@@ -78,6 +78,7 @@ fn a_repeated_import_replaces_the_edges_between_units_and_keeps_the_others() {
         name: name.into(),
         directory: Some(name.into()),
         is_unit: name != "plain",
+        stage: Stage::default(),
         depends_on: upstream.iter().map(|name| id(name)).collect(),
     };
     let nodes = [
@@ -107,4 +108,33 @@ fn a_repeated_import_replaces_the_edges_between_units_and_keeps_the_others() {
     let shared = [("b", "a"), ("c", "a"), ("c", "b"), ("c", "e")];
     assert_eq!(changes.shared, shared.map(|(producer, consumer)| (id(producer), id(consumer))));
     assert_eq!(changes.unshared, [(id("a"), id("b"))]);
+}
+
+#[test]
+fn a_dependency_stays_within_its_environment() {
+    let tree = tree(&[("app/terragrunt.hcl", &dependency("net")), ("net/terragrunt.hcl", "")]);
+    let id = |number| WorkspaceId(Uuid::from_u128(number));
+    let node = |number, directory: &str, environment: &str, depends_on| Node {
+        id: id(number),
+        name: format!("{directory}-{environment}"),
+        directory: Some(directory.into()),
+        is_unit: true,
+        depends_on,
+        stage: Stage { place: [environment, "global", "global"].map(str::to_owned), ..Stage::default() },
+    };
+    let nodes = [
+        node(0, "net", "dev", vec![]),
+        node(1, "net", "prod", vec![]),
+        node(2, "app", "dev", vec![id(0)]),
+        node(3, "app", "prod", vec![id(0), id(1)]),
+    ];
+
+    let changes = reconcile(&graph(&Survey::new(&tree, "infra"), &[]), &nodes, &BTreeSet::new());
+
+    assert_eq!(
+        Vec::from_iter(changes.updated.into_iter().map(|(one, ids)| (one.id, ids))),
+        [(id(3), vec![id(1)])]
+    );
+    assert_eq!(changes.shared, [(id(0), id(2)), (id(1), id(3))]);
+    assert_eq!(changes.unshared, [(id(0), id(3))]);
 }

@@ -48,7 +48,7 @@ pub(super) struct CreateWorkspace {
     /// Tool that runs plans and applies.
     #[serde(default = "request::terraform_tool")]
     tool: Tool,
-    /// Exact tool version, such as `1.10.5`.
+    /// Tool version, such as `1.10.5`. Terraform and OpenTofu also take a constraint, such as `~> 1.10.0`.
     #[serde(default)]
     tool_version: Option<String>,
     /// Key-value tags. Keys are converted to lowercase.
@@ -81,6 +81,10 @@ pub(super) struct CreateWorkspace {
     backend_config: Option<Vec<String>>,
     /// The program that prepares the working directory.
     wrapper: Option<Wrapper>,
+    /// A shell command that runs in the working directory before each plan, with the workspace's environment variables.
+    build_command: Option<String>,
+    /// The exact Terragrunt version, which overrides `.terragrunt-version`.
+    terragrunt_version: Option<String>,
     /// IDs of registered AWS accounts by profile name.
     aws_profiles: Option<BTreeMap<String, Option<String>>>,
     /// Plain text of at most 1,000 characters.
@@ -120,6 +124,8 @@ impl CreateWorkspace {
         let backend = BackendChange {
             state_mode: self.state_mode,
             backend_config: self.backend_config,
+            build_command: self.build_command,
+            terragrunt_version: self.terragrunt_version,
             wrapper: self.wrapper.map(Some),
         };
         let options = Options {

@@ -32,7 +32,7 @@ pub(super) struct UpdateWorkspace {
     #[schema(value_type = Option<String>)]
     terraform_workspace: Option<Option<String>>,
     tool: Option<Tool>,
-    /// Exact tool version. `null` selects the newest version available.
+    /// Tool version or version constraint. `null` selects the newest version available.
     #[serde(deserialize_with = "present")]
     #[schema(value_type = Option<String>)]
     tool_version: Option<Option<String>>,
@@ -65,6 +65,11 @@ pub(super) struct UpdateWorkspace {
     #[serde(deserialize_with = "present")]
     #[schema(value_type = Option<Wrapper>)]
     wrapper: Option<Option<Wrapper>>,
+    /// A shell command that runs in the working directory before each plan, with the workspace's environment variables.
+    /// Blank text removes it.
+    build_command: Option<String>,
+    /// The exact Terragrunt version, which overrides `.terragrunt-version`. Blank text removes it.
+    terragrunt_version: Option<String>,
     /// IDs of registered AWS accounts by profile name. `null` removes a profile. Omitted profiles are unchanged.
     aws_profiles: Option<BTreeMap<String, Option<String>>>,
     /// Plain text of at most 1,000 characters. Empty text removes the description.
@@ -105,6 +110,8 @@ impl UpdateWorkspace {
         let backend = BackendChange {
             state_mode: self.state_mode,
             backend_config: self.backend_config,
+            build_command: self.build_command,
+            terragrunt_version: self.terragrunt_version,
             wrapper: self.wrapper,
         };
         let options = Options {

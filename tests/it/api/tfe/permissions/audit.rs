@@ -46,7 +46,11 @@ impl Sweep<'_> {
         body: Value,
         expected: &[&str],
     ) -> Value {
-        let path = pattern.replace("{org}", "default").replace("{id}", object).replace("{name}", object);
+        let path = pattern
+            .replace("{id}/vars/{variable}", object)
+            .replace("{org}", "default")
+            .replace("{id}", object)
+            .replace("{name}", object);
         let before = actions(self.admin.plane).await.len();
         assert_eq!(self.outsider.call(method, &path, body.clone()).await.0, 404, "{method} {pattern}");
         let (status, _, document) = self.admin.call(method, &path, body).await;
@@ -81,6 +85,19 @@ impl Sweep<'_> {
         for method in ["POST", "DELETE"] {
             let plain = json!({ "data": [{ "attributes": { "name": "app" } }] });
             self.call((method, "/workspaces/{id}/relationships/tags"), id, plain, UPDATE).await;
+        }
+    }
+
+    async fn variables(&mut self, id: &str) {
+        const ONE: &str = "/workspaces/{id}/vars/{variable}";
+        let mut new = attributes(json!({ "key": "size", "value": "small" }));
+        new["data"]["relationships"] = json!({ "workspace": { "data": { "id": id } } });
+        for pattern in ["/vars", "/workspaces/{id}/vars"] {
+            let created = self.call(("POST", pattern), id, new.clone(), &["workspace_variable.create"]).await;
+            let one = format!("{id}/vars/{}", created["data"]["id"].as_str().unwrap());
+            let change = attributes(json!({ "value": "large" }));
+            self.call(("PATCH", ONE), &one, change, &["workspace_variable.update"]).await;
+            self.call(("DELETE", ONE), &one, Value::Null, &["workspace_variable.delete"]).await;
         }
     }
 
@@ -132,11 +149,12 @@ async fn every_write_leaves_its_entries_and_a_refusal_leaves_none() {
 
     Box::pin(sweep.workspaces()).await;
     Box::pin(sweep.settings(&id)).await;
+    Box::pin(sweep.variables(&id)).await;
     Box::pin(sweep.runs(&world, &id)).await;
     let other = world.add_workspace(json!({ "state_writes": "runs_and_people" })).await;
     Box::pin(sweep.states(&format!("ws-{}", other.replace('-', "")))).await;
 
-    // Like a presigned URL, `/uploads/{id}` has no caller and writes only a staging object.
+    // Like a presigned URL, `/uploads/{id}` has no caller.
     for route in ROUTES.iter().filter(|route| route.method != "GET" && route.path != "/uploads/{id}") {
         assert!(sweep.called.contains(&(route.method, route.path)), "{} {}", route.method, route.path);
     }

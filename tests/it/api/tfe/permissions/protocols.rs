@@ -41,6 +41,8 @@ async fn every_path_of_the_router_is_in_a_sweep() {
     for swept in v1.chain(ROUTES.iter().map(|route| format!("{PREFIX}{}", route.path))) {
         rest.remove(&swept);
     }
+    // The same routes, behind the same guard.
+    rest.retain(|path| ROUTES.iter().all(|route| *path != format!("{PREFIX}{}/", route.path)));
     rest.retain(|path| !path.starts_with(REGISTRY));
     assert_eq!(rest, BTreeSet::from(WITHOUT_CALLER.map(str::to_owned)));
 }

@@ -170,6 +170,7 @@ function entryOf(row: Row): Schema<"ImportEntry"> {
       gcp_project_id: row.gcp_project_id,
       azure_subscription_id: row.azure_subscription_id,
       state_mode: row.state_mode,
+      variant: row.variant,
     }),
   };
 }

@@ -42,9 +42,11 @@ export function Directory({ root }: { root: Root }): ReactNode {
     <div className={`muted small ${styles.directory}`}>
       {path === "." ? "Top of the repository" : path}
       {var_files.length > 0 && ` with ${var_files.join(", ")}`}
-      {root.atlantis_project && root.terraform_workspace && (
-        <div>Terraform workspace {root.terraform_workspace}</div>
-      )}
+      {root.terraform_workspace && <div>Terraform workspace {root.terraform_workspace}</div>}
+      {root.variant?.backend_file && <div>Backend file {root.variant.backend_file}</div>}
+      {Object.entries(root.variant?.variables ?? {}).map(([name, value]) => (
+        <div key={name}>{`${name}=${value}`}</div>
+      ))}
       {root.wrapper === "terragrunt" && <div>Terragrunt unit</div>}
       {root.tool_version && <div>Version {root.tool_version}</div>}
       {trigger_paths.length > 0 && <div>Also runs on changes to {trigger_paths.join(", ")}</div>}

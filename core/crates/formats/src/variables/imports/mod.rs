@@ -91,6 +91,12 @@ pub fn read(
     }
 }
 
+/// Whether an import would store this HCL value as a secret. So it is for anything that is not one literal.
+pub fn may_be_credential(key: &str, expression: &str) -> bool {
+    let found = read(format!("{key} = {expression}\n").as_bytes(), None, Some(VariableFileFormat::Tfvars));
+    !found.is_ok_and(|(_, all)| matches!(all.as_slice(), [one] if !one.is_credential))
+}
+
 /// The last known part decides, as in `.env.production`, `prod.env.tfvars` or `terraform.tfvars.example`.
 fn format_of_name(name: &str) -> Option<VariableFileFormat> {
     name.to_ascii_lowercase().split('.').skip(1).fold(None, |format, part| match part {

@@ -4,7 +4,7 @@
 use crate::Deps;
 use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::service::records::variables;
-use crate::delivery::runs::store::{self, waiting};
+use crate::delivery::runs::store::waiting;
 use crate::delivery::runs::{Run, RunError, RunStatus};
 use crate::formats::ids::RunId;
 use crate::formats::protocol::RunCommand;
@@ -22,8 +22,8 @@ pub(crate) async fn admit(
     if let Some(blocked) = workspace.blocked.as_ref().filter(|_| mutates) {
         return Err(RunError::WorkspaceBlocked { reason: blocked.reason.clone() });
     }
-    let waiting = mutates
-        && (!workspace.takes_next_run() || store::git::is_workspace_held(query, workspace.id).await?);
+    let waiting =
+        mutates && (!workspace.takes_next_run() || waiting::must_queue(query, workspace.id).await?);
     if waiting {
         let already = waiting::count_waiting(query, workspace.id).await?;
         if already >= deps.limits.waiting_runs_max {

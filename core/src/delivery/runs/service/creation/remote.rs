@@ -10,26 +10,34 @@ use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::remote::{RemoteOptions, RemoteRequest};
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{NewRun, RunError};
-use crate::delivery::source_uploads::configuration_versions;
+use crate::delivery::source_uploads::{self, UploadStatus, configuration_versions, declarations};
 use crate::formats::ids::RunId;
 use crate::formats::protocol::RunCommand;
 use crate::formats::uploads::UploadMode;
+use crate::formats::variables::environment::INPUT_PREFIX;
+use crate::formats::variables::imports::may_be_credential;
 use crate::platform::access::Ctx;
 use crate::platform::business_units;
 use crate::platform::db::{Query, Tx};
 use crate::platform::grants::{self, Operation};
+use crate::targets::variables::effective;
 use crate::targets::workspaces::{self, Workspace, WorkspaceKind, upload_modes};
 
 /// Creates a run and wakes the worker.
 #[plumbline_macros::boxed]
 pub async fn create(deps: &Deps, ctx: &Ctx, request: RemoteRequest) -> Result<RunId, RunError> {
+    let request = Box::pin(with_upload(deps, ctx, request)).await?;
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
-    grants::service::require::<RunError>(&tx, ctx, request.workspace_id, Operation::Plan).await?;
     let workspace = workspaces::service::lock(&tx, ctx.scope, request.workspace_id).await?;
     let workspace = workspace.ok_or(RunError::NotFound("workspace"))?;
     business_units::service::require_in_use::<RunError>(&tx, ctx, workspace.business_unit_id).await?;
     let upload = request.upload;
+    if let Some(upload) = upload.filter(|_| request.is_auto_queued)
+        && let Some(id) = store::remote::find_of_upload(&tx, workspace.id, upload).await?
+    {
+        return Ok(id);
+    }
     let (new, options) = translate(&tx, ctx, &workspace, request).await?;
     authorize_trigger(&tx, ctx, &new).await?;
     validate(&new)?;
@@ -60,6 +68,34 @@ pub(crate) fn check_reusable(run: &StoredRun) -> Result<(), RunError> {
     }
     let reason = "is a destroy plan; run `terraform plan -destroy` or `terraform destroy`".into();
     Err(RunError::Invalid { field: "run".into(), reason })
+}
+
+/// Selects and finishes the upload, and unmasks the variables that nothing marks as secret. It reads the object store, so it
+/// precedes the transaction.
+async fn with_upload(deps: &Deps, ctx: &Ctx, mut request: RemoteRequest) -> Result<RemoteRequest, RunError> {
+    let conn = deps.db.conn().await?;
+    grants::service::require::<RunError>(&conn, ctx, request.workspace_id, Operation::Plan).await?;
+    let workspace = workspaces::service::find(&conn, ctx.scope, request.workspace_id).await?;
+    let workspace = workspace.ok_or(RunError::NotFound("workspace"))?;
+    // A destroy uses the code that was applied last.
+    if request.upload.is_none() && workspace.repo_url.is_empty() && !request.is_destroy {
+        request.upload = configuration_versions::find_current(&conn, workspace.id).await?;
+    }
+    drop(conn);
+    let Some(id) = request.upload else { return Ok(request) };
+    let upload = source_uploads::service::finish(deps, ctx, id, None).await?;
+    if upload.status != UploadStatus::Uploaded || request.variables.is_empty() {
+        return Ok(request);
+    }
+    let mut plain = declarations::nonsensitive(&*deps.blobs, &upload, &workspace.tf_working_dir).await?;
+    let place = (workspace.business_unit_id, workspace.id);
+    for stored in effective::secrets(&deps.db.conn().await?, deps, place).await? {
+        plain.remove(stored.key.trim_start_matches(INPUT_PREFIX));
+    }
+    for one in request.variables.iter_mut().filter(|one| plain.contains(&one.key)) {
+        one.is_secret = may_be_credential(&one.key, one.value.as_str());
+    }
+    Ok(request)
 }
 
 async fn translate(

@@ -12,7 +12,7 @@ use crate::delivery::runs::service::records::{artifacts, executor_stops, externa
 use crate::delivery::runs::store::{self, StoredRun, git};
 use crate::delivery::runs::{EndReason, RunError, RunStatus, rules};
 use crate::formats::ids::{IdSource, RunId};
-use crate::formats::notices::OUTDATED_BASE_CODE;
+use crate::formats::notices::{OUTDATED_BASE_CODE, UNIT_EXCLUDED};
 use crate::formats::protocol::{ArtifactKind, AttemptFailed, FailureKind, OUTDATED_BASE};
 use crate::formats::text::truncate;
 use crate::platform::access::{Actor, Scope};
@@ -85,8 +85,8 @@ async fn end_failed(
     failed: &AttemptFailed,
     error: &str,
 ) -> Result<(), RunError> {
-    if is_outdated(tx, run).await? {
-        return end_outdated(tx, deps.ids, run).await;
+    if let Some((reason, why)) = find_refusal(tx, run, error).await? {
+        return end_refused(tx, deps.ids, run, reason, why).await;
     }
     let reason = match failed.kind {
         FailureKind::Cancelled if run.run.cancel_requested => EndReason::Cancelled,
@@ -160,22 +160,36 @@ async fn block(tx: &Tx<'_>, run: &StoredRun, reason: &str) -> Result<(), RunErro
     Ok(())
 }
 
-/// Whether the run's executor refused its base as outdated.
-async fn is_outdated(query: &impl Query, run: &StoredRun) -> Result<bool, DbError> {
-    if run.run.base_sha.is_none() || run.apply_begun_at.is_some() {
-        return Ok(false);
+/// Why the executor declined to do the run, if it did: its base is outdated, or its Terragrunt unit is excluded.
+async fn find_refusal<'a>(
+    query: &impl Query,
+    run: &StoredRun,
+    error: &'a str,
+) -> Result<Option<(EndReason, &'a str)>, DbError> {
+    let has_base = run.run.base_sha.is_some();
+    if !(has_base || run.backend.wrapper.is_some()) || run.apply_begun_at.is_some() {
+        return Ok(None);
     }
-    let notices = notices::of(query, run.run.id).await?;
-    Ok(notices.iter().any(|notice| notice.is_error() && notice.code == OUTDATED_BASE_CODE))
+    Ok(notices::of(query, run.run.id).await?.iter().find_map(|notice| match notice.code.as_str() {
+        OUTDATED_BASE_CODE if has_base && notice.is_error() => Some((EndReason::Superseded, OUTDATED_BASE)),
+        UNIT_EXCLUDED => Some((EndReason::Cancelled, error)),
+        _ => None,
+    }))
 }
 
-/// Ends a run whose executor found the base outdated. The caller has locked the workspace and the run.
-async fn end_outdated(tx: &Tx<'_>, ids: IdSource, run: &StoredRun) -> Result<(), RunError> {
+/// Cancels a run that its executor declined. The caller has locked the workspace and the run.
+async fn end_refused(
+    tx: &Tx<'_>,
+    ids: IdSource,
+    run: &StoredRun,
+    reason: EndReason,
+    why: &str,
+) -> Result<(), RunError> {
     git::release_unused_holds(tx, vec![run.run.workspace_id], Some(run.run.id)).await?;
     let ending = Ending {
         to: rules::cancelled_from(run.run.status),
-        reason: Some(EndReason::Superseded),
-        error: Some(OUTDATED_BASE),
+        reason: Some(reason),
+        error: Some(why),
         actor: Actor::System,
         action: Action::RunCancel,
     };

@@ -16,7 +16,7 @@ use crate::targets::workspaces;
 const BATCH: i64 = 200;
 const FORGET_BATCHES_MAX: usize = 20;
 
-/// Starts waiting runs whose workspace is free. There are some only after a crash or an unblock.
+/// Starts waiting runs whose workspace is free. There are some only after a crash, an unblock or a state unlock.
 pub async fn start_waiting(deps: &Deps) -> Result<usize, RunError> {
     let free = waiting::free_workspaces_with_waiting(&deps.db.conn().await?, BATCH).await?;
     let mut started = 0;

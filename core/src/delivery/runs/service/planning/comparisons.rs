@@ -7,7 +7,6 @@ use sha2::Sha256;
 use crate::Deps;
 use crate::delivery::runs::RunError;
 use crate::delivery::runs::store::{StoredRun, git};
-use crate::formats::inputs::InputSpec;
 use crate::formats::protocol::{EffectSettings, Merge};
 use crate::platform::db::{DbError, Query};
 use crate::targets::workspaces::Workspace;
@@ -52,13 +51,6 @@ pub(crate) async fn settings(
     if let Some(parts) = target.as_array_mut().filter(|_| !aws_profiles.is_empty()) {
         parts.push(json!(aws_profiles));
     }
-    let (trigger_paths, directories) = git::triggers(query, workspace.id).await?;
-    let inputs = InputSpec {
-        kind: workspace.kind,
-        working_dir: workspace.tf_working_dir.clone(),
-        var_files: workspace.var_files.clone(),
-        trigger_paths,
-        nested: InputSpec::nested_in(&workspace.tf_working_dir, &directories),
-    };
+    let inputs = git::input_spec(query, workspace).await?;
     Ok(Some(EffectSettings { key, target: target.to_string(), inputs }))
 }

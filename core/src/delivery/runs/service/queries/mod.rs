@@ -15,7 +15,7 @@ pub mod views;
 
 use crate::Deps;
 use crate::delivery::runs::origin::Source;
-use crate::delivery::runs::store::{self, StoredRun};
+use crate::delivery::runs::store;
 use crate::delivery::runs::{Run, RunError, Step};
 use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
 use crate::platform::access::{Ctx, Permission};
@@ -50,10 +50,9 @@ pub(crate) async fn find_executor_profile(query: &impl Query, id: RunId) -> Resu
     store::find_executor_profile(query, id).await
 }
 
-/// The backend settings that a run pinned, and whether it is a drift repair.
-pub(crate) async fn find_extras(query: &impl Query, id: RunId) -> Result<(Backend, bool), DbError> {
-    let extras = |stored: StoredRun| (stored.backend, stored.run.source() == Source::DriftRepair);
-    Ok(store::find(query, None, id).await?.map(extras).unwrap_or_default())
+/// The backend settings that a run pinned, and what started it.
+pub(crate) async fn find_extras(query: &impl Query, id: RunId) -> Result<Option<(Backend, Source)>, DbError> {
+    Ok(store::find(query, None, id).await?.map(|stored| (stored.backend, stored.run.source())))
 }
 
 /// The newest run that brought a workspace to a commit as a whole.

@@ -12,13 +12,16 @@ use crate::delivery::runs::{Run, RunError, RunVariable};
 use crate::formats::ids::RunId;
 use crate::formats::notices::Notice;
 use crate::formats::protocol::{RunCommand, Variable};
+use crate::formats::variables::environment::{HCP_WORKSPACE_NAME, INPUT_PREFIX};
 use crate::formats::variables::helm;
+use crate::formats::workspaces::tags::{HCP_ORGANIZATION_TAG, HCP_WORKSPACE_TAG};
 use crate::platform::access::{Ctx, Permission};
+use crate::platform::business_units;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::secrets::{Domain, Place, SealError};
 use crate::targets::variables::pins::{self, PinnedVariables};
 use crate::targets::variables::{EffectiveVariables, Origin, VariableCategory, VariableError, check_secrecy};
-use crate::targets::workspaces::WorkspaceKind;
+use crate::targets::workspaces::{Workspace, WorkspaceKind, lookups};
 
 /// Variables that a request may give a run.
 const OWN_MAX: usize = 200;
@@ -74,6 +77,45 @@ pub(crate) async fn for_attempt(
         }
     }
     Ok((inputs, environment))
+}
+
+/// Adds HCP Terraform's variables about a workspace that was migrated or has no repository. A user's own values win. The
+/// executor adds those about the run and its commit.
+pub(crate) async fn add_hcp_environment(
+    tx: &Tx<'_>,
+    workspace: &Workspace,
+    environment: &mut Vec<Variable>,
+) -> Result<(), RunError> {
+    let expects_them = workspace.repo_url.is_empty() || workspace.tags.contains_key(HCP_WORKSPACE_TAG);
+    if workspace.kind != WorkspaceKind::Terraform || !expects_them {
+        return Ok(());
+    }
+    let organization = match workspace.tags.get(HCP_ORGANIZATION_TAG) {
+        Some(name) => name.clone(),
+        None => business_units::service::find_slug(tx, workspace.business_unit_id).await?.unwrap_or_default(),
+    };
+    // Renaming the workspace must not replace resources.
+    let name = workspace.terraform_workspace.as_deref().unwrap_or(&workspace.name);
+    let slug = format!("{organization}/{name}");
+    for (key, value) in [
+        (HCP_WORKSPACE_NAME, name),
+        ("TFC_WORKSPACE_SLUG", &slug),
+        ("TFC_PROJECT_NAME", lookups::project_of(workspace)),
+    ] {
+        for key in [key.to_owned(), format!("{INPUT_PREFIX}{key}")] {
+            if environment.iter().all(|one| one.key != key) {
+                let value = value.to_owned();
+                environment.push(Variable {
+                    key,
+                    value,
+                    is_secret: false,
+                    is_hcl: false,
+                    warn_if_unused: false,
+                });
+            }
+        }
+    }
+    Ok(())
 }
 
 /// A drift check, repair or destroy of an applied upload gets the run variables with which it was applied.

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::writes::{Written, finalize_unsettled};
+use super::writes::{AnnouncedState, Written, finalize_unsettled};
 use crate::Deps;
 use crate::formats::ids::WorkspaceId;
 use crate::platform::access::{Ctx, Permission};
@@ -44,6 +44,29 @@ pub async fn force_unlock(deps: &Deps, ctx: &Ctx, workspace_id: WorkspaceId) -> 
         Some(held) if held.id == own => unlock(deps, ctx, workspace_id).await,
         Some(_) => locks::force_unlock(deps, &StateActor::Person(ctx), workspace_id).await.map(|()| true),
     }
+}
+
+/// Whether a forced write would go back to an earlier serial or change the lineage. If so, it also releases the caller's
+/// lock: a client keeps its lock after any failed write, although `state push` has no unsaved changes to protect.
+#[plumbline_macros::boxed]
+pub async fn refuse_forced(
+    deps: &Deps,
+    ctx: &Ctx,
+    workspace_id: WorkspaceId,
+    new: &AnnouncedState<'_>,
+) -> Result<bool, StateError> {
+    let (row, own) = (find_lockable(deps, ctx, workspace_id).await?, lock_id(ctx)?);
+    let is_refused = row.head.is_some_and(|head| {
+        if head.lineage == new.lineage {
+            new.serial <= head.serial && !hex::encode(head.md5).eq_ignore_ascii_case(new.md5)
+        } else {
+            !row.accept_next_lineage
+        }
+    });
+    if is_refused && row.lock.is_some_and(|held| held.id == own) {
+        unlock(deps, ctx, workspace_id).await?;
+    }
+    Ok(is_refused)
 }
 
 /// The ID of every lock of this API key, or of this user's sessions. Its generation tells one lock from the next.

@@ -8,7 +8,7 @@ mod reads;
 mod staging;
 mod writes;
 
-pub use locks::{force_unlock, lock, unlock};
+pub use locks::{force_unlock, lock, refuse_forced, unlock};
 pub use reads::{current_version, outputs, shared_outputs, shared_version};
 pub use staging::staging_tokens;
 pub(super) use staging::sweep_staged;

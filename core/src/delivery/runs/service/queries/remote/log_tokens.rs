@@ -18,6 +18,8 @@ pub(super) struct LogToken {
     pub(super) phase: RunPhase,
     /// Whether the phase was waiting when the token was created. It is in the token, so that the offsets of a URL never move.
     pub(super) was_waiting: bool,
+    /// What a plan was waiting for. May be empty.
+    pub(super) reason: String,
     pub(super) created_at: DateTime<Utc>,
 }
 
@@ -26,6 +28,7 @@ impl LogToken {
         let mut bytes = self.run_id.0.as_bytes().to_vec();
         bytes.extend(self.created_at.timestamp().to_be_bytes());
         bytes.extend([u8::from(self.phase == RunPhase::Apply), u8::from(self.was_waiting)]);
+        bytes.extend(self.reason.bytes());
         let signature =
             mac(keys.key(Domain::Sessions).map_err(SealError::Key)?, &bytes).finalize().into_bytes();
         bytes.extend_from_slice(&signature);
@@ -41,11 +44,12 @@ impl LogToken {
             .find(|key| mac(key, signed).verify_slice(signature).is_ok())?;
         let (run, rest) = signed.split_first_chunk::<16>()?;
         let (seconds, flags) = rest.split_first_chunk::<8>()?;
-        let &[is_apply, was_waiting] = flags else { return None };
+        let (&[is_apply, was_waiting], reason) = flags.split_first_chunk::<2>()?;
         Some(Self {
             run_id: RunId(Uuid::from_bytes(*run)),
             phase: if is_apply == 1 { RunPhase::Apply } else { RunPhase::Plan },
             was_waiting: was_waiting == 1,
+            reason: String::from_utf8_lossy(reason).into_owned(),
             created_at: DateTime::from_timestamp(i64::from_be_bytes(*seconds), 0)?,
         })
     }

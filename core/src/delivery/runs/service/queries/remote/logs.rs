@@ -25,6 +25,8 @@ use crate::platform::grants::Operation;
 use crate::targets::workspaces;
 
 const PAGE_BYTES_MAX: usize = 1 << 20;
+/// The reason becomes part of a URL.
+const REASON_CHARS_MAX: usize = 160;
 
 /// Creates a token for [`read`], and audits that the caller reads the log.
 #[plumbline_macros::boxed]
@@ -36,7 +38,9 @@ pub async fn token(deps: &Deps, ctx: &Ctx, id: RunId, phase: RunPhase) -> Result
         RunPhase::Plan => run.waiting.is_some(),
         RunPhase::Apply => remote::is_confirmable(&run),
     };
-    Ok(LogToken { run_id: id, phase, was_waiting, created_at: ctx.now }.sign(&deps.keys)?)
+    let reason = run.waiting.iter().flat_map(|waiting| waiting.reason.chars());
+    let reason = reason.filter(|it| !it.is_control()).take(REASON_CHARS_MAX).collect();
+    Ok(LogToken { run_id: id, phase, was_waiting, reason, created_at: ctx.now }.sign(&deps.keys)?)
 }
 
 /// At most `limit` bytes from `offset`. Empty if there are none yet.
@@ -64,9 +68,10 @@ pub async fn read(
         false => None,
     };
     drop(conn);
-    // Not the run that holds the workspace: that can change, and the offsets of a log must not.
+    let workspace_url = links::workspace(&deps.public_url, run.run.workspace_id);
     let awaited = token.was_waiting.then(|| match phase {
-        RunPhase::Plan => links::workspace(&deps.public_url, run.run.workspace_id),
+        RunPhase::Plan if token.reason.is_empty() => workspace_url,
+        RunPhase::Plan => format!("{}. See {workspace_url}", token.reason),
         RunPhase::Apply => url,
     });
     let parts = transcripts::parts(phase, awaited.as_deref(), &steps, summary.as_deref());
