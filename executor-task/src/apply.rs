@@ -18,6 +18,7 @@ use crate::error::StepError;
 use crate::hooks::{self, Point};
 use crate::logs::Log;
 use crate::outside_files::{self, Restored};
+use crate::plan::PLAN_NAME;
 use crate::redaction_set::{self, Tracked};
 use crate::session::Session;
 use crate::terraform::{self, LOCK_FILE, Terraform};
@@ -25,7 +26,6 @@ use crate::terragrunt::Record;
 use crate::uploads::{download, upload};
 use crate::{archive, cli_config, external, git, tools, touched};
 
-const PLAN_NAME: &str = "tfplan";
 /// A step's summary has room for these.
 const TOUCHED_BYTES_MAX: usize = 3 << 10;
 
@@ -55,7 +55,7 @@ pub(crate) async fn run(session: &Session, left: &mut Left) -> Result<(), StepEr
         .await?;
     tracked.outputs.watch(&delivery);
     let configuration = configuration.as_ref();
-    hooks::run_for(session, configuration, Point::PreApply, &terraform).await?;
+    hooks::run_for(session, configuration, Point::PreApply, &terraform, &proxy).await?;
     let summary = session
         .step(names::APPLY, async |log, report| {
             terraform::tell(&proxy, log);
@@ -67,7 +67,7 @@ pub(crate) async fn run(session: &Session, left: &mut Left) -> Result<(), StepEr
             applied
         })
         .await?;
-    unless_fenced(hooks::run_for(session, configuration, Point::PostApply, &terraform).await)?;
+    unless_fenced(hooks::run_for(session, configuration, Point::PostApply, &terraform, &proxy).await)?;
     let shown = session
         .step(names::OUTPUT, async |log, _| {
             terraform::tell(&proxy, log);

@@ -47,6 +47,9 @@ pub(crate) fn add_terraform(
     let bundle = &session.bundle;
     effect.add("tool version", format!("{} {}", terraform.name(), terraform.version()));
     effect.add("options", json!([bundle.terraform.var_files, bundle.terraform.workspace_name]).to_string());
+    if let Some(command) = &session.extras.build_command {
+        effect.add("build command", command);
+    }
     // The plan JSON omits ephemeral variables.
     effect.add("variables", describe(&bundle.variables));
     effect.add("environment variables", describe(&bundle.environment_variables));

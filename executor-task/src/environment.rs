@@ -75,6 +75,11 @@ pub(crate) fn for_init(bundle: &Bundle) -> Result<Environment, StepError> {
     select(bundle, |variable| matches_any(&variable.key, FOR_INIT))
 }
 
+/// The variables of the workspace's build command, which an admin has set. Secret files exist only during plan and apply.
+pub(crate) fn for_build(bundle: &Bundle) -> Result<Environment, StepError> {
+    select(bundle, |variable| !secret_files::is_path(bundle, variable))
+}
+
 /// The variables of hooks.
 pub(crate) fn for_hooks(bundle: &Bundle) -> Result<Environment, StepError> {
     match bundle.kind {
@@ -97,6 +102,7 @@ pub(crate) fn complete(session: &Session, mut environment: Environment) -> Envir
         !(DEFAULTS.iter().any(|default| name == default) && environment.iter().any(|(set, _)| set == name))
     });
     environment.extend(plain);
+    environment.extend(crate::hcp_environment::variables(&session.bundle));
     environment
 }
 

@@ -6,6 +6,7 @@ mod history;
 mod lfs;
 mod merge;
 mod mirror;
+mod protections;
 mod submodules;
 
 use std::ffi::OsString;
@@ -97,6 +98,7 @@ pub(crate) async fn describe(
     let Some(commit) = commit else { return Ok(None) };
     let (subject, author) = details(session, log, commit).await.unwrap_or_default();
     Box::pin(history::report(session, log, commit, author.as_deref())).await?;
+    Box::pin(protections::compare(session, log, commit)).await?;
     Ok(subject)
 }
 

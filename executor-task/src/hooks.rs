@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use plumbline_formats::effects::{ApplyCommand, PLUMBLINE_HOOK};
 use plumbline_formats::runs::step_names as names;
+use plumbline_state_proxy::StateProxy;
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
@@ -131,8 +132,10 @@ pub(crate) async fn run_for(
     configuration: Option<&Configuration>,
     point: Point,
     terraform: &Terraform<'_>,
+    proxy: &StateProxy,
 ) -> Result<(), StepError> {
-    run_step(session, configuration, point, terraform.workspace_directory(), &[], Some(terraform)).await
+    run_step(session, configuration, point, terraform.workspace_directory(), &[], Some((terraform, proxy)))
+        .await
 }
 
 async fn run_step(
@@ -141,17 +144,20 @@ async fn run_step(
     point: Point,
     directory: &Path,
     more: &[(&str, &Path)],
-    terraform: Option<&Terraform<'_>>,
+    terraform: Option<(&Terraform<'_>, &StateProxy)>,
 ) -> Result<(), StepError> {
-    let unit = terraform.filter(|terraform| terraform.record().is_some_and(|record| record.has_hooks(point)));
-    if commands(configuration, point).is_empty() && unit.is_none() {
+    let unit =
+        terraform.filter(|(terraform, _)| terraform.record().is_some_and(|record| record.has_hooks(point)));
+    if commands(configuration, point).is_empty() && unit.is_none() && build(session, point).is_none() {
         return session.skip(point.step()).await;
     }
     session
         .step(point.step(), async |log, _: &mut Report| {
             Box::pin(run_commands(session, configuration, point, directory, more, log)).await?;
             match unit {
-                Some(terraform) => Box::pin(terragrunt::run_hooks(session, terraform, point, log)).await,
+                Some((terraform, proxy)) => {
+                    Box::pin(terragrunt::run_hooks(session, terraform, proxy, point, log)).await
+                }
                 None => Ok(()),
             }
         })
@@ -167,10 +173,22 @@ pub(crate) async fn run_commands(
     more: &[(&str, &Path)],
     log: &Log,
 ) -> Result<(), StepError> {
+    if let Some(build) = build(session, point) {
+        run_one(session, "build command", &build, directory, environment::for_build(&session.bundle)?, log)
+            .await?;
+    }
     for hook in commands(configuration, point) {
-        run_one(session, hook, directory, more, log).await?;
+        let mut variables = environment::for_hooks(&session.bundle)?;
+        variables.extend(more.iter().map(|(name, path)| (OsString::from(name), path.as_os_str().to_owned())));
+        run_one(session, "hook", hook, directory, variables, log).await?;
     }
     Ok(())
+}
+
+/// The workspace's build command, which precedes the hooks before the plan. Only the attempt's time limit holds for it.
+fn build(session: &Session, point: Point) -> Option<Hook> {
+    let line = session.extras.build_command.clone().filter(|_| point == Point::PrePlan)?;
+    Some(Hook { line, timeout_seconds: SECONDS_MAX })
 }
 
 /// The commands that run before and after an apply.
@@ -211,7 +229,7 @@ pub(crate) async fn after_plan(
     configuration: Option<&Configuration>,
     directory: &Path,
     plan_json: &Path,
-    terraform: Option<&Terraform<'_>>,
+    terraform: Option<(&Terraform<'_>, &StateProxy)>,
 ) -> Result<(), StepError> {
     let given = session.layout.given.join("plan.json");
     if configuration.is_some_and(|found| found.hooks.contains_key(&Point::PostPlan)) {
@@ -232,14 +250,14 @@ pub(crate) async fn after_plan(
 
 async fn run_one(
     session: &Session,
+    kind: &str,
     hook: &Hook,
     directory: &Path,
-    more: &[(&str, &Path)],
+    variables: Vec<(OsString, OsString)>,
     log: &Log,
 ) -> Result<(), StepError> {
     log.line(&format!("+ {}", hook.line));
-    let mut environment = environment::complete(session, environment::for_hooks(&session.bundle)?);
-    environment.extend(more.iter().map(|(name, path)| (OsString::from(name), path.as_os_str().to_owned())));
+    let environment = environment::complete(session, variables);
     let program = Program {
         path: "/bin/sh".into(),
         args: vec!["-c".into(), hook.line.clone().into()],
@@ -254,11 +272,14 @@ async fn run_one(
     // The attempt's own end comes first: then it was not the command that took too long.
     session.stop.check()?;
     if let Some(Stop::TimedOut(seconds)) = ended.stop {
-        return Err(StepError::Permanent(format!("the hook \"{}\" timed out after {seconds} s", hook.line)));
+        return Err(StepError::Permanent(format!(
+            "the {kind} \"{}\" timed out after {seconds} s",
+            hook.line
+        )));
     }
     ended.check_stopped(false)?;
     match ended.code {
         Some(0) => Ok(()),
-        _ => Err(StepError::Permanent(format!("the hook \"{}\" {}", hook.line, ended.describe()))),
+        _ => Err(StepError::Permanent(format!("the {kind} \"{}\" {}", hook.line, ended.describe()))),
     }
 }

@@ -48,6 +48,7 @@ mod gates;
 mod generated_backends;
 mod git;
 mod git_access;
+mod hcp_environment;
 mod helm;
 mod hooks;
 mod host_blocks;

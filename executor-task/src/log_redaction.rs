@@ -35,7 +35,7 @@ const PASSING_MAX: usize = 8;
 const NESTED_MAX: usize = 4;
 const GO_ESCAPES: [(&str, &str); 5] =
     [("&", "\\u0026"), ("<", "\\u003c"), (">", "\\u003e"), ("\u{2028}", "\\u2028"), ("\u{2029}", "\\u2029")];
-const MASK: &[u8] = b"(secret)";
+pub(crate) const MASK: &[u8] = b"(secret)";
 
 /// The values to take out.
 pub(crate) struct Secrets(Mutex<Now>);

@@ -36,7 +36,7 @@ use crate::{
 /// `-detailed-exitcode`: nothing to do, or something.
 const PLANNED: [Option<i32>; 2] = [Some(0), Some(2)];
 const LOCK_FILE_BYTES_MAX: u64 = 1 << 20;
-const PLAN_NAME: &str = "tfplan";
+pub(crate) const PLAN_NAME: &str = "tfplan";
 /// The plan as JSON and as text, with everything that is in it.
 pub(crate) const RAW_JSON: &str = "plan.json";
 pub(crate) const RAW_TEXT: &str = "plan.raw.txt";
@@ -67,7 +67,7 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
     let terraform = if session.extras.terragrunt.is_some() {
         Box::pin(crate::terragrunt::prepare(session, terraform, configuration, wish)).await?
     } else {
-        hooks::run_for(session, configuration, Point::PrePlan, &terraform).await?;
+        hooks::run(session, configuration, Point::PrePlan, &directory, &[]).await?;
         terraform
     };
     // Without an effect, no approval can carry over from a plan with mock outputs.
@@ -115,7 +115,7 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
         })
         .await?;
     let (mut done, effects) = session
-        .step(names::DERIVE, async |log, _| {
+        .step(names::DERIVE, async |log, report| {
             if read_lock_file(&terraform)? != lock_file {
                 return Err(StepError::Permanent(format!(
                     "{LOCK_FILE} changed while planning; the plan is not trusted"
@@ -123,7 +123,7 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
             }
             let (mut done, effects, sensitive) =
                 derive(session, &terraform, lock_file.as_deref(), sources, log).await?;
-            gates.settle_scan(log).await?;
+            Box::pin(gates.settle_scan(log, report)).await?;
             done.effect =
                 effect.take().map(|effect| effect::finish_terraform(effect, session)).transpose()?;
             if lock_file.as_ref().is_some_and(|lock| String::from_utf8_lossy(lock).contains("/archive\"")) {
@@ -146,7 +146,7 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
         })
         .await?;
     let plan_json = session.layout.ours.join(REDACTED_JSON);
-    hooks::after_plan(session, configuration, &directory, &plan_json, Some(&terraform)).await?;
+    hooks::after_plan(session, configuration, &directory, &plan_json, Some((&terraform, &proxy))).await?;
     gates.policy(&session.layout.ours.join(RAW_JSON)).await?;
     gates.cost(&plan_json).await?;
     let told = gates.finish().await?;
@@ -176,15 +176,7 @@ async fn initialize(
     terraform: &Terraform<'_>,
     log: &Log,
 ) -> Result<Initialized, StepError> {
-    prior_state::check_prepared(session, terraform, log)?;
-    // What Plumbline has of an external state is only a copy.
-    let state = match session.extras.external {
-        Some(_) => external::check_declared(session, terraform).map(|()| None)?,
-        None => download_pinned_state(session).await?,
-    };
-    let searched = redaction_set::add_own(session, state.as_deref())?;
-    let proxy = terraform::start_proxy(session, Backing::Pinned(state)).await?;
-    terraform::tell(&proxy, log);
+    let (proxy, searched) = serve_state(session, terraform, log).await?;
     let prepare = || Box::pin(modules::prepare(session, terraform, log));
     let mut prepared = None;
     // The sources of nested modules may depend on the workspace name, which `init` cannot select.
@@ -207,6 +199,24 @@ async fn initialize(
     Ok(Initialized { proxy, lock_file, modules })
 }
 
+/// Starts the proxy of the pinned state, whose secrets are redacted from now on. Also returns that state.
+pub(crate) async fn serve_state(
+    session: &Session,
+    terraform: &Terraform<'_>,
+    log: &Log,
+) -> Result<(StateProxy, Option<Vec<u8>>), StepError> {
+    prior_state::check_prepared(session, terraform, log)?;
+    // What Plumbline has of an external state is only a copy.
+    let state = match session.extras.external {
+        Some(_) => external::check_declared(session, terraform).map(|()| None)?,
+        None => download_pinned_state(session).await?,
+    };
+    let searched = redaction_set::add_own(session, state.as_deref())?;
+    let proxy = terraform::start_proxy(session, Backing::Pinned(state)).await?;
+    terraform::tell(&proxy, log);
+    Ok((proxy, searched))
+}
+
 /// Reads what the repository asks for, and checks that the workspace can be planned.
 fn configure(
     session: &Session,
@@ -224,8 +234,11 @@ fn configure(
     crate::variables::check_expressions(&session.bundle, &module.variables)?;
     prior_state::check(session, directory, &module, log)?;
     terraform::tidy(session, directory, log)?;
-    wish.constraints = module.required_versions;
+    if configuration.as_ref().is_none_or(|found| found.tool.is_none()) {
+        wish.check_tofu_files(directory, log)?;
+    }
     wish.follow_version_file(directory, root, log)?;
+    wish.constraints.extend(module.required_versions);
     Ok((configuration, wish))
 }
 

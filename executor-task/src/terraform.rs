@@ -73,6 +73,7 @@ pub(crate) async fn clone(session: &Session, log: &Log) -> Result<(PathBuf, Opti
     }
     let commit = git::clone(session, log).await?;
     log.line(&format!("At commit {commit}"));
+    crate::hcp_environment::record_commit(&commit);
     let directory =
         git::working_dir(&session.layout.repo, &session.bundle.source.working_dir).map_err(|error| {
             let hint = match session.bundle.command {
@@ -174,6 +175,18 @@ impl<'a> Terraform<'a> {
     /// What Terragrunt prepared, if the workspace is a unit.
     pub(crate) fn record(&self) -> Option<&Record> {
         self.record.as_deref()
+    }
+
+    /// Completes the record once the hooks before the plan have run.
+    pub(crate) fn seal_record(&mut self) -> Result<(), StepError> {
+        self.record.as_mut().map_or(Ok(()), |record| record.seal(&self.session.layout.repo))
+    }
+
+    /// The Terraform workspace that a hook has selected in the backend.
+    pub(crate) fn selected_workspace(&self) -> Option<String> {
+        let name =
+            read_left_by_child(&self.path(".terraform/environment"), BACKEND_FILE_BYTES_MAX).ok()??;
+        Some(String::from_utf8_lossy(&name).trim().to_owned())
     }
 
     /// The workspace's directory in the repository, which holds `plumbline.yaml`.
@@ -306,6 +319,14 @@ impl<'a> Terraform<'a> {
         if ended.last_words.contains("unencrypted payload") {
             error += ": the stored state is not encrypted, as after an adoption. Add an `unencrypted` fallback method to \
                       the `encryption` block until the next apply";
+        }
+        if let Some(name) = external::workspace(self.session)
+            .filter(|_| ended.last_words.contains("Currently selected workspace"))
+        {
+            error += &format!(
+                ": correct --terraform-workspace, or create it with `{} workspace new {name}`",
+                self.name()
+            );
         }
         let is_mismatch = ended.last_words.contains("checksums");
         if is_mismatch && self.session.bundle.phase == RunPhase::Apply {

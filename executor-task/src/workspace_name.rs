@@ -64,7 +64,10 @@ pub(crate) fn set(
     for directory in directories {
         users.extend(modules::read(tool, directory, root)?.uses_workspace_name.then_some(directory));
     }
-    if !users.is_empty() && session.bundle.terraform.workspace_name.is_none() {
+    if !users.is_empty()
+        && session.bundle.terraform.workspace_name.is_none()
+        && terraform.selected_workspace().is_none()
+    {
         let summary = "the configuration uses terraform.workspace, which is \"default\" in this run";
         let id = session.bundle.workspace_id;
         let remedy = format!("Set the name with `plumb workspace update {id} --terraform-workspace NAME`");

@@ -43,7 +43,9 @@ pub(super) fn location(session: &Session, terraform: &Terraform<'_>) -> Result<B
     let kind = backend["type"].as_str().unwrap_or("local");
     check_kind(kind)?;
     let settings = backend["config"].as_object().into_iter().flatten();
-    let location = BackendLocation::new(kind, settings.clone(), super::workspace(session));
+    let selected = terraform.selected_workspace();
+    let location =
+        BackendLocation::new(kind, settings.clone(), super::workspace(session).or(selected.as_deref()));
     let is_secret = |name: &str| {
         !location.settings.contains_key(name) && SECRET_WORDS.iter().any(|word| name.contains(word))
     };

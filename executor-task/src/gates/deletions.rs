@@ -3,13 +3,11 @@
 //! The scanner reports a resource whose `count` or `for_each` it cannot evaluate, even if no instance remains. Only the plan
 //! shows that. So if every blocking finding is about a resource in the state, the scan's step keeps running until then.
 
-use plumbline_formats::gates::{Finding, GateKind, GateReport, Severity, Verdict, Waived, conclude};
-use plumbline_formats::protocol::StepStatus;
-use plumbline_formats::runs::step_names as names;
+use plumbline_formats::gates::{Finding, GateKind, GateReport, Verdict, Waived, is_blocking};
 use plumbline_formats::scans::Resources;
 use plumbline_formats::workspaces::WorkspaceKind;
 
-use super::{Gates, show};
+use super::plan_scan::lacks_address;
 use crate::error::StepError;
 use crate::logs::Log;
 use crate::plan::{RAW_JSON, download_pinned_state};
@@ -31,35 +29,30 @@ pub(super) async fn awaits_plan(
     if session.bundle.kind == WorkspaceKind::Helm {
         return Ok(false);
     }
+    // A waiver or a skip comment may match once the plan scan has named the resource.
+    let blocking =
+        Vec::from_iter(report.findings.iter().filter(|one| is_blocking(one) && !lacks_address(one)));
+    if blocking.is_empty() {
+        log.line("Planning first: only the plan scan can name the resources of JSON files");
+        return Ok(true);
+    }
     let Some(path) = download_pinned_state(session).await? else { return Ok(false) };
     let state = std::fs::read(path).map_err(StepError::machine("failed to read the state file"))?;
     let existing = Resources::in_state(&state);
-    let all_exist = report.findings.iter().filter(|one| blocks(one)).all(|one| existing.contains(one));
+    let all_exist = blocking.iter().all(|one| existing.contains(one));
     if all_exist {
         log.line("These resources already exist. Planning first: the scan passes if the plan deletes them");
     }
     Ok(all_exist)
 }
 
-impl Gates<'_> {
-    /// Decides a scan that awaits the plan, and ends its step. The plan must be in [`RAW_JSON`].
-    pub(crate) async fn settle_scan(&mut self, log: &Log) -> Result<(), StepError> {
-        let session = self.session;
-        let Some(mut report) = self.pending_scan.take() else { return Ok(()) };
-        let plan = std::fs::read(session.layout.ours.join(RAW_JSON))
-            .map_err(StepError::machine("failed to read the plan"))?;
-        let deleted = Resources::deleted_by(&plan);
-        for finding in report.findings.iter_mut().filter(|one| blocks(one) && deleted.contains(one)) {
-            finding.waived = Some(Waived { reason: REASON.into(), waiver_id: None });
-        }
-        let report = conclude(GateKind::Scan, report.result.mode, Ok(report.findings));
-        show(&report, log);
-        let status = if report.result.is_closed() { StepStatus::Failed } else { StepStatus::Succeeded };
-        self.reports.push(report);
-        session.set_status(names::SCAN, status).await
+/// Waives the findings about resources that the plan deletes. The plan must be in [`RAW_JSON`].
+pub(super) fn waive(session: &Session, findings: &mut [Finding]) -> Result<(), StepError> {
+    let plan = std::fs::read(session.layout.ours.join(RAW_JSON))
+        .map_err(StepError::machine("failed to read the plan"))?;
+    let deleted = Resources::deleted_by(&plan);
+    for finding in findings.iter_mut().filter(|one| is_blocking(one) && deleted.contains(one)) {
+        finding.waived = Some(Waived { reason: REASON.into(), waiver_id: None });
     }
-}
-
-fn blocks(finding: &Finding) -> bool {
-    finding.severity == Severity::Block && finding.waived.is_none()
+    Ok(())
 }

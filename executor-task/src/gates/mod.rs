@@ -4,6 +4,7 @@
 mod cost;
 mod deletions;
 mod instances;
+mod plan_scan;
 mod planned_code;
 mod policy;
 mod scan;
@@ -33,8 +34,10 @@ use crate::uploads::upload;
 pub(crate) struct Gates<'a> {
     session: &'a Session,
     reports: Vec<GateReport>,
+    /// Whether the scan's step keeps running, because the plan may resolve its blocking findings.
+    is_scan_running: bool,
     /// A scan that the plan decides. Until then the gate has no result, which the control plane treats as failed.
-    pending_scan: Option<GateReport>,
+    pending_scan: Option<plan_scan::SourceScan>,
     /// The cost estimate that policies read, which the cost step reuses.
     estimate: Option<cost::Estimate>,
     /// The log and release of a catalog instance, whose attempt has no steps.
@@ -73,7 +76,14 @@ impl From<Vec<Finding>> for Found {
 
 impl<'a> Gates<'a> {
     pub(crate) fn new(session: &'a Session) -> Self {
-        Self { session, reports: Vec::new(), pending_scan: None, estimate: None, instance: None }
+        Self {
+            session,
+            reports: Vec::new(),
+            is_scan_running: false,
+            pending_scan: None,
+            estimate: None,
+            instance: None,
+        }
     }
 
     async fn ask<F: Into<Found>>(
@@ -106,11 +116,8 @@ impl<'a> Gates<'a> {
                 Ok(report)
             })
             .await?;
-        if is_pending {
-            self.pending_scan = Some(report);
-        } else {
-            self.reports.push(report);
-        }
+        self.is_scan_running |= is_pending;
+        self.reports.push(report);
         Ok(())
     }
 
@@ -152,6 +159,12 @@ impl<'a> Gates<'a> {
         let uploaded = upload(&self.session.callback, ArtifactKind::GateResults, &path).await?;
         Ok(Told { results: results(reports), sha256: Some(uploaded.sha256) })
     }
+}
+
+/// A finding without a resource or file.
+fn general_finding(rule: &str, severity: Severity, message: &str) -> Finding {
+    let (rule, message) = (rule.into(), message.into());
+    Finding { rule, severity, message, resource: None, place: None, guideline: None, waived: None }
 }
 
 fn show(report: &GateReport, log: &Log) {

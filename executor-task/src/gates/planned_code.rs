@@ -12,9 +12,10 @@ use plumbline_formats::configurations::{
     Module, assigned_names, is_configuration_file, resolve, set_workspace_name,
 };
 use plumbline_formats::gates::{Finding, Severity};
+use plumbline_formats::scans::UNREADABLE_FILE;
 use serde_json::{Value, json};
 
-use super::scan_variables;
+use super::{general_finding, scan_variables};
 use crate::environment;
 use crate::error::StepError;
 use crate::files::read_left_by_child;
@@ -22,6 +23,7 @@ use crate::logs::Log;
 use crate::modules::{self, MANIFEST, Record};
 use crate::session::Session;
 use crate::terraform::Terraform;
+use crate::variables::is_automatic_var_file;
 
 const FILE_BYTES_MAX: u64 = 16 << 20;
 const COPY_BYTES_MAX: usize = 256 << 20;
@@ -40,6 +42,11 @@ pub(super) struct PlannedCode {
     source: Option<(PathBuf, PathBuf)>,
     directories: BTreeSet<PathBuf>,
     size_bytes: usize,
+    is_tofu: bool,
+    /// The `.tofu` files, by the `.tf` paths under which Checkov reads them.
+    renamed: BTreeMap<PathBuf, PathBuf>,
+    /// The directory of each module in [`Self::files`], by its key in Terraform's manifest.
+    pub(super) modules: BTreeMap<String, PathBuf>,
     /// Everything that the scanner will see.
     pub(super) files: Files,
     /// Files and modules that the scanner will not see.
@@ -59,6 +66,7 @@ impl PlannedCode {
             root: session.layout.repo.canonicalize().map_err(failed())?,
             workspace_name: session.bundle.terraform.workspace_name.clone(),
             source: terraform.record().map(|record| record.source.clone()),
+            is_tofu: tool == "tofu",
             ..Self::default()
         };
         let declared = modules::read(&tool, working_dir, &code.root)?;
@@ -73,8 +81,13 @@ impl PlannedCode {
             )),
             other => other,
         })?;
-        code.add_called(working_dir, tool == "tofu").map_err(failed())?;
+        code.add_called(working_dir).map_err(failed())?;
         Ok(code)
+    }
+
+    /// The path in the repository of one of the [files](Self::files).
+    pub(super) fn original<'a>(&'a self, path: &'a Path) -> &'a Path {
+        self.renamed.get(path).map_or(path, PathBuf::as_path)
     }
 
     /// Adds the root module and the values of its variables.
@@ -87,7 +100,7 @@ impl PlannedCode {
         let (bundle, record, real) =
             (&session.bundle, terraform.record(), terraform.directory().canonicalize()?);
         let directory = real.strip_prefix(&self.root).map_err(io::Error::other)?;
-        self.add_module(directory, true, true)?;
+        self.add_module("", directory)?;
         // Under names that are loaded automatically, after the repository's own and in their order.
         let own = bundle.terraform.var_files.iter().map(|file| terraform.workspace_directory().join(file));
         for (position, file) in
@@ -101,7 +114,7 @@ impl PlannedCode {
         let mut assigned = BTreeSet::new();
         for (path, bytes) in &self.files {
             let name = path.file_name().unwrap_or_default().to_string_lossy();
-            if is_var_file(&name) {
+            if is_automatic_var_file(&name) {
                 assigned.extend(assigned_names(&name, bytes));
             }
         }
@@ -116,10 +129,10 @@ impl PlannedCode {
     }
 
     /// Adds the modules that `terraform get` has listed.
-    fn add_called(&mut self, working_dir: &Path, is_tofu: bool) -> io::Result<()> {
+    fn add_called(&mut self, working_dir: &Path) -> io::Result<()> {
         let modules = self.find_modules(working_dir)?;
-        for directory in modules.values() {
-            self.add_module(directory, false, is_tofu)?;
+        for (key, directory) in &modules {
+            self.add_module(key, directory)?;
         }
         let downloads = self.downloads(&modules)?;
         self.add_manifest(&downloads)
@@ -148,7 +161,8 @@ impl PlannedCode {
         Ok(modules)
     }
 
-    fn add_module(&mut self, directory: &Path, is_root: bool, reports_tofu_files: bool) -> io::Result<()> {
+    fn add_module(&mut self, key: &str, directory: &Path) -> io::Result<()> {
+        self.modules.insert(key.to_owned(), self.shown(directory.to_owned()));
         if !self.directories.insert(directory.to_owned()) {
             return Ok(());
         }
@@ -157,23 +171,28 @@ impl PlannedCode {
             let (file, name) = (directory.join(entry.file_name()), entry.file_name());
             let name = name.to_string_lossy();
             // Checkov would also load the var files of a called module, which Terraform ignores.
-            let is_loaded = is_configuration_file(&name) || (is_root && is_var_file(&name));
-            let is_tofu = name.trim_end_matches(".json").ends_with(".tofu");
-            if !is_loaded || entry.file_type()?.is_dir() || (is_tofu && !reports_tofu_files) {
+            let is_loaded = is_configuration_file(&name) || (key.is_empty() && is_automatic_var_file(&name));
+            let tf_file = tf_name(&name).map(|name| directory.join(name));
+            // Terraform ignores `x.tofu`, and OpenTofu reads it in place of `x.tf`.
+            let is_ignored =
+                (tf_file.is_some() && !self.is_tofu) || self.renamed.contains_key(&self.shown(file.clone()));
+            if !is_loaded || is_ignored || entry.file_type()?.is_dir() {
                 continue;
             }
             let why = match self.read_file(&entry.path()) {
-                _ if is_tofu => "Checkov does not read .tofu files".to_owned(),
                 Ok(Some(bytes)) => {
                     let bytes = self.with_workspace_name(&name, bytes);
-                    self.add(file, bytes)?;
+                    if let Some(tf_file) = &tf_file {
+                        self.renamed.insert(self.shown(tf_file.clone()), self.shown(file.clone()));
+                    }
+                    self.add(tf_file.unwrap_or(file), bytes)?;
                     continue;
                 }
                 Ok(None) => "This file is a broken symbolic link".to_owned(),
                 Err(error) => format!("This file was not scanned: {error}"),
             };
             let place = Some(self.shown(file).display().to_string());
-            self.unscanned.push(Finding { place, ..blocking("unreadable-file", &why) });
+            self.unscanned.push(Finding { place, ..blocking(UNREADABLE_FILE, &why) });
         }
         Ok(())
     }
@@ -227,10 +246,10 @@ impl PlannedCode {
     }
 }
 
-/// Whether Terraform loads a file with this name automatically, for the root module.
-fn is_var_file(name: &str) -> bool {
-    let native = name.trim_end_matches(".json");
-    native == "terraform.tfvars" || native.ends_with(".auto.tfvars")
+/// The name of the Terraform file that an OpenTofu file replaces.
+fn tf_name(name: &str) -> Option<String> {
+    let (stem, json) = name.rsplit_once(".tofu")?;
+    matches!(json, "" | ".json").then(|| format!("{stem}.tf{json}"))
 }
 
 /// False only if no file can have a `module` block, so that Terraform alone decides which modules are called.
@@ -247,15 +266,7 @@ fn may_call_modules(files: &Files) -> bool {
 }
 
 fn blocking(rule: &str, message: &str) -> Finding {
-    Finding {
-        rule: rule.into(),
-        severity: Severity::Block,
-        message: message.into(),
-        resource: None,
-        place: None,
-        guideline: None,
-        waived: None,
-    }
+    general_finding(rule, Severity::Block, message)
 }
 
 #[cfg(test)]

@@ -7,12 +7,14 @@ use std::path::{Path, PathBuf};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use plumbline_formats::digest::{Sha256Digest, Sha256Hasher};
-use plumbline_formats::gates::Finding;
+use plumbline_formats::gates::{Finding, Severity};
 use plumbline_formats::protocol::ScanResult;
 use plumbline_formats::scans::{CHECKOV, Code};
 use reqwest::Method;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+use super::general_finding;
 use super::planned_code::Files;
 use crate::error::StepError;
 use crate::files::read_left_by_child;
@@ -21,6 +23,27 @@ use crate::session::{Session, passed_on};
 
 /// Largest launcher script that pip could have written.
 const LAUNCHER_BYTES_MAX: u64 = 64 << 10;
+/// The control plane stores one list of findings per branch, so [`Extras`] are stored as its last entry, under this rule.
+/// The rule is part of the key, so that an executor with another layout never reads the list.
+const EXTRAS_RULE: &str = "scan-extras-1";
+
+/// The result of a scan, before waivers.
+#[derive(Default)]
+pub(super) struct Scanned {
+    /// `None` if the result must not be cached.
+    pub(super) key: Option<Sha256Digest>,
+    pub(super) findings: Vec<Finding>,
+    pub(super) extras: Extras,
+}
+
+/// What a source scan keeps for the plan scan.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Extras {
+    /// The rule and resource of each passed check that follows references between resources.
+    pub(super) connected: Vec<(String, String)>,
+    /// The input digest and the findings of the last plan scan of this code.
+    pub(super) plan: Option<(Sha256Digest, Vec<Finding>)>,
+}
 
 /// The digest of a scan's inputs. `None` if the control plane has no cache or the scanner's version is unknown.
 pub(super) fn key(
@@ -40,26 +63,32 @@ pub(super) fn key(
     Some(digest(installation, &settings(code, passed_on()), files))
 }
 
-/// The findings of an earlier scan, before waivers.
-pub(super) fn find(session: &Session, digest: Sha256Digest) -> Option<Vec<Finding>> {
-    let mut results = session.bundle.gates.scan_results.iter().flatten();
-    results.find(|result| result.input_sha256 == digest).map(|result| result.findings.clone())
+/// The earlier results with this key.
+pub(super) fn find(session: &Session, key: Option<Sha256Digest>) -> Vec<Scanned> {
+    let results = session.bundle.gates.scan_results.iter().flatten();
+    let matching = results.filter(|result| Some(result.input_sha256) == key).filter_map(|result| {
+        let (extras, findings) = result.findings.split_last()?;
+        Some(Scanned {
+            key,
+            findings: findings.to_vec(),
+            extras: serde_json::from_str(&extras.message).ok()?,
+        })
+    });
+    matching.collect()
 }
 
-/// Offers the findings to later runs. A rejection does not fail the scan.
-pub(super) async fn save(
-    session: &Session,
-    digest: Sha256Digest,
-    findings: &[Finding],
-    log: &Log,
-) -> Result<(), StepError> {
+/// Offers the result to later runs. A rejection does not fail the scan.
+pub(super) async fn save(session: &Session, scanned: &Scanned, log: &Log) -> Result<(), StepError> {
+    let Some(digest) = scanned.key else { return Ok(()) };
+    let mut findings = scanned.findings.clone();
+    findings.push(general_finding(EXTRAS_RULE, Severity::Info, &json!(scanned.extras).to_string()));
     let text = json!(findings).to_string();
     // Redacted findings would not match the waivers that the originals match.
     if text.len() > ScanResult::BYTES_MAX || session.secrets.redact_text(&text).is_some() {
         log.line("The scan result is not cached: it is too large or contains a secret");
         return Ok(());
     }
-    let result = ScanResult { input_sha256: digest, findings: findings.to_vec() };
+    let result = ScanResult { input_sha256: digest, findings };
     match session.callback.tell(Method::PUT, "scan-result", &result).await {
         Err(error @ StepError::Fenced(_)) => return Err(error),
         Err(error) => log.line(&format!("The scan result is not cached: {error}")),
@@ -84,7 +113,7 @@ fn settings(code: Code, mut inherited: Vec<(OsString, OsString)>) -> String {
     // The scanner downloads nothing, and a proxy URL can contain a password.
     inherited.retain(|(name, _)| !name.as_bytes().to_ascii_lowercase().ends_with(b"_proxy"));
     let arguments = (CHECKOV.arguments)("", code);
-    json!([env!("CARGO_PKG_VERSION"), arguments, CHECKOV.environment, inherited]).to_string()
+    json!([env!("CARGO_PKG_VERSION"), EXTRAS_RULE, arguments, CHECKOV.environment, inherited]).to_string()
 }
 
 /// Identifies an installation without starting it, which takes seconds: by the names and versions of its Python packages,

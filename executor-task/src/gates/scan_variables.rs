@@ -7,6 +7,9 @@ use plumbline_formats::protocol::Variable;
 use plumbline_formats::variables::hcl;
 use serde_json::{Map, Value};
 
+/// Checkov treats a reference to an undeclared variable as unknown. A variable that referred to itself would also keep
+/// Checkov from resolving the other arguments of every block that uses it.
+pub(super) const UNKNOWN: &str = "var.plumbline_unknown";
 /// Sorted after the workspace's var files.
 const EXPRESSIONS_NAME: &str = "~variables.auto.tfvars";
 const TEXTS_NAME: &str = "~variables.auto.tfvars.json";
@@ -27,8 +30,8 @@ pub(super) fn files<'a>(
     let (mut expressions, mut texts) = (String::new(), Map::new());
     for (name, (one, is_hcl)) in values.into_iter().filter(|(name, _)| is_declared(name)) {
         if one.is_secret {
-            // Checkov treats this as unknown. Without it, the default would be scanned in place of the secret.
-            let _ = writeln!(expressions, "{name} = var.{name}");
+            // Otherwise the default would be scanned in place of the secret.
+            let _ = writeln!(expressions, "{name} = {UNKNOWN}");
         } else if is_hcl && hcl::check(&one.value).is_ok() {
             let _ = writeln!(expressions, "{name} = (\n{}\n)", one.value);
         } else {
@@ -78,7 +81,8 @@ mod tests {
             [
                 (
                     EXPRESSIONS_NAME,
-                    "cidrs = (\n[\"a\"]\n)\npassword = var.password\nsize = (\n1 + 1\n)\n".to_owned()
+                    "cidrs = (\n[\"a\"]\n)\npassword = var.plumbline_unknown\nsize = (\n1 + 1\n)\n"
+                        .to_owned()
                 ),
                 (TEXTS_NAME, json!({ "acl": "public-read", "on": true }).to_string()),
             ]

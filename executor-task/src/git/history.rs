@@ -56,19 +56,31 @@ async fn history(
         return Ok(Some(CommitHistory::default()));
     }
     log.line(&format!("Listing the commits since the last apply, which used {applied}"));
-    // Not the checkout, which is archived for the apply.
-    let directory = tempfile::tempdir_in(&session.layout.ours)
-        .map_err(StepError::machine("failed to create a Git directory"))?;
-    let scratch = directory.path();
-    let (stop, _timer) = session.stop.within(TIME_MAX);
-    let compare = async |git: &Git<'_>| Ok(git.compare(&tips, applied, &stop).await);
-    let found =
-        with_remote(session, log, &bundle.source, &session.git_access, scratch, Checkout::Branch, compare)
-            .await?;
-    session.stop.check()?;
+    let found = in_scratch(session, log, async |git, stop| git.compare(&tips, applied, stop).await).await?;
     if found.is_none() {
         log.line("The commits since the last apply are unknown; the run continues");
     }
+    Ok(found)
+}
+
+/// Runs Git in a new repository with the checkout's objects, because the checkout is archived for the apply. `None` if
+/// that fails or takes too long.
+pub(super) async fn in_scratch<T>(
+    session: &Session,
+    log: &Log,
+    work: impl AsyncFn(&Git<'_>, &StopSignal) -> Option<T>,
+) -> Result<Option<T>, StepError> {
+    let directory = tempfile::tempdir_in(&session.layout.ours)
+        .map_err(StepError::machine("failed to create a Git directory"))?;
+    let (stop, _timer) = session.stop.within(TIME_MAX);
+    let work = async |git: &Git<'_>| {
+        let created = git.output_until(&["init", "--quiet", "--template=", "."], &[], &stop).await;
+        Ok(if created.is_some() && git.borrow_checkout().is_ok() { work(git, &stop).await } else { None })
+    };
+    let (source, scratch) = (&session.bundle.source, directory.path());
+    let found =
+        with_remote(session, log, source, &session.git_access, scratch, Checkout::Branch, work).await?;
+    session.stop.check()?;
     Ok(found)
 }
 
@@ -94,8 +106,6 @@ fn redacted(session: &Session, text: &str) -> String {
 impl Git<'_> {
     /// `None` if a commit is gone, the server does not serve commits by ID, or they are too far apart.
     async fn compare(&self, tips: &[&str], applied: &str, stop: &StopSignal) -> Option<CommitHistory> {
-        self.output_until(&["init", "--quiet", "--template=", "."], &[], stop).await?;
-        self.borrow_checkout().ok()?;
         let (not_applied, all) = (format!("^{applied}"), [tips, &[applied]].concat());
         let new = [tips, &[not_applied.as_str()]].concat();
         let lost = [[applied, "--not"].as_slice(), tips].concat();
@@ -144,7 +154,12 @@ impl Git<'_> {
     }
 
     /// The output of a command, if it succeeds in time.
-    async fn output_until(&self, command: &[&str], commits: &[&str], stop: &StopSignal) -> Option<String> {
+    pub(super) async fn output_until(
+        &self,
+        command: &[&str],
+        commits: &[&str],
+        stop: &StopSignal,
+    ) -> Option<String> {
         let mut output = Vec::new();
         let mut keep = |bytes: &[u8]| output.extend_from_slice(bytes);
         let args = [command, commits].concat();

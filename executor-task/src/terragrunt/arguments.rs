@@ -2,10 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use plumbline_formats::variables::environment::{INPUT_PREFIX, check_name, matches_any};
+use plumbline_formats::variables::environment::{INPUT_PREFIX, check_name};
 
-/// Terragrunt's settings, which the executor sets.
-pub(super) const RESERVED: &[&str] = &["TG_*", "TERRAGRUNT_*"];
 /// Set by whatever starts a program.
 const INCIDENTAL: &[&str] = &["PWD", "OLDPWD", "SHLVL", "_", "TRACEPARENT"];
 /// The session of `iam_role`, which belongs to the plan.
@@ -23,7 +21,7 @@ const DROPPED: [&str; 10] = [
     "input",
     "detailed-exitcode",
     "lock",
-    "out",
+    "auto-approve",
     "reconfigure",
     "lockfile",
 ];
@@ -37,9 +35,11 @@ pub(super) struct Arguments {
     pub(super) limits: Vec<String>,
     /// The values of `-backend-config`.
     pub(super) backend_config: Vec<String>,
+    /// The value of `-out`.
+    pub(super) plan_file: Option<String>,
 }
 
-/// Sorts the arguments of `init` or `plan`. The error names one that would change the plan without approvers seeing it.
+/// Sorts the arguments of a command. The error names one that would change the plan without approvers seeing it.
 pub(super) fn sort(args: &[String], is_destroy: bool) -> Result<Arguments, String> {
     let (mut sorted, mut args) = (Arguments::default(), args.iter());
     while let Some(arg) = args.next() {
@@ -56,6 +56,7 @@ pub(super) fn sort(args: &[String], is_destroy: bool) -> Result<Arguments, Strin
             ("var" | "var-file", Some(value)) => sorted.variables.push(format!("-{name}={value}")),
             ("lock-timeout" | "parallelism", Some(value)) => sorted.limits.push(format!("-{name}={value}")),
             ("backend-config", Some(value)) => sorted.backend_config.push(value.to_owned()),
+            ("out", Some(value)) => sorted.plan_file = Some(value.to_owned()),
             ("refresh" | "get" | "backend", None | Some("true")) => {}
             ("destroy", None) if is_destroy => {}
             _ if DROPPED.contains(&name) => {}
@@ -78,9 +79,8 @@ pub(super) fn added_variables(
 ) -> Result<BTreeMap<String, String>, String> {
     let mut added = BTreeMap::new();
     for (name, value) in recorded {
-        let is_ignored = matches_any(&name, RESERVED)
-            || INCIDENTAL.contains(&name.as_str())
-            || (has_role && ROLE_KEYS.contains(&name.as_str()));
+        let is_ignored =
+            INCIDENTAL.contains(&name.as_str()) || (has_role && ROLE_KEYS.contains(&name.as_str()));
         if is_ignored || given.get(&name) == Some(&value) {
             continue;
         }
@@ -123,13 +123,8 @@ mod tests {
             pairs.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect()
         };
         let given = map(&[("HOME", "/h"), ("AWS_ACCESS_KEY_ID", "own")]);
-        let recorded = map(&[
-            ("HOME", "/h"),
-            ("PWD", "/p"),
-            ("TG_X", "1"),
-            ("AWS_ACCESS_KEY_ID", "role"),
-            ("TF_VAR_a", "1"),
-        ]);
+        let recorded =
+            map(&[("HOME", "/h"), ("PWD", "/p"), ("AWS_ACCESS_KEY_ID", "role"), ("TF_VAR_a", "1")]);
         assert_eq!(added_variables(&given, recorded, true), Ok(map(&[("TF_VAR_a", "1")])));
         for reserved in ["HOME", "TF_CLI_ARGS_plan", "LD_PRELOAD", "TF_HTTP_ADDRESS"] {
             assert!(added_variables(&given, map(&[(reserved, "x")]), false).is_err(), "{reserved}");

@@ -1,4 +1,4 @@
-//! What a run changes in its checkout for Terragrunt: caches are removed, and mocks are off while Terragrunt runs.
+//! What a run changes in its checkout for Terragrunt: caches are removed, and its files are adapted while Terragrunt runs.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -6,7 +6,7 @@ use std::io::{self, Write as _};
 use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
-use plumbline_formats::terragrunt::mocks;
+use plumbline_formats::terragrunt::{commands, mocks};
 
 use super::CACHE;
 use crate::error::StepError;
@@ -15,16 +15,23 @@ use crate::links;
 use crate::logs::Log;
 
 const FILE_BYTES_MAX: u64 = 16 << 20;
-/// Replaces a file whose mocks cannot be turned off. It is not valid HCL, so only a unit that reads the file fails.
-const UNREADABLE: &str = "Plumbline cannot parse this file to turn off its mock_outputs.\n";
+/// Replaces a file that cannot be adapted. It is not valid HCL, so only a unit that reads the file fails.
+const UNREADABLE: &str = "Plumbline cannot parse this file to adapt it to a run.\n";
 
-/// The original contents of the files in which mocks are off.
-pub(super) struct Originals(Vec<(PathBuf, Vec<u8>)>);
+/// The files that were adapted.
+#[derive(Default)]
+pub(super) struct Originals {
+    contents: Vec<(PathBuf, Vec<u8>)>,
+    /// Whether mocks were turned off in any file.
+    pub(super) has_mocks: bool,
+    /// Whether any file may depend on the command.
+    pub(super) reads_command: bool,
+}
 
-/// Removes committed caches, which Terragrunt would reuse, and turns off all mocks.
-pub(super) fn turn_off_mocks(root: &Path, log: &Log) -> Result<Originals, StepError> {
-    let failed = || StepError::machine("failed to turn off mock outputs");
-    let (mut originals, mut files) = (Vec::new(), BTreeSet::new());
+/// Removes caches, which Terragrunt would reuse, and adapts every file to the run.
+pub(super) fn adapt(root: &Path, allows_mocks: bool, log: &Log) -> Result<Originals, StepError> {
+    let failed = || StepError::machine("failed to adapt the Terragrunt files");
+    let (mut originals, mut files) = (Originals::default(), BTreeSet::new());
     for (path, metadata) in links::walk(root, &[root.join(".git")])? {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         if name == CACHE {
@@ -36,7 +43,13 @@ pub(super) fn turn_off_mocks(root: &Path, log: &Log) -> Result<Originals, StepEr
     }
     for path in files {
         let Some(bytes) = read_left_by_child(&path, FILE_BYTES_MAX).map_err(failed())? else { continue };
-        let text = match mocks::turn_off(&String::from_utf8_lossy(&bytes)) {
+        let original = String::from_utf8_lossy(&bytes);
+        let unmocked = if allows_mocks { Ok(None) } else { mocks::turn_off(&original) };
+        originals.has_mocks |= unmocked != Ok(None);
+        originals.reads_command |= commands::are_read(&original);
+        let adapted =
+            unmocked.and_then(|text| Ok(commands::adapt(text.as_deref().unwrap_or(&original))?.or(text)));
+        let text = match adapted {
             Ok(None) => continue,
             Ok(Some(text)) => text,
             Err(reason) => {
@@ -45,19 +58,15 @@ pub(super) fn turn_off_mocks(root: &Path, log: &Log) -> Result<Originals, StepEr
             }
         };
         overwrite(&path, text.as_bytes()).map_err(failed())?;
-        originals.push((path, bytes));
+        originals.contents.push((path, bytes));
     }
-    Ok(Originals(originals))
+    Ok(originals)
 }
 
 impl Originals {
-    pub(super) fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
     /// Writes the files back. No process of the child may be running.
     pub(super) fn restore(self) -> Result<(), StepError> {
-        self.0.iter().try_for_each(|(path, bytes)| match overwrite(path, bytes) {
+        self.contents.iter().try_for_each(|(path, bytes)| match overwrite(path, bytes) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => {
                 Err(StepError::Permanent(format!("{} cannot be restored: {error}", path.display())))
             }

@@ -5,16 +5,21 @@
 //!
 //! - Without a [`Record`] there is no plan.
 //! - A record that was made from mock outputs says so, and exists only in a plan-only run.
+//! - A run has the result of `terragrunt plan` and `terragrunt apply`, or stops and names the difference. `docs/guides/terragrunt.md`
+//!   lists the exceptions, and `tests/it/differential` checks the rest.
 
 mod arguments;
 mod calls;
 mod checkout;
+mod commands;
 mod configs;
 mod edges;
+mod errors;
 mod hooks;
 mod preparation;
 mod record;
 mod rendered;
+mod settings;
 pub(crate) mod shim;
 mod sources;
 mod upstreams;
@@ -55,8 +60,16 @@ pub(crate) async fn prepare<'a>(
             terraform::tidy(session, directory, log)?;
             terraform::hand_over(session, directory)?;
             preparation.require_versions(module.required_versions).await?;
-            record.assume_role(session).await?;
-            let terraform = preparation.into_terraform().with_record(Some(record));
+            record::assume(session, record.plan_role.as_ref()).await?;
+            let has_hooks = record.has_hooks(Point::PrePlan);
+            let mut terraform = preparation.into_terraform().with_record(Some(record));
+            // The hooks may write code or select a state, so the scan and the run's own `init` still follow.
+            if has_hooks {
+                let (proxy, _) = Box::pin(crate::plan::serve_state(session, &terraform, log)).await?;
+                Box::pin(terraform.init(log, &proxy)).await?;
+                Box::pin(run_hooks(session, &terraform, &proxy, Point::PrePlan, log)).await?;
+            }
+            terraform.seal_record()?;
             report.tool = Some(terraform.name());
             report.tool_version = Some(terraform.version());
             Ok(terraform)

@@ -1,48 +1,35 @@
 //! Runs Terragrunt until it asks for the plan: with mocks off, and then with mocks if only they are missing in a plan-only
 //! run.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::ffi::OsString;
+mod process;
+
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use nix::sys::signal::Signal;
-use plumbline_formats::notices::{MOCK_OUTPUTS, Notice};
+use plumbline_formats::notices::{MOCK_OUTPUTS, Notice, UNIT_EXCLUDED};
 use plumbline_formats::protocol::RunCommand;
 use plumbline_formats::terragrunt::References;
-use plumbline_formats::variables::environment::{INPUT_PREFIX, matches_any};
-use tokio::net::UnixListener;
+use plumbline_formats::variables::environment::INPUT_PREFIX;
 
-use super::calls::Calls;
+use self::process::Ran;
+use super::commands::{self, OneSided};
 use super::configs::Configs;
 use super::record::Record;
 use super::rendered::{Dependency, Rendered};
 use super::sources::Source;
 use super::upstreams::Upstreams;
-use super::{CACHE, UNIT_FILE, arguments, checkout, edges, hooks, shim};
-use crate::child::{Ended, Output, Program};
+use super::{CACHE, UNIT_FILE, arguments, checkout, edges, errors, hooks, settings};
+use crate::child::{Ended, Output};
 use crate::error::StepError;
-use crate::files::read_left_by_child;
+use crate::links;
 use crate::logs::Log;
-use crate::module_sources::Downloads;
 use crate::session::{SECRET_WORDS, Session};
 use crate::terraform::Terraform;
 use crate::tools::{self, Wish};
-use crate::variables::Given;
-use crate::{effect, environment, links};
 
-const RENDERED_BYTES_MAX: u64 = 64 << 20;
-/// Each is set to `true`. Terragrunt must read outputs through the shim, and fetch its source with plain Git.
-const SETTINGS: [&str; 6] = [
-    "TG_NON_INTERACTIVE",
-    "TG_NO_COLOR",
-    "TG_NO_TIPS",
-    "TG_NO_AUTO_PROVIDER_CACHE_DIR",
-    "TG_NO_CAS",
-    "TG_NO_DEPENDENCY_FETCH_OUTPUT_FROM_STATE",
-];
-/// Terragrunt's bookkeeping, which differs between runs.
-const VOLATILE: [&str; 3] =
-    [".terragrunt-source-version", ".terragrunt-source-manifest", ".terragrunt-module-manifest"];
+/// A record, the notices for its approvers, and the configuration as it is rendered for the plan.
+type Prepared = (Record, Vec<Notice>, Rendered);
 
 /// The preparation of one unit.
 pub(super) struct Preparation<'a, 'b> {
@@ -57,13 +44,6 @@ pub(super) struct Preparation<'a, 'b> {
     lacking: BTreeSet<PathBuf>,
 }
 
-/// One run of Terragrunt.
-struct Ran {
-    ended: Ended,
-    calls: Calls,
-    environment: BTreeMap<String, String>,
-}
-
 impl<'a, 'b> Preparation<'a, 'b> {
     pub(super) async fn new(
         session: &'a Session,
@@ -74,14 +54,6 @@ impl<'a, 'b> Preparation<'a, 'b> {
         if !terraform.path(UNIT_FILE).is_file() {
             return Err(StepError::Permanent(format!(
                 "this is a Terragrunt workspace, but its directory has no {UNIT_FILE}"
-            )));
-        }
-        let mut variables = session.bundle.environment_variables.iter();
-        if let Some(variable) = variables.find(|variable| matches_any(&variable.key, arguments::RESERVED)) {
-            return Err(StepError::Permanent(format!(
-                "the environment variable {} cannot be set in a Terragrunt workspace: the executor configures \
-                 Terragrunt. `plumb var effective` shows where it is set",
-                variable.key
             )));
         }
         let program = Box::pin(tools::provide_terragrunt(session, log, terraform.directory())).await?;
@@ -119,12 +91,8 @@ impl<'a, 'b> Preparation<'a, 'b> {
     pub(super) async fn record(&mut self) -> Result<Record, StepError> {
         let (session, log) = (self.session, self.log);
         let root = &session.layout.repo;
-        let originals = checkout::turn_off_mocks(root, log)?;
-        // Git, which `get_repo_root` runs, refuses a checkout whose top belongs to another user.
-        session.isolation.give(root).map_err(StepError::machine("failed to chown the checkout"))?;
-        let has_mocks = !originals.is_empty();
-        let mut prepared = Box::pin(self.attempt()).await;
-        originals.restore()?;
+        Box::pin(self.check_environment()).await?;
+        let (mut prepared, has_mocks) = Box::pin(self.attempt_adapted()).await?;
         if has_mocks && let Ok((.., rendered)) = &prepared {
             self.lacking = Box::pin(self.find_mocked(rendered)).await?;
             if !self.lacking.is_empty() {
@@ -138,8 +106,7 @@ impl<'a, 'b> Preparation<'a, 'b> {
             if has_mocks && session.bundle.command == RunCommand::Plan {
                 log.line(&format!("Outputs of {names} are missing; trying again with mock outputs"));
                 self.upstreams.allows_mocks = true;
-                checkout::remove_cache_of(self.terraform.directory())?;
-                prepared = Box::pin(self.attempt()).await;
+                prepared = Box::pin(self.attempt_adapted()).await?.0;
             }
             prepared = prepared.map_err(|error| {
                 error.reworded(|cause| {
@@ -174,7 +141,8 @@ impl<'a, 'b> Preparation<'a, 'b> {
         let is_suspect = self.mocked(rendered, &unit, &references).next().is_some();
         let mut lacking = BTreeSet::new();
         for file in is_suspect.then(|| unit.join(UNIT_FILE)).into_iter().chain(read_with_mocks) {
-            let unedited = Box::pin(self.render_json(&[&format!("--config={}", file.display())])).await?;
+            let unedited =
+                Box::pin(self.render_json("plan", &[&format!("--config={}", file.display())])).await?;
             let directory = file.parent().unwrap_or(&unit);
             let mocked = self.mocked(&unedited, directory, &references);
             lacking.extend(
@@ -202,25 +170,58 @@ impl<'a, 'b> Preparation<'a, 'b> {
         if self.session.bundle.command == RunCommand::Destroy { "destroy" } else { "apply" }
     }
 
-    async fn attempt(&mut self) -> Result<(Record, Vec<Notice>, Rendered), StepError> {
-        let (is_destroy, command) = (self.session.bundle.command == RunCommand::Destroy, self.command());
-        let rendered = self.render_json(&[]).await?;
+    /// One attempt with adapted files. Also returns whether any of them has mocks.
+    async fn attempt_adapted(&mut self) -> Result<(Result<Prepared, StepError>, bool), StepError> {
+        let root = &self.session.layout.repo;
+        let originals = checkout::adapt(root, self.upstreams.allows_mocks, self.log)?;
+        // Git, which `get_repo_root` runs, refuses a checkout whose top belongs to another user.
+        if !self.upstreams.allows_mocks {
+            self.session.isolation.give(root).map_err(StepError::machine("failed to chown the checkout"))?;
+        }
+        let (prepared, has_mocks) =
+            (Box::pin(self.attempt(originals.reads_command)).await, originals.has_mocks);
+        originals.restore()?;
+        Ok((prepared, has_mocks))
+    }
+
+    async fn attempt(&mut self, reads_command: bool) -> Result<Prepared, StepError> {
+        let command = self.command();
+        // With `-destroy`, Terragrunt enforces `prevent_destroy`.
+        let plan = if command == "destroy" { "plan -destroy" } else { "plan" };
+        let rendered = self.render_json(plan, &[]).await?;
         if !self.upstreams.allows_mocks {
             rendered.require_no_mocks().map_err(StepError::Permanent)?;
         }
-        let mut hooks = hooks::select(&rendered.terraform, command);
+        let mut for_apply = None;
+        if reads_command && self.session.bundle.command != RunCommand::Drift {
+            for_apply = Some(self.render_json(command, &[]).await?);
+        }
+        let for_apply = for_apply.as_ref().unwrap_or(&rendered);
+        let mut notices = for_apply.notices(self.tool_name(), command);
+        notices.extend(self.check_exclusion(for_apply)?);
+        if let Some(key) = [&rendered, for_apply].iter().find_map(|one| settings::find_unknown(&one.all)) {
+            return Err(StepError::Permanent(format!(
+                "the unit sets {key}, which Plumbline does not support, so a run could differ from Terragrunt's; remove it"
+            )));
+        }
+        let mut values = commands::differing_values(&rendered, for_apply);
+        if !values.is_empty() {
+            // Timestamps and random values differ in any two renderings.
+            values = &values - &commands::differing_values(&rendered, &self.render_json(plan, &[]).await?);
+        }
+        let mut hooks = hooks::select(&rendered.terraform, &for_apply.terraform, command);
         if hooks::need_order(&hooks) {
-            hooks::order(&mut hooks, &self.render(&["--format=hcl"]).await?);
+            hooks::order(&mut hooks, &self.render(plan, &["--format=hcl"]).await?);
         }
         self.require_versions(vec![rendered.terraform_version_constraint.clone()]).await?;
-        // With `-destroy`, Terragrunt enforces `prevent_destroy`.
-        let args: &[&str] =
-            if is_destroy { &["run", "--", "plan", "-destroy"] } else { &["run", "--", "plan"] };
-        let ran = Box::pin(self.run(args, Output::Log)).await?;
+        let args = Vec::from_iter(["run", "--"].into_iter().chain(plan.split(' ')));
+        let ran = Box::pin(self.run(plan, &args, Output::Log)).await?;
         if ran.calls.plan.is_none() || ran.ended.signal != Some(Signal::SIGKILL) {
             return Err(self.failure(&ran.ended, &rendered));
         }
-        let mut notices = rendered.notices(self.tool_name(), command);
+        let record = self.validate(ran, &rendered, for_apply)?;
+        let arguments = commands::one_sided(&rendered, for_apply, command, record.plan_file.as_deref());
+        notices.extend(self.check_differences(values, arguments)?);
         notices.extend(hooks.iter().filter_map(hooks::Hook::notice));
         notices.extend(self.session.extras.terragrunt.as_ref().and_then(|settings| {
             edges::missing(
@@ -230,70 +231,48 @@ impl<'a, 'b> Preparation<'a, 'b> {
                 &self.session.layout.repo,
             )
         }));
-        Ok((Record { hooks, ..self.validate(ran, &rendered)? }, notices, rendered))
+        Ok((Record { hooks, ..record }, notices, rendered))
     }
 
-    async fn render_json(&mut self, options: &[&str]) -> Result<Rendered, StepError> {
-        serde_json::from_str(&self.render(&[&["--json"], options].concat()).await?).map_err(|error| {
-            let column = error.column();
-            StepError::Permanent(format!("terragrunt render wrote unexpected JSON at column {column}"))
-        })
-    }
-
-    async fn render(&mut self, options: &[&str]) -> Result<String, StepError> {
-        // To a file, because `run_cmd` also prints to the standard output. Its warnings claim that mocks are in use.
-        let file = self.session.layout.tmp.join("terragrunt-rendered");
-        let out = format!("--out={}", file.display());
-        let args = [&["render", "--write", out.as_str(), "--log-level=error"], options].concat();
-        let mut discard = |_: &[u8]| {};
-        let ran = Box::pin(self.run(&args, Output::Reader(&mut discard))).await?;
-        if ran.ended.code != Some(0) {
-            return Err(self.failure(&ran.ended, &Rendered::default()));
+    /// Stops a run that Terragrunt would not apply. A plan-only run gets a warning.
+    fn check_exclusion(&self, rendered: &Rendered) -> Result<Option<Notice>, StepError> {
+        let (command, settings) = (self.command(), self.session.extras.terragrunt.as_ref());
+        let is_unattended = settings.is_some_and(|settings| settings.is_unattended);
+        let why = format!("the unit's exclude block covers {command}");
+        if self.session.bundle.command.mutates() && rendered.excludes(command, is_unattended) {
+            if is_unattended {
+                self.log.notice(Notice::warning(UNIT_EXCLUDED, format!("Skipped, because {why}")));
+            }
+            return Err(StepError::Permanent(format!("{why}, so nothing was changed")));
         }
-        let read = read_left_by_child(&file, RENDERED_BYTES_MAX);
-        let bytes = read.and_then(|bytes| std::fs::remove_file(&file).map(|()| bytes)).map_err(|error| {
-            StepError::Permanent(format!("the result of terragrunt render cannot be read: {error}"))
-        })?;
-        Ok(String::from_utf8_lossy(&bytes.unwrap_or_default()).into_owned())
+        let summary =
+            format!("Pushes, schedules and `terragrunt run --all` skip this workspace, because {why}");
+        Ok(rendered.excludes(command, true).then(|| Notice::warning("excluded_from_group", summary)))
     }
 
-    async fn run(&mut self, args: &[&str], output: Output<'_>) -> Result<Ran, StepError> {
-        let session = self.session;
-        let failed = || StepError::machine("failed to prepare Terragrunt's calls of Terraform");
-        let socket = session.layout.tmp.join("terragrunt.sock");
-        // It is there if Terragrunt has run before; any other problem fails the next line.
-        let _ = std::fs::remove_file(&socket);
-        let listener = UnixListener::bind(&socket).map_err(failed())?;
-        session.isolation.give(&socket).map_err(failed())?;
-        let shim = tools::usable(session, std::env::current_exe().map_err(failed())?)?;
-        let cloud = session.cloud.open(session).await?;
-        let given = Given::write_again(session, self.tool_name(), self.terraform.directory())?;
-        let mut variables = [given.environment.clone(), session.credentials(), cloud.environment()].concat();
-        variables.extend(SETTINGS.map(|name| (name.into(), "true".into())));
-        variables.extend([("TG_TF_PATH".into(), shim.into()), (shim::SOCKET_VARIABLE.into(), socket.into())]);
-        // Git sources come from the supervisor's mirrors, so neither Terragrunt nor `run_cmd` sees a Git credential.
-        let downloads = Box::pin(Downloads::open(session, false)).await?;
-        let variables = [environment::complete(session, variables), downloads.git_environment()].concat();
-        let text = |value: &OsString| value.to_string_lossy().into_owned();
-        let environment = variables.iter().map(|(name, value)| (text(name), text(value))).collect();
-        let program = Program {
-            path: self.program.clone(),
-            args: args.iter().map(OsString::from).collect(),
-            directory: self.terraform.directory().to_owned(),
-            environment: variables,
-            isolation: session.isolation,
-            has_network: true,
-        };
-        let mut calls = Calls::default();
-        let running = Box::pin(program.run(self.log, output, &session.stop));
-        let mut ended = tokio::select! {
-            ended = Box::pin(downloads.serve(self.log, running)) => ended?,
-            never = Box::pin(calls.serve(listener, session, &self.terraform, &mut self.upstreams)) => match never {},
-        };
-        ended.check_stopped(false)?;
-        ended.cause = downloads.explain(&ended).filter(|_| ended.signal.is_none());
-        // Also if Terragrunt went on: it may have taken the refusal for missing outputs.
-        calls.refusal.take().map_or(Ok(Ran { ended, calls, environment }), Err)
+    /// Stops a run whose saved plan lacks what Terragrunt would apply. A plan-only run gets a warning.
+    fn check_differences(
+        &self,
+        values: BTreeSet<String>,
+        arguments: OneSided,
+    ) -> Result<Vec<Notice>, StepError> {
+        let command = self.command();
+        let mut warnings = Vec::from_iter(arguments.plan.iter().map(|name| {
+            format!("The run applies the values of extra_arguments {name:?}, which `terragrunt {command}` lacks without a saved plan")
+        }));
+        let blocks = arguments.apply.into_iter().map(|name| format!("extra_arguments {name:?}"));
+        let differing = Vec::from_iter(values.into_iter().chain(blocks)).join(", ");
+        if !differing.is_empty() {
+            let why = format!(
+                "Terragrunt would {command} with other values than it plans with ({differing}), and a run applies only its \
+                 plan; make them the same for both commands"
+            );
+            if self.session.bundle.command.mutates() {
+                return Err(StepError::Permanent(self.session.secrets.redact_text(&why).unwrap_or(why)));
+            }
+            warnings.push(why);
+        }
+        Ok(warnings.into_iter().map(|summary| Notice::warning("ignored_setting", summary)).collect())
     }
 
     /// Why there is no plan. Also notes the upstream units that may be the reason.
@@ -322,27 +301,18 @@ impl<'a, 'b> Preparation<'a, 'b> {
                 self.lacking.insert(unit);
             }
         }
-        let errors =
-            || ended.last_lines().lines().filter_map(|line| Some(line.split_once(" ERROR ")?.1.trim()));
-        // Diagnostics quote the file, and are followed by `FILE:POSITION: SUMMARY; DETAIL` of the first.
-        let error = errors()
-            .find(|error| error.contains(".hcl:") && error.contains("; "))
-            .or_else(|| errors().next());
-        // Terragrunt reports missing outputs as an unknown variable.
-        match error.filter(|error| {
-            ended.cause.is_none() && !error.ends_with(':') && !error.contains("Unknown variable")
-        }) {
+        match errors::find(ended.last_lines()).filter(|_| ended.cause.is_none()) {
             Some(error) => {
                 let error = self.session.secrets.redact_text(error).unwrap_or_else(|| error.to_owned());
                 let error = error.replace(&format!("{}/", self.session.layout.repo.display()), "");
-                StepError::Permanent(format!("terragrunt failed: {}", error.trim_end_matches('.')))
+                StepError::Permanent(format!("terragrunt failed: {error}"))
             }
             None => StepError::Permanent(format!("terragrunt {}", ended.describe())),
         }
     }
 
     /// The record without its hooks. Everything in `ran.calls` was sent by the child.
-    fn validate(&self, ran: Ran, rendered: &Rendered) -> Result<Record, StepError> {
+    fn validate(&self, ran: Ran, rendered: &Rendered, for_apply: &Rendered) -> Result<Record, StepError> {
         let (session, unit) = (self.session, self.terraform.directory());
         let (root, is_destroy) = (&session.layout.repo, session.bundle.command == RunCommand::Destroy);
         let planned = ran
@@ -373,29 +343,28 @@ impl<'a, 'b> Preparation<'a, 'b> {
         // The effect covers the files that a local source uses anyway, and its copy also holds unrelated modules.
         let covered = if source.is_local { &planned.directory } else { copy };
         let has_effect = session.bundle.effect.is_some() && !self.upstreams.allows_mocks;
-        let record = Record {
+        let optional = rendered
+            .terraform
+            .extra_arguments_for("plan")
+            .flat_map(|(_, block)| block.optional_var_files.iter().flatten());
+        Ok(Record {
+            absent_var_files: optional.map(|file| unit.join(file)).filter(|file| !file.exists()).collect(),
             unit: unit.to_owned(),
             remote_source: rendered.terraform.source.clone().filter(|_| !source.is_local),
             source: (links::shown(copy, root).into(), source.shown),
-            files_sha256: has_effect.then(|| effect::files_below(covered, &[], &VOLATILE)).transpose()?,
+            covered: has_effect.then(|| covered.to_owned()),
+            files_sha256: None,
             directory: planned.directory,
             variables: plan.variables,
-            limits: plan.limits,
+            limits: [plan.limits, for_apply.limits(self.command())].concat(),
+            plan_file: plan.plan_file,
             backend_config: if session.extras.external.is_some() { init.backend_config } else { Vec::new() },
             uses_mocks: self.upstreams.allows_mocks,
             environment,
-            role,
+            role: for_apply.role().map_err(StepError::Permanent)?,
+            plan_role: role,
             hooks: Vec::new(),
             secrets,
-        };
-        for file in record.var_files() {
-            if links::resolve(&file, root)?.is_none() {
-                let file = links::shown(&file, root);
-                return Err(StepError::Permanent(format!(
-                    "the var file {file} does not exist in the checkout"
-                )));
-            }
-        }
-        Ok(record)
+        })
     }
 }

@@ -5,6 +5,7 @@ use std::ffi::OsString;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
+use plumbline_formats::configurations::is_configuration_file;
 use plumbline_formats::digest::Sha256Digest;
 use plumbline_formats::effects::ApplyCommand;
 use plumbline_formats::protocol::Variable;
@@ -17,10 +18,15 @@ use crate::error::StepError;
 use crate::files::read_left_by_child;
 use crate::hooks::Point;
 use crate::session::Session;
+use crate::variables::is_automatic_var_file;
+use crate::{effect, links};
 
 /// At the top of the archived checkout. It exists only while no process of the child runs.
 const FILE_NAME: &str = ".plumbline-terragrunt.json";
 const FILE_BYTES_MAX: u64 = 256 << 20;
+/// Terragrunt's bookkeeping, which differs between runs.
+const VOLATILE: [&str; 3] =
+    [".terragrunt-source-version", ".terragrunt-source-manifest", ".terragrunt-module-manifest"];
 
 /// How to run Terraform for a unit.
 #[derive(Serialize, Deserialize)]
@@ -31,6 +37,9 @@ pub(crate) struct Record {
     pub(crate) directory: PathBuf,
     /// The `-var` and `-var-file` arguments, each as `-name=value`.
     pub(crate) variables: Vec<String>,
+    /// Optional var files that did not exist when Terragrunt chose the arguments.
+    #[serde(default)]
+    pub(super) absent_var_files: Vec<PathBuf>,
     /// The `-lock-timeout` and `-parallelism` arguments.
     pub(crate) limits: Vec<String>,
     /// The values of `-backend-config`. Empty if Plumbline stores the state.
@@ -39,14 +48,22 @@ pub(crate) struct Record {
     pub(crate) uses_mocks: bool,
     /// The inputs as `TF_VAR_` variables, and `env_vars`.
     pub(super) environment: BTreeMap<String, String>,
+    /// `iam_role` for the apply.
     pub(super) role: Option<Role>,
+    #[serde(skip)]
+    pub(super) plan_role: Option<Role>,
+    /// The value of `-out`, where hooks expect the plan.
+    pub(super) plan_file: Option<String>,
     pub(super) hooks: Vec<Hook>,
     /// Terragrunt's copy of the source, relative to the checkout, and the path under which its files are reported.
     pub(crate) source: (PathBuf, PathBuf),
     /// The unit's `source`, unless it is local. It may hold credentials, and only the plan needs it.
     #[serde(skip)]
     pub(crate) remote_source: Option<String>,
-    /// Of the prepared files, if the plan has an effect digest.
+    /// The directory whose files the effect digest covers, if the plan has one.
+    #[serde(skip)]
+    pub(super) covered: Option<PathBuf>,
+    /// Of those files.
     pub(super) files_sha256: Option<Sha256Digest>,
     /// Values to redact that the apply cannot find itself.
     pub(crate) secrets: BTreeSet<String>,
@@ -105,12 +122,39 @@ impl Record {
             .replace(&*root.to_string_lossy(), "")
     }
 
-    /// From now on, the run's AWS credentials are a session of `iam_role`.
-    pub(super) async fn assume_role(&self, session: &Session) -> Result<(), StepError> {
-        match &self.role {
-            Some(role) => Box::pin(session.cloud.assume(session, role)).await,
-            None => Ok(()),
+    /// Checks and hashes the prepared files. Hooks before the plan may write them.
+    pub(crate) fn seal(&mut self, root: &Path) -> Result<(), StepError> {
+        for file in self.var_files() {
+            if links::resolve(&file, root)?.is_none() {
+                let file = links::shown(&file, root);
+                return Err(StepError::Permanent(format!(
+                    "the var file {file} does not exist in the checkout"
+                )));
+            }
         }
+        if let Some(file) = self.absent_var_files.iter().find(|file| file.exists()) {
+            return Err(StepError::Permanent(format!(
+                "a hook wrote the optional var file {} after Terragrunt had looked for it, so the plan would lack its values; \
+                 list it in required_var_files",
+                links::shown(file, root)
+            )));
+        }
+        // The effect has its own parts for what `init` installs.
+        let installed = [self.directory.join(".terraform")];
+        self.files_sha256 =
+            self.covered.as_ref().map(|top| effect::files_below(top, &installed, &VOLATILE)).transpose()?;
+        Ok(())
+    }
+
+    /// The digests of the root module's code and var files, for those that can be read.
+    pub(super) fn loaded_files(&self) -> BTreeMap<PathBuf, Sha256Digest> {
+        let is_loaded = |name: &str| is_configuration_file(name) || is_automatic_var_file(name);
+        let entries = std::fs::read_dir(&self.directory).into_iter().flatten().flatten();
+        let own =
+            entries.filter(|entry| is_loaded(&entry.file_name().to_string_lossy())).map(|entry| entry.path());
+        let digest = |path: &Path| Some(Sha256Digest::of(&read_left_by_child(path, FILE_BYTES_MAX).ok()??));
+        let all = own.chain(self.var_files()).chain(self.absent_var_files.clone());
+        all.filter_map(|path| digest(&path).map(|digest| (path, digest))).collect()
     }
 
     /// Writes the record into the checkout until the result is dropped, for the archive.
@@ -145,7 +189,15 @@ impl Record {
         std::fs::remove_file(&path)
             .map_err(StepError::machine("failed to restore what Terragrunt prepared"))?;
         session.secrets.add_many(&record.secrets);
-        record.assume_role(session).await?;
+        assume(session, record.role.as_ref()).await?;
         Ok(Some(record))
+    }
+}
+
+/// From now on, the run's AWS credentials are a session of the role.
+pub(super) async fn assume(session: &Session, role: Option<&Role>) -> Result<(), StepError> {
+    match role {
+        Some(role) => Box::pin(session.cloud.assume(session, role)).await,
+        None => Ok(()),
     }
 }

@@ -9,7 +9,6 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::Value;
 
-use super::arguments;
 use super::record::Role;
 use super::shim::Outputs;
 
@@ -29,6 +28,18 @@ pub(super) struct Rendered {
     iam_assume_role_duration: Option<i32>,
     iam_assume_role_session_name: String,
     iam_web_identity_token: String,
+    exclude: Option<Exclude>,
+    /// The whole document, only for comparisons.
+    #[serde(skip)]
+    pub(super) all: Value,
+}
+
+#[derive(Deserialize)]
+struct Exclude {
+    #[serde(rename = "if")]
+    condition: bool,
+    actions: Option<Vec<String>>,
+    no_run: Option<bool>,
 }
 
 #[derive(Default, Deserialize)]
@@ -58,23 +69,22 @@ pub(super) struct Dependencies {
 }
 
 #[derive(Deserialize)]
-struct ExtraArguments {
+pub(super) struct ExtraArguments {
     commands: Option<Vec<String>>,
-    arguments: Option<Vec<String>>,
-    required_var_files: Option<Vec<String>>,
-    optional_var_files: Option<Vec<String>>,
-    env_vars: Option<BTreeMap<String, IgnoredAny>>,
+    pub(super) arguments: Option<Vec<String>>,
+    pub(super) required_var_files: Option<Vec<String>>,
+    pub(super) optional_var_files: Option<Vec<String>>,
+    pub(super) env_vars: Option<BTreeMap<String, Value>>,
 }
 
-impl ExtraArguments {
-    /// Whether it sets only limits, prompts and the display.
-    fn is_inconsequential(&self) -> bool {
-        let mut given = self.arguments.clone().unwrap_or_default();
-        given.retain(|argument| argument.trim_start_matches('-') != "auto-approve");
-        arguments::sort(&given, false)
-            .is_ok_and(|kept| kept.variables.is_empty() && kept.backend_config.is_empty())
-            && self.required_var_files.iter().chain(&self.optional_var_files).all(Vec::is_empty)
-            && self.env_vars.iter().all(BTreeMap::is_empty)
+impl TerraformBlock {
+    pub(super) fn extra_arguments_for(
+        &self,
+        command: &str,
+    ) -> impl Iterator<Item = (&String, &ExtraArguments)> {
+        self.extra_arguments
+            .iter()
+            .filter(move |(_, block)| block.commands.iter().flatten().any(|one| one == command))
     }
 }
 
@@ -150,6 +160,36 @@ fn add_missing<'a>(keys: Vec<&'a str>, mock: &'a Value, real: Option<&Value>, fo
 }
 
 impl Rendered {
+    /// The error quotes nothing, because inputs can be secret.
+    pub(super) fn parse(json: &str) -> Result<Self, String> {
+        let unexpected = |error: serde_json::Error| {
+            format!("terragrunt render wrote unexpected JSON at column {}", error.column())
+        };
+        Ok(Self {
+            all: serde_json::from_str(json).map_err(unexpected)?,
+            ..serde_json::from_str(json).map_err(unexpected)?
+        })
+    }
+
+    /// Whether Terragrunt skips this command: in `run --all` or, with `no_run`, also in the unit itself.
+    pub(super) fn excludes(&self, command: &str, is_one_of_all: bool) -> bool {
+        let covers =
+            |action: &String| ["all", "all_except_output", command].contains(&action.to_lowercase().as_str());
+        self.exclude.as_ref().is_some_and(|block| {
+            block.condition
+                && (is_one_of_all || block.no_run == Some(true))
+                && block.actions.iter().flatten().any(covers)
+        })
+    }
+
+    /// The `-lock-timeout` and `-parallelism` arguments of a command.
+    pub(super) fn limits(&self, command: &str) -> Vec<String> {
+        let blocks = self.terraform.extra_arguments_for(command);
+        let sorted =
+            blocks.filter_map(|(_, block)| super::arguments::sort(block.arguments.as_ref()?, false).ok());
+        sorted.flat_map(|arguments| arguments.limits).collect()
+    }
+
     /// Fails unless the mocks of every dependency are off.
     pub(super) fn require_no_mocks(&self) -> Result<(), String> {
         match self.dependency.iter().find(|(_, one)| one.is_enabled() && one.allows_mocks()) {
@@ -192,12 +232,6 @@ impl Rendered {
         let error_hooks = block.error_hook.keys().map(|name| notice(true, &format!("error_hook {name:?}")));
         let mut ignored = Vec::from_iter(error_hooks);
         ignored.extend(self.errors.map(|_| notice(true, "the errors block")));
-        for (name, extra) in &block.extra_arguments {
-            if has(&extra.commands, command) && !has(&extra.commands, "plan") {
-                let what = format!("extra_arguments {name:?}, which applies only to {command}");
-                ignored.push(notice(extra.is_inconsequential(), &what));
-            }
-        }
         for (name, hook) in &block.after_hook {
             if hook.run_on_error == Some(true)
                 && (has(&hook.commands, command) || has(&hook.commands, "plan"))
@@ -270,32 +304,28 @@ mod tests {
 
     #[test]
     fn settings_without_effect_are_named() {
-        let extra = json!({ "both": { "commands": ["plan", "apply"] }, "late": { "commands": ["apply"] } });
         let rendered = json!({
-            "terraform": { "error_hook": { "page": {} }, "extra_arguments": extra },
+            "terraform": { "error_hook": { "page": {} } },
             "errors": {}, "terraform_binary": "/bin/tofu", "iam_role": "arn", "iam_assume_role_duration": 7200,
         });
         let rendered: Rendered = serde_json::from_value(rendered).unwrap();
         let caveats = |tool| Vec::from_iter(rendered.notices(tool, "apply").iter().map(Notice::is_caveat));
-        assert_eq!(caveats("tofu"), [false, false, false]);
-        assert_eq!(caveats("terraform"), [false, false, false, true]);
+        assert_eq!(caveats("tofu"), [false, false]);
+        assert_eq!(caveats("terraform"), [false, false, true]);
         assert_eq!(rendered.role().unwrap().unwrap().duration_seconds, 3600);
     }
 
     #[test]
-    fn ignored_arguments_are_a_caveat_only_if_they_could_change_the_result() {
-        for (setting, value, is_caveat) in [
-            ("arguments", json!(["-parallelism=5", "-auto-approve", "-lock-timeout", "5m"]), false),
-            ("env_vars", json!(null), false),
-            ("arguments", json!(["-parallelism=5", "-var", "size=2"]), true),
-            ("arguments", json!(["-target=a.b"]), true),
-            ("optional_var_files", json!(["prod.tfvars"]), true),
-            ("env_vars", json!({ "AWS_REGION": "eu-west-1" }), true),
+    fn an_exclude_block_without_no_run_holds_only_for_a_run_of_all_units() {
+        for (condition, action, no_run, expected) in [
+            (true, "Apply", true, [true, true]),
+            (true, "all_except_output", false, [false, true]),
+            (true, "destroy", true, [false, false]),
+            (false, "all", true, [false, false]),
         ] {
-            let extra = json!({ "late": { "commands": ["apply"], setting: value } });
-            let rendered = json!({ "terraform": { "extra_arguments": extra } });
-            let rendered: Rendered = serde_json::from_value(rendered).unwrap();
-            assert_eq!(rendered.notices("tofu", "apply")[0].is_caveat(), is_caveat, "{extra}");
+            let block = json!({ "exclude": { "if": condition, "actions": [action], "no_run": no_run } });
+            let rendered = Rendered::parse(&block.to_string()).unwrap();
+            assert_eq!([false, true].map(|of_all| rendered.excludes("apply", of_all)), expected, "{block}");
         }
     }
 }

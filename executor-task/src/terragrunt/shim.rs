@@ -37,6 +37,8 @@ pub(super) struct Call {
 pub(super) struct Read {
     pub(super) outputs: Outputs,
     pub(super) has_state: bool,
+    /// Of a state in the unit's backend.
+    pub(super) lineage: Option<String>,
 }
 
 /// What the shim does.
@@ -91,19 +93,25 @@ fn send(socket: &Path, call: &Call) -> io::Result<Reply> {
     Ok(serde_json::from_reader(io::BufReader::new(stream))?)
 }
 
+/// Pulls the state, which unlike `output` also tells whose it is.
 fn read(tool: &Path) -> io::Result<Read> {
-    let capture = |args: &[&str]| {
-        let output = Command::new(tool).args(args).stderr(Stdio::inherit()).output()?;
-        match output.status.success() {
-            true => Ok(output.stdout),
-            false => Err(io::Error::other(format!("`{}` failed", args.join(" ")))),
+    #[derive(Default, Deserialize)]
+    struct Pulled {
+        serial: u64,
+        lineage: String,
+        outputs: Outputs,
+    }
+    let pulled = Command::new(tool).args(["state", "pull"]).stderr(Stdio::inherit()).output()?;
+    if !pulled.status.success() {
+        return Err(io::Error::other("`state pull` failed"));
+    }
+    // Without a state, the tool prints nothing or an empty state that was never written.
+    let Pulled { serial, lineage, outputs } = match pulled.stdout.trim_ascii() {
+        [] => Pulled::default(),
+        json => {
+            serde_json::from_slice(json).map_err(|_| io::Error::other("`state pull` printed no state"))?
         }
     };
-    let outputs: Outputs = serde_json::from_slice(&capture(&["output", "-no-color", "-json"])?)?;
-    let has_state = !outputs.is_empty() || {
-        // Without a state, the tool prints nothing or an empty state that was never written.
-        let state: Value = serde_json::from_slice(&capture(&["state", "pull"])?).unwrap_or_default();
-        state["serial"].as_u64().is_some_and(|serial| serial > 0)
-    };
-    Ok(Read { outputs, has_state })
+    let has_state = serial > 0 || !outputs.is_empty();
+    Ok(Read { outputs, has_state, lineage: has_state.then_some(lineage) })
 }

@@ -31,6 +31,8 @@ pub(super) struct Upstreams {
 struct Upstream {
     workspace: Option<String>,
     is_managed: bool,
+    /// See [`UpstreamUnit::lineages`].
+    lineages: Vec<String>,
     read: Option<Read>,
 }
 
@@ -48,6 +50,15 @@ impl Upstreams {
             None => ask(session, unit, None).await?,
         };
         let upstream = self.units.entry(unit.to_owned()).or_insert(upstream);
+        let found = call.read.as_ref().and_then(|read| read.lineage.as_ref());
+        if found.is_some_and(|lineage| !upstream.lineages.is_empty() && !upstream.lineages.contains(lineage))
+        {
+            return Err(StepError::Permanent(format!(
+                "Terragrunt reads another state than the one that {} has pinned. Give both workspaces the same Terraform \
+                 workspace name and the environment variables that select the state, or correct --depends-on",
+                self.describe(unit, &session.layout.repo)
+            )));
+        }
         if upstream.read.is_none() && upstream.workspace.is_some() && call.read.is_some() {
             // With this, the server notices when the outputs change.
             ask(session, unit, call.read.as_ref()).await?;
@@ -111,14 +122,15 @@ async fn ask(session: &Session, unit: &Path, found: Option<&Read>) -> Result<Ups
         directory: if directory.is_empty() { ".".into() } else { directory },
         outputs_sha256: found.map(|read| outputs_digest(&read.outputs)),
     };
-    let UpstreamUnit { workspace, outputs } = session.callback.post("upstream-unit", &request).await?;
+    let UpstreamUnit { workspace, outputs, lineages } =
+        session.callback.post("upstream-unit", &request).await?;
     let read = match outputs {
         UnitOutputs::InBackend => None,
-        UnitOutputs::NoState => Some(Read { outputs: Outputs::new(), has_state: false }),
-        UnitOutputs::Shared(outputs) => Some(Read { outputs, has_state: true }),
+        UnitOutputs::NoState => Some(Read { outputs: Outputs::new(), has_state: false, lineage: None }),
+        UnitOutputs::Shared(outputs) => Some(Read { outputs, has_state: true, lineage: None }),
         UnitOutputs::Refused(reason) => return Err(StepError::Permanent(reason)),
     };
-    Ok(Upstream { workspace, is_managed: read.is_some(), read })
+    Ok(Upstream { workspace, is_managed: read.is_some(), lineages, read })
 }
 
 fn printed(read: &Read, allows_mocks: bool) -> Outputs {
@@ -135,7 +147,7 @@ mod tests {
 
     #[test]
     fn only_an_applied_unit_without_outputs_gets_the_placeholder() {
-        let empty = |has_state| Read { outputs: Outputs::new(), has_state };
+        let empty = |has_state| Read { outputs: Outputs::new(), has_state, lineage: None };
         assert!(printed(&empty(true), false).contains_key(PLACEHOLDER));
         assert!(printed(&empty(true), true).is_empty());
         assert!(printed(&empty(false), false).is_empty());

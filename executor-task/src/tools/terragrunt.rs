@@ -1,9 +1,10 @@
-//! Chooses Terragrunt: the version in `.terragrunt-version`, or else the first that is installed.
+//! Chooses Terragrunt: the workspace's version, that in `.terragrunt-version`, or else the first that is installed.
 //!
 //! Some distributions build it without a version. Such a build is used only if the repository names no version.
 
 use std::path::{Path, PathBuf};
 
+use plumbline_formats::workspaces::backends::OLDEST_TERRAGRUNT as OLDEST;
 use semver::Version;
 
 use super::wish::find_version_file;
@@ -15,8 +16,6 @@ use crate::session::Session;
 pub(super) const NAME: &str = "terragrunt";
 /// Downloaded if none is installed: the vendor has no version index.
 const DEFAULT: Version = Version::new(1, 1, 6);
-/// Runs need the `run` and `render` commands and the `TG_` settings of Terragrunt's current CLI.
-const OLDEST: Version = Version::new(0, 78, 0);
 /// What a build without a version takes itself for.
 const UNKNOWN: Version = Version::new(0, 0, 0);
 
@@ -26,7 +25,11 @@ pub(crate) async fn provide_terragrunt(
     log: &Log,
     directory: &Path,
 ) -> Result<PathBuf, StepError> {
-    let wanted = match find_version_file(".terragrunt-version", directory, &session.layout.repo)? {
+    let specified = match session.extras.terragrunt.as_ref().and_then(|settings| settings.version.clone()) {
+        Some(version) => Some(("The workspace".to_owned(), version)),
+        None => find_version_file(".terragrunt-version", directory, &session.layout.repo)?,
+    };
+    let wanted = match specified {
         Some((file, text)) => {
             log.line(&format!("{file} specifies {text}"));
             parse_wanted(&text).map_err(|reason| StepError::Permanent(format!("{file} {reason}")))?

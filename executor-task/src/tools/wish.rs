@@ -1,8 +1,9 @@
 //! Which tool and version a run asks for.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
-use plumbline_formats::configurations::VersionConstraint;
+use plumbline_formats::configurations::{VersionConstraint, is_configuration_file};
 use plumbline_formats::notices::{Notice, UNUSED_SETTING};
 use plumbline_formats::{protocol, text_files};
 use semver::Version;
@@ -27,14 +28,14 @@ pub(crate) struct Wish {
 }
 
 impl Wish {
-    /// Takes the version from the tool's version file, nearest to the working directory, unless one is named already.
+    /// Takes the version from the tool's version file, nearest to the working directory, unless one is selected already.
     pub(crate) fn follow_version_file(
         &mut self,
         directory: &Path,
         root: &Path,
         log: &Log,
     ) -> Result<(), StepError> {
-        if self.version.is_some() {
+        if self.version.is_some() || !self.constraints.is_empty() {
             return Ok(());
         }
         let name = if self.name == "tofu" { ".opentofu-version" } else { ".terraform-version" };
@@ -62,6 +63,30 @@ impl Wish {
             Err(_) => {
                 return Err(StepError::Permanent(format!("{file} must contain a version, such as 1.11.4")));
             }
+        }
+        Ok(())
+    }
+
+    /// Terraform ignores `.tofu` files, and would destroy their resources. Code for both tools has a `.tf` file for each.
+    pub(crate) fn check_tofu_files(&self, directory: &Path, log: &Log) -> Result<(), StepError> {
+        if self.name == "tofu" {
+            return Ok(());
+        }
+        let entries = std::fs::read_dir(directory)
+            .map_err(StepError::machine("failed to list the working directory"))?;
+        let names = BTreeSet::from_iter(
+            entries.flatten().map(|entry| entry.file_name().to_string_lossy().into_owned()),
+        );
+        for name in names.iter().filter(|name| is_configuration_file(name)) {
+            let Some((stem, ending @ ("" | ".json"))) = name.rsplit_once(".tofu") else { continue };
+            let summary = format!(
+                "the run uses Terraform, which ignores {name}; run `plumb workspace update --tool tofu`, or set \
+                 `tool: terraform` in plumbline.yaml to ignore the file"
+            );
+            if !names.contains(&format!("{stem}.tf{ending}")) {
+                return Err(StepError::Permanent(summary));
+            }
+            log.warning(Notice::warning("ignored_setting", summary));
         }
         Ok(())
     }
@@ -102,13 +127,14 @@ pub(crate) fn wish(asked: &protocol::Tool, repository: Option<&Configuration>) -
     if !matches!(name.as_str(), "terraform" | "tofu") {
         return Err(StepError::Permanent(format!("the tool must be terraform or tofu, not {name:?}")));
     }
-    let version = match repository.and_then(|found| found.tool_version.clone()) {
+    let mut version = match repository.and_then(|found| found.tool_version.clone()) {
         Some(version) => Some(version),
         // A version that the workspace names is one of its own tool.
         None if name == asked.name => asked.version.clone(),
         None => None,
     };
-    Ok(Wish { name, version: exact(version)?, constraints: Vec::new() })
+    let constraints = Vec::from_iter(version.take_if(|text| VersionConstraint::is_explicit(text)));
+    Ok(Wish { name, version: exact(version)?, constraints })
 }
 
 /// The same for a Helm workspace.
@@ -148,7 +174,8 @@ mod tests {
         assert_eq!(version(asked(Some("1.11.4"), true), Some(&repository)).as_deref(), Some("1.11.4"));
         assert_eq!(version(asked(Some("1.11.4"), false), None).as_deref(), Some("1.11.4"));
         assert_eq!(version(asked(None, false), None), None);
-        assert!(wish(&asked(Some("~> 1.9"), false), None).is_err());
+        assert_eq!(wish(&asked(Some("~> 1.9"), false), None).unwrap().constraints, ["~> 1.9"]);
+        assert!(wish(&asked(Some("1.x"), false), None).is_err());
         let tofu = Configuration { tool: Some("tofu".into()), ..Configuration::default() };
         assert_eq!(version(asked(Some("1.11.4"), false), Some(&tofu)), None);
     }

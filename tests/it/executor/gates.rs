@@ -110,17 +110,8 @@ async fn a_scan_blocks_a_known_mistake_and_passes_what_has_none() {
     );
     assert!(finished.fake.told().plan_blocked.is_some() && finished.fake.log_of(names::PLAN).is_empty());
 
-    // What it does not read has not been looked at either.
-    let mut unread = ExecutorFixture::with(&[("main.tf", PLAIN), ("more.tofu", TOPIC)]);
-    with_checkov(&mut unread);
-    set(&mut unread, GateKind::Scan, GateMode::Enforce);
-    let report = told(&unread.run().await, GateKind::Scan).expect("it was asked");
-    assert_eq!(
-        (report.result.verdict, report.findings[0].place.as_deref()),
-        (Verdict::Violated, Some("more.tofu"))
-    );
-
-    let mut good = ExecutorFixture::with(&[("main.tf", PLAIN)]);
+    // Terraform ignores `.tofu` files.
+    let mut good = ExecutorFixture::with(&[("main.tf", PLAIN), ("main.tofu", TOPIC)]);
     with_checkov(&mut good);
     in_every_mode(&mut good, GateKind::Scan, Verdict::Passed).await;
 }

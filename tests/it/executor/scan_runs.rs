@@ -8,7 +8,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use plumbline_core::delivery::gates::{GateKind, GateMode, GateReport, Verdict};
 use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::digest::Sha256Digest;
-use plumbline_core::formats::protocol::{AcceptedFindings, StepStatus, Variable, Waiver};
+use plumbline_core::formats::protocol::{AcceptedFindings, RunCommand, StepStatus, Variable, Waiver};
 use serde_json::json;
 use uuid::Uuid;
 
@@ -17,19 +17,18 @@ use super::world::{ExecutorFixture, Finished, open_directory};
 const COUNTED: &str =
     "variable \"n\" { default = 2 }\nresource \"terraform_data\" \"one\" { count = var.n }\n";
 
-/// A fake Checkov, laid out as pip installs it. It reports `terraform_data.one` and counts its calls.
+/// A fake Checkov, laid out as pip installs it. It reports `terraform_data.one` and records its calls and input.
 struct FakeScanner(tempfile::TempDir);
 
 impl FakeScanner {
     fn install(world: &mut ExecutorFixture) -> Self {
         let scanner = Self(open_directory());
         let prefix = scanner.0.path();
-        let failed = json!({ "check_id": "CKV_1", "check_result": {}, "file_abs_path": "main.tf",
-                             "resource": "terraform_data.one" });
-        let report = json!({ "results": { "passed_checks": [], "failed_checks": [failed], "skipped_checks": [],
-                                          "parsing_errors": [] } });
-        let script =
-            format!("#!/bin/sh\necho >> {0}/calls\ncat {0}/errors >&2\necho '{report}'\n", prefix.display());
+        let script = format!(
+            "#!/bin/sh\ncd {}\necho >> calls\ncat \"${{1#*=}}\"/*.* >> seen\ncat errors >&2\ncat \"${{2#*=}}\"\n",
+            prefix.display()
+        );
+        scanner.report("terraform", "terraform_data.one");
         let hash = URL_SAFE_NO_PAD.encode(Sha256Digest::of(script.as_bytes()).0);
         scanner.write("bin/checkov", &script);
         scanner.write("errors", "");
@@ -39,6 +38,14 @@ impl FakeScanner {
         );
         enforce(world, &prefix.join("bin"));
         scanner
+    }
+
+    fn report(&self, framework: &str, resource: &str) {
+        let failed = json!({ "check_id": "CKV_1", "check_result": {}, "file_abs_path": "main.tf",
+                             "resource": resource });
+        let report = json!({ "results": { "passed_checks": [], "failed_checks": [failed], "skipped_checks": [],
+                                          "parsing_errors": [] } });
+        self.write(framework, &report.to_string());
     }
 
     fn write(&self, name: &str, text: &str) {
@@ -88,9 +95,11 @@ async fn checkov_sees_stored_variables_with_terraforms_precedence_and_no_secret(
     };
     let defaults =
         [("off", true), ("on", false), ("hcl", true), ("env", true), ("file", true), ("secret", false)];
-    let main = defaults.map(volume).concat();
+    let call = "module \"m\" {\n source = \"./m\"\n beside = false\n secret = var.secret\n}\n";
+    let main = defaults.map(volume).concat() + call;
     let mut world =
         ExecutorFixture::with(&[("main.tf", &main), ("terraform.tfvars", "off = true\nfile = true\n")]);
+    world.commit(&[("m/main.tf", &[("beside", true), ("secret", false)].map(volume).concat())]);
     enforce(&mut world, Path::new(&checkov).parent().unwrap());
     let expression = Variable { is_hcl: true, ..variable("hcl", "false") };
     world.bundle.variables = vec![variable("off", "false"), variable("on", "true"), expression];
@@ -104,7 +113,10 @@ async fn checkov_sees_stored_variables_with_terraforms_precedence_and_no_secret(
     let (report, _) = scan_of(&finished);
     let unencrypted = report.findings.iter().filter(|finding| finding.rule == "CKV_AWS_3");
     let resources: Vec<&str> = unencrypted.filter_map(|finding| finding.resource.as_deref()).collect();
-    assert_eq!(resources, ["aws_ebs_volume.env", "aws_ebs_volume.hcl", "aws_ebs_volume.off"]);
+    assert_eq!(
+        resources,
+        ["aws_ebs_volume.env", "aws_ebs_volume.hcl", "aws_ebs_volume.off", "module.m.aws_ebs_volume.beside"]
+    );
     assert!(finished.fake.told().scan_result.is_some(), "a real installation is recognized");
 }
 
@@ -169,4 +181,40 @@ async fn a_finding_blocks_its_resource_unless_the_plan_deletes_every_instance() 
     let stopped = other.run_on_state_of(&applied).await;
     assert!(stopped.fake.log_of(names::PLAN).is_empty());
     assert!(stopped.fake.told().plan_blocked.is_some());
+}
+
+#[tokio::test]
+async fn the_plan_scan_gets_no_secret_is_cached_and_fails_the_gate_unless_its_finding_is_accepted() {
+    let Ok(mirror) = std::env::var("PLUMBLINE_TEST_ARCHIVE_PROVIDER") else {
+        return eprintln!("SKIP: PLUMBLINE_TEST_ARCHIVE_PROVIDER is not set; `make test-e2e` sets it");
+    };
+    let main = "variable \"password\" {}\nresource \"archive_file\" \"one\" {\n type = \"zip\"\n \
+                source_file = var.password\n output_path = file(\"name\")\n}\n";
+    let mut world = ExecutorFixture::with(&[("main.tf", main), ("name", "first.zip")]);
+    world.environment.push(("PLUMBLINE_PROVIDER_MIRROR".into(), mirror));
+    world.secret("password", "hunter2-hunter2");
+    (world.bundle.command, world.bundle.gates.scan_results) = (RunCommand::Plan, Some(Vec::new()));
+    let scanner = FakeScanner::install(&mut world);
+    scanner.write("terraform", r#"{"checkov_version": "3"}"#);
+    scanner.report("terraform_plan", "archive_file.one");
+
+    let blocked = world.run().await;
+    let (report, _) = scan_of(&blocked);
+    assert_eq!((report.result.verdict, report.findings.len()), (Verdict::Violated, 1), "{report:?}");
+    assert_eq!(report.findings[0].place.as_deref(), Some("main.tf:2"));
+    assert!(blocked.fake.told().plan_done.as_ref().unwrap().gates.contains(&report.result));
+    let seen = std::fs::read_to_string(scanner.0.path().join("seen")).unwrap();
+    assert!(seen.contains("first.zip") && !seen.contains("hunter2"), "{seen}");
+
+    world.bundle.gates.scan_results = Some(Vec::from_iter(blocked.fake.told().scan_result.clone()));
+    let findings = vec![("CKV_1".into(), "archive_file.one".into())];
+    world.bundle.gates.baseline = vec![AcceptedFindings { reason: "legacy".into(), findings }];
+    let result = scan_of(&world.run().await).0.result;
+    assert_eq!((scanner.calls(), result.verdict, result.counts.waived), (2, Verdict::Passed, 1));
+
+    // Only the plan changes.
+    world.commit(&[("name", "second.zip")]);
+    scanner.write("terraform_plan", "garbage");
+    let result = scan_of(&world.run().await).0.result;
+    assert_eq!((scanner.calls(), result.verdict), (3, Verdict::Broken));
 }

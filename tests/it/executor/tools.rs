@@ -77,6 +77,31 @@ async fn a_misspelt_key_is_a_warning_in_the_log() {
 }
 
 #[tokio::test]
+async fn a_workspaces_constraint_narrows_required_version_and_replaces_the_version_file() {
+    let files =
+        [("main.tf", "terraform { required_version = \"!= 1.97.2\" }"), (".terraform-version", "1.99.0")];
+    let (mut world, _tools) = world_with_tools(&files, &["1.97.0", "1.97.1", "1.97.2", "1.99.0"]);
+    world.bundle.tool.version = Some("~> 1.97.0".into());
+    assert_eq!(version_of(&world.run().await).as_deref(), Some("1.97.1"));
+}
+
+#[tokio::test]
+async fn terraform_runs_beside_a_tofu_file_only_if_the_code_is_meant_for_it() {
+    for (other, is_planned) in
+        [(("other.tf", ""), false), (("main.tf", ""), true), (("plumbline.yaml", "tool: terraform"), true)]
+    {
+        let (world, _tools) = world_with_tools(&[("backend.tf", ""), ("main.tofu", ""), other], &["1.99.0"]);
+        let finished = world.run().await;
+        let error = finished.fake.told().failed.clone().map(|report| report.error);
+        assert_eq!(
+            error.as_ref().map(|it| it.contains("ignores main.tofu")),
+            (!is_planned).then_some(true),
+            "{error:?}"
+        );
+    }
+}
+
+#[tokio::test]
 async fn two_configuration_files_are_refused() {
     let world = ExecutorFixture::with(&[("main.tf", ""), ("plumbline.yaml", ""), ("terraducktel.yaml", "")]);
     let error = world.run().await.fake.told().failed.clone().expect("a report").error;
