@@ -4,6 +4,7 @@
 //! again resumes it: tags identify the copied workspaces, the server decides whether a state may be stored, and the
 //! [`journal`] tells which side changed a setting. The only write to the source is the lock of a cutover.
 
+mod checks;
 mod cutover;
 mod hcp;
 mod journal;
@@ -81,6 +82,15 @@ pub(crate) struct HcpArgs {
     /// Cut over and rewrite only the workspace with this name in the source; repeatable (default: all).
     #[arg(long, value_name = "NAME", requires = "cutover")]
     only: Vec<String>,
+    /// Cut over a workspace even if its plan destroys or replaces resources.
+    #[arg(long, requires = "cutover")]
+    allow_destroy: bool,
+    /// What workspaces with a repository can do with uncommitted code; `plan` allows `terraform plan` (default: off).
+    #[arg(long, value_name = "MODE", value_parser = ["off", "plan", "apply"])]
+    uploads: Option<String>,
+    /// Who can write states; `runs_and_people` allows `terraform import` and `terraform state` (default: `runs_only`).
+    #[arg(long, value_name = "WHO", value_parser = ["runs_only", "runs_and_people"])]
+    state_writes: Option<String>,
     /// Point the organization's `cloud` blocks and `remote` backends below this directory at Plumbline.
     #[arg(long, value_name = "DIR")]
     rewrite: Option<PathBuf>,

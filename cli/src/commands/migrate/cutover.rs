@@ -66,6 +66,14 @@ impl Migration<'_> {
         }
         let (client, id) = (&self.app.client, item.adoption.workspace_id.clone());
         let is_locked_by_us = self.get(&id).await?.1["locked"]["reason"] == LOCK_REASON;
+        let summary = item.adoption.plan_summary.as_ref().unwrap_or(&Value::Null);
+        if !self.args.allow_destroy
+            && ["destroy", "replace"].iter().any(|kind| summary[kind].as_u64() > Some(0))
+        {
+            let problem =
+                "its plan destroys or replaces resources; correct its inputs, or add --allow-destroy";
+            item.notes.problems.push(problem.into());
+        }
         if item.has_failed() {
             if is_locked_by_us {
                 let released = self.hcp.act(&source.object.id, "unlock", SOURCE_LOCK_REASON).await;

@@ -23,11 +23,20 @@ pub(super) struct Field {
     target: Value,
     /// What the target is before anything is copied.
     initial: Value,
+    /// Why the server would refuse the value.
+    refusal: Option<anyhow::Error>,
 }
 
 impl Field {
     pub(super) fn new(owner: &str, label: &str, source: Value, target: Value) -> Self {
-        Self { owner: owner.to_owned(), label: label.to_owned(), source, target, initial: Value::Null }
+        Self {
+            owner: owner.to_owned(),
+            label: label.to_owned(),
+            source,
+            target,
+            initial: Value::Null,
+            refusal: None,
+        }
     }
 
     /// An object or a link that exists in the source.
@@ -37,6 +46,11 @@ impl Field {
 
     pub(super) fn initially(self, initial: Value) -> Self {
         Self { initial, ..self }
+    }
+
+    /// In a dry run, this result takes the place of the server's response.
+    pub(super) fn checked(self, result: anyhow::Result<()>) -> Self {
+        Self { refusal: result.err(), ..self }
     }
 
     fn key(&self) -> String {
@@ -101,6 +115,8 @@ impl Journal {
         if self.file.is_some() {
             document = Some(call.send().await.with_context(|| format!("cannot copy {}", field.label))?);
             self.record(field.entry())?;
+        } else if let Some(refusal) = field.refusal {
+            return Err(refusal.context(format!("cannot copy {}", field.label)));
         }
         notes.copied.push(if field.source.is_null() {
             format!("the removal of {}", field.label)

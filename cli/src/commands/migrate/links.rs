@@ -7,10 +7,13 @@ use serde_json::{Value, json};
 use super::Migration;
 use super::journal::Field;
 use super::organization::Workspace;
-use super::report::Item;
+use super::report::{Item, Stage};
 use super::settings::{Settings, texts};
 use crate::api::routes;
 use crate::api::views::StateConsumers;
+
+/// Compared in place of a list of consumers.
+const ALL_WORKSPACES: &str = "all";
 
 /// The IDs of the copies, by the ID of their source.
 pub(super) fn ids(sources: &[Workspace], items: &[Item]) -> BTreeMap<String, String> {
@@ -25,14 +28,25 @@ impl Migration<'_> {
         ids: &BTreeMap<String, String>,
         item: &mut Item,
     ) -> anyhow::Result<()> {
+        if item.stage == Stage::Pending && source.object.is("global-remote-state") {
+            item.warnings.push("global state sharing covers every workspace of the business unit, also those that were not migrated".into());
+        }
         let Some(id) = item.pending_id() else { return Ok(()) };
         let (app, organization, notes) = (self.app, self.source, &mut item.notes);
         let readers = organization.workspaces.iter().filter(|reader| source.shares_state_with(reader));
         let wanted = json!(BTreeSet::from_iter(readers.filter_map(|reader| ids.get(&reader.object.id))));
-        let current: StateConsumers =
-            app.client.call(routes::LIST_STATE_CONSUMERS, [&id]).send().await?.read()?;
-        let current = json!(BTreeSet::from_iter(current.items.iter().map(|it| &it.workspace_id)));
-        let call = app.client.call(routes::SHARE_STATE, [&id]).body(json!({ "workspace_ids": wanted }));
+        let document = app.client.call(routes::LIST_STATE_CONSUMERS, [&id]).send().await?;
+        let current: StateConsumers = document.read()?;
+        let mut current = json!(BTreeSet::from_iter(current.items.iter().map(|it| &it.workspace_id)));
+        if document.read::<Value>()?["all_workspaces"] == true {
+            current = json!(ALL_WORKSPACES);
+        }
+        let (body, wanted) = if source.object.is("global-remote-state") {
+            (json!({ "workspace_ids": [], "all_workspaces": true }), json!(ALL_WORKSPACES))
+        } else {
+            (json!({ "workspace_ids": wanted }), wanted)
+        };
+        let call = app.client.call(routes::SHARE_STATE, [&id]).body(body);
         let field = Field::new(&id, "the list of state consumers", wanted, current).initially(json!([]));
         let result = self.journal.copy(notes, field, call).await;
         notes.unless_invalid(result)?;

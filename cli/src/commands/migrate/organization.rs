@@ -4,6 +4,8 @@ use futures::{StreamExt as _, TryStreamExt as _};
 use plumbline_core::formats::text::percent_encode;
 
 use super::hcp::{Hcp, Object};
+use super::settings::{PLAN_ARGUMENTS, var_files};
+use super::variable_sets::effective;
 use crate::output::Progress;
 
 /// Workspaces that are read at once. The API allows 30 requests per second.
@@ -32,6 +34,9 @@ pub(super) struct Workspace {
     pub name: String,
     pub object: Object,
     pub project: Option<String>,
+    pub organization: String,
+    /// Those that environment variables pass to its plans.
+    pub var_files: Vec<String>,
     pub tag_bindings: Vec<Object>,
     pub variables: Vec<Object>,
     /// Its other variables, which have no effect because a priority set overrides them.
@@ -70,6 +75,9 @@ impl Organization {
         }
         for workspace in &mut workspaces {
             workspace.separate_overridden(&variable_sets);
+            workspace.organization = workspace.object.related("organization").unwrap_or(name).to_owned();
+            let arguments = PLAN_ARGUMENTS.iter().filter_map(|key| effective(&variable_sets, workspace, key));
+            workspace.var_files = arguments.flat_map(|it| var_files(it.text("value")).0).collect();
         }
         let modules = hcp.list_if_available(&format!("{root}/registry-modules")).await?;
         let mut not_copied = vec!["the history of runs and states".to_owned()];
@@ -104,7 +112,6 @@ impl Workspace {
             project: project.map(|project| project.text("name").to_owned()),
             tag_bindings: tag_bindings.unwrap_or_default(),
             variables,
-            overridden: Vec::new(),
             upstream_ids: triggers
                 .iter()
                 .filter_map(|it| it.related("sourceable"))
@@ -113,6 +120,7 @@ impl Workspace {
             consumer_ids: consumers.into_iter().map(|consumer| consumer.id).collect(),
             has_notifications: notifications.is_some_and(|list| !list.is_empty()),
             object,
+            ..Self::default()
         })
     }
 
@@ -143,8 +151,7 @@ impl Workspace {
     pub(super) fn shares_state_with(&self, reader: &Self) -> bool {
         let is_same_project = self.object.related("project") == reader.object.related("project");
         self.object.id != reader.object.id
-            && (self.object.is("global-remote-state")
-                || (self.object.is("project-remote-state") && is_same_project)
+            && ((self.object.is("project-remote-state") && is_same_project)
                 || self.consumer_ids.contains(&reader.object.id))
     }
 }

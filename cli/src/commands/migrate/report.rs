@@ -20,6 +20,8 @@ pub(super) struct Report {
     /// Modules, the alias, and what belongs to no workspace.
     pub organization: Notes,
     pub rewritten: Vec<String>,
+    /// The references to the source that `--rewrite` leaves, each with its file.
+    pub not_rewritten: Vec<String>,
     pub missing_secrets: Values,
 }
 
@@ -51,6 +53,7 @@ pub(super) struct Item {
     #[serde(flatten)]
     pub adoption: adoption::Item,
     pub stage: Stage,
+    pub environment: Option<String>,
     #[serde(flatten)]
     pub notes: Notes,
     pub warnings: Vec<String>,
@@ -133,7 +136,12 @@ impl Report {
             };
             let warnings: String =
                 item.warnings.iter().flat_map(|text| ["\n  Warning: ", text.as_str()]).collect();
-            screen.print(&format!("{head}{}{warnings}", item.notes.describe(screen, self.dry_run)))?;
+            let environment: String =
+                item.environment.iter().flat_map(|name| ["\n  Environment: ", name.as_str()]).collect();
+            screen.print(&format!(
+                "{head}{environment}{}{warnings}",
+                item.notes.describe(screen, self.dry_run)
+            ))?;
         }
         for (name, notes) in &self.variable_sets {
             let details = notes.describe(screen, self.dry_run);
@@ -144,6 +152,12 @@ impl Report {
         screen.print(&format!("Organization:{}", self.organization.describe(screen, self.dry_run)))?;
         for name in &self.rewritten {
             screen.print(&format!("{} {name}", if self.dry_run { "Would rewrite" } else { "Rewrote" }))?;
+        }
+        if !self.not_rewritten.is_empty() {
+            let list = self.not_rewritten.join("\n  ");
+            screen.print(&format!(
+                "Outside of runs, these still read from HCP Terraform; edit them:\n  {list}"
+            ))?;
         }
         let count = |stage| self.items.iter().filter(|item| item.stage == stage).count();
         screen.print(&format!(

@@ -4,7 +4,9 @@ use std::io::Write as _;
 use std::path::Path;
 
 use anyhow::Context as _;
-use plumbline_core::formats::configurations::{Module, is_configuration_file, retarget_cloud_block};
+use plumbline_core::formats::configurations::{
+    Module, is_configuration_file, retarget_cloud_block, tfe_readers,
+};
 
 use super::report::{Item, Report, Stage};
 use super::{DEFAULT_HOST, Migration};
@@ -17,6 +19,7 @@ impl Migration<'_> {
         let hostname = server.split('/').nth(2).unwrap_or_default();
         let is_wanted = |path: &str| path.rsplit('/').next().is_some_and(is_configuration_file);
         for name in list(root, Path::new(""), is_wanted) {
+            report.not_rewritten.extend(self.references(root, &name));
             let result = self.rewrite_file(&root.join(&name), (hostname, unit), &report.items);
             let result = result.with_context(|| format!("{name} was not rewritten"));
             let result = result.map(|is_rewritten| report.rewritten.extend(is_rewritten.then_some(name)));
@@ -26,6 +29,30 @@ impl Migration<'_> {
             self.progress
                 .line(&format!("warning: Terraform needs HTTPS, and {server} has none; correct `hostname`"));
         }
+    }
+
+    /// The file's module sources and state readers that may name the organization. Only runs resolve its alias.
+    fn references(&self, root: &Path, name: &str) -> Vec<String> {
+        let (host, organization) = (&self.args.host, &self.args.organization);
+        let (path, file) = (root.join(name), name.rsplit('/').next().unwrap_or_default());
+        let bytes = path.is_file().then(|| std::fs::read(path).ok()).flatten().unwrap_or_default();
+        let module = Module::parse([(file, bytes.as_slice())]);
+        let prefix = format!("{host}/{organization}/").to_lowercase();
+        let calls = module.calls.iter().filter(|call| call.source.to_lowercase().starts_with(&prefix));
+        let mut found = Vec::from_iter(calls.map(|call| format!("{name}: module.{}", call.name)));
+        for (kind, default_host, readers) in [
+            ("terraform_remote_state", DEFAULT_HOST, module.remote_states),
+            ("tfe_outputs", host.as_str(), tfe_readers(&[(file.to_owned(), bytes)])),
+        ] {
+            let readers = readers.iter().filter(|reader| {
+                let setting = |name: &str| reader.backend.settings.get(name).map(String::as_str);
+                matches!(reader.backend.kind.as_str(), "cloud" | "remote")
+                    && setting("hostname").unwrap_or(default_host).eq_ignore_ascii_case(host)
+                    && setting("organization").is_none_or(|it| it.eq_ignore_ascii_case(organization))
+            });
+            found.extend(readers.map(|reader| format!("{name}: data.{kind}.{}", reader.name)));
+        }
+        found
     }
 
     /// `false` if the file has no block of the organization.

@@ -104,7 +104,7 @@ fn check_hcl(value: &str) -> Result<(), &'static str> {
     if is_name && !matches!(word, "true" | "false" | "null") {
         return Err("put a string in double quotes");
     }
-    hcl::check(value)
+    hcl::check(&hcl::terminated(value))
 }
 
 /// Any JSON value, with the duplicate keys that a [`Value`] would drop.

@@ -2,8 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use plumbline_core::formats::configurations::VersionConstraint;
 use plumbline_core::formats::workspaces::tags::{
-    DEFAULT_ENVIRONMENT, TAGS_MAX, check_tag_key, check_tag_value, environment_of,
+    DEFAULT_ENVIRONMENT, HCP_ORGANIZATION_TAG, HCP_WORKSPACE_TAG, TAGS_MAX, check_tag_key, check_tag_value,
+    environment_of,
 };
 use serde_json::{Value, json};
 
@@ -11,14 +13,16 @@ use super::organization::Workspace;
 use super::variables::label;
 
 /// The tag with the ID of the source workspace. It is set in the request that creates the copy.
-pub(super) const SOURCE_TAG: &str = "hcp-workspace";
+pub(super) const SOURCE_TAG: &str = HCP_WORKSPACE_TAG;
 /// A workspace has this tag until the last step of its cutover.
 pub(super) const PENDING_TAG: &str = "hcp-cutover";
 /// The branch of a new workspace, until its repository's default branch is known.
 pub(super) const INITIAL_BRANCH: &str = "main";
+/// The environment variables with arguments for `terraform plan`, in the order in which the arguments are passed.
+pub(super) const PLAN_ARGUMENTS: [&str; 2] = ["TF_CLI_ARGS_plan", "TF_CLI_ARGS"];
 
-/// Plumbline's limit, less the two tags above.
-const COPIED_TAGS_MAX: usize = TAGS_MAX - 2;
+const OWN_TAGS: [&str; 3] = [SOURCE_TAG, PENDING_TAG, HCP_ORGANIZATION_TAG];
+const COPIED_TAGS_MAX: usize = TAGS_MAX - OWN_TAGS.len();
 
 pub(super) struct Settings {
     /// Fields of the requests that create and update a workspace, except the branch.
@@ -40,6 +44,7 @@ impl Settings {
         let mut tags = tags(source, &mut not_copied);
         tags.extend([
             (SOURCE_TAG.to_owned(), object.id.clone()),
+            (HCP_ORGANIZATION_TAG.to_owned(), source.organization.clone()),
             (PENDING_TAG.to_owned(), "pending".to_owned()),
         ]);
         let environment = environment_of(&tags).unwrap_or_else(|reason| {
@@ -47,8 +52,9 @@ impl Settings {
             DEFAULT_ENVIRONMENT
         });
         let version = object.text("terraform-version");
-        if !is_exact(version) && !matches!(version, "" | "latest") {
-            not_copied.push(format!("the version constraint {version}; runs follow required_version"));
+        let is_valid = is_exact(version) || VersionConstraint::is_explicit(version);
+        if !is_valid && !matches!(version, "" | "latest") {
+            not_copied.push(format!("the version {version}; runs follow required_version"));
         }
         let directory = normalize(object.text("working-directory"));
         let fields = json!({
@@ -58,7 +64,8 @@ impl Settings {
             "repo_url": source.repo_url(),
             "tf_working_dir": if directory.is_empty() { "." } else { directory.as_str() },
             "terraform_workspace": (source.name != "default").then_some(&source.name),
-            "tool_version": is_exact(version).then_some(version),
+            "tool_version": is_valid.then_some(version),
+            "var_files": source.var_files,
             "state_writes": if source.is_local() { "runs_and_people" } else { "runs_only" },
         });
         let mut trigger_paths = Vec::new();
@@ -73,6 +80,30 @@ impl Settings {
 /// The strings of a JSON array.
 pub(super) fn texts(list: &Value) -> Vec<&str> {
     list.as_array().into_iter().flatten().filter_map(Value::as_str).collect()
+}
+
+/// The var files among command-line arguments, and whether there are other arguments.
+pub(super) fn var_files(arguments: &str) -> (Vec<String>, bool) {
+    let (mut words, mut word, mut quote) = (Vec::new(), String::new(), None);
+    for next in arguments.chars().chain([' ']) {
+        match quote {
+            Some(open) if open == next => quote = None,
+            None if matches!(next, '"' | '\'') => quote = Some(next),
+            None if next.is_whitespace() => words.push(std::mem::take(&mut word)),
+            _ => word.push(next),
+        }
+    }
+    let (mut files, mut has_others) = (Vec::new(), quote.is_some());
+    let mut words = words.iter().map(String::as_str).filter(|word| !word.is_empty());
+    while let Some(word) = words.next() {
+        let flag = word.trim_start_matches('-');
+        match if flag == "var-file" { words.next() } else { flag.strip_prefix("var-file=") } {
+            // The server refuses an absolute path.
+            Some(path) => files.push(if path.starts_with('/') { path.to_owned() } else { normalize(path) }),
+            None => has_others = true,
+        }
+    }
+    (files, has_others)
 }
 
 fn normalize(path: &str) -> String {
@@ -93,7 +124,7 @@ fn tags(source: &Workspace, not_copied: &mut Vec<String>) -> BTreeMap<String, St
         let key = key.to_ascii_lowercase();
         let is_valid = check_tag_key(&key).is_ok()
             && check_tag_value(value).is_ok()
-            && ![SOURCE_TAG, PENDING_TAG].contains(&key.as_str());
+            && !OWN_TAGS.contains(&key.as_str());
         match tags.get(&key) {
             Some(known) if known == value || value.is_empty() => {}
             None if is_valid && tags.len() < COPIED_TAGS_MAX => drop(tags.insert(key, value.to_owned())),
@@ -160,11 +191,28 @@ mod tests {
 
         let fields = ["tf_working_dir", "tool_version", "environment"].map(|name| found.fields[name].clone());
         assert_eq!(fields, ["stacks/web", "1.9.8", "dev"]);
-        let tags =
-            json!({ "app": "", "env:dev": "", "project": "Shop", SOURCE_TAG: "", PENDING_TAG: "pending" });
+        let tags = json!({
+            "app": "", "env:dev": "", "project": "Shop", SOURCE_TAG: "", PENDING_TAG: "pending", HCP_ORGANIZATION_TAG: "",
+        });
         assert_eq!(found.fields["tags"], tags);
         assert_eq!(found.trigger_paths, ["modules/**/*.tf", "shared"]);
         assert_eq!(found.not_copied, Vec::<String>::new());
+    }
+
+    #[test]
+    fn the_strictest_plain_tag_names_the_environment() {
+        for (tags, expected) in
+            [(["app", "staging"], "staging"), (["dev", "production"], "prod"), (["env:eu", "qa"], "eu")]
+        {
+            assert_eq!(settings(json!({ "tag-names": tags })).fields["environment"], expected);
+        }
+    }
+
+    #[test]
+    fn var_files_are_found_in_every_spelling() {
+        let found = var_files("-var-file=./a  --var-file 'b c' -var-file=\"../d\"");
+        assert_eq!(found, (vec!["a".into(), "b c".into(), "../d".into()], false));
+        assert_eq!(var_files("-var 'a=-var-file=b' -var-file=/c"), (vec!["/c".into()], true));
     }
 
     #[test]
@@ -178,7 +226,7 @@ mod tests {
     #[test]
     fn what_has_no_equivalent_is_listed() {
         let found = settings(json!({
-            "terraform-version": "~> 1.9.0", "auto-apply": true, "tag-names": ["a b"], "allow-destroy-plan": false,
+            "terraform-version": "custom", "auto-apply": true, "tag-names": ["a b"], "allow-destroy-plan": false,
             "vcs-repo": { "repository-http-url": "https://git.example.com/a" }, "working-directory": "web",
             "file-triggers-enabled": false, "speculative-enabled": false,
         }));

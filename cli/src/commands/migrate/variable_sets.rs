@@ -6,12 +6,12 @@ use std::cmp::Reverse;
 
 use serde_json::{Value, json};
 
-use super::Migration;
 use super::hcp::Object;
 use super::journal::Field;
 use super::organization::{VariableSet, Workspace, defines};
 use super::report::{Item, Notes, Report, Stage};
 use super::variables::{Owner, label};
+use super::{Migration, checks};
 use crate::api::{routes, views};
 
 /// In the description of a copy, before the ID of its source.
@@ -89,8 +89,9 @@ impl Migration<'_> {
         );
         let description = format!("{} {origin}", set.object.text("description"));
         let body = json!({ "name": name, "description": description.trim(), "priority": priority });
+        let presence = field(copy.is_some()).checked(checks::variable_set(&body));
         let call = app.client.call(routes::CREATE_VARIABLE_SET, []).body(body).creates(None);
-        let created = self.journal.copy(notes, field(copy.is_some()), call).await?;
+        let created = self.journal.copy(notes, presence, call).await?;
         let created = created.map(|document| document.read::<views::VariableSet>()).transpose()?;
         let Some(copy) = created.as_ref().or(copy) else {
             // A dry run would have created it. Otherwise a user has deleted it.
@@ -144,6 +145,20 @@ fn rank(set: &VariableSet, is_applied_directly: bool) -> (bool, i8, Reverse<Stri
         if object.is("global") { 0 } else { 1 + i8::from(is_applied_directly) + 2 * i8::from(is_of_project) };
     let is_priority = object.is("priority");
     (is_priority, if is_priority { -scope } else { scope }, Reverse(object.text("name").to_owned()))
+}
+
+/// The environment variable that the workspace's runs get in HCP Terraform.
+pub(super) fn effective<'a>(
+    sets: &'a [VariableSet],
+    workspace: &'a Workspace,
+    key: &str,
+) -> Option<&'a Object> {
+    let mut sets = Vec::from_iter(sets.iter().filter(|set| set.applies_to(workspace)));
+    sets.sort_by_cached_key(|set| {
+        Reverse(rank(set, set.object.is_related_to("workspaces", &workspace.object.id)))
+    });
+    let mut all = workspace.variables.iter().chain(sets.into_iter().flat_map(|set| &set.variables));
+    all.find(|it| it.text("category") == "env" && it.text("key") == key)
 }
 
 /// Lowest first.

@@ -1,13 +1,15 @@
 //! Copies the variables of a workspace or a variable set. It deletes none, and never replaces a secret.
 
 use plumbline_core::formats::variables::environment::{check_name, is_token_for};
+use plumbline_core::targets::variables::{check_room, hcl, size_of};
 use serde_json::{Value, json};
 
-use super::Migration;
 use super::hcp::Object;
 use super::journal::Field;
 use super::report::Notes;
 use super::secrets::{VARIABLE_SETS, WORKSPACES};
+use super::settings::{PLAN_ARGUMENTS, var_files};
+use super::{Migration, checks};
 use crate::api::routes;
 use crate::api::views::Variable;
 
@@ -18,6 +20,26 @@ const SECRET: &str = "secret";
 pub(super) enum Owner {
     Workspace,
     Set,
+}
+
+/// What an owner's variables count toward its limits, without the stored secrets' values, which are unknown.
+#[derive(Clone, Copy)]
+struct Usage {
+    count: i64,
+    bytes: i64,
+}
+
+impl Usage {
+    fn with(self, key: &str, value: &str) -> Self {
+        Self { count: self.count + 1, bytes: self.bytes + size_of(key, value.len()) }
+    }
+
+    fn add(&mut self, key: &str, value: &str) -> anyhow::Result<()> {
+        let after = self.with(key, value);
+        check_room(after.count, after.bytes)?;
+        *self = after;
+        Ok(())
+    }
 }
 
 impl Migration<'_> {
@@ -35,15 +57,27 @@ impl Migration<'_> {
         };
         let mut stored: Vec<Variable> =
             if id.is_empty() { Vec::new() } else { self.app.client.call(list, [id]).all().await? };
+        let mut usage = Usage { count: 0, bytes: 0 };
+        for it in &stored {
+            usage = usage.with(&it.key, it.value.as_deref().unwrap_or_default());
+        }
         for variable in variables {
             let (category, key) = (variable.text("category"), variable.text("key"));
+            if category == "env" && PLAN_ARGUMENTS.contains(&key) && !variable.is("sensitive") {
+                let (_, has_others) = var_files(variable.text("value"));
+                notes
+                    .not_copied
+                    .extend(has_others.then(|| format!("the arguments in {key} other than -var-file")));
+                continue;
+            }
             if let Some(reason) = refusal(category, key, &self.args.host) {
                 notes.not_copied.push(reason);
                 continue;
             }
             let at = stored.iter().position(|it| it.key == key && category_of(it) == category);
             let copy = at.map(|at| stored.remove(at));
-            let result = Box::pin(self.copy_variable(owner, (id, name), variable, copy, notes)).await;
+            let result =
+                Box::pin(self.copy_variable(owner, (id, name), (variable, copy), &mut usage, notes)).await;
             notes.attempted(result);
         }
         for copy in stored {
@@ -60,8 +94,8 @@ impl Migration<'_> {
         &mut self,
         owner: Owner,
         (id, name): (&str, &str),
-        variable: &Object,
-        mut copy: Option<Variable>,
+        (variable, mut copy): (&Object, Option<Variable>),
+        usage: &mut Usage,
         notes: &mut Notes,
     ) -> anyhow::Result<()> {
         let (kind, get, create, update) = match owner {
@@ -81,7 +115,8 @@ impl Migration<'_> {
         let (category, key) = (variable.text("category"), variable.text("key"));
         let (is_secret, is_hcl) = (variable.is("sensitive"), variable.is("hcl") && category == "terraform");
         let label = label(category, key);
-        let source = compared(is_secret, variable.text("value"), is_hcl);
+        let stored_form = |text: &str| if is_hcl { hcl::terminated(text) } else { text.to_owned() };
+        let source = compared(is_secret, &stored_form(variable.text("value")), is_hcl);
         let target =
             |it: &Variable| compared(it.is_secret, it.value.as_deref().unwrap_or_default(), it.is_hcl);
         let client = &self.app.client;
@@ -95,7 +130,7 @@ impl Migration<'_> {
         let field = Field::new(id, &label, source, copy.as_ref().map_or(Value::Null, target));
         let value =
             if is_secret { self.secrets.find((kind, name), variable) } else { Some(variable.text("value")) };
-        let Some(value) = value else {
+        let Some(value) = value.map(stored_form) else {
             if self.journal.needs_copy(notes, &field)? {
                 self.secrets.mark_missing((kind, name), variable);
                 notes.problems.push(format!("{label} is sensitive; supply its value with --secrets"));
@@ -110,13 +145,17 @@ impl Migration<'_> {
                  --value-file FILE"
             ));
         }
-        let mut body = json!({ "value": value, "is_secret": is_secret, "is_hcl": is_hcl });
-        if copy.is_none() {
-            body["category"] = json!(category);
-            body["key"] = json!(key);
-            body["description"] = json!(Some(variable.text("description")).filter(|text| !text.is_empty()));
-        }
-        self.journal.copy(notes, field, call.fields(body)).await.map(drop)
+        let change = json!({ "value": value, "is_secret": is_secret, "is_hcl": is_hcl });
+        let mut new = change.clone();
+        new["category"] = json!(category);
+        new["key"] = json!(key);
+        new["description"] =
+            json!(Some(variable.text("description")).filter(|text| !text.is_empty() && copy.is_none()));
+        let (checked, body) = match copy {
+            Some(_) => (checks::variable(&new), change),
+            None => (checks::variable(&new).and_then(|()| usage.add(key, &value)), new),
+        };
+        self.journal.copy(notes, field.checked(checked), call.fields(body)).await.map(drop)
     }
 }
 

@@ -2,12 +2,12 @@
 
 use serde_json::{Value, json};
 
-use super::Migration;
 use super::journal::Field;
 use super::organization::Workspace;
 use super::report::{Item, Notes, Stage};
 use super::settings::{INITIAL_BRANCH, PENDING_TAG, SOURCE_TAG, Settings};
 use super::variables::Owner;
+use super::{Migration, checks};
 use crate::api::routes;
 use crate::commands::workspaces::default_branch;
 use crate::failure::sentence;
@@ -28,7 +28,7 @@ impl Migration<'_> {
             "{} did not return the URL of its repository; check its VCS connection",
             self.args.host
         );
-        let settings = Settings::of(source);
+        let mut settings = Settings::of(source);
         item.notes.not_copied.clone_from(&settings.not_copied);
         // A promotion copies tags. IDs are ordered by time, so the first is the original.
         let copies = existing.iter().filter(|it| it["tags"][SOURCE_TAG] == source.object.id.as_str());
@@ -37,11 +37,13 @@ impl Migration<'_> {
             copy.is_some() || existing.iter().all(|it| it["name"] != source.name.as_str()),
             "the business unit has another workspace of this name; rename one of them"
         );
+        item.environment = settings.fields["environment"].as_str().map(str::to_owned);
         let mut body = settings.fields.clone();
         body["repo_ref"] =
             json!(Some(source.vcs("branch")).filter(|it| !it.is_empty()).unwrap_or(INITIAL_BRANCH));
+        let field =
+            Field::presence(&source.object.id, LABEL, copy.is_some()).checked(checks::workspace(&body));
         let call = self.app.client.call(routes::CREATE_WORKSPACE, []).fields(body).creates(None);
-        let field = Field::presence(&source.object.id, LABEL, copy.is_some());
         if let Some(created) = self.journal.copy(&mut item.notes, field, call).await? {
             copy = Some(created.read()?);
         }
@@ -60,6 +62,7 @@ impl Migration<'_> {
             return Ok(());
         };
         let id = copy["id"].as_str().unwrap_or_default();
+        item.environment = copy["environment"].as_str().map(str::to_owned);
         id.clone_into(&mut item.adoption.workspace_id);
         if copy["tags"][PENDING_TAG].is_null() {
             item.stage = Stage::CutOver;
@@ -71,7 +74,21 @@ impl Migration<'_> {
         self.journal.copy(&mut item.notes, field, call).await?;
         self.copy_variables(Owner::Workspace, (id, source.name.as_str()), &source.variables, &mut item.notes)
             .await?;
-        Box::pin(self.copy_settings(source, id, settings.fields, &mut item.notes)).await
+        self.apply_options(source, &copy, &mut settings.fields);
+        Box::pin(self.copy_settings(source, id, settings.fields, item)).await
+    }
+
+    /// An invocation without an option keeps what an earlier one has set.
+    fn apply_options(&self, source: &Workspace, copy: &Value, fields: &mut Value) {
+        if let Some(mode) = self.args.uploads.as_ref().filter(|_| !source.repo_url().is_empty()) {
+            fields["uploads"] = json!(mode);
+        }
+        match &self.args.state_writes {
+            _ if source.is_local() => {}
+            Some(who) => fields["state_writes"] = json!(who),
+            None if copy["execution_mode"] == "local" => {}
+            None => fields["state_writes"] = copy["state_writes"].clone(),
+        }
     }
 
     /// Describes the copies that wait for a cutover, but whose source is gone.
@@ -94,9 +111,9 @@ impl Migration<'_> {
         source: &Workspace,
         id: &str,
         mut fields: Value,
-        notes: &mut Notes,
+        item: &mut Item,
     ) -> anyhow::Result<()> {
-        let app = self.app;
+        let (app, notes) = (self.app, &mut item.notes);
         match self.branch(source, id).await {
             Ok(Some(branch)) => fields["repo_ref"] = json!(branch),
             Ok(None) => {}
@@ -110,14 +127,22 @@ impl Migration<'_> {
         let mut copy: Value = document.read()?;
         for (name, value) in fields.as_object().into_iter().flatten() {
             let call = app.client.call(routes::UPDATE_WORKSPACE, [id]).if_match(&document);
-            let initial = json!((name == "repo_ref").then_some(INITIAL_BRANCH));
+            let initial = match name.as_str() {
+                "repo_ref" => json!(INITIAL_BRANCH),
+                "state_writes" => json!("runs_only"),
+                "uploads" => json!("off"),
+                "var_files" => json!([]),
+                _ => Value::Null,
+            };
             let field = Field::new(id, &format!("the setting {name}"), value.clone(), copy[name].clone());
+            let field = field.checked(checks::setting(&fields, name));
             let call = call.body(json!({ name.as_str(): value }));
             if self.journal.copy(notes, field.initially(initial), call).await?.is_some() {
                 document = app.client.call(routes::GET_WORKSPACE, [id]).send().await?;
                 copy = document.read()?;
             }
         }
+        item.environment = copy["environment"].as_str().map(str::to_owned);
         if source.is_local() {
             self.copy_execution_mode(id, "local", notes).await?;
         }

@@ -1,5 +1,7 @@
 //! `plumb migrate hcp` from a fake organization, with real plans.
 
+mod settings;
+
 use serde_json::{Value, json};
 
 use super::cloud::organization::{FakeOrganization, resource};
