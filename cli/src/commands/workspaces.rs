@@ -181,7 +181,7 @@ pub struct Fields {
     /// Tool that runs use: `terraform` (default for a new workspace) or `tofu`.
     #[arg(long)]
     tool: Option<String>,
-    /// Exact tool version, such as 1.10.5, or `newest` for the newest available (default for a new workspace).
+    /// Tool version such as 1.10.5, a constraint such as '~> 1.10.0', or `newest` (default for a new workspace).
     #[arg(long, value_name = "VERSION")]
     tool_version: Option<String>,
     /// Who can write the state: `runs_only` (default for a new workspace), or `runs_and_people` to also allow `plumb

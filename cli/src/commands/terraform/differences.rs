@@ -4,6 +4,7 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use plumbline_core::formats::configurations::Module;
+use plumbline_core::formats::configurations::VersionConstraint;
 use serde_json::Value;
 
 use super::command_line::CommandLine;
@@ -124,11 +125,16 @@ impl LocalCommand<'_> {
         let runs: Page<Value> = call.send().await?.read()?;
         let last = runs.items.iter().find(|run| run["tool_version"].is_string());
         let is_specified = last.is_none() || self.workspace.tool_version.is_some();
+        let allows = |wanted: &str| {
+            VersionConstraint::parse(wanted)
+                .zip(version.parse().ok())
+                .is_some_and(|(wanted, version)| wanted.allows(&version))
+        };
         let sources =
             [("The workspace specifies", is_specified.then_some(self.settings)), ("The last run used", last)];
         Ok(sources.into_iter().find_map(|(source, settings)| {
             let (wanted, number) = (settings?["tool"].as_str()?, settings?["tool_version"].as_str());
-            let is_same = wanted == tool && number.is_none_or(|number| number == version);
+            let is_same = wanted == tool && number.is_none_or(allows);
             let wanted = format!("{wanted} {}", number.unwrap_or_default());
             (!is_same).then(|| format!("{source} {}; this command uses {tool} {version}.", wanted.trim_end()))
         }))

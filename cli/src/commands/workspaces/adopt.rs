@@ -222,6 +222,7 @@ impl Adopter<'_> {
         let twin = self.selected.iter().find(|other| {
             other.id != workspace.id
                 && place(other).eq(place(workspace))
+                && other.variant["variables"] == workspace.variant["variables"]
                 && backend_config::of(other, read.code, self.args) == read.backend_config
         });
         let Some(twin) = twin else { return Ok(()) };

@@ -32,6 +32,13 @@ pub(super) struct BackendFields {
     /// Stop using Terragrunt.
     #[arg(long, conflicts_with = "terragrunt")]
     no_terragrunt: bool,
+    /// Exact Terragrunt version (default: `.terragrunt-version`, or the installed one); `none` clears it.
+    #[arg(long, value_name = "VERSION")]
+    terragrunt_version: Option<String>,
+    /// Shell command to run in the directory before each plan, such as 'npm ci'. It gets the workspace's environment
+    /// variables, including secrets; `none` clears it.
+    #[arg(long, value_name = "COMMAND")]
+    build_command: Option<String>,
 }
 
 impl BackendFields {
@@ -43,7 +50,11 @@ impl BackendFields {
             entries => Some(entries),
         };
         let mode = self.state_mode.as_deref().or(self.keep_backend.then_some("external"));
-        let mut change = given(json!({ "state_mode": mode, "backend_config": entries }));
+        let [command, version] = [&self.build_command, &self.terragrunt_version]
+            .map(|text| text.as_deref().map(|text| if text == "none" { "" } else { text }));
+        let mut change = given(json!({
+            "state_mode": mode, "backend_config": entries, "build_command": command, "terragrunt_version": version,
+        }));
         if self.terragrunt || self.no_terragrunt {
             change.insert("wrapper".into(), json!(self.terragrunt.then_some("terragrunt")));
         }
@@ -82,6 +93,8 @@ pub(crate) enum BackendCommand {
 pub(super) struct KeptBackend {
     pub(super) backend_config: Vec<String>,
     pub(super) wrapper: Option<String>,
+    pub(super) terragrunt_version: Option<String>,
+    pub(super) build_command: Option<String>,
     pub(super) external_state: Option<ExternalStateView>,
 }
 

@@ -19,10 +19,8 @@ const ENVIRONMENT: Column = ("ENVIRONMENT", |row| {
 });
 const VAR_FILES: Column = ("VAR FILES", |row| texts(row, "var_files").collect::<Vec<_>>().join(","));
 const BACKEND: Column = ("BACKEND", |row| text(&row["backend"], "location"));
-const WORKSPACE: Column = ("TF WORKSPACE", |row| match row["atlantis_project"].is_string() {
-    true => text(row, "terraform_workspace"),
-    false => String::new(),
-});
+const WORKSPACE: Column = ("TF WORKSPACE", |row| text(row, "terraform_workspace"));
+const VARIANT: Column = ("SELECTED BY", |row| variant(&row["variant"]));
 const NEEDS: Column = ("NEEDS", needs::cell);
 const VERSION: Column = ("VERSION", |row| text(row, "tool_version"));
 
@@ -41,6 +39,7 @@ pub(super) fn print_discovered(screen: &Screen, result: &Value) -> anyhow::Resul
         WORKSPACE,
         VERSION,
         VAR_FILES,
+        VARIANT,
         BACKEND,
         NEEDS,
     ];
@@ -85,6 +84,7 @@ pub(super) fn print_imported(screen: &Screen, result: &Value) -> anyhow::Result<
         WORKSPACE,
         VERSION,
         VAR_FILES,
+        VARIANT,
         BACKEND,
         NEEDS,
     ];
@@ -132,6 +132,13 @@ pub(super) fn print_imported(screen: &Screen, result: &Value) -> anyhow::Result<
         screen.note(&format!("Next: plumb run plan {}", text(first, "name")));
     }
     Ok(())
+}
+
+/// The backend file and the environment variables that select a workspace's state.
+pub(super) fn variant(variant: &Value) -> String {
+    let variables = variant["variables"].as_object().into_iter().flatten();
+    let variables = variables.map(|(name, value)| format!("{name}={}", value.as_str().unwrap_or_default()));
+    Vec::from_iter(variant["backend_file"].as_str().map(str::to_owned).into_iter().chain(variables)).join(",")
 }
 
 /// Leaves out the columns that are empty in every row.

@@ -1,5 +1,6 @@
 //! Looking into repositories: short tasks that the command waits for.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
@@ -42,6 +43,10 @@ pub(super) struct Repository {
     /// Use the accounts and regions that discovery proposes from the provider configuration.
     #[arg(long)]
     accept_proposed: bool,
+    /// Environment variable that selects the state, with the values that each get a workspace (default: those in the code and
+    /// CI files). TF_WORKSPACE lists Terraform workspaces.
+    #[arg(long, value_name = "NAME=VALUE,...", value_parser = parse_each)]
+    each: Vec<(String, String)>,
     /// Print the task ID and exit without waiting for the result.
     #[arg(long)]
     no_wait: bool,
@@ -62,7 +67,7 @@ pub struct DiscoverArgs {
   plumb workspace import URL --entries found.json
 
 An entry needs a path. It can set name, environment, aws_account_id, region, gcp_project_id,
-azure_subscription_id, kind, tool, tool_version, cluster_id, var_files, terraform_workspace, trigger_paths, depends_on, atlantis_project and ignore_move.")]
+azure_subscription_id, kind, tool, tool_version, cluster_id, var_files, terraform_workspace, variant, trigger_paths, depends_on, atlantis_project and ignore_move.")]
 pub struct ImportArgs {
     #[command(flatten)]
     repository: Repository,
@@ -139,16 +144,26 @@ fn read_entries(path: &Path) -> anyhow::Result<(Value, Option<Value>)> {
     Ok((entries.clone(), result.get("ref").cloned()))
 }
 
+fn parse_each(text: &str) -> Result<(String, String), &'static str> {
+    let (name, values) = text.split_once('=').ok_or("expected NAME=VALUE,..., such as STAGE=dev,prod")?;
+    Ok((name.to_owned(), values.to_owned()))
+}
+
 fn body(repository: &Repository) -> anyhow::Result<Map<String, Value>> {
     let token = if repository.token_stdin {
         Some(read_token_line("token")?)
     } else {
         token_from_environment("PLUMB_GIT_TOKEN")
     };
+    let mut each = BTreeMap::<&str, Vec<&str>>::new();
+    for (name, values) in &repository.each {
+        each.entry(name).or_default().extend(values.split(','));
+    }
     let Repository { repo_url, reference, username, .. } = repository;
     Ok(given(json!({
         "repo_url": repo_url, "ref": reference, "username": username, "token": token,
         "assignments": Some(&repository.assign).filter(|all| !all.is_empty()),
+        "each": Some(each).filter(|all| !all.is_empty()),
         "accept_proposed": repository.accept_proposed.then_some(true),
         "ignore_atlantis": repository.ignore_atlantis.then_some(true),
     })))

@@ -25,20 +25,35 @@ pub struct ShareArgs {
     /// Stop sharing the outputs with any workspace.
     #[arg(long, conflicts_with = "with")]
     nobody: bool,
+    /// Share the outputs with every present and future workspace of the business unit.
+    #[arg(long, conflicts_with_all = ["with", "nobody"])]
+    all_workspaces: bool,
+}
+
+#[derive(serde::Deserialize)]
+struct Sharing {
+    #[serde(flatten)]
+    consumers: StateConsumers,
+    #[serde(default)]
+    all_workspaces: bool,
 }
 
 pub(super) async fn run(app: &App, args: &ShareArgs) -> anyhow::Result<Outcome> {
     let id = find_id(app, &args.workspace).await?;
-    if args.with.is_empty() && !args.nobody {
+    if args.with.is_empty() && !args.nobody && !args.all_workspaces {
         let list = app.client.call(routes::LIST_STATE_CONSUMERS, [&id]).send().await?;
         return app.show(&list, show);
     }
     let consumers = find_ids(app, &args.with).await?.unwrap_or_default();
-    let call = app.client.call(routes::SHARE_STATE, [&id]).body(json!({ "workspace_ids": consumers }));
+    let fields = json!({ "workspace_ids": consumers, "all_workspaces": args.all_workspaces.then_some(true) });
+    let call = app.client.call(routes::SHARE_STATE, [&id]).fields(fields);
     app.show(&call.send().await?, show)
 }
 
-fn show(screen: &Screen, consumers: StateConsumers) -> anyhow::Result<()> {
+fn show(screen: &Screen, Sharing { consumers, all_workspaces }: Sharing) -> anyhow::Result<()> {
+    if all_workspaces {
+        return screen.print("Every workspace of the business unit may read these outputs.");
+    }
     let mut table = Table::new(&["WORKSPACE", "ID"]);
     for consumer in consumers.items {
         table.row([consumer.name, consumer.workspace_id]);

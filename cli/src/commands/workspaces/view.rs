@@ -27,6 +27,8 @@ pub(super) struct Assessed {
     #[serde(default)]
     environment_guessed: bool,
     #[serde(default)]
+    variant: serde_json::Value,
+    #[serde(default)]
     aws_profiles: std::collections::BTreeMap<String, String>,
 }
 
@@ -146,6 +148,7 @@ fn describe(app: &App, assessed: Assessed, cluster: Option<String>) -> String {
         execution_mode,
         uploads,
         description,
+        variant,
     } = assessed;
     let is_helm = workspace.kind == "helm";
     let terraform_only = |value: Option<String>| value.filter(|_| !is_helm);
@@ -176,6 +179,7 @@ fn describe(app: &App, assessed: Assessed, cluster: Option<String>) -> String {
     facts(&[
         ("workspace", Some(workspace.name.clone())),
         ("id", Some(workspace.id.clone())),
+        ("selected by", variant.is_object().then(|| super::candidates::variant(&variant))),
         ("description", description),
         ("kind", Some(workspace.kind.clone())),
         ("cluster", cluster.or_else(|| is_helm.then(|| "none".to_owned()))),
@@ -193,6 +197,8 @@ fn describe(app: &App, assessed: Assessed, cluster: Option<String>) -> String {
         ("execution mode", execution_mode.filter(|mode| mode != "remote")),
         ("tags", (!tags.is_empty()).then(|| tags.join(", "))),
         ("wrapper", kept.wrapper.clone()),
+        ("terragrunt version", kept.terragrunt_version.clone()),
+        ("build command", kept.build_command.clone()),
         ("state", kept.describe(&workspace.name)),
         ("backend config", Some(kept.backend_config.join(", ")).filter(|all| !all.is_empty())),
         (

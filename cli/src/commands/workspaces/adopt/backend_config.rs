@@ -2,21 +2,22 @@
 
 use std::path::{Path, PathBuf};
 
-use plumbline_core::formats::configurations::{Module, backend_file, is_backend_file};
+use plumbline_core::formats::configurations::{Module, backend_file, is_backend_file, is_tool_directory};
 
 use super::AdoptArgs;
 use super::checkouts::Code;
 use super::old_state::normalize;
 use super::workspace::Workspace;
 
-/// The workspace's own values, or else the file that matches its var file, followed by those of the command line.
+/// The workspace's own values, or else the file of its variant or var file, followed by those of the command line.
 pub(super) fn of(workspace: &Workspace, code: &Code, args: &AdoptArgs) -> Vec<String> {
     let mut values = workspace.backend_config.clone();
     // A Terragrunt unit's files are relative to a directory that only a run has.
     values.retain(|_| workspace.wrapper.is_none());
     if !workspace.is_external() && args.backend_config.iter().all(|value| value.contains('=')) {
         let mut roots = std::iter::once(&code.fetched).chain(&code.checkout);
-        values.extend(roots.find_map(|root| matching_file(workspace, root)));
+        let imported = workspace.variant["backend_file"].as_str().map(str::to_owned);
+        values.extend(imported.or_else(|| roots.find_map(|root| matching_file(workspace, root))));
     }
     values.extend(args.backend_config.iter().cloned());
     values
@@ -31,7 +32,7 @@ fn matching_file(workspace: &Workspace, root: &Path) -> Option<String> {
     backend_file(directory.to_str()?, &workspace.var_files, &list(root, top, is_backend_file))
 }
 
-/// The wanted files below `top`, relative to `root`. Hidden and unreadable directories are left out.
+/// The wanted files below `top`, relative to `root`. Unreadable directories and those of tools are left out.
 pub(crate) fn list(root: &Path, top: &Path, is_wanted: impl Fn(&str) -> bool) -> Vec<String> {
     let (mut files, mut pending) = (Vec::new(), vec![PathBuf::from(top)]);
     while let Some(directory) = pending.pop() {
@@ -39,7 +40,7 @@ pub(crate) fn list(root: &Path, top: &Path, is_wanted: impl Fn(&str) -> bool) ->
             let path = directory.join(entry.file_name());
             if !entry.file_type().is_ok_and(|kind| kind.is_dir()) {
                 files.extend(path.to_str().filter(|path| is_wanted(path)).map(str::to_owned));
-            } else if !entry.file_name().to_string_lossy().starts_with('.') {
+            } else if !is_tool_directory(&entry.file_name().to_string_lossy()) {
                 pending.push(path);
             }
         }

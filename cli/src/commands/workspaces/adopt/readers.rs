@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use plumbline_core::formats::configurations::{Backend, Module, read_files, tfe_readers};
+use plumbline_core::formats::configurations::{Backend, Module, is_tool_directory, read_files, tfe_readers};
 use plumbline_core::formats::variables::environment::is_token_for;
 use serde_json::Value;
 
@@ -141,7 +141,7 @@ fn remote_states(root: &Path) -> std::io::Result<Vec<(PathBuf, String, Backend)>
     while let Some(directory) = directories.pop() {
         for entry in std::fs::read_dir(root.join(&directory))? {
             let entry = entry?;
-            if entry.file_type()?.is_dir() && !entry.file_name().to_string_lossy().starts_with('.') {
+            if entry.file_type()?.is_dir() && !is_tool_directory(&entry.file_name().to_string_lossy()) {
                 directories.push(directory.join(entry.file_name()));
             }
         }
@@ -281,5 +281,16 @@ mod tests {
                 "{old}: {reader}"
             );
         }
+    }
+
+    #[test]
+    fn only_the_directories_of_tools_are_skipped() {
+        let root = tempfile::tempdir().unwrap();
+        for directory in [".infra", ".terraform"].map(|name| root.path().join(name)) {
+            std::fs::create_dir(&directory).unwrap();
+            std::fs::write(directory.join("main.tf"), "data \"terraform_remote_state\" \"a\" {}\n").unwrap();
+        }
+        let found = super::remote_states(root.path()).unwrap();
+        assert_eq!(Vec::from_iter(found.iter().map(|(directory, ..)| directory.to_str())), [Some(".infra")]);
     }
 }

@@ -11,6 +11,8 @@ pub(super) struct Workspace {
     view: views::Workspace,
     #[serde(default)]
     pub backend_config: Vec<String>,
+    #[serde(default)]
+    pub variant: serde_json::Value,
     pub wrapper: Option<String>,
     state_mode: Option<String>,
     external_state: Option<ExternalState>,
