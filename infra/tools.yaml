@@ -193,6 +193,10 @@ pytfe:
   program: python
   sources: [{ from: pip, package: pytfe==1.5.0 }]
 
+terrasnek:
+  program: python
+  sources: [{ from: pip, package: terrasnek==0.1.14 }]
+
 schemathesis:
   sources: [{ from: pip, package: schemathesis==4.32.5 }]
 

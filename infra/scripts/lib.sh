@@ -162,4 +162,5 @@ use_extended_test_tools() {
   export_tool PLUMBLINE_TEST_GITHUB_WEBHOOKS_OPENAPI github-webhooks-openapi
   export_tool PLUMBLINE_TEST_PGBOUNCER pgbouncer
   export_tool PLUMBLINE_TEST_PYTFE pytfe
+  export_tool PLUMBLINE_TEST_TERRASNEK terrasnek
 }

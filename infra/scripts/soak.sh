@@ -3,7 +3,8 @@
 # one breaks an invariant; the failing seed is the last line. SEED is where to begin: the same seed gives the same
 # schedule. Then services: MINUTES of random kills with that seed, and bad versions on a fleet of 200 real releases.
 # Then the simulation of users, rules and runs: OPERATIONS (default 100,000) from that seed, on two cores.
-# WHAT=schedule, states, services, fleet or simulation runs only one of them.
+# Then OPERATIONS (default 300) generated configurations by hand and through Plumbline, and a thirtieth as many through Checkov.
+# WHAT=schedule, states, services, fleet, simulation or differential runs only one of them.
 set -euo pipefail
 # shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -36,6 +37,15 @@ simulate() {
   grep -q '^running [1-9]' "$log" || die "simulation: no test matches"
 }
 
+compare() {
+  local count=${OPERATIONS:-300} run=("$BIN/plumbline-emulator" with-postgres -- cargo test -q --no-default-features --test it --)
+  use_test_tools
+  export_tool PLUMBLINE_TEST_AWS_PROVIDER aws-provider
+  say "differential: $count configurations from seed $PLUMBLINE_TEST_SEED"
+  PLUMBLINE_TEST_OPERATIONS=$count "${run[@]}" differential::runs:: --nocapture
+  PLUMBLINE_TEST_OPERATIONS=$(((count + 29) / 30)) "${run[@]}" differential::scans:: --nocapture
+}
+
 # The functions' own programs are what is killed.
 build_all --test it
 use_postgres
@@ -47,6 +57,7 @@ case ${WHAT:-all} in
   all | services) soak services instances::storm::whoever_is_killed "$PLUMBLINE_TEST_MINUTES" ;;&
   all | fleet) "$BIN/plumbline-emulator" with-postgres -- cargo test -q --no-default-features --test it -- instances::rollouts:: --nocapture ;;&
   all | simulation) simulate ;;&
-  all | schedule | states | services | fleet | simulation) ;;
-  *) die "WHAT must be schedule, states, services, fleet or simulation" ;;
+  all | differential) compare ;;&
+  all | schedule | states | services | fleet | simulation | differential) ;;
+  *) die "WHAT must be schedule, states, services, fleet, simulation or differential" ;;
 esac

@@ -33,6 +33,7 @@ mod cli;
 mod clients;
 mod compatibility;
 mod deploy;
+mod differential;
 mod emulator;
 mod executor;
 mod executors;

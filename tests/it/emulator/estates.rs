@@ -2,7 +2,7 @@
 
 mod additions;
 mod approved;
-mod buckets;
+pub(crate) mod buckets;
 mod checkouts;
 mod commands;
 mod external;
@@ -12,9 +12,10 @@ mod inputs;
 mod overlays;
 mod profiles;
 mod repairs;
-mod terragrunt;
+pub(crate) mod terragrunt;
 mod uploads;
 mod upstreams;
+mod variants;
 
 use std::path::PathBuf;
 
@@ -28,8 +29,8 @@ use crate::server_process::ServerProcess;
 const PLAIN: &str = "resource \"terraform_data\" \"it\" {}\n";
 
 /// A signed-in user, and a served repository whose directories become workspaces.
-pub(super) struct Estate {
-    pub terminal: Terminal,
+pub(crate) struct Estate {
+    pub(super) terminal: Terminal,
     repository: Repository,
 }
 
@@ -65,15 +66,18 @@ impl Estate {
     }
 
     /// Creates the workspace of a directory, named like it.
-    pub(super) async fn create(&self, directory: &str, options: &str) {
+    pub(crate) async fn create(&self, directory: &str, options: &str) {
+        self.create_in(directory, directory, options).await;
+    }
+
+    pub(crate) async fn create_in(&self, name: &str, directory: &str, options: &str) {
         let url = &self.repository.url;
-        let create =
-            format!("workspace create {directory} --environment dev --dir {directory} --repo-url {url}");
+        let create = format!("workspace create {name} --environment dev --dir {directory} --repo-url {url}");
         self.plumb(&format!("{create} {options}"), 0).await;
     }
 
     /// Runs `plumb`, requires the exit code and returns all output. `RUN` stands for the newest run.
-    pub(super) async fn plumb(&self, arguments: &str, code: i32) -> String {
+    pub(crate) async fn plumb(&self, arguments: &str, code: i32) -> String {
         let mut line = format!("plumb {arguments}");
         if line.contains("RUN") {
             line = line.replace("RUN", self.newest().await["id"].as_str().expect("a run"));
@@ -84,7 +88,13 @@ impl Estate {
         output
     }
 
-    /// The same, and requires some texts in the output.
+    /// What `plumb` prints to the standard output as JSON, whatever its exit code. Null if it prints none.
+    pub(crate) async fn json(&self, arguments: &str) -> Value {
+        serde_json::from_str(&self.terminal.run(&format!("plumb {arguments} --json")).await.stdout)
+            .unwrap_or_default()
+    }
+
+    /// [`Self::plumb`], and requires some texts in the output.
     async fn expect(&self, arguments: &str, code: i32, texts: &[&str]) -> String {
         let output = self.plumb(arguments, code).await;
         for text in texts {
@@ -104,7 +114,7 @@ impl Estate {
     }
 
     /// Commits files to the repository `demo` and returns the commit.
-    pub(super) fn commit(&self, files: &[(&str, &str)]) -> String {
+    pub(crate) fn commit(&self, files: &[(&str, &str)]) -> String {
         self.terminal.commit("demo", files)
     }
 
@@ -116,13 +126,13 @@ impl Estate {
         self.repository.root.join("demo")
     }
 
-    pub(super) async fn stop(self) {
+    pub(crate) async fn stop(self) {
         self.terminal.emulator.stop().await.expect("it stops");
     }
 }
 
 /// A program or directory that `make test-all` installs.
-pub(super) fn installed(setting: &str) -> Option<PathBuf> {
+pub(crate) fn installed(setting: &str) -> Option<PathBuf> {
     let path = std::env::var_os(setting);
     if path.is_none() {
         eprintln!("SKIP: {setting} is not set; `make test-all` sets it");

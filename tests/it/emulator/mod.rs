@@ -7,7 +7,7 @@ pub mod cloud_block;
 mod console;
 mod doctor;
 mod endpoints;
-mod estates;
+pub(crate) mod estates;
 mod examples;
 mod first_steps;
 mod footprint;

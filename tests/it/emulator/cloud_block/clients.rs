@@ -31,7 +31,7 @@ pub(super) struct Installation {
     /// The certificate that the client trusts.
     certificate: PathBuf,
     // Dropped before its directory.
-    _emulator: Option<Up>,
+    emulator: Option<Up>,
     scratch: TempDir,
 }
 
@@ -39,7 +39,11 @@ impl Installation {
     /// Starts an emulator, and logs the client in as the admin.
     pub(super) async fn start(client: &Path) -> Self {
         let scratch = scratch();
-        let emulator = Up::start(&scratch.path().join("home"), &["--scan", "off"]).await;
+        let home = scratch.path().join("home");
+        let mut up = Up::command(&home, [0; 3], &["--scan", "off"]);
+        // Runs use the tool and version of the client that created their workspace.
+        up.env("PLUMBLINE_TOOL_DIRS", client.parent().unwrap()).env("PLUMBLINE_TOOL_DOWNLOADS", "off");
+        let emulator = Up::spawn(up, &home).await;
         let admin = Session::sign_in(&emulator.facts()).await;
         let certificate = scratch.path().join("home/certificate.pem");
         Self::new(client, admin, certificate, Some(emulator), scratch).await
@@ -59,8 +63,7 @@ impl Installation {
     ) -> Self {
         std::fs::create_dir_all(scratch.path().join("user/.terraform.d")).unwrap();
         let host = admin.url.split_once("://").unwrap().1.to_owned();
-        let installation =
-            Self { admin, host, client: client.to_owned(), certificate, _emulator: emulator, scratch };
+        let installation = Self { admin, host, client: client.to_owned(), certificate, emulator, scratch };
         installation.log_in().await;
         installation
     }
@@ -70,7 +73,10 @@ impl Installation {
         let home = self.scratch.path().join("user");
         let mut command = Command::new(program);
         command.current_dir(&home).env_clear().env("HOME", &home).env("CHECKPOINT_DISABLE", "1");
-        command.env("SSL_CERT_FILE", &self.certificate).kill_on_drop(true);
+        command
+            .env("SSL_CERT_FILE", &self.certificate)
+            .env("REQUESTS_CA_BUNDLE", &self.certificate)
+            .kill_on_drop(true);
         command
     }
 
@@ -94,7 +100,9 @@ impl Installation {
 
     /// A directory for the workspace with this name, which `init` has created.
     pub(super) async fn workspace(&self, backend: Backend, name: &str) -> Directory<'_> {
-        self.directory(backend, name, &format!("name = \"{name}\"")).await
+        let directory = self.directory(backend, name, &format!("name = \"{name}\"")).await;
+        directory.use_available_tool().await;
+        directory
     }
 
     /// An initialized directory whose `workspaces` block has this content.
@@ -177,6 +185,14 @@ impl Directory<'_> {
         let mut running = self.spawn(line);
         running.say(answer).await;
         running.exits(code).await
+    }
+
+    /// A deployment's executors have only the Terraform of their image, which may not be the client.
+    pub(super) async fn use_available_tool(&self) {
+        if self.installation.emulator.is_none() {
+            let path = format!("workspaces/{}", self.id().await);
+            self.installation.admin.put(&path, json!({ "tool": "terraform", "tool_version": null })).await;
+        }
     }
 
     /// The ID of the workspace.

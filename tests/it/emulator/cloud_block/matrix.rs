@@ -193,8 +193,11 @@ impl<'a> Cell<'a> {
         web.run("apply -auto-approve", 0).await;
         assert_eq!(web.run("output -raw size", 0).await, "small");
         web.run("state mv terraform_data.server terraform_data.moved", 0).await;
-        assert!(web.run("state pull", 0).await.contains("\"moved\""));
+        let backup = web.run("state pull", 0).await;
+        assert!(backup.contains("\"moved\""));
+        web.write("backup", &backup);
         web.run("state rm terraform_data.moved", 0).await;
+        assert!(web.run("state push -force backup", 1).await.contains("rollback"));
         web.run("import terraform_data.server imported-id", 0).await;
         assert!(web.run("state show terraform_data.server", 0).await.contains("imported-id"));
         assert!(web.last_run().await.is_null());
@@ -216,6 +219,7 @@ impl<'a> Cell<'a> {
         let app = self.installation.directory(self.backend, &name, &selector).await;
 
         app.run(&format!("workspace new {second}"), 0).await;
+        app.use_available_tool().await;
         let listed = app.run("workspace list -no-color", 0).await;
         let names = listed.lines().filter(|line| !line.trim().is_empty()).count();
         assert!(names == 2 && listed.contains("first") && listed.contains("second"), "{listed}");

@@ -26,6 +26,16 @@ for output in sorted(client.state_version_outputs.read_current(workspace.id), ke
     print(output.name, output.value, client.state_version_outputs.read(output.id).value)
 "#;
 
+const QUEUES: &str = r#"
+variable "names" { type = set(string) }
+variable "phrase" { sensitive = true }
+
+resource "terraform_data" "queue" {
+  for_each = var.names
+  input    = nonsensitive(var.phrase)
+}
+"#;
+
 /// The alias's host is a reserved name that resolves nowhere.
 const READ_THROUGH_ALIAS: &str = r#"
 data "terraform_remote_state" "network" {
@@ -80,6 +90,38 @@ async fn pytfe_reads_workspaces_runs_and_outputs() {
         "{}",
         String::from_utf8_lossy(&output.stderr)
     );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn terrasnek_completes_the_api_driven_workflow() {
+    let Some(python) = installed("PLUMBLINE_TEST_TERRASNEK") else { return };
+    let Some(terraform) = program("terraform").await else { return };
+    let installation = Installation::start(&terraform.path).await;
+    installation.admin.post("variable-sets", json!({ "name": "shared" })).await;
+
+    let mut command = installation.command(&python);
+    command.args(["-c", include_str!("workflow.py")]).env("TFE_TOKEN", installation.token());
+    let output = command.env("TFE_ADDRESS", format!("https://{}", installation.host)).output().await.unwrap();
+
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn opentofu_runs_its_own_files_with_readable_variables_and_an_access_token() {
+    let Some(tofu) = program("tofu").await else { return };
+    let installation = Installation::start(&tofu.path).await;
+    installation.store_token(&installation.admin.token);
+    let web = installation.workspace(Backend::Cloud, "web").await;
+    web.write("queues.tofu", QUEUES);
+
+    let planned = web.run("plan -var=names=[\"orders\"] -var=phrase=open-sesame", 0).await;
+
+    assert!(
+        planned.contains("terraform_data.queue[\"orders\"]") && !planned.contains("open-sesame"),
+        "{planned}"
+    );
+    let workspace = installation.admin.get(&format!("workspaces/{}", web.id().await)).await;
+    assert_eq!(workspace["tool_version"], web.last_run().await["tool_version"]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -11,19 +11,19 @@ use crate::emulator::session::client;
 use crate::server_process::ServerProcess;
 
 /// The options of `workspace create` and `workspace update` that link the account.
-pub(super) const ACCOUNT: &str = "--aws-account-id 123456789012 --region eu-west-1";
+pub(crate) const ACCOUNT: &str = "--aws-account-id 123456789012 --region eu-west-1";
 const ACCESS_KEY_ID: &str = "AKIA0123456789ABCDEF";
 const SECRET_ACCESS_KEY: &str = "not-a-secret-access-key";
 
 /// The bucket `states`. moto stops when it is dropped.
-pub(super) struct Bucket {
+pub(crate) struct Bucket {
     pub url: String,
     _moto: ServerProcess,
 }
 
 impl Bucket {
     /// `None`, with a skip notice, without moto.
-    pub(super) async fn start() -> Option<Self> {
+    pub(crate) async fn start() -> Option<Self> {
         let (_moto, url) = ServerProcess::moto().await?;
         let bucket = Self { url, _moto };
         bucket.send(Method::PUT, "", String::new()).await.error_for_status().expect("the bucket is created");
@@ -31,11 +31,11 @@ impl Bucket {
     }
 
     /// An estate with these files, in which [`ACCOUNT`] is registered.
-    pub(super) async fn estate(&self, files: &[(&str, &str)]) -> Estate {
+    pub(crate) async fn estate(&self, files: &[(&str, &str)]) -> Estate {
         self.adjusted(files, |_| {}).await
     }
 
-    pub(super) async fn adjusted(&self, files: &[(&str, &str)], adjust: impl FnOnce(&mut Options)) -> Estate {
+    pub(crate) async fn adjusted(&self, files: &[(&str, &str)], adjust: impl FnOnce(&mut Options)) -> Estate {
         let estate = Estate::adjusted(files, |options| {
             options.sts_endpoint = Some(self.url.clone());
             options.aws_inventory_endpoint = Some(self.url.clone());
@@ -52,7 +52,7 @@ impl Bucket {
     }
 
     /// The settings of the backend, one a line: for a `backend` block, or the `config` of a reader or of `remote_state`.
-    pub(super) fn settings(&self, key: &str) -> String {
+    pub(crate) fn settings(&self, key: &str) -> String {
         format!(
             "bucket = \"states\"\nkey = \"{key}\"\nregion = \"eu-west-1\"\nendpoints = {{ s3 = \"{}\" }}\n\
              use_path_style = true\nuse_lockfile = true\nskip_credentials_validation = true\n\
@@ -62,12 +62,12 @@ impl Bucket {
     }
 
     /// A file with the `backend` block.
-    pub(super) fn backend(&self, key: &str) -> String {
+    pub(crate) fn backend(&self, key: &str) -> String {
         format!("terraform {{\nbackend \"s3\" {{\n{}}}\n}}\n", self.settings(key))
     }
 
     /// Runs a shell command with the bucket's credentials, as on a laptop. Requires success, and returns the output.
-    pub(super) async fn locally(&self, directory: &Path, command: &str) -> String {
+    pub(crate) async fn locally(&self, directory: &Path, command: &str) -> String {
         let mut shell = tokio::process::Command::new("sh");
         shell.args(["-c", command]).current_dir(directory).kill_on_drop(true);
         shell.envs([
@@ -85,7 +85,7 @@ impl Bucket {
     }
 
     /// A JSON object of the bucket, such as a state or its lock. `None` if there is none.
-    pub(super) async fn find(&self, key: &str) -> Option<Value> {
+    pub(crate) async fn find(&self, key: &str) -> Option<Value> {
         let response = self.send(Method::GET, key, String::new()).await;
         if response.status() == StatusCode::NOT_FOUND {
             return None;
@@ -93,7 +93,7 @@ impl Bucket {
         Some(response.error_for_status().expect(key).json().await.expect(key))
     }
 
-    pub(super) async fn put(&self, key: &str, content: &Value) {
+    pub(crate) async fn put(&self, key: &str, content: &Value) {
         self.send(Method::PUT, key, content.to_string()).await.error_for_status().expect(key);
     }
 

@@ -64,6 +64,9 @@ async fn a_terragrunt_hook_is_reviewed_and_makes_a_plan_without_changes_wait() {
     estate.plumb(ADDITIVE_RULE, 0).await;
 
     estate.commit(&[("app/terragrunt.hcl", HOOK)]);
+    estate
+        .expect("run apply app --auto-approve-if-no-changes --skip-apply", 0, &["its hooks did not run"])
+        .await;
     let expected = json!([{
         "resource_type": "terragrunt_hook", "attribute": null, "source": "after_hook \"cleanup\"", "text": "echo RAN",
     }]);

@@ -20,11 +20,11 @@ output "id" { value = "${var.name}-of-${var.upstream}" }
 const LOCAL_SOURCE: &str = "terraform {\n  source = \"../modules//node\"\n}\n";
 const INCLUDE: &str = "include \"root\" {\n  path = find_in_parent_folders(\"root.hcl\")\n}\n";
 
-pub(super) fn terragrunt() -> Option<PathBuf> {
+pub(crate) fn terragrunt() -> Option<PathBuf> {
     installed("PLUMBLINE_TEST_TERRAGRUNT")
 }
 
-pub(super) fn with(terragrunt: &Path) -> impl FnOnce(&mut Options) {
+pub(crate) fn with(terragrunt: &Path) -> impl FnOnce(&mut Options) {
     move |options| {
         // Terragrunt's own directory also has the unpinned Terraform that its conda package depends on.
         let directory = options.cache.join("terragrunt-only");
@@ -99,6 +99,20 @@ async fn after_a_chain_of_units_is_applied_terragrunt_itself_plans_no_changes() 
         let output = bucket.locally(&estate.work_tree().join(unit), &plan).await;
         assert!(output.contains("No changes"), "{output}");
     }
+
+    // Without its own variables, the dependent would read the state of another environment.
+    let mut other = bucket.find("vpc.tfstate").await.expect("the state is in the bucket");
+    other["lineage"] = "other".into();
+    bucket.put("other-vpc.tfstate", &other).await;
+    estate.commit(&[("root.hcl", &root.replace("${path", "${get_env(\"STAGE\", \"\")}${path"))]);
+    estate.plumb("workspace git db --depends-on vpc", 0).await;
+    estate
+        .expect(
+            "run plan db --env-var STAGE=other-",
+            1,
+            &["another state than the one that the workspace vpc"],
+        )
+        .await;
 
     let keys = "AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test AWS_EC2_METADATA_DISABLED=true";
     let (path, url) = (std::env::var("PATH").expect("a PATH"), &bucket.url);
@@ -201,9 +215,18 @@ async fn an_excluded_protected_or_targeted_unit_fails_instead_of_planning() {
     estate.expect("run plan app", 1, &["ended without planning the unit"]).await;
 
     let ignored = "errors {\n  ignore \"all\" {\n    ignorable_errors = [\".*\"]\n  }\n}\nterraform {\n  \
-                   before_hook \"check\" {\n    commands = [\"plan\"]\n    execute = [\"false\"]\n  }\n}\n";
+                   before_hook \"check\" {\n    commands = [\"plan\"]\n    execute = [\"cat\", \"absent\"]\n  }\n}\n";
     estate.commit(&[("app/terragrunt.hcl", ignored)]);
+    estate.plumb("run plan app", 1).await;
+    estate.expect("run show RUN", 0, &["the Terragrunt hook \"check\"", "cat: absent"]).await;
+    estate.commit(&[("app/terragrunt.hcl", &ignored.replace("plan", "init"))]);
     estate.expect("run plan app", 1, &["its errors block ignores a failure"]).await;
+
+    estate.commit(&[("app/terragrunt.hcl", "locals { a = 1 }\ninputs = { name = local.nope }\n")]);
+    estate.expect("run plan app", 1, &["terragrunt failed: app/terragrunt.hcl:2,", "named \"nope\""]).await;
+    estate.expect("run plan app --env-var TG_SOURCE=x", 1, &["TG_SOURCE is a setting of Terragrunt"]).await;
+    estate.commit(&[("app/terragrunt.hcl", "engine {\n  source = \"/bin/true\"\n  meta = {}\n}\n")]);
+    estate.expect("run plan app", 1, &["the unit sets engine"]).await;
 
     let utf16 = String::from_iter("inputs = {}\n".chars().flat_map(|character| [character, '\0']));
     estate.commit(&[("app/terragrunt.hcl", &utf16)]);
@@ -216,5 +239,76 @@ async fn an_excluded_protected_or_targeted_unit_fails_instead_of_planning() {
     estate.commit(&[("app/terragrunt.hcl", targeted)]);
     estate.expect("run plan app", 1, &["passes -target to Terraform"]).await;
     estate.expect("run destroy app --branch master", 1, &["protected by the prevent_destroy flag"]).await;
+    estate.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_group_is_destroyed_in_reverse_order_and_approvers_learn_of_a_newer_protection() {
+    let Some(terragrunt) = terragrunt() else { return };
+    let net = format!("{LOCAL_SOURCE}inputs = {{ name = \"net\" }}\n");
+    let db = [LOCAL_SOURCE, &dependent("db", "net", "null")].concat();
+    let files = [("modules/node/main.tf", MODULE), ("net/terragrunt.hcl", &net), ("db/terragrunt.hcl", &db)];
+    let estate = Estate::adjusted(&files, with(&terragrunt)).await;
+    estate.create("net", MANAGED).await;
+    estate.create("db", MANAGED).await;
+    estate.plumb("workspace share-state net --with db", 0).await;
+    estate.apply("net").await;
+    estate.apply("db").await;
+    estate.commit(&[("db/terragrunt.hcl", &format!("prevent_destroy = true\n{db}"))]);
+
+    let printed = estate.plumb("run destroy net --with-dependents", 3).await;
+
+    let (_, order) = printed.split_once("in this order:\n").expect(&printed);
+    let [first, second] =
+        [0, 1].map(|at| order.lines().nth(at).expect(&printed).replace("plumb", "") + " --yes");
+    let refused =
+        estate.expect(&second, 1, &["the destroy of the dependent workspace db has not ended"]).await;
+    assert!(!refused.contains("prevent_destroy"), "{refused}");
+    estate.expect(&first, 0, &["master has since changed prevent_destroy in db/terragrunt.hcl"]).await;
+    estate.plumb(&second, 0).await;
+
+    estate.commit(&[(
+        "db/terragrunt.hcl",
+        &format!("exclude {{\nif = true\nactions = [\"destroy\"]\n}}\n{db}"),
+    )]);
+    estate.apply("net").await;
+    estate.apply("db").await;
+    estate
+        .expect(
+            "run destroy net --with-dependents",
+            1,
+            &["destroy that workspace by name", "plumb run cancel"],
+        )
+        .await;
+    estate.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_admin_sets_the_build_command_and_the_version_without_a_commit() {
+    let Some(terragrunt) = terragrunt() else { return };
+    let files =
+        [("app/main.tf", MODULE), ("app/terragrunt.hcl", "inputs = { name = trimspace(file(\"built\")) }\n")];
+    let estate = Estate::adjusted(&files, with(&terragrunt)).await;
+    estate.create("app", &format!("{MANAGED} --build-command 'echo $TOKEN; echo ${{#TOKEN}} >built'")).await;
+    estate
+        .terminal
+        .ok(&format!("printf {PASSWORD} | plumb var set TOKEN --env --secret --value-stdin -w app"))
+        .await;
+
+    let planned = estate.expect("run plan app", 0, &[&format!("{}-of-none", PASSWORD.len())]).await;
+    assert!(!planned.contains(PASSWORD), "{planned}");
+
+    estate.expect("workspace update app --terragrunt-version 0.50.0", 1, &["0.78.0 or newer"]).await;
+    estate.plumb("workspace update app --terragrunt-version 0.85.1", 0).await;
+    estate.expect("run plan app", 1, &["The workspace specifies 0.85.1"]).await;
+    estate.plumb("workspace update app --no-terragrunt --build-command false", 0).await;
+    estate.expect("run plan app", 1, &["the build command \"false\""]).await;
+    let cleared = estate.json("workspace update app --build-command none").await;
+    assert!(
+        cleared["name"] == "app"
+            && cleared["build_command"].is_null()
+            && cleared["terragrunt_version"].is_null(),
+        "{cleared}"
+    );
     estate.stop().await;
 }

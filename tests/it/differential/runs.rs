@@ -1,0 +1,216 @@
+//! Compares success, the commands that ran and the state. By hand, a user runs `plan`, and then `apply` or `destroy`.
+
+use std::path::Path;
+
+use futures::StreamExt as _;
+use serde_json::{Value, json};
+
+use super::features::{BACKEND, Configuration, TRACE, remote_state};
+use crate::emulator::estates::buckets::{ACCOUNT, Bucket};
+use crate::emulator::estates::terragrunt::{terragrunt, with};
+use crate::emulator::estates::{Estate, installed};
+use crate::executor::providers::image_terraform_directory;
+
+/// Chosen so that few configurations have most features.
+const SEEDS: [u64; 6] = [0, 1, 2, 3, 4, 5];
+const NET: &str = "output \"vpc\" { value = \"vpc-of-${terraform.workspace}\" }\n";
+
+#[derive(Debug, PartialEq)]
+struct Outcome {
+    is_success: bool,
+    commands: Vec<String>,
+    tfstate: Vec<Value>,
+}
+
+struct Sides {
+    bucket: Bucket,
+    estate: Estate,
+    /// The user's checkout, with the tools in `bin`.
+    laptop: tempfile::TempDir,
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[expect(clippy::print_stdout, reason = "`make soak` shows the progress")]
+async fn a_run_has_the_result_of_the_users_own_command() {
+    let Some(sides) = Sides::start().await else { return };
+    let seeds = crate::soak::operations()
+        .map_or(SEEDS.to_vec(), |count| (crate::soak::seed(0)..).take(count).collect());
+    let compare = async |seed| {
+        let it = Configuration::generate(seed);
+        let compared = sides.compare(seed, &it).await;
+        let (Ok(result) | Err(result)) = &compared;
+        println!(
+            "seed {seed} ({} {:?}, managed: {}, {:?}): {result}",
+            it.tool, it.terraform_workspace, it.is_managed, it.features
+        );
+        compared.is_err().then_some(seed)
+    };
+    let results: Vec<Option<u64>> =
+        futures::stream::iter(seeds).map(|seed| Box::pin(compare(seed))).buffer_unordered(3).collect().await;
+    let failed = Vec::from_iter(results.into_iter().flatten());
+    assert!(
+        failed.is_empty(),
+        "seeds {failed:?} differ; repeat one with: make soak WHAT=differential OPERATIONS=1 SEED=N"
+    );
+    sides.estate.stop().await;
+}
+
+impl Sides {
+    /// Both sides read the upstream unit `net`, which has two Terraform workspaces.
+    async fn start() -> Option<Self> {
+        let (terragrunt, tofu) = (terragrunt()?, installed("PLUMBLINE_TEST_TOFU")?);
+        let (bucket, laptop) = (Bucket::start().await?, tempfile::tempdir().unwrap());
+        let unit = remote_state(&bucket.settings("net"));
+        let files = [("net/main.tf", NET), ("net/terragrunt.hcl", unit.as_str())];
+        let adjust = |options: &mut plumbline_emulator::Options| {
+            with(&terragrunt)(options);
+            options.tool_dirs.push(tofu.with_file_name(""));
+        };
+        let estate = bucket.adjusted(&files, adjust).await;
+        estate.plumb(&format!("var set AWS_ENDPOINT_URL {} --env", bucket.url), 0).await;
+        files.iter().for_each(|(path, text)| write(&laptop.path().join(path), text));
+        std::fs::create_dir(laptop.path().join("bin")).unwrap();
+        for program in [terragrunt, tofu, image_terraform_directory().join("terraform")] {
+            std::os::unix::fs::symlink(
+                &program,
+                laptop.path().join("bin").join(program.file_name().unwrap()),
+            )
+            .unwrap();
+        }
+        let sides = Self { bucket, estate, laptop };
+        let apply = "TG_TF_PATH=terraform terragrunt apply -auto-approve";
+        sides.shell("net", &format!("{apply} && TF_WORKSPACE=prod {apply} && rm -r .terragrunt-cache")).await;
+        Some(sides)
+    }
+
+    /// What happened, or the difference.
+    async fn compare(&self, seed: u64, it: &Configuration) -> Result<String, String> {
+        let name = format!("c{seed}");
+        self.prepare(&name, it).await;
+        let mut before = Vec::new();
+        for command in &it.commands {
+            let ((expected, printed), (found, error)) =
+                (self.by_hand(&name, it, command).await, self.by_run(&name, it, command).await);
+            let stops = Vec::from_iter(it.stops.iter().filter(|(stopped, _)| stopped == command));
+            if stops.iter().any(|(_, why)| error.contains(why)) && found.tfstate == before {
+                return Ok(format!("{command} stops as listed"));
+            }
+            if expected != found {
+                return Err(format!(
+                    "{command} DIFFERS\nby hand: {expected:?}\nthe run: {found:?}\nits error: {error}\n{printed}"
+                ));
+            }
+            if !found.is_success {
+                // Anything else would be a broken generator, with which both sides fail alike.
+                let is_intended =
+                    ["\"guard\"", "\"fail\"", "prevent_destroy"].iter().any(|cause| error.contains(cause));
+                return if is_intended {
+                    Ok(format!("{command} fails alike"))
+                } else {
+                    Err(format!("{error}\n{printed}"))
+                };
+            }
+            before = found.tfstate;
+        }
+        Ok(format!("{} equal", it.commands.join(" and ")))
+    }
+
+    async fn prepare(&self, name: &str, it: &Configuration) {
+        let files = |side: &str| {
+            let settings = self.bucket.settings(&format!("{side}-{name}"));
+            Vec::from_iter(
+                it.files
+                    .iter()
+                    .map(|(path, text)| (format!("{name}/{path}"), text.replace(BACKEND, &settings))),
+            )
+        };
+        files("hand").iter().for_each(|(path, text)| write(&self.laptop.path().join(path), text));
+        let committed = files("run");
+        self.estate
+            .commit(&Vec::from_iter(committed.iter().map(|(path, text)| (path.as_str(), text.as_str()))));
+
+        let (mode, start) = if it.is_managed { ("managed", "adopt") } else { ("external", "accept-backend") };
+        let mut options = vec![format!("{ACCOUNT} --tool {} --state-mode {mode}", it.tool)];
+        options.extend(it.is_unit.then(|| "--terragrunt".to_owned()));
+        options.extend(it.terraform_workspace.map(|name| format!("--terraform-workspace {name}")));
+        options.extend(it.var_files.iter().map(|file| format!("--var-file {file}")));
+        self.estate.create_in(name, &format!("{name}/app"), &options.join(" ")).await;
+        self.estate.plumb(&format!("workspace {start} {name} --start-empty"), 0).await;
+        for (key, value) in &it.environment {
+            self.estate.plumb(&format!("var set {key} {value} --env --workspace {name}"), 0).await;
+        }
+    }
+
+    /// Also returns the output.
+    async fn by_hand(&self, name: &str, it: &Configuration, command: &str) -> (Outcome, String) {
+        let (tool, mode) = (it.tool, if command == "destroy" { "-destroy" } else { "" });
+        let named = it.terraform_workspace.map(|name| ("TF_WORKSPACE", name));
+        let exports =
+            Vec::from_iter(it.environment.iter().chain(&named).map(|(key, value)| format!("{key}={value}")))
+                .join(" ");
+        let files = Vec::from_iter(it.var_files.iter().map(|file| format!("-var-file={file}"))).join(" ");
+        let script = if it.is_unit {
+            // Without a provider, Terragrunt would initialize before every command.
+            format!(
+                "terragrunt run -- plan {mode} && terragrunt run --no-auto-init -- {command} -auto-approve"
+            )
+        } else {
+            format!("{tool} init && {tool} {command} -auto-approve -no-color {files}")
+        };
+        let script = format!("export TG_TF_PATH={tool} {exports}; {{ {script}; }} 2>&1; echo \" $?\"");
+        let printed = self.shell(&format!("{name}/app"), &script).await;
+        let tfstate = self.stored(&format!("hand-{name}"), it).await;
+        (Outcome::new(printed.ends_with(" 0\n"), &printed, &tfstate), printed)
+    }
+
+    /// Also returns the run's error.
+    async fn by_run(&self, name: &str, it: &Configuration, command: &str) -> (Outcome, String) {
+        let mut run = self.estate.json(&format!("run {command} {name}")).await;
+        let id = run["id"].as_str().expect("the run starts").to_owned();
+        if run["status"] == "awaiting_approval" {
+            run = self.estate.json(&format!("approve {id} --yes")).await;
+        }
+        let late =
+            run["notices"].as_array().unwrap().iter().find(|notice| notice["code"] == "post_apply_failed");
+        let error = late.map_or(&run["error"], |notice| &notice["summary"]).as_str().unwrap_or_default();
+        let tfstate = match it.is_managed {
+            true => self.estate.json(&format!("state pull {name}")).await,
+            false => self.stored(&format!("run-{name}"), it).await,
+        };
+        let log = self.estate.plumb(&format!("run logs {id}"), 0).await;
+        (Outcome::new(run["status"] == "applied" && late.is_none(), &log, &tfstate), error.to_owned())
+    }
+
+    async fn stored(&self, key: &str, it: &Configuration) -> Value {
+        let prefix = it.terraform_workspace.or(it.selected_workspace).map(|name| format!("env:/{name}/"));
+        self.bucket.find(&(prefix.unwrap_or_default() + key)).await.unwrap_or_default()
+    }
+
+    async fn shell(&self, directory: &str, script: &str) -> String {
+        let home = self.laptop.path();
+        let settings = format!(
+            "HOME='{0}' PATH='{0}/bin':\"$PATH\" TG_NO_COLOR=true TG_NON_INTERACTIVE=true",
+            home.display()
+        );
+        self.bucket.locally(&home.join(directory), &format!("export {settings}; {script}")).await
+    }
+}
+
+impl Outcome {
+    fn new(is_success: bool, printed: &str, tfstate: &Value) -> Self {
+        let commands =
+            printed.split_whitespace().filter(|word| word.starts_with(TRACE)).map(str::to_owned).collect();
+        // IDs are random.
+        let resource = |one: &Value| {
+            json!([one["module"], one["name"], one["instances"][0]["attributes"]["triggers_replace"]])
+        };
+        let resources = tfstate["resources"].as_array().into_iter().flatten().map(resource);
+        let outputs = tfstate["outputs"].as_object().into_iter().flatten().map(|output| json!(output));
+        Self { is_success, commands, tfstate: resources.chain(outputs).collect() }
+    }
+}
+
+fn write(path: &Path, text: &str) {
+    std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+    std::fs::write(path, text).unwrap();
+}
