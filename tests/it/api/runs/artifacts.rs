@@ -249,3 +249,26 @@ async fn plan_files_go_when_their_run_ends_and_the_rest_after_the_configured_day
     assert!(left.len() == 1 && left[0]["kind"] == "errored_state", "{left:?}");
     assert_eq!(world.download(&ended, "log-1", &world.token).await, (StatusCode::OK, Vec::new()));
 }
+
+#[tokio::test]
+async fn a_log_that_is_archived_during_a_request_is_still_returned() {
+    let world = WorkspaceFixture::new().await;
+    let (run, executor) = world.applying().await;
+    let position = executor.position("After Apply");
+    executor.log(position, 0, b"migrated").await;
+    executor.apply_done().await;
+    // The request is audited after it has read the step, and before it reads the chunks.
+    let mut conn = world.plane.db().conn().await.unwrap();
+    let held = conn.begin().await.unwrap();
+    held.execute("LOCK TABLE audit_entries", &[]).await.unwrap();
+    let archive = async {
+        world.plane.until_a_lock_is_waited_for().await;
+        assert_eq!(sweeps::compact_logs(&world.plane.as_function(Function::Reconciler)).await.unwrap(), 1);
+        held.commit().await.unwrap();
+    };
+
+    let path = format!("runs/{run}/logs?position={position}");
+    let ((_, page), ()) = futures::join!(world.get(&path), archive);
+
+    assert_eq!(page["text"], "migrated");
+}

@@ -69,13 +69,19 @@ pub async fn read(
     let (length, closed) = (step.length, step.is_closed);
     let from = offset.clamp(0, length);
     let to = length.min(from + limit.unwrap_or(PAGE_BYTES_MAX).clamp(1, PAGE_BYTES_MAX));
-    let bytes = match step.key {
-        Some(key) => {
-            drop(conn);
-            deps.blobs.get_part(&key, from.unsigned_abs()..to.unsigned_abs()).await?.into()
+    let (mut bytes, mut key) = (Vec::new(), step.key);
+    if key.is_none() && from < to {
+        bytes = live(&conn, id, position, step.attempt, from, to).await?;
+        if bytes.is_empty() {
+            // A sweep has moved the chunks since the step was read.
+            let moved = store::logs::find(&conn, id, position).await?;
+            key = moved.filter(|moved| moved.attempt == step.attempt).and_then(|moved| moved.key);
         }
-        None => live(&conn, id, position, step.attempt, from, to).await?,
-    };
+    }
+    drop(conn);
+    if let Some(key) = key {
+        bytes = deps.blobs.get_part(&key, from.unsigned_abs()..to.unsigned_abs()).await?.into();
+    }
     let at_end = from + i64::try_from(bytes.len()).unwrap_or(0) >= length && closed;
     let whole = if at_end { bytes.len() } else { end_of_last_character(&bytes) };
     let next_offset = from + i64::try_from(whole).unwrap_or(0);
