@@ -355,8 +355,16 @@ impl<'a> Terraform<'a> {
                  --var-file`"
             ))),
         };
-        let recorded = self.record().into_iter().flat_map(|record| record.variables.iter().cloned().map(Ok));
-        recorded.chain(self.session.bundle.terraform.var_files.iter().map(argument)).collect()
+        // OpenTofu's `init` takes them too, and precedes a hook that writes one. The plan requires all of them.
+        let exists = |argument: &&String| {
+            argument.strip_prefix("-var-file=").is_none_or(|file| self.directory.join(file).exists())
+        };
+        let recorded = self.record().into_iter().flat_map(|record| &record.variables).filter(exists);
+        recorded
+            .cloned()
+            .map(Ok)
+            .chain(self.session.bundle.terraform.var_files.iter().map(argument))
+            .collect()
     }
 
     /// Older versions refuse variables together with a saved plan. Newer ones need ephemeral values again.

@@ -12,7 +12,7 @@ use crate::emulator::estates::{Estate, installed};
 use crate::executor::providers::image_terraform_directory;
 
 /// Chosen so that few configurations have most features.
-const SEEDS: [u64; 6] = [0, 1, 2, 3, 4, 5];
+const SEEDS: [u64; 9] = [1, 2, 4, 5, 7, 15, 20, 51, 56];
 const NET: &str = "output \"vpc\" { value = \"vpc-of-${terraform.workspace}\" }\n";
 
 #[derive(Debug, PartialEq)]
@@ -30,7 +30,6 @@ struct Sides {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[expect(clippy::print_stdout, reason = "`make soak` shows the progress")]
 async fn a_run_has_the_result_of_the_users_own_command() {
     let Some(sides) = Sides::start().await else { return };
     let seeds = crate::soak::operations()
