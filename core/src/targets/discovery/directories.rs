@@ -7,9 +7,7 @@ use super::selectors::Selectors;
 use super::tree::{Tree, ancestors, shown, split};
 use super::units::{self, Units};
 use super::{environments, var_files};
-use crate::formats::configurations::{
-    Module, Unreadable, is_backend_file, is_configuration_file, parse_literals,
-};
+use crate::formats::configurations::{Module, Unreadable, is_configuration_file, parse_literals};
 use crate::formats::releases::ChartSource;
 use crate::formats::terragrunt::UNIT_FILE;
 use crate::targets::workspaces::{Tool, WorkspaceKind};
@@ -119,7 +117,7 @@ pub(super) fn is_read(path: &str) -> bool {
     (is_configuration_file(name)
         || is_settings
         || is_template
-        || is_backend_file(path)
+        || crate::formats::configurations::is_backend_file(path)
         || var_files::stem(name).is_some())
         && below(directory, &TOOL_DIRECTORIES).is_none()
         || (super::pipelines::is_pipeline(path)
