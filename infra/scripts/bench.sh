@@ -37,8 +37,8 @@ elif [ "$*" = console ] || [ "$*" = helm ]; then
 elif [ "$*" = providers ] || [ "$*" = terragrunt ] || [ "$*" = cloud-block ]; then
   binaries=("${PROGRAMS[@]/#/--bin=}")
   use_tool terraform
-elif [ "$*" = scan ]; then
-  binaries=(--bins)
+elif [ "$*" = scan ] || [ "$*" = "scan terragrunt" ]; then
+  binaries=("${PROGRAMS[@]/#/--bin=}")
   use_tool terraform checkov
 else
   binaries=(--bins)
