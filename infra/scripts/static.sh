@@ -28,6 +28,8 @@ check_scripts() {
   mapfile -t python < <(files '*.py' "${UNLINTED_PYTHON[@]/#/:!}")
   run_tool shellcheck --external-sources "${shell[@]}" || status=1
   run_tool ruff check --no-cache "${python[@]}" || status=1
+  # Tests need no annotations.
+  mapfile -t python < <(files '*.py' ':!tests/it' "${UNLINTED_PYTHON[@]/#/:!}")
   run_tool mypy --strict --cache-dir "$CACHE/mypy" "${python[@]}" || status=1
   return "$status"
 }
