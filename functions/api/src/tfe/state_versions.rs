@@ -98,12 +98,12 @@ pub(super) fn refused(error: StateError, workspace: WorkspaceId) -> Problem {
     problem
 }
 
+/// `force` is ignored: the `cloud` block never sets it, and only an admin can replace a state.
 #[derive(Default, Deserialize)]
 struct NewVersion {
     serial: Option<i64>,
     lineage: Option<String>,
     md5: Option<String>,
-    force: Option<bool>,
     #[serde(rename = "state")]
     tfstate: Option<String>,
 }
@@ -121,7 +121,10 @@ async fn create(
     let required = |name: &str| invalid_field(&format!("data.attributes.{name}"), "is required");
     let md5 = new.md5.ok_or_else(|| required("md5"))?;
     let explain = |error: StateError| suggest_upgrade(refused(error, workspace));
-    if let (Some(true), Some(serial), Some(lineage)) = (new.force, new.serial, &new.lineage) {
+    // Other clients release their own lock.
+    let is_cli = parts.headers.contains_key("terraform-version")
+        || super::requests::is_client(&parts.headers, "OpenTofu/");
+    if let (true, Some(serial), Some(lineage)) = (is_cli, new.serial, &new.lineage) {
         let forced = AnnouncedState { serial, lineage, md5: &md5, terraform_version: None };
         if tfe::refuse_forced(&deps, &ctx, workspace, &forced).await.map_err(explain)? {
             locks::start_waiting(&deps, workspace).await;

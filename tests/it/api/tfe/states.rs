@@ -53,7 +53,7 @@ impl<'a> Client<'a> {
 
     /// Creates a pending version for this content.
     async fn announce(&self, serial: i64, body: &str) -> Value {
-        let announced = json!({ "serial": serial, "lineage": "l", "md5": md5_of(body) });
+        let announced = json!({ "serial": serial, "lineage": "l", "md5": md5_of(body), "force": true });
         let (status, _, mut document) = self.call("POST", "state-versions", attributes(announced)).await;
         assert_eq!(status, StatusCode::CREATED, "{document}");
         document["data"].take()
@@ -313,12 +313,19 @@ async fn a_refused_forced_push_names_the_remedy_and_releases_only_its_own_lock()
     let push = async |client: &Client<'_>, serial: i64, lineage: &str| {
         let body = state(serial, lineage, "backup");
         let forced = json!({
-            "serial": serial, "lineage": lineage, "md5": md5_of(&body), "state": STANDARD.encode(&body), "force": true,
+            "serial": serial, "lineage": lineage, "md5": md5_of(&body), "state": STANDARD.encode(&body),
         });
-        client.call("POST", "state-versions", attributes(forced)).await
+        let request = http::Request::post(format!(
+            "/api/v2/workspaces/ws-{}/state-versions",
+            client.workspace.0.simple()
+        ))
+        .header("authorization", format!("Bearer {}", client.tfe.token))
+        .header("terraform-version", "1.5.7");
+        let request = request.body(axum::body::Body::from(attributes(forced).to_string())).unwrap();
+        crate::plane::read(backend.plane.send(request).await).await
     };
     client.act("lock").await;
-    assert_eq!(refusal(&push(&other, 5, "l").await), (400, "not-supported"));
+    assert_eq!(refusal(&push(&other, 5, "l").await), (409, "state-quarantined"));
     assert_eq!(refusal(&other.act("lock").await), (409, "state-locked"));
 
     for (serial, lineage) in [(5, "l"), (4, "l"), (6, "other")] {
@@ -329,5 +336,5 @@ async fn a_refused_forced_push_names_the_remedy_and_releases_only_its_own_lock()
     for attempt in ["first", "repeated"] {
         assert_eq!(push(&client, 6, "l").await.0, StatusCode::CREATED, "{attempt}");
     }
-    assert_eq!((backend.versions().await.len(), backend.quarantined().await.len()), (2, 0));
+    assert_eq!((backend.versions().await.len(), backend.quarantined().await.len()), (2, 1));
 }

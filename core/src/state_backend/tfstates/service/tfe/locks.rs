@@ -46,8 +46,8 @@ pub async fn force_unlock(deps: &Deps, ctx: &Ctx, workspace_id: WorkspaceId) -> 
     }
 }
 
-/// Whether a forced write would go back to an earlier serial or change the lineage. If so, it also releases the caller's
-/// lock: a client keeps its lock after any failed write, although `state push` has no unsaved changes to protect.
+/// Whether the lock's holder would go back to an earlier serial or change the lineage, as only `state push -force` does. If
+/// so, it also releases the lock: Terraform keeps it after any failed write, although a push has no unsaved changes.
 #[plumbline_macros::boxed]
 pub async fn refuse_forced(
     deps: &Deps,
@@ -56,14 +56,15 @@ pub async fn refuse_forced(
     new: &AnnouncedState<'_>,
 ) -> Result<bool, StateError> {
     let (row, own) = (find_lockable(deps, ctx, workspace_id).await?, lock_id(ctx)?);
-    let is_refused = row.head.is_some_and(|head| {
-        if head.lineage == new.lineage {
-            new.serial <= head.serial && !hex::encode(head.md5).eq_ignore_ascii_case(new.md5)
-        } else {
-            !row.accept_next_lineage
-        }
-    });
-    if is_refused && row.lock.is_some_and(|held| held.id == own) {
+    let is_refused = row.lock.is_some_and(|held| held.id == own)
+        && row.head.is_some_and(|head| {
+            if head.lineage == new.lineage {
+                new.serial <= head.serial && !hex::encode(head.md5).eq_ignore_ascii_case(new.md5)
+            } else {
+                !row.accept_next_lineage
+            }
+        });
+    if is_refused {
         unlock(deps, ctx, workspace_id).await?;
     }
     Ok(is_refused)
