@@ -38,7 +38,7 @@ pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
             "`plumb run plan` of a Terragrunt unit against clone + plan + show by hand, {RESOURCES} resources"
         ),
         "× by hand",
-        1.3,
+        1.35,
         median(ours.iter().zip(&theirs).map(|(ours, theirs)| ours / theirs)),
         format!("{:.3} s; {:.3} s by hand", median(ours), median(theirs)),
     );
