@@ -191,12 +191,6 @@ pub(crate) fn warn_of_helm(bundle: &Bundle, log: &Log) {
     }
 }
 
-/// Whether Terraform loads a file with this name automatically, for the root module.
-pub(crate) fn is_automatic_var_file(name: &str) -> bool {
-    let native = name.trim_end_matches(".json");
-    native == "terraform.tfvars" || native.ends_with(".auto.tfvars")
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

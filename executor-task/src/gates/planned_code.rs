@@ -9,7 +9,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use plumbline_formats::configurations::{
-    Module, assigned_names, is_configuration_file, resolve, set_workspace_name,
+    Module, assigned_names, is_automatic_var_file, is_configuration_file, resolve, set_workspace_name,
+    tf_name,
 };
 use plumbline_formats::gates::{Finding, Severity};
 use plumbline_formats::scans::UNREADABLE_FILE;
@@ -23,7 +24,6 @@ use crate::logs::Log;
 use crate::modules::{self, MANIFEST, Record};
 use crate::session::Session;
 use crate::terraform::Terraform;
-use crate::variables::is_automatic_var_file;
 
 const FILE_BYTES_MAX: u64 = 16 << 20;
 const COPY_BYTES_MAX: usize = 256 << 20;
@@ -244,12 +244,6 @@ impl PlannedCode {
             self.source.as_ref().and_then(|(copy, source)| Some(source.join(path.strip_prefix(copy).ok()?)));
         moved.unwrap_or(path)
     }
-}
-
-/// The name of the Terraform file that an OpenTofu file replaces.
-fn tf_name(name: &str) -> Option<String> {
-    let (stem, json) = name.rsplit_once(".tofu")?;
-    matches!(json, "" | ".json").then(|| format!("{stem}.tf{json}"))
 }
 
 /// False only if no file can have a `module` block, so that Terraform alone decides which modules are called.

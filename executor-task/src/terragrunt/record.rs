@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
-use plumbline_formats::configurations::is_configuration_file;
+use plumbline_formats::configurations::{is_automatic_var_file, is_configuration_file};
 use plumbline_formats::digest::Sha256Digest;
 use plumbline_formats::effects::ApplyCommand;
 use plumbline_formats::protocol::Variable;
@@ -18,7 +18,6 @@ use crate::error::StepError;
 use crate::files::read_left_by_child;
 use crate::hooks::Point;
 use crate::session::Session;
-use crate::variables::is_automatic_var_file;
 use crate::{effect, links};
 
 /// At the top of the archived checkout. It exists only while no process of the child runs.

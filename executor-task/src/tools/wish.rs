@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use plumbline_formats::configurations::{VersionConstraint, is_configuration_file};
+use plumbline_formats::configurations::{VersionConstraint, is_configuration_file, tf_name};
 use plumbline_formats::notices::{Notice, UNUSED_SETTING};
 use plumbline_formats::{protocol, text_files};
 use semver::Version;
@@ -78,12 +78,12 @@ impl Wish {
             entries.flatten().map(|entry| entry.file_name().to_string_lossy().into_owned()),
         );
         for name in names.iter().filter(|name| is_configuration_file(name)) {
-            let Some((stem, ending @ ("" | ".json"))) = name.rsplit_once(".tofu") else { continue };
+            let Some(twin) = tf_name(name) else { continue };
             let summary = format!(
                 "the run uses Terraform, which ignores {name}; run `plumb workspace update --tool tofu`, or set \
                  `tool: terraform` in plumbline.yaml to ignore the file"
             );
-            if !names.contains(&format!("{stem}.tf{ending}")) {
+            if !names.contains(&twin) {
                 return Err(StepError::Permanent(summary));
             }
             log.warning(Notice::warning("ignored_setting", summary));

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::directories::{Directories, is_sample};
-use crate::formats::configurations::is_backend_file;
+use crate::formats::configurations::{is_backend_file, is_var_file};
 use crate::formats::inputs::{InputSpec, Tree};
 use crate::targets::discovery::{is_alternative, key, relative};
 
@@ -25,10 +25,8 @@ pub(super) fn unused_files(
     specs: &[InputSpec],
     known: &[String],
 ) -> Vec<UnusedFile> {
-    let is_settings =
-        |path: &str| path.trim_end_matches(".json").ends_with(".tfvars") || is_backend_file(path);
     let mut added = BTreeSet::from_iter(changed.iter().filter(|path| {
-        is_settings(path)
+        (is_var_file(path) || is_backend_file(path))
             && merged.contains(path)
             && !base.contains(path)
             && !is_sample(path)
@@ -44,10 +42,12 @@ pub(super) fn unused_files(
     let directories = Directories::of(merged);
     let describe = |path: &String| {
         let (_, spec) = used.iter().find(|(other, spec)| {
-directories.owner(path) == directories.owner(other) && is_alternative(path, other, key(&spec.working_dir))
-// Where a var file names the environment, a workspace with managed state needs no backend file.
-&& (!is_backend_file(path) || spec.var_files.iter().all(|file| is_backend_file(file)))
-})?;
+            // Where a var file names the environment, a workspace with managed state needs no backend file.
+            let is_needed = !is_backend_file(path) || spec.var_files.iter().all(|file| is_backend_file(file));
+            is_needed
+                && directories.owner(path) == directories.owner(other)
+                && is_alternative(path, other, key(&spec.working_dir))
+        })?;
         let path = path.replace('\0', "%");
         Some(UnusedFile {
             argument: relative(key(&spec.working_dir), &path),

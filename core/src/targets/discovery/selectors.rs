@@ -10,14 +10,13 @@ use super::var_files::{COMMON_WORDS, Deployment, SAMPLE_WORDS, has_word, is_auto
 use crate::formats::configurations::Requirements;
 use crate::formats::terragrunt::Expectations;
 use crate::formats::variables::environment::check_name;
+use crate::targets::workspaces::variants::VARIABLES_MAX;
 use crate::targets::workspaces::variants::check_value;
 
 /// The name under which a request lists Terraform workspaces.
 pub(super) const WORKSPACE: &str = "TF_WORKSPACE";
 /// Values of one variable. With more, it is unlikely to name the environment.
 pub(super) const VALUES_MAX: usize = 32;
-/// Variables for which units are evaluated again.
-pub(super) const VARIABLES_MAX: usize = 4;
 
 /// The values of each environment variable.
 pub(super) type Selectors = BTreeMap<String, BTreeSet<String>>;

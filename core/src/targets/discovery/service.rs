@@ -7,7 +7,7 @@ use uuid::Uuid;
 use super::dependencies::UPSTREAM_MAX;
 use super::places::clouds_of;
 pub use super::released::{request_discovery, request_import};
-use super::selectors::{Selectors, VALUES_MAX, VARIABLES_MAX, WORKSPACE};
+use super::selectors::{Selectors, VALUES_MAX, WORKSPACE};
 use super::{DiscoverBody, EntryBody, ImportBody};
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, ClusterId, TaskId};
@@ -22,6 +22,7 @@ use crate::platform::secrets::{Domain, Place, SealError, SecretText};
 use crate::platform::tasks::{self, NewTask, TaskKind};
 use crate::targets::state_stores::StateBackend;
 use crate::targets::workspaces::assignments::{self, PathAssignment};
+use crate::targets::workspaces::variants::VARIABLES_MAX;
 use crate::targets::workspaces::variants::check_value;
 use crate::targets::workspaces::{
     InvalidField, NewWorkspace, RepoUrl, Settings, StateWrites, Tool, WorkspaceError, WorkspaceKind,

@@ -269,8 +269,7 @@ fn var_files_below<'t>(tree: &'t Tree, directory: &str) -> impl Iterator<Item = 
 
 pub(super) fn is_automatic(path: &str, directories: &Directories<'_>) -> bool {
     let (directory, name) = split(path);
-    stem(name).is_some_and(|stem| stem == "terraform" || stem.ends_with(".auto"))
-        && directories.all.contains_key(directory)
+    configurations::is_automatic_var_file(name) && directories.all.contains_key(directory)
 }
 
 pub(super) fn has_word(text: &str, wanted: &[&str]) -> bool {

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::formats::variables::environment::check_name;
 
 const VALUE_BYTES_MAX: usize = 64;
-const VARIABLES_MAX: usize = 4;
+pub(crate) const VARIABLES_MAX: usize = 4;
 
 /// Selects one of the states of a directory.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema)]

@@ -39,7 +39,10 @@ pub use encryption::Encryption;
 #[doc(hidden)]
 pub use files::read_files;
 pub use files::resolve;
-pub use model::{Backend, Module, ModuleCall, RemoteState, Unreadable, is_configuration_file};
+pub use model::{
+    Backend, Module, ModuleCall, RemoteState, Unreadable, is_automatic_var_file, is_configuration_file,
+    is_var_file, tf_name,
+};
 #[doc(hidden)]
 pub use model::{is_location_setting, is_tool_directory};
 #[doc(hidden)]

@@ -41,6 +41,26 @@ pub fn is_configuration_file(name: &str) -> bool {
     !name.starts_with('.') && split(name).is_some()
 }
 
+/// Whether a path is named like a variable file.
+#[doc(hidden)]
+pub fn is_var_file(path: &str) -> bool {
+    path.trim_end_matches(".json").ends_with(".tfvars")
+}
+
+/// Whether Terraform loads a file, given relative to the root module, without `-var-file`.
+#[doc(hidden)]
+pub fn is_automatic_var_file(file: &str) -> bool {
+    let name = file.trim_start_matches("./").trim_end_matches(".json");
+    name == "terraform.tfvars" || (name.ends_with(".auto.tfvars") && !name.contains('/'))
+}
+
+/// The name of the Terraform file that an OpenTofu file replaces.
+#[doc(hidden)]
+pub fn tf_name(name: &str) -> Option<String> {
+    let (stem, is_tofu, is_json) = split(name)?;
+    is_tofu.then(|| format!("{stem}.tf{}", if is_json { ".json" } else { "" }))
+}
+
 /// The stem of a file name, whether only OpenTofu reads the file, and whether it is JSON.
 fn split(name: &str) -> Option<(&str, bool, bool)> {
     let native = name.strip_suffix(".json").unwrap_or(name);

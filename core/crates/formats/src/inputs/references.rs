@@ -8,10 +8,9 @@ use std::sync::OnceLock;
 
 use super::contents::{Contents, Format, Parsed, Request};
 use super::reads::{Base, Read, reads};
-use super::spec::is_settings_file;
 use super::tree::{NameIndex, Tree, join, join_lexically, parent, relative};
 use super::{InputSpec, globs};
-use crate::configurations::is_configuration_file;
+use crate::configurations::{is_backend_file, is_configuration_file, is_var_file};
 use crate::releases::ChartSource;
 use crate::terragrunt::{PathPattern, UNIT_FILE};
 use crate::workspaces::WorkspaceKind;
@@ -126,7 +125,7 @@ impl<'a, 'c> References<'a, 'c> {
         let gap = |path: String| {
             self.tree
                 .find(&path)
-                .filter(|_| is_settings_file(&path))
+                .filter(|_| is_var_file(&path) || is_backend_file(&path))
                 .map_or_else(|| self.tree.below(&path), |at| at..at + 1)
         };
         let mut gaps: Vec<_> = nested.map(|nested| gap(join(&directory, nested))).collect();

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::tree::join_lexically;
-use crate::configurations::is_backend_file;
+use crate::configurations::is_automatic_var_file;
 use crate::workspaces::WorkspaceKind;
 
 /// The settings of one workspace that determine its inputs.
@@ -41,19 +41,9 @@ impl InputSpec {
     /// Adds the var files of the directory's other workspaces to `nested`. `files` is relative to the directory.
     #[doc(hidden)]
     pub fn exclude_files(&mut self, files: &BTreeSet<String>) {
-        let others = files
-            .iter()
-            .filter(|file| !file.starts_with("../") && !is_automatic(file) && !self.var_files.contains(file));
+        let others = files.iter().filter(|file| {
+            !file.starts_with("../") && !is_automatic_var_file(file) && !self.var_files.contains(file)
+        });
         self.nested.extend(others.filter_map(|file| join_lexically(&self.working_dir, file)));
     }
-}
-
-pub(super) fn is_settings_file(path: &str) -> bool {
-    path.trim_end_matches(".json").ends_with(".tfvars") || is_backend_file(path)
-}
-
-/// Whether Terraform loads a file, given relative to the root module, in every workspace.
-fn is_automatic(file: &str) -> bool {
-    let name = file.trim_start_matches("./").trim_end_matches(".json");
-    name == "terraform.tfvars" || (name.ends_with(".auto.tfvars") && !name.contains('/'))
 }

@@ -6,8 +6,8 @@ use std::rc::Rc;
 use super::supplies::Variables;
 use super::{Need, builds};
 use crate::formats::configurations::{
-    Argument, Assigned, Cloud, Program, Provider, Requirements, StateIdentity, is_configuration_file,
-    parse_templates,
+    Argument, Assigned, Cloud, Program, Provider, Requirements, StateIdentity, is_automatic_var_file,
+    is_configuration_file, is_var_file, parse_templates,
 };
 use crate::formats::terragrunt::{PathPattern, Unit};
 use crate::formats::yaml::{self, Dialect};
@@ -210,8 +210,9 @@ impl<'a, 't> Reader<'a, 't> {
     fn automatic_var_files(&self, directory: &str) -> Vec<String> {
         let prefix = join(directory, "");
         let below = self.tree.paths.range(prefix.clone()..).take_while(|path| path.starts_with(&prefix));
-        let mut files =
-            Vec::from_iter(below.filter(|path| split(path).0 == directory && is_automatic(path)).cloned());
+        let mut files = Vec::from_iter(
+            below.filter(|path| split(path).0 == directory && is_automatic_var_file(split(path).1)).cloned(),
+        );
         files.sort_by_key(|path| split(path).1.contains(".auto."));
         files
     }
@@ -294,15 +295,6 @@ fn assign(assigned: &mut Assigned, stack: &mut Stack, name: &str, bytes: &[u8]) 
     stack.var_files.extend(values.keys().map(|key| (key.clone(), name.trim_start_matches('/').to_owned())));
     assigned.extend(values.into_iter().map(|(name, value)| (name, Some(value))));
     true
-}
-
-fn is_var_file(path: &str) -> bool {
-    path.trim_end_matches(".json").ends_with(".tfvars")
-}
-
-fn is_automatic(path: &str) -> bool {
-    let name = split(path).1.trim_end_matches(".json");
-    name == "terraform.tfvars" || name.ends_with(".auto.tfvars")
 }
 
 fn join(directory: &str, name: &str) -> String {
