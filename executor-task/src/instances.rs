@@ -58,8 +58,11 @@ async fn work(
     let extras = RunExtras::default();
     let session =
         Session { secrets, git_access, cloud, callback, layout, isolation, stop, settings, bundle, extras };
-    let done = helm::work(&session, instance, &log).await?;
-    session.callback.tell(Method::POST, "done", &done).await
+    let result = helm::work(&session, instance, &log).await?;
+    if session.callback.tell_if_served(Method::POST, "result", &result).await? {
+        return Ok(());
+    }
+    session.callback.tell(Method::POST, "done", &result.done).await
 }
 
 /// No gate blocks a deletion or a health check, and a server up to 0.2.0 has no gates for instances.

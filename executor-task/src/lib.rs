@@ -99,11 +99,17 @@ use std::process::ExitCode;
 
 use tracing_subscriber::{EnvFilter, Layer as _};
 
-/// Everything the program does. It runs itself again as git's password helper, as Terragrunt's Terraform, and as the keeper of its programs.
+/// Everything the program does. It runs itself again as git's password helper, as Terragrunt's Terraform, as Helm's
+/// post-renderer, and as the keeper of its programs.
 pub fn main() -> ExitCode {
     let args: Vec<_> = std::env::args_os().skip(1).collect();
     if args.first().is_some_and(|mode| mode == keeper::MODE) {
         return keeper::keep(&args[1..]);
+    }
+    if let [mode, settings] = args.as_slice()
+        && mode == helm::post_renderer::MODE
+    {
+        return helm::post_renderer::run(settings);
     }
     if let Some(file) = std::env::var_os(askpass::FILE_VARIABLE) {
         return askpass::answer(file.as_ref());

@@ -1,7 +1,8 @@
 """Reports the status of pods and PersistentVolumeClaims in a cluster without nodes.
 
 Usage: kubernetes_nodes.py SERVER, with a token in KUBERNETES_TOKEN and the server's certificate in SSL_CERT_FILE.
-Pods run, end or stay pending by the rules of local-emulator/kubernetes/src/readiness.rs. Claims are bound at once.
+Pods run, end or stay pending by the rules of local-emulator/kubernetes/src/readiness.rs.
+Claims are bound and expanded at once.
 """
 
 import http.client
@@ -54,7 +55,8 @@ def pod_status(pod: Json) -> Json | None:
 
 
 def claim_status(claim: Json) -> Json | None:
-    return None if claim["status"].get("phase") == "Bound" else {"phase": "Bound"}
+    bound = {"phase": "Bound", "capacity": claim["spec"]["resources"]["requests"]}
+    return None if bound.items() <= claim["status"].items() else bound
 
 
 def set_status(plural: str, metadata: Json, status: Json) -> None:

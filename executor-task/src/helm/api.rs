@@ -63,6 +63,11 @@ impl ApiError {
         matches!(self.code(), Some(400 | 413 | 422)) || self.violates_schema()
     }
 
+    /// Whether the server would reject the same request again.
+    pub(super) fn is_refusal(&self) -> bool {
+        self.is_invalid() || self.code() == Some(403)
+    }
+
     /// Server-side apply reports unknown fields and duplicate list keys as an internal error.
     pub(super) fn violates_schema(&self) -> bool {
         self.to_string().contains("typed patch object")
@@ -143,6 +148,17 @@ impl<'a> Api<'a> {
     /// An object that does not exist is no error.
     pub(super) async fn delete(&self, target: Target<'_>, name: &str) -> Result<(), ApiError> {
         found(self.send(Method::DELETE, self.url(target, Some(name)).await?, None).await).map(drop)
+    }
+
+    /// The same with `DeleteOptions`.
+    pub(super) async fn delete_with(
+        &self,
+        target: Target<'_>,
+        name: &str,
+        options: &Value,
+    ) -> Result<(), ApiError> {
+        let url = self.url(target, Some(name)).await?;
+        found(self.send(Method::DELETE, url, Some(("application/json", options))).await).map(drop)
     }
 
     /// Validates a new object. Changes nothing.

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use chrono::Utc;
 use plumbline_formats::protocol::{ApplyBegun, ApplyDone, ArtifactKind, PlanReference};
+use plumbline_formats::releases::storage::Pin;
 use plumbline_formats::releases::{
     Helm, History, Manifest, Operation, Patience, ReleaseName, Revision, UpgradeOptions,
 };
@@ -15,7 +16,7 @@ use super::client::{Client, Reach, ignored_fields};
 use super::compare::{Compared, compare};
 use super::package::{Package, Reviewed};
 use super::sealing::Sealer;
-use super::{readiness, verify};
+use super::{post_renderer, readiness, verify};
 use crate::apply::{Left, unless_fenced};
 use crate::error::StepError;
 use crate::hooks::{self, Point};
@@ -140,14 +141,50 @@ async fn apply(
     left.is_state_whole = true;
     if package.chart().is_some() {
         recover(client, release, &history, log).await?;
-        upgrade(client, release, package, reviewed.patience, &compared, log).await?;
+        upgrade(client, package, reviewed.patience, &compared, &[], log).await?;
     } else {
         let args = client.options.uninstall(release, reviewed.patience);
         client.guarded(release, Some(package)).helm(log, args, Reach::Cluster).await?;
     }
-    let Some(expected) = &reviewed.expectation else { return Ok((Vec::new(), compared.rendered)) };
+    // First, because it patches custom resources.
+    let differences = Box::pin(differences(client, reviewed, &compared, log)).await;
+    if reviewed.patience.wait {
+        Box::pin(wait_until_ready(client, &compared, reviewed.patience, log)).await?;
+    }
+    Ok((differences, compared.rendered))
+}
+
+async fn wait_until_ready(
+    client: &Client<'_>,
+    compared: &Compared,
+    patience: Patience,
+    log: &Log,
+) -> Result<(), StepError> {
+    let has_status = |manifest: &&Manifest| manifest.resources().any(|object| object.key.reports_readiness());
+    let Some(rendered) = compared.rendered.as_ref().filter(has_status) else { return Ok(()) };
+    let (release, mut installed) = (&compared.plan.release, None);
+    // Helm may have generated other names than the comparison saw.
+    if compared.contents.is_random || compared.contents.uses_time {
+        installed = client.installed(log, release, &client.history(log, release).await?).await?;
+    }
+    let manifest = installed.as_ref().unwrap_or(rendered);
+    let ready =
+        client.with_api(log, async |api| readiness::wait(client, api, manifest, patience).await).await;
+    ready.map_err(|error| {
+        error.reworded(|why| format!("{why}; the new revision of {release} stays installed"))
+    })
+}
+
+/// Logs and returns how the result differs from the plan.
+async fn differences(
+    client: &Client<'_>,
+    reviewed: &Reviewed,
+    compared: &Compared,
+    log: &Log,
+) -> Vec<String> {
+    let Some(expected) = &reviewed.expectation else { return Vec::new() };
     let verified =
-        client.with_api(log, async |api| verify::differences(client, api, expected, &compared, log).await);
+        client.with_api(log, async |api| verify::differences(client, api, expected, compared, log).await);
     let mut differences = expected.unplanned_changes(&compared.plan);
     // The release is installed, whatever happens to the check.
     differences.extend(
@@ -160,18 +197,19 @@ async fn apply(
     if differences.is_empty() {
         log.line("The cluster matches the plan.");
     }
-    Ok((differences, compared.rendered))
+    differences
 }
 
 /// Runs `helm upgrade --install` for a package that was just compared.
 pub(super) async fn upgrade(
     client: &Client<'_>,
-    release: &ReleaseName,
     package: &Package<'_>,
     patience: Patience,
     compared: &Compared,
+    pins: &[Pin],
     log: &Log,
 ) -> Result<(), StepError> {
+    let release = &compared.plan.release;
     // Undoing a first install uninstalls the release.
     let would_lose_data = compared.plan.operation == Operation::Install && compared.has_existing_data();
     let description = compared.contents.description();
@@ -185,6 +223,7 @@ pub(super) async fn upgrade(
     if !compared.applies_server_side {
         args = Helm::without_server_side_apply(args);
     }
+    let args = Helm::with_options(args, post_renderer::options(client, &release.namespace, pins)?);
     let helm = Box::pin(client.guarded(release, Some(package)).helm(log, args, Reach::Cluster));
     readiness::explained(client, compared, patience, log, helm).await
 }

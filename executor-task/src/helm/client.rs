@@ -228,6 +228,20 @@ impl<'a> Client<'a> {
         Ok([parse(&manifest?, release)?, parse(&hooks?, release)?])
     }
 
+    /// The manifest of [`History::base`]. Its Secrets are masked from now on.
+    pub(super) async fn installed(
+        &self,
+        log: &Log,
+        release: &ReleaseName,
+        history: &History,
+    ) -> Result<Option<Manifest>, StepError> {
+        let Some(base) = history.base() else { return Ok(None) };
+        let text = self.ask(log, self.options.manifest(release, base.revision), Reach::Cluster).await?;
+        let manifest = parse(&text, release)?;
+        self.mask_secrets_of(&manifest);
+        Ok(Some(manifest))
+    }
+
     /// Runs `helm` and holds its output back.
     pub(super) async fn capture_helm(
         &self,
@@ -310,6 +324,8 @@ impl<'a> Client<'a> {
             environment.extend(session.credentials());
             environment.extend(cloud.environment());
         }
+        let plugins = super::post_renderer::plugins(session);
+        environment.extend(plugins.exists().then(|| ("HELM_PLUGINS".into(), plugins.into())));
         // Ours last: a bundle cannot move HOME.
         environment.extend(session.plain_environment());
         let tool = program.file_name().unwrap_or_default().display();

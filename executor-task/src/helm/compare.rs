@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 
 use super::api::{Api, ApiError, Target, installed};
 use super::archive::Contents;
+use super::claim_uses::ClaimUses;
 use super::client::Client;
 use super::dry_run::DryRunner;
 use super::package::Package;
@@ -71,6 +72,7 @@ pub(super) struct Compared {
     /// The custom resources, which Helm 3 patches without looking at the live object.
     pub(super) custom_resources: BTreeSet<ObjectKey>,
     pub(super) evidence: Evidence,
+    pub(super) claim_uses: ClaimUses,
     /// The last manifest and its hooks.
     pub(super) last: [Manifest; 2],
     live: Vec<Value>,
@@ -83,8 +85,10 @@ impl Compared {
             self.rendered.as_ref().map(|manifest| WantedRelease { chart: &self.contents.name, manifest });
         let [manifest, hooks] = &self.last;
         let live = LiveRelease { history, manifest, hooks, objects: &self.live };
-        (self.evidence.unmasked_document(&self.plan.release, wanted, live))
-            .map_err(|conflicts| StepError::Permanent(conflicts.to_string()))
+        let mut plan = (self.evidence.unmasked_plan(&self.plan.release, wanted, live))
+            .map_err(|conflicts| StepError::Permanent(conflicts.to_string()))?;
+        plan.add_collected_claims(&self.claim_uses.found);
+        Ok(plan.document())
     }
 
     /// Whether the release takes over objects, or claims that its StatefulSets would delete with them.
@@ -122,6 +126,24 @@ pub(super) async fn compare_render(
     finds_generated: bool,
 ) -> Result<Compared, CompareError> {
     let Renderer { client, api, release, history, log, .. } = *renderer;
+    let (rendered, last, interrupted) = manifests(renderer, finds_generated).await?;
+    let compared = compare_manifests(client, api, release, history, rendered, last, interrupted).await;
+    match &compared {
+        Err(CompareError::Refused(why)) => log.notice(Notice::error("helm_error", why)),
+        Ok(Compared { rendered: Some(rendered), .. }) if finds_generated => {
+            warn_of_unused(client, rendered, log)
+        }
+        _ => {}
+    }
+    compared
+}
+
+/// The rendered chart, the last manifest with its hooks, and the manifest of an interrupted revision.
+pub(super) async fn manifests(
+    renderer: &Renderer<'_>,
+    finds_generated: bool,
+) -> Result<(Option<Rendered>, [Manifest; 2], Manifest), StepError> {
+    let Renderer { client, release, history, log, .. } = *renderer;
     let last = async {
         let Some(base) = history.base() else { return Ok(Default::default()) };
         client.given(log, release, base).await
@@ -132,15 +154,7 @@ pub(super) async fn compare_render(
         _ => Default::default(),
     };
     let [interrupted, _] = interrupted;
-    let compared = compare_manifests(client, api, release, history, rendered?, last?, interrupted).await;
-    match &compared {
-        Err(CompareError::Refused(why)) => log.notice(Notice::error("helm_error", why)),
-        Ok(Compared { rendered: Some(rendered), .. }) if finds_generated => {
-            warn_of_unused(client, rendered, log)
-        }
-        _ => {}
-    }
-    compared
+    Ok((rendered?, last?, interrupted))
 }
 
 fn warn_of_unused(client: &Client<'_>, rendered: &Manifest, log: &Log) {
@@ -165,11 +179,11 @@ pub(super) async fn compare_manifests(
     let mut evidence = Evidence { interrupted, ..Evidence::default() };
     let rolls_back = rendered.as_ref().is_some_and(|rendered| rendered.rolls_back);
     let applies_server_side = rendered.as_ref().is_some_and(|rendered| rendered.applies_server_side);
-    let (contents, mut rendered) = match rendered {
-        Some(Rendered { contents, manifest, second, .. }) => {
+    let (contents, mut rendered, substitutes) = match rendered {
+        Some(Rendered { contents, manifest, second, substitutes, .. }) => {
             evidence.second_render = second;
             evidence.has_same_inputs = history.base_description() == Some(contents.description().as_str());
-            (contents, Some(manifest))
+            (contents, Some(manifest), substitutes)
         }
         None => Default::default(),
     };
@@ -187,7 +201,7 @@ pub(super) async fn compare_manifests(
     if let Some(next) = &rendered {
         let is_install = history.latest().is_none();
         lacks_namespace = is_install && check_namespace(api, release, &mut evidence).await?;
-        let runner = DryRunner { api, release, applies_server_side, is_install };
+        let runner = DryRunner { api, release, applies_server_side, is_install, substitutes: &substitutes };
         (custom_resources, rejected) = runner.run_all([next, &last[0]], &mut live, &mut evidence).await;
         let warnings =
             rejected.iter().map(|(key, error)| Fact::warning(key, &format!("an apply would fail: {error}")));
@@ -198,6 +212,8 @@ pub(super) async fn compare_manifests(
     let mut plan = evidence
         .plan(release, wanted, there)
         .map_err(|conflicts| CompareError::Refused(conflicts.to_string()))?;
+    let claim_uses = Box::pin(ClaimUses::read(api, &last[0], &live)).await?;
+    plan.add_collected_claims(&claim_uses.found);
     let hooks_checked = match &rendered {
         Some(next) => plan.operation.check_generated_names(next, applies_server_side),
         None => plan.operation.check_generated_names(&last[1], client.options.applies_server_side()),
@@ -216,6 +232,7 @@ pub(super) async fn compare_manifests(
         applies_server_side,
         custom_resources,
         evidence,
+        claim_uses,
         last,
         live,
     })
@@ -314,16 +331,15 @@ fn check_rejected(
 
 /// A refusal, unless the server failed for reasons of its own.
 fn rejection(rejected: &[(String, ApiError)]) -> CompareError {
-    let is_refusal = |error: &ApiError| error.is_invalid() || error.code() == Some(403);
     let describe = |(object, error): &(String, ApiError)| {
-        let verb = if is_refusal(error) { "the API server rejected" } else { "failed to compare" };
+        let verb = if error.is_refusal() { "the API server rejected" } else { "failed to compare" };
         format!("{verb} {object}: {error}{}", if error.violates_schema() { STRICTER } else { "" })
     };
     let mut causes: Vec<String> = rejected.iter().take(REJECTIONS_MAX).map(describe).collect();
     causes.extend(
         (rejected.len() > REJECTIONS_MAX).then(|| format!("and {} more", rejected.len() - REJECTIONS_MAX)),
     );
-    if rejected.iter().any(|(_, error)| is_refusal(error)) {
+    if rejected.iter().any(|(_, error)| error.is_refusal()) {
         CompareError::Refused(causes.join("; "))
     } else {
         CompareError::Failed(StepError::Permanent(causes.join("; ")))

@@ -40,6 +40,8 @@ pub(super) struct DryRunner<'a> {
     pub(super) release: &'a ReleaseName,
     pub(super) applies_server_side: bool,
     pub(super) is_install: bool,
+    /// See [`super::render::Rendered::substitutes`].
+    pub(super) substitutes: &'a [Object],
 }
 
 impl DryRunner<'_> {
@@ -53,11 +55,7 @@ impl DryRunner<'_> {
     ) -> (BTreeSet<ObjectKey>, Vec<(ObjectKey, ApiError)>) {
         let last: BTreeMap<&ObjectKey, &Object> =
             last.resources().map(|object| (&object.key, object)).collect();
-        let mut positions = BTreeMap::new();
-        for (at, body) in live.iter().enumerate() {
-            let namespace = body["metadata"]["namespace"].as_str().map(str::to_owned);
-            positions.extend(ObjectKey::of(body, "").map(|key| (ObjectKey { namespace, ..key }, at)));
-        }
+        let positions = positions(live);
         let is_changed = |object: &Object| last.get(&object.key).is_none_or(|last| last.body != object.body);
         let objects = next.objects().iter().filter(|object| match object.part {
             Part::Resource => true,
@@ -78,6 +76,7 @@ impl DryRunner<'_> {
                 return Ok(Outcome::Unvalidated("its CRD is installed or changed by this plan".into()));
             }
             let last = last.get(&object.key).copied();
+            let substitute = self.substitutes.iter().find(|other| other.key == object.key);
             match positions.get(&object.key).copied() {
                 None => Ok(self.create(object).await?.map_or(Outcome::Done, Outcome::Unvalidated)),
                 // The plan reports the ownership conflict.
@@ -86,7 +85,9 @@ impl DryRunner<'_> {
                 {
                     Ok(Outcome::Done)
                 }
-                Some(at) => match self.update(object, last, &before[at]).await {
+                Some(_) if substitute.is_some() && object.key.only_runs() => Ok(Outcome::Done),
+                Some(at) => match self.update(substitute.unwrap_or(object), last, &before[at]).await {
+                    Ok(_) if substitute.is_some() => Ok(Outcome::Done),
                     // Helm 3 skips an unchanged object, and the other changes may repair the webhook.
                     Err(error) if error.is_webhook_down() && skips_unchanged && !is_changed(object) => {
                         Ok(Outcome::Unvalidated(error.to_string()))
@@ -209,6 +210,14 @@ impl DryRunner<'_> {
         };
         if needs_more { Ok(Some(message)) } else { Err(error) }
     }
+}
+
+fn positions(live: &[Value]) -> BTreeMap<ObjectKey, usize> {
+    let position = |(at, body): (usize, &Value)| {
+        let namespace = body["metadata"]["namespace"].as_str().map(str::to_owned);
+        Some((ObjectKey { namespace, ..ObjectKey::of(body, "")? }, at))
+    };
+    live.iter().enumerate().filter_map(position).collect()
 }
 
 fn version(object: &Value) -> &Value {

@@ -5,12 +5,17 @@ mod gates;
 mod health;
 mod install;
 mod namespaces;
+mod outputs;
+mod preflight;
 mod removal;
 mod retention;
+mod revisions;
+mod storage;
 mod stuck_pods;
 
 use std::time::Duration;
 
+use plumbline_formats::protocol::instance_checks::{InstanceExtras, InstanceResult};
 use plumbline_formats::protocol::{InstanceBundle, InstanceDone, InstanceOrder, Operation};
 use plumbline_formats::releases::{Patience, release_of};
 use serde_json::{Value, json};
@@ -24,7 +29,7 @@ use crate::error::StepError;
 use crate::logs::Log;
 use crate::session::Session;
 
-/// The label of an instance's volume claims and own namespace. Its value is the instance's ID.
+/// The label of an instance's volume claims, own namespace and delivered Secrets. Its value is the instance's ID.
 const INSTANCE_LABEL: &str = "plumbline.io/instance";
 /// Between two checks of something that a controller changes.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -43,7 +48,7 @@ pub(crate) async fn work(
     session: &Session,
     bundle: &InstanceBundle,
     log: &Log,
-) -> Result<InstanceDone, StepError> {
+) -> Result<InstanceResult, StepError> {
     let client = Client::choose(session, log, None).await?;
     let work = async |api: &Api<'_>| {
         Box::pin(operate(Attempt { client: &client, api, order: &bundle.order, log }, bundle)).await
@@ -51,23 +56,38 @@ pub(crate) async fn work(
     client.with_api(log, work).await
 }
 
-async fn operate(attempt: Attempt<'_>, bundle: &InstanceBundle) -> Result<InstanceDone, StepError> {
+async fn operate(attempt: Attempt<'_>, bundle: &InstanceBundle) -> Result<InstanceResult, StepError> {
     let Attempt { client, order, log, .. } = attempt;
+    let extras = async || {
+        client
+            .session
+            .callback
+            .post_if_served("extras", &json!({}))
+            .await
+            .map(Option::<InstanceExtras>::unwrap_or_default)
+    };
     match order.operation {
-        Operation::Provision | Operation::Upgrade => {
+        Operation::Provision | Operation::Upgrade | Operation::Preview => {
             let package = fetch(client, bundle, log).await?;
             Box::pin(install::run(attempt, &package)).await
         }
-        Operation::Preview => {
-            let package = fetch(client, bundle, log).await?;
-            Box::pin(install::preview(attempt, &package)).await
-        }
-        Operation::Verify => Box::pin(health::verify(attempt)).await.map(|()| InstanceDone::default()),
-        Operation::Deprovision => {
-            let volumes = Box::pin(removal::run(attempt)).await?;
-            Ok(InstanceDone { volumes, ..InstanceDone::default() })
-        }
+        Operation::Verify => match extras().await? {
+            InstanceExtras::Ordered | InstanceExtras::SkipHooks => Box::pin(health::verify(attempt)).await,
+            InstanceExtras::Refresh => Box::pin(health::refresh(attempt)).await,
+            InstanceExtras::Deliver { secret, data } => {
+                Box::pin(outputs::deliver(attempt, &secret, data.as_ref())).await
+            }
+        },
+        Operation::Deprovision => Box::pin(removal::run(attempt, &extras().await?)).await,
     }
+}
+
+fn reported(done: InstanceDone) -> InstanceResult {
+    InstanceResult { done, ..InstanceResult::default() }
+}
+
+fn refused(why: String) -> InstanceResult {
+    reported(InstanceDone { refused: Some(why), ..InstanceDone::default() })
 }
 
 /// The chart with the instance's values.
@@ -99,6 +119,10 @@ async fn fetch<'a>(
 impl<'a> Attempt<'a> {
     fn patience(self) -> Patience {
         Patience { timeout_seconds: self.order.target.timeout_seconds, wait: true }
+    }
+
+    fn timeout(self) -> Duration {
+        Duration::from_secs(self.order.target.timeout_seconds)
     }
 
     /// The objects of a kind in the release's namespace.

@@ -8,6 +8,7 @@
 mod api;
 mod apply;
 mod archive;
+mod claim_uses;
 mod client;
 mod compare;
 mod dry_run;
@@ -16,6 +17,7 @@ mod instances;
 mod ownership;
 mod package;
 mod plan;
+pub(crate) mod post_renderer;
 mod proxy;
 mod readiness;
 mod render;

@@ -2,7 +2,7 @@
 
 use plumbline_formats::effects::Effects;
 use plumbline_formats::gates::{GateKind, GateMode};
-use plumbline_formats::notices::Notice;
+use plumbline_formats::notices::{ABANDONED_CLAIM, Notice};
 use plumbline_formats::plans::{EffectBuilder, Sources};
 use plumbline_formats::protocol::{PlanDone, RunCommand};
 use plumbline_formats::releases::{
@@ -157,6 +157,9 @@ async fn compare(
         .iter()
         .filter_map(Fact::as_warning)
         .for_each(|warning| log.warning(Notice::warning("helm_object", warning)));
+    for why in compared.claim_uses.abandoned(plan) {
+        log.warning(Notice::warning(ABANDONED_CLAIM, why));
+    }
     let text = plan.scrubbed_text(&|text| session.secrets.redact_text(text));
     log.write(text.as_bytes());
 

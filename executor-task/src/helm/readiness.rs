@@ -1,10 +1,11 @@
-//! Records what Helm is waiting for. After a timeout, Helm 3 names no object, and its rollback removes the pods.
+//! Waits until the objects of a release are ready, and records what Helm itself is waiting for: after a timeout, Helm 3
+//! names no object, and its rollback removes the pods.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use plumbline_formats::notices::Notice;
-use plumbline_formats::releases::{Manifest, Object, Patience, ReleaseName};
+use plumbline_formats::releases::{Manifest, Object, Patience, ReleaseName, failure, unready};
 use serde_json::Value;
 use tokio::sync::oneshot;
 
@@ -21,6 +22,49 @@ const INTERVAL_MAX: Duration = Duration::from_secs(30);
 const NAMED_MAX: usize = 3;
 /// How Helm 3 and 4 report that they stopped waiting.
 const TIMEOUTS: [&str; 3] = ["context deadline", "timed out", "not ready"];
+/// The shortest pause between two reads after Helm has finished.
+const INTERVAL_MIN: Duration = Duration::from_secs(1);
+/// The time that an operator gets to write the first status of a custom resource.
+const FIRST_STATUS_WITHIN: Duration = Duration::from_secs(5);
+
+/// Fails as soon as an object has failed, or if one is not ready at the timeout. Helm 3 waits for neither Jobs nor custom
+/// resources, and accepts as many unready pods as `maxUnavailable` allows.
+pub(super) async fn wait(
+    client: &Client<'_>,
+    api: &Api<'_>,
+    manifest: &Manifest,
+    patience: Patience,
+) -> Result<(), StepError> {
+    let objects = Vec::from_iter(manifest.resources().filter(|object| object.key.reports_readiness()));
+    let (started, timeout) = (tokio::time::Instant::now(), Duration::from_secs(patience.timeout_seconds));
+    let mut stop = client.session.stop.clone();
+    loop {
+        let (why, lacks_status) = match api.existing(&objects).await {
+            Ok(live) => match live.iter().find_map(failure) {
+                Some(why) => return Err(StepError::Permanent(api.shown(&why))),
+                None => (unready(&live), live.iter().any(|object| object["status"].is_null())),
+            },
+            Err(error) if error.is_refusal() => return Err(error.into()),
+            Err(error) => (Some(error.to_string()), false),
+        };
+        let elapsed = started.elapsed();
+        match why {
+            None if !lacks_status || elapsed >= FIRST_STATUS_WITHIN => return Ok(()),
+            Some(why) if elapsed >= timeout => {
+                let seconds = patience.timeout_seconds;
+                return Err(StepError::Permanent(format!(
+                    "not ready within {seconds} s: {}",
+                    api.shown(&why)
+                )));
+            }
+            _ => {}
+        }
+        tokio::select! {
+            stop = stop.wanted() => return Err(stop.into()),
+            () = tokio::time::sleep((elapsed / READS_MIN).clamp(INTERVAL_MIN, INTERVAL_MAX)) => {}
+        }
+    }
+}
 
 /// Runs an upgrade. If it times out, its error names the objects that were not ready.
 pub(super) async fn explained(

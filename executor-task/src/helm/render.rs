@@ -28,6 +28,9 @@ pub(super) struct Rendered {
     pub(super) manifest: Manifest,
     /// Another render, if one was asked for and may differ.
     pub(super) second: Option<Manifest>,
+    /// Validated in place of the objects with their keys, which are recreated to change an immutable field. A recreated
+    /// Job or Pod keeps nothing of the live one, and is not validated.
+    pub(super) substitutes: Vec<Object>,
     /// Whether Helm would undo a failed operation, which runs further hooks.
     pub(super) rolls_back: bool,
     /// Helm 4's default. Server-side apply needs names, so a chart with `generateName` hooks is patched as by Helm 3.
@@ -95,7 +98,14 @@ impl Renderer<'_> {
         let is_unnamed = |object: &Object| object.part != Part::Test && object.has_generated_name();
         let applies_server_side =
             self.client.options.applies_server_side() && !manifest.objects().iter().any(is_unnamed);
-        Ok(Some(Rendered { contents, manifest, second, rolls_back: self.patience.wait, applies_server_side }))
+        Ok(Some(Rendered {
+            contents,
+            manifest,
+            second,
+            substitutes: Vec::new(),
+            rolls_back: self.patience.wait,
+            applies_server_side,
+        }))
     }
 
     /// The arguments of the render, and whether it prints JSON.

@@ -49,6 +49,7 @@ pub(super) async fn differences(
             contents,
             manifest: installed.clone(),
             second: None,
+            substitutes: Vec::new(),
             rolls_back: false,
             applies_server_side: before.applies_server_side,
         };

@@ -80,7 +80,9 @@ impl Charts {
     ) -> Self {
         let (from, to) = (Path::new(CASES).join(case).join("chart"), directory.join("chart"));
         std::fs::create_dir_all(to.join("templates")).unwrap();
-        std::fs::copy(from.join("Chart.yaml"), to.join("Chart.yaml")).unwrap();
+        for name in ["Chart.yaml", "values.yaml"].into_iter().filter(|name| from.join(name).exists()) {
+            std::fs::copy(from.join(name), to.join(name)).unwrap();
+        }
         for file in std::fs::read_dir(from.join("templates")).unwrap().map(Result::unwrap) {
             std::fs::copy(file.path(), to.join("templates").join(file.file_name())).unwrap();
         }

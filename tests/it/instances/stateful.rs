@@ -41,7 +41,7 @@ async fn start(helm: &Path, case: &str, extra_template: &str) -> Live<()> {
     Live::of_case(helm, Cluster::shared().kubeconfig(), case, extra_template).await
 }
 
-fn kubectl(namespace: &str, line: &str) -> String {
+pub(super) fn kubectl(namespace: &str, line: &str) -> String {
     let args: Vec<&str> = line.split(' ').chain(["--namespace", namespace]).collect();
     let output = Cluster::shared().kubectl(&args);
     assert!(output.status.success(), "{line}: {output:?}");
@@ -120,7 +120,7 @@ async fn two_instances_with_fixed_names_keep_their_passwords_and_report_their_vo
         let (path, revisions) = (format!("instances/{first}"), names(&namespace, "secrets"));
         world.call("PATCH", &path, json!({ "size": "large" })).await;
         live.settle().await;
-        assert!(error(&live, &first).await.contains("rejected StatefulSet"), "{}", live.events().await);
+        assert!(error(&live, &first).await.contains("allowVolumeExpansion"), "{}", live.events().await);
         assert_eq!(world.instance(&first).await["size"], "small");
         assert_eq!(names(&namespace, "secrets"), revisions, "Helm was not started");
 
@@ -158,7 +158,7 @@ async fn with_access_to_one_namespace_an_upgrade_that_would_lose_data_is_refused
 
         for (size, cause) in [
             ("new-claim", format!("delete PersistentVolumeClaim {namespace}/files and its data")),
-            ("new-set", format!("StatefulSet that uses PersistentVolumeClaim {namespace}/data-store-1-0")),
+            ("new-set", format!("stop using PersistentVolumeClaim {namespace}/data-store-1-0")),
         ] {
             live.world.call("PATCH", &format!("instances/{id}"), json!({ "size": size })).await;
             live.settle().await;

@@ -19,6 +19,9 @@ pub const SHARED_OUTPUTS_CHANGED: &str = "shared_outputs_changed";
 pub const OUTDATED_BASE_CODE: &str = "outdated_base";
 /// The apply would drop installed Helm values that the workspace does not set.
 pub const DROPPED_VALUES: &str = "dropped_values";
+/// After the apply, a Helm release would no longer use one of its volume claims.
+#[doc(hidden)]
+pub const ABANDONED_CLAIM: &str = "abandoned_claim";
 /// Plumbline changed files in the checkout that the plan may read.
 #[doc(hidden)]
 pub const CHECKOUT_CHANGED: &str = "checkout_changed";
@@ -55,6 +58,7 @@ const DOUBTS: &[&str] = &[
     SHARED_OUTPUTS_CHANGED,
     OUTDATED_BASE_CODE,
     DROPPED_VALUES,
+    ABANDONED_CLAIM,
     MOCK_OUTPUTS,
     UNMATCHED_TARGET,
 ];

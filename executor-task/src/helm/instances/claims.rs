@@ -40,7 +40,7 @@ impl<'a> Claims<'a> {
             .iter()
             .flat_map(Manifest::objects)
             .filter(|object| object.part != Part::Test && object.key.namespace.as_ref() == namespace)
-            .filter(|object| is_claim(object) || object.has_claim_templates())
+            .filter(|object| object.key.is_claim() || object.has_claim_templates())
             .collect();
         Self { attempt, sources }
     }
@@ -77,6 +77,25 @@ impl<'a> Claims<'a> {
     pub(super) async fn label(&self) -> Result<(), StepError> {
         if !self.sources.is_empty() {
             self.find_and_label().await?;
+        }
+        Ok(())
+    }
+
+    /// Deletes the instance's claims that never got a volume. A StatefulSet would reuse them with their old size and class.
+    pub(super) async fn delete_unbound(&self) -> Result<(), StepError> {
+        if self.sources.is_empty() {
+            return Ok(());
+        }
+        let Self { attempt, .. } = *self;
+        for claim in self.list().await?.iter().flatten() {
+            if attempt.owns(claim)
+                && claim["status"]["phase"] == "Pending"
+                && claim["spec"]["volumeName"].is_null()
+            {
+                let unchanged =
+                    json!({ "preconditions": { "resourceVersion": claim["metadata"]["resourceVersion"] } });
+                unless_denied(attempt.api.delete_with(target(attempt), name(claim), &unchanged).await)?;
+            }
         }
         Ok(())
     }
@@ -124,7 +143,7 @@ impl<'a> Claims<'a> {
             {
                 return Err(StepError::Permanent(denied(self.attempt, "list", "apply the volume policy")));
             }
-            if is_claim(source) {
+            if source.key.is_claim() {
                 own.push(source.body.clone());
             }
             own.extend(expected_claims(&source.body));
@@ -178,17 +197,13 @@ pub(super) fn denied(attempt: Attempt<'_>, verb: &str, purpose: &str) -> String 
     )
 }
 
-pub(super) fn is_claim(object: &Object) -> bool {
-    object.key.group.is_empty() && object.key.kind == KIND
-}
-
 /// Whether deleting the object deletes volumes.
 pub(super) fn holds_volumes(key: &ObjectKey) -> bool {
     key.group.is_empty() && [KIND, "PersistentVolume", "Namespace"].contains(&key.kind.as_str())
 }
 
 fn creates(source: &Object, claim: &Value) -> bool {
-    if is_claim(source) {
+    if source.key.is_claim() {
         source.key.name == name(claim)
     } else {
         !claims_of(&source.body, std::slice::from_ref(claim)).is_empty()

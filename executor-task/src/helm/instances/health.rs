@@ -1,21 +1,36 @@
-//! Checks an instance's workloads, and reports their health after a failure.
+//! Checks an installed release, and reports what its live objects show.
+
+use std::time::Duration;
 
 use plumbline_formats::protocol::InstanceHealthReport;
-use plumbline_formats::releases::{History, RevisionStatus, down, unready};
+use plumbline_formats::protocol::instance_checks::{Health, InstanceResult, LiveState, WatchedKind};
+use plumbline_formats::releases::{History, Manifest, Object, RevisionStatus, availability, wants_pods};
 use reqwest::Method;
-use serde_json::Value;
 
-use super::Attempt;
+use super::{Attempt, outputs, refused, storage};
 use crate::error::StepError;
+use crate::helm::claim_uses::ClaimUses;
 use crate::helm::client::Reach;
+use crate::helm::readiness;
 
-/// Succeeds if the release is deployed, its workloads are ready, and the chart's tests pass if the catalog asks for them.
-pub(super) async fn verify(attempt: Attempt<'_>) -> Result<(), StepError> {
-    let result = Box::pin(check(attempt)).await;
+/// Checks the release after an upgrade.
+pub(super) async fn verify(attempt: Attempt<'_>) -> Result<InstanceResult, StepError> {
+    let checked = Box::pin(async {
+        let manifest = deployed(attempt).await?;
+        check(attempt, &manifest).await?;
+        observe(attempt, &manifest, InstanceResult::default()).await
+    });
+    let result = checked.await;
     if result.is_err() {
         report(attempt).await;
     }
     result
+}
+
+/// Reads the outputs and the live state once.
+pub(super) async fn refresh(attempt: Attempt<'_>) -> Result<InstanceResult, StepError> {
+    let (_, Some(manifest)) = installed(attempt).await? else { return Ok(refused(missing(attempt))) };
+    observe(attempt, &manifest, outputs::read(attempt, Duration::ZERO).await?).await
 }
 
 /// Best effort: the attempt's own error matters more, and an older server does not have the route.
@@ -25,44 +40,94 @@ pub(super) async fn report(attempt: Attempt<'_>) {
     }
 }
 
-async fn check(attempt: Attempt<'_>) -> Result<(), StepError> {
-    let Attempt { client, order, log, .. } = attempt;
-    let history = client.history(log, &order.release).await?;
+/// The manifest of the latest revision. Fails unless that is deployed.
+pub(super) async fn deployed(attempt: Attempt<'_>) -> Result<Manifest, StepError> {
+    let (history, manifest) = installed(attempt).await?;
     if let Some(latest) = history.latest().filter(|latest| latest.status != RevisionStatus::Deployed) {
         return Err(StepError::Permanent(format!("{latest} is not deployed")));
     }
-    if let Some(why) = first_problem(attempt, &history, unready).await? {
-        return Err(StepError::Permanent(why));
-    }
+    manifest.ok_or_else(|| StepError::Permanent(missing(attempt)))
+}
+
+/// Succeeds once the objects are ready, and the chart's tests pass if the catalog requires them.
+pub(super) async fn check(attempt: Attempt<'_>, manifest: &Manifest) -> Result<(), StepError> {
+    let Attempt { client, api, order, log } = attempt;
+    Box::pin(readiness::wait(client, api, manifest, attempt.patience())).await?;
     if order.helm_test {
         let args = client.options.test(&order.release, attempt.patience());
         client.guarded(&order.release, None).helm(log, args, Reach::Cluster).await?;
     }
-    Ok(())
+    storage::confirm(attempt, manifest).await
+}
+
+/// Adds the live state to a result.
+pub(super) async fn observe(
+    attempt: Attempt<'_>,
+    manifest: &Manifest,
+    mut result: InstanceResult,
+) -> Result<InstanceResult, StepError> {
+    let Attempt { client, api, order, .. } = attempt;
+    let live = api.live(&[manifest]).await?;
+    client.mask_secrets_of(&Manifest::of_secrets(&live, &order.release.namespace));
+    let uses = Box::pin(ClaimUses::read(api, manifest, &live)).await?.found.into_iter();
+    let claims = uses
+        .filter(|one| one.key.namespace.as_ref() == Some(&order.release.namespace))
+        .filter_map(|one| Some((one.key.name, one.claim["metadata"]["uid"].as_str()?.to_owned())));
+    let health = live.iter().filter_map(|object| Some(availability(object["kind"].as_str()?, object))).max();
+    let mut state = LiveState {
+        health: match health.unwrap_or_default() {
+            Health::Down(why) => Health::Down(api.shown(&why)),
+            health => health,
+        },
+        claims: claims.collect(),
+        storage_difference: storage::difference(attempt, manifest).await?,
+        ..LiveState::default()
+    };
+    for object in manifest.resources().filter(|object| is_watched(object)) {
+        let (api_version, kind) = (object.api_version().to_owned(), object.key.kind.clone());
+        let resource = api.resource(&api_version, &kind).await?.unwrap_or_default();
+        state.kinds.extend(resource["name"].as_str().map(|plural| WatchedKind {
+            api_version,
+            kind,
+            plural: plural.into(),
+        }));
+    }
+    result.done.wants_pods = manifest.resources().any(|object| wants_pods(&object.key.kind, &object.body));
+    Ok(InstanceResult { live: Some(state), ..result })
+}
+
+/// Whether it is a Job or a custom resource, for which Helm does not wait.
+pub(super) fn is_watched(object: &Object) -> bool {
+    object.key.reports_readiness() && !matches!(object.key.group.as_str(), "" | "apps")
 }
 
 async fn try_report(attempt: Attempt<'_>) -> Result<(), StepError> {
-    let Attempt { client, order, log, .. } = attempt;
-    client.session.stop.check()?;
-    let history = client.history(log, &order.release).await?;
-    let report = InstanceHealthReport { unready: first_problem(attempt, &history, first_down).await? };
-    client.session.callback.tell(Method::POST, "health", &report).await
-}
-
-/// The same rule as the cluster scan's, so that the two agree.
-fn first_down(objects: &[Value]) -> Option<String> {
-    objects.iter().find_map(|object| down(object["kind"].as_str()?, object))
-}
-
-async fn first_problem(
-    attempt: Attempt<'_>,
-    history: &History,
-    find: fn(&[Value]) -> Option<String>,
-) -> Result<Option<String>, StepError> {
-    let Attempt { client, api, order, log } = attempt;
-    let Some(revision) = history.base() else {
-        return Ok(Some(format!("{} is no longer installed", order.release)));
+    let session = attempt.client.session;
+    session.stop.check()?;
+    let unready = match installed(attempt).await?.1 {
+        None => Some(missing(attempt)),
+        Some(manifest) => match observe(attempt, &manifest, InstanceResult::default())
+            .await?
+            .live
+            .unwrap_or_default()
+            .health
+        {
+            Health::Down(why) => Some(why),
+            Health::Healthy => None,
+            // This report cannot express it.
+            Health::Unknown => return Ok(()),
+        },
     };
-    let [manifest, _] = client.given(log, &order.release, revision).await?;
-    Ok(find(&api.live(&[&manifest]).await?))
+    session.callback.tell(Method::POST, "health", &InstanceHealthReport { unready }).await
+}
+
+async fn installed(attempt: Attempt<'_>) -> Result<(History, Option<Manifest>), StepError> {
+    let Attempt { client, order, log, .. } = attempt;
+    let history = client.history(log, &order.release).await?;
+    let manifest = client.installed(log, &order.release, &history).await?;
+    Ok((history, manifest))
+}
+
+fn missing(attempt: Attempt<'_>) -> String {
+    format!("{} is no longer installed", attempt.order.release)
 }

@@ -1,22 +1,21 @@
 //! Provisions, upgrades and previews. Whatever can be refused is refused before the cluster is changed.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD as BASE64;
-use plumbline_formats::protocol::{InstanceDone, Operation, OutputKey};
-use plumbline_formats::releases::{
-    Action, Fact, History, Manifest, Patience, ReleasePlan, unready, wants_pods,
-};
+use plumbline_formats::protocol::instance_checks::InstanceResult;
+use plumbline_formats::protocol::{InstanceDone, Operation};
+use plumbline_formats::releases::{History, Manifest, Patience, unready};
 use plumbline_formats::shapes::Shape;
+use serde_json::json;
 
-use super::claims::{Claims, holds_volumes};
+use super::claims::Claims;
+use super::preflight::{self, Checked};
 use super::stuck_pods::StuckPods;
-use super::{Attempt, gates, health, namespaces};
+use super::{Attempt, health, namespaces, outputs, refused, reported};
 use crate::error::StepError;
+use crate::helm::api::Target;
 use crate::helm::apply::{recover, upgrade};
-use crate::helm::compare::{CompareError, Compared, compare};
+use crate::helm::compare::CompareError;
 use crate::helm::package::Package;
 
 /// Between two checks of the claims and pods while Helm runs.
@@ -24,91 +23,71 @@ const WATCH_INTERVAL: Duration = Duration::from_secs(2);
 /// The longest wait for pods that were replaced after a failed upgrade.
 const RECOVERY_SECONDS_MAX: u64 = 120;
 
-/// Reports what an upgrade would change.
-pub(super) async fn preview(attempt: Attempt<'_>, package: &Package<'_>) -> Result<InstanceDone, StepError> {
-    let Attempt { client, api, order, log } = attempt;
-    let history = client.history(log, &order.release).await?;
-    let compared =
-        Box::pin(compare(client, api, &order.release, &history, package, attempt.patience(), log)).await?;
-    if let Some(why) = Box::pin(gates::check(attempt, &compared, &history)).await? {
-        return Ok(refused(why));
-    }
-    Ok(unmade(shape(attempt, &compared)))
-}
-
-/// Installs or upgrades the release.
-pub(super) async fn run(attempt: Attempt<'_>, package: &Package<'_>) -> Result<InstanceDone, StepError> {
-    let Attempt { client, api, order, log } = attempt;
+/// Installs or upgrades the release, or reports what an upgrade would change.
+pub(super) async fn run(attempt: Attempt<'_>, package: &Package<'_>) -> Result<InstanceResult, StepError> {
+    let Attempt { client, order, .. } = attempt;
     let history = recovered_history(attempt).await?;
-    let compared = compare(client, api, &order.release, &history, package, attempt.patience(), log);
-    let compared = match Box::pin(compared).await {
-        Ok(compared) => compared,
+    let checked = match Box::pin(preflight::check(attempt, package, &history)).await {
+        Ok(checked) => checked,
         Err(CompareError::Refused(why)) => return Ok(refused(why)),
         Err(CompareError::Failed(error)) => return Err(error),
     };
-    if let Some(why) = Box::pin(gates::check(attempt, &compared, &history)).await? {
-        return Ok(refused(why));
+    let shape =
+        Shape::of(&checked.compared.plan.document(), &order.release.name, Some(&order.release.namespace));
+    let is_unseen =
+        order.seen_shapes.as_ref().is_some_and(|seen| !shape.is_among(seen, client.session.bundle.attempt));
+    if order.operation == Operation::Preview || is_unseen {
+        return Ok(reported(InstanceDone { unmade: Some(shape), ..InstanceDone::default() }));
     }
-    if let Some(seen) = &order.seen_shapes {
-        let shape = shape(attempt, &compared);
-        if !shape.is_among(seen, client.session.bundle.attempt) {
-            return Ok(unmade(shape));
-        }
-    }
-    if let Some(why) = data_loss(attempt, &compared.plan) {
-        return Ok(refused(why));
-    }
-    let claims = Claims::of(attempt, compared.rendered.as_slice());
-    if let Some(why) = claims.refusal(&history).await? {
-        return Ok(refused(why));
-    }
-    if let Some(why) = namespaces::ensure(attempt).await? {
-        return Ok(refused(why));
-    }
-    // The new manifest may no longer name these claims.
-    Box::pin(Claims::of(attempt, &compared.last).label()).await?;
-    if let Err(error) = Box::pin(install(attempt, package, &compared, &claims)).await {
+    Box::pin(prepare(attempt, &history, &checked)).await?;
+    if let Err(error) = Box::pin(install(attempt, package, &checked)).await {
         if order.operation == Operation::Upgrade {
             health::report(attempt).await;
         }
         return Err(explained(error, attempt.patience()));
     }
-    let mut objects = compared.rendered.iter().flat_map(Manifest::resources);
-    let wants_pods = objects.any(|object| wants_pods(&object.key.kind, &object.body));
-    Ok(InstanceDone { outputs: outputs(attempt).await?, wants_pods, ..InstanceDone::default() })
+    Box::pin(conclude(attempt)).await
 }
 
-/// No person approves the upgrade of an instance, so it must neither delete a claim nor leave one behind: a renamed
-/// StatefulSet would start on empty volumes and look healthy.
-fn data_loss(attempt: Attempt<'_>, plan: &ReleasePlan) -> Option<String> {
-    for change in plan.changes.iter().filter(|change| change.action == Action::Delete) {
-        let key = &change.key;
-        if plan.is_by_hook(change) {
-            // The claim of a failed first installation must not prevent the next attempt.
-            let is_unused =
-                !attempt.order.was_installed && change.before.as_ref().is_some_and(|live| attempt.owns(live));
-            if holds_volumes(key) && !is_unused {
-                return Some(format!(
-                    "a hook of the chart would delete {key} and its data; \
-                     ask a catalog admin to change the hook's events or deletion policy"
-                ));
-            }
-        } else if key.kind == "PersistentVolumeClaim" {
-            return Some(format!("the upgrade would delete {key} and its data"));
-        }
+/// The changes that Helm cannot make.
+async fn prepare(attempt: Attempt<'_>, history: &History, checked: &Checked) -> Result<(), StepError> {
+    let (api, Checked { compared, growth, reruns }) = (attempt.api, checked);
+    namespaces::ensure(attempt).await?;
+    // The new manifest may no longer name these claims.
+    Claims::of(attempt, &compared.last).label().await?;
+    growth.apply(attempt, history, &compared.last[0]).await?;
+    if !attempt.order.was_installed && history.latest().is_none() {
+        Claims::of(attempt, compared.rendered.as_slice()).delete_unbound().await?;
     }
-    let claim = plan.facts.iter().find_map(Fact::as_kept_claim)?;
-    Some(format!(
-        "the upgrade would delete the StatefulSet that uses {claim}; \
-         ask a catalog admin to keep the StatefulSet and its name"
-    ))
+    for object in reruns {
+        api.delete_with(Target::of(object), &object.key.name, &json!({ "propagationPolicy": "Background" }))
+            .await?;
+        attempt.wait_until(attempt.timeout(), async || Ok(api.existing(&[object]).await?.is_empty())).await?;
+    }
+    Ok(())
+}
+
+/// A first installation is checked here, and an upgrade by the operation that follows it.
+async fn conclude(attempt: Attempt<'_>) -> Result<InstanceResult, StepError> {
+    let manifest = health::deployed(attempt).await?;
+    if attempt.order.operation == Operation::Provision {
+        health::check(attempt, &manifest).await?;
+    }
+    // An operator or a Job may create the Secret after Helm has finished.
+    let limit = if manifest.resources().any(health::is_watched) { attempt.timeout() } else { Duration::ZERO };
+    let result = outputs::read(attempt, limit).await?;
+    match result.done.refused {
+        // A refusal would mean that nothing was changed.
+        Some(why) => Err(StepError::Permanent(why)),
+        None => health::observe(attempt, &manifest, result).await,
+    }
 }
 
 /// Only one attempt runs at a time, so a pending revision was left by an earlier attempt and is rolled back at once.
 async fn recovered_history(attempt: Attempt<'_>) -> Result<History, StepError> {
     let Attempt { client, order, log, .. } = attempt;
     let history = client.history(log, &order.release).await?;
-    if history.recovery().is_none() {
+    if history.recovery().is_none() || order.operation == Operation::Preview {
         return Ok(history);
     }
     recover(client, &order.release, &history, log).await?;
@@ -120,10 +99,10 @@ async fn recovered_history(attempt: Attempt<'_>) -> Result<History, StepError> {
 async fn install(
     attempt: Attempt<'_>,
     package: &Package<'_>,
-    compared: &Compared,
-    claims: &Claims<'_>,
+    Checked { compared, growth, .. }: &Checked,
 ) -> Result<(), StepError> {
-    let Attempt { client, order, log, .. } = attempt;
+    let Attempt { client, log, .. } = attempt;
+    let claims = Claims::of(attempt, compared.rendered.as_slice());
     let mut objects = compared.rendered.iter().flat_map(Manifest::resources);
     let has_sets = objects.any(|object| object.key.is_stateful_set());
     let mut stuck = StuckPods::new(attempt);
@@ -141,7 +120,7 @@ async fn install(
         }
         std::future::pending().await
     };
-    let helm = Box::pin(upgrade(client, &order.release, package, attempt.patience(), compared, log));
+    let helm = Box::pin(upgrade(client, package, attempt.patience(), compared, &growth.overrides, log));
     let result = tokio::select! {
         result = helm => result,
         result = watcher => result,
@@ -171,19 +150,6 @@ async fn restore_pods(attempt: Attempt<'_>) -> Result<(), StepError> {
     attempt.wait_until(limit, is_ready).await.map(drop)
 }
 
-fn shape(attempt: Attempt<'_>, compared: &Compared) -> Shape {
-    let release = &attempt.order.release;
-    Shape::of(&compared.plan.document(), &release.name, Some(&release.namespace))
-}
-
-fn unmade(shape: Shape) -> InstanceDone {
-    InstanceDone { unmade: Some(shape), ..InstanceDone::default() }
-}
-
-fn refused(why: String) -> InstanceDone {
-    InstanceDone { refused: Some(why), ..InstanceDone::default() }
-}
-
 /// Rewords the most common failure for a user who does not know Helm.
 fn explained(error: StepError, patience: Patience) -> StepError {
     const TOO_LATE: [&str; 2] = ["context deadline exceeded", "timed out waiting for the condition"];
@@ -197,18 +163,4 @@ fn explained(error: StepError, patience: Patience) -> StepError {
         }
         other => other,
     }
-}
-
-async fn outputs(attempt: Attempt<'_>) -> Result<BTreeMap<String, String>, StepError> {
-    let mut found = BTreeMap::new();
-    for OutputKey { name, secret, key } in &attempt.order.outputs {
-        let object = attempt.api.get(attempt.target("v1", "Secret"), secret).await?.unwrap_or_default();
-        let value = object["data"][key].as_str().and_then(|text| BASE64.decode(text).ok());
-        let value = value.and_then(|bytes| String::from_utf8(bytes).ok()).ok_or_else(|| {
-            StepError::Permanent(format!("key {key} of Secret {secret} is missing or not UTF-8"))
-        })?;
-        attempt.client.session.secrets.add([value.as_str()]);
-        found.insert(name.clone(), value);
-    }
-    Ok(found)
 }

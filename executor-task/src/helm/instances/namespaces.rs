@@ -12,25 +12,28 @@ const NAMESPACES: Target<'static> = Target { api_version: "v1", kind: "Namespace
 /// The longest wait for the garbage collector to reach the pods of an uninstalled release.
 const COLLECTED_WITHIN: Duration = Duration::from_secs(30);
 
-/// Creates the namespace if it is missing. Returns why it must not be used, if it belongs to another instance.
-pub(super) async fn ensure(attempt: Attempt<'_>) -> Result<Option<String>, StepError> {
+/// Why the namespace must not be used, if it belongs to another instance.
+pub(super) async fn refusal(attempt: Attempt<'_>) -> Result<Option<String>, StepError> {
     let name = &attempt.order.release.namespace;
     if !attempt.order.has_own_namespace {
         return Ok(None);
     }
-    match unless_denied(attempt.api.get(NAMESPACES, name).await)? {
-        Some(Some(namespace)) => Ok(attempt.other_owner(&namespace).map(|other| {
-            format!("namespace {name} belongs to instance {other}; delete this instance and order a new one")
-        })),
-        Some(None) => {
-            let metadata = json!({ "name": name, "labels": attempt.labels() });
-            let namespace = json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": metadata });
-            attempt.api.create(NAMESPACES, &namespace).await?;
-            Ok(None)
-        }
-        // Credentials that are limited to an existing namespace may not read it.
-        None => Ok(None),
+    // Credentials that are limited to an existing namespace may not read it.
+    let namespace = unless_denied(attempt.api.get(NAMESPACES, name).await)?.flatten().unwrap_or_default();
+    Ok(attempt.other_owner(&namespace).map(|other| {
+        format!("namespace {name} belongs to instance {other}; delete this instance and order a new one")
+    }))
+}
+
+/// Creates the namespace if it is missing.
+pub(super) async fn ensure(attempt: Attempt<'_>) -> Result<(), StepError> {
+    let name = &attempt.order.release.namespace;
+    if attempt.order.has_own_namespace && attempt.api.lacks_namespace(name).await? {
+        let metadata = json!({ "name": name, "labels": attempt.labels() });
+        let namespace = json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": metadata });
+        attempt.api.create(NAMESPACES, &namespace).await?;
     }
+    Ok(())
 }
 
 /// Deletes the namespace unless it still has volume claims, pods or a Helm release. If the credentials may not check

@@ -1,28 +1,19 @@
 //! Makes an instance's claims survive `helm uninstall`, which deletes claims in three ways: directly, if they are objects
 //! of the release, by running them as delete hooks, and through the garbage collector, if a StatefulSet owns them.
 
-use std::io::Write as _;
 use std::time::Duration;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD as BASE64;
-use flate2::Compression;
-use flate2::read::GzDecoder;
-use flate2::write::GzEncoder;
-use plumbline_formats::releases::{
-    ClaimDeletion, History, HookObjects, Manifest, Object, ObjectKey, is_observed,
-};
+use plumbline_formats::releases::{ClaimDeletion, History, HookObjects, Manifest, ObjectKey, is_observed};
 use serde_json::{Value, json};
 
-use super::claims::{self, holds_volumes, is_claim};
+use super::claims::{self, holds_volumes};
+use super::revisions::StoredRevision;
 use super::{Attempt, name, owner_references};
 use crate::error::StepError;
 use crate::helm::api::Target;
 
 /// The longest wait for the StatefulSet controller to see a new retention policy.
 const OBSERVED_WITHIN: Duration = Duration::from_secs(30);
-/// What Helm writes between the documents of a stored manifest.
-const SEPARATOR: &str = "\n---\n";
 
 /// Removes the owner references of the claims, and changes the retention policies that would restore them.
 pub(super) async fn detach(attempt: Attempt<'_>, claims: &[Value]) -> Result<(), StepError> {
@@ -84,57 +75,21 @@ pub(super) async fn destructive_hooks(
 /// to upgrade a pending release. Also removes `hooks` from the revision, which leaves their objects as they are.
 pub(super) async fn keep_claim_objects(
     attempt: Attempt<'_>,
-    revision: u32,
+    mut revision: StoredRevision<'_>,
     hooks: &[ObjectKey],
 ) -> Result<(), StepError> {
-    let release = &attempt.order.release;
-    let target = attempt.target("v1", "Secret");
-    let name = format!("sh.helm.release.v1.{}.v{revision}", release.name);
-    let secret = attempt.api.get(target, &name).await?.unwrap_or_default();
-    let stored = secret["data"]["release"]
-        .as_str()
-        .and_then(|stored| with_kept_claims(stored, &release.namespace, hooks));
-    let stored = stored.ok_or_else(|| {
-        StepError::Permanent(format!(
-            "cannot retain the volume claims of {release}: Secret {name} is not a readable Helm release"
-        ))
+    revision.edit_manifest(|object| {
+        if object.key.is_claim() {
+            object.body["metadata"]["annotations"]["helm.sh/resource-policy"] = "keep".into();
+        }
+        object.key.is_claim()
     })?;
-    attempt.api.merge_patch(target, &name, &json!({ "data": { "release": stored } })).await?;
-    Ok(())
-}
-
-/// Helm 3 and 4 store a release as gzipped JSON in base64, which the Secret encodes again.
-fn with_kept_claims(stored: &str, namespace: &str, hooks: &[ObjectKey]) -> Option<String> {
-    let compressed = BASE64.decode(BASE64.decode(stored).ok()?).ok()?;
-    let mut release: Value = serde_json::from_reader(GzDecoder::new(compressed.as_slice())).ok()?;
-    let documents = release["manifest"].as_str()?.split(SEPARATOR);
-    let documents: Vec<String> = documents.map(|text| annotated(text, namespace)).collect::<Option<_>>()?;
-    release["manifest"] = documents.join(SEPARATOR).into();
-    if let Some(stored) = release.get_mut("hooks").and_then(Value::as_array_mut) {
+    if let Some(stored) = revision.record.get_mut("hooks").and_then(Value::as_array_mut) {
         stored.retain(|hook| {
-            let manifest =
-                Manifest::parse(hook["manifest"].as_str().unwrap_or_default().as_bytes(), namespace);
-            !manifest
+            let text = hook["manifest"].as_str().unwrap_or_default();
+            !Manifest::parse(text.as_bytes(), &attempt.order.release.namespace)
                 .is_ok_and(|manifest| manifest.objects().iter().any(|object| hooks.contains(&object.key)))
         });
     }
-    let mut encoder = GzEncoder::new(Vec::new(), Compression::best());
-    encoder.write_all(release.to_string().as_bytes()).ok()?;
-    Some(BASE64.encode(BASE64.encode(encoder.finish().ok()?)))
-}
-
-/// A document without claims is returned unchanged. Helm ignores the annotation inside a `List`, so a list is split.
-fn annotated(document: &str, namespace: &str) -> Option<String> {
-    let manifest = Manifest::parse(document.as_bytes(), namespace).ok()?;
-    if !manifest.objects().iter().any(is_claim) {
-        return Some(document.to_owned());
-    }
-    let text = |object: &Object| {
-        let mut body = object.body.clone();
-        if is_claim(object) {
-            body["metadata"]["annotations"]["helm.sh/resource-policy"] = "keep".into();
-        }
-        body.to_string()
-    };
-    Some(manifest.objects().iter().map(text).collect::<Vec<_>>().join(SEPARATOR))
+    revision.save().await
 }

@@ -56,7 +56,7 @@ pub(super) fn templates(set: &Value) -> impl Iterator<Item = &Value> {
     set["spec"]["volumeClaimTemplates"].as_array().into_iter().flatten()
 }
 
-fn ordinals(set: &Value) -> Range<u64> {
+pub(super) fn ordinals(set: &Value) -> Range<u64> {
     let start = set["spec"]["ordinals"]["start"].as_u64().unwrap_or(0);
     start..start.saturating_add(set["spec"]["replicas"].as_u64().unwrap_or(1))
 }
@@ -68,11 +68,17 @@ fn name_prefix(set: &Value, template: &Value) -> String {
     format!("{template}-{set}-")
 }
 
-fn ordinal(set: &Value, claim: &Value) -> Option<u64> {
+pub(super) fn ordinal(set: &Value, claim: &Value) -> Option<u64> {
+    template_of(set, claim).map(|(_, ordinal)| ordinal)
+}
+
+/// The template from which a set creates a claim, and the ordinal of its pod.
+pub(super) fn template_of<'a>(set: &'a Value, claim: &Value) -> Option<(&'a Value, u64)> {
     let namespace = &set["metadata"]["namespace"];
     if !namespace.is_null() && *namespace != claim["metadata"]["namespace"] {
         return None;
     }
     let name = claim["metadata"]["name"].as_str()?;
-    templates(set).find_map(|template| name.strip_prefix(&name_prefix(set, template))?.parse().ok())
+    templates(set)
+        .find_map(|template| Some((template, name.strip_prefix(&name_prefix(set, template))?.parse().ok()?)))
 }

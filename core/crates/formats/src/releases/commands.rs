@@ -222,6 +222,14 @@ impl Helm {
             .collect()
     }
 
+    /// Adds options to a command.
+    #[doc(hidden)]
+    pub fn with_options(mut command: Vec<String>, options: impl IntoIterator<Item = String>) -> Vec<String> {
+        let end = command.iter().position(|word| word == "--").unwrap_or(command.len());
+        command.splice(end..end, options);
+        command
+    }
+
     /// Removes a release and everything it made.
     pub fn uninstall(&self, release: &ReleaseName, patience: Patience) -> Vec<String> {
         let options = [namespace(release), format!("--timeout={}s", patience.timeout_seconds)];

@@ -63,10 +63,15 @@ pub(super) fn is_empty(value: &Value) -> bool {
 
 /// A Kubernetes quantity, rounded so that equal ones compare equal.
 fn quantity(value: &Value) -> Option<String> {
+    amount(value).map(|amount| format!("{amount:.12e}"))
+}
+
+/// A Kubernetes quantity in its base unit.
+pub(super) fn amount(value: &Value) -> Option<f64> {
     let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
     let (number, unit) = text.split_at(text.find(char::is_alphabetic).unwrap_or(text.len()));
     let power = |units: &[&str]| i32::try_from(units.iter().position(|known| *known == unit)?).ok();
     let binary = power(&["", "Ki", "Mi", "Gi", "Ti", "Pi"]).map(|power| 1024f64.powi(power));
     let decimal = power(&["m", "", "k", "M", "G", "T", "P"]).map(|power| 1000f64.powi(power - 1));
-    Some(format!("{:.12e}", number.parse::<f64>().ok()? * binary.or(decimal)?))
+    Some(number.parse::<f64>().ok()? * binary.or(decimal)?)
 }

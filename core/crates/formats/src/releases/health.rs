@@ -1,8 +1,51 @@
-//! Whether the workloads of a release are ready, from their live objects.
+//! Whether the objects of a release are ready, from their live status.
+//!
+//! [`unready`] follows the conventions of Kubernetes' kstatus and decides whether an operation succeeded. [`availability`]
+//! is lenient, so that a rollout or one restarting pod does not count as an outage.
 
 use serde_json::Value;
 
+use super::fields::{condition, explanation, name, text};
+use super::objects::ObjectKey;
 use super::settings::ReleaseName;
+use crate::protocol::instance_checks::Health;
+
+const UNOBSERVED: &str = "its controller has not observed the latest generation";
+/// An operator's message can be as long as a log.
+const EXPLANATION_CHARS_MAX: usize = 300;
+
+/// Whether a workload, a Job or a custom resource serves.
+#[doc(hidden)]
+pub fn availability(kind: &str, object: &Value) -> Health {
+    let is_down = |why| Health::Down(format!("{kind} {}: {why}", name(object)));
+    match built_in(kind, object) {
+        "Deployment" | "StatefulSet" | "DaemonSet" => {
+            down(kind, object).map_or(Health::Healthy, Health::Down)
+        }
+        "Job" => why_failed(kind, object).map_or(Health::Unknown, is_down),
+        // The cluster scan does not list pods.
+        "Pod" => Health::Unknown,
+        _ if condition(object, "Ready", "True").is_some() => Health::Healthy,
+        _ => described(object, "Ready", "False")
+            .or_else(|| why_failed(kind, object))
+            .map_or(Health::Unknown, is_down),
+    }
+}
+
+/// Why an object will not become ready by waiting.
+#[doc(hidden)]
+pub fn failure(object: &Value) -> Option<String> {
+    let kind = text(&object["kind"]);
+    why_failed(kind, object).map(|why| format!("{kind} {}: {why}", name(object)))
+}
+
+impl ObjectKey {
+    /// Whether its status can tell that it is not ready.
+    #[doc(hidden)]
+    pub fn reports_readiness(&self) -> bool {
+        self.group == "apps" || self.only_runs() || self.is_custom()
+    }
+}
 
 /// The first object that is not fully ready, and why. `None`: all are.
 pub fn unready(objects: &[Value]) -> Option<String> {
@@ -38,16 +81,70 @@ pub fn is_observed(object: &Value) -> bool {
 }
 
 pub(super) fn why_unready(kind: &str, object: &Value) -> Option<String> {
-    if kind == "Job" {
-        let failed = number(&object["status"]["failed"]);
-        return (failed > 0 && number(&object["status"]["succeeded"]) == 0)
-            .then(|| format!("{failed} pods failed"));
+    let status = &object["status"];
+    why_failed(kind, object).or_else(|| match built_in(kind, object) {
+        "Deployment" | "StatefulSet" | "DaemonSet" => why_rolling(kind, object),
+        "Job" if condition(object, "Complete", "True").is_some() || object["spec"]["suspend"] == true => None,
+        "Job" if number(&status["failed"]) > 0 => Some(format!("{} pods failed", status["failed"])),
+        "Job" => Some("not finished".into()),
+        "Pod" if status["phase"] == "Succeeded" => None,
+        "Pod" => condition(object, "Ready", "True").is_none().then(|| "not ready".into()),
+        _ if is_stale(object, condition(object, "Ready", "True")) => Some(UNOBSERVED.into()),
+        _ => [("Reconciling", "True"), ("Ready", "False"), ("Ready", "Unknown"), ("Stalled", "True")]
+            .into_iter()
+            .find_map(|(kind, status)| described(object, kind, status)),
+    })
+}
+
+fn why_failed(kind: &str, object: &Value) -> Option<String> {
+    let (kind, status) = match built_in(kind, object) {
+        "Pod" => return (object["status"]["phase"] == "Failed").then(|| "failed".into()),
+        "Job" => ("Failed", "True"),
+        "Deployment"
+            if condition(object, "Progressing", "False")?["reason"] == "ProgressDeadlineExceeded" =>
+        {
+            ("Progressing", "False")
+        }
+        _ => ("Stalled", "True"),
+    };
+    described(object, kind, status).filter(|_| !is_stale(object, condition(object, kind, status)))
+}
+
+fn why_rolling(kind: &str, workload: &Value) -> Option<String> {
+    let (spec, status) = (&workload["spec"], &workload["status"]);
+    let (wanted, ready) = pod_counts(kind, workload)?;
+    if !is_observed(workload) {
+        return Some(UNOBSERVED.into());
     }
-    let (wanted, ready) = pod_counts(kind, object)?;
-    if !is_observed(object) {
-        return Some("its controller has not observed the latest generation".into());
+    if ready < wanted {
+        return Some(format!("{ready} of {wanted} pods are ready"));
     }
-    (ready < wanted).then(|| format!("{ready} of {wanted} pods are ready"))
+    let [all, updated] = match kind {
+        "DaemonSet" => [wanted, number(&status["updatedNumberScheduled"])],
+        _ => [number(&status["replicas"]), number(&status["updatedReplicas"])],
+    };
+    let strategy = &spec["updateStrategy"];
+    let is_manual = spec["paused"] == true || strategy["type"] == "OnDelete";
+    let is_behind = updated + number(&strategy["rollingUpdate"]["partition"]) < all;
+    (is_behind && !is_manual).then(|| format!("{updated} of {all} pods are updated"))
+}
+
+/// Whether the status, or one condition, states that it describes an earlier spec.
+fn is_stale(object: &Value, condition: Option<&Value>) -> bool {
+    let observed =
+        condition.into_iter().chain([&object["status"]]).filter_map(|one| one["observedGeneration"].as_i64());
+    observed.max().is_some_and(|observed| observed < number(&object["metadata"]["generation"]))
+}
+
+fn described(object: &Value, kind: &str, status: &str) -> Option<String> {
+    let why =
+        explanation(condition(object, kind, status)?).map(|why| format!(" ({why:.EXPLANATION_CHARS_MAX$})"));
+    Some(format!("{kind}={status}{}", why.unwrap_or_default()))
+}
+
+/// Empty for a custom resource, which may share its name with a built-in kind.
+fn built_in<'a>(kind: &'a str, object: &Value) -> &'a str {
+    if text(&object["apiVersion"]).contains('.') { "" } else { kind }
 }
 
 /// The wanted and the ready pods of a workload.
@@ -60,10 +157,6 @@ fn pod_counts(kind: &str, object: &Value) -> Option<(i64, i64)> {
         "DaemonSet" => Some((number(&status["desiredNumberScheduled"]), number(&status["numberReady"]))),
         _ => None,
     }
-}
-
-fn name(object: &Value) -> &str {
-    object["metadata"]["name"].as_str().unwrap_or_default()
 }
 
 fn number(value: &Value) -> i64 {

@@ -135,6 +135,10 @@ impl History {
     /// whole; else the newest itself, which is then given once more: what it made is never removed for it.
     pub fn recovery(&self) -> Option<u32> {
         let latest = self.latest().filter(|latest| latest.status.is_pending())?;
+        if latest.status == RevisionStatus::Uninstalling {
+            // An uninstall adds no revision. Returning to a superseded one would delete the claims added since.
+            return self.base().map(|base| base.revision);
+        }
         let was_whole = |revision: &&Revision| {
             matches!(revision.status, RevisionStatus::Deployed | RevisionStatus::Superseded)
         };

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
+use super::fields::mentions;
 use super::history::History;
 use super::manifest::Manifest;
 use super::model::{Action, Fact, ObjectChange, Operation, ReleasePlan};
@@ -118,7 +119,7 @@ fn at<'a>(manifest: &'a Manifest, events: [&str; 2]) -> Vec<&'a Object> {
     let mut found = Vec::new();
     for event in events {
         found.extend(manifest.objects().iter().filter(|object| {
-            !only_runs(object)
+            !object.key.only_runs()
                 && matches!(&object.part, Part::Hook { events } if events.iter().any(|one| one == event))
         }));
     }
@@ -183,23 +184,11 @@ fn has_no_identity(hook: &Object, manifest: &Manifest) -> bool {
                 specs.iter().any(|spec| spec["serviceAccountName"] == *name)
             };
             *name != "default"
-                && manifest.objects().iter().any(|object| only_runs(object) && runs_as(object))
+                && manifest.objects().iter().any(|object| object.key.only_runs() && runs_as(object))
                 && !manifest.resources().any(|object| mentions(&object.body, name))
         }
         _ => false,
     }
-}
-
-fn mentions(value: &Value, name: &Value) -> bool {
-    match value {
-        Value::Array(items) => items.iter().any(|item| mentions(item, name)),
-        Value::Object(fields) => fields.values().any(|field| mentions(field, name)),
-        _ => value == name,
-    }
-}
-
-fn only_runs(object: &Object) -> bool {
-    matches!((&*object.key.group, &*object.key.kind), ("batch", "Job") | ("", "Pod"))
 }
 
 impl Operation {

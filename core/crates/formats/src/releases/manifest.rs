@@ -17,6 +17,8 @@ const OBJECTS_MAX: usize = 10_000;
 
 /// Shorter values of Secrets are shown where else they stand.
 const SECRET_BYTES_MIN: usize = 12;
+/// What Helm writes between documents.
+const SEPARATOR: &str = "\n---\n";
 const SOURCE: &str = "# Source: ";
 
 /// Why a manifest cannot be used. Never quotes it: it may hold secrets.
@@ -124,6 +126,35 @@ impl Manifest {
     /// Every object.
     pub fn objects(&self) -> &[Object] {
         &self.objects
+    }
+
+    /// Every object, to be edited.
+    #[doc(hidden)]
+    pub fn objects_mut(&mut self) -> &mut [Object] {
+        &mut self.objects
+    }
+
+    /// Edits the objects in the text of a manifest. A document keeps its text unless `edit` returns true for one of its
+    /// objects. An edited `List` is split, because Helm ignores annotations inside one.
+    #[doc(hidden)]
+    pub fn rewrite(
+        text: &str,
+        namespace: &str,
+        edit: impl Fn(&mut Object) -> bool,
+    ) -> Result<String, ManifestError> {
+        let mut written = Vec::new();
+        for document in text.split(SEPARATOR) {
+            let mut objects = Self::parse(format!("{document}\n").as_bytes(), namespace)?.objects;
+            if objects.iter_mut().map(&edit).filter(|is_edited| *is_edited).count() == 0 {
+                written.push(document.to_owned());
+                continue;
+            }
+            // The comment also keeps Helm from reading the whole text as JSON.
+            written.extend(objects.iter().map(|Object { template, body, .. }| {
+                format!("{SOURCE}{}\n{body}\n", template.as_deref().unwrap_or_default())
+            }));
+        }
+        Ok(written.join(SEPARATOR))
     }
 
     /// What is installed, changed and removed with the release.

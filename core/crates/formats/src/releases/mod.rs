@@ -6,11 +6,13 @@
 
 mod additions;
 mod changes;
+mod claim_uses;
 mod claims;
 mod commands;
 mod document;
 mod estimate;
 mod expectation;
+mod fields;
 mod generated;
 mod health;
 mod history;
@@ -29,6 +31,8 @@ mod rules;
 mod secrets;
 mod settings;
 mod side_effects;
+#[doc(hidden)]
+pub mod storage;
 #[cfg(test)]
 mod tests;
 mod text;
@@ -39,9 +43,13 @@ pub mod value_secrets;
 pub mod values;
 mod waiting;
 
+#[doc(hidden)]
+pub use claim_uses::ClaimUse;
 pub use claims::{ClaimDeletion, claims_of, expected_claims};
 pub use commands::{Capabilities, Helm, HelmUnsupported, UpgradeOptions};
 pub use expectation::Expectation;
+#[doc(hidden)]
+pub use health::{availability, failure};
 pub use health::{down, is_observed, release_of, unready, wants_pods};
 pub use history::{History, HistoryUnreadable, Revision, RevisionStatus};
 #[doc(hidden)]

@@ -5,6 +5,7 @@ use serde_json::Value;
 
 use super::settings::ReleaseName;
 
+pub(super) const CLAIM: &str = "PersistentVolumeClaim";
 const HOOK: &str = "helm.sh/hook";
 const POLICY: &str = "helm.sh/resource-policy";
 /// Follows the `generateName` of a hook in its key.
@@ -79,6 +80,24 @@ impl ObjectKey {
     /// Whether its data is secret.
     pub fn is_secret(&self) -> bool {
         self.group.is_empty() && self.kind == "Secret"
+    }
+
+    /// Whether it is a PersistentVolumeClaim.
+    #[doc(hidden)]
+    pub fn is_claim(&self) -> bool {
+        self.group.is_empty() && self.kind == CLAIM
+    }
+
+    /// Whether it is a Job or a Pod.
+    #[doc(hidden)]
+    pub fn only_runs(&self) -> bool {
+        matches!((&*self.group, &*self.kind), ("batch", "Job") | ("", "Pod"))
+    }
+
+    /// Whether its API group is not one of the Kubernetes project.
+    #[doc(hidden)]
+    pub fn is_custom(&self) -> bool {
+        self.group.contains('.') && !self.group.ends_with(".k8s.io")
     }
 
     /// Whether it is a StatefulSet.

@@ -75,7 +75,18 @@ impl Evidence {
         wanted: Option<WantedRelease<'_>>,
         live: LiveRelease<'_>,
     ) -> Result<Value, Conflicts> {
-        Ok(Planner::new(release, None, live, self, |_, body, _| body.clone()).plan(wanted)?.document())
+        Ok(self.unmasked_plan(release, wanted, live)?.document())
+    }
+
+    /// The plan behind [`Self::unmasked_document`]. It must not be stored or shown either.
+    #[doc(hidden)]
+    pub fn unmasked_plan(
+        &self,
+        release: &ReleaseName,
+        wanted: Option<WantedRelease<'_>>,
+        live: LiveRelease<'_>,
+    ) -> Result<ReleasePlan, Conflicts> {
+        Planner::new(release, None, live, self, |_, body, _| body.clone()).plan(wanted)
     }
 }
 
@@ -339,7 +350,7 @@ impl<'a> Planner<'a> {
 pub const NOT_INSTALLED: &str = "Helm does not install CRDs from crds/ on an upgrade; apply it with kubectl";
 
 /// An object from the server, without the fields that change by themselves.
-fn comparable(key: &ObjectKey, body: Value) -> Value {
+pub(super) fn comparable(key: &ObjectKey, body: Value) -> Value {
     let mut body = without_nulls(body);
     settle(key, &mut body);
     if let Value::Object(fields) = &mut body {

@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use super::fields::{condition, explanation, list, name, text};
 use super::health::why_unready;
 use super::objects::{Object, Part};
 
@@ -48,7 +49,6 @@ fn why_waiting(kind: &str, object: &Value, live: &[Value]) -> Option<String> {
         "Job" if ["Complete", "Failed"].iter().any(|end| condition(object, end, "True").is_some()) => {
             return None;
         }
-        "Job" => Some("not finished".to_owned()),
         _ => why_unready(kind, object),
     };
     // Such as a quota that prevents new pods.
@@ -91,28 +91,4 @@ fn pod_state(pod: &Value) -> Option<String> {
     let why = container.or_else(|| condition(pod, "PodScheduled", "False").and_then(explanation));
     let phase = status["phase"].as_str().unwrap_or("Pending");
     Some(format!("{phase}, {}", why.as_deref().unwrap_or("not ready")))
-}
-
-fn condition<'a>(object: &'a Value, kind: &str, status: &str) -> Option<&'a Value> {
-    list(&object["status"]["conditions"]).find(|one| one["type"] == kind && one["status"] == status)
-}
-
-/// The reason and the message of a condition or a container's state.
-fn explanation(state: &Value) -> Option<String> {
-    let reason = state["reason"].as_str()?;
-    Some(
-        state["message"].as_str().map_or_else(|| reason.to_owned(), |message| format!("{reason}: {message}")),
-    )
-}
-
-fn name(object: &Value) -> &str {
-    text(&object["metadata"]["name"])
-}
-
-fn text(value: &Value) -> &str {
-    value.as_str().unwrap_or_default()
-}
-
-fn list(value: &Value) -> impl Iterator<Item = &Value> {
-    value.as_array().into_iter().flatten()
 }

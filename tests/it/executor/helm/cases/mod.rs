@@ -7,6 +7,7 @@ mod definitions;
 mod drift;
 mod hooks;
 mod identities;
+mod live_checks;
 mod names;
 mod releases;
 mod secrets;

@@ -1,0 +1,145 @@
+//! The checks before and after an operation, refreshed outputs and failed deletions, on a real API server.
+
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use serde_json::{Value, json};
+
+use super::stateful::kubectl;
+use super::store_case::StoreCase;
+use crate::executor::helm::world::helms;
+use crate::kubernetes::unique;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_custom_resource_keeps_its_claim_and_its_ready_condition_counts() {
+    for helm in helms() {
+        let case = StoreCase::start(&helm).await;
+        let store = case.order(json!({ "cr": true })).await;
+        store.shows(&[("status", "ready"), ("health", "unknown")]).await;
+        let group = format!("{}.example.com", case.unique);
+        let uid = store.fields(&format!("databases.{group}"), "metadata.uid");
+        let owner =
+            json!({ "apiVersion": format!("{group}/v1"), "kind": "Database", "name": "data", "uid": uid });
+        let claim = json!({
+            "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": { "name": "owned", "ownerReferences": [owner] },
+            "spec": { "accessModes": ["ReadWriteOnce"], "resources": { "requests": { "storage": "1Gi" } } },
+        });
+        case.create(&store.namespace, &claim.to_string());
+
+        let preview = store.preview(json!({ "claim": "other" })).await;
+        store.update(json!({ "claim": "other" })).await;
+        let cause = format!("would delete PersistentVolumeClaim {}/owned", store.namespace);
+        store.shows(&[("error", &cause), ("error", preview["error"].as_str().unwrap())]).await;
+        assert_eq!(store.fields("pvc", "metadata.name"), "owned");
+
+        let status = json!({ "status": { "conditions": [{ "type": "Ready", "status": "False" }] } });
+        store.kubectl(&format!("patch databases.{group} data --type=merge -p {status}"));
+        case.live.scan().await;
+        store.shows(&[("health", "down"), ("health_reason", "Database data: Ready=False")]).await;
+        store.call("PATCH", "", json!({ "size": "large" })).await;
+        store.shows(&[("size", "small"), ("error", "Database data: Ready=False")]).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_kept_claim_stays_mounted_and_a_release_that_lost_it_is_not_reinstalled() {
+    for helm in helms() {
+        let case = StoreCase::start(&helm).await;
+        let store = case.order(json!({ "keep": true })).await;
+        let cause = format!("stop using PersistentVolumeClaim {}/data", store.namespace);
+        for inputs in [json!({ "claim": "data2" }), json!({ "persist": false }), json!({ "mount": false })] {
+            store.update(inputs).await;
+            store.shows(&[("error", &cause), ("inputs", r#"{"keep":true}"#)]).await;
+        }
+        assert_eq!(store.helm("status -o json")["version"], 1);
+
+        store.helm("uninstall");
+        store.kubectl("delete pvc data");
+        case.live.scan().await;
+        case.live.settle().await;
+        store.shows(&[("status", "failed"), ("attention", "data_lost")]).await;
+        assert_eq!(store.fields("pvc", "metadata.name"), "");
+        store.call("POST", "/retry", Value::Null).await;
+        store.is_well().await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_order_fails_on_a_failed_job_an_unready_pod_or_a_failed_test_and_can_be_corrected() {
+    for helm in helms() {
+        let case = StoreCase::start(&helm).await;
+        let store = case.order(json!({ "job": "fails", "test": "fails" })).await;
+        store.shows(&[("status", "failed"), ("error", "job")]).await;
+        store.update(json!({ "job": "works", "tag": "never-ready" })).await;
+        store.shows(&[("status", "failed"), ("error", "0 of 1 pods are ready")]).await;
+        store.update(json!({ "tag": "1" })).await;
+        store.shows(&[("status", "failed"), ("error", "helm test")]).await;
+        store.update(json!({ "test": "works", "claim": "renamed" })).await;
+        store.is_well().await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_changed_password_reaches_the_outputs_and_the_delivered_secret_but_no_other_secret() {
+    for helm in helms() {
+        let (case, team) = (StoreCase::start(&helm).await, unique("team"));
+        kubectl(&team, &format!("create namespace {team}"));
+        kubectl(&team, "create secret generic taken --from-literal=password=theirs");
+        let assignment = json!({ "cluster": "main", "namespace": team, "business_unit": "blue" });
+        assert!(case.live.world.as_root("POST", "catalog/namespaces", assignment).await.0.is_success());
+        let passwords = || {
+            let encoded = kubectl(&team, "get secrets -o jsonpath={.items[*].data.password}");
+            Vec::from_iter(
+                encoded
+                    .split(' ')
+                    .map(|one| String::from_utf8(BASE64_STANDARD.decode(one).unwrap()).unwrap()),
+            )
+        };
+        let store = case.order(json!({})).await;
+        store
+            .call("PATCH", "", json!({ "deliver_to": [format!("{team}/db"), format!("{team}/taken")] }))
+            .await;
+        case.live.until_it("delivered", async || store.get().await["is_refreshing"] == false).await;
+        store.shows(&[("deliveries", "was not delivered for this instance")]).await;
+        assert_eq!(passwords(), ["first-password", "theirs"]);
+
+        store.kubectl(r#"patch secret auth -p {"stringData":{"password":"second-password"}}"#);
+        case.live.scan().await;
+        case.live.until_it("delivered again", async || passwords() == ["second-password", "theirs"]).await;
+        assert_eq!(
+            store.call("GET", "/outputs", Value::Null).await["outputs"]["password"],
+            "second-password"
+        );
+
+        store.kubectl("delete secret auth");
+        store.call("POST", "/refresh", Value::Null).await;
+        store.shows(&[("attention", "cannot read output password")]).await;
+        store.call("DELETE", "", Value::Null).await;
+        case.live.until_it("removed", async || passwords() == ["theirs"]).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_deletion_whose_hook_fails_can_be_cancelled_or_finished_without_hooks() {
+    for helm in helms() {
+        let case = StoreCase::start(&helm).await;
+        let store = case.order(json!({ "preDelete": "fails" })).await;
+        let (claim, path) =
+            (store.fields("pvc", "metadata.uid"), format!("instances/{}/force-delete", store.id));
+
+        store.call("DELETE", "", Value::Null).await;
+        store
+            .shows(&[("status", "deleting"), ("attention", "deletion_failed"), ("error", "pre-delete")])
+            .await;
+        assert_eq!(store.helm("status -o json")["info"]["status"], "deployed");
+        store.call("POST", "/cancel-deletion", Value::Null).await;
+        store.update(json!({ "retentionDays": 7 })).await;
+        store.is_well().await;
+
+        store.call("DELETE", "", Value::Null).await;
+        let (status, response) =
+            case.live.world.as_root("POST", &path, json!({ "mode": "skip_hooks" })).await;
+        assert!(status.is_success(), "{response}");
+        case.live.settle().await;
+        store.shows(&[("status", "deleted")]).await;
+        assert_eq!(store.fields("pvc,deployments", "metadata.uid"), claim);
+    }
+}
