@@ -578,6 +578,18 @@ CREATE TABLE cached_downloads (
     CONSTRAINT cached_downloads_sha256_check CHECK ((length(sha256) = 32))
 );
 
+CREATE TABLE catalog_namespaces (
+    id uuid NOT NULL,
+    business_unit_id uuid NOT NULL,
+    cluster_id uuid NOT NULL,
+    namespace text NOT NULL,
+    CONSTRAINT catalog_namespaces_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
+    CONSTRAINT catalog_namespaces_cluster_id_fkey FOREIGN KEY (cluster_id) REFERENCES clusters(id),
+    CONSTRAINT catalog_namespaces_name UNIQUE (cluster_id, namespace),
+    CONSTRAINT catalog_namespaces_pkey PRIMARY KEY (id),
+    CONSTRAINT catalog_namespaces_unit UNIQUE (business_unit_id, id)
+);
+
 CREATE TABLE catalogs (
     version integer NOT NULL,
     source text NOT NULL,
@@ -700,6 +712,23 @@ CREATE TABLE clusters (
     CONSTRAINT clusters_name_check CHECK (((length(name) >= 1) AND (length(name) <= 120))),
     CONSTRAINT clusters_pkey PRIMARY KEY (id),
     CONSTRAINT clusters_unit UNIQUE (business_unit_id, id)
+);
+
+CREATE TABLE delivered_secrets (
+    id uuid NOT NULL,
+    business_unit_id uuid NOT NULL,
+    instance_id uuid NOT NULL,
+    namespace_id uuid NOT NULL,
+    name text NOT NULL,
+    is_wanted boolean DEFAULT true NOT NULL,
+    due_at timestamp with time zone DEFAULT plumbline_now(),
+    written_at timestamp with time zone,
+    resource_version text,
+    error text,
+    CONSTRAINT delivered_secrets_business_unit_id_instance_id_fkey FOREIGN KEY (business_unit_id, instance_id) REFERENCES instances(business_unit_id, id),
+    CONSTRAINT delivered_secrets_business_unit_id_namespace_id_fkey FOREIGN KEY (business_unit_id, namespace_id) REFERENCES catalog_namespaces(business_unit_id, id) ON DELETE CASCADE,
+    CONSTRAINT delivered_secrets_name UNIQUE (namespace_id, name),
+    CONSTRAINT delivered_secrets_pkey PRIMARY KEY (id)
 );
 
 CREATE TABLE deliveries (
@@ -1129,6 +1158,19 @@ CREATE TABLE instances (
     expiry_warning_at timestamp with time zone,
     name text,
     previous_inputs jsonb,
+    default_inputs jsonb DEFAULT '{}'::jsonb NOT NULL,
+    previous_settings jsonb,
+    held_reason text,
+    is_protected boolean DEFAULT false NOT NULL,
+    live jsonb DEFAULT '{}'::jsonb NOT NULL,
+    secret_versions jsonb DEFAULT '{}'::jsonb NOT NULL,
+    live_at timestamp with time zone,
+    lost_claims text[] DEFAULT '{}'::text[] NOT NULL,
+    refresh_at timestamp with time zone,
+    refresh_error text,
+    was_ready boolean DEFAULT false NOT NULL,
+    removal_begun boolean DEFAULT false NOT NULL,
+    removal_mode text,
     CONSTRAINT instances_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
     CONSTRAINT instances_cluster_id_fkey FOREIGN KEY (cluster_id) REFERENCES clusters(id),
     CONSTRAINT instances_health_check CHECK ((health = ANY (ARRAY['healthy'::text, 'down'::text, 'unknown'::text]))),
@@ -1474,6 +1516,8 @@ CREATE TABLE preview_results (
     shape jsonb,
     error text,
     findings text[] DEFAULT '{}'::text[] NOT NULL,
+    inputs jsonb,
+    target jsonb,
     CONSTRAINT preview_results_pkey PRIMARY KEY (preview_id, instance_id),
     CONSTRAINT preview_results_preview_id_fkey FOREIGN KEY (preview_id) REFERENCES previews(id) ON DELETE CASCADE
 );
@@ -2627,6 +2671,10 @@ CREATE INDEX cloud_assets_of_unit ON public.cloud_assets USING btree (business_u
 
 CREATE INDEX clusters_of_aws_account ON public.clusters USING btree (business_unit_id, aws_account_id) WHERE (aws_account_id IS NOT NULL);
 
+CREATE INDEX delivered_secrets_due ON public.delivered_secrets USING btree (due_at) WHERE (due_at IS NOT NULL);
+
+CREATE INDEX delivered_secrets_of_instance ON public.delivered_secrets USING btree (instance_id);
+
 CREATE INDEX deliveries_by_age ON public.deliveries USING btree (created_at);
 
 CREATE INDEX deliveries_by_commit ON public.deliveries USING btree (repository_id, commit_sha);
@@ -2688,6 +2736,8 @@ CREATE INDEX instances_of_cluster ON public.instances USING btree (cluster_id) W
 CREATE INDEX instances_of_unit ON public.instances USING btree (business_unit_id, id DESC);
 
 CREATE INDEX instances_removing ON public.instances USING btree (status_changed_at) WHERE (status = 'deleting'::text);
+
+CREATE INDEX instances_to_refresh ON public.instances USING btree (refresh_at) WHERE ((status = 'ready'::text) AND (refresh_at IS NOT NULL));
 
 CREATE INDEX instances_to_warn ON public.instances USING btree (expiry_warning_at) WHERE (status = ANY (ARRAY['ready'::text, 'failed'::text]));
 

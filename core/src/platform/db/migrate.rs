@@ -138,6 +138,8 @@ migrations! {
     1163 "outputs_shared_with_unit";
     1164 "workspace_variants";
     1165 "build_settings";
+    1166 "instance_checks";
+    1167 "delivered_secrets";
 }
 
 const CREATE_TABLE: &str = "
