@@ -4,7 +4,8 @@
 # schedule. Then services: MINUTES of random kills with that seed, and bad versions on a fleet of 200 real releases.
 # Then the simulation of users, rules and runs: OPERATIONS (default 100,000) from that seed, on two cores.
 # Then OPERATIONS (default 300) generated configurations by hand and through Plumbline, and a thirtieth as many through Checkov.
-# WHAT=schedule, states, services, fleet, simulation or differential runs only one of them.
+# Then seeded catalog operations: 8,000 with scripted executors, and OPERATIONS (default 200) with Helm on a real API server.
+# WHAT=schedule, states, services, fleet, simulation, catalog or differential runs only one of them.
 set -euo pipefail
 # shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -46,6 +47,14 @@ compare() {
   PLUMBLINE_TEST_OPERATIONS=$(((count + 29) / 30)) "${run[@]}" differential::scans:: --nocapture
 }
 
+exercise_catalog() {
+  say "catalog: from seed $PLUMBLINE_TEST_SEED"
+  local run=("$BIN/plumbline-emulator" with-postgres -- cargo test -q --no-default-features --test it --)
+  use_helm
+  PLUMBLINE_TEST_OPERATIONS=8000 "${run[@]}" instances::simulation::
+  PLUMBLINE_TEST_OPERATIONS=${OPERATIONS:-200} infra/scripts/kubernetes.sh --on-demand "${run[@]}" instances::generated::
+}
+
 # The functions' own programs are what is killed.
 build_all --test it
 use_postgres
@@ -58,6 +67,7 @@ case ${WHAT:-all} in
   all | fleet) "$BIN/plumbline-emulator" with-postgres -- cargo test -q --no-default-features --test it -- instances::rollouts:: --nocapture ;;&
   all | simulation) simulate ;;&
   all | differential) compare ;;&
-  all | schedule | states | services | fleet | simulation | differential) ;;
-  *) die "WHAT must be schedule, states, services, fleet, simulation or differential" ;;
+  all | catalog) exercise_catalog ;;&
+  all | schedule | states | services | fleet | simulation | catalog | differential) ;;
+  *) die "WHAT must be schedule, states, services, fleet, simulation, catalog or differential" ;;
 esac

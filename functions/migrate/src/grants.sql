@@ -323,8 +323,17 @@ GRANT SELECT, UPDATE (scanned_at, error) ON release_scans TO plumbline_outbound;
 GRANT SELECT, INSERT, UPDATE, DELETE ON unknown_releases TO plumbline_outbound;
 -- Executors report retained volumes, and cluster scans remove those that are gone.
 GRANT SELECT ON retained_volumes TO plumbline_api, plumbline_reconciler;
-GRANT INSERT ON retained_volumes TO plumbline_callback;
+GRANT INSERT ON retained_volumes TO plumbline_api, plumbline_callback;
 GRANT SELECT, DELETE ON retained_volumes TO plumbline_outbound;
+-- Only users choose where outputs are delivered.
+GRANT SELECT, INSERT, UPDATE (namespace), DELETE ON catalog_namespaces TO plumbline_api;
+GRANT SELECT ON catalog_namespaces TO plumbline_callback, plumbline_outbound;
+GRANT INSERT ON delivered_secrets TO plumbline_api;
+GRANT SELECT, UPDATE (is_wanted, due_at, error) ON delivered_secrets
+    TO plumbline_api, plumbline_callback, plumbline_worker, plumbline_reconciler;
+GRANT UPDATE (written_at, resource_version), DELETE ON delivered_secrets TO plumbline_callback;
+GRANT SELECT, UPDATE (due_at) ON delivered_secrets TO plumbline_outbound;
+GRANT SELECT (id, cluster_id) ON catalog_namespaces TO plumbline_reconciler;
 -- Whoever claims short tasks orders the runs of modules, and approves those that no rule wants a person for.
 GRANT INSERT ON workspaces, runs, run_steps TO plumbline_worker, plumbline_reconciler;
 GRANT SELECT, INSERT, UPDATE (attempt, is_announced) ON ordered_runs TO plumbline_worker, plumbline_reconciler;

@@ -1,15 +1,16 @@
-//! The scan of a cluster: its Helm releases, the health of their workloads, and its volume claims.
+//! The scan of a cluster: its Helm releases, the health of their objects, its volume claims and the versions of its Secrets.
 //!
 //! Helm stores each revision in a Secret whose labels identify it, so the data of Secrets is never requested.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::ClusterId;
-use plumbline_core::formats::releases::{ReleaseName, down, release_of, wants_pods};
+use plumbline_core::formats::protocol::instance_checks::{Health, WatchedKind};
+use plumbline_core::formats::releases::{ReleaseName, availability, release_of, wants_pods};
 use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
 use plumbline_core::provisioning::instances::observations::{self, Observed};
-use plumbline_core::provisioning::instances::{InstanceError, releases};
+use plumbline_core::provisioning::instances::{InstanceError, live, releases};
 use plumbline_core::targets::cloud_accounts::tasks::open_cluster_trial;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -62,10 +63,22 @@ struct Labels {
     name: String,
 }
 
-#[derive(Deserialize)]
-struct ClaimMeta {
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct ObjectMeta {
     namespace: String,
     name: String,
+    uid: String,
+    resource_version: String,
+    deletion_timestamp: Option<String>,
+}
+
+/// The health of the releases.
+#[derive(Default)]
+struct Survey {
+    observed: Observed,
+    /// The releases with an object that reports its health, and none that could not be listed.
+    checked: BTreeSet<String>,
 }
 
 /// Compares all releases with the instances, then records their health. Only a failed list of releases fails the task.
@@ -87,24 +100,42 @@ pub(crate) async fn scan(deps: &Deps, task: &ClaimedTask) -> Result<Value, Faile
             return Err(releases::not_seen(deps, cluster_id, why).await);
         }
     };
-    // Before the comparison, which clears the last scan's error.
-    let (workloads, claims) = (list_workloads(&server).await, list_claims(&server).await);
-    let compared = releases::compare(deps, cluster_id, began_at, &found).await.map_err(retry)?;
-    let error = match (&workloads, &claims) {
-        (Err(Failed(why)), _) => Some(format!("cannot list workloads, so instance health is unknown: {why}")),
-        (_, Err(Failed(why))) => {
-            Some(format!("cannot list volume claims, so retained volumes are not updated: {why}"))
-        }
-        _ => None,
+    let watched = live::watched(deps, cluster_id).await.map_err(retry)?;
+    let mut errors = Vec::new();
+    let survey = Survey::take(&server, &watched.kinds, &mut errors).await;
+    let mut noted = |listed: Result<Vec<ObjectMeta>, Failed>, what: &str| {
+        listed.map_err(|Failed(why)| errors.push(format!("cannot list {what}: {why}"))).ok()
     };
-    if let Some(error) = error {
-        observations::record_error(deps, cluster_id, &error).await.map_err(retry)?;
+    let claims = list_metadata(&server, "persistentvolumeclaims", "").await;
+    let claims = noted(claims, "volume claims, so lost and retained volumes are not updated");
+    let mut secrets = None;
+    if watched.has_secrets {
+        secrets = noted(
+            list_metadata(&server, "secrets", "owner!=helm").await,
+            "Secrets, so outputs are not updated",
+        );
     }
-    if let Ok(workloads) = workloads {
-        let observed = Observed { claims: claims.ok(), ..workloads };
-        observations::record(deps, cluster_id, began_at, &observed).await.map_err(retry)?;
+    // First, because a missing release is not installed again if its claims are gone.
+    if let Some(claims) = &claims {
+        live::compare_claims(deps, cluster_id, began_at, &by_name(claims, |it| &it.uid))
+            .await
+            .map_err(retry)?;
+    }
+    let compared = releases::compare(deps, cluster_id, began_at, &found).await.map_err(retry)?;
+    if let Some(error) = errors.first() {
+        observations::record_error(deps, cluster_id, error).await.map_err(retry)?;
+    }
+    if let Some(Survey { mut observed, checked }) = survey {
+        observed.claims = claims.map(|claims| claims.into_iter().map(|it| (it.namespace, it.name)).collect());
+        let checked = Some(Vec::from_iter(checked));
+        observations::record_checked(deps, cluster_id, began_at, &observed, checked).await.map_err(retry)?;
     } else {
         observations::forget_health(deps, cluster_id, began_at).await.map_err(retry)?;
+    }
+    // Last, because the other steps skip an instance that has a task.
+    if let Some(secrets) = &secrets {
+        let versions = by_name(secrets, |it| &it.resource_version);
+        live::compare_secrets(deps, cluster_id, began_at, &versions).await.map_err(retry)?;
     }
     Ok(json!(compared))
 }
@@ -118,30 +149,69 @@ async fn list_releases(server: &ApiServer) -> Result<Vec<ReleaseName>, Failed> {
     Ok(found)
 }
 
-async fn list_workloads(server: &ApiServer) -> Result<Observed, Failed> {
-    let mut observed = Observed::default();
-    for (kind, resource) in WORKLOADS {
-        list(server, &["apis", "apps", "v1", resource], MANAGED_BY_HELM, Detail::Full, |workload: Value| {
-            let Some(release) = release_of(&workload) else { return };
-            if let Some(why) = down(kind, &workload) {
-                observed.unready.entry(release.to_string()).or_insert(why);
+impl Survey {
+    /// `None` if the workloads cannot be listed.
+    async fn take(
+        server: &ApiServer,
+        kinds: &[(WatchedKind, Vec<String>)],
+        errors: &mut Vec<String>,
+    ) -> Option<Self> {
+        let mut survey = Self::default();
+        for (kind, plural) in WORKLOADS {
+            if let Err(Failed(why)) = survey.add(server, "apps/v1", kind, plural).await {
+                errors.push(format!("cannot list workloads, so instance health is unknown: {why}"));
+                return None;
             }
-            if wants_pods(kind, &workload) {
-                observed.wanting_pods.insert(release.to_string());
+        }
+        let mut unchecked = BTreeSet::new();
+        for (WatchedKind { api_version, kind, plural }, releases) in kinds {
+            if let Err(Failed(why)) = survey.add(server, api_version, kind, plural).await {
+                errors.push(format!(
+                    "cannot list {plural}, so the health of their instances is unknown: {why}"
+                ));
+                unchecked.extend(releases);
+            }
+        }
+        survey.checked.retain(|release| !unchecked.contains(release));
+        Some(survey)
+    }
+
+    async fn add(
+        &mut self,
+        server: &ApiServer,
+        api_version: &str,
+        kind: &str,
+        plural: &str,
+    ) -> Result<(), Failed> {
+        let (group, version) = api_version.split_once('/').unwrap_or_default();
+        list(server, &["apis", group, version, plural], MANAGED_BY_HELM, Detail::Full, |object: Value| {
+            let Some(release) = release_of(&object).as_ref().map(ToString::to_string) else { return };
+            if wants_pods(kind, &object) {
+                self.observed.wanting_pods.insert(release.clone());
+            }
+            match availability(kind, &object) {
+                Health::Down(why) => _ = self.observed.unready.entry(release).or_insert(why),
+                Health::Healthy => _ = self.checked.insert(release),
+                Health::Unknown => {}
             }
         })
-        .await?;
+        .await
     }
-    Ok(observed)
 }
 
-async fn list_claims(server: &ApiServer) -> Result<BTreeSet<(String, String)>, Failed> {
-    let mut claims = BTreeSet::new();
-    list(server, &["api", "v1", "persistentvolumeclaims"], "", Detail::Metadata, |item: Item<ClaimMeta>| {
-        claims.insert((item.metadata.namespace, item.metadata.name));
+async fn list_metadata(server: &ApiServer, plural: &str, selector: &str) -> Result<Vec<ObjectMeta>, Failed> {
+    let mut found = Vec::new();
+    list(server, &["api", "v1", plural], selector, Detail::Metadata, |item: Item<ObjectMeta>| {
+        found.push(item.metadata)
     })
     .await?;
-    Ok(claims)
+    Ok(found)
+}
+
+/// One field of the objects that are not being deleted, by `namespace/name`.
+fn by_name(objects: &[ObjectMeta], field: fn(&ObjectMeta) -> &String) -> BTreeMap<String, String> {
+    let existing = objects.iter().filter(|it| it.deletion_timestamp.is_none());
+    existing.map(|it| (format!("{}/{}", it.namespace, it.name), field(it).clone())).collect()
 }
 
 /// Passes each item to `take`, with one page in memory at a time.

@@ -176,6 +176,10 @@ async fn every_route_leaves_what_the_table_says_and_what_is_refused_leaves_nothi
             }
         };
         walked.push(walk(&stage, name, *said, &request).await);
+        if path.ends_with("/previews") {
+            // Two previews of one instance cannot run at once, and nothing here would end the first.
+            stage.execute("DELETE FROM tasks WHERE kind = 'instance_preview'").await;
+        }
         if path.contains("self-test") {
             // Later routes expect only runs in the queue.
             stage.made(&request.unit, "DELETE", "admin/self-test", None).await;

@@ -134,6 +134,7 @@ impl Foreign {
         ids.extend([("catalog", seeds::PREVIEW.to_owned()), ("instances", INSTANCE.to_owned())]);
         seeds::offer(&backend.plane).await;
         seeds::insert(&backend.plane, backend.unit, INSTANCE, "ready").await;
+        seeds::add_preview_and_namespace(&backend.plane, INSTANCE).await;
         // What would hold a lock, a replay and an unblocking up if the caller got that far.
         let conn = backend.plane.db().conn().await.unwrap();
         conn.batch(
@@ -338,6 +339,7 @@ pub(super) fn path_with(route: &Route, id: &str, ids: &BTreeMap<&'static str, St
         .replace("{comment_id}", &ids["comments"])
         .replace("{acceptance_id}", &ids["inventory"])
         .replace("{upload_id}", UPLOAD)
+        .replace("{preview_id}", seeds::PREVIEW)
         .replace("{user_id}", &ids["users"])
         .replace("{service}", "web")
         .replace("{workspace_id}", &ids["workspaces"]);
@@ -366,6 +368,10 @@ pub(super) fn body_for(route: &Route) -> Option<Value> {
         ("PUT", pattern) if pattern.ends_with("/upload-mode") => json!({ "uploads": "off" }),
         ("PUT", pattern) if pattern.ends_with("/state-consumers") => json!({ "workspace_ids": [] }),
         (_, pattern) if pattern.ends_with("/backend/accept") => json!({ "start_empty": true }),
+        (_, "/api/v1/catalog/namespaces") => {
+            json!({ "cluster": "prod", "namespace": "a", "business_unit": "default" })
+        }
+        (_, pattern) if pattern.ends_with("/force-delete") => json!({ "mode": "skip_hooks" }),
         (_, "/api/v1/selectors/preview") => json!({ "selector": { "names": ["*"] } }),
         (_, "/api/v1/admin/pause" | "/api/v1/freeze") => json!({ "reason": "maintenance" }),
         (_, pattern) if pattern.ends_with("/lock") => json!({ "reason": "by hand" }),
@@ -396,7 +402,7 @@ async fn what_another_unit_has_is_answered_like_nothing_on_every_route_and_stays
         let what = format!("{} {}", route.method, route.pattern);
         // Changing units is for superadmins: a unit's admin is told so, whichever unit it is.
         let of_units = route.pattern.starts_with("/api/v1/business-units/") && route.method != "GET";
-        let refusal = if of_units { 403 } else { 404 };
+        let refusal = if of_units || route.pattern.ends_with("/force-delete") { 403 } else { 404 };
         assert_eq!(answer.0, refusal, "{what}: {}", answer.2);
         let nothing = call(&foreign, route, NOTHING, &stranger).await;
         assert_eq!((answer.0, &answer.2), (nothing.0, &nothing.2), "{what}");

@@ -75,6 +75,8 @@ const NO_SECRETS: [(&str, &str); 31] = [
     ),
     ("cli/src/commands/variables.rs SetArgs", "a secret comes from a file or stdin, and is refused here"),
     ("core/src/provisioning/catalog/model.rs OutputSource", "where a secret is, not what it says"),
+    ("core/src/provisioning/instances/views.rs SecretDelivery", "the name of a Secret"),
+    ("core/crates/formats/src/protocol/instance_checks.rs InstanceResult", "resource versions of Secrets"),
     ("core/src/provisioning/catalog/model.rs Service", "names and lengths of generated secrets"),
     ("core/src/platform/config/views.rs HistoryEntry", "the history holds no secret's values"),
     ("core/src/platform/config/views.rs SettingView", "its value is absent for secrets"),

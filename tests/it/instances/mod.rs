@@ -1,14 +1,20 @@
 //! Services from the catalog: orders, attempts, the fleet, and what becomes of all that when things die.
 
 mod attempts;
+mod catalog_plans;
 mod changes;
 mod charts;
 mod clusters;
 mod deaths;
+mod deletions;
+mod deliveries;
 mod fleet;
 mod gates;
+mod generated;
+mod growth;
 mod health;
 mod live;
+mod live_checks;
 mod machine;
 mod maintenance;
 mod metrics;
@@ -21,8 +27,10 @@ mod releases;
 mod rollouts;
 mod secrets;
 pub(crate) mod seeds;
+mod simulation;
 mod state;
 mod stateful;
+mod store_case;
 mod storm;
 mod story;
 mod sweeps;

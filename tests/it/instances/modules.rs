@@ -20,10 +20,24 @@ output "password" {
 output "root_password" { value = "not for tenants" }
 "#;
 
+const GUARDS: &str = r#"
+resource "terraform_data" "guard" {
+  lifecycle { prevent_destroy = true }
+}
+variable "label" {
+  default = "none"
+  validation {
+    condition     = length(var.label) <= 8
+    error_message = "The label has at most 8 characters."
+  }
+}
+"#;
+
 /// What each tag adds to it.
-const VERSIONS: [(&str, &str); 3] = [
+const VERSIONS: [(&str, &str); 4] = [
     ("v1", ""),
     ("v2", r#"resource "terraform_data" "replica" { count = 1 + length(var.labels) }"#),
+    ("guarded", GUARDS),
     ("broken", r#"resource "terraform_data" "replica" { count = "many" }"#),
 ];
 
@@ -194,4 +208,55 @@ async fn a_fleet_of_modules_halts_at_a_broken_version_and_at_a_shape_that_no_pre
         let found = machine.call("GET", &instance, None).await;
         assert_eq!([&found["status"], &found["chart_version"]], ["ready", version]);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn undeclared_names_and_guards_of_a_module_are_named_and_leave_a_way_forward() {
+    let shop = Shop::start().await;
+    let machine = &shop.machine;
+    let offer = async |outputs: &[&str]| {
+        let mut file: Value =
+            serde_json::from_str(shop.catalog("guarded")["catalog"].as_str().unwrap()).unwrap();
+        let service = &mut file["services"]["db"];
+        service["terraform"]["outputs"] = json!(outputs);
+        service["sizes"]["large"]["values"]["size_gb"] = json!(1000);
+        service["inputs"]["properties"]["label"] = json!({});
+        machine.operator.put("catalog", json!({ "catalog": file.to_string() })).await;
+    };
+    offer(&["password"]).await;
+    let instance = shop.order(&[]).await;
+    machine.until(&instance, "/status", "ready").await;
+    offer(&["password", "acess_key"]).await;
+    machine.until(&instance, "/attention/0/code", "outputs_outdated").await;
+
+    for (change, error) in [
+        (json!({ "size": "large" }), "the module does not declare variable size_gb, output acess_key"),
+        (
+            json!({ "inputs": { "label": "far-too-long" } }),
+            "invalid value for label: The label has at most 8 characters.",
+        ),
+    ] {
+        machine.call("PATCH", &instance, change).await;
+        let after = machine.until(&instance, "/is_upgrading", false).await;
+        assert!(after["error"].as_str().is_some_and(|it| it.starts_with(error)), "{after}");
+        assert_eq!(json!([after["size"], after["inputs"]]), json!(["small", { "labels": [] }]));
+    }
+    assert_eq!(machine.operator.get("runs").await["items"].as_array().unwrap().len(), 3);
+
+    for is_cancelled in [true, false] {
+        machine.call("DELETE", &instance, None).await;
+        let stuck = machine.until(&instance, "/attention/0/code", "deletion_failed").await;
+        assert_eq!(stuck["error"], "the module protects a resource with prevent_destroy");
+        let outputs = machine.call("GET", &format!("{instance}/outputs"), None).await;
+        assert_eq!(outputs["outputs"]["password"], "hunter2-module");
+        if is_cancelled {
+            assert_eq!(
+                machine.call("POST", &format!("{instance}/cancel-deletion"), None).await["status"],
+                "ready"
+            );
+        }
+    }
+    shop.offer("v1").await;
+    machine.call("POST", &format!("{instance}/force-delete"), json!({ "mode": "current_version" })).await;
+    machine.until(&instance, "/status", "deleted").await;
 }

@@ -47,3 +47,14 @@ pub(crate) async fn insert(plane: &TestPlane, unit: BusinessUnitId, id: &str, st
         FROM services WHERE name = 'web'";
     plane.db().conn().await.unwrap().execute(INSERT, &[&id, &unit, &status]).await.unwrap();
 }
+
+/// A preview of an instance's update, and a namespace of its unit. Both have the ID [`PREVIEW`].
+pub(crate) async fn add_preview_and_namespace(plane: &TestPlane, instance: &str) {
+    const INSERT: &str = "
+        WITH i AS (SELECT * FROM instances WHERE id = $2::text::uuid), namespace AS (
+            INSERT INTO catalog_namespaces SELECT $1::text::uuid, business_unit_id, cluster_id, 'apps' FROM i
+        )
+        INSERT INTO preview_results (preview_id, instance_id, service, shape, inputs, target)
+        SELECT $1::text::uuid, id, service, '[]', inputs, jsonb_build_object('version', '1.0.0') FROM i";
+    plane.db().conn().await.unwrap().execute(INSERT, &[&PREVIEW, &instance]).await.unwrap();
+}

@@ -8,7 +8,7 @@ use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::limits::Limits;
 use plumbline_core::provisioning::instances::observations::{self, Observed};
-use plumbline_core::provisioning::instances::{releases, rollouts, sweeps};
+use plumbline_core::provisioning::instances::{outputs, releases, rollouts, sweeps};
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 
@@ -175,6 +175,39 @@ impl CatalogFixture {
         self.instance(id).await["status"].as_str().unwrap().to_owned()
     }
 
+    /// The codes of an instance's problems.
+    pub(super) async fn attention(&self, id: &str) -> Vec<String> {
+        let instance = self.instance(id).await;
+        instance["attention"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|it| it["code"].as_str().unwrap().to_owned())
+            .collect()
+    }
+
+    /// Changes an instance.
+    pub(super) async fn patch(&self, id: &str, body: Value) -> Value {
+        let (status, changed) = self.call("PATCH", &format!("instances/{id}"), body).await;
+        assert_eq!(status, StatusCode::OK, "{changed}");
+        changed
+    }
+
+    /// Assigns the namespace `apps` to a unit.
+    pub(super) async fn assign(&self, unit: &str) -> (StatusCode, Value) {
+        self.as_root(
+            "POST",
+            "catalog/namespaces",
+            json!({ "cluster": "main", "namespace": "apps", "business_unit": unit }),
+        )
+        .await
+    }
+
+    /// The first service in the fleet status.
+    pub(super) async fn fleet(&self) -> Value {
+        self.as_root("GET", "fleet", Value::Null).await.1["services"][0].take()
+    }
+
     /// The kinds of an instance's events, oldest first.
     pub(super) async fn events(&self, id: &str) -> Vec<String> {
         let events = self.instance(id).await["events"].take();
@@ -225,6 +258,7 @@ impl CatalogFixture {
         sweeps::expire(&deps).await.unwrap();
         sweeps::resume_removals(&deps).await.unwrap();
         rollouts::advance(&deps).await.unwrap();
+        outputs::sweep(&deps).await.unwrap();
     }
 
     /// A count of rows.
@@ -249,8 +283,20 @@ impl Worker<'_> {
 
     /// It has worked.
     pub(super) async fn done(&self) {
-        let (status, answer) =
-            self.call("done", json!({ "outputs": { "password": "hunter2-output" } })).await;
+        self.report(json!({ "done": { "outputs": { "password": "hunter2-output" } }, "live": { "health": "healthy" } })).await;
+    }
+
+    /// It has changed nothing, and another attempt would not either.
+    pub(super) async fn refuse(&self, why: &str) {
+        self.report(json!({ "done": { "refused": why } })).await;
+    }
+
+    pub(super) async fn extras(&self) -> Value {
+        self.call("extras", json!({})).await.1
+    }
+
+    pub(super) async fn report(&self, result: Value) {
+        let (status, answer) = self.call("result", result).await;
         assert_eq!(status, StatusCode::NO_CONTENT, "{answer}");
     }
 

@@ -77,7 +77,7 @@ pub async fn every_answer(stage: &SecretScanFixture) {
 
 /// Routes that need what this test does not make, or what no list names: a quarantined state, an instance, logs of a step (which it
 /// reads elsewhere), a version of a policy, a pull request, a cost estimate.
-const SILENT_MAX: usize = 11;
+const SILENT_MAX: usize = 12;
 
 /// The route for everything that is known under the names before its parameters.
 fn filled(route: &str, known: &BTreeMap<String, BTreeSet<String>>) -> Vec<String> {

@@ -15,7 +15,7 @@
 //!   append-only list of its runs, and its comment does not always offer a next step.
 //! - Property 6 for a plan or log that retention has deleted, which looks as if it had never existed, and for the approval
 //!   rules of a finished run, which are the current ones.
-//! - Catalog orders as approvers. The catalog has no live check that a model of volumes and inputs could be compared with.
+//! - Catalog orders as approvers. `instances::simulation` drives the operations on instances.
 //!
 //! Webhooks arrive once and in order, and workers do not die: `git_flow::schedules` and `faults::schedule` cover those faults.
 //!

@@ -56,10 +56,11 @@ async fn no_row_can_belong_to_no_unit_or_point_into_another_one() {
     assert_eq!(nullable, platform, "tables whose rows may belong to no unit");
     // What is ordered runs in a cluster of whoever runs the catalog.
     let catalog = "instances.instances_cluster_id_fkey";
-    assert_eq!(names(&conn, CROSSING_KEYS).await, [catalog]);
+    let namespaces = "catalog_namespaces.catalog_namespaces_cluster_id_fkey";
+    assert_eq!(names(&conn, CROSSING_KEYS).await, [namespaces, catalog]);
 
     // The check sees what it is for.
     let plant = "CREATE TABLE planted (business_unit_id uuid NOT NULL, run_id uuid REFERENCES runs (id))";
     conn.execute(plant, &[]).await.expect("planted");
-    assert_eq!(names(&conn, CROSSING_KEYS).await, [catalog, "planted.planted_run_id_fkey"]);
+    assert_eq!(names(&conn, CROSSING_KEYS).await, [namespaces, catalog, "planted.planted_run_id_fkey"]);
 }

@@ -31,9 +31,7 @@ pub async fn identity_token(
     caller: &InstanceCaller,
     wanted: TokenFor,
 ) -> Result<IdentityToken, IssuerError> {
-    let conn = deps.db.conn().await?;
-    let found = instances::tasks::find_service_and_cluster(&conn, caller.instance_id).await?;
-    drop(conn);
+    let found = instances::tasks::find_cluster_of_attempt(deps, caller).await?;
     let (service, cluster_id) = found.ok_or(IssuerError::NoAccount)?;
     identity_tokens::issue_for_instance(deps, caller, service, cluster_id, wanted).await
 }

@@ -113,6 +113,9 @@ async fn required_capabilities(
     if super::instances::has_enforced_gate(tx, deps, lease).await? {
         required.push(capabilities::INSTANCE_GATES);
     }
+    if instances::tasks::needs_extras(tx, task).await? {
+        required.push(capabilities::INSTANCE_EXTRAS);
+    }
     Ok(required)
 }
 
@@ -294,7 +297,9 @@ impl Unissued {
                 InstanceError::Outdated { .. } | InstanceError::RolloutStopped | InstanceError::NotFound(_),
             )
             | ExecutorError::ScopeRemoved => Some(Self::Outdated(error.to_string())),
-            ExecutorError::Instance(InstanceError::Credentials(CredentialsError::Unusable { .. }))
+            ExecutorError::Instance(
+                InstanceError::Credentials(CredentialsError::Unusable { .. }) | InstanceError::Invalid(_),
+            )
             | ExecutorError::Credentials(CredentialsError::Unusable { .. })
             | ExecutorError::InventoryUnsupported => Some(Self::Impossible(error.to_string())),
             _ => None,

@@ -94,6 +94,7 @@ fn all<'a>(deps: &'a Deps, launcher: &'a dyn Launcher) -> Vec<Sweep<'a>> {
         sweep("instances.expiry_warnings", instances::sweeps::warn_of_expiry(deps)),
         sweep("instances.removals", instances::sweeps::resume_removals(deps)),
         sweep("instances.rollouts", instances::rollouts::advance(deps)),
+        sweep("instances.outputs", instances::outputs::sweep(deps)),
         sweep("instances.releases", instances::releases::enqueue_due(deps)),
         sweep("tfstates.uploads", tfstates::service::sweep_uploads(deps)),
         sweep("resources.due", resources::sweeps::enqueue_due(deps)),

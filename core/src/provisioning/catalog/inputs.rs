@@ -1,19 +1,11 @@
 //! What a person may ask for beside a size, and how that becomes values of the chart.
 
-#[cfg(feature = "store")]
 use jsonschema::{Draft, Validator};
 use serde_json::{Map, Value};
 
-#[cfg(feature = "store")]
-use super::model::Service;
-#[cfg(feature = "store")]
-use crate::targets::workspaces::InvalidField;
-
 /// Most levels of objects in a schema.
-#[cfg(feature = "store")]
 const DEPTH_MAX: usize = 8;
 /// The largest schema, in bytes of JSON.
-#[cfg(feature = "store")]
 const SCHEMA_BYTES_MAX: usize = 32 << 10;
 
 /// What a person asked for, as the service's schema allows it.
@@ -32,47 +24,6 @@ impl Inputs {
     /// The inputs.
     pub fn as_map(&self) -> &Map<String, Value> {
         &self.0
-    }
-
-    /// Checks what a person asks for. Without a schema there is nothing to ask for.
-    #[cfg(feature = "store")]
-    pub(crate) fn check(service: &Service, asked: Map<String, Value>) -> Result<Self, InvalidField> {
-        let invalid = |why: String| Err(InvalidField::new("inputs", why));
-        let Some(schema) = &service.inputs else {
-            return match asked.keys().next() {
-                None => Ok(Self(asked)),
-                Some(name) => invalid(format!("unknown input {name:?}: this service accepts no inputs")),
-            };
-        };
-        if let Some(name) = find_unknown(schema, &asked) {
-            let valid: Vec<String> = input_fields(schema).into_iter().map(|field| field.path).collect();
-            let valid = if valid.is_empty() { "none".to_owned() } else { valid.join(", ") };
-            return invalid(format!("unknown input {name:?}; valid inputs: {valid}"));
-        }
-        let schema = validator(schema).map_err(|why| InvalidField::new("inputs", why))?;
-        let asked = Value::Object(asked);
-        if let Some(error) = schema.iter_errors(&asked).next() {
-            let place = error.instance_path().to_string();
-            let place = if place.is_empty() { String::new() } else { format!("{place}: ") };
-            return invalid(format!("{place}{error}"));
-        }
-        // A chart that passes an input to `tpl` would let it read every other value.
-        if !service.secrets.is_empty() && asked.to_string().contains("{{") {
-            return invalid("must not contain {{, because this service has generated secrets".into());
-        }
-        Ok(Self::from_stored(asked))
-    }
-
-    /// Applies a JSON merge patch to an instance's inputs, and checks the result like an order.
-    #[cfg(feature = "store")]
-    pub(crate) fn patch(
-        service: &Service,
-        current: &Map<String, Value>,
-        patch: &Map<String, Value>,
-    ) -> Result<Self, InvalidField> {
-        let mut inputs = current.clone();
-        apply_patch(service.inputs.as_ref().unwrap_or(&Value::Null), &mut inputs, patch);
-        Self::check(service, inputs)
     }
 }
 
@@ -107,20 +58,9 @@ pub fn input_fields(schema: &Value) -> Vec<InputField<'_>> {
     fields
 }
 
-/// The dotted path of an input that the schema does not offer.
+/// Applies a JSON merge patch to the inputs that a user has set.
 #[cfg(feature = "store")]
-fn find_unknown(schema: &Value, inputs: &Map<String, Value>) -> Option<String> {
-    inputs.iter().find_map(|(name, value)| match (schema["properties"].get(name), value) {
-        (None, _) => Some(name.clone()),
-        (Some(child), Value::Object(inner)) if child["type"] == "object" => {
-            find_unknown(child, inner).map(|path| format!("{name}.{path}"))
-        }
-        (Some(_), _) => None,
-    })
-}
-
-#[cfg(feature = "store")]
-fn apply_patch(schema: &Value, inputs: &mut Map<String, Value>, patch: &Map<String, Value>) {
+pub(crate) fn apply_patch(schema: &Value, inputs: &mut Map<String, Value>, patch: &Map<String, Value>) {
     for (name, value) in patch {
         let (child, current) = (&schema["properties"][name], inputs.remove(name));
         let patched = match value {
@@ -153,12 +93,26 @@ pub fn merge(under: &mut Map<String, Value>, over: &Map<String, Value>) {
 }
 
 /// The schema of a service's inputs, or why it is none.
-#[cfg(feature = "store")]
 pub(super) fn validator(schema: &Value) -> Result<Validator, String> {
     if schema.to_string().len() > SCHEMA_BYTES_MAX {
         return Err("the schema is larger than 32 KiB".into());
     }
     check_closed(schema, "", DEPTH_MAX)?;
+    compile(schema)
+}
+
+/// A default that its own schema rejects would fail every order.
+pub(super) fn check_defaults(schema: &Value) -> Result<(), String> {
+    for InputField { path, schema, .. } in input_fields(schema) {
+        if !schema["default"].is_null() {
+            let checked = compile(schema)?.validate(&schema["default"]);
+            checked.map_err(|error| format!("has an invalid default for {path}: {error}"))?;
+        }
+    }
+    Ok(())
+}
+
+fn compile(schema: &Value) -> Result<Validator, String> {
     jsonschema::options()
         .with_draft(Draft::Draft202012)
         .should_validate_formats(true)
@@ -167,7 +121,6 @@ pub(super) fn validator(schema: &Value) -> Result<Validator, String> {
 }
 
 /// What is not named must not get through: it would become a value of the chart that nobody meant to offer.
-#[cfg(feature = "store")]
 fn check_closed(schema: &Value, place: &str, depth: usize) -> Result<(), String> {
     let shown = if place.is_empty() { "the schema" } else { place };
     let Value::Object(schema) = schema else { return Err(format!("{shown} must be an object")) };

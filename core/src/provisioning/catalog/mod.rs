@@ -9,8 +9,21 @@ mod chart_values;
 mod error;
 mod inputs;
 mod model;
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod namespaces;
+#[cfg(feature = "store")]
+mod namespaces_store;
 mod nesting;
 mod placeholders;
+#[cfg(feature = "store")]
+mod plan;
+#[cfg(feature = "store")]
+mod plan_store;
+#[cfg(feature = "store")]
+mod released;
+#[cfg(feature = "store")]
+mod resolution;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;
@@ -30,4 +43,14 @@ pub use model::{
     NewCatalog, OutputSource, Rollout, RolloutState, Service, ServiceChange, ServiceView, Size, Target,
 };
 pub use placeholders::{Placeholders, secret_names};
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub use plan::{CatalogPlan, InstanceEffect, InstanceGroup};
 pub use rules::{compare, parse, placed, targets};
+#[cfg(feature = "store")]
+pub(crate) use {
+    inputs::apply_patch,
+    plan::Upgrade,
+    plan_store::input_layers,
+    resolution::{InputLayers, Resolver, find_unknown},
+};

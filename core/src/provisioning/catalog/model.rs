@@ -176,6 +176,16 @@ pub enum Target {
     Module(Module),
 }
 
+#[cfg(feature = "store")]
+impl Target {
+    pub(crate) fn version(&self) -> &str {
+        match self {
+            Self::Chart(chart) => &chart.version,
+            Self::Module(module) => &module.version,
+        }
+    }
+}
+
 words! {
     /// Whether a service's instances are being upgraded to match the catalog.
     RolloutState {
@@ -247,6 +257,7 @@ pub struct NewCatalog {
 
 /// The changes that result from applying a catalog file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[schema(as = CatalogChangeRecord)]
 pub struct CatalogChange {
     /// The new catalog version or, for a dry run, the current version.
     pub version: i32,

@@ -103,9 +103,9 @@ fn check(name: &str, service: &Service) -> Result<(), Wrong> {
     if let Some(size) = service.sizes.keys().find(|size| !is_name(size)) {
         return Err(wrong(format!(".sizes.{size}"), NAME));
     }
-    #[cfg(feature = "store")]
     if let Some(schema) = &service.inputs {
         super::inputs::validator(schema).map_err(|why| wrong(".inputs", why))?;
+        super::inputs::check_defaults(schema).map_err(|why| wrong(".inputs", why))?;
     }
     check_lifetime(service)?;
     if let Some(window) = &service.maintenance_window {

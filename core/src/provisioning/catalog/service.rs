@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
+use super::plan::Plan;
+pub use super::released::{apply, compare};
 use super::store::{self, Sizes, StoredService};
 use super::{
-    Catalog, CatalogChange, CatalogError, CatalogFile, CatalogVersion, NewCatalog, Rollout, RolloutState,
-    Service, ServiceChange, ServiceView, rules,
+    Catalog, CatalogChange, CatalogError, CatalogFile, CatalogPlan, CatalogVersion, InstanceEffect,
+    NewCatalog, Rollout, RolloutState, Service, ServiceView, plan_store, rules,
 };
 use crate::Deps;
 use crate::delivery::approval_rules;
@@ -55,17 +57,19 @@ pub async fn versions(
 
 /// What applying a file would do. Changes nothing.
 #[plumbline_macros::boxed]
-pub async fn compare(deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<CatalogChange, CatalogError> {
+#[doc(hidden)]
+pub async fn diff(deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<CatalogPlan, CatalogError> {
     ctx.require(Permission::AdministerPlatform)?;
     let file = rules::parse(&new.catalog)?;
     let conn = deps.db.conn().await?;
     check_places(&conn, deps, &file).await?;
-    Ok(CatalogChange { version: store::newest(&conn).await?, services: changes(&conn, &file).await? })
+    Ok(describe(&conn, store::newest(&conn).await?, &file, &plan(&conn, &file).await?).await?)
 }
 
 /// Makes a file the catalog. Instances follow by themselves, as their rollouts allow.
 #[plumbline_macros::boxed]
-pub async fn apply(deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<CatalogChange, CatalogError> {
+#[doc(hidden)]
+pub async fn publish(deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<CatalogPlan, CatalogError> {
     ctx.require(Permission::AdministerPlatform)?;
     let file = rules::parse(&new.catalog)?;
     deps.db
@@ -78,7 +82,8 @@ pub async fn apply(deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<CatalogCh
                 return Err(CatalogError::Moved { actual: store::newest(tx).await? });
             }
             let (operator, clusters) = check_places(tx, deps, &file).await?;
-            let services = changes(tx, &file).await?;
+            let plan = plan(tx, &file).await?;
+            let described = describe(tx, version, &file, &plan).await?;
             previews::service::forget_replaced(tx, &Sizes::of(&file)).await?;
             for (name, service) in &file.services {
                 let cluster = service.helm.as_ref().map(|chart| clusters[chart.cluster.as_str()]);
@@ -86,9 +91,10 @@ pub async fn apply(deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<CatalogCh
             }
             let offered: Vec<&str> = file.services.keys().map(String::as_str).collect();
             store::withdraw(tx, &offered).await?;
-            let details = json!({ "version": version, "services": services });
+            plan_store::carry_out(tx, &plan).await?;
+            let details = json!({ "version": version, "services": described.change.services });
             record(tx, &ctx.actor, Action::CatalogApply, "catalog", details).await?;
-            Ok(CatalogChange { version, services })
+            Ok(described)
         })
         .await
 }
@@ -100,11 +106,7 @@ pub(crate) async fn check_places<'a>(
     file: &'a CatalogFile,
 ) -> Result<(BusinessUnitId, BTreeMap<&'a str, ClusterId>), CatalogError> {
     let invalid = |why: String| CatalogError::Invalid(InvalidField::new("catalog", why));
-    let settings = config::service::platform(query, &[&registry::CATALOG_BUSINESS_UNIT]).await?;
-    let slug = settings.text(&registry::CATALOG_BUSINESS_UNIT, &deps.limits).unwrap_or_default();
-    let operator = business_units::service::find_by_slug(query, &slug)
-        .await?
-        .ok_or_else(|| invalid(format!("the catalog's business unit {slug:?} does not exist")))?;
+    let (slug, operator) = operator(query, deps).await?;
     let mut found = BTreeMap::new();
     let are_charts = store::are_charts(query).await?;
     for (name, service) in &file.services {
@@ -130,16 +132,41 @@ pub(crate) async fn check_places<'a>(
     Ok((operator, found))
 }
 
-/// How a file differs from what there is.
-async fn changes(query: &impl Query, file: &CatalogFile) -> Result<Vec<ServiceChange>, DbError> {
+/// The slug and ID of the business unit whose clusters and accounts the catalog uses.
+pub(super) async fn operator(
+    query: &impl Query,
+    deps: &Deps,
+) -> Result<(String, BusinessUnitId), CatalogError> {
+    let settings = config::service::platform(query, &[&registry::CATALOG_BUSINESS_UNIT]).await?;
+    let slug = settings.text(&registry::CATALOG_BUSINESS_UNIT, &deps.limits).unwrap_or_default();
+    let missing =
+        || InvalidField::new("catalog", format!("the catalog's business unit {slug:?} does not exist"));
+    let id = business_units::service::find_by_slug(query, &slug).await?.ok_or_else(missing)?;
+    Ok((slug, id))
+}
+
+/// What a file would do to the existing instances.
+pub(crate) async fn plan(query: &impl Query, file: &CatalogFile) -> Result<Plan, DbError> {
+    let before = plan_store::definitions(query).await?;
+    Ok(Plan::of(&before, &file.services, &plan_store::members(query).await?))
+}
+
+async fn describe(
+    query: &impl Query,
+    version: i32,
+    file: &CatalogFile,
+    plan: &Plan,
+) -> Result<CatalogPlan, DbError> {
     let now: BTreeMap<String, Service> =
         store::offered(query).await?.into_iter().map(|stored| (stored.name, stored.service)).collect();
-    let mut changes = rules::compare(&now, &file.services);
-    let behind = store::behind(query, &Sizes::of(file)).await?;
-    for change in &mut changes {
-        change.upgrades = behind.get(&change.name).copied().unwrap_or(0);
+    let instances = Vec::from_iter(plan.groups.values().cloned());
+    let mut services = rules::compare(&now, &file.services);
+    for change in &mut services {
+        let upgraded =
+            instances.iter().filter(|it| it.service == change.name && it.effect == InstanceEffect::Upgrade);
+        change.upgrades = upgraded.map(|group| group.count).sum();
     }
-    Ok(changes)
+    Ok(CatalogPlan { change: CatalogChange { version, services }, instances })
 }
 
 /// Begins no more upgrades of a service, or goes on with them.

@@ -197,20 +197,6 @@ impl<'a> Sizes<'a> {
     }
 }
 
-const BEHIND: &str = "
-    SELECT i.service, count(*) AS behind
-    FROM instances i
-    JOIN unnest($1::text[], $2::text[], $3::bytea[]) AS size (service, name, digest)
-      ON size.service = i.service AND size.name = i.size
-    WHERE i.status = 'ready' AND i.installed_digest IS DISTINCT FROM size.digest
-    GROUP BY i.service";
-
-/// How many live instances have something else installed than these sizes say, by service.
-pub(super) async fn behind(query: &impl Query, sizes: &Sizes<'_>) -> Result<BTreeMap<String, i64>, DbError> {
-    let rows = query.query(BEHIND, &[&sizes.services, &sizes.names, &sizes.digests]).await?;
-    Ok(rows.iter().map(|row| (row.get("service"), row.get("behind"))).collect())
-}
-
 const SET_ROLLOUT: &str = "
     UPDATE services
     SET rollout_state = $2, rollout_reason = $3, rollout_instance_id = $4, rollout_changed_at = plumbline_now()

@@ -1,6 +1,6 @@
 use serde_json::{Value, json};
 
-use super::{Inputs, Placeholders, compare, parse, targets};
+use super::{InputLayers, Placeholders, Resolver, apply_patch, compare, parse, targets};
 use crate::formats::text_files::decode;
 
 const GOOD: &str = "
@@ -120,7 +120,7 @@ fn inputs_are_what_the_schema_allows_and_nothing_else() {
     let service = &file.services["postgres"];
     let check = |asked: Value| {
         let Value::Object(asked) = asked else { panic!("an object") };
-        Inputs::check(service, asked)
+        Resolver::of(service).resolve("small", &InputLayers { given: asked, ..InputLayers::default() })
     };
     check(json!({})).expect("nothing is required");
     check(json!({ "replicas": 3 })).expect("allowed");
@@ -136,7 +136,10 @@ fn a_patch_changes_only_the_named_inputs_and_an_unknown_input_lists_the_valid_on
     let file = file.expect("a good file");
     let patched = |current: Value, patch: Value| {
         let [current, patch] = [&current, &patch].map(|value| value.as_object().expect("an object"));
-        Inputs::patch(&file.services["postgres"], current, patch).map(|inputs| json!(inputs.as_map()))
+        let service = &file.services["postgres"];
+        let mut inputs = InputLayers { given: current.clone(), ..InputLayers::default() };
+        apply_patch(service.inputs.as_ref().expect("a schema"), &mut inputs.given, patch);
+        Resolver::of(service).resolve("small", &inputs).map(|inputs| json!(inputs.merged()))
     };
     for (current, patch, expected) in [
         (
@@ -153,6 +156,35 @@ fn a_patch_changes_only_the_named_inputs_and_an_unknown_input_lists_the_valid_on
         patched(json!({}), json!({ "disk": { "size": 5 } })).expect_err("refused").reason,
         r#"unknown input "disk.size"; valid inputs: disk.fast, disk.gb, replicas"#
     );
+}
+
+#[test]
+fn defaults_yield_to_values_and_inputs_and_create_no_invalid_object() {
+    let object = "type: object, additionalProperties: false";
+    let properties = format!(
+        "b: {{ {object}, properties: {{ d: {{ default: 9 }}, e: {{ default: 8 }} }} }}, nothing: {{ default: null }}, \
+         backup: {{ {object}, required: [bucket], properties: {{ bucket: {{}}, days: {{ default: 7 }} }} }}"
+    );
+    let text = GOOD.replace("properties: { replicas", &format!("properties: {{ {properties}, replicas"));
+    let file = parse(&text).expect("a good file");
+    for (size, given, kept, expected) in [
+        ("small", json!({}), json!({}), json!({ "b": { "e": 8 } })),
+        ("large", json!({}), json!({ "b": { "e": 1 }, "gone": 1 }), json!({ "b": { "d": 9, "e": 1 } })),
+        ("small", json!({ "b": { "e": 0 } }), json!({ "b": { "d": 9 } }), json!({})),
+        (
+            "small",
+            json!({ "backup": { "bucket": "x" } }),
+            json!({}),
+            json!({ "b": { "e": 8 }, "backup": { "days": 7 } }),
+        ),
+    ] {
+        let [given, defaults] = [given, kept].map(|value| value.as_object().expect("an object").clone());
+        let resolved =
+            Resolver::of(&file.services["postgres"]).resolve(size, &InputLayers { given, defaults });
+        assert_eq!(json!(resolved.expect("valid inputs").defaults), expected);
+    }
+    let wrong = parse(&text.replace("default: 8", "type: string, default: 8")).expect_err("refused");
+    assert!(wrong.reason.contains("invalid default for b.e"), "{wrong}");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Changing an instance's name, expiry, size and inputs.
+//! Changing an instance's name, expiry, protection, deliveries, size and inputs.
 //!
 //! A new size and new inputs are installed by one upgrade task, so they pass the same checks. The record has the new values
 //! while that task runs, and the previous ones again if it fails.
@@ -9,18 +9,24 @@ use std::time::Duration;
 use chrono::{DateTime, Utc};
 use serde_json::{Map, Value, json};
 
-use super::service::{check_size, lock, record, reload};
+use super::service::{lock, record, record_named, reload};
 use super::store::{self, StoredInstance};
 use super::wishes::{Cause, Wish};
-use super::{ChangeRequest, Instance, InstanceError, InstanceStatus, NamedInstance, changes_store, rules};
+use super::{
+    ChangeRequest, Instance, InstanceError, InstanceStatus, NamedInstance, NewInstancePreview, actions,
+    activity_store, changes_store, deliveries, outputs, rules,
+};
 use crate::Deps;
-use crate::formats::ids::{IdSource, InstanceId};
+use crate::formats::ids::{IdSource, InstanceId, PreviewId};
 use crate::platform::access::{Ctx, Permission};
-use crate::platform::audit::Action;
+use crate::platform::audit::{Action, ActionName};
 use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks::{ClaimedTask, TaskKind};
-use crate::provisioning::catalog::{self, Inputs};
+use crate::provisioning::catalog::{self, InputLayers, Resolver, Upgrade};
+use crate::provisioning::previews;
 use crate::targets::workspaces::InvalidField;
+
+const PREVIEW: ActionName = ActionName("instance.preview");
 
 /// Applies every field of the request, or none.
 #[plumbline_macros::boxed]
@@ -34,10 +40,7 @@ pub async fn change(
     deps.db
         .transaction(async |tx| {
             let found = lock(tx, ctx, id).await?;
-            let from = found.instance.status;
-            if matches!(from, InstanceStatus::Deleting | InstanceStatus::Deleted) {
-                return Err(InstanceError::Status { from, to: InstanceStatus::Ready });
-            }
+            actions::check_edit(&found)?;
             let edit = Edit { tx, deps, ctx, found: &found };
             if let Some(name) = request.name.as_deref().filter(|name| *name != found.name) {
                 set_name(tx, id, name).await?;
@@ -46,15 +49,52 @@ pub async fn change(
             if let Some(ttl) = &request.ttl {
                 edit.set_expiry(ttl.as_deref()).await?;
             }
+            if let Some(is_protected) = request.deletion_protection.filter(|it| *it != found.is_protected) {
+                edit.set_protection(is_protected).await?;
+            }
+            if let Some(targets) = &request.deliver_to {
+                deliveries::set(tx, deps.ids, found.place(), targets).await?;
+                outputs::enqueue_due(tx, deps.ids, id).await?;
+            }
             edit.reconfigure(request).await?;
             let after = reload(tx, ctx, id).await?;
             let Instance { size, expires_at, .. } = &after.instance;
             let details = json!({
-                "name": after.name, "size": size, "expires_at": expires_at,
+                "name": after.overview.name, "size": size, "expires_at": expires_at,
+                "deletion_protection": after.overview.deletion_protection, "deliver_to": request.deliver_to,
                 "changed_inputs": changed_inputs(&found.instance, &after.instance.inputs),
             });
             record(tx, &ctx.actor, &after.instance, Action::InstanceUpdate, details).await?;
             Ok(after)
+        })
+        .await
+}
+
+/// Queues a preview of a change, after the checks of the change itself.
+#[plumbline_macros::boxed]
+pub async fn preview(
+    deps: &Deps,
+    ctx: &Ctx,
+    id: InstanceId,
+    request: &NewInstancePreview,
+) -> Result<PreviewId, InstanceError> {
+    ctx.require(Permission::OrderInstances)?;
+    deps.db
+        .transaction(async |tx| {
+            let found = lock(tx, ctx, id).await?;
+            let Instance { status: from, business_unit_id: unit, .. } = found.instance;
+            if from != InstanceStatus::Ready {
+                return Err(InstanceError::Status { from, to: InstanceStatus::Ready });
+            }
+            let size = request.size.as_deref().unwrap_or(&found.instance.size);
+            let inputs = resolve(&found, size, &patched(&found, request.inputs.as_ref()))?.merged();
+            actions::check_update(&found, &activity_store::get(tx, id).await?)?;
+            let (target, _) =
+                catalog::targets(&found.service).remove(size).ok_or(InstanceError::NotFound("size"))?;
+            let update = Upgrade { id, unit, service: found.instance.service_type.clone(), inputs };
+            let preview = previews::service::create_own(tx, deps, ctx, &update, &target).await?;
+            record_named(tx, ctx, &found, PREVIEW, json!({ "preview_id": preview, "size": size })).await?;
+            Ok(preview)
         })
         .await
 }
@@ -70,31 +110,26 @@ pub(super) async fn set_name(tx: &Tx<'_>, id: InstanceId, name: &str) -> Result<
     }
 }
 
-/// Returns to the previous inputs after the task of a change has failed permanently.
-pub(super) async fn revert_inputs(
+/// Returns to the previous size and inputs after the task of a change has failed permanently.
+pub(super) async fn revert(
     tx: &Tx<'_>,
     ids: IdSource,
     task: &ClaimedTask,
-    instance: &Instance,
+    found: &StoredInstance,
+    is_untouched: bool,
 ) -> Result<(), DbError> {
     let Cause::Resize { from, .. } = Cause::of(task) else { return Ok(()) };
-    if !changes_store::revert_inputs(tx, instance.id).await? {
-        return Ok(());
-    }
-    // Helm rolls back a failed upgrade. A failed health check and a failed Terraform apply leave the new values deployed, and
-    // the rollout, which would replace them, may be paused or outside its window.
-    let is_module = instance.namespace.is_none();
-    let message = if task.kind == TaskKind::InstanceVerify || is_module {
-        // A module's retry would be dropped while the rollout is paused.
-        let cause = if is_module { Cause::Resize { to: from.clone(), from } } else { Cause::Retry {} };
-        let wish = Wish { cause, traceparent: task.traceparent.clone(), by: task.requested_by };
-        wish.enqueue(tx, ids, instance.into(), TaskKind::InstanceUpgrade).await?;
-        "Reinstalling with the previous inputs"
+    changes_store::revert(tx, found.instance.id, Some(&from)).await?;
+    // The new values may be deployed, and the rollout, which would replace them, may be paused or outside its window.
+    let message = if is_untouched {
+        "Returned to the previous size and inputs"
     } else {
-        "Returned to the previous inputs"
+        let wish =
+            Wish { cause: Cause::Revert {}, traceparent: task.traceparent.clone(), by: task.requested_by };
+        wish.enqueue(tx, ids, (&found.instance).into(), TaskKind::InstanceUpgrade).await?;
+        "Reinstalling with the previous size and inputs"
     };
-    let place = (instance.business_unit_id, instance.id);
-    store::add_event(tx, ids, place, ("inputs_reverted", message), Some(task.lease.task_id)).await
+    store::add_event(tx, ids, found.place(), ("inputs_reverted", message), Some(task.lease.task_id)).await
 }
 
 /// A request's changes to a locked instance.
@@ -126,62 +161,79 @@ impl Edit<'_> {
         Ok(())
     }
 
+    async fn set_protection(&self, is_protected: bool) -> Result<(), DbError> {
+        changes_store::set_protection(self.tx, self.found.instance.id, is_protected).await?;
+        if is_protected {
+            return self.add_event("protected", "Deletion protection enabled").await;
+        }
+        changes_store::postpone_expiry(self.tx, self.found.instance.id).await?;
+        self.add_event("unprotected", "Deletion protection disabled").await
+    }
+
     /// Queues the installation of a new size or new inputs, if the request has any.
     async fn reconfigure(&self, request: &ChangeRequest) -> Result<(), InstanceError> {
-        let (tx, ids) = (self.tx, self.deps.ids);
-        let StoredInstance { instance, service, .. } = self.found;
-        let size = request.size.as_deref().filter(|size| *size != instance.size);
-        size.map(|size| check_size(service, size)).transpose()?;
-        let inputs = request.inputs.as_ref().map(|patch| Inputs::patch(service, &instance.inputs, patch));
-        let inputs = inputs.transpose()?.filter(|inputs| *inputs.as_map() != instance.inputs);
-        if size.is_none() && inputs.is_none() {
+        let (tx, ids, found, instance) = (self.tx, self.deps.ids, self.found, &self.found.instance);
+        let size = request.size.as_deref().unwrap_or(&instance.size);
+        let inputs = patched(found, request.inputs.as_ref());
+        if size == instance.size && inputs == found.inputs {
             return Ok(());
         }
+        let inputs = resolve(found, size, &inputs)?;
+        actions::check_update(found, &activity_store::get(tx, instance.id).await?)?;
+        let merged = inputs.merged();
+        if size == instance.size && merged == instance.inputs && found.upgrades_to().is_none() {
+            return Ok(changes_store::set_layers(tx, instance.id, &inputs).await?);
+        }
+        changes_store::begin(tx, instance.id, size, &inputs).await?;
         // The size or an input may be why the installation failed.
         if instance.status == InstanceStatus::Failed {
             store::advance(tx, instance.id, InstanceStatus::Provisioning, None).await?;
             Wish::of(self.ctx).enqueue(tx, ids, instance.into(), TaskKind::InstanceProvision).await?;
         } else {
-            require_resizable(tx, instance).await?;
-            let to = size.unwrap_or(&instance.size).to_owned();
-            let wish =
-                Wish { cause: Cause::Resize { from: instance.size.clone(), to }, ..Wish::of(self.ctx) };
-            wish.enqueue(tx, ids, instance.into(), TaskKind::InstanceUpgrade).await?;
+            let cause = Cause::Resize { from: instance.size.clone(), to: size.to_owned() };
+            Wish { cause, ..Wish::of(self.ctx) }
+                .enqueue(tx, ids, instance.into(), TaskKind::InstanceUpgrade)
+                .await?;
         }
-        if let Some(size) = size {
-            store::set_size(tx, instance.id, size).await?;
-            self.add_event("resized", &format!("Resizing to {size} from {}", instance.size)).await?;
+        let also = found
+            .upgrades_to()
+            .map(|version| format!("; this also upgrades to {version}"))
+            .unwrap_or_default();
+        if size != instance.size {
+            self.add_event("resized", &format!("Resizing to {size} from {}{also}", instance.size)).await?;
         }
-        let Some(inputs) = inputs else { return Ok(changes_store::keep_inputs(tx, instance.id).await?) };
-        changes_store::set_inputs(tx, instance.id, &json!(inputs.as_map())).await?;
-        let message = format!("Changing inputs: {}", changed_inputs(instance, inputs.as_map()).join(", "));
-        Ok(self.add_event("inputs_changed", &message).await?)
+        if merged != instance.inputs || size == instance.size {
+            let message = format!("Changing inputs: {}{also}", changed_inputs(instance, &merged).join(", "));
+            self.add_event("inputs_changed", &message).await?;
+        }
+        Ok(())
     }
 
     async fn add_event(&self, kind: &str, message: &str) -> Result<(), DbError> {
-        let place = (self.found.instance.business_unit_id, self.found.instance.id);
-        store::add_event(self.tx, self.deps.ids, place, (kind, message), None).await
+        store::add_event(self.tx, self.deps.ids, self.found.place(), (kind, message), None).await
     }
 }
 
-/// A resize installs what the catalog says now, and nothing of it may be taken for a failure of the rollout.
-async fn require_resizable(tx: &Tx<'_>, instance: &Instance) -> Result<(), InstanceError> {
-    if instance.status != InstanceStatus::Ready {
-        return Err(InstanceError::Status { from: instance.status, to: InstanceStatus::Ready });
+fn patched(found: &StoredInstance, patch: Option<&Map<String, Value>>) -> InputLayers {
+    let mut inputs = found.inputs.clone();
+    if let Some(patch) = patch {
+        catalog::apply_patch(found.service.inputs.as_ref().unwrap_or_default(), &mut inputs.given, patch);
+        // Removing a default that the catalog has dropped is no misspelling.
+        inputs.given.retain(|name, value| !(value.is_null() && found.inputs.defaults.contains_key(name)));
     }
-    // The upgrade under way would go on with the new size, and a size that does not fit would halt everybody's rollout.
-    if store::is_upgrading(tx, instance.id).await? {
-        return Err(InstanceError::NotResizable("an upgrade is in progress; retry when it finishes"));
+    inputs
+}
+
+fn resolve(found: &StoredInstance, size: &str, inputs: &InputLayers) -> Result<InputLayers, InvalidField> {
+    let unknown = catalog::find_unknown(found.service.inputs.as_ref().unwrap_or_default(), &inputs.given);
+    let stored = json!(found.inputs.given);
+    match unknown.filter(|path| !path.split('.').fold(&stored, |value, name| &value[name]).is_null()) {
+        Some(path) => Err(InvalidField::new(
+            "inputs",
+            format!("{path:?} is no longer offered; also remove it, with `--unset {path}` or null"),
+        )),
+        None => Resolver::of(&found.service).resolve(size, inputs),
     }
-    let service = catalog::store::find(tx, &instance.service_type).await?;
-    if instance.is_behind
-        && service.is_some_and(|service| service.rollout.state == catalog::RolloutState::Halted)
-    {
-        return Err(InstanceError::NotResizable(
-            "it would install a version whose rollout is halted; contact a catalog operator",
-        ));
-    }
-    Ok(())
 }
 
 /// The names of the inputs that differ, sorted.

@@ -1,9 +1,10 @@
-//! SQL for an instance's name and inputs.
+//! SQL for an instance's name, protection, size and inputs.
 
-use serde_json::Value;
+use serde_json::json;
 
 use crate::formats::ids::InstanceId;
 use crate::platform::db::{DbError, Query as _, Tx};
+use crate::provisioning::catalog::InputLayers;
 
 /// The unique index that a name in use violates.
 pub(super) const NAME_INDEX: &str = "instances_name";
@@ -15,27 +16,62 @@ pub(super) async fn set_name(tx: &Tx<'_>, id: InstanceId, name: &str) -> Result<
     Ok(())
 }
 
-const SET_INPUTS: &str = "UPDATE instances SET inputs = $2, previous_inputs = inputs WHERE id = $1";
+const SET_PROTECTION: &str = "UPDATE instances SET is_protected = $2 WHERE id = $1";
 
-/// Sets the inputs and keeps the current ones for [`revert_inputs`].
-pub(super) async fn set_inputs(tx: &Tx<'_>, id: InstanceId, inputs: &Value) -> Result<(), DbError> {
-    tx.execute(SET_INPUTS, &[&id, inputs]).await?;
-    Ok(())
+pub(super) async fn set_protection(tx: &Tx<'_>, id: InstanceId, is_protected: bool) -> Result<(), DbError> {
+    tx.execute(SET_PROTECTION, &[&id, &is_protected]).await.map(drop)
 }
 
-const KEEP_INPUTS: &str =
-    "UPDATE instances SET previous_inputs = NULL WHERE id = $1 AND previous_inputs IS NOT NULL";
+const POSTPONE_EXPIRY: &str = "
+    UPDATE instances SET expires_at = plumbline_now() + interval '24 hours', expiry_warning_at = plumbline_now()
+    WHERE id = $1 AND expires_at <= plumbline_now()";
 
-/// Makes the current inputs final: no later failure reverts them.
-pub(super) async fn keep_inputs(tx: &Tx<'_>, id: InstanceId) -> Result<(), DbError> {
-    tx.execute(KEEP_INPUTS, &[&id]).await?;
-    Ok(())
+/// Gives an expired instance a day and a new warning, so that the next sweep does not delete it.
+pub(super) async fn postpone_expiry(tx: &Tx<'_>, id: InstanceId) -> Result<(), DbError> {
+    tx.execute(POSTPONE_EXPIRY, &[&id]).await.map(drop)
 }
 
-const REVERT_INPUTS: &str = "
-    UPDATE instances SET inputs = previous_inputs, previous_inputs = NULL WHERE id = $1 AND previous_inputs IS NOT NULL";
+// A failed instance has nothing to return to, and its proven definition has the previous size.
+const BEGIN_CHANGE: &str = "
+    UPDATE instances SET size = $2, inputs = $3, default_inputs = $4, held_reason = NULL,
+        previous_inputs = CASE status WHEN 'ready' THEN inputs END,
+        previous_settings = CASE status WHEN 'ready' THEN jsonb_build_object('size', size, 'defaults', default_inputs) END,
+        proven_definition = CASE status WHEN 'ready' THEN proven_definition END
+    WHERE id = $1";
 
-/// `false` if no change of the inputs was in progress.
-pub(super) async fn revert_inputs(tx: &Tx<'_>, id: InstanceId) -> Result<bool, DbError> {
-    Ok(tx.execute(REVERT_INPUTS, &[&id]).await? == 1)
+/// Sets the size and inputs, and keeps the current ones for [`revert`].
+pub(super) async fn begin(
+    tx: &Tx<'_>,
+    id: InstanceId,
+    size: &str,
+    inputs: &InputLayers,
+) -> Result<(), DbError> {
+    tx.execute(BEGIN_CHANGE, &[&id, &size, &json!(inputs.given), &json!(inputs.defaults)]).await.map(drop)
+}
+
+const SET_LAYERS: &str = "
+    UPDATE instances SET inputs = $2, default_inputs = $3, proven_definition = jsonb_set(proven_definition, '{defaults}', $3)
+    WHERE id = $1";
+
+/// Changes only which of the installed inputs are defaults.
+pub(super) async fn set_layers(tx: &Tx<'_>, id: InstanceId, inputs: &InputLayers) -> Result<(), DbError> {
+    tx.execute(SET_LAYERS, &[&id, &json!(inputs.given), &json!(inputs.defaults)]).await.map(drop)
+}
+
+const KEEP: &str = "
+    UPDATE instances SET previous_inputs = NULL, previous_settings = NULL WHERE id = $1 AND previous_inputs IS NOT NULL";
+
+/// Makes the current size and inputs final: no later failure reverts them.
+pub(super) async fn keep(tx: &Tx<'_>, id: InstanceId) -> Result<(), DbError> {
+    tx.execute(KEEP, &[&id]).await.map(drop)
+}
+
+const REVERT: &str = "
+    UPDATE instances SET size = coalesce($2, previous_settings ->> 'size'), inputs = coalesce(previous_inputs, inputs),
+        default_inputs = coalesce(previous_settings -> 'defaults', default_inputs), previous_inputs = NULL, previous_settings = NULL
+    WHERE id = $1 AND ($2 IS NOT NULL OR previous_settings IS NOT NULL)";
+
+/// `false` if no change was in progress. A change that 0.3.0 began has its previous `size` only in its task.
+pub(super) async fn revert(tx: &Tx<'_>, id: InstanceId, size: Option<&str>) -> Result<bool, DbError> {
+    Ok(tx.execute(REVERT, &[&id, &size]).await? == 1)
 }

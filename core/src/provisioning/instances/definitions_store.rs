@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use serde_json::json;
+use serde_json::{Map, Value, json};
 
 use crate::formats::ids::InstanceId;
 use crate::platform::db::{DbError, Query as _, Tx};
@@ -16,6 +16,9 @@ pub(super) struct Definition {
     pub(super) digest: String,
     pub(super) target: Target,
     pub(super) outputs: BTreeMap<String, OutputSource>,
+    /// The defaults of the instance's inputs.
+    #[serde(default)]
+    pub(super) defaults: Map<String, Value>,
 }
 
 // The attempt's definition is pinned, because the catalog can change while it runs. Until it succeeds the installed digest is
@@ -31,11 +34,8 @@ pub(super) async fn begin_install(
     id: InstanceId,
     definition: &Definition,
 ) -> Result<(), DbError> {
-    let version = match &definition.target {
-        Target::Chart(chart) => &chart.version,
-        Target::Module(module) => &module.version,
-    };
-    tx.execute(BEGIN_INSTALL, &[&id, &definition.digest, version, &json!(definition)]).await?;
+    tx.execute(BEGIN_INSTALL, &[&id, &definition.digest, &definition.target.version(), &json!(definition)])
+        .await?;
     Ok(())
 }
 
@@ -53,4 +53,21 @@ const PROVE: &str = "UPDATE instances SET proven_definition = attempted_definiti
 pub(super) async fn prove(tx: &Tx<'_>, id: InstanceId) -> Result<(), DbError> {
     tx.execute(PROVE, &[&id]).await?;
     Ok(())
+}
+
+const INSTALLED: &str = "
+    UPDATE instances
+    SET installed_digest = installing_digest, installed_version = installing_version, installing_digest = NULL, error = NULL,
+        has_wanted_pods = $2, default_inputs = coalesce(attempted_definition -> 'defaults', '{}')
+    WHERE id = $1";
+
+/// The latest attempt has installed its definition. With `wants_pods`, the instance is down once no workload wants any.
+pub(super) async fn installed(tx: &Tx<'_>, id: InstanceId, wants_pods: bool) -> Result<(), DbError> {
+    tx.execute(INSTALLED, &[&id, &wants_pods]).await.map(drop)
+}
+
+const SET_HELD: &str = "UPDATE instances SET held_reason = $2 WHERE id = $1";
+
+pub(super) async fn set_held(tx: &Tx<'_>, id: InstanceId, reason: Option<&str>) -> Result<(), DbError> {
+    tx.execute(SET_HELD, &[&id, &reason]).await.map(drop)
 }

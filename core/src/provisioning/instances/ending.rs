@@ -2,17 +2,19 @@
 
 use serde_json::json;
 
+use super::outputs::{self, Installed};
 use super::service::record_of;
-use super::store::{self, Installed, StoredInstance};
+use super::store::{self, StoredInstance};
 use super::tasks::{lost, operation_of};
 use super::wishes::{Cause, Wish};
 use super::{
-    Instance, InstanceError, InstanceStatus, changes, changes_store, definitions_store, health, notices,
-    rules, volumes,
+    Instance, InstanceError, InstanceStatus, changes, changes_store, definitions, definitions_store,
+    deletions, deletions_store, health, live, notices, rules, volumes,
 };
 use crate::Deps;
 use crate::delivery::notifications::{self, Event, InstanceFailure};
 use crate::formats::ids::{IdSource, InstanceId};
+use crate::formats::protocol::instance_checks::Health;
 use crate::formats::protocol::{Operation, VolumeReport};
 use crate::platform::access::{Actor, Scope};
 use crate::platform::audit::Action;
@@ -26,7 +28,7 @@ const ERROR_CHARS_MAX: usize = 2_000;
 /// What became of an attempt.
 pub(super) enum Ended {
     /// It has done what it was to do; this is what an installation gave.
-    Done(Installed),
+    Done(Box<Installed>),
     /// A release was uninstalled, and this happened to its volume claims.
     Removed(Vec<VolumeReport>),
     /// It was not started, for a reason that the next attempt would have too.
@@ -66,16 +68,37 @@ pub(super) async fn end(
     let operation = operation_of(task.kind).ok_or(InstanceError::LeaseLost)?;
     let finish =
         async |outcome, why| tasks::service::finish(tx, task.lease, outcome, why, None).await.map_err(lost);
+    if Cause::of(task).is_follow_up() {
+        return end_follow_up(tx, deps, task, found, ended).await;
+    }
     if !rules::is_wanted(operation, instance.status) {
-        return finish(FinishedOutcome::Cancelled, Some("the instance is being deleted")).await;
+        return finish(FinishedOutcome::Cancelled, Some("the instance's status has changed")).await;
     }
     let place = (instance.business_unit_id, instance.id);
     let installed = match ended {
-        Ended::Failed(failure) => return fail(tx, deps, (task, operation), instance, &failure).await,
+        Ended::Failed(failure) => return fail(tx, deps, (task, operation), found, &failure, false).await,
+        // A refusal is what the preview was to find out, and no dead letter.
+        Ended::Refused(why) if operation == Operation::Preview => {
+            conclude_preview(tx, task, Err(&shortened(&why))).await?;
+            return finish(FinishedOutcome::Done, None).await;
+        }
         Ended::Refused(why) => {
-            fail(tx, deps, (task, operation), instance, &FailedAttempt::Permanent(shortened(&why))).await?;
-            if operation == Operation::Upgrade && matches!(Cause::of(task), Cause::Resize { .. }) {
-                definitions_store::undo_begin(tx, instance.id).await?;
+            let is_untouched = operation == Operation::Upgrade && task.attempts == 1;
+            fail(
+                tx,
+                deps,
+                (task, operation),
+                found,
+                &FailedAttempt::Permanent(shortened(&why)),
+                is_untouched,
+            )
+            .await?;
+            match (operation, Cause::of(task)) {
+                (Operation::Upgrade, Cause::Resize { .. }) => {
+                    definitions_store::undo_begin(tx, instance.id).await?
+                }
+                (Operation::Deprovision, _) => deletions_store::set_begun(tx, instance.id, false).await?,
+                _ => {}
             }
             return Ok(());
         }
@@ -84,34 +107,57 @@ pub(super) async fn end(
             return finish(FinishedOutcome::Done, None).await;
         }
         Ended::Removed(reports) => {
-            volumes::record(tx, deps.ids, place, task.lease.task_id, &reports).await?;
-            Installed::default()
+            volumes::record(tx, deps.ids, place, Some(task.lease.task_id), &reports).await?;
+            Box::default()
         }
         Ended::Done(installed) => installed,
     };
-    move_on(tx, deps.ids, (task, operation), instance, &installed).await?;
+    move_on(tx, deps.ids, (task, operation), found, &installed).await?;
     finish(FinishedOutcome::Done, None).await?;
+    outputs::enqueue_due(tx, deps.ids, instance.id).await?;
     let details = json!({ "operation": operation, "attempt": task.attempts });
     Ok(record_of(tx, &Actor::System, place, Action::InstanceTaskDone, details).await?)
 }
 
+async fn end_follow_up(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    task: &ClaimedTask,
+    found: &StoredInstance,
+    ended: Ended,
+) -> Result<(), InstanceError> {
+    let result = match ended {
+        Ended::Done(installed) => Ok(installed),
+        Ended::Refused(why) => Err(shortened(&why)),
+        Ended::Failed(failure) => {
+            return fail(tx, deps, (task, Operation::Verify), found, &failure, false).await;
+        }
+        Ended::Removed(_) | Ended::Previewed(_) => Err("the executor reported another operation".to_owned()),
+    };
+    outputs::conclude(tx, deps.ids, task, found, result.as_deref().map_err(String::as_str)).await?;
+    tasks::service::finish(tx, task.lease, FinishedOutcome::Done, None, None).await.map_err(lost)?;
+    Ok(outputs::enqueue_due(tx, deps.ids, found.instance.id).await.map(drop)?)
+}
+
+/// `is_untouched`: no attempt of the task has changed anything.
 async fn fail(
     tx: &Tx<'_>,
     deps: &Deps,
     (task, operation): (&ClaimedTask, Operation),
-    instance: &Instance,
+    found: &StoredInstance,
     failure: &FailedAttempt,
+    is_untouched: bool,
 ) -> Result<(), InstanceError> {
-    // A preview is none of the tenant's business.
-    if operation != Operation::Preview {
-        let place = (instance.business_unit_id, instance.id);
+    // Previews, refreshes and deliveries have errors of their own.
+    if operation != Operation::Preview && !Cause::of(task).is_follow_up() {
+        let place @ (_, id) = found.place();
         let message = format!("Attempt {} of {} failed: {}", task.attempts, task.attempts_max, failure.why());
         store::add_event(tx, deps.ids, place, ("attempt_failed", &message), Some(task.lease.task_id)).await?;
-        store::set_error(tx, instance.id, Some(failure.why())).await?;
+        store::set_error(tx, id, Some(failure.why())).await?;
     }
     let next = tasks::service::fail(tx, task.lease, failure, rand::random(), &deps.limits).await;
     if next.map_err(lost)? == Backoff::DeadLettered {
-        dead_lettered(tx, deps.ids, task, failure.why()).await?;
+        give_up(tx, deps.ids, task, failure.why(), is_untouched).await?;
     }
     Ok(())
 }
@@ -120,22 +166,29 @@ async fn move_on(
     tx: &Tx<'_>,
     ids: IdSource,
     (task, operation): (&ClaimedTask, Operation),
-    instance: &Instance,
+    found: &StoredInstance,
     installed: &Installed,
 ) -> Result<(), DbError> {
-    let id = instance.id;
+    let (instance, id) = (&found.instance, found.instance.id);
+    if matches!(operation, Operation::Provision | Operation::Upgrade) {
+        definitions_store::installed(tx, id, installed.wants_pods).await?;
+        definitions::update_hold(tx, id).await?;
+        outputs::record(tx, ids, task, found, installed).await?;
+    }
+    if let Some(live) = &installed.live {
+        live::record_objects(tx, ids, found, live).await?;
+    }
+    let health = installed.live.as_ref().map(|live| &live.health);
     let event = match operation {
         Operation::Provision => {
-            record_installed(tx, ids, task, installed).await?;
             store::advance(tx, id, InstanceStatus::Ready, None).await?;
-            changes_store::keep_inputs(tx, id).await?;
-            record_healthy(tx, ids, instance).await?;
+            // An executor up to 0.3.0 checks only upgrades.
+            record_checked(tx, ids, instance, health.unwrap_or(&Health::Unknown)).await?;
             let ready = Instance { endpoint: installed.endpoint.clone(), ..instance.clone() };
             notices::announce(tx, ids, &ready, Event::InstanceReady).await?;
             ("ready", "Installed and ready")
         }
         Operation::Upgrade => {
-            record_installed(tx, ids, task, installed).await?;
             let wish =
                 Wish { cause: Cause::of(task), traceparent: task.traceparent.clone(), by: task.requested_by };
             wish.enqueue(tx, ids, instance.into(), TaskKind::InstanceVerify).await?;
@@ -143,13 +196,14 @@ async fn move_on(
         }
         Operation::Verify => {
             store::set_error(tx, id, None).await?;
-            changes_store::keep_inputs(tx, id).await?;
-            record_healthy(tx, ids, instance).await?;
-            ("verified", "Health check passed after the upgrade")
+            record_checked(tx, ids, instance, health.unwrap_or(&Health::Healthy)).await?;
+            match health {
+                Some(Health::Unknown) => ("verified", "Upgrade complete; no object reports its health"),
+                _ => ("verified", "Health check passed after the upgrade"),
+            }
         }
         Operation::Deprovision => {
-            store::advance(tx, id, InstanceStatus::Deleted, None).await?;
-            store::erase_credentials(tx, id).await?;
+            deletions::complete(tx, id).await?;
             ("deleted", "Deleted")
         }
         Operation::Preview => return conclude_preview(tx, task, Err("no preview was reported")).await,
@@ -157,28 +211,19 @@ async fn move_on(
     store::add_event(tx, ids, (instance.business_unit_id, id), event, Some(task.lease.task_id)).await
 }
 
-async fn record_installed(
+/// Nothing monitors a Terraform module, so its health stays unknown. Nor does a retry return it to an older version.
+async fn record_checked(
     tx: &Tx<'_>,
     ids: IdSource,
-    task: &ClaimedTask,
-    installed: &Installed,
+    instance: &Instance,
+    health: &Health,
 ) -> Result<(), DbError> {
-    let place @ (_, id) = (task.business_unit_id, InstanceId(task.subject_id));
-    store::installed(tx, id, installed).await?;
-    if installed.changed_outputs.is_empty() {
-        return Ok(());
-    }
-    let message = format!("Outputs changed: {}", installed.changed_outputs.join(", "));
-    store::add_event(tx, ids, place, ("outputs_changed", &message), Some(task.lease.task_id)).await
-}
-
-/// Nothing monitors a Terraform module, so its health stays unknown. Nor does a retry return it to an older version.
-async fn record_healthy(tx: &Tx<'_>, ids: IdSource, instance: &Instance) -> Result<(), DbError> {
+    changes_store::keep(tx, instance.id).await?;
     if instance.namespace.is_none() {
         return Ok(());
     }
     definitions_store::prove(tx, instance.id).await?;
-    health::record(tx, ids, instance, None, None).await
+    health::record(tx, ids, instance, health, None).await
 }
 
 /// A task has spent its attempts. Only what was never installed is broken by that: what was upgraded still serves, and what is to
@@ -189,25 +234,51 @@ pub async fn dead_lettered(
     task: &ClaimedTask,
     error: &str,
 ) -> Result<(), DbError> {
+    give_up(tx, ids, task, error, false).await
+}
+
+async fn give_up(
+    tx: &Tx<'_>,
+    ids: IdSource,
+    task: &ClaimedTask,
+    error: &str,
+    is_untouched: bool,
+) -> Result<(), DbError> {
     let place @ (_, id) = (task.business_unit_id, InstanceId(task.subject_id));
     let Some(operation) = operation_of(task.kind) else { return Ok(()) };
-    let found = store::find(tx, Scope::All, id).await?;
+    let Some(found) = store::find(tx, Scope::All, id).await? else { return Ok(()) };
+    if Cause::of(task).is_follow_up() {
+        return outputs::conclude(tx, ids, task, &found, Err(error)).await;
+    }
     // An upgrade that was stopped because its instance goes says nothing of the version.
-    let Some(found) = found.filter(|found| rules::is_wanted(operation, found.instance.status)) else {
+    if !rules::is_wanted(operation, found.instance.status) {
         return Ok(());
-    };
+    }
     match operation {
         Operation::Preview => return conclude_preview(tx, task, Err(error)).await,
         Operation::Provision => {
             store::advance(tx, id, InstanceStatus::Failed, Some(error)).await?;
-            notices::announce_failure(tx, ids, &found.instance, InstanceFailure::Provision, error).await?;
+            notices::announce_failure(tx, ids, &found.instance, Some(InstanceFailure::Provision), error)
+                .await?;
         }
-        Operation::Deprovision => store::removal_failed(tx, id, error).await?,
+        Operation::Deprovision => {
+            if deletions_store::failed(tx, id, error).await? {
+                notices::announce_failure(
+                    tx,
+                    ids,
+                    &found.instance,
+                    None,
+                    &format!("The deletion failed: {error}"),
+                )
+                .await?;
+            }
+        }
         Operation::Upgrade | Operation::Verify => give_up_upgrade(tx, ids, task, &found, error).await?,
     }
     let message = format!("Failed permanently on attempt {}: {error}", task.attempts);
     store::add_event(tx, ids, place, ("given_up", &message), Some(task.lease.task_id)).await?;
-    changes::revert_inputs(tx, ids, task, &found.instance).await?;
+    changes::revert(tx, ids, task, &found, is_untouched).await?;
+    definitions::update_hold(tx, id).await?;
     let details = json!({ "operation": operation, "error": error });
     record_of(tx, &Actor::System, place, Action::InstanceTaskFail, details).await
 }
@@ -227,11 +298,13 @@ async fn give_up_upgrade(
         Cause::Resize { from, to } if from != to => InstanceFailure::Resize,
         _ => InstanceFailure::Upgrade,
     };
-    notices::announce_failure(tx, ids, instance, failure, error).await?;
+    notices::announce_failure(tx, ids, instance, Some(failure), error).await?;
     match cause {
-        // The rollout installs the old size again.
-        Cause::Resize { from, .. } => store::set_size(tx, instance.id, &from).await,
-        Cause::Retry {} => Ok(()),
+        Cause::Resize { .. }
+        | Cause::Retry {}
+        | Cause::Revert {}
+        | Cause::Refresh { .. }
+        | Cause::Deliver { .. } => Ok(()),
         Cause::Request {} | Cause::Sweep {} | Cause::Preview(_) => {
             // Without the cause: it is about a tenant's instance, and only superadmins may read it.
             if let Some(operator) = found.operator_id.filter(|_| found.rollout != RolloutState::Halted) {

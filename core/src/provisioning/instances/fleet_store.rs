@@ -1,5 +1,7 @@
 //! SQL of the fleet at a glance.
 
+use std::collections::BTreeMap;
+
 use super::{Fleet, FleetService, UnknownRelease, UnseenCluster, volumes_store};
 use crate::platform::db::{DbError, Query, Row};
 use crate::provisioning::catalog;
@@ -14,9 +16,11 @@ const SERVICES: &str = "
            array(SELECT count(*) FROM instances i WHERE i.service = s.name AND status <> 'deleted'
                  GROUP BY status ORDER BY status) AS counts,
            (SELECT count(*) FROM instances i JOIN service_sizes z ON z.service = i.service AND z.name = i.size
-            WHERE i.service = s.name AND i.status = 'ready' AND i.installed_digest IS DISTINCT FROM z.digest) AS behind,
+            WHERE i.service = s.name AND i.status = 'ready'
+              AND (i.installed_digest IS DISTINCT FROM z.digest OR i.held_reason IS NOT NULL)) AS behind,
            (SELECT count(DISTINCT i.id) FROM tasks t JOIN instances i ON i.id = t.subject_id
-            WHERE t.kind IN ('instance_upgrade', 'instance_verify') AND i.service = s.name) AS in_flight,
+            WHERE t.kind IN ('instance_upgrade', 'instance_verify') AND i.service = s.name
+              AND NOT t.payload ?| ARRAY['refresh', 'deliver']) AS in_flight,
            (SELECT count(*) FROM instances i WHERE i.service = s.name AND i.status = 'ready' AND i.health = 'down') AS down
     FROM services s
     WHERE s.is_offered OR EXISTS (SELECT 1 FROM instances i WHERE i.service = s.name AND i.status <> 'deleted')
@@ -60,4 +64,24 @@ fn service(row: &Row) -> Result<FleetService, DbError> {
         in_flight: row.get("in_flight"),
         down: row.get("down"),
     })
+}
+
+/// What the released summary of a service lacks.
+#[derive(Default)]
+pub(super) struct Problems {
+    pub(super) is_retired: bool,
+    pub(super) held: i64,
+    pub(super) needs_attention: bool,
+}
+
+const PROBLEMS: &str = concat!(
+    "SELECT s.name, NOT s.is_offered, count(i.held_reason) FILTER (WHERE i.status = 'ready'), bool_or(EXISTS (",
+    include_str!("sql/attention.sql"),
+    ")) FROM services s JOIN instances i ON i.service = s.name AND i.status <> 'deleted' GROUP BY s.name"
+);
+
+pub(super) async fn problems(query: &impl Query) -> Result<BTreeMap<String, Problems>, DbError> {
+    let problems =
+        |row: &Row| Problems { is_retired: row.get(1), held: row.get(2), needs_attention: row.get(3) };
+    Ok(query.query(PROBLEMS, &[]).await?.iter().map(|row| (row.get(0), problems(row))).collect())
 }

@@ -2,31 +2,38 @@
 
 use chrono::{DateTime, Utc};
 
-use super::{Instance, health_store, notices, rules, store};
+use super::{Instance, InstanceHealth, health_store, notices, rules, store};
 use crate::delivery::notifications::InstanceFailure;
 use crate::formats::ids::IdSource;
+use crate::formats::protocol::instance_checks::Health;
 use crate::platform::db::{DbError, Tx};
 
-/// Records a health check of a locked instance. `unready` is `None` if it is healthy; `checked_at` defaults to now.
+/// Records a health check of a locked instance. `checked_at` defaults to now.
 pub(super) async fn record(
     tx: &Tx<'_>,
     ids: IdSource,
     instance: &Instance,
-    unready: Option<&str>,
+    health: &Health,
     checked_at: Option<DateTime<Utc>>,
 ) -> Result<(), DbError> {
-    let reason = unready.map(rules::health_reason);
-    let was_down = health_store::set(tx, instance.id, reason.as_deref(), checked_at).await?;
+    let (status, reason) = match health {
+        Health::Unknown => (InstanceHealth::Unknown, None),
+        Health::Healthy => (InstanceHealth::Healthy, None),
+        Health::Down(why) => (InstanceHealth::Down, Some(rules::health_reason(why))),
+    };
+    let was_down = health_store::set(tx, instance.id, status, reason.as_deref(), checked_at).await?;
     let place = (instance.business_unit_id, instance.id);
     match (was_down, reason) {
         (false, Some(reason)) => {
             store::add_event(tx, ids, place, ("down", &format!("Down: {reason}")), None).await?;
             if health_store::note_down_notification(tx, instance.id).await? {
-                notices::announce_failure(tx, ids, instance, InstanceFailure::Down, &reason).await?;
+                notices::announce_failure(tx, ids, instance, Some(InstanceFailure::Down), &reason).await?;
             }
             Ok(())
         }
-        (true, None) => store::add_event(tx, ids, place, ("recovered", "Healthy again"), None).await,
-        (true, Some(_)) | (false, None) => Ok(()),
+        (true, None) if status == InstanceHealth::Healthy => {
+            store::add_event(tx, ids, place, ("recovered", "Healthy again"), None).await
+        }
+        (true, _) | (false, None) => Ok(()),
     }
 }

@@ -3,14 +3,14 @@
 use chrono::{DateTime, Utc};
 
 use super::observations::Observed;
-use super::rules;
+use super::{InstanceHealth, rules};
 use crate::formats::ids::{ClusterId, InstanceId};
-use crate::platform::db::{DbError, Query, Tx};
+use crate::formats::protocol::instance_checks::Health;
+use crate::platform::db::{DbError, Query, Row, Tx};
 
 const SET: &str = "
     UPDATE instances i
-    SET health = CASE WHEN $2::text IS NULL THEN 'healthy' ELSE 'down' END, health_reason = $2,
-        health_checked_at = coalesce($3, plumbline_now())
+    SET health = $4, health_reason = $2, health_checked_at = coalesce($3, plumbline_now())
     FROM instances earlier WHERE i.id = $1 AND earlier.id = i.id
     RETURNING earlier.health = 'down'";
 
@@ -18,10 +18,11 @@ const SET: &str = "
 pub(super) async fn set(
     tx: &Tx<'_>,
     id: InstanceId,
+    health: InstanceHealth,
     reason: Option<&str>,
     checked_at: Option<DateTime<Utc>>,
 ) -> Result<bool, DbError> {
-    Ok(tx.query_one(SET, &[&id, &reason, &checked_at]).await?.get(0))
+    Ok(tx.query_one(SET, &[&id, &reason, &checked_at, &health.as_str()]).await?.get(0))
 }
 
 const NOTE_DOWN_NOTIFICATION: &str = "
@@ -44,18 +45,25 @@ pub(super) async fn forget(tx: &Tx<'_>, cluster: ClusterId, began_at: DateTime<U
     Ok(())
 }
 
-/// Stores a scan's result for the instances that neither went down nor recovered. Returns the others, each with its reason.
+/// Stores a scan's result for the instances that neither went down nor recovered. Returns the others, each with its health.
 pub(super) async fn confirm(
     query: &impl Query,
     cluster: ClusterId,
     began_at: DateTime<Utc>,
     observed: &Observed,
+    checked: Option<Vec<String>>,
     limit: i64,
-) -> Result<Vec<(InstanceId, Option<String>)>, DbError> {
+) -> Result<Vec<(InstanceId, Health)>, DbError> {
     let releases: Vec<&str> = observed.unready.keys().map(String::as_str).collect();
     let reasons: Vec<String> = observed.unready.values().map(|why| rules::health_reason(why)).collect();
     let wanting: Vec<&str> = observed.wanting_pods.iter().map(String::as_str).collect();
     let sql = include_str!("sql/confirm_health.sql");
-    let rows = query.query(sql, &[&cluster, &began_at, &releases, &reasons, &limit, &wanting]).await?;
-    Ok(rows.iter().map(|row| (row.get("id"), row.get("reason"))).collect())
+    let rows =
+        query.query(sql, &[&cluster, &began_at, &releases, &reasons, &limit, &wanting, &checked]).await?;
+    let health = |row: &Row| match row.get("reason") {
+        Some(reason) => Health::Down(reason),
+        None if row.get("is_checked") => Health::Healthy,
+        None => Health::Unknown,
+    };
+    Ok(rows.iter().map(|row| (row.get("id"), health(row))).collect())
 }

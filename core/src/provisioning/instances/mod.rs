@@ -5,11 +5,27 @@
 //! cluster did not find it or does not know it.
 
 #[cfg(feature = "store")]
+mod actions;
+#[cfg(feature = "store")]
+mod activity_store;
+#[cfg(feature = "store")]
+mod attention;
+#[cfg(feature = "store")]
 mod changes;
 #[cfg(feature = "store")]
 mod changes_store;
 #[cfg(feature = "store")]
+mod definitions;
+#[cfg(feature = "store")]
 mod definitions_store;
+#[cfg(feature = "store")]
+mod deletions;
+#[cfg(feature = "store")]
+mod deletions_store;
+#[cfg(feature = "store")]
+mod deliveries;
+#[cfg(feature = "store")]
+mod deliveries_store;
 #[cfg(feature = "store")]
 mod ending;
 #[cfg(feature = "store")]
@@ -26,13 +42,25 @@ mod health;
 #[cfg(feature = "store")]
 mod health_store;
 mod lifecycle;
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod live;
+#[cfg(feature = "store")]
+mod live_store;
 mod model;
+#[cfg(feature = "store")]
+mod module_failures;
 #[cfg(feature = "store")]
 pub mod modules;
 #[cfg(feature = "store")]
 mod notices;
 #[cfg(feature = "store")]
 pub mod observations;
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod outputs;
+#[cfg(feature = "store")]
+mod outputs_store;
 #[cfg(feature = "store")]
 mod released;
 #[cfg(feature = "store")]
@@ -63,6 +91,9 @@ mod volumes_store;
 pub(crate) mod wishes;
 
 #[cfg(feature = "store")]
+#[doc(hidden)]
+pub use actions::ActionError;
+#[cfg(feature = "store")]
 pub use error::InstanceError;
 pub use lifecycle::InstanceStatus;
 pub use model::{
@@ -71,4 +102,7 @@ pub use model::{
 };
 pub use rules::{lifetime, release_name, way_to_deleting};
 #[doc(hidden)]
-pub use views::{ChangeRequest, NamedDetail, NamedInstance, OrderRequest};
+pub use views::{
+    ChangeRequest, ForceMode, InstanceAction, InstanceAttention, InstanceFilter, InstanceOverview,
+    NamedDetail, NamedInstance, NewInstancePreview, OrderRequest, SecretDelivery,
+};

@@ -16,9 +16,9 @@ use crate::targets::workspaces::present;
 words! {
     /// Whether an instance's workloads are ready.
     InstanceHealth {
-        /// Every workload that wants pods has a ready pod.
+        /// Every workload that wants pods has a ready pod, and no Job or condition reports a failure.
         Healthy => "healthy",
-        /// A workload has no ready pod, or no workload is running any more.
+        /// A workload has no ready pod, no workload is running any more, or a Job or condition reports a failure.
         Down => "down",
         /// The instance cannot be checked, was last seen healthy over 30 minutes ago, does not have the status `ready`, or is a
         /// Terraform module.
@@ -38,7 +38,7 @@ pub struct Instance {
     pub service_type: String,
     /// Size name.
     pub size: String,
-    /// Input values. If a change of the inputs fails, they return to their previous values.
+    /// Input values, including schema defaults. If a change of the inputs fails, they return to their previous values.
     #[schema(value_type = Object)]
     pub inputs: Map<String, Value>,
     /// Current status.
@@ -165,6 +165,7 @@ impl std::fmt::Debug for RevealedOutputs {
 
 /// Summary of a service's instances across all business units.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[schema(as = FleetServiceRecord)]
 pub struct FleetService {
     /// Name of the catalog service.
     pub service_type: String,
@@ -172,7 +173,7 @@ pub struct FleetService {
     pub rollout: Rollout,
     /// Number of instances by status, excluding deleted instances.
     pub instances: BTreeMap<String, i64>,
-    /// Number of ready instances that need an upgrade to match the catalog.
+    /// Number of ready instances that do not match the catalog, including held ones.
     pub behind: i64,
     /// Number of instances with an upgrade or post-upgrade health check in progress.
     pub in_flight: i64,
@@ -206,6 +207,7 @@ pub struct UnseenCluster {
 
 /// Operator overview of all instances across business units.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[schema(as = FleetRecord)]
 pub struct Fleet {
     /// Summary for each service.
     pub services: Vec<FleetService>,

@@ -10,12 +10,15 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::ending::{self, Ended};
-use super::store::{self, Installed, StoredInstance};
+use super::module_failures::{self, ID_VARIABLE, NAME_VARIABLE, failure_of};
+use super::outputs::Installed;
+use super::store::{self, StoredInstance};
 use super::tasks::{begin, lock, lost, operation_of, seen_shapes};
-use super::{InstanceError, rules};
+use super::wishes::Cause;
+use super::{ForceMode, InstanceError, changes_store, rules};
 use crate::Deps;
 use crate::delivery::runs::ordered::{self, Order, Orderer};
-use crate::delivery::runs::{EndReason, Run, RunError, RunStatus};
+use crate::delivery::runs::{Run, RunError, RunStatus, notices};
 use crate::formats::ids::InstanceId;
 use crate::formats::protocol::{Operation, RunCommand};
 use crate::platform::access::Scope;
@@ -67,27 +70,59 @@ struct Read {
     /// The only ones that it may have.
     seen: Option<Vec<Shape>>,
     endpoint: Option<String>,
+    /// Why its plan must not be applied, or why another run would fail too.
+    refusal: Option<String>,
 }
 
 async fn read(deps: &Deps, task: &ClaimedTask) -> Result<Read, InstanceError> {
     let id = InstanceId(task.subject_id);
+    if Cause::of(task).is_follow_up() {
+        return read_outputs(deps, id).await;
+    }
     let conn = deps.db.conn().await?;
     let own = ordered::newest(&conn, id).await?.filter(|(run, orderer)| is_own(task, run, orderer));
     let Some((run, _)) = own else { return Ok(Read::default()) };
     let found = store::find(&conn, Scope::All, id).await?.ok_or(InstanceError::NotFound("instance"))?;
+    let module = ordered::module(&conn, run.id).await?;
     let mut read =
         Read { status: Some(run.status), seen: seen_shapes(&conn, task).await?, ..Read::default() };
+    if run.status == RunStatus::Failed {
+        read.refusal = module_failures::refusal(&module, &notices::of(&conn, run.id).await?);
+    }
     drop(conn);
-    let is_compared = read.seen.is_some() || operation_of(task.kind) == Some(Operation::Preview);
-    match (run.status, found.service.terraform.and_then(|module| module.endpoint_output)) {
-        (RunStatus::Planned | RunStatus::AwaitingApproval, _) if is_compared => {
-            let plan = ordered::read_plan(deps, run.id).await?;
+    let is_preview = operation_of(task.kind) == Some(Operation::Preview);
+    match (run.status, &module.endpoint_output) {
+        (RunStatus::Planned | RunStatus::AwaitingApproval, _)
+            if is_preview || run.command == RunCommand::Apply =>
+        {
+            let plan = match ordered::read_plan(deps, run.id).await {
+                // A plan that is too large to read here can still be applied, unless a preview must match it.
+                Err(RunError::Artifact { .. }) if !is_preview && read.seen.is_none() => return Ok(read),
+                plan => plan?,
+            };
+            read.refusal = module_failures::undeclared(&module, &plan);
             read.shape = Some(Shape::of(&plan, &found.instance.release_name, None));
         }
-        (RunStatus::Applied, Some(name)) => read.endpoint = outputs(deps, id, false).await?.remove(&name),
+        (RunStatus::Applied, Some(name)) => read.endpoint = outputs(deps, id, false).await?.remove(name),
         _ => {}
     }
     Ok(read)
+}
+
+/// A refresh needs no run: the state has the outputs.
+async fn read_outputs(deps: &Deps, id: InstanceId) -> Result<Read, InstanceError> {
+    let found = store::find(&deps.db.conn().await?, Scope::All, id).await?;
+    let found = found.ok_or(InstanceError::NotFound("instance"))?;
+    let Some(module) = found.service.terraform.as_ref().filter(|_| found.has_current()) else {
+        return Ok(Read { endpoint: found.instance.endpoint, ..Read::default() });
+    };
+    let (all, mut plain) = (outputs(deps, id, true).await?, outputs(deps, id, false).await?);
+    let missing = module.outputs.iter().chain(&module.endpoint_output).find(|name| !all.contains_key(*name));
+    Ok(Read {
+        endpoint: module.endpoint_output.as_ref().and_then(|name| plain.remove(name)),
+        refusal: missing.map(|name| format!("the module's state has no output {name}")),
+        ..Read::default()
+    })
 }
 
 /// An attempt takes over the run of the one before, unless that is why it failed: a worker's death is not the run's fault.
@@ -113,6 +148,9 @@ async fn settle(
     match read {
         Ok(read) => Box::pin(step.take(read)).await?,
         Err(why @ (InstanceError::Outdated { .. } | InstanceError::RolloutStopped)) => {
+            if operation == Operation::Verify && step.found.instance.is_behind {
+                changes_store::keep(&tx, id).await?;
+            }
             let why = why.to_string();
             tasks::service::finish(&tx, task.lease, FinishedOutcome::Superseded, Some(&why), None)
                 .await
@@ -121,6 +159,7 @@ async fn settle(
         Err(InstanceError::Db(error) | InstanceError::Run(RunError::Db(error))) if error.is_transient() => {
             step.park(BUSY_PAUSE).await?
         }
+        Err(InstanceError::Invalid(why)) => step.end(Ended::permanent(&why.to_string())).await?,
         Err(error) => {
             tracing::warn!(?error, "failed to advance a Terraform module instance");
             step.end(Ended::retry(&error.to_string())).await?;
@@ -145,6 +184,9 @@ impl Step<'_> {
         if !rules::is_wanted(self.operation, instance.status) {
             return Err(InstanceError::Outdated { status: instance.status });
         }
+        if Cause::of(self.task).is_follow_up() {
+            return self.end(read.refusal.map_or_else(|| done(read.endpoint), Ended::Refused)).await;
+        }
         match ordered::newest(self.tx, instance.id).await? {
             Some((run, orderer)) if is_own(self.task, &run, &orderer) => self.follow(&run, read).await,
             Some((_, orderer)) if orderer.is_live && orderer.task_id != self.task.lease.task_id => {
@@ -160,15 +202,15 @@ impl Step<'_> {
 
     async fn order(&self) -> Result<(), InstanceError> {
         let (tx, instance) = (self.tx, &self.found.instance);
-        let target = begin(tx, self.task, self.operation, &self.found).await?.target;
-        let (Target::Module(mut module), Some(operator)) = (target, self.found.operator_id) else {
+        let (definition, inputs) = begin(tx, self.task, self.operation, &self.found).await?;
+        let (Target::Module(mut module), Some(operator)) = (definition.target, self.found.operator_id) else {
             return Err(InstanceError::NotFound("module"));
         };
         let command = match self.operation {
             Operation::Provision | Operation::Upgrade => RunCommand::Apply,
             // A module that no gate lets through could not be deleted otherwise.
             Operation::Deprovision if self.has_made_nothing().await? => {
-                return self.end(Ended::Done(Installed::default())).await;
+                return self.end(done(None)).await;
             }
             Operation::Deprovision => RunCommand::Destroy,
             // Its plan would show what the catalog has changed since; the next upgrade is looked at.
@@ -177,15 +219,16 @@ impl Step<'_> {
             }
             Operation::Verify | Operation::Preview => RunCommand::Plan,
         };
-        merge(&mut module.values, &instance.inputs);
+        merge(&mut module.values, &inputs);
         // Destroy with the version and inputs that created the resources: newer ones may be broken, or point elsewhere.
         if command == RunCommand::Destroy
+            && self.found.removal_mode != Some(ForceMode::CurrentVersion)
             && let Some(applied) = ordered::last_applied(tx, instance.id).await?
         {
             module = applied;
         }
-        module.values.insert("plumbline_name".into(), json!(instance.release_name));
-        module.values.insert("plumbline_instance_id".into(), json!(instance.id));
+        module.values.insert(NAME_VARIABLE.into(), json!(instance.release_name));
+        module.values.insert(ID_VARIABLE.into(), json!(instance.id));
         let wanted = module.workspace(&instance.release_name);
         let workspace = hidden::ensure(tx, self.deps.ids, (operator, instance.id), wanted).await?;
         self.park(RUN_PAUSE).await?;
@@ -214,10 +257,11 @@ impl Step<'_> {
                 return self.park(RUN_PAUSE).await;
             }
             RunStatus::AwaitingApproval => return self.decide(run, read).await,
-            RunStatus::Applied => Ended::Done(Installed { endpoint: read.endpoint, ..Installed::default() }),
+            RunStatus::Applied => done(read.endpoint),
+            _ if let Some(why) = read.refusal => Ended::Refused(why),
             RunStatus::Planned => match read.shape {
                 Some(shape) => Ended::Previewed(shape),
-                None if run.has_changes == Some(false) => Ended::Done(Installed::default()),
+                None if run.has_changes == Some(false) => done(None),
                 None => Ended::retry(&format!("the post-upgrade plan still has changes (run {})", run.id)),
             },
             RunStatus::Failed | RunStatus::Cancelled => failure_of(run),
@@ -228,7 +272,9 @@ impl Step<'_> {
     async fn decide(&self, run: &Run, read: Read) -> Result<(), InstanceError> {
         let workspace = self.workspace.as_ref().ok_or(InstanceError::NotFound("workspace"))?;
         self.park(RUN_PAUSE).await?;
-        if let (Some(shape), Some(seen)) = (read.shape, read.seen)
+        if let Some(why) = read.refusal {
+            ordered::withdraw(self.tx, self.deps, run.id, &why).await?;
+        } else if let (Some(shape), Some(seen)) = (read.shape, read.seen)
             && !shape.is_among(&seen, self.task.attempts)
         {
             ordered::withdraw(self.tx, self.deps, run.id, &shape.refusal()).await?;
@@ -256,50 +302,6 @@ impl Step<'_> {
     }
 }
 
-/// What a gate or a person has refused is not asked again, and a lost apply wants a person.
-fn failure_of(run: &Run) -> Ended {
-    let reason = run.status_reason.unwrap_or(EndReason::Error);
-    // The log stays with the unit that runs the catalog: it speaks of that unit's accounts.
-    let error = run.error.as_deref().unwrap_or(reason.as_str());
-    // So does the tool's diagnostic, which follows the first colon.
-    let error = error.split_once(": ").filter(|_| reason == EndReason::Error).map_or(error, |(what, _)| what);
-    let why = format!("{error}; contact a catalog operator about run {}", run.id);
-    match reason {
-        EndReason::Cancelled
-        | EndReason::Rejected
-        | EndReason::Expired
-        | EndReason::GateClosed
-        | EndReason::Lost
-        | EndReason::Superseded
-        | EndReason::UnitArchived => Ended::permanent(&why),
-        EndReason::Error
-        | EndReason::TimedOut
-        | EndReason::StalePlan
-        | EndReason::WorkspaceLocked
-        | EndReason::NoChanges => Ended::retry(&why),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{Ended, failure_of};
-
-    #[test]
-    fn a_tenant_does_not_get_the_diagnostic_of_a_failed_run() {
-        let id = uuid::Uuid::nil();
-        let run = serde_json::json!({
-            "id": id, "business_unit_id": id, "workspace_id": id, "command": "apply", "status": "failed",
-            "status_reason": "error", "error": "terraform apply failed: denied in account 111111111111 (main.tf:3)",
-            "branch": "main", "credentials": [], "trigger_source": "instance", "gates": [], "options": {},
-            "cancel_requested": false, "auto_approve_if_no_changes": false, "auto_approve_skip_apply": false,
-            "created_at": "2026-01-01T00:00:00Z",
-        });
-        let Ended::Failed(failure) = failure_of(&serde_json::from_value(run).unwrap()) else {
-            panic!("the attempt has failed");
-        };
-        assert_eq!(
-            failure.why(),
-            format!("terraform apply failed; contact a catalog operator about run {id}")
-        );
-    }
+fn done(endpoint: Option<String>) -> Ended {
+    Ended::Done(Box::new(Installed { endpoint, ..Installed::default() }))
 }

@@ -15,14 +15,15 @@ pub(super) async fn announce(
     send(tx, ids, instance, event, facts(instance)).await
 }
 
+/// `failure` is `None` for a failed deletion and for lost data, which the released enum lacks.
 pub(super) async fn announce_failure(
     tx: &Tx<'_>,
     ids: IdSource,
     instance: &Instance,
-    failure: InstanceFailure,
+    failure: Option<InstanceFailure>,
     error: &str,
 ) -> Result<(), DbError> {
-    let facts = InstanceFacts { failure: Some(failure), error: Some(error.to_owned()), ..facts(instance) };
+    let facts = InstanceFacts { failure, error: Some(error.to_owned()), ..facts(instance) };
     send(tx, ids, instance, Event::InstanceFailed, facts).await
 }
 

@@ -4,10 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use chrono::{DateTime, Utc};
 
+pub use super::released::record;
 use super::sweeps::Moved;
 use super::{InstanceError, InstanceStatus, health, health_store, store, sweeps_store, volumes};
 use crate::Deps;
 use crate::formats::ids::{ClusterId, InstanceId};
+use crate::formats::protocol::instance_checks::Health;
 use crate::platform::access::Scope;
 
 /// Health changes that one scan records; the next scan records the rest.
@@ -24,21 +26,23 @@ pub struct Observed {
     pub claims: Option<BTreeSet<(String, String)>>,
 }
 
-/// Sets the health of the cluster's ready instances that have no task and no newer report; one that is absent from `unready` is
-/// healthy, unless it has stopped wanting pods. Stops reporting the volumes that were retained before `began_at` and are gone.
+/// Sets the health of the cluster's ready instances that have no task and no newer report. One that is not down is healthy if
+/// its release is in `checked` (`None`: all are). Stops reporting the volumes that were retained before `began_at` and are gone.
+#[doc(hidden)]
 #[plumbline_macros::boxed]
-pub async fn record(
+pub async fn record_checked(
     deps: &Deps,
     cluster_id: ClusterId,
     began_at: DateTime<Utc>,
     observed: &Observed,
+    checked: Option<Vec<String>>,
 ) -> Result<(), InstanceError> {
     let conn = deps.db.conn().await?;
-    let changes = health_store::confirm(&conn, cluster_id, began_at, observed, CHANGES_MAX).await?;
+    let changes = health_store::confirm(&conn, cluster_id, began_at, observed, checked, CHANGES_MAX).await?;
     drop(conn);
     let mut changed = Moved::default();
-    for (id, reason) in changes {
-        changed.note(id, change_health(deps, id, reason.as_deref(), began_at).await)?;
+    for (id, health) in changes {
+        changed.note(id, change_health(deps, id, &health, began_at).await)?;
     }
     changed.finish(deps).await;
     let Some(claims) = &observed.claims else { return Ok(()) };
@@ -65,7 +69,7 @@ pub async fn record_error(deps: &Deps, cluster_id: ClusterId, why: &str) -> Resu
 async fn change_health(
     deps: &Deps,
     id: InstanceId,
-    unready: Option<&str>,
+    health: &Health,
     began_at: DateTime<Utc>,
 ) -> Result<bool, InstanceError> {
     deps.db
@@ -78,7 +82,7 @@ async fn change_health(
             {
                 return Ok(false);
             }
-            health::record(tx, deps.ids, &instance, unready, Some(began_at)).await?;
+            health::record(tx, deps.ids, &instance, health, Some(began_at)).await?;
             Ok(true)
         })
         .await

@@ -1,9 +1,12 @@
 //! Released functions that forward to their successors. Nothing else in this workspace calls them.
 
+use chrono::{DateTime, Utc};
+
+use super::observations::{Observed, record_checked};
 use super::tasks::begin_attempt_with_secrets;
 use super::{
-    ChangeRequest, Instance, InstanceChange, InstanceDetail, InstanceError, InstanceStatus, NewInstance,
-    OrderRequest, service,
+    ActionError, ChangeRequest, Instance, InstanceChange, InstanceDetail, InstanceError, InstanceFilter,
+    InstanceStatus, NewInstance, OrderRequest, service,
 };
 use crate::Deps;
 use crate::formats::ids::{ClusterId, InstanceId};
@@ -22,7 +25,7 @@ pub async fn create(
     new: NewInstance,
 ) -> Result<Instance, InstanceError> {
     let NewInstance { service_type, size, ttl, inputs } = new;
-    let request = OrderRequest { service_type, size, name: None, ttl, inputs };
+    let request = OrderRequest { service_type, size, ttl, inputs, ..OrderRequest::default() };
     Ok(service::order(tx, deps, ctx, request).await?.instance)
 }
 
@@ -39,7 +42,8 @@ pub async fn list(
     status: Option<InstanceStatus>,
     page: PageRequest,
 ) -> Result<Page<Instance>, InstanceError> {
-    Ok(service::search(deps, ctx, service, status, None, page).await?.map(|named| named.instance))
+    let filter = InstanceFilter { service, status, ..InstanceFilter::default() };
+    Ok(service::search(deps, ctx, filter, page).await?.map(|named| named.instance))
 }
 
 /// Changes an instance's size or TTL.
@@ -61,7 +65,7 @@ pub async fn retry(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: InstanceId) -> Resul
 
 /// Starts to delete an instance, unless it is being deleted or is deleted.
 pub async fn delete(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<Instance, InstanceError> {
-    Ok(service::start_deletion(deps, ctx, id).await?.instance)
+    Ok(service::start_deletion(deps, ctx, id).await.map_err(ActionError::into_released)?.instance)
 }
 
 /// [`begin_attempt_with_secrets`] without keys. It fails for an instance that has generated secrets.
@@ -73,4 +77,14 @@ pub async fn begin_attempt(
 ) -> Result<(InstanceOrder, ClusterId), InstanceError> {
     let (order, cluster_id, _) = begin_attempt_with_secrets(tx, &Keyring::empty(), task, operation).await?;
     Ok((order, cluster_id))
+}
+
+/// Records a cluster scan, in which every release that is not down is healthy.
+pub async fn record(
+    deps: &Deps,
+    cluster_id: ClusterId,
+    began_at: DateTime<Utc>,
+    observed: &Observed,
+) -> Result<(), InstanceError> {
+    record_checked(deps, cluster_id, began_at, observed, None).await
 }

@@ -1,7 +1,8 @@
 //! What clusters have installed, compared with what they should have.
 //!
 //! A look lists the releases of one cluster; clusters are looked at apart, so that one that does not answer hides nothing of the
-//! others. A release that is not there is installed again. One that nobody knows is reported, and never removed.
+//! others. A release that is not there is installed again, unless its data is gone too.
+//! One that nobody knows is reported, and never removed.
 
 use chrono::{DateTime, Utc};
 use serde_json::json;
@@ -102,10 +103,14 @@ async fn install_again(deps: &Deps, id: InstanceId, began_at: DateTime<Utc>) -> 
             let place = (instance.business_unit_id, id);
             let why = Some("the Helm release is missing from the cluster");
             store::advance(tx, id, InstanceStatus::Failed, why).await?;
-            store::advance(tx, id, InstanceStatus::Provisioning, why).await?;
-            Wish::sweep().enqueue(tx, deps.ids, (&instance).into(), TaskKind::InstanceProvision).await?;
-            let event = ("release_missing", "Helm release is missing; reinstalling");
-            store::add_event(tx, deps.ids, place, event, None).await?;
+            let message = if found.has_lost_claims {
+                "Helm release is missing; not reinstalling, because its volumes would be empty"
+            } else {
+                store::advance(tx, id, InstanceStatus::Provisioning, why).await?;
+                Wish::sweep().enqueue(tx, deps.ids, (&instance).into(), TaskKind::InstanceProvision).await?;
+                "Helm release is missing; reinstalling"
+            };
+            store::add_event(tx, deps.ids, place, ("release_missing", message), None).await?;
             let details = json!({ "release": instance.release_name, "namespace": instance.namespace });
             record(tx, &Actor::System, &instance, Action::InstanceReleaseMissing, details).await?;
             Ok(true)

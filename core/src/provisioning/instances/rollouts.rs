@@ -2,7 +2,7 @@
 
 use super::sweeps_store::{self, Room};
 use super::wishes::Wish;
-use super::{InstanceError, store};
+use super::{InstanceError, definitions, store};
 use crate::Deps;
 use crate::platform::access::Scope;
 use crate::platform::config::{self, registry};
@@ -55,7 +55,10 @@ async fn begin(
             }
             let Some(found) = store::lock(tx, Scope::All, id).await? else { return Ok(false) };
             let instance = found.instance;
-            if !instance.is_behind || store::has_task(tx, id).await? {
+            if !instance.is_behind
+                || store::has_task(tx, id).await?
+                || definitions::update_hold(tx, id).await?
+            {
                 return Ok(false);
             }
             Wish::sweep().enqueue(tx, deps.ids, (&instance).into(), TaskKind::InstanceUpgrade).await?;

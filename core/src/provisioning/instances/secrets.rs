@@ -60,13 +60,6 @@ pub(super) fn open_outputs(keys: &Keyring, found: &StoredInstance) -> Result<Nam
     open(keys, found.instance.id, OUTPUTS, found.outputs_sealed.as_deref())
 }
 
-/// The names of the stored outputs that `new` changes or removes.
-pub(super) fn changed_outputs(keys: &Keyring, found: &StoredInstance, new: &Named) -> Vec<String> {
-    // Unreadable outputs must not block the report that replaces them.
-    let old = open_outputs(keys, found).unwrap_or_default();
-    old.into_iter().filter(|(name, value)| new.get(name) != Some(value)).map(|(name, _)| name).collect()
-}
-
 fn generate(length: u16) -> String {
     Alphanumeric.sample_string(&mut rand::rng(), usize::from(length))
 }

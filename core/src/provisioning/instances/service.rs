@@ -1,32 +1,37 @@
 //! Use cases of people: order, look, change, retry, delete.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde_json::{Value, json};
 
 #[doc(hidden)]
-pub use super::changes::change;
+pub use super::changes::{change, preview};
+#[doc(hidden)]
+pub use super::deletions::{cancel_deletion, force_deletion, start_deletion};
 pub use super::released::{create, delete, get, list, retry, update};
 use super::store::{self, InsertInstance, StoredInstance};
 use super::wishes::{Cause, Wish};
 use super::{
-    Instance, InstanceDetail, InstanceError, InstanceHealth, InstanceStatus, NamedDetail, NamedInstance,
-    OrderRequest, RevealedOutputs, changes, modules, rules, secrets, volumes_store,
+    ActionError, Instance, InstanceAction, InstanceDetail, InstanceError, InstanceFilter, InstanceStatus,
+    NamedDetail, NamedInstance, OrderRequest, RevealedOutputs, actions, activity_store, attention, changes,
+    changes_store, deliveries, live_store, outputs, outputs_store, rules, secrets, volumes_store,
 };
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, InstanceId};
-use crate::platform::access::{Actor, Ctx, Permission};
-use crate::platform::audit::{self, Action, Entry};
+use crate::platform::access::{Actor, Ctx, Permission, Scope};
+use crate::platform::audit::{self, Action, ActionName, Entry};
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Tx};
 use crate::platform::page::{Page, PageRequest};
-use crate::platform::tasks::{self, TaskKind};
+use crate::platform::tasks::TaskKind;
 use crate::provisioning::catalog;
-use crate::provisioning::catalog::Inputs;
+use crate::provisioning::catalog::{InputLayers, Resolver};
 use crate::targets::cloud_accounts::MaskedSecret;
 use crate::targets::workspaces::InvalidField;
 
 const EVENTS_MAX: i64 = 50;
+const REFRESH: ActionName = ActionName("instance.refresh");
 
 /// Orders an instance: its row and the task that builds it, in the caller's transaction.
 #[doc(hidden)]
@@ -41,10 +46,10 @@ pub async fn order(
     let unit = ctx.unit()?;
     let found = catalog::store::find(tx, &new.service_type).await?;
     let found = found.ok_or_else(|| InvalidField::new("service_type", "is not a service in the catalog"))?;
-    check_size(&found.service, &new.size)?;
+    let given = InputLayers { given: new.inputs, ..InputLayers::default() };
+    let inputs = Resolver::of(&found.service).resolve(&new.size, &given)?;
     let ttl =
         rules::lifetime(&found.service.ttl, new.ttl.as_deref(), deps.limits.instance_ttl_min.as_secs())?;
-    let inputs = Inputs::check(&found.service, new.inputs)?;
     // Orders of one unit go one after the other: the quota is exact.
     if !business_units::service::lock(tx, unit).await? {
         return Err(InstanceError::NotFound("business unit"));
@@ -63,7 +68,7 @@ pub async fn order(
         unit,
         service: &new.service_type,
         size: &new.size,
-        inputs: json!(inputs.as_map()),
+        inputs: &inputs,
         cluster_id: found.cluster_id,
         namespace: pattern.map(|pattern| rules::namespace(pattern, &slug, &release_name)),
         has_own_namespace: pattern.is_some_and(rules::is_own_namespace),
@@ -74,54 +79,80 @@ pub async fn order(
     if let Some(name) = &new.name {
         changes::set_name(tx, id, name).await?;
     }
+    if new.deletion_protection {
+        changes_store::set_protection(tx, id, true).await?;
+    }
+    if !new.deliver_to.is_empty() {
+        deliveries::set(tx, deps.ids, (unit, id), &new.deliver_to).await?;
+    }
     store::set_ttl(tx, id, ttl.map(|seconds| Duration::from_secs(seconds).as_secs_f64())).await?;
     store::add_event(tx, deps.ids, (unit, id), ("requested", "Creation requested"), None).await?;
     let named = reload(tx, ctx, id).await?;
     let made = &named.instance;
     Wish::of(ctx).enqueue(tx, deps.ids, made.into(), TaskKind::InstanceProvision).await?;
-    let details = json!({ "name": named.name, "service_type": made.service_type, "size": made.size, "expires_at": made.expires_at });
+    let details = json!({
+        "name": named.overview.name, "service_type": made.service_type, "size": made.size, "expires_at": made.expires_at,
+        "deletion_protection": new.deletion_protection, "deliver_to": new.deliver_to,
+    });
     record(tx, &ctx.actor, made, Action::InstanceCreate, details).await?;
     Ok(named)
-}
-
-pub(super) fn check_size(service: &catalog::Service, size: &str) -> Result<(), InvalidField> {
-    if service.sizes.contains_key(size) {
-        return Ok(());
-    }
-    let sizes: Vec<&str> = service.sizes.keys().map(String::as_str).collect();
-    Err(InvalidField::new("size", format!("must be one of {}", sizes.join(", "))))
 }
 
 /// One instance, with its events and masked outputs.
 #[doc(hidden)]
 pub async fn describe(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedDetail, InstanceError> {
     ctx.require(Permission::Read)?;
-    let conn = deps.db.conn().await?;
-    // In this order, so that a client that sees the end of an upgrade also sees its last event and its result.
-    let is_upgrading = store::is_upgrading(&conn, id).await?;
-    let events = store::events(&conn, id, EVENTS_MAX).await?;
-    let found = store::find(&conn, ctx.scope, id).await?.ok_or(InstanceError::NotFound("instance"))?;
-    let retained_volumes = volumes_store::list(&conn, Some(id)).await?;
-    let names =
-        secrets::open_outputs(&deps.keys, &found)?.into_keys().chain(module_outputs(&found).iter().cloned());
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    // A client that sees the end of one step must also see its result, and the step that follows.
+    activity_store::read_one_snapshot(&tx).await?;
+    let found = store::find(&tx, ctx.scope, id).await?.ok_or(InstanceError::NotFound("instance"))?;
+    let overview = attention::overview(ctx, &found, activity_store::get(&tx, id).await?);
+    let events = store::events(&tx, id, EVENTS_MAX).await?;
+    let retained_volumes = volumes_store::list(&tx, Some(id)).await?;
+    tx.commit().await?;
+    let names = secrets::open_outputs(&deps.keys, &found)?
+        .into_keys()
+        .chain(outputs::of_module(&found).iter().cloned());
     let outputs = names.map(|name| (name, MaskedSecret::hidden())).collect();
     let detail = InstanceDetail { instance: found.instance, outputs, events, retained_volumes };
-    Ok(NamedDetail { detail, name: found.name, is_upgrading })
+    Ok(NamedDetail { detail, overview })
 }
 
-/// The instances of the scope, newest first. `name` matches an instance name or a release name.
+/// The instances of the scope, newest first.
 #[doc(hidden)]
 pub async fn search(
     deps: &Deps,
     ctx: &Ctx,
-    service: Option<&str>,
-    status: Option<InstanceStatus>,
-    name: Option<&str>,
+    filter: InstanceFilter<'_>,
     page: PageRequest,
 ) -> Result<Page<NamedInstance>, InstanceError> {
     ctx.require(Permission::Read)?;
-    let rows = store::list(&deps.db.conn().await?, ctx.scope, service, status, name, page).await?;
-    Ok(Page::from_rows(rows, page.limit, |row| row.instance.id.0).map(StoredInstance::into_named))
+    let conn = deps.db.conn().await?;
+    let rows = store::list(&conn, ctx.scope, filter, page).await?;
+    let activities = activity_store::list(&conn, rows.iter().map(|row| row.instance.id).collect());
+    let mut activities = if rows.is_empty() { BTreeMap::new() } else { activities.await? };
+    let named = rows.into_iter().map(|found| {
+        let overview =
+            attention::overview(ctx, &found, activities.remove(&found.instance.id).unwrap_or_default());
+        NamedInstance { instance: found.instance, overview }
+    });
+    Ok(Page::from_rows(named.collect(), page.limit, |named| named.instance.id.0))
+}
+
+/// The newest instances with a problem: of every business unit for a superadmin, and none for a workspace-scoped key.
+#[doc(hidden)]
+pub async fn needing_attention(
+    deps: &Deps,
+    ctx: &Ctx,
+    limit: i64,
+) -> Result<Vec<NamedInstance>, InstanceError> {
+    if ctx.workspaces().is_some() {
+        return Ok(Vec::new());
+    }
+    let ctx = Ctx { scope: if ctx.is_superadmin { Scope::All } else { ctx.scope }, ..ctx.clone() };
+    let filter = InstanceFilter { needs_attention: true, ..InstanceFilter::default() };
+    Ok(search(deps, &ctx, filter, PageRequest { limit, cursor: None }).await?.items)
 }
 
 /// What one needs to get in, in the clear. Every look is recorded.
@@ -131,14 +162,7 @@ pub async fn reveal(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<RevealedOu
     let found = store::find(&deps.db.conn().await?, ctx.scope, id)
         .await?
         .ok_or(InstanceError::NotFound("instance"))?;
-    let outputs = match module_outputs(&found) {
-        [] => secrets::open_outputs(&deps.keys, &found)?,
-        offered => modules::outputs(deps, id, true)
-            .await?
-            .into_iter()
-            .filter(|(name, _)| offered.contains(name))
-            .collect(),
-    };
+    let outputs = outputs::open(deps, &found).await?;
     let details = json!({ "outputs": outputs.keys().collect::<Vec<_>>() });
     deps.db
         .transaction(async |tx| {
@@ -148,13 +172,24 @@ pub async fn reveal(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<RevealedOu
     Ok(RevealedOutputs { outputs })
 }
 
-/// The names of what a module offers. The values are in its state, and nowhere else.
-fn module_outputs(found: &StoredInstance) -> &[String] {
-    let module = found.service.terraform.as_ref().filter(|_| found.instance.status == InstanceStatus::Ready);
-    module.map_or(&[], |module| &module.outputs)
+/// Reads and delivers the outputs again.
+#[doc(hidden)]
+#[plumbline_macros::boxed]
+pub async fn refresh(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedInstance, ActionError> {
+    deps.db
+        .transaction(async |tx| {
+            let found = lock_for(tx, ctx, id, InstanceAction::Refresh).await?;
+            outputs_store::request_refresh(tx, id).await?;
+            deliveries::repeat(tx, id).await?;
+            outputs::enqueue_due(tx, deps.ids, id).await?;
+            record_named(tx, ctx, &found, REFRESH, json!({})).await?;
+            Ok(reload(tx, ctx, id).await?)
+        })
+        .await
 }
 
-/// Installs an instance again: one that failed, or a ready one that is down or whose last upgrade failed.
+/// Installs an instance again: one that failed, or a ready one that is down or whose last upgrade failed. This accepts
+/// the loss of volume claims.
 #[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn reinstall(
@@ -166,15 +201,14 @@ pub async fn reinstall(
     ctx.require(Permission::OrderInstances)?;
     let found = lock(tx, ctx, id).await?;
     let before = &found.instance;
-    let to = InstanceStatus::Provisioning;
+    actions::check_retry(&found, &activity_store::get(tx, id).await?)?;
+    live_store::accept_loss(tx, id).await?;
     if before.status == InstanceStatus::Ready {
-        require_repairable(tx, &found).await?;
         let wish = Wish { cause: Cause::Retry {}, ..Wish::of(ctx) };
         wish.enqueue(tx, deps.ids, before.into(), TaskKind::InstanceUpgrade).await?;
-    } else if before.status == InstanceStatus::Failed && store::advance(tx, id, to, None).await? {
-        Wish::of(ctx).enqueue(tx, deps.ids, before.into(), TaskKind::InstanceProvision).await?;
     } else {
-        return Err(InstanceError::Status { from: before.status, to });
+        store::advance(tx, id, InstanceStatus::Provisioning, None).await?;
+        Wish::of(ctx).enqueue(tx, deps.ids, before.into(), TaskKind::InstanceProvision).await?;
     }
     let place = (before.business_unit_id, id);
     store::add_event(tx, deps.ids, place, ("retried", "Retry requested"), None).await?;
@@ -183,57 +217,24 @@ pub async fn reinstall(
     Ok(after)
 }
 
-/// Begins to remove an instance. One that is being removed, or is gone, stays as it is.
-#[doc(hidden)]
-#[plumbline_macros::boxed]
-pub async fn start_deletion(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedInstance, InstanceError> {
-    ctx.require(Permission::OrderInstances)?;
-    deps.db
-        .transaction(async |tx| {
-            let before = lock(tx, ctx, id).await?.instance;
-            if remove(tx, deps, ctx, &before).await? {
-                record(tx, &ctx.actor, &before, Action::InstanceDelete, json!({ "was": before.status }))
-                    .await?;
-            }
-            reload(tx, ctx, id).await
-        })
-        .await
-}
-
-/// Moves a locked instance to `deleting`, with the task that removes it. What else is to be done for it is not any more.
-/// `false` if it is on its way already.
-async fn remove(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, instance: &Instance) -> Result<bool, InstanceError> {
-    let (unit, id) = (instance.business_unit_id, instance.id);
-    let Some(way) = rules::way_to_deleting(instance.status) else { return Ok(false) };
-    // What is under way goes on until its executor has stopped: no other task begins before.
-    tasks::service::cancel_subject(tx, id.0).await?;
-    for to in way {
-        if !store::advance(tx, id, *to, None).await? {
-            return Err(InstanceError::Status { from: instance.status, to: *to });
-        }
-    }
-    Wish::of(ctx).enqueue(tx, deps.ids, instance.into(), TaskKind::InstanceDeprovision).await?;
-    store::add_event(tx, deps.ids, (unit, id), ("deleting", "Deletion requested"), None).await?;
-    Ok(true)
-}
-
-async fn require_repairable(tx: &Tx<'_>, found: &StoredInstance) -> Result<(), InstanceError> {
-    let instance = &found.instance;
-    let why = if store::is_upgrading(tx, instance.id).await? {
-        "an upgrade is in progress; wait until it finishes"
-    } else if instance.health != InstanceHealth::Down && instance.error.is_none() {
-        "it is not down and its last upgrade did not fail"
-    } else if found.reinstallable().is_none() {
-        "it would install a version whose rollout is halted or paused; contact a catalog operator"
-    } else {
-        return Ok(());
-    };
-    Err(InstanceError::NotRetryable(why))
-}
-
 /// The instance as the transaction has left it.
 pub(super) async fn reload(tx: &Tx<'_>, ctx: &Ctx, id: InstanceId) -> Result<NamedInstance, InstanceError> {
-    Ok(store::find(tx, ctx.scope, id).await?.ok_or(InstanceError::NotFound("instance"))?.into_named())
+    let found = store::find(tx, ctx.scope, id).await?.ok_or(InstanceError::NotFound("instance"))?;
+    let overview = attention::overview(ctx, &found, activity_store::get(tx, id).await?);
+    Ok(NamedInstance { instance: found.instance, overview })
+}
+
+/// Locks an instance that allows the caller's action.
+pub(super) async fn lock_for(
+    tx: &Tx<'_>,
+    ctx: &Ctx,
+    id: InstanceId,
+    action: InstanceAction,
+) -> Result<StoredInstance, ActionError> {
+    ctx.require(actions::permission(action)).map_err(InstanceError::from)?;
+    let found = lock(tx, ctx, id).await?;
+    actions::check(action, &found, &activity_store::get(tx, id).await?)?;
+    Ok(found)
 }
 
 pub(super) async fn lock(tx: &Tx<'_>, ctx: &Ctx, id: InstanceId) -> Result<StoredInstance, InstanceError> {
@@ -264,11 +265,21 @@ pub(super) async fn record_of(
     audit::service::record(tx, &entry(actor, place, action, details)).await
 }
 
-pub(super) fn entry(
+pub(super) async fn record_named(
+    tx: &Tx<'_>,
+    ctx: &Ctx,
+    found: &StoredInstance,
+    action: ActionName,
+    details: Value,
+) -> Result<(), DbError> {
+    audit::service::record_named(tx, &entry(&ctx.actor, found.place(), action, details)).await
+}
+
+pub(super) fn entry<A>(
     actor: &Actor,
     (unit, id): (BusinessUnitId, InstanceId),
-    action: Action,
+    action: A,
     details: Value,
-) -> Entry {
+) -> Entry<A> {
     Entry::new(Some(unit), actor.clone(), action, "instance", id, details)
 }

@@ -1,15 +1,17 @@
 //! SQL of instances.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::definitions_store::Definition;
-use super::{Instance, InstanceEvent, InstanceHealth, InstanceStatus, NamedInstance};
+use super::{ForceMode, Instance, InstanceEvent, InstanceFilter, InstanceHealth, InstanceStatus};
 use crate::formats::ids::{BusinessUnitId, ClusterId, IdSource, InstanceId, TaskId, UserId};
+use crate::formats::protocol::instance_checks::LiveState;
 use crate::platform::access::Scope;
 use crate::platform::db::{DbError, Query, Row, Tx};
 use crate::platform::page::PageRequest;
-use crate::provisioning::catalog::{Inputs, RolloutState, Service};
+use crate::provisioning::catalog::{InputLayers, Resolver, RolloutState, Service, input_layers};
+use crate::targets::workspaces::InvalidField;
 
 /// A row, with what the catalog says of its service and size now.
 #[derive(Clone)]
@@ -31,29 +33,50 @@ pub(super) struct StoredInstance {
     /// The catalog's definition of the instance's size.
     pub(super) current: Definition,
     /// The last definition that was healthy on this instance. `None` for a module.
-    proven: Option<Definition>,
+    pub(super) proven: Option<Definition>,
+    pub(super) inputs: InputLayers,
+    /// The stored error of [`Self::resolve`], for queries.
+    pub(super) held_reason: Option<String>,
+    pub(super) is_protected: bool,
+    pub(super) live: LiveState,
+    pub(super) has_lost_claims: bool,
+    pub(super) has_wanted_pods: bool,
+    pub(super) removal_mode: Option<ForceMode>,
 }
 
 impl StoredInstance {
-    pub(super) fn into_named(self) -> NamedInstance {
-        NamedInstance { instance: self.instance, name: self.name }
+    /// The inputs for the catalog's current definition, or why the instance does not match it.
+    pub(super) fn resolve(&self) -> Result<InputLayers, InvalidField> {
+        Resolver::of(&self.service).resolve(&self.instance.size, &self.inputs)
     }
 
-    /// What to install outside of a rollout. A halt or a pause keeps the catalog's definition from an instance that had another
-    /// one; `None` if that other one is unknown.
-    pub(super) fn reinstallable(&self) -> Option<&Definition> {
-        match &self.proven {
-            _ if self.rollout == RolloutState::Rolling => Some(&self.current),
-            Some(proven) if proven.digest != self.current.digest => Some(proven),
-            None if self.instance.is_behind => None,
-            Some(_) | None => Some(&self.current),
-        }
+    /// The last healthy definition, if the catalog has another one now.
+    pub(super) fn earlier(&self) -> Option<&Definition> {
+        self.proven.as_ref().filter(|proven| proven.digest != self.current.digest)
+    }
+
+    /// The catalog's version, if a change of the size or inputs would also bring a definition that the instance lacks.
+    pub(super) fn upgrades_to(&self) -> Option<&String> {
+        let offered = self.service.helm.as_ref().map(|chart| &chart.version);
+        let offered = offered.or(self.service.terraform.as_ref().map(|module| &module.version))?;
+        let is_other =
+            self.earlier().is_some() || self.instance.chart_version.as_ref().is_some_and(|it| it != offered);
+        (is_other || self.proven.is_none() && self.instance.is_behind).then_some(offered)
+    }
+
+    /// Whether the catalog's endpoint and outputs describe what is installed.
+    pub(super) fn has_current(&self) -> bool {
+        !self.instance.is_behind && self.service.sizes.contains_key(&self.instance.size)
+    }
+
+    pub(super) fn place(&self) -> (BusinessUnitId, InstanceId) {
+        (self.instance.business_unit_id, self.instance.id)
     }
 }
 
 // `healthy` expires when it is read, because the reconciler that should have requested the scans may be what has stopped.
 macro_rules! select {
-    ($rest:literal) => {
+    ($($rest:expr),+) => {
         concat!(
             "SELECT i.id, i.business_unit_id, i.service, i.size, i.inputs, i.status, i.error, i.release_name, i.namespace,
                     i.installed_version, i.installed_digest IS DISTINCT FROM z.digest AS is_behind, i.endpoint, i.expires_at,
@@ -61,12 +84,14 @@ macro_rules! select {
                     i.installing_digest IS NOT DISTINCT FROM z.digest AS is_installing, s.operator_id, s.definition, z.target,
                     encode(z.digest, 'hex') AS digest, s.rollout_state, i.proven_definition, i.has_own_namespace,
                     i.secrets_sealed, i.health_reason, i.health_checked_at, coalesce(i.name, i.release_name) AS name,
+                    i.default_inputs, i.held_reason, i.is_protected, i.live, i.removal_mode, i.has_wanted_pods,
+                    i.lost_claims <> '{}' AS has_lost_claims,
                     CASE WHEN i.health = 'healthy' AND i.health_checked_at < (SELECT plumbline_now()) - interval '30 minutes'
                          THEN 'unknown' ELSE i.health END AS health
              FROM instances i
              JOIN services s ON s.name = i.service
              JOIN service_sizes z ON z.service = i.service AND z.name = i.size ",
-            $rest
+            $($rest),+
         )
     };
 }
@@ -80,13 +105,14 @@ fn instance(row: &Row) -> Result<StoredInstance, DbError> {
     let health = InstanceHealth::parse(row.get("health")).filter(|_| is_ready);
     let service: Service = serde_json::from_value(row.get("definition")).map_err(unreadable)?;
     let proven: Option<Value> = row.get("proven_definition");
+    let inputs = input_layers(row);
     Ok(StoredInstance {
         instance: Instance {
             id: row.get("id"),
             business_unit_id: row.get("business_unit_id"),
             service_type: row.get("service"),
             size: row.get("size"),
-            inputs: Inputs::from_stored(row.get("inputs")).as_map().clone(),
+            inputs: inputs.merged(),
             status,
             health: health.unwrap_or(InstanceHealth::Unknown),
             health_reason: health.and_then(|_| row.get("health_reason")),
@@ -115,9 +141,17 @@ fn instance(row: &Row) -> Result<StoredInstance, DbError> {
             digest: row.get("digest"),
             target: serde_json::from_value(row.get("target")).map_err(unreadable)?,
             outputs: service.outputs.clone(),
+            defaults: inputs.defaults.clone(),
         },
         proven: proven.map(serde_json::from_value).transpose().map_err(unreadable)?,
         service,
+        inputs,
+        held_reason: row.get("held_reason"),
+        is_protected: row.get("is_protected"),
+        live: serde_json::from_value(row.get("live")).map_err(unreadable)?,
+        has_wanted_pods: row.get("has_wanted_pods"),
+        has_lost_claims: row.get("has_lost_claims"),
+        removal_mode: row.get::<_, Option<&str>>("removal_mode").and_then(ForceMode::parse),
     })
 }
 
@@ -148,21 +182,24 @@ const LIST: &str = select!(
     "WHERE ($1::uuid IS NULL OR i.business_unit_id = $1) AND ($2::text IS NULL OR i.service = $2)
        AND CASE WHEN $3::text IS NULL THEN i.status <> 'deleted' ELSE i.status = $3 END
        AND ($4::uuid IS NULL OR i.id < $4) AND ($6::text IS NULL OR $6 IN (i.name, i.release_name))
-     ORDER BY i.id DESC LIMIT $5"
+       AND (NOT $7 OR EXISTS (",
+    include_str!("sql/attention.sql"),
+    ")) ORDER BY i.id DESC LIMIT $5"
 );
 
 /// Those that are gone are left out unless they are asked for.
 pub(super) async fn list(
     query: &impl Query,
     scope: Scope,
-    service: Option<&str>,
-    status: Option<InstanceStatus>,
-    name: Option<&str>,
+    InstanceFilter { service, status, name, needs_attention }: InstanceFilter<'_>,
     page: PageRequest,
 ) -> Result<Vec<StoredInstance>, DbError> {
     let status = status.map(InstanceStatus::as_str);
     query
-        .query(LIST, &[&scope.unit(), &service, &status, &page.cursor, &(page.limit + 1), &name])
+        .query(
+            LIST,
+            &[&scope.unit(), &service, &status, &page.cursor, &(page.limit + 1), &name, &needs_attention],
+        )
         .await?
         .iter()
         .map(instance)
@@ -187,7 +224,7 @@ pub(super) struct InsertInstance<'a> {
     pub(super) unit: BusinessUnitId,
     pub(super) service: &'a str,
     pub(super) size: &'a str,
-    pub(super) inputs: Value,
+    pub(super) inputs: &'a InputLayers,
     pub(super) cluster_id: Option<ClusterId>,
     pub(super) namespace: Option<String>,
     pub(super) has_own_namespace: bool,
@@ -197,8 +234,8 @@ pub(super) struct InsertInstance<'a> {
 
 const INSERT: &str = "
     INSERT INTO instances (id, business_unit_id, service, size, inputs, cluster_id, namespace, release_name, has_own_namespace,
-                           requested_by)
-    VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)";
+                           requested_by, default_inputs)
+    VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)";
 
 pub(super) async fn insert(tx: &Tx<'_>, new: &InsertInstance<'_>) -> Result<(), DbError> {
     tx.execute(
@@ -208,12 +245,13 @@ pub(super) async fn insert(tx: &Tx<'_>, new: &InsertInstance<'_>) -> Result<(), 
             &new.unit,
             &new.service,
             &new.size,
-            &new.inputs,
+            &json!(new.inputs.given),
             &new.cluster_id,
             &new.namespace,
             &new.release_name,
             &new.has_own_namespace,
             &new.requested_by,
+            &json!(new.inputs.defaults),
         ],
     )
     .await?;
@@ -221,7 +259,8 @@ pub(super) async fn insert(tx: &Tx<'_>, new: &InsertInstance<'_>) -> Result<(), 
 }
 
 const ADVANCE: &str = "
-    UPDATE instances SET status = $2, status_changed_at = plumbline_now(), error = $4 WHERE id = $1 AND status = ANY ($3)";
+    UPDATE instances SET status = $2, status_changed_at = plumbline_now(), error = $4, was_ready = status = 'ready'
+    WHERE id = $1 AND status = ANY ($3)";
 
 /// Moves an instance on. `false` if it is not where it could do that from. What was wrong with it before is forgotten.
 pub(super) async fn advance(
@@ -237,13 +276,6 @@ const SET_ERROR: &str = "UPDATE instances SET error = $2 WHERE id = $1";
 
 pub(super) async fn set_error(tx: &Tx<'_>, id: InstanceId, error: Option<&str>) -> Result<(), DbError> {
     tx.execute(SET_ERROR, &[&id, &error]).await?;
-    Ok(())
-}
-
-const SET_SIZE: &str = "UPDATE instances SET size = $2 WHERE id = $1";
-
-pub(super) async fn set_size(tx: &Tx<'_>, id: InstanceId, size: &str) -> Result<(), DbError> {
-    tx.execute(SET_SIZE, &[&id, &size]).await?;
     Ok(())
 }
 
@@ -266,54 +298,12 @@ pub(super) async fn set_secrets(tx: &Tx<'_>, id: InstanceId, sealed: &str) -> Re
     Ok(())
 }
 
-const INSTALLED: &str = "
-    UPDATE instances
-    SET installed_digest = installing_digest, installed_version = installing_version, endpoint = $2, outputs_sealed = $3,
-        installing_digest = NULL, error = NULL, has_wanted_pods = $4
-    WHERE id = $1";
-
-/// How one gets to what was installed.
-#[derive(Default)]
-pub(super) struct Installed {
-    pub(super) endpoint: Option<String>,
-    pub(super) outputs_sealed: Option<String>,
-    /// Names of the outputs that were changed or removed.
-    pub(super) changed_outputs: Vec<String>,
-    /// Whether the instance is down once it has no workload that wants pods.
-    pub(super) wants_pods: bool,
-}
-
-/// What the attempt that began last was to install is installed.
-pub(super) async fn installed(tx: &Tx<'_>, id: InstanceId, installed: &Installed) -> Result<(), DbError> {
-    tx.execute(INSTALLED, &[&id, &installed.endpoint, &installed.outputs_sealed, &installed.wants_pods])
-        .await?;
-    Ok(())
-}
-
 const FAILED_UPGRADE: &str =
     "UPDATE instances SET installed_digest = NULL, installing_digest = NULL, error = $2 WHERE id = $1";
 
 /// An upgrade was given up, or is not healthy: the instance is behind whatever the catalog says next.
 pub(super) async fn upgrade_failed(tx: &Tx<'_>, id: InstanceId, error: &str) -> Result<(), DbError> {
     tx.execute(FAILED_UPGRADE, &[&id, &error]).await?;
-    Ok(())
-}
-
-const FORGET: &str = "UPDATE instances SET endpoint = NULL, outputs_sealed = NULL, secrets_sealed = NULL, error = NULL WHERE id = $1";
-
-/// Erases the endpoint, outputs and generated secrets of a deleted instance.
-pub(super) async fn erase_credentials(tx: &Tx<'_>, id: InstanceId) -> Result<(), DbError> {
-    tx.execute(FORGET, &[&id]).await?;
-    Ok(())
-}
-
-const FAILED_REMOVAL: &str = "
-    UPDATE instances SET failed_removals = failed_removals + 1, status_changed_at = plumbline_now(), error = $2
-    WHERE id = $1 AND status = 'deleting'";
-
-/// A removal was given up: the next one begins later.
-pub(super) async fn removal_failed(tx: &Tx<'_>, id: InstanceId, error: &str) -> Result<(), DbError> {
-    tx.execute(FAILED_REMOVAL, &[&id, &error]).await?;
     Ok(())
 }
 
@@ -353,6 +343,7 @@ pub(super) async fn events(
 const BUSY: &str = "
     SELECT EXISTS (
         SELECT 1 FROM tasks WHERE subject_id = $1 AND id <> $2 AND status = 'running' AND lease_phase <> 'launching'
+          AND NOT payload ? 'deliver'
     )";
 
 /// Whether another task works on the instance. One that only was launched does not: it must pass here itself.
@@ -365,13 +356,6 @@ const HAS_TASK: &str = "SELECT EXISTS (SELECT 1 FROM tasks WHERE subject_id = $1
 /// Whether anything is queued or under way for the instance.
 pub(super) async fn has_task(tx: &Tx<'_>, id: InstanceId) -> Result<bool, DbError> {
     Ok(tx.query_one(HAS_TASK, &[&id]).await?.get(0))
-}
-
-const IS_UPGRADING: &str = "SELECT EXISTS (SELECT 1 FROM tasks WHERE subject_id = $1 AND kind IN ('instance_upgrade', 'instance_verify'))";
-
-/// Whether an upgrade, or the look at its health, is queued or under way.
-pub(super) async fn is_upgrading(query: &impl Query, id: InstanceId) -> Result<bool, DbError> {
-    Ok(query.query_one(IS_UPGRADING, &[&id]).await?.get(0))
 }
 
 const SERVICE_OF: &str = "SELECT service FROM instances WHERE id = $1";

@@ -21,14 +21,14 @@ fn by_unit(rows: &[Row]) -> ByUnit {
     units
 }
 
-fn subject(row: &Row) -> Subject {
+pub(super) fn subject(row: &Row) -> Subject {
     Subject { unit: row.get("business_unit_id"), id: row.get("id"), is_module: row.get("is_module") }
 }
 
 // Nothing expires during a pause: after a restore, extensions that the backup lacks must be repeated first.
 const EXPIRED: &str = "
     SELECT id, business_unit_id FROM instances WHERE status IN ('ready', 'failed') AND expires_at <= plumbline_now()
-      AND (SELECT paused_at IS NULL FROM launch_budget WHERE id = 1)
+      AND NOT is_protected AND (SELECT paused_at IS NULL FROM launch_budget WHERE id = 1)
     ORDER BY expires_at LIMIT $1";
 
 pub(super) async fn list_expired(query: &impl Query, limit: i64) -> Result<ByUnit, DbError> {
@@ -38,10 +38,10 @@ pub(super) async fn list_expired(query: &impl Query, limit: i64) -> Result<ByUni
 // Since the list was made somebody may have extended a life, or another tick begun the removal, which the graph lets begin again.
 const EXPIRE: &str = "
     WITH moved AS (
-        UPDATE instances SET status = 'deleting', status_changed_at = plumbline_now(), error = NULL
+        UPDATE instances SET status = 'deleting', status_changed_at = plumbline_now(), error = NULL, was_ready = status = 'ready'
         WHERE id = ANY (ARRAY(
             SELECT id FROM instances WHERE id = ANY ($1) AND status = ANY ($2) AND status <> 'deleting'
-                                       AND expires_at <= plumbline_now()
+                                       AND expires_at <= plumbline_now() AND NOT is_protected
             FOR UPDATE SKIP LOCKED))
         RETURNING id, business_unit_id, namespace IS NULL AS is_module, expires_at
     ), events AS (
@@ -64,7 +64,7 @@ pub(super) async fn expire(
 
 const EXPIRING: &str = "
     SELECT id FROM instances
-    WHERE status IN ('ready', 'failed') AND expiry_warning_at <= plumbline_now() AND expires_at > plumbline_now()
+    WHERE status IN ('ready', 'failed') AND expiry_warning_at <= plumbline_now() AND expires_at > plumbline_now() AND NOT is_protected
     ORDER BY expiry_warning_at LIMIT $1";
 
 /// Instances whose expiry warning is due.
@@ -191,7 +191,7 @@ pub(super) async fn list_behind(
 const IN_FLIGHT: &str = "
     SELECT count(DISTINCT i.id) AS count, coalesce(bool_or(t.last_error IS NOT NULL), false) AS is_in_doubt
     FROM tasks t JOIN instances i ON i.id = t.subject_id JOIN business_units u ON u.id = i.business_unit_id
-    WHERE t.kind IN ('instance_upgrade', 'instance_verify') AND NOT t.payload ?| ARRAY['resize', 'retry'] AND i.service = $1
+    WHERE t.kind IN ('instance_upgrade', 'instance_verify') AND NOT t.payload ?| ARRAY['resize', 'retry', 'revert', 'refresh', 'deliver'] AND i.service = $1
       AND (u.frozen_at IS NULL OR t.status = 'running' OR t.kind = 'instance_verify')";
 
 /// What the rollout of a service has under way.
@@ -217,11 +217,12 @@ const UNSEEN: &str = "
     SELECT c.business_unit_id, c.id FROM clusters c
     LEFT JOIN release_scans s ON s.cluster_id = c.id
     WHERE (EXISTS (SELECT 1 FROM instances i WHERE i.cluster_id = c.id AND i.status <> 'deleted')
+           OR EXISTS (SELECT 1 FROM catalog_namespaces n JOIN delivered_secrets d ON d.namespace_id = n.id WHERE n.cluster_id = c.id)
            OR EXISTS (SELECT 1 FROM retained_volumes v JOIN instances i ON i.id = v.instance_id WHERE i.cluster_id = c.id))
       AND (s.asked_at IS NULL OR s.asked_at <= plumbline_now() - make_interval(secs => $1))
     ORDER BY s.asked_at NULLS FIRST";
 
-/// Clusters with instances or retained volumes whose next scan is due, each with its business unit.
+/// Clusters with instances, delivered Secrets or retained volumes whose next scan is due, each with its business unit.
 pub(super) async fn list_unseen_clusters(
     query: &impl Query,
     seconds: f64,

@@ -3,16 +3,23 @@
 
 use std::time::Duration;
 
+use serde_json::{Map, Value};
+
 use super::definitions_store::{self, Definition};
 pub use super::ending::dead_lettered;
 use super::ending::{self, Ended};
+use super::outputs::Installed;
 #[expect(deprecated, reason = "a released path")]
 pub use super::released::begin_attempt;
-use super::store::{self, Installed, StoredInstance};
+use super::store::{self, StoredInstance};
 use super::wishes::Cause;
-use super::{InstanceError, InstanceStatus, health, rules, secrets};
+use super::{
+    ForceMode, InstanceError, InstanceStatus, definitions, deletions_store, deliveries, deliveries_store,
+    health, rules, secrets,
+};
 use crate::Deps;
 use crate::formats::ids::{ClusterId, InstanceId};
+use crate::formats::protocol::instance_checks::{Health, InstanceExtras, InstanceResult};
 use crate::formats::protocol::{
     AttemptFailed, InstanceDone, InstanceHealthReport, InstanceOrder, Operation, OutputKey,
 };
@@ -23,7 +30,7 @@ use crate::platform::business_units;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::secrets::Keyring;
 use crate::platform::tasks::{self, ClaimedTask, TaskError, TaskKind};
-use crate::provisioning::catalog::{self, Placeholders, Target, merge, placed, secret_names};
+use crate::provisioning::catalog::{self, InputLayers, Placeholders, Target, merge, placed, secret_names};
 use crate::provisioning::previews::{self, Shape};
 
 /// What a kind of task does to an instance.
@@ -45,6 +52,45 @@ pub async fn find_service_and_cluster(
 ) -> Result<Option<(String, ClusterId)>, DbError> {
     let found = store::find(query, Scope::All, id).await?;
     Ok(found.and_then(|found| Some((found.instance.service_type, found.cluster_id?))))
+}
+
+/// The same for an attempt. A delivery uses the cluster of its Secret.
+pub(crate) async fn find_cluster_of_attempt(
+    deps: &Deps,
+    caller: &InstanceCaller,
+) -> Result<Option<(String, ClusterId)>, DbError> {
+    let conn = deps.db.conn().await?;
+    let task = tasks::service::find_held(&conn, caller.lease).await?;
+    let Some(Cause::Deliver { id, .. }) = task.as_ref().map(Cause::of) else {
+        return find_service_and_cluster(&conn, caller.instance_id).await;
+    };
+    let cluster = deliveries_store::find(&conn, id).await?.map(|secret| secret.cluster_id);
+    Ok(store::service_of(&conn, caller.instance_id).await?.zip(cluster))
+}
+
+/// Whether an executor that ignores [`extras`] would do the wrong work for a task.
+pub(crate) async fn needs_extras(query: &impl Query, task: &ClaimedTask) -> Result<bool, DbError> {
+    if task.kind != TaskKind::InstanceDeprovision {
+        return Ok(task.kind == TaskKind::InstanceVerify && Cause::of(task).is_follow_up());
+    }
+    let found = store::find(query, Scope::All, InstanceId(task.subject_id)).await?;
+    Ok(found.is_some_and(|found| found.removal_mode.is_some()))
+}
+
+/// What the released order cannot specify.
+#[doc(hidden)]
+#[plumbline_macros::boxed]
+pub async fn extras(deps: &Deps, caller: &InstanceCaller) -> Result<InstanceExtras, InstanceError> {
+    let conn = deps.db.conn().await?;
+    let task = tasks::service::find_held(&conn, caller.lease).await?.ok_or(InstanceError::LeaseLost)?;
+    let found = store::find(&conn, Scope::All, caller.instance_id).await?.ok_or(InstanceError::LeaseLost)?;
+    drop(conn);
+    match (Cause::of(&task), caller.operation, found.removal_mode) {
+        (Cause::Deliver { id, .. }, ..) => deliveries::extras(deps, &found, id).await,
+        (Cause::Refresh { .. }, ..) => Ok(InstanceExtras::Refresh),
+        (_, Operation::Deprovision, Some(ForceMode::SkipHooks)) => Ok(InstanceExtras::SkipHooks),
+        _ => Ok(InstanceExtras::Ordered),
+    }
 }
 
 /// Locks an instance before its task is locked; its service first, where the end of the task may halt that.
@@ -75,7 +121,14 @@ pub async fn begin_attempt_with_secrets(
 ) -> Result<(InstanceOrder, ClusterId, Vec<String>), InstanceError> {
     let id = InstanceId(task.subject_id);
     let found = lock(tx, task.kind, id).await?.ok_or(InstanceError::NotFound("instance"))?;
-    let definition = begin(tx, task, operation, &found).await?;
+    if let Cause::Deliver { id, .. } = Cause::of(task) {
+        let (order, cluster_id) = deliveries::order(tx, &found, id).await?;
+        return Ok((order, cluster_id, Vec::new()));
+    }
+    let (definition, inputs) = begin(tx, task, operation, &found).await?;
+    if operation == Operation::Deprovision {
+        deletions_store::set_begun(tx, id, true).await?;
+    }
     if store::is_busy(tx, id, task.lease.task_id).await? {
         return Err(InstanceError::Busy);
     }
@@ -90,7 +143,7 @@ pub async fn begin_attempt_with_secrets(
     let release = instance.release_name.as_str();
     // Before the inputs are merged, so that an input cannot refer to a secret.
     Placeholders { release, namespace, unit: &unit, secrets: &generated }.fill(&mut target.values);
-    merge(&mut target.values, &instance.inputs);
+    merge(&mut target.values, &inputs);
     let outputs = definition.outputs.into_iter().map(|(name, source)| OutputKey {
         name,
         secret: placed(&source.secret, release, namespace),
@@ -111,21 +164,21 @@ pub async fn begin_attempt_with_secrets(
     Ok((order, cluster_id, generated.into_values().collect()))
 }
 
-/// What every attempt on a locked instance begins with. Returns what it is to install, or to compare with.
+/// What every attempt on a locked instance begins with. Returns the definition and inputs to install or compare with.
 pub(super) async fn begin(
     tx: &Tx<'_>,
     task: &ClaimedTask,
     operation: Operation,
     found: &StoredInstance,
-) -> Result<Definition, InstanceError> {
+) -> Result<(Definition, Map<String, Value>), InstanceError> {
     let instance = &found.instance;
     if !rules::is_wanted(operation, instance.status) {
         return Err(InstanceError::Outdated { status: instance.status });
     }
     if let Cause::Preview(preview) = Cause::of(task) {
-        let target = previews::service::find_target(tx, preview, instance).await?;
-        let target = target.ok_or(InstanceError::NotFound("preview"))?;
-        return Ok(Definition { target, ..found.current.clone() });
+        let target = previews::service::find_target(tx, preview, instance.id).await?;
+        let (target, inputs) = target.ok_or(InstanceError::NotFound("preview"))?;
+        return Ok((Definition { target, ..found.current.clone() }, inputs));
     }
     // What is in flight is finished: the attempt before may have left it in the middle.
     if is_of_rollout(task) && !(found.is_installing && task.attempts > 1) {
@@ -137,16 +190,15 @@ pub(super) async fn begin(
     if instance.status == InstanceStatus::Requested {
         store::advance(tx, instance.id, InstanceStatus::Provisioning, None).await?;
     }
-    let definition = match (operation, Cause::of(task)) {
-        (Operation::Provision, _) | (Operation::Upgrade, Cause::Retry {}) => {
-            found.reinstallable().ok_or(InstanceError::RolloutStopped)?
-        }
-        _ => &found.current,
-    };
     if matches!(operation, Operation::Provision | Operation::Upgrade) {
-        definitions_store::begin_install(tx, instance.id, definition).await?;
+        let definition = definitions::choose(found, operation, &Cause::of(task))?;
+        definitions_store::begin_install(tx, instance.id, &definition).await?;
+        let inputs = InputLayers { given: found.inputs.given.clone(), defaults: definition.defaults.clone() };
+        return Ok((definition, inputs.merged()));
     }
-    Ok(definition.clone())
+    // The catalog may name outputs that only a newer chart has.
+    let installed = found.proven.as_ref().filter(|_| Cause::of(task).is_follow_up() && !found.has_current());
+    Ok((installed.unwrap_or(&found.current).clone(), instance.inputs.clone()))
 }
 
 fn is_of_rollout(task: &ClaimedTask) -> bool {
@@ -165,8 +217,19 @@ pub(super) async fn seen_shapes(
 }
 
 /// The attempt has done what it was to do, or has found that it must not.
-#[plumbline_macros::boxed]
 pub async fn done(deps: &Deps, caller: &InstanceCaller, done: &InstanceDone) -> Result<(), InstanceError> {
+    report_result(deps, caller, InstanceResult { done: done.clone(), ..InstanceResult::default() }).await
+}
+
+/// [`done`] with the live state.
+#[doc(hidden)]
+#[plumbline_macros::boxed]
+pub async fn report_result(
+    deps: &Deps,
+    caller: &InstanceCaller,
+    result: InstanceResult,
+) -> Result<(), InstanceError> {
+    let InstanceResult { done, live, secret_versions } = result;
     let outputs_sealed = secrets::seal_outputs(&deps.keys, caller.instance_id, &done.outputs)?;
     report(deps, caller, |found| match (&done.refused, &done.unmade, caller.operation) {
         (Some(why), ..) => Ended::Refused(why.clone()),
@@ -177,8 +240,23 @@ pub async fn done(deps: &Deps, caller: &InstanceCaller, done: &InstanceDone) -> 
             let StoredInstance { instance, service, .. } = found;
             let place = service.endpoint.as_ref().zip(instance.namespace.as_ref());
             let endpoint = place.map(|(text, namespace)| placed(text, &instance.release_name, namespace));
-            let changed_outputs = secrets::changed_outputs(&deps.keys, found, &done.outputs);
-            Ended::Done(Installed { endpoint, outputs_sealed, changed_outputs, wants_pods: done.wants_pods })
+            let is_current =
+                if caller.operation == Operation::Verify { found.has_current() } else { found.is_installing };
+            // Unreadable outputs must not block the report that replaces them.
+            let old = secrets::open_outputs(&deps.keys, found).unwrap_or_default();
+            Ended::Done(Box::new(Installed {
+                endpoint: instance.endpoint.clone().filter(|_| !is_current).or(endpoint),
+                outputs_sealed,
+                changed_outputs: old
+                    .keys()
+                    .filter(|name| old.get(*name) != done.outputs.get(*name))
+                    .cloned()
+                    .collect(),
+                has_same_outputs: old == done.outputs,
+                secret_versions,
+                wants_pods: done.wants_pods,
+                live,
+            }))
         }
     })
     .await
@@ -197,7 +275,8 @@ pub async fn report_health(
     let instance = found.ok_or(InstanceError::NotFound("instance"))?.instance;
     tasks::service::lock_held(&tx, caller.lease).await.map_err(lost)?;
     if instance.status == InstanceStatus::Ready {
-        health::record(&tx, deps.ids, &instance, report.unready.as_deref(), None).await?;
+        let health = report.unready.clone().map_or(Health::Healthy, Health::Down);
+        health::record(&tx, deps.ids, &instance, &health, None).await?;
     }
     Ok(tx.commit().await?)
 }

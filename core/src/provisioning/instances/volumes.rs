@@ -25,7 +25,7 @@ pub(super) async fn record(
     tx: &Tx<'_>,
     ids: IdSource,
     place: (BusinessUnitId, InstanceId),
-    task: TaskId,
+    task: Option<TaskId>,
     reports: &[VolumeReport],
 ) -> Result<(), DbError> {
     let (mut retained, mut deleted) = (BTreeMap::new(), BTreeSet::new());
@@ -39,14 +39,14 @@ pub(super) async fn record(
     }
     if !deleted.is_empty() {
         let message = format!("Deleted volume claims: {}", listed(&Vec::from_iter(deleted)));
-        store::add_event(tx, ids, place, ("volumes_deleted", &message), Some(task)).await?;
+        store::add_event(tx, ids, place, ("volumes_deleted", &message), task).await?;
     }
     if !retained.is_empty() {
         let (claims, storage): (Vec<&str>, Vec<Option<&str>>) = retained.into_iter().unzip();
         let kept = claims.len().min(usize::from(CLAIMS_MAX));
         volumes_store::insert(tx, place, &claims[..kept], &storage[..kept]).await?;
         let message = format!("Retained volume claims: {}", listed(&claims));
-        store::add_event(tx, ids, place, ("volumes_retained", &message), Some(task)).await?;
+        store::add_event(tx, ids, place, ("volumes_retained", &message), task).await?;
     }
     Ok(())
 }

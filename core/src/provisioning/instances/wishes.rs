@@ -1,7 +1,9 @@
 //! Queuing work on an instance: who wants it, and what follows from that for its task.
 
+use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
+use uuid::Uuid;
 
 use super::Instance;
 use crate::formats::ids::{BusinessUnitId, IdSource, InstanceId, PreviewId, UserId};
@@ -26,9 +28,20 @@ pub(crate) enum Cause {
     Sweep {},
     /// Somebody wants to see what a catalog would do.
     Preview(PreviewId),
+    /// A change has failed, and the previous size and inputs are installed again.
+    Revert {},
+    /// The outputs and live state are read again. `due_at` identifies the request that the task serves.
+    Refresh { due_at: DateTime<Utc> },
+    /// A Secret is written or removed.
+    Deliver { id: Uuid, due_at: DateTime<Utc> },
 }
 
 impl Cause {
+    /// Whether the task only keeps outputs current. It is stored as a verification.
+    pub(super) fn is_follow_up(&self) -> bool {
+        matches!(self, Self::Refresh { .. } | Self::Deliver { .. })
+    }
+
     /// Of a task; the most careful one if it does not say.
     pub(super) fn of(task: &ClaimedTask) -> Self {
         Self::deserialize(&task.payload).unwrap_or(Self::Sweep {})
@@ -86,10 +99,10 @@ impl Wish {
         let key = format!("{}:{}:{payload}", kind.as_str(), subject.id);
         let mut task = NewTask::new(kind, subject.unit, subject.id, key);
         (task.payload, task.traceparent, task.requested_by) = (payload, self.traceparent.clone(), self.by);
-        if matches!(self.cause, Cause::Sweep {} | Cause::Preview(_)) {
+        if matches!(self.cause, Cause::Sweep {} | Cause::Preview(_) | Cause::Refresh { .. }) {
             task.priority = BACKGROUND_PRIORITY;
         }
-        if subject.is_module {
+        if subject.is_module && !matches!(self.cause, Cause::Deliver { .. }) {
             // It needs no executor: the runs that it orders have their own.
             task.class = TaskClass::Short;
         }

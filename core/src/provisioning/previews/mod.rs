@@ -12,6 +12,6 @@ mod store;
 mod tests;
 
 pub use crate::formats::shapes::Shape;
-pub use model::{Preview, PreviewGroup};
 #[doc(hidden)]
-pub use model::{PreviewDetail, PreviewFinding};
+pub use model::{InstancePreview, PreviewDetail, PreviewFinding};
+pub use model::{Preview, PreviewGroup};

@@ -56,3 +56,23 @@ pub struct PreviewFinding {
     /// Number of instances with this finding.
     pub instances: i64,
 }
+
+/// What an update of an instance would do.
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+pub struct InstancePreview {
+    /// Preview ID.
+    pub id: PreviewId,
+    /// Whether the result is still being computed.
+    pub is_pending: bool,
+    /// The chart or module version that would be installed.
+    pub version: String,
+    /// The resulting inputs.
+    #[schema(value_type = Object)]
+    pub inputs: serde_json::Value,
+    /// The objects and fields that would change, without their values.
+    pub changes: Vec<String>,
+    /// Why the update would be refused, or why the preview failed.
+    pub error: Option<String>,
+    /// Findings of the scan and policy gates.
+    pub findings: Vec<String>,
+}

@@ -1,8 +1,8 @@
 //! Use cases of previews, and what the tasks of instances ask of them.
 
-use serde_json::json;
+use serde_json::{Map, Value, json};
 
-use super::{Preview, PreviewDetail, Shape, store};
+use super::{InstancePreview, Preview, PreviewDetail, Shape, store};
 use crate::Deps;
 use crate::formats::ids::{InstanceId, PreviewId};
 use crate::platform::access::{Ctx, Permission};
@@ -10,8 +10,7 @@ use crate::platform::audit::Action;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::tasks::{self, TaskKind};
 use crate::provisioning::catalog::store::Sizes;
-use crate::provisioning::catalog::{self, CatalogError, NewCatalog, Target};
-use crate::provisioning::instances::Instance;
+use crate::provisioning::catalog::{self, CatalogError, NewCatalog, Target, Upgrade};
 use crate::provisioning::instances::wishes::{Cause, Subject, Wish};
 
 /// How long a preview of what was never applied is kept.
@@ -27,7 +26,9 @@ pub async fn create(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Re
     let mut preview = Preview { id: deps.ids.mint(), pending: 0, groups: Vec::new() };
     let wish = Wish { cause: Cause::Preview(preview.id), ..Wish::of(ctx) };
     let mut looks = Vec::new();
-    for (unit, id, service) in store::insert(tx, preview.id, &Sizes::of(&file)).await? {
+    let upgrades = catalog::service::plan(tx, &file).await?.upgrades;
+    store::insert(tx, preview.id, &Sizes::of(&file), &upgrades).await?;
+    for Upgrade { unit, id, service, .. } in upgrades {
         let subject = Subject { unit, id, is_module: file.services[&service].terraform.is_some() };
         looks.push(wish.task(subject, TaskKind::InstancePreview));
         preview.pending += 1;
@@ -61,13 +62,44 @@ pub(crate) async fn record_findings(
     store::set_findings(tx, id, instance, findings).await
 }
 
-/// What the previewed file would install for an instance. `None` if it has no such size.
+/// Queues the preview of a tenant's update, which the caller has validated.
+pub(crate) async fn create_own(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    update: &Upgrade,
+    target: &Target,
+) -> Result<PreviewId, DbError> {
+    let id = deps.ids.mint();
+    store::forget_old(tx, KEPT_DAYS).await?;
+    store::insert_own(tx, id, update, target).await?;
+    let subject =
+        Subject { unit: update.unit, id: update.id, is_module: matches!(target, Target::Module(_)) };
+    let wish = Wish { cause: Cause::Preview(id), ..Wish::of(ctx) };
+    tasks::service::enqueue(tx, deps.ids, &wish.task(subject, TaskKind::InstancePreview)).await?;
+    Ok(id)
+}
+
+/// The preview of a tenant's update.
+#[doc(hidden)]
+pub async fn get_own(
+    deps: &Deps,
+    ctx: &Ctx,
+    instance: InstanceId,
+    id: PreviewId,
+) -> Result<InstancePreview, CatalogError> {
+    ctx.require(Permission::OrderInstances)?;
+    let found = store::find_own(&deps.db.conn().await?, ctx.scope.unit(), instance, id).await?;
+    found.ok_or(CatalogError::NotFound("preview"))
+}
+
+/// The target and inputs to preview on an instance. `None` if the previewed file has no such size.
 pub(crate) async fn find_target(
     query: &impl Query,
     id: PreviewId,
-    instance: &Instance,
-) -> Result<Option<Target>, DbError> {
-    store::find_target(query, id, &instance.service_type, &instance.size).await
+    instance: InstanceId,
+) -> Result<Option<(Target, Map<String, Value>)>, DbError> {
+    store::find_target(query, id, instance).await
 }
 
 /// Keeps what an instance's upgrade would be like, or why nobody knows.

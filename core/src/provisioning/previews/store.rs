@@ -1,41 +1,88 @@
 //! SQL of previews.
 
 use serde::de::DeserializeOwned;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
-use super::{Preview, PreviewFinding, PreviewGroup, Shape};
+use super::{InstancePreview, Preview, PreviewFinding, PreviewGroup, Shape};
 use crate::formats::ids::{BusinessUnitId, InstanceId, PreviewId};
 use crate::platform::db::{DbError, Query, Tx};
-use crate::provisioning::catalog::Target;
 use crate::provisioning::catalog::store::Sizes;
+use crate::provisioning::catalog::{Target, Upgrade};
 
 // Targets only of services with an instance to look at: a preview that has shown nothing of one must not hold it to nothing.
 const INSERT: &str = "
     WITH size AS (
         SELECT * FROM unnest($2::text[], $3::text[], $4::jsonb[], $5::bytea[]) AS size (service, name, target, digest)
     ), behind AS (
-        SELECT i.business_unit_id, i.id, i.service
-        FROM instances i JOIN size ON size.service = i.service AND size.name = i.size
-        WHERE i.status = 'ready' AND i.installed_digest IS DISTINCT FROM size.digest
+        SELECT * FROM unnest($6::uuid[], $7::text[], $8::jsonb[]) AS behind (id, service, inputs)
     ), preview AS (
         INSERT INTO previews (id) VALUES ($1)
     ), targets AS (
         INSERT INTO preview_targets (preview_id, service, size, target, digest)
         SELECT $1, service, name, target, digest FROM size WHERE service IN (SELECT service FROM behind)
-    ), results AS (
-        INSERT INTO preview_results (preview_id, instance_id, service) SELECT $1, id, service FROM behind
     )
-    SELECT * FROM behind ORDER BY business_unit_id, id";
+    INSERT INTO preview_results (preview_id, instance_id, service, inputs) SELECT $1, id, service, inputs FROM behind";
 
-/// Adds a preview. Returns the instances that it has to look at, each with its unit and service.
+/// Adds the preview of a catalog file.
 pub(super) async fn insert(
     tx: &Tx<'_>,
     id: PreviewId,
     sizes: &Sizes<'_>,
-) -> Result<Vec<(BusinessUnitId, InstanceId, String)>, DbError> {
-    let rows =
-        tx.query(INSERT, &[&id, &sizes.services, &sizes.names, &sizes.targets, &sizes.digests]).await?;
-    Ok(rows.iter().map(|row| (row.get(0), row.get(1), row.get(2))).collect())
+    upgrades: &[Upgrade],
+) -> Result<(), DbError> {
+    let (ids, services, inputs): (Vec<InstanceId>, Vec<&str>, Vec<Value>) =
+        upgrades.iter().map(|it| (it.id, it.service.as_str(), json!(it.inputs))).collect();
+    tx.execute(
+        INSERT,
+        &[&id, &sizes.services, &sizes.names, &sizes.targets, &sizes.digests, &ids, &services, &inputs],
+    )
+    .await
+    .map(drop)
+}
+
+const INSERT_OWN: &str = "
+    WITH preview AS (INSERT INTO previews (id) VALUES ($1))
+    INSERT INTO preview_results (preview_id, instance_id, service, inputs, target) VALUES ($1, $2, $3, $4, $5)";
+
+/// Adds the preview of a tenant's update.
+pub(super) async fn insert_own(
+    tx: &Tx<'_>,
+    id: PreviewId,
+    update: &Upgrade,
+    target: &Target,
+) -> Result<(), DbError> {
+    tx.execute(INSERT_OWN, &[&id, &update.id, &update.service, &json!(update.inputs), &json!(target)])
+        .await
+        .map(drop)
+}
+
+// The results of a catalog file have no target. They are not for tenants.
+const FIND_OWN: &str = "
+    SELECT r.target ->> 'version' AS version, r.inputs, r.shape, r.error, r.findings, EXISTS (
+        SELECT 1 FROM tasks t WHERE t.subject_id = r.instance_id AND t.payload ->> 'preview' = r.preview_id::text
+    ) AS is_pending
+    FROM preview_results r JOIN instances i ON i.id = r.instance_id
+    WHERE r.preview_id = $1 AND i.id = $2 AND r.target IS NOT NULL AND ($3::uuid IS NULL OR i.business_unit_id = $3)";
+
+pub(super) async fn find_own(
+    query: &impl Query,
+    unit: Option<BusinessUnitId>,
+    instance: InstanceId,
+    id: PreviewId,
+) -> Result<Option<InstancePreview>, DbError> {
+    let Some(row) = query.query_opt(FIND_OWN, &[&id, &instance, &unit]).await? else { return Ok(None) };
+    let (changes, is_pending): (Option<Vec<String>>, bool) =
+        (decode(row.get("shape"))?, row.get("is_pending"));
+    let dropped = (changes.is_none() && !is_pending).then(|| "the instance is no longer ready".to_owned());
+    Ok(Some(InstancePreview {
+        id,
+        is_pending,
+        version: row.get("version"),
+        inputs: row.get("inputs"),
+        changes: changes.unwrap_or_default(),
+        error: row.get::<_, Option<String>>("error").or(dropped),
+        findings: row.get("findings"),
+    }))
 }
 
 const EXISTS: &str = "SELECT 1 FROM previews WHERE id = $1";
@@ -103,16 +150,19 @@ pub(super) async fn set_findings(
     Ok(())
 }
 
-const TARGET: &str =
-    "SELECT target FROM preview_targets WHERE preview_id = $1 AND service = $2 AND size = $3";
+const TARGET: &str = "
+    SELECT coalesce(r.target, t.target), coalesce(r.inputs, i.inputs)
+    FROM preview_results r JOIN instances i ON i.id = r.instance_id
+    LEFT JOIN preview_targets t ON (t.preview_id, t.service, t.size) = (r.preview_id, i.service, i.size)
+    WHERE r.preview_id = $1 AND r.instance_id = $2";
 
 pub(super) async fn find_target(
     query: &impl Query,
     id: PreviewId,
-    service: &str,
-    size: &str,
-) -> Result<Option<Target>, DbError> {
-    decode(query.query_opt(TARGET, &[&id, &service, &size]).await?.map(|row| row.get(0)))
+    instance: InstanceId,
+) -> Result<Option<(Target, Map<String, Value>)>, DbError> {
+    let Some(row) = query.query_opt(TARGET, &[&id, &instance]).await? else { return Ok(None) };
+    Ok(decode(row.get(0))?.zip(decode(row.get(1))?))
 }
 
 const CONCLUDE: &str =

@@ -2,7 +2,7 @@
 
 use axum::http::StatusCode;
 use plumbline_core::provisioning::catalog::CatalogError;
-use plumbline_core::provisioning::instances::InstanceError;
+use plumbline_core::provisioning::instances::{ActionError, InstanceError};
 
 use super::Problem;
 
@@ -42,12 +42,7 @@ impl From<InstanceError> for Problem {
             | InstanceError::NotResizable(_)
             | InstanceError::NotRetryable(_)
             | InstanceError::Outdated { .. }
-            | InstanceError::RolloutStopped => Self::new(
-                StatusCode::CONFLICT,
-                "instance-status",
-                "The instance's status does not allow this",
-                sentence,
-            ),
+            | InstanceError::RolloutStopped => wrong_status(sentence),
             InstanceError::Busy => Self::new(
                 StatusCode::SERVICE_UNAVAILABLE,
                 "instance-busy",
@@ -65,4 +60,17 @@ impl From<InstanceError> for Problem {
             InstanceError::Db(error) => error.into(),
         }
     }
+}
+
+impl From<ActionError> for Problem {
+    fn from(error: ActionError) -> Self {
+        match error {
+            ActionError::Refused(why) => wrong_status(why.to_owned()),
+            ActionError::Instance(error) => error.into(),
+        }
+    }
+}
+
+fn wrong_status(detail: String) -> Problem {
+    Problem::new(StatusCode::CONFLICT, "instance-status", "The instance's status does not allow this", detail)
 }

@@ -2,11 +2,14 @@
 
 use axum::Json;
 use axum::extract::State;
+use axum::http::StatusCode;
 use plumbline_core::Deps;
+use plumbline_core::provisioning::catalog::namespaces::{self, AssignedNamespace, NewAssignedNamespace};
 use plumbline_core::provisioning::catalog::{
-    Catalog, CatalogChange, CatalogVersion, NewCatalog, Rollout, RolloutState, service,
+    Catalog, CatalogPlan, CatalogVersion, NewCatalog, Rollout, RolloutState, service,
 };
 use serde::Deserialize;
+use uuid::Uuid;
 
 use crate::body::{Body, Path, Query};
 use crate::caller::Caller;
@@ -15,7 +18,17 @@ use crate::problem::Problem;
 
 /// This feature's routes.
 pub(super) fn routes() -> Vec<Endpoint> {
-    endpoints![get_catalog, apply_catalog, diff_catalog, list_catalog_versions, pause_rollout, resume_rollout]
+    endpoints![
+        get_catalog,
+        apply_catalog,
+        diff_catalog,
+        list_catalog_versions,
+        pause_rollout,
+        resume_rollout,
+        list_catalog_namespaces,
+        assign_catalog_namespace,
+        unassign_catalog_namespace
+    ]
 }
 
 /// Get the service catalog. Lists the available services, their sizes and their rollout status.
@@ -27,26 +40,26 @@ async fn get_catalog(State(deps): State<Deps>, Caller(ctx): Caller) -> Result<Js
 /// Apply a catalog file. Instances are upgraded automatically, a few at a time, in their maintenance windows.
 #[utoipa::path(put, path = "/catalog", tag = "catalog", request_body = NewCatalog,
     responses(
-        (status = 200, body = CatalogChange, description = "The changes to the catalog."),
+        (status = 200, body = CatalogPlan, description = "The changes to the catalog."),
         (status = 409, description = "The catalog has changed since the version this file is based on."),
     ))]
 async fn apply_catalog(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Body(new): Body<NewCatalog>,
-) -> Result<Json<CatalogChange>, Problem> {
-    Ok(Json(service::apply(&deps, &ctx, &new).await?))
+) -> Result<Json<CatalogPlan>, Problem> {
+    Ok(Json(service::publish(&deps, &ctx, &new).await?))
 }
 
-/// Compare a file with the current catalog. Reports the changes and how many instances would be upgraded (dry run).
+/// Compare a file with the current catalog. Reports the changes and their effect on every instance (dry run).
 #[utoipa::path(post, path = "/catalog/diff", tag = "catalog", request_body = NewCatalog,
-    responses((status = 200, body = CatalogChange, description = "The changes that applying the file would make.")))]
+    responses((status = 200, body = CatalogPlan, description = "The changes that applying the file would make.")))]
 async fn diff_catalog(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Body(new): Body<NewCatalog>,
-) -> Result<Json<CatalogChange>, Problem> {
-    Ok(Json(service::compare(&deps, &ctx, &new).await?))
+) -> Result<Json<CatalogPlan>, Problem> {
+    Ok(Json(service::diff(&deps, &ctx, &new).await?))
 }
 
 /// Which versions.
@@ -102,4 +115,39 @@ async fn resume_rollout(
 ) -> Result<Json<Rollout>, Problem> {
     let state = RolloutState::Rolling;
     Ok(Json(service::set_rollout(&deps, &ctx, &name, state, why.reason.as_deref()).await?))
+}
+
+/// List the namespaces into which the business unit can have outputs delivered. A superadmin gets those of all units.
+#[utoipa::path(get, path = "/catalog/namespaces", tag = "catalog", responses((status = 200, body = Vec<AssignedNamespace>)))]
+async fn list_catalog_namespaces(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+) -> Result<Json<Vec<AssignedNamespace>>, Problem> {
+    Ok(Json(namespaces::list(&deps, &ctx).await?))
+}
+
+/// Assign a namespace to a business unit, which can then have Secrets written there.
+#[utoipa::path(post, path = "/catalog/namespaces", tag = "catalog", request_body = NewAssignedNamespace,
+    responses((status = 200, body = AssignedNamespace, description = "The new or existing assignment.")))]
+async fn assign_catalog_namespace(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Body(new): Body<NewAssignedNamespace>,
+) -> Result<Json<AssignedNamespace>, Problem> {
+    Ok(Json(namespaces::assign(&deps, &ctx, &new).await?))
+}
+
+/// End the assignment of a namespace.
+#[utoipa::path(delete, path = "/catalog/namespaces/{id}", tag = "catalog", params(("id" = Uuid, Path)),
+    responses(
+        (status = 204, description = "The namespace is no longer assigned."),
+        (status = 422, description = "Secrets are still delivered into the namespace."),
+    ))]
+async fn unassign_catalog_namespace(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Path(id): Path<Uuid>,
+) -> Result<StatusCode, Problem> {
+    namespaces::unassign(&deps, &ctx, id).await?;
+    Ok(StatusCode::NO_CONTENT)
 }

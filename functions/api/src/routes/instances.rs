@@ -9,9 +9,10 @@ use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::InstanceId;
 use plumbline_core::platform::page::{Page, PageRequest};
+use plumbline_core::provisioning::instances::fleet::AssessedFleet;
 use plumbline_core::provisioning::instances::{
-    self, ChangeRequest, Fleet, InstanceStatus, NamedDetail, NamedInstance, OrderRequest, RevealedOutputs,
-    service,
+    self, ChangeRequest, ForceMode, InstanceFilter, InstanceStatus, NamedDetail, NamedInstance, OrderRequest,
+    RevealedOutputs, service,
 };
 use serde::Deserialize;
 use uuid::Uuid;
@@ -32,6 +33,9 @@ pub(super) fn routes() -> Vec<Endpoint> {
         delete_instance,
         get_instance_outputs,
         retry_instance,
+        refresh_instance,
+        cancel_instance_deletion,
+        force_instance_deletion,
         get_fleet
     ]
 }
@@ -47,6 +51,8 @@ struct ListInstances {
     name: Option<String>,
     /// Filter by status. By default, deleted instances are excluded.
     status: Option<InstanceStatus>,
+    /// If true, list only instances that need attention.
+    attention: Option<bool>,
     /// Maximum number of items per page.
     limit: Option<i64>,
     /// The `next_cursor` value from the previous page.
@@ -62,8 +68,13 @@ async fn list_instances(
     Query(query): Query<ListInstances>,
 ) -> Result<Json<Page<NamedInstance>>, Problem> {
     let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
-    let (service_type, name) = (query.service_type.as_deref(), query.name.as_deref());
-    Ok(Json(service::search(&deps, &ctx, service_type, query.status, name, page).await?))
+    let filter = InstanceFilter {
+        service: query.service_type.as_deref(),
+        status: query.status,
+        name: query.name.as_deref(),
+        needs_attention: query.attention.unwrap_or_default(),
+    };
+    Ok(Json(service::search(&deps, &ctx, filter, page).await?))
 }
 
 /// Order a service instance. Provisioning takes several minutes; the status then becomes `ready`.
@@ -96,7 +107,7 @@ async fn get_instance(
     Ok(Json(service::describe(&deps, &ctx, id).await?))
 }
 
-/// Change an instance's name, size, inputs or TTL. A new size or new inputs start an upgrade immediately.
+/// Change an instance's settings. A new size or new inputs start an upgrade immediately.
 #[utoipa::path(patch, path = "/instances/{id}", tag = "instances", request_body = ChangeRequest,
     params(("id" = Uuid, Path)),
     responses(
@@ -115,14 +126,77 @@ async fn update_instance(
 }
 
 /// Delete an instance. Its volume claims are retained or deleted according to the service's volume policy.
+///
+/// If its deletion has failed, this retries it now.
 #[utoipa::path(delete, path = "/instances/{id}", tag = "instances", params(("id" = Uuid, Path)),
-    responses((status = 202, body = NamedInstance, description = "The instance is being deleted, or is already deleted.")))]
+    responses(
+        (status = 202, body = NamedInstance, description = "The instance is being deleted, or is already deleted."),
+        (status = 409, description = "The instance has deletion protection."),
+    ))]
 async fn delete_instance(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<InstanceId>,
 ) -> Result<(StatusCode, Json<NamedInstance>), Problem> {
     let instance = service::start_deletion(&deps, &ctx, id).await?;
+    deps.waker.wake(Duration::ZERO).await;
+    Ok((StatusCode::ACCEPTED, Json(instance)))
+}
+
+/// Cancel a deletion that has destroyed nothing. An expired instance then expires in 24 hours.
+#[utoipa::path(post, path = "/instances/{id}/cancel-deletion", tag = "instances", params(("id" = Uuid, Path)),
+    responses(
+        (status = 200, body = NamedInstance),
+        (status = 409, description = "The instance is not being deleted, or something may have been destroyed."),
+    ))]
+async fn cancel_instance_deletion(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Path(id): Path<InstanceId>,
+) -> Result<Json<NamedInstance>, Problem> {
+    let instance = service::cancel_deletion(&deps, &ctx, id).await?;
+    deps.waker.wake(Duration::ZERO).await;
+    Ok(Json(instance))
+}
+
+/// Request to force a deletion.
+#[derive(Debug, Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+struct ForceDeletion {
+    /// How to finish it.
+    mode: ForceMode,
+}
+
+/// Finish a deletion that keeps failing.
+#[utoipa::path(post, path = "/instances/{id}/force-delete", tag = "instances", request_body = ForceDeletion,
+    params(("id" = Uuid, Path)),
+    responses(
+        (status = 202, body = NamedInstance, description = "The deletion is queued or, with `forget`, complete."),
+        (status = 409, description = "The instance is not being deleted, or the mode is for another kind of service."),
+    ))]
+async fn force_instance_deletion(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Path(id): Path<InstanceId>,
+    Body(force): Body<ForceDeletion>,
+) -> Result<(StatusCode, Json<NamedInstance>), Problem> {
+    let instance = service::force_deletion(&deps, &ctx, id, force.mode).await?;
+    deps.waker.wake(Duration::ZERO).await;
+    Ok((StatusCode::ACCEPTED, Json(instance)))
+}
+
+/// Read an instance's outputs and health again, and deliver its Secrets again.
+#[utoipa::path(post, path = "/instances/{id}/refresh", tag = "instances", params(("id" = Uuid, Path)),
+    responses(
+        (status = 202, body = NamedInstance, description = "The refresh is queued. Poll until `is_refreshing` is false."),
+        (status = 409, description = "The instance is not ready."),
+    ))]
+async fn refresh_instance(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Path(id): Path<InstanceId>,
+) -> Result<(StatusCode, Json<NamedInstance>), Problem> {
+    let instance = service::refresh(&deps, &ctx, id).await?;
     deps.waker.wake(Duration::ZERO).await;
     Ok((StatusCode::ACCEPTED, Json(instance)))
 }
@@ -138,7 +212,7 @@ async fn get_instance_outputs(
     Ok(Json(service::reveal(&deps, &ctx, id).await?))
 }
 
-/// Install an instance again. It must have failed, be down, or have a failed upgrade.
+/// Install an instance again. It must have failed, be down, have a failed upgrade, or have lost a volume claim.
 ///
 /// While the rollout is halted or paused, an instance gets the definition that was last healthy on it instead of the catalog's.
 #[utoipa::path(post, path = "/instances/{id}/retry", tag = "instances",
@@ -161,7 +235,7 @@ async fn retry_instance(
 }
 
 /// Get the fleet status. Summarizes all business units' instances by service, with rollout progress and problems.
-#[utoipa::path(get, path = "/fleet", tag = "catalog", responses((status = 200, body = Fleet)))]
-async fn get_fleet(State(deps): State<Deps>, Caller(ctx): Caller) -> Result<Json<Fleet>, Problem> {
-    Ok(Json(instances::fleet::get(&deps, &ctx).await?))
+#[utoipa::path(get, path = "/fleet", tag = "catalog", responses((status = 200, body = AssessedFleet)))]
+async fn get_fleet(State(deps): State<Deps>, Caller(ctx): Caller) -> Result<Json<AssessedFleet>, Problem> {
+    Ok(Json(instances::fleet::assess(&deps, &ctx).await?))
 }

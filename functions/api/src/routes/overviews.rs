@@ -8,12 +8,15 @@ use plumbline_core::orchestration::overviews::{
     self, AssessedWorkspace, FleetHealth, HaltedRollout, OverviewCounts, Sample, WorkspaceView, health,
 };
 use plumbline_core::platform::access::Ctx;
+use plumbline_core::provisioning::instances::{self, NamedInstance};
 use serde::Serialize;
 
 use super::runs::views;
 use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
 use crate::problem::Problem;
+
+const INSTANCES_MAX: i64 = 10;
 
 /// This feature's routes.
 pub(super) fn routes() -> Vec<Endpoint> {
@@ -42,6 +45,8 @@ struct Overview {
     drifted: Sample<AssessedWorkspace>,
     /// Up to 10 catalog services whose rollout has halted.
     halted_rollouts: Vec<HaltedRollout>,
+    /// The newest 10 service instances that need attention. For a superadmin, of all business units.
+    instances: Vec<NamedInstance>,
 }
 
 /// Get an overview of the business unit. Lists the runs, workspaces and rollouts that need attention.
@@ -59,6 +64,7 @@ async fn get_overview(State(deps): State<Deps>, Caller(ctx): Caller) -> Result<J
         blocked: with_health(&deps, &ctx, found.blocked).await?,
         drifted: with_health(&deps, &ctx, found.drifted).await?,
         halted_rollouts: found.halted_rollouts,
+        instances: instances::service::needing_attention(&deps, &ctx, INSTANCES_MAX).await?,
     }))
 }
 

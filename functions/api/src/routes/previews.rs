@@ -1,14 +1,18 @@
-//! What a catalog would do to every live instance.
+//! What a catalog would do to every live instance, and an update to one.
+
+use std::time::Duration;
 
 use axum::Json;
 use axum::extract::State;
+use axum::http::StatusCode;
 use axum::response::Response;
 use plumbline_core::Deps;
-use plumbline_core::formats::ids::PreviewId;
+use plumbline_core::formats::ids::{InstanceId, PreviewId};
 use plumbline_core::provisioning::catalog::NewCatalog;
-use plumbline_core::provisioning::previews::{PreviewDetail, service};
+use plumbline_core::provisioning::instances::{self, NewInstancePreview};
+use plumbline_core::provisioning::previews::{InstancePreview, PreviewDetail, service};
 
-use crate::body::Path;
+use crate::body::{Body, Path};
 use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
 use crate::idempotency::{Created, Once};
@@ -16,7 +20,7 @@ use crate::problem::Problem;
 
 /// This feature's routes.
 pub(super) fn routes() -> Vec<Endpoint> {
-    endpoints![create_catalog_preview, get_catalog_preview]
+    endpoints![create_catalog_preview, get_catalog_preview, create_instance_preview, get_instance_preview]
 }
 
 /// Preview a catalog file's effect on every live instance. After the file is applied, the rollout halts if an upgrade
@@ -45,4 +49,33 @@ async fn get_catalog_preview(
     Path(id): Path<PreviewId>,
 ) -> Result<Json<PreviewDetail>, Problem> {
     Ok(Json(service::get_detail(&deps, &ctx, id).await?))
+}
+
+/// Preview a change of an instance's size or inputs. It passes the checks of the change, and changes nothing.
+#[utoipa::path(post, path = "/instances/{id}/previews", tag = "instances", request_body = NewInstancePreview,
+    params(("id" = Uuid, Path)),
+    responses(
+        (status = 202, body = InstancePreview, description = "The preview is queued. Poll until `is_pending` is false."),
+        (status = 409, description = "The instance's status does not allow the change."),
+    ))]
+async fn create_instance_preview(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Path(id): Path<InstanceId>,
+    Body(new): Body<NewInstancePreview>,
+) -> Result<(StatusCode, Json<InstancePreview>), Problem> {
+    let preview = instances::service::preview(&deps, &ctx, id, &new).await?;
+    deps.waker.wake(Duration::ZERO).await;
+    Ok((StatusCode::ACCEPTED, Json(service::get_own(&deps, &ctx, id, preview).await?)))
+}
+
+/// Get the preview of a change of an instance.
+#[utoipa::path(get, path = "/instances/{id}/previews/{preview_id}", tag = "instances",
+    params(("id" = Uuid, Path), ("preview_id" = Uuid, Path)), responses((status = 200, body = InstancePreview)))]
+async fn get_instance_preview(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Path((id, preview)): Path<(InstanceId, PreviewId)>,
+) -> Result<Json<InstancePreview>, Problem> {
+    Ok(Json(service::get_own(&deps, &ctx, id, preview).await?))
 }

@@ -6,6 +6,7 @@ use axum::http::StatusCode;
 use plumbline_api::body::Body;
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
+use plumbline_core::formats::protocol::instance_checks::{InstanceExtras, InstanceResult};
 use plumbline_core::formats::protocol::{
     AttemptFailed, GateSettings, HeartbeatAnswer, InstanceDone, InstanceFindings, InstanceHealthReport,
 };
@@ -45,6 +46,22 @@ pub(crate) async fn health(
     Body(report): Body<InstanceHealthReport>,
 ) -> Result<StatusCode, Problem> {
     instances::tasks::report_health(&deps, &caller, &report).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+pub(crate) async fn extras(
+    State(deps): State<Deps>,
+    InstanceAttempt(caller): InstanceAttempt,
+) -> Result<Json<InstanceExtras>, Problem> {
+    Ok(Json(instances::tasks::extras(&deps, &caller).await?))
+}
+
+pub(crate) async fn result(
+    State(deps): State<Deps>,
+    InstanceAttempt(caller): InstanceAttempt,
+    Body(result): Body<InstanceResult>,
+) -> Result<StatusCode, Problem> {
+    instances::tasks::report_result(&deps, &caller, result).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

@@ -96,6 +96,8 @@ fn table() -> Vec<Route> {
         post_at("/instance/gates", instances::gates),
         post_at("/instance/findings", instances::findings),
         post_at("/instance/health", instances::health),
+        post_at("/instance/extras", instances::extras),
+        post_at("/instance/result", instances::result),
         post_at("/instance/done", instances::done),
         post_at("/instance/fail", instances::fail),
         post_at("/inventory/heartbeat", inventory::heartbeat),

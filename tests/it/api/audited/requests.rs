@@ -234,6 +234,14 @@ async fn variables(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) 
 }
 
 async fn services(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -> Request {
+    if path.starts_with("catalog/namespaces") {
+        let new = json!({ "cluster": "prod", "namespace": uuid::Uuid::now_v7(), "business_unit": unit.slug });
+        if method == "POST" {
+            return Request::of(&stage.superadmin, unit, method, path).with(new);
+        }
+        let id = stage.id(unit, "catalog/namespaces", new).await;
+        return Request::of(&stage.superadmin, unit, method, &path.replace("{id}", &id));
+    }
     if path.starts_with("catalog") {
         let by = Request::of(&stage.superadmin, unit, method, &path.replace("{service}", "web"));
         if path.ends_with("resume") {
@@ -247,10 +255,16 @@ async fn services(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -
         return Request::of(&stage.admin, unit, method, path).with(seeds::order());
     }
     let id = uuid::Uuid::now_v7().to_string();
-    let status = if path.ends_with("retry") { "failed" } else { "ready" };
+    let (status, by, body) = match (method, path.rsplit('/').next().unwrap()) {
+        (_, "retry") => ("failed", &stage.admin, None),
+        (_, "cancel-deletion") => ("deleting", &stage.admin, None),
+        (_, "force-delete") => ("deleting", &stage.superadmin, Some(json!({ "mode": "forget" }))),
+        (_, "previews") => ("ready", &stage.admin, Some(json!({}))),
+        ("PATCH", _) => ("ready", &stage.admin, Some(json!({ "ttl": "2d" }))),
+        _ => ("ready", &stage.admin, None),
+    };
     seeds::insert(stage.plane(), unit.id, &id, status).await;
-    let request = Request::of(&stage.admin, unit, method, &path.replace("{id}", &id));
-    if method == "PATCH" { request.with(json!({ "ttl": "2d" })) } else { request }
+    Request { body, ..Request::of(by, unit, method, &path.replace("{id}", &id)) }
 }
 
 async fn policies(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -> Request {

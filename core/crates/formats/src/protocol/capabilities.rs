@@ -23,6 +23,8 @@ pub const SECRET_FILES: &str = "secret_files";
 pub const BUILD_SETTINGS: &str = "build_settings";
 /// Unpacks uploaded code instead of cloning.
 pub const UPLOADED_SOURCE: &str = "uploaded_source";
+/// Follows the `InstanceExtras` of an attempt.
+pub const INSTANCE_EXTRAS: &str = "instance_extras";
 
 /// The capabilities of this version's executor.
 pub const ALL: &[&str] = &[
@@ -34,6 +36,7 @@ pub const ALL: &[&str] = &[
     SECRET_FILES,
     BUILD_SETTINGS,
     UPLOADED_SOURCE,
+    INSTANCE_EXTRAS,
 ];
 
 /// The body of `POST trade`. Older servers ignore the list, and older executors send none.

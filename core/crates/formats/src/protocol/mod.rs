@@ -22,6 +22,8 @@ pub mod extras;
 mod gates;
 mod identity;
 mod identity_tokens;
+#[doc(hidden)]
+pub mod instance_checks;
 mod instance_gates;
 mod instances;
 mod inventory;

@@ -64,10 +64,18 @@ pub(crate) async fn last_applied(
     query: &impl Query,
     instance: InstanceId,
 ) -> Result<Option<Module>, DbError> {
-    let module =
-        query.query_opt(LAST_APPLIED, &[&instance]).await?.map(|row| serde_json::from_value(row.get(0)));
-    module
-        .transpose()
+    query.query_opt(LAST_APPLIED, &[&instance]).await?.map(|row| decode(row.get(0))).transpose()
+}
+
+const MODULE: &str = "SELECT module FROM ordered_runs WHERE run_id = $1";
+
+/// The module and values that a run was ordered with.
+pub(crate) async fn module(query: &impl Query, run: RunId) -> Result<Module, DbError> {
+    decode(query.query_one(MODULE, &[&run]).await?.get(0))
+}
+
+fn decode(module: Value) -> Result<Module, DbError> {
+    serde_json::from_value(module)
         .map_err(|error| DbError::Row(["invalid ordered_runs.module: ", &error.to_string()].concat()))
 }
 

@@ -4,7 +4,7 @@ WITH open AS (
     -- An upgrade is over once its instance has been looked at. A tenant's resize or retry must not keep the fleet waiting.
     SELECT i.service, count(DISTINCT i.id) AS flying, bool_or(t.last_error IS NOT NULL) AS is_in_doubt
     FROM tasks t JOIN instances i ON i.id = t.subject_id JOIN business_units u ON u.id = i.business_unit_id
-    WHERE t.kind IN ('instance_upgrade', 'instance_verify') AND NOT t.payload ?| ARRAY['resize', 'retry']
+    WHERE t.kind IN ('instance_upgrade', 'instance_verify') AND NOT t.payload ?| ARRAY['resize', 'retry', 'revert', 'refresh', 'deliver']
       -- Nor must an upgrade that a tenant's freeze holds.
       AND (u.frozen_at IS NULL OR t.status = 'running' OR t.kind = 'instance_verify')
     GROUP BY i.service
@@ -18,7 +18,8 @@ WITH open AS (
     JOIN service_sizes z ON z.service = open.service
     JOIN instances i ON i.service = z.service AND i.size = z.name AND i.installed_digest IS DISTINCT FROM z.digest
     JOIN business_units u ON u.id = i.business_unit_id
-    WHERE i.status = 'ready' AND u.frozen_at IS NULL AND NOT EXISTS (SELECT 1 FROM tasks t WHERE t.subject_id = i.id)
+    WHERE i.status = 'ready' AND i.held_reason IS NULL AND u.frozen_at IS NULL
+      AND NOT EXISTS (SELECT 1 FROM tasks t WHERE t.subject_id = i.id)
 )
 SELECT behind.id, behind.service
 FROM behind

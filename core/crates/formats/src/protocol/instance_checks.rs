@@ -1,0 +1,83 @@
+//! Extends the released order and report of an instance. Servers up to 0.3.0 have neither route.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use super::InstanceDone;
+
+/// The response to `POST instance/extras`, which an executor requests for a `verify` or `deprovision` order.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", tag = "work")]
+pub enum InstanceExtras {
+    /// The operation as ordered.
+    #[default]
+    Ordered,
+    /// Deprovision without the chart's hooks.
+    SkipHooks,
+    /// Instead of verifying, read the outputs and the live state once. An unready release is no failure.
+    Refresh,
+    /// Instead of verifying, write a Secret in the namespace of the order's release. The order has no chart.
+    Deliver {
+        /// Name of the Secret.
+        secret: String,
+        /// Its whole content. `None` deletes it.
+        data: Option<BTreeMap<String, String>>,
+    },
+}
+
+impl std::fmt::Debug for InstanceExtras {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        std::mem::discriminant(self).fmt(f)
+    }
+}
+
+/// `POST instance/result`, in place of `done`.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct InstanceResult {
+    /// The released report. In a deprovision, `refused` means that the release is still whole.
+    pub done: InstanceDone,
+    /// The release after a provision, upgrade, verification or refresh.
+    pub live: Option<LiveState>,
+    /// The resource version, by name, of each Secret that the outputs were read from or delivered to.
+    pub secret_versions: BTreeMap<String, String>,
+}
+
+/// What a release's live objects show.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct LiveState {
+    /// Whether it serves.
+    pub health: Health,
+    /// The UID, by name, of each claim in use in the release's namespace.
+    pub claims: BTreeMap<String, String>,
+    /// Its kinds outside the core and `apps` groups that can report health, such as Jobs and custom resources.
+    pub kinds: BTreeSet<WatchedKind>,
+    /// How the size of a claim differs from what the chart requests.
+    pub storage_difference: Option<String>,
+}
+
+/// Whether an object or a release serves. A release has the greatest value of its objects.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Health {
+    /// Nothing reports a status.
+    #[default]
+    Unknown,
+    /// It serves.
+    Healthy,
+    /// It does not, and why.
+    Down(String),
+}
+
+/// A kind of object that the cluster scan lists.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct WatchedKind {
+    /// Such as `batch/v1`.
+    pub api_version: String,
+    /// Such as `Job`.
+    pub kind: String,
+    /// Such as `jobs`.
+    pub plural: String,
+}

@@ -1,0 +1,143 @@
+//! Decides what can be done to an instance. Pure. Responses offer exactly the actions that the use cases accept.
+
+use super::activity_store::Activity;
+use super::store::StoredInstance;
+use super::wishes::Cause;
+use super::{InstanceAction, InstanceError, InstanceStatus, definitions};
+use crate::formats::protocol::Operation;
+use crate::platform::access::{Ctx, Permission};
+use crate::platform::db::DbError;
+use crate::provisioning::catalog::RolloutState;
+use crate::targets::workspaces::InvalidField;
+
+/// Extends the released [`InstanceError`].
+#[derive(Debug, thiserror::Error)]
+pub enum ActionError {
+    /// The instance's condition does not allow the action.
+    #[error("{0}")]
+    Refused(&'static str),
+    /// Anything else.
+    #[error(transparent)]
+    Instance(#[from] InstanceError),
+}
+
+impl From<DbError> for ActionError {
+    fn from(error: DbError) -> Self {
+        Self::Instance(error.into())
+    }
+}
+
+impl ActionError {
+    pub(super) fn into_released(self) -> InstanceError {
+        match self {
+            Self::Refused(why) => InvalidField::new("id", why).into(),
+            Self::Instance(error) => error,
+        }
+    }
+}
+
+pub(super) fn offered(ctx: &Ctx, found: &StoredInstance, activity: &Activity) -> Vec<InstanceAction> {
+    use InstanceAction::*;
+    let all = [Edit, Update, Retry, Refresh, Delete, CancelDeletion, SkipHooks, CurrentVersion, Forget];
+    let is_offered = |action: &InstanceAction| {
+        let has_effect = *action != Delete || deletion_has_effect(found);
+        has_effect && ctx.require(permission(*action)).is_ok() && check(*action, found, activity).is_ok()
+    };
+    all.into_iter().filter(is_offered).collect()
+}
+
+pub(super) fn permission(action: InstanceAction) -> Permission {
+    use InstanceAction::*;
+    match action {
+        Edit | Update | Retry | Refresh | Delete | CancelDeletion => Permission::OrderInstances,
+        SkipHooks | CurrentVersion | Forget => Permission::AdministerPlatform,
+    }
+}
+
+/// A repeated deletion is accepted, but it acts only after a failure.
+pub(super) fn deletion_has_effect(found: &StoredInstance) -> bool {
+    match found.instance.status {
+        InstanceStatus::Deleting => found.instance.error.is_some(),
+        status => status != InstanceStatus::Deleted,
+    }
+}
+
+pub(super) fn check(
+    action: InstanceAction,
+    found: &StoredInstance,
+    activity: &Activity,
+) -> Result<(), ActionError> {
+    use InstanceAction::*;
+    let status = found.instance.status;
+    Err(ActionError::Refused(match action {
+        Edit => return Ok(check_edit(found)?),
+        Update => return Ok(check_update(found, activity)?),
+        Retry => return Ok(check_retry(found, activity)?),
+        Refresh if status != InstanceStatus::Ready => "only a ready instance can be refreshed",
+        Delete if found.is_protected => {
+            "the instance is protected from deletion; run `plumb instance update --unprotect` first"
+        }
+        CancelDeletion | SkipHooks | CurrentVersion | Forget if status != InstanceStatus::Deleting => {
+            "the instance is not being deleted"
+        }
+        CancelDeletion if activity.may_have_destroyed => {
+            "the deletion cannot be cancelled: it is running or may have destroyed something"
+        }
+        SkipHooks if found.cluster_id.is_none() => "only a Helm instance has hooks",
+        CurrentVersion if found.cluster_id.is_some() => {
+            "only a Terraform instance can be deleted with another version"
+        }
+        Refresh | Delete | CancelDeletion | SkipHooks | CurrentVersion | Forget => return Ok(()),
+    }))
+}
+
+pub(super) fn check_edit(found: &StoredInstance) -> Result<(), InstanceError> {
+    match found.instance.status {
+        from @ (InstanceStatus::Deleting | InstanceStatus::Deleted) => {
+            Err(InstanceError::Status { from, to: InstanceStatus::Ready })
+        }
+        _ => Ok(()),
+    }
+}
+
+pub(super) fn check_update(found: &StoredInstance, activity: &Activity) -> Result<(), InstanceError> {
+    let from = found.instance.status;
+    if !matches!(from, InstanceStatus::Ready | InstanceStatus::Failed) {
+        return Err(InstanceError::Status { from, to: InstanceStatus::Ready });
+    }
+    // That upgrade would continue with the new size, and a bad size would halt the rollout for everyone.
+    if activity.is_upgrading {
+        return Err(InstanceError::NotResizable("an upgrade is in progress; retry when it finishes"));
+    }
+    if found.upgrades_to().is_some() && found.rollout == RolloutState::Halted {
+        return Err(InstanceError::NotResizable(
+            "it would install a version whose rollout is halted; contact a catalog operator",
+        ));
+    }
+    Ok(())
+}
+
+pub(super) fn check_retry(found: &StoredInstance, activity: &Activity) -> Result<(), InstanceError> {
+    let instance = &found.instance;
+    let is_broken = instance.error.is_some()
+        || activity
+            .problems
+            .iter()
+            .any(|(code, _)| matches!(code.as_str(), "data_lost" | "down" | "upgrade_failed"));
+    Err(InstanceError::NotRetryable(match instance.status {
+        InstanceStatus::Ready if activity.is_upgrading => "an upgrade is in progress; wait until it finishes",
+        InstanceStatus::Ready if !is_broken => "it is not down and its last upgrade did not fail",
+        InstanceStatus::Ready | InstanceStatus::Failed => {
+            match definitions::choose(found, Operation::Upgrade, &Cause::Retry {}) {
+                Ok(_) => return Ok(()),
+                Err(InstanceError::Invalid(_)) => {
+                    "its size or inputs no longer match the catalog; update them"
+                }
+                Err(_) => {
+                    "it would install a version whose rollout is halted or paused; contact a catalog operator"
+                }
+            }
+        }
+        from => return Err(InstanceError::Status { from, to: InstanceStatus::Provisioning }),
+    }))
+}

@@ -1,0 +1,102 @@
+//! Describes an instance's problems, each with a next step that the instance accepts. Pure.
+
+use super::activity_store::Activity;
+use super::store::StoredInstance;
+use super::{InstanceAction, InstanceAttention, InstanceOverview, actions};
+use crate::platform::access::Ctx;
+use crate::provisioning::catalog::find_unknown;
+
+pub(super) fn overview(ctx: &Ctx, found: &StoredInstance, activity: Activity) -> InstanceOverview {
+    InstanceOverview {
+        name: found.name.clone(),
+        deletion_protection: found.is_protected,
+        volumes: found.cluster_id.map(|_| found.service.volumes.unwrap_or_default()),
+        upgrades_to: found.upgrades_to().filter(|_| !activity.is_upgrading).cloned(),
+        attention: activity
+            .problems
+            .iter()
+            .map(|(code, detail)| describe(ctx, found, &activity, code, detail))
+            .collect(),
+        actions: actions::offered(ctx, found, &activity),
+        business_unit: activity.business_unit,
+        is_upgrading: activity.is_upgrading,
+        is_refreshing: activity.is_refreshing,
+        deliveries: activity.deliveries,
+    }
+}
+
+fn describe(
+    ctx: &Ctx,
+    found: &StoredInstance,
+    activity: &Activity,
+    code: &str,
+    detail: &str,
+) -> InstanceAttention {
+    // Another unit can have an instance of the same name.
+    let unit = ctx
+        .scope
+        .unit()
+        .map_or_else(|| format!(" --business-unit {}", activity.business_unit), |_| String::new());
+    let run = |verb: &str, options: &str| format!("`plumb instance {verb} {}{unit}{options}`", found.name);
+    let unless_refused = |action, remedy: String| match actions::check(action, found, activity) {
+        Ok(()) => remedy,
+        Err(why) => format!("Blocked, because {why}."),
+    };
+    let retry = |first: &str| unless_refused(InstanceAction::Retry, format!("{first} {}.", run("retry", "")));
+    let refresh = match actions::check(InstanceAction::Refresh, found, activity) {
+        Ok(()) => format!("Correct the cause, then run {}.", run("refresh", "")),
+        Err(_) => "Correct the cause. It is retried automatically.".to_owned(),
+    };
+    let (summary, remedy) = match code {
+        "data_lost" => (
+            format!("Volume claims in use were deleted or replaced: {detail}"),
+            retry("Restore the data. To continue with the present or empty volumes, run"),
+        ),
+        "deletion_failed" => {
+            let force = if found.cluster_id.is_some() { "--skip-hooks" } else { "--current-version" };
+            let cancel =
+                if activity.may_have_destroyed { "" } else { ", or add --cancel to keep the instance" };
+            let remedy = format!(
+                "Retry with {}{cancel}. A superadmin can add {force} or --forget.",
+                run("delete", "")
+            );
+            (format!("The deletion failed: {detail}"), remedy)
+        }
+        "failed" => {
+            (format!("The installation failed: {detail}"), retry("Update its size or inputs, or run"))
+        }
+        "down" => (format!("It is down: {detail}"), retry("To install it again, run")),
+        "upgrade_failed" => (format!("The upgrade failed: {detail}"), retry("To install it again, run")),
+        "held" => {
+            let remedy = format!("Run {}.", run("update", &options_to_match(found)));
+            (
+                format!("It does not match the catalog and gets no upgrades: {detail}"),
+                unless_refused(InstanceAction::Update, remedy),
+            )
+        }
+        "outputs_outdated" => (format!("Its outputs may be outdated: {detail}"), refresh),
+        "delivery_failed" => (format!("A delivered Secret is not current: {detail}"), refresh),
+        "storage_differs" => (
+            format!("Its storage differs from the request: {detail}"),
+            format!("Request the claim's size with {}.", run("update", " --input NAME=SIZE")),
+        ),
+        "expired" => (
+            "Its TTL has expired, and deletion protection keeps it".to_owned(),
+            format!("Run {} or {}.", run("extend", " TTL"), run("update", " --unprotect")),
+        ),
+        _ => (
+            format!("The service {detail} is retired and gets no upgrades"),
+            format!("Move to another service, then run {}.", run("delete", "")),
+        ),
+    };
+    InstanceAttention { code: code.to_owned(), summary, remedy }
+}
+
+fn options_to_match(found: &StoredInstance) -> String {
+    let schema = found.service.inputs.as_ref().unwrap_or_default();
+    match find_unknown(schema, &found.inputs.given) {
+        _ if !found.service.sizes.contains_key(&found.instance.size) => " --size SIZE".to_owned(),
+        Some(name) => format!(" --unset {name} [--input NAME=VALUE]"),
+        None => " --input NAME=VALUE".to_owned(),
+    }
+}

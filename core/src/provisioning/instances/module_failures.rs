@@ -1,0 +1,94 @@
+//! Why the run of a Terraform instance must not be applied, or has failed, in words that a tenant may read. Pure.
+
+use serde_json::Value;
+
+use super::ending::Ended;
+use crate::delivery::runs::{EndReason, Run, RunStatus};
+use crate::formats::catalog::Module;
+use crate::formats::notices::Notice;
+
+/// The variables that every module is given, and need not declare.
+pub(super) const NAME_VARIABLE: &str = "plumbline_name";
+pub(super) const ID_VARIABLE: &str = "plumbline_instance_id";
+
+/// The values and outputs that Terraform's plan does not list as declared. Terraform would ignore them.
+pub(super) fn undeclared(module: &Module, plan: &Value) -> Option<String> {
+    let root = plan["configuration"].get("root_module")?;
+    let values = module.values.keys().filter(|name| ![NAME_VARIABLE, ID_VARIABLE].contains(&name.as_str()));
+    let values =
+        values.filter(|name| root["variables"].get(name).is_none()).map(|name| format!("variable {name}"));
+    let outputs = module.outputs.iter().chain(&module.endpoint_output);
+    let outputs =
+        outputs.filter(|name| root["outputs"].get(name).is_none()).map(|name| format!("output {name}"));
+    let missing = Vec::from_iter(values.chain(outputs));
+    (!missing.is_empty()).then(|| format!("the module does not declare {}", missing.join(", ")))
+}
+
+/// A plan error that the module's author intended, and that another run would repeat. It is matched by Terraform's summary.
+pub(super) fn refusal(module: &Module, notices: &[Notice]) -> Option<String> {
+    notices.iter().filter(|notice| notice.is_error()).find_map(|notice| match notice.summary.as_str() {
+        "Invalid value for variable" => {
+            // Other variables are the operator's, and the message may quote their values.
+            let name = notice
+                .address
+                .as_deref()?
+                .strip_prefix("var.")
+                .filter(|name| module.values.contains_key(*name))?;
+            let (message, _) = notice.detail.as_deref()?.split_once("This was checked by")?;
+            Some(format!(
+                "invalid value for {name}: {}",
+                Vec::from_iter(message.split_whitespace()).join(" ")
+            ))
+        }
+        "Instance cannot be destroyed" | "Resource instance cannot be destroyed" => {
+            Some("the module protects a resource with prevent_destroy".to_owned())
+        }
+        _ => None,
+    })
+}
+
+/// What a gate or a person has refused is not asked again, and a lost apply wants a person.
+pub(super) fn failure_of(run: &Run) -> Ended {
+    let reason = run.status_reason.unwrap_or(EndReason::Error);
+    // The log stays with the unit that runs the catalog: it speaks of that unit's accounts.
+    let error = run.error.as_deref().unwrap_or(reason.as_str());
+    // So does the tool's diagnostic, which follows the first colon.
+    let error = error.split_once(": ").filter(|_| reason == EndReason::Error).map_or(error, |(what, _)| what);
+    let why = format!("{error}; contact a catalog operator about run {}", run.id);
+    match reason {
+        EndReason::Cancelled if run.status == RunStatus::Cancelled => Ended::Refused(why),
+        EndReason::Rejected | EndReason::Expired | EndReason::GateClosed => Ended::Refused(why),
+        EndReason::Cancelled | EndReason::Lost | EndReason::Superseded | EndReason::UnitArchived => {
+            Ended::permanent(&why)
+        }
+        EndReason::Error
+        | EndReason::TimedOut
+        | EndReason::StalePlan
+        | EndReason::WorkspaceLocked
+        | EndReason::NoChanges => Ended::retry(&why),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Ended, failure_of};
+
+    #[test]
+    fn a_tenant_does_not_get_the_diagnostic_of_a_failed_run() {
+        let id = uuid::Uuid::nil();
+        let run = serde_json::json!({
+            "id": id, "business_unit_id": id, "workspace_id": id, "command": "apply", "status": "failed",
+            "status_reason": "error", "error": "terraform apply failed: denied in account 111111111111 (main.tf:3)",
+            "branch": "main", "credentials": [], "trigger_source": "instance", "gates": [], "options": {},
+            "cancel_requested": false, "auto_approve_if_no_changes": false, "auto_approve_skip_apply": false,
+            "created_at": "2026-01-01T00:00:00Z",
+        });
+        let Ended::Failed(failure) = failure_of(&serde_json::from_value(run).unwrap()) else {
+            panic!("the attempt has failed");
+        };
+        assert_eq!(
+            failure.why(),
+            format!("terraform apply failed; contact a catalog operator about run {id}")
+        );
+    }
+}

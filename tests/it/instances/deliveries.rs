@@ -1,0 +1,106 @@
+//! Outputs delivered as Secrets, and what cluster scans notice of Secrets and claims.
+
+use std::collections::BTreeMap;
+
+use plumbline_core::formats::ids::ClusterId;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::provisioning::instances::{live, releases};
+use plumbline_runtime::Function;
+use serde_json::{Value, json};
+
+use super::world::CatalogFixture;
+
+async fn cluster(world: &CatalogFixture) -> ClusterId {
+    world.plane.db().conn().await.unwrap().query_one("SELECT id FROM clusters", &[]).await.unwrap().get(0)
+}
+
+async fn scan_secrets(world: &CatalogFixture, source: &str, copy: &str) {
+    let versions = serde_json::from_value(json!({ "services-blue/auth": source, "apps/db": copy })).unwrap();
+    let deps = world.plane.as_function(Function::Outbound);
+    live::compare_secrets(&deps, cluster(world).await, world.now().await, &versions).await.unwrap();
+}
+
+/// Completes a delivery. Returns its password, or null for a removal.
+async fn deliver(world: &CatalogFixture) -> Value {
+    let attempt = world.work().await;
+    let mut extras = attempt.extras().await;
+    assert_eq!(json!([attempt.bundle.order.release.namespace, extras["secret"]]), json!(["apps", "db"]));
+    attempt.report(json!({ "secret_versions": { "db": "1" } })).await;
+    extras["data"]["password"].take()
+}
+
+#[tokio::test]
+async fn a_secret_follows_its_source_is_restored_and_goes_with_its_instance() {
+    let world = CatalogFixture::start().await;
+    let (_, assigned) = world.assign("blue").await;
+    let path = format!("catalog/namespaces/{}", assigned["id"].as_str().unwrap());
+    let id = world.order().await;
+    world.patch(&id, json!({ "deliver_to": ["apps/db"] })).await;
+    let read = |password, version| json!({ "done": { "outputs": { "password": password } }, "secret_versions": { "auth": version } });
+    world.work().await.report(read("first", "1")).await;
+    assert_eq!(world.instance(&id).await["is_refreshing"], true);
+    assert_eq!(deliver(&world).await, "first");
+    scan_secrets(&world, "1", "1").await;
+    assert!(world.try_work().await.is_none());
+
+    scan_secrets(&world, "2", "1").await;
+    world.work().await.report(read("second", "2")).await;
+    assert_eq!(deliver(&world).await, "second");
+    scan_secrets(&world, "2", "edited").await;
+    assert_eq!(deliver(&world).await, "second");
+
+    assert_eq!(world.as_root("DELETE", &path, Value::Null).await.0, 422);
+    world.call("DELETE", &format!("instances/{id}"), Value::Null).await;
+    world.work().await.done().await;
+    assert_eq!(deliver(&world).await, Value::Null);
+    assert_eq!(world.as_root("DELETE", &path, Value::Null).await.0, 204);
+}
+
+#[tokio::test]
+async fn a_target_must_be_a_free_name_in_a_namespace_of_the_unit() {
+    let world = CatalogFixture::start().await;
+    let (first, second) = (world.ready().await, world.ready().await);
+    world.assign("blue").await;
+    assert_eq!([world.assign("blue").await.0, world.assign("default").await.0], [200, 422]);
+    let foreign = json!({ "cluster": "main", "namespace": "theirs", "business_unit": "default" });
+    world.as_root("POST", "catalog/namespaces", foreign).await;
+    assert_eq!(world.call("GET", "catalog/namespaces", Value::Null).await.1.as_array().unwrap().len(), 1);
+    world.patch(&first, json!({ "deliver_to": ["main/apps/db"] })).await;
+
+    for target in
+        ["apps/db", "theirs/db", "other/apps/x", "db", "apps/", "apps/..", "apps/sh.helm.release.v1.a.v1"]
+    {
+        let (_, refused) =
+            world.call("PATCH", &format!("instances/{second}"), json!({ "deliver_to": [target] })).await;
+        assert_eq!(refused["field"], "deliver_to", "{target}: {refused}");
+    }
+    world.work().await.refuse("namespace apps does not exist").await;
+    assert_eq!(world.attention(&first).await, ["delivery_failed"]);
+    assert_eq!(world.rollout().await["state"], "rolling");
+}
+
+#[tokio::test]
+async fn a_lost_claim_stops_the_reinstallation_until_a_user_accepts_it() {
+    let world = CatalogFixture::start().await;
+    let id = world.order().await;
+    let on = |uid: &str| json!({ "live": { "claims": { "data": uid } } });
+    let before = world.now().await;
+    world.work().await.report(on("1")).await;
+    assert_eq!(world.instance(&id).await["health"], "unknown");
+    let (deps, cluster) = (world.plane.as_function(Function::Outbound), cluster(&world).await);
+    for (began_at, status) in [(before, "ready"), (world.now().await, "failed")] {
+        assert!(world.attention(&id).await.is_empty());
+        live::compare_claims(&deps, cluster, began_at, &BTreeMap::new()).await.unwrap();
+        releases::compare(&deps, cluster, began_at, &[]).await.unwrap();
+        assert_eq!(world.status(&id).await, status);
+    }
+    assert_eq!(world.attention(&id).await, ["data_lost"]);
+
+    world.call("POST", &format!("instances/{id}/retry"), Value::Null).await;
+    world.work().await.report(on("2")).await;
+    assert!(world.attention(&id).await.is_empty());
+    // An operation notices a replacement that no scan has seen.
+    world.patch(&id, json!({ "size": "large" })).await;
+    world.work().await.report(on("3")).await;
+    assert_eq!(world.attention(&id).await, ["data_lost"]);
+}
