@@ -32,7 +32,7 @@ elif [ "$*" = "cloud-block uploads" ] || [ "$*" = "uploads cloud-block" ]; then
 elif [ "$*" = inventory ]; then
   binaries=(--bin=executor-task --bin=plumbline-{emulator,worker})
   use_tool terraform
-elif [ "$*" = console ] || [ "$*" = helm ]; then
+elif [ "$*" = console ] || [ "$*" = helm ] || [ "$*" = catalog ]; then
   binaries=("${PROGRAMS[@]/#/--bin=}")
 elif [ "$*" = providers ] || [ "$*" = terragrunt ] || [ "$*" = cloud-block ]; then
   binaries=("${PROGRAMS[@]/#/--bin=}")

@@ -7,6 +7,7 @@
 mod audit;
 mod audited_requests;
 mod audited_writes;
+mod catalog;
 mod cycles;
 mod emulator;
 mod functions;
@@ -37,7 +38,7 @@ use std::process::ExitCode;
 
 use harness::Report;
 
-const GROUPS: [&str; 22] = [
+const GROUPS: [&str; 23] = [
     "policy",
     "queue",
     "state",
@@ -55,6 +56,7 @@ const GROUPS: [&str; 22] = [
     "functions",
     "uploads",
     "services",
+    "catalog",
     "emulator",
     "git",
     "discovery",
@@ -111,6 +113,7 @@ async fn measure(group: &str, report: &mut Report) -> anyhow::Result<()> {
         "functions" => functions::run(report).await,
         "uploads" => uploads::run(report).await,
         "services" => services::run(report).await,
+        "catalog" => catalog::run(report).await,
         "emulator" => emulator::run(report).await,
         "git" => git::run(report).await,
         "discovery" => git::discovery::run(report).await,
