@@ -35,7 +35,7 @@ Run `plumb help COMMAND` for the options of a command.";
 #[command(mut_subcommand("var", crate::extensions::variable))]
 #[command(mut_subcommand("workspace", crate::extensions::workspace))]
 #[command(mut_subcommand("instance", instances::extend))]
-#[command(mut_subcommand("catalog", catalog::service::extend))]
+#[command(mut_subcommand("catalog", crate::extensions::catalog))]
 #[command(subcommands(crate::extensions::grants()))]
 #[command(subcommands([crate::extensions::team()]))]
 #[command(subcommands([crate::extensions::module()]))]

@@ -5,6 +5,7 @@ use clap::{ArgMatches, Command, FromArgMatches as _, Subcommand as _};
 use crate::app::App;
 use crate::args::{Args, GlobalArgs};
 use crate::commands::auto_apply::{self, AutoApplyCommand};
+use crate::commands::catalog::namespaces::{self, NamespaceCommand};
 use crate::commands::drift::additions::{self, AdditionCommand};
 use crate::commands::drift::repairs::{self, RepairCommand};
 use crate::commands::grants::{self, GrantExtension};
@@ -21,6 +22,11 @@ use crate::commands::workspaces::overview::{self, OverviewCommand};
 use crate::commands::workspaces::profiles::{self, ProfileCommand};
 use crate::commands::{approval_rules, catalog, instances};
 use crate::outcome::Outcome;
+
+/// Adds the subcommands and arguments of `plumb catalog`.
+pub(crate) fn catalog(command: Command) -> Command {
+    catalog::service::extend(command).subcommand(<NamespaceCommand as clap::CommandFactory>::command())
+}
 
 /// Adds the subcommands of `plumb drift`.
 pub(crate) fn drift(command: Command) -> Command {
@@ -148,6 +154,9 @@ pub(crate) async fn run(matches: &ArgMatches, global: &GlobalArgs) -> anyhow::Re
         Some(("instance", inner)) => instances::run_extended(&App::new(global)?, inner).await,
         Some(("catalog", inner)) if let Some(name) = catalog::service::requested(inner) => {
             catalog::service::show(&App::new(global)?, name).await
+        }
+        Some(("catalog", inner)) if let Some(inner) = inner.subcommand_matches("namespace") => {
+            namespaces::run(&App::new(global)?, NamespaceCommand::from_arg_matches(inner)?).await
         }
         _ => crate::commands::run(Args::from_arg_matches(matches).unwrap_or_else(|error| error.exit())).await,
     }

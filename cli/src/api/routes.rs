@@ -276,6 +276,9 @@ routes! {
     CREATE_PREVIEW: 0 = Post "/api/v1/catalog/previews";
     GET_PREVIEW: 1 = Get "/api/v1/catalog/previews/{id}";
     LIST_CATALOG_VERSIONS: 0 = Get "/api/v1/catalog/versions";
+    LIST_CATALOG_NAMESPACES: 0 = Get "/api/v1/catalog/namespaces";
+    ASSIGN_CATALOG_NAMESPACE: 0 = Post "/api/v1/catalog/namespaces";
+    UNASSIGN_CATALOG_NAMESPACE: 1 = Delete "/api/v1/catalog/namespaces/{id}";
     PAUSE_ROLLOUT: 1 = Post "/api/v1/catalog/{service}/pause";
     RESUME_ROLLOUT: 1 = Post "/api/v1/catalog/{service}/resume";
     GET_FLEET: 0 = Get "/api/v1/fleet";
@@ -286,6 +289,11 @@ routes! {
     DELETE_INSTANCE: 1 = Delete "/api/v1/instances/{id}";
     GET_INSTANCE_OUTPUTS: 1 = Get "/api/v1/instances/{id}/outputs";
     RETRY_INSTANCE: 1 = Post "/api/v1/instances/{id}/retry";
+    REFRESH_INSTANCE: 1 = Post "/api/v1/instances/{id}/refresh";
+    CANCEL_INSTANCE_DELETION: 1 = Post "/api/v1/instances/{id}/cancel-deletion";
+    FORCE_DELETE_INSTANCE: 1 = Post "/api/v1/instances/{id}/force-delete";
+    CREATE_INSTANCE_PREVIEW: 1 = Post "/api/v1/instances/{id}/previews";
+    GET_INSTANCE_PREVIEW: 2 = Get "/api/v1/instances/{id}/previews/{preview_id}";
     LIST_POLICIES: 0 = Get "/api/v1/policies";
     CREATE_POLICY: 0 = Post "/api/v1/policies";
     TEST_POLICIES: 0 = Post "/api/v1/policies/test";

@@ -1,5 +1,7 @@
 //! What can be ordered, and whether the fleet follows it.
 
+pub(crate) mod namespaces;
+mod plan;
 pub(crate) mod service;
 
 use std::collections::BTreeMap;
@@ -8,14 +10,16 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use chrono::Utc;
 use clap::Subcommand;
-use plumbline_core::provisioning::catalog::{self, CatalogChange};
+use plumbline_core::provisioning::catalog;
 use plumbline_core::provisioning::instances::{RetainedVolume, UnknownRelease, UnseenCluster};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use self::plan::Plan;
+use super::instances::{Instance, show_attention, show_retained};
 use super::read_text;
 use super::watch::Watch;
-use crate::api::{Document, routes};
+use crate::api::routes;
 use crate::app::App;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, ago, confirm};
@@ -30,7 +34,7 @@ pub enum CatalogCommand {
         /// Path of the catalog file.
         file: PathBuf,
     },
-    /// Show what a catalog file would change and how many instances it would upgrade (superadmin only).
+    /// Show what a catalog file would change, and which instances it would upgrade or hold (superadmin only).
     Diff {
         /// Path of the catalog file.
         file: PathBuf,
@@ -102,10 +106,13 @@ struct Service {
     backing: Backing,
     ttl: Lifetime,
     quota: Option<u32>,
+    volumes: Option<String>,
 }
 
 #[derive(Deserialize)]
 struct Backing {
+    /// `None` for a Terraform module.
+    chart: Option<String>,
     version: String,
 }
 
@@ -122,19 +129,24 @@ pub async fn run(app: &App, command: CatalogCommand) -> anyhow::Result<Outcome> 
             let catalog = app.client.call(routes::GET_CATALOG, []).send().await?;
             app.show(&catalog, show)
         }
-        CatalogCommand::Validate { file } => {
-            let found = catalog::parse(&read_text(&file)?).map_err(|error| anyhow::anyhow!(error.reason))?;
-            app.say(&format!("The catalog is valid: {} services.", found.services.len()))
-        }
+        CatalogCommand::Validate { file } => validate(&app.screen, &file),
         CatalogCommand::Diff { file, fleet: true } => super::previews::run(app, &read_text(&file)?).await,
         CatalogCommand::Diff { file, fleet: false } => {
             let body = json!({ "catalog": read_text(&file)? });
             let change = app.client.call(routes::DIFF_CATALOG, []).body(body).send().await?;
-            tell(app, &change)
+            app.show(&change, plan::describe)
         }
         CatalogCommand::Apply { file, yes } => apply(app, &file, yes).await,
         CatalogCommand::Export { version } => export(app, version).await,
     }
+}
+
+pub(super) fn validate(screen: &Screen, file: &Path) -> anyhow::Result<Outcome> {
+    let found = catalog::parse(&read_text(file)?).map_err(|error| anyhow::anyhow!(error.reason))?;
+    if !screen.json {
+        screen.print(&format!("The catalog is valid: {} services.", found.services.len()))?;
+    }
+    Ok(Outcome::Done)
 }
 
 fn show(screen: &Screen, catalog: Catalog) -> anyhow::Result<()> {
@@ -161,29 +173,18 @@ fn show(screen: &Screen, catalog: Catalog) -> anyhow::Result<()> {
 async fn apply(app: &App, file: &Path, yes: bool) -> anyhow::Result<Outcome> {
     let text = read_text(file)?;
     let looked = app.client.call(routes::DIFF_CATALOG, []).body(json!({ "catalog": text })).send().await?;
-    let change: CatalogChange = looked.read()?;
+    let change: Plan = looked.read()?;
     if !yes {
-        tell(app, &looked)?;
-        if change.services.is_empty() || !confirm("Apply these changes?", "--yes").await? {
+        app.show(&looked, plan::describe)?;
+        if change.is_empty() || !confirm("Apply these changes?", "--yes").await? {
             app.say("Nothing was changed.")?;
-            return Ok(Outcome::of(change.services.is_empty()));
+            return Ok(Outcome::of(change.is_empty()));
         }
     }
     // What was looked at is what is applied over.
     let body = json!({ "catalog": text, "based_on": change.version });
     let applied = app.client.call(routes::APPLY_CATALOG, []).body(body).send().await?;
-    tell(app, &applied)
-}
-
-fn tell(app: &App, change: &Document) -> anyhow::Result<Outcome> {
-    app.show(change, |screen, change: CatalogChange| {
-        let mut table = Table::new(&["SERVICE", "CHANGE", "UPGRADES", "FIELDS"]);
-        for service in change.services {
-            let upgrades = service.upgrades.to_string();
-            table.row([service.name, service.change, upgrades, service.fields.join(", ")]);
-        }
-        table.shrinking("FIELDS").print(screen, "No differences.", None)
-    })
+    app.show(&applied, plan::describe)
 }
 
 async fn export(app: &App, version: Option<i32>) -> anyhow::Result<Outcome> {
@@ -206,6 +207,8 @@ struct Fleet {
     unseen_clusters: Vec<UnseenCluster>,
     #[serde(default)]
     retained_volumes: Vec<RetainedVolume>,
+    #[serde(default)]
+    attention: Vec<Instance>,
 }
 
 #[derive(Deserialize)]
@@ -213,7 +216,10 @@ struct FleetService {
     service_type: String,
     rollout: Rollout,
     instances: BTreeMap<String, i64>,
+    status: Option<String>,
     behind: i64,
+    #[serde(default)]
+    held: i64,
     in_flight: i64,
     down: Option<i64>,
 }
@@ -254,23 +260,29 @@ fn show_fleet(screen: &Screen, fleet: Fleet) -> anyhow::Result<()> {
             .filter(|(status, _)| *status != "ready")
             .map(|(status, count)| format!("{count} {status}"))
             .collect();
-        let is_current = service.rollout.state == "rolling" && service.behind == 0 && service.in_flight == 0;
+        // Older servers send no status.
+        let status = service.status.as_deref().unwrap_or(match service.rollout.state.as_str() {
+            "rolling" if service.behind == 0 && service.in_flight == 0 => "up_to_date",
+            other => other,
+        });
+        let held = if service.held > 0 { format!(" ({} held)", service.held) } else { String::new() };
         table.row([
             service.service_type,
-            if is_current { "up to date".to_owned() } else { screen.status(&service.rollout.state) },
+            status.replace('_', " "),
             ready.to_string(),
             service.down.map(|down| down.to_string()).unwrap_or_default(),
-            service.behind.to_string(),
+            format!("{}{held}", service.behind),
             service.in_flight.to_string(),
             others.join(", "),
             service.rollout.reason.unwrap_or_default(),
         ]);
     }
     table.shrinking("REASON").print(screen, "No services.", None)?;
+    show_attention(screen, &fleet.attention)?;
     for cluster in fleet.unseen_clusters {
         screen.note(&format!("Cannot scan cluster {}: {}", cluster.cluster, cluster.error));
     }
-    super::instances::show_retained(screen, fleet.retained_volumes)?;
+    show_retained(screen, fleet.retained_volumes)?;
     if fleet.unknown_releases.is_empty() {
         return Ok(());
     }

@@ -1,8 +1,10 @@
 //! What a business unit has ordered from the catalog.
 
 mod changes;
+mod deletions;
 mod inputs;
 mod names;
+mod previews;
 mod view;
 mod waits;
 
@@ -14,12 +16,13 @@ use serde::Deserialize;
 use serde_json::json;
 use uuid::Uuid;
 
-use self::changes::UpdateCommand;
+use self::changes::{Options, Update};
+use self::deletions::Recovery;
 pub(super) use self::inputs::pairs;
 use self::names::id_or_name;
-pub(super) use self::view::show_retained;
-use self::view::{Instance, describe, list, show};
-use self::waits::{until, until_repaired};
+pub(super) use self::view::{Instance, show_attention, show_retained};
+use self::view::{describe, list, show};
+use self::waits::{until_ready, until_repaired};
 use super::watch::Watch;
 use crate::api::routes;
 use crate::app::App;
@@ -33,7 +36,7 @@ pub enum InstanceCommand {
     /// Order an instance of a service. `plumb catalog show SERVICE` lists its sizes and inputs.
     #[command(after_help = "Examples:
   plumb instance order elasticsearch --size small --ttl 7d
-  plumb instance order postgres --name orders-db --size large --input replicas=3 --wait")]
+  plumb instance order postgres --name orders-db --size large --protect --deliver-to shop/orders-db --wait")]
     Order(OrderArgs),
     /// List service instances.
     List {
@@ -114,12 +117,43 @@ pub struct OrderArgs {
     /// Time to live, such as 12h or 7d (default: set by the catalog).
     #[arg(long)]
     ttl: Option<String>,
-    /// Service input; repeat for more. The value is parsed as JSON if possible, and is otherwise a string.
+    /// Service input; repeat for more. The value gets the type that the service's schema specifies.
     #[arg(long = "input", short, value_name = "NAME=VALUE")]
     inputs: Vec<String>,
-    /// Wait until the instance is ready.
+    /// Secret to deliver the outputs to; repeat for more. `plumb catalog namespace list` lists your namespaces.
+    #[arg(long, value_name = "[CLUSTER/]NAMESPACE/SECRET")]
+    deliver_to: Vec<String>,
+    /// Protect the instance from deletion, also when it expires.
+    #[arg(long)]
+    protect: bool,
+    /// Wait until the instance is ready and its outputs are delivered.
     #[arg(long, short)]
     wait: bool,
+}
+
+// Not a doc comment: it would replace the help of `plumb instance`.
+#[derive(Debug, Subcommand)]
+enum Extension {
+    /// Change an instance's name, size, inputs, delivered Secrets or deletion protection.
+    #[command(after_help = "Examples:
+  plumb instance update orders-db --input replicas=3 --dry-run
+  plumb instance update orders-db --protect --deliver-to shop/orders-db --wait")]
+    Update {
+        /// Instance name, release name, ID or short ID.
+        instance: String,
+        #[command(flatten)]
+        update: Update,
+        #[command(flatten)]
+        options: Options,
+    },
+    /// Read an instance's outputs and health again, and update its delivered Secrets.
+    Refresh {
+        /// Instance name, release name, ID or short ID.
+        instance: String,
+        /// Wait until the outputs are read and delivered.
+        #[arg(long, short)]
+        wait: bool,
+    },
 }
 
 /// The arguments for which the released [`InstanceCommand`] has no field.
@@ -129,39 +163,61 @@ struct Additions {
     instance: Option<String>,
     name: Option<String>,
     yes: bool,
-    wait: bool,
+    attention: bool,
+    options: Options,
+    recovery: Recovery,
 }
 
 /// Adds the subcommands and flags that [`InstanceCommand`] cannot get.
 pub(crate) fn extend(command: Command) -> Command {
-    let switch =
-        |name: &'static str, short| Arg::new(name).long(name).short(short).action(ArgAction::SetTrue);
+    let switch = |name: &'static str| Arg::new(name).long(name).action(ArgAction::SetTrue);
     let name = Arg::new("new_name").long("name").value_name("NAME");
     let name = name.help("Instance name, unique in the business unit (default: the release name)");
-    let yes = switch("yes", 'y').help("Skip the confirmation prompt");
-    let wait = switch("wait", 'w').help("Wait until the instance is resized and healthy");
-    UpdateCommand::augment_subcommands(command)
+    let yes = switch("yes").short('y').help("Skip the confirmation prompt");
+    let attention = switch("attention").help("List only the instances that need attention");
+    Extension::augment_subcommands(command)
         .mut_subcommand("order", |order| order.arg(name))
+        .mut_subcommand("list", |list| list.arg(attention))
+        .mut_subcommand("retry", |retry| retry.arg(yes.clone()))
         .mut_subcommand("extend", |extend| extend.arg(yes))
-        .mut_subcommand("resize", |resize| resize.arg(wait))
+        .mut_subcommand("resize", Options::augment_args)
+        .mut_subcommand("delete", Recovery::augment_args)
 }
 
 /// Runs a subcommand of the command that [`extend`] returns.
 pub(crate) async fn run_extended(app: &App, matches: &ArgMatches) -> anyhow::Result<Outcome> {
-    let Some((_, args)) = matches.subcommand().filter(|(name, _)| !UpdateCommand::has_subcommand(name))
-    else {
-        return changes::update(app, UpdateCommand::from_arg_matches(matches)?).await;
+    let Some((name, args)) = matches.subcommand().filter(|(name, _)| !Extension::has_subcommand(name)) else {
+        return run_extension(app, Extension::from_arg_matches(matches)?).await;
     };
     let text = |id| Some(args.try_get_raw(id).ok()??.next()?.to_str()?.to_owned());
     let is_set = |id| matches!(args.try_get_one::<bool>(id), Ok(Some(true)));
-    let additions =
-        Additions { instance: text("id"), name: text("new_name"), yes: is_set("yes"), wait: is_set("wait") };
+    let additions = Additions {
+        instance: text("id"),
+        name: text("new_name"),
+        yes: is_set("yes"),
+        attention: is_set("attention"),
+        options: if name == "resize" { Options::from_arg_matches(args)? } else { Options::default() },
+        recovery: if name == "delete" { Recovery::from_arg_matches(args)? } else { Recovery::default() },
+    };
     run_with(app, InstanceCommand::from_arg_matches(matches)?, additions).await
 }
 
 /// Runs one of them.
 pub async fn run(app: &App, command: InstanceCommand) -> anyhow::Result<Outcome> {
     run_with(app, command, Additions::default()).await
+}
+
+async fn run_extension(app: &App, command: Extension) -> anyhow::Result<Outcome> {
+    match command {
+        Extension::Update { instance, update, options } => {
+            changes::update(app, names::find_id(app, &instance).await?, update, &options).await
+        }
+        Extension::Refresh { instance, wait } => {
+            let id = names::find_id(app, &instance).await?.to_string();
+            let instance = app.client.call(routes::REFRESH_INSTANCE, [&id]).send().await?;
+            if wait { until_ready(app, instance).await } else { show(app, &instance) }
+        }
+    }
 }
 
 async fn run_with(app: &App, mut command: InstanceCommand, additions: Additions) -> anyhow::Result<Outcome> {
@@ -174,6 +230,7 @@ async fn run_with(app: &App, mut command: InstanceCommand, additions: Additions)
             let look = async || {
                 let call = app.client.call(routes::LIST_INSTANCES, []);
                 let call = call.query("service_type", service.as_ref()).query("status", status.as_ref());
+                let call = call.query("attention", additions.attention.then_some(true));
                 let instances = call.page(&page).send().await?;
                 app.look_up(&instances, &["id"]).await;
                 anyhow::Ok(instances)
@@ -190,37 +247,40 @@ async fn run_with(app: &App, mut command: InstanceCommand, additions: Additions)
         }
         InstanceCommand::Outputs { id, name } => outputs(app, id, name.as_deref()).await,
         InstanceCommand::Retry { id, wait } => {
+            let before: Instance = view::get(app, id).await?.read()?;
+            if let Some(loss) = before.problem(&["data_lost"]) {
+                let effect =
+                    format!("{}\nA retry accepts the loss: missing volumes start empty.", loss.summary);
+                if changes::declines(app, &effect, additions.yes).await? {
+                    return Ok(Outcome::Failed);
+                }
+            }
             let call = app.client.call(routes::RETRY_INSTANCE, [&id.to_string()]).creates(None);
             let instance = call.send().await?;
             let Instance { status, .. } = instance.read()?;
             match (wait, status.as_str()) {
                 (false, _) => show(app, &instance),
                 (true, "ready") => until_repaired(app, id).await,
-                (true, _) => until(app, instance, "ready").await,
+                (true, _) => until_ready(app, instance).await,
             }
         }
         InstanceCommand::Extend { id, ttl } => changes::set_expiry(app, id, &ttl, additions.yes).await,
-        InstanceCommand::Resize { id, size } => {
-            changes::send(app, id, json!({ "size": size }), additions.wait).await
-        }
+        InstanceCommand::Resize { id, size } => changes::resize(app, id, &size, &additions.options).await,
         InstanceCommand::Delete { id, yes, wait } => {
-            let name = additions.instance.unwrap_or_else(|| id.to_string());
-            let question = format!("Delete instance {name} and its credentials? Its data may be lost.");
-            if app.declines_deletion(yes, &question).await? {
-                return Ok(Outcome::Failed);
-            }
-            let instance = app.client.call(routes::DELETE_INSTANCE, [&id.to_string()]).send().await?;
-            if wait { until(app, instance, "deleted").await } else { show(app, &instance) }
+            deletions::run(app, id, &additions.recovery, yes, wait).await
         }
     }
 }
 
 async fn order(app: &App, args: OrderArgs, name: Option<String>) -> anyhow::Result<Outcome> {
-    let inputs = inputs::parse(&args.inputs, &[])?;
-    let body = json!({ "service_type": args.service, "size": args.size, "name": name, "inputs": inputs, "ttl": args.ttl });
+    let inputs = inputs::parse(app, &args.service, &args.inputs, &[]).await?;
+    let body = json!({
+        "service_type": args.service, "size": args.size, "name": name, "inputs": inputs, "ttl": args.ttl,
+        "deliver_to": super::replacement(&args.deliver_to, false), "deletion_protection": args.protect.then_some(true),
+    });
     let ordered = app.client.call(routes::CREATE_INSTANCE, []).fields(body).creates(None).send().await?;
     if args.wait {
-        return until(app, ordered, "ready").await;
+        return until_ready(app, ordered).await;
     }
     let name = ordered.read::<Instance>()?.name().to_owned();
     app.screen
@@ -234,6 +294,10 @@ async fn outputs(app: &App, id: Uuid, name: Option<&str>) -> anyhow::Result<Outc
         outputs: BTreeMap<String, String>,
     }
     let document = app.client.call(routes::GET_INSTANCE_OUTPUTS, [&id.to_string()]).send().await?;
+    let instance: Instance = view::get(app, id).await?.read()?;
+    if let Some(problem) = instance.problem(&["outputs_outdated"]) {
+        app.screen.note(&format!("warning: {}", problem.text()));
+    }
     if let Some(name) = name {
         let revealed: Revealed = document.read()?;
         let Some(value) = revealed.outputs.get(name) else {

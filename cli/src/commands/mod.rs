@@ -65,6 +65,7 @@ use crate::args::{Args, Command};
 use crate::failure::Usage;
 use crate::input::read_text;
 use crate::outcome::Outcome;
+use crate::output::Screen;
 
 /// Runs one command.
 pub async fn run(args: Args) -> anyhow::Result<Outcome> {
@@ -72,6 +73,9 @@ pub async fn run(args: Args) -> anyhow::Result<Outcome> {
         Command::Completions(completions) => return completions::print(&completions),
         Command::Audit(audit::AuditCommand::Verify(audit::VerifyArgs { file: Some(file), public_key })) => {
             return audit::verify_file(&args.global, &file, &public_key);
+        }
+        Command::Catalog(catalog::CatalogCommand::Validate { file }) => {
+            return catalog::validate(&Screen::new(&args.global), &file);
         }
         Command::Doctor(doctor) => return doctor::run(&args.global, &doctor).await,
         command => command,

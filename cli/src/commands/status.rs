@@ -4,6 +4,7 @@ use chrono::Utc;
 use clap::Command;
 use serde::Deserialize;
 
+use super::instances::{Instance, show_attention};
 use super::runs::ListedRun;
 use crate::api::routes;
 use crate::app::App;
@@ -22,6 +23,8 @@ struct Overview {
     blocked: Sample<Workspace>,
     drifted: Sample<Workspace>,
     halted_rollouts: Vec<HaltedRollout>,
+    /// Older servers do not send it.
+    instances: Option<Vec<Instance>>,
 }
 
 #[derive(Deserialize)]
@@ -63,7 +66,7 @@ struct HaltedRollout {
 
 pub(crate) fn command() -> Command {
     Command::new("status")
-        .about("Show what needs attention: approvals, failures, drift and halted rollouts")
+        .about("Show what needs attention: approvals, failures, drift, instances and halted rollouts")
         .after_help("Exits with 0 whatever it finds, and with 1 if the status cannot be read.")
 }
 
@@ -78,6 +81,10 @@ fn print(screen: &Screen, overview: Overview) -> anyhow::Result<()> {
     for HaltedRollout { service, reason } in overview.halted_rollouts {
         let title = screen.paint(Tone::Bad, &format!("The rollout of {service} has halted:"));
         screen.print(&format!("\n{title} {}", reason.as_deref().unwrap_or("an upgrade failed.")))?;
+    }
+    if let Some(instances) = overview.instances.filter(|instances| !instances.is_empty()) {
+        show_attention(screen, &instances)?;
+        screen.print("List all: plumb instance list --attention")?;
     }
     if let Some(attention) = overview.attention {
         problems(screen, attention)?;
@@ -107,7 +114,9 @@ fn print(screen: &Screen, overview: Overview) -> anyhow::Result<()> {
 }
 
 fn headline(screen: &Screen, overview: &Overview) -> String {
-    let is_waiting = overview.awaiting_approval.total > 0 || !overview.halted_rollouts.is_empty();
+    let is_waiting = overview.awaiting_approval.total > 0
+        || !overview.halted_rollouts.is_empty()
+        || overview.instances.as_ref().is_some_and(|instances| !instances.is_empty());
     match &overview.health {
         None => {
             screen.paint(Tone::Attention, "Workspace health is not checked: this server does not report it.")

@@ -1,8 +1,11 @@
-//! Instance names, waiting for a change, the confirmation of an earlier expiry, and a service's sizes and inputs.
+//! Instance names, inputs, confirmations, waits, previews and attention, and a service's sizes and inputs.
+
+use std::io::Write as _;
 
 use serde_json::{Value, json};
 
-use super::server::{FakeServer, Plumb, Reply};
+use super::server::{FakeServer, Plumb, Reply, ran};
+use super::status::overview;
 
 const ID: &str = "01890000-0000-7000-8000-0000000000a1";
 const OTHER_ID: &str = "01890000-0000-7000-8000-0000000000a2";
@@ -14,6 +17,29 @@ fn instance(size: &str, events: &[&str], is_upgrading: bool) -> Value {
         events.iter().map(|kind| json!({ "kind": kind, "message": "no pod starts", "at": at })).collect();
     json!({ "id": ID, "name": "shop", "service_type": "web", "size": size, "status": "ready", "release_name": "blue-web-1",
         "expires_at": "2120-01-01T00:00:00Z", "created_at": at, "events": events, "is_upgrading": is_upgrading })
+}
+
+/// A ready instance with these fields replaced.
+fn with(fields: &Value) -> Value {
+    let mut instance = instance("small", &[], false);
+    instance.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
+    instance
+}
+
+fn attention(code: &str) -> Value {
+    json!([{ "code": code, "summary": "The cause.", "remedy": "The remedy." }])
+}
+
+/// A server whose instance has these fields, before and after any change.
+async fn serving(fields: &Value) -> (FakeServer, Plumb) {
+    let server = FakeServer::start().await;
+    for (method, action) in
+        [("GET", ""), ("PATCH", ""), ("DELETE", ""), ("POST", "/retry"), ("POST", "/refresh")]
+    {
+        server.on(method, &format!("/instances/{ID}{action}"), [Reply::json(&with(fields))]);
+    }
+    let plumb = Plumb::signed_in(&server).await;
+    (server, plumb)
 }
 
 #[tokio::test]
@@ -73,9 +99,9 @@ async fn only_an_earlier_expiry_needs_confirmation() {
 
 #[tokio::test]
 async fn a_service_is_shown_with_its_sizes_and_inputs() {
-    let disk = json!({ "type": "object", "properties": { "gb": { "type": "integer", "maximum": 9, "description": "Disk size" } } });
+    let disk = json!({ "type": "object", "properties": { "gb": { "type": "integer", "maximum": 9, "default": 3, "description": "Disk size" } } });
     let inputs = json!({ "type": "object", "required": ["colour"], "properties": { "colour": { "enum": ["red", "blue"] }, "disk": disk } });
-    let service = json!({ "name": "web", "definition": { "description": "A web server", "helm": { "version": "1.0.0" }, "ttl": {},
+    let service = json!({ "name": "web", "definition": { "description": "A web server", "helm": { "chart": "web", "version": "1.0.0" }, "ttl": {},
         "sizes": { "small": { "description": "For tests", "values": { "replicas": 1 } } }, "inputs": inputs } });
     let server = FakeServer::start().await;
     server.on("GET", "/catalog", [Reply::json(&json!({ "version": 1, "services": [service] }))]);
@@ -83,12 +109,153 @@ async fn a_service_is_shown_with_its_sizes_and_inputs() {
 
     let ran = plumb.run(&["catalog", "show", "web"]).await;
     let text = ran.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
-    for row in
-        ["small For tests replicas=1", "colour yes red | blue", "disk.gb no integer, maximum 9 Disk size"]
-    {
+    for row in [
+        "small For tests replicas=1",
+        "colour yes red | blue",
+        "On deletion volumes are retained",
+        "disk.gb no 3 integer, maximum 9 Disk size",
+    ] {
         assert!(text.contains(row), "{row}: {ran:?}");
     }
     assert_eq!(plumb.run(&["catalog", "show", "web", "--json"]).await.json(), service);
     let unknown = plumb.run(&["catalog", "show", "wbe"]).await;
     assert!(unknown.code == 1 && unknown.stderr.contains("available services: web"), "{unknown:?}");
+}
+
+#[tokio::test]
+async fn an_input_gets_the_type_of_its_schema() {
+    let (server, plumb) = serving(&json!({})).await;
+    let string = json!({ "type": "string" });
+    for (schema, text, sent) in [
+        (&string, "3.5", json!("3.5")),
+        (&string, "1.10", json!("1.10")),
+        (&string, "true", json!("true")),
+        (&string, r#""3.5""#, json!("3.5")),
+        (&string, "null", Value::Null),
+        (&json!({ "enum": ["16", "17"] }), "17", json!("17")),
+        (&json!({ "enum": [16, 17] }), "17", json!(17)),
+        (&json!({ "type": "boolean" }), "true", json!(true)),
+        (&json!({ "type": ["integer", "string"] }), "3", json!(3)),
+        (&json!({ "type": ["integer", "string"] }), "3.5", json!("3.5")),
+    ] {
+        let inputs = json!({ "properties": { "image": { "properties": { "tag": schema } } } });
+        let catalog = json!({ "services": [{ "name": "web", "definition": { "inputs": inputs } }] });
+        server.on("GET", "/catalog", [Reply::json(&catalog)]);
+        let ran = plumb.run(&["instance", "update", ID, "-i", &format!("image.tag={text}")]).await;
+        assert_eq!(ran.code, 0, "{ran:?}");
+        let body = server.asked("PATCH", &format!("/instances/{ID}")).pop().unwrap().body;
+        assert_eq!(body, json!({ "inputs": { "image": { "tag": sent } } }), "{schema}");
+    }
+}
+
+#[tokio::test]
+async fn the_delete_prompt_states_the_volume_policy() {
+    for (fields, effect) in [
+        (json!({ "namespace": "n", "volumes": "retain" }), "volumes are retained"),
+        (json!({ "namespace": "n", "volumes": "delete" }), "data are deleted"),
+        (json!({ "namespace": "n" }), "may be lost"),
+        (json!({ "volumes": null }), "are destroyed"),
+    ] {
+        let ran = serving(&fields).await.1.run(&["instance", "delete", ID]).await;
+        assert!(ran.code == 2 && ran.stderr.contains(effect), "{ran:?}");
+    }
+}
+
+#[tokio::test]
+async fn waiting_for_a_deletion_reports_its_failure_or_cancellation() {
+    for (fields, code, text) in [
+        (json!({ "status": "deleted" }), 0, ""),
+        (json!({ "status": "deleting", "attention": attention("deletion_failed") }), 1, "The cause."),
+        (json!({ "status": "ready" }), 1, "cancelled"),
+    ] {
+        let ran = serving(&fields).await.1.run(&["instance", "delete", ID, "--yes", "--wait"]).await;
+        assert!(ran.code == code && ran.stderr.contains(text), "{ran:?}");
+    }
+}
+
+#[tokio::test]
+async fn waiting_includes_the_refresh_and_its_result() {
+    for (words, problem, code) in [
+        (&["refresh", ID][..], "retired", 0),
+        (&["refresh", ID], "outputs_outdated", 1),
+        (&["update", ID, "--deliver-to", "a/b"], "delivery_failed", 1),
+    ] {
+        let (server, plumb) = serving(&json!({ "is_refreshing": true })).await;
+        let refreshed = with(&json!({ "attention": attention(problem) }));
+        server.on("GET", &format!("/instances/{ID}"), [Reply::json(&refreshed)]);
+        let ran = plumb.run(&[&["instance"][..], words, &["--wait"]].concat()).await;
+        assert!(ran.code == code && ran.stdout.contains("The remedy."), "{ran:?}");
+    }
+}
+
+#[tokio::test]
+async fn an_upgrade_or_data_loss_is_confirmed_at_a_terminal_and_noted_in_a_script() {
+    let (server, plumb) =
+        serving(&json!({ "upgrades_to": "2.0.0", "attention": attention("data_lost") })).await;
+    for (words, method, action, text) in [
+        (&["instance", "resize", ID, "large"][..], "PATCH", "", "also upgrades shop to version 2.0.0"),
+        (&["instance", "retry", ID], "POST", "/retry", "accepts the loss"),
+    ] {
+        let terminal = nix::pty::openpty(None, None).unwrap();
+        let mut keyboard = std::fs::File::from(terminal.master);
+        keyboard.write_all(b"no\n").unwrap();
+        let declined = ran(plumb.command(words).stdin(terminal.slave).output().await.unwrap());
+        assert!(declined.code == 1 && declined.stderr.contains(text), "{declined:?}");
+        assert!(server.asked(method, &format!("/instances/{ID}{action}")).is_empty());
+        let script = plumb.run(words).await;
+        assert!(script.code == 0 && script.stderr.contains(text), "{script:?}");
+    }
+    assert_eq!(plumb.run(&["instance", "update", ID, "--protect"]).await.stderr, "");
+}
+
+#[tokio::test]
+async fn a_dry_run_changes_nothing_and_fails_if_the_change_would_be_refused() {
+    let (server, plumb) = serving(&json!({})).await;
+    let preview = |error: Option<&str>| {
+        Reply::json(&json!({ "id": OTHER_ID, "is_pending": error.is_none(), "inputs": {}, "changes": [],
+            "findings": [], "error": error }))
+    };
+    server.on("POST", &format!("/instances/{ID}/previews"), [preview(None)]);
+    server.on("GET", &format!("/instances/{ID}/previews/{OTHER_ID}"), [preview(Some("deletes a claim"))]);
+    let ran = plumb.run(&["instance", "update", ID, "--unset", "claim", "--dry-run"]).await;
+    assert!(ran.code == 1 && ran.stdout.contains("deletes a claim"), "{ran:?}");
+    for words in [
+        &["instance", "update", ID][..],
+        &["instance", "update", ID, "--protect", "--dry-run"],
+        &["instance", "delete", ID, "--cancel", "--forget"],
+    ] {
+        assert_eq!(plumb.run(words).await.code, 2, "{words:?}");
+    }
+    assert!(server.asked("PATCH", &format!("/instances/{ID}")).is_empty());
+}
+
+#[tokio::test]
+async fn attention_is_shown_with_its_remedy_wherever_the_instance_is() {
+    let fields = json!({ "business_unit": "blue", "attention": attention("outputs_outdated") });
+    let (server, plumb) = serving(&fields).await;
+    let (blue, red) = (with(&fields), with(&json!({ "business_unit": "red" })));
+    let service = json!({ "service_type": "web", "rollout": { "state": "rolling" }, "status": "left_behind",
+        "instances": {}, "behind": 2, "held": 1, "in_flight": 0 });
+    let fleet =
+        json!({ "services": [service], "unknown_releases": [], "unseen_clusters": [], "attention": [blue] });
+    server.on("GET", "/fleet", [Reply::json(&fleet)]);
+    server.on("GET", "/instances", [Reply::json(&json!({ "items": [blue, red] }))]);
+    server.on("GET", "/overview", [Reply::json(&overview(&json!({ "instances": [blue] })))]);
+    for (words, part) in [
+        (&["instance", "status", ID][..], "Attention"),
+        (&["instance", "list"], "shop red web"),
+        (&["fleet", "status"], "web left behind 0 2 (1 held)"),
+        (&["status"], "No workspace needs attention. Instances that need attention blue/shop:"),
+    ] {
+        let ran = plumb.run(words).await;
+        let text = ran.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
+        assert!(text.contains(part) && text.contains("The cause. The remedy."), "{ran:?}");
+    }
+    server.on(
+        "GET",
+        &format!("/instances/{ID}/outputs"),
+        [Reply::json(&json!({ "outputs": { "user": "ada" } }))],
+    );
+    let ran = plumb.run(&["instance", "outputs", ID, "user"]).await;
+    assert!(ran.stdout == "ada\n" && ran.stderr.contains("warning: The cause."), "{ran:?}");
 }

@@ -40,13 +40,18 @@ pub(crate) fn requested(matches: &ArgMatches) -> Option<&String> {
     matches.subcommand_matches("show")?.get_one(ARGUMENT)
 }
 
-/// With `--json`, prints the service's entry of the catalog.
-pub(crate) async fn show(app: &App, name: &str) -> anyhow::Result<Outcome> {
+/// The services of the catalog, as the server sends them.
+pub(crate) async fn entries(app: &App) -> anyhow::Result<Vec<Value>> {
     #[derive(Deserialize)]
     struct Entries {
         services: Vec<Value>,
     }
-    let Entries { services } = app.client.call(routes::GET_CATALOG, []).send().await?.read()?;
+    Ok(app.client.call(routes::GET_CATALOG, []).send().await?.read::<Entries>()?.services)
+}
+
+/// With `--json`, prints the service's entry of the catalog.
+pub(crate) async fn show(app: &App, name: &str) -> anyhow::Result<Outcome> {
+    let services = entries(app).await?;
     let Some(entry) = services.iter().find(|entry| entry["name"] == name) else {
         let names: Vec<&str> = services.iter().filter_map(|entry| entry["name"].as_str()).collect();
         let names = if names.is_empty() { "none".to_owned() } else { names.join(", ") };
@@ -56,12 +61,18 @@ pub(crate) async fn show(app: &App, name: &str) -> anyhow::Result<Outcome> {
 }
 
 fn describe(screen: &Screen, Offer { name, definition: service }: Offer) -> anyhow::Result<()> {
+    let deletion = match service.volumes.as_deref() {
+        Some("delete") => "volumes are deleted",
+        _ if service.backing.chart.is_some() => "volumes are retained",
+        _ => "resources are destroyed",
+    };
     screen.print(&facts(&[
         ("Service", Some(name)),
         ("Description", Some(service.description)),
         ("Version", Some(service.backing.version)),
         ("Default TTL", Some(service.ttl.default.unwrap_or_else(|| "until deleted".into()))),
         ("Maximum TTL", service.ttl.maximum),
+        ("On deletion", Some(deletion.to_owned())),
         ("Quota", service.quota.map(|quota| format!("{quota} per business unit"))),
     ]))?;
     screen.print("")?;
@@ -72,11 +83,17 @@ fn describe(screen: &Screen, Offer { name, definition: service }: Offer) -> anyh
     }
     sizes.shrinking("VALUES").print(screen, "", None)?;
     screen.print("")?;
-    let mut inputs = Table::new(&["INPUT", "REQUIRED", "ACCEPTS", "DESCRIPTION"]);
+    let mut inputs = Table::new(&["INPUT", "REQUIRED", "DEFAULT", "ACCEPTS", "DESCRIPTION"]);
     for InputField { path, schema, is_required } in input_fields(&service.inputs) {
-        let required = if is_required { "yes" } else { "no" };
+        let required = if is_required && schema.get("default").is_none() { "yes" } else { "no" };
         let description = schema.get("description").unwrap_or(&schema["title"]);
-        inputs.row([path, required.to_owned(), accepted(schema), text(description)]);
+        inputs.row([
+            path,
+            required.to_owned(),
+            text(&schema["default"]),
+            accepted(schema),
+            text(description),
+        ]);
     }
     inputs.shrinking("DESCRIPTION").print(screen, "The service has no inputs.", None)
 }

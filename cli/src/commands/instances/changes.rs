@@ -1,70 +1,102 @@
-//! Changing an instance's name, inputs, size and expiry.
+//! Changing an instance's name, inputs, size, deliveries, protection and expiry.
+
+use std::io::IsTerminal as _;
 
 use chrono::{DateTime, Utc};
-use clap::{ArgGroup, Subcommand};
+use clap::{ArgGroup, Args};
 use plumbline_core::formats::text::parse_seconds;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::view::{Instance, get, show, when};
-use super::{inputs, names, waits};
+use super::{inputs, previews, waits};
 use crate::api::routes;
 use crate::app::App;
+use crate::commands::replacement;
 use crate::outcome::Outcome;
 use crate::output::confirm;
 
 /// How far the local clock may be behind the server's before a repeated TTL looks like a shorter one.
 const CLOCK_SKEW_SECONDS: i64 = 60;
 
-// Not a doc comment: it would replace the help of `plumb instance`.
-#[derive(Debug, Subcommand)]
-pub(super) enum UpdateCommand {
-    /// Rename an instance or change its inputs. New inputs are installed immediately, with the checks of a resize.
-    #[command(group(ArgGroup::new("change").args(["name", "inputs", "unset"]).required(true).multiple(true)))]
-    #[command(after_help = "Examples:
-  plumb instance update orders-db --input replicas=3 --wait
-  plumb instance update orders-db --name billing-db")]
-    Update {
-        /// Instance name, release name, ID or short ID.
-        instance: String,
-        /// New name, unique in the business unit.
-        #[arg(long)]
-        name: Option<String>,
-        /// Input to set; repeat for more. The value is parsed as JSON if possible, and is otherwise a string.
-        #[arg(long = "input", short, value_name = "NAME=VALUE")]
-        inputs: Vec<String>,
-        /// Input to remove, so that the catalog's value applies; repeat for more.
-        #[arg(long, value_name = "NAME")]
-        unset: Vec<String>,
-        /// Wait until the new inputs are installed and the instance is healthy.
-        #[arg(long, short)]
-        wait: bool,
-    },
+// No doc comments on these structs: they would replace the command's help.
+#[derive(Debug, Args)]
+#[command(group(ArgGroup::new("change").required(true).multiple(true)))]
+#[group(skip)]
+pub(super) struct Update {
+    /// New name, unique in the business unit.
+    #[arg(long, group = "change", conflicts_with = "dry_run")]
+    name: Option<String>,
+    /// New size, as listed by `plumb catalog show`.
+    #[arg(long, short, group = "change")]
+    size: Option<String>,
+    /// Input to set; repeat for more. The value gets the type that the service's schema specifies.
+    #[arg(long = "input", short, value_name = "NAME=VALUE", group = "change")]
+    inputs: Vec<String>,
+    /// Input to remove, so that the catalog's value applies; repeat for more.
+    #[arg(long, value_name = "NAME", group = "change")]
+    unset: Vec<String>,
+    /// Secret to deliver the outputs to; repeat for more. Replaces the current list.
+    #[arg(long, value_name = "[CLUSTER/]NAMESPACE/SECRET", group = "change", conflicts_with = "dry_run")]
+    deliver_to: Vec<String>,
+    /// Remove all delivered Secrets.
+    #[arg(long, group = "change", conflicts_with_all = ["deliver_to", "dry_run"])]
+    no_delivery: bool,
+    /// Protect the instance from deletion, also when it expires.
+    #[arg(long, group = "change", conflicts_with = "dry_run")]
+    protect: bool,
+    /// Remove the deletion protection.
+    #[arg(long, group = "change", conflicts_with_all = ["protect", "dry_run"])]
+    unprotect: bool,
 }
 
-pub(super) async fn update(app: &App, command: UpdateCommand) -> anyhow::Result<Outcome> {
-    let UpdateCommand::Update { instance, name, inputs, unset, wait } = command;
-    let patch = Some(inputs::parse(&inputs, &unset)?).filter(|patch| !patch.is_empty());
-    let id = names::find_id(app, &instance).await?;
-    send(app, id, json!({ "name": name, "inputs": patch }), wait).await
+#[derive(Debug, Default, Args)]
+pub(super) struct Options {
+    /// Preview the change without making it. Exits with 1 if it would be refused.
+    #[arg(long, conflicts_with = "wait")]
+    dry_run: bool,
+    /// Skip the confirmation prompt for a change that also upgrades the instance.
+    #[arg(long, short)]
+    yes: bool,
+    /// Wait until the change is installed, the instance is healthy and its outputs are delivered.
+    #[arg(long, short)]
+    wait: bool,
 }
 
-/// Sends the fields that are not null, and waits for the resulting upgrade if `wait` is set.
-pub(super) async fn send(app: &App, id: Uuid, fields: Value, wait: bool) -> anyhow::Result<Outcome> {
-    let before: Option<Instance> = if wait { Some(get(app, id).await?.read()?) } else { None };
-    let changed = app.client.call(routes::UPDATE_INSTANCE, [&id.to_string()]).fields(fields).send().await?;
-    let Some(before) = before else { return show(app, &changed) };
-    let after: Instance = changed.read()?;
-    if after.status != "ready" {
-        return waits::until(app, changed, "ready").await;
+pub(super) async fn update(
+    app: &App,
+    id: Uuid,
+    update: Update,
+    options: &Options,
+) -> anyhow::Result<Outcome> {
+    let before: Instance = get(app, id).await?.read()?;
+    let patch = inputs::parse(app, &before.service_type, &update.inputs, &update.unset).await?;
+    let fields = json!({
+        "name": update.name,
+        "size": update.size,
+        "inputs": (!patch.is_empty()).then_some(&patch),
+        "deliver_to": replacement(&update.deliver_to, update.no_delivery),
+        "deletion_protection": (update.protect || update.unprotect).then_some(update.protect),
+    });
+    send(app, id, &before, fields, options).await
+}
+
+pub(super) async fn resize(app: &App, id: Uuid, size: &str, options: &Options) -> anyhow::Result<Outcome> {
+    let before: Instance = get(app, id).await?.read()?;
+    send(app, id, &before, json!({ "size": size }), options).await
+}
+
+/// Whether the user declined a side effect. Scripts only get a note, so that they keep working without `--yes`.
+pub(super) async fn declines(app: &App, effect: &str, yes: bool) -> anyhow::Result<bool> {
+    if yes || !std::io::stdin().is_terminal() {
+        app.screen.note(effect);
+        return Ok(false);
     }
-    // The request changed nothing, so the result of an earlier change is not its result.
-    if (&before.size, &before.inputs) == (&after.size, &after.inputs)
-        && waits::change_result(&before).is_some()
-    {
-        return show(app, &changed);
+    let is_declined = !confirm(effect, "--yes").await?;
+    if is_declined {
+        app.screen.note("Nothing was changed.");
     }
-    waits::until_changed(app, id).await
+    Ok(is_declined)
 }
 
 pub(super) async fn set_expiry(app: &App, id: Uuid, ttl: &str, yes: bool) -> anyhow::Result<Outcome> {
@@ -85,6 +117,39 @@ pub(super) async fn set_expiry(app: &App, id: Uuid, ttl: &str, yes: bool) -> any
     }
     let body = json!({ "ttl": (ttl != "forever").then_some(ttl) });
     show(app, &app.client.call(routes::UPDATE_INSTANCE, [&id.to_string()]).body(body).send().await?)
+}
+
+/// Sends the fields that are not null.
+async fn send(
+    app: &App,
+    id: Uuid,
+    before: &Instance,
+    fields: Value,
+    options: &Options,
+) -> anyhow::Result<Outcome> {
+    if options.dry_run {
+        return previews::run(app, id, fields).await;
+    }
+    let installs =
+        fields["inputs"].is_object() || fields["size"].as_str().is_some_and(|size| size != before.size);
+    if installs && let Some(version) = &before.upgrades_to {
+        let effect = format!("This change also upgrades {} to version {version}.", before.name());
+        if declines(app, &effect, options.yes).await? {
+            return Ok(Outcome::Failed);
+        }
+    }
+    let changed = app.client.call(routes::UPDATE_INSTANCE, [&id.to_string()]).fields(fields).send().await?;
+    if !options.wait {
+        return show(app, &changed);
+    }
+    let after: Instance = changed.read()?;
+    // If the request installs nothing, the result of an earlier change is not its result.
+    let is_idle = (&before.size, &before.inputs) == (&after.size, &after.inputs)
+        && waits::change_result(before).is_some();
+    if is_idle || after.status != "ready" {
+        return waits::until_ready(app, changed).await;
+    }
+    waits::until_changed(app, id).await
 }
 
 fn is_earlier(ttl_seconds: u64, expires_at: Option<DateTime<Utc>>) -> bool {

@@ -10,13 +10,14 @@ use serde_json::{Map, Value};
 use crate::api::{Document, Page, routes};
 use crate::app::App;
 use crate::outcome::Outcome;
-use crate::output::{Screen, Table, ago, facts};
+use crate::output::{Screen, Table, Tone, ago, facts};
 
 #[derive(Deserialize)]
-pub(super) struct Instance {
+pub(crate) struct Instance {
     pub(super) id: String,
     name: Option<String>,
-    service_type: String,
+    business_unit: Option<String>,
+    pub(super) service_type: String,
     pub(super) size: String,
     #[serde(default)]
     pub(super) inputs: Map<String, Value>,
@@ -27,7 +28,7 @@ pub(super) struct Instance {
     health_checked_at: Option<DateTime<Utc>>,
     error: Option<String>,
     pub(super) release_name: String,
-    namespace: Option<String>,
+    pub(super) namespace: Option<String>,
     chart_version: Option<String>,
     #[serde(default)]
     is_behind: bool,
@@ -40,6 +41,31 @@ pub(super) struct Instance {
     pub(super) events: Vec<Event>,
     #[serde(default)]
     retained_volumes: Vec<RetainedVolume>,
+    pub(super) volumes: Option<String>,
+    pub(super) upgrades_to: Option<String>,
+    pub(super) is_refreshing: Option<bool>,
+    #[serde(default)]
+    deletion_protection: bool,
+    #[serde(default)]
+    attention: Vec<Attention>,
+    #[serde(default)]
+    deliveries: Vec<Delivery>,
+}
+
+#[derive(Deserialize)]
+pub(super) struct Attention {
+    code: String,
+    pub(super) summary: String,
+    remedy: String,
+}
+
+#[derive(Deserialize)]
+struct Delivery {
+    cluster: String,
+    namespace: String,
+    secret: String,
+    status: String,
+    error: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -54,6 +80,24 @@ impl Instance {
     pub(super) fn name(&self) -> &str {
         self.name.as_deref().unwrap_or(&self.release_name)
     }
+
+    /// The most urgent problem that has one of these codes.
+    pub(super) fn problem(&self, codes: &[&str]) -> Option<&Attention> {
+        self.attention.iter().find(|problem| codes.contains(&problem.code.as_str()))
+    }
+}
+
+impl Attention {
+    pub(super) fn text(&self) -> String {
+        format!("{}\n  {}", self.summary, self.remedy)
+    }
+}
+
+impl Delivery {
+    fn text(&self) -> String {
+        let error = self.error.as_ref().map(|error| format!(": {error}")).unwrap_or_default();
+        format!("{}/{}/{} ({}{error})", self.cluster, self.namespace, self.secret, self.status)
+    }
 }
 
 pub(super) async fn get(app: &App, id: impl ToString) -> anyhow::Result<Document> {
@@ -61,25 +105,42 @@ pub(super) async fn get(app: &App, id: impl ToString) -> anyhow::Result<Document
 }
 
 pub(super) fn list(screen: &Screen, page: Page<Instance>) -> anyhow::Result<()> {
-    let mut table =
-        Table::new(&["ID", "NAME", "SERVICE", "SIZE", "STATUS", "HEALTH", "VERSION", "EXPIRES", "ENDPOINT"]);
-    for instance in page.items {
+    let spans_units = page.items.iter().any(|instance| instance.business_unit != page.items[0].business_unit);
+    let mut columns = vec!["ID", "NAME"];
+    columns.extend(spans_units.then_some("UNIT"));
+    columns.extend(["SERVICE", "SIZE", "STATUS", "HEALTH", "VERSION", "EXPIRES", "ENDPOINT"]);
+    let mut table = Table::new(&columns);
+    for instance in &page.items {
         let version = instance.chart_version.clone().unwrap_or_default();
-        let version = if instance.is_behind { format!("{version} (outdated)") } else { version };
-        let name = instance.name().to_owned();
-        table.row([
-            instance.id,
-            name,
-            instance.service_type,
-            instance.size,
+        let mut row = vec![instance.id.clone(), instance.name().to_owned()];
+        row.extend(instance.business_unit.clone().filter(|_| spans_units));
+        row.extend([
+            instance.service_type.clone(),
+            instance.size.clone(),
             screen.status(&instance.status),
-            instance.health.unwrap_or_default(),
-            version,
+            instance.health.clone().unwrap_or_default(),
+            if instance.is_behind { format!("{version} (outdated)") } else { version },
             instance.expires_at.map(when).unwrap_or_default(),
-            instance.endpoint.unwrap_or_default(),
+            instance.endpoint.clone().unwrap_or_default(),
         ]);
+        table.row(row);
     }
-    table.shrinking("ENDPOINT").print(screen, "No instances.", page.next_cursor.as_deref())
+    table.shrinking("ENDPOINT").print(screen, "No instances.", page.next_cursor.as_deref())?;
+    show_attention(screen, &page.items)
+}
+
+/// Lists each problem with its remedy. A table would truncate the commands.
+pub(crate) fn show_attention(screen: &Screen, instances: &[Instance]) -> anyhow::Result<()> {
+    if instances.iter().any(|instance| !instance.attention.is_empty()) {
+        screen.print(&format!("\n{}", screen.paint(Tone::Attention, "Instances that need attention")))?;
+    }
+    for instance in instances {
+        let unit = instance.business_unit.as_deref().unwrap_or_default();
+        for problem in &instance.attention {
+            screen.print(&format!("{unit}/{}: {}", instance.name(), problem.text()))?;
+        }
+    }
+    Ok(())
 }
 
 pub(super) fn when(at: DateTime<Utc>) -> String {
@@ -94,6 +155,8 @@ pub(super) fn describe(screen: &Screen, instance: Instance) -> anyhow::Result<()
     let name = instance.name().to_owned();
     let inputs = super::inputs::pairs(&instance.inputs);
     let outputs: Vec<&str> = instance.outputs.keys().map(String::as_str).collect();
+    let attention: Vec<String> = instance.attention.iter().map(Attention::text).collect();
+    let deliveries: Vec<String> = instance.deliveries.iter().map(Delivery::text).collect();
     let behind = if instance.is_behind { ", upgrade available" } else { "" };
     let reason = instance.health_reason.map(|reason| format!(": {reason}")).unwrap_or_default();
     let checked = instance.health_checked_at.map(|at| ago(Some(at), Utc::now()));
@@ -106,10 +169,14 @@ pub(super) fn describe(screen: &Screen, instance: Instance) -> anyhow::Result<()
         ("Health", instance.health.map(|health| format!("{health}{reason}"))),
         ("Health checked", checked),
         ("Error", instance.error.map(|error| screen.named(&error))),
+        ("Attention", (!attention.is_empty()).then(|| attention.join("\n"))),
         ("Endpoint", instance.endpoint),
         ("Outputs", (!outputs.is_empty()).then(|| outputs.join(", "))),
+        ("Secrets", (!deliveries.is_empty()).then(|| deliveries.join("\n"))),
         ("Version", instance.chart_version.map(|version| version + behind)),
         ("Release", instance.namespace.map(|namespace| format!("{namespace}/{}", instance.release_name))),
+        ("Volume policy", instance.volumes),
+        ("Protected", instance.deletion_protection.then(|| "yes".to_owned())),
         ("Expires", instance.expires_at.map(when)),
         ("Ordered", Some(when(instance.created_at))),
     ]))?;

@@ -5,24 +5,39 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
-use super::view::{Instance, get, show};
+use super::view::{Attention, Instance, get, show};
 use crate::api::Document;
 use crate::app::App;
 use crate::outcome::Outcome;
 
 /// The polling interval while waiting for an instance.
-const PAUSE: Duration = Duration::from_secs(1);
+pub(super) const PAUSE: Duration = Duration::from_secs(1);
 /// The events that start or end the retry of a ready instance.
 const RETRY_EVENTS: [&str; 4] = ["retried", "verified", "given_up", "deleting"];
 /// The events that start a resize or an input change.
 const CHANGE_EVENTS: [&str; 2] = ["resized", "inputs_changed"];
+/// The attention codes of a failed refresh.
+const REFRESH_FAILURES: [&str; 2] = ["outputs_outdated", "delivery_failed"];
 
-/// Waits until the instance has a status, or has failed.
-pub(super) async fn until(app: &App, document: Document, wanted: &str) -> anyhow::Result<Outcome> {
+/// Waits until the instance is ready, or has failed.
+pub(super) async fn until_ready(app: &App, document: Document) -> anyhow::Result<Outcome> {
     poll(app, document, |instance| match instance.status.as_str() {
-        status if status == wanted => Break(Outcome::Done),
-        "failed" | "deleting" | "deleted" if wanted == "ready" => Break(Outcome::Failed),
+        "ready" => Break(Ok(())),
+        status @ ("failed" | "deleting" | "deleted") => {
+            Break(Err(format!("The instance's status is {status}.")))
+        }
         status => Continue(status),
+    })
+    .await
+}
+
+/// Waits until the instance is deleted, or its deletion has failed or was cancelled.
+pub(super) async fn until_deleted(app: &App, document: Document) -> anyhow::Result<Outcome> {
+    poll(app, document, |instance| match (instance.status.as_str(), instance.problem(&["deletion_failed"])) {
+        ("deleted", _) => Break(Ok(())),
+        ("deleting", None) => Continue("deleting"),
+        ("deleting", Some(problem)) => Break(Err(problem.text())),
+        _ => Break(Err("The deletion was cancelled.".to_owned())),
     })
     .await
 }
@@ -33,7 +48,8 @@ pub(super) async fn until_repaired(app: &App, id: Uuid) -> anyhow::Result<Outcom
         match instance.events.iter().map(|event| event.kind.as_str()).find(|kind| RETRY_EVENTS.contains(kind))
         {
             Some("retried") => Continue("being reinstalled"),
-            latest => Break(Outcome::of(latest == Some("verified"))),
+            Some("verified") => Break(Ok(())),
+            _ => Break(Err("The retry did not succeed.".to_owned())),
         }
     })
     .await
@@ -41,15 +57,11 @@ pub(super) async fn until_repaired(app: &App, id: Uuid) -> anyhow::Result<Outcom
 
 /// Waits for a resize or an input change.
 pub(super) async fn until_changed(app: &App, id: Uuid) -> anyhow::Result<Outcome> {
-    let result = poll(app, get(app, id).await?, |instance| match change_result(instance) {
-        Some(result) => Break(result.map_err(str::to_owned)),
+    poll(app, get(app, id).await?, |instance| match change_result(instance) {
+        Some(result) => Break(result.map_err(|why| format!("The change did not succeed. {why}"))),
         None => Continue("being upgraded"),
     })
-    .await?;
-    if let Err(why) = &result {
-        app.screen.note(&format!("The change did not succeed. {why}"));
-    }
-    Ok(Outcome::of(result.is_ok()))
+    .await
 }
 
 /// The result of the latest resize or input change, or `None` while it is in progress.
@@ -67,19 +79,29 @@ pub(super) fn change_result(instance: &Instance) -> Option<Result<(), &str>> {
 }
 
 /// Reloads the instance until `check` has a result, then shows it. Until then `check` returns the progress text.
-async fn poll<T>(
+/// Success also requires that the outputs are refreshed and delivered.
+async fn poll(
     app: &App,
     mut document: Document,
-    check: impl Fn(&Instance) -> ControlFlow<T, &str>,
-) -> anyhow::Result<T> {
+    check: impl Fn(&Instance) -> ControlFlow<Result<(), String>, &str>,
+) -> anyhow::Result<Outcome> {
     let progress = app.screen.progress();
     loop {
         let instance: Instance = document.read()?;
         match check(&instance) {
             Continue(status) => progress.now(&format!("{} is {status}", instance.name())),
+            Break(Ok(())) if instance.is_refreshing == Some(true) => {
+                progress.now(&format!("{} is being refreshed", instance.name()))
+            }
             Break(result) => {
                 drop(progress);
-                return show(app, &document).map(|_| result);
+                show(app, &document)?;
+                let failure =
+                    result.err().or_else(|| instance.problem(&REFRESH_FAILURES).map(Attention::text));
+                if let Some(why) = &failure {
+                    app.screen.note(why);
+                }
+                return Ok(Outcome::of(failure.is_none()));
             }
         }
         tokio::time::sleep(PAUSE).await;

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::Row;
-use super::Scripts::Get;
+use super::Scripts::{Get, Nothing};
 use super::world::id;
 
 pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
@@ -22,7 +22,17 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
         "claim": "data-0", "storage": "1Gi", "retained_at": "2020-01-31T12:00:00Z" });
     let fleet = json!({ "services": [{ "service_type": "web", "rollout": rollout, "instances": { "ready": 9, "failed": 1 },
         "behind": 7, "in_flight": 0, "down": 2 }], "unknown_releases": [], "unseen_clusters": [], "retained_volumes": [volume] });
+    let namespace = json!({ "id": id('L'), "cluster": "main", "namespace": "shop", "business_unit": "blue" });
+    let preview = json!({ "id": id('L'), "is_pending": false, "version": "1.0.0", "inputs": {},
+        "changes": ["create Job x"], "findings": [] });
     vec![
+        ("GET /catalog/namespaces", 200, json!([namespace])),
+        ("POST /catalog/namespaces", 200, namespace),
+        ("DELETE /catalog/namespaces/L", 204, Value::Null),
+        ("POST /instances/L/previews", 202, preview),
+        ("POST /instances/L/refresh", 202, instance.clone()),
+        ("POST /instances/L/cancel-deletion", 200, instance.clone()),
+        ("POST /instances/L/force-delete", 202, instance.clone()),
         ("GET /catalog", 200, json!({ "version": 3, "services": [service] })),
         ("POST /catalog/diff", 200, change.clone()),
         ("POST /catalog/previews", 202, json!({ "id": id('L'), "pending": 7, "groups": [] })),
@@ -47,6 +57,10 @@ const READY: &str = "Instance L\nName shop\nService web, small\nStatus ready\nHe
     Version 1.0.0, upgrade available\nRelease services-blue/blue-web-1\nExpires 2027-01-31 00:00 UTC\nOrdered 2020-01-31 12:00 UTC";
 
 pub(super) fn rows() -> Vec<Row> {
+    [lifecycle(), delivery_and_recovery()].concat()
+}
+
+fn lifecycle() -> Vec<Row> {
     vec![
         (
             "catalog show",
@@ -128,5 +142,78 @@ pub(super) fn rows() -> Vec<Row> {
             READY,
         ),
         ("instance delete L --yes", "DELETE /instances/L", Get("DELETE /instances/L"), READY),
+    ]
+}
+
+fn delivery_and_recovery() -> Vec<Row> {
+    vec![
+        (
+            "catalog namespace list",
+            "GET /catalog/namespaces",
+            Get("GET /catalog/namespaces"),
+            "CLUSTER NAMESPACE BUSINESS UNIT\nmain shop blue",
+        ),
+        (
+            "catalog namespace assign shop --cluster main --to blue",
+            r#"POST /catalog/namespaces {"business_unit":"blue","cluster":"main","namespace":"shop"}"#,
+            Get("POST /catalog/namespaces"),
+            "Assigned main/shop to blue.",
+        ),
+        (
+            "catalog namespace unassign shop --cluster main",
+            "DELETE /catalog/namespaces/L",
+            Nothing,
+            "Unassigned main/shop from blue.",
+        ),
+        ("instance list --attention", "GET /instances?attention=true", Get("GET /instances"), "ID NAME…"),
+        (
+            "instance order web -s small --protect --deliver-to a/b",
+            r#"POST /instances {"deletion_protection":true,"deliver_to":["a/b"],"inputs":{},"service_type":"web","size":"small"}"#,
+            Get("POST /instances"),
+            READY,
+        ),
+        (
+            "instance update L --size large --protect --deliver-to a/b --deliver-to c/d/e",
+            r#"PATCH /instances/L {"deletion_protection":true,"deliver_to":["a/b","c/d/e"],"size":"large"}"#,
+            Get("PATCH /instances/L"),
+            READY,
+        ),
+        (
+            "instance update L --unprotect --no-delivery",
+            r#"PATCH /instances/L {"deletion_protection":false,"deliver_to":[]}"#,
+            Get("PATCH /instances/L"),
+            READY,
+        ),
+        (
+            "instance resize L large --dry-run",
+            r#"POST /instances/L/previews {"size":"large"}"#,
+            Get("POST /instances/L/previews"),
+            "Version 1.0.0\nChanges create Job x",
+        ),
+        ("instance refresh L --wait", "POST /instances/L/refresh", Get("POST /instances/L/refresh"), READY),
+        (
+            "instance delete L --cancel",
+            "POST /instances/L/cancel-deletion",
+            Get("POST /instances/L/cancel-deletion"),
+            READY,
+        ),
+        (
+            "instance delete L --yes --skip-hooks",
+            r#"POST /instances/L/force-delete {"mode":"skip_hooks"}"#,
+            Get("POST /instances/L/force-delete"),
+            READY,
+        ),
+        (
+            "instance delete L --yes --current-version",
+            r#"POST /instances/L/force-delete {"mode":"current_version"}"#,
+            Get("POST /instances/L/force-delete"),
+            READY,
+        ),
+        (
+            "instance delete L --yes --forget",
+            r#"POST /instances/L/force-delete {"mode":"forget"}"#,
+            Get("POST /instances/L/force-delete"),
+            READY,
+        ),
     ]
 }
