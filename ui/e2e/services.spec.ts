@@ -5,7 +5,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import type { Page } from "@playwright/test";
-import { apiAs, expect, orderInstance, type Schemas, signIn, test as base } from "./harness";
+import { apiAs, data, expect, orderInstance, type Schemas, signIn, test as base } from "./harness";
 import { inspect } from "./inspect";
 import { MARKUP, button } from "./page";
 
@@ -21,11 +21,12 @@ function editResponses<Body>(page: Page, url: string | RegExp, edit: (body: Body
   });
 }
 
+const DOWN_REASON = `StatefulSet cache has 0 of 1 ready replicas ${MARKUP}`;
 const DOWN = {
   health: "down",
-  health_reason: `StatefulSet cache has 0 of 1 ready replicas ${MARKUP}`,
-  health_checked_at: new Date().toISOString(),
-} as const;
+  attention: [{ code: "down", summary: DOWN_REASON, remedy: "Run `plumb instance retry`." }],
+  actions: ["retry", "delete"],
+} satisfies Partial<Schemas["Instance"]>;
 
 const VOLUME: Schemas["RetainedVolume"] = {
   instance_id: "0198c0de-0000-7000-8000-00000a1b2c3d",
@@ -149,19 +150,24 @@ test("an operator orders, extends, resizes and deletes an instance", async ({ pa
   await expect(lastEvent(page)).toContainText("Expiry changed");
 
   for (const next of ["storefront", name]) {
-    await button(page, "Rename").click();
+    await button(page, "Change settings").click();
     await page.getByLabel("Instance name").fill(next);
+    await page.getByLabel("Deletion protection").setChecked(next !== name);
     await button(page, "Save").click();
     await expect(page.locator("h1")).toHaveText(next);
+    await expect(button(page, "Delete")).toHaveCount(next === name ? 1 : 0);
   }
 
   await page.getByRole("link", { name: "Instances", exact: true }).click();
   await expect(page.getByRole("row", { name })).toContainText("Example Operator");
   await page.getByRole("link", { name, exact: true }).click();
 
-  await button(page, "Resize").click();
+  await button(page, "Update").click();
   await page.getByRole("radio", { name: "large" }).check();
-  await button(page, "Resize instance").click();
+  await button(page, "Preview").click();
+  await expect(page.getByRole("dialog")).toContainText("spec.replicas");
+  await inspect(page, "services-update");
+  await button(page, "Update instance").click();
   await expect(lastEvent(page)).toContainText("Healthy");
   await expect(details).toContainText("large");
 
@@ -193,7 +199,7 @@ test("a viewer reads an instance and its runs, and can change nothing", async ({
   await page.getByRole("link", { name: /^default-bucket-/ }).click();
   await expect(page.getByRole("region", { name: "Connection" })).toContainText("access_keyHidden");
   await expect(page.getByRole("link", { name: /^Run / })).toHaveAttribute("href", /^\/u\/default\/runs\//);
-  await expect(button(page, /Reveal|Delete|Resize|Rename|Change/)).toHaveCount(0);
+  await expect(button(page, /Reveal|Delete|Update|Refresh|Change/)).toHaveCount(0);
   await inspect(page, "services-instance-viewer", { filled: false });
 
   await page.goto("/u/default/services/catalog");
@@ -256,14 +262,27 @@ test("a broken version halts a rollout until the catalog is fixed", async ({
     await expect(page.getByRole("region", { name: "cache" })).toContainText("Deleted with the instance");
   });
 
+  await test.step("assign a namespace", async () => {
+    await openTab(page, "Namespaces");
+    await button(page, "Assign namespace").click();
+    await page.getByRole("textbox", { name: "Cluster" }).fill("local");
+    await page.getByRole("textbox", { name: "Namespace" }).fill("default");
+    await page.getByLabel("Business unit slug").fill("default");
+    await button(page, "Assign").click();
+    await expect(button(page, "Unassign local/default")).toBeVisible();
+    await openTab(page, "Catalog");
+  });
+
   await test.step("order it and reveal its output", async () => {
     await button(page, "Order cache").click();
     await page.getByLabel("auth.user").fill("Team");
     await button(page, "Order instance").click();
     await expect(page.getByLabel("auth.user")).toHaveAccessibleDescription(/does not match/);
     await page.getByLabel("auth.user").fill("team");
+    await page.getByLabel("Deliver outputs").fill("default/cache");
     await button(page, "Order instance").click();
     await orderInstance(api, { service_type: "cache", size: "small" });
+    await expect(page.getByRole("row", { name: "local/default/cache Delivered" })).toBeVisible();
     await button(page, "Reveal outputs").click();
     await expect(page.getByText("open-sesame-team")).toBeVisible();
     await inspect(page, "services-instance");
@@ -283,12 +302,15 @@ test("a broken version halts a rollout until the catalog is fixed", async ({
     await page.getByRole("link", { name: "Edit catalog" }).click();
     await review("2.0.0");
     await expect(page.getByText("Upgrades 2 instances after you resume the paused rollout")).toBeVisible();
+    await expect(page.getByRole("table", { name: "Affected instances" })).toContainText(
+      "default/default-cache-",
+    );
     await button(page, "Apply as version 3").click();
     await button(page, "Resume cache").click();
     await button(page, "Resume rollout").click();
     await api.POST("/api/v1/instances", { body: { service_type: "cache", size: "small" } });
     await expect(rollout).toContainText("Halted");
-    await expect(page.getByText("this version is broken")).toBeVisible();
+    await expect(page.getByText("this version is broken").first()).toBeVisible();
     await expect(rollout).toContainText("2 outdated on 1.0.0");
     await expect(rollout).toContainText("1 failed");
     await inspect(page, "services-fleet");
@@ -315,26 +337,30 @@ test("a broken version halts a rollout until the catalog is fixed", async ({
     await button(page, "Resume cache").click();
     await page.getByLabel("Reason").fill("Fixed in 2.0.1");
     await button(page, "Resume rollout").click();
-    await expect(rollout).toContainText("Up to date");
+    await expect(rollout).toContainText("Needs attention");
     await expect(rollout).toContainText("2 on 2.0.1");
 
     await rollout.getByRole("link", { name: "1 failed" }).click();
     await page.getByRole("link", { name: /^default-cache-/ }).click();
-    await expect(page.getByText("The installation failed")).toBeVisible();
+    await expect(page.getByText("plumb instance retry").first()).toBeVisible();
     await inspect(page, "services-instance-failed");
     await button(page, "Retry").click();
+    await button(page, "Reinstall instance").click();
     await expect(lastEvent(page)).toContainText("Installed and ready");
   });
 
   await test.step("find down instances and retained volumes", async () => {
+    const { items } = await data(api.GET("/api/v1/instances"));
+    const down = items.map((instance) => ({ ...instance, ...DOWN }));
     await editResponses<Schemas["Fleet"]>(page, "**/api/v1/fleet", (fleet) => ({
       ...fleet,
       services: fleet.services.map((service) => ({ ...service, down: 3 })),
+      attention: down,
       retained_volumes: [VOLUME],
     }));
     await editResponses<Schemas["Page_Instance"]>(page, /\/api\/v1\/instances(\?|$)/, (list) => ({
       ...list,
-      items: list.items.map((instance) => ({ ...instance, ...DOWN })),
+      items: down,
     }));
     await editResponses<Schemas["InstanceDetail"]>(page, "**/api/v1/instances/*", (instance) => ({
       ...instance,
@@ -342,16 +368,18 @@ test("a broken version halts a rollout until the catalog is fixed", async ({
     }));
     await page.goto(`${own.url}/u/default/services?tab=fleet`);
     await expect(rollout).toContainText("3 down");
-    await expect(page.getByRole("table", { name: "Down instances" })).toContainText(DOWN.health_reason);
+    await expect(page.getByRole("table", { name: "Instances that need attention" })).toContainText(
+      DOWN_REASON,
+    );
     await expect(page.getByRole("table", { name: "Retained volumes" })).toContainText(DELETE_VOLUME);
     await inspect(page, "services-fleet-down");
 
     await page.getByRole("link", { name: "All instances" }).click();
     const instance = page.getByRole("table", { name: "Instances", exact: true }).getByRole("row").nth(1);
-    await expect(instance).toContainText(`Down${DOWN.health_reason}Checked`);
+    await expect(instance).toContainText("Down");
     await instance.getByRole("link").click();
-    await expect(page.getByText("The instance is down")).toBeVisible();
-    await expect(page.getByText(DOWN.health_reason)).toBeVisible();
+    await expect(page.getByText("plumb instance retry")).toBeVisible();
+    await expect(page.getByText(DOWN_REASON)).toBeVisible();
     await expect(button(page, "Retry")).toBeVisible();
     await button(page, "Delete").click();
     await expect(page.getByRole("dialog")).toContainText("Its volumes and all data on them are deleted");

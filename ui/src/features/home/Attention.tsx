@@ -10,6 +10,7 @@ import { None } from "@/components/Time";
 import { ACTIVE_STATUSES } from "@/features/runs/activity";
 import { costText, DANGEROUS_RISKS, RISKS } from "@/features/runs/labels";
 import { RUN_COLUMNS } from "@/features/runs/RunsTable";
+import { InstanceAttention } from "@/features/services/InstanceAttention";
 import { HealthStatus } from "@/features/workspaces/HealthStatus";
 import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
 import { firstSentence, number } from "@/text/format";
@@ -72,6 +73,7 @@ export function Attention({ overview }: { overview: Overview }): ReactNode {
           ))}
         </div>
       )}
+      <InstanceAttention instances={overview.instances} />
       <Group
         title="Workspaces that need attention"
         sample={overview.attention}

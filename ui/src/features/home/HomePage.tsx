@@ -52,7 +52,7 @@ export default function HomePage(): ReactNode {
 
 function Health({ overview }: { overview: Schema<"Overview"> }): ReactNode {
   const { path } = useUnit();
-  const { health, awaiting_approval: awaiting, halted_rollouts: halted } = overview;
+  const { health, awaiting_approval: awaiting, halted_rollouts: halted, instances } = overview;
   if (health.status === "not_checked") {
     return (
       <Notice
@@ -66,7 +66,7 @@ function Health({ overview }: { overview: Schema<"Overview"> }): ReactNode {
       </Notice>
     );
   }
-  if (health.status !== "ok" || awaiting.total + halted.length > 0) return null;
+  if (health.status !== "ok" || awaiting.total + halted.length + instances.length > 0) return null;
   return (
     <div className={styles.allClear}>
       <PlumbBob size={32} />

@@ -93,8 +93,14 @@ function Editor({ draft }: { draft: Draft }): ReactNode {
     setDiagnostics(undefined);
     try {
       const [current] = await api.get("/api/v1/catalog/versions");
-      const { services } = await api.post("/api/v1/catalog/diff", { body: { catalog } });
-      setReview({ catalog, current, services, isOvertaken: (current?.version ?? 0) !== draft.basedOn });
+      const { services, instances } = await api.post("/api/v1/catalog/diff", { body: { catalog } });
+      setReview({
+        catalog,
+        current,
+        services,
+        instances,
+        isOvertaken: (current?.version ?? 0) !== draft.basedOn,
+      });
     } catch (error) {
       if (!(error instanceof ApiError) || error.field !== "catalog") throw error;
       const [message = "", line] = error.message.replace("`catalog`: ", "").split(/ \(line (\d+)\)\.?$/);

@@ -31,6 +31,7 @@ const EVENTS: Record<string, Look> = {
   awaiting_approval: ["Awaiting approval", "warning", "clock"],
   outputs_changed: ["Outputs changed", "warning"],
   down: ["Down", "danger"],
+  data_lost: ["Data lost", "danger"],
   recovered: ["Recovered", "good"],
   expiring: ["Expires soon", "warning", "clock"],
   volumes_retained: ["Volumes retained", "info"],

@@ -11,11 +11,11 @@ import { Time } from "@/components/Time";
 import { number } from "@/text/format";
 import { findService, useCatalog, versionOf, windowText } from "./catalog";
 import { EmptyCatalog } from "./CatalogTab";
-import { FleetInstanceLink, useReadyInstances } from "./names";
+import { InstanceAttention } from "./InstanceAttention";
+import { useReadyInstances } from "./names";
 import { RetainedVolumes } from "./RetainedVolumes";
 import { RolloutButton, RolloutNotice, RolloutStatus } from "./Rollout";
 import styles from "./services.module.css";
-import { DownReason, isDown } from "./statuses";
 import { VersionBar } from "./VersionBar";
 
 /** The number of unknown releases that the API returns. */
@@ -28,7 +28,7 @@ export function FleetTab(): ReactNode {
       {(fleet) => (
         <div className="stack loose">
           <Rollouts fleet={fleet} />
-          <DownInstances total={fleet.services.reduce((sum, { down }) => sum + down, 0)} />
+          <InstanceAttention instances={fleet.attention} />
           <RetainedVolumes volumes={fleet.retained_volumes} showsInstance />
           {fleet.unknown_releases.length > 0 && <UnknownReleases releases={fleet.unknown_releases} />}
         </div>
@@ -39,11 +39,8 @@ export function FleetTab(): ReactNode {
 
 function poll(fleet: Schema<"Fleet"> | undefined): number {
   const isActive = fleet?.services.some(
-    ({ in_flight, behind, rollout, instances }) =>
-      in_flight > 0 ||
-      instances.requested ||
-      instances.provisioning ||
-      (behind > 0 && rollout.state === "rolling"),
+    ({ in_flight, status, instances }) =>
+      in_flight > 0 || instances.requested || instances.provisioning || status === "rolling",
   );
   return isActive ? POLL_ACTIVE_MS : POLL_LIST_MS;
 }
@@ -85,12 +82,9 @@ function Rollouts({ fleet }: { fleet: Schema<"Fleet"> }): ReactNode {
                 <div>
                   <Link href={instancesPath(row.service_type)}>{row.service_type}</Link>
                   <div>
-                    {catalog && !row.service ? (
-                      <Status icon="dash">Not in the catalog</Status>
-                    ) : (
-                      <RolloutStatus fleet={row} />
-                    )}
+                    <RolloutStatus fleet={row} />
                   </div>
+                  {row.held > 0 && <Status tone="warning">{number(row.held)} held</Status>}
                   {row.down > 0 && <Status tone="danger">{number(row.down)} down</Status>}
                 </div>
               ),
@@ -136,31 +130,6 @@ function Rollouts({ fleet }: { fleet: Schema<"Fleet"> }): ReactNode {
         />
       </div>
     </div>
-  );
-}
-
-/** The fleet has only the count, so the rows come from the newest ready instances. */
-function DownInstances({ total }: { total: number }): ReactNode {
-  const unit = useUnit();
-  const rows = useReadyInstances().data?.items.filter(isDown);
-  if (total === 0 || !rows) return null;
-  return (
-    <Section
-      title="Down instances"
-      description={rows.length < total && `Showing ${number(rows.length)} of ${number(total)}.`}
-      actions={<Link href={unit.path("services", { tab: "instances", units: "all" })}>All instances</Link>}
-    >
-      <Table
-        label="Down instances"
-        rows={rows}
-        rowKey={({ id }) => id}
-        columns={[
-          { header: "Instance", cell: ({ id }) => <FleetInstanceLink id={id} /> },
-          { header: "Service", secondary: true, cell: (row) => row.service_type },
-          { header: "Reason", cell: (row) => <DownReason instance={row} /> },
-        ]}
-      />
-    </Section>
   );
 }
 

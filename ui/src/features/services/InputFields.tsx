@@ -15,13 +15,8 @@ export function InputFields({ service, size, current }: Props): ReactNode {
   const inputs = inputsOf(schemaOf(service));
   if (inputs.length === 0) return null;
   const shared = (service.helm ?? service.terraform)?.values;
-  const presetOf = (size: string, { path }: Input) =>
-    valueAt(service.sizes[size]?.values, path) ?? valueAt(shared, path);
-  // Inputs override sizes, so a schema default must not replace a value that a size sets.
-  const defaultOf = (input: Input) =>
-    Object.keys(service.sizes).every((size) => presetOf(size, input) === undefined)
-      ? input.schema.default
-      : undefined;
+  const presetOf = ({ path, schema }: Input) =>
+    valueAt(service.sizes[size]?.values, path) ?? valueAt(shared, path) ?? schema.default;
   return (
     <fieldset className={styles.fieldset}>
       <legend>
@@ -32,8 +27,8 @@ export function InputFields({ service, size, current }: Props): ReactNode {
           <InputField
             key={input.name}
             input={input}
-            preset={presetOf(size, input)}
-            initial={current ? valueAt(current, input.path) : defaultOf(input)}
+            preset={presetOf(input)}
+            initial={valueAt(current, input.path)}
           />
         ))}
       </div>
@@ -41,7 +36,7 @@ export function InputFields({ service, size, current }: Props): ReactNode {
   );
 }
 
-/** `preset` is the catalog's value, which applies if the field stays empty. */
+/** `preset` is the catalog's value, which the server applies if the field stays empty. */
 function InputField({
   input,
   preset,

@@ -6,16 +6,18 @@ import { ActionButton, DialogButton, FormDialog } from "@/components/Dialog";
 import { Checkbox } from "@/components/Fields";
 import type { FormValues } from "@/components/formValues";
 import { Time } from "@/components/Time";
-import { schemaOf, type Service, versionOf } from "./catalog";
+import { type Service, versionOf } from "./catalog";
+import { ChangeDialog } from "./ChangeDialog";
+import { dataOnDeletion, DeletionActions } from "./DeletionActions";
+import { DeliveryField, targetsOf } from "./Deliveries";
 import { shortens } from "./expiry";
-import { NameField, SizeField, TtlField } from "./fields";
-import { InputFields } from "./InputFields";
-import { atInput, inputsOf, patchOf, readInputs } from "./inputs";
-import { isDown } from "./statuses";
+import { NameField, ProtectionField, TtlField } from "./fields";
+import { patchOf } from "./inputs";
 
 interface Props {
   instance: Schema<"Instance">;
   service?: Service;
+  onClose(): void;
 }
 
 export function InstanceActions({
@@ -27,68 +29,52 @@ export function InstanceActions({
 }): ReactNode {
   const api = useApi();
   const service = view?.definition;
-  const { id, status, name } = instance;
-  if (status === "deleting" || status === "deleted") return null;
-  const isSettled = status === "ready" || status === "failed";
-  const canResize = isSettled && service && Object.keys(service.sizes).some((size) => size !== instance.size);
-  const canChangeInputs = isSettled && service && inputsOf(schemaOf(service)).length > 0;
-  const canReinstall = status === "ready" && (isDown(instance) || Boolean(instance.error));
-  const retry = () => api.post("/api/v1/instances/{id}/retry", { path: { id } });
+  const { id, status, name, actions, attention } = instance;
+  const loss = attention.find(({ code }) => code === "data_lost");
   return (
     <>
-      {status === "failed" && <ActionButton variant="primary" label="Retry" onAction={retry} />}
-      {canReinstall && (
+      {actions.includes("retry") && (
         <DialogButton label="Retry" variant="primary">
           {(close) => (
-            <FormDialog title={`Retry ${name}`} submit="Reinstall instance" onSubmit={retry} onClose={close}>
-              <p>{retryEffect(view)} It starts immediately, even outside the maintenance window.</p>
+            <FormDialog
+              title={`Retry ${name}`}
+              submit="Reinstall instance"
+              danger={Boolean(loss)}
+              confirmText={loss && name}
+              onSubmit={() => api.post("/api/v1/instances/{id}/retry", { path: { id } })}
+              onClose={close}
+            >
+              <p>
+                {retryEffect(status === "ready" ? view : undefined)} It starts immediately, even outside the
+                maintenance window.
+              </p>
+              {loss && <p>A retry accepts the loss of data: missing volumes start empty.</p>}
             </FormDialog>
           )}
         </DialogButton>
       )}
-      <DialogButton label="Rename">
-        {(close) => (
-          <FormDialog
-            title={`Rename ${name}`}
-            submit="Save"
-            onSubmit={(values) =>
-              api.patch("/api/v1/instances/{id}", { path: { id }, body: { name: values.text("name") } })
-            }
-            onClose={close}
-          >
-            <p>The release name, namespace and endpoint do not change.</p>
-            <NameField current={name} />
-          </FormDialog>
-        )}
-      </DialogButton>
-      {canChangeInputs && (
-        <DialogButton label="Change inputs">
-          {(close) => <InputsDialog {...{ instance, service }} onClose={close} />}
+      {actions.includes("update") && service && (
+        <DialogButton label="Update">
+          {(close) => <ChangeDialog {...{ instance, service }} onClose={close} />}
         </DialogButton>
       )}
-      <DialogButton label="Change expiry">
-        {(close) => <ExpiryDialog {...{ instance, service }} onClose={close} />}
-      </DialogButton>
-      {canResize && (
-        <DialogButton label="Resize">
-          {(close) => <ResizeDialog {...{ instance, service }} onClose={close} />}
-        </DialogButton>
+      {actions.includes("refresh") && (
+        <ActionButton
+          label="Refresh"
+          onAction={() => api.post("/api/v1/instances/{id}/refresh", { path: { id } })}
+        />
       )}
-      <DialogButton label="Delete" variant="danger">
-        {(close) => (
-          <FormDialog
-            danger
-            title={`Delete ${name}`}
-            submit="Delete instance"
-            confirmText={name}
-            onSubmit={() => api.delete("/api/v1/instances/{id}", { path: { id } })}
-            onClose={close}
-          >
-            <p>This deletes the instance and cannot be undone.</p>
-            <p>{dataOnDeletion({ instance, service })}</p>
-          </FormDialog>
-        )}
-      </DialogButton>
+      {actions.includes("edit") && (
+        <>
+          <DialogButton label="Change settings">
+            {(close) => <SettingsDialog instance={instance} onClose={close} />}
+          </DialogButton>
+          <DialogButton label="Change expiry">
+            {(close) => <ExpiryDialog {...{ instance, service }} onClose={close} />}
+          </DialogButton>
+        </>
+      )}
+      <DeletionActions instance={instance} />
     </>
   );
 }
@@ -101,16 +87,30 @@ function retryEffect(view: Schema<"ServiceView"> | undefined): string {
     : `The rollout is ${state}, so this installs the last definition with which the instance was healthy.`;
 }
 
-function dataOnDeletion({ instance, service }: Props): string {
-  // Only a Helm release has a namespace and a volume policy.
-  if (!instance.namespace) return "All of its data is deleted.";
-  if (!service) return "Its volumes are retained or deleted according to the service's volume policy.";
-  return service.volumes === "delete"
-    ? "Its volumes and all data on them are deleted."
-    : "Its volumes are retained in the cluster, and listed on this page until you delete them with kubectl.";
+function SettingsDialog({ instance, onClose }: Props): ReactNode {
+  const api = useApi();
+  const { id, name, deletion_protection, deliveries } = instance;
+  const [shown] = useState({ name, deletion_protection, deliver_to: targetsOf(deliveries) });
+  const save = (values: FormValues) =>
+    api.patch("/api/v1/instances/{id}", {
+      path: { id },
+      body: patchOf(shown, {
+        name: values.text("name"),
+        deletion_protection: values.flag("deletion_protection"),
+        deliver_to: values.lines("deliver_to"),
+      }),
+    });
+  return (
+    <FormDialog title={`Settings of ${name}`} submit="Save" onSubmit={save} onClose={onClose}>
+      <p>A new name does not change the release name, namespace or endpoint.</p>
+      <NameField current={shown.name} />
+      <DeliveryField current={shown.deliver_to} />
+      <ProtectionField current={shown.deletion_protection} />
+    </FormDialog>
+  );
 }
 
-function ExpiryDialog({ instance, service, onClose }: Props & { onClose(): void }): ReactNode {
+function ExpiryDialog({ instance, service, onClose }: Props): ReactNode {
   const { id, expires_at } = instance;
   const api = useApi();
   const [isForever, setForever] = useState(false);
@@ -129,9 +129,11 @@ function ExpiryDialog({ instance, service, onClose }: Props & { onClose(): void 
     <FormDialog title="Change expiry" submit="Save" onSubmit={save} onClose={onClose}>
       {expires_at ? (
         <p>
-          The instance will be deleted on <Time at={expires_at} exact />.{" "}
-          {dataOnDeletion({ instance, service })} A new time to live replaces the remaining time; it is not
-          added to it.
+          The instance expires on <Time at={expires_at} exact />.{" "}
+          {instance.deletion_protection
+            ? "It is kept while it is protected."
+            : `It is then deleted. ${dataOnDeletion(instance)}`}{" "}
+          A new time to live replaces the remaining time; it is not added to it.
         </p>
       ) : (
         <p>The instance does not expire.</p>
@@ -147,50 +149,6 @@ function ExpiryDialog({ instance, service, onClose }: Props & { onClose(): void 
           onChange={(event) => setForever(event.target.checked)}
         />
       )}
-    </FormDialog>
-  );
-}
-
-function ResizeDialog({ instance, service, onClose }: Required<Props> & { onClose(): void }): ReactNode {
-  const api = useApi();
-  const [size, setSize] = useState(instance.size);
-  return (
-    <FormDialog
-      title={`Resize ${instance.name}`}
-      submit="Resize instance"
-      onSubmit={() => api.patch("/api/v1/instances/{id}", { path: { id: instance.id }, body: { size } })}
-      onClose={onClose}
-    >
-      <p>
-        The current size is {instance.size}. A resize starts immediately and installs version{" "}
-        {versionOf(service)}. If it fails, the instance returns to its current size.
-      </p>
-      <SizeField service={service} value={size} onChange={setSize} />
-    </FormDialog>
-  );
-}
-
-function InputsDialog({ instance, service, onClose }: Required<Props> & { onClose(): void }): ReactNode {
-  const api = useApi();
-  // As the form shows them, so that the patch does not undo a change that another user makes concurrently.
-  const [current] = useState(instance.inputs);
-  const schema = schemaOf(service);
-
-  async function save(values: FormValues): Promise<void> {
-    const body = { inputs: patchOf(current, readInputs(schema, values)) };
-    await api.patch("/api/v1/instances/{id}", { path: { id: instance.id }, body }).catch((error: unknown) => {
-      throw atInput(error, inputsOf(schema));
-    });
-  }
-
-  return (
-    <FormDialog title={`Change inputs of ${instance.name}`} submit="Apply" onSubmit={save} onClose={onClose}>
-      <p>
-        {instance.status === "failed"
-          ? "The instance is installed again with the new inputs."
-          : `The change starts immediately and installs version ${versionOf(service)}. If it fails, the instance returns to its current inputs.`}
-      </p>
-      <InputFields service={service} size={instance.size} current={current} />
     </FormDialog>
   );
 }

@@ -6,6 +6,7 @@ import { useUnit } from "@/app/user";
 import { Await } from "@/components/Await";
 import { CopyButton } from "@/components/Code";
 import { Link } from "@/components/Link";
+import { Message } from "@/components/Message";
 import { Facts, Page, Section } from "@/components/Page";
 import { Notice } from "@/components/Status";
 import { Time } from "@/components/Time";
@@ -14,12 +15,13 @@ import { UserName } from "@/features/users/UserName";
 import { words } from "@/text/format";
 import { findService, useCatalog, versionOf, windowText } from "./catalog";
 import { Connection } from "./Connection";
+import { Deliveries } from "./Deliveries";
 import { Events, WithRunLinks } from "./Events";
 import { leavesOf } from "./inputs";
 import { InstanceActions } from "./InstanceActions";
 import { RetainedVolumes } from "./RetainedVolumes";
 import styles from "./services.module.css";
-import { DownReason, InstanceStatus, InstanceVersion, isChanging, isDown } from "./statuses";
+import { InstanceStatus, InstanceVersion, isChanging } from "./statuses";
 
 type Instance = Schema<"InstanceDetail">;
 type Props = { instance: Instance; service?: Schema<"ServiceView"> };
@@ -39,24 +41,28 @@ export default function InstancePage(): ReactNode {
       ]}
       status={instance && <InstanceStatus instance={instance} />}
       description={service?.definition.description}
-      actions={
-        instance && unit.can("order_instances") && <InstanceActions instance={instance} view={service} />
-      }
+      actions={instance && <InstanceActions instance={instance} view={service} />}
     >
       <Await query={query}>
         {(instance) => (
           <>
-            {isDown(instance) && (
-              <Notice tone="danger" title="The instance is down">
-                <DownReason instance={instance} />
+            {instance.attention.map(({ code, summary, remedy }) => (
+              <Notice key={code + summary} tone="warning" title={words(code)}>
+                <p className="prose">
+                  <WithRunLinks text={summary} instance={instance} />
+                </p>
+                <p className="prose">
+                  <Message text={remedy} />
+                </p>
               </Notice>
-            )}
+            ))}
             <Problem instance={instance} />
-            {catalog && <UpgradeNotice {...{ instance, service }} />}
+            <UpgradeNotice {...{ instance, service }} />
             <div className={styles.columns}>
               <Details {...{ instance, service }} />
               <div className="stack loose">
-                <Connection key={instance.status} instance={instance} />
+                <Connection key={`${instance.status} ${instance.is_refreshing}`} instance={instance} />
+                <Deliveries deliveries={instance.deliveries} />
                 {Object.keys(instance.inputs).length > 0 && (
                   <Section title="Inputs">
                     <Facts
@@ -80,25 +86,25 @@ export default function InstancePage(): ReactNode {
 
 function poll(instance: Instance | undefined): number | false {
   if (!instance || instance.status === "deleted") return false;
-  return isChanging(instance) || instance.is_upgrading ? POLL_ACTIVE_MS : POLL_LIST_MS;
+  return isChanging(instance) || instance.is_upgrading || instance.is_refreshing
+    ? POLL_ACTIVE_MS
+    : POLL_LIST_MS;
 }
 
 function Problem({ instance }: Props): ReactNode {
-  if (!instance.error) return null;
-  const title = instance.status === "failed" ? "The installation failed" : "The last attempt failed";
+  const { error, attention } = instance;
+  if (!error || attention.some(({ summary }) => summary.includes(error))) return null;
   return (
-    <Notice tone={isChanging(instance) ? "warning" : "danger"} title={title}>
+    <Notice tone={isChanging(instance) ? "warning" : "danger"} title="The last attempt failed">
       <p className="prose">
-        <WithRunLinks text={instance.error} instance={instance} />
+        <WithRunLinks text={error} instance={instance} />
       </p>
     </Notice>
   );
 }
 
 function UpgradeNotice({ instance, service }: Props): ReactNode {
-  if (instance.status !== "ready") return null;
-  if (!service)
-    return <Notice>The service was removed from the catalog, so this instance gets no upgrades.</Notice>;
+  if (instance.status !== "ready" || !service) return null;
   if (!instance.is_behind || service.rollout.state === "rolling") return null;
   return (
     <Notice tone="warning">
@@ -138,6 +144,8 @@ function Details({ instance, service }: Props): ReactNode {
           ["Upgrades", isLive && service && windowText(service.definition)],
           ["Release name", instance.release_name !== instance.name && <code>{instance.release_name}</code>],
           ["Namespace", instance.namespace && <code>{instance.namespace}</code>],
+          ["Deletion protection", isLive && (instance.deletion_protection ? "On" : "Off")],
+          ["Volume policy", isLive && instance.volumes && words(instance.volumes)],
           ["Ordered", <Time at={instance.created_at} />],
           ["Owner", requested_by && <UserName id={requested_by} />],
           [

@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { POLL_ACTIVE_MS, POLL_LIST_MS, UnitSlug, useAll, usePages } from "@/api/queries";
+import { POLL_ACTIVE_MS, POLL_LIST_MS, UnitSlug, usePages } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useSearch } from "@/app/location";
 import { useUnit } from "@/app/user";
@@ -10,16 +10,10 @@ import { Link } from "@/components/Link";
 import { PagedTable } from "@/components/Table";
 import { None, Time } from "@/components/Time";
 import { UserName } from "@/features/users/UserName";
+import { words } from "@/text/format";
 import { sizesOf, useCatalog } from "./catalog";
 import { ExportInstances } from "./ExportInstances";
-import {
-  DownReason,
-  INSTANCE_STATUSES,
-  InstanceStatus,
-  InstanceVersion,
-  isChanging,
-  isDown,
-} from "./statuses";
+import { INSTANCE_STATUSES, InstanceStatus, InstanceVersion, isChanging } from "./statuses";
 
 const STATUS_OPTIONS = Object.entries(INSTANCE_STATUSES).map(([status, [label]]) => [status, label] as const);
 
@@ -33,12 +27,14 @@ export function InstancesTab(): ReactNode {
   const filter = {
     service_type: search.service,
     status: search.status as Schema<"InstanceStatus"> | undefined,
+    attention: search.attention ? true : undefined,
   };
   return (
     <>
       <div className="row">
         <SelectFilter name="service" label="Service" options={services.map(({ name }) => name)} />
         <SelectFilter name="status" label="Status" any="All except deleted" options={STATUS_OPTIONS} />
+        <SelectFilter name="attention" label="Attention" options={[["needed", "Needs attention"]]} />
         {canSeeAll && (
           <SelectFilter
             name="units"
@@ -66,13 +62,18 @@ function InstancesTable({
   example?: Schema<"ServiceView">;
 }): ReactNode {
   const unit = useUnit();
-  const [{ service, status }, setSearch] = useSearch();
+  const [{ service, status, attention }, setSearch] = useSearch();
   const query = usePages(
     "/api/v1/instances",
-    { query: { service_type: service, status: status as Schema<"InstanceStatus"> | undefined } },
+    {
+      query: {
+        service_type: service,
+        status: status as Schema<"InstanceStatus"> | undefined,
+        attention: attention ? true : undefined,
+      },
+    },
     { poll: (rows) => (rows?.some(isChanging) ? POLL_ACTIVE_MS : POLL_LIST_MS) },
   );
-  const units = useAll("/api/v1/business-units", {}, { enabled: showsAll }).data;
   const canOrder = example && unit.can("order_instances");
   return (
     <PagedTable
@@ -89,7 +90,7 @@ function InstancesTable({
         showsAll && {
           header: "Business unit",
           secondary: true,
-          cell: (row) => units?.find(({ id }) => id === row.business_unit_id)?.name ?? <None />,
+          cell: (row) => row.business_unit,
         },
         { header: "Service", secondary: true, cell: (row) => row.service_type },
         {
@@ -98,14 +99,10 @@ function InstancesTable({
           cell: (row) => (row.requested_by ? <UserName id={row.requested_by} /> : <None />),
         },
         { header: "Size", secondary: true, cell: (row) => row.size },
-        {
-          header: "Status",
-          cell: (row) => (
-            <>
-              <InstanceStatus instance={row} />
-              {isDown(row) && <DownReason instance={row} />}
-            </>
-          ),
+        { header: "Status", cell: (row) => <InstanceStatus instance={row} /> },
+        Boolean(query.data?.some((row) => row.attention.length > 0)) && {
+          header: "Problem",
+          cell: (row) => row.attention.map(({ code }) => words(code)).join(", ") || <None />,
         },
         { header: "Version", cell: (row) => <InstanceVersion instance={row} /> },
         { header: "Ordered", secondary: true, cell: (row) => <Time at={row.created_at} /> },
@@ -117,11 +114,13 @@ function InstancesTable({
         },
       ]}
       empty={
-        service || status ? (
+        service || status || attention ? (
           <Empty
             title="No instance matches the filters"
             action={
-              <Button onPress={() => void setSearch({ service: "", status: "" })}>Clear filters</Button>
+              <Button onPress={() => void setSearch({ service: "", status: "", attention: "" })}>
+                Clear filters
+              </Button>
             }
           />
         ) : (

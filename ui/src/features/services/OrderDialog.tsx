@@ -7,7 +7,8 @@ import { FormDialog } from "@/components/Dialog";
 import type { FormValues } from "@/components/formValues";
 import { Notice } from "@/components/Status";
 import { schemaOf, sizesOf, versionOf } from "./catalog";
-import { NameField, SizeField, TtlField } from "./fields";
+import { DeliveryField } from "./Deliveries";
+import { NameField, ProtectionField, SizeField, TtlField } from "./fields";
 import { InputFields } from "./InputFields";
 import { atInput, inputsOf, readInputs } from "./inputs";
 
@@ -28,6 +29,8 @@ export function OrderDialog({ service: { name, definition, rollout }, onClose }:
       name: values.optional("name"),
       ttl: values.optional("ttl"),
       inputs: readInputs(schema, values),
+      deliver_to: values.lines("deliver_to"),
+      deletion_protection: values.flag("deletion_protection"),
     };
     const { id } = await api.post("/api/v1/instances", { body }).catch((error: unknown) => {
       throw atInput(error, inputsOf(schema));
@@ -47,6 +50,8 @@ export function OrderDialog({ service: { name, definition, rollout }, onClose }:
       <NameField />
       <SizeField service={definition} value={size} onChange={setSize} />
       <TtlField service={definition} />
+      <DeliveryField />
+      <ProtectionField />
       <InputFields service={definition} size={size} />
     </FormDialog>
   );

@@ -78,9 +78,7 @@ function Group({ group }: { group: Schema<"PreviewGroup"> }): ReactNode {
           <Status tone="danger">Failed:</Status> {error}
         </pre>
       ) : (
-        <pre className="prose">
-          {shape?.length ? shape.map((line, index) => <Change key={index} line={line} />) : "No changes"}
-        </pre>
+        <Changes lines={shape ?? []} />
       )}
     </div>
   );
@@ -96,6 +94,14 @@ function Findings({ findings }: { findings: Schema<"PreviewFinding">[] }): React
       <h3>Gate findings</h3>
       <pre className="prose">{lines.join("\n")}</pre>
     </div>
+  );
+}
+
+export function Changes({ lines }: { lines: string[] }): ReactNode {
+  return (
+    <pre className="prose">
+      {lines.length > 0 ? lines.map((line, index) => <Change key={index} line={line} />) : "No changes"}
+    </pre>
   );
 }
 

@@ -1,12 +1,12 @@
 import { type ReactNode, useState } from "react";
 import { useApi } from "@/api/queries";
-import type { Schema } from "@/api/types";
+import type { Result, Schema } from "@/api/types";
 import { ActionButton, FormDialog } from "@/components/Dialog";
 import { LineDiff } from "@/components/LineDiff";
 import { Section } from "@/components/Page";
 import { Notice } from "@/components/Status";
 import { Table } from "@/components/Table";
-import { count, words } from "@/text/format";
+import { count, number, words } from "@/text/format";
 import { findService, useCatalog } from "./catalog";
 import { PreviewResults } from "./PreviewResults";
 import { type Look, LookStatus } from "./statuses";
@@ -17,9 +17,13 @@ export interface Review {
   /** The version that it would replace. */
   current?: Schema<"CatalogVersion">;
   services: Schema<"ServiceChange">[];
+  instances: Result<"/api/v1/catalog/diff", "post">["instances"];
   /** Another version was applied after the edit began. */
   isOvertaken: boolean;
 }
+
+/** Instances named for an effect that needs no action. */
+const EXAMPLES_MAX = 5;
 
 const CHANGES: Record<string, Look> = {
   added: ["Added", "good", "plus"],
@@ -37,9 +41,10 @@ interface Props {
 export function ReviewDialog({ review, onApplied, onClose }: Props): ReactNode {
   const api = useApi();
   const [preview, setPreview] = useState<string>();
-  const { catalog, current, services, isOvertaken } = review;
+  const { catalog, current, services, instances, isOvertaken } = review;
   const based_on = current?.version ?? 0;
-  const hasUpgrades = services.some(({ upgrades }) => upgrades > 0);
+  const hasUpgrades =
+    services.some(({ upgrades }) => upgrades > 0) || instances.some(({ effect }) => effect === "upgrade");
 
   async function apply(): Promise<void> {
     await api.put("/api/v1/catalog", { body: { catalog, based_on } });
@@ -63,6 +68,7 @@ export function ReviewDialog({ review, onApplied, onClose }: Props): ReactNode {
       )}
       <div className="stack loose">
         <Effects services={services} />
+        {instances.length > 0 && <Plan instances={instances} />}
         <Section title="File">
           <LineDiff before={current?.catalog ?? ""} after={catalog} />
         </Section>
@@ -106,6 +112,35 @@ function Effects({ services }: Pick<Review, "services">): ReactNode {
         },
         { header: "Fields", secondary: true, cell: ({ fields }) => <code>{fields.join(", ")}</code> },
         { header: "Effect on the fleet", cell: effectOf },
+      ]}
+    />
+  );
+}
+
+function Plan({ instances }: Pick<Review, "instances">): ReactNode {
+  function namesOf({ effect, names, count }: Review["instances"][number]): string {
+    const shown = effect === "held" ? names : names.slice(0, EXAMPLES_MAX);
+    return shown.join(", ") + (count > shown.length ? ` and ${number(count - shown.length)} more` : "");
+  }
+  return (
+    <Table
+      label="Affected instances"
+      rows={instances}
+      rowKey={(_, index) => index}
+      columns={[
+        { header: "Service", cell: ({ service }) => <strong>{service}</strong> },
+        {
+          header: "Effect",
+          cell: ({ effect, reason }) => (
+            <>
+              <LookStatus
+                look={[words(effect), effect === "upgrade" || effect === "refresh" ? "neutral" : "warning"]}
+              />
+              <p className="prose">{reason}</p>
+            </>
+          ),
+        },
+        { header: "Instances", cell: (group) => <span className="prose">{namesOf(group)}</span> },
       ]}
     />
   );

@@ -5,20 +5,24 @@ import { DialogButton, FormDialog } from "@/components/Dialog";
 import { TextField } from "@/components/Fields";
 import { Notice } from "@/components/Status";
 import { Time } from "@/components/Time";
-import { count } from "@/text/format";
+import { count, words } from "@/text/format";
 import { type Service, versionOf } from "./catalog";
 import { FleetInstanceLink } from "./names";
-import { LookStatus } from "./statuses";
+import { type Look, LookStatus } from "./statuses";
 
 interface Props {
   fleet: Schema<"FleetService">;
 }
 
-export function RolloutStatus({ fleet: { rollout, in_flight, behind } }: Props): ReactNode {
-  if (rollout.state === "halted") return <LookStatus look={["Halted", "danger", "blocked"]} />;
-  if (rollout.state === "paused") return <LookStatus look={["Paused", "warning"]} />;
-  if (in_flight > 0) return <LookStatus look={["Rolling out", "info", "running"]} />;
-  return <LookStatus look={behind > 0 ? ["Upgrades pending", "neutral", "clock"] : ["Up to date", "good"]} />;
+const STATUSES: Record<string, Look> = {
+  halted: ["Halted", "danger", "blocked"],
+  retired: ["Retired", "neutral", "dash"],
+  rolling: ["Rolling out", "info", "clock"],
+  up_to_date: ["Up to date", "good"],
+};
+
+export function RolloutStatus({ fleet: { status } }: Props): ReactNode {
+  return <LookStatus look={STATUSES[status] ?? [words(status), "warning"]} />;
 }
 
 /** Why a rollout is paused or halted. */
@@ -51,7 +55,7 @@ export function RolloutNotice({ fleet: { service_type, rollout } }: Props): Reac
 
 export function RolloutButton({ fleet, service }: Props & { service: Service }): ReactNode {
   const api = useApi();
-  const { service_type: name, rollout, behind } = fleet;
+  const { service_type: name, rollout, behind, held } = fleet;
   const [action, label] =
     rollout.state === "rolling" ? (["pause", "Pause"] as const) : (["resume", "Resume"] as const);
   // The key closes an open dialog if another user pauses or resumes, so that it never does the opposite.
@@ -73,7 +77,7 @@ export function RolloutButton({ fleet, service }: Props & { service: Service }):
             <p>No new upgrade starts until the rollout is resumed. Upgrades in progress finish.</p>
           ) : (
             <p>
-              {count(behind, "instance")} will be upgraded to version <code>{versionOf(service)}</code>
+              {count(behind - held, "instance")} will be upgraded to version <code>{versionOf(service)}</code>
               {service.maintenance_window && " during the maintenance window"}.
               {rollout.state === "halted" && " The instance that failed is upgraded first."}
             </p>

@@ -8,6 +8,7 @@ import { CatalogTab } from "./CatalogTab";
 import { FleetTab } from "./FleetTab";
 import { HistoryTab } from "./HistoryTab";
 import { InstancesTab } from "./InstancesTab";
+import { NamespacesTab } from "./NamespacesTab";
 import { PreviewsTab } from "./PreviewsTab";
 
 export default function ServicesPage(): ReactNode {
@@ -27,6 +28,7 @@ export default function ServicesPage(): ReactNode {
           { id: "catalog", label: "Catalog", content: <CatalogTab /> },
           { id: "instances", label: "Instances", content: <InstancesTab /> },
           acrossUnits("fleet", "Fleet", <FleetTab />),
+          acrossUnits("namespaces", "Namespaces", <NamespacesTab />),
           acrossUnits("previews", "Previews", <PreviewsTab />),
           acrossUnits("history", "History", <HistoryTab />),
         ]}

@@ -68,3 +68,14 @@ export function TtlField({ service, required }: { service?: Service; required?: 
     />
   );
 }
+
+export function ProtectionField({ current }: { current?: boolean }): ReactNode {
+  return (
+    <Checkbox
+      name="deletion_protection"
+      label="Deletion protection"
+      hint="The instance cannot be deleted, and is kept when it expires."
+      defaultChecked={current}
+    />
+  );
+}

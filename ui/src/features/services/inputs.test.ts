@@ -55,3 +55,13 @@ test("a patch has the changed inputs, and null for the removed ones", () => {
     replicas: 0,
   });
 });
+
+test("an input with a default can stay empty, and is then not sent", () => {
+  const backups = {
+    type: "object",
+    required: ["days"],
+    properties: { days: { type: "integer", default: 7 } },
+  };
+  expect(inputsOf(backups)).toMatchObject([{ required: false }]);
+  expect(readInputs(backups, new FormValues(new FormData(), "*"))).toEqual({});
+});

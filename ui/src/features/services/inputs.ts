@@ -31,7 +31,7 @@ export function inputsOf(schema: InputSchema | undefined, path: string[] = [], r
   if (!schema) return [];
   if (schema.type !== "object") return [{ name: nameOf(path), path, schema, required, kind: kindOf(schema) }];
   return Object.entries(schema.properties ?? {}).flatMap(([key, child]) =>
-    inputsOf(child, [...path, key], required && isRequired(schema, key)),
+    inputsOf(child, [...path, key], required && isRequired(schema, key) && child.default === undefined),
   );
 }
 
@@ -46,7 +46,7 @@ export function textOf({ kind }: Input, value: unknown): string | undefined {
   return kind === "text" && typeof value === "string" ? value : JSON.stringify(value);
 }
 
-/** An empty field is left out, so that the value of the size, chart or module applies. */
+/** An empty field is left out, so that the default or the value of the size, chart or module applies. */
 export function readInputs(
   schema: InputSchema | undefined,
   values: FormValues,

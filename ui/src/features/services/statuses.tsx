@@ -2,7 +2,7 @@ import type { ReactNode } from "react";
 import type { Schema } from "@/api/types";
 import type { IconName } from "@/components/Icon";
 import { Status, type Tone } from "@/components/Status";
-import { None, Time } from "@/components/Time";
+import { None } from "@/components/Time";
 
 export type Look = [label: string, tone: Tone, icon?: IconName];
 
@@ -20,7 +20,7 @@ export function LookStatus({ look: [label, tone, icon] }: { look: Look }): React
 }
 
 /** A down instance keeps the status `ready`. */
-export function isDown({ status, health }: Schema<"Instance">): boolean {
+function isDown({ status, health }: Schema<"Instance">): boolean {
   return status === "ready" && health === "down";
 }
 
@@ -28,31 +28,17 @@ export function InstanceStatus({ instance }: { instance: Schema<"Instance"> }): 
   return <LookStatus look={isDown(instance) ? ["Down", "danger"] : INSTANCE_STATUSES[instance.status]} />;
 }
 
-/** Why an instance is down, and when that was checked. */
-export function DownReason({ instance }: { instance: Schema<"Instance"> }): ReactNode {
-  return (
-    <>
-      <p className="prose">{instance.health_reason}</p>
-      <p className="muted small">
-        Checked <Time at={instance.health_checked_at} />
-      </p>
-    </>
-  );
-}
-
 export function isChanging({ status }: Schema<"Instance">): boolean {
   return status === "requested" || status === "provisioning" || status === "deleting";
 }
 
 export function InstanceVersion({ instance }: { instance: Schema<"Instance"> }): ReactNode {
-  const { chart_version, is_behind, error } = instance;
+  const { chart_version, is_behind } = instance;
   if (!chart_version) return <None />;
   return (
     <span className="row">
       <code>{chart_version}</code>
-      {is_behind && (
-        <LookStatus look={error ? ["Upgrade failed", "danger"] : ["Outdated", "warning", "clock"]} />
-      )}
+      {is_behind && <LookStatus look={["Outdated", "warning", "clock"]} />}
     </span>
   );
 }
