@@ -1,5 +1,5 @@
 # Each instance has its own namespace, so the object names are fixed. Names built from the release name can get too long.
-# Sizes change only CPU and memory. Storage is an input, because a StatefulSet's volumeClaimTemplates are immutable.
+# Sizes change only CPU and memory. Storage is an input, because a volume cannot shrink with the size.
 services:
   elasticsearch:
     description: A three-node Elasticsearch cluster with TLS
