@@ -291,6 +291,17 @@ docker-buildx:
 docker-registry:
   sources: [{ from: debian, package: docker-registry, bin: usr/bin }]
 
+coredns:
+  sources:
+    - from: conda
+      package: coredns=1.8.4=ha8f183a_0
+      sha256: { amd64: c08a38880c25d4e5ac2be81f308530d3be55a25b7ee6cbeea67552a449273c7e }
+
+# The other plugins are in the same directory.
+cni-plugins:
+  program: host-local
+  sources: [{ from: debian, package: containernetworking-plugins, bin: usr/lib/cni }]
+
 gh:
   sources:
     - from: conda

@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Runs a command, by default the tests of local-kubernetes, against a real Kubernetes API server with etcd and the controller
 # manager, all on loopback. No container runs: infra/scripts/kubernetes_nodes.py reports the status of pods and claims.
-# Usage: kubernetes.sh [--rbac | --on-demand] [COMMAND...]
+# Usage: kubernetes.sh [--rbac | --on-demand | --node IP] [COMMAND...]
 #   --rbac       Also gives pods their service accounts, checks permissions on owner references, and runs every controller.
 #   --on-demand  Starts the server only when tests/it/kubernetes.rs requests it, and leaves KUBECONFIG unchanged.
+#   --node IP    Like --rbac, for a command that starts a real node: listens on that address and simulates no status.
 # PLUMBLINE_TEST_CLUSTER names a directory with the admin's `kubeconfig`. Creating `requested` there starts the server, and
 # either `ready` or `failed` follows.
 set -euo pipefail
@@ -16,12 +17,16 @@ webhooks=MutatingAdmissionWebhook,ValidatingAdmissionWebhook
 admission=("--disable-admission-plugins=$webhooks,ServiceAccount")
 controllers=deployment,replicaset,statefulset,daemonset,job,garbagecollector,namespace
 controllers+=,serviceaccount,clusterrole-aggregation,pvc-protection,pv-protection
-mode=
-case ${1:-} in --rbac | --on-demand) mode=$1 && shift ;; esac
+mode='' address=127.0.0.1 endpoint_reconciler=none
+case ${1:-} in --rbac | --on-demand | --node) mode=$1 && shift ;; esac
 if [ "$mode" = --rbac ]; then
   admission=("--disable-admission-plugins=$webhooks" --enable-admission-plugins=OwnerReferencesPermissionEnforcement)
   # There are no volumes to bind claims to.
   controllers='*,-persistentvolume-binder-controller'
+elif [ "$mode" = --node ]; then
+  admission=(--enable-admission-plugins=OwnerReferencesPermissionEnforcement)
+  controllers='*' address=${1:?--node needs an IP address} endpoint_reconciler=lease
+  shift
 fi
 
 export_tool PLUMBLINE_TEST_KUBE_APISERVER kube-apiserver
@@ -83,10 +88,10 @@ start_cluster() {
     --advertise-client-urls "$store" --listen-peer-urls "$peers" --initial-advertise-peer-urls "$peers" \
     --initial-cluster "default=$peers"
   # With aggregator routing, the server never dials a Service's cluster IP for an APIService.
-  start apiserver "$PLUMBLINE_TEST_KUBE_APISERVER" --etcd-servers="$store" --bind-address=127.0.0.1 \
-    --advertise-address=127.0.0.1 --secure-port="$port" --cert-dir="${certificate%/*}" \
+  start apiserver "$PLUMBLINE_TEST_KUBE_APISERVER" --etcd-servers="$store" --bind-address="$address" \
+    --advertise-address="$address" --secure-port="$port" --cert-dir="${certificate%/*}" \
     --token-auth-file="$cluster/tokens.csv" --authorization-mode=RBAC "${admission[@]}" --allow-privileged \
-    --service-cluster-ip-range=10.96.0.0/16 --endpoint-reconciler-type=none --enable-aggregator-routing \
+    --service-cluster-ip-range=10.96.0.0/16 --endpoint-reconciler-type="$endpoint_reconciler" --enable-aggregator-routing \
     --enable-priority-and-fairness=false --service-account-issuer=https://kubernetes.default.svc \
     --service-account-key-file="$cluster/accounts.key" --service-account-signing-key-file="$cluster/accounts.key"
 
@@ -97,7 +102,7 @@ start_cluster() {
   "apiVersion": "v1",
   "kind": "Config",
   "clusters": [{ "name": "real", "cluster": {
-    "server": "https://127.0.0.1:$port", "certificate-authority-data": "$(base64 -w0 "$certificate")" } }],
+    "server": "https://$address:$port", "certificate-authority-data": "$(base64 -w0 "$certificate")" } }],
   "users": [{ "name": "real", "user": { "token": "$token" } }],
   "contexts": [{ "name": "real", "context": { "cluster": "real", "user": "real" } }],
   "current-context": "real"
@@ -108,7 +113,8 @@ JSON
   start controllers "${PLUMBLINE_TEST_KUBE_APISERVER%/*}/kube-controller-manager" --kubeconfig="$cluster/kubeconfig" \
     --leader-elect=false --bind-address=127.0.0.1 --secure-port=0 --controllers="$controllers" \
     --kube-api-qps=200 --kube-api-burst=400 --root-ca-file="$certificate"
-  KUBERNETES_TOKEN=$token SSL_CERT_FILE=$certificate start nodes python3 infra/scripts/kubernetes_nodes.py "https://127.0.0.1:$port"
+  [ "$mode" = --node ] ||
+    KUBERNETES_TOKEN=$token SSL_CERT_FILE=$certificate start nodes python3 infra/scripts/kubernetes_nodes.py "https://$address:$port"
   await has_aggregated_roles
 }
 

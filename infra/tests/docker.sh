@@ -59,9 +59,12 @@ start_dockerd() {
   export DOCKER_HOST=unix://$scratch/docker.sock
   # dockerd can leave this mount behind after a container has used the host's network.
   on_exit "umount ${scratch@Q}/docker/netns/default 2>/dev/null"
+  [ -e /sys/class/net/docker0 ] || on_exit ip link delete docker0
   # The host's firewall and routing stay as they are, so containers reach only the host and their own networks.
-  start dockerd dockerd --host "$DOCKER_HOST" --data-root "$DOCKER_CACHE/data" --exec-root "$scratch/docker" \
-    --pidfile "$DOCKER_CACHE/dockerd.pid" --ip 127.0.0.1 --iptables=false --ip-forward=false --ip-masq=false
+  # The lock guards the data directory, because a PID file means nothing in another PID namespace.
+  start dockerd flock --nonblock --no-fork --verbose "$DOCKER_CACHE/dockerd.lock" \
+    dockerd --host "$DOCKER_HOST" --data-root "$DOCKER_CACHE/data" --exec-root "$scratch/docker" \
+    --pidfile "$scratch/dockerd.pid" --ip 127.0.0.1 --iptables=false --ip-forward=false --ip-masq=false
   wait_for 120 "dockerd to start or exit" dockerd_is_ready_or_gone "$!"
   docker info >/dev/null 2>&1 || skip_docker "dockerd does not start: $(tail -n 1 "$scratch/dockerd.log")"
 }

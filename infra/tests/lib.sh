@@ -16,6 +16,16 @@ export PLUMBLINE_TOOL_DOWNLOADS=off
 
 step() { printf '[%4d s] %s\n' "$SECONDS" "$*"; }
 
+# `equals DESCRIPTION ACTUAL EXPECTED`
+equals() { [ "$2" = "$3" ] || die "$1: expected '$3', got '$2'"; }
+
+# `fails MESSAGE COMMAND...`
+fails() {
+  local output
+  if output=$("${@:2}" 2>&1); then die "${*:2} succeeded"; fi
+  [[ $output == *"$1"* ]] || die "${*:2} failed without mentioning '$1': $output"
+}
+
 free_port() {
   python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])'
 }

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Runs deployment tests: `run.sh [aws|compose|kubernetes|release|watch]...`, by default all. A skipped test counts as a failure.
+# Runs deployment tests: `run.sh [aws|compose|kubernetes|pods|release|watch]...`, by default all but pods, which needs
+# root and cgroup v1. A skipped test counts as a failure.
 set -euo pipefail
 # shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/../scripts/lib.sh"
@@ -7,6 +8,7 @@ set -euo pipefail
 # `watch` is last because it edits a source file, which makes Cargo rebuild the tests.
 TARGETS=(aws compose kubernetes release watch)
 [ $# -gt 0 ] || set -- "${TARGETS[@]}"
+TARGETS+=(pods)
 for target in "$@"; do
   [[ " ${TARGETS[*]} " == *" $target "* ]] || die "unknown test '$target': choose from ${TARGETS[*]}"
 done

@@ -18,15 +18,7 @@ url=http://127.0.0.1:$(free_port)
 kubectl() { "$PLUMBLINE_TEST_KUBECTL" "$@"; }
 # `get RESOURCE JSONPATH` reads from the release's namespace.
 get() { kubectl --namespace "$NAMESPACE" get "$1" --ignore-not-found --output "jsonpath=$2" "${@:3}"; }
-equals() { [ "$2" = "$3" ] || die "$1: expected '$3', got '$2'"; }
 deployed() { get deployment/plumbline '{.metadata.generation} {.spec.template.spec.containers[0].image}'; }
-
-# `fails MESSAGE COMMAND...`
-fails() {
-  local output
-  if output=$("${@:2}" 2>&1); then die "${*:2} succeeded"; fi
-  [[ $output == *"$1"* ]] || die "${*:2} failed without mentioning '$1': $output"
-}
 
 find_hook() {
   hook=$(get pods '{.items[*].metadata.name}' --selector app.kubernetes.io/component=migrate --field-selector status.phase=Pending)
@@ -37,8 +29,10 @@ find_hook() {
 release() {
   local before pid
   before=$(deployed)
+  # The fake nodes leave pods with this annotation pending, so that run_pod.py can run them.
   start helm "$helm" upgrade --install plumbline "$CHART" --namespace "$NAMESPACE" --timeout 5m \
-    --values "$CHART/ci/test-values.yaml" --values "$scratch/values.yaml" "$@"
+    --values "$CHART/ci/test-values.yaml" --values "$scratch/values.yaml" --set "executor.callbackUrl=$url" \
+    --set-string={migrate,executor}'.podAnnotations.plumbline\.test/never-ready=true' "$@"
   pid=$!
   wait_for 120 "the migration pod" find_hook
   hook_status=0 helm_status=0
@@ -206,7 +200,7 @@ PATH=$scratch/bin:$BIN:$PATH
 address=$(kubectl config view --output 'jsonpath={.clusters[0].cluster.server}')
 api_server=(KUBERNETES_SERVICE_HOST=127.0.0.1 "KUBERNETES_SERVICE_PORT=${address##*:}")
 
-provide_prerequisites "$NAMESPACE" "$url" >/dev/null
+provide_prerequisites "$NAMESPACE" >/dev/null
 helm=$PLUMBLINE_TEST_HELM3
 test_release "Helm 3"
 "$helm" uninstall plumbline --namespace "$NAMESPACE" --wait >/dev/null

@@ -1,0 +1,25 @@
+# shellcheck shell=bash
+# An image registry on loopback whose layers are cached between tests. Source this file after infra/tests/lib.sh.
+: "${scratch:?}"
+
+# Stores the host and port in $registry.
+start_registry() {
+  local program storage=$CACHE/deploy-tests/registry
+  program=$(tool docker-registry)
+  registry=127.0.0.1:$(free_port)
+  cat >"$scratch/registry.yaml" <<YAML
+version: 0.1
+log: { level: error }
+storage: { filesystem: { rootdirectory: "$storage" } }
+http: { addr: "$registry" }
+YAML
+  [ ! -d "$storage" ] || "$program" garbage-collect --delete-untagged "$scratch/registry.yaml" >/dev/null
+  start registry "$program" serve "$scratch/registry.yaml"
+  wait_for 60 "the registry" curl -fsS "http://$registry/v2/"
+}
+
+# `image_digest REPOSITORY` prints the digest of the tag `test`.
+image_digest() {
+  curl -fsS --output /dev/null --write-out '%header{docker-content-digest}' \
+    --header 'Accept: application/vnd.docker.distribution.manifest.v2+json' "http://$registry/v2/$1/manifests/test"
+}
