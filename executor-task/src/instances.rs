@@ -47,7 +47,13 @@ async fn work(
     stop: StopSignal,
 ) -> Result<(), StepError> {
     let bundle = bundle(instance, gates(callback, instance.order.operation).await?);
-    let isolation = Isolation::choose(bundle.run_id, settings.isolate)?;
+    // Every process of the user is killed after a step. That ends a `helm` that an earlier change left behind, but previews,
+    // refreshes and deliveries run beside other tasks of the instance.
+    let user = match instance.order.operation {
+        Operation::Provision | Operation::Upgrade | Operation::Deprovision => bundle.run_id,
+        Operation::Verify | Operation::Preview => RunId(instance.task_id.0),
+    };
+    let isolation = Isolation::choose(user, settings.isolate)?;
     let failed = StepError::machine("failed to create the working directory");
     let layout = Layout::make(settings.work_dir.as_deref(), isolation).map_err(failed)?;
     let git_access = GitAccess::open(&bundle.source).await;
