@@ -35,7 +35,8 @@ async fn a_custom_resource_keeps_its_claim_and_its_ready_condition_counts() {
         case.live.scan().await;
         store.shows(&[("health", "down"), ("health_reason", "Database data: Ready=False")]).await;
         store.call("PATCH", "", json!({ "size": "large" })).await;
-        store.shows(&[("size", "small"), ("error", "Database data: Ready=False")]).await;
+        // Helm 4 waits for the condition itself, and has its own wording.
+        store.shows(&[("size", "small"), ("error", "not ready within"), ("error", "Database")]).await;
     }
 }
 
