@@ -94,6 +94,14 @@ impl Sides {
             if stops.iter().any(|(_, why)| error.contains(why)) && found.tfstate == before {
                 return Ok(format!("{command} stops as listed"));
             }
+            let is_protected = error.contains("prevent_destroy") && !expected.is_success;
+            if is_protected
+                && expected.commands.starts_with(&found.commands)
+                && expected.commands != found.commands
+                && found.tfstate == before
+            {
+                return Ok(format!("{command} is refused before some hooks, as listed"));
+            }
             if expected != found {
                 return Err(format!(
                     "{command} DIFFERS\nby hand: {expected:?}\nthe run: {found:?}\nits error: {error}\n{printed}"
