@@ -28,3 +28,6 @@ CREATE INDEX instances_to_refresh ON instances (refresh_at) WHERE status = 'read
 
 -- The inputs to preview. Only a tenant's preview has its own target, so it allows nothing in a rollout.
 ALTER TABLE preview_results ADD COLUMN inputs jsonb, ADD COLUMN target jsonb;
+
+-- Whether upgrades to this target must match a preview.
+ALTER TABLE preview_targets ADD COLUMN is_binding boolean NOT NULL DEFAULT true;

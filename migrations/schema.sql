@@ -1528,6 +1528,7 @@ CREATE TABLE preview_targets (
     size text NOT NULL,
     target jsonb NOT NULL,
     digest bytea NOT NULL,
+    is_binding boolean DEFAULT true NOT NULL,
     CONSTRAINT preview_targets_digest_check CHECK ((length(digest) = 32)),
     CONSTRAINT preview_targets_pkey PRIMARY KEY (preview_id, service, size),
     CONSTRAINT preview_targets_preview_id_fkey FOREIGN KEY (preview_id) REFERENCES previews(id) ON DELETE CASCADE
