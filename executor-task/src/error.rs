@@ -20,6 +20,9 @@ pub(crate) enum StepError {
     /// The wall-clock limit of the attempt passed.
     #[error("the attempt timed out after {0} seconds")]
     TimedOut(u64),
+    /// The pods of an instance were not ready within its timeout.
+    #[error("{0}")]
+    NotReady(String),
     /// Another attempt owns the task, or the server has ended this one: nothing may be reported any more.
     #[error("the attempt no longer owns its task: {0}")]
     Fenced(String),
@@ -32,7 +35,7 @@ impl StepError {
             Self::Permanent(_) => Some(FailureKind::Permanent),
             Self::Transient(_) => Some(FailureKind::Transient),
             Self::Cancelled | Self::Interrupted => Some(FailureKind::Cancelled),
-            Self::TimedOut(_) => Some(FailureKind::TimedOut),
+            Self::TimedOut(_) | Self::NotReady(_) => Some(FailureKind::TimedOut),
             Self::Fenced(_) => None,
         }
     }
@@ -47,7 +50,9 @@ impl StepError {
         match self {
             Self::Permanent(cause) => Self::Permanent(message(cause)),
             Self::Transient(cause) => Self::Transient(message(cause)),
-            Self::Cancelled | Self::Interrupted | Self::TimedOut(_) | Self::Fenced(_) => self,
+            Self::Cancelled | Self::Interrupted | Self::TimedOut(_) | Self::NotReady(_) | Self::Fenced(_) => {
+                self
+            }
         }
     }
 

@@ -28,7 +28,7 @@ use crate::api::routes;
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::outcome::Outcome;
-use crate::output::facts;
+use crate::output::{confirm, facts};
 
 /// `plumb instance …`
 #[derive(Debug, Subcommand)]
@@ -251,7 +251,8 @@ async fn run_with(app: &App, mut command: InstanceCommand, additions: Additions)
             if let Some(loss) = before.problem(&["data_lost"]) {
                 let effect =
                     format!("{}\nA retry accepts the loss: missing volumes start empty.", loss.summary);
-                if changes::declines(app, &effect, additions.yes).await? {
+                if !additions.yes && !confirm(&effect, "--yes").await? {
+                    app.screen.note("Nothing was changed.");
                     return Ok(Outcome::Failed);
                 }
             }

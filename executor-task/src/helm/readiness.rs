@@ -112,7 +112,9 @@ pub(super) async fn explained(
                 named = format!("{named} and {} more", shown.len() - NAMED_MAX);
             }
             log.notice(Notice::error("helm_error", format!("not ready: {named}")));
-            Err(StepError::Permanent(format!("{cause}; not ready: {named}")))
+            // Before Helm's long message, so that a shortened error still has the cause.
+            let (command, message) = cause.split_once(": ").unwrap_or((&cause, ""));
+            Err(StepError::Permanent(format!("{command}: not ready: {named}; {message}")))
         }
         result => result,
     }

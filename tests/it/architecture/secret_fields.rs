@@ -53,7 +53,7 @@ const HARMLESS_ENDS: [&str; 8] = ["_prefix", "_hash", "_age", "_sealed", "_id", 
 const PLAIN: [&str; 5] = ["String", "str", "u8", "Bytes", "Value"];
 
 /// Fields that are called so and hold none, and why.
-const NO_SECRETS: [(&str, &str); 31] = [
+const NO_SECRETS: [(&str, &str); 33] = [
     ("core/crates/formats/src/plans/drift/additions/model.rs Unexplained", "a redacted rule or policy"),
     ("core/src/delivery/drift/additions/model.rs UnmanagedAddition", "a redacted rule or policy"),
     ("core/src/delivery/drift/additions/model.rs DriftAcceptance", "a pattern, or a redacted rule or policy"),

@@ -189,7 +189,7 @@ async fn waiting_includes_the_refresh_and_its_result() {
 }
 
 #[tokio::test]
-async fn an_upgrade_or_data_loss_is_confirmed_at_a_terminal_and_noted_in_a_script() {
+async fn an_upgrade_or_data_loss_is_confirmed_at_a_terminal_and_only_the_loss_in_a_script() {
     let (server, plumb) =
         serving(&json!({ "upgrades_to": "2.0.0", "attention": attention("data_lost") })).await;
     for (words, method, action, text) in [
@@ -203,7 +203,8 @@ async fn an_upgrade_or_data_loss_is_confirmed_at_a_terminal_and_noted_in_a_scrip
         assert!(declined.code == 1 && declined.stderr.contains(text), "{declined:?}");
         assert!(server.asked(method, &format!("/instances/{ID}{action}")).is_empty());
         let script = plumb.run(words).await;
-        assert!(script.code == 0 && script.stderr.contains(text), "{script:?}");
+        let (code, text) = if action.is_empty() { (0, text) } else { (2, "--yes") };
+        assert!(script.code == code && script.stderr.contains(text), "{script:?}");
     }
     assert_eq!(plumb.run(&["instance", "update", ID, "--protect"]).await.stderr, "");
 }

@@ -103,6 +103,21 @@ async fn an_instance_keeps_its_default_and_gets_a_new_one_by_an_upgrade() {
     assert_eq!(world.instance(&id).await["inputs"], json!({ "days": 365 }));
     assert_eq!(upgrade(&world).await, json!({ "replicas": 1, "days": 365, "backups": true }));
     assert_eq!(world.instance(&id).await["inputs"], json!({ "days": 365, "backups": true }));
+    assert_eq!(world.patch(&id, json!({ "inputs": { "days": null } })).await["inputs"]["days"], 1);
+}
+
+#[tokio::test]
+async fn the_diff_names_a_new_secret_and_a_later_preview_does_not_bind_the_running_rollout() {
+    let world = CatalogFixture::start().await;
+    world.ready().await;
+    let edited = CATALOG.replace("replicas: 1", "key: '{secret.key}'") + "    secrets: { key: {} }\n";
+    let reason = world.apply(&edited).await["instances"][0]["reason"].take();
+    assert_eq!(reason, "to version 1.0.0, with a new random value for the secrets key");
+
+    world.preview(&edited).await;
+    world.work().await.refuse("no").await;
+    world.sweep().await;
+    assert_eq!(world.work().await.bundle.order.seen_shapes, None);
 }
 
 #[tokio::test]

@@ -110,6 +110,24 @@ async fn inputs_that_fail_the_health_check_are_replaced_while_the_rollout_is_pau
 }
 
 #[tokio::test]
+async fn a_change_and_its_revert_that_time_out_are_tried_once_and_halt_no_rollout() {
+    let world = CatalogFixture::start().await;
+    let id = changing_to_blue(&world).await;
+    for colour in ["blue", "red"] {
+        let attempt = world.work().await;
+        assert_eq!(attempt.bundle.order.target.values["colour"], colour);
+        attempt
+            .call("fail", json!({ "kind": "timed_out", "error": "not ready", "is_state_whole": true }))
+            .await;
+    }
+
+    world.sweep().await;
+    assert_eq!(world.count("SELECT count(*) FROM tasks").await, 0);
+    assert_eq!(world.attention(&id).await, ["upgrade_failed"]);
+    assert_eq!(world.fleet().await["status"], "needs_attention");
+}
+
+#[tokio::test]
 async fn a_failed_instance_is_installed_again_with_corrected_inputs() {
     let world = CatalogFixture::start().await;
     let id = world.order_with(json!({ "colour": "red" })).await;

@@ -8,7 +8,7 @@ use plumbline_core::provisioning::instances::{live, releases};
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 
-use super::world::CatalogFixture;
+use super::world::{CATALOG, CatalogFixture};
 
 async fn cluster(world: &CatalogFixture) -> ClusterId {
     world.plane.db().conn().await.unwrap().query_one("SELECT id FROM clusters", &[]).await.unwrap().get(0)
@@ -103,4 +103,27 @@ async fn a_lost_claim_stops_the_reinstallation_until_a_user_accepts_it() {
     world.patch(&id, json!({ "size": "large" })).await;
     world.work().await.report(on("3")).await;
     assert_eq!(world.attention(&id).await, ["data_lost"]);
+    // Nothing but a retry may start on an empty volume.
+    world.work().await.report(on("3")).await;
+    world.apply(&CATALOG.replace("1.0.0", "2.0.0")).await;
+    world.sweep().await;
+    assert!(world.try_work().await.is_none());
+    assert_eq!(world.call("PATCH", &format!("instances/{id}"), json!({ "size": "small" })).await.0, 409);
+}
+
+#[tokio::test]
+async fn a_secret_stays_until_its_replacement_is_written() {
+    let world = CatalogFixture::start().await;
+    world.assign("blue").await;
+    let id = world.ready().await;
+    world.patch(&id, json!({ "deliver_to": ["apps/db"] })).await;
+    deliver(&world).await;
+    world.patch(&id, json!({ "deliver_to": ["apps/taken"] })).await;
+    world.work().await.refuse("it exists").await;
+    assert!(world.try_work().await.is_none());
+    assert_eq!(world.instance(&id).await["is_refreshing"], false);
+
+    world.patch(&id, json!({ "deliver_to": ["apps/taken"] })).await;
+    world.work().await.done().await;
+    assert_eq!(deliver(&world).await, Value::Null);
 }

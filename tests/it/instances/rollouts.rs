@@ -96,6 +96,6 @@ async fn a_version_that_never_starts_on_the_fifth_of_200_is_taken_back_and_halts
     assert!(
         live.events()
             .await
-            .contains("Failed permanently on attempt 3: the instance was not ready within 10 s")
+            .contains("Failed permanently on attempt 1: the instance was not ready within 10 s")
     );
 }

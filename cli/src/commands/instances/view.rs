@@ -166,6 +166,7 @@ pub(super) fn describe(screen: &Screen, instance: Instance) -> anyhow::Result<()
         ("Service", Some(format!("{}, {}", instance.service_type, instance.size))),
         ("Inputs", (!inputs.is_empty()).then(|| inputs.join("\n"))),
         ("Status", Some(screen.status(&instance.status))),
+        ("In progress", (instance.is_upgrading == Some(true)).then(|| "upgrade".to_owned())),
         ("Health", instance.health.map(|health| format!("{health}{reason}"))),
         ("Health checked", checked),
         ("Error", instance.error.map(|error| screen.named(&error))),

@@ -163,13 +163,20 @@ impl Plan {
         if !changed.is_empty() {
             reason = format!("{reason}, adding or removing the defaults of {}", changed.join(", "));
         }
+        let secrets = edit.new_secrets();
+        if !secrets.is_empty() {
+            reason = format!("{reason}, with a new random value for the secrets {}", secrets.join(", "));
+        }
         if is_installed {
             if changed.is_empty() || !edit.is_changed {
                 return;
             }
             self.with_new_defaults.push(member.id);
         }
-        self.count(member, InstanceEffect::Upgrade, &reason);
+        // Otherwise it is busy with its own change, which is no effect of the file.
+        if edit.is_changed || !is_unsettled {
+            self.count(member, InstanceEffect::Upgrade, &reason);
+        }
         let (service, inputs) = (member.service.clone(), resolved.merged());
         self.upgrades.push(Upgrade { id: member.id, unit: member.unit, service, inputs });
     }
@@ -197,6 +204,14 @@ impl Plan {
 }
 
 impl<'a> Edit<'a> {
+    /// A secret that is named after an output keeps that output's value.
+    fn new_secrets(&self) -> Vec<&str> {
+        let is_new = |name: &&str| {
+            self.before.is_some_and(|it| !it.secrets.contains_key(*name) && !it.outputs.contains_key(*name))
+        };
+        self.after.secrets.keys().map(String::as_str).filter(is_new).collect()
+    }
+
     fn changes_outputs(&self) -> bool {
         let outputs = |service: &'a Service| {
             let of_module = service.terraform.as_ref().map(|it| (&it.endpoint_output, &it.outputs));

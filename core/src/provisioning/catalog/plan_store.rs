@@ -51,7 +51,7 @@ pub(crate) fn input_layers(row: &Row) -> InputLayers {
 const HOLD: &str = "
     UPDATE instances i SET held_reason = held.reason
     FROM unnest($1::uuid[], $2::text[]) AS held (id, reason) WHERE i.id = held.id";
-const OUTDATE: &str = "UPDATE instances SET installed_digest = NULL WHERE id = ANY ($1)";
+const OUTDATE: &str = "UPDATE instances SET installed_digest = NULL, error = NULL WHERE id = ANY ($1)";
 // A later return to the proven definition must not bring back its previous outputs.
 const REFRESH: &str = "
     UPDATE instances i SET refresh_at = plumbline_now(),

@@ -75,7 +75,7 @@ pub(super) fn check(
         Retry => return Ok(check_retry(found, activity)?),
         Refresh if status != InstanceStatus::Ready => "only a ready instance can be refreshed",
         Delete if found.is_protected => {
-            "the instance is protected from deletion; run `plumb instance update --unprotect` first"
+            "the instance is protected from deletion; run `plumb instance update NAME --unprotect` first"
         }
         CancelDeletion | SkipHooks | CurrentVersion | Forget if status != InstanceStatus::Deleting => {
             "the instance is not being deleted"
@@ -104,6 +104,11 @@ pub(super) fn check_update(found: &StoredInstance, activity: &Activity) -> Resul
     let from = found.instance.status;
     if !matches!(from, InstanceStatus::Ready | InstanceStatus::Failed) {
         return Err(InstanceError::Status { from, to: InstanceStatus::Ready });
+    }
+    if found.has_lost_claims {
+        return Err(InstanceError::NotResizable(
+            "it has lost a volume claim; restore the data, then retry the instance",
+        ));
     }
     // That upgrade would continue with the new size, and a bad size would halt the rollout for everyone.
     if activity.is_upgrading {

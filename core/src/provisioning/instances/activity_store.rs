@@ -21,6 +21,9 @@ pub(super) struct Activity {
 
 const LIST: &str = concat!(
     include_str!("sql/activity.sql"),
+    ", LATERAL (SELECT bool_or(",
+    include_str!("sql/is_deliverable.sql"),
+    ") AS is_due FROM delivered_secrets d WHERE d.instance_id = i.id) AS delivery",
     ", LATERAL (SELECT jsonb_agg(jsonb_build_array(code, detail) ORDER BY position) AS list FROM (",
     include_str!("sql/attention.sql"),
     ") AS found) AS problems WHERE i.id = ANY ($1)"

@@ -49,7 +49,7 @@ fn describe(
     };
     let (summary, remedy) = match code {
         "data_lost" => (
-            format!("Volume claims in use were deleted or replaced: {detail}"),
+            format!("Volume claims in use were deleted, are being deleted, or were replaced: {detail}"),
             retry("Restore the data. To continue with the present or empty volumes, run"),
         ),
         "deletion_failed" => {

@@ -218,10 +218,22 @@ fn patched(found: &StoredInstance, patch: Option<&Map<String, Value>>) -> InputL
     let mut inputs = found.inputs.clone();
     if let Some(patch) = patch {
         catalog::apply_patch(found.service.inputs.as_ref().unwrap_or_default(), &mut inputs.given, patch);
+        unset(&mut inputs.defaults, patch);
         // Removing a default that the catalog has dropped is no misspelling.
         inputs.given.retain(|name, value| !(value.is_null() && found.inputs.defaults.contains_key(name)));
     }
     inputs
+}
+
+/// An input that is unset gets the catalog's current default, not the one that the instance has kept.
+fn unset(defaults: &mut Map<String, Value>, patch: &Map<String, Value>) {
+    for (name, value) in patch {
+        match (value, defaults.get_mut(name)) {
+            (Value::Null, _) => _ = defaults.remove(name),
+            (Value::Object(patch), Some(Value::Object(inner))) => unset(inner, patch),
+            _ => {}
+        }
+    }
 }
 
 fn resolve(found: &StoredInstance, size: &str, inputs: &InputLayers) -> Result<InputLayers, InvalidField> {

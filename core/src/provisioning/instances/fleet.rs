@@ -62,7 +62,7 @@ fn status(summary: &FleetService, problems: &Problems) -> &'static str {
     match summary.rollout.state {
         _ if problems.is_retired => "retired",
         state @ (RolloutState::Halted | RolloutState::Paused) => state.as_str(),
-        RolloutState::Rolling if summary.behind > problems.held || summary.in_flight > 0 => "rolling",
+        RolloutState::Rolling if problems.has_pending || summary.in_flight > 0 => "rolling",
         RolloutState::Rolling if problems.held > 0 => "left_behind",
         RolloutState::Rolling if problems.needs_attention => "needs_attention",
         RolloutState::Rolling => "up_to_date",

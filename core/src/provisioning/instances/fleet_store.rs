@@ -71,17 +71,26 @@ fn service(row: &Row) -> Result<FleetService, DbError> {
 pub(super) struct Problems {
     pub(super) is_retired: bool,
     pub(super) held: i64,
+    /// Whether an instance is outdated, and neither held nor failing.
+    pub(super) has_pending: bool,
     pub(super) needs_attention: bool,
 }
 
 const PROBLEMS: &str = concat!(
     "SELECT s.name, NOT s.is_offered, count(i.held_reason) FILTER (WHERE i.status = 'ready'), bool_or(EXISTS (",
     include_str!("sql/attention.sql"),
-    ")) FROM services s JOIN instances i ON i.service = s.name AND i.status <> 'deleted' GROUP BY s.name"
+    ")), bool_or(i.status = 'ready' AND i.held_reason IS NULL AND i.installed_digest IS DISTINCT FROM z.digest
+                 AND i.lost_claims = '{}' AND (i.installed_digest IS NOT NULL OR i.error IS NULL))
+     FROM services s JOIN instances i ON i.service = s.name AND i.status <> 'deleted'
+     JOIN service_sizes z ON (z.service, z.name) = (i.service, i.size) GROUP BY s.name"
 );
 
 pub(super) async fn problems(query: &impl Query) -> Result<BTreeMap<String, Problems>, DbError> {
-    let problems =
-        |row: &Row| Problems { is_retired: row.get(1), held: row.get(2), needs_attention: row.get(3) };
+    let problems = |row: &Row| Problems {
+        is_retired: row.get(1),
+        held: row.get(2),
+        needs_attention: row.get(3),
+        has_pending: row.get(4),
+    };
     Ok(query.query(PROBLEMS, &[]).await?.iter().map(|row| (row.get(0), problems(row))).collect())
 }

@@ -42,7 +42,7 @@ pub(super) async fn refreshed(
     tx.execute(REFRESHED, &[&id, &due_at, &error]).await.map(drop)
 }
 
-const DUE: &str = "
+const DUE: &str = concat!("
     SELECT i.id, i.business_unit_id, i.namespace IS NULL AS is_module, NULL::uuid AS secret, i.refresh_at AS due_at
     FROM instances i
     WHERE i.status = 'ready' AND i.refresh_at <= plumbline_now() AND ($1::uuid IS NULL OR i.id = $1)
@@ -50,9 +50,9 @@ const DUE: &str = "
     UNION ALL
     SELECT i.id, i.business_unit_id, i.namespace IS NULL, d.id, d.due_at
     FROM delivered_secrets d JOIN instances i ON i.id = d.instance_id
-    WHERE d.due_at <= plumbline_now() AND (i.status = 'ready' OR NOT d.is_wanted) AND ($1::uuid IS NULL OR i.id = $1)
+    WHERE ", include_str!("sql/is_deliverable.sql"), " AND ($1::uuid IS NULL OR i.id = $1)
       AND NOT EXISTS (SELECT 1 FROM tasks t WHERE t.subject_id = i.id AND t.payload -> 'deliver' ->> 'id' = d.id::text)
-    ORDER BY due_at LIMIT $2";
+    ORDER BY due_at LIMIT $2");
 
 /// The refreshes and deliveries that can start, of one instance or of all.
 pub(super) async fn list_due(

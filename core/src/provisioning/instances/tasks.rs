@@ -21,7 +21,7 @@ use crate::Deps;
 use crate::formats::ids::{ClusterId, InstanceId};
 use crate::formats::protocol::instance_checks::{Health, InstanceExtras, InstanceResult};
 use crate::formats::protocol::{
-    AttemptFailed, InstanceDone, InstanceHealthReport, InstanceOrder, Operation, OutputKey,
+    AttemptFailed, FailureKind, InstanceDone, InstanceHealthReport, InstanceOrder, Operation, OutputKey,
 };
 use crate::formats::releases::ReleaseName;
 use crate::platform::access::Scope;
@@ -281,15 +281,21 @@ pub async fn report_health(
     Ok(tx.commit().await?)
 }
 
-/// The attempt has not worked. Every kind of failure is tried again while there are attempts: what a cluster says today it may
-/// not say in a minute.
+/// The attempt has failed. It is retried, because the cluster may recover, except for an upgrade that timed out: each
+/// further attempt would stop the restored pods for the whole timeout again.
 #[plumbline_macros::boxed]
 pub async fn failed(
     deps: &Deps,
     caller: &InstanceCaller,
     failed: &AttemptFailed,
 ) -> Result<(), InstanceError> {
-    report(deps, caller, |_| Ended::retry(&failed.error)).await
+    let is_final = (caller.operation, failed.kind) == (Operation::Upgrade, FailureKind::TimedOut);
+    report(
+        deps,
+        caller,
+        |_| if is_final { Ended::permanent(&failed.error) } else { Ended::retry(&failed.error) },
+    )
+    .await
 }
 
 async fn report(

@@ -18,8 +18,13 @@ const INSERT: &str = "
     ), preview AS (
         INSERT INTO previews (id) VALUES ($1)
     ), targets AS (
-        INSERT INTO preview_targets (preview_id, service, size, target, digest)
-        SELECT $1, service, name, target, digest FROM size WHERE service IN (SELECT service FROM behind)
+        INSERT INTO preview_targets (preview_id, service, size, target, digest, is_binding)
+        -- The preview of another service's edit must not halt a rollout that is running without one.
+        SELECT $1, service, name, target, digest, NOT EXISTS (
+            SELECT 1 FROM service_sizes z JOIN services s ON s.name = z.service
+            WHERE (z.service, z.digest) = (size.service, size.digest) AND s.rollout_state = 'rolling' AND NOT EXISTS (
+                SELECT 1 FROM preview_targets t WHERE (t.service, t.digest) = (z.service, z.digest) AND t.is_binding))
+        FROM size WHERE service IN (SELECT service FROM behind)
     )
     INSERT INTO preview_results (preview_id, instance_id, service, inputs) SELECT $1, id, service, inputs FROM behind";
 
@@ -182,7 +187,7 @@ pub(super) async fn conclude(
 const SEEN: &str = "
     SELECT DISTINCT r.shape
     FROM instances i
-    JOIN preview_targets t ON t.service = i.service AND t.digest = i.installing_digest
+    JOIN preview_targets t ON t.service = i.service AND t.digest = i.installing_digest AND t.is_binding
     JOIN preview_results r ON r.preview_id = t.preview_id AND r.service = t.service
     WHERE i.id = $1";
 

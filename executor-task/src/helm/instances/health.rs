@@ -92,7 +92,8 @@ pub(super) async fn observe(
             plural: plural.into(),
         }));
     }
-    result.done.wants_pods = manifest.resources().any(|object| wants_pods(&object.key.kind, &object.body));
+    result.done.wants_pods =
+        live.iter().any(|object| wants_pods(object["kind"].as_str().unwrap_or_default(), object));
     Ok(InstanceResult { live: Some(state), ..result })
 }
 

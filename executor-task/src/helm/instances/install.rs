@@ -139,7 +139,8 @@ async fn install(
 async fn restore_pods(attempt: Attempt<'_>) -> Result<(), StepError> {
     attempt.client.session.stop.check()?;
     let mut stuck = StuckPods::new(attempt);
-    if stuck.replace().await == 0 {
+    // The watcher may just have replaced one, which the health report after an upgrade must not take for an outage.
+    if stuck.replace().await == 0 && attempt.order.operation != Operation::Upgrade {
         return Ok(());
     }
     let limit = Duration::from_secs(attempt.patience().timeout_seconds.min(RECOVERY_SECONDS_MAX));
@@ -155,9 +156,8 @@ fn explained(error: StepError, patience: Patience) -> StepError {
     const TOO_LATE: [&str; 2] = ["context deadline exceeded", "timed out waiting for the condition"];
     match error {
         StepError::Permanent(said) if TOO_LATE.iter().any(|words| said.contains(words)) => {
-            let advice = "check its size and inputs, or contact a catalog admin";
-            StepError::Permanent(format!(
-                "the instance was not ready within {} s: {advice} ({said})",
+            StepError::NotReady(format!(
+                "the instance was not ready within {} s ({said})",
                 patience.timeout_seconds
             ))
         }

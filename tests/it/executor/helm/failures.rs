@@ -19,7 +19,7 @@ async fn a_deployment_that_never_gets_ready_goes_back_to_what_it_was() {
         let told = applied.fake.told();
         let failed = told.failed.as_ref().expect("a report");
         assert!(failed.error.starts_with("helm upgrade failed: "), "{}", failed.error);
-        let (_, waiting) = failed.error.split_once("; not ready: ").expect(&failed.error);
+        let (_, waiting) = failed.error.split_once("not ready: ").expect(&failed.error);
         assert!(waiting.starts_with("Deployment web (") && waiting.contains("pod web-"), "{waiting}");
         assert!(waiting.contains("Pending, not ready"), "{waiting}");
         assert!(failed.is_state_whole && !told.apply_done);

@@ -96,7 +96,15 @@ impl ClaimUse {
     /// Whether an upgrade leaves the claim in the cluster, but stops using it.
     pub fn is_abandoned_by(&self, plan: &ReleasePlan) -> bool {
         let beside = plan.changes.iter().filter(|change| change.key.namespace == self.key.namespace);
-        let next = beside.filter_map(|change| mount(change.after.as_ref()?, &self.claim)).max();
+        let next = beside.clone().filter_map(|change| mount(change.after.as_ref()?, &self.claim)).max();
+        // In another directory of the same volume, a database starts empty too.
+        let [old, new] = [false, true].map(|is_after| {
+            let bodies =
+                beside.clone().filter_map(|it| if is_after { it.after.as_ref() } else { it.before.as_ref() });
+            let mounts = bodies.flat_map(|body| mounts_in(body, "containers", &self.claim));
+            BTreeSet::from_iter(mounts.map(|mount| text(&mount["subPath"]).trim_matches('/')))
+        });
+        let is_moved = !old.is_empty() && !new.is_empty() && old.is_disjoint(&new);
         // What an operator does with a changed spec is unknown, unless the spec names the claim.
         let names_claim = |body: &Value| mentions(&body["spec"], &self.claim["metadata"]["name"]);
         let lets_go = |change: &ObjectChange| {
@@ -106,7 +114,9 @@ impl ClaimUse {
         };
         plan.operation != Operation::Uninstall
             && !plan.deletes(&self.key)
-            && (next < self.mount || (next != Some(Mount::Serving) && plan.changes.iter().any(lets_go)))
+            && (is_moved
+                || next < self.mount
+                || (next != Some(Mount::Serving) && plan.changes.iter().any(lets_go)))
     }
 }
 
@@ -160,23 +170,30 @@ fn current_mount(object: &Value, claim: &Value) -> Option<Mount> {
 
 /// How a pod, or the pods of a workload at any scale, mount a claim of their namespace.
 fn mount(object: &Value, claim: &Value) -> Option<Mount> {
+    if !mounts_in(object, "containers", claim).is_empty() {
+        let ends = matches!(text(&pod_spec(object)["restartPolicy"]), "Never" | "OnFailure");
+        return Some(if ends { Mount::Auxiliary } else { Mount::Serving });
+    }
+    let is_kept =
+        template_name(object, claim).is_some() || !mounts_in(object, "initContainers", claim).is_empty();
+    is_kept.then_some(Mount::Auxiliary)
+}
+
+fn template_name<'a>(object: &'a Value, claim: &Value) -> Option<&'a str> {
+    let (template, ordinal) = template_of(object, claim)?;
+    (ordinal >= ordinals(object).start).then(|| name(template))
+}
+
+fn mounts_in<'a>(object: &'a Value, containers: &str, claim: &Value) -> Vec<&'a Value> {
     let pod = pod_spec(object);
-    let template = template_of(object, claim).filter(|(_, ordinal)| *ordinal >= ordinals(object).start);
     let volumes =
         list(&pod["volumes"]).filter(|volume| volume["persistentVolumeClaim"]["claimName"] == name(claim));
     let volumes =
-        volumes.map(|volume| text(&volume["name"])).chain(template.map(|(template, _)| name(template)));
-    let volumes = Vec::from_iter(volumes);
-    let is_mounted_in = |containers: &str| {
-        list(&pod[containers])
-            .flat_map(|container| list(&container["volumeMounts"]).chain(list(&container["volumeDevices"])))
-            .any(|mount| volumes.contains(&text(&mount["name"])))
-    };
-    if is_mounted_in("containers") {
-        let ends = matches!(text(&pod["restartPolicy"]), "Never" | "OnFailure");
-        return Some(if ends { Mount::Auxiliary } else { Mount::Serving });
-    }
-    (template.is_some() || is_mounted_in("initContainers")).then_some(Mount::Auxiliary)
+        Vec::from_iter(volumes.map(|volume| text(&volume["name"])).chain(template_name(object, claim)));
+    list(&pod[containers])
+        .flat_map(|container| list(&container["volumeMounts"]).chain(list(&container["volumeDevices"])))
+        .filter(|mount| volumes.contains(&text(&mount["name"])))
+        .collect()
 }
 
 fn pod_spec(object: &Value) -> &Value {

@@ -18,7 +18,10 @@ WITH open AS (
     JOIN service_sizes z ON z.service = open.service
     JOIN instances i ON i.service = z.service AND i.size = z.name AND i.installed_digest IS DISTINCT FROM z.digest
     JOIN business_units u ON u.id = i.business_unit_id
-    WHERE i.status = 'ready' AND i.held_reason IS NULL AND u.frozen_at IS NULL
+    WHERE i.status = 'ready' AND i.held_reason IS NULL AND i.lost_claims = '{}' AND u.frozen_at IS NULL
+      -- It failed on a definition that was healthy on it before. That says nothing about the version, and must not halt it.
+      AND (i.error IS NOT NULL AND i.attempted_definition = i.proven_definition
+           AND i.proven_definition ->> 'digest' = encode(z.digest, 'hex')) IS NOT TRUE
       AND NOT EXISTS (SELECT 1 FROM tasks t WHERE t.subject_id = i.id)
 )
 SELECT behind.id, behind.service

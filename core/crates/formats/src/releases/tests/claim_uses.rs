@@ -68,6 +68,12 @@ fn a_claim_of_a_workload_without_pods_must_stay_mounted_in_a_serving_container()
     let mut backup =
         object("batch/v1", "Job", "backup", &json!({ "template": { "spec": pod("data", "d") } }));
     backup["spec"]["template"]["spec"]["restartPolicy"] = "Never".into();
+    let mut moved = pod("data", "d");
+    moved["containers"][0]["volumeMounts"][0]["subPath"] = "v2".into();
+    assert_eq!(
+        results(&web("web", pod("data", "d")), &[&web("web", moved)], &[&claim("data")]),
+        ["abandoned"]
+    );
     for (next, expected) in [
         (web("renamed", pod("data", "d")), "used"),
         (web("web", pod("new", "d")), "abandoned"),
