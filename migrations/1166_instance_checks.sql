@@ -20,7 +20,8 @@ ALTER TABLE instances
     ADD COLUMN removal_mode text;
 
 UPDATE instances SET removal_begun = cluster_id IS NOT NULL, was_ready = installed_version IS NOT NULL WHERE status = 'deleting';
-UPDATE instances SET refresh_at = plumbline_now() WHERE status = 'ready' AND cluster_id IS NOT NULL;
+-- Not at once: servers and executors of the previous release, which may still run, cannot refresh.
+UPDATE instances SET refresh_at = plumbline_now() + interval '1 hour' WHERE status = 'ready' AND cluster_id IS NOT NULL;
 UPDATE instances i SET held_reason = 'size: ' || i.size || ' is no longer offered'
 FROM service_sizes z WHERE (z.service, z.name) = (i.service, i.size) AND NOT z.is_offered AND i.status <> 'deleted';
 
