@@ -357,10 +357,14 @@ fn whatever_creates_something_takes_an_idempotency_key() {
     let without_key = [
         // A repeated rollback finds that the newest version is its own.
         "/api/v1/state-versions/{id}/rollback",
-        // They only mark a scan or sync as requested, so a repetition merges with the pending request.
+        // They only mark work as requested, so a repetition merges with the pending request.
         "/api/v1/drift/scan",
         "/api/v1/inventory/scans",
         "/api/v1/modules/{id}/sync",
+        "/api/v1/instances/{id}/refresh",
+        "/api/v1/instances/{id}/force-delete",
+        // A second preview changes nothing either.
+        "/api/v1/instances/{id}/previews",
         // Their answers hold a secret, and what a key answers is stored.
         "/api/v1/api-keys",
         "/api/v1/api-keys/{id}/rotate",

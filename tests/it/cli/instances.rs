@@ -11,7 +11,7 @@ const ID: &str = "01890000-0000-7000-8000-0000000000a1";
 const OTHER_ID: &str = "01890000-0000-7000-8000-0000000000a2";
 
 /// A ready instance. `events` are kinds, newest first.
-fn instance(size: &str, events: &[&str], is_upgrading: bool) -> Value {
+pub(super) fn instance(size: &str, events: &[&str], is_upgrading: bool) -> Value {
     let at = "2020-01-31T12:00:00Z";
     let events: Vec<Value> =
         events.iter().map(|kind| json!({ "kind": kind, "message": "no pod starts", "at": at })).collect();

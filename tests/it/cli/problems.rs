@@ -31,6 +31,11 @@ async fn a_refused_instance_retry_points_to_the_status_command() {
     let plumb = Plumb::signed_in(&server).await;
     let id = "0190f3c2-0000-7000-8000-0000000000ab";
     let refusal = Reply::problem(409, "instance-status", "The instance cannot be retried now.");
+    server.on(
+        "GET",
+        &format!("/instances/{id}"),
+        [Reply::json(&super::instances::instance("small", &[], false))],
+    );
     server.on("POST", &format!("/instances/{id}/retry"), [refusal]);
 
     let ran = plumb.run(&["instance", "retry", id]).await;

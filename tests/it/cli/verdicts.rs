@@ -93,6 +93,11 @@ async fn a_search_a_verification_and_a_connection_test_say_what_they_left_out() 
 async fn a_declined_confirmation_is_no_success() {
     let server = FakeServer::start().await;
     let plumb = Plumb::signed_in(&server).await;
+    server.on(
+        "GET",
+        &format!("/instances/{ID}"),
+        [Reply::json(&super::instances::instance("small", &[], false))],
+    );
     let service = json!({ "name": "cache", "change": "added", "upgrades": 0, "fields": [] });
     server.on("POST", "/catalog/diff", [Reply::json(&json!({ "version": 1, "services": [service] }))]);
     let catalog = plumb.config().join("catalog.yaml");

@@ -87,7 +87,7 @@ pub async fn order(
     }
     store::set_ttl(tx, id, ttl.map(|seconds| Duration::from_secs(seconds).as_secs_f64())).await?;
     store::add_event(tx, deps.ids, (unit, id), ("requested", "Creation requested"), None).await?;
-    let named = reload(tx, ctx, id).await?;
+    let named = reload_new(tx, ctx, id, slug, !new.deliver_to.is_empty()).await?;
     let made = &named.instance;
     Wish::of(ctx).enqueue(tx, deps.ids, made.into(), TaskKind::InstanceProvision).await?;
     let details = json!({
@@ -221,6 +221,23 @@ pub async fn reinstall(
 pub(super) async fn reload(tx: &Tx<'_>, ctx: &Ctx, id: InstanceId) -> Result<NamedInstance, InstanceError> {
     let found = store::find(tx, ctx.scope, id).await?.ok_or(InstanceError::NotFound("instance"))?;
     let overview = attention::overview(ctx, &found, activity_store::get(tx, id).await?);
+    Ok(NamedInstance { instance: found.instance, overview })
+}
+
+/// [`reload`] for an order, behind which the unit's other orders wait. A new instance has no activity but its deliveries.
+async fn reload_new(
+    tx: &Tx<'_>,
+    ctx: &Ctx,
+    id: InstanceId,
+    business_unit: String,
+    has_deliveries: bool,
+) -> Result<NamedInstance, InstanceError> {
+    if has_deliveries {
+        return reload(tx, ctx, id).await;
+    }
+    let found = store::find(tx, ctx.scope, id).await?.ok_or(InstanceError::NotFound("instance"))?;
+    let overview =
+        attention::overview(ctx, &found, activity_store::Activity { business_unit, ..Default::default() });
     Ok(NamedInstance { instance: found.instance, overview })
 }
 
