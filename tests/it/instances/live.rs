@@ -13,6 +13,7 @@ use plumbline_core::platform::adapters::LocalLauncher;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
+use plumbline_core::provisioning::instances::rollouts;
 use plumbline_local_kubernetes::{Options, Server};
 use plumbline_runtime::Function;
 use plumbline_worker::Outbound;
@@ -147,10 +148,11 @@ impl<C> Live<C> {
 
     /// Until nothing is under way, and no rollout would begin anything.
     pub(super) async fn settle(&self) {
-        const BEHIND: &str = "
-            SELECT FROM instances i JOIN service_sizes z ON (z.service, z.name) = (i.service, i.size)
-            WHERE i.status = 'ready' AND i.installed_digest IS DISTINCT FROM z.digest";
-        self.until(&format!("{AT_REST} AND ({HALTED} OR NOT EXISTS ({BEHIND}))")).await;
+        let deps = self.world.plane.as_function(Function::Reconciler);
+        let at_rest = format!("SELECT count(*) WHERE {AT_REST}");
+        let is_settled =
+            async || self.world.count(&at_rest).await == 1 && rollouts::advance(&deps).await.unwrap() == 0;
+        self.until_it("nothing is under way or due", is_settled).await;
     }
 
     /// Has every cluster looked at.

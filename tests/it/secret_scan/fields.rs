@@ -9,7 +9,7 @@ const WORDS: [&str; 9] =
     ["password", "passphrase", "secret", "token", "key", "credential", "kubeconfig", "private", "value"];
 
 /// Texts that are called so and are none, and why.
-const HARMLESS: [(&str, &str); 39] = [
+const HARMLESS: [(&str, &str); 40] = [
     ("EnvironmentFacet.value", "a name"),
     ("TagFacet.key", "a workspace's tag"),
     ("TagFacet.value", "a workspace's tag"),
@@ -34,6 +34,7 @@ const HARMLESS: [(&str, &str); 39] = [
     ("SettingView.value", "null for a secret"),
     ("OutputSource.secret", "a name"),
     ("OutputSource.key", "a name"),
+    ("SecretDelivery.secret", "a name"),
     ("GitCredential.public_key", "public"),
     ("GitCredential.host_keys", "public"),
     ("NewGitCredential.host_keys", "public"),
