@@ -64,7 +64,7 @@ async fn an_order_is_one_trace_down_to_helm_and_every_line_of_its_executor_says_
     for (between, last) in [
         ("", "claim instance_provision"),
         ("Provision > ", "helm upgrade"),
-        ("Provision > ", "POST /executor/v1/instance/done"),
+        ("Provision > ", "POST /executor/v1/instance/result"),
     ] {
         let way = || way_to(&spans.lock().unwrap(), last);
         eventually(last, || way().is_some()).await;
