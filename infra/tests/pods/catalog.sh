@@ -1,13 +1,13 @@
 # shellcheck shell=bash
-# The lifecycle of the example PostgreSQL service, for scenario.sh. PLUMB selects the plumb binary.
-: "${scratch:?}" "${PLUMB:=$BIN/plumb}"
+# The lifecycle of the example PostgreSQL service, for scenario.sh.
+: "${scratch:?}"
 EXAMPLE=docs/examples/services/postgres
 # The name of the business unit and of its namespace.
 TEAM=shop
 INSTANCES=(orders-db stock-db)
 OPERATION_SECONDS=1200
 
-plumb() { timeout --foreground "$OPERATION_SECONDS" "$PLUMB" "$@" 2>>"$scratch/plumb.log"; }
+plumb() { timeout --foreground "$OPERATION_SECONDS" "$BIN/plumb" "$@" 2>>"$scratch/plumb.log"; }
 as_admin() { PLUMB_CONFIG_DIR=$scratch/admin/config PLUMB_BUSINESS_UNIT=default plumb "$@"; }
 as_operator() { PLUMB_CONFIG_DIR=$scratch/operator PLUMB_BUSINESS_UNIT=$TEAM plumb "$@"; }
 logged() { "$@" >>"$scratch/plumb.log"; }
