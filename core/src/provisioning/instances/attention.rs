@@ -78,7 +78,7 @@ fn describe(
         "delivery_failed" => (format!("A delivered Secret is not current: {detail}"), refresh),
         "storage_differs" => (
             format!("Its storage differs from the request: {detail}"),
-            format!("Request the claim's size with {}.", run("update", " --input NAME=SIZE")),
+            format!("Request what the claim has with {}.", run("update", " --input NAME=VALUE")),
         ),
         "expired" => (
             "Its TTL has expired, and deletion protection keeps it".to_owned(),

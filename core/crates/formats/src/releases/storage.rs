@@ -124,10 +124,20 @@ impl<'a> Volume<'a> {
         self.sizes().find(|(_, size)| is_lowered && *size > self.requested)
     }
 
-    /// Describes the first claim whose size is not the requested one.
+    /// Describes the first claim whose size or StorageClass is not the requested one.
     pub fn difference(&self) -> Option<String> {
-        let (claim, size) = self.sizes().find(|(_, size)| *size != self.requested)?;
-        Some(format!("PersistentVolumeClaim {claim} has {size}, but the chart requests {}", self.requested))
+        let describe = |claim: &str, has: &str, wanted: &str| {
+            format!("PersistentVolumeClaim {claim} has {has}, but the chart requests {wanted}")
+        };
+        if let Some((claim, size)) = self.sizes().find(|(_, size)| *size != self.requested) {
+            return Some(describe(claim, &size.to_string(), &self.requested.to_string()));
+        }
+        // Helm cannot adopt a claim of another class, but a StatefulSet reuses one.
+        self.claims.iter().find_map(|claim| {
+            let wanted = template_of(&self.object.body, claim)?.0["spec"]["storageClassName"].as_str()?;
+            let class = claim["spec"]["storageClassName"].as_str().filter(|class| *class != wanted)?;
+            Some(describe(name(claim), &format!("the StorageClass {class}"), wanted))
+        })
     }
 
     /// Pins this volume to a size.

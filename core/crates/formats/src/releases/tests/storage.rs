@@ -45,3 +45,16 @@ fn a_manifest_that_is_pinned_twice_keeps_the_request_of_its_chart_and_its_other_
     }
     assert!(text.starts_with("# Source: c/a.yaml\n") && text.ends_with(other), "{text}");
 }
+
+#[test]
+fn a_reused_claim_of_another_class_differs_unless_the_chart_leaves_the_class_open() {
+    let mut live = [claim("data-db-0", "1Gi")];
+    live[0]["spec"]["storageClassName"] = json!("slow");
+    let differs = "PersistentVolumeClaim data-db-0 has the StorageClass slow, but the chart requests fast";
+    for (class, expected) in [(None, None), (Some("slow"), None), (Some("fast"), Some(differs))] {
+        let mut set = set("1Gi");
+        set["spec"]["volumeClaimTemplates"][0]["spec"]["storageClassName"] = json!(class);
+        let chart = manifest(&[&set]);
+        assert_eq!(Volume::all(&chart, &chart, &live)[0].difference().as_deref(), expected);
+    }
+}
