@@ -82,3 +82,20 @@ async fn the_claim_of_a_failed_order_is_reported_until_its_class_allows_the_expa
         assert_eq!(sizes(&store), "5Gi");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_update_that_adds_a_claim_and_fails_its_check_keeps_its_inputs_until_it_is_corrected() {
+    for helm in helms() {
+        let case = StoreCase::start(&helm).await;
+        let store = case.order(json!({})).await;
+
+        store.update(json!({ "set": "db", "test": "fails" })).await;
+        store.shows(&[("inputs", r#""set":"db""#), ("attention", "upgrade_failed")]).await;
+        assert_eq!(store.helm("get values -o json")["set"], "db");
+        assert_ne!(case.live.world.rollout().await["state"], "halted");
+
+        store.update(json!({ "test": null })).await;
+        store.is_well().await;
+        assert_eq!(sizes(&store), "1Gi 1Gi");
+    }
+}

@@ -118,8 +118,18 @@ pub(super) async fn revert(
     found: &StoredInstance,
     is_untouched: bool,
 ) -> Result<(), DbError> {
-    let Cause::Resize { from, .. } = Cause::of(task) else { return Ok(()) };
-    changes_store::revert(tx, found.instance.id, Some(&from)).await?;
+    let id = found.instance.id;
+    let from = match Cause::of(task) {
+        Cause::Resize { from, .. } => from,
+        // For example, the change has added a volume claim, which may hold data by now.
+        Cause::Revert {} if is_untouched && changes_store::undo_revert(tx, id).await? => {
+            let event =
+                ("inputs_changed", "The new size and inputs stay installed; correct them with an update");
+            return store::add_event(tx, ids, found.place(), event, Some(task.lease.task_id)).await;
+        }
+        _ => return Ok(()),
+    };
+    changes_store::revert(tx, id, Some(&from), task.kind == TaskKind::InstanceVerify).await?;
     // The new values may be deployed, and the rollout, which would replace them, may be paused or outside its window.
     let message = if is_untouched {
         "Returned to the previous size and inputs"

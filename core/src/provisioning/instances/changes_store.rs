@@ -59,7 +59,8 @@ pub(super) async fn set_layers(tx: &Tx<'_>, id: InstanceId, inputs: &InputLayers
 }
 
 const KEEP: &str = "
-    UPDATE instances SET previous_inputs = NULL, previous_settings = NULL WHERE id = $1 AND previous_inputs IS NOT NULL";
+    UPDATE instances SET previous_inputs = NULL, previous_settings = NULL
+    WHERE id = $1 AND (previous_inputs IS NOT NULL OR previous_settings IS NOT NULL)";
 
 /// Makes the current size and inputs final: no later failure reverts them.
 pub(super) async fn keep(tx: &Tx<'_>, id: InstanceId) -> Result<(), DbError> {
@@ -68,10 +69,30 @@ pub(super) async fn keep(tx: &Tx<'_>, id: InstanceId) -> Result<(), DbError> {
 
 const REVERT: &str = "
     UPDATE instances SET size = coalesce($2, previous_settings ->> 'size'), inputs = coalesce(previous_inputs, inputs),
-        default_inputs = coalesce(previous_settings -> 'defaults', default_inputs), previous_inputs = NULL, previous_settings = NULL
-    WHERE id = $1 AND ($2 IS NOT NULL OR previous_settings IS NOT NULL)";
+        default_inputs = coalesce(previous_settings -> 'defaults', default_inputs), previous_inputs = NULL,
+        previous_settings = CASE WHEN $3 THEN jsonb_build_object(
+            'installed', jsonb_build_object('size', size, 'inputs', inputs, 'defaults', default_inputs)) END
+    WHERE id = $1 AND ($2 IS NOT NULL OR previous_settings ? 'size')";
 
 /// `false` if no change was in progress. A change that 0.3.0 began has its previous `size` only in its task.
-pub(super) async fn revert(tx: &Tx<'_>, id: InstanceId, size: Option<&str>) -> Result<bool, DbError> {
-    Ok(tx.execute(REVERT, &[&id, &size]).await? == 1)
+/// A change that `is_installed` is kept for [`undo_revert`].
+pub(super) async fn revert(
+    tx: &Tx<'_>,
+    id: InstanceId,
+    size: Option<&str>,
+    is_installed: bool,
+) -> Result<bool, DbError> {
+    Ok(tx.execute(REVERT, &[&id, &size, &is_installed]).await? == 1)
+}
+
+// The proven definition has the previous size.
+const UNDO_REVERT: &str = "
+    UPDATE instances SET size = previous_settings #>> '{installed,size}', inputs = previous_settings #> '{installed,inputs}',
+        default_inputs = previous_settings #> '{installed,defaults}', proven_definition = NULL,
+        previous_settings = jsonb_build_object('is_unrevertable', true)
+    WHERE id = $1 AND previous_settings ? 'installed'";
+
+/// Returns to the reverted change. `false` if that was never installed.
+pub(super) async fn undo_revert(tx: &Tx<'_>, id: InstanceId) -> Result<bool, DbError> {
+    Ok(tx.execute(UNDO_REVERT, &[&id]).await? == 1)
 }

@@ -54,7 +54,7 @@ pub async fn cancel_deletion(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<N
             let is_interrupted = deletions_store::cancel(tx, id).await?;
             changes_store::postpone_expiry(tx, id).await?;
             // The deletion has cancelled the upgrade or change that was in progress.
-            if changes_store::revert(tx, id, None).await? || is_interrupted {
+            if changes_store::revert(tx, id, None, false).await? || is_interrupted {
                 let wish = Wish { cause: Cause::Revert {}, ..Wish::of(ctx) };
                 wish.enqueue(tx, deps.ids, (&found.instance).into(), TaskKind::InstanceUpgrade).await?;
                 definitions::update_hold(tx, id).await?;

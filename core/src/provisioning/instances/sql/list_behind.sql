@@ -22,6 +22,8 @@ WITH open AS (
       -- It failed on a definition that was healthy on it before. That says nothing about the version, and must not halt it.
       AND (i.error IS NOT NULL AND i.attempted_definition = i.proven_definition
            AND i.proven_definition ->> 'digest' = encode(z.digest, 'hex')) IS NOT TRUE
+      -- Nor does a tenant's failed change that could not be reverted.
+      AND (i.previous_settings ? 'is_unrevertable') IS NOT TRUE
       AND NOT EXISTS (SELECT 1 FROM tasks t WHERE t.subject_id = i.id)
 )
 SELECT behind.id, behind.service
