@@ -43,6 +43,7 @@ test("an admin imports Atlantis projects, opts them in and sets directory rules"
   await expect(page.getByText("Project settings are from atlantis.yaml")).toBeVisible();
   await page.getByRole("button", { name: "Import 2 workspaces" }).click();
   await expect(page.getByText("This leaves out 1 workspace with autoplan disabled.")).toBeVisible();
+  await expect(page.getByText("Accept Atlantis comments")).toBeVisible();
   await inspect(page, "import-opt-in");
   await page.getByRole("button", { name: "Opt in 1 workspace" }).click();
   await expect(page.getByText("Opted in 1 workspace")).toBeVisible();
@@ -125,12 +126,18 @@ test("an admin enables reviews and merging, and links an account in a pull reque
     await page.getByRole("menuitem", { name: "Settings" }).click();
     await dialog.getByLabel("Count reviews as approvals").check();
     await dialog.getByLabel("Merge once everything is applied").check();
+    await dialog.getByLabel("Wait for required checks only").check();
+    await dialog.getByLabel("Accept Atlantis comments").check();
+    await dialog.getByLabel("Non-approving bots").fill("renovate");
     await inspect(page, "repositories-settings", { filled: false });
     await dialog.getByRole("button", { name: "Save" }).click();
     await expect(page.getByRole("row", { name: "acme/infra" })).toContainText(
       /Diffs in comments.*Reviews count.*Auto-merge/,
     );
     await inspect(page, "repositories-list-settings");
+    expect((await data(api.GET("/api/v1/repositories"))).items).toMatchObject([
+      { required_checks_only: true, atlantis_commands: true, non_approving_bots: ["renovate"] },
+    ]);
 
     await gitea.call(`${repo}/contents/cache/main.tf`, {
       content: btoa('resource "terraform_data" "cache" {}\n'),

@@ -148,6 +148,8 @@ test("a viewer follows a real pull request from its commit status to its runs", 
     const row = page.getByRole("row", { name: "app dev" });
     await expect(row).toContainText(/Planned.*\+2 create.*After the merge/);
     await expect(page.getByRole("link", { name: `${gitea.url}/acme/infra/pulls/1` })).toBeVisible();
+    const runs = page.getByRole("table", { name: "Runs of the pull request" });
+    await expect(runs).toContainText(/Plan.*app.*Planned/);
     await inspect(page, "repositories-pull-request");
     await row.getByRole("link", { name: "View run" }).click();
     await expect(page).toHaveURL(/\/runs\/[\da-f-]{36}/);

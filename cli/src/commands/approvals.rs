@@ -17,8 +17,8 @@ use crate::output::confirm;
     after_help = "Shows the plan, asks for confirmation, and follows the apply until it finishes. The approval fails if the
 plan has changed since it was shown.
 
-Approving a pull request's plan applies nothing yet. The approval carries over to the run that the
-merge starts, if that run's plan is equivalent.
+Approving a pull request's plan applies nothing yet. The approval carries over to equivalent later
+plans, including that of the run that the merge starts.
 
 Examples:
   plumb approve 6a1b8c4e

@@ -95,6 +95,19 @@ pub struct EditArgs {
     /// Whether a pull request is merged once all its changes are applied.
     #[arg(long, value_name = "BOOL")]
     auto_merge: Option<bool>,
+    /// Whether comments that start with `atlantis` are commands too. Turn it on only once Atlantis no longer serves the repository.
+    #[arg(long, value_name = "BOOL")]
+    atlantis_commands: Option<bool>,
+    /// Whether only the checks that the branch requires block an apply before merging and an automatic merge.
+    #[arg(long, value_name = "BOOL")]
+    required_checks_only: Option<bool>,
+    /// Bot that no approver controls, so that a `--not-author` rule needs no extra approver for its pull requests; repeat
+    /// for more. Replaces the existing list.
+    #[arg(long = "non-approving-bot", value_name = "LOGIN")]
+    non_approving_bots: Vec<String>,
+    /// Clear the list of non-approving bots.
+    #[arg(long, conflicts_with = "non_approving_bots")]
+    no_non_approving_bots: bool,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
@@ -157,6 +170,10 @@ struct Described {
     repo: Repository,
     count_reviews: Option<bool>,
     auto_merge: Option<bool>,
+    atlantis_commands: Option<bool>,
+    required_checks_only: Option<bool>,
+    #[serde(default)]
+    non_approving_bots: Vec<String>,
     webhook_warning: Option<String>,
 }
 
@@ -166,7 +183,9 @@ async fn show(app: &App, repository: &Document) -> anyhow::Result<Outcome> {
 }
 
 fn describe(screen: &Screen, described: Described) -> anyhow::Result<()> {
-    let Described { repo, count_reviews, auto_merge, webhook_warning } = described;
+    let repo = described.repo;
+    let flag = |value: Option<bool>| value.map(|is_on| is_on.to_string());
+    let logins = |all: &[String]| (!all.is_empty()).then(|| all.join(", "));
     screen.print(&facts(&[
         ("repository", Some(repo.key)),
         ("id", Some(repo.id)),
@@ -174,13 +193,16 @@ fn describe(screen: &Screen, described: Described) -> anyhow::Result<()> {
         ("forge", Some(repo.forge)),
         ("api credential", repo.api_credential_id.map(|id| screen.named(&id))),
         ("allow forks", Some(repo.allow_forks.to_string())),
-        ("trusted bots", (!repo.trusted_bots.is_empty()).then(|| repo.trusted_bots.join(", "))),
+        ("trusted bots", logins(&repo.trusted_bots)),
+        ("non-approving bots", logins(&described.non_approving_bots)),
         ("show diffs", Some(repo.show_diffs.to_string())),
-        ("count reviews", count_reviews.map(|is_on| is_on.to_string())),
-        ("auto merge", auto_merge.map(|is_on| is_on.to_string())),
+        ("count reviews", flag(described.count_reviews)),
+        ("auto merge", flag(described.auto_merge)),
+        ("atlantis commands", flag(described.atlantis_commands)),
+        ("required checks only", flag(described.required_checks_only)),
         ("synced", Some(ago(repo.synced_at, Utc::now()))),
         ("last error", repo.last_error),
-        ("webhook", webhook_warning),
+        ("webhook", described.webhook_warning),
     ]))
 }
 
@@ -191,6 +213,8 @@ async fn edit(app: &App, args: &EditArgs) -> anyhow::Result<Outcome> {
         "allow_forks": args.allow_forks, "show_diffs": args.show_diffs,
         "count_reviews": args.count_reviews, "auto_merge": args.auto_merge,
         "trusted_bots": replacement(&args.trusted_bots, args.no_trusted_bots),
+        "atlantis_commands": args.atlantis_commands, "required_checks_only": args.required_checks_only,
+        "non_approving_bots": replacement(&args.non_approving_bots, args.no_non_approving_bots),
     }));
     if args.no_api_credential {
         fields.insert("api_credential_id".into(), Value::Null);

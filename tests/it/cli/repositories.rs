@@ -144,3 +144,29 @@ async fn an_unclear_repository_is_rejected() {
         assert!(ran.stderr.contains(part) && !ran.stderr.contains("hunter2"), "{ran:?}");
     }
 }
+
+#[tokio::test]
+async fn a_repository_shows_its_opt_ins_and_a_pull_request_its_runs() {
+    let server = FakeServer::start().await;
+    let plumb = Plumb::signed_in(&server).await;
+    let repository = json!({ "id": "r1", "key": "github.com/acme/infra", "forge": "github",
+        "atlantis_commands": true, "required_checks_only": false, "non_approving_bots": ["renovate"] });
+    let pull = json!({ "id": "p1", "number": 7, "runs": [
+        { "run_id": "first", "workspace_name": "web", "role": "merge", "status": "cancelled", "status_reason": "superseded" },
+        { "run_id": "second", "workspace_name": "web", "role": "later", "status": "applied" }] });
+    server.on("GET", "/repositories", [Reply::json(&json!({ "items": [repository] }))]);
+    server.on("GET", "/repositories/r1", [Reply::json(&repository)]);
+    server.on("GET", "/pull-requests", [Reply::json(&json!({ "items": [pull] }))]);
+    server.on("GET", "/pull-requests/p1", [Reply::json(&pull)]);
+
+    let settings = plumb.run(&["repo", "show", "acme/infra"]).await;
+    let runs = plumb.run(&["repo", "pull", "acme/infra", "7"]).await;
+
+    for (output, text) in [
+        (&settings, "non-approving bots renovate"),
+        (&settings, "atlantis commands true required checks only false"),
+        (&runs, "first web merge cancelled superseded second web later applied -"),
+    ] {
+        assert!(Vec::from_iter(output.stdout.split_whitespace()).join(" ").contains(text), "{output:?}");
+    }
+}

@@ -137,6 +137,7 @@ async fn an_import_into_a_connected_repository_offers_the_opt_in_and_lists_what_
     let accepted = plumb.run(&["workspace", "import", url, "--opt-in"]).await;
 
     assert!(offered.stdout.contains("1.5.7"), "{offered:?}");
+    assert_eq!(offered.stderr.matches("--atlantis-commands true").count(), 1, "{offered:?}");
     for text in ["plumb workspace git web --enable", "atlantis.yaml: `automerge`", "web depends on db"] {
         assert!(offered.stderr.contains(text), "{offered:?}");
     }

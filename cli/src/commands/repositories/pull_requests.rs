@@ -31,6 +31,17 @@ struct Described {
     pull: PullRequest,
     #[serde(default)]
     unplanned_directories: Vec<Unplanned>,
+    #[serde(default)]
+    runs: Vec<ListedRun>,
+}
+
+#[derive(Deserialize)]
+struct ListedRun {
+    run_id: String,
+    workspace_name: String,
+    role: String,
+    status: String,
+    status_reason: Option<String>,
 }
 
 #[derive(Default, Deserialize)]
@@ -63,11 +74,14 @@ pub(super) async fn show(app: &App, repo: &str, number: i64) -> anyhow::Result<O
     let found =
         found.with_context(|| format!("pull request {number} not found; see plumb repo pulls {repo}"))?;
     let pull = app.client.call(routes::GET_PULL_REQUEST, [&found.id]).send().await?;
-    app.look_up(&pull, &["plan_run_id", "apply_run_id"]).await;
+    app.look_up(&pull, &["plan_run_id", "apply_run_id", "run_id"]).await;
     app.show(&pull, describe)
 }
 
-fn describe(screen: &Screen, Described { pull, unplanned_directories }: Described) -> anyhow::Result<()> {
+fn describe(
+    screen: &Screen,
+    Described { pull, unplanned_directories, runs }: Described,
+) -> anyhow::Result<()> {
     let status = status(&pull);
     screen.print(&facts(&[
         ("pull request", Some(format!("#{} {}", pull.number, pull.title))),
@@ -90,10 +104,23 @@ fn describe(screen: &Screen, Described { pull, unplanned_directories }: Describe
         table.row([workspace.name, workspace.environment, plan, apply, notes]);
     }
     table.print(screen, "It affects no opted-in workspace.", None)?;
+    if !runs.is_empty() {
+        print_runs(screen, runs)?;
+    }
     if !unplanned_directories.is_empty() {
         screen.print("\nDirectories without a plan:")?;
     }
     unplanned_directories.iter().try_for_each(|one| screen.print(&unplanned(one)))
+}
+
+fn print_runs(screen: &Screen, runs: Vec<ListedRun>) -> anyhow::Result<()> {
+    screen.print("\nRuns, oldest first:")?;
+    let mut table = Table::new(&["RUN", "WORKSPACE", "ROLE", "STATUS", "REASON"]);
+    for run in runs {
+        let reason = run.status_reason.unwrap_or_else(|| "-".into());
+        table.row([run.run_id, run.workspace_name, run.role, screen.status(&run.status), reason]);
+    }
+    table.print(screen, "No runs.", None)
 }
 
 fn unplanned(one: &Unplanned) -> String {

@@ -128,6 +128,12 @@ pub(super) fn print_imported(screen: &Screen, result: &Value) -> anyhow::Result<
             lines.collect::<String>()
         ));
     }
+    if result["atlantis"].is_object() && !created.is_empty() {
+        screen.note(
+            "Once Atlantis no longer serves the repository, Plumbline can accept comments that start with `atlantis`:\n  \
+             plumb repo edit REPO --atlantis-commands true",
+        );
+    }
     if let Some(first) = ready.first() {
         screen.note(&format!("Next: plumb run plan {}", text(first, "name")));
     }

@@ -1,4 +1,4 @@
-//! The opt-ins to counting reviews and to automatic merges, and the API types that have them.
+//! A repository's opt-ins for pull requests, and the API types that have them.
 
 use serde::{Deserialize, Serialize};
 
@@ -21,6 +21,12 @@ pub struct RepositoryView {
     pub count_reviews: bool,
     /// Whether a pull request is merged once all its changes are applied.
     pub auto_merge: bool,
+    /// Whether comments that start with `atlantis` are commands too.
+    pub atlantis_commands: bool,
+    /// Whether only the checks that the branch requires block an apply before merging and an automatic merge.
+    pub required_checks_only: bool,
+    /// Logins of bots that no approver controls. A `not_author` rule needs no extra approver for their pull requests.
+    pub non_approving_bots: Vec<String>,
     /// Set if the webhook's deliveries seem to be rejected. Says what to do.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub webhook_warning: Option<String>,
@@ -63,6 +69,12 @@ pub struct RepositoryEdit {
     pub count_reviews: Option<bool>,
     /// Whether a pull request is merged once all its changes are applied. Includes those that are already open.
     pub auto_merge: Option<bool>,
+    /// Whether comments that start with `atlantis` are commands too. Turn it on only once Atlantis no longer serves the repository.
+    pub atlantis_commands: Option<bool>,
+    /// Whether only the checks that the branch requires block an apply before merging and an automatic merge.
+    pub required_checks_only: Option<bool>,
+    /// Replaces the logins of bots that no approver controls. A `not_author` rule needs no extra approver for their pull requests.
+    pub non_approving_bots: Option<Vec<String>>,
 }
 
 impl From<RepositoryChange> for RepositoryEdit {
@@ -74,10 +86,11 @@ impl From<RepositoryChange> for RepositoryEdit {
 
 // Rejected deliveries are not stored, because anyone can send them. An outdated secret shows in what polls find instead.
 const OF_ALL: &str = "
-    SELECT r.id, r.count_reviews_since IS NOT NULL, r.auto_merge, EXISTS (
+    SELECT r.id, r.count_reviews_since IS NOT NULL AS count_reviews, r.auto_merge, r.atlantis_commands,
+      r.required_checks_only, r.non_approving_bots, EXISTS (
         SELECT 1 FROM unit_config c
         WHERE c.business_unit_id = r.business_unit_id AND c.key = 'webhook.secret' AND c.updated_at < r.unannounced_at
-          AND c.updated_at > (SELECT max(d.created_at) FROM deliveries d WHERE d.repository_id = r.id))
+          AND c.updated_at > (SELECT max(d.created_at) FROM deliveries d WHERE d.repository_id = r.id)) AS is_secret_outdated
     FROM repositories r WHERE r.id = ANY ($1)";
 
 /// Adds the opt-ins and the webhook warning to repositories that the caller has read.
@@ -85,15 +98,23 @@ pub(super) async fn views(query: &impl Query, all: Vec<Repository>) -> Result<Ve
     let rows = query.query(OF_ALL, &[&Vec::from_iter(all.iter().map(|one| one.id))]).await?;
     let view = |repository: Repository| {
         let row = rows.iter().find(|row| row.get::<_, RepositoryId>(0) == repository.id);
-        let (count_reviews, auto_merge) = row.map_or((false, false), |row| (row.get(1), row.get(2)));
-        let webhook_warning = row.filter(|row| row.get(3)).map(|_| {
+        let flag = |column: &str| row.is_some_and(|row| row.get(column));
+        let webhook_warning = flag("is_secret_outdated").then(|| {
             format!(
                 "no valid delivery has arrived since the webhook secret was changed, although the repository has changed; \
                  run `plumb repo connect {}` to update the webhook",
                 repository.url
             )
         });
-        RepositoryView { repository, count_reviews, auto_merge, webhook_warning }
+        RepositoryView {
+            repository,
+            count_reviews: flag("count_reviews"),
+            auto_merge: flag("auto_merge"),
+            atlantis_commands: flag("atlantis_commands"),
+            required_checks_only: flag("required_checks_only"),
+            non_approving_bots: row.map_or_else(Vec::new, |row| row.get("non_approving_bots")),
+            webhook_warning,
+        }
     };
     Ok(all.into_iter().map(view).collect())
 }
@@ -115,32 +136,54 @@ pub async fn connected(
 
 const SET: &str = "
     UPDATE repositories
-    SET count_reviews_since = CASE WHEN $2 THEN coalesce(count_reviews_since, plumbline_now()) END, auto_merge = $3
+    SET count_reviews_since = CASE WHEN $2 THEN coalesce(count_reviews_since, plumbline_now()) END, auto_merge = $3,
+        atlantis_commands = $4, required_checks_only = $5, non_approving_bots = $6
     WHERE id = $1";
 const OPEN: &str = "SELECT id FROM pull_requests WHERE repository_id = $1 AND status = 'open'";
 
-/// Changes the opt-ins of a locked repository, and queues the reports that they change.
+/// Changes the opt-ins of a locked repository, and queues the reports that they change. Also returns whether any changed.
 pub(super) async fn set(
     tx: &Tx<'_>,
     batch: &mut Batch,
     repository: Repository,
-    (count_reviews, auto_merge): (Option<bool>, Option<bool>),
-) -> Result<RepositoryView, RepositoryError> {
-    let old = view(tx, repository).await?;
-    let (count_reviews, auto_merge) =
-        (count_reviews.unwrap_or(old.count_reviews), auto_merge.unwrap_or(old.auto_merge));
-    for (field, was_on, is_on) in
-        [("count_reviews", old.count_reviews, count_reviews), ("auto_merge", old.auto_merge, auto_merge)]
-    {
-        if is_on && !was_on && old.repository.forge == ForgeKind::None {
+    change: &RepositoryEdit,
+) -> Result<(RepositoryView, bool), RepositoryError> {
+    let mut view = view(tx, repository).await?;
+    let mut is_changed = false;
+    for (field, is_on, wanted) in [
+        ("count_reviews", &mut view.count_reviews, change.count_reviews),
+        ("auto_merge", &mut view.auto_merge, change.auto_merge),
+        ("atlantis_commands", &mut view.atlantis_commands, change.atlantis_commands),
+        ("required_checks_only", &mut view.required_checks_only, change.required_checks_only),
+    ] {
+        let Some(wanted) = wanted.filter(|wanted| *wanted != *is_on) else { continue };
+        if wanted && view.repository.forge == ForgeKind::None {
             return Err(
                 InvalidField::new(field, "needs a forge, because plain Git has no pull requests").into()
             );
         }
+        *is_on = wanted;
+        is_changed = true;
     }
-    if (count_reviews, auto_merge) != (old.count_reviews, old.auto_merge) {
-        tx.execute(SET, &[&old.repository.id, &count_reviews, &auto_merge]).await?;
-        batch.report(tx.query(OPEN, &[&old.repository.id]).await?.iter().map(|row| row.get(0)));
+    if let Some(bots) = &change.non_approving_bots {
+        is_changed |= *bots != view.non_approving_bots;
+        view.non_approving_bots.clone_from(bots);
     }
-    Ok(RepositoryView { count_reviews, auto_merge, ..old })
+    if is_changed {
+        let id = view.repository.id;
+        tx.execute(
+            SET,
+            &[
+                &id,
+                &view.count_reviews,
+                &view.auto_merge,
+                &view.atlantis_commands,
+                &view.required_checks_only,
+                &view.non_approving_bots,
+            ],
+        )
+        .await?;
+        batch.report(tx.query(OPEN, &[&id]).await?.iter().map(|row| row.get(0)));
+    }
+    Ok((view, is_changed))
 }

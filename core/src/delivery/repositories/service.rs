@@ -26,7 +26,7 @@ use crate::platform::page::{Page, PageRequest};
 use crate::platform::tasks;
 use crate::targets::git_credentials::forge_apis;
 
-const TRUSTED_BOTS_MAX: usize = 20;
+const BOTS_MAX: usize = 20;
 const LOGIN_CHARS_MAX: usize = 100;
 const NOT_FOUND: RepositoryError = RepositoryError::NotFound("repository");
 
@@ -141,11 +141,12 @@ pub async fn edit(
     if version.is_some_and(|seen| seen != old.version) {
         return Err(RepositoryError::VersionMismatch { actual: old.version });
     }
+    check_bots("non_approving_bots", change.non_approving_bots.as_deref().unwrap_or_default())?;
     let wanted = Repository {
         forge: change.forge.unwrap_or(old.forge),
         api_credential_id: change.api_credential_id.unwrap_or(old.api_credential_id),
         allow_forks: change.allow_forks.unwrap_or(old.allow_forks),
-        trusted_bots: change.trusted_bots.unwrap_or(old.trusted_bots),
+        trusted_bots: change.trusted_bots.clone().unwrap_or(old.trusted_bots),
         show_diffs: change.show_diffs.unwrap_or(old.show_diffs),
         ..old
     };
@@ -154,12 +155,11 @@ pub async fn edit(
     }
     let repository = save(&tx, deps, &wanted, change.api_credential_id.is_some()).await?;
     let mut batch = Batch::new(deps.ids, repository.business_unit_id);
-    let view =
-        automation::set(&tx, &mut batch, repository, (change.count_reviews, change.auto_merge)).await?;
+    let (view, has_reports) = automation::set(&tx, &mut batch, repository, &change).await?;
     batch.finish(&tx).await?;
     record(&tx, ctx, &view.repository, Action::RepositoryUpdate, json!({ "repository": view })).await?;
     tx.commit().await?;
-    if change.count_reviews.is_some() || change.auto_merge.is_some() {
+    if has_reports {
         deps.waker.wake(Duration::ZERO).await;
     }
     Ok(view)
@@ -218,15 +218,7 @@ async fn save(
     if new.forge != ForgeKind::None && url.transport() == Transport::Local {
         return Err(InvalidField::new("forge", "must be none for a local repository").into());
     }
-    if new.trusted_bots.len() > TRUSTED_BOTS_MAX
-        || !new.trusted_bots.iter().all(|bot| is_line(bot, LOGIN_CHARS_MAX))
-    {
-        return Err(InvalidField::new(
-            "trusted_bots",
-            "must list at most 20 logins of at most 100 characters",
-        )
-        .into());
-    }
+    check_bots("trusted_bots", &new.trusted_bots)?;
     if let Some(id) = new.api_credential_id.filter(|_| checks_credential)
         && !forge_apis::can_serve(tx, deps, new.business_unit_id, &url, id).await?
     {
@@ -236,6 +228,13 @@ async fn save(
     }
     store::update(tx, new).await?;
     Ok(store::find(tx, None, new.id).await?.ok_or(NOT_FOUND)?.shown)
+}
+
+fn check_bots(field: &'static str, logins: &[String]) -> Result<(), InvalidField> {
+    if logins.len() > BOTS_MAX || !logins.iter().all(|login| is_line(login, LOGIN_CHARS_MAX)) {
+        return Err(InvalidField::new(field, "must list at most 20 logins of at most 100 characters"));
+    }
+    Ok(())
 }
 
 async fn webhook_url(tx: &Tx<'_>, deps: &Deps, repository: &Repository) -> Result<String, RepositoryError> {

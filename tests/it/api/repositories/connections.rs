@@ -2,6 +2,7 @@
 
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
 use crate::api::git_rows::connection;
@@ -86,6 +87,67 @@ async fn an_edit_needs_the_current_etag() {
         world.plane.call_with("PATCH", path, admin, change, &seen).await.0,
         StatusCode::PRECONDITION_FAILED
     );
+}
+
+/// Returns the repository's path below `/api/v1`.
+async fn connected(world: &WorkspaceFixture) -> String {
+    let (_, result) = world.post("repositories", connection("infra")).await;
+    format!("repositories/{}", result["repository"]["id"].as_str().unwrap())
+}
+
+async fn edit(world: &WorkspaceFixture, token: &str, path: &str, change: Value) -> (u16, Value) {
+    let path = format!("/api/v1/{path}");
+    let (status, _, body) = world.plane.call_with("PATCH", &path, token, change, &[("if-match", "*")]).await;
+    (status.as_u16(), body)
+}
+
+#[tokio::test]
+async fn an_opt_in_needs_an_admin_is_audited_and_queues_reports() {
+    const OPEN: &str = "
+        INSERT INTO pull_requests (id, business_unit_id, repository_id, number, status, needs_sync)
+        SELECT id, business_unit_id, id, 1, 'open', false FROM repositories WHERE forge = 'forgejo'";
+    for (field, off, on) in [
+        ("atlantis_commands", json!(false), json!(true)),
+        ("required_checks_only", json!(false), json!(true)),
+        ("non_approving_bots", json!([]), json!(["renovate[bot]"])),
+    ] {
+        let world = WorkspaceFixture::new().await;
+        let path = connected(&world).await;
+        world.plane.db().conn().await.unwrap().execute(OPEN, &[]).await.unwrap();
+        let operator = world.plane.member(world.plane.unit("default").await, Role::Operator).await;
+        assert_eq!(edit(&world, &operator, &path, json!({ field: on })).await.0, 403);
+        assert_eq!(edit(&world, &world.token, &path, json!({ field: off })).await.0, 200);
+        assert_eq!(world.live_tasks("forge_report").await, 0, "{field} is off by default");
+
+        assert_eq!(edit(&world, &world.token, &path, json!({ field: on })).await.1[field], on);
+
+        assert_eq!(world.live_tasks("forge_report").await, 1, "{field}");
+        let (_, audit) = world.get("audit?action=repository.update").await;
+        assert_eq!(audit["items"][0]["details"]["repository"][field], on);
+        for (change, expected) in [(json!({ "auto_merge": true }), &on), (json!({ field: off }), &off)] {
+            assert_eq!(edit(&world, &world.token, &path, change).await.0, 200);
+            assert_eq!(&world.get(&path).await.1[field], expected, "{field}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn an_invalid_opt_in_names_its_field_and_changes_nothing() {
+    let world = WorkspaceFixture::new().await;
+    let path = connected(&world).await;
+    let before = world.get(&path).await;
+
+    for (field, value) in [
+        ("atlantis_commands", json!(true)),
+        ("required_checks_only", json!(true)),
+        ("non_approving_bots", json!(["two\nlines"])),
+        ("non_approving_bots", json!(vec!["bot"; 21])),
+    ] {
+        let change = json!({ "forge": "none", field: value });
+        let (status, problem) = edit(&world, &world.token, &path, change).await;
+        assert_eq!((status, &problem["field"]), (422, &json!(field)), "{problem}");
+    }
+    assert_eq!(world.get(&path).await, before);
 }
 
 #[tokio::test]

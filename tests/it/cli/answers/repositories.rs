@@ -78,6 +78,18 @@ fn repositories() -> Vec<Row> {
             Get("PATCH /repositories/O"),
             REPOSITORY,
         ),
+        (
+            "repo edit O --atlantis-commands true --required-checks-only false --non-approving-bot renovate",
+            r#"PATCH /repositories/O {"atlantis_commands":true,"non_approving_bots":["renovate"],"required_checks_only":false}"#,
+            Get("PATCH /repositories/O"),
+            REPOSITORY,
+        ),
+        (
+            "repo edit O --no-non-approving-bots",
+            r#"PATCH /repositories/O {"non_approving_bots":[]}"#,
+            Get("PATCH /repositories/O"),
+            REPOSITORY,
+        ),
         ("repo sync", "POST /repositories/O/sync", Get("GET /tasks/T"), "Started 2 runs."),
         (
             "repo deliveries O",

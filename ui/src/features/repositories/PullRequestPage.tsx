@@ -24,7 +24,11 @@ type Unplanned = Schema<"UnplannedDirectory">;
 const RUNS_MAX = 200;
 
 const NOTES = [
-  ["is_outdated", "Outdated", "The target branch or the state has changed since the plan."],
+  [
+    "is_outdated",
+    "Outdated",
+    "The target branch or the state has changed. A new plan starts automatically, and keeps the approvals if it is equivalent.",
+  ],
   ["is_provisional", "Provisional", "The apply of an upstream workspace may change this plan."],
   ["is_held", "Held", "Other applies wait until the pull request is merged or closed."],
   ["is_removed", "Directory removed", "No resources are destroyed for that."],
@@ -34,6 +38,16 @@ const APPLY_MODES: Record<Affected["apply_mode"], string> = {
   after_merge: "After the merge",
   before_merge: "Before or after the merge",
   plan_only: "Plan only",
+};
+
+const ROLES: Record<Schema<"PullRequestRunRole">, string> = {
+  plan: "Plan",
+  apply: "Apply before the merge",
+  merge: "Apply after the merge",
+  later: "Later change that took over",
+  revert: "Revert",
+  dependent: "Dependent workspace",
+  blocker: "Blocking run",
 };
 
 export default function PullRequestPage(): ReactNode {
@@ -84,6 +98,7 @@ function Details({ pull }: { pull: PullRequest }): ReactNode {
       />
       {pull.unplanned_directories.length > 0 && <UnplannedDirectories pull={pull} />}
       <Workspaces pull={pull} />
+      <Runs pull={pull} />
     </>
   );
 }
@@ -161,7 +176,7 @@ function Workspaces({ pull }: { pull: PullRequest }): ReactNode {
       description={
         isOpen &&
         pull.workspaces.length > 0 &&
-        "Open a plan to review it. Its approval carries over the merge if the merged code gives an equivalent plan."
+        "Open a plan to review it. Its approval carries over to equivalent later plans, including that of the merge."
       }
     >
       <LongTable
@@ -195,6 +210,31 @@ function Workspaces({ pull }: { pull: PullRequest }): ReactNode {
             cell: ({ apply_run_id: id, apply_mode: mode }) =>
               id ? summary(id) : <span className="muted">{isOpen ? APPLY_MODES[mode] : "No run"}</span>,
           },
+        ]}
+      />
+    </Section>
+  );
+}
+
+function Runs({ pull }: { pull: PullRequest }): ReactNode {
+  const unit = useUnit();
+  return (
+    <Section title="Runs" description="Oldest first.">
+      <LongTable
+        label="Runs of the pull request"
+        rows={pull.runs}
+        rowKey={(run) => `${run.run_id} ${run.role}`}
+        empty={<Empty title="No runs" />}
+        columns={[
+          {
+            header: "Run",
+            cell: (run) => <Link href={unit.path(`runs/${run.run_id}`)}>{ROLES[run.role]}</Link>,
+          },
+          {
+            header: "Workspace",
+            cell: (run) => <WorkspaceLink id={run.workspace_id} name={run.workspace_name} />,
+          },
+          { header: "Status", cell: (run) => <RunStatus run={run} /> },
         ]}
       />
     </Section>

@@ -29,7 +29,10 @@ export function SettingsDialog({
         show_diffs: values.flag("show_diffs"),
         count_reviews: values.flag("count_reviews"),
         auto_merge: values.flag("auto_merge"),
+        required_checks_only: values.flag("required_checks_only"),
+        atlantis_commands: values.flag("atlantis_commands"),
         trusted_bots: values.lines("trusted_bots"),
+        non_approving_bots: values.lines("non_approving_bots"),
       },
     });
   return (
@@ -48,6 +51,14 @@ export function SettingsDialog({
         defaultValue={repository.forge}
       />
       <CredentialField current={repository.api_credential_id} canClear />
+      <PullRequestFields repository={repository} />
+    </FormDialog>
+  );
+}
+
+function PullRequestFields({ repository }: { repository: Repository }): ReactNode {
+  return (
+    <>
       <Checkbox
         name="allow_forks"
         label="Allow plans of pull requests from forks"
@@ -72,6 +83,18 @@ export function SettingsDialog({
         hint="For workspaces that apply before merging. The API credential must be allowed to merge."
         defaultChecked={repository.auto_merge}
       />
+      <Checkbox
+        name="required_checks_only"
+        label="Wait for required checks only"
+        hint="Only the checks that the branch requires block an apply before merging and an automatic merge."
+        defaultChecked={repository.required_checks_only}
+      />
+      <Checkbox
+        name="atlantis_commands"
+        label="Accept Atlantis comments"
+        hint="Commands can start with “atlantis” as well as “plumb”. An apply still needs the plan code. Turn this on only once Atlantis no longer serves the repository."
+        defaultChecked={repository.atlantis_commands}
+      />
       <TextArea
         name="trusted_bots"
         label="Trusted bots"
@@ -79,7 +102,14 @@ export function SettingsDialog({
         hint="One login per line. Their pull requests are planned automatically."
         defaultValue={repository.trusted_bots.join("\n")}
       />
-    </FormDialog>
+      <TextArea
+        name="non_approving_bots"
+        label="Non-approving bots"
+        mono
+        hint="One login per line. List only accounts that no approver controls: a rule that excludes the author needs no extra approver for their pull requests."
+        defaultValue={repository.non_approving_bots.join("\n")}
+      />
+    </>
   );
 }
 

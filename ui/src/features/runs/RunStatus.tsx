@@ -4,7 +4,8 @@ import type { IconName } from "@/components/Icon";
 import { Status, type Tone } from "@/components/Status";
 import { isSavedPlan } from "./labels";
 
-type Run = Pick<Schema<"Run">, "command" | "status" | "status_reason" | "has_changes">;
+type Run = Pick<Schema<"Run">, "status" | "status_reason"> &
+  Partial<Pick<Schema<"Run">, "command" | "has_changes">>;
 type Look = [label: string, tone: Tone, icon?: IconName];
 
 export const STATUSES: Record<Schema<"RunStatus">, Look> = {
@@ -32,7 +33,7 @@ export const REASONS: Partial<Record<Schema<"EndReason">, Look>> = {
 };
 
 function lookOf({ command, status, status_reason: reason, has_changes }: Run): Look {
-  if (isSavedPlan({ command, status })) return ["Saved plan", "neutral", "clock"];
+  if (command && isSavedPlan({ command, status })) return ["Saved plan", "neutral", "clock"];
   if (command === "drift" && status === "planned" && typeof has_changes === "boolean") {
     // Only the workspace's verdict can rule drift out.
     return has_changes ? ["Drift found", "warning"] : ["No changes", "good"];

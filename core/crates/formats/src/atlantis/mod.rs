@@ -37,7 +37,7 @@ const PROJECT_KEYS: [&str; 10] = [
 /// Keys without a workspace setting: the value that needs no note, and advice for any other.
 const UNTRANSLATED: [(&str, &str, &str); 16] = [
     ("abort_on_execution_order_fail", "true", "dependents always wait after a failure"),
-    ("allowed_regexp_prefixes", "", "comment commands take names"),
+    ("allowed_regexp_prefixes", "", "comment commands take names with `*` wildcards"),
     ("apply_requirements", "", "use approval rules and branch protection"),
     ("automerge", "false", "run `plumb repo edit REPO --auto-merge true`"),
     ("custom_policy_check", "false", "use Rego policies"),

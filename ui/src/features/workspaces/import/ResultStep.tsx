@@ -41,6 +41,12 @@ export function ResultStep({
             <Link href={path("repositories")}>connect the repository</Link>.
           </p>
         )}
+        {created.length > 0 && atlantis && (
+          <p>
+            Once Atlantis no longer serves the repository, you can turn on “Accept Atlantis comments” in the
+            repository’s settings.
+          </p>
+        )}
       </Notice>
       {created.length > 0 && is_connected && <OptIn created={created} />}
       {gained && (
