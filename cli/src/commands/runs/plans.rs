@@ -14,7 +14,7 @@ use crate::api::{Page, routes};
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::outcome::Outcome;
-use crate::output::{Screen, Tone, one_line, plain};
+use crate::output::{Screen, Tone, one_line};
 
 /// Classes of risk that are named wherever a change is.
 const NAMED: [&str; 2] = ["stateful_destroy", "iam_widening"];
@@ -203,8 +203,9 @@ fn described(screen: &Screen, change: &PlanChange, outside_change: &str) -> Stri
 
 /// The changed attributes, indented below a [`headline`].
 pub(super) fn values(screen: &Screen, change: &PlanChange) -> Vec<String> {
-    let mut lines =
-        Vec::from_iter(change.attributes.iter().map(|attribute| attribute_line(screen, attribute)));
+    let mut lines = Vec::from_iter(
+        change.attributes.iter().map(|attribute| attribute_line(screen, &attribute.for_display())),
+    );
     if change.attributes_left_out > 0 {
         lines.push(format!("        {} more attributes", change.attributes_left_out));
     }
@@ -213,16 +214,19 @@ pub(super) fn values(screen: &Screen, change: &PlanChange) -> Vec<String> {
 
 fn attribute_line(screen: &Screen, change: &AttributeChange) -> String {
     let forces = if change.forces_replacement { "  # forces replacement" } else { "" };
-    let (path, forces) = (one_line(&change.path), screen.paint(Tone::Bad, forces));
+    let (path, forces) = (AttributeChange::reveal(&change.path), screen.paint(Tone::Bad, forces));
     if !change.lines.is_empty() {
-        let lines: Vec<String> =
-            change.lines.iter().map(|line| format!("            {}", plain(line))).collect();
+        let lines = Vec::from_iter(change.lines.iter().map(|line| {
+            // The blank after the sign of an empty line is not trailing whitespace.
+            let line = if line.len() == "+ ".len() { line.trim_end() } else { line };
+            format!("            {}", AttributeChange::reveal(line))
+        }));
         return format!("        {path}:{forces}\n{}", lines.join("\n"));
     }
     let shown = |value: &Option<Value>| match value {
         None => "(not set)".to_owned(),
-        Some(Value::String(text)) if change.sensitive => text.clone(),
-        Some(value) => value.to_string(),
+        Some(Value::String(text)) if change.sensitive => AttributeChange::reveal(text),
+        Some(value) => AttributeChange::reveal(&value.to_string()),
     };
     let after =
         if change.known_after_apply { "(known after apply)".to_owned() } else { shown(&change.after) };

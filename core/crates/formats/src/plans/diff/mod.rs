@@ -1,20 +1,36 @@
-//! What a change does to the attributes of one resource. Unchanged ones are left out, long values are cut.
+//! What a change does to the attributes of one resource. Unchanged ones are left out.
+//!
+//! A long value loses its unchanged parts first. A difference that is still too large is marked as cut or counted.
 
+mod display;
+mod excerpts;
 mod lines;
 mod named_items;
 pub(super) mod paths;
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeSet;
 
+use excerpts::excerpts;
 use lines::diff_lines;
-use paths::{Step, Trail};
+use paths::{Step, Trail, numeric_order};
 use serde_json::Value;
 
 use super::changes::AttributeChange;
 use super::redaction::{MASK, MASK_CHANGED};
 
-/// Longest text of a value that is shown, in characters.
-const VALUE_CHARS_MAX: usize = 1_000;
+/// Longest changed text that is stored with its unchanged parts.
+const WHOLE_CHARS_MAX: usize = 1_000;
+
+/// Longest stored value or line. An old and a new one fit into [`CHANGE_BYTES_MAX`].
+const VALUE_BYTES_MAX: usize = 20_000;
+
+/// Larger attributes only get the room that the others leave.
+const SMALL_BYTES_MAX: usize = 2_500;
+
+/// Precedes the full length of a text that was cut. Stored views and the console depend on it.
+const CUT_MARK: &str = "… (cut: ";
 
 /// Attributes of one change that are looked at before the most telling ones are chosen.
 const FOUND_MAX: usize = 5_000;
@@ -44,6 +60,7 @@ pub(super) fn differences(change: &Value) -> Differences<'_> {
         pairs_by_name: ["before", "after"]
             .into_iter()
             .any(|side| named_items::is_kubernetes_object(&change[side])),
+        is_document: false,
     };
     walk.compare(change.get("before"), change.get("after"), change.get("after_unknown"));
     walk.finish()
@@ -62,36 +79,22 @@ pub(crate) fn value_differences(before: &Value, after: &Value) -> (Vec<Attribute
 /// The first part of a long text, with a mark that it was cut and how long it was.
 pub(super) fn cut(text: &str, chars_max: usize) -> String {
     match text.char_indices().nth(chars_max) {
-        Some((at, _)) => format!("{}… (cut: {} characters)", &text[..at], text.chars().count()),
+        Some((at, _)) => format!("{}{CUT_MARK}{} characters)", &text[..at], text.chars().count()),
         None => text.to_owned(),
     }
 }
 
-/// Cuts two texts so that their first difference stays visible.
-fn cut_around_difference(before: &str, after: &str) -> [String; 2] {
-    const CONTEXT_CHARS: usize = 40;
-    let equal = before.chars().zip(after.chars()).take_while(|(old, new)| old == new).count();
-    [before, after].map(|text| {
-        if equal + CONTEXT_CHARS <= VALUE_CHARS_MAX {
-            return cut(text, VALUE_CHARS_MAX);
-        }
-        let skipped = equal - CONTEXT_CHARS;
-        let rest: String = text.chars().skip(skipped).collect();
-        format!("({skipped} equal characters) …{}", cut(&rest, VALUE_CHARS_MAX))
-    })
+fn cut_value(text: &str) -> String {
+    cut(text, text[..text.floor_char_boundary(VALUE_BYTES_MAX)].chars().count())
 }
 
 /// A value as it is shown. Only scalars and small leftovers come here, and long texts are cut.
 fn shown(value: &Value) -> Value {
     match value {
-        Value::String(text) => Value::String(cut(text, VALUE_CHARS_MAX)),
+        Value::String(text) => Value::String(cut_value(text)),
         Value::Array(_) | Value::Object(_) => {
             let text = value.to_string();
-            if text.len() > VALUE_CHARS_MAX {
-                Value::String(cut(&text, VALUE_CHARS_MAX))
-            } else {
-                value.clone()
-            }
+            if text.len() > VALUE_BYTES_MAX { Value::String(cut_value(&text)) } else { value.clone() }
         }
         Value::Null | Value::Bool(_) | Value::Number(_) => value.clone(),
     }
@@ -103,6 +106,8 @@ struct Walk<'a> {
     left_out: u32,
     changed: BTreeSet<&'a str>,
     pairs_by_name: bool,
+    /// Inside a JSON document, an empty value is not the same as an absent one.
+    is_document: bool,
 }
 
 impl<'a> Walk<'a> {
@@ -124,6 +129,18 @@ impl<'a> Walk<'a> {
         }
     }
 
+    /// With `shows_empty`, a member that is added or removed is a difference even if nothing is set in it.
+    fn compare_member(&mut self, [before, after, unknown]: [Option<&'a Value>; 3], shows_empty: bool) {
+        let counts = (self.found.len(), self.left_out);
+        self.compare(before, after, unknown);
+        let differs = || if self.is_document { before != after } else { before.is_some() != after.is_some() };
+        if shows_empty && counts == (self.found.len(), self.left_out) && differs() {
+            // A stored `null` would be read back as an absent value.
+            let [before, after] = [before, after].map(|side| side.filter(|value| !value.is_null()));
+            self.emit(before, after, false);
+        }
+    }
+
     fn compare_objects(&mut self, sides: [Option<&'a Value>; 3]) {
         let sides = sides.map(|side| side.and_then(Value::as_object));
         for (at, side) in sides.into_iter().enumerate() {
@@ -133,7 +150,7 @@ impl<'a> Walk<'a> {
                 }
                 let [before, after, unknown] = sides.map(|side| side.and_then(|side| side.get(name)));
                 self.trail.push(Step::Name(name));
-                self.compare(before, after, unknown);
+                self.compare_member([before, after, unknown], self.is_document);
                 self.trail.pop();
             }
         }
@@ -161,6 +178,8 @@ impl<'a> Walk<'a> {
             }
             return;
         }
+        // An empty block can be all that changes, such as a firewall's `allow {}`.
+        let shows_empty = self.is_document || sides[..2].iter().all(Option::is_some);
         let mut same = 0;
         if before.len() != after.len() && !unknown.iter().any(is_unknown) {
             let pairs = before.iter().rev().zip(after.iter().rev());
@@ -169,7 +188,7 @@ impl<'a> Walk<'a> {
         let (before, after) = (&before[..before.len() - same], &after[..after.len() - same]);
         for at in 0..before.len().max(after.len()).max(unknown.len()) {
             self.trail.push(Step::At(at));
-            self.compare(before.get(at), after.get(at), unknown.get(at));
+            self.compare_member([before, after, unknown].map(|side| side.get(at)), shows_empty);
             self.trail.pop();
         }
     }
@@ -183,6 +202,7 @@ impl<'a> Walk<'a> {
                 left_out: 0,
                 changed: BTreeSet::new(),
                 pairs_by_name: false,
+                is_document: true,
             };
             inner.compare(Some(&before), Some(&after), None);
             let Differences { attributes, left_out, .. } = inner.finish();
@@ -197,7 +217,8 @@ impl<'a> Walk<'a> {
             let lines = diff_lines(before, after);
             self.add(AttributeChange { lines, ..AttributeChange::default() });
         } else {
-            let [shown_before, shown_after] = cut_around_difference(before, after);
+            let [shown_before, shown_after] =
+                excerpts(before, after, WHOLE_CHARS_MAX).map(|text| cut_value(&text));
             self.add(AttributeChange {
                 before: Some(shown_before.into()),
                 after: Some(shown_after.into()),
@@ -234,17 +255,17 @@ impl<'a> Walk<'a> {
 
     fn finish(self) -> Differences<'a> {
         let Self { mut found, mut left_out, changed, .. } = self;
-        found.sort_by(|a, b| {
-            b.forces_replacement.cmp(&a.forces_replacement).then_with(|| a.path.cmp(&b.path))
+        let order = |change: &AttributeChange| (!change.forces_replacement, numeric_order(&change.path));
+        found.sort_by_cached_key(order);
+        found.sort_by_cached_key(|change| (!change.forces_replacement, change.bytes() > SMALL_BYTES_MAX));
+        let mut room = CHANGE_BYTES_MAX;
+        found.retain(|change| {
+            let rest = room.checked_sub(change.bytes());
+            room = rest.unwrap_or(room);
+            left_out += u32::from(rest.is_none());
+            rest.is_some()
         });
-        let mut needed = 0;
-        let fits = |change: &&AttributeChange| {
-            needed += change.bytes();
-            needed <= CHANGE_BYTES_MAX
-        };
-        let kept = found.iter().take_while(fits).count();
-        left_out += u32::try_from(found.len() - kept).unwrap_or(u32::MAX);
-        found.truncate(kept);
+        found.sort_by_cached_key(order);
         Differences { attributes: found, left_out, changed }
     }
 }

@@ -4,6 +4,8 @@ use std::fmt;
 
 use serde_json::Value;
 
+const INDEX_DIGITS_MAX: usize = 10;
+
 /// One step into a value.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(in super::super) enum Step<'a> {
@@ -98,6 +100,19 @@ impl fmt::Display for Trail<'_> {
         }
         Ok(())
     }
+}
+
+/// A sort key for paths and addresses that puts `[2]` before `[10]`.
+pub(in super::super) fn numeric_order(path: &str) -> String {
+    let mut key = String::with_capacity(path.len());
+    for part in path.split_inclusive('[') {
+        let digits = part.bytes().take_while(u8::is_ascii_digit).count();
+        if part[digits..].starts_with(']') {
+            key.extend((digits..INDEX_DIGITS_MAX).map(|_| '0'));
+        }
+        key += part;
+    }
+    key
 }
 
 fn is_plain(name: &str) -> bool {

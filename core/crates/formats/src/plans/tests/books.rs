@@ -13,8 +13,8 @@ const CHANGES: usize = 1_234;
 fn long_plan() -> Value {
     let resource = |at: usize| {
         let actions = [["create"], ["update"], ["delete"]][at % 3];
-        let value = json!({ "text": "x".repeat(2_000), "n": at });
-        let after = json!({ "text": "y".repeat(2_000), "n": at + 1 });
+        let value = json!({ "text": "x".repeat(if at == 2 { 21_000 } else { 1_000 }), "n": at });
+        let after = json!({ "text": "y".repeat(1_000), "n": at + 1 });
         let change = match actions {
             ["create"] => json!({ "actions": actions, "after": after }),
             ["delete"] => json!({ "actions": actions, "before": value }),
@@ -74,10 +74,11 @@ fn a_long_plan_keeps_its_summary_and_long_values_say_that_they_were_cut() {
     let book = store(&serde_json::to_vec(&long_plan()).unwrap()).unwrap().book;
     let summary = PlanIndex::read(&book.bytes[..4_096]).unwrap().summary;
     assert_eq!(usize::try_from(summary.add + summary.change + summary.destroy).unwrap(), CHANGES);
-    let first = &page(&book, &book.index.page(None, None, 1))[0];
-    let text = first.attributes.iter().find(|attribute| attribute.path == "text").unwrap();
+    let changes = page(&book, &book.index.page(None, None, CHANGES));
+    let longest = changes.iter().find(|change| change.address == "a.b[2]").unwrap();
+    let text = longest.attributes.iter().find(|attribute| attribute.path == "text").unwrap();
     let shown = text.before.as_ref().unwrap().as_str().unwrap();
-    assert!(shown.ends_with("… (cut: 2000 characters)") && shown.len() < 1_100, "{shown}");
+    assert!(shown.ends_with("… (cut: 21000 characters)") && shown.len() < 20_100, "{shown}");
 }
 
 #[test]
