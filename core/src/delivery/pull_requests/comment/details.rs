@@ -1,73 +1,133 @@
-//! The collapsed list of each workspace's changes.
+//! The collapsed lists of changes. Workspaces that change the same attributes of the same addresses share one.
 //!
 //! Every line in a code block starts with a sign or an indent of ours, so user text can neither close the block nor
 //! become a GitLab quick action.
 
-use serde_json::Value;
+mod values;
 
 use super::entries::Entry;
-use super::markdown::{counted, html_code, line};
+use super::markdown::{counted, html_code};
 use super::table::risk_label;
 use crate::delivery::pull_requests::model::Detail;
-use crate::formats::plans::{AttributeChange, ChangeKind, MASK, PlanAction, PlanChange, RiskClass};
+use crate::formats::plans::{AttributeChange, ChangeKind, PlanAction, PlanChange, RiskClass};
 
-const LINE_CHARS_MAX: usize = 300;
-/// The smallest share of the room that a workspace gets, so that the first lists stay useful when there are many.
+/// The smallest share of the room that a block gets, so that the first lists stay useful when there are many.
 const BLOCK_BYTES_MIN: usize = 2_000;
 /// Room for the count of omitted changes and the end of the block.
 const ENDING_BYTES_MAX: usize = 120;
 
-/// The blocks that fit into `bytes_max`, and whether any workspace got none for lack of room.
-pub(super) fn render(detail: Detail, entries: &[&Entry<'_>], bytes_max: usize) -> (String, bool) {
+/// The blocks that fit into `bytes_max`, and whether they lack any difference that the detail level permits.
+pub(super) fn render(entries: &[&Entry<'_>], bytes_max: usize) -> (String, bool) {
+    let entries = entries.iter().copied().filter(|entry| entry.detail != Detail::Counts);
+    let mut is_cut = entries.clone().any(is_incomplete);
+    let listed = entries.filter(|entry| !entry.row.changes.is_empty());
+    let blocks = Vec::from_iter(
+        group_by(listed, |one, other| are_alike(one, other)).iter().map(|group| Block::new(group)),
+    );
+    let mut later_bytes: usize = blocks.iter().map(Block::bytes).sum();
     let mut text = String::new();
-    if detail == Detail::Counts {
-        return (text, false);
-    }
-    let entries: Vec<_> =
-        entries.iter().filter(|entry| entry.run.is_some() && !entry.row.changes.is_empty()).collect();
-    for (at, entry) in entries.iter().enumerate() {
+    for (at, block) in blocks.iter().enumerate() {
+        later_bytes -= block.bytes();
         let room = bytes_max - text.len();
-        let share = (room / (entries.len() - at)).max(BLOCK_BYTES_MIN).min(room);
-        let Some(block) = block(detail, entry, share) else { return (text, true) };
-        text += &block;
+        let share = (room / (blocks.len() - at)).max(room.saturating_sub(later_bytes));
+        let share = share.max(BLOCK_BYTES_MIN).min(room);
+        is_cut |= block.bytes() > share;
+        text.extend(block.fit(share));
     }
-    (text, false)
+    (text, is_cut)
 }
 
-/// Drops the attribute values first and then the last addresses. `None` if not even the frame fits.
-fn block(detail: Detail, entry: &Entry<'_>, bytes_max: usize) -> Option<String> {
-    let changes = &entry.row.changes;
-    let total = changes.len().saturating_add(entry.row.changes_left_out);
-    let mut text = format!(
-        "<details><summary>{}: {}</summary>\n\n```diff\n",
-        entry.name(html_code),
-        counted(total, "change")
-    );
-    let mut room = bytes_max.checked_sub(text.len() + ENDING_BYTES_MAX)?;
-    let mut headings = Vec::new();
-    for heading in changes.iter().map(heading) {
-        let Some(rest) = room.checked_sub(heading.len()) else { break };
-        room = rest;
-        headings.push(heading);
+struct Block {
+    opening: String,
+    /// The heading and the values of each change.
+    changes: Vec<(String, Vec<String>)>,
+    /// Includes the changes that were not loaded.
+    total: usize,
+}
+
+impl Block {
+    fn new(group: &[&Entry<'_>]) -> Self {
+        let (row, shows_values) = (group[0].row, group[0].detail == Detail::Diffs);
+        let total = row.changes.len().saturating_add(row.changes_left_out);
+        let names = Vec::from_iter(group.iter().map(|entry| entry.name(html_code))).join(", ");
+        let each = match group {
+            [_] => "",
+            _ if group.iter().all(|entry| entry.row.changes == row.changes) => " each",
+            _ => " each, with different values",
+        };
+        let changes = row.changes.iter().enumerate().map(|(at, change)| {
+            (heading(change), if shows_values { values::render(group, at) } else { Vec::new() })
+        });
+        let count = counted(total, "change");
+        let opening = format!("<details><summary>{names}: {count}{each}</summary>\n\n```diff\n");
+        Self { opening, changes: changes.collect(), total }
     }
-    let mut has_omitted_values = false;
-    for (heading, change) in headings.iter().zip(changes) {
-        text += heading;
-        let values = if detail == Detail::Diffs { attributes(change) } else { String::new() };
-        if values.len() <= room {
-            room -= values.len();
-            text += &values;
-        } else {
-            has_omitted_values = true;
+
+    /// The room in which nothing is omitted.
+    fn bytes(&self) -> usize {
+        let texts = self.changes.iter().flat_map(|(heading, values)| values.iter().chain([heading]));
+        self.opening.len() + texts.map(String::len).sum::<usize>() + ENDING_BYTES_MAX
+    }
+
+    /// Drops attribute values first and then the last addresses. `None` if not even the frame fits.
+    fn fit(&self, bytes_max: usize) -> Option<String> {
+        let mut text = self.opening.clone();
+        let mut room = bytes_max.checked_sub(text.len() + ENDING_BYTES_MAX)?;
+        let mut reserve = |part: &str| room.checked_sub(part.len()).inspect(|rest| room = *rest).is_some();
+        let shown = self.changes.iter().take_while(|(heading, _)| reserve(heading)).count();
+        let mut has_omitted_values = false;
+        for (heading, values) in &self.changes[..shown] {
+            text += heading;
+            for value in values {
+                if reserve(value) {
+                    text += value;
+                } else {
+                    has_omitted_values = true;
+                }
+            }
+        }
+        if has_omitted_values {
+            text += "# Some values are only shown in the run\n";
+        }
+        if self.total > shown {
+            text += &format!("# {} more in the run\n", self.total - shown);
+        }
+        Some(text + "```\n\n</details>\n\n")
+    }
+}
+
+/// Whether the row already lacks something that its block should show.
+fn is_incomplete(entry: &Entry<'_>) -> bool {
+    let is_cut = |change: &PlanChange| {
+        change.attributes_left_out > 0 || change.attributes.iter().any(AttributeChange::is_cut)
+    };
+    entry.row.changes_left_out > 0 || (entry.detail == Detail::Diffs && entry.row.changes.iter().any(is_cut))
+}
+
+/// Whether at most attribute values differ. Incomplete rows never match, because their missing parts may differ.
+fn are_alike(one: &Entry<'_>, other: &Entry<'_>) -> bool {
+    let is_match = |(one, other): (&PlanChange, &PlanChange)| {
+        let [paths, other_paths] =
+            [one, other].map(|change| change.attributes.iter().map(|attribute| &attribute.path));
+        heading(one) == heading(other) && one.import_id == other.import_id && paths.eq(other_paths)
+    };
+    one.detail == other.detail
+        && one.row.changes.len() == other.row.changes.len()
+        && one.row.changes.iter().zip(&other.row.changes).all(is_match)
+        && !is_incomplete(one)
+        && !is_incomplete(other)
+}
+
+/// Groups in the order of their first items. None is empty.
+fn group_by<T>(items: impl Iterator<Item = T>, is_match: impl Fn(&T, &T) -> bool) -> Vec<Vec<T>> {
+    let mut groups: Vec<Vec<T>> = Vec::new();
+    for item in items {
+        match groups.iter_mut().find(|group| is_match(&group[0], &item)) {
+            Some(group) => group.push(item),
+            None => groups.push(vec![item]),
         }
     }
-    if has_omitted_values {
-        text += "# Some values are only shown in the run\n";
-    }
-    if total > headings.len() {
-        text += &format!("# {} more in the run\n", total - headings.len());
-    }
-    Some(text + "```\n\n</details>\n\n")
+    groups
 }
 
 fn heading(change: &PlanChange) -> String {
@@ -88,49 +148,17 @@ fn heading(change: &PlanChange) -> String {
     // The lower risk classes only repeat the action.
     let risks = change.risk.iter().filter(|risk| **risk > RiskClass::Destroy);
     let mut remarks: Vec<String> = risks.map(|risk| risk_label(*risk).to_owned()).collect();
-    remarks.extend(
-        change.previous_address.as_deref().map(|old| format!("moved from {}", line(old, LINE_CHARS_MAX))),
-    );
+    remarks.extend(change.previous_address.as_deref().map(|old| format!("moved from {}", escape(old))));
     remarks.extend(change.import_id.is_some().then(|| "imported".to_owned()));
     remarks.extend(change.deposed.is_some().then(|| "deposed".to_owned()));
     let remarks = if remarks.is_empty() { String::new() } else { format!(" ({})", remarks.join(", ")) };
-    format!("{action:<9} {}{remarks}\n", line(&change.address, LINE_CHARS_MAX))
+    format!("{action:<9} {}{remarks}\n", escape(&change.address))
 }
 
-fn attributes(change: &PlanChange) -> String {
-    // The value of an output has no path of its own.
-    let name = change.address.strip_prefix("output.").unwrap_or(&change.address);
-    let mut text: String = change.attributes.iter().map(|one| attribute(name, one)).collect();
-    if change.attributes_left_out > 0 {
-        text += &format!("#     {} more in the run\n", change.attributes_left_out);
-    }
-    text
-}
-
-fn attribute(name: &str, attribute: &AttributeChange) -> String {
-    let is_unnamed = attribute.path.is_empty() || attribute.path.starts_with('[');
-    let path = line(&format!("{}{}", if is_unnamed { name } else { "" }, attribute.path), LINE_CHARS_MAX);
-    let remark = if attribute.forces_replacement { " (forces replacement)" } else { "" };
-    if attribute.sensitive {
-        return format!("!     {path} = {MASK}{remark}\n");
-    }
-    if !attribute.lines.is_empty() {
-        let mut text = format!("!     {path}:{remark}\n");
-        for changed in &attribute.lines {
-            let sign = changed.chars().next().filter(|sign| matches!(sign, '+' | '-')).unwrap_or(' ');
-            let content = changed.strip_prefix(sign).unwrap_or(changed);
-            // With a blank sign, the user's text would start the line, where GitLab looks for quick actions.
-            let sign = if sign == ' ' { '=' } else { sign };
-            text += &format!("{sign}      {}\n", line(content, LINE_CHARS_MAX));
-        }
-        return text;
-    }
-    let show = |value: &Value| line(&value.to_string(), LINE_CHARS_MAX);
-    let unknown = attribute.known_after_apply.then(|| "(known after apply)".to_owned());
-    match (attribute.before.as_ref().map(show), unknown.or_else(|| attribute.after.as_ref().map(show))) {
-        (Some(before), Some(after)) => format!("!     {path} = {before} -> {after}{remark}\n"),
-        (Some(before), None) => format!("-     {path} = {before}{remark}\n"),
-        (None, Some(after)) => format!("+     {path} = {after}{remark}\n"),
-        (None, None) => format!("!     {path}{remark}\n"),
-    }
+/// One line without a code fence, an HTML comment or a placeholder. Unlike `markdown::line`, it loses no difference.
+fn escape(text: &str) -> String {
+    AttributeChange::reveal(text)
+        .replace("```", r"``\u{60}")
+        .replace("<!--", r"<\u{21}--")
+        .replace('‹', r"\u{2039}")
 }
