@@ -9,6 +9,7 @@ mod github;
 mod gitlab;
 mod merges;
 mod openapi;
+mod protection;
 mod vendors;
 
 pub use github::APP_LOGIN;

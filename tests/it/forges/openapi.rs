@@ -5,9 +5,10 @@ use std::path::Path;
 
 use jsonschema::{Draft, Validator};
 use plumbline_core::formats::forges::ForgeKind;
-use plumbline_core::targets::forges::StatusState;
+use plumbline_core::targets::forges::{MergeProgress, StatusState};
 use serde_json::{Value, json};
 
+use super::adapters::open;
 use super::conformance::{OWN_PREFIX, conforms, connect, plane};
 use super::hosted::server::GRAPHQL;
 use super::hosted::tests::cause_every_event;
@@ -20,7 +21,7 @@ const JSON_SCHEMA: &str = "content/application~1json/schema";
 
 #[tokio::test]
 async fn requests_and_responses_match_githubs_description() {
-    let Some(mut description) = Description::load("PLUMBLINE_TEST_GITHUB_OPENAPI") else { return };
+    let Some(mut description) = Description::load("PLUMBLINE_TEST_GITHUB_OPENAPI", FILE) else { return };
     let (plane, mut exchanges) = (plane().await, Vec::new());
     for is_app in [false, true] {
         let fake = Hosted::start(ForgeKind::Github).await;
@@ -46,8 +47,37 @@ async fn requests_and_responses_match_githubs_description() {
 }
 
 #[tokio::test]
+async fn asynchronous_merges_match_the_description_of_github_com() {
+    let description = Description::load("PLUMBLINE_TEST_GITHUB_OPENAPI", "api.github.com.json");
+    let Some(mut description) = description else { return };
+    let (plane, fake) = (plane().await, Hosted::start(ForgeKind::Github).await);
+    let forge = connect(&plane, &fake, &fake.install_app()).await;
+    open(&fake, "a").await;
+    let pull = forge.pull_request(1).await.unwrap();
+
+    fake.queue(|queue| queue.is_enabled = true);
+    assert_eq!(forge.request_merge(&pull).await, Ok(MergeProgress::Queued));
+    // An earlier request is still pending, and then fails because of its method.
+    fake.queue(|queue| (queue.is_enabled, queue.request) = (false, Some(json!({}))));
+    fake.stack(&[1]);
+    fake.forbid_merge_commits();
+    assert_eq!(forge.request_merge(&pull).await, Ok(MergeProgress::Merged));
+    open(&fake, "b").await;
+    fake.stack(&[2]);
+    fake.close(2).await;
+    let closed = forge.request_merge(&forge.pull_request(2).await.unwrap()).await.unwrap_err();
+    assert!(closed.to_string().ends_with("400 (Closed)"), "{closed}");
+
+    for exchange in fake.requests().iter().filter(|exchange| exchange.call.path.contains("merge-async")) {
+        description.check_exchange(exchange);
+    }
+}
+
+#[tokio::test]
 async fn deliveries_match_githubs_description() {
-    let Some(mut description) = Description::load("PLUMBLINE_TEST_GITHUB_WEBHOOKS_OPENAPI") else { return };
+    let Some(mut description) = Description::load("PLUMBLINE_TEST_GITHUB_WEBHOOKS_OPENAPI", FILE) else {
+        return;
+    };
     let fake = Hosted::start(ForgeKind::Github).await;
     cause_every_event(&fake).await;
 
@@ -68,13 +98,13 @@ struct Description {
 }
 
 impl Description {
-    fn load(variable: &str) -> Option<Self> {
+    fn load(variable: &str, file: &str) -> Option<Self> {
         let Some(directory) = std::env::var_os(variable) else {
             eprintln!("SKIP: {variable} is not set; `make test-all` sets it");
             return None;
         };
         let document =
-            serde_json::from_slice(&std::fs::read(Path::new(&directory).join(FILE)).unwrap()).unwrap();
+            serde_json::from_slice(&std::fs::read(Path::new(&directory).join(file)).unwrap()).unwrap();
         Some(Self { document, validators: BTreeMap::new() })
     }
 

@@ -13,17 +13,23 @@ use crate::formats::ids::PullRequestId;
 use crate::platform::access::Actor;
 use crate::platform::audit::{self, ActionName, Entry};
 use crate::platform::db::{DbError, Query};
-use crate::targets::forges::{Forge, ForgeError};
+use crate::targets::forges::{Forge, ForgeError, MergeProgress};
 
 const MERGE: ActionName = ActionName("pull_request.merge");
 
 const AUTOMATION: &str = "
-    SELECT r.count_reviews_since, r.auto_merge, p.merge_refusal
+    SELECT r.count_reviews_since, r.auto_merge, p.merge_refusal, r.required_checks_only, r.atlantis_commands
     FROM pull_requests p JOIN repositories r ON r.id = p.repository_id WHERE p.id = $1";
 
 pub(super) async fn automation(query: &impl Query, id: PullRequestId) -> Result<Automation, DbError> {
     let row = query.query_one(AUTOMATION, &[&id]).await?;
-    Ok(Automation { reviews_since: row.get(0), merges: row.get(1), merge_refusal: row.get(2) })
+    Ok(Automation {
+        reviews_since: row.get(0),
+        merges: row.get(1),
+        merge_refusal: row.get(2),
+        required_checks_only: row.get(3),
+        atlantis_commands: row.get(4),
+    })
 }
 
 /// Whether a merge waits for its retry. Any change of the pull request may have removed the reason.
@@ -79,10 +85,12 @@ pub(super) fn obstacle(report: &Report) -> Option<Obstacle<'_>> {
     }
 }
 
-// The pause before a poll retries doubles from a minute to about an hour.
+// The pause before a poll retries doubles from a minute to about an hour. A merge that may still happen keeps
+// `merging_sha`, so that it is audited when it is seen.
 const REFUSED: &str = "
     UPDATE pull_requests
-    SET merge_refusal = $2, merging_sha = NULL, merge_attempts = least(merge_attempts + 1, 6),
+    SET merge_refusal = $2, merging_sha = CASE WHEN $3 THEN NULL ELSE merging_sha END,
+        merge_attempts = least(merge_attempts + 1, 6),
         merge_retry_at = plumbline_now() + interval '1 minute' * (1 << merge_attempts)
     WHERE id = $1";
 const RESET: &str =
@@ -99,12 +107,14 @@ pub(super) async fn attempt(
     if report.automation.merges && report.pull.status == PullRequestStatus::Merged {
         record(deps, &report.pull).await.map_err(interrupted)?;
     }
-    let refusal = match is_due(report) {
-        false => None,
-        true if !is_green => Some("the commit statuses are not published as successful".to_owned()),
-        true => match merge(deps, forge, &report.pull).await {
-            Ok(()) => None,
-            Err(ForgeError::Refused(why) | ForgeError::NotFound(why)) => Some(why),
+    let (refusal, has_failed) = match is_due(report) {
+        false => (None, false),
+        true if !is_green => (Some("the commit statuses are not published as successful".to_owned()), false),
+        true => match merge(deps, forge, &report.pull, report.automation.required_checks_only).await {
+            Ok(None | Some(MergeProgress::Merged)) => (None, false),
+            Ok(Some(MergeProgress::Queued)) => (Some("it is in the merge queue".to_owned()), false),
+            Ok(Some(MergeProgress::Pending)) => (Some("the forge is working on it".to_owned()), false),
+            Err(ForgeError::Refused(why) | ForgeError::NotFound(why)) => (Some(why), true),
             Err(passing) => return Err(passing),
         },
     };
@@ -113,7 +123,7 @@ pub(super) async fn attempt(
     }
     let conn = deps.db.conn().await.map_err(interrupted)?;
     let stored = match &refusal {
-        Some(why) => conn.execute(REFUSED, &[&id, why]).await,
+        Some(why) => conn.execute(REFUSED, &[&id, why, &has_failed]).await,
         None => conn.execute(RESET, &[&id]).await,
     };
     report.automation.merge_refusal = refusal;
@@ -122,25 +132,36 @@ pub(super) async fn attempt(
 
 const MERGING: &str = "UPDATE pull_requests SET merging_sha = $2 WHERE id = $1";
 
-/// Does nothing if the pull request has changed on the forge. The sync of that change queues the next report.
-async fn merge(deps: &Deps, forge: &dyn Forge, pull: &PullRequest) -> Result<(), ForgeError> {
+/// `None` if the pull request has changed on the forge. The sync of that change queues the next report.
+async fn merge(
+    deps: &Deps,
+    forge: &dyn Forge,
+    pull: &PullRequest,
+    required_checks_only: bool,
+) -> Result<Option<MergeProgress>, ForgeError> {
     let now = forge.pull_request(pull.number).await?;
     if now.status != PullRequestStatus::Open
         || now.is_draft
         || (&now.head_sha, &now.base_branch) != (&pull.head_sha, &pull.base_branch)
     {
-        return Ok(());
+        return Ok(None);
+    }
+    if forge.is_queued(pull.number).await? {
+        return Ok(Some(MergeProgress::Queued));
     }
     // The credential may be allowed to bypass branch protection.
-    let obstacles = forge.obstacles(&now, CONTEXT_PREFIX).await?;
+    let obstacles = forge.obstacles_with(&now, CONTEXT_PREFIX, required_checks_only).await?;
     if !obstacles.is_empty() {
         return Err(ForgeError::Refused(obstacles.join("; ")));
     }
-    // If the response is lost, the report of the merged pull request writes the audit entry.
+    // If the merge is queued or its response is lost, the report of the merged pull request writes the audit entry.
     let noted = async { deps.db.conn().await?.execute(MERGING, &[&pull.id, &pull.head_sha]).await };
     noted.await.map_err(interrupted)?;
-    forge.merge(&now).await?;
-    record(deps, pull).await.map_err(interrupted)
+    let progress = forge.request_merge(&now).await?;
+    if progress == MergeProgress::Merged {
+        record(deps, pull).await.map_err(interrupted)?;
+    }
+    Ok(Some(progress))
 }
 
 const MERGED: &str = "UPDATE pull_requests SET merging_sha = NULL WHERE id = $1 AND merging_sha = $2";

@@ -89,7 +89,8 @@ pub(super) fn date(headers: &HeaderMap, name: &str) -> Option<i64> {
 fn message(body: &[u8], secrets: &[&str]) -> String {
     let body: Value = serde_json::from_slice(body).unwrap_or_default();
     let mut text = match &body["message"] {
-        Value::Null => String::new(),
+        // GitHub's asynchronous merges nest their message.
+        Value::Null => body["details"]["message"].as_str().unwrap_or_default().to_owned(),
         Value::String(text) => text.clone(),
         // GitLab reports validation errors by field.
         fields => fields.to_string(),
@@ -103,6 +104,11 @@ fn message(body: &[u8], secrets: &[&str]) -> String {
     for secret in secrets.iter().copied().filter(|secret| !secret.is_empty()) {
         text = text.replace(secret, "***");
     }
+    line(&text)
+}
+
+/// A text from the forge as one short line of ASCII.
+pub(super) fn line(text: &str) -> String {
     text.chars().map(|c| if c.is_ascii_graphic() { c } else { ' ' }).take(MESSAGE_CHARS_MAX).collect()
 }
 

@@ -22,9 +22,9 @@ mod port;
 #[cfg(feature = "store")]
 mod wire;
 
-#[doc(hidden)]
-pub use model::ForgeReview;
 pub use model::{Account, Comment, CommitStatus, ForgePullRequest, StatusState};
+#[doc(hidden)]
+pub use model::{ForgeReview, MergeProgress};
 #[cfg(feature = "store")]
 pub use port::{Forge, ForgeError, Identity, Listing, Quota};
 

@@ -75,6 +75,18 @@ pub struct ForgeReview {
     pub submitted_at: Option<DateTime<Utc>>,
 }
 
+/// How far a merge that the forge has accepted has got.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MergeProgress {
+    /// The forge is working on the request, which can still fail.
+    Pending,
+    /// The pull request is in a merge queue, which can still remove it.
+    Queued,
+    /// The pull request is merged.
+    Merged,
+}
+
 /// The state of a commit status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub enum StatusState {

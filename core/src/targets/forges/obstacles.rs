@@ -4,12 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use chrono::{DateTime, Utc};
 
-use super::{Account, ForgeReview};
+use super::{Account, ForgeError, ForgeReview};
 
 /// The pull request moved on while it was being checked.
 pub(super) const HEAD_CHANGED: &str = "its head commit has changed";
 pub(super) const CONFLICTS: &str = "it has merge conflicts";
 pub(super) const NOT_COMPUTED: &str = "the forge has not finished checking whether it can be merged";
+pub(super) const BEHIND: &str = "it must be updated with the latest commits of its target branch";
+pub(super) const UNRESOLVED: &str = "it has unresolved conversations";
 const NOT_APPROVED: &str = "it has no approval of its current head";
 const NAMES_MAX: usize = 5;
 const NAME_CHARS_MAX: usize = 100;
@@ -85,8 +87,36 @@ pub(super) fn of_checks(checks: &[Check], own_prefix: &str) -> Option<String> {
     names(&others).map(|names| format!("it has checks that have not passed: {names}"))
 }
 
+/// Adds the `required` checks that have not reported, as not passed. `matches` takes a requirement and a check's name.
+pub(super) fn require(
+    checks: &mut Vec<Check>,
+    required: &[String],
+    drops_others: bool,
+    matches: fn(&str, &str) -> bool,
+) {
+    checks.retain(|check| !drops_others || required.iter().any(|one| matches(one, &check.name)));
+    let missing = required.iter().filter(|one| !checks.iter().any(|check| matches(one, &check.name)));
+    let missing = Vec::from_iter(missing.map(|name| Check { name: name.clone(), has_passed: false }));
+    checks.extend(missing);
+}
+
+/// A fact about the branch's rules. If the forge refuses to report it, that is added to `found` as an obstacle.
+pub(super) fn known<T>(
+    fact: Result<T, ForgeError>,
+    found: &mut Vec<String>,
+) -> Result<Option<T>, ForgeError> {
+    match fact {
+        Err(ForgeError::Refused(why) | ForgeError::NotFound(why)) => {
+            found.push(format!("the rules of its target branch cannot be checked: {why}"));
+            found.dedup();
+            Ok(None)
+        }
+        other => other.map(Some),
+    }
+}
+
 /// A short list on one line; `None` if there are no names.
-fn names(all: &BTreeSet<&str>) -> Option<String> {
+pub(super) fn names(all: &BTreeSet<&str>) -> Option<String> {
     let shown: Vec<String> = all
         .iter()
         .take(NAMES_MAX)

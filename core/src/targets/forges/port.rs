@@ -5,7 +5,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use chrono::{DateTime, Utc};
 
-use super::{Comment, CommitStatus, ForgePullRequest, ForgeReview};
+use super::{Comment, CommitStatus, ForgePullRequest, ForgeReview, MergeProgress};
 
 /// Why a forge call failed. The texts are shown to users and contain no secrets.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -91,12 +91,24 @@ pub trait Forge: Send + Sync {
     async fn set_status(&self, status: &CommitStatus) -> Result<(), ForgeError>;
 
     /// What keeps an open pull request from being applied, each as a phrase such as "it has merge conflicts": conflicts,
-    /// no approval of the current head, requested changes, and checks that have not passed. Checks whose name starts with
-    /// `own_prefix` are ignored. Anything that the forge has not computed yet is an obstacle.
+    /// no approval of the current change, requested changes, unmet review rules of the target branch, and checks that have
+    /// not passed. Checks whose name starts with `own_prefix` are ignored. Anything that the forge has not computed yet,
+    /// and a rule that cannot be read, is an obstacle.
     async fn obstacles(&self, pull: &ForgePullRequest, own_prefix: &str) -> Result<Vec<String>, ForgeError>;
 
     /// Creates or updates the webhook with this URL, for pushes, pull requests, comments and reviews.
     async fn ensure_webhook(&self, url: &str, secret: &str) -> Result<(), ForgeError>;
+
+    /// [`Self::obstacles`], optionally without the checks that the target branch is known not to require.
+    #[doc(hidden)]
+    async fn obstacles_with(
+        &self,
+        pull: &ForgePullRequest,
+        own_prefix: &str,
+        _required_checks_only: bool,
+    ) -> Result<Vec<String>, ForgeError> {
+        self.obstacles(pull, own_prefix).await
+    }
 
     /// Where a status of this commit currently counts for the pull request. If it changes, statuses must be set again.
     #[doc(hidden)]
@@ -132,6 +144,18 @@ pub trait Forge: Send + Sync {
     #[doc(hidden)]
     async fn merge(&self, _pull: &ForgePullRequest) -> Result<(), ForgeError> {
         Err(ForgeError::Refused("this forge cannot merge pull requests".into()))
+    }
+
+    /// [`Self::merge`], through the target branch's merge queue if it has one.
+    #[doc(hidden)]
+    async fn request_merge(&self, pull: &ForgePullRequest) -> Result<MergeProgress, ForgeError> {
+        self.merge(pull).await.map(|()| MergeProgress::Merged)
+    }
+
+    /// Whether a pull request is in a merge queue.
+    #[doc(hidden)]
+    async fn is_queued(&self, _number: i64) -> Result<bool, ForgeError> {
+        Ok(false)
     }
 
     /// The lower-case paths of the owner's repositories with a pull request that was updated within `window`. `None` if the

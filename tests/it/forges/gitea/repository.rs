@@ -40,6 +40,17 @@ impl<'a> GiteaRepository<'a> {
         Self { gitea, path, collaborators: Mutex::new(BTreeSet::from([OWNER.to_owned()])) }
     }
 
+    /// Creates the protection rule of the main branch, or changes the given fields of it.
+    pub async fn protect(&self, mut rule: Value) {
+        match self.try_send(OWNER, Method::PATCH, &format!("/branch_protections/{MAIN}"), &rule).await {
+            Err((StatusCode::NOT_FOUND, _)) => {
+                rule["rule_name"] = MAIN.into();
+                self.send(OWNER, Method::POST, "/branch_protections", rule).await
+            }
+            updated => updated.unwrap(),
+        };
+    }
+
     fn path(&self) -> String {
         self.path.lock().unwrap().clone()
     }
@@ -65,7 +76,8 @@ impl<'a> GiteaRepository<'a> {
         self.gitea.call(login, method, &format!("repos/{}{path}", self.path()), body).await
     }
 
-    async fn send(&self, login: &str, method: Method, path: &str, body: Value) -> Value {
+    /// Calls a path below the repository as an account.
+    pub async fn send(&self, login: &str, method: Method, path: &str, body: Value) -> Value {
         self.try_send(login, method, path, &body).await.unwrap_or_else(|error| panic!("{path}: {error:?}"))
     }
 

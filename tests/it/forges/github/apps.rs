@@ -42,7 +42,9 @@ pub(super) fn answer(model: &mut Model, call: &Call, assertion: &str, path: &[&s
 pub(super) fn permits(permissions: &Value, call: &Call) -> bool {
     let needed = match call.segments()[..] {
         ["user"] => return false,
-        ["repos", _, _, "pulls", _, "merge"] => "contents",
+        ["repos", _, _, "pulls", _, "merge" | "merge-async", ..] | ["repos", _, _, "branches", ..] => {
+            "contents"
+        }
         ["repos", _, _, "pulls" | "issues", ..] => "pull_requests",
         ["repos", _, _, "commits", _, "check-runs"] => "checks",
         ["repos", _, _, "commits" | "statuses", ..] => "statuses",

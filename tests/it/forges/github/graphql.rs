@@ -12,6 +12,9 @@ pub(super) fn answer(model: &mut Model, caller: &Account, request: &Value) -> Re
     let (query, variables) = (text(&request["query"]), &request["variables"]);
     let data = if query.contains("addReaction") {
         add_reaction(model, caller, &text(&variables["id"]))
+    } else if query.contains("enqueuePullRequest") {
+        model.queue.added.push(text(&variables["sha"]));
+        Some(json!({ "enqueuePullRequest": { "clientMutationId": null } }))
     } else {
         let is_named = model.path == format!("{}/{}", text(&variables["owner"]), text(&variables["name"]));
         let pull = model.pulls.iter().find(|pull| is_named && variables["number"] == pull.number);
@@ -31,6 +34,24 @@ fn add_reaction(model: &mut Model, caller: &Account, id: &str) -> Option<Value> 
 fn pull_request(model: &Model, pull: &Pull, query: &str) -> Value {
     if query.contains("reviewDecision") {
         return json!({ "reviewDecision": decision(model, pull) });
+    }
+    if query.contains("reviewThreads") {
+        let nodes = json!([{ "isResolved": !model.rules.has_open_thread }]);
+        let threads = json!({ "nodes": nodes, "pageInfo": { "hasNextPage": false, "endCursor": "1" } });
+        return json!({ "baseRef": { "refUpdateRule": null }, "reviewThreads": threads });
+    }
+    if query.contains("isInMergeQueue") {
+        let is_removed = model.queue.removed.contains(&pull.head_sha);
+        let last = if is_removed {
+            json!({ "__typename": "RemovedFromMergeQueueEvent", "reason": "failed checks" })
+        } else {
+            json!({ "__typename": "PullRequestCommit" })
+        };
+        let is_queued = !is_removed && model.queue.added.contains(&pull.head_sha);
+        return json!({
+            "id": format!("pull{}", pull.number), "isMergeQueueEnabled": model.queue.is_enabled,
+            "isInMergeQueue": is_queued, "timelineItems": { "nodes": [last] },
+        });
     }
     let reviews = model.written_reviews.iter().filter(|review| review.summary.number == pull.number);
     json!({ "reviews": { "nodes": Vec::from_iter(reviews.map(review)) } })

@@ -3,6 +3,7 @@
 mod apps;
 pub mod events;
 mod graphql;
+mod merges;
 mod objects;
 
 use chrono::{DateTime, Utc};
@@ -12,7 +13,7 @@ use serde_json::{Value, json};
 use super::hosted::model::{Check, Model, Pull};
 use super::hosted::server::{Call, Reply, api_root, join};
 use super::hosted::{RATE_LIMIT_SECONDS, SECONDARY_RATE_LIMIT_SECONDS, TOKEN};
-use super::{MergeStyle, PLUMBLINE, text};
+use super::{PLUMBLINE, text};
 
 /// The account that installation tokens act as.
 pub const APP_LOGIN: &str = "plumbline[bot]";
@@ -129,9 +130,9 @@ fn repository(model: &mut Model, call: &Call, caller: &Account, path: &[&str]) -
             let written = written.map(|review| objects::written_review(model, review, &pull.head_sha));
             Reply::page(model, call, verdicts.chain(written))
         }
-        ("PUT", ["pulls", number, "merge"]) => {
+        (_, ["pulls", number, "merge" | "merge-async", ..]) => {
             let pull = pull(number)?;
-            merge(model, caller, &pull, &call.body)
+            merges::answer(model, call, caller, &pull, &path[2..])?
         }
         ("GET", ["issues", "comments", id]) => {
             let found = model.notes.iter().find(|note| id.parse() == Ok(note.id))?;
@@ -204,6 +205,9 @@ fn reviews_and_settings(model: &mut Model, call: &Call, caller: &Account, path: 
                 |(suite, workflow): (&i64, &i64)| json!({ "check_suite_id": suite, "workflow_id": workflow });
             wrapped_page(model, call, "workflow_runs", model.workflows.iter().map(run).collect())
         }
+        ("GET", ["rules", "branches", _]) => Reply::page(model, call, model.rules.rulesets.clone()),
+        ("GET", ["branches", _]) if model.rules.is_hidden => error(403, "Resource not accessible"),
+        ("GET", ["branches", name]) => Reply::new(200, branch(model, name)?),
         ("GET", ["hooks"]) => {
             Reply::page(model, call, model.hooks.iter().map(|hook| objects::hook(model, hook)))
         }
@@ -225,23 +229,21 @@ fn reviews_and_settings(model: &mut Model, call: &Call, caller: &Account, path: 
     })
 }
 
-fn merge(model: &mut Model, caller: &Account, pull: &Pull, body: &Value) -> Reply {
-    let style = match body["merge_method"].as_str() {
-        Some("squash") => MergeStyle::Squash,
-        Some("rebase") => MergeStyle::Rebase,
-        _ if model.forbids_merge_commits => {
-            return error(405, "Merge commits are not allowed on this repository.");
-        }
-        _ => MergeStyle::Commit,
-    };
-    if let Some(why) = &model.merge_refusal {
-        return error(405, why);
-    }
-    if body["sha"].as_str().is_some_and(|sha| sha != pull.head_sha) {
-        return error(409, "Head branch was modified");
-    }
-    let sha = model.merge(&caller.login, pull.number, style);
-    Reply::new(200, json!({ "sha": sha, "merged": true, "message": "Merged" }))
+fn branch(model: &Model, name: &str) -> Option<Value> {
+    let (sha, url, contexts) = (model.branches.get(name)?, &model.origin, &model.rules.checks);
+    let checks = Vec::from_iter(contexts.iter().map(|name| json!({ "context": name, "app_id": null })));
+    let content = json!({
+        "url": url, "author": null, "committer": null, "message": "", "comment_count": 0,
+        "tree": { "sha": sha, "url": url },
+    });
+    let commit = json!({
+        "sha": sha, "node_id": sha, "url": url, "html_url": url, "comments_url": url, "author": null,
+        "committer": null, "parents": [], "commit": content,
+    });
+    Some(json!({
+        "name": name, "commit": commit, "_links": { "html": url, "self": url }, "protected": true,
+        "protection_url": url, "protection": { "required_status_checks": { "contexts": contexts, "checks": checks } },
+    }))
 }
 
 /// Knows only the search for an owner's updated pull requests, and returns only their repository.

@@ -31,6 +31,7 @@ pub fn project(model: &Model) -> Value {
     let page = format!("{}/{}", model.origin, model.path);
     json!({
         "id": PROJECT_ID, "name": "infra", "path_with_namespace": model.path, "default_branch": MAIN, "web_url": page,
+        "only_allow_merge_if_pipeline_succeeds": !model.rules.checks.is_empty(),
         "http_url_to_repo": format!("{page}.git"), "visibility": if model.is_private { "private" } else { "public" },
     })
 }
@@ -70,7 +71,8 @@ pub fn merge_request(model: &Model, pull: &Pull) -> Value {
     let own = json!({
         "project_id": PROJECT_ID, "author": user(&pull.author), "sha": pull.head_sha, "web_url": page_of(model, pull),
         "merged_at": ended(PullRequestStatus::Merged), "closed_at": ended(PullRequestStatus::Closed),
-        "has_conflicts": !model.is_computing && pull.merged_tree.is_none(), "blocking_discussions_resolved": true,
+        "has_conflicts": !model.is_computing && pull.merged_tree.is_none(),
+        "blocking_discussions_resolved": !model.rules.has_open_thread,
     });
     join([attributes(model, pull), own])
 }

@@ -67,7 +67,35 @@ pub struct Model {
     /// The name of a status that GitLab has no place for.
     pub rejected_status: Option<String>,
     pub refuses_graphql: bool,
+    pub rules: Rules,
+    pub queue: Queue,
     last_id: i64,
+}
+
+/// What the default branch requires, besides [`Model::required_approvals`].
+#[derive(Default)]
+pub struct Rules {
+    /// The active rules of GitHub's rulesets.
+    pub rulesets: Vec<Value>,
+    /// The checks of GitHub's branch protection. On GitLab, any name makes the pipeline required.
+    pub checks: Vec<&'static str>,
+    /// GitHub then refuses to show the branch.
+    pub is_hidden: bool,
+    /// Whether every pull request has an unresolved conversation.
+    pub has_open_thread: bool,
+}
+
+/// GitHub's merge queue and asynchronous merges.
+#[derive(Default)]
+pub struct Queue {
+    pub is_enabled: bool,
+    /// As on GitHub Enterprise Server.
+    pub lacks_async_merges: bool,
+    /// The asynchronous request. It is carried out when its result is read.
+    pub request: Option<Value>,
+    /// Every head commit that was ever added.
+    pub added: Vec<String>,
+    pub removed: Vec<String>,
 }
 
 #[derive(Clone)]
@@ -222,6 +250,8 @@ impl Model {
             forbids_merge_commits: false,
             rejected_status: None,
             refuses_graphql: false,
+            rules: Rules::default(),
+            queue: Queue::default(),
             // Real IDs no longer fit in 32 bits.
             last_id: 5_000_000_000,
         }

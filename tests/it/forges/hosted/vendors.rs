@@ -4,7 +4,7 @@ use chrono::TimeDelta;
 use plumbline_core::targets::forges::StatusState;
 
 use super::Hosted;
-use super::model::Check;
+use super::model::{Check, Queue, Rules};
 use crate::forges::{MAIN, gitlab, state_of, state_word};
 
 impl Hosted {
@@ -31,6 +31,15 @@ impl Hosted {
     /// Sets the number of approvals that GitHub's branch rule requires.
     pub fn require_approvals(&self, count: usize) {
         self.model().required_approvals = count;
+    }
+
+    pub fn change_rules(&self, change: impl FnOnce(&mut Rules)) {
+        change(&mut self.model().rules);
+    }
+
+    /// Reads or changes GitHub's merge queue, without a delivery.
+    pub fn queue<T>(&self, access: impl FnOnce(&mut Queue) -> T) -> T {
+        access(&mut self.model().queue)
     }
 
     pub fn make_reader(&self, login: &str) {

@@ -1,5 +1,8 @@
 //! The adapter for Forgejo and Gitea.
 
+mod changes;
+mod globs;
+mod readiness;
 mod responses;
 mod reviews;
 
@@ -8,18 +11,18 @@ use chrono::{DateTime, Utc};
 use reqwest::Method;
 use serde_json::json;
 
-use self::responses::{MergeStyles, Named, Pull, PullReview, Repository, Statuses};
+use self::responses::{MergeStyles, Named, Pull, PullReview, Repository};
 use super::http::{Dialect, Http};
-use super::obstacles::{self, Check, Review};
 use super::wire::{self, Hook, Identified, IssueComment};
-use super::{Comment, CommitStatus, Forge, ForgeError, ForgePullRequest, ForgeReview, Identity, address};
+use super::{
+    Comment, CommitStatus, Forge, ForgeError, ForgePullRequest, ForgeReview, Identity, address, obstacles,
+};
 use crate::Deps;
 use crate::formats::repositories::RepoUrl;
 
 /// 50 is the default maximum of `limit`.
 const DIALECT: Dialect =
     Dialect { headers: &[("accept", "application/json")], size_parameter: "limit", page_size: 50 };
-const NOT_MERGEABLE: &str = "it has merge conflicts, or the forge has not finished checking for them";
 
 /// One repository on Forgejo or Gitea.
 pub(super) struct Forgejo {
@@ -101,23 +104,16 @@ impl Forge for Forgejo {
     }
 
     async fn obstacles(&self, pull: &ForgePullRequest, own_prefix: &str) -> Result<Vec<String>, ForgeError> {
-        let sha = wire::commit_id(&pull.head_sha)?;
-        let current = self.pull(pull.number).await?;
-        if current.head.sha != sha {
-            return Ok(vec![obstacles::HEAD_CHANGED.into()]);
-        }
-        let mut found: Vec<String> = Vec::new();
-        if !current.mergeable {
-            found.push(if pull.is_draft { "it is a draft" } else { NOT_MERGEABLE }.into());
-        }
-        let path = format!("{}/pulls/{}/reviews", self.repository, pull.number);
-        let reviews: Vec<PullReview> = self.http.all(&path).await?;
-        let reviews: Vec<Review> = reviews.into_iter().filter_map(|review| review.into_model(&sha)).collect();
-        found.extend(obstacles::of_reviews(&reviews, &pull.author));
-        let path = format!("{}/commits/{sha}/status", self.repository);
-        let checks = self.http.all_in::<Statuses, Check>(&path).await?;
-        found.extend(obstacles::of_checks(&checks, own_prefix));
-        Ok(found)
+        self.obstacles_with(pull, own_prefix, false).await
+    }
+
+    async fn obstacles_with(
+        &self,
+        pull: &ForgePullRequest,
+        own_prefix: &str,
+        required_checks_only: bool,
+    ) -> Result<Vec<String>, ForgeError> {
+        self.find_obstacles(pull, own_prefix, required_checks_only).await
     }
 
     async fn approving_reviews(&self, pull: &ForgePullRequest) -> Result<Vec<ForgeReview>, ForgeError> {

@@ -46,7 +46,9 @@ pub(super) struct Pull {
     flow: Option<i64>,
     user: Option<User>,
     pub head: Branch,
-    base: Branch,
+    pub base: Branch,
+    #[serde(default)]
+    pub merge_base: String,
     merged: bool,
     merge_commit_sha: Option<String>,
     merged_at: Option<DateTime<Utc>>,
@@ -72,7 +74,8 @@ pub(super) struct PullReview {
     id: i64,
     submitted_at: Option<DateTime<Utc>>,
     state: String,
-    commit_id: String,
+    pub commit_id: String,
+    pub stale: bool,
     official: bool,
     dismissed: bool,
 }
@@ -156,6 +159,15 @@ impl Pull {
 }
 
 impl PullReview {
+    pub(super) fn is_official_approval(&self) -> bool {
+        self.official && !self.dismissed && self.state == "APPROVED"
+    }
+
+    /// The forge deletes a request when it is answered.
+    pub(super) fn is_official_request(&self) -> bool {
+        self.official && self.state == "REQUEST_REVIEW"
+    }
+
     /// `None` for a review without a verdict.
     pub(super) fn into_model(self, head_sha: &str) -> Option<Review> {
         let verdict = match self.state.as_str() {

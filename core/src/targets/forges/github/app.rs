@@ -22,7 +22,9 @@ pub(super) const CHECKS: Permissions = &[("checks", "read")];
 /// Needed only to apply before merge after a workflow has failed and then run again.
 pub(super) const ACTIONS: Permissions = &[("actions", "read")];
 /// Needed only to merge automatically.
-pub(super) const MERGING: Permissions = &[("contents", "write")];
+pub(super) const MERGING: Permissions = &[("contents", "write"), ("pull_requests", "write")];
+/// Needed only to apply before merge: a branch and its protection are part of the contents.
+pub(super) const RULES: Permissions = &[("contents", "read"), ("pull_requests", "read")];
 /// Polls of all repositories share one token.
 const POLLING: Permissions = &[("pull_requests", "read")];
 /// Needed only to register the webhook.

@@ -1,9 +1,11 @@
 //! The adapter for GitHub.com and GitHub Enterprise, with a token or a GitHub App.
 
 mod app;
+mod merges;
 mod readiness;
 mod responses;
 mod reviews;
+mod rules;
 mod search;
 
 use std::time::Duration;
@@ -12,15 +14,15 @@ use async_trait::async_trait;
 use chrono::{DateTime, Utc};
 use reqwest::Method;
 use serde::de::DeserializeOwned;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use self::app::{Installation, Permissions};
 use self::responses::{Pull, Repository};
 use super::http::{Dialect, Http, PAGES_MAX, Pages, header};
 use super::wire::{self, Hook, Identified, IssueComment};
 use super::{
-    Comment, CommitStatus, Forge, ForgeError, ForgePullRequest, ForgeReview, Identity, Listing, address,
-    failures, obstacles,
+    Comment, CommitStatus, Forge, ForgeError, ForgePullRequest, ForgeReview, Identity, Listing,
+    MergeProgress, address, failures, obstacles,
 };
 use crate::Deps;
 use crate::formats::git_secrets::AppKey;
@@ -86,9 +88,13 @@ impl Github {
         number: i64,
         field: &str,
     ) -> Result<T, ForgeError> {
-        let (owner, name) = self.full_name().split_once('/').unwrap_or_default();
-        let variables = json!({ "owner": owner, "name": name, "number": number });
+        let variables = self.pull_variables(number);
         self.http().await?.graphql(query, variables, &format!("/repository/pullRequest/{field}")).await
+    }
+
+    fn pull_variables(&self, number: i64) -> Value {
+        let (owner, name) = self.full_name().split_once('/').unwrap_or_default();
+        json!({ "owner": owner, "name": name, "number": number })
     }
 
     async fn pull(&self, number: i64) -> Result<Pull, ForgeError> {
@@ -186,7 +192,16 @@ impl Forge for Github {
     }
 
     async fn obstacles(&self, pull: &ForgePullRequest, own_prefix: &str) -> Result<Vec<String>, ForgeError> {
-        self.find_obstacles(pull, own_prefix).await
+        self.obstacles_with(pull, own_prefix, false).await
+    }
+
+    async fn obstacles_with(
+        &self,
+        pull: &ForgePullRequest,
+        own_prefix: &str,
+        required_checks_only: bool,
+    ) -> Result<Vec<String>, ForgeError> {
+        self.find_obstacles(pull, own_prefix, required_checks_only).await
     }
 
     async fn approving_reviews(&self, pull: &ForgePullRequest) -> Result<Vec<ForgeReview>, ForgeError> {
@@ -198,20 +213,15 @@ impl Forge for Github {
     }
 
     async fn merge(&self, pull: &ForgePullRequest) -> Result<(), ForgeError> {
-        let http = self.http_with(app::MERGING).await?;
-        let path = format!("{}/pulls/{}/merge", self.repository, pull.number);
-        let mut result = Err(ForgeError::Refused("the repository allows no merge method".into()));
-        for method in http.get::<Repository>(&self.repository).await?.merge_methods() {
-            result =
-                http.write(Method::PUT, &path, json!({ "sha": pull.head_sha, "merge_method": method })).await;
-            // The rules of a branch can exclude a method that the repository allows.
-            let excludes_method =
-                |why: &str| why.contains("merge commits") || why.contains("are not allowed");
-            if !matches!(&result, Err(ForgeError::Refused(why)) if excludes_method(&why.to_lowercase())) {
-                break;
-            }
-        }
-        result
+        self.merge_directly(pull, false).await.map(drop)
+    }
+
+    async fn request_merge(&self, pull: &ForgePullRequest) -> Result<MergeProgress, ForgeError> {
+        self.merge_or_enqueue(pull).await
+    }
+
+    async fn is_queued(&self, number: i64) -> Result<bool, ForgeError> {
+        Ok(self.queue(number).await?.is_in_merge_queue)
     }
 
     async fn ensure_webhook(&self, url: &str, secret: &str) -> Result<(), ForgeError> {

@@ -3,51 +3,54 @@
 use std::time::Duration;
 
 use super::responses::{self, CheckRun, CheckRuns, Permission, Pull, Statuses, WorkflowRun, WorkflowRuns};
+use super::rules::Rule;
 use super::{Github, app};
 use crate::formats::text::percent_encode;
-use crate::targets::forges::obstacles::{self, Check, Review};
+use crate::targets::forges::obstacles::{self, Check, Review, Verdict};
 use crate::targets::forges::{ForgeError, ForgePullRequest, wire};
 
 /// Reading a pull request starts the computation of `mergeable`, which usually takes a second or two.
 const MERGEABLE_PAUSES: [Duration; 3] =
     [Duration::from_millis(250), Duration::from_secs(1), Duration::from_secs(2)];
-const STACKED: &str = "it is not at the bottom of its stack; merge the pull requests below it first";
-const REVIEWS_REQUIRED: &str = "it needs more reviews to meet the rules of its target branch";
+pub(super) const STACKED: &str =
+    "it is not at the bottom of its stack; merge the pull requests below it first";
 const CHECKS_UNREADABLE: &str =
     "its check runs cannot be read; use a GitHub App with read access to checks, or a classic token";
-const REVIEW_DECISION: &str = "query($owner: String!, $name: String!, $number: Int!) {
-    repository(owner: $owner, name: $name) { pullRequest(number: $number) { reviewDecision } }
-}";
 
 impl Github {
     pub(super) async fn find_obstacles(
         &self,
         pull: &ForgePullRequest,
         own_prefix: &str,
+        required_checks_only: bool,
     ) -> Result<Vec<String>, ForgeError> {
         let sha = wire::commit_id(&pull.head_sha)?;
         let current = self.computed_pull(pull.number).await?;
         if current.head.sha != sha {
             return Ok(vec![obstacles::HEAD_CHANGED.into()]);
         }
-        // `mergeable_state` is of no use here: it includes our own statuses.
         let mut found: Vec<String> = match current.mergeable {
             Some(true) => Vec::new(),
             Some(false) => vec![obstacles::CONFLICTS.into()],
             None => vec![obstacles::NOT_COMPUTED.into()],
         };
         found.extend(current.is_above_others().then(|| STACKED.to_owned()));
-        let of_reviews = obstacles::of_reviews(&self.reviews(pull.number, &sha).await?, &pull.author);
-        if of_reviews.is_empty() {
-            found.extend(self.unmet_review_rules(pull.number).await?);
+        // The state `blocked` is of no use here: it includes our own statuses.
+        if current.mergeable_state.as_deref() == Some("behind") {
+            found.push(obstacles::BEHIND.into());
         }
-        found.extend(of_reviews);
+        let rules = obstacles::known(self.rules(&pull.base_branch).await, &mut found)?;
+        let drops_others = required_checks_only && rules.is_some();
+        let rules = rules.unwrap_or_default();
+        found.extend(self.review_obstacles(pull, &sha, &rules).await?);
         let path = format!("{}/commits/{sha}/status", self.repository);
         let mut checks = self.http().await?.all_in::<Statuses, Check>(&path).await?;
         match self.check_runs(&sha).await? {
             Some(runs) => checks.extend(runs),
             None => found.push(CHECKS_UNREADABLE.into()),
         }
+        let (required, is_complete) = self.required_checks(&pull.base_branch, &rules).await?;
+        obstacles::require(&mut checks, &required, drops_others && is_complete, |one, name| one == name);
         found.extend(obstacles::of_checks(&checks, own_prefix));
         Ok(found)
     }
@@ -78,16 +81,25 @@ impl Github {
         Ok(reviews)
     }
 
-    /// The required number of reviews and the code owners. The decision is null if the branch requires no review.
-    async fn unmet_review_rules(&self, number: i64) -> Result<Option<String>, ForgeError> {
-        match self.query_pull::<Option<String>>(REVIEW_DECISION, number, "reviewDecision").await {
-            Err(ForgeError::Refused(why) | ForgeError::NotFound(why)) => {
-                Ok(Some(format!("its required reviews cannot be read: {why}")))
-            }
-            decision => {
-                Ok(decision?.filter(|decision| decision != "APPROVED").map(|_| REVIEWS_REQUIRED.into()))
-            }
+    async fn review_obstacles(
+        &self,
+        pull: &ForgePullRequest,
+        sha: &str,
+        rules: &[Rule],
+    ) -> Result<Vec<String>, ForgeError> {
+        let reviews = self.reviews(pull.number, sha).await?;
+        let mut found = obstacles::of_reviews(&reviews, &pull.author);
+        if found.is_empty() {
+            let given =
+                reviews.iter().filter(|one| one.can_write && one.verdict == Verdict::Approved).count();
+            let unmet =
+                obstacles::known(self.unmet_review_rule(pull.number, rules, given).await, &mut found)?;
+            found.extend(unmet.flatten());
         }
+        if obstacles::known(self.has_blocking_thread(pull.number, rules).await, &mut found)? == Some(true) {
+            found.push(obstacles::UNRESOLVED.into());
+        }
+        Ok(found)
     }
 
     /// The check runs of a commit; `None` if the credential may not read them.

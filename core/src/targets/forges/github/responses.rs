@@ -39,6 +39,7 @@ pub(super) struct Pull {
     pub updated_at: DateTime<Utc>,
     /// Null until GitHub has computed it, and absent from lists.
     pub mergeable: Option<bool>,
+    pub mergeable_state: Option<String>,
     /// The number of comments; absent from lists.
     pub comments: Option<usize>,
 }
@@ -124,6 +125,10 @@ impl Repository {
 }
 
 impl Pull {
+    pub(super) fn is_stacked(&self) -> bool {
+        self.stack.is_some()
+    }
+
     /// Whether unmerged pull requests of its stack are below it.
     pub(super) fn is_above_others(&self) -> bool {
         self.stack.as_ref().is_some_and(|stack| stack.base.name != self.base.name)

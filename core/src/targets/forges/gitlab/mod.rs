@@ -175,6 +175,15 @@ impl Forge for Gitlab {
     }
 
     async fn obstacles(&self, pull: &ForgePullRequest, own_prefix: &str) -> Result<Vec<String>, ForgeError> {
+        self.obstacles_with(pull, own_prefix, false).await
+    }
+
+    async fn obstacles_with(
+        &self,
+        pull: &ForgePullRequest,
+        own_prefix: &str,
+        required_checks_only: bool,
+    ) -> Result<Vec<String>, ForgeError> {
         let sha = wire::commit_id(&pull.head_sha)?;
         let mut current: Mergeability = self.http.get(&self.path(pull.number, "")).await?;
         if current.sha.as_ref() != Some(&sha) {
@@ -182,6 +191,13 @@ impl Forge for Gitlab {
         }
         // The status of the head pipeline includes our own statuses, so the jobs are read one by one.
         let mut jobs = self.jobs(&sha).await?;
+        if required_checks_only {
+            let project: Project = self.http.get(&self.project).await?;
+            if project.only_allow_merge_if_pipeline_succeeds == Some(false) {
+                jobs.clear();
+                current.head_pipeline = None;
+            }
+        }
         if current.has_pipeline_elsewhere() {
             let head: Head = self.http.get(&self.path(pull.number, "")).await?;
             if let Some(merged_results) = self.deciding_pipeline(&head, &sha).await? {
@@ -196,6 +212,9 @@ impl Forge for Gitlab {
         }
         let reviews = self.reviews(pull.number, &sha, approvals).await?;
         found.extend(obstacles::of_reviews(&reviews, &pull.author));
+        if found.is_empty() {
+            found.extend(current.unmet_rule());
+        }
         found.extend(obstacles::of_checks(&readiness::checks(jobs), own_prefix));
         Ok(found)
     }

@@ -18,6 +18,8 @@ pub(super) struct Mergeability {
     has_conflicts: Option<bool>,
     merge_status: Option<String>,
     detailed_merge_status: Option<String>,
+    /// True if the project does not require it.
+    blocking_discussions_resolved: Option<bool>,
     pub head_pipeline: Option<Pipeline>,
     /// The author's choice, unless the project requires or forbids squashing.
     pub squash_on_merge: Option<bool>,
@@ -90,7 +92,25 @@ impl Mergeability {
         {
             found.push("its pipeline has not passed".into());
         }
+        if self.blocking_discussions_resolved == Some(false) {
+            found.push(obstacles::UNRESOLVED.into());
+        }
         found
+    }
+
+    /// The rule that GitLab itself names as blocking the merge, unless our own statuses can be the cause.
+    pub(super) fn unmet_rule(&self) -> Option<String> {
+        match self.detailed_merge_status.as_deref()? {
+            "need_rebase" => Some(obstacles::BEHIND.into()),
+            rule @ ("not_approved"
+            | "requested_changes"
+            | "merge_request_blocked"
+            | "status_checks_must_pass"
+            | "security_policy_violations"
+            | "locked_paths"
+            | "locked_lfs_files") => Some(format!("GitLab blocks its merge: {}", rule.replace('_', " "))),
+            _ => None,
+        }
     }
 }
 
@@ -190,6 +210,15 @@ mod tests {
         let passed: Vec<bool> =
             checks(from_value(jobs).unwrap()).iter().map(|check| check.has_passed).collect();
         assert_eq!(passed, [true, true, false]);
+    }
+
+    #[test]
+    fn a_rule_that_gitlab_names_is_unmet_unless_it_is_the_pipeline() {
+        let unmet = |status: &str| {
+            from_value::<Mergeability>(json!({ "detailed_merge_status": status })).unwrap().unmet_rule()
+        };
+        assert_eq!(unmet("locked_paths").unwrap(), "GitLab blocks its merge: locked paths");
+        assert_eq!(unmet("ci_must_pass"), None);
     }
 
     #[test]

@@ -14,6 +14,7 @@ pub(super) struct Project {
     pub id: i64,
     pub visibility: String,
     pub path_with_namespace: String,
+    pub only_allow_merge_if_pipeline_succeeds: Option<bool>,
 }
 
 #[derive(Deserialize)]

@@ -152,6 +152,19 @@ impl Http {
         self.parse(path, &response)
     }
 
+    /// Puts JSON and reads the result, for an endpoint that returns the existing object with a 409.
+    pub(super) async fn put_or_existing<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        body: Value,
+    ) -> Result<T, ForgeError> {
+        let mut response = self.exchange(&Method::PUT, path, Some(&body), None).await?;
+        if response.status != StatusCode::CONFLICT {
+            response = self.accept(&Method::PUT, path, Some(&body), response)?;
+        }
+        self.parse(path, &response)
+    }
+
     /// Sends JSON and ignores the response's body.
     pub(super) async fn write(&self, method: Method, path: &str, body: Value) -> Result<(), ForgeError> {
         self.send(method, path, Some(body)).await.map(drop)
