@@ -9,6 +9,7 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
+use super::diff::paths::numeric_order;
 use super::{PlanChange, PlanGraph, PlanRisk, PlanSummary, RiskClass};
 use crate::text::truncate;
 
@@ -107,9 +108,9 @@ impl Entry {
 
 impl PlanBook {
     pub(super) fn write(facts: Facts, mut entries: Vec<Entry>, graph: &[u8]) -> Self {
-        entries.sort_by(|a, b| {
-            b.heaviest().cmp(&a.heaviest()).then_with(|| (&a.address, &a.line).cmp(&(&b.address, &b.line)))
-        });
+        entries.sort_by(|a, b| a.line.cmp(&b.line));
+        entries
+            .sort_by_cached_key(|entry| (std::cmp::Reverse(entry.heaviest()), numeric_order(&entry.address)));
         let count = |risk| {
             let changes = entries.iter().filter(|entry| entry.heaviest() == risk).count();
             RiskCount { risk, changes }

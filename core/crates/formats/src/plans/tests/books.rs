@@ -50,7 +50,9 @@ fn pages_of_any_size_give_every_change_once_the_most_dangerous_first() {
             }
         }
         assert_eq!(all.len(), CHANGES);
-        let order = |change: &PlanChange| (std::cmp::Reverse(change.risk[0]), change.address.clone());
+        let order = |change: &PlanChange| {
+            (std::cmp::Reverse(change.risk[0]), crate::plans::diff::paths::numeric_order(&change.address))
+        };
         assert!(all.is_sorted_by_key(order), "limit {limit}");
     }
 }
