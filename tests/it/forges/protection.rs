@@ -67,8 +67,11 @@ async fn a_real_gitea_has_obstacles_until_its_branch_protection_allows_the_merge
 
     let access = format!("/collaborators/{PLUMBLINE}");
     host.send(BOB, Method::PUT, &access, json!({ "permission": "write" })).await;
-    assert_obstacles(forge, 1, &["administrator access", "optional"]).await;
-    assert_eq!(blocking_checks(forge).await, "optional");
+    assert_obstacles(forge, 1, &["optional"]).await;
+    assert_eq!(blocking_checks(forge).await, "");
+    host.protect(json!({ "required_approvals": 5 })).await;
+    assert_obstacles(forge, 1, &["of the 5 approvals", "optional"]).await;
+    host.protect(json!({ "required_approvals": 1 })).await;
     host.merge(BOB, 1, MergeStyle::Commit).await;
 }
 

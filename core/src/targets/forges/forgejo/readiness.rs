@@ -12,13 +12,15 @@ use crate::targets::forges::obstacles::{self, Check, Review};
 use crate::targets::forges::{ForgeError, ForgePullRequest, wire};
 
 const NOT_MERGEABLE: &str = "it has merge conflicts, or the forge has not finished checking for them";
-const NEEDS_ADMIN: &str = "give Plumbline's account administrator access to the repository";
 
 #[derive(Deserialize)]
 struct Branch {
     protected: bool,
     /// Empty unless the caller administers the repository.
     effective_branch_protection_name: String,
+    required_approvals: usize,
+    enable_status_check: bool,
+    status_check_contexts: Option<Vec<String>>,
 }
 
 /// Allowlists need no field: the forge marks the reviews that count as official. Rejections always block.
@@ -82,7 +84,15 @@ impl Forgejo {
         }
         let name = percent_encode(&branch.effective_branch_protection_name);
         if name.is_empty() {
-            return Err(ForgeError::Refused(NEEDS_ADMIN.into()));
+            // The review rules that only an administrator can read are assumed to be on.
+            return Ok(Protection {
+                required_approvals: branch.required_approvals,
+                ignore_stale_approvals: true,
+                block_on_official_review_requests: true,
+                enable_status_check: branch.enable_status_check,
+                status_check_contexts: branch.status_check_contexts,
+                ..Protection::default()
+            });
         }
         self.http.get(&format!("{}/branch_protections/{name}", self.repository)).await
     }

@@ -5,7 +5,7 @@ mod merges;
 mod readiness;
 mod responses;
 mod reviews;
-mod rules;
+mod rulesets;
 mod search;
 
 use std::time::Duration;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::responses::{self, CheckRun, CheckRuns, Permission, Pull, Statuses, WorkflowRun, WorkflowRuns};
-use super::rules::Rule;
+use super::rulesets::Rule;
 use super::{Github, app};
 use crate::formats::text::percent_encode;
 use crate::targets::forges::obstacles::{self, Check, Review, Verdict};
