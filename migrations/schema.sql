@@ -94,6 +94,21 @@ BEGIN
 END $function$
 ;
 
+CREATE OR REPLACE FUNCTION public.awaited_runs(pull uuid)
+ RETURNS SETOF uuid
+ LANGUAGE sql
+ STABLE ROWS 2
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+    WITH RECURSIVE chain (id, is_awaited) AS (
+        SELECT run_id, false FROM pull_request_runs WHERE pull_request_id = pull AND role NOT IN ('plan', 'blocker')
+        UNION
+        SELECT CASE WHEN r.hold_reason IS NULL THEN w.active_run_id ELSE r.hold_run_id END, true
+        FROM chain JOIN runs r ON r.id = chain.id AND r.waiting JOIN workspaces w ON w.id = r.workspace_id)
+    SELECT id FROM chain WHERE is_awaited AND id IS NOT NULL
+$function$
+;
+
 CREATE OR REPLACE FUNCTION public.backend_of(workspace uuid)
  RETURNS jsonb
  LANGUAGE sql
@@ -238,6 +253,72 @@ AS $function$
 $function$
 ;
 
+CREATE OR REPLACE FUNCTION public.last_listed_runs()
+ RETURNS SETOF pull_request_runs
+ LANGUAGE sql
+ STABLE
+AS $function$
+    SELECT e.* FROM public.pull_request_runs e
+    WHERE e.role IN ('merge', 'later', 'dependent') AND NOT EXISTS (
+        SELECT 1 FROM public.pull_request_runs next
+        WHERE next.pull_request_id = e.pull_request_id AND next.workspace_id = e.workspace_id AND next.run_id > e.run_id
+          AND CASE e.role WHEN 'dependent' THEN next.role = 'dependent' ELSE next.role IN ('merge', 'later') END)
+$function$
+;
+
+CREATE OR REPLACE FUNCTION public.list_pull_request_runs(pulls uuid[])
+ RETURNS void
+ LANGUAGE plpgsql
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+BEGIN
+    INSERT INTO pull_request_runs
+    SELECT r.business_unit_id, r.pull_request_id, r.workspace_id, r.id, r.command FROM runs r WHERE r.pull_request_id = ANY (pulls)
+    UNION ALL
+    SELECT l.business_unit_id, l.pull_request_id, l.workspace_id, r.id, 'merge'
+    FROM pull_request_workspaces l JOIN runs r ON r.id = l.apply_run_id AND r.pull_request_id IS NULL
+    WHERE l.pull_request_id = ANY (pulls) AND NOT EXISTS (
+        SELECT 1 FROM pull_request_runs e
+        WHERE e.pull_request_id = l.pull_request_id AND e.workspace_id = l.workspace_id AND e.role = 'merge')
+    UNION ALL
+    SELECT l.business_unit_id, l.pull_request_id, w.id, revert.id, 'revert'
+    FROM pull_request_workspaces l JOIN workspaces w ON w.id = l.workspace_id
+    JOIN runs revert ON revert.id = w.push_run_id AND revert.created_at >= l.released_at
+    WHERE l.pull_request_id = ANY (pulls) AND w.held_by_pull_request_id IS DISTINCT FROM l.pull_request_id AND NOT EXISTS (
+        SELECT 1 FROM runs r
+        WHERE r.workspace_id = w.id AND r.created_at >= l.released_at AND is_whole_apply(r) AND r.branch = w.repo_ref)
+    ON CONFLICT DO NOTHING;
+
+    -- A run that did not succeed is followed by the first one that applied its change, or else by the branch's current run.
+    INSERT INTO pull_request_runs
+    SELECT e.business_unit_id, e.pull_request_id, e.workspace_id, next.id, CASE
+        WHEN e.role = 'merge' AND next.trigger_source IN ('push', 'pull_request') AND next.commit_sha <> ended.commit_sha THEN 'later'
+        ELSE e.role END
+    FROM last_listed_runs() e
+    JOIN runs ended ON ended.id = e.run_id AND ended.status IN ('failed', 'cancelled')
+    JOIN workspaces w ON w.id = e.workspace_id
+    JOIN runs next ON next.id > ended.id
+        AND next.id = coalesce((SELECT r.id FROM runs r WHERE includes_change(r, ended) ORDER BY r.id LIMIT 1), w.push_run_id)
+    WHERE e.pull_request_id = ANY (pulls)
+    ON CONFLICT DO NOTHING;
+
+    INSERT INTO pull_request_runs
+    SELECT own.business_unit_id, own.pull_request_id, w.id, r.id, 'dependent'
+    FROM (SELECT e.business_unit_id, e.pull_request_id, array_agg(e.run_id) AS ids FROM pull_request_runs e
+          WHERE e.pull_request_id = ANY (pulls) AND e.role IN ('apply', 'merge', 'later') GROUP BY 1, 2) own
+    JOIN workspaces w ON w.business_unit_id = own.business_unit_id AND w.depends_on <> '{}'
+    JOIN runs r ON r.id = w.push_run_id AND r.caused_by && own.ids AND r.id <> ALL (own.ids)
+    ON CONFLICT DO NOTHING;
+
+    INSERT INTO pull_request_runs
+    SELECT r.business_unit_id, pull.id, r.workspace_id, r.id, 'blocker'
+    FROM unnest(pulls) AS pull (id) CROSS JOIN LATERAL awaited_runs(pull.id) AS awaited (id) JOIN runs r ON r.id = awaited.id
+    WHERE NOT EXISTS (
+        SELECT 1 FROM pull_request_runs e WHERE e.pull_request_id = pull.id AND e.workspace_id = r.workspace_id AND e.run_id = r.id)
+    ON CONFLICT DO NOTHING;
+END $function$
+;
+
 CREATE OR REPLACE FUNCTION public.plumbline_is_due(id uuid, attempted_at timestamp with time zone, interval_seconds bigint)
  RETURNS boolean
  LANGUAGE sql
@@ -293,6 +374,18 @@ AS $function$
         || ARRAY(SELECT entry FROM unnest(backend_config) AS entry WHERE strpos(entry, '=') = 0)
         || array_remove(ARRAY[variant ->> 'backend_file'], NULL)
         || ARRAY(SELECT (regexp_matches(build_command, '(?<![\w./])\.\./[\w./-]+', 'g'))[1])
+$function$
+;
+
+CREATE OR REPLACE FUNCTION public.unapplied_authors(run uuid)
+ RETURNS text[]
+ LANGUAGE sql
+ STABLE STRICT
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+    SELECT old.authors FROM runs old
+    WHERE old.id = run AND old.command = 'apply' AND old.status NOT IN ('applying', 'applied')
+      AND NOT EXISTS (SELECT 1 FROM runs r WHERE includes_change(r, old))
 $function$
 ;
 
@@ -1578,6 +1671,17 @@ CREATE TABLE pull_request_reviews (
     CONSTRAINT pull_request_reviews_pkey PRIMARY KEY (pull_request_id, account)
 );
 
+CREATE TABLE pull_request_runs (
+    business_unit_id uuid NOT NULL,
+    pull_request_id uuid NOT NULL,
+    workspace_id uuid NOT NULL,
+    run_id uuid NOT NULL,
+    role text NOT NULL,
+    CONSTRAINT pull_request_runs_business_unit_id_pull_request_id_fkey FOREIGN KEY (business_unit_id, pull_request_id) REFERENCES pull_requests(business_unit_id, id) ON DELETE CASCADE,
+    CONSTRAINT pull_request_runs_pkey PRIMARY KEY (pull_request_id, workspace_id, run_id, role),
+    CONSTRAINT pull_request_runs_role_check CHECK ((role = ANY (ARRAY['plan'::text, 'apply'::text, 'merge'::text, 'later'::text, 'revert'::text, 'dependent'::text, 'blocker'::text])))
+);
+
 CREATE TABLE pull_request_workspaces (
     business_unit_id uuid NOT NULL,
     pull_request_id uuid NOT NULL,
@@ -1588,6 +1692,9 @@ CREATE TABLE pull_request_workspaces (
     apply_run_id uuid,
     released_at timestamp with time zone,
     is_affected boolean DEFAULT true NOT NULL,
+    replans_until timestamp with time zone,
+    replanned_for text,
+    is_replan_requested boolean DEFAULT false NOT NULL,
     CONSTRAINT pull_request_workspaces_business_unit_id_pull_request_id_fkey FOREIGN KEY (business_unit_id, pull_request_id) REFERENCES pull_requests(business_unit_id, id) ON DELETE CASCADE,
     CONSTRAINT pull_request_workspaces_business_unit_id_workspace_id_fkey FOREIGN KEY (business_unit_id, workspace_id) REFERENCES workspaces(business_unit_id, id) ON DELETE CASCADE,
     CONSTRAINT pull_request_workspaces_pkey PRIMARY KEY (pull_request_id, workspace_id)
@@ -1635,6 +1742,7 @@ CREATE TABLE pull_requests (
     merge_attempts integer DEFAULT 0 NOT NULL,
     merge_retry_at timestamp with time zone,
     directory_rule_ids uuid[] DEFAULT '{}'::uuid[] NOT NULL,
+    announced_run_ids uuid[] DEFAULT '{}'::uuid[] NOT NULL,
     CONSTRAINT pull_requests_business_unit_id_repository_id_fkey FOREIGN KEY (business_unit_id, repository_id) REFERENCES repositories(business_unit_id, id) ON DELETE CASCADE,
     CONSTRAINT pull_requests_number UNIQUE (repository_id, number),
     CONSTRAINT pull_requests_pkey PRIMARY KEY (id),
@@ -1771,6 +1879,9 @@ CREATE TABLE repositories (
     count_reviews_since timestamp with time zone,
     auto_merge boolean DEFAULT false NOT NULL,
     last_error_code text,
+    atlantis_commands boolean DEFAULT false NOT NULL,
+    required_checks_only boolean DEFAULT false NOT NULL,
+    non_approving_bots text[] DEFAULT '{}'::text[] NOT NULL,
     CONSTRAINT repositories_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
     CONSTRAINT repositories_forge_check CHECK ((forge = ANY (ARRAY['github'::text, 'forgejo'::text, 'gitlab'::text, 'none'::text]))),
     CONSTRAINT repositories_key UNIQUE (business_unit_id, key),
@@ -1957,6 +2068,7 @@ CREATE TABLE runs (
     effects jsonb,
     was_released boolean DEFAULT false NOT NULL,
     commit_seen_at timestamp with time zone,
+    hold_run_id uuid,
     CONSTRAINT runs_break_glass CHECK (((break_glass_at IS NULL) = (break_glass_reason IS NULL))),
     CONSTRAINT runs_pkey PRIMARY KEY (id),
     CONSTRAINT runs_status_check CHECK ((status = ANY (ARRAY['pending'::text, 'running'::text, 'planning'::text, 'planned'::text, 'awaiting_approval'::text, 'applying'::text, 'applied'::text, 'failed'::text, 'cancelled'::text]))),
@@ -2770,6 +2882,8 @@ CREATE UNIQUE INDEX policies_name ON public.policies USING btree (business_unit_
 
 CREATE INDEX promotions_of_target ON public.promotions USING btree (target_id);
 
+CREATE INDEX pull_request_runs_of_workspace ON public.pull_request_runs USING btree (workspace_id, run_id);
+
 CREATE INDEX pull_request_workspaces_of_workspace ON public.pull_request_workspaces USING btree (workspace_id);
 
 CREATE INDEX pull_requests_by_head ON public.pull_requests USING btree (repository_id, head_sha);
@@ -2779,6 +2893,8 @@ CREATE INDEX pull_requests_by_merge ON public.pull_requests USING btree (reposit
 CREATE INDEX pull_requests_by_words ON public.pull_requests USING gin (to_tsvector('simple'::regconfig, regexp_replace(title, '[[:punct:]]+'::text, ' '::text, 'g'::text)));
 
 CREATE INDEX pull_requests_of_unit ON public.pull_requests USING btree (business_unit_id, id DESC);
+
+CREATE INDEX pull_requests_open ON public.pull_requests USING btree (id) WHERE (status = 'open'::text);
 
 CREATE INDEX quarantined_states_expired ON public.quarantined_states USING btree (id) WHERE (expired_at IS NOT NULL);
 

@@ -368,6 +368,7 @@ GRANT UPDATE (verdict, reason) ON deliveries TO plumbline_worker, plumbline_reco
 GRANT DELETE ON deliveries TO plumbline_reconciler;
 GRANT INSERT, UPDATE ON pull_requests TO plumbline_worker, plumbline_reconciler;
 GRANT INSERT, UPDATE, DELETE ON pull_request_workspaces TO plumbline_worker, plumbline_reconciler;
+GRANT SELECT, INSERT ON pull_request_runs TO plumbline_api, plumbline_callback, plumbline_worker, plumbline_reconciler;
 GRANT INSERT, UPDATE (reply) ON pull_request_commands TO plumbline_worker, plumbline_reconciler;
 GRANT SELECT, INSERT, DELETE ON directory_rules TO plumbline_api;
 GRANT SELECT ON directory_rules TO plumbline_worker, plumbline_reconciler, plumbline_outbound;
@@ -397,12 +398,13 @@ GRANT SELECT (id, business_unit_id, name, token_prefix, capability, confined, us
     ON api_keys TO plumbline_worker, plumbline_reconciler;
 GRANT SELECT ON api_key_workspaces TO plumbline_worker, plumbline_reconciler;
 -- What a report shows.
-GRANT SELECT ON approval_rules, run_approvals, run_steps, artifacts, shared_reads TO plumbline_outbound;
-GRANT SELECT (business_unit_id, account, user_id) ON forge_identities TO plumbline_outbound;
+GRANT SELECT ON approval_rules, run_approvals, run_steps, artifacts, shared_reads, pull_request_runs, apply_progress
+    TO plumbline_outbound;
+GRANT SELECT (business_unit_id, account, user_id, login) ON forge_identities TO plumbline_outbound;
 GRANT SELECT (workspace_id, head_version_id, head_lineage, head_serial, lock_id, lock_user_id, lock_info) ON tfstates
     TO plumbline_outbound;
 GRANT UPDATE (comment_id, published, reporting_task_id, reporting_sha, reported_at, report_error, progress_reports, is_status_rejected,
-    shown_plans, merging_sha, merge_refusal, merge_attempts, merge_retry_at) ON pull_requests TO plumbline_outbound;
+    shown_plans, merging_sha, merge_refusal, merge_attempts, merge_retry_at, announced_run_ids) ON pull_requests TO plumbline_outbound;
 GRANT UPDATE (is_acknowledged) ON pull_request_commands TO plumbline_outbound;
 GRANT UPDATE (paused_until, polls_held_until) ON git_credentials TO plumbline_outbound;
 -- callback queues the reports of the runs it advances, and withholds API credentials from executors.

@@ -140,6 +140,7 @@ migrations! {
     1165 "build_settings";
     1166 "instance_checks";
     1167 "delivered_secrets";
+    1168 "pull_request_run_lists";
 }
 
 const CREATE_TABLE: &str = "
