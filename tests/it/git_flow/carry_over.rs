@@ -55,7 +55,7 @@ async fn is_applied_in_either_order(kind: ForgeKind) {
         assert_eq!(flow.history(name).await, ["pull_request plan planned", "push apply applied"]);
         assert_eq!((&run["commit_sha"], &run["carry_over"]["from_run_id"]), (&json!(commit), &plan["id"]));
         assert_eq!(flow.status(&commit, "apply").await, Some(Success));
-        assert_says(flow.comment(number).await.body, "approval carried over");
+        assert_says(flow.comment(number).await.body, "| `bob` |");
         let entries = flow.audited("run.approval_carry_over").await;
         let entry = entries.iter().find(|entry| entry["run_id"] == run["id"]).unwrap();
         assert!(entry["resource_type"] == "run" && entry["user_id"].is_null(), "{entry}");

@@ -49,7 +49,7 @@ async fn only_a_linked_operator_approves_and_only_the_plans_that_they_saw() {
     assert_says(flow.comment(number).await.body, "Edited comments are ignored");
     assert!(flow.audited("run.vote").await.is_empty());
 
-    assert_says(flow.say(BOB, number, &approve).await, "1 given");
+    assert_says(flow.say(BOB, number, &approve).await, "| `bob` |");
     let votes = flow.audited("run.vote").await;
     assert_eq!((votes.len(), &votes[0]["user_id"]), (1, &linked[0]["user_id"]));
     assert_eq!(votes[0]["run_id"], flow.latest("net").await["id"]);

@@ -27,7 +27,7 @@ async fn a_run_plans_only_after_its_transitive_upstream_has_applied_and_new_outp
     flow.push("both", "app/web.tf", 1).await;
     let number = flow.open("both", "net/vpc.tf").await;
     flow.settle().await;
-    assert_says(flow.comment(number).await.body, "| `app` | planned (provisional)");
+    assert_says(flow.comment(number).await.body, ") | planned (provisional)");
 
     flow.merge(number).await;
     assert_eq!(flow.last("app").await, "push apply pending");
@@ -179,15 +179,15 @@ async fn a_pull_request_follows_the_runs_that_its_outputs_cause_in_dependents() 
     flow.settle().await;
     assert_eq!(flow.last("db").await, "dependency apply awaiting_approval");
     let comment = flow.comment(number).await.body;
-    assert_says(&comment, "- `db`: [awaiting approval](");
+    assert_says(&comment, "1 applied; dependents: 1 awaiting approval");
     assert_says(&comment, &run_path(&flow.latest("db").await));
-    assert_says(&comment, "**Next:** Open the runs of the dependent workspaces");
+    assert_says(&comment, "**Next:** Review `db` (dependent), then");
     assert_eq!(flow.verdict(MAIN, "apply").await.0, Pending);
 
     flow.approve("db").await;
     flow.fail_apply(false).await;
     flow.settle().await;
-    assert_says(flow.comment(number).await.body, "**Next:** A dependent workspace has not applied");
+    assert_says(flow.comment(number).await.body, "**Next:** The run of `db` (dependent) did not succeed");
     assert_eq!(flow.verdict(MAIN, "apply").await.0, Failure);
 
     flow.trigger("db", "apply").await;

@@ -53,7 +53,7 @@ async fn a_new_directory_is_planned_and_its_approval_applies_it_after_the_merge(
     let commit = flow.merge(number).await;
     assert_eq!(flow.applied(), ["prod/queue/main.tf="]);
     assert_eq!(flow.status(&commit, "apply").await, Some(Success));
-    assert_says(flow.comment(number).await.body, "approval carried over");
+    assert_says(flow.comment(number).await.body, "| `bob` |");
     let created = flow.list("workspaces").await.pop().unwrap();
     assert_eq!(
         [&created["id"], &created["name"], &created["tags"], &created["webhook_enabled"]],

@@ -36,6 +36,16 @@ impl Flow {
         self.say(login, number, &format!("plumb {verb} {}", self.code(number).await)).await
     }
 
+    /// Posts the first command of the next step as Bob. It must have this verb, and be accepted.
+    pub async fn follow(&self, number: i64, verb: &str) -> String {
+        let before = self.comment(number).await.body;
+        let command = next_in(&before).split('`').find(|text| text.starts_with("plumb ")).unwrap_or_default();
+        assert_eq!(command.split(' ').nth(1), Some(verb), "{before}");
+        let after = self.say(BOB, number, command).await;
+        assert!(!after.contains("> Reply"), "{after}");
+        after
+    }
+
     pub async fn own_comments(&self, number: i64) -> Vec<SeenComment> {
         self.forge
             .comments(number)
@@ -45,9 +55,10 @@ impl Flow {
             .collect()
     }
 
-    /// Plumbline's comment, of which there must be exactly one.
+    /// Plumbline's summary comment, of which there must be exactly one.
     pub async fn comment(&self, number: i64) -> SeenComment {
         let mut comments = self.own_comments(number).await;
+        comments.retain(|comment| comment.body.starts_with("<!-- plumbline:default -->"));
         assert_eq!(comments.len(), 1, "pull request {number}: {comments:#?}");
         comments.remove(0)
     }
@@ -69,8 +80,12 @@ impl Flow {
     }
 }
 
-/// The code that the last paragraph of a comment offers.
+/// The code of the pull request's own plans.
 pub fn code_in(comment: &str) -> Option<String> {
-    let (_, rest) = comment.rsplit_once("**Next:**")?.1.split_once("`plumb approve ")?;
-    rest.split('`').next().map(str::to_owned)
+    comment.split_once("Plan code: `")?.1.split('`').next().map(str::to_owned)
+}
+
+/// The last paragraph of a comment.
+pub fn next_in(comment: &str) -> &str {
+    comment.rsplit_once("**Next:** ").unwrap().1.trim_end()
 }

@@ -51,7 +51,7 @@ async fn an_apply_that_waits_for_a_hold_is_superseded_by_the_holders_merge() {
     let second = flow.reviewed("b").await;
     let comment = flow.comment(second).await.body;
     assert_says(&comment, "1 to add, 1 to destroy");
-    assert_eq!(comment.matches(&format!("would undo pull request {first}")).count(), 1, "{comment}");
+    assert_eq!(comment.matches(&format!("would undo #{first}")).count(), 1, "{comment}");
     assert!(!comment.contains("plumb apply"), "{comment}");
     let plan = run_path(&flow.latest("net").await);
     assert_eq!(flow.get(&plan).await["notices"][0]["code"], "outdated_base");
@@ -67,8 +67,8 @@ async fn an_apply_that_waits_for_a_hold_is_superseded_by_the_holders_merge() {
         assert_says(flow.refused("POST", &path, json!({})).await, "belongs to a pull request");
     }
 
-    flow.say(BOB, second, "plumb plan").await;
-    flow.command(BOB, second, "apply").await;
+    flow.poll().await;
+    flow.follow(second, "apply").await;
     assert_eq!(flow.applied(), ["net/a.tf=1", "net/b.tf=1"]);
 }
 

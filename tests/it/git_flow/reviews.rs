@@ -48,7 +48,7 @@ async fn a_review_after_the_plan_counts_once_and_carries_over() {
         let flow = opted_in(kind, "count_reviews").await;
         let number = planned(&flow).await;
 
-        assert_says(review(&flow, BOB, number, Verdict::Approve).await, "1 given");
+        assert_says(review(&flow, BOB, number, Verdict::Approve).await, "| `bob`");
         flow.poll().await;
         flow.merge(number).await;
 
@@ -81,11 +81,11 @@ async fn a_review_does_not_approve_a_later_plan_even_if_the_forges_clock_is_ahea
     assert_says(flow.comment(number).await.body, TOO_EARLY);
     assert_eq!(votes(&flow).await, 0);
     let comment = review(&flow, BOB, number, Verdict::Approve).await;
-    assert!(comment.contains("1 given") && !comment.contains(TOO_EARLY), "{comment}");
+    assert!(comment.contains("| `bob`") && !comment.contains(TOO_EARLY), "{comment}");
 
     flow.push("vpc", "net/vpc.tf", 2).await;
     flow.settle().await;
-    assert_says(flow.comment(number).await.body, "not for the current commit");
+    assert_says(flow.comment(number).await.body, "differs from the approved plan in");
 }
 
 #[tokio::test]
@@ -114,7 +114,7 @@ async fn a_reviewer_needs_a_link_and_a_role_and_starts_no_apply() {
     assert_says(review(&flow, "erin", number, Verdict::Approve).await, "may not approve runs");
     assert_eq!(votes(&flow).await, 0);
 
-    assert_says(review(&flow, BOB, number, Verdict::Approve).await, "1 given");
+    assert_says(review(&flow, BOB, number, Verdict::Approve).await, "| `bob`");
     assert_eq!(flow.history("net").await, ["pull_request plan planned"]);
 }
 
@@ -204,11 +204,11 @@ async fn a_failed_apply_is_not_merged_until_it_is_retried_as_the_comment_says() 
 
     assert!(!is_merged(&flow).await);
     let comment = flow.comment(number).await.body;
-    assert_says(&comment, "To retry, push a fix or comment `plumb plan`");
+    assert_says(&comment, "Push a fix, or comment `plumb retry`");
     assert!(!comment.contains("plumb approve"), "{comment}");
 
-    flow.say(BOB, number, "plumb plan").await;
-    flow.command(BOB, number, "apply").await;
+    flow.follow(number, "retry").await;
+    assert_says(flow.follow(number, "apply").await, "has earlier runs: [failed](");
     assert!(is_merged(&flow).await);
 }
 

@@ -77,11 +77,11 @@ pub fn queued_pull_request(branch: &str) -> Option<i64> {
     last.strip_prefix("pr-")?.split('-').next()?.parse().ok()
 }
 
-/// Whether a comment starts with the word `plumb`. The command parser decides what it means.
+/// Whether a comment starts with the word `plumb` or `atlantis`. The command parser decides what it means.
 #[doc(hidden)]
 pub fn may_be_command(comment: &str) -> bool {
-    let first = comment.split_whitespace().next().unwrap_or_default();
-    first.trim_matches(['\u{feff}', '`']).eq_ignore_ascii_case("plumb")
+    let first = comment.split_whitespace().next().unwrap_or_default().trim_matches(['\u{feff}', '`']);
+    first.eq_ignore_ascii_case("plumb") || first == "atlantis"
 }
 
 #[cfg(test)]

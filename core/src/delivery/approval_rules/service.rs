@@ -6,6 +6,7 @@ use std::collections::hash_map::Entry as Slot;
 use serde_json::{Value, json};
 
 use super::approvers::Approvers;
+pub(crate) use super::store::copy_votes;
 use super::view::Settings;
 pub use super::votes::{Approved, standing, vote};
 pub(crate) use super::votes::{

@@ -1,21 +1,23 @@
 //! What a sync does to the runs of a pull request, by itself or for a comment command.
 
+mod decisions;
+mod planning;
 mod targets;
 
+pub(super) use planning::Planning;
 use serde_json::json;
 
 use super::model::{Command, Verb};
-use super::observation::{Changes, Posted, Seen};
+use super::observation::{Posted, Seen};
 use super::permits::Permits;
-use super::{PullRequestWorkspace, commands, dropped_approvals, identities, replies, reverts, rules, store};
+use super::{PullRequestWorkspace, commands, identities, replies, reverts, rules, store};
 use crate::Deps;
 use crate::delivery::repositories::push_runs::{self, Wanted};
 use crate::delivery::repositories::tracked::{self, Tracked};
-use crate::delivery::repositories::{ApplyMode, Repository, dependencies};
-use crate::delivery::runs::approvals::{self, Approval};
+use crate::delivery::repositories::{Repository, dependencies};
 use crate::delivery::runs::batches::{Batch, GitRun, PullRequestMerge};
 use crate::delivery::runs::origin::Source;
-use crate::delivery::runs::{self, Run, RunError, RunStatus};
+use crate::delivery::runs::{self, Run, RunError};
 use crate::formats::forges::{PullRequestStatus, account_key};
 use crate::formats::ids::{PullRequestId, RunId, WorkspaceId};
 use crate::formats::protocol::RunCommand;
@@ -24,9 +26,8 @@ use crate::platform::audit::{Action, Entry};
 use crate::platform::db::{DbError, Tx};
 use crate::platform::grants::Operation;
 
-/// Refusals that one reply lists.
-const REFUSALS_MAX: usize = 3;
-
+/// Why a plan takes no approval.
+pub(super) const OUTDATED: &str = "the state has changed since the plan";
 const ONLY_FIRST: &str = "Only the first line was executed. Post each command as a separate comment.";
 
 /// One sync's transaction, with the pull request, its workspaces and its runs locked.
@@ -80,7 +81,7 @@ impl Session<'_, '_> {
         // New plans or approvals outdate the replies to other users too.
         let is_progress = !is_refused
             && posted.command.as_ref().is_ok_and(|command| {
-                matches!(command.verb, Verb::Plan { .. } | Verb::Approve { .. } | Verb::Apply { .. })
+                !matches!(command.verb, Verb::Help | Verb::Link { .. } | Verb::Cancel | Verb::Unlock)
             });
         replies::retire(self.tx, self.id, (!is_progress).then_some(posted.author.login.as_str())).await?;
         replies::add(self.tx, self.id, posted, reply.as_deref(), is_refused).await?;
@@ -91,33 +92,6 @@ impl Session<'_, '_> {
     pub(super) async fn supersede(&mut self, why: &str) -> Result<(), DbError> {
         let rows = store::workspaces_of(self.tx, self.id).await?;
         self.batch.supersede(self.tx, run_ids(&rows), why).await
-    }
-
-    /// Plans workspaces again or for the first time. Returns how many.
-    pub(super) async fn plan(
-        &mut self,
-        actor: &Actor,
-        rows: &[PullRequestWorkspace],
-        allow_destroy: bool,
-    ) -> Result<usize, DbError> {
-        let (mut runs, mut plans, mut older) = (Vec::new(), Vec::new(), Vec::new());
-        for (id, impact) in self.seen.changes.iter().flat_map(Changes::plannable) {
-            let Some(row) = rows.iter().find(|row| row.workspace_id == *id && !impact.is_removed) else {
-                continue;
-            };
-            let run = self.new_run(*id, RunCommand::Plan, allow_destroy);
-            plans.push((*id, run.id, *impact));
-            runs.push(run);
-            older.extend(run_ids(std::slice::from_ref(row)));
-        }
-        if !runs.is_empty() {
-            let replaced = Vec::from_iter(plans.iter().map(|(id, ..)| *id));
-            dropped_approvals::record(self.tx, self.id, Some(replaced), "it was planned again").await?;
-            self.batch.supersede(self.tx, older, "the pull request was planned again").await?;
-            self.batch.create(self.tx, actor, &runs).await?;
-            store::set_plans(self.tx, self.id, &plans).await?;
-        }
-        Ok(runs.len())
     }
 
     /// Ends the pull request's holds and queues runs of the base branch, which offer to revert it. Returns how many.
@@ -163,13 +137,13 @@ impl Session<'_, '_> {
                 self.batch.record(linked.map_err(|reply| Stop::Refused(reply.into()))?);
                 return Ok(Some("Your account is linked.".into()));
             }
-            Verb::Plan { .. } | Verb::Cancel => Operation::Plan,
-            Verb::Approve { .. } => Operation::Approve,
+            Verb::Plan { .. } | Verb::Retry | Verb::Cancel => Operation::Plan,
+            Verb::Approve { .. } | Verb::Reject { .. } => Operation::Approve,
             Verb::Apply { .. } | Verb::Unlock => Operation::Apply,
         };
         let ctx =
             identities::caller(self.tx, self.repository, &posted.author).await?.map_err(Stop::Refused)?;
-        let mut permits = Permits::load(self.tx, ctx, &self.workspaces).await?;
+        let mut permits = Permits::load(self.tx, ctx, self.repository.id, &self.workspaces).await?;
         permits.require_any(operation).map_err(RunError::from)?;
         let done = self.act(command, &mut permits).await;
         if let Err(Stop::Db(error)) = done {
@@ -191,7 +165,7 @@ impl Session<'_, '_> {
         match verb {
             Verb::Plan { .. } if !self.is_open() => {
                 return refuse(
-                    "Only an open pull request can be planned. To retry a run, use `plumb run repeat` in the CLI.",
+                    "Only an open pull request can be planned. To retry a run, comment `plumb retry`.",
                 );
             }
             Verb::Plan { commit_sha, .. } => {
@@ -200,135 +174,31 @@ impl Session<'_, '_> {
             }
             _ => {}
         }
-        let (all, mut rows) = self.select(command, permits).await?;
-        let runs = runs::service::find_all(self.tx, run_ids(&all)).await?;
+        let (standing, selected) = self.select(command, permits).await?;
+        let mut rows = standing.rows.clone();
+        rows.retain(|row| selected.contains(&row.workspace_id));
         let actor = permits.ctx.actor.clone();
         Ok(match verb {
-            Verb::Plan { allow_destroy, .. } => {
+            &Verb::Plan { allow_destroy, .. } => {
                 rows.retain(|row| !row.is_removed && permits.admit(row.workspace_id, Operation::Plan));
-                self.plan(&actor, &rows, *allow_destroy).await?
+                self.plan(&actor, &rows, Planning::New { allow_destroy }).await?
             }
-            Verb::Approve { code } | Verb::Apply { code } => {
-                match rules::code(&all, &runs, self.takes_votes) {
-                    None => return refuse("There is no plan to approve or apply."),
-                    Some(current) if current != *code => {
-                        return refuse(
-                            "That code does not name the current plans. Review them and use the code shown here.",
-                        );
-                    }
-                    Some(_) => {}
+            Verb::Approve { code } | Verb::Apply { code } | Verb::Reject { code } => {
+                let mut group = decisions::find_group(&standing, code)?;
+                group.plans.retain(|(_, run)| selected.contains(&run.workspace_id));
+                match verb {
+                    Verb::Reject { .. } => self.reject(permits, group).await?,
+                    _ => self.approve(permits, &standing, group, matches!(verb, Verb::Apply { .. })).await?,
                 }
-                let applies = matches!(verb, Verb::Apply { .. }) && self.is_open();
-                self.approve(permits, &rows, &runs, applies).await?
             }
-            Verb::Cancel => self.cancel(permits, &rows, &runs).await?,
+            Verb::Retry => self.retry(permits, &standing, &selected).await?,
+            Verb::Cancel => self.cancel(permits, &rows, &standing.runs).await?,
             Verb::Unlock => {
-                let is_named = |id| !command.is_narrowed() || rows.iter().any(|row| row.workspace_id == id);
-                self.release(&actor, |id| is_named(id) && permits.admit(id, Operation::Apply)).await?
+                self.release(&actor, |id| selected.contains(&id) && permits.admit(id, Operation::Apply))
+                    .await?
             }
             Verb::Help | Verb::Link { .. } => 0,
         })
-    }
-
-    /// Votes for each plan and, with `applies`, creates the runs that apply them before the merge.
-    async fn approve(
-        &mut self,
-        permits: &mut Permits,
-        rows: &[PullRequestWorkspace],
-        runs: &[Run],
-        applies: bool,
-    ) -> Result<usize, Stop> {
-        let mut plans = Vec::from_iter(
-            rows.iter().filter_map(|row| Some((row, rules::approvable(row, runs, self.takes_votes)?))),
-        );
-        if applies {
-            plans.retain(|(row, _)| row.apply_mode == ApplyMode::BeforeMerge);
-        }
-        let operation = if applies { Operation::Apply } else { Operation::Approve };
-        plans.retain(|(row, _)| permits.admit(row.workspace_id, operation));
-        if plans.is_empty() && permits.has_left_out() {
-            return Ok(0);
-        }
-        // An approval of an apply run of an open pull request starts the apply too.
-        if applies
-            || (self.is_open() && plans.iter().any(|(_, run)| run.status == RunStatus::AwaitingApproval))
-        {
-            self.check_ready(plans.is_empty())?;
-        }
-        let (mut refusals, mut created) = (Vec::new(), Vec::new());
-        for (row, run) in &plans {
-            let approval = Approval { seen: run.approval_digest, ..Approval::default() };
-            let is_plan = run.status == RunStatus::Planned;
-            if applies && is_plan && self.has_missed_a_push(row.workspace_id) {
-                refusals
-                    .push(format!("{}: the target branch has just changed; comment `plumb plan`", row.name));
-                continue;
-            }
-            let voted = if permits.allows(row.workspace_id, Operation::Approve) {
-                approvals::approve_in(self.tx, self.deps, &permits.ctx, run.id, &approval).await
-            } else {
-                Err(RunError::NotCounted(
-                    "you may not approve there, so another user must approve first".into(),
-                ))
-            };
-            match voted {
-                Ok(()) => {}
-                // A user whose own vote does not count may apply what others have approved. The new run counts their
-                // votes again.
-                Err(RunError::NotCounted(_))
-                    if applies && is_plan && store::has_votes(self.tx, run.id).await? => {}
-                Err(RunError::Db(error)) => return Err(error.into()),
-                Err(RunError::StalePlan { .. }) if is_plan => {
-                    refusals.push(format!("{}: the state has changed; comment `plumb plan`", row.name));
-                    continue;
-                }
-                Err(error) => {
-                    refusals.push(format!("{}: {error}", row.name));
-                    continue;
-                }
-            }
-            if applies && is_plan {
-                let new =
-                    self.new_run(row.workspace_id, RunCommand::Apply, self.destroying.contains(&run.id));
-                store::set_apply(self.tx, self.id, row.workspace_id, new.id).await?;
-                created.push(new);
-            }
-        }
-        self.batch.create(self.tx, &permits.ctx.actor, &created).await?;
-        dependencies::refresh_new(self.tx, self.batch, &created).await?;
-        if refusals.is_empty() {
-            return Ok(plans.len());
-        }
-        let count = refusals.len();
-        refusals.truncate(REFUSALS_MAX);
-        refuse(format!("{count} of {} plans were not approved. {}.", plans.len(), refusals.join(". ")))
-    }
-
-    /// Whether a repository sync has found other inputs since this sync read the base. It could not supersede a run that did
-    /// not exist yet.
-    fn has_missed_a_push(&self, id: WorkspaceId) -> bool {
-        let workspace = self.workspaces.iter().find(|one| one.id == id);
-        let Some((workspace, changes)) = workspace.zip(self.seen.changes.as_ref()) else { return false };
-        let impact = changes.plannable().find(|(affected, _)| *affected == id);
-        let at_base = impact.and_then(|(_, impact)| impact.base_fingerprint).map(|digest| digest.0.to_vec());
-        workspace.tip != changes.synced_sha
-            && workspace.fingerprint.as_ref().is_some_and(|now| *now != at_base.unwrap_or_default())
-    }
-
-    fn check_ready(&self, has_nothing: bool) -> Result<(), Stop> {
-        let pull = &self.seen.pull;
-        if has_nothing {
-            return refuse(
-                "Nothing here is applied before merging. Approve the plan and merge the pull request.",
-            );
-        }
-        let own = [(pull.is_draft, "it is a draft"), (pull.is_fork, "it is from a fork")];
-        let own = own.into_iter().filter(|(holds, _)| *holds).map(|(_, why)| why);
-        let obstacles = Vec::from_iter(own.chain(self.seen.obstacles.iter().map(String::as_str)));
-        match obstacles.is_empty() {
-            true => Ok(()),
-            false => refuse(format!("This pull request cannot be applied: {}.", obstacles.join("; "))),
-        }
     }
 
     async fn cancel(

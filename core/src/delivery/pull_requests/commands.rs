@@ -6,12 +6,14 @@ use crate::formats::repositories::is_commit_id;
 /// The reply to `plumb help`, as plain text.
 pub(super) const HELP: &str = "Put a command in the first line of a new comment. \
     `plumb plan` plans the affected workspaces: add the full commit SHA for a fork, or `--allow-destroy` if \
-    the change is meant to destroy resources. `plumb approve CODE` approves the plans shown here, and \
-    `plumb apply CODE` applies them in workspaces that apply before merging. `plumb cancel` cancels \
-    unfinished runs, and `plumb unlock` releases held workspaces. Add `-w NAME`, `-p NAME` or `-d DIR` to select \
-    workspaces. To link your account first, run `plumb forge link HOST LOGIN` in a terminal and post \
+    the change is meant to destroy resources. `plumb approve CODE` and `plumb reject CODE` decide the plans with that \
+    code, and `plumb apply CODE` applies them before merging. `plumb retry` repeats runs that did not succeed, \
+    `plumb cancel` cancels unfinished ones, and `plumb unlock` releases held workspaces. Select workspaces with \
+    `-w NAME`, `-p NAME` or `-d DIR`, which can be repeated and can contain `*`. \
+    To link your account first, run `plumb forge link HOST LOGIN` in a terminal and post \
     `plumb link CODE` here.";
 
+const OPTIONS_MAX: usize = 50;
 const CODE_CHARS_MAX: usize = 64;
 const WORKSPACE_CHARS_MAX: usize = 255;
 const DIRECTORY_BYTES_MAX: usize = 1024;
@@ -20,11 +22,19 @@ const ECHO_CHARS_MAX: usize = 40;
 
 /// `None` if the comment is not addressed to Plumbline. An error is the reply to a malformed command.
 pub(super) fn parse(comment: &str) -> Option<Result<Command, String>> {
-    let line = comment.trim_start_matches('\u{feff}').split(['\n', '\r']).next()?.trim();
+    let mut words = first_line(comment).split_whitespace();
+    (words.next()?.eq_ignore_ascii_case("plumb") || is_for_atlantis(comment)).then(|| command(words))
+}
+
+/// Whether the comment starts with Atlantis's command word. Capitalized, that word starts a sentence about Atlantis.
+pub(super) fn is_for_atlantis(comment: &str) -> bool {
+    first_line(comment).split_whitespace().next() == Some("atlantis")
+}
+
+fn first_line(comment: &str) -> &str {
+    let line = comment.trim_start_matches('\u{feff}').split(['\n', '\r']).next().unwrap_or_default().trim();
     // A sentence that merely begins with a command in backticks is a remark about that command.
-    let line = if line.starts_with('`') && line.ends_with('`') { line.trim_matches('`') } else { line };
-    let mut words = line.split_whitespace();
-    words.next()?.eq_ignore_ascii_case("plumb").then(|| command(words))
+    if line.starts_with('`') && line.ends_with('`') { line.trim_matches('`') } else { line }
 }
 
 /// Whether a line after the first is a command too.
@@ -42,6 +52,8 @@ fn command<'a>(mut words: impl Iterator<Item = &'a str>) -> Result<Command, Stri
         }
         "approve" => Verb::Approve { code: arguments.code("approve")? },
         "apply" => Verb::Apply { code: arguments.code("apply")? },
+        "reject" => Verb::Reject { code: arguments.code("reject")? },
+        "retry" => Verb::Retry,
         "link" => Verb::Link { code: arguments.code("link")? },
         "cancel" => Verb::Cancel,
         "unlock" => Verb::Unlock,
@@ -53,18 +65,21 @@ fn command<'a>(mut words: impl Iterator<Item = &'a str>) -> Result<Command, Stri
             ));
         }
     };
-    let mut command = Command { verb, workspace: None, directory: None, terraform_workspace: None };
-    match command.verb {
-        Verb::Link { .. } | Verb::Help => {}
-        Verb::Plan { .. } | Verb::Approve { .. } | Verb::Apply { .. } | Verb::Cancel | Verb::Unlock => {
-            command.directory = arguments.directory()?;
-            command.workspace = arguments.name("-p")?;
-            match arguments.name("-w")? {
-                Some(_) if command.workspace.is_some() => return Err("Use either `-p` or `-w`.".to_owned()),
-                Some(name) if command.directory.is_some() => command.terraform_workspace = Some(name),
-                Some(name) => command.workspace = Some(name),
-                None => {}
-            }
+    let mut command =
+        Command { verb, workspaces: Vec::new(), directories: Vec::new(), terraform_workspaces: Vec::new() };
+    if arguments.options.len() > OPTIONS_MAX {
+        return Err(format!(
+            "A command takes at most {OPTIONS_MAX} options. Use `*` to select more workspaces."
+        ));
+    }
+    if !matches!(command.verb, Verb::Link { .. } | Verb::Help) {
+        command.directories = arguments.take("-d", directory)?;
+        command.workspaces = arguments.take("-p", workspace)?;
+        match arguments.take("-w", workspace)? {
+            names if names.is_empty() => {}
+            _ if !command.workspaces.is_empty() => return Err("Use either `-p` or `-w`.".to_owned()),
+            names if command.directories.is_empty() => command.workspaces = names,
+            names => command.terraform_workspaces = names,
         }
     }
     match arguments.first_unused() {
@@ -140,36 +155,15 @@ impl<'a> Arguments<'a> {
             })
     }
 
-    fn option(&mut self, short: &str) -> Result<Option<String>, String> {
-        let Some(at) = self.options.iter().position(|(name, _)| *name == short) else { return Ok(None) };
-        let (_, value) = self.options.remove(at);
-        if self.options.iter().any(|(name, _)| *name == short) {
-            return Err(format!("Use `{short}` only once. Post a separate comment for each value."));
-        }
-        Ok(Some(value))
-    }
-
-    fn name(&mut self, short: &str) -> Result<Option<String>, String> {
-        let Some(name) = self.option(short)? else { return Ok(None) };
-        let is_name = name.len() <= WORKSPACE_CHARS_MAX
-            && name.starts_with(|first: char| first.is_ascii_alphanumeric())
-            && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_./-".contains(&byte));
-        if is_name { Ok(Some(name)) } else { Err(format!("`{short}` needs a workspace name or ID.")) }
-    }
-
-    fn directory(&mut self) -> Result<Option<String>, String> {
-        let Some(path) = self.option("-d")? else { return Ok(None) };
-        let parts = Vec::from_iter(path.split('/').filter(|part| !matches!(*part, "" | ".")));
-        let is_path = (1..=DIRECTORY_BYTES_MAX).contains(&path.len())
-            && !path.starts_with(['-', '/'])
-            && !path.contains(|c: char| c.is_control() || c == '*')
-            && !parts.contains(&"..");
-        if !is_path {
-            return Err(
-                "`-d` needs a directory relative to the repository root, without wildcards.".to_owned()
-            );
-        }
-        Ok(Some(if parts.is_empty() { ".".to_owned() } else { parts.join("/") }))
+    /// The values of an option. A shell's quotes and Markdown's escape of `*` are removed.
+    fn take(
+        &mut self,
+        short: &str,
+        check: fn(&str) -> Result<String, &'static str>,
+    ) -> Result<Vec<String>, String> {
+        let values = self.options.extract_if(.., |(name, _)| *name == short);
+        let checked = values.map(|(_, value)| check(&value.trim_matches(['\'', '"']).replace("\\*", "*")));
+        checked.map(|value| value.map_err(|needed| format!("`{short}` needs {needed}."))).collect()
     }
 
     fn first_unused(&self) -> Option<&str> {
@@ -178,8 +172,27 @@ impl<'a> Arguments<'a> {
     }
 }
 
+fn workspace(name: &str) -> Result<String, &'static str> {
+    let is_name = name.len() <= WORKSPACE_CHARS_MAX
+        && name.starts_with(|first: char| first.is_ascii_alphanumeric() || first == '*')
+        && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_./-*".contains(&byte));
+    if is_name { Ok(name.to_owned()) } else { Err("a workspace name or ID") }
+}
+
+fn directory(path: &str) -> Result<String, &'static str> {
+    let parts = Vec::from_iter(path.split('/').filter(|part| !matches!(*part, "" | ".")));
+    let is_path = (1..=DIRECTORY_BYTES_MAX).contains(&path.len())
+        && !path.starts_with(['-', '/'])
+        && !path.contains(char::is_control)
+        && !parts.contains(&"..");
+    if !is_path {
+        return Err("a directory relative to the repository root");
+    }
+    Ok(if parts.is_empty() { ".".to_owned() } else { parts.join("/") })
+}
+
 /// Replies are stored, and Postgres rejects a NUL, so only printable ASCII is repeated.
-fn echo(word: &str) -> String {
+pub(super) fn echo(word: &str) -> String {
     let printable = |c: char| if c.is_ascii_graphic() && c != '`' { c } else { '?' };
     format!("`{}`", word.chars().take(ECHO_CHARS_MAX).map(printable).collect::<String>())
 }

@@ -24,7 +24,7 @@ pub(super) async fn follow_ups(
         return Ok(Vec::new());
     }
     let found = query
-        .query(include_str!("sql/dependents.sql"), &[&pull.business_unit_id, &applied, &changing])
+        .query(include_str!("sql/dependents.sql"), &[&pull.business_unit_id, &applied, &changing, &pull.id])
         .await?;
     if found.is_empty() {
         return Ok(Vec::new());
@@ -37,6 +37,8 @@ pub(super) async fn follow_ups(
         let own_apply = own.and_then(|row| row.apply.as_ref());
         let run_id: Option<RunId> = one.get("run_id");
         let progress = match runs.iter().find(|run| Some(run.id) == run_id) {
+            // The pull request's own run reads the outputs.
+            _ if own.is_some() && !stored.is_landed => return None,
             _ if own_apply.is_some_and(|run| run.status == RunStatus::Pending) => return None,
             _ if one.get::<_, bool>("is_queued") => FollowUpProgress::Queued,
             Some(run) if own_apply.is_some_and(|own| own.id >= run.id) => return None,

@@ -8,21 +8,20 @@ const RECORD: &str = "
     UPDATE pull_requests SET dropped_approvals = dropped_approvals || lost.reasons
     FROM (
         SELECT jsonb_object_agg(l.workspace_id::text, $2::text) AS reasons FROM pull_request_workspaces l
-        WHERE l.pull_request_id = $1 AND ($3::uuid[] IS NULL OR l.workspace_id = ANY ($3)) AND l.released_at IS NULL
+        WHERE l.pull_request_id = $1 AND l.workspace_id = ANY ($3) AND l.released_at IS NULL
           AND EXISTS (SELECT 1 FROM run_approvals a WHERE a.run_id = l.plan_run_id)
           AND NOT EXISTS (SELECT 1 FROM runs r WHERE r.id = l.apply_run_id AND r.apply_begun_at IS NOT NULL)
     ) lost
     WHERE id = $1 AND lost.reasons IS NOT NULL";
 
-/// Call this before the plans of all workspaces, or of `only` these, are replaced.
+/// Call this before the plans of these workspaces are deleted.
 pub(super) async fn record(
     tx: &Tx<'_>,
     id: PullRequestId,
-    only: Option<Vec<WorkspaceId>>,
+    workspaces: Vec<WorkspaceId>,
     why: &str,
 ) -> Result<(), DbError> {
-    let only = only.map(|ids| Vec::from_iter(ids.iter().map(|id| id.0)));
-    tx.execute(RECORD, &[&id, &why, &only]).await.map(drop)
+    tx.execute(RECORD, &[&id, &why, &workspaces]).await.map(drop)
 }
 
 const PASS_ON: &str = "

@@ -1,18 +1,17 @@
 //! Pull requests, linked forge accounts, comment commands and reports, as plain data.
 
+mod report;
+
 use chrono::{DateTime, Utc};
+pub(crate) use report::*;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
 use crate::delivery::repositories::ApplyMode;
-use crate::delivery::runs::Run;
-use crate::delivery::runs::decision::History;
-use crate::formats::effects::Effects;
+use crate::delivery::runs::{EndReason, RunStatus};
 use crate::formats::forges::PullRequestStatus;
 use crate::formats::ids::{
     BusinessUnitId, ForgeIdentityId, PullRequestId, RepositoryId, RunId, UserId, WorkspaceId,
 };
-use crate::formats::plans::PlanChange;
 use crate::formats::text::words;
 
 /// A pull request or merge request.
@@ -64,6 +63,65 @@ pub struct PullRequestView {
     pub pull: PullRequest,
     /// The root modules and charts that it changes and that no opted-in workspace plans.
     pub unplanned_directories: Vec<UnplannedDirectory>,
+    /// The runs that it has caused or waited for, oldest first. Beyond 200, the oldest plans are left out first.
+    pub runs: Vec<PullRequestRun>,
+}
+
+words! {
+    /// Why a run is on a pull request's list.
+    PullRequestRunRole {
+        /// It plans a head of the pull request.
+        Plan => "plan",
+        /// It applies the pull request before the merge.
+        Apply => "apply",
+        /// It applies the merge.
+        Merge => "merge",
+        /// It applies a later change, and with it a merge whose own run did not succeed.
+        Later => "later",
+        /// It removes a change that was applied but not merged.
+        Revert => "revert",
+        /// It follows outputs that the pull request changed.
+        Dependent => "dependent",
+        /// A run of the pull request had to wait for it.
+        Blocker => "blocker",
+    }
+}
+
+/// A run that a pull request has caused or waited for.
+#[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct PullRequestRun {
+    /// Run ID.
+    pub run_id: RunId,
+    /// Workspace ID.
+    pub workspace_id: WorkspaceId,
+    /// Workspace name.
+    pub workspace_name: String,
+    /// Why the run is listed.
+    pub role: PullRequestRunRole,
+    /// The run's status.
+    pub status: RunStatus,
+    /// Why the run ended.
+    pub status_reason: Option<EndReason>,
+}
+
+/// An entry of a pull request's list of runs.
+#[derive(Clone, Debug)]
+pub(crate) struct Listed {
+    pub(crate) run_id: RunId,
+    pub(crate) workspace_id: WorkspaceId,
+    pub(crate) name: String,
+    pub(crate) environment: String,
+    pub(crate) role: PullRequestRunRole,
+    /// Whether a run of the pull request waits for it now.
+    pub(crate) is_awaited: bool,
+    /// Whether it carries the merge or follows the outputs, and has no successor.
+    pub(crate) is_last: bool,
+    /// Whether it is the current run of its workspace's branch.
+    pub(crate) is_tip: bool,
+    /// Whether it runs only this repository's code, so that the pull request's readers may see its plan.
+    pub(crate) is_local: bool,
+    /// The number of another pull request that it applies or reverts.
+    pub(crate) owner: Option<i64>,
 }
 
 words! {
@@ -169,14 +227,14 @@ pub struct ForgeLinkCode {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Command {
     pub(crate) verb: Verb,
-    /// The value of `-p`, or of `-w` without `-d`: a workspace name or ID.
-    pub(crate) workspace: Option<String>,
-    /// The value of `-d`, without leading `./` or trailing `/`.
-    #[serde(default)]
-    pub(crate) directory: Option<String>,
-    /// The value of `-w` together with `-d`.
-    #[serde(default)]
-    pub(crate) terraform_workspace: Option<String>,
+    /// The values of `-p`, or of `-w` without `-d`: workspace names, patterns or IDs.
+    // The stored name makes a worker of an earlier release fail instead of selecting every workspace.
+    #[serde(rename = "workspace")]
+    pub(crate) workspaces: Vec<String>,
+    /// The values of `-d`, without leading `./` or trailing `/`.
+    pub(crate) directories: Vec<String>,
+    /// The values of `-w` together with `-d`.
+    pub(crate) terraform_workspaces: Vec<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -184,156 +242,10 @@ pub(crate) enum Verb {
     Plan { commit_sha: Option<String>, allow_destroy: bool },
     Approve { code: String },
     Apply { code: String },
+    Reject { code: String },
+    Retry,
     Cancel,
     Unlock,
     Link { code: String },
     Help,
-}
-
-/// How much of a plan a comment shows.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Detail {
-    /// A public repository: no addresses, error messages or reasons.
-    Counts,
-    Addresses,
-    /// Addresses and redacted attribute values.
-    Diffs,
-}
-
-/// Everything that the comment and the commit statuses are rendered from.
-#[derive(Clone, Debug)]
-pub(crate) struct Report {
-    pub(crate) unit_slug: String,
-    pub(crate) public_url: String,
-    /// Its `workspaces` are in `rows`.
-    pub(crate) pull: PullRequest,
-    /// The commit of the pull request in a GitHub merge queue.
-    pub(crate) queue_commit_sha: Option<String>,
-    /// False between a merge and the sync that starts its runs.
-    pub(crate) is_landed: bool,
-    /// Whether it was merged or closed with a head or target that no sync had examined.
-    pub(crate) is_unplanned: bool,
-    pub(crate) leftovers: Vec<Leftover>,
-    /// Whether any opted-in workspace of the repository applies before merging.
-    pub(crate) has_before_merge: bool,
-    pub(crate) detail: Detail,
-    pub(crate) rows: Vec<ReportRow>,
-    pub(crate) follow_ups: Vec<FollowUp>,
-    /// Names the plans that can be approved now; `None` if there are none.
-    pub(crate) code: Option<String>,
-    /// Replies to the latest commands as login and plain text, oldest first.
-    pub(crate) replies: Vec<(String, String)>,
-    pub(crate) unplanned: Vec<UnplannedDirectory>,
-    /// Names of the workspaces that lost their approvals and have none since, each with the reason.
-    pub(crate) dropped_approvals: Vec<(String, String)>,
-    pub(crate) automation: Automation,
-}
-
-/// What the repository has opted in to.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Automation {
-    /// Set while reviews count as approvals.
-    pub(crate) reviews_since: Option<DateTime<Utc>>,
-    pub(crate) merges: bool,
-    /// Why the last automatic merge of this head did not happen.
-    pub(crate) merge_refusal: Option<String>,
-}
-
-impl Report {
-    /// Whether the pull request moves the workspace's directory.
-    pub(crate) fn moves(&self, row: &ReportRow) -> bool {
-        let id = Some(row.workspace.workspace_id);
-        self.unplanned.iter().any(|one| one.moved_from.is_some() && one.workspace_id == id)
-    }
-
-    /// Whether a change was applied from the pull request, and waits for a revert.
-    pub(crate) fn awaits_revert(&self) -> bool {
-        !self.leftovers.is_empty()
-            || self.rows.iter().any(|row| matches!(row.revert, Some(Revert::Outstanding(_))))
-    }
-
-    /// The number of changed directories that need a plan and cannot have one yet.
-    pub(crate) fn unchecked(&self) -> usize {
-        let needed = self.unplanned.iter().filter(|one| one.ignored_by.is_none());
-        needed.map(|one| &one.directory).collect::<std::collections::BTreeSet<_>>().len()
-    }
-}
-
-/// The result of an apply whose pull request was then closed or unlocked.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Revert {
-    /// The change is still deployed. The run follows the target branch.
-    Outstanding(Option<RunId>),
-    /// This run has replaced the change.
-    Done(RunId),
-}
-
-/// A workspace that a pull request no longer affects, but whose applied change is still deployed.
-#[derive(Clone, Debug)]
-pub(crate) struct Leftover {
-    pub(crate) name: String,
-    /// `None` while the pull request holds the workspace.
-    pub(crate) revert: Option<Revert>,
-}
-
-/// Outputs that a plan deletes, and the workspaces that may read them. Neither list is empty.
-#[derive(Clone, Debug)]
-pub(crate) struct RemovedOutputs {
-    pub(crate) names: Vec<String>,
-    pub(crate) dependents: Vec<Dependent>,
-}
-
-/// A workspace that depends on another, or may read its outputs.
-#[derive(Clone, Debug)]
-pub(crate) struct Dependent {
-    pub(crate) name: String,
-    /// Whether the pull request changes it too.
-    pub(crate) is_affected: bool,
-}
-
-/// A workspace that is planned again because the pull request changes outputs upstream of it.
-#[derive(Clone, Debug)]
-pub(crate) struct FollowUp {
-    pub(crate) name: String,
-    pub(crate) progress: FollowUpProgress,
-}
-
-#[derive(Clone, Debug)]
-pub(crate) enum FollowUpProgress {
-    /// The outputs are not applied yet.
-    Expected,
-    /// The outputs are applied, and the run is about to be created.
-    Queued,
-    /// The run that the outputs caused, or the one that took its place.
-    Started(Box<Run>),
-}
-
-/// One workspace of a report.
-#[derive(Clone, Debug)]
-pub(crate) struct ReportRow {
-    pub(crate) workspace: PullRequestWorkspace,
-    pub(crate) plan: Option<Run>,
-    pub(crate) apply: Option<Run>,
-    /// The number of another pull request that holds the workspace, while this one is open.
-    pub(crate) held_by: Option<i64>,
-    /// Whether the plan failed only for lack of outputs that this pull request changes upstream.
-    pub(crate) is_deferred: bool,
-    pub(crate) removed_outputs: Option<RemovedOutputs>,
-    pub(crate) revert: Option<Revert>,
-    /// The remaining fields describe the apply run if there is one, and otherwise the plan.
-    pub(crate) approvals: usize,
-    /// Names of unmet approval rules, each with what is missing.
-    pub(crate) missing_approvals: Vec<(String, String)>,
-    /// For each approval that no longer counts, the reason.
-    pub(crate) uncounted_approvals: Vec<String>,
-    /// The summary of the cost step.
-    pub(crate) cost: Option<Value>,
-    /// The first changes, highest risk first.
-    pub(crate) changes: Vec<PlanChange>,
-    pub(crate) changes_left_out: usize,
-    pub(crate) notices: crate::formats::notices::Notices,
-    /// Without types and addresses. `None` if the plan was not examined.
-    pub(crate) effects: Option<Effects>,
-    /// The earlier decisions that the plan found. `None` without a plan.
-    pub(crate) history: Option<History>,
 }

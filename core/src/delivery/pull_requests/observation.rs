@@ -6,7 +6,10 @@ use serde_json::{Value, json};
 
 use super::model::{Command, DirectoryKind, UnplannedDirectory, Verb};
 use super::statuses::CONTEXT_PREFIX;
-use super::{PullRequestWorkspace, commands, directories, replies, reviews, revocation, selection, store};
+use super::{
+    PullRequestWorkspace, auto_merge, commands, directories, replans, replies, reviews, revocation,
+    selection, store,
+};
 use crate::Deps;
 use crate::delivery::repositories::access::{self, Access, interrupted};
 use crate::delivery::repositories::{self, tracked};
@@ -17,7 +20,7 @@ use crate::platform::adapters::GitError;
 use crate::platform::tasks::service::database;
 use crate::platform::tasks::{ClaimedTask, FailedAttempt};
 use crate::targets::changes::{Impact, Remote};
-use crate::targets::forges::{Account, Forge, ForgeError, ForgePullRequest, ForgeReview};
+use crate::targets::forges::{Account, Comment, Forge, ForgeError, ForgePullRequest, ForgeReview};
 use crate::targets::workspaces::WorkspaceKind;
 
 /// Commands that one sync executes; the rest wait for the next.
@@ -37,6 +40,9 @@ pub(super) struct Seen {
     pub(super) pull: ForgePullRequest,
     /// New comments that are addressed to Plumbline, oldest first.
     pub(super) commands: Vec<Posted>,
+    /// New comments for Atlantis in a repository that has not opted in. A later opt-in must not execute them.
+    #[serde(default)]
+    pub(super) ignored: Vec<i64>,
     /// Set if an open pull request has new code, or may start runs.
     pub(super) changes: Option<Changes>,
     /// What keeps it from being applied; read only for a command that could start an apply.
@@ -123,28 +129,19 @@ async fn read(
     let comments = forge.comments(stored.number).await?;
     let mut pull = forge.pull_request(stored.number).await?;
     pull.body = changelog::truncated_body(&pull.body);
-    let posted =
-        comments.into_iter().filter(|comment| !executed.contains(&comment.id)).filter_map(|comment| {
-            let command = commands::parse(&comment.body)?;
-            // Maintainers can edit the comments of other users.
-            let command = if comment.is_edited {
-                Err("Edited comments are ignored, as are those whose edits the forge does not report. Post the \
-                     command as a new comment in the conversation."
-                    .into())
-            } else {
-                command
-            };
-            Some(Posted {
-                comment_id: comment.id,
-                author: comment.author,
-                command,
-                has_more: commands::has_more(&comment.body),
-            })
-        });
-    let commands = Vec::from_iter(posted.take(COMMANDS_MAX));
+    let (id, conn) =
+        (PullRequestId(access.task.subject_id), access.deps.db.conn().await.map_err(interrupted)?);
+    let automation = auto_merge::automation(&conn, id).await.map_err(interrupted)?;
+    let is_replanned = replans::is_requested(&conn, id).await.map_err(interrupted)?;
+    drop(conn);
+    let (ignored, new): (Vec<_>, Vec<_>) = (comments.into_iter())
+        .filter(|comment| !executed.contains(&comment.id))
+        .partition(|comment| !automation.atlantis_commands && commands::is_for_atlantis(&comment.body));
+    let ignored = ignored.iter().map(|comment| comment.id).collect();
+    let commands = Vec::from_iter(new.into_iter().filter_map(posted).take(COMMANDS_MAX));
     let verbs =
         || commands.iter().filter_map(|posted| posted.command.as_ref().ok()).map(|command| &command.verb);
-    let plans = verbs().any(|verb| matches!(verb, Verb::Plan { .. }));
+    let plans = is_replanned || verbs().any(|verb| matches!(verb, Verb::Plan { .. } | Verb::Retry));
     let applies = verbs().any(|verb| matches!(verb, Verb::Apply { .. }));
     let approves = verbs().any(|verb| matches!(verb, Verb::Approve { .. }));
     let has_apply_run = rows.iter().any(|row| row.apply_run_id.is_some());
@@ -155,10 +152,18 @@ async fn read(
         Box::pin(revocation::revoke(access, forge, stored, &pull)).await?;
     }
     let reviews = reviews::read(access, forge, &pull).await?;
-    let mut seen =
-        Seen { pull, commands, changes: None, obstacles: Vec::new(), reviews, merged_directories: None };
+    let mut seen = Seen {
+        pull,
+        commands,
+        ignored,
+        changes: None,
+        obstacles: Vec::new(),
+        reviews,
+        merged_directories: None,
+    };
     if is_open && (applies || (approves && has_apply_run)) {
-        seen.obstacles = forge.obstacles(&seen.pull, CONTEXT_PREFIX).await?;
+        seen.obstacles =
+            forge.obstacles_with(&seen.pull, CONTEXT_PREFIX, automation.required_checks_only).await?;
     }
     let known = stored.shown.as_ref();
     if is_open && (!is_unchanged || plans || applies || has_outdated_directories(access, known, rows).await?)
@@ -171,6 +176,23 @@ async fn read(
         seen.merged_directories = examine_merge(access, &seen.pull).await?;
     }
     Ok(seen)
+}
+
+fn posted(comment: Comment) -> Option<Posted> {
+    let mut command = commands::parse(&comment.body)?;
+    // Maintainers can edit the comments of other users.
+    if comment.is_edited {
+        command =
+            Err("Edited comments are ignored, as are those whose edits the forge does not report. Post the \
+                       command as a new comment in the conversation."
+                .into());
+    }
+    Some(Posted {
+        comment_id: comment.id,
+        author: comment.author,
+        command,
+        has_more: commands::has_more(&comment.body),
+    })
 }
 
 /// Whether the stored workspaces and plans are about the pull request as it is now.
@@ -281,9 +303,8 @@ async fn compare(
     for (one, (impact, base_fingerprint)) in workspaces.iter().zip(results) {
         let Some(&name) = named.get(&one.id) else { continue };
         tracking.push(name);
-        let is_requested = || {
-            plans.iter().any(|plan| plan.selects(name)) || rows.iter().any(|row| row.workspace_id == one.id)
-        };
+        let is_requested =
+            || plans.iter().any(|plan| plan.names(name)) || rows.iter().any(|row| row.workspace_id == one.id);
         match impact {
             Some(impact) if one.is_opted_in => changes.impacts.push((one.id, impact)),
             Some(impact) if !impact.is_removed => {

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use crate::delivery::repositories::tracked::Tracked;
-use crate::formats::ids::WorkspaceId;
+use crate::formats::ids::{RepositoryId, WorkspaceId};
 use crate::platform::access::{AccessError, Ctx};
 use crate::platform::db::{DbError, Query};
 use crate::platform::grants::{Held, Operation};
@@ -18,19 +18,27 @@ pub(super) struct Permits {
     held: Held,
     /// Empty unless grants add to the role.
     subjects: HashMap<WorkspaceId, Subject>,
+    /// Listed workspaces of other repositories, which a public comment must not name.
+    foreign: Vec<WorkspaceId>,
     left_out: Vec<(WorkspaceId, Operation)>,
 }
 
 impl Permits {
     /// Grants count only for these workspaces, which the caller has locked.
-    pub(super) async fn load(query: &impl Query, ctx: Ctx, workspaces: &[Tracked]) -> Result<Self, DbError> {
+    pub(super) async fn load(
+        query: &impl Query,
+        ctx: Ctx,
+        repository: RepositoryId,
+        workspaces: &[Tracked],
+    ) -> Result<Self, DbError> {
         let held = Held::load(query, &ctx).await?;
         let mut subjects = HashMap::new();
         if !held.granted().is_empty() {
             let ids = Vec::from_iter(workspaces.iter().map(|one| one.id));
             subjects = selectors::store::subjects(query, &ids).await?;
         }
-        Ok(Self { ctx, held, subjects, left_out: Vec::new() })
+        let foreign = workspaces.iter().filter(|one| one.repository_id.is_some_and(|id| id != repository));
+        Ok(Self { ctx, held, subjects, foreign: foreign.map(|one| one.id).collect(), left_out: Vec::new() })
     }
 
     /// Refuses a user whose role does not allow the operation and who has no grant.
@@ -66,7 +74,10 @@ impl Permits {
         let mut named = Vec::new();
         for (id, operation) in self.left_out.iter().take(NAMED_MAX) {
             let found = selectors::store::locate(query, *id).await?;
-            named.extend(found.map(|found| format!("{} (needs {})", found.name, operation.as_str())));
+            let name = found
+                .filter(|_| !self.foreign.contains(id))
+                .map_or_else(|| "a workspace".to_owned(), |found| found.name);
+            named.push(format!("{name} (needs {})", operation.as_str()));
         }
         named.sort();
         if self.left_out.len() > NAMED_MAX {

@@ -209,7 +209,7 @@ pub(super) async fn conclude(session: &mut Session<'_, '_>, outcome: Outcome) ->
         let ids = Vec::from_iter(outcome.obsolete.iter().map(|one| one.id));
         let mut rows = store::workspaces_of(tx, id).await?;
         rows.retain(|row| ids.contains(&row.workspace_id));
-        dropped_approvals::record(tx, id, Some(ids), why).await?;
+        dropped_approvals::record(tx, id, ids, why).await?;
         session.batch.supersede(tx, run_ids(&rows), "the proposed workspace was deleted").await?;
     }
     for one in &outcome.obsolete {

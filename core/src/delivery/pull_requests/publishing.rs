@@ -3,7 +3,9 @@
 use serde_json::{Value, json};
 
 use super::model::{Detail, Report};
-use super::{PullRequest, auto_merge, comment, heads, replies, reports, showings, store, turns};
+use super::{
+    PullRequest, auto_merge, comment, failures, heads, replies, reports, showings, statuses, store, turns,
+};
 use crate::Deps;
 use crate::delivery::repositories;
 use crate::delivery::repositories::access::{self, Access, interrupted};
@@ -59,17 +61,10 @@ async fn write(
     pull: PullRequest,
 ) -> Result<Option<String>, ForgeError> {
     let (deps, id) = (access.deps, pull.id);
-    // Asked each time, because a repository can become public.
-    let detail = match forge.is_private().await? {
-        false => Detail::Counts,
-        true if access.repository.show_diffs => Detail::Diffs,
-        true => Detail::Addresses,
-    };
     // Before the report is gathered, so that it has their replies.
     let unacknowledged = async { replies::unacknowledged(&deps.db.conn().await?, id).await };
     let unacknowledged = unacknowledged.await.map_err(interrupted)?;
-    let mut report =
-        reports::gather(deps, stored, pull, detail).await.map_err(|error| interrupted(error.into_db()))?;
+    let mut report = gather(access, forge, stored, pull).await?;
     // A credential that may not comment can still set statuses, and the reverse.
     let commented = write_comment(deps, forge, stored, &report).await;
     if let Err(passing @ (ForgeError::RateLimited(_) | ForgeError::Unavailable(_))) = commented {
@@ -107,6 +102,37 @@ async fn write(
         }
     }
     commented.and(set)
+}
+
+/// The report, with what only the forge knows.
+async fn gather(
+    access: Access<'_>,
+    forge: &dyn Forge,
+    stored: &store::Stored,
+    pull: PullRequest,
+) -> Result<Report, ForgeError> {
+    // Asked each time, because a repository can become public.
+    let detail = match forge.is_private().await? {
+        false => Detail::Counts,
+        true if access.repository.show_diffs => Detail::Diffs,
+        true => Detail::Addresses,
+    };
+    let mut report = reports::gather(access.deps, stored, pull, detail)
+        .await
+        .map_err(|error| interrupted(error.into_db()))?;
+    if access.repository.forge == ForgeKind::Gitlab {
+        report.reference_sign = '!';
+    }
+    if comment::offers_apply(&report) {
+        let (now, is_lenient) =
+            (forge.pull_request(stored.number).await?, report.automation.required_checks_only);
+        report.forge_obstacles = match forge.obstacles_with(&now, statuses::CONTEXT_PREFIX, is_lenient).await
+        {
+            Err(ForgeError::Refused(why) | ForgeError::NotFound(why)) => vec![why],
+            read => read?,
+        };
+    }
+    Ok(report)
 }
 
 /// Tries every status, even after the forge has rejected one.
@@ -207,6 +233,7 @@ async fn write_comment(
     }
     let rendered = comment::render(report);
     put_comment(deps, forge, stored, report, &rendered.text).await?;
+    failures::announce(deps, forge, report).await?;
     match stored.comment_id.filter(|_| !rendered.is_cut) {
         Some(id) => showings::record(deps, forge, report, id, &rendered.text).await,
         None => Ok(()),

@@ -26,6 +26,15 @@ pub(super) async fn add(
     tx.execute(ADD, &[&id, &posted.comment_id, &posted.author.login, &reply, &is_refused]).await.map(drop)
 }
 
+const IGNORE: &str = "
+    INSERT INTO pull_request_commands (business_unit_id, pull_request_id, sync_version, comment_id, login, is_acknowledged)
+    SELECT business_unit_id, id, sync_version, unnest($2), '', true FROM pull_requests WHERE id = $1";
+
+/// Records comments as executed, without a reply or a reaction.
+pub(super) async fn ignore(tx: &Tx<'_>, id: PullRequestId, comments: &[i64]) -> Result<(), DbError> {
+    if comments.is_empty() { Ok(()) } else { tx.execute(IGNORE, &[&id, &comments]).await.map(drop) }
+}
+
 const RETIRE: &str = "
     UPDATE pull_request_commands SET reply = NULL
     WHERE pull_request_id = $1 AND reply IS NOT NULL AND is_acknowledged AND ($2::text IS NULL OR login = $2)";

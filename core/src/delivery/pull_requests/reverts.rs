@@ -19,9 +19,13 @@ const OF: &str = "
     SELECT l.workspace_id, w.push_run_id, (
         SELECT r.id FROM runs r
         WHERE r.workspace_id = w.id AND r.created_at >= l.released_at AND is_whole_apply(r) AND r.branch = w.repo_ref
+          AND r.pull_request_id IS DISTINCT FROM $1
         ORDER BY r.id LIMIT 1)
     FROM pull_request_workspaces l JOIN workspaces w ON w.id = l.workspace_id
-    WHERE l.pull_request_id = $1 AND l.released_at IS NOT NULL";
+    WHERE l.pull_request_id = $1 AND l.released_at IS NOT NULL
+      -- Nothing is to be reverted while the pull request is applied again.
+      AND w.held_by_pull_request_id IS DISTINCT FROM $1
+      AND NOT EXISTS (SELECT 1 FROM runs r WHERE r.id = l.apply_run_id AND r.completed_at IS NULL)";
 
 pub(super) async fn of(query: &impl Query, id: PullRequestId) -> Result<Vec<(WorkspaceId, Revert)>, DbError> {
     let rows = query.query(OF, &[&id]).await?;

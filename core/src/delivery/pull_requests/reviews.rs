@@ -5,7 +5,7 @@
 use chrono::{DateTime, Utc};
 use serde_json::json;
 
-use super::actions::{Session, run_ids};
+use super::actions::{OUTDATED, Session, run_ids};
 use super::permits::Permits;
 use super::{auto_merge, identities, rules, showings, store, turns};
 use crate::delivery::repositories::access::{Access, interrupted};
@@ -48,7 +48,9 @@ pub(super) async fn read(
 const FORGET: &str = "
     DELETE FROM pull_request_reviews WHERE pull_request_id = $1 AND account <> ALL ($2) RETURNING user_id, login, review_id";
 const IS_JUDGED: &str = "
-    SELECT 1 FROM pull_request_reviews WHERE pull_request_id = $1 AND account = $2 AND review_id = $3 AND head_sha = $4";
+    SELECT 1 FROM pull_request_reviews WHERE pull_request_id = $1 AND account = $2 AND review_id = $3
+      -- The votes of a review outlast its head if the new plans are equivalent.
+      AND (head_sha = $4 OR (user_id IS NOT NULL AND reply IS NULL))";
 // The user stays, because the votes of the account's earlier review may still stand.
 const JUDGED: &str = "
     INSERT INTO pull_request_reviews AS v (business_unit_id, pull_request_id, account, review_id, head_sha, login, user_id, reply)
@@ -102,6 +104,14 @@ pub(super) async fn replies(query: &impl Query, id: PullRequestId) -> Result<Vec
     Ok(query.query(REPLIES, &[&id]).await?.iter().map(|row| (row.get(0), row.get(1))).collect())
 }
 
+const RETIRE: &str =
+    "UPDATE pull_request_reviews SET reply = NULL WHERE pull_request_id = $1 AND user_id IS NOT NULL";
+
+/// Removes the replies that were about plans, when those are replaced.
+pub(super) async fn retire_replies(query: &impl Query, id: PullRequestId) -> Result<(), DbError> {
+    query.execute(RETIRE, &[&id]).await.map(drop)
+}
+
 /// Returns the user that the review acted as, and the reply.
 async fn judge(
     session: &Session<'_, '_>,
@@ -117,7 +127,7 @@ async fn judge(
         Ok(ctx) => ctx,
         Err(why) => return refused(&format!("{why} Then review again.")),
     };
-    let permits = Permits::load(tx, ctx, &session.workspaces).await?;
+    let permits = Permits::load(tx, ctx, session.repository.id, &session.workspaces).await?;
     if permits.require_any(Operation::Approve).is_err() {
         return refused("Your Plumbline user may not approve runs in this business unit.");
     }
@@ -151,9 +161,7 @@ async fn judge(
                 match approvals::approve_in(tx, session.deps, &permits.ctx, run.id, &approval).await {
                     Ok(()) => continue,
                     Err(RunError::Db(error)) => return Err(error),
-                    Err(RunError::StalePlan { .. }) => {
-                        "the state has changed; comment `plumb plan`".to_owned()
-                    }
+                    Err(RunError::StalePlan { .. }) => OUTDATED.to_owned(),
                     Err(error) => error.to_string(),
                 }
             }
@@ -176,8 +184,10 @@ async fn judge(
 // The votes of an apply that has begun stay: they are the record of why it ran.
 const REMOVE_VOTES: &str = "
     WITH removed AS (
-        DELETE FROM run_approvals a USING pull_request_workspaces l, runs r
-        WHERE l.pull_request_id = $1 AND r.id IN (l.plan_run_id, l.apply_run_id) AND r.apply_begun_at IS NULL
+        DELETE FROM run_approvals a USING pull_request_runs l, runs r
+        WHERE l.pull_request_id = $1 AND r.id = l.run_id AND r.apply_begun_at IS NULL
+          AND EXISTS (SELECT 1 FROM runs plan
+                      WHERE plan.id IN (r.id, (r.carry_over ->> 'from_run_id')::uuid) AND plan.pull_request_id = $1)
           AND a.run_id = r.id AND a.user_id = $2 AND starts_with(a.comment, $3)
         RETURNING a.run_id, l.workspace_id, r.status = 'applying' AS is_approved),
     noted AS (

@@ -75,9 +75,8 @@ pub(super) fn approvable<'r>(
     }
 }
 
-/// Names exactly the plans that can be approved now; `None` if there are none.
-pub(super) fn code(workspaces: &[PullRequestWorkspace], runs: &[Run], takes_votes: bool) -> Option<String> {
-    let plans = workspaces.iter().filter_map(|workspace| approvable(workspace, runs, takes_votes));
+/// Names exactly these plans; `None` if there are none.
+pub(super) fn code<'r>(plans: impl Iterator<Item = &'r Run>) -> Option<String> {
     let mut plans =
         Vec::from_iter(plans.filter_map(|run| Some(format!("{} {}", run.id, run.approval_digest?))));
     plans.sort();

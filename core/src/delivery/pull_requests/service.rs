@@ -1,6 +1,6 @@
 //! Use cases of pull requests in the API.
 
-use super::{PullRequest, PullRequestView, directories, store};
+use super::{PullRequest, PullRequestView, directories, run_list, store};
 use crate::Deps;
 use crate::delivery::repositories::RepositoryError;
 use crate::formats::forges::PullRequestStatus;
@@ -36,17 +36,19 @@ pub async fn list(
     Ok(Page::from_rows(all, page.limit, |pull| pull.id.0))
 }
 
-/// Adds the unplanned directories to pull requests that the caller has read.
+/// Adds the unplanned directories and the runs to pull requests that the caller has read.
 #[doc(hidden)]
 pub async fn views(deps: &Deps, pulls: Vec<PullRequest>) -> Result<Vec<PullRequestView>, RepositoryError> {
-    let found =
-        directories::of_all(&deps.db.conn().await?, pulls.iter().map(|pull| pull.id).collect()).await?;
+    let (conn, ids) = (deps.db.conn().await?, Vec::from_iter(pulls.iter().map(|pull| pull.id)));
+    let found = directories::of_all(&conn, ids.clone()).await?;
+    let runs = run_list::shown(&conn, ids).await?;
     let view = |pull: PullRequest| PullRequestView {
         unplanned_directories: found
             .iter()
             .filter(|(id, _)| *id == pull.id)
             .map(|(_, one)| one.clone())
             .collect(),
+        runs: runs.iter().filter(|(id, _)| *id == pull.id).map(|(_, one)| one.clone()).collect(),
         pull,
     };
     Ok(pulls.into_iter().map(view).collect())

@@ -111,6 +111,13 @@ pub(super) async fn list(
     Ok(rows.iter().filter_map(|row| stored(row).shown).collect())
 }
 
+const WORKSPACES: &str = concat!(
+    include_str!("sql/workspaces.sql"),
+    "LEFT JOIN LATERAL (",
+    include_str!("sql/freshness.sql"),
+    ") fresh ON true WHERE l.pull_request_id = ANY ($1) AND l.is_affected ORDER BY w.name, w.environment, w.id"
+);
+
 /// The affected workspaces of pull requests, by name.
 pub(super) async fn workspaces(
     query: &impl Query,
@@ -133,7 +140,7 @@ pub(super) async fn workspaces(
         };
         Ok((row.get("pull_request_id"), workspace))
     };
-    query.query(include_str!("sql/workspaces.sql"), &[&ids]).await?.iter().map(read).collect()
+    query.query(WORKSPACES, &[&ids]).await?.iter().map(read).collect()
 }
 
 pub(super) async fn workspaces_of(
@@ -233,8 +240,10 @@ pub(super) async fn put_workspaces(
     tx.execute(PUT, &[&unit, &id, &ids, &bases, &removed]).await.map(drop)
 }
 
+// Automatic plans ($5) stop in a pull request that nobody works on.
 const SET_PLANS: &str = "
-    UPDATE pull_request_workspaces l SET plan_run_id = new.run_id, apply_run_id = NULL, base_fingerprint = new.base
+    UPDATE pull_request_workspaces l SET plan_run_id = new.run_id, apply_run_id = NULL, base_fingerprint = new.base,
+        replans_until = CASE WHEN $5 THEN replans_until ELSE plumbline_now() + interval '14 days' END
     FROM unnest($2, $3, $4) AS new (workspace_id, run_id, base)
     WHERE l.pull_request_id = $1 AND l.workspace_id = new.workspace_id";
 
@@ -242,16 +251,18 @@ pub(super) async fn set_plans(
     tx: &Tx<'_>,
     id: PullRequestId,
     plans: &[(WorkspaceId, RunId, Impact)],
+    is_replan: bool,
 ) -> Result<(), DbError> {
     let (workspaces, runs): (Vec<_>, Vec<_>) =
         plans.iter().map(|(workspace, run, _)| (*workspace, *run)).unzip();
     let bases = Vec::from_iter(
         plans.iter().map(|(.., impact)| impact.base_fingerprint.map(|digest| digest.0.to_vec())),
     );
-    tx.execute(SET_PLANS, &[&id, &workspaces, &runs, &bases]).await.map(drop)
+    tx.execute(SET_PLANS, &[&id, &workspaces, &runs, &bases, &is_replan]).await.map(drop)
 }
 
-const SET_APPLY: &str = "UPDATE pull_request_workspaces SET apply_run_id = $3, released_at = NULL WHERE pull_request_id = $1 AND workspace_id = $2";
+const SET_APPLY: &str =
+    "UPDATE pull_request_workspaces SET apply_run_id = $3 WHERE pull_request_id = $1 AND workspace_id = $2";
 
 pub(super) async fn set_apply(
     tx: &Tx<'_>,
@@ -278,11 +289,13 @@ pub(super) async fn forget_apply(
 const INVOLVED: &str = "
     SELECT workspace_id FROM pull_request_workspaces WHERE pull_request_id = ANY ($1)
     UNION
+    SELECT workspace_id FROM pull_request_runs WHERE pull_request_id = ANY ($1)
+    UNION
     SELECT w.id FROM pull_requests p JOIN workspaces w ON w.repository_id = p.repository_id
     LEFT JOIN runs r ON r.id = w.push_run_id
     WHERE p.id = ANY ($1) AND (w.held_by_pull_request_id = p.id OR r.commit_sha = p.merge_commit_sha)";
 
-/// The workspaces that pull requests affect or hold, or that run their merge commit.
+/// The workspaces that pull requests affect, hold or list, or that run their merge commit.
 pub(super) async fn involved(
     query: &impl Query,
     ids: Vec<PullRequestId>,
@@ -291,12 +304,17 @@ pub(super) async fn involved(
 }
 
 const LOCK_RUNS: &str = "
-    SELECT r.id, r.allow_destroy FROM pull_request_workspaces l JOIN runs r ON r.id IN (l.plan_run_id, l.apply_run_id)
-    WHERE l.pull_request_id = $1 ORDER BY r.id FOR NO KEY UPDATE OF r";
+    SELECT r.id, r.allow_destroy FROM pull_request_runs e JOIN runs r ON r.id = e.run_id
+    WHERE e.pull_request_id = $1 AND e.workspace_id = ANY ($2) ORDER BY r.id FOR NO KEY UPDATE OF r";
 
-/// Locks the runs that a pull request shows, and returns those with `allow_destroy`.
-pub(super) async fn lock_runs(tx: &Tx<'_>, id: PullRequestId) -> Result<Vec<RunId>, DbError> {
-    Ok(tx.query(LOCK_RUNS, &[&id]).await?.iter().filter(|row| row.get(1)).map(|row| row.get(0)).collect())
+/// Locks a pull request's runs in workspaces that the caller has locked, and returns those with `allow_destroy`.
+pub(super) async fn lock_runs(
+    tx: &Tx<'_>,
+    id: PullRequestId,
+    workspaces: Vec<WorkspaceId>,
+) -> Result<Vec<RunId>, DbError> {
+    let rows = tx.query(LOCK_RUNS, &[&id, &workspaces]).await?;
+    Ok(rows.iter().filter(|row| row.get(1)).map(|row| row.get(0)).collect())
 }
 
 const HAS_VOTES: &str = "SELECT 1 FROM run_approvals WHERE run_id = $1 LIMIT 1";

@@ -4,23 +4,20 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use super::actions::{Session, run_ids};
+use super::actions::{Planning, Session, run_ids};
 use super::observation::{Changes, Observation, Seen, has_same_code, is_opted_out};
 use super::proposals::{self, Proposer};
-use super::{
-    PullRequest, auto_merge, dropped_approvals, heads, replies, requests, reviews, rules, store, turns,
-};
+use super::{PullRequest, auto_merge, heads, replies, requests, reviews, rules, store, turns};
 use crate::Deps;
 use crate::delivery::changelog;
 use crate::delivery::repositories::deliveries::{self, Subject};
-use crate::delivery::repositories::{self, DeliveryVerdict, Repository, RepositoryError, tracked};
+use crate::delivery::repositories::{self, ApplyMode, DeliveryVerdict, Repository, RepositoryError, tracked};
 use crate::delivery::runs::batches::Batch;
 use crate::formats::forges::{ForgeKind, PullRequestStatus, account_key};
 use crate::formats::ids::PullRequestId;
 use crate::platform::access::Actor;
 use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks::{self, ClaimedTask, FinishedOutcome};
-use crate::targets::forges::ForgePullRequest;
 
 /// Applies the result of [`super::observation::observe`] and finishes the task, in one transaction.
 #[plumbline_macros::boxed]
@@ -65,7 +62,7 @@ async fn follow(
     (id, stored): (PullRequestId, &store::Stored),
     seen: &mut Seen,
 ) -> Result<(DeliveryVerdict, String), RepositoryError> {
-    let (unit, known) = (repository.business_unit_id, stored.shown.as_ref());
+    let known = stored.shown.as_ref();
     let has_new_status = known.is_none_or(|known| known.status != seen.pull.status);
     let proposed = Proposer { tx, batch, repository, id }.prepare(seen, has_new_status).await?;
     let (seen, pull) = (&*seen, &seen.pull);
@@ -84,7 +81,7 @@ async fn follow(
     involved.extend(seen.changes.iter().flat_map(Changes::plannable).map(|(id, _)| *id));
     let workspaces = tracked::lock(tx, involved.into_iter().chain(proposed.ids())).await?;
     // Approvals lock the audit chain, so every run that a later command may change is locked now.
-    let destroying = store::lock_runs(tx, id).await?;
+    let destroying = store::lock_runs(tx, id, workspaces.iter().map(|one| one.id).collect()).await?;
     let takes_votes = rules::takes_votes(pull.status, stored.is_landed);
     let mut session = Session { tx, deps, batch, repository, id, seen, workspaces, destroying, takes_votes };
 
@@ -106,22 +103,16 @@ async fn follow(
     proposals::conclude(&mut session, proposed).await?;
     // Before the commands, whose audit entries must be locked after the queue.
     tasks::service::finish(tx, task.lease, FinishedOutcome::Done, None, None).await?;
-    reviews::follow(&mut session).await?;
-    let mut reply = None;
-    for posted in &seen.commands {
-        reply = session.execute(posted).await?;
-    }
-    if seen.commands.len() >= super::observation::COMMANDS_MAX {
-        tasks::service::enqueue(tx, deps.ids, &requests::sync_task(unit, id)).await?;
-    }
+    let reply = obey(&mut session).await?;
+    let applies_first = session.workspaces.iter().any(|one| one.apply_mode == ApplyMode::BeforeMerge);
     let is_open = pull.status == PullRequestStatus::Open;
     if has_moved || seen.changes.is_some() || !seen.commands.is_empty() {
         turns::hasten(tx, id, has_moved && is_open).await?;
         batch.report([id]);
     }
-    // On GitLab a new pipeline hides the statuses, and changes nothing that a sync reads.
+    // A sync reads neither a new GitLab pipeline, which hides the statuses, nor whether the forge now allows an apply.
     if known.is_some_and(|known| known.report_error.is_some())
-        || (is_open && repository.forge == ForgeKind::Gitlab)
+        || (is_open && (repository.forge == ForgeKind::Gitlab || applies_first))
         || auto_merge::is_refused(tx, id).await?
     {
         batch.report([id]);
@@ -133,7 +124,25 @@ async fn follow(
     })
 }
 
-/// Ends the runs, approvals and holds that a new status, head or target makes obsolete.
+/// Acts on the reviews, the commands and the requests for new plans. Returns the reply to the last command.
+async fn obey(session: &mut Session<'_, '_>) -> Result<Option<String>, DbError> {
+    let (tx, id, seen) = (session.tx, session.id, session.seen);
+    replies::ignore(tx, id, &seen.ignored).await?;
+    reviews::follow(session).await?;
+    let mut reply = None;
+    for posted in &seen.commands {
+        reply = Box::pin(session.execute(posted)).await?;
+    }
+    if seen.commands.len() >= super::observation::COMMANDS_MAX {
+        let next = requests::sync_task(session.repository.business_unit_id, id);
+        tasks::service::enqueue(tx, session.deps.ids, &next).await?;
+    }
+    // Last, because the reviews and commands are about the plans that the comment showed.
+    session.replan().await?;
+    Ok(reply)
+}
+
+/// Ends the runs and holds that a new status, head or target makes obsolete.
 async fn transition(
     session: &mut Session<'_, '_>,
     known: Option<&PullRequest>,
@@ -143,14 +152,12 @@ async fn transition(
     let pull = &seen.pull;
     match pull.status {
         PullRequestStatus::Open => {
-            dropped_approvals::record(tx, id, None, difference(known, pull)).await?;
             session.supersede("the pull request has a new head or target").await?;
             store::clear_workspaces(tx, id, None).await?;
         }
         PullRequestStatus::Merged if has_new_status => {
             session.supersede("the pull request was merged").await?;
             if !known.is_some_and(|known| has_same_code(known, pull)) {
-                dropped_approvals::record(tx, id, None, difference(known, pull)).await?;
                 store::forget_plans(tx, id).await?;
             }
             repositories::requests::sync(tx, session.deps.ids, repository.business_unit_id, repository.id)
@@ -166,15 +173,6 @@ async fn transition(
         PullRequestStatus::Merged => {}
     }
     Ok(())
-}
-
-/// Why the stored plans are not about the pull request as it is now.
-fn difference(known: Option<&PullRequest>, now: &ForgePullRequest) -> &'static str {
-    match known {
-        Some(known) if known.head_sha != now.head_sha => "a new commit was pushed",
-        Some(known) if known.base_branch != now.base_branch => "the target branch was changed",
-        _ => "the pull request was closed and reopened",
-    }
 }
 
 /// Stores what the pull request changes. With `plans`, also plans the affected workspaces that have no plan.
@@ -195,7 +193,7 @@ async fn record(session: &mut Session<'_, '_>, changes: &Changes, plans: bool) -
     if plans {
         let mut rows = store::workspaces_of(tx, id).await?;
         rows.retain(|row| row.plan_run_id.is_none() && impacts.iter().any(|(id, _)| *id == row.workspace_id));
-        session.plan(&Actor::System, &rows, false).await?;
+        session.plan(&Actor::System, &rows, Planning::New { allow_destroy: false }).await?;
     }
     Ok(())
 }

@@ -168,12 +168,13 @@ async fn refresh(
     let rows = tx.query(include_str!("sql/blockers.sql"), &[&ids, &check]).await?;
     let reason = |row: &Row| {
         let name: String = row.get::<_, Option<_>>("name")?;
-        Some(match row.get("status") {
+        let reason = match row.get("status") {
             "failed" | "cancelled" => format!(
                 "upstream workspace {name} did not apply its latest change; apply it, or start this run with `plumb run release`"
             ),
             _ => format!("waiting for upstream workspace {name} to apply"),
-        })
+        };
+        Some((reason, row.get("run_id")))
     };
     batch.set_holds(tx, rows.iter().map(|row| (row.get("id"), reason(row))).collect()).await
 }

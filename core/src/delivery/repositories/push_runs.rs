@@ -19,6 +19,16 @@ pub(crate) struct Wanted<'a> {
 
 /// Creates the runs, each in place of its workspace's previous one. Skips workspaces that are not opted in or are orphaned.
 pub(crate) async fn queue(tx: &Tx<'_>, batch: &mut Batch, wanted: Vec<Wanted<'_>>) -> Result<(), DbError> {
+    queue_as(tx, batch, &Actor::System, wanted).await
+}
+
+/// [`queue`] at a user's request.
+pub(crate) async fn queue_as(
+    tx: &Tx<'_>,
+    batch: &mut Batch,
+    actor: &Actor,
+    wanted: Vec<Wanted<'_>>,
+) -> Result<(), DbError> {
     let run = |wanted: Wanted<'_>| {
         let workspace = wanted.workspace;
         let has_code = workspace.fingerprint.as_ref().is_some_and(|fingerprint| !fingerprint.is_empty());
@@ -44,7 +54,7 @@ pub(crate) async fn queue(tx: &Tx<'_>, batch: &mut Batch, wanted: Vec<Wanted<'_>
     }
     let older = runs.iter().filter_map(|run| run.replaces).collect();
     batch.supersede(tx, older, "a newer run follows the branch").await?;
-    batch.create(tx, &Actor::System, &runs).await?;
+    batch.create(tx, actor, &runs).await?;
     tracked::set_push_runs(tx, runs.iter().map(|run| (run.workspace_id, Some(run.id))).collect()).await?;
     dependencies::refresh_new(tx, batch, &runs).await
 }

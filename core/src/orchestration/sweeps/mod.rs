@@ -11,7 +11,7 @@ use futures::future::BoxFuture;
 
 pub use self::released::run_all;
 use crate::Deps;
-use crate::delivery::{modules, policies, repositories, runs, schedules};
+use crate::delivery::{modules, policies, pull_requests, repositories, runs, schedules};
 use crate::identity::{api_keys, oidc_logins, presence, sessions};
 use crate::orchestration::{estate, executors, leases};
 use crate::platform::ports::Launcher;
@@ -87,6 +87,7 @@ fn all<'a>(deps: &'a Deps, launcher: &'a dyn Launcher) -> Vec<Sweep<'a>> {
         sweep("runs.waiting", runs::sweeps::start_waiting(deps)),
         sweep("schedules.due", schedules::sweeps::start_due(deps)),
         sweep("repositories.due", repositories::sweeps::enqueue_due(deps)),
+        sweep("pull_requests.outdated", pull_requests::replans::sweep(deps)),
         sweep("repositories.dependencies", repositories::dependencies::sweep(deps)),
         sweep("modules.due", modules::sweeps::enqueue_due(deps)),
         sweep("runs.plan_expiry", runs::sweeps::expire_plans(deps)),

@@ -2,6 +2,8 @@
 
 use plumbline_core::platform::access::Role;
 
+use serde_json::json;
+
 use crate::forges::{BOB, Host as _};
 use crate::git_flow::harness::{Flow, assert_says};
 
@@ -50,36 +52,36 @@ async fn every_command_is_answered_until_the_answer_no_longer_applies() {
 }
 
 #[tokio::test]
-async fn the_comment_says_why_approvals_were_dropped_until_they_are_given_again() {
+async fn a_command_takes_lists_and_patterns_and_does_nothing_if_one_value_is_misspelled() {
     let flow = Flow::github().await;
     flow.link(BOB, Role::Operator).await;
-    flow.push("release", "docs/release.md", 1).await;
+    flow.push("two", "db/users.tf", 1).await;
+    let number = flow.open("two", "net/vpc.tf").await;
+    flow.settle().await;
+    let (code, votes) = (flow.code(number).await, "SELECT count(*) FROM run_approvals");
+
+    assert_says(
+        flow.say(BOB, number, &format!("plumb approve {code} -p db -p nett")).await,
+        "matches `nett`",
+    );
+    assert_eq!(flow.count(votes).await, 0);
+    flow.say(BOB, number, &format!("plumb approve {code} -p db -p n*")).await;
+    assert_eq!(flow.count(votes).await, 2);
+
+    flow.say(BOB, number, "plumb plan -d *").await;
+    assert_eq!((flow.runs("db").await.len(), flow.runs("app").await.len()), (2, 0));
+}
+
+#[tokio::test]
+async fn the_atlantis_word_works_only_in_comments_after_the_opt_in() {
+    let flow = Flow::github().await;
+    flow.link(BOB, Role::Operator).await;
     let number = flow.open("vpc", "net/vpc.tf").await;
-    flow.settle().await;
-    let approve = async || {
-        let comment = flow.command(BOB, number, "approve").await;
-        assert!(comment.contains("1 given") && !comment.contains("dropped"), "{comment}");
-    };
-    let expect = async |why: &str| {
-        flow.settle().await;
-        assert_says(flow.comment(number).await.body, &format!("**Approvals dropped:** `net` ({why})."));
-    };
+    flow.say(BOB, number, "atlantis plan").await;
+    flow.ok("PATCH", &flow.repository, json!({ "atlantis_commands": true })).await;
 
-    approve().await;
-    flow.push("vpc", "net/vpc.tf", 2).await;
-    expect("a new commit was pushed").await;
-
-    approve().await;
-    flow.forge.comment(BOB, number, "plumb plan").await;
-    expect("it was planned again").await;
-
-    approve().await;
-    flow.forge.close(number).await;
-    flow.settle().await;
-    flow.forge.reopen(number);
-    expect("the pull request was closed and reopened").await;
-
-    approve().await;
-    flow.forge.retarget(number, "release");
-    expect("the target branch was changed").await;
+    assert_says(flow.say(BOB, number, "atlantis apply").await, "`plumb apply CODE`");
+    assert_eq!(flow.runs("net").await.len(), 1);
+    flow.say(BOB, number, "atlantis plan -d net").await;
+    assert_eq!(flow.runs("net").await.len(), 2);
 }

@@ -75,7 +75,7 @@ async fn an_empty_plan_neither_hides_a_revert_nor_outlasts_it() {
         }
         let comment = flow.comment(number).await.body;
         assert_says(&comment, &run_path(&revert));
-        assert_says(&comment, "Merge to keep the deployed change");
+        assert_says(&comment, "merge to keep the change");
 
         flow.ok("POST", &approval_path(&revert), json!({})).await;
         flow.settle().await;

@@ -107,6 +107,7 @@ const RESOURCES: Record<string, [noun: string, verbs: Record<string, string>]> =
       trigger: "started",
       planned: "planned",
       vote: "vote recorded",
+      vote_carry_over: "votes kept for an equivalent plan",
       vote_withdraw: "vote withdrawn",
       approve: "approved",
       auto_approve: "approved automatically",

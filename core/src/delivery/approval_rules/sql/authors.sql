@@ -1,7 +1,9 @@
 -- The authors of run `wanted.id`, besides the user who started it; NULL for an author who is unknown or not linked.
 -- This is resolved at each vote, so the order in which pushes, merges and links are seen does not matter.
 WITH run AS (
-    SELECT r.id, r.business_unit_id, r.workspace_id, r.authors, w.repository_id
+    SELECT r.id, r.business_unit_id, r.workspace_id, w.repository_id,
+        -- The plan of a pull request contains the branch's unapplied changes, whose authors the run of its merge inherits.
+        r.authors || unapplied_authors(CASE WHEN r.pull_request_id IS NOT NULL AND w.push_run_id < r.id THEN w.push_run_id END) AS authors
     FROM runs r JOIN workspaces w ON w.id = r.workspace_id WHERE r.id = wanted.id
 ), named AS (
     -- A merge belongs to the author of its pull request, and any other commit to its pushers.
@@ -22,3 +24,7 @@ WITH run AS (
 SELECT CASE WHEN starts_with(author, 'user/') THEN substr(author, 6)::uuid ELSE i.user_id END
 FROM run CROSS JOIN named
 LEFT JOIN forge_identities i ON i.business_unit_id = run.business_unit_id AND 'account/' || i.account = author
+WHERE i.user_id IS NOT NULL OR NOT EXISTS (
+    SELECT 1 FROM repositories repository CROSS JOIN unnest(repository.non_approving_bots) AS bot (login)
+    JOIN pull_requests p ON p.repository_id = repository.id AND lower(p.author) = lower(bot.login)
+    WHERE repository.id = run.repository_id AND 'account/' || p.author_account = named.author)

@@ -6,6 +6,7 @@ use std::collections::HashMap;
 
 use tokio_postgres::types::Json;
 
+pub(crate) use self::votes::copy_votes;
 pub(super) use self::votes::{
     Member, authors, ballots, end_savepoint, members, pull_requests_with_votes, savepoint, vote,
 };

@@ -32,9 +32,9 @@ const VOTE: &str = "
     INSERT INTO run_approvals (business_unit_id, run_id, user_id, digest, comment) VALUES ($1, $2, $3, $4, $5)
     ON CONFLICT (run_id, user_id) DO UPDATE SET digest = excluded.digest, comment = excluded.comment,
         created_at = plumbline_now()
-    WHERE run_approvals.digest <> excluded.digest";
+    WHERE run_approvals.digest <> excluded.digest OR run_approvals.created_at < (SELECT created_at FROM runs WHERE id = $2)";
 
-/// Stores a user's approval, unless they have given it before.
+/// Stores a user's approval, unless they have given it before. It renews one that was copied from an earlier plan.
 pub(crate) async fn vote(
     query: &impl Query,
     unit: BusinessUnitId,
@@ -45,6 +45,21 @@ pub(crate) async fn vote(
 ) -> Result<(), DbError> {
     let digest: &[u8] = &digest.0;
     query.execute(VOTE, &[&unit, &run, &user, &digest, &comment]).await.map(drop)
+}
+
+// A copy keeps its time, so that new plans do not prolong an approval.
+const COPY_VOTES: &str = "
+    INSERT INTO run_approvals (business_unit_id, run_id, user_id, digest, comment, created_at)
+    SELECT business_unit_id, $3, user_id, $4, comment, created_at FROM run_approvals WHERE run_id = $1 AND user_id = ANY ($2)
+    ON CONFLICT DO NOTHING";
+
+/// Gives an equivalent plan the votes of these users for the plan `from`.
+pub(crate) async fn copy_votes(
+    query: &impl Query,
+    (from, users): (RunId, &[UserId]),
+    (to, digest): (RunId, Sha256Digest),
+) -> Result<(), DbError> {
+    query.execute(COPY_VOTES, &[&from, &users.to_vec(), &to, &digest.0.as_slice()]).await.map(drop)
 }
 
 const BALLOTS: &str = "

@@ -1,6 +1,7 @@
 //! Lists the workspaces that are planned again because outputs change.
 //!
-//! They may belong to other repositories, so the comment shows no plan of theirs, and a public one no name either.
+//! A run that has not succeeded is in the table instead. They may belong to other repositories, so a public comment only
+//! counts them.
 
 use std::collections::BTreeMap;
 
@@ -23,10 +24,16 @@ pub(super) fn stage(follow_up: &FollowUp) -> Option<Stage> {
 
 /// Empty if there are none.
 pub(super) fn render(report: &Report) -> String {
-    if report.follow_ups.is_empty() {
+    let mut all = Vec::from_iter(&report.follow_ups);
+    all.retain(|one| match &one.progress {
+        FollowUpProgress::Started(run) => {
+            report.related.iter().all(|row| row.workspace.apply_run_id != Some(run.id))
+        }
+        FollowUpProgress::Expected | FollowUpProgress::Queued => true,
+    });
+    if all.is_empty() {
         return String::new();
     }
-    let mut all = Vec::from_iter(&report.follow_ups);
     all.sort_by_key(|one| (stage(one).is_none(), stage(one)));
     let named = if report.detail == Detail::Counts { 0 } else { ITEMS_MAX.min(all.len()) };
     let mut items = Vec::from_iter(all[..named].iter().map(|one| item(report, one)));

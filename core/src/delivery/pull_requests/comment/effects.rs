@@ -1,41 +1,36 @@
 //! Lists each plan's cautions and commands, and the earlier decisions that bear on it.
 
 use super::entries::{Entry, Stage};
+use super::groups::join;
 use super::markdown::{code, counted, prose};
-use crate::delivery::pull_requests::model::{Detail, Report};
+use crate::delivery::pull_requests::model::{Attribution, Detail, Report};
 use crate::delivery::runs::decision::{Deviation, History};
 use crate::formats::effects::{ApplyCommand, Caution, Effects};
 use crate::formats::links;
 
 /// Cautions of one workspace, and commands.
 const SHOWN_MAX: usize = 5;
+const REFERENCES_MAX: usize = 20;
 const TEXT_CHARS_MAX: usize = 200;
 
-/// The list items in the order of the entries, each ending in a line break.
-pub(super) fn items(report: &Report, entries: &[Entry<'_>]) -> Vec<String> {
-    let shown = entries.iter().filter(|entry| entry.is_current() && entry.stage != Stage::Unchanged);
-    let items = shown.flat_map(|entry| {
-        let name = entry.name(code);
-        notes(report, entry).into_iter().map(move |note| format!("- {name} {note}\n"))
-    });
-    items.collect()
-}
-
-fn notes(report: &Report, entry: &Entry<'_>) -> Vec<String> {
+pub(super) fn notes(report: &Report, entry: &Entry<'_>) -> Vec<String> {
+    if !entry.is_current() || entry.stage == Stage::Unchanged {
+        return Vec::new();
+    }
     let Some(history) = &entry.row.history else { return Vec::new() };
     let mut notes = match &entry.row.effects {
-        Some(effects) => of_effects(report, effects),
+        Some(effects) => of_effects(entry.detail, effects),
         None => vec!["was **not examined** for commands and cautions".to_owned()],
     };
     notes.extend(of_history(report, entry, history));
     notes
 }
 
-fn of_effects(report: &Report, effects: &Effects) -> Vec<String> {
+fn of_effects(detail: Detail, effects: &Effects) -> Vec<String> {
     // Addresses and commands name resources, which a public repository does not show.
-    let shown_max = if report.detail == Detail::Counts { 0 } else { SHOWN_MAX };
+    let shown_max = if detail == Detail::Counts { 0 } else { SHOWN_MAX };
     let mut notes = Vec::from_iter(effects.cautions.iter().take(shown_max).map(caution));
-    notes.extend(effects.commands.iter().take(shown_max).map(|one| command(report.detail, one)));
+    notes.extend(effects.commands.iter().take(shown_max).map(|one| command(detail, one)));
     let lists = [(effects.cautions.len(), "caution"), (effects.commands.len(), "command")];
     let more = if shown_max == 0 { "" } else { "more " };
     let hidden = lists.into_iter().filter(|(count, _)| *count > shown_max);
@@ -52,17 +47,38 @@ fn of_history(report: &Report, entry: &Entry<'_>, history: &History) -> Vec<Stri
     let History { deviation, upstreams, rejection } = history;
     let link = |text: &str, run| format!("[{text}]({})", links::run(&report.public_url, run));
     let why = |deviation: Deviation| {
-        if report.detail == Detail::Counts { String::new() } else { format!(", which {deviation}") }
+        if entry.detail == Detail::Counts { String::new() } else { format!(", which {deviation}") }
     };
-    // The notes below the table name a pull request that holds the workspace.
-    let undone = deviation.filter(|(_, how)| *how != Deviation::PullRequest || entry.row.held_by.is_none());
-    let undone = undone.map(|(run, how)| format!("**may undo** an {}{}", link("earlier run", run), why(how)));
+    let Attribution { contains, undoes, .. } = &entry.row.attribution;
+    // The notes below the table name a pull request that holds the workspace, and this one's own revert.
+    let is_noted = entry.row.held_by.is_some() || *undoes == Some(report.pull.number);
+    let undone = deviation.and_then(|(run, how)| match (how, undoes) {
+        (Deviation::PullRequest, _) if is_noted => None,
+        (Deviation::PullRequest, Some(number)) => Some(format!(
+            "**may undo** {}, which was {} but not merged",
+            report.reference(*number),
+            link("applied", run)
+        )),
+        _ => Some(format!("**may undo** an {}{}", link("earlier run", run), why(how))),
+    });
+    let contained =
+        [(false, "unapplied"), (true, "**rejected**")].into_iter().filter_map(|(is_rejected, kind)| {
+            let numbers = contains.iter().filter(|(_, was_rejected)| *was_rejected == is_rejected);
+            let numbers = Vec::from_iter(numbers.map(|(number, _)| report.reference(*number)));
+            (!numbers.is_empty()).then(|| {
+                format!(
+                    "has a plan that **also contains** the {kind} change of {}",
+                    join(numbers.into_iter(), REFERENCES_MAX)
+                )
+            })
+        });
     let rejected = rejection.map(|run| format!("**may repeat** a {}", link("rejected plan", run)));
-    let is_own = |id| report.rows.iter().any(|row| row.workspace.apply_run_id == Some(id));
+    let is_own =
+        |id| report.rows.iter().any(|row| row.apply.iter().chain(&row.earlier).any(|run| run.id == id));
     let upstreams = (upstreams.iter())
         .filter(|(_, run, _)| !is_own(*run))
         .map(|(_, run, how)| format!("**builds on** an {}{}", link("upstream run", *run), why(*how)));
-    undone.into_iter().chain(rejected).chain(upstreams).collect()
+    undone.into_iter().chain(contained).chain(rejected).chain(upstreams).collect()
 }
 
 fn caution(Caution { address, summary, attribute, .. }: &Caution) -> String {

@@ -1,9 +1,9 @@
 //! Decides the stage, display name and position of each workspace in the comment.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use crate::delivery::pull_requests::model::{Report, ReportRow, Revert};
+use crate::delivery::pull_requests::model::{Detail, PullRequestRunRole as Role, Report, ReportRow, Revert};
 use crate::delivery::runs::{EndReason, Run, RunStatus};
 use crate::formats::forges::PullRequestStatus;
 use crate::formats::plans::RiskClass;
@@ -87,40 +87,59 @@ pub(super) struct Entry<'a> {
     /// The apply run, or else the plan. `None` also if the merged change had nothing to apply.
     pub(super) run: Option<&'a Run>,
     pub(super) stage: Stage,
+    /// How much of this plan the readers may see.
+    pub(super) detail: Detail,
     pub(super) is_outdated: bool,
     pub(super) is_provisional: bool,
     has_namesake: bool,
+    is_anonymous: bool,
 }
 
 impl<'a> Entry<'a> {
-    /// Failures first, then by descending risk, then by name.
+    /// The affected workspaces and then the related runs, each with failures first, then by descending risk and by name.
     pub(super) fn list(report: &'a Report) -> Vec<Self> {
-        let mut names: BTreeMap<&str, usize> = BTreeMap::new();
-        for row in &report.rows {
-            *names.entry(row.workspace.name.as_str()).or_default() += 1;
+        let rows = || report.rows.iter().chain(&report.related);
+        let mut names: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+        for ReportRow { workspace, .. } in rows() {
+            names.entry(&workspace.name).or_default().insert(&workspace.environment);
         }
-        let mut entries: Vec<Self> = report
-            .rows
-            .iter()
-            .map(|row| Self::new(report, row, names[row.workspace.name.as_str()] > 1))
-            .collect();
+        let mut entries = Vec::from_iter(
+            rows().map(|row| Self::new(report, row, names[row.workspace.name.as_str()].len() > 1)),
+        );
         entries.sort_by_key(|entry| {
             let row: &'a ReportRow = entry.row;
             let workspace = &row.workspace;
             let urgency = Reverse((entry.stage.is_unsuccessful(), entry.risk()));
-            (urgency, &workspace.name, &workspace.environment, workspace.workspace_id)
+            (entry.role(), urgency, &workspace.name, &workspace.environment, workspace.workspace_id)
         });
         entries
     }
 
     /// The name, with the environment if the name is ambiguous. `escape` formats each of them.
     pub(super) fn name(&self, escape: fn(&str, usize) -> String) -> String {
-        let name = escape(&self.row.workspace.name, NAME_CHARS_MAX);
-        if self.has_namesake {
-            format!("{name} in {}", escape(&self.row.workspace.environment, ENVIRONMENT_CHARS_MAX))
-        } else {
-            name
+        let mut name = escape(&self.row.workspace.name, NAME_CHARS_MAX);
+        if self.is_anonymous {
+            name = "a workspace".to_owned();
+        } else if self.has_namesake {
+            name = format!("{name} in {}", escape(&self.row.workspace.environment, ENVIRONMENT_CHARS_MAX));
         }
+        name + match self.role() {
+            None => "",
+            Some(Role::Revert) => " (revert)",
+            Some(Role::Dependent) => " (dependent)",
+            Some(Role::Later) => " (later change)",
+            Some(Role::Blocker | Role::Plan | Role::Apply | Role::Merge) => " (blocking run)",
+        }
+    }
+
+    /// `None` for an affected workspace.
+    pub(super) fn role(&self) -> Option<Role> {
+        self.row.listed.as_ref().map(|one| one.role)
+    }
+
+    /// The run whose counts, risk and gates the table shows.
+    pub(super) fn shown(&self) -> Option<&'a Run> {
+        self.row.record.as_ref().or(self.run)
     }
 
     /// The labels that qualify the stage, with a leading space; empty if there are none.
@@ -153,18 +172,26 @@ impl<'a> Entry<'a> {
 
     /// Whether the plan finished but could not be parsed.
     pub(super) fn is_unreadable(&self) -> bool {
-        self.run.is_some_and(|run| run.has_changes == Some(true) && run.risk.is_none())
+        self.shown().is_some_and(|run| run.has_changes == Some(true) && run.risk.is_none())
     }
 
     /// An unreadable plan ranks as the most dangerous.
     fn risk(&self) -> Option<RiskClass> {
-        if self.is_unreadable() { Some(RiskClass::StatefulDestroy) } else { self.run?.risk }
+        if self.is_unreadable() { Some(RiskClass::StatefulDestroy) } else { self.shown()?.risk }
     }
 
     fn new(report: &Report, row: &'a ReportRow, has_namesake: bool) -> Self {
         let is_merged = report.pull.status == PullRequestStatus::Merged;
         let is_landed = is_merged && report.is_landed;
-        let run = row.apply.as_ref().or(row.plan.as_ref().filter(|_| !is_landed));
+        let mut run = row.apply.as_ref().or(row.plan.as_ref().filter(|_| !is_landed));
+        let is_current =
+            !row.workspace.is_outdated && run.is_none_or(|run| Stage::of(run) == Stage::Unchanged);
+        // Nothing is left to apply because the pull request has been applied already.
+        if let Some(early) =
+            row.record.as_ref().filter(|early| is_current && early.status == RunStatus::Applied)
+        {
+            run = Some(early);
+        }
         let is_open = report.pull.status == PullRequestStatus::Open;
         let is_deployed = matches!(row.revert, Some(Revert::Outstanding(_)));
         let stage = match run.map(Stage::of) {
@@ -173,9 +200,10 @@ impl<'a> Entry<'a> {
             None | Some(Stage::Unchanged) if report.moves(row) => Stage::Moved,
             None | Some(Stage::Unchanged) if row.workspace.is_removed => Stage::Removed,
             None if is_landed => Stage::Unchanged,
-            _ if is_merged && row.apply.is_none() => Stage::Waiting,
+            _ if is_merged && row.apply.is_none() && !is_landed => Stage::Waiting,
             None => Stage::NotPlanned,
             Some(Stage::Failed) if row.is_deferred && row.apply.is_none() => Stage::Deferred,
+            Some(Stage::Planned | Stage::AwaitingApproval) if row.is_carrying_over => Stage::Planning,
             Some(stage) => stage,
         };
         let is_preview = is_open && row.apply.is_none() && run.is_some();
@@ -185,7 +213,10 @@ impl<'a> Entry<'a> {
             stage,
             is_outdated: is_preview && row.workspace.is_outdated,
             is_provisional: is_preview && row.workspace.is_provisional && stage != Stage::Deferred,
+            detail: row.detail(report.detail),
             has_namesake,
+            is_anonymous: report.detail == Detail::Counts
+                && row.listed.as_ref().is_some_and(|one| !one.is_local),
         }
     }
 }

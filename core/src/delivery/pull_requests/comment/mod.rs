@@ -8,6 +8,8 @@ mod details;
 mod directories;
 mod effects;
 mod entries;
+pub(super) mod failure;
+mod groups;
 mod markdown;
 mod next_step;
 mod notes;
@@ -19,6 +21,7 @@ use std::collections::BTreeMap;
 
 use entries::{Entry, Stage};
 use markdown::{code, counted, prose};
+use next_step::Step;
 
 use super::model::Report;
 use crate::formats::forges::PullRequestStatus;
@@ -52,11 +55,16 @@ pub(super) fn marker(unit_slug: &str) -> String {
     format!("<!-- plumbline:{} -->", slug.collect::<String>())
 }
 
+/// Whether the next step is an apply before the merge, which the forge may not allow yet.
+pub(super) fn offers_apply(report: &Report) -> bool {
+    matches!(next_step::decide(report, &Entry::list(report)), Step::Apply(_))
+}
+
 pub(super) fn render(report: &Report) -> Comment {
     let entries = Entry::list(report);
     let (unchanged, listed): (Vec<&Entry<'_>>, Vec<&Entry<'_>>) =
         entries.iter().partition(|entry| entry.stage == Stage::Unchanged);
-    let opening = opening(report, &entries);
+    let opening = opening(report, &entries[..report.rows.len()]);
     let remarks = unchanged_line(report, &unchanged)
         + &outputs::render(report.detail, &entries)
         + &dependents::render(report)
@@ -64,33 +72,35 @@ pub(super) fn render(report: &Report) -> Comment {
         + &legend(&entries)
         + &directories::render(report)
         + &dropped_approvals(report);
-    let ending = replies(report) + &next_step::render(report, &entries);
+    let ending = |is_whole| replies(report) + &next_step::render(report, &entries, is_whole);
     let url = pull_request_url(report);
 
-    let fixed = opening.len() + remarks.len() + ending.len() + OMISSION_BYTES_MAX + url.len();
+    let fixed = opening.len() + remarks.len() + ending(true).len() + OMISSION_BYTES_MAX + url.len();
     let room = COMMENT_BYTES_MAX.saturating_sub(fixed);
-    let (effects, are_effects_cut) =
-        fit(&effects::items(report, &entries), "cautions and commands", room / 4);
+    let effects = groups::items(&entries, |entry| effects::notes(report, entry));
+    let (effects, are_effects_cut) = fit(&effects, "cautions and commands", room / 4);
     let room = room - effects.len();
     let (table, shown) = table::render(report, &listed, room);
     if shown < listed.len() {
-        let omitted = counted(listed.len() - shown, "more workspace");
+        let (omitted, ending) = (counted(listed.len() - shown, "more workspace"), ending(false));
         let text = format!(
             "{opening}{effects}{table}{omitted} did not fit. See the [full list]({url}).\n\n{remarks}{ending}"
         );
         return Comment { text, is_cut: true };
     }
     let room = room - table.len();
-    let (notices, are_notices_cut) =
-        fit(&notices::items(report.detail, &entries), "errors and warnings", room / 2);
-    let (mut details, are_details_cut) = details::render(report.detail, &listed, room - notices.len());
+    let (notes, are_notes_cut) = fit(&all_notes(report, &entries), "errors and warnings", room / 2);
+    let (mut details, are_details_cut) = details::render(&Vec::from_iter(&entries), room - notes.len());
     if are_details_cut {
-        details += "The remaining changes did not fit. Open the runs to see them.\n\n";
+        details += "Some changes did not fit. Open the runs to see them.\n\n";
     }
-    Comment {
-        text: format!("{opening}{effects}{table}{remarks}{notices}{details}{ending}"),
-        is_cut: are_effects_cut || are_notices_cut || are_details_cut,
-    }
+    let is_cut = are_effects_cut || are_notes_cut || are_details_cut;
+    let ending = ending(!is_cut && report.rows.iter().all(|row| row.changes_left_out == 0));
+    Comment { text: format!("{opening}{effects}{table}{notes}{remarks}{details}{ending}"), is_cut }
+}
+
+fn all_notes(report: &Report, entries: &[Entry<'_>]) -> Vec<String> {
+    groups::items(entries, |entry| [notes::of_entry(report, entry), notices::notes(entry)].concat())
 }
 
 /// A list of the first items that fit into `bytes_max`, and whether any are left out.
@@ -115,24 +125,17 @@ pub(super) fn pull_request_url(report: &Report) -> String {
 /// The marker, the headline, the totals and the notice.
 fn opening(report: &Report, entries: &[Entry<'_>]) -> String {
     let pull = &report.pull;
-    let mut stages: BTreeMap<Stage, usize> = BTreeMap::new();
-    for entry in entries {
-        *stages.entry(entry.stage).or_default() += 1;
-    }
-    for stage in report.follow_ups.iter().filter_map(dependents::stage) {
-        *stages.entry(stage).or_default() += 1;
-    }
-    if !report.leftovers.is_empty() {
-        *stages.entry(Stage::StillDeployed).or_default() += report.leftovers.len();
-    }
-    let mut stages: Vec<String> =
-        stages.iter().map(|(stage, count)| format!("{count} {}", stage.label())).collect();
+    let left = report.leftovers.iter().map(|_| Stage::StillDeployed);
+    let mut stages = count_stages(entries.iter().map(|entry| entry.stage).chain(left));
     match report.unchecked() {
         0 => {}
         1 => stages.push("1 directory not planned".to_owned()),
         count => stages.push(format!("{count} directories not planned")),
     }
     let headline = if stages.is_empty() { "no workspace is affected".to_owned() } else { stages.join(", ") };
+    let following = count_stages(report.follow_ups.iter().filter_map(dependents::stage)).join(", ");
+    let headline =
+        if following.is_empty() { headline } else { format!("{headline}; dependents: {following}") };
 
     let short = |sha: &str| code(&truncate(sha, SHORT_SHA_CHARS), SHORT_SHA_CHARS);
     let commit = match pull.status {
@@ -142,28 +145,34 @@ fn opening(report: &Report, entries: &[Entry<'_>]) -> String {
         }
         PullRequestStatus::Closed => format!("Closed without merging at {}", short(&pull.head_sha)),
     };
-    let summaries: Vec<_> = entries.iter().filter_map(|entry| entry.run?.plan_summary.as_ref()).collect();
+    let summaries: Vec<_> = entries.iter().filter_map(|entry| entry.shown()?.plan_summary.as_ref()).collect();
     let totals = table::counts(&summaries);
     let totals = if totals.is_empty() { totals } else { format!(" Planned in total: {totals}.") };
+    let plans = report.code.as_ref().filter(|_| pull.status != PullRequestStatus::Closed);
+    let plans =
+        plans.map(|plans| format!(" Plan code: {}.", code(plans, NAME_CHARS_MAX))).unwrap_or_default();
     let notice = pull.notice.as_deref().filter(|_| pull.status == PullRequestStatus::Open);
     let notice = notice.map(|notice| format!("**Note:** {}\n\n", prose(notice, MESSAGE_CHARS_MAX)));
     format!(
-        "{}\n### Plumbline {}: {headline}\n\n{commit}.{totals}\n\n{}",
+        "{}\n### Plumbline {}: {headline}\n\n{commit}.{totals}{plans}\n\n{}",
         marker(&report.unit_slug),
         code(&report.unit_slug, NAME_CHARS_MAX),
         notice.unwrap_or_default()
     )
 }
 
+fn count_stages(stages: impl Iterator<Item = Stage>) -> Vec<String> {
+    let mut counts: BTreeMap<Stage, usize> = BTreeMap::new();
+    stages.for_each(|stage| *counts.entry(stage).or_default() += 1);
+    counts.iter().map(|(stage, count)| format!("{count} {}", stage.label())).collect()
+}
+
 fn unchanged_line(report: &Report, unchanged: &[&Entry<'_>]) -> String {
     if unchanged.is_empty() {
         return String::new();
     }
-    let shown = unchanged.iter().take(UNCHANGED_NAMES_MAX);
-    let mut names = shown.map(|entry| entry.name(code) + &entry.labels()).collect::<Vec<_>>().join(", ");
-    if unchanged.len() > UNCHANGED_NAMES_MAX {
-        names += &format!(" and {} more", unchanged.len() - UNCHANGED_NAMES_MAX);
-    }
+    let names =
+        groups::join(unchanged.iter().map(|entry| entry.name(code) + &entry.labels()), UNCHANGED_NAMES_MAX);
     let label =
         if report.pull.status == PullRequestStatus::Merged { "Nothing to apply" } else { "No changes" };
     format!("{label}: {names}.\n\n")
@@ -179,7 +188,7 @@ fn legend(entries: &[Entry<'_>]) -> String {
         ),
         (
             entries.iter().any(|entry| entry.is_outdated),
-            "**Outdated:** the target branch or the state has changed since the plan.\n\n",
+            "**Outdated:** the target branch, the state or an upstream output has changed since the plan.\n\n",
         ),
         (
             entries.iter().any(|entry| entry.is_provisional),
@@ -187,13 +196,12 @@ fn legend(entries: &[Entry<'_>]) -> String {
         ),
         (
             entries.iter().any(|entry| entry.row.workspace.is_held),
-            "**Held:** other applies wait until this pull request is merged, closed or released with \
-             `plumb unlock`.\n\n",
+            "**Held:** other applies wait until this pull request is merged. Closing it or `plumb unlock` plans a \
+             revert, which needs approval.\n\n",
         ),
         (
             entries.iter().any(|entry| entry.row.workspace.is_removed && entry.stage != Stage::Moved),
-            "**Removed:** the working directory is deleted. Nothing is destroyed; to remove the resources, \
-             start a destroy run while the directory exists.\n\n",
+            "**Removed:** the working directory is deleted. Nothing is destroyed.\n\n",
         ),
     ];
     explanations.into_iter().filter_map(|(is_used, text)| is_used.then_some(text)).collect()

@@ -1,6 +1,7 @@
 //! Explains why a workspace failed, waits or needs approval, as far as the comment's readers may know.
 
 use super::entries::{Entry, Stage};
+use super::groups::join;
 use super::markdown::{code, counted, prose};
 use crate::delivery::pull_requests::model::{Detail, Leftover, Report, Revert};
 use crate::delivery::runs::{CarryOver, EndReason, Run};
@@ -11,17 +12,49 @@ use crate::formats::protocol::OUTDATED_BASE;
 const REASON_CHARS_MAX: usize = 300;
 const ITEM_CHARS_MAX: usize = 120;
 const DIFFERENCES_MAX: usize = 10;
+/// The parts of an effect that another change of the workspace alters, even if the planned changes stay the same.
+const SURROUNDINGS: [&str; 3] = ["state", "configuration", "files"];
+const EARLIER_MAX: usize = 10;
 const RULES_MAX: usize = 5;
 const LEFTOVERS_MAX: usize = 10;
 const HELD_LEFTOVER: &str =
     "was applied from this pull request, and the change is still deployed and holds the workspace";
 
-/// One list item per note, each ending in a line break.
-pub(super) fn render(report: &Report, entry: &Entry<'_>) -> String {
+pub(super) fn of_entry(report: &Report, entry: &Entry<'_>) -> Vec<String> {
     let mut notes = Vec::from_iter(entry.row.revert.map(|revert| reverted(&report.public_url, revert)));
-    notes.extend(entry.run.into_iter().flat_map(|run| of_run(report.detail, entry, run)));
-    let name = entry.name(code);
-    notes.iter().fold(String::new(), |list, note| list + "- " + &name + " " + note + "\n")
+    notes.extend(entry.run.into_iter().flat_map(|run| of_run(report, entry, run)));
+    notes.extend(of_other_runs(report, entry));
+    notes
+}
+
+/// Links the runs before and after the one in the table.
+fn of_other_runs(report: &Report, entry: &Entry<'_>) -> Vec<String> {
+    let row = entry.row;
+    let link =
+        |run: &Run| format!("[{}]({})", Stage::of(run).label(), links::run(&report.public_url, run.id));
+    let mut earlier = Vec::from_iter(row.earlier.iter().chain(&row.record));
+    earlier.retain(|run| entry.run.is_none_or(|current| current.id != run.id));
+    earlier.sort_by_key(|run| std::cmp::Reverse(run.id));
+    earlier.dedup_by_key(|run| run.id);
+    let mut notes = Vec::new();
+    // A run that is about to plan replaces the record in a moment.
+    if !earlier.is_empty() && !(entry.stage.is_in_progress() && row.earlier.is_empty()) {
+        notes.push(format!("has earlier runs: {}", join(earlier.into_iter().map(link), EARLIER_MAX)));
+    }
+    if let Some((run, number)) = &row.later {
+        let by = number.map_or_else(|| "a later commit".to_owned(), |number| report.reference(number));
+        notes.push(match Stage::of(run) {
+            _ if row.workspace.apply_run_id == Some(run.id) => {
+                format!("shares the run of {by}: {}", link(run))
+            }
+            Stage::Applied => format!("was {} again by {by}", link(run)),
+            _ => format!("has a later run for {by}: {}", link(run)),
+        });
+    }
+    if row.changes.is_empty() && row.changes_left_out > 0 {
+        notes.push("has changes that have expired or are only shown in its run".to_owned());
+    }
+    notes
 }
 
 /// The list of workspaces that have no row, but whose change is still deployed.
@@ -50,8 +83,8 @@ fn reverted(public_url: &str, revert: Revert) -> String {
     format!("was applied from this pull request, and {rest}")
 }
 
-fn of_run(detail: Detail, entry: &Entry<'_>, run: &Run) -> Vec<String> {
-    let mut notes = Vec::new();
+fn of_run(report: &Report, entry: &Entry<'_>, run: &Run) -> Vec<String> {
+    let (detail, mut notes) = (entry.detail, Vec::new());
     let notices = &entry.row.notices.notices;
     let is_cause =
         |notice: &Notice| notice.is_error() && (notice.file.is_some() || notice.code == MERGE_CONFLICT);
@@ -62,9 +95,17 @@ fn of_run(detail: Detail, entry: &Entry<'_>, run: &Run) -> Vec<String> {
     if entry.stage.is_unsuccessful() && !is_explained {
         notes.extend(failure(detail, run));
     }
-    if let Some(number) = entry.row.held_by {
+    if let completed @ [_, ..] = entry.row.completed.as_slice() {
+        let shown = match detail {
+            Detail::Counts => counted(completed.len(), "resource"),
+            _ => join(completed.iter().map(|address| code(address, ITEM_CHARS_MAX)), DIFFERENCES_MAX),
+        };
+        notes.push(format!("changed {shown} before it failed"));
+    }
+    if let Some(number) = entry.row.held_by.filter(|_| entry.stage == Stage::Planned && !entry.is_outdated) {
         notes.push(format!(
-            "has a plan that would undo pull request {number}, which was applied but is not merged and holds the workspace"
+            "has a plan that would undo {}, which was applied but is not merged and holds the workspace",
+            report.reference(number)
         ));
     }
     if entry.stage == Stage::Superseded && run.error.as_deref() == Some(OUTDATED_BASE) {
@@ -76,11 +117,12 @@ fn of_run(detail: Detail, entry: &Entry<'_>, run: &Run) -> Vec<String> {
     if let Some(waiting) = run.waiting.as_ref().filter(|_| detail != Detail::Counts) {
         notes.push(format!("is waiting: {}", prose(&waiting.reason, REASON_CHARS_MAX)));
     }
-    if entry.stage == Stage::AwaitingApproval {
-        let is_doubted = notices.iter().any(Notice::doubts_plan);
-        notes.extend(
-            run.carry_over.as_ref().and_then(|carry_over| comparison(detail, carry_over, is_doubted)),
-        );
+    let has_votes = !entry.row.attribution.approvers.is_empty();
+    if entry.stage == Stage::AwaitingApproval || (entry.stage == Stage::Planned && !has_votes) {
+        // Votes that were kept but are too few have the note of their rule.
+        let lacks_votes = has_votes && !missing_approvals(entry).is_empty();
+        let carry_over = run.carry_over.as_ref().filter(|one| !(lacks_votes && one.differences.is_empty()));
+        notes.extend(carry_over.and_then(|carry_over| comparison(report, entry, carry_over)));
     }
     for (rule, missing) in missing_approvals(entry).iter().take(RULES_MAX) {
         let rule = if detail == Detail::Counts {
@@ -141,7 +183,8 @@ fn failure(detail: Detail, run: &Run) -> Option<String> {
     Some(format!("stopped: {reason}"))
 }
 
-fn comparison(detail: Detail, carry_over: &CarryOver, is_doubted: bool) -> Option<String> {
+fn comparison(report: &Report, entry: &Entry<'_>, carry_over: &CarryOver) -> Option<String> {
+    let (detail, is_doubted) = (entry.detail, entry.row.notices.notices.iter().any(Notice::doubts_plan));
     if carry_over.is_approved {
         return None;
     }
@@ -170,6 +213,17 @@ fn comparison(detail: Detail, carry_over: &CarryOver, is_doubted: bool) -> Optio
     if hidden > 0 {
         shown.push(counted(hidden, if shown.is_empty() { "item" } else { "more item" }));
     }
-    let reason = reason.map(|why| format!(" ({why})")).unwrap_or_default();
-    Some(format!("differs from the approved plan in {}{reason}", shown.join(", ")))
+    let cause = match entry.row.attribution.between.as_slice() {
+        [] => String::new(),
+        numbers => format!(
+            ", after the apply of {}",
+            join(numbers.iter().map(|number| report.reference(*number)), DIFFERENCES_MAX)
+        ),
+    };
+    let shown = shown.join(", ");
+    Some(if carry_over.differences.iter().all(|part| SURROUNDINGS.contains(&part.as_str())) {
+        format!("has the **same resource changes** as the approved plan, but differs in {shown}{cause}")
+    } else {
+        format!("differs from the approved plan in {shown}{cause}")
+    })
 }

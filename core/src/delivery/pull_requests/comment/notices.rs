@@ -13,47 +13,43 @@ const NOTICES_MAX: usize = 5;
 const TEXT_CHARS_MAX: usize = 400;
 const DETAIL_LINES_MAX: usize = 15;
 
-/// The list items in the order of the entries, each ending in a line break.
-pub(super) fn items(detail: Detail, entries: &[Entry<'_>]) -> Vec<String> {
-    entries.iter().filter(|entry| entry.is_current()).flat_map(|entry| of_entry(detail, entry)).collect()
-}
-
-fn of_entry(detail: Detail, entry: &Entry<'_>) -> Vec<String> {
-    let (name, list) = (entry.name(code), &entry.row.notices);
+pub(super) fn notes(entry: &Entry<'_>) -> Vec<String> {
+    if !entry.is_current() {
+        return Vec::new();
+    }
+    let (detail, list) = (entry.detail, &entry.row.notices);
     // Reviewers always see a guessed environment, which reveals nothing about the plan.
     let (guess, others): (Vec<&Notice>, Vec<&Notice>) =
         list.notices.iter().partition(|notice| notice.code == GUESSED_ENVIRONMENT);
     // A summary can name resources, files and variables, which a public repository does not show.
     let shown = if detail == Detail::Counts { 0 } else { NOTICES_MAX.min(others.len()) };
     let (shown, hidden) = others.split_at(shown);
-    let mut items: Vec<String> =
-        guess.iter().chain(shown).map(|notice| item(detail, &name, notice)).collect();
+    let mut items: Vec<String> = guess.iter().chain(shown).map(|notice| item(detail, notice)).collect();
     let rest = hidden.iter().fold(list.notices_omitted, |sum, notice| sum.saturating_add(notice.count));
     if rest > 0 {
         let noun = if shown.is_empty() { "notice" } else { "more notice" };
         let doubt =
             if hidden.iter().any(|notice| notice.doubts_plan()) { " **The plan is in doubt.**" } else { "" };
-        items.push(format!("- {name} has {} in its run.{doubt}\n", counted(rest as usize, noun)));
+        items.push(format!("has {} in its run.{doubt}", counted(rest as usize, noun)));
     }
     items
 }
 
-fn item(detail: Detail, name: &str, notice: &Notice) -> String {
-    let mut text = format!("- {name} **{}:** {}", notice.label(), prose(&notice.summary, TEXT_CHARS_MAX));
+fn item(detail: Detail, notice: &Notice) -> String {
+    let mut text = format!("**{}:** {}", notice.label(), prose(&notice.summary, TEXT_CHARS_MAX));
     if let Some(location) = notice.location() {
         text += &format!(" ({})", code(&location, TEXT_CHARS_MAX));
     }
     if let Some(remedy) = &notice.remedy {
         text = format!("{}. {}", text.trim_end_matches('.'), prose(remedy, TEXT_CHARS_MAX));
     }
-    text.push('\n');
     if let Some(message) = notice.detail.as_deref().filter(|_| detail == Detail::Diffs) {
-        text += "  ```text\n";
+        text += "\n  ```text\n";
         let mut lines = message.lines();
         for shown in lines.by_ref().take(DETAIL_LINES_MAX) {
             text += &format!("  | {}\n", line(shown, TEXT_CHARS_MAX));
         }
-        text += if lines.next().is_some() { "  | …\n  ```\n" } else { "  ```\n" };
+        text += if lines.next().is_some() { "  | …\n  ```" } else { "  ```" };
     }
     text
 }

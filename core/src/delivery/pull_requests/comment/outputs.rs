@@ -1,6 +1,7 @@
 //! Warns of removed outputs that other workspaces may read.
 
 use super::entries::Entry;
+use super::groups::join;
 use super::markdown::{code, counted};
 use crate::delivery::pull_requests::model::{Dependent, Detail, RemovedOutputs};
 
@@ -40,15 +41,9 @@ fn describe(detail: Detail, removed: &RemovedOutputs) -> String {
             code(&one.name, NAME_CHARS_MAX) + if one.is_affected { " (also changed here)" } else { "" }
         };
         (
-            join(removed.names.iter().map(|name| code(name, NAME_CHARS_MAX))),
-            join(removed.dependents.iter().map(dependent)),
+            join(removed.names.iter().map(|name| code(name, NAME_CHARS_MAX)), NAMES_MAX),
+            join(removed.dependents.iter().map(dependent), NAMES_MAX),
         )
     };
     format!("removes {outputs}, which {dependents} may read")
-}
-
-fn join(names: impl ExactSizeIterator<Item = String>) -> String {
-    let omitted = names.len().saturating_sub(NAMES_MAX);
-    let shown = Vec::from_iter(names.take(NAMES_MAX)).join(", ");
-    if omitted == 0 { shown } else { format!("{shown} and {omitted} more") }
 }

@@ -1,45 +1,51 @@
-//! The table of workspaces, and the notes that are too long for its cells.
+//! The table of workspaces. Those with equal cells share a row.
 
 use serde_json::Value;
 
 use super::entries::Entry;
 use super::markdown::{code, counted, prose};
-use super::notes;
+use super::{NAME_CHARS_MAX, groups, notes};
 use crate::delivery::pull_requests::model::{Detail, Report};
 use crate::formats::gates::{GateResult, Verdict};
 use crate::formats::links;
 use crate::formats::plans::{PlanSummary, RiskClass};
 
-const COLUMNS: [&str; 8] =
-    ["Workspace", "Status", "Changes", "Risk", "Gates", "Monthly cost", "Approvals", "Run"];
-/// Room for the header and for the blank lines around the notes.
+const COLUMNS: [&str; 6] = ["Status", "Changes", "Risk", "Gates", "Monthly cost", "Approvals"];
 const HEADER_BYTES_MAX: usize = 200;
 const CURRENCY_CHARS_MAX: usize = 8;
+const APPROVERS_MAX: usize = 10;
 
 /// As many of the first entries as fit into `bytes_max`, and their number.
 pub(super) fn render(report: &Report, entries: &[&Entry<'_>], bytes_max: usize) -> (String, usize) {
-    let (mut rows, mut list, mut bytes) = (Vec::new(), String::new(), HEADER_BYTES_MAX);
-    for entry in entries {
-        let (row, note) = (cells(report, entry), notes::render(report, entry));
-        bytes += row.iter().map(|cell| cell.len() + " | ".len()).sum::<usize>() + "|\n".len() + note.len();
-        if bytes > bytes_max {
-            break;
-        }
-        rows.push(row);
-        list += &note;
-    }
-    if rows.is_empty() {
+    let mut bytes = HEADER_BYTES_MAX;
+    let rows = entries.iter().map(|entry| (cells(entry), linked_name(report, entry)));
+    let rows = Vec::from_iter(rows.take_while(|(cells, name)| {
+        bytes += cells.iter().chain([name]).map(|cell| cell.len() + " | ".len()).sum::<usize>() + "|\n".len();
+        bytes <= bytes_max
+    }));
+    let count = rows.len();
+    if count == 0 {
         return (String::new(), 0);
     }
-    let used: Vec<usize> =
-        (0..COLUMNS.len()).filter(|at| rows.iter().any(|row| !row[*at].is_empty())).collect();
-    let line = |row: &[String; 8]| {
-        format!("| {} |\n", used.iter().map(|at| row[*at].as_str()).collect::<Vec<_>>().join(" | "))
+    let used =
+        Vec::from_iter((0..COLUMNS.len()).filter(|at| rows.iter().any(|(cells, _)| !cells[*at].is_empty())));
+    let line = |first: &str, cells: [&str; 6]| {
+        format!("| {first} | {} |\n", Vec::from_iter(used.iter().map(|at| cells[*at])).join(" | "))
     };
-    let header = [COLUMNS.map(str::to_owned), COLUMNS.map(|_| "---".to_owned())];
-    let table: String = header.iter().chain(&rows).map(line).collect();
-    let gap = if list.is_empty() { "" } else { "\n" };
-    (format!("{table}\n{list}{gap}"), rows.len())
+    let mut table = line("Workspace", COLUMNS) + &line("---", ["---"; 6]);
+    for (cells, names) in groups::by_key(rows) {
+        table += &line(&names.join(", "), cells.each_ref().map(String::as_str));
+    }
+    (table + "\n", count)
+}
+
+/// The name as a link to the run, if there is one.
+pub(super) fn linked_name(report: &Report, entry: &Entry<'_>) -> String {
+    let name = entry.name(code);
+    match entry.run {
+        Some(run) => format!("[{name}]({})", links::run(&report.public_url, run.id)),
+        None => name,
+    }
 }
 
 /// The sums of the plans' counts, without those that are zero.
@@ -76,12 +82,11 @@ pub(super) fn risk_label(risk: RiskClass) -> &'static str {
     }
 }
 
-fn cells(report: &Report, entry: &Entry<'_>) -> [String; 8] {
-    let name = entry.name(code);
+fn cells(entry: &Entry<'_>) -> [String; 6] {
     let status = bold_if(entry.stage.is_unsuccessful(), entry.stage.label()) + &entry.labels();
-    let Some(run) = entry.run else {
-        let mut cells: [String; 8] = Default::default();
-        (cells[0], cells[1]) = (name, status);
+    let Some(run) = entry.shown() else {
+        let mut cells: [String; 6] = Default::default();
+        cells[0] = status;
         return cells;
     };
     let risk = match run.risk {
@@ -89,16 +94,14 @@ fn cells(report: &Report, entry: &Entry<'_>) -> [String; 8] {
         None if entry.is_unreadable() => bold_if(true, "unknown"),
         None => String::new(),
     };
-    let estimate = entry.row.cost.as_ref().filter(|_| report.detail != Detail::Counts);
+    let estimate = entry.row.cost.as_ref().filter(|_| entry.detail != Detail::Counts);
     [
-        name,
         status,
         counts(run.plan_summary.as_ref().as_slice()),
         risk,
-        gates(&run.gates),
+        gates(&entry.run.filter(|_| entry.stage.is_unsuccessful()).unwrap_or(run).gates),
         estimate.and_then(cost).unwrap_or_default(),
-        approvals(entry, run.carry_over.as_ref().is_some_and(|carry_over| carry_over.is_approved)),
-        format!("[view]({})", links::run(&report.public_url, run.id)),
+        approvals(entry),
     ]
 }
 
@@ -130,13 +133,21 @@ fn cost(summary: &Value) -> Option<String> {
     amount.into_iter().chain(unpriced).reduce(|amount, unpriced| format!("{amount}, {unpriced}"))
 }
 
-fn approvals(entry: &Entry<'_>, is_carried_over: bool) -> String {
-    match (entry.row.approvals, notes::missing_approvals(entry).len()) {
-        _ if is_carried_over => "approval carried over".to_owned(),
-        (0, 0) => String::new(),
-        (given, 0) => format!("{given} given"),
-        (given, unmet) => format!("{given} given, {} unmet", counted(unmet, "rule")),
-    }
+fn approvals(entry: &Entry<'_>) -> String {
+    let attribution = &entry.row.attribution;
+    let names = attribution.approvers.iter().map(|(_, login, name)| {
+        let name = name.as_ref().filter(|name| entry.detail != Detail::Counts && !name.is_empty());
+        login
+            .as_ref()
+            .or(name)
+            .map_or_else(|| "an unlinked user".to_owned(), |name| code(name, NAME_CHARS_MAX))
+    });
+    let mut parts = vec![groups::join(names, APPROVERS_MAX)];
+    parts.retain(|names| !names.is_empty());
+    parts.extend(attribution.is_auto_applied.then(|| "auto-apply rule".to_owned()));
+    let unmet = notes::missing_approvals(entry).len();
+    parts.extend((unmet > 0).then(|| format!("{} unmet", counted(unmet, "rule"))));
+    parts.join("; ")
 }
 
 fn bold_if(is_bold: bool, text: &str) -> String {

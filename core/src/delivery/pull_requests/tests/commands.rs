@@ -19,14 +19,16 @@ fn commands_are_parsed_as_users_type_and_paste_them() {
         ("plumb apply ab12 --workspace db", Verb::Apply { code: code() }, Some("db")),
         ("plumb link ab12", Verb::Link { code: code() }, None),
         ("plumb cancel -w db", Verb::Cancel, Some("db")),
+        ("plumb reject ab12", Verb::Reject { code: code() }, None),
+        ("atlantis retry -p 'dev-*'", Verb::Retry, Some("dev-*")),
         ("plumb unlock", Verb::Unlock, None),
         ("```plumb help```", Verb::Help, None),
     ] {
         let expected = Command {
             verb,
-            workspace: workspace.map(str::to_owned),
-            directory: None,
-            terraform_workspace: None,
+            workspaces: Vec::from_iter(workspace.map(str::to_owned)),
+            directories: Vec::new(),
+            terraform_workspaces: Vec::new(),
         };
         assert_eq!(parse(comment), Some(Ok(expected)), "{comment}");
     }
@@ -34,8 +36,15 @@ fn commands_are_parsed_as_users_type_and_paste_them() {
 
 #[test]
 fn quotes_and_remarks_are_not_commands() {
-    for comment in ["", "`", "> plumb plan", "plumbing plan", "Try\nplumb plan", "`plumb plan` failed for me"]
-    {
+    for comment in [
+        "",
+        "`",
+        "> plumb plan",
+        "plumbing plan",
+        "Atlantis did this",
+        "Try\nplumb plan",
+        "`plumb plan` failed for me",
+    ] {
         assert_eq!(parse(comment), None, "{comment}");
     }
 }
@@ -51,7 +60,7 @@ fn a_malformed_command_gets_a_short_error() {
         ("plan -target=x", "Unexpected argument `-target=x`"),
         ("plan -w", "needs a workspace"),
         ("plan -w --allow-destroy", "needs a workspace"),
-        ("plan -w a -w b", "only once"),
+        (format!("plan{}", " -w a".repeat(51)).as_str(), "at most 50"),
         ("approve", "`plumb approve CODE`"),
         ("approve a-b", "`plumb approve CODE`"),
         (format!("apply {long}").as_str(), "`plumb apply CODE`"),
@@ -67,19 +76,18 @@ fn a_malformed_command_gets_a_short_error() {
 #[test]
 fn directories_and_projects_are_selected_as_in_atlantis() {
     for (arguments, expected) in [
-        ("plan -d ./prod//queue/", [None, Some("prod/queue"), None]),
-        ("plan --dir=.", [None, Some("."), None]),
-        ("plan -p billing", [Some("billing"), None, None]),
-        ("cancel -w prod -d terraform", [None, Some("terraform"), Some("prod")]),
+        ("plan -d ./prod//queue/", ["", "prod/queue", ""]),
+        ("plan --dir=. -d dev/\\*", ["", ". dev/*", ""]),
+        ("plan -p billing -p *-dev", ["billing *-dev", "", ""]),
+        ("cancel -w prod -d terraform", ["", "terraform", "prod"]),
     ] {
         let command = parse(&format!("plumb {arguments}")).unwrap().unwrap();
-        let selected = [&command.workspace, &command.directory, &command.terraform_workspace];
-        assert_eq!(selected.map(Option::as_deref), expected, "{arguments}");
+        let selected = [&command.workspaces, &command.directories, &command.terraform_workspaces];
+        assert_eq!(selected.map(|values| values.join(" ")), expected, "{arguments}");
     }
     for (arguments, expected) in [
         ("plan -d", "needs a directory"),
         ("plan -d a/../b", "needs a directory"),
-        ("plan -d prod/*", "without wildcards"),
         ("plan -p a -w b", "either"),
     ] {
         let error = parse(&format!("plumb {arguments}")).unwrap().unwrap_err();

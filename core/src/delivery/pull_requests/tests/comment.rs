@@ -20,12 +20,12 @@ use crate::targets::changes::{Uncovered, UncoveredKind};
 const TYPICAL: &str = "<!-- plumbline:default -->
 ### Plumbline `default`: 2 planned, 1 unchanged
 
-Commit `0123456`. Planned in total: 2 to add, 1 to destroy.
+Commit `0123456`. Planned in total: 2 to add, 1 to destroy. Plan code: `ab12`.
 
-| Workspace | Status | Changes | Risk | Gates | Monthly cost | Approvals | Run |
-| --- | --- | --- | --- | --- | --- | --- | --- |
-| `db` in `prod` | planned | 1 to add, 1 to destroy | **destroys data** | policy: 2 warnings | +12.41 USD | 1 given, 1 rule unmet | [view](RUN) |
-| `app` | planned (provisional) | 1 to add | additive |  |  |  | [view](RUN) |
+| Workspace | Status | Changes | Risk | Gates | Monthly cost | Approvals |
+| --- | --- | --- | --- | --- | --- | --- |
+| [`db` in `prod`](RUN) | planned | 1 to add, 1 to destroy | **destroys data** | policy: 2 warnings | +12.41 USD | `bob`; 1 rule unmet |
+| [`app`](RUN) | planned (provisional) | 1 to add | additive |  |  |  |
 
 - `db` in `prod` does not meet the approval rule `DBAs`: 1 more approval required
 
@@ -43,7 +43,7 @@ No changes: `db` in `staging`.
 
 > Reply to `ada`: Unknown command `aprove`. Comment `plumb help` to list the commands.
 
-**Next:** Comment `plumb approve ab12` to approve these plans, then merge to apply them.
+**Next:** Comment `plumb approve ab12` to approve these plans.
 ";
 
 fn assert_contains(report: &Report, expected: &[&str]) {
@@ -124,6 +124,8 @@ fn filled_with(text: &str) -> Report {
         let mut row = row(text, Some(run));
         row.workspace.environment = owned();
         row.missing_approvals = vec![(owned(), owned())];
+        row.attribution.approvers = vec![(uuid::Uuid::nil().into(), None, Some(owned()))];
+        row.completed = vec![owned()];
         row.uncounted_approvals = vec![owned()];
         row.cost = Some(json!({"currency": text, "delta": "1.00"}));
         row.changes = vec![changed.clone()];
@@ -161,7 +163,7 @@ fn a_typical_comment_lists_the_most_dangerous_workspace_first_and_ends_with_the_
     };
     let url = format!("https://plumbline.test/runs/{}", plan.id);
     let mut db = row("db", Some(plan));
-    db.approvals = 1;
+    db.attribution.approvers = vec![(uuid::Uuid::nil().into(), Some("bob".to_owned()), None)];
     db.missing_approvals = vec![("DBAs".to_owned(), "1 more approval required".to_owned())];
     db.cost = Some(json!({"currency": "USD", "delta": "12.412", "unpriced": 0}));
     db.changes = vec![change("replace", "aws_db_instance.main")];
@@ -194,14 +196,14 @@ fn hostile_text_in_every_field_stays_text() {
         let comment = render(&filled_with(text));
         let outside = outside_code(&comment);
         assert!(!outside.contains("evil") && !outside.contains("123"), "{outside}");
-        assert_eq!(outside.matches("</details>").count(), 3, "{comment}");
+        assert_eq!(outside.matches("</details>").count(), 1, "{comment}");
         assert_eq!(comment.rfind(&marker("default")), Some(0));
-        assert_eq!(comment.matches("```").count(), 6, "{comment}");
+        assert_eq!(comment.matches("```").count(), 2, "{comment}");
         assert_eq!(comment.lines().count(), benign.lines().count(), "{comment}");
         assert!(comment.chars().all(|c| matches!(c, '\n' | ' '..='~' | '…' | '¦' | '\u{fffd}')), "{comment}");
         assert!(comment.lines().all(|line| !line.trim_start().starts_with('/')), "{comment}");
         let mut table = comment.lines().filter(|line| line.starts_with('|'));
-        assert!(table.all(|line| line.matches('|').count() == 9), "{comment}");
+        assert!(table.all(|line| line.matches('|').count() == 8), "{comment}");
     }
 }
 
@@ -235,11 +237,12 @@ fn each_detail_level_shows_only_what_its_readers_may_see() {
 
 #[test]
 fn a_large_report_loses_details_and_then_rows_but_never_its_totals_or_next_step() {
-    let mut template = row("a", Some(run(RunStatus::Planned)));
-    template.changes = vec![change("create", &"x".repeat(200)); 5];
-    for (count, omission) in [(100, "remaining changes did not fit"), (5_000, "more workspaces did not fit")]
-    {
-        let comment = render(&open(vec![template.clone(); count]));
+    let distinct = |at: usize| ReportRow {
+        changes: vec![change("create", &format!("{at:x<200}")); 5],
+        ..row("a", Some(run(RunStatus::Planned)))
+    };
+    for (count, omission) in [(100, "Some changes did not fit"), (5_000, "more workspaces did not fit")] {
+        let comment = render(&open((0..count).map(distinct).collect()));
         assert!(comment.len() <= 60_000, "{}", comment.len());
         assert!(comment.contains(omission) && comment.contains(&format!("in total: {count} to add.")));
         assert_eq!(comment.contains("<details>"), count == 100);
@@ -263,17 +266,16 @@ fn a_merged_pull_request_reports_its_apply_runs() {
     report.code = Some("ab12".to_owned());
     let expected = [
         "2 awaiting approval, 1 applied, 1 unchanged",
-        "| approval carried over |",
         "`b` differs from the approved plan in `state`, `aws_vpc.main`",
         "`c` did not keep its approval: the approval expired",
         "Nothing to apply: `d`.",
-        "comment `plumb approve ab12` to apply them",
+        "comment `plumb approve ab12` to apply, or `plumb reject ab12`",
     ];
     assert_contains(&report, &expected);
     report.detail = Detail::Counts;
     assert_contains(&report, &["in `state`, 1 more item"]);
     report.is_landed = false;
-    assert_contains(&report, &["| `d` | waiting |"]);
+    assert_contains(&report, &[") | waiting |"]);
 }
 
 #[test]
@@ -289,7 +291,14 @@ fn the_next_step_matches_the_pull_request() {
     report.rows[0].workspace.apply_mode = ApplyMode::BeforeMerge;
     report.rows[0].workspace.is_outdated = true;
     report.rows[1].workspace.is_removed = true;
-    assert_contains(&report, &["`plumb plan` to refresh", "`plumb apply ab12`", "Nothing is destroyed"]);
+    assert_contains(
+        &report,
+        &["**Next:** Comment `plumb plan` to start planning.\n", "Nothing is destroyed"],
+    );
+    report.rows[0].is_replanned = true;
+    assert_contains(&report, &["**Next:** Wait for the new plans, which start automatically.\n"]);
+    (report.rows[0].is_replanned, report.rows[0].workspace.is_outdated) = (false, false);
+    assert_contains(&report, &["**Next:** Comment `plumb apply ab12` to apply before merging.\n"]);
 
     report.pull.status = PullRequestStatus::Closed;
     assert_contains(&report, &["Closed without merging", "**Next:** Reopen"]);
@@ -361,13 +370,15 @@ fn effects_precede_the_table_and_show_only_what_its_readers_may_see() {
 
 #[test]
 fn a_comment_is_cut_when_its_effects_do_not_fit_whatever_its_text_says() {
-    let mut effects = effects_with(&"x".repeat(200));
-    effects.commands = vec![effects.commands[0].clone(); 7];
-    let template = ReportRow { effects: Some(effects), ..row("a", Some(run(RunStatus::Planned))) };
+    let distinct = |at: usize| {
+        let mut effects = effects_with(&format!("{at:x<200}"));
+        effects.commands = vec![effects.commands[0].clone(); 7];
+        ReportRow { effects: Some(effects), ..row("a", Some(run(RunStatus::Planned))) }
+    };
     let replies = vec![("ada".to_owned(), "It did not fit. Sorry.".to_owned())];
 
-    let one = comment::render(&Report { replies, ..open(vec![template.clone()]) });
-    let many = comment::render(&open(vec![template; 30]));
+    let one = comment::render(&Report { replies, ..open(vec![distinct(0)]) });
+    let many = comment::render(&open((0..30).map(distinct).collect()));
 
     assert!(!one.is_cut && one.text.contains("has **2 more commands**"), "{}", one.text);
     assert!(many.is_cut && many.text.contains("Further cautions and commands did not fit"), "{}", many.text);

@@ -3,6 +3,7 @@
 mod commands;
 mod comment;
 mod deferrals;
+mod diffs;
 mod statuses;
 
 use serde_json::json;
@@ -64,26 +65,14 @@ fn row(name: &str, plan: Option<Run>) -> ReportRow {
         is_held: false,
     };
     ReportRow {
-        workspace,
-        plan,
-        apply: None,
-        held_by: None,
-        is_deferred: false,
-        removed_outputs: None,
-        revert: None,
-        approvals: 0,
-        missing_approvals: Vec::new(),
-        uncounted_approvals: Vec::new(),
-        cost: None,
-        changes: Vec::new(),
-        changes_left_out: 0,
-        notices: Default::default(),
+        code: Some("ab12".to_owned()),
         effects: Some(Default::default()),
         history: Some(crate::delivery::runs::decision::History {
             deviation: None,
             upstreams: Vec::new(),
             rejection: None,
         }),
+        ..ReportRow::new(workspace, plan, None)
     }
 }
 
@@ -118,6 +107,9 @@ fn open(rows: Vec<ReportRow>) -> Report {
         has_before_merge: false,
         detail: Detail::Addresses,
         rows,
+        related: Vec::new(),
+        forge_obstacles: Vec::new(),
+        reference_sign: '#',
         follow_ups: Vec::new(),
         code: None,
         replies: Vec::new(),

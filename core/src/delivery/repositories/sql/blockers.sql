@@ -7,10 +7,10 @@ WITH RECURSIVE held AS (
     UNION
     SELECT upstream.run_id, unnest(w.depends_on) FROM upstream JOIN workspaces w ON w.id = upstream.workspace_id
 )
-SELECT held.id, blocker.name, blocker.status
+SELECT held.id, blocker.name, blocker.status, blocker.run_id
 FROM held
 LEFT JOIN LATERAL (
-    SELECT w.name, latest.status
+    SELECT w.name, latest.status, latest.id AS run_id
     FROM upstream
     JOIN workspaces w ON w.id = upstream.workspace_id
     -- Before a merge, the upstream workspace's latest change is the one in the same pull request.

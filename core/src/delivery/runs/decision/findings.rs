@@ -36,7 +36,7 @@ pub(crate) fn findings(facts: &Facts) -> Vec<Objection> {
     found
 }
 
-fn of_readiness(found: &mut Vec<Objection>, readiness: &Readiness) {
+pub(crate) fn of_readiness(found: &mut Vec<Objection>, readiness: &Readiness) {
     let Readiness {
         upload_refusal,
         locked,

@@ -12,6 +12,8 @@ mod tests;
 
 pub(crate) use facts::{Deviation, Estimate, Facts, History, Plan, Readiness, Request, Revision, Tooling};
 pub(crate) use findings::findings;
+#[cfg(feature = "store")]
+pub(crate) use findings::of_readiness;
 pub(crate) use objections::{Objection, Undoing};
 
 use crate::delivery::approval_rules::RuleState;
@@ -30,6 +32,8 @@ pub(crate) enum Approver<'a> {
     /// The users who approved the equivalent `plan` of a pull request. `counted` is as in [`Ballot`].
     CarryOver {
         plan: RunId,
+        /// The rejected run that all of these approvals came after.
+        overrules: Option<RunId>,
         counted: Option<&'a [RuleState]>,
     },
     /// Drift repair rules, with their resource types and what the plan does beyond their attributes.
@@ -134,7 +138,8 @@ pub(crate) fn stops(objection: &Objection, facts: &Facts, approver: Approver<'_>
             [NO, YES, NO, *deviation != Deviation::EarlierCommit, NO, NO, NO]
         }
         O::Undoes(Undoing::Rejection { run }) => {
-            let is_after_votes = matches!(approver, Approver::CarryOver { plan, .. } if *run > plan);
+            let is_after_votes =
+                matches!(approver, Approver::CarryOver { overrules, .. } if overrules != Some(*run));
             [NO, YES, is_after_votes, YES, NO, NO, NO]
         }
         O::StarterLostAccess => [NO, YES, NO, YES, NO, applies, NO],

@@ -333,7 +333,7 @@ fn each_objection_alone_stops_exactly_its_approvers() {
         Approver::User(BALLOT),
         Approver::User(Ballot { break_glass: Some("outage"), ..BALLOT }),
         Approver::Rule(&widest),
-        Approver::CarryOver { plan: run(2), counted: None },
+        Approver::CarryOver { plan: run(2), overrules: Some(run(1)), counted: None },
         Approver::Repair { rule: "tags", types: &[], beyond: &[] },
         Approver::Order,
         Approver::NoChanges,
@@ -365,7 +365,10 @@ fn each_approver_has_limits_of_its_own() {
     let cases = [
         (Approver::User(Ballot { seen: Some(Sha256Digest::of(b"other")), ..BALLOT }), "other_plan"),
         (Approver::User(Ballot { counted: Some(&unmet), ..BALLOT }), "missing_approvals"),
-        (Approver::CarryOver { plan: run(2), counted: Some(&unmet) }, "missing_approvals"),
+        (
+            Approver::CarryOver { plan: run(2), overrules: Some(run(1)), counted: Some(&unmet) },
+            "missing_approvals",
+        ),
         (Approver::Repair { rule: "tags", types: &[], beyond: &beyond }, "limit"),
         (Approver::NoChanges, "has_changes"),
         (Approver::Stored { is_same_plan: false }, "other_plan"),

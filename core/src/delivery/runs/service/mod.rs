@@ -25,6 +25,7 @@ pub use self::creation::copies::{promote, trigger_proven};
 pub use self::creation::uploaded;
 pub(crate) use self::creation::{bases, batches, ordered, repairs};
 pub use self::creation::{scheduled, trigger};
+pub(crate) use self::decision::facts::find_obstacle;
 pub use self::decision::locks;
 pub(crate) use self::decision::{automatic, carry_over};
 pub use self::ending::cancellation::cancel;
@@ -50,6 +51,7 @@ pub use self::records::{external, notices, secrets};
 pub use super::released::{list, repeat, search};
 pub(crate) use super::store::deployments::has_failed_after_apply;
 pub(crate) use super::store::facts::effects_and_histories;
+pub(crate) use super::store::progress::reports as resource_reports;
 
 /// Approvals and rejections by users.
 pub mod approvals {

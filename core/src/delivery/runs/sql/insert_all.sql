@@ -6,10 +6,7 @@ WITH run AS (
     SELECT new.id, $1, new.workspace_id, new.command, new.mutates, new.hold_reason, new.branch, new.message, new.source,
            new.mutates, new.mutates, new.allow_destroy, new.commit_sha, new.pull_request_id, new.base_sha, new.head_ref,
            -- The change of a run that was never applied is part of the run that replaces it.
-           ARRAY(SELECT unnest(new.authors)
-                 UNION
-                 SELECT unnest(old.authors) FROM runs old
-                 WHERE old.id = new.replaces AND old.command = 'apply' AND old.status NOT IN ('applying', 'applied')),
+           ARRAY(SELECT DISTINCT unnest(new.authors || unapplied_authors(new.replaces))),
            backend_of(new.workspace_id), (SELECT executor_profile FROM workspaces WHERE id = new.workspace_id), plumbline_now()
     FROM jsonb_to_recordset($2) AS new (
         id uuid, workspace_id uuid, command text, mutates boolean, hold_reason text, branch text, message text, source text,

@@ -32,10 +32,7 @@ pub(crate) struct StoredFacts {
     pub(crate) variables: Option<PinnedVariables>,
     /// Workspaces whose outputs have changed since the plan read them.
     pub(crate) changed_upstreams: Vec<String>,
-    /// Digests of the blocking policies that the plan was checked against. Releases up to 0.2.0 did not record them.
-    pub(crate) blocking_policies: Option<Vec<Value>>,
-    /// ID, lineage and serial of the current state.
-    pub(crate) state: Option<(StateVersionId, String, i64)>,
+    pub(crate) circumstances: Circumstances,
     pub(crate) history: History,
     pub(crate) branch: Branch,
     /// An auto-apply rule approved the run, so its commit was the head and its workspace was ready.
@@ -44,6 +41,14 @@ pub(crate) struct StoredFacts {
     pub(crate) is_key_revoked: bool,
     pub(crate) was_released: bool,
     pub(crate) is_environment_guessed: bool,
+}
+
+/// What a plan's readiness depends on.
+pub(crate) struct Circumstances {
+    /// Digests of the blocking policies that the plan was checked against. Releases up to 0.2.0 did not record them.
+    pub(crate) blocking_policies: Option<Vec<Value>>,
+    /// ID, lineage and serial of the current state.
+    pub(crate) state: Option<(StateVersionId, String, i64)>,
     /// An applied pull request holds the workspace.
     pub(crate) is_held: bool,
 }
@@ -66,7 +71,6 @@ pub(crate) async fn load(query: &impl Query, id: RunId, is_pending: bool) -> Res
     let steps = steps.into_iter().map(|(list, warnings)| super::notices::parse(list, warnings));
     let mut notices: Vec<Notices> = steps.collect::<Result<_, _>>()?;
     notices.extend(required::<Vec<Notices>>(&row, "added_notices")?);
-    let version: Option<StateVersionId> = row.get("head_version_id");
     Ok(StoredFacts {
         effects: super::optional(&row, "effects"),
         estimate: super::optional(&row, "costs"),
@@ -75,8 +79,7 @@ pub(crate) async fn load(query: &impl Query, id: RunId, is_pending: bool) -> Res
         accepted_notices: required(&row, "accepted_notices")?,
         variables: super::variables::pinned(&row)?,
         changed_upstreams: row.get("changed_upstreams"),
-        blocking_policies: super::optional(&row, "blocking_policies"),
-        state: version.map(|version| (version, row.get("head_lineage"), row.get("head_serial"))),
+        circumstances: circumstances(&row),
         history: history(&row)?,
         branch: Branch {
             is_commit_pinned: row.get("is_commit_pinned"),
@@ -89,8 +92,25 @@ pub(crate) async fn load(query: &impl Query, id: RunId, is_pending: bool) -> Res
         was_released: row.get("was_released"),
         is_key_revoked: row.get("is_key_revoked"),
         is_environment_guessed: row.get("environment_guessed"),
-        is_held: row.get("is_held"),
     })
+}
+
+const CIRCUMSTANCES: &str = "
+    SELECT r.gate_modes -> 'blocking_policies' AS blocking_policies, w.held_by_pull_request_id IS NOT NULL AS is_held,
+        t.head_version_id, t.head_lineage, t.head_serial
+    FROM runs r JOIN workspaces w ON w.id = r.workspace_id LEFT JOIN tfstates t ON t.workspace_id = w.id WHERE r.id = $1";
+
+pub(crate) async fn load_circumstances(query: &impl Query, id: RunId) -> Result<Circumstances, DbError> {
+    Ok(circumstances(&query.query_one(CIRCUMSTANCES, &[&id]).await?))
+}
+
+fn circumstances(row: &Row) -> Circumstances {
+    let version: Option<StateVersionId> = row.get("head_version_id");
+    Circumstances {
+        blocking_policies: super::optional(row, "blocking_policies"),
+        state: version.map(|version| (version, row.get("head_lineage"), row.get("head_serial"))),
+        is_held: row.get("is_held"),
+    }
 }
 
 const OF_PLANS: &str = concat!(

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 
 use super::digest;
-use crate::delivery::runs::{CarryOver, RunStatus, pipeline};
+use crate::delivery::runs::{CarryOver, Run, RunStatus, pipeline};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{BusinessUnitId, PullRequestId, RunId, WorkspaceId};
 use crate::formats::inputs::InputSpec;
@@ -77,6 +77,24 @@ pub(crate) async fn applies_on_other_bases(
     Ok(rows.iter().map(|row| (row.get(0), row.get(1))).collect())
 }
 
+// A repetition that a user has not altered only stands in for the run of an earlier push.
+const OUTDATED_WAITING: &str = "
+    SELECT r.id FROM unnest($1::uuid[], $2::text[]) AS tip (workspace_id, commit_sha)
+    JOIN workspaces w ON w.id = tip.workspace_id JOIN runs r ON r.id = w.active_run_id
+    JOIN runs original ON original.id = r.promoted_from
+    WHERE r.status = 'awaiting_approval' AND r.commit_sha <> tip.commit_sha AND w.apply_mode <> 'plan_only'
+      AND r.trigger_source = 'repetition' AND r.is_commit_pinned IS NOT TRUE AND r.break_glass_at IS NULL
+      AND original.trigger_source IN ('push', 'dependency')";
+
+/// The repeated push runs that await approval for another commit than the one given for their workspace.
+pub(crate) async fn outdated_waiting(
+    query: &impl Query,
+    tips: &[(WorkspaceId, Option<String>)],
+) -> Result<Vec<RunId>, DbError> {
+    let (workspaces, commits): (Vec<_>, Vec<_>) = tips.iter().cloned().unzip();
+    Ok(query.query(OUTDATED_WAITING, &[&workspaces, &commits]).await?.iter().map(|row| row.get(0)).collect())
+}
+
 const PENDING: &str = "SELECT id FROM runs WHERE id = ANY ($1) AND status = 'pending' ORDER BY id";
 
 /// Those of the runs that have neither started nor ended.
@@ -85,40 +103,28 @@ pub(crate) async fn pending(query: &impl Query, runs: Vec<RunId>) -> Result<Vec<
 }
 
 const SET_HOLDS: &str = "
-    UPDATE runs r SET hold_reason = held.reason FROM unnest($1, $2) AS held (id, reason)
-    WHERE r.id = held.id AND r.waiting AND r.hold_reason IS NOT NULL AND r.hold_reason IS DISTINCT FROM held.reason
+    UPDATE runs r SET hold_reason = held.reason, hold_run_id = held.run_id FROM unnest($1, $2, $3) AS held (id, reason, run_id)
+    WHERE r.id = held.id AND r.waiting AND r.hold_reason IS NOT NULL
+      AND (r.hold_reason, r.hold_run_id) IS DISTINCT FROM (held.reason, held.run_id)
     RETURNING r.id, r.workspace_id";
 
-/// Changes or clears the reasons of held runs. Returns the runs that changed.
+/// Changes or clears the reason and the upstream run of held runs. Returns the runs that changed.
 pub(crate) async fn set_holds(
     query: &impl Query,
-    holds: Vec<(RunId, Option<String>)>,
+    holds: Vec<(RunId, Option<(String, RunId)>)>,
 ) -> Result<Vec<(RunId, WorkspaceId)>, DbError> {
-    let (runs, reasons): (Vec<_>, Vec<_>) = holds.into_iter().unzip();
-    Ok(query.query(SET_HOLDS, &[&runs, &reasons]).await?.iter().map(|row| (row.get(0), row.get(1))).collect())
+    let holds = holds.into_iter().map(|(id, hold)| (id, hold.map(|(reason, run)| (reason, run.0)).unzip()));
+    let (runs, (reasons, upstreams)): (Vec<_>, (Vec<_>, Vec<_>)) = holds.unzip();
+    let rows = query.query(SET_HOLDS, &[&runs, &reasons, &upstreams]).await?;
+    Ok(rows.iter().map(|row| (row.get(0), row.get(1))).collect())
 }
 
-const SHOWING: &str = "
-    SELECT DISTINCT p.id FROM pull_request_workspaces l JOIN pull_requests p ON p.id = l.pull_request_id
-    WHERE l.workspace_id = ANY ($1) AND (l.plan_run_id = ANY ($2) OR l.apply_run_id = ANY ($2) OR ($3 AND p.status = 'open')
-        -- A user's run may have made up for the run of its merge.
-        OR ($3 AND p.status = 'merged' AND EXISTS (
-            SELECT 1 FROM workspaces w JOIN runs r ON r.id = w.push_run_id
-            WHERE w.id = l.workspace_id AND r.id = l.apply_run_id AND r.status IN ('failed', 'cancelled')))
-        -- It shows the run that reverts it, until an earlier run has done so.
-        OR (l.released_at IS NOT NULL AND NOT EXISTS (
-            SELECT 1 FROM workspaces w JOIN runs r ON r.workspace_id = w.id AND r.branch = w.repo_ref
-            WHERE w.id = l.workspace_id AND r.created_at >= l.released_at AND r.id <> ALL ($2) AND is_whole_apply(r))))
-    UNION
-    -- It shows the runs that its apply caused in dependent workspaces. A user's run may have made up for that apply.
-    SELECT l.pull_request_id FROM unnest($2::uuid[]) AS run (id)
-    CROSS JOIN LATERAL causes_of(run.id) AS causes (id)
-    JOIN runs cause ON cause.id = causes.id
-    JOIN pull_request_workspaces l ON l.workspace_id = cause.workspace_id
-    JOIN runs own ON own.id = l.apply_run_id
-    WHERE own.id = cause.id OR (own.id < cause.id AND own.status IN ('failed', 'cancelled') AND NOT EXISTS (
-        SELECT 1 FROM runs r WHERE r.workspace_id = own.workspace_id AND r.id > own.id AND r.id < cause.id AND is_caught_up(r.id)))
-    ORDER BY 1";
+/// Appends their new runs to the lists of pull requests.
+pub(crate) async fn list_runs(query: &impl Query, pulls: &[PullRequestId]) -> Result<(), DbError> {
+    query.execute("SELECT list_pull_request_runs($1)", &[&pulls.to_vec()]).await.map(drop)
+}
+
+const SHOWING: &str = include_str!("../sql/pull_requests_showing.sql");
 
 /// The pull requests that show one of the runs, and optionally all open ones of the workspaces.
 pub(crate) async fn pull_requests_showing(
@@ -138,16 +144,15 @@ pub(crate) async fn pull_requests_showing(
 const ADD_CAUSE: &str = "
     UPDATE runs r SET caused_by = ARRAY(SELECT unnest(r.caused_by) UNION SELECT $2::uuid UNION SELECT causes_of($2)),
         authors = ARRAY(SELECT DISTINCT unnest(r.authors || (SELECT inherited_authors($2, true))))
-    FROM workspaces w WHERE w.id = ANY ($1) AND r.id = w.push_run_id AND r.status = 'pending' RETURNING r.id";
+    FROM workspaces w WHERE w.id = ANY ($1) AND r.id = w.push_run_id AND r.status = 'pending'";
 
 /// Records that the pending runs of the workspaces' branches will read the outputs of `cause`, whose authors they inherit.
-/// Returns those runs.
 pub(crate) async fn add_cause(
     query: &impl Query,
     workspaces: Vec<WorkspaceId>,
     cause: RunId,
-) -> Result<Vec<RunId>, DbError> {
-    Ok(query.query(ADD_CAUSE, &[&workspaces, &cause]).await?.iter().map(|row| row.get(0)).collect())
+) -> Result<(), DbError> {
+    query.execute(ADD_CAUSE, &[&workspaces, &cause]).await.map(drop)
 }
 
 const HAS_DEPENDENTS: &str = "SELECT 1 FROM workspaces WHERE business_unit_id = $1 AND depends_on <> '{}' AND $2 = ANY (depends_on) LIMIT 1";
@@ -251,13 +256,26 @@ pub(crate) async fn effect(query: &impl Query, id: RunId) -> Result<Option<Effec
     Ok(digest(&row, "effect_digest").map(|digest: Sha256Digest| Effect { digest, parts }))
 }
 
-const APPROVED_PLANS: &str = "
-    SELECT r.id FROM pull_request_workspaces l JOIN runs r ON r.id = l.plan_run_id
-    WHERE l.workspace_id = $1 AND l.apply_run_id = $2 AND r.status = 'planned'
-      AND EXISTS (SELECT 1 FROM run_approvals a WHERE a.run_id = r.id)
-    ORDER BY r.id DESC";
+const HAS_EARLIER_PLAN: &str = "SELECT 1 FROM runs WHERE pull_request_id = $1 AND workspace_id = $2 AND id < $3 AND status = 'planned' LIMIT 1";
 
-/// The plans with approvals of the pull requests that a run applies, newest first.
+/// Whether the run's pull request has finished another plan of its workspace before.
+pub(crate) async fn has_earlier_plan(query: &impl Query, run: &Run) -> Result<bool, DbError> {
+    Ok(query
+        .query_opt(HAS_EARLIER_PLAN, &[&run.pull_request_id, &run.workspace_id, &run.id])
+        .await?
+        .is_some())
+}
+
+// Rejecting a plan also discards the approvals of the plans before it.
+const APPROVED_PLANS: &str = "
+    SELECT r.id FROM pull_request_workspaces l JOIN runs r USING (pull_request_id, workspace_id)
+    WHERE l.workspace_id = $1 AND $2 IN (l.plan_run_id, l.apply_run_id) AND r.id <> $2 AND r.status = 'planned'
+      AND EXISTS (SELECT 1 FROM run_approvals a WHERE a.run_id = r.id)
+      AND NOT EXISTS (SELECT 1 FROM runs later WHERE later.workspace_id = $1 AND later.pull_request_id = r.pull_request_id
+                        AND later.id > r.id AND later.command = 'plan' AND later.status_reason = 'rejected')
+    ORDER BY r.id DESC LIMIT 20";
+
+/// The other plans with approvals of the pull requests that a run plans or applies, newest first.
 pub(crate) async fn approved_plans(
     query: &impl Query,
     workspace: WorkspaceId,

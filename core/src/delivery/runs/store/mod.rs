@@ -58,6 +58,8 @@ pub(crate) struct StoredRun {
     pub(super) apply_begun_at: Option<DateTime<Utc>>,
     pub(super) traceparent: Option<TraceParent>,
     pub(super) plan_expired: bool,
+    /// Whether it is unfinished while runs wait for its workspace.
+    pub(super) has_queue: bool,
     pub(super) allow_destroy: bool,
     pub(super) head_ref: Option<String>,
     /// Set if the run uses uploaded code. It then has no commit.
@@ -83,6 +85,8 @@ macro_rules! run_columns {
          r.break_glass_at, r.break_glass_reason, r.risk, r.options, r.credentials, r.created_at, r.started_at, r.planned_at, r.completed_at, r.plan_sha256,
          r.plan_json_sha256, r.gates_sha256, r.lock_file_sha256, r.working_directory_sha256, r.approved_digest, r.apply_begun_at,
          r.traceparent, coalesce(r.plan_expires_at <= plumbline_now(), false) AS plan_expired,
+         r.completed_at IS NULL AND (SELECT true FROM runs w WHERE w.workspace_id = r.workspace_id AND w.waiting LIMIT 1) IS TRUE
+             AS has_queue,
          CASE WHEN r.waiting THEN 1 + (SELECT count(*) FROM runs w WHERE w.workspace_id = r.workspace_id
              AND w.waiting AND w.id < r.id) END AS waiting_position,
          r.backend, r.pull_request_id, r.base_sha, r.head_ref, r.effect_digest, r.carry_over, r.hold_reason, r.executor_profile,
@@ -245,6 +249,7 @@ fn stored_run(row: &Row) -> Result<StoredRun, DbError> {
         apply_begun_at: row.get("apply_begun_at"),
         traceparent: row.get::<_, Option<&str>>("traceparent").and_then(TraceParent::parse),
         plan_expired: row.get("plan_expired"),
+        has_queue: row.get("has_queue"),
         allow_destroy: row.get("allow_destroy"),
         head_ref: row.get("head_ref"),
         upload_id: row.get("upload_id"),

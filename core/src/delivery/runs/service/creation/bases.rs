@@ -10,8 +10,8 @@ use crate::formats::ids::WorkspaceId;
 use crate::formats::protocol::OUTDATED_BASE;
 use crate::platform::db::{DbError, Tx};
 
-/// Supersedes the pull requests' applies that have not begun, in workspaces whose inputs have changed up to these commits.
-/// The caller has locked the workspaces.
+/// Supersedes the pull requests' applies that have not begun and the repeated push runs that await approval, in workspaces
+/// whose inputs have changed up to these commits. The caller has locked the workspaces.
 pub(crate) async fn supersede_outdated(
     tx: &Tx<'_>,
     batch: &mut Batch,
@@ -20,6 +20,7 @@ pub(crate) async fn supersede_outdated(
     if tips.is_empty() {
         return Ok(());
     }
+    batch.supersede(tx, git::outdated_waiting(tx, &tips).await?, "the branch has a newer commit").await?;
     let (runs, workspaces): (Vec<_>, Vec<_>) =
         git::applies_on_other_bases(tx, tips).await?.into_iter().unzip();
     if runs.is_empty() {

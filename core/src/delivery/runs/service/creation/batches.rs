@@ -19,6 +19,9 @@ use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks::{self, NewTask, TaskKind};
 
+/// After the plans that users wait for, and before background scans.
+const UNHURRIED_PRIORITY: i32 = 200;
+
 /// A run to create. The field names are those of `sql/insert_all.sql`.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct GitRun {
@@ -55,6 +58,7 @@ pub(crate) struct Batch {
     workspaces: BTreeSet<WorkspaceId>,
     changed: Vec<RunId>,
     plans: Vec<RunId>,
+    unhurried: Vec<RunId>,
     reports: BTreeSet<PullRequestId>,
     created: usize,
     reports_open: bool,
@@ -71,6 +75,7 @@ impl Batch {
             reports: BTreeSet::new(),
             changed,
             plans,
+            unhurried: Vec::new(),
             created: 0,
             reports_open: false,
             entries,
@@ -161,6 +166,11 @@ impl Batch {
         git::insert_all(tx, self.unit, &Value::Array(rows)).await
     }
 
+    /// Queues these new plans behind those that users wait for.
+    pub(crate) fn deprioritize(&mut self, plans: Vec<RunId>) {
+        self.unhurried.extend(plans);
+    }
+
     /// Records that the pending runs of `dependents` follow a run of `upstream`, and updates the pull requests behind it.
     pub(crate) async fn add_cause(
         &mut self,
@@ -168,17 +178,16 @@ impl Batch {
         dependents: Vec<WorkspaceId>,
         (upstream, cause): (WorkspaceId, RunId),
     ) -> Result<(), DbError> {
-        let mut runs = git::add_cause(tx, dependents, cause).await?;
-        runs.push(cause);
-        self.reports.extend(git::pull_requests_showing(tx, vec![upstream], runs, false).await?);
+        git::add_cause(tx, dependents, cause).await?;
+        self.reports.extend(git::pull_requests_showing(tx, vec![upstream], vec![cause], false).await?);
         Ok(())
     }
 
-    /// Updates why held runs wait; `None` lets a run take its workspace.
+    /// Updates why held runs wait, and for which run; `None` lets a run take its workspace.
     pub(crate) async fn set_holds(
         &mut self,
         tx: &Tx<'_>,
-        holds: Vec<(RunId, Option<String>)>,
+        holds: Vec<(RunId, Option<(String, RunId)>)>,
     ) -> Result<(), DbError> {
         for (id, workspace) in git::set_holds(tx, holds).await? {
             self.changed.push(id);
@@ -213,7 +222,14 @@ impl Batch {
             let mut plans = git::pending(tx, self.plans).await?;
             plans.extend(waiting::start_all(tx, &workspaces).await?);
             let kind = TaskKind::RunPlan;
-            let task = |id: &RunId| NewTask::new(kind, self.unit, *id, format!("{}:{id}", kind.as_str()));
+            let task = |id: &RunId| {
+                let task = NewTask::new(kind, self.unit, *id, format!("{}:{id}", kind.as_str()));
+                if self.unhurried.contains(id) {
+                    NewTask { priority: UNHURRIED_PRIORITY, ..task }
+                } else {
+                    task
+                }
+            };
             tasks::service::enqueue_all(tx, self.ids, &Vec::from_iter(plans.iter().map(task))).await?;
             self.reports
                 .extend(git::pull_requests_showing(tx, workspaces, self.changed, self.reports_open).await?);

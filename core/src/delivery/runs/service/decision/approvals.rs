@@ -123,7 +123,7 @@ pub(super) async fn cast(
             Err(unmet) => states = unmet,
         }
     }
-    followers::progressed(tx, deps.ids, &run.run).await?;
+    followers::progressed(tx, deps.ids, run).await?;
     if was_saved {
         notifications::service::announce(tx, deps.ids, &run.run, News::AwaitingApproval).await?;
     }
@@ -242,11 +242,27 @@ pub async fn reject(deps: &Deps, ctx: &Ctx, id: RunId, comment: Option<&str>) ->
     check_words("comment", comment)?;
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
-    let peek = access::get(&tx, ctx, id, Operation::Approve).await?;
-    workspaces::service::lock(&tx, ctx.scope, peek.run.workspace_id).await?;
-    let run = store::lock(&tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
-    check_rejectable(&tx, &run.run).await?;
-    comments::keep(&tx, deps.ids, ctx, &run, Decision::Rejected, comment).await?;
+    reject_in(&tx, deps, ctx, id, comment).await?;
+    tx.commit().await?;
+    // Given back before the next one is taken: a function has one connection.
+    drop(conn);
+    deps.waker.wake(Duration::ZERO).await;
+    reading::get(deps, ctx, id).await
+}
+
+/// [`reject`] in the caller's transaction.
+pub(crate) async fn reject_in(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    id: RunId,
+    comment: Option<&str>,
+) -> Result<(), RunError> {
+    let peek = access::get(tx, ctx, id, Operation::Approve).await?;
+    workspaces::service::lock(tx, ctx.scope, peek.run.workspace_id).await?;
+    let run = store::lock(tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
+    check_rejectable(tx, &run.run).await?;
+    comments::keep(tx, deps.ids, ctx, &run, Decision::Rejected, comment).await?;
     let ending = Ending {
         to: RunStatus::Cancelled,
         reason: Some(EndReason::Rejected),
@@ -254,10 +270,5 @@ pub async fn reject(deps: &Deps, ctx: &Ctx, id: RunId, comment: Option<&str>) ->
         actor: ctx.actor.clone(),
         action: Action::RunReject,
     };
-    ending::end(&tx, deps.ids, &run, &ending).await?;
-    tx.commit().await?;
-    // Given back before the next one is taken: a function has one connection.
-    drop(conn);
-    deps.waker.wake(Duration::ZERO).await;
-    reading::get(deps, ctx, id).await
+    ending::end(tx, deps.ids, &run, &ending).await
 }

@@ -5,10 +5,12 @@ use std::collections::BTreeSet;
 use super::{gate_settings, saved_plans};
 use crate::Deps;
 use crate::delivery::approval_rules;
-use crate::delivery::runs::decision::{Facts, Plan, Readiness, Request, Revision, Tooling};
+use crate::delivery::runs::decision::{
+    Facts, Objection, Plan, Readiness, Request, Revision, Tooling, of_readiness,
+};
 use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::service::records::{doubts, staleness, uploads};
-use crate::delivery::runs::store::facts::StoredFacts;
+use crate::delivery::runs::store::facts::{Circumstances, StoredFacts};
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{Run, RunError};
 use crate::formats::effects::{self, ApplyCommand};
@@ -40,6 +42,21 @@ pub(crate) async fn load(
     moment: Moment,
 ) -> Result<Facts, RunError> {
     Ok(collect(query, deps, run, workspace, moment).await?.0)
+}
+
+/// The first objection that would refuse any user's approval now. It needs no variables, so `outbound` can ask.
+#[plumbline_macros::boxed]
+pub(crate) async fn find_obstacle(
+    query: &impl Query,
+    deps: &Deps,
+    run: &Run,
+    workspace: &Workspace,
+) -> Result<Option<Objection>, RunError> {
+    let Some(stored) = store::find(query, None, run.id).await? else { return Ok(None) };
+    let moment = if run.command.mutates() { Moment::Now } else { Moment::InAdvance };
+    let (seen, mut found) = (store::facts::load_circumstances(query, run.id).await?, Vec::new());
+    of_readiness(&mut found, &readiness(query, deps, &stored, workspace, &seen, moment).await?);
+    Ok(found.into_iter().next())
 }
 
 /// [`load`] for a decision that takes effect. The run keeps the notices about inputs that have changed until now.
@@ -82,7 +99,7 @@ async fn collect(
             changed =
                 doubts::compare_inputs(query, deps, run, seen.variables.as_ref(), &seen.changed_upstreams)
                     .await?;
-            Some(readiness(query, deps, stored, workspace, &seen, moment).await?)
+            Some(readiness(query, deps, stored, workspace, &seen.circumstances, moment).await?)
         }
         Moment::Past { .. } if seen.was_auto_applied => Some(Readiness::READY),
         // Its approval checked the state and the gates, and recorded changed inputs.
@@ -168,7 +185,7 @@ async fn readiness(
     deps: &Deps,
     run: &StoredRun,
     workspace: &Workspace,
-    seen: &StoredFacts,
+    seen: &Circumstances,
     moment: Moment,
 ) -> Result<Readiness, RunError> {
     let upload_refusal = match uploads::check_allowed(query, run, workspace, RunPhase::Apply).await {

@@ -86,7 +86,7 @@ pub(crate) async fn start_apply(
         let task = records::task(TaskKind::RunApply, run.business_unit_id, run.id, trace);
         tasks::service::enqueue(tx, deps.ids, &task).await?;
     }
-    followers::progressed(tx, deps.ids, run).await?;
+    followers::progressed(tx, deps.ids, stored).await?;
     if let Some(reason) = ballot.and_then(|user| user.break_glass) {
         records::record_break_glass(tx, run, actor.clone(), reason).await?;
     }

@@ -97,6 +97,9 @@ async fn conclude(
             store::steps::close_steps(tx, run.id, StepStatus::Succeeded, StepStatus::Skipped).await?;
             ending::release_workspace(tx, deps.ids, run.workspace_id, run.id).await?;
         }
+        Next::Nobody if run.pull_request_id.is_some() && store::git::has_earlier_plan(tx, run).await? => {
+            followers::enqueue_carry_overs(tx, deps.ids, run.business_unit_id, &[run.id], false).await?
+        }
         Next::Nobody | Next::Approved(_) => {}
         Next::Orderer | Next::Rules => {
             store::steps::set_approval_step(tx, run.id, StepStatus::Running).await?
@@ -107,7 +110,7 @@ async fn conclude(
         }
     }
     followers::tell_orderer(tx, run).await?;
-    followers::progressed(tx, deps.ids, run).await?;
+    followers::progressed(tx, deps.ids, &stored).await?;
     if run.command == RunCommand::Drift {
         Box::pin(drift::conclude(tx, deps, &stored, done)).await?;
     }

@@ -12,7 +12,7 @@ use crate::platform::tasks::{self, NewTask, TaskKind};
 /// Reports yield to the syncs that start runs.
 const REPORT_PRIORITY: i32 = 150;
 
-/// Queues a report for each pull request. They must be sorted, because queued duplicates are locked.
+/// Updates the list of runs of each pull request, and queues its report. They must be sorted, because queued duplicates are locked.
 pub(crate) async fn enqueue_reports(
     tx: &Tx<'_>,
     ids: IdSource,
@@ -26,7 +26,9 @@ pub(crate) async fn enqueue_reports(
         priority: REPORT_PRIORITY,
         ..NewTask::new(TaskKind::ForgeReport, unit, *id, format!("forge_report:{id}"))
     };
-    tasks::service::enqueue_all(tx, ids, &Vec::from_iter(pull_requests.iter().map(task))).await
+    tasks::service::enqueue_all(tx, ids, &Vec::from_iter(pull_requests.iter().map(task))).await?;
+    // Second, so that the lock on the queued report orders the writers of one list.
+    git::list_runs(tx, pull_requests).await
 }
 
 /// Queues the comparison of a plan with those approved in pull requests. With `notifies`, the task also sends the
@@ -49,7 +51,7 @@ pub(crate) async fn enqueue_carry_overs(
 }
 
 /// A run has a plan, a vote or an approval.
-pub(crate) async fn progressed(tx: &Tx<'_>, ids: IdSource, run: &Run) -> Result<(), DbError> {
+pub(crate) async fn progressed(tx: &Tx<'_>, ids: IdSource, run: &StoredRun) -> Result<(), DbError> {
     report(tx, ids, run, false).await
 }
 
@@ -64,7 +66,7 @@ pub(crate) async fn ended(
     // An apply outdates the plans of the workspace's open pull requests.
     // A user's apply without changes can still make up for a failed run or a revert.
     let is_in_sync = run.command.mutates() && to == RunStatus::Applied && !run.source().is_git();
-    report(tx, ids, run, stored.apply_begun_at.is_some() || is_in_sync).await?;
+    report(tx, ids, stored, stored.apply_begun_at.is_some() || is_in_sync).await?;
     if run.command.mutates() && git::has_dependents(tx, run.business_unit_id, run.workspace_id).await? {
         let changes_outputs =
             to == RunStatus::Applied && run.plan_summary.as_ref().is_none_or(|plan| plan.outputs > 0);
@@ -76,8 +78,10 @@ pub(crate) async fn ended(
     Ok(())
 }
 
-async fn report(tx: &Tx<'_>, ids: IdSource, run: &Run, includes_open: bool) -> Result<(), DbError> {
-    if !includes_open && !run.source().is_git() {
+async fn report(tx: &Tx<'_>, ids: IdSource, stored: &StoredRun, includes_open: bool) -> Result<(), DbError> {
+    let run = &stored.run;
+    // Any run that takes its workspace can keep a pull request waiting.
+    if !(includes_open || run.source().is_git() || (stored.has_queue && run.command.mutates())) {
         return Ok(());
     }
     let showing = git::pull_requests_showing(tx, vec![run.workspace_id], vec![run.id], includes_open).await?;

@@ -1,0 +1,186 @@
+//! The last paragraph of the comment.
+
+use super::{Step, decide};
+use crate::delivery::pull_requests::auto_merge::{self, Obstacle};
+use crate::delivery::pull_requests::comment::entries::{Entry, Stage};
+use crate::delivery::pull_requests::comment::markdown::{code, prose};
+use crate::delivery::pull_requests::comment::{MESSAGE_CHARS_MAX, groups};
+use crate::delivery::pull_requests::directories::argument;
+use crate::delivery::pull_requests::model::{Detail, PullRequestRunRole as Role, Report};
+use crate::delivery::repositories::ApplyMode;
+use crate::delivery::runs::decision::Objection;
+use crate::formats::forges::PullRequestStatus;
+
+const COMMAND_CHARS_MAX: usize = 250;
+const NAMES_MAX: usize = 5;
+
+/// A review counts only if the comment `is_whole`.
+pub(in crate::delivery::pull_requests::comment) fn render(
+    report: &Report,
+    entries: &[Entry<'_>],
+    is_whole: bool,
+) -> String {
+    let (pull, is_open) = (&report.pull, report.pull.status == PullRequestStatus::Open);
+    let plan = if pull.is_fork { command("plan", &pull.head_sha) } else { "`plumb plan`".to_owned() };
+    let step = decide(report, entries);
+    let may_expect_merge = is_open && matches!(step, Step::Merge | Step::Approve(_) | Step::AddWorkspaces);
+    let text = match step {
+        Step::Decide(entry, plans) => decision(report, entries, entry, plans),
+        Step::Resolve(entry, obstacle) => resolution(entry, obstacle),
+        Step::Retry(entry) => match (&entry.row.obstacle, entry.role()) {
+            (Some(obstacle), _) if entry.stage == Stage::AwaitingApproval => {
+                format!("{} Comment `plumb retry` for a new plan.", refusal(entry, obstacle))
+            }
+            (_, None) if is_open && pull.is_fork => format!("Push a fix, or comment {plan} to try again."),
+            (_, None) if is_open => "Push a fix, or comment `plumb retry` for a new plan.".to_owned(),
+            _ => format!(
+                "The run of {} did not succeed. Merge a fix, or comment `plumb retry`.",
+                entry.name(code)
+            ),
+        },
+        Step::Approve(plans) if is_whole && report.automation.reviews_since.is_some() => {
+            format!("Approve these plans with a review, or comment {}.", command("approve", plans))
+        }
+        Step::Approve(plans) => format!("Comment {} to approve these plans.", command("approve", plans)),
+        Step::Apply(plans) => apply(report, plans),
+        Step::Plan if pull.is_fork => {
+            format!(
+                "If forks are allowed, a user who may plan can review this commit and comment {plan} to plan it."
+            )
+        }
+        Step::Plan => format!("Comment {plan} to start planning."),
+        Step::AddWorkspaces if is_open => {
+            format!("Run the commands for the directories that are not planned, then comment {plan}.")
+        }
+        Step::AddWorkspaces => {
+            "Run the commands for the directories that are not planned, then start a run.".to_owned()
+        }
+        Step::Unlock => {
+            "Comment `plumb unlock` to start a run that reverts the change that is still deployed.".to_owned()
+        }
+        Step::Destroy(removed) => {
+            let commands = removed
+                .iter()
+                .map(|entry| command("run destroy", argument(&entry.row.workspace.name, "NAME")));
+            format!(
+                "To destroy any resources that remain, run {} in a terminal.",
+                groups::join(commands, NAMES_MAX)
+            )
+        }
+        Step::StartRun(entry) => {
+            format!(
+                "The change is not applied in {}, which no longer follows this branch. Start a run if it is still needed.",
+                entry.name(code)
+            )
+        }
+        Step::AwaitPullRequest(number) => {
+            format!("Wait until {} is merged or closed.", report.reference(number))
+        }
+        Step::AwaitNewPlans => "Wait for the new plans, which start automatically.".to_owned(),
+        Step::AwaitRuns => "Wait for the runs to finish. This comment updates automatically.".to_owned(),
+        Step::AwaitMerge => automatic_merge(report),
+        Step::Merge if report.code.is_some() => "Merge to apply the approved plans.".to_owned(),
+        Step::Merge => "Merge when ready.".to_owned(),
+        Step::Reopen => "Reopen the pull request to plan it again.".to_owned(),
+        Step::Nothing => "Nothing left to do.".to_owned(),
+    };
+    format!(
+        "**Next:** {text}{}\n",
+        merge_obstacle(report, entries).filter(|_| may_expect_merge).unwrap_or_default()
+    )
+}
+
+fn decision(report: &Report, entries: &[Entry<'_>], entry: &Entry<'_>, plans: &str) -> String {
+    let (approve, reject) = (command("approve", plans), command("reject", plans));
+    let named = Vec::from_iter(entries.iter().filter(|one| one.row.code.as_deref() == Some(plans)));
+    let names = groups::join(named.iter().map(|one| one.name(code)), NAMES_MAX);
+    let instead = match (entry.role(), report.pull.status) {
+        (Some(Role::Revert), PullRequestStatus::Closed) => {
+            "reopen the pull request to keep the change".to_owned()
+        }
+        (Some(Role::Revert), PullRequestStatus::Open) if report.leftovers.is_empty() => {
+            "merge to keep the change".to_owned()
+        }
+        _ => reject,
+    };
+    format!("Review {names}, then comment {approve} to apply, or {instead}.")
+}
+
+/// Unlocking a workspace queues no report, so the step includes what follows.
+fn resolution(entry: &Entry<'_>, obstacle: &Objection) -> String {
+    let (refusal, remedy) = (refusal(entry, obstacle), obstacle.remedy().unwrap_or_default());
+    match (obstacle, &entry.row.code) {
+        (_, None) => format!("{refusal} {remedy}"),
+        (Objection::Locked(_) | Objection::Blocked(_), Some(plans)) => {
+            format!("{refusal} {remedy} Once that is resolved, comment {}.", command("approve", plans))
+        }
+        (_, Some(plans)) => {
+            format!(
+                "{refusal} Comment {}.",
+                command("reject", &format!("{plans} -w {}", entry.row.workspace.workspace_id))
+            )
+        }
+    }
+}
+
+fn refusal(entry: &Entry<'_>, obstacle: &Objection) -> String {
+    // An objection can name another workspace.
+    let why =
+        if entry.detail == Detail::Counts { obstacle.code().replace('_', " ") } else { obstacle.to_string() };
+    format!("The run of {} cannot continue: {}.", entry.name(code), prose(&why, MESSAGE_CHARS_MAX))
+}
+
+fn apply(report: &Report, plans: &str) -> String {
+    let draft = report.pull.is_draft.then_some("it is a draft");
+    let obstacles =
+        Vec::from_iter(draft.into_iter().chain(report.forge_obstacles.iter().map(String::as_str)));
+    let apply = command("apply", plans);
+    if obstacles.is_empty() {
+        return format!("Comment {apply} to apply before merging.");
+    }
+    format!(
+        "This pull request cannot be applied yet: {}. Once that is resolved, comment {apply}.",
+        prose(&obstacles.join("; "), MESSAGE_CHARS_MAX)
+    )
+}
+
+fn automatic_merge(report: &Report) -> String {
+    match &report.automation.merge_refusal {
+        Some(why) => format!(
+            "The automatic merge has not happened yet: {}. Plumbline checks again.",
+            prose(why, MESSAGE_CHARS_MAX)
+        ),
+        None => "Everything is applied, so Plumbline merges this pull request.".to_owned(),
+    }
+}
+
+/// Why there is no automatic merge, with a leading space. A reader expects one only after an apply.
+fn merge_obstacle(report: &Report, entries: &[Entry<'_>]) -> Option<String> {
+    let is_applied = |entry: &Entry<'_>| entry.stage == Stage::Applied || entry.row.workspace.is_held;
+    if !(report.automation.merges && entries.iter().any(is_applied)) {
+        return None;
+    }
+    let why = match auto_merge::obstacle(report)? {
+        Obstacle::Draft => "it is a draft".to_owned(),
+        Obstacle::Fork => "it is from a fork".to_owned(),
+        Obstacle::UnplannedDirectories => "a changed directory is not planned".to_owned(),
+        Obstacle::Leftovers => "a change that it no longer contains is still deployed".to_owned(),
+        Obstacle::NothingApplied => "nothing is applied from its current commit".to_owned(),
+        Obstacle::Workspace(row) => {
+            let name = entries.iter().find(|entry| std::ptr::eq(entry.row, row))?.name(code);
+            match row.held_by {
+                Some(number) => format!("{} holds {name}", report.reference(number)),
+                None if row.workspace.is_outdated => format!("the plan of {name} is outdated"),
+                None if row.workspace.apply_mode == ApplyMode::BeforeMerge => {
+                    format!("{name} is not applied")
+                }
+                None => format!("{name} is not applied before merging"),
+            }
+        }
+    };
+    Some(format!(" Plumbline does not merge this pull request automatically, because {why}."))
+}
+
+fn command(verb: &str, argument: &str) -> String {
+    code(&format!("plumb {verb} {argument}"), COMMAND_CHARS_MAX)
+}

@@ -1,0 +1,252 @@
+//! What the comment and the commit statuses are rendered from, as plain data.
+
+use chrono::{DateTime, Utc};
+use serde::Deserialize;
+use serde_json::Value;
+
+use super::{Listed, PullRequest, PullRequestWorkspace, UnplannedDirectory};
+use crate::delivery::runs::Run;
+use crate::delivery::runs::decision::{History, Objection};
+use crate::formats::effects::Effects;
+use crate::formats::ids::{RunId, UserId};
+use crate::formats::plans::PlanChange;
+
+/// How much of a plan a comment shows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Detail {
+    /// A public repository: no addresses, error messages or reasons.
+    Counts,
+    Addresses,
+    /// Addresses and redacted attribute values.
+    Diffs,
+}
+
+/// Everything that the comment and the commit statuses are rendered from.
+#[derive(Clone, Debug)]
+pub(crate) struct Report {
+    pub(crate) unit_slug: String,
+    pub(crate) public_url: String,
+    /// Its `workspaces` are in `rows`.
+    pub(crate) pull: PullRequest,
+    /// The commit of the pull request in a GitHub merge queue.
+    pub(crate) queue_commit_sha: Option<String>,
+    /// False between a merge and the sync that starts its runs.
+    pub(crate) is_landed: bool,
+    /// Whether it was merged or closed with a head or target that no sync had examined.
+    pub(crate) is_unplanned: bool,
+    pub(crate) leftovers: Vec<Leftover>,
+    /// Whether any opted-in workspace of the repository applies before merging.
+    pub(crate) has_before_merge: bool,
+    pub(crate) detail: Detail,
+    pub(crate) rows: Vec<ReportRow>,
+    /// The other listed runs that still matter, each as the `apply` of a row.
+    pub(crate) related: Vec<ReportRow>,
+    /// What the forge has against an apply before the merge. Read only if that is the next step.
+    pub(crate) forge_obstacles: Vec<String>,
+    /// Precedes the number in a reference to a pull request.
+    pub(crate) reference_sign: char,
+    pub(crate) follow_ups: Vec<FollowUp>,
+    /// Names the plans that can be approved now; `None` if there are none.
+    pub(crate) code: Option<String>,
+    /// Replies to the latest commands as login and plain text, oldest first.
+    pub(crate) replies: Vec<(String, String)>,
+    pub(crate) unplanned: Vec<UnplannedDirectory>,
+    /// Names of the workspaces that lost their approvals and have none since, each with the reason.
+    pub(crate) dropped_approvals: Vec<(String, String)>,
+    pub(crate) automation: Automation,
+}
+
+/// What the repository has opted in to.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Automation {
+    /// Set while reviews count as approvals.
+    pub(crate) reviews_since: Option<DateTime<Utc>>,
+    pub(crate) merges: bool,
+    pub(crate) required_checks_only: bool,
+    pub(crate) atlantis_commands: bool,
+    /// Why the last automatic merge of this head did not happen.
+    pub(crate) merge_refusal: Option<String>,
+}
+
+impl Report {
+    /// A reference that the forge links to another pull request of the repository.
+    pub(crate) fn reference(&self, number: i64) -> String {
+        format!("{}{number}", self.reference_sign)
+    }
+
+    /// Whether the pull request moves the workspace's directory.
+    pub(crate) fn moves(&self, row: &ReportRow) -> bool {
+        let id = Some(row.workspace.workspace_id);
+        self.unplanned.iter().any(|one| one.moved_from.is_some() && one.workspace_id == id)
+    }
+
+    /// Whether a change was applied from the pull request, and waits for a revert.
+    pub(crate) fn awaits_revert(&self) -> bool {
+        !self.leftovers.is_empty()
+            || self.rows.iter().any(|row| matches!(row.revert, Some(Revert::Outstanding(_))))
+    }
+
+    /// The number of changed directories that need a plan and cannot have one yet.
+    pub(crate) fn unchecked(&self) -> usize {
+        let needed = self.unplanned.iter().filter(|one| one.ignored_by.is_none());
+        needed.map(|one| &one.directory).collect::<std::collections::BTreeSet<_>>().len()
+    }
+}
+
+/// The result of an apply whose pull request was then closed or unlocked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Revert {
+    /// The change is still deployed. The run follows the target branch.
+    Outstanding(Option<RunId>),
+    /// This run has replaced the change.
+    Done(RunId),
+}
+
+/// A workspace that a pull request no longer affects, but whose applied change is still deployed.
+#[derive(Clone, Debug)]
+pub(crate) struct Leftover {
+    pub(crate) name: String,
+    /// `None` while the pull request holds the workspace.
+    pub(crate) revert: Option<Revert>,
+}
+
+/// Outputs that a plan deletes, and the workspaces that may read them. Neither list is empty.
+#[derive(Clone, Debug)]
+pub(crate) struct RemovedOutputs {
+    pub(crate) names: Vec<String>,
+    pub(crate) dependents: Vec<Dependent>,
+}
+
+/// A workspace that depends on another, or may read its outputs.
+#[derive(Clone, Debug)]
+pub(crate) struct Dependent {
+    pub(crate) name: String,
+    /// Whether the pull request changes it too.
+    pub(crate) is_affected: bool,
+}
+
+/// A workspace that is planned again because the pull request changes outputs upstream of it.
+#[derive(Clone, Debug)]
+pub(crate) struct FollowUp {
+    pub(crate) name: String,
+    pub(crate) progress: FollowUpProgress,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum FollowUpProgress {
+    /// The outputs are not applied yet.
+    Expected,
+    /// The outputs are applied, and the run is about to be created.
+    Queued,
+    /// The run that the outputs caused, or the one that took its place.
+    Started(Box<Run>),
+}
+
+/// One workspace of a report.
+#[derive(Clone, Debug)]
+pub(crate) struct ReportRow {
+    pub(crate) workspace: PullRequestWorkspace,
+    pub(crate) plan: Option<Run>,
+    pub(crate) apply: Option<Run>,
+    /// The number of another pull request that holds the workspace, while this one is open or its run waits.
+    pub(crate) held_by: Option<i64>,
+    /// Whether the plan failed only for lack of outputs that this pull request changes upstream.
+    pub(crate) is_deferred: bool,
+    pub(crate) removed_outputs: Option<RemovedOutputs>,
+    pub(crate) revert: Option<Revert>,
+    /// Set in a row of [`Report::related`].
+    pub(crate) listed: Option<Listed>,
+    /// The pull request's own plan or apply, if the current run does not show its change.
+    pub(crate) record: Option<Run>,
+    /// The last run of a later change that took over, with the number of its pull request.
+    pub(crate) later: Option<(Run, Option<i64>)>,
+    /// The other listed applies in the workspace that changed something, failed or were rejected.
+    pub(crate) earlier: Vec<Run>,
+    /// The code that approves or rejects the plan.
+    pub(crate) code: Option<String>,
+    /// Why no user can approve the plan now, or why a waiting run cannot start.
+    pub(crate) obstacle: Option<Objection>,
+    pub(crate) is_retryable: bool,
+    /// Whether earlier approvals may still be carried over to the finished plan.
+    pub(crate) is_carrying_over: bool,
+    /// Whether Plumbline will plan it again without a command.
+    pub(crate) is_replanned: bool,
+    /// The addresses that a failed apply has changed.
+    pub(crate) completed: Vec<String>,
+    pub(crate) attribution: Attribution,
+    /// Names of unmet approval rules, each with what is missing.
+    pub(crate) missing_approvals: Vec<(String, String)>,
+    /// For each approval that no longer counts, the reason.
+    pub(crate) uncounted_approvals: Vec<String>,
+    /// The summary of the cost step.
+    pub(crate) cost: Option<Value>,
+    /// The first changes, highest risk first.
+    pub(crate) changes: Vec<PlanChange>,
+    pub(crate) changes_left_out: usize,
+    pub(crate) notices: crate::formats::notices::Notices,
+    /// Without types and addresses. `None` if the plan was not examined.
+    pub(crate) effects: Option<Effects>,
+    /// The earlier decisions that the plan found. `None` without a plan.
+    pub(crate) history: Option<History>,
+}
+
+/// The users and the other pull requests behind a plan. The field names are those of `sql/attribution.sql`.
+#[derive(Clone, Debug, Default, Deserialize)]
+pub(crate) struct Attribution {
+    /// Each with the login on the forge, and the display name.
+    pub(crate) approvers: Vec<(UserId, Option<String>, Option<String>)>,
+    pub(crate) is_auto_applied: bool,
+    /// Merged pull requests whose changes were not applied before the plan, each with whether it was rejected.
+    pub(crate) contains: Vec<(i64, bool)>,
+    /// Pull requests that were applied between the approved plan and this one.
+    pub(crate) between: Vec<i64>,
+    /// A pull request that was applied but not merged.
+    pub(crate) undoes: Option<i64>,
+}
+
+impl ReportRow {
+    pub(crate) fn new(workspace: PullRequestWorkspace, plan: Option<Run>, apply: Option<Run>) -> Self {
+        Self {
+            workspace,
+            plan,
+            apply,
+            held_by: None,
+            is_deferred: false,
+            removed_outputs: None,
+            revert: None,
+            listed: None,
+            record: None,
+            later: None,
+            earlier: Vec::new(),
+            code: None,
+            obstacle: None,
+            is_retryable: false,
+            is_carrying_over: false,
+            is_replanned: false,
+            completed: Vec::new(),
+            attribution: Attribution::default(),
+            missing_approvals: Vec::new(),
+            uncounted_approvals: Vec::new(),
+            cost: None,
+            changes: Vec::new(),
+            changes_left_out: 0,
+            notices: Default::default(),
+            effects: None,
+            history: None,
+        }
+    }
+
+    /// The run whose status and notices are shown.
+    pub(crate) fn current(&self) -> Option<&Run> {
+        self.apply.as_ref().or(self.plan.as_ref())
+    }
+
+    /// The run whose changes, effects, cost and approvers are shown.
+    pub(crate) fn shown(&self) -> Option<&Run> {
+        self.record.as_ref().or(self.current())
+    }
+
+    pub(crate) fn detail(&self, of_report: Detail) -> Detail {
+        if self.listed.as_ref().is_none_or(|one| one.is_local) { of_report } else { Detail::Counts }
+    }
+}
