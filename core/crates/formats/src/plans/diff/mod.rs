@@ -195,7 +195,7 @@ impl<'a> Walk<'a> {
 
     /// JSON inside a text is compared as JSON, and long texts line by line.
     fn compare_texts(&mut self, before: &str, after: &str) {
-        if let (Some(before), Some(after)) = (json_in(before), json_in(after)) {
+        if let (Some(before), Some(after)) = (exact_json_in(before), exact_json_in(after)) {
             let mut inner = Walk {
                 trail: self.trail.below(),
                 found: Vec::new(),
@@ -291,4 +291,17 @@ fn is_unknown(unknown: &Value) -> bool {
 /// An object or a list that a text is the JSON of.
 pub(super) fn json_in(text: &str) -> Option<Value> {
     text.trim_start().starts_with(['{', '[']).then(|| serde_json::from_str(text).ok()).flatten()
+}
+
+/// [`json_in`], unless parsing drops a repeated key or rounds a number. Such a document is compared as text.
+fn exact_json_in(text: &str) -> Option<Value> {
+    let parsed = json_in(text)?;
+    let marks = |json: &str| {
+        let numbers =
+            json.split(|c: char| !c.is_ascii_digit()).filter(|digits| digits.len() > f64::DIGITS as usize);
+        let mut numbers = Vec::from_iter(numbers.map(str::to_owned));
+        numbers.sort();
+        (json.matches(':').count(), numbers)
+    };
+    (marks(text) == marks(&parsed.to_string())).then_some(parsed)
 }

@@ -77,3 +77,13 @@ fn indexes_sort_numerically() {
     let expected = Vec::from_iter((0..12).map(|at| format!("v[{at}]")));
     assert_eq!(paths(&diff(Value::Null, vec![1; 12])), expected);
 }
+
+#[test]
+fn a_difference_that_parsing_a_document_would_lose_is_shown() {
+    for (before, after, hidden) in [
+        (r#"{"id":123456789022345678901,"n":2}"#, r#"{"id":123456789022345678902,"n":3}"#, "678902"),
+        (r#"{"Effect":"Deny","n":2}"#, r#"{"Effect":"Allow","Effect":"Deny","n":3}"#, "Allow"),
+    ] {
+        assert!(json!(diff(before, after)).to_string().contains(hidden), "{after}");
+    }
+}
