@@ -398,6 +398,8 @@ GRANT SELECT (id, business_unit_id, name, token_prefix, capability, confined, us
     ON api_keys TO plumbline_worker, plumbline_reconciler;
 GRANT SELECT ON api_key_workspaces TO plumbline_worker, plumbline_reconciler;
 -- What a report shows.
+GRANT SELECT (updated_at) ON variables TO plumbline_outbound;
+GRANT SELECT (business_unit_id) ON variable_sets TO plumbline_outbound;
 GRANT SELECT ON approval_rules, run_approvals, run_steps, artifacts, shared_reads, pull_request_runs, apply_progress
     TO plumbline_outbound;
 GRANT SELECT (business_unit_id, account, user_id, login) ON forge_identities TO plumbline_outbound;

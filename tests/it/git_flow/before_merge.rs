@@ -88,3 +88,19 @@ async fn closing_or_unlocking_releases_the_workspace_and_offers_the_revert() {
     flow.settle().await;
     assert_eq!(flow.applied(), ["net/new.tf=1", "db/new.tf=1", "net/new.tf="]);
 }
+
+#[tokio::test]
+async fn the_approval_of_an_apply_run_is_not_offered_while_the_forge_objects() {
+    let flow = Flow::github().await;
+    flow.link(BOB, Role::Operator).await;
+    flow.configure("net", json!({ "apply_mode": "before_merge" })).await;
+    flow.add_rule("net", json!({ "approvers_min": 2 })).await;
+    let number = flow.open("vpc", "net/vpc.tf").await;
+    flow.forge.review(BOB, number, Verdict::Approve).await;
+    flow.settle().await;
+    assert_says(flow.command(BOB, number, "apply").await, "**Next:** Review `net`");
+
+    flow.forge.review(BOB, number, Verdict::RequestChanges).await;
+    flow.settle().await;
+    assert_says(flow.comment(number).await.body, "**Next:** This pull request cannot be applied yet");
+}

@@ -78,10 +78,10 @@ impl Session<'_, '_> {
             Err(Stop::Refused(reply)) => (Some(reply), true),
             Err(Stop::Db(error)) => return Err(error),
         };
-        // New plans or approvals outdate the replies to other users too.
+        // New plans outdate the replies to other users too. An approval must not hide that a rejection was refused.
         let is_progress = !is_refused
             && posted.command.as_ref().is_ok_and(|command| {
-                !matches!(command.verb, Verb::Help | Verb::Link { .. } | Verb::Cancel | Verb::Unlock)
+                matches!(command.verb, Verb::Plan { .. } | Verb::Retry | Verb::Apply { .. })
             });
         replies::retire(self.tx, self.id, (!is_progress).then_some(posted.author.login.as_str())).await?;
         replies::add(self.tx, self.id, posted, reply.as_deref(), is_refused).await?;

@@ -179,7 +179,7 @@ pub struct PullRequestWorkspace {
     pub apply_run_id: Option<RunId>,
     /// Whether the pull request removes the working directory. No resources are destroyed for that.
     pub is_removed: bool,
-    /// Whether the base branch or the state has changed since the plan.
+    /// Whether the base branch, the state, a variable or an upstream output has changed since the plan.
     pub is_outdated: bool,
     /// Whether the pull request also affects an upstream workspace, whose apply may change this plan.
     pub is_provisional: bool,

@@ -1,4 +1,4 @@
-//! Plans a pull request again when its target branch, the state or upstream outputs have changed.
+//! Plans a pull request again when its target branch, the state, variables or upstream outputs have changed.
 //!
 //! A sweep requests the plan once the workspace is quiet, and the next sync starts it. Only a finished plan is replaced, so a
 //! workspace has at most one unfinished plan per pull request.

@@ -141,7 +141,8 @@ async fn judge(
         let plan = runs.iter().find(|run| Some(run.id) == row.plan_run_id);
         let approvable = rules::approvable(row, &runs, true);
         if approvable.is_none()
-            && (row.is_removed || plan.is_some_and(|plan| plan.status == RunStatus::Planned))
+            && (row.is_removed
+                || plan.is_some_and(|plan| matches!(plan.status, RunStatus::Planned | RunStatus::Failed)))
         {
             continue;
         }

@@ -27,7 +27,7 @@ const NOTES = [
   [
     "is_outdated",
     "Outdated",
-    "The target branch, the state or an upstream output has changed. The next plan keeps the approvals if it is equivalent.",
+    "The target branch, the state, a variable or an upstream output has changed. The next plan keeps the approvals if it is equivalent.",
   ],
   ["is_provisional", "Provisional", "The apply of an upstream workspace may change this plan."],
   ["is_held", "Held", "Other applies wait until the pull request is merged or closed."],

@@ -99,7 +99,8 @@ impl Block {
 /// Whether the row already lacks something that its block should show.
 fn is_incomplete(entry: &Entry<'_>) -> bool {
     let is_cut = |change: &PlanChange| {
-        change.attributes_left_out > 0 || change.attributes.iter().any(AttributeChange::is_cut)
+        change.attributes_left_out > 0
+            || change.attributes.iter().any(|one| one.is_cut() && !one.known_after_apply)
     };
     entry.row.changes_left_out > 0 || (entry.detail == Detail::Diffs && entry.row.changes.iter().any(is_cut))
 }

@@ -57,7 +57,10 @@ pub(super) fn marker(unit_slug: &str) -> String {
 
 /// Whether the next step is an apply before the merge, which the forge may not allow yet.
 pub(super) fn offers_apply(report: &Report) -> bool {
-    matches!(next_step::decide(report, &Entry::list(report)), Step::Apply(_))
+    match next_step::decide(report, &Entry::list(report)) {
+        Step::Decide(entry, _) => entry.role().is_none() && report.pull.status == PullRequestStatus::Open,
+        step => matches!(step, Step::Apply(_)),
+    }
 }
 
 pub(super) fn render(report: &Report) -> Comment {
@@ -188,7 +191,7 @@ fn legend(entries: &[Entry<'_>]) -> String {
         ),
         (
             entries.iter().any(|entry| entry.is_outdated),
-            "**Outdated:** the target branch, the state or an upstream output has changed since the plan.\n\n",
+            "**Outdated:** the target branch, the state, a variable or an upstream output has changed since the plan.\n\n",
         ),
         (
             entries.iter().any(|entry| entry.is_provisional),

@@ -24,6 +24,8 @@ pub(super) fn of_entry(report: &Report, entry: &Entry<'_>) -> Vec<String> {
     let mut notes = Vec::from_iter(entry.row.revert.map(|revert| reverted(&report.public_url, revert)));
     notes.extend(entry.run.into_iter().flat_map(|run| of_run(report, entry, run)));
     notes.extend(of_other_runs(report, entry));
+    let plans = entry.row.code.as_ref().filter(|_| entry.role().is_some());
+    notes.extend(plans.map(|plans| format!("has its own code: {}", code(plans, ITEM_CHARS_MAX))));
     notes
 }
 

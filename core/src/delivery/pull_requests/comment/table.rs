@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::entries::Entry;
+use super::entries::{Entry, Stage};
 use super::markdown::{code, counted, prose};
 use super::{NAME_CHARS_MAX, groups, notes};
 use crate::delivery::pull_requests::model::{Detail, Report};
@@ -134,6 +134,9 @@ fn cost(summary: &Value) -> Option<String> {
 }
 
 fn approvals(entry: &Entry<'_>) -> String {
+    if entry.stage == Stage::Rejected {
+        return String::new();
+    }
     let attribution = &entry.row.attribution;
     let names = attribution.approvers.iter().map(|(_, login, name)| {
         let name = name.as_ref().filter(|name| entry.detail != Detail::Counts && !name.is_empty());

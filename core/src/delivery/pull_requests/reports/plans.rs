@@ -11,8 +11,8 @@ use crate::formats::notices::{Notices, OUTDATED_BASE_CODE};
 use crate::platform::db::{DbError, Query, Row};
 use crate::targets::workspaces;
 
-/// Workspaces whose changes are read. A comment has no room for more.
-const DETAILED_ROWS_MAX: usize = 30;
+/// Workspaces whose changes are read: as many as are planned automatically.
+const DETAILED_ROWS_MAX: usize = 50;
 
 const COSTS: &str =
     "SELECT run_id, summary FROM run_steps WHERE run_id = ANY ($1) AND name = $2 AND summary IS NOT NULL";

@@ -13,9 +13,16 @@ LEFT JOIN LATERAL (
       AND r.has_changes AND (r.plan_summary -> 'outputs' <> '0' OR plan.status = 'failed')
     ORDER BY r.completed_at DESC LIMIT 1
 ) upstream ON true
+-- Only the next plan shows whether the edit matters. If not, it keeps the approvals.
 CROSS JOIN LATERAL (
-    SELECT concat(w.fingerprint, s.head_version_id, upstream.id) AS cause,
-        w.fingerprint <> coalesce(l.base_fingerprint, '') OR upstream.id IS NOT NULL OR plan.status = 'planned' AND (
+    SELECT extract(epoch FROM max(v.updated_at)) AS at FROM variables v
+    WHERE v.updated_at > plan.started_at AND v.owner_id = ANY (ARRAY[w.id, w.business_unit_id] || ARRAY(
+        SELECT id FROM variable_sets WHERE business_unit_id = w.business_unit_id AND all_workspaces
+        UNION SELECT variable_set_id FROM variable_set_workspaces WHERE workspace_id = w.id))
+) edit
+CROSS JOIN LATERAL (
+    SELECT concat(w.fingerprint, s.head_version_id, upstream.id, edit.at) AS cause,
+        w.fingerprint <> coalesce(l.base_fingerprint, '') OR upstream.id IS NOT NULL OR edit.at IS NOT NULL OR plan.status = 'planned' AND (
             (s.head_lineage, s.head_serial) IS DISTINCT FROM (plan.base_lineage, plan.base_serial)
                 -- A plan can be ahead of the copy of an external state.
                 AND (w.state_mode = 'managed' OR s.head_version_id IS DISTINCT FROM plan.base_state_version_id)

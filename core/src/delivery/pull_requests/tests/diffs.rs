@@ -120,3 +120,11 @@ fn values_are_omitted_only_when_the_comment_is_full() {
     let (text, is_cut) = details(ten(|name| update("v1", name.repeat(1_000))));
     assert!(is_cut && text.contains("Some values are only shown in the run") && text.len() < 60_000);
 }
+
+#[test]
+fn a_long_value_that_becomes_unknown_does_not_fill_the_comment() {
+    let mut change = update("x".repeat(30_000), Value::Null);
+    change["after_unknown"] = json!({ "input": true });
+    let text = whole(vec![planned("a", &change)]);
+    assert!(text.len() < 400 && text.contains("… -> (known after apply)"), "{text}");
+}

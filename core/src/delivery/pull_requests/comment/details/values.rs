@@ -1,14 +1,16 @@
-//! The attribute lines of one change, for all workspaces of a block. No value is cut here.
+//! The attribute lines of one change, for all workspaces of a block. No known difference is cut here.
 
 use serde_json::Value;
 
 use super::super::entries::Entry;
+use super::super::markdown::line;
 use super::{escape, group_by};
 use crate::formats::plans::{AttributeChange, MASK};
 
 /// Placeholders for the only part in which a value differs between workspaces. [`escape`] keeps them out of user text.
 const WORKSPACE: &str = "‹workspace name›";
 const ENVIRONMENT: &str = "‹environment name›";
+const REPLACED_CHARS_MAX: usize = 100;
 
 /// The values of change `at`, in parts that can be omitted separately: shared values, and then the others by workspace.
 pub(super) fn render(group: &[&Entry<'_>], at: usize) -> Vec<String> {
@@ -81,6 +83,10 @@ fn attribute(name: &str, stored: &AttributeChange) -> String {
     let unknown = attribute.known_after_apply.then(|| "(known after apply)".to_owned());
     let after = unknown.or_else(|| attribute.after.as_ref().map(show));
     let (sign, value) = match (attribute.before.as_ref().map(show), after) {
+        // There is nothing to compare the old value with.
+        (Some(before), Some(after)) if attribute.known_after_apply => {
+            ('!', format!(" = {} -> {after}", line(&before, REPLACED_CHARS_MAX)))
+        }
         // One above the other, excerpts line up at their first difference.
         (Some(before), Some(after)) if attribute.is_excerpt() => {
             return format!("!     {path}:{remark}\n-       {before}\n+       {after}\n");

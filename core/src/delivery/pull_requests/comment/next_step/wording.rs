@@ -25,6 +25,7 @@ pub(in crate::delivery::pull_requests::comment) fn render(
     let step = decide(report, entries);
     let may_expect_merge = is_open && matches!(step, Step::Merge | Step::Approve(_) | Step::AddWorkspaces);
     let text = match step {
+        Step::Decide(_, plans) if !report.forge_obstacles.is_empty() => apply(report, plans),
         Step::Decide(entry, plans) => decision(report, entries, entry, plans),
         Step::Resolve(entry, obstacle) => resolution(entry, obstacle),
         Step::Retry(entry) => match (&entry.row.obstacle, entry.role()) {
