@@ -1,5 +1,6 @@
 //! Pull requests from opening to apply, with a real Gitea, its webhooks, Terraform and the CLI.
 
+mod busy_day;
 mod everyday;
 
 use std::time::Duration;
@@ -53,6 +54,7 @@ async fn merge_an_equivalent_plan(flow: &mut Flow<'_>) {
     let head = flow.add_resource("web", "web").await;
     flow.number = flow.repository.open(NewPull::of("web")).await;
     let first = flow.comment_with(&["1 planned", "1 to add", "terraform_data.web"]).await;
+    assert_matches_the_manual(&first.body, flow.terminal.emulator.url());
     flow.wait_for_success(&head, "plan", "1 planned").await;
 
     let link = flow.terminal.ok(&format!("plumb forge link 127.0.0.1 {BOB}")).await.stdout;
@@ -66,7 +68,7 @@ async fn merge_an_equivalent_plan(flow: &mut Flow<'_>) {
     flow.comment_with(&["Merge to apply the approved plans."]).await;
 
     let merge = flow.repository.merge(ALICE, flow.number, MergeStyle::Commit).await;
-    let last = flow.comment_with(&["1 applied", "approval carried over"]).await;
+    let last = flow.comment_with(&["1 applied", "`bob`"]).await;
     flow.wait_for_success(&merge, "apply", "1 succeeded").await;
     assert_eq!([updated.id, last.id], [first.id; 2]);
     let shown = flow.show(&flow.run_of(&merge, "applied").await).await;
@@ -82,7 +84,7 @@ async fn merge_after_another_change(flow: &mut Flow<'_>) {
     let other = set_size(&flow.repository, "large").await;
     let run = flow.run_of(&other, "awaiting_approval").await;
     flow.terminal.ok(&format!("plumb approve {run} --yes")).await;
-    flow.comment_with(&["planned (outdated)"]).await;
+    flow.comment_with(&["1 planned", "differs from the approved plan"]).await;
 
     let merge = flow.repository.merge(ALICE, flow.number, MergeStyle::Squash).await;
     let waiting = flow.comment_with(&["1 awaiting approval", "differs from the approved plan"]).await;
@@ -104,6 +106,29 @@ async fn merge_after_another_change(flow: &mut Flow<'_>) {
 async fn set_size(repository: &GiteaRepository<'_>, size: &str) -> String {
     let code = format!("locals {{\n  size = \"{size}\"\n}}\n");
     repository.commit(ALICE, MAIN, &[("app/size.tf", Some(code.as_str()))]).await
+}
+
+/// Compares everything but the names, the commit, the plan code and the run's URL.
+fn assert_matches_the_manual(comment: &str, server: &str) {
+    let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/first-pull-request.md"))
+        .unwrap();
+    let shown = (page.split("````").nth(1).unwrap())
+        .replace("https://plumbline.example.com", server)
+        .replace("prod-web", "app")
+        .replace("terraform_data.logs", "terraform_data.web")
+        .replace("\"logs\"", "\"small\"");
+    // The first lines are the block's language and the comment's invisible marker.
+    let mask = |text: &str| {
+        let is_id =
+            |part: &str| part.len() > 7 && part.chars().all(|c| c.is_ascii_hexdigit() || "-`)".contains(c));
+        let parts = text.trim_end().split_once('\n').unwrap().1.split_inclusive([' ', '`', '/']);
+        String::from_iter(parts.map(|part| if is_id(part.trim_end()) { "ID" } else { part }))
+    };
+    assert_eq!(mask(comment), mask(&shown));
+}
+
+fn plan_code(comment: &SeenComment) -> &str {
+    comment.body.split_once("Plan code: `").and_then(|(_, rest)| rest.split('`').next()).expect(&comment.body)
 }
 
 /// A connected private repository with one workspace.
@@ -143,10 +168,9 @@ impl<'a> Flow<'a> {
         self.repository.commit(ALICE, branch, &[(path.as_str(), Some(code.as_str()))]).await
     }
 
-    /// Posts the approval command that Plumbline's comment offers.
+    /// Approves the plans that Plumbline's comment shows.
     async fn approve(&self, comment: &SeenComment) {
-        let command = comment.body.split('`').find(|span| span.starts_with("plumb approve "));
-        self.repository.comment(BOB, self.number, command.expect(&comment.body)).await;
+        self.repository.comment(BOB, self.number, &format!("plumb approve {}", plan_code(comment))).await;
     }
 
     async fn list(&self, line: &str) -> Vec<Value> {

@@ -4,7 +4,7 @@ use http::Method;
 use plumbline_core::targets::forges::StatusState;
 use serde_json::{Value, json};
 
-use super::Flow;
+use super::{Flow, plan_code};
 use crate::forges::gitea::Gitea;
 use crate::forges::{ALICE, BOB, Host as _, MAIN, MergeStyle, NewPull, SeenComment, Verdict};
 
@@ -76,7 +76,7 @@ async fn add_a_directory_under_a_rule(flow: &mut Flow<'_>, gitea: &Gitea) {
     assert_eq!(flow.list("plumb workspace list").await.len(), 1);
 
     flow.repository.merge(ALICE, flow.number, MergeStyle::Commit).await;
-    flow.comment_with(&["1 applied", "approval carried over"]).await;
+    flow.comment_with(&["1 applied", "`bob`"]).await;
     assert_eq!(flow.terminal.json("plumb workspace show prod-iam").await["tags"], json!({ "team": "iam" }));
 }
 
@@ -119,18 +119,16 @@ async fn queue_behind_a_hold(flow: &mut Flow<'_>) -> String {
 
     flow.add_resource("b", "b").await;
     flow.number = flow.repository.open(NewPull::of("b")).await;
-    let warning = format!("would undo pull request {first}");
+    let warning = format!("would undo #{first}");
     flow.apply(&flow.comment_with(&["1 planned", "1 to destroy", &warning]).await).await;
     flow.comment_with(&["1 waiting"]).await;
 
     let merge = flow.repository.merge(ALICE, first, MergeStyle::Commit).await;
-    flow.comment_with(&["was not applied: its inputs have changed"]).await;
     flow.wait_for_success(&merge, "apply", "1 unchanged").await;
     merge
 }
 
 async fn close_after_applying(flow: &Flow<'_>, tip: &str) {
-    flow.repository.comment(BOB, flow.number, "plumb plan -d app").await;
     flow.apply(&flow.comment_with(&["1 planned", "in total: 1 to add."]).await).await;
     flow.comment_with(&["applied (held)"]).await;
 
@@ -190,10 +188,7 @@ impl Flow<'_> {
     /// Reviews the pull request and applies the plan in a comment.
     async fn apply(&self, comment: &SeenComment) {
         self.repository.review(BOB, self.number, Verdict::Approve).await;
-        let code = comment.body.split('`').find_map(|span| span.strip_prefix("plumb approve "));
-        self.repository
-            .comment(BOB, self.number, &format!("plumb apply {}", code.expect(&comment.body)))
-            .await;
+        self.repository.comment(BOB, self.number, &format!("plumb apply {}", plan_code(comment))).await;
     }
 
     /// Runs the CLI commands that a comment suggests.
