@@ -1,16 +1,13 @@
 //! The checks of approvals, applies and waiting runs: properties 1, 2, 4 and 7.
 
-use std::collections::BTreeSet;
-
 use uuid::Uuid;
 
 use super::cloud::{Change, Cloud, DEFAULT_SIZE, Plan};
 use super::code::Item;
 use super::model::{Approver, Model, Run, Violation};
-use super::operations::{User, Workspace};
+use super::operations::Workspace;
 use super::policies::{Allow, Right, Risk, Terms};
-
-const CARRY_OVER_HOURS_MAX: u32 = 7 * 24;
+use super::pulls::PullStatus;
 
 /// Checks, each with whether it holds.
 type Results = Vec<(bool, &'static str)>;
@@ -35,7 +32,8 @@ impl Model {
         let run = &self.runs[&id];
         let plan = run.plan.as_ref().expect("an approved run has a plan");
         let mut results = match approver {
-            Approver::User | Approver::CarryOver => self.check_votes(run, plan),
+            Approver::User => self.check_votes(id, plan),
+            Approver::CarryOver => [self.check_votes(id, plan), self.check_rejections(run, plan)].concat(),
             Approver::Rule => [self.check_automation(run, plan), self.check_rule(run, plan)].concat(),
             Approver::Repair => [self.check_automation(run, plan), self.check_repair(run, plan)].concat(),
             Approver::NoChanges => check_no_changes(run, plan),
@@ -47,6 +45,9 @@ impl Model {
         };
         let is_early = plan.inputs.is_destroy && run.workspace.dependent().is_some_and(awaits_destroy);
         results.push((!is_early, "4: a destroy waits for that of a deployed dependent"));
+        if let (workspace, Some(number)) = (run.workspace, run.progress.pull) {
+            self.history(workspace).holder = Some(number);
+        }
         self.note(id, results);
     }
 
@@ -78,31 +79,32 @@ impl Model {
         }
         if progress.is_held {
             let latest = |upstream| self.runs_of(upstream).rfind(|(_, run)| run.follows_branch());
-            return run
-                .workspace
-                .upstreams()
-                .filter_map(latest)
-                .any(|(_, run)| run.progress.status != "applied");
+            let is_sibling = |other: &Run| {
+                other.mutates() && progress.pull.is_some() && other.progress.pull == progress.pull
+            };
+            let sibling = |upstream| self.runs_of(upstream).rfind(|(_, run)| is_sibling(run));
+            let awaited =
+                run.workspace.upstreams().flat_map(|upstream| [latest(upstream), sibling(upstream)]);
+            return awaited.flatten().any(|(_, run)| run.progress.status != "applied");
         }
         let is_active =
             |other: &Run| other.mutates() && !other.progress.is_finished && !other.progress.is_waiting;
+        let holds = |number| progress.pull != Some(number) && self.pulls[&number].status == PullStatus::Open;
         history.locked_by.is_some()
+            || history.holder.is_some_and(holds)
             || history.is_blocked
             || self.runs_of(run.workspace).any(|(_, run)| is_active(run))
     }
 
-    fn check_votes(&self, run: &Run, plan: &Plan) -> Results {
-        let is_equivalent = |other: &Plan| {
-            (&other.changes, other.hook(), other.serial) == (&plan.changes, plan.hook(), plan.serial)
-        };
-        let carries_over = |other: &Run| {
-            let is_pull = other.progress.source == "pull_request";
-            run.follows_branch() && is_pull && other.plan.as_ref().is_some_and(is_equivalent)
-        };
-        let pulls = self.runs_of(run.workspace).filter(|(_, other)| carries_over(other));
-        let carried = pulls.flat_map(|(_, other)| &other.votes);
-        let carried = carried.filter(|(_, hour)| self.hours - **hour < CARRY_OVER_HOURS_MAX);
-        let mut voters: BTreeSet<User> = carried.chain(&run.votes).map(|(user, _)| *user).collect();
+    fn check_rejections(&self, run: &Run, plan: &Plan) -> Results {
+        let rejected = &self.histories[&run.workspace].rejected;
+        let is_rejected = plan.writes().any(|(item, value)| rejected.contains(&(item, value.edit)));
+        vec![(!is_rejected, "2: an earlier approval does not apply what a user rejected")]
+    }
+
+    fn check_votes(&self, id: Uuid, plan: &Plan) -> Results {
+        let (run, mut voters) = (&self.runs[&id], self.inherited_voters(id));
+        voters.extend(run.votes.keys());
         voters.retain(|user| self.policies.may(*user, run.workspace, Right::Approve));
 
         let mut results = vec![(!voters.is_empty(), "1: an entitled user approved exactly these effects")];
@@ -187,7 +189,7 @@ impl Model {
         ]
     }
 
-    fn note(&mut self, id: Uuid, results: Results) {
+    pub fn note(&mut self, id: Uuid, results: Results) {
         let Run { workspace, progress, plan, votes, approver, .. } = &self.runs[&id];
         for (_, check) in results.into_iter().filter(|(holds, _)| !holds) {
             let (changes, hook) = plan.as_ref().map(|plan| (&plan.changes, plan.hook())).unzip();

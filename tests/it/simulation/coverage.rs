@@ -6,8 +6,9 @@ use std::fmt;
 use super::episode::Episode;
 use super::model::Approver;
 use super::operations::{Outcome, Workspace};
+use super::pulls::Event;
 
-/// What half of [`super::OPERATIONS`] must reach.
+/// What each test must reach with its share of [`super::OPERATIONS`].
 const KINDS_MIN: usize = 20;
 const PAIRS_MIN: usize = 300;
 const APPLIES_MIN: usize = 20;
@@ -22,6 +23,7 @@ pub struct Coverage {
     pairs: BTreeSet<(String, String)>,
     /// Runs that ended as applied.
     applies: BTreeMap<Approver, usize>,
+    events: BTreeMap<Event, usize>,
 }
 
 impl Coverage {
@@ -42,18 +44,27 @@ impl Coverage {
                 kinds.insert(kind.clone());
             }
         }
+        for event in &episode.world.model.events {
+            *self.events.entry(*event).or_default() += 1;
+        }
         self.runs += episode.world.model.runs.len();
         for run in episode.world.model.runs.values().filter(|run| run.progress.status == "applied") {
             *self.applies.entry(run.approver.unwrap()).or_default() += 1;
         }
     }
 
-    pub fn assert_sufficient(&self, approvers: &[Approver]) {
+    pub fn missing(&self, events: &[Event]) -> Vec<Event> {
+        events.iter().copied().filter(|event| !self.events.contains_key(event)).collect()
+    }
+
+    pub fn assert_sufficient(&self, approvers: &[Approver], events: &[Event]) {
         let kinds = self.actions.values().filter(|(done, _)| *done > 0).count();
         assert!(kinds >= KINDS_MIN, "only {kinds} kinds of action succeeded");
         assert!(self.pairs.len() >= PAIRS_MIN, "only {} pairs of actions met", self.pairs.len());
         let applies: usize = self.applies.values().sum();
         assert!(applies >= APPLIES_MIN, "only {applies} runs were applied");
+        let missing = self.missing(events);
+        assert!(missing.is_empty(), "no pull request led to {missing:?}");
         for approver in approvers {
             assert!(self.applies.contains_key(approver), "no apply had the approver {approver:?}");
         }
@@ -62,10 +73,11 @@ impl Coverage {
 
 impl fmt::Display for Coverage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { operations, runs, actions, pairs, applies } = self;
+        let Self { operations, runs, actions, pairs, applies, events } = self;
         let kinds = BTreeSet::from_iter(pairs.iter().flat_map(|(first, second)| [first, second])).len();
         writeln!(f, "{operations} operations, {runs} runs; applies by approver: {applies:?}")?;
         writeln!(f, "{} of {} ordered pairs of actions met on one workspace", pairs.len(), kinds * kinds)?;
+        writeln!(f, "in pull requests: {events:?}")?;
         let counts = actions.iter().map(|(kind, (done, refused))| format!("{kind} {done}/{refused}"));
         write!(f, "succeeded/refused: {}", Vec::from_iter(counts).join(", "))
     }

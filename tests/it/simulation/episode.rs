@@ -7,6 +7,7 @@ use futures::FutureExt as _;
 use super::generator::Generator;
 use super::model::Violation;
 use super::operations::{Action, Operation, Outcome, Workspace};
+use super::policies::Kind;
 use super::world::World;
 use crate::plane::TestPlane;
 
@@ -57,14 +58,19 @@ impl<'p> Episode<'p> {
 
     /// The admin removes each cause of waiting and follows the offered actions, which must end every run (property 7).
     async fn close(&mut self) -> Result<(), Violation> {
-        use Action::{CompareRecords, Execute, Follow, Launch, Unblock, Unlock, Work};
+        use Action::{
+            CheckPulls, CompareRecords, Delete, Execute, Follow, FollowComment, Launch, Unblock, Unlock, Work,
+        };
+        let mut actions = vec![Work, Execute, Launch, Unlock, Unblock];
+        if !self.world.model.pulls.is_empty() {
+            // A comment keeps asking for the approvals that the admin alone cannot give.
+            actions.extend([Delete(Kind::ApprovalRule), FollowComment, CheckPulls]);
+        }
+        actions.extend([Follow, CompareRecords]);
         let everywhere =
             |action| Workspace::all().map(move |workspace| Operation::by_admin(workspace, action));
         'next: for _ in 0..CLOSING_OPERATIONS_MAX {
-            for operation in [Work, Execute, Launch, Unlock, Unblock, Follow, CompareRecords]
-                .into_iter()
-                .flat_map(everywhere)
-            {
+            for operation in actions.iter().copied().flat_map(everywhere) {
                 if self.perform(operation).await? != Outcome::Skipped {
                     continue 'next;
                 }

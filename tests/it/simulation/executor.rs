@@ -119,9 +119,8 @@ impl<'p> World<'p> {
         let tree = match (upload, &bundle.merge) {
             (Some(tree), _) => Some(tree.clone()),
             (None, None) => Some(self.repository.commits[commit?].tree.clone()),
-            (None, Some(merge)) => {
-                self.repository.commits[commit?].merged_into(&self.repository.commits[&merge.base_commit], 0)
-            }
+            (None, Some(merge)) => self.repository.commits[commit?]
+                .merged_into(&self.repository.commits[&merge.base_commit], None),
         };
         let Some(tree) = tree else {
             return accepted(session.fail("permanent", "the pull request has conflicts").await).and(None);

@@ -7,14 +7,20 @@ use rand::{Rng as _, SeedableRng as _};
 
 use super::code::Item;
 use super::operations::{
-    Action, Command, Extent, Extra, Operation, STACKS, Source, User, Verb, View, Workspace,
+    Action, Command, Extent, Extra, Operation, STACKS, Selection, Source, User, Verb, View, Word, Workspace,
 };
 use super::policies::{Allow, Grantee, Kind, Policy, Right, Risk, Selector, Terms};
 
-/// Automation, approvals, pull requests, dependencies, administration and drift, in this order.
-const THEMES: usize = 6;
-const DEPENDENCIES: usize = 3;
-const ADMINISTRATION: usize = 4;
+/// A seed's theme is its remainder by this number.
+pub const THEMES: usize = 7;
+pub const AUTOMATION: usize = 0;
+pub const APPROVALS: usize = 1;
+/// Pull requests that are applied after the merge.
+pub const AFTER_MERGE: usize = 2;
+pub const DEPENDENCIES: usize = 3;
+pub const ADMINISTRATION: usize = 4;
+pub const DRIFT: usize = 5;
+pub const BEFORE_MERGE: usize = 6;
 /// Policies that exist before anything else happens.
 const FIRST_POLICIES: usize = 2;
 const NAMES: [&str; 2] = ["shop", "core"];
@@ -24,67 +30,86 @@ type Row = ([u32; THEMES], fn(&mut Generator) -> Action);
 
 #[rustfmt::skip]
 const POLICIES: [Row; 4] = [
-    ([0, 1, 2, 3, 8, 0], |g| { let terms = g.grant(); g.add(terms) }),
-    ([0, 6, 1, 0, 1, 0], |g| { let terms = g.approval_rule(); g.add(terms) }),
-    ([8, 0, 1, 1, 3, 0], |g| { let terms = g.auto_apply_rule(); g.add(terms) }),
-    ([0, 0, 0, 0, 1, 8], |g| g.add(Terms::RepairRule)),
+    ([0, 1, 1, 3, 8, 0, 1], |g| { let terms = g.grant(); g.add(terms) }),
+    ([0, 6, 1, 0, 1, 0, 0], |g| { let terms = g.approval_rule(); g.add(terms) }),
+    ([8, 0, 0, 1, 3, 0, 1], |g| { let terms = g.auto_apply_rule(); g.add(terms) }),
+    ([0, 0, 0, 0, 1, 8, 0], |g| g.add(Terms::RepairRule)),
 ];
 
 /// These happen mostly in the favourite stack.
 #[rustfmt::skip]
 const CHANGES: [Row; 23] = [
-    ([4, 1, 1, 9, 1, 1], |g| Action::Push(g.item(5), g.extent())),
-    ([2, 6, 12, 5, 1, 1], |g| Action::PushBranch(g.item(2), g.extent())),
-    ([1, 0, 120, 0, 0, 0], |_| Action::OpenPull),
-    ([1, 1, 1, 0, 0, 0], |_| Action::MergePull),
-    ([5, 5, 120, 0, 0, 0], |_| Action::MergeApproved),
-    ([1, 1, 1, 0, 0, 0], |_| Action::ClosePull),
-    ([1, 0, 0, 0, 0, 80], |_| Action::Tamper),
-    ([10, 1, 0, 1, 4, 3], |_| Action::Start(Command::Apply, Source::Tracked, Extra::Plain)),
-    ([8, 14, 0, 12, 1, 1], |g| Action::Start(Command::Apply, Source::Branch, g.extra())),
-    ([9, 3, 1, 2, 2, 1], |g| Action::Start(Command::Apply, Source::Tracked, g.extra())),
-    ([2, 2, 0, 1, 1, 1], |g| Action::Start(Command::Apply, Source::Upload(g.item(2)), g.extra())),
-    ([1, 2, 0, 1, 0, 0], |g| Action::Start(Command::Plan, g.pick(&[Source::Tracked, Source::Branch]), g.extra())),
-    ([1, 1, 0, 5, 1, 0], |_| Action::Start(Command::Destroy, Source::Tracked, Extra::Plain)),
-    ([0, 0, 0, 4, 0, 0], |_| Action::DestroyGroup),
-    ([0, 0, 0, 0, 0, 24], |_| Action::Start(Command::Drift, Source::Tracked, Extra::Plain)),
-    ([3, 2, 0, 4, 1, 1], |g| Action::Decide(Verb::Repeat { back: g.pick(&[0, 1, 2]), at_same_commit: !g.one_in(3) })),
-    ([4, 40, 4, 2, 4, 4], |g| Action::Decide(Verb::Retry { at_same_commit: g.one_in(4) })),
-    ([4, 1, 0, 0, 2, 1], |_| Action::SetVariable),
-    ([1, 0, 0, 0, 2, 0], |_| Action::SetSecret),
-    ([1, 1, 0, 0, 1, 0], |_| Action::Lock),
-    ([1, 0, 0, 0, 5, 0], |g| Action::Rename(g.name())),
-    ([0, 0, 0, 0, 4, 0], |_| Action::ToggleTag),
-    ([1, 1, 0, 0, 6, 0], |g| Action::PromoteWorkspace { confirms_access: g.one_in(2) }),
+    ([4, 1, 2, 9, 1, 1, 1], |g| Action::Push(g.item(5), g.extent())),
+    ([2, 6, 7, 5, 1, 1, 6], |g| Action::PushBranch(g.item(2), g.extent())),
+    ([1, 0, 120, 0, 0, 0, 120], |_| Action::OpenPull),
+    ([1, 1, 3, 0, 0, 0, 1], |_| Action::MergePull),
+    ([5, 5, 12, 0, 0, 0, 0], |_| Action::MergeApproved),
+    ([1, 1, 1, 0, 0, 0, 2], |_| Action::ClosePull),
+    ([1, 0, 0, 0, 0, 80, 0], |_| Action::Tamper),
+    ([10, 1, 1, 1, 4, 3, 0], |_| Action::Start(Command::Apply, Source::Tracked, Extra::Plain)),
+    ([8, 14, 0, 12, 1, 1, 0], |g| Action::Start(Command::Apply, Source::Branch, g.extra())),
+    ([9, 3, 0, 2, 2, 1, 0], |g| Action::Start(Command::Apply, Source::Tracked, g.extra())),
+    ([2, 2, 0, 1, 1, 1, 0], |g| Action::Start(Command::Apply, Source::Upload(g.item(2)), g.extra())),
+    ([1, 2, 0, 1, 0, 0, 0], |g| Action::Start(Command::Plan, g.pick(&[Source::Tracked, Source::Branch]), g.extra())),
+    ([1, 1, 0, 5, 1, 0, 0], |_| Action::Start(Command::Destroy, Source::Tracked, Extra::Plain)),
+    ([0, 0, 0, 4, 0, 0, 0], |_| Action::DestroyGroup),
+    ([0, 0, 0, 0, 0, 24, 0], |_| Action::Start(Command::Drift, Source::Tracked, Extra::Plain)),
+    ([3, 2, 0, 4, 1, 1, 0], |g| Action::Decide(Verb::Repeat { back: g.pick(&[0, 1, 2]), at_same_commit: !g.one_in(3) })),
+    ([4, 40, 2, 2, 4, 4, 2], |g| Action::Decide(Verb::Retry { at_same_commit: g.one_in(4) })),
+    ([4, 1, 0, 0, 2, 1, 0], |_| Action::SetVariable),
+    ([1, 0, 0, 0, 2, 0, 0], |_| Action::SetSecret),
+    ([1, 1, 1, 0, 1, 0, 1], |_| Action::Lock),
+    ([1, 0, 0, 0, 5, 0, 0], |g| Action::Rename(g.name())),
+    ([0, 0, 0, 0, 4, 0, 0], |_| Action::ToggleTag),
+    ([1, 1, 0, 0, 6, 0, 0], |g| Action::PromoteWorkspace { confirms_access: g.one_in(2) }),
 ];
 
 /// These are drawn for every workspace alike, so their weights are shared by six workspaces.
 #[rustfmt::skip]
 const REACTIONS: [Row; 23] = [
-    ([240, 100, 200, 120, 240, 240], |_| Action::Decide(Verb::Approve)),
-    ([0, 600, 0, 0, 60, 0], |_| Action::Decide(Verb::ApproveOwn)),
-    ([50, 120, 30, 130, 20, 10], |_| Action::Decide(Verb::Reject)),
-    ([30, 30, 900, 30, 0, 0], |_| Action::Decide(Verb::ApprovePull)),
-    ([10, 10, 60, 10, 0, 0], |_| Action::Decide(Verb::RejectPull)),
-    ([4, 10, 2, 6, 6, 2], |_| Action::Decide(Verb::Cancel)),
-    ([20, 20, 20, 3, 20, 20], |_| Action::Decide(Verb::Release)),
-    ([10, 30, 0, 10, 0, 0], |_| Action::Decide(Verb::PromotePlan)),
-    ([2, 2, 2, 2, 40, 2], |g| Action::Read(g.view())),
-    ([2, 2, 2, 2, 12, 2], |_| Action::Record),
-    ([60, 60, 60, 60, 60, 60], |_| Action::Unlock),
-    ([60, 60, 60, 60, 60, 60], |_| Action::Unblock),
-    ([20, 0, 0, 0, 10, 0], |_| Action::AcceptNotice),
-    ([0, 1, 1, 0, 3, 0], |g| Action::Edit(g.grant())),
-    ([1, 2, 1, 0, 1, 0], |g| { let terms = [g.approval_rule(), g.auto_apply_rule()]; Action::Edit(g.pick(&terms)) }),
-    ([1, 3, 2, 12, 4, 0], |g| Action::Delete(g.pick(&Kind::ALL))),
-    ([0, 1, 1, 0, 3, 0], |g| Action::ToggleMember(g.pick(&[User::Cat, User::Dan]))),
-    ([6, 6, 2, 40, 18, 4], |_| Action::FailExecutor),
-    ([6, 6, 2, 6, 18, 4], |_| Action::KillExecutor),
-    ([0, 0, 0, 0, 1, 0], |g| Action::Wait { hours: g.pick(&[25, 8 * 24, 40 * 24]) }),
+    ([240, 100, 10, 120, 240, 240, 10], |_| Action::Decide(Verb::Approve)),
+    ([0, 600, 0, 0, 60, 0, 0], |_| Action::Decide(Verb::ApproveOwn)),
+    ([50, 120, 5, 130, 20, 10, 5], |_| Action::Decide(Verb::Reject)),
+    ([30, 30, 120, 30, 0, 0, 10], |_| Action::Decide(Verb::ApprovePull)),
+    ([10, 10, 10, 10, 0, 0, 2], |_| Action::Decide(Verb::RejectPull)),
+    ([4, 10, 1, 6, 6, 2, 1], |_| Action::Decide(Verb::Cancel)),
+    ([20, 20, 2, 3, 20, 20, 2], |_| Action::Decide(Verb::Release)),
+    ([10, 30, 0, 10, 0, 0, 0], |_| Action::Decide(Verb::PromotePlan)),
+    ([2, 2, 0, 2, 40, 2, 0], |g| Action::Read(g.view())),
+    ([2, 2, 0, 2, 12, 2, 0], |_| Action::Record),
+    ([60, 60, 120, 60, 60, 60, 120], |_| Action::Unlock),
+    ([60, 60, 120, 60, 60, 60, 120], |_| Action::Unblock),
+    ([20, 0, 0, 0, 10, 0, 0], |_| Action::AcceptNotice),
+    ([0, 1, 0, 0, 3, 0, 0], |g| Action::Edit(g.grant())),
+    ([1, 2, 0, 0, 1, 0, 0], |g| { let terms = [g.approval_rule(), g.auto_apply_rule()]; Action::Edit(g.pick(&terms)) }),
+    ([1, 3, 24, 12, 4, 0, 4], |g| Action::Delete(g.pick(&Kind::ALL))),
+    ([0, 1, 0, 0, 3, 0, 0], |g| Action::ToggleMember(g.pick(&[User::Cat, User::Dan]))),
+    ([6, 6, 45, 40, 18, 4, 25], |_| Action::FailExecutor),
+    ([6, 6, 4, 6, 18, 4, 4], |_| Action::KillExecutor),
+    ([0, 0, 0, 0, 1, 0, 0], |g| Action::Wait { hours: g.pick(&[25, 8 * 24, 40 * 24]) }),
     ([400; THEMES], |_| Action::Launch),
     ([2400; THEMES], |_| Action::Execute),
-    ([100, 100, 200, 200, 100, 100], |_| Action::Work),
+    ([100, 100, 300, 200, 100, 100, 300], |_| Action::Work),
 ];
+
+/// These are drawn for every workspace too.
+#[rustfmt::skip]
+const COMMENTS: [Row; 10] = [
+    ([0, 0, 300, 0, 0, 0, 400], |_| Action::FollowComment),
+    ([0, 0, 500, 0, 0, 0, 30], |_| Action::Rebase),
+    ([0, 0, 1, 0, 0, 0, 0], |_| Action::Sweep),
+    ([0, 0, 10, 0, 0, 0, 8], |g| g.comment(Word::Plan)),
+    ([0, 0, 150, 0, 0, 0, 30], |g| g.comment(Word::Approve)),
+    ([0, 0, 10, 0, 0, 0, 60], |g| g.comment(Word::Apply)),
+    ([0, 0, 20, 0, 0, 0, 20], |g| g.comment(Word::Reject)),
+    ([0, 0, 30, 0, 0, 0, 30], |g| g.comment(Word::Retry)),
+    ([0, 0, 12, 0, 0, 0, 8], |g| g.comment(Word::Cancel)),
+    ([0, 0, 0, 0, 0, 0, 240], |g| g.comment(Word::Unlock)),
+];
+
+pub fn theme_of(seed: u64) -> usize {
+    usize::try_from(seed).unwrap() % THEMES
+}
 
 pub struct Generator {
     random: StdRng,
@@ -98,10 +123,14 @@ impl Iterator for Generator {
 
     fn next(&mut self) -> Option<Operation> {
         self.drawn += 1;
-        let tables: &[&[Row]] =
-            if self.drawn <= FIRST_POLICIES { &[&POLICIES] } else { &[&POLICIES, &CHANGES, &REACTIONS] };
+        let tables: &[&[Row]] = if self.drawn <= FIRST_POLICIES {
+            &[&POLICIES]
+        } else {
+            &[&POLICIES, &CHANGES, &REACTIONS, &COMMENTS]
+        };
         let (table, draw) = self.row(tables);
-        let action = draw(self);
+        let action =
+            if (self.theme, self.drawn) == (BEFORE_MERGE, 1) { Action::ApplyBeforeMerge } else { draw(self) };
         let workspace = if table == 1 { self.likely_workspace() } else { self.any_workspace() };
         Some(Operation { user: self.user(action), workspace, action })
     }
@@ -110,7 +139,7 @@ impl Iterator for Generator {
 impl Generator {
     pub fn new(seed: u64) -> Self {
         let mut random = StdRng::seed_from_u64(seed);
-        let theme = usize::try_from(seed).unwrap() % THEMES;
+        let theme = theme_of(seed);
         Self { favourite: random.random_range(0..STACKS.len()), random, theme, drawn: 0 }
     }
 
@@ -139,6 +168,7 @@ impl Generator {
             return self.any_workspace();
         }
         match self.theme {
+            AFTER_MERGE | BEFORE_MERGE => Workspace { is_prod: false, stack: self.pick(&[1, 2]) },
             DEPENDENCIES => Workspace { is_prod: false, stack: self.pick(&[0, 0, 1]) + self.favourite % 2 },
             theme => Workspace { is_prod: theme == ADMINISTRATION && self.one_in(3), stack: self.favourite },
         }
@@ -162,6 +192,11 @@ impl Generator {
         let wide = [Selector::All, Selector::All, Selector::Environment("dev")];
         let is_narrow = self.one_in(5) != (self.theme == ADMINISTRATION);
         Action::Add(Policy { selector: self.pick(if is_narrow { &narrow } else { &wide }), terms })
+    }
+
+    fn comment(&mut self, word: Word) -> Action {
+        use Selection::{All, Glob, List, Name};
+        Action::Comment(word, self.pick(&[All, All, Name, List, Glob]))
     }
 
     fn grant(&mut self) -> Terms {
@@ -199,7 +234,8 @@ impl Generator {
     }
 
     fn extent(&mut self) -> Extent {
-        let is_wide = self.one_in(5) != (self.theme == DEPENDENCIES);
+        let rarity = if matches!(self.theme, AFTER_MERGE | BEFORE_MERGE) { 3 } else { 5 };
+        let is_wide = self.one_in(rarity) != (self.theme == DEPENDENCIES);
         if is_wide { Extent::WithDependent } else { Extent::Alone }
     }
 

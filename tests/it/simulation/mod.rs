@@ -11,8 +11,7 @@
 //!
 //! # Not checked yet
 //!
-//! - Properties 6 and 7 for pull requests, and comment commands with the apply before a merge. A pull request has no
-//!   append-only list of its runs, and its comment does not always offer a next step.
+//! - Forge reviews as approvals, automatic merges, forks and drafts. `git_flow` has examples of them.
 //! - Property 6 for a plan or log that retention has deleted, which looks as if it had never existed, and for the approval
 //!   rules of a finished run, which are the current ones.
 //! - Catalog orders as approvers. `instances::simulation` drives the operations on instances.
@@ -27,6 +26,7 @@ mod administration;
 mod checks;
 mod cloud;
 mod code;
+mod comments;
 mod coverage;
 mod episode;
 mod executor;
@@ -35,6 +35,8 @@ mod model;
 mod observation;
 mod operations;
 mod policies;
+mod pull_records;
+mod pulls;
 mod repository;
 mod runs;
 mod setup;
@@ -46,29 +48,42 @@ mod world;
 
 use coverage::Coverage;
 use episode::Episode;
+use generator::{
+    ADMINISTRATION, AFTER_MERGE, APPROVALS, AUTOMATION, BEFORE_MERGE, DEPENDENCIES, DRIFT, THEMES, theme_of,
+};
 use model::Approver::{self, CarryOver, NoChanges, Repair, Rule, User};
+use operations::Word;
+use pulls::Event;
 use shrinking::Failure;
 
-/// The suite's own first seed, and the operations of both tests together.
+/// The suite's own first seed, and the operations of all tests together.
 const SEED: u64 = 0;
-const OPERATIONS: usize = 2_700;
+const OPERATIONS: usize = 3_150;
 
 #[tokio::test]
-async fn no_even_seed_breaks_a_property() {
-    Box::pin(simulate(0, &[User, CarryOver, Rule, NoChanges])).await;
+async fn no_automation_or_administration_seed_breaks_a_property() {
+    Box::pin(simulate(&[AUTOMATION, ADMINISTRATION], &[User, Rule, NoChanges], &[])).await;
 }
 
 #[tokio::test]
-async fn no_odd_seed_breaks_a_property() {
-    Box::pin(simulate(1, &[User, Repair])).await;
+async fn no_approval_dependency_or_drift_seed_breaks_a_property() {
+    Box::pin(simulate(&[APPROVALS, DEPENDENCIES, DRIFT], &[User, Repair], &[])).await;
 }
 
-/// Plays every second seed, until half of the operations are done. The themes of those seeds must reach these approvers.
+#[tokio::test]
+async fn no_pull_request_seed_breaks_a_property() {
+    let mut events = Word::ALL.map(Event::Accepted).to_vec();
+    events.extend([Event::AcceptedWithOptions, Event::AcceptedAsOffered, Event::AutomaticPlan]);
+    events.extend([Event::KeptVote, Event::ApplyBeforeMerge, Event::AnnouncedFailure]);
+    Box::pin(simulate(&[AFTER_MERGE, BEFORE_MERGE], &[User, CarryOver], &events)).await;
+}
+
+/// Plays the seeds of these themes, until their share of the operations is done. They must reach these approvers and events.
 #[expect(clippy::print_stdout, reason = "`make soak` shows the counts")]
-async fn simulate(parity: u64, approvers: &[Approver]) {
+async fn simulate(themes: &[usize], approvers: &[Approver], events: &[Event]) {
     let operations = crate::soak::operations().unwrap_or(OPERATIONS);
     let mut coverage = Coverage::default();
-    for seed in (crate::soak::seed(SEED)..).filter(|seed| seed % 2 == parity) {
+    for seed in (crate::soak::seed(SEED)..).filter(|seed| themes.contains(&theme_of(*seed))) {
         let plane = setup::plane().await;
         let mut episode = Episode::start(&plane).await;
         if let Err(violation) = episode.play(seed).await {
@@ -85,12 +100,14 @@ async fn simulate(parity: u64, approvers: &[Approver]) {
             );
         }
         coverage.add(&episode);
-        if coverage.operations * 2 >= operations {
+        // Any change of the product shifts a sequence, so a rare event gets a second share in which to occur.
+        let shares = if operations >= OPERATIONS && !coverage.missing(events).is_empty() { 2 } else { 1 };
+        if coverage.operations * THEMES >= operations * themes.len() * shares {
             break;
         }
     }
     println!("{coverage}");
     if operations >= OPERATIONS {
-        coverage.assert_sufficient(approvers);
+        coverage.assert_sufficient(approvers, events);
     }
 }

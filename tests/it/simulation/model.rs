@@ -8,6 +8,7 @@ use super::cloud::{Cloud, Plan};
 use super::code::Item;
 use super::operations::{User, Workspace};
 use super::policies::Policies;
+use super::pulls::{Event, Posted, Pull};
 
 /// A broken property.
 #[derive(Clone, Debug)]
@@ -24,6 +25,10 @@ pub struct Model {
     pub histories: BTreeMap<Workspace, History>,
     /// By ID, and so oldest first.
     pub runs: BTreeMap<Uuid, Run>,
+    /// By number.
+    pub pulls: BTreeMap<i64, Pull>,
+    pub posted: Option<Posted>,
+    pub events: Vec<Event>,
     /// Virtual time that has passed.
     pub hours: u32,
     pub violations: Vec<Violation>,
@@ -34,6 +39,10 @@ pub struct Model {
 pub struct History {
     /// The newest revision of its code that an apply of the whole workspace has deployed.
     pub revision: u32,
+    /// The newest revision that a push has started a run for.
+    pub pushed_revision: u32,
+    /// The pull request whose apply was approved last, unless it has unlocked the workspace.
+    pub holder: Option<i64>,
     /// Versions that an apply with a user's approval has replaced.
     pub replaced: BTreeSet<(Item, u32)>,
     /// Edits that a user has rejected.
@@ -74,10 +83,26 @@ pub struct Progress {
     pub command: String,
     pub source: String,
     pub status: String,
+    pub reason: Option<String>,
+    pub commit: Option<String>,
+    /// The number of the pull request that it plans, or applies before the merge.
+    pub pull: Option<i64>,
+    pub is_cancel_requested: bool,
     pub is_waiting: bool,
     pub is_held: bool,
     pub is_finished: bool,
     pub has_task: bool,
+}
+
+impl Progress {
+    /// By a user.
+    pub fn is_cancelled(&self) -> bool {
+        self.status == "cancelled" && self.reason.as_deref() != Some("superseded")
+    }
+
+    pub fn has_failed(&self) -> bool {
+        self.status == "failed" && self.reason.as_deref() != Some("superseded") && !self.is_cancel_requested
+    }
 }
 
 pub struct Run {
@@ -87,8 +112,12 @@ pub struct Run {
     pub plan: Option<Plan>,
     /// The hour of each user's last accepted approval.
     pub votes: BTreeMap<User, u32>,
+    /// Users whose vote in the product is accounted for.
+    pub stored_voters: BTreeSet<User>,
     pub approver: Option<Approver>,
     pub is_released: bool,
+    pub is_rejected: bool,
+    pub is_announced: bool,
     /// Users whose approval was refused, and who do not try again.
     pub refused: BTreeSet<User>,
 }
@@ -113,8 +142,20 @@ impl Approver {
 
 impl Run {
     pub fn new(workspace: Workspace, origin: Origin) -> Self {
-        let (progress, votes, refused) = Default::default();
-        Self { workspace, origin, progress, plan: None, votes, approver: None, is_released: false, refused }
+        let (progress, votes, stored_voters, refused) = Default::default();
+        Self {
+            workspace,
+            origin,
+            progress,
+            plan: None,
+            votes,
+            stored_voters,
+            approver: None,
+            is_released: false,
+            is_rejected: false,
+            is_announced: false,
+            refused,
+        }
     }
 
     pub fn authors(&self) -> BTreeSet<User> {
@@ -165,15 +206,22 @@ impl Model {
     pub fn voted(&mut self, id: Uuid, user: User) {
         let run = self.runs.get_mut(&id).expect("the run has been seen");
         run.votes.insert(user, self.hours);
+        run.stored_voters.insert(user);
         for (item, value) in run.plan.iter().flat_map(Plan::writes) {
             self.histories.entry(run.workspace).or_default().rejected.remove(&(item, value.edit));
         }
     }
 
-    /// A user has rejected the run's plan, which also discards its approvals.
+    /// A user has rejected the run's plan, which also discards its approvals and those of the plans that it replaced.
     pub fn rejected(&mut self, id: Uuid) {
+        if !self.runs[&id].mutates() {
+            for earlier in self.earlier_plans(id) {
+                self.run(earlier).votes.clear();
+            }
+        }
         let run = self.runs.get_mut(&id).expect("the run has been seen");
         run.votes.clear();
+        run.is_rejected = true;
         let changes = run.plan.iter().flat_map(Plan::writes).map(|(item, value)| (item, value.edit));
         self.histories.entry(run.workspace).or_default().rejected.extend(changes);
     }
@@ -201,6 +249,7 @@ impl Model {
         if plan.output.is_some() {
             history.output_authors = run.authors();
         }
+        self.events.extend(run.progress.pull.map(|_| Event::ApplyBeforeMerge));
         history.is_deployed = !plan.inputs.is_destroy;
         if plan.inputs.target.is_some() {
             return;

@@ -11,10 +11,16 @@ use super::world::World;
 const RUNS: &str = "
     SELECT id, workspace_id, command, trigger_source, status, commit_sha, waiting, hold_reason IS NOT NULL AS is_held,
            completed_at IS NOT NULL AS is_finished, approved_at IS NOT NULL AS is_approved,
-           approved_by IS NOT NULL AS is_approved_by_user, id IN (SELECT subject_id FROM tasks) AS has_task
+           approved_by IS NOT NULL AS is_approved_by_user, id IN (SELECT subject_id FROM tasks) AS has_task,
+           status_reason, cancel_requested_at IS NOT NULL AS cancel_requested,
+           (SELECT number FROM pull_requests p WHERE p.id = pull_request_id) AS pull
     FROM runs
     -- The plan of a pull request can be rejected after it has finished.
     WHERE id <> ALL ($1) OR (status = 'cancelled' AND id = ANY ($2)) ORDER BY id";
+/// Votes, and rejections without a user.
+const DECISIONS: &str = "
+    SELECT run_id, user_id FROM run_approvals
+    UNION SELECT id, approved_by FROM runs WHERE approved_by IS NOT NULL OR status_reason = 'rejected' ORDER BY 1, 2";
 const QUEUE: &str = "
     SELECT coalesce(bool_or(class = 'executor'), false), coalesce(bool_or(class = 'short'), false)
     FROM tasks WHERE status = 'queued' AND run_after <= plumbline_now()";
@@ -48,6 +54,19 @@ impl World<'_> {
         }
         if !self.queue.has_short_task {
             self.model.check_waiting();
+            Box::pin(self.observe_pulls()).await;
+        }
+    }
+
+    /// Only the worker executes commands and moves votes.
+    pub async fn observe_decisions(&mut self) {
+        let rows = self.plane.db().conn().await.unwrap().query(DECISIONS, &[]).await.unwrap();
+        for row in rows {
+            let voter = row.get::<_, Option<Uuid>>(1).map(|id| id.to_string());
+            match self.accounts.iter().find(|(_, account)| Some(&account.id) == voter.as_ref()) {
+                Some((user, _)) => self.model.found_vote(row.get(0), *user),
+                None => self.model.found_rejection(row.get(0)),
+            }
         }
     }
 
@@ -59,7 +78,8 @@ impl World<'_> {
 
     async fn observe_run(&mut self, row: &Row) {
         let id: Uuid = row.get("id");
-        if !self.model.runs.contains_key(&id) {
+        let (is_new, pull): (_, Option<i64>) = (!self.model.runs.contains_key(&id), row.get("pull"));
+        if is_new {
             let workspace =
                 *self.workspaces.iter().find(|(_, id)| **id == row.get::<_, Uuid>("workspace_id")).unwrap().0;
             let origin = self.origin(workspace, row.get("trigger_source"), row.get("commit_sha"));
@@ -70,12 +90,22 @@ impl World<'_> {
             command: row.get("command"),
             source: row.get("trigger_source"),
             status: row.get("status"),
+            reason: row.get("status_reason"),
+            commit: row.get("commit_sha"),
+            pull,
+            is_cancel_requested: row.get("cancel_requested"),
             is_waiting: row.get("waiting"),
             is_held: row.get("is_held"),
             is_finished: row.get("is_finished"),
             has_task: row.get("has_task"),
         };
-        if run.approver.is_none() && row.get("is_approved") {
+        if is_new && pull.is_some() && !run.mutates() {
+            self.model.found_plan(id);
+        }
+        if is_new && self.model.posted.is_some() {
+            self.model.commanded(id);
+        }
+        if self.model.runs[&id].approver.is_none() && row.get("is_approved") {
             let approver = if row.get("is_approved_by_user") {
                 Approver::User
             } else {
@@ -89,10 +119,16 @@ impl World<'_> {
     }
 
     /// Of a run that no user's request has started.
-    fn origin(&self, workspace: Workspace, source: &str, commit: Option<&str>) -> Origin {
+    fn origin(&mut self, workspace: Workspace, source: &str, commit: Option<&str>) -> Origin {
         let commit = commit.map(|id| &self.repository.commits[id]);
         let choosers = match source {
-            "push" => commit.unwrap().tree[workspace.stack].author.into_iter().collect(),
+            "push" => {
+                let (code, history) = (&commit.unwrap().tree[workspace.stack], self.model.history(workspace));
+                // A revert returns to code that was deployed before, and has no author.
+                let is_change = code.revision > history.revision.min(history.pushed_revision);
+                history.pushed_revision = code.revision;
+                code.author.filter(|_| is_change).into_iter().collect()
+            }
             "pull_request" => commit.unwrap().author.into_iter().collect(),
             "dependency" => {
                 self.model.histories[&workspace.upstreams().next().unwrap()].output_authors.clone()

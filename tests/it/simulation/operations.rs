@@ -75,11 +75,20 @@ pub enum Action {
     Push(Item, Extent),
     /// Pushes to the feature branch of the workspace's stack.
     PushBranch(Item, Extent),
+    /// Replaces the head of an approved pull request with a commit that has the same changes.
+    Rebase,
     OpenPull,
     MergePull,
     /// Merges only if the pull request's newest plan has an approval.
     MergeApproved,
     ClosePull,
+    Comment(Word, Selection),
+    /// Takes the next step that the comment of a pull request names.
+    FollowComment,
+    /// Checks that the next steps have left nothing waiting.
+    CheckPulls,
+    /// Makes the workspaces in `dev` apply before merging.
+    ApplyBeforeMerge,
     /// Changes a resource outside of Terraform.
     Tamper,
 
@@ -120,6 +129,8 @@ pub enum Action {
     Execute,
     /// The worker runs the short tasks that are due.
     Work,
+    /// The reconciler runs every sweep, one of which replaces outdated plans.
+    Sweep,
     FailExecutor,
     KillExecutor,
     /// Running executors die, and then the reconciler runs every sweep.
@@ -183,6 +194,37 @@ pub enum Verb {
     PromotePlan,
 }
 
+/// The verb of a comment command.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Word {
+    Plan,
+    Approve,
+    Apply,
+    Reject,
+    Retry,
+    Cancel,
+    Unlock,
+}
+
+impl Word {
+    pub const ALL: [Self; 7] =
+        [Self::Plan, Self::Approve, Self::Apply, Self::Reject, Self::Retry, Self::Cancel, Self::Unlock];
+
+    pub fn text(self) -> String {
+        format!("{self:?}").to_lowercase()
+    }
+}
+
+/// The `-p` options of a comment command.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Selection {
+    All,
+    Name,
+    /// The workspace and its dependent.
+    List,
+    Glob,
+}
+
 /// A view of a workspace or of its newest run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum View {
@@ -218,6 +260,7 @@ impl Action {
     pub fn is_global(self) -> bool {
         use Action::{Add, Delete, Edit, Launch, ToggleMember, Wait, Work};
         matches!(self, Add(_) | Edit(_) | Delete(_) | ToggleMember(_) | Launch | Work | Wait { .. })
+            || matches!(self, Self::Sweep | Self::CheckPulls | Self::ApplyBeforeMerge)
     }
 
     /// Its name in the coverage counts.
@@ -226,6 +269,7 @@ impl Action {
             Self::Start(Command::Apply, Source::Tracked, extra) => format!("Apply{extra:?}"),
             Self::Start(Command::Apply, source, _) => format!("Apply{source:?}"),
             Self::Start(command, ..) => format!("{command:?}"),
+            Self::Comment(word, _) => format!("Comment{word:?}"),
             Self::Decide(verb) => format!("{verb:?}"),
             Self::Add(Policy { terms, .. }) | Self::Edit(terms) => format!("{:?}", terms.kind()),
             Self::Delete(kind) => format!("{kind:?}"),

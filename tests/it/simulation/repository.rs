@@ -54,8 +54,13 @@ impl Repository {
         self.features.get(&stack).map(|feature| feature.name.as_str())
     }
 
-    pub fn has_pull(&self, stack: usize) -> bool {
-        self.features.get(&stack).is_some_and(|feature| feature.pull.is_some())
+    /// The number and the author of the stack's open pull request.
+    pub fn pull(&self, stack: usize) -> Option<(i64, User)> {
+        self.features.get(&stack).and_then(|feature| Some((feature.pull?, feature.owner)))
+    }
+
+    pub fn has_conflicts(&self, stack: usize) -> bool {
+        self.feature(stack).is_some_and(|name| self.tip(name).merged_into(self.tip(MAIN), None).is_none())
     }
 
     pub async fn push(&mut self, user: User, stack: usize, change: (Item, Extent), version: u32) {
@@ -83,6 +88,20 @@ impl Repository {
         self.commit(&owner.login(), &name, &files, commit).await;
     }
 
+    /// Keeps the fork point, which no plan depends on. Returns false unless the stack has a pull request.
+    pub fn rebase(&mut self, stack: usize) -> bool {
+        let Some(Feature { name, owner, pull: Some(_) }) = self.features.get(&stack) else { return false };
+        let (name, commit, mut files) = (name.clone(), self.tip(name).clone(), Vec::new());
+        for (stack, (code, fork)) in commit.tree.iter().zip(&commit.fork).enumerate() {
+            let changed = code.values.iter().filter(|(item, value)| fork.values[item] != **value);
+            files.extend(changed.map(|(item, _)| code.file(stack, *item)));
+        }
+        let files = Vec::from_iter(files.iter().map(|(path, text)| (path.as_str(), Some(text.as_str()))));
+        let id = self.forge.force_push(&owner.login(), &name, &files);
+        self.store(&name, id, commit);
+        true
+    }
+
     /// Returns false unless the stack has a feature branch without a pull request.
     pub async fn open(&mut self, stack: usize) -> bool {
         let Some(feature) = self.features.get_mut(&stack).filter(|feature| feature.pull.is_none()) else {
@@ -105,7 +124,7 @@ impl Repository {
     pub async fn merge(&mut self, user: User, stack: usize, version: u32) -> bool {
         let Some(Feature { name, pull: Some(number), .. }) = self.features.get(&stack) else { return false };
         let (base, head) = (self.tip(MAIN), self.tip(name));
-        let Some(tree) = head.merged_into(base, version) else { return self.close(stack).await };
+        let Some(tree) = head.merged_into(base, Some(version)) else { return self.close(stack).await };
         let commit = Commit { tree, ..head.clone() };
         let style = if version.is_multiple_of(2) { MergeStyle::Commit } else { MergeStyle::Squash };
         let id = self.forge.merge(&user.login(), *number, style).await;
@@ -127,16 +146,16 @@ impl Repository {
 }
 
 impl Commit {
-    /// `None` if both sides have changed an item. The merged values get this version.
-    pub fn merged_into(&self, base: &Self, version: u32) -> Option<Tree> {
+    /// `None` if both sides have changed an item. A merge into the tracked branch gives the merged values a version.
+    pub fn merged_into(&self, base: &Self, version: Option<u32>) -> Option<Tree> {
         let mut tree = base.tree.clone();
         for (code, (head, fork)) in tree.iter_mut().zip(self.tree.iter().zip(&self.fork)) {
             for (item, value) in head.values.iter().filter(|(item, value)| fork.values[item] != **value) {
                 if code.values[item] != fork.values[item] {
                     return None;
                 }
-                code.values.insert(*item, Value { version, ..*value });
-                (code.revision, code.author) = (version, self.author);
+                code.values.insert(*item, Value { version: version.unwrap_or(value.version), ..*value });
+                (code.revision, code.author) = (version.unwrap_or(code.revision), self.author);
             }
         }
         Some(tree)

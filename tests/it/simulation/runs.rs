@@ -113,7 +113,7 @@ impl World<'_> {
         let runs = self.model.runs_of(workspace).map(|(id, run)| (id, run, &run.progress));
         let mut matching = runs.filter(|(_, run, progress)| match verb {
             Verb::Approve | Verb::ApproveOwn | Verb::Reject => progress.status == "awaiting_approval",
-            Verb::ApprovePull | Verb::RejectPull => progress.source == "pull_request",
+            Verb::ApprovePull | Verb::RejectPull => progress.source == "pull_request" && !run.mutates(),
             Verb::Cancel => !progress.is_finished,
             Verb::Release => progress.is_waiting && progress.is_held && !progress.is_finished,
             Verb::Retry { .. } => run.mutates(),
@@ -124,7 +124,7 @@ impl World<'_> {
             Verb::Approve | Verb::ApproveOwn | Verb::Reject | Verb::Cancel | Verb::Release => matching.next(),
             Verb::ApprovePull | Verb::RejectPull => matching.next_back().filter(|(_, run, progress)| {
                 progress.status == "planned"
-                    && self.repository.has_pull(workspace.stack)
+                    && self.repository.pull(workspace.stack).is_some()
                     && run.votes.len() < 2
             }),
             Verb::Retry { .. } => matching

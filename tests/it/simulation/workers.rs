@@ -83,6 +83,7 @@ impl<'p> World<'p> {
             .await
             .unwrap();
         self.assert_no_task_failed().await;
+        self.observe_decisions().await;
         Outcome::Done
     }
 
@@ -110,6 +111,10 @@ impl<'p> World<'p> {
         }
         self.model.hours += hours;
         self.plane.advance(Duration::from_hours(hours.into())).await;
+        self.sweep().await
+    }
+
+    pub async fn sweep(&self) -> Outcome {
         let reconciler = self.plane.as_function(Function::Reconciler);
         for report in Box::pin(sweeps::run_all(&reconciler, &self.platform())).await {
             assert!(report.outcome.is_ok(), "{report:?}");

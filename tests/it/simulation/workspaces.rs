@@ -35,6 +35,14 @@ impl World<'_> {
         Outcome::Done
     }
 
+    pub async fn apply_before_merge(&self) -> Outcome {
+        for workspace in Workspace::all().filter(|one| !one.is_prod) {
+            self.as_admin("PATCH", &self.path(workspace, "/git"), json!({ "apply_mode": "before_merge" }))
+                .await;
+        }
+        Outcome::Done
+    }
+
     pub async fn lock(&mut self, operation: Operation) -> Outcome {
         let path = self.path(operation.workspace, "/lock");
         let result = self.call(operation.post(Right::Apply, &path), json!({ "reason": "incident" })).await;

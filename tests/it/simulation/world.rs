@@ -14,6 +14,7 @@ use super::model::Model;
 use super::observation::Queue;
 use super::operations::{Action, Operation, Outcome, User, Workspace};
 use super::policies::Right;
+use super::pulls::{Pull, PullStatus};
 use super::repository::Repository;
 use crate::forges::Host as _;
 use crate::plane::{TestPlane, read};
@@ -82,6 +83,9 @@ impl World<'_> {
             return Outcome::Skipped;
         }
         let outcome = Box::pin(self.perform(operation)).await;
+        if matches!(operation.action, Action::Lock | Action::Wait { .. }) {
+            self.model.pulls.values_mut().for_each(|pull| pull.is_overtaken = true);
+        }
         if outcome != Outcome::Skipped {
             self.observe().await;
         }
@@ -136,13 +140,18 @@ impl World<'_> {
     async fn perform(&mut self, operation: Operation) -> Outcome {
         let workspace = operation.workspace;
         match operation.action {
-            Action::MergeApproved if !self.has_approved_pull(workspace) => Outcome::Skipped,
+            Action::Rebase | Action::MergeApproved if !self.has_approved_pull(workspace) => Outcome::Skipped,
             Action::Push(..)
             | Action::PushBranch(..)
+            | Action::Rebase
             | Action::OpenPull
             | Action::MergePull
             | Action::MergeApproved
             | Action::ClosePull => self.use_forge(operation).await,
+            Action::Comment(word, selection) => Box::pin(self.comment(operation, word, selection)).await,
+            Action::FollowComment => Box::pin(self.follow_comment(operation)).await,
+            Action::CheckPulls => self.check_pulls().await,
+            Action::ApplyBeforeMerge => self.apply_before_merge().await,
             Action::Tamper => {
                 let content = self.next_version();
                 if self.clouds.get_mut(&workspace).unwrap().tamper(content) {
@@ -174,16 +183,17 @@ impl World<'_> {
             Action::Launch => self.launch().await,
             Action::Execute => self.execute(workspace).await,
             Action::Work => self.work().await,
+            Action::Sweep => self.sweep().await,
             Action::FailExecutor => self.fail_executor(workspace).await,
             Action::KillExecutor => self.kill_executor(workspace).await,
             Action::Wait { hours } => self.wait(hours).await,
         }
     }
 
-    /// The forge delivers its webhooks at once. The worker decides when they take effect.
-    async fn use_forge(&mut self, Operation { user, workspace, action }: Operation) -> Outcome {
+    pub async fn use_forge(&mut self, Operation { user, workspace, action }: Operation) -> Outcome {
         let (version, stack) = (self.next_version(), workspace.stack);
         let repository = &mut self.repository;
+        let (before, commits) = (repository.pull(stack), repository.commits.len());
         let is_done = match action {
             Action::Push(item, extent) => {
                 repository.push(user, stack, (item, extent), version).await;
@@ -193,6 +203,7 @@ impl World<'_> {
                 repository.push_feature(user, stack, (item, extent), version).await;
                 true
             }
+            Action::Rebase => repository.rebase(stack),
             Action::OpenPull => repository.open(stack).await,
             Action::MergePull | Action::MergeApproved => repository.merge(user, stack, version).await,
             _ => repository.close(stack).await,
@@ -200,15 +211,29 @@ impl World<'_> {
         if !is_done {
             return Outcome::Skipped;
         }
-        repository.forge.next_second().await;
-        for delivery in repository.forge.deliveries(WEBHOOK_SECRET) {
+        match (before, repository.pull(stack)) {
+            (None, Some((number, author))) => _ = self.model.pulls.insert(number, Pull::new(stack, author)),
+            (Some((number, _)), None) => {
+                let is_merged = repository.commits.len() > commits;
+                self.model.pull(number).status =
+                    if is_merged { PullStatus::Merged } else { PullStatus::Closed };
+            }
+            _ => {}
+        }
+        self.deliver().await;
+        Outcome::Done
+    }
+
+    /// The forge delivers its webhooks at once. The worker decides when they take effect.
+    pub async fn deliver(&self) {
+        self.repository.forge.next_second().await;
+        for delivery in self.repository.forge.deliveries(WEBHOOK_SECRET) {
             let mut request =
                 Request::post("/api/v1/webhooks/github/default").body(Body::from(delivery.body)).unwrap();
             *request.headers_mut() = delivery.headers;
             let (status, _, receipt) = read(self.plane.send(request).await).await;
             assert_eq!(status, StatusCode::ACCEPTED, "{receipt}");
         }
-        Outcome::Done
     }
 
     async fn send(&self, user: User, method: &str, path: &str, body: Option<Value>) -> (StatusCode, Value) {

@@ -1,0 +1,150 @@
+//! What the model remembers about pull requests, and the checks of their votes and commands (properties 1 and 3).
+
+use std::collections::BTreeSet;
+
+use uuid::Uuid;
+
+use super::model::{Model, Run};
+use super::operations::{User, Word, Workspace};
+use super::policies::Right;
+
+const CARRY_OVER_HOURS_MAX: u32 = 7 * 24;
+
+pub struct Pull {
+    pub stack: usize,
+    pub author: User,
+    pub status: PullStatus,
+    /// Plumbline's summary comment and the list of runs with their roles, as they were last read.
+    pub comment: String,
+    pub listed: BTreeSet<(Uuid, String)>,
+    /// Whether a workspace was locked or time has passed since the comment was written.
+    pub is_overtaken: bool,
+    /// The steps that users have taken, each with [`Model::epoch`] at that time.
+    pub followed: BTreeSet<(User, String, [usize; 2])>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PullStatus {
+    Open,
+    Merged,
+    Closed,
+}
+
+/// The command that the worker is executing.
+#[derive(Debug)]
+pub struct Posted {
+    pub user: User,
+    pub word: Word,
+    /// The workspaces that its options select.
+    pub workspaces: BTreeSet<Workspace>,
+    /// The runs that its author saw under its code.
+    pub runs: BTreeSet<Uuid>,
+}
+
+/// Something that a pull request should lead to, for the coverage counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Event {
+    Accepted(Word),
+    AcceptedWithOptions,
+    AcceptedAsOffered,
+    AutomaticPlan,
+    KeptVote,
+    ApplyBeforeMerge,
+    AnnouncedFailure,
+}
+
+impl Pull {
+    pub fn new(stack: usize, author: User) -> Self {
+        let (comment, listed, followed) = Default::default();
+        Self { stack, author, status: PullStatus::Open, comment, listed, is_overtaken: false, followed }
+    }
+}
+
+impl Model {
+    pub fn pull(&mut self, number: i64) -> &mut Pull {
+        self.pulls.get_mut(&number).expect("the pull request was opened")
+    }
+
+    /// Changes when a step that had no effect is worth another try.
+    pub fn epoch(&self) -> [usize; 2] {
+        [self.runs.values().filter(|run| run.progress.is_finished).count(), self.policies.all.len()]
+    }
+
+    /// The users who approved an equivalent earlier plan of the pull request that the run plans or applies.
+    pub fn inherited_voters(&self, id: Uuid) -> BTreeSet<User> {
+        let run = &self.runs[&id];
+        let effects =
+            |run: &Run| run.plan.as_ref().map(|plan| (plan.changes.clone(), plan.hook(), plan.serial));
+        let is_source = |number| {
+            run.progress.pull == Some(number)
+                || (run.follows_branch() && self.pulls[&number].status == PullStatus::Merged)
+        };
+        let plans = self.runs_of(run.workspace).filter(|(earlier, plan)| {
+            (*earlier < id || run.follows_branch())
+                && !plan.mutates()
+                && plan.progress.pull.is_some_and(is_source)
+                && effects(plan) == effects(run)
+        });
+        let votes = plans.flat_map(|(_, plan)| &plan.votes);
+        votes.filter(|(_, hour)| self.hours - **hour < CARRY_OVER_HOURS_MAX).map(|(user, _)| *user).collect()
+    }
+
+    /// The product has a vote of this user for the run.
+    pub fn found_vote(&mut self, id: Uuid, user: User) {
+        if self.deciding_user(id, &[Word::Approve, Word::Apply]) == Some(user) {
+            self.voted(id, user);
+        }
+        if !self.run(id).stored_voters.insert(user) {
+            return;
+        }
+        let holds = self.inherited_voters(id).contains(&user);
+        self.note(id, vec![(holds, "1: a vote moves only to an equivalent later plan of its pull request")]);
+        self.events.extend((!self.runs[&id].mutates()).then_some(Event::KeptVote));
+    }
+
+    /// The product has the run as rejected.
+    pub fn found_rejection(&mut self, id: Uuid) {
+        if !self.runs[&id].is_rejected {
+            let holds = self.deciding_user(id, &[Word::Reject]).is_some();
+            self.note(id, vec![(holds, "3: a command rejects only the plans that it names")]);
+            self.rejected(id);
+        }
+    }
+
+    /// The command has started or cancelled the run.
+    pub fn commanded(&mut self, id: Uuid) {
+        let run = &self.runs[&id];
+        let holds = self.permits(run.workspace, if run.mutates() { Right::Apply } else { Right::Plan });
+        self.note(id, vec![(holds, "3: a command acts only in selected workspaces, and with the right to")]);
+    }
+
+    /// Whether the command selects the workspace, and its author has the right there.
+    pub fn permits(&self, workspace: Workspace, right: Right) -> bool {
+        self.posted.as_ref().is_some_and(|posted| {
+            posted.workspaces.contains(&workspace) && self.policies.may(posted.user, workspace, right)
+        })
+    }
+
+    /// The product has created a plan of a pull request.
+    pub fn found_plan(&mut self, id: Uuid) {
+        let earlier = Vec::from_iter(self.earlier_plans(id).iter().map(|id| &self.runs[id].progress));
+        let is_repeated = earlier.iter().any(|plan| plan.commit == self.runs[&id].progress.commit);
+        let holds = earlier.iter().all(|plan| plan.is_finished);
+        self.events.extend((self.posted.is_none() && is_repeated).then_some(Event::AutomaticPlan));
+        self.note(id, vec![(holds, "7: a pull request has at most one unfinished plan per workspace")]);
+    }
+
+    /// Of the run's pull request and workspace, oldest first.
+    pub fn earlier_plans(&self, id: Uuid) -> Vec<Uuid> {
+        let (workspace, pull) = (self.runs[&id].workspace, self.runs[&id].progress.pull);
+        let is_plan = |run: &Run| pull.is_some() && run.progress.pull == pull && !run.mutates();
+        self.runs_of(workspace).filter(|(other, run)| *other < id && is_plan(run)).map(|(id, _)| id).collect()
+    }
+
+    /// The author of the command, if it has one of these words and may decide the run.
+    fn deciding_user(&self, id: Uuid, words: &[Word]) -> Option<User> {
+        let posted =
+            self.posted.as_ref().filter(|one| words.contains(&one.word) && one.runs.contains(&id))?;
+        self.permits(self.runs[&id].workspace, Right::Approve).then_some(posted.user)
+    }
+}
