@@ -237,8 +237,16 @@ fn on_merge_commit(report: &Report) -> (StatusState, String) {
     } else {
         final_state(&outcomes)
     };
-    // Not "applied": the run of a plan-only workspace ends with its plan.
-    (state, describe(&outcomes, "succeeded", "superseded"))
+    let mut description = describe(&outcomes, "succeeded", "superseded");
+    let is_only_planned = |row: &ReportRow| {
+        row.apply
+            .as_ref()
+            .is_some_and(|run| run.status == RunStatus::Planned && run.has_changes != Some(false))
+    };
+    if report.unchecked() > 0 || report.rows.iter().any(is_only_planned) {
+        description = format!("Not applied where a workspace is plan-only or not opted in. {description}");
+    }
+    (state, description.chars().take(DESCRIPTION_CHARS_MAX).collect())
 }
 
 fn final_state(outcomes: &[Outcome]) -> StatusState {

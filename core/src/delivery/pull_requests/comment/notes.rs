@@ -40,7 +40,8 @@ fn of_other_runs(report: &Report, entry: &Entry<'_>) -> Vec<String> {
     earlier.dedup_by_key(|run| run.id);
     let mut notes = Vec::new();
     // A run that is about to plan replaces the record in a moment.
-    if !earlier.is_empty() && !(entry.stage.is_in_progress() && row.earlier.is_empty()) {
+    let is_passing = entry.stage.is_in_progress() && row.earlier.is_empty();
+    if !earlier.is_empty() && !is_passing {
         notes.push(format!("has earlier runs: {}", join(earlier.into_iter().map(link), EARLIER_MAX)));
     }
     if let Some((run, number)) = &row.later {

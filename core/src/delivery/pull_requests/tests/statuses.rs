@@ -134,3 +134,12 @@ fn reports_of_progress_back_off_but_look_for_a_result_after_every_gap() {
     assert_eq!([wait(4, 0), wait(10, 2), wait(14, 3)], [Some(6), None, Some(6)]);
     assert_eq!([wait(0, 1_000), wait(59, 1_000), wait(60, 1_000)], [Some(10), Some(1), None]);
 }
+
+#[test]
+fn the_apply_status_says_that_a_plan_only_workspace_was_not_applied() {
+    for (status, is_said) in [(RunStatus::Planned, true), (RunStatus::Applied, false)] {
+        let mut report = landed(vec![row("a", None)]);
+        report.rows[0].apply = Some(run(status));
+        assert_eq!(decide(&report).last().unwrap().description.starts_with("Not applied"), is_said);
+    }
+}
