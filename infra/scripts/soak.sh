@@ -28,7 +28,7 @@ soak() {
   say "$what: $(grep -c '^seed ' "$log" || true) seeds passed"
 }
 
-# Each of its two tests prints its counts, or a failing seed with a shortened sequence and the command that repeats it.
+# Each of its tests prints its counts, or a failing seed with a shortened sequence and the command that repeats it.
 simulate() {
   local operations=${OPERATIONS:-100000}
   say "simulation: $operations operations from seed $PLUMBLINE_TEST_SEED"
