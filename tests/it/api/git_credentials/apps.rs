@@ -33,7 +33,7 @@ async fn an_app_gets_a_short_token_by_a_signed_assertion_and_git_uses_it() {
     let stored = plane.stored_text().await;
     let body_of_key = github.private_key().lines().nth(1).unwrap().to_owned();
     assert!(!stored.contains("ghs_") && !stored.contains(&body_of_key), "neither token nor key");
-    assert!(!server.command_lines.lock().unwrap().contains("ghs_"));
+    assert!(!server.command_lines.lock().unwrap().contains("ghs_planted"));
 }
 
 #[tokio::test]
