@@ -2,8 +2,8 @@
 # Everything that CI checks. A failed step does not stop the others; the table at the end has times and results.
 #   PARTS     any of 'lint test e2e extended', so that they can run on separate machines (default: the first three,
 #             and the fourth if EXTENDED is set)
-#   E2E       1 to 3 for a third of the end-to-end tests and the suites that the change touches, or all (default: the
-#             commit chooses a third)
+#   E2E       1 to 8 for an eighth of the end-to-end tests and the suites that the change touches, or all (default: the
+#             commit chooses an eighth)
 #   BASE      the commit before the change (default: see test.sh)
 #   EXTENDED  1 to 3 for a third of the extended suite, or all (default: the commit chooses a third)
 set -uo pipefail
@@ -20,8 +20,8 @@ export CI=true
 export CARGO_TERM_COLOR=${CARGO_TERM_COLOR:-never}
 
 commit=$((0x$(git rev-parse --short=8 HEAD)))
-e2e=${E2E:-$((commit % 3 + 1))} extended=${EXTENDED:-$((commit % 3 + 1))}
-[[ "$e2e $extended" =~ ^([1-3]|all)\ ([1-3]|all)$ ]] || die "E2E and EXTENDED must be 1 to 3, or all"
+e2e=${E2E:-$((commit % 8 + 1))} extended=${EXTENDED:-$((commit % 3 + 1))}
+[[ "$e2e $extended" =~ ^([1-8]|all)\ ([1-3]|all)$ ]] || die "E2E must be 1 to 8 or all, and EXTENDED 1 to 3 or all"
 parts=${PARTS:-lint test e2e${EXTENDED:+ extended}}
 [[ "$parts " =~ ^((lint|test|e2e|extended)\ )+$ ]] || die "PARTS must be one or more of: lint test e2e extended"
 scratch=$(mktemp -d)

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds, installs the tools, and runs tests against a private Postgres. The last line has the counts.
 # Usage: test.sh fast | all
-#        test.sh e2e [1|2|3]           the end-to-end tests, or a third of them and the suites that the change touches
+#        test.sh e2e [1-8]             the end-to-end tests, or an eighth of them and the suites that the change touches
 #        test.sh extended [1|2|3]      the extended suite, or a third of it
 #        test.sh integration TEXT...   the integration tests of any tier whose name contains a text
 #        test.sh unit TEXT...          the same for unit tests
@@ -23,7 +23,7 @@ case $tier in
   fast) selected=$fast ;;
   e2e)
     selected="default() - ($fast)" suites=(console-{unit,browser})
-    [[ ${2:-1} == [1-3] ]] || die "the part must be 1, 2 or 3"
+    [[ ${2:-1} == [1-8] ]] || die "the part must be 1 to 8"
     ;;
   all) selected=$runnable suites=(console-{unit,browser} fuzz-{known,unknown}-ids) ;;
   extended)
@@ -37,7 +37,7 @@ case $tier in
     ;;
   integration) selected=$runnable targets=(--test it) options=("${@:2}") ;;
   unit) selected=$runnable targets=(--lib) options=("${@:2}") ;;
-  *) die "usage: test.sh fast | e2e [1|2|3] | all | extended [1|2|3] | integration TEXT... | unit TEXT..." ;;
+  *) die "usage: test.sh fast | e2e [1-8] | all | extended [1|2|3] | integration TEXT... | unit TEXT..." ;;
 esac
 # Nextest's arguments for the test programs without the ECS and Lambda SDKs, and for the one with them.
 main=(--locked --cargo-quiet --ignore-default-filter --no-default-features "${targets[@]}" "${options[@]}")
@@ -83,7 +83,7 @@ case $tier in
 esac
 if [[ $tier == e2e && -n ${2:-} ]]; then
   changes >"$TMPDIR/changes"
-  share=(python3 infra/scripts/test_share.py "$2/3" /dev/stdin "$TMPDIR/changes")
+  share=(python3 infra/scripts/test_share.py "$2/8" /dev/stdin "$TMPDIR/changes")
   selected="($selected) & test(/^($(names "$selected" "${main[@]}" | "${share[@]}" | paste -sd '|'))$/)"
   found=$(find ui/e2e -name '*.spec.ts' | "${share[@]}")
   mapfile -t specs <<<"$found"

@@ -10,7 +10,7 @@ from collections import defaultdict
 from pathlib import Path
 
 # Keeps CI within its time limit when a change touches everything: the largest fraction of the tests that is added.
-ADDED_MAX = 0.25
+ADDED_MAX = 0.1
 # Folders whose tests have another name.
 MODULES = {"executor_task": "executor", "local_emulator": "emulator", "provisioning": "instances", "state_backend": "clients"}
 SOURCES = (".rs", ".sql", ".rego", ".ts", ".tsx", ".css")

@@ -134,7 +134,7 @@ fn tests_that_share_a_process_fail_if_it_ends_early_and_keep_their_skip_notices(
 
 #[test]
 fn the_shares_cover_every_test_and_a_change_adds_its_closest_suites() {
-    let suites = ["emulator::promotions", "executor::apply", "executor::hooks", "tf::locks"];
+    let suites = ["emulator::promotions", "executor::apply", "executor::hooks", "t", "u", "v", "w"];
     let tests =
         Vec::from_iter(suites.iter().flat_map(|suite| (1..=3).map(move |n| format!("{suite}::t{n}"))));
     let select = |share, changes| {
