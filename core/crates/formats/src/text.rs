@@ -74,6 +74,12 @@ pub fn similar_name<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> Opt
     (similarity >= SIMILARITY_MIN).then_some(nearest)
 }
 
+/// Whether two names differ only in case, and in at most one character or swapped pair.
+#[doc(hidden)]
+pub fn is_misspelling(name: &str, known: &str) -> bool {
+    name != known && strsim::osa_distance(&name.to_lowercase(), &known.to_lowercase()) <= 1
+}
+
 /// The first `chars_max` characters of a text.
 #[doc(hidden)]
 pub fn truncate(text: &str, chars_max: usize) -> String {

@@ -3,10 +3,15 @@
 use jsonschema::{Draft, Validator};
 use serde_json::{Map, Value};
 
+use crate::formats::text::is_misspelling;
+
 /// Most levels of objects in a schema.
 const DEPTH_MAX: usize = 8;
 /// The largest schema, in bytes of JSON.
 const SCHEMA_BYTES_MAX: usize = 32 << 10;
+/// Keywords that decide which values an instance gets.
+const KEYWORDS: &str = "type default enum const required properties items format pattern minLength maxLength minimum maximum \
+    exclusiveMinimum exclusiveMaximum multipleOf minItems maxItems uniqueItems";
 
 /// What a person asked for, as the service's schema allows it.
 #[derive(Clone, Debug, PartialEq)]
@@ -110,6 +115,17 @@ pub(super) fn check_defaults(schema: &Value) -> Result<(), String> {
         }
     }
     Ok(())
+}
+
+/// JSON Schema ignores unknown keywords, so a misspelled one would silently drop a default or a limit.
+pub(super) fn check_spelling(schema: &Value) -> Result<(), String> {
+    for word in schema.as_object().into_iter().flat_map(Map::keys) {
+        if let Some(known) = KEYWORDS.split(' ').find(|known| is_misspelling(word, known)) {
+            return Err(format!("has the unknown keyword `{word}`; did you mean `{known}`?"));
+        }
+    }
+    let properties = schema["properties"].as_object().into_iter().flat_map(Map::values);
+    properties.chain(schema.get("items")).try_for_each(check_spelling)
 }
 
 fn compile(schema: &Value) -> Result<Validator, String> {

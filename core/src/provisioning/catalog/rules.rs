@@ -105,6 +105,7 @@ fn check(name: &str, service: &Service) -> Result<(), Wrong> {
     }
     if let Some(schema) = &service.inputs {
         super::inputs::validator(schema).map_err(|why| wrong(".inputs", why))?;
+        super::inputs::check_spelling(schema).map_err(|why| wrong(".inputs", why))?;
         super::inputs::check_defaults(schema).map_err(|why| wrong(".inputs", why))?;
     }
     check_lifetime(service)?;

@@ -185,6 +185,11 @@ fn defaults_yield_to_values_and_inputs_and_create_no_invalid_object() {
     }
     let wrong = parse(&text.replace("default: 8", "type: string, default: 8")).expect_err("refused");
     assert!(wrong.reason.contains("invalid default for b.e"), "{wrong}");
+    for (word, known) in [("defualt", "default"), ("maxlength", "maxLength"), ("min_items", "minItems")] {
+        let wrong = parse(&text.replace("default: 8", &format!("{word}: 8"))).expect_err("refused");
+        assert!(wrong.reason.ends_with(&format!("did you mean `{known}`?")), "{wrong}");
+    }
+    assert!(parse(&text.replace("default: 8", "x-order: 8")).is_ok());
 }
 
 #[test]
