@@ -198,17 +198,18 @@ async fn a_module_change_over_ten_workspaces_has_one_row_one_note_and_one_diff()
 }
 
 #[tokio::test]
-async fn an_edited_variable_starts_one_new_plan() {
+async fn an_edited_or_deleted_variable_starts_one_new_plan() {
     let (flow, number) = approved().await;
-    flow.ok(
-        "POST",
-        &format!("{}/variables", flow.workspace("net")),
-        json!({ "key": "unused", "value": "1" }),
-    )
-    .await;
+    let variables = format!("{}/variables", flow.workspace("net"));
+    let variable = flow.ok("POST", &variables, json!({ "key": "unused", "value": "1" })).await;
     assert_eq!(flow.list("pull-requests").await[0]["workspaces"][0]["is_outdated"], true);
 
     flow.poll().await;
     flow.poll().await;
     assert_eq!((flow.runs("net").await.len(), next_in(&flow.comment(number).await.body)), (2, APPROVED));
+
+    flow.ok("DELETE", &format!("{variables}/{}", variable["id"].as_str().unwrap()), json!({})).await;
+    flow.poll().await;
+    flow.poll().await;
+    assert_eq!(flow.runs("net").await.len(), 3);
 }

@@ -15,14 +15,26 @@ LEFT JOIN LATERAL (
 ) upstream ON true
 -- Only the next plan shows whether the edit matters. If not, it keeps the approvals.
 CROSS JOIN LATERAL (
-    SELECT extract(epoch FROM max(v.updated_at)) AS at FROM variables v
-    WHERE v.updated_at > plan.started_at AND v.owner_id = ANY (ARRAY[w.id, w.business_unit_id] || ARRAY(
+    SELECT ARRAY[w.id, w.business_unit_id] || ARRAY(
         SELECT id FROM variable_sets WHERE business_unit_id = w.business_unit_id AND all_workspaces
-        UNION SELECT variable_set_id FROM variable_set_workspaces WHERE workspace_id = w.id))
+        UNION SELECT variable_set_id FROM variable_set_workspaces WHERE workspace_id = w.id) AS ids
+) owners
+CROSS JOIN LATERAL (
+    SELECT nullif(concat(
+        (SELECT extract(epoch FROM max(v.updated_at)) FROM variables v WHERE v.updated_at > plan.started_at AND v.owner_id = ANY (owners.ids)),
+        -- Deleted variables, and those of detached sets. A variant's variables have no rows.
+        (SELECT md5(string_agg(pin::text, '' ORDER BY pin::text))
+         FROM jsonb_to_recordset(plan.pinned_variables) AS pin (key text, category text, source jsonb)
+         WHERE pin.source ->> 'scope' <> 'run' AND w.variant -> 'variables' -> pin.key IS NULL AND NOT EXISTS (
+             SELECT 1 FROM variables v
+             WHERE v.key = pin.key AND v.category = coalesce(pin.category, 'terraform') AND v.owner_id = ANY (owners.ids)
+               AND v.owner_id = CASE pin.source ->> 'scope'
+                   WHEN 'global' THEN w.business_unit_id WHEN 'workspace' THEN w.id ELSE (pin.source ->> 'id')::uuid END))
+    ), '') AS mark
 ) edit
 CROSS JOIN LATERAL (
-    SELECT concat(w.fingerprint, s.head_version_id, upstream.id, edit.at) AS cause,
-        w.fingerprint <> coalesce(l.base_fingerprint, '') OR upstream.id IS NOT NULL OR edit.at IS NOT NULL OR plan.status = 'planned' AND (
+    SELECT concat(w.fingerprint, s.head_version_id, upstream.id, edit.mark) AS cause,
+        w.fingerprint <> coalesce(l.base_fingerprint, '') OR upstream.id IS NOT NULL OR edit.mark IS NOT NULL OR plan.status = 'planned' AND (
             (s.head_lineage, s.head_serial) IS DISTINCT FROM (plan.base_lineage, plan.base_serial)
                 -- A plan can be ahead of the copy of an external state.
                 AND (w.state_mode = 'managed' OR s.head_version_id IS DISTINCT FROM plan.base_state_version_id)
