@@ -93,10 +93,14 @@ async fn a_push_supersedes_the_waiting_repetition_of_an_earlier_push() {
     merge_and_fail(&flow).await;
     flow.ok("POST", &format!("{}/repeat", run_path(&flow.latest("net").await)), json!({})).await;
     flow.settle().await;
+    let first = run_path(&flow.latest("net").await);
+    flow.ok("POST", &format!("{first}/cancel"), json!({})).await;
+    flow.ok("POST", &format!("{first}/repeat"), json!({})).await;
+    flow.settle().await;
     flow.push(MAIN, "net/vpc.tf", 2).await;
     flow.settle().await;
     assert_eq!(
-        flow.history("net").await[2..],
+        flow.history("net").await[3..],
         ["repetition apply superseded", "push apply awaiting_approval"]
     );
 }
@@ -118,6 +122,10 @@ async fn a_plan_with_a_rejected_change_names_it_and_has_the_rules_of_its_merge()
     let comment = flow.comment(number).await.body;
     assert_says(&comment, &format!("**rejected** change of #{rejected}"));
     assert_says(&comment, "2 more approvals required");
+
+    flow.command(BOB, rejected, "retry").await;
+    assert_eq!(flow.latest("net").await["status"], "awaiting_approval");
+    assert_says(flow.command(BOB, number, "approve").await, "1 more approval required");
 }
 
 #[tokio::test]

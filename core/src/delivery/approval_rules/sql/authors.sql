@@ -3,7 +3,11 @@
 WITH run AS (
     SELECT r.id, r.business_unit_id, r.workspace_id, w.repository_id,
         -- The plan of a pull request contains the branch's unapplied changes, whose authors the run of its merge inherits.
-        r.authors || unapplied_authors(CASE WHEN r.pull_request_id IS NOT NULL AND w.push_run_id < r.id THEN w.push_run_id END) AS authors
+        -- A newer run of the branch has the same changes if it is a retry.
+        r.authors || unapplied_authors(CASE WHEN r.pull_request_id IS NOT NULL AND (w.push_run_id < r.id OR EXISTS (
+            SELECT 1 FROM pull_request_workspaces l
+            WHERE l.pull_request_id = r.pull_request_id AND l.workspace_id = w.id AND l.base_fingerprint = w.fingerprint
+        )) THEN w.push_run_id END) AS authors
     FROM runs r JOIN workspaces w ON w.id = r.workspace_id WHERE r.id = wanted.id
 ), named AS (
     -- A merge belongs to the author of its pull request, and any other commit to its pushers.

@@ -79,12 +79,16 @@ pub(crate) async fn applies_on_other_bases(
 
 // A repetition that a user has not altered only stands in for the run of an earlier push.
 const OUTDATED_WAITING: &str = "
-    SELECT r.id FROM unnest($1::uuid[], $2::text[]) AS tip (workspace_id, commit_sha)
-    JOIN workspaces w ON w.id = tip.workspace_id JOIN runs r ON r.id = w.active_run_id
-    JOIN runs original ON original.id = r.promoted_from
-    WHERE r.status = 'awaiting_approval' AND r.commit_sha <> tip.commit_sha AND w.apply_mode <> 'plan_only'
-      AND r.trigger_source = 'repetition' AND r.is_commit_pinned IS NOT TRUE AND r.break_glass_at IS NULL
-      AND original.trigger_source IN ('push', 'dependency')";
+    WITH RECURSIVE repeats (id, original) AS (
+        SELECT r.id, r.id FROM unnest($1::uuid[], $2::text[]) AS tip (workspace_id, commit_sha)
+        JOIN workspaces w ON w.id = tip.workspace_id JOIN runs r ON r.id = w.active_run_id
+        WHERE r.status = 'awaiting_approval' AND r.commit_sha <> tip.commit_sha AND w.apply_mode <> 'plan_only'
+        UNION
+        SELECT repeats.id, r.promoted_from FROM repeats JOIN runs r ON r.id = repeats.original
+        WHERE r.trigger_source = 'repetition' AND r.is_commit_pinned IS NOT TRUE AND r.break_glass_at IS NULL
+    )
+    SELECT id FROM repeats
+    WHERE original <> id AND (SELECT r.trigger_source FROM runs r WHERE r.id = repeats.original) IN ('push', 'dependency')";
 
 /// The repeated push runs that await approval for another commit than the one given for their workspace.
 pub(crate) async fn outdated_waiting(
