@@ -2,7 +2,7 @@
 //!
 //! A test stops a run at exactly one point (a request that [`gate::Gate`] holds, or a statement that
 //! [`sql_barrier::SqlBarrier`] holds), kills or stops the victim there, lets the sweeps act, and compares what became
-//! of the run with the table of `docs/operations/faults.md`, which is [`points::POINTS`].
+//! of the run with the table of `tests/it/faults/README.md`, which is [`points::POINTS`].
 
 #![expect(clippy::unwrap_used, reason = "in a test, a panic is the report")]
 

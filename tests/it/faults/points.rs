@@ -1,5 +1,5 @@
 //! Every named point of a run at which a test kills somebody, and what becomes of the run. The table of
-//! `docs/operations/faults.md` says the same for people; a test compares the two.
+//! `tests/it/faults/README.md` says the same for people; a test compares the two.
 
 use super::gate::{Side, Wanted};
 use super::sql_barrier::Statement;
