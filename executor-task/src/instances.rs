@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use plumbline_formats::ids::{RunId, WorkspaceId};
-use plumbline_formats::protocol::extras::RunExtras;
+use plumbline_formats::protocol::extras::{InstanceGates, RunExtras};
 use plumbline_formats::protocol::{
     Bundle, GateSettings, InstanceBundle, Operation, RunCommand, RunPhase, Source, TerraformSettings, Tool,
 };
@@ -46,7 +46,8 @@ async fn work(
     instance: &InstanceBundle,
     stop: StopSignal,
 ) -> Result<(), StepError> {
-    let bundle = bundle(instance, gates(callback, instance.order.operation).await?);
+    let gates = gates(callback, instance.order.operation).await?;
+    let bundle = bundle(instance, gates.settings);
     // Every process of the user is killed after a step. That ends a `helm` that an earlier change left behind, but previews,
     // refreshes and deliveries run beside other tasks of the instance.
     let user = match instance.order.operation {
@@ -61,7 +62,7 @@ async fn work(
     let secrets = Arc::new(secrets_of(&bundle, &git_access, &cloud));
     let log = Log::kept(&layout.ours.join("helm.log"), LOG_BYTES_MAX, Arc::clone(&secrets))?;
     let callback = callback.clone();
-    let extras = RunExtras::default();
+    let extras = RunExtras { scan: gates.scan, ..RunExtras::default() };
     let session =
         Session { secrets, git_access, cloud, callback, layout, isolation, stop, settings, bundle, extras };
     let result = helm::work(&session, instance, &log).await?;
@@ -72,14 +73,14 @@ async fn work(
 }
 
 /// No gate blocks a deletion or a health check, and a server up to 0.2.0 has no gates for instances.
-async fn gates(callback: &Callback, operation: Operation) -> Result<GateSettings, StepError> {
+async fn gates(callback: &Callback, operation: Operation) -> Result<InstanceGates, StepError> {
     let settings = match operation {
         Operation::Verify | Operation::Deprovision => None,
         Operation::Provision | Operation::Upgrade | Operation::Preview => {
             callback.post_if_served("gates", &serde_json::json!({})).await?
         }
     };
-    Ok(settings.unwrap_or_else(GateSettings::off))
+    Ok(settings.unwrap_or_else(InstanceGates::off))
 }
 
 /// What the tools of a session look at. There is no run, so it has no source and no steps.

@@ -45,6 +45,15 @@ pub(crate) const REDACTED_JSON: &str = "plan.redacted.json";
 
 /// Runs all steps and reports the plan.
 pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
+    let mut gates = Gates::new(session);
+    let result = Box::pin(run_steps(session, &mut gates)).await;
+    if matches!(result, Err(StepError::Permanent(_))) {
+        Box::pin(gates.finish_after_failure()).await;
+    }
+    result
+}
+
+async fn run_steps(session: &Session, gates: &mut Gates<'_>) -> Result<(), StepError> {
     let (_occupied, directory, mut effect) = session
         .step(names::CLONE, async |log, report| {
             let occupied = checkout_path::occupy(session, log).await?;
@@ -72,7 +81,6 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
     };
     // Without an effect, no approval can carry over from a plan with mock outputs.
     effect.take_if(|_| terraform.record().is_some_and(|record| record.uses_mocks));
-    let mut gates = Gates::new(session);
     let init =
         async || session.step(names::INIT, async |log, _| initialize(session, &terraform, log).await).await;
     // `init` runs no provider, so it can download them while Checkov runs.
@@ -87,7 +95,7 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
     };
     let (scanned, early) = tokio::join!(Box::pin(gates.scan(&terraform, started)), early);
     scanned?;
-    if gates.is_closed() {
+    if gates.is_closed() && !session.extras.scan.plans_when_blocked {
         return gates.give_up().await;
     }
     let Initialized { proxy, lock_file, modules } = match early {

@@ -15,18 +15,25 @@ use crate::session::Session;
 
 const REASON: &str = "the plan deletes this resource";
 
-/// Whether a failed gate is a scan that the plan could still pass.
+/// Whether a failed gate is a scan that is decided after the plan: the plan could still pass it, or is made in any case.
 pub(super) async fn awaits_plan(
     session: &Session,
     report: &GateReport,
     log: &Log,
 ) -> Result<bool, StepError> {
     let result = &report.result;
-    if result.gate != GateKind::Scan || result.verdict != Verdict::Violated || report.findings_left_out > 0 {
+    if result.gate != GateKind::Scan || result.verdict != Verdict::Violated {
         return Ok(false);
     }
     // A chart is scanned after its plan, and only the objects that it renders.
     if session.bundle.kind == WorkspaceKind::Helm {
+        return Ok(false);
+    }
+    if session.extras.scan.plans_when_blocked {
+        log.line("Planning anyway. The plan cannot be approved while a finding blocks it");
+        return Ok(true);
+    }
+    if report.findings_left_out > 0 {
         return Ok(false);
     }
     // A waiver or a skip comment may match once the plan scan has named the resource.

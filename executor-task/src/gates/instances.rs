@@ -6,7 +6,7 @@ use plumbline_formats::releases::ReleaseName;
 use plumbline_formats::shapes::with_placeholders;
 use reqwest::Method;
 
-use super::{Found, Gates};
+use super::{Found, Gates, assess};
 use crate::error::StepError;
 use crate::logs::Log;
 use crate::session::{Report, Session, report};
@@ -40,7 +40,7 @@ impl<'a> Gates<'a> {
             *text =
                 with_placeholders(redacted.as_ref().unwrap_or(text), &release.name, Some(&release.namespace));
         }
-        let findings = gates::exempt(gate, findings, settings);
+        let findings = assess(self.session, gate, findings);
         self.reports.push(gates::conclude_partly(gate, mode, findings, &errors));
         Ok(())
     }

@@ -4,6 +4,7 @@
 mod cost;
 mod deletions;
 mod instances;
+mod listing;
 mod plan_scan;
 mod planned_code;
 mod policy;
@@ -16,7 +17,7 @@ use std::time::Duration;
 
 use plumbline_formats::digest::Sha256Digest;
 use plumbline_formats::gates::{
-    self, Finding, GateKind, GateMode, GateReport, GateResult, Severity, Waived, conclude,
+    self, Finding, GateKind, GateMode, GateReport, GateResult, Severity, conclude,
 };
 use plumbline_formats::protocol::{ArtifactKind, PlanBlocked, StepStatus};
 use plumbline_formats::releases::ReleaseName;
@@ -38,6 +39,8 @@ pub(crate) struct Gates<'a> {
     is_scan_running: bool,
     /// A scan that the plan decides. Until then the gate has no result, which the control plane treats as failed.
     pending_scan: Option<plan_scan::SourceScan>,
+    /// The result of the pending scan without the plan.
+    preliminary_scan: Option<GateReport>,
     /// The cost estimate that policies read, which the cost step reuses.
     estimate: Option<cost::Estimate>,
     /// The log and release of a catalog instance, whose attempt has no steps.
@@ -81,6 +84,7 @@ impl<'a> Gates<'a> {
             reports: Vec::new(),
             is_scan_running: false,
             pending_scan: None,
+            preliminary_scan: None,
             estimate: None,
             instance: None,
         }
@@ -106,9 +110,9 @@ impl<'a> Gates<'a> {
             .session
             .step(step, async |log, told| {
                 let Found { findings, errors } = Found::of(look(log, told).await)?;
-                let findings = gates::exempt(gate, findings, settings);
+                let findings = assess(self.session, gate, findings);
                 let report = gates::conclude_partly(gate, mode, findings, &errors);
-                show(&report, log);
+                listing::show(&report, None, log);
                 if report.result.is_closed() {
                     is_pending = deletions::awaits_plan(self.session, &report, log).await?;
                     told.status = if is_pending { StepStatus::Running } else { StepStatus::Failed };
@@ -134,22 +138,35 @@ impl<'a> Gates<'a> {
     }
 
     /// Ends the run before there is a plan.
-    pub(crate) async fn give_up(self) -> Result<(), StepError> {
-        let callback = &self.session.callback;
+    pub(crate) async fn give_up(&mut self) -> Result<(), StepError> {
         let Told { results, sha256 } = self.finish().await?;
         let gates_sha256 = sha256.ok_or_else(|| StepError::Permanent("no gate has failed".into()))?;
         let blocked = PlanBlocked { gates: results, gates_sha256 };
-        callback.tell(Method::POST, "plan/blocked", &blocked).await
+        self.session.callback.tell(Method::POST, "plan/blocked", &blocked).await
     }
 
-    /// Uploads what was found.
-    pub(crate) async fn finish(self) -> Result<Told, StepError> {
+    /// Uploads the findings of a plan that has failed. They are only displayed, so an error here must not replace the plan's.
+    pub(crate) async fn finish_after_failure(&mut self) {
+        if let Some(mut report) = self.preliminary_scan.take() {
+            let message = "Only the source code was scanned, because the plan failed";
+            report.findings.push(general_finding("plan-not-scanned", Severity::Info, message));
+            report.result.counts.info += 1;
+            self.reports.push(report);
+        }
+        if let Err(error) = self.finish().await {
+            tracing::warn!(%error, "failed to upload the findings of a failed plan");
+        }
+    }
+
+    /// Uploads what was found, once.
+    pub(crate) async fn finish(&mut self) -> Result<Told, StepError> {
         let results = |reports: Vec<GateReport>| reports.into_iter().map(|report| report.result).collect();
-        if self.reports.iter().all(|report| report.result.mode == GateMode::Off) {
-            return Ok(Told { results: results(self.reports), sha256: None });
+        let reports = std::mem::take(&mut self.reports);
+        if reports.iter().all(|report| report.result.mode == GateMode::Off) {
+            return Ok(Told { results: results(reports), sha256: None });
         }
         // Findings quote code and plan.
-        let mut reports = json!(self.reports);
+        let mut reports = json!(reports);
         self.session.secrets.redact_json(&mut reports);
         let bytes = reports.to_string().into_bytes();
         let reports: Vec<GateReport> = serde_json::from_slice(&bytes)
@@ -167,34 +184,12 @@ fn general_finding(rule: &str, severity: Severity, message: &str) -> Finding {
     Finding { rule, severity, message, resource: None, place: None, guideline: None, waived: None }
 }
 
-fn show(report: &GateReport, log: &Log) {
-    // A baseline can waive thousands of findings, which would bury the new ones.
-    const WAIVED_SHOWN_MAX: u32 = 10;
-    let waived = report.result.counts.waived;
-    if waived > WAIVED_SHOWN_MAX {
-        log.line(&format!("{waived} waived findings are not listed; see `plumb run findings`"));
+/// Applies the scan options, the baseline and the waivers. Cached scan results contain none of them.
+fn assess(session: &Session, gate: GateKind, mut findings: Vec<Finding>) -> Vec<Finding> {
+    if gate == GateKind::Scan {
+        session.extras.scan.classify(&mut findings);
     }
-    for finding in report.findings.iter().filter(|one| one.waived.is_none() || waived <= WAIVED_SHOWN_MAX) {
-        let word = match (&finding.waived, finding.severity) {
-            (Some(_), _) => "waived",
-            (None, Severity::Block) => "BLOCKING",
-            (None, Severity::Warn) => "warning",
-            (None, Severity::Info) => "info",
-        };
-        let about = [&finding.place, &finding.resource].into_iter().flatten();
-        let about: String = about.map(|part| format!(" {part}")).collect();
-        log.line(&format!("{word} {}{about}: {}", finding.rule, finding.message));
-        if let Some(Waived { reason, .. }) = &finding.waived {
-            log.line(&format!("       reason: {reason}"));
-        }
-        if let (None, Some(guideline)) = (&finding.waived, &finding.guideline) {
-            log.line(&format!("       see {guideline}"));
-        }
-    }
-    if report.findings_left_out > 0 {
-        log.line(&format!("… and {} more", report.findings_left_out));
-    }
-    log.line(&format!("The {} gate: {}", report.result.gate, report.result.describe()));
+    gates::exempt(gate, findings, &session.bundle.gates)
 }
 
 /// A program that the executor brings along, found where tools are looked for.

@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use std::io;
 
 use plumbline_formats::digest::Sha256Digest;
-use plumbline_formats::gates::{Finding, GateKind, Severity, conclude, conclude_partly, exempt};
+use plumbline_formats::gates::{Finding, GateKind, Severity, conclude, conclude_partly};
 use plumbline_formats::protocol::StepStatus;
 use plumbline_formats::releases::Manifest;
 use plumbline_formats::runs::step_names as names;
@@ -16,7 +16,7 @@ use tokio::sync::oneshot;
 use super::plan_scan::SourceScan;
 use super::planned_code::{Files, PlannedCode};
 use super::scan_cache::{self, Scanned};
-use super::{Found, Gates, deletions, find_program, general_finding, run_bounded, show};
+use super::{Found, Gates, assess, deletions, find_program, general_finding, listing, run_bounded};
 use crate::child::{Beginning, Kept, Program};
 use crate::error::StepError;
 use crate::logs::Log;
@@ -50,7 +50,7 @@ impl Gates<'_> {
         self.pending_scan =
             source.filter(|source| self.is_scan_running || (source.needs_plan && !self.is_closed()));
         if self.pending_scan.is_some() {
-            self.reports.retain(|report| report.result.gate != GateKind::Scan);
+            self.preliminary_scan = self.reports.pop();
         }
         Ok(())
     }
@@ -60,12 +60,12 @@ impl Gates<'_> {
         let (session, settings) = (self.session, &self.session.bundle.gates);
         let Some(source) = self.pending_scan.take() else { return Ok(()) };
         let Found { findings, errors } = source.complete(session, log).await?;
-        let mut findings = exempt(GateKind::Scan, findings, settings);
+        let mut findings = assess(session, GateKind::Scan, findings);
         if self.is_scan_running {
             deletions::waive(session, &mut findings)?;
         }
         let report = conclude_partly(GateKind::Scan, settings.modes.scan, findings, &errors);
-        show(&report, log);
+        listing::show(&report, self.preliminary_scan.take().as_ref(), log);
         let status = if report.result.is_closed() { StepStatus::Failed } else { StepStatus::Succeeded };
         self.reports.push(report);
         if self.is_scan_running {

@@ -32,7 +32,10 @@ async fn get(plane: &TestPlane, token: &str, name: &str) -> Value {
 /// A change of every field of every integration.
 pub(super) fn everything(secret: impl Fn(&str) -> String) -> Vec<(&'static str, Value)> {
     vec![
-        ("checkov", json!({ "mode": "warn", "existing_charts": "enforce" })),
+        (
+            "checkov",
+            json!({ "mode": "warn", "existing_charts": "enforce", "block_on": "serious", "order": "beside_plan" }),
+        ),
         (
             "opa",
             json!({ "mode": "enforce", "use_bundled": false, "bundled_severity": "warn", "git_severity": "info",

@@ -28,8 +28,8 @@ pub(crate) struct Told {
     pub(crate) steps: Vec<(i16, StepReport)>,
     /// The notices of all steps.
     pub(crate) notices: Notices,
-    /// The commit of the last apply, for the bundle.
-    pub(crate) applied_commit: Option<String>,
+    /// The `extras` of the bundle.
+    pub(crate) extras: Option<serde_json::Value>,
     pub(crate) code: Option<code::CodeReport>,
     pub(crate) rejects_code: bool,
     /// Whether to answer like a server up to 0.2.0, which has no routes for notices and effects.
@@ -198,8 +198,8 @@ async fn trade(State(fake): State<FakeCallback>, Json(request): Json<TradeReques
     }
     told.identity = request.identity;
     let mut bundle = json!(*fake.bundle.lock().unwrap());
-    if let Some(commit) = &told.applied_commit {
-        bundle["extras"] = json!({ "applied_commit": commit });
+    if let Some(extras) = &told.extras {
+        bundle["extras"] = extras.clone();
     }
     Json(bundle).into_response()
 }

@@ -12,6 +12,7 @@ use plumbline_core::formats::protocol::{AcceptedFindings, RunCommand, StepStatus
 use serde_json::json;
 use uuid::Uuid;
 
+use super::fake_callback::FakeCallback;
 use super::world::{ExecutorFixture, Finished, open_directory};
 
 const COUNTED: &str =
@@ -140,7 +141,9 @@ async fn a_complete_scan_is_reused_until_its_input_changes_and_waivers_and_the_b
     let reused = world.run().await;
     let result = scan_of(&reused).0.result;
     assert_eq!((scanner.calls(), result.verdict, result.counts.waived), (1, Verdict::Passed, 1));
-    assert!(reused.fake.log_of(names::SCAN).contains("Reusing an earlier Checkov result"));
+    let log = reused.fake.log_of(names::SCAN);
+    assert!(log.contains("Reusing an earlier Checkov result"), "{log}");
+    assert!(log.contains("1 accepted or waived finding;") && !log.contains("CKV_1"), "{log}");
 
     world.bundle.gates.waivers.clear();
     let findings = vec![("CKV_1".into(), "terraform_data.one".into())];
@@ -217,4 +220,35 @@ async fn the_plan_scan_gets_no_secret_is_cached_and_fails_the_gate_unless_its_fi
     scanner.write("terraform_plan", "garbage");
     let result = scan_of(&world.run().await).0.result;
     assert_eq!((scanner.calls(), result.verdict), (3, Verdict::Broken));
+}
+
+#[tokio::test]
+async fn scan_options_turn_advisory_findings_into_warnings_and_plan_a_blocked_run() {
+    let mut world = ExecutorFixture::with(&[("main.tf", COUNTED)]);
+    let scanner = FakeScanner::install(&mut world);
+    let failed = ["CKV_AWS_20", "CKV_AWS_144"].map(|rule| {
+        json!({ "check_id": rule, "check_result": {}, "file_abs_path": "main.tf", "resource": "terraform_data.one" })
+    });
+    let results =
+        json!({ "passed_checks": [], "failed_checks": failed, "skipped_checks": [], "parsing_errors": [] });
+    scanner.write("terraform", &json!({ "results": results }).to_string());
+
+    // The second plan fails, and keeps the findings.
+    for (count, has_plan) in [("1", true), ("many", false)] {
+        world.bundle.variables = vec![variable("n", count)];
+        let fake = FakeCallback::start(world.bundle.clone()).await;
+        fake.told().extras =
+            Some(json!({ "scan": { "blocks_only_serious": true, "plans_when_blocked": true } }));
+
+        let finished = world.start_against(fake).finish().await;
+
+        let (result, logs) = (scan_of(&finished).0.result, finished.fake.all_logs());
+        assert_eq!((result.verdict, result.counts.block, result.counts.warn), (Verdict::Violated, 1, 1));
+        for line in ["BLOCKING CKV_AWS_20", "1 advisory finding;"] {
+            assert_eq!(logs.matches(line).count(), 1, "{line}: {logs}");
+        }
+        let told = finished.fake.told();
+        let is_reported = told.plan_done.as_ref().is_some_and(|done| done.gates.contains(&result));
+        assert_eq!((is_reported, told.failed.is_none()), (has_plan, has_plan), "{logs}");
+    }
 }

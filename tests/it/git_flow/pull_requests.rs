@@ -149,3 +149,23 @@ async fn updates_are_batched_and_statuses_reach_merge_queues_and_unrelated_pull_
     assert_eq!(flow.status(&queued, "plan").await, Some(Success));
     assert_eq!(flow.list("runs").await.len(), 1);
 }
+
+#[tokio::test]
+async fn a_fork_is_always_scanned_first() {
+    const SCANNED_FIRST: &str =
+        "SELECT count(*) FROM runs WHERE gate_modes -> 'scan_options' ->> 'plans_when_blocked' = 'false'";
+    let flow = Flow::github().await;
+    flow.link(BOB, Role::Operator).await;
+    flow.ok("PUT", "integrations/checkov", json!({ "mode": "enforce", "order": "beside_plan" })).await;
+    flow.ok("PATCH", &flow.repository, json!({ "allow_forks": true })).await;
+    flow.open("web", "app/web.tf").await;
+    let head = flow.push("dave:patch", "net/vpc.tf", 1).await;
+    let fork = flow.forge.open(NewPull { author: "dave", ..NewPull::of("dave:patch") }).await;
+    flow.settle().await;
+    assert_eq!(flow.last("app").await, "pull_request plan planned");
+    assert_eq!(flow.count(SCANNED_FIRST).await, 0);
+
+    flow.say(BOB, fork, &format!("plumb plan {head}")).await;
+
+    assert_eq!(flow.count(SCANNED_FIRST).await, 1);
+}

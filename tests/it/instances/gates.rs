@@ -28,6 +28,8 @@ async fn an_existing_service_only_warns_until_an_admin_enforces_the_scan() {
     assert_eq!(modes().await["scan"], "warn");
     set(&world, "checkov", json!({ "existing_charts": "enforce" })).await;
     assert_eq!(modes().await["scan"], "enforce");
+    set(&world, "checkov", json!({ "block_on": "serious" })).await;
+    assert_eq!(worker.call("gates", json!({})).await.1["scan"]["blocks_only_serious"], true);
 }
 
 #[tokio::test]

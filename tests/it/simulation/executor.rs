@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use http::{Method, StatusCode};
+use plumbline_core::delivery::gates::{Finding, GateKind, GateMode, conclude};
 use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::notices::Notice;
@@ -44,6 +45,7 @@ pub struct Report {
     artifacts: Vec<(ArtifactKind, Vec<u8>)>,
     /// The body of `POST plan/complete`.
     done: Json,
+    plans_when_blocked: bool,
 }
 
 impl<'p> Stage<'p> {
@@ -54,6 +56,19 @@ impl<'p> Stage<'p> {
             Self::Checkout(session, _) | Self::Report(session, _) => Some(session),
             Self::Begin(session) | Self::Write(session) | Self::Complete(session) => Some(session),
         }
+    }
+
+    /// Reports the plan with a failed scan. `None` without a plan, if the scan must come first, or if the attempt is over.
+    pub async fn report_blocked_plan(&self) -> Option<Json> {
+        let Self::Report(session, report) = self else { return None };
+        if !report.plans_when_blocked {
+            return None;
+        }
+        for (kind, bytes) in &report.artifacts {
+            accepted((session.upload(*kind, bytes).await, Json::Null))?;
+        }
+        let finding = json!({ "rule": "CKV_AWS_20", "severity": "block", "message": "The bucket is public" });
+        finish_plan(session, report, vec![serde_json::from_value(finding).unwrap()]).await
     }
 
     pub fn has_begun_apply(&self) -> bool {
@@ -85,7 +100,7 @@ impl<'p> World<'p> {
             }
             Stage::Report(session, mut report) => {
                 let Some((kind, bytes)) = report.artifacts.pop() else {
-                    finish_plan(&session, &report).await?;
+                    finish_plan(&session, &report, Vec::new()).await?;
                     self.model.planned(run, report.plan);
                     return None;
                 };
@@ -157,7 +172,7 @@ impl<'p> World<'p> {
             let found = find_restoration(&unredacted(&plan, workspace), Known::NOTHING.scrub).unwrap();
             accepted(session.call(Method::PUT, "plan/restoration", json!(found)).await)?;
         }
-        Some(report(session, workspace, plan))
+        Some(report(session, workspace, plan, extras))
     }
 
     async fn write(&mut self, session: &FakeExecutor<'_>, run: Uuid, workspace: Workspace) {
@@ -196,7 +211,7 @@ fn unredacted(plan: &Plan, workspace: Workspace) -> Vec<u8> {
     document.to_string().into_bytes()
 }
 
-fn report(session: &FakeExecutor<'_>, workspace: Workspace, plan: Plan) -> Report {
+fn report(session: &FakeExecutor<'_>, workspace: Workspace, plan: Plan, extras: &Json) -> Report {
     let bundle = &session.bundle;
     let (redacted, document) = (plan.json().to_string().into_bytes(), unredacted(&plan, workspace));
     let file = bundle.executor_id.to_string().into_bytes();
@@ -218,15 +233,21 @@ fn report(session: &FakeExecutor<'_>, workspace: Workspace, plan: Plan) -> Repor
         (ArtifactKind::PlanText, b"a plan in words".to_vec()),
         (ArtifactKind::PlanFile, file),
     ];
-    Report { plan, artifacts, done }
+    Report { plan, artifacts, done, plans_when_blocked: extras["scan"]["plans_when_blocked"] == true }
 }
 
-async fn finish_plan(session: &FakeExecutor<'_>, report: &Report) -> Option<Json> {
-    let result = json!({ "done": report.done, "effects": report.plan.effects() });
+async fn finish_plan(session: &FakeExecutor<'_>, report: &Report, findings: Vec<Finding>) -> Option<Json> {
+    let (mut done, mode) = (report.done.clone(), session.bundle.gates.modes.scan);
+    if mode != GateMode::Off {
+        let scan = conclude(GateKind::Scan, mode, Ok(findings));
+        let bytes = json!([scan]).to_string().into_bytes();
+        accepted((session.upload(ArtifactKind::GateResults, &bytes).await, Json::Null))?;
+        done["gates"] = json!([scan.result]);
+        done["gates_sha256"] = json!(Sha256Digest::of(&bytes));
+    }
+    let result = json!({ "done": done, "effects": report.plan.effects() });
     match session.call(Method::POST, "plan/result", result).await {
-        (StatusCode::NOT_FOUND, _) => {
-            accepted(session.call(Method::POST, "plan/complete", report.done.clone()).await)
-        }
+        (StatusCode::NOT_FOUND, _) => accepted(session.call(Method::POST, "plan/complete", done).await),
         answer => accepted(answer),
     }
 }

@@ -66,7 +66,7 @@ const CHANGES: [Row; 23] = [
 
 /// These are drawn for every workspace alike, so their weights are shared by six workspaces.
 #[rustfmt::skip]
-const REACTIONS: [Row; 23] = [
+const REACTIONS: [Row; 24] = [
     ([240, 100, 10, 120, 240, 240, 10], |_| Action::Decide(Verb::Approve)),
     ([0, 600, 0, 0, 60, 0, 0], |_| Action::Decide(Verb::ApproveOwn)),
     ([50, 120, 5, 130, 20, 10, 5], |_| Action::Decide(Verb::Reject)),
@@ -84,7 +84,8 @@ const REACTIONS: [Row; 23] = [
     ([1, 2, 0, 0, 1, 0, 0], |g| { let terms = [g.approval_rule(), g.auto_apply_rule()]; Action::Edit(g.pick(&terms)) }),
     ([1, 3, 24, 12, 4, 0, 4], |g| Action::Delete(g.pick(&Kind::ALL))),
     ([0, 1, 0, 0, 3, 0, 0], |g| Action::ToggleMember(g.pick(&[User::Cat, User::Dan]))),
-    ([6, 6, 45, 40, 18, 4, 25], |_| Action::FailExecutor),
+    ([3, 4, 35, 32, 12, 3, 19], |_| Action::FailExecutor),
+    ([3, 2, 10, 8, 6, 1, 6], |_| Action::FailScan),
     ([6, 6, 4, 6, 18, 4, 4], |_| Action::KillExecutor),
     ([0, 0, 0, 0, 1, 0, 0], |g| Action::Wait { hours: g.pick(&[25, 8 * 24, 40 * 24]) }),
     ([400; THEMES], |_| Action::Launch),

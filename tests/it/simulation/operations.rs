@@ -131,6 +131,8 @@ pub enum Action {
     Work,
     /// The reconciler runs every sweep, one of which replaces outdated plans.
     Sweep,
+    /// The workspace's oldest executor reports its plan with a blocking scan finding.
+    FailScan,
     FailExecutor,
     KillExecutor,
     /// Running executors die, and then the reconciler runs every sweep.

@@ -27,7 +27,7 @@ pub async fn plane() -> TestPlane {
     let years = Duration::from_hours(24 * 365 * 10);
     let limits = Limits {
         bcrypt_cost: 4,
-        scan_mode: GateMode::Off,
+        scan_mode: GateMode::Enforce,
         lease: Duration::from_mins(30),
         backoff_base: Duration::ZERO,
         forge_report_gap: Duration::ZERO,
@@ -79,6 +79,7 @@ impl<'p> World<'p> {
         self.as_admin("POST", "git-credentials", credential).await;
         self.as_admin("PUT", "integrations/webhook", json!({ "secret": WEBHOOK_SECRET })).await;
         self.as_admin("PUT", "integrations/promotion", json!({ "environments": "dev,prod" })).await;
+        self.as_admin("PUT", "integrations/checkov", json!({ "order": "beside_plan" })).await;
         let team = self
             .as_admin("POST", "teams", json!({ "name": "web", "members": [self.accounts[&User::Cat].email] }))
             .await;

@@ -12,9 +12,11 @@ use plumbline_core::orchestration::{leases, sweeps};
 use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::ports::{ExecutorFate, LaunchError, LaunchRequest, Launcher};
 use plumbline_runtime::Function;
+use serde_json::json;
 
 use super::executor::{Executor, Stage, accepted};
-use super::operations::{Outcome, Workspace};
+use super::operations::{Action, Operation, Outcome, Workspace};
+use super::policies::Right;
 use super::world::World;
 use crate::executors::{prepare_on, record};
 use crate::git_flow::functions::OutboundFunction;
@@ -93,6 +95,25 @@ impl<'p> World<'p> {
         let Some(session) = self.executors[at].stage.session() else { return Outcome::Skipped };
         accepted(session.fail("permanent", "quota exceeded").await);
         self.executors.remove(at);
+        Outcome::Done
+    }
+
+    /// The model does not learn the plan, so any later approval of it is a violation too. An executor that has no such
+    /// plan to report fails instead.
+    pub async fn fail_scan(&mut self, workspace: Workspace) -> Outcome {
+        let Some(at) = self.executor_of(workspace) else { return Outcome::Skipped };
+        if self.executors[at].stage.report_blocked_plan().await.is_none() {
+            return self.fail_executor(workspace).await;
+        }
+        let run = self.executors.remove(at).run;
+        let (admin, path) =
+            (Operation::by_admin(workspace, Action::FailScan), format!("approvals/{run}/approve"));
+        let approval = self.call(admin.post(Right::Approve, &path), json!({})).await;
+        let shown = self.as_admin("GET", &format!("runs/{run}"), None).await;
+        let holds =
+            approval.is_err() && shown["completed_at"].is_string() && shown["plan_summary"].is_object();
+        self.model
+            .require(holds, "1: a blocked plan is shown and never approved", workspace, || shown.to_string());
         Outcome::Done
     }
 

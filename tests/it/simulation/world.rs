@@ -184,6 +184,7 @@ impl World<'_> {
             Action::Execute => self.execute(workspace).await,
             Action::Work => self.work().await,
             Action::Sweep => self.sweep().await,
+            Action::FailScan => Box::pin(self.fail_scan(workspace)).await,
             Action::FailExecutor => self.fail_executor(workspace).await,
             Action::KillExecutor => self.kill_executor(workspace).await,
             Action::Wait { hours } => self.wait(hours).await,

@@ -133,7 +133,7 @@ const OF_WORKSPACE: &str = "
     GROUP BY reason ORDER BY reason";
 
 /// The baseline as an executor receives it.
-pub(super) async fn of_workspace(
+pub(crate) async fn of_workspace(
     query: &impl Query,
     workspace: &Workspace,
 ) -> Result<Vec<AcceptedFindings>, DbError> {

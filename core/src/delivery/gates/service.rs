@@ -8,6 +8,7 @@ use crate::Deps;
 use crate::delivery::policies;
 use crate::formats::ids::BusinessUnitId;
 use crate::formats::protocol::{CostSettings, GateSettings, PolicyRepository, PolicySet, Source};
+use crate::formats::scans::ScanOptions;
 use crate::platform::config::{self, Setting, Values, registry};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::limits::Limits;
@@ -47,6 +48,16 @@ pub async fn modes(query: &impl Query, unit: BusinessUnitId, limits: &Limits) ->
     // Without the sealed columns, which the worker cannot read.
     let values = config::service::shown_of_unit(query, unit, &MODES).await?;
     Ok(modes_of(|setting| values.text_or_default(setting, limits)))
+}
+
+/// The business unit's current options for scans of trusted code.
+pub(crate) async fn scan_options(query: &impl Query, unit: BusinessUnitId) -> Result<ScanOptions, DbError> {
+    let (block_on, order) = (&registry::CHECKOV_BLOCK_ON, &registry::CHECKOV_ORDER);
+    let values = config::service::shown_of_unit(query, unit, &[block_on, order]).await?;
+    Ok(ScanOptions {
+        blocks_only_serious: values.text(block_on).as_deref() == Some("serious"),
+        plans_when_blocked: values.text(order).as_deref() == Some("beside_plan"),
+    })
 }
 
 /// Everything that an executor needs to ask them, and what was opened for it.

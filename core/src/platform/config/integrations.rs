@@ -40,7 +40,12 @@ macro_rules! integrations {
 
 integrations! {
     /// Scans of the code.
-    CHECKOV = "checkov" { "mode": CHECKOV_MODE, "existing_charts": CHECKOV_EXISTING_CHARTS, }
+    CHECKOV = "checkov" {
+        "mode": CHECKOV_MODE,
+        "existing_charts": CHECKOV_EXISTING_CHARTS,
+        "block_on": CHECKOV_BLOCK_ON,
+        "order": CHECKOV_ORDER,
+    }
     /// The policy gate.
     OPA = "opa" {
         "mode": OPA_MODE,

@@ -105,6 +105,11 @@ settings! {
     /// Scan mode of the Helm workspaces and catalog services that were created before charts were scanned: `warn` only
     /// reports their findings, and `enforce` applies the scan gate's mode to them.
     CHECKOV_EXISTING_CHARTS: Unit "checkov.existing_charts", Kind::Word(&["warn", "enforce"]), Fallback::Text("warn");
+    /// Scan findings that block a run: `all`, or only `serious` ones, such as public exposure or missing encryption.
+    CHECKOV_BLOCK_ON: Unit "checkov.block_on", Kind::Word(&["all", "serious"]), Fallback::Text("all");
+    /// With `before_plan`, a failed scan stops the run before its plan. With `beside_plan`, the failed run still shows its
+    /// plan, which cannot be approved. Pull requests from forks and uploaded code always use `before_plan`.
+    CHECKOV_ORDER: Unit "checkov.order", Kind::Word(&["before_plan", "beside_plan"]), Fallback::Text("before_plan");
 
     /// Mode of the policy gate: `enforce` fails the run, `warn` only reports violations, `off` skips the policies.
     OPA_MODE: Unit "opa.mode", Kind::Word(GATE_MODES), Fallback::Text("off");

@@ -7,7 +7,8 @@ use crate::Deps;
 use crate::delivery::gates::{self, GateMode, GateModes};
 use crate::delivery::runs::RunError;
 use crate::formats::ids::{BusinessUnitId, InstanceId};
-use crate::formats::protocol::{GateSettings, InstanceFindings, Operation};
+use crate::formats::protocol::extras::InstanceGates;
+use crate::formats::protocol::{InstanceFindings, Operation};
 use crate::platform::access::Scope;
 use crate::platform::attempts::InstanceCaller;
 use crate::platform::db::{DbError, Query};
@@ -18,21 +19,22 @@ use crate::targets::git_credentials::uses::{self, UsedBy};
 
 /// The gate settings of an attempt.
 #[plumbline_macros::boxed]
-pub async fn settings(deps: &Deps, caller: &InstanceCaller) -> Result<GateSettings, InstanceError> {
+pub async fn settings(deps: &Deps, caller: &InstanceCaller) -> Result<InstanceGates, InstanceError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     tasks::service::lock_held(&tx, caller.lease).await.map_err(lost)?;
     let Some((unit, modes)) = find_modes(&tx, &deps.limits, caller.instance_id, caller.operation).await?
     else {
-        return Ok(GateSettings::off());
+        return Ok(InstanceGates::off());
     };
+    let scan = gates::service::scan_options(&tx, unit).await?;
     let (settings, opened) =
         gates::service::for_instance(&tx, deps, unit, modes).await.map_err(RunError::from)?;
     if let Some(repository) = &settings.policies.repository {
         uses::record(&tx, &opened, UsedBy::Task(caller.lease.task_id), &repository.source.repo_url).await?;
     }
     tx.commit().await?;
-    Ok(settings)
+    Ok(InstanceGates { settings, scan })
 }
 
 const IS_REPORTED: &str =

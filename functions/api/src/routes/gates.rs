@@ -43,6 +43,9 @@ pub(crate) struct RunFindings {
     /// Web URLs on the Git host, by a finding's `place`. A file that is not part of the run's commit has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     file_urls: Option<BTreeMap<String, String>>,
+    /// `true` if every blocking scan finding has been added to the workspace's baseline since the run; otherwise absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    is_scan_accepted: Option<bool>,
 }
 
 /// List a run's gate findings. Returns at most 2,000 findings per gate, highest severity first.
@@ -55,7 +58,8 @@ async fn list_run_findings(
 ) -> Result<Json<RunFindings>, Problem> {
     let items = runs::gates::findings(&deps, &ctx, id).await?;
     let urls = runs::code::service::finding_urls(&deps, &ctx, id, &items).await?;
-    Ok(Json(RunFindings { items, file_urls: (!urls.is_empty()).then_some(urls) }))
+    let is_scan_accepted = runs::baselines::is_accepted(&deps, &ctx, id, &items).await?.then_some(true);
+    Ok(Json(RunFindings { items, is_scan_accepted, file_urls: (!urls.is_empty()).then_some(urls) }))
 }
 
 /// List active gate waivers, newest first.

@@ -6,9 +6,10 @@ use axum::http::StatusCode;
 use plumbline_api::body::Body;
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
+use plumbline_core::formats::protocol::extras::InstanceGates;
 use plumbline_core::formats::protocol::instance_checks::{InstanceExtras, InstanceResult};
 use plumbline_core::formats::protocol::{
-    AttemptFailed, GateSettings, HeartbeatAnswer, InstanceDone, InstanceFindings, InstanceHealthReport,
+    AttemptFailed, HeartbeatAnswer, InstanceDone, InstanceFindings, InstanceHealthReport,
 };
 use plumbline_core::orchestration::executors;
 use plumbline_core::provisioning::instances;
@@ -27,7 +28,7 @@ pub(crate) async fn heartbeat(
 pub(crate) async fn gates(
     State(deps): State<Deps>,
     InstanceAttempt(caller): InstanceAttempt,
-) -> Result<Json<GateSettings>, Problem> {
+) -> Result<Json<InstanceGates>, Problem> {
     Ok(Json(instances::gates::settings(&deps, &caller).await?))
 }
 

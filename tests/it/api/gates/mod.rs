@@ -5,6 +5,7 @@ mod baselines;
 mod caveats;
 mod context;
 mod requests;
+mod scan_options;
 mod scan_results;
 mod selected_rules;
 mod team_rules;

@@ -344,3 +344,15 @@ async fn drift_from_an_upload_is_labelled_and_its_repair_needs_a_user() {
     assert_eq!((&shown["status"], &shown["upload"]["id"]), (&json!("awaiting_approval"), &json!(upload)));
     apply(&world, &id_of(&run)).await;
 }
+
+#[tokio::test]
+async fn an_upload_is_always_scanned_first() {
+    let world = WorkspaceFixture::new().await;
+    world.enforce_scan("serious", "beside_plan").await;
+    set_mode(&world, "plan").await;
+    start(&world, "plan", &upload(&world, "main.tf").await).await;
+    assert_eq!(
+        world.start_scan().await.1,
+        json!({ "blocks_only_serious": true, "plans_when_blocked": false })
+    );
+}

@@ -5,8 +5,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::external::ExternalState;
-use super::{Bundle, Presigned, capabilities};
+use super::{Bundle, GateSettings, Presigned, capabilities};
 use crate::digest::Sha256Digest;
+use crate::scans::ScanOptions;
 
 /// The response to the trade of a run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -41,6 +42,8 @@ pub struct RunExtras {
     pub upload: Option<UploadedSource>,
     /// Set for a Terraform run. An executor that ignores it fails where it would have used it.
     pub tfe: Option<TfeHosts>,
+    /// An executor that ignores them blocks more runs, never fewer.
+    pub scan: ScanOptions,
 }
 
 impl RunExtras {
@@ -61,6 +64,24 @@ impl RunExtras {
 impl std::fmt::Debug for RunExtras {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("RunExtras").finish_non_exhaustive()
+    }
+}
+
+/// The gate settings of a catalog instance's attempt.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct InstanceGates {
+    /// The released fields.
+    #[serde(flatten)]
+    pub settings: GateSettings,
+    /// Servers up to 0.3.0 send none.
+    #[serde(default)]
+    pub scan: ScanOptions,
+}
+
+impl InstanceGates {
+    /// No gate is evaluated.
+    pub fn off() -> Self {
+        Self { settings: GateSettings::off(), scan: ScanOptions::default() }
     }
 }
 

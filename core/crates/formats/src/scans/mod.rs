@@ -7,6 +7,7 @@
 mod checkov;
 mod manifests;
 mod model;
+mod options;
 mod resources;
 #[cfg(test)]
 mod tests;
@@ -18,4 +19,6 @@ pub(crate) use manifests::OBJECT_NOT_SCANNED;
 #[doc(hidden)]
 pub use manifests::ScannedObjects;
 pub use model::{Code, Ended, OUTPUT_BYTES_MAX, Scanner};
+#[doc(hidden)]
+pub use options::{ScanOptions, is_advisory};
 pub use resources::Resources;

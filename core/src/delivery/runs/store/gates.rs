@@ -5,7 +5,8 @@ use serde_json::{Value, json};
 use crate::delivery::gates::GateResult;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{PullRequestId, RunId, WorkspaceId};
-use crate::platform::db::{DbError, Query};
+use crate::formats::scans::ScanOptions;
+use crate::platform::db::{DbError, Query, Row};
 
 const PIN_MODES: &str =
     "UPDATE runs SET gate_modes = $2, gate_results = '[]', gates_sha256 = NULL WHERE id = $1";
@@ -13,6 +14,16 @@ const PIN_MODES: &str =
 /// Stores the modes of a new attempt, and clears the results of the previous one.
 pub(crate) async fn pin_modes(query: &impl Query, run: RunId, modes: &Value) -> Result<(), DbError> {
     query.execute(PIN_MODES, &[&run, modes]).await.map(drop)
+}
+
+/// The options in a run's `gate_modes`. Releases up to 0.3.0 pinned none.
+pub(super) fn scan_options(row: &Row) -> Result<ScanOptions, DbError> {
+    let modes: Option<Value> = row.get("gate_modes");
+    let Some(options) = modes.and_then(|modes| modes.get("scan_options").cloned()) else {
+        return Ok(ScanOptions::default());
+    };
+    serde_json::from_value(options)
+        .map_err(|_| DbError::Row("runs.gate_modes has invalid scan options".into()))
 }
 
 const STORE: &str = "UPDATE runs SET gate_results = $2, gates_sha256 = $3 WHERE id = $1";
@@ -64,4 +75,11 @@ pub(crate) async fn find_pull_request(
     id: PullRequestId,
 ) -> Result<Option<(i64, String)>, DbError> {
     Ok(query.query_opt(PULL_REQUEST, &[&id]).await?.map(|row| (row.get(0), row.get(1))))
+}
+
+const IS_FORK: &str = "SELECT is_fork FROM pull_requests WHERE id = $1";
+
+/// An unknown pull request counts as one from a fork.
+pub(crate) async fn is_fork(query: &impl Query, id: PullRequestId) -> Result<bool, DbError> {
+    Ok(query.query_opt(IS_FORK, &[&id]).await?.is_none_or(|row| row.get("is_fork")))
 }

@@ -39,6 +39,7 @@ use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{BusinessUnitId, RunId, SourceUploadId, StateVersionId, UserId, WorkspaceId};
 use crate::formats::plans::RiskClass;
 use crate::formats::protocol::{ApplyBegun, RunCommand};
+use crate::formats::scans::ScanOptions;
 use crate::platform::access::TraceParent;
 use crate::platform::db::{DbError, Query, Row, word};
 use crate::targets::cloud_accounts::UsedCredential;
@@ -71,6 +72,8 @@ pub(crate) struct StoredRun {
     pub(super) backend: Backend,
     /// How the gates were to be asked; `None` before the plan began.
     pub(super) gate_modes: Option<GateModes>,
+    /// Pinned with the modes.
+    pub(super) scan_options: ScanOptions,
     /// Set if the run was created through the HCP Terraform API.
     pub(super) remote: Option<RemoteOptions>,
 }
@@ -257,6 +260,7 @@ fn stored_run(row: &Row) -> Result<StoredRun, DbError> {
         executor_profile: row.get("executor_profile"),
         backend: backends::read(row)?,
         remote: remote::options(row)?,
+        scan_options: gates::scan_options(row)?,
         gate_modes: row
             .get::<_, Option<Value>>("gate_modes")
             .map(serde_json::from_value)

@@ -205,7 +205,7 @@ async fn readiness(
             RunCommand::Destroy => store::deployments::find_dependent_in_destroy(query, workspace.id).await?,
             RunCommand::Plan | RunCommand::Apply | RunCommand::Drift => None,
         },
-        closed_gate: gate_settings::closed(query, deps, &run.run, seen.blocking_policies.as_deref()).await?,
+        closed_gate: gate_settings::closed(query, deps, run, seen.blocking_policies.as_deref()).await?,
     })
 }
 

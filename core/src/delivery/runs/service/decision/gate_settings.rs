@@ -1,29 +1,40 @@
 //! The gate settings that a plan was checked against, and whether it would pass the current ones. The digests of its blocking
-//! policies are stored in `runs.gate_modes`, beside the modes.
+//! policies and its scan options are stored in `runs.gate_modes`, beside the modes.
 
 use serde_json::{Value, json};
 
 use crate::Deps;
 use crate::delivery::gates::{self, GateKind, GateMode, GateModes, Refused, Severity};
 use crate::delivery::policies;
-use crate::delivery::runs::Run;
+use crate::delivery::runs::store::StoredRun;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::protocol::{GateSettings, PolicyText, RunCommand};
+use crate::formats::scans::ScanOptions;
 use crate::platform::db::{DbError, Query};
 
 /// The gate that would refuse the plan now, with whether break-glass overrides it: one may have been enforced since
-/// the plan, or have a blocking policy that is not among the `evaluated` ones.
+/// the plan, block on more checks, or have a blocking policy that is not among the `evaluated` ones.
 pub(super) async fn closed(
     query: &impl Query,
     deps: &Deps,
-    run: &Run,
+    stored: &StoredRun,
     evaluated: Option<&[Value]>,
 ) -> Result<Option<(Refused, bool)>, DbError> {
+    let run = &stored.run;
     let now = gates::service::modes(query, run.business_unit_id, &deps.limits).await?;
     let now = gates::charts::modes_of_workspace(query, run.business_unit_id, run.workspace_id, now).await?;
     let refused = |is_overridden| gates::refused_now(applicable(now, run.command), &run.gates, is_overridden);
     if let Some(despite_override) = refused(true) {
         return Ok(Some((despite_override, false)));
+    }
+    let has_advisories = stored.scan_options.blocks_only_serious
+        && run.gates.iter().any(|result| result.gate == GateKind::Scan && result.counts.warn > 0);
+    if has_advisories
+        && now.scan == GateMode::Enforce
+        && !gates::service::scan_options(query, run.business_unit_id).await?.blocks_only_serious
+    {
+        let why = "advisory findings were set to block after this plan was made. Start a new run".into();
+        return Ok(Some((Refused { gate: GateKind::Scan, why }, false)));
     }
     let mut refused = refused(false);
     if let Some(evaluated) = evaluated.filter(|_| refused.is_none() && now.policy == GateMode::Enforce) {
@@ -48,9 +59,10 @@ pub(crate) fn applicable(modes: GateModes, command: RunCommand) -> GateModes {
 }
 
 /// The value of `runs.gate_modes` for an attempt.
-pub(crate) fn with_modes(settings: &GateSettings) -> Value {
+pub(crate) fn with_modes(settings: &GateSettings, scan: ScanOptions) -> Value {
     let mut pinned = json!(settings.modes);
     pinned["blocking_policies"] = blocking(&settings.policies.own).map(digest).collect();
+    pinned["scan_options"] = json!(scan);
     pinned
 }
 

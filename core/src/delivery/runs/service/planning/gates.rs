@@ -16,6 +16,7 @@ use crate::delivery::runs::{EndReason, RunError, RunStatus, StepPhase};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::RunId;
 use crate::formats::protocol::{ArtifactKind, GateSettings, PlanBlocked, RunCommand, RunPhase};
+use crate::formats::scans::ScanOptions;
 use crate::platform::attempts::ExecutorCaller;
 use crate::platform::db::Tx;
 use crate::platform::tasks::{self, FinishedOutcome};
@@ -40,7 +41,9 @@ pub(crate) async fn for_attempt(
     let modes = gate_settings::applicable(settings.modes, run.planned_command());
     settings.modes =
         gates::charts::modes_of_workspace(tx, workspace.business_unit_id, workspace.id, modes).await?;
+    let mut scan = ScanOptions::default();
     if settings.modes.scan != GateMode::Off {
+        scan = scan_options(tx, run).await?;
         settings.scan_results = Some(scan_results::reusable(tx, run, workspace).await?);
     }
     if settings.modes.policy != GateMode::Off {
@@ -49,8 +52,18 @@ pub(crate) async fn for_attempt(
         let is_destroy = run.planned_command() == RunCommand::Destroy;
         settings.policies.facts["context"]["run"]["is_destroy"] = json!(is_destroy);
     }
-    store::gates::pin_modes(tx, run.run.id, &gate_settings::with_modes(&settings)).await?;
+    store::gates::pin_modes(tx, run.run.id, &gate_settings::with_modes(&settings, scan)).await?;
     Ok((settings, opened))
+}
+
+/// A plan runs providers with credentials, so the code of uploads and forks is always scanned first.
+async fn scan_options(tx: &Tx<'_>, run: &StoredRun) -> Result<ScanOptions, RunError> {
+    let mut options = gates::service::scan_options(tx, run.run.business_unit_id).await?;
+    options.plans_when_blocked &= run.upload_id.is_none();
+    if let Some(pull_request) = run.run.pull_request_id.filter(|_| options.plans_when_blocked) {
+        options.plans_when_blocked = !store::gates::is_fork(tx, pull_request).await?;
+    }
+    Ok(options)
 }
 
 /// Stores results whose findings were uploaded under `digest`.

@@ -6,12 +6,17 @@ use super::findings::findings;
 use crate::Deps;
 use crate::delivery::gates::baselines::{self, Addition};
 use crate::delivery::gates::waivers::REASON_CHARS_MAX;
-use crate::delivery::gates::{Acceptable, BaselineChange, GateKind, GateReport, Verdict};
+use crate::delivery::gates::{
+    Acceptable, BaselineChange, GateKind, GateReport, Verdict, exempt, is_blocking,
+};
+use crate::delivery::runs::service::records::access;
 use crate::delivery::runs::{Run, RunError, store};
 use crate::formats::ids::{RunId, WorkspaceId};
+use crate::formats::protocol::GateSettings;
 use crate::formats::text::is_line;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::business_units;
+use crate::platform::grants::Operation;
 use crate::targets::workspaces;
 
 /// Request to add a run's blocking scan findings to the baseline.
@@ -63,6 +68,27 @@ pub async fn accept(
         not_acceptable: found.not_acceptable,
         not_listed: found.not_listed,
     })
+}
+
+/// Whether the scan among a run's `reports` has blocking findings, and the baseline now contains all of them.
+#[doc(hidden)]
+#[plumbline_macros::boxed]
+pub async fn is_accepted(
+    deps: &Deps,
+    ctx: &Ctx,
+    id: RunId,
+    reports: &[GateReport],
+) -> Result<bool, RunError> {
+    let scan = reports.iter().find(|report| is_completed_scan(report) && report.result.counts.block > 0);
+    let Some(scan) = scan else { return Ok(false) };
+    let conn = deps.db.conn().await?;
+    let run = access::get(&conn, ctx, id, Operation::ReadLogs).await?;
+    let workspace = workspaces::service::find(&conn, ctx.scope, run.run.workspace_id).await?;
+    let Some(workspace) = workspace else { return Ok(false) };
+    let baseline = baselines::of_workspace(&conn, &workspace).await?;
+    let now =
+        exempt(GateKind::Scan, scan.findings.clone(), &GateSettings { baseline, ..GateSettings::off() });
+    Ok(Acceptable::of(scan).not_listed == 0 && !now.iter().any(is_blocking))
 }
 
 async fn choose_run(

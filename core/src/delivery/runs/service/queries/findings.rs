@@ -4,8 +4,8 @@ use serde_json::json;
 
 use crate::Deps;
 use crate::delivery::gates::{GateKind, GateReport};
-use crate::delivery::runs::RunError;
 use crate::delivery::runs::service::records::{access, artifacts, reading};
+use crate::delivery::runs::{EndReason, RunError};
 use crate::formats::ids::RunId;
 use crate::formats::protocol::ArtifactKind;
 use crate::platform::access::Ctx;
@@ -17,7 +17,9 @@ pub async fn findings(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Vec<GateRepor
     let conn = deps.db.conn().await?;
     let run = access::get(&conn, ctx, id, Operation::ReadLogs).await?;
     let found = artifacts::find(&conn, id, ArtifactKind::GateResults).await?;
-    let Some(found) = found.filter(|_| !run.run.gates.is_empty()) else { return Ok(Vec::new()) };
+    // A plan that fails reports no results, but uploads the findings that it has.
+    let is_final = !run.run.gates.is_empty() || run.run.status_reason == Some(EndReason::Error);
+    let Some(found) = found.filter(|_| is_final) else { return Ok(Vec::new()) };
     reading::record(&conn, &run.run, ctx, json!({ "artifact": ArtifactKind::GateResults })).await?;
     drop(conn);
     let bytes = deps.blobs.get(&found.key).await?;

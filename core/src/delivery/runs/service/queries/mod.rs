@@ -18,6 +18,7 @@ use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::store;
 use crate::delivery::runs::{Run, RunError, Step};
 use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
+use crate::formats::scans::ScanOptions;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::db::{DbError, Query};
 use crate::targets::workspaces::backends::Backend;
@@ -50,9 +51,14 @@ pub(crate) async fn find_executor_profile(query: &impl Query, id: RunId) -> Resu
     store::find_executor_profile(query, id).await
 }
 
-/// The backend settings that a run pinned, and what started it.
-pub(crate) async fn find_extras(query: &impl Query, id: RunId) -> Result<Option<(Backend, Source)>, DbError> {
-    Ok(store::find(query, None, id).await?.map(|stored| (stored.backend, stored.run.source())))
+/// The backend settings and scan options that a run pinned, and what started it.
+pub(crate) async fn find_extras(
+    query: &impl Query,
+    id: RunId,
+) -> Result<Option<(Backend, ScanOptions, Source)>, DbError> {
+    Ok(store::find(query, None, id)
+        .await?
+        .map(|stored| (stored.backend, stored.scan_options, stored.run.source())))
 }
 
 /// The newest run that brought a workspace to a commit as a whole.
