@@ -131,6 +131,8 @@ test("code with a backend and required variables gets from import to applied wit
     await field(page, "Reason").fill("Existing code");
     await button(dialog(page), "Accept findings").click();
     await submit(page, "Done");
+    await expect(page.getByText("The baseline now contains these scan findings.")).toBeVisible();
+    await expect(button(page, "Accept as baseline")).toHaveCount(0);
     await button(page, "Plan again").click();
     await submit(page, "Start run");
     await button(page, "Approve").click();

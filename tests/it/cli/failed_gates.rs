@@ -99,3 +99,18 @@ async fn the_failed_gate_is_the_first_that_was_enforced_and_not_overridden() {
         assert!(ran.stdout.contains(expected), "{ran:?}");
     }
 }
+
+#[tokio::test]
+async fn advisory_findings_suggest_block_on_and_accepted_findings_only_a_new_plan() {
+    let mut advisory = finding("a.b");
+    advisory["rule"] = json!("CKV_AWS_144");
+    let scan = json!({ "gate": "scan", "mode": "enforce", "verdict": "violated", "findings": [advisory, finding("a.c")] });
+    for (is_accepted, expected) in [(false, "resolves 1 of 2"), (true, "accepted; plan again")] {
+        let findings = Reply::json(&json!({ "items": [scan], "is_scan_accepted": is_accepted }));
+
+        let ran = against("scan", findings, &["run", "findings", RUN]).await;
+
+        assert!(ran.stderr.contains(expected), "{ran:?}");
+        assert_eq!(ran.stderr.contains("baseline accept"), !is_accepted, "{ran:?}");
+    }
+}

@@ -35,7 +35,7 @@ async fn check(command: &str, responses: &[(&str, Value)], code: i32, text: &str
 #[tokio::test]
 async fn no_findings_is_said_only_of_gates_that_were_on() {
     let gate = |gate: &str, verdict: &str| json!({ "gate": gate, "verdict": verdict, "findings": [] });
-    check("run findings ID", &[("GET /runs/ID/findings", items(&[]))], 0, "No gate has checked this run.")
+    check("run findings ID", &[("GET /runs/ID/findings", items(&[]))], 0, "No gate has reported a result")
         .await;
     let some = items(&[gate("scan", "passed"), gate("policy", "off"), gate("budget", "off")]);
     check("run findings ID", &[("GET /runs/ID/findings", some)], 0, "Gates that were off: policy, budget.")

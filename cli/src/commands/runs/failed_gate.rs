@@ -3,12 +3,14 @@
 //! Findings contain text from repositories and policies. It must not add lines, colors or shell syntax to the output.
 
 use plumbline_core::delivery::gates::{Finding, GateKind, baseline_key, is_blocking};
+use plumbline_core::formats::scans::is_advisory;
 use plumbline_core::formats::text::is_line;
 use serde_json::Value;
 
-use super::gates::GateReport;
+use super::gates::RunFindings;
+use super::plans::plan;
 use crate::api::views::Run;
-use crate::api::{Document, Page, routes};
+use crate::api::{Document, routes};
 use crate::app::App;
 use crate::commands::backends::quoted;
 use crate::output::{clean, one_line};
@@ -17,12 +19,18 @@ const FINDINGS_SHOWN_MAX: usize = 5;
 /// Longest rule or address that a waiver accepts.
 const PATTERN_CHARS_MAX: usize = 300;
 
-/// `None` unless the run failed because of a gate's result. Also `None` if the findings cannot be read, which must not
-/// hide the run's own error.
+/// The run's plan, if it has one, and the explanation. `None` unless the run failed because of a gate's result. Also `None`
+/// if the findings cannot be read, which must not hide the run's own error.
 pub(super) async fn fetch(app: &App, document: &Document) -> Option<String> {
     let run = stopped_at_gate(document)?;
     let found = app.client.call(routes::LIST_FINDINGS, [&run.id]).send().await.ok()?;
-    explain(document, &found.read::<Page<GateReport>>().ok()?.items)
+    let explanation = explain(document, &found.read::<RunFindings>().ok()?)?;
+    if run.plan_summary.is_some()
+        && let Ok(changes) = plan(app, &run).await
+    {
+        return Some(format!("{changes}\n\nThis plan cannot be approved or applied.\n{explanation}"));
+    }
+    Some(explanation)
 }
 
 fn stopped_at_gate(document: &Document) -> Option<Run> {
@@ -30,15 +38,21 @@ fn stopped_at_gate(document: &Document) -> Option<Run> {
 }
 
 /// `None` unless one of the reports made the run fail.
-pub(super) fn explain(document: &Document, reports: &[GateReport]) -> Option<String> {
+pub(super) fn explain(document: &Document, found: &RunFindings) -> Option<String> {
     let run = &stopped_at_gate(document)?;
     // The first enforced gate that fails ends a run. Break-glass overrides every gate but the scan.
     let is_overridden = !document.read::<Value>().ok()?["break_glass"].is_null();
     let mut gates = GateKind::ALL.into_iter().filter(|gate| !is_overridden || *gate == GateKind::Scan);
     let (gate, report) = gates.find_map(|gate| {
-        let report = reports.iter().find(|report| report.gate == gate.as_str())?;
+        let report = found.items.iter().find(|report| report.gate == gate.as_str())?;
         (report.mode == "enforce" && report.has_failed()).then_some((gate, report))
     })?;
+    if gate == GateKind::Scan && found.is_scan_accepted {
+        return Some(format!(
+            "Run {} failed at the scan gate. Its findings have since been accepted; plan again.",
+            run.id
+        ));
+    }
     let blocking: Vec<&Finding> = report.findings.iter().filter(|finding| is_blocking(finding)).collect();
     let shown = &blocking[..blocking.len().min(FINDINGS_SHOWN_MAX)];
     let total = report.counts.block.max(blocking.len());
@@ -62,6 +76,13 @@ pub(super) fn explain(document: &Document, reports: &[GateReport]) -> Option<Str
             "Accept the findings on the workspace's branch, so that only new ones block (admin):\n    \
              plumb baseline accept {} --reason TEXT",
             run.workspace_id
+        ));
+    }
+    let advisory = blocking.iter().filter(|finding| is_advisory(&finding.rule)).count();
+    if advisory > 0 {
+        ways.push(format!(
+            "Block only on serious checks in the whole business unit, which resolves {advisory} of {total} (admin):\n    \
+             plumb integration set checkov block_on=serious"
         ));
     }
     ways.extend(overrides(gate, run));

@@ -4,10 +4,17 @@ use plumbline_core::delivery::gates::Finding;
 use serde::Deserialize;
 
 use super::failed_gate;
-use crate::api::{Page, routes};
+use crate::api::routes;
 use crate::app::App;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table};
+
+#[derive(Deserialize)]
+pub(super) struct RunFindings {
+    pub(super) items: Vec<GateReport>,
+    #[serde(default)]
+    pub(super) is_scan_accepted: bool,
+}
 
 #[derive(Deserialize)]
 pub(super) struct GateReport {
@@ -42,11 +49,11 @@ pub(super) async fn findings(app: &App, run: &str) -> anyhow::Result<Outcome> {
         app.screen.document(&found)?;
         return Ok(Outcome::Done);
     }
-    let reports = found.read::<Page<GateReport>>()?.items;
-    print_table(&app.screen, &reports)?;
-    if reports.iter().any(GateReport::has_failed) {
+    let found = found.read::<RunFindings>()?;
+    print_table(&app.screen, &found.items)?;
+    if found.items.iter().any(GateReport::has_failed) {
         let run = app.client.call(routes::GET_RUN, [run]).send().await?;
-        if let Some(explanation) = failed_gate::explain(&run, &reports) {
+        if let Some(explanation) = failed_gate::explain(&run, &found) {
             app.screen.note(&format!("\n{}", app.named(&explanation).await));
         }
     }
@@ -74,9 +81,12 @@ fn print_table(screen: &Screen, reports: &[GateReport]) -> anyhow::Result<()> {
     let (off, checked): (Vec<_>, Vec<_>) = reports.iter().partition(|report| report.verdict == "off");
     table.print(
         screen,
-        if checked.is_empty() { "No gate has checked this run." } else { "No findings." },
+        if checked.is_empty() { "No gate has reported a result for this run." } else { "No findings." },
         None,
     )?;
+    for report in checked.iter().filter(|report| matches!(report.verdict.as_str(), "passed" | "warned")) {
+        screen.note(&format!("The {} gate passed.", report.gate));
+    }
     if !off.is_empty() {
         let names: Vec<&str> = off.iter().map(|report| report.gate.as_str()).collect();
         screen.note(&format!("Gates that were off: {}.", names.join(", ")));

@@ -124,7 +124,12 @@ export function useFindings(run: Run): UseQueryResult<Schema<"RunFindings">> {
   return useLoad(
     ["findings", run.id, run.approval_digest, run.gates],
     (api, signal) => api.get("/api/v1/runs/{id}/findings", { path: { id: run.id }, signal }),
-    { enabled: useAccess(run).may("read_logs") && run.gates.length > 0, immutable: true },
+    {
+      // A failed plan has no results, but may have findings.
+      enabled: useAccess(run).may("read_logs") && (run.gates.length > 0 || run.status_reason === "error"),
+      // The findings that failed a run can be accepted later.
+      immutable: run.status_reason !== "gate_closed",
+    },
   );
 }
 

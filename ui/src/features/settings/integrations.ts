@@ -115,6 +115,24 @@ export const INTEGRATIONS: {
     fields: [
       MODE,
       {
+        name: "block_on",
+        label: "Findings that block",
+        hint: "Serious: public exposure, wildcard access, embedded secrets, missing authentication or encryption, and unclassified checks.",
+        options: [
+          ["all", "All findings"],
+          ["serious", "Serious findings: the others are warnings"],
+        ],
+      },
+      {
+        name: "order",
+        label: "When the scan fails",
+        hint: "A plan runs providers with credentials. Forks and uploaded code are always scanned first.",
+        options: [
+          ["before_plan", "Stop before the plan"],
+          ["beside_plan", "Show the plan, which cannot be approved"],
+        ],
+      },
+      {
         name: "existing_charts",
         label: "Helm charts that predate the scan",
         options: [

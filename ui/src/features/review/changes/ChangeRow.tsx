@@ -18,8 +18,7 @@ const FINDINGS_MAX = 3;
 /** The attributes of a destroyed resource only identify it. */
 const DESTROYED_ATTRIBUTES_MAX = 3;
 
-const rank = ({ severity, waived }: Schema<"Finding">): number =>
-  waived ? 3 : { block: 0, warn: 1, info: 2 }[severity];
+const rank = ({ severity }: Schema<"Finding">): number => ({ block: 0, warn: 1, info: 2 })[severity];
 
 export type Findings = Map<string, Schema<"Finding">[]>;
 
@@ -60,6 +59,7 @@ export const ChangeRow = memo(function ChangeRow({
   const names = isResource ? new Set([address, address.replaceAll(/\[("(\\.|[^"\\])*"|\d+)\]/g, "")]) : [];
   const findings = [...names]
     .flatMap((name) => allFindings?.get(name) ?? [])
+    .filter(({ waived }) => !waived)
     .sort((a, b) => rank(a) - rank(b));
   const notes = notesOf(change);
   const { shown, folded } = arrange(change);

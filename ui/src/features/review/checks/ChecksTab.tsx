@@ -25,7 +25,7 @@ export default function ChecksTab({ run }: { run: Run }): ReactNode {
       </Empty>
     );
   }
-  if (run.gates.length === 0) {
+  if (run.gates.length === 0 && !reports.isLoading && !reports.data?.items.length) {
     return run.completed_at ? (
       <Empty title="No results">The run ended before its checks reported a result.</Empty>
     ) : (

@@ -1,7 +1,8 @@
-import type { ReactNode } from "react";
+import { type ReactNode, useState } from "react";
 import { useApi } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useUnit } from "@/app/user";
+import { Button } from "@/components/Button";
 import { DialogButton, FormDialog } from "@/components/Dialog";
 import { TextField } from "@/components/Fields";
 import { Link } from "@/components/Link";
@@ -11,8 +12,30 @@ import { OverrideDialog } from "../decision/RunDialogs";
 import { type Run, useFindings } from "../queries";
 import styles from "./Checks.module.css";
 
+interface Props {
+  run: Run;
+  gates: Schema<"GateResult">[];
+}
+
 /** The ways past the gates that block a run. */
-export function NextSteps({ run, gates }: { run: Run; gates: Schema<"GateResult">[] }): ReactNode {
+export function NextSteps({ run, gates }: Props): ReactNode {
+  // The dialog shows its result after its button is gone.
+  const [isAccepting, setAccepting] = useState(false);
+  const isAccepted = useFindings(run).data?.is_scan_accepted;
+  const open = gates.filter(({ gate }) => gate !== "scan" || !isAccepted);
+  return (
+    <>
+      {open.length > 0 ? (
+        <Remedies run={run} gates={open} onAccept={() => setAccepting(true)} />
+      ) : (
+        <Notice title="Resolved; plan again">The baseline now contains these scan findings.</Notice>
+      )}
+      {isAccepting && <BaselineDialog run={run} onClose={() => setAccepting(false)} />}
+    </>
+  );
+}
+
+function Remedies({ run, gates, onAccept }: Props & { onAccept(): void }): ReactNode {
   const { can, path } = useUnit();
   const violates = (kind: string) =>
     gates.some(({ gate, verdict }) => gate === kind && verdict === "violated");
@@ -38,9 +61,9 @@ export function NextSteps({ run, gates }: { run: Run; gates: Schema<"GateResult"
         {violates("scan") && isAdmin && (
           <li>
             If the scan findings existed before this change:{" "}
-            <DialogButton small label="Accept as baseline">
-              {(close) => <BaselineDialog run={run} onClose={close} />}
-            </DialogButton>
+            <Button small aria-haspopup="dialog" onPress={onAccept}>
+              Accept as baseline
+            </Button>
           </li>
         )}
         {violates("budget") && (
