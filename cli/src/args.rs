@@ -1,4 +1,4 @@
-//! The command line's definition: global flags and the tree of commands.
+//! Global flags, and the commands of the released library interface. `tree` adds the later commands.
 
 use clap::{Args as ClapArgs, Parser, Subcommand};
 
@@ -10,39 +10,9 @@ use crate::commands::{
     state_locks, tasks, terraform, tfstates, users, variable_sets, variables, waivers, workspaces,
 };
 
-const EXAMPLES: &str = "\
-Examples:
-  plumb login --server https://plumbline.example.com
-  plumb workspace import https://git.example.com/infra.git
-  plumb status                         # show what needs attention
-  plumb run apply web-prod             # plan, then stop for approval (exit code 3)
-  plumb approve RUN                    # review the plan, confirm and apply
-  plumb run logs RUN --follow
-  plumb tf web-prod -- plan            # run Terraform locally on the workspace's state
-  plumb workspace list --json | jq -r '.items[].name'
-
-Exit codes: 0 success, 1 failure, 2 usage error, 3 run awaiting approval,
-4 adoption or migration found changes, 130 interrupted.
-Run `plumb help COMMAND` for the options of a command.";
-
 /// Plan, review, approve and apply Terraform and Helm changes with Plumbline.
 #[derive(Debug, Parser)]
-#[command(name = "plumb", version, after_help = EXAMPLES, max_term_width = 100)]
-#[command(mut_subcommand("approval-rule", approval_rules::extend))]
-#[command(mut_subcommand("user", users::extend))]
-#[command(mut_subcommand("drift", crate::extensions::drift))]
-#[command(mut_subcommand("repo", crate::extensions::repo))]
-#[command(mut_subcommand("var", crate::extensions::variable))]
-#[command(mut_subcommand("workspace", crate::extensions::workspace))]
-#[command(mut_subcommand("instance", instances::extend))]
-#[command(mut_subcommand("catalog", crate::extensions::catalog))]
-#[command(subcommands(crate::extensions::grants()))]
-#[command(subcommands([crate::extensions::team()]))]
-#[command(subcommands([crate::extensions::module()]))]
-#[command(subcommands([crate::commands::status::command()]))]
-#[command(subcommands([crate::extensions::resource()]))]
-#[command(subcommands([crate::extensions::auto_apply()]))]
-#[command(subcommands([crate::extensions::migrate()]))]
+#[command(name = "plumb", version, max_term_width = 100)]
 pub struct Args {
     #[command(flatten)]
     pub global: GlobalArgs,

@@ -1,79 +1,63 @@
-//! The top-level help, with commands grouped by task. The descriptions come from the commands' own definitions.
+//! The top-level help: it describes the daily commands, and names the others by task.
 
-use clap::{Command, CommandFactory as _};
+use clap::Command;
 
-use crate::args::Args;
+const DAILY: [&str; 9] = ["login", "init", "plan", "apply", "approve", "status", "run", "workspace", "var"];
 
 /// Each heading and its commands, in display order.
 const GROUPS: [(&str, &[&str]); 9] = [
-    ("Get started", &["login", "logout", "whoami", "doctor", "accept-invite", "migrate", "completions"]),
-    (
-        "Workspaces and runs",
-        &["status", "workspace", "run", "approve", "reject", "schedule", "var", "variable-set"],
-    ),
-    ("Git", &["repo", "forge", "module", "changelog"]),
-    ("State", &["state", "resource", "lock", "tf", "backend-config"]),
-    ("Drift and inventory", &["drift", "inventory"]),
-    ("Policies and approvals", &["policy", "waiver", "baseline", "approval-rule", "auto-apply"]),
-    ("Service catalog", &["catalog", "instance", "fleet"]),
-    ("Credentials", &["account", "cluster", "git-credential", "api-key", "ci-trust", "password", "session"]),
-    (
-        "Administration",
-        &[
-            "business-unit",
-            "user",
-            "team",
-            "grant",
-            "access",
-            "integration",
-            "config",
-            "audit",
-            "tasks",
-            "admin",
-        ],
-    ),
+    ("Runs", &["reject", "schedule", "variable-set", "drift", "inventory"]),
+    ("Code", &["repo", "forge", "module", "changelog"]),
+    ("State", &["state", "resource", "lock", "tf", "backend-config", "migrate"]),
+    ("Policies", &["policy", "waiver", "baseline", "approval-rule", "auto-apply"]),
+    ("Services", &["catalog", "instance", "fleet"]),
+    ("Credentials", &["account", "cluster", "git-credential", "api-key", "ci-trust"]),
+    ("Access", &["business-unit", "user", "team", "grant", "access", "audit"]),
+    ("Settings", &["setup", "integration", "config", "tasks", "admin", "doctor"]),
+    ("You", &["whoami", "logout", "password", "session", "accept-invite", "completions"]),
 ];
 
-/// The command line's definition with the grouped help.
-pub(crate) fn command() -> Command {
-    let root = Args::command();
+const FOOTER: &str = "\
+Run `plumb help COMMAND` for a command's subcommands, options and examples.
+Exit codes: 0 success, 1 failure, 2 usage error, 3 run awaiting approval,
+4 changes found, 130 interrupted.";
+
+/// Replaces the list of all commands. None is hidden, so completions and suggestions still have them.
+pub(crate) fn summarize(root: Command) -> Command {
     let (header, literal) = (root.get_styles().get_header(), root.get_styles().get_literal());
-    let width = root.get_subcommands().map(|command| command.get_name().len()).max().unwrap_or(0);
     let mut template = String::from("{about-with-newline}\n{usage-heading} {usage}\n");
+    template += &format!("\n{header}Daily commands:{header:#}\n");
+    for name in DAILY {
+        let about = root.find_subcommand(name).and_then(Command::get_about).expect("a described command");
+        template += &format!("  {literal}{name:11}{literal:#}  {about}\n");
+    }
+    template += &format!("\n{header}More commands:{header:#}\n");
     for (heading, names) in GROUPS {
-        template += &format!("\n{header}{heading}:{header:#}\n");
-        for command in names.iter().map(|name| root.find_subcommand(name).expect("groups list only commands"))
-        {
-            let about = command.get_about().map(ToString::to_string).unwrap_or_default();
-            let aliases = command.get_visible_aliases().collect::<Vec<_>>().join(", ");
-            let aliases = if aliases.is_empty() { aliases } else { format!(" [alias: {aliases}]") };
-            template += &format!("  {literal}{:width$}{literal:#}  {about}{aliases}\n", command.get_name());
-        }
+        template += &format!("  {heading:11}  {literal}{}{literal:#}\n", names.join(", "));
     }
     template += &format!("\n{header}Global options:{header:#}\n{{options}}{{after-help}}");
-    root.help_template(template)
+    root.help_template(template).after_help(FOOTER)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::tree::command;
 
     #[test]
-    fn every_visible_command_is_in_exactly_one_group() {
-        let help = command().render_help().to_string();
-        for command in Args::command().get_subcommands().filter(|command| !command.is_hide_set()) {
-            let name = command.get_name();
-            let listed = GROUPS.iter().flat_map(|(_, names)| *names).filter(|listed| **listed == name);
-            assert_eq!(listed.count(), 1, "{name}");
-            let about = command.get_about().expect("a description").to_string();
-            let is_its_line = |line: &str| line.starts_with(&format!("  {name} ")) && line.contains(&about);
-            assert!(help.lines().any(is_its_line), "{name}: {help}");
-        }
+    fn the_help_lists_every_command_once() {
+        let root = command();
+        let mut all = Vec::from_iter(root.get_subcommands().map(Command::get_name));
+        let mut listed = DAILY.to_vec();
+        listed.extend(GROUPS.into_iter().flat_map(|(_, names)| names.iter().copied()));
+        all.sort_unstable();
+        listed.sort_unstable();
+        assert_eq!(listed, all);
     }
 
     #[test]
     fn every_command_and_argument_has_help() {
-        let mut commands = vec![Args::command()];
+        let mut commands = vec![command()];
         while let Some(command) = commands.pop() {
             assert!(command.get_about().is_some(), "{command}");
             for argument in command.get_arguments() {

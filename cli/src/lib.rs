@@ -9,9 +9,9 @@
 pub mod api;
 pub mod app;
 pub mod args;
+mod checkout;
 pub mod commands;
 pub mod config;
-mod extensions;
 pub mod failure;
 mod help;
 mod input;
@@ -21,6 +21,7 @@ pub mod outcome;
 pub mod output;
 pub mod session;
 mod short_ids;
+mod tree;
 
 use std::process::ExitCode;
 
@@ -31,11 +32,14 @@ use crate::app::App;
 use crate::args::GlobalArgs;
 use crate::outcome::Outcome;
 use crate::short_ids::ShortIds;
+use crate::tree::Plumb;
+#[doc(hidden)]
+pub use crate::tree::{command, parse};
 
 /// The whole program: parses the arguments, runs one command, says how it went.
 pub fn main() -> ExitCode {
     let short_ids = ShortIds::default();
-    let matches = short_ids.accept(help::command()).get_matches();
+    let matches = read_arguments(&short_ids);
     let global = GlobalArgs::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => runtime,
@@ -50,12 +54,18 @@ pub fn main() -> ExitCode {
     }
 }
 
+fn read_arguments(short_ids: &ShortIds) -> ArgMatches {
+    let words = Vec::from_iter(std::env::args_os());
+    parse(|| short_ids.accept(command()), &words).unwrap_or_else(|error| error.exit())
+}
+
 async fn run(mut matches: ArgMatches, short_ids: &ShortIds, global: &GlobalArgs) -> anyhow::Result<Outcome> {
     if !short_ids.is_empty() {
         short_ids.resolve(&App::new(global)?).await?;
-        matches = short_ids.accept(help::command()).get_matches();
+        matches = read_arguments(short_ids);
     }
-    let mut result = Box::pin(extensions::run(&matches, global)).await;
+    let plumb = Plumb::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    let mut result = Box::pin(plumb.run()).await;
     // The server's explanation of a conflict often refers to another run or workspace.
     if let Err(error) = &mut result
         && let Some(ApiError::Problem(problem)) = error.downcast_mut()

@@ -77,7 +77,6 @@ impl Problem {
             (_, 429) => "Too many requests; wait a moment, then try again.",
             (_, 503) => "The server is temporarily unavailable; try again in a moment.",
             (_, 500..) => "Ask the server's operator to check its log at the time of this error.",
-            (_, 400 | 405 | 415 | 422) => "Check your arguments against the command's --help.",
             _ => "",
         }
     }

@@ -3,10 +3,10 @@
 mod limits;
 mod update;
 
-use std::convert::Infallible;
+use std::io::IsTerminal as _;
 
 use anyhow::{Context as _, bail};
-use clap::{ArgMatches, Args, Command, FromArgMatches as _, Subcommand};
+use clap::{Args, Subcommand};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -40,8 +40,8 @@ pub enum ApprovalRuleCommand {
     Create(Box<CreateArgs>),
     /// Delete an approval rule (admin only).
     Delete {
-        /// Approval rule name or ID.
-        #[arg(value_name = "RULE", value_parser = id_or_name)]
+        /// Approval rule ID.
+        #[arg(value_name = "RULE")]
         id: Uuid,
     },
 }
@@ -158,23 +158,37 @@ impl ApprovalRule {
     }
 }
 
-/// Adds the subcommands that the released enum lacks.
-pub(crate) fn extend(command: Command) -> Command {
-    UpdateCommand::augment_subcommands(command)
+#[derive(Subcommand)]
+pub(crate) enum Added {
+    #[command(flatten)]
+    Update(UpdateCommand),
+    Delete {
+        /// Approval rule name or ID.
+        rule: String,
+        /// Skip the confirmation prompt, which appears only at a terminal.
+        #[arg(long, short)]
+        yes: bool,
+    },
 }
 
-/// Runs a subcommand of the command that [`extend`] returns.
-pub(crate) async fn run_extended(app: &App, matches: &ArgMatches) -> anyhow::Result<Outcome> {
-    if matches.subcommand_name().is_some_and(UpdateCommand::has_subcommand) {
-        return update::run(app, UpdateCommand::from_arg_matches(matches)?).await;
+impl Added {
+    pub(crate) async fn run(self, app: &App) -> anyhow::Result<Outcome> {
+        match self {
+            Self::Update(command) => update::run(app, command).await,
+            Self::Delete { rule, yes } => {
+                let id = APPROVAL_RULES.id(app, &rule).await?.parse()?;
+                // Scripts for releases up to 0.3.0 do not pass --yes.
+                let has_terminal = std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
+                let is_script = !has_terminal || app.screen.json || app.screen.quiet;
+                let question =
+                    format!("Delete approval rule {rule}? Plans will no longer need its approvals.");
+                if app.declines_deletion(yes || is_script, &question).await? {
+                    return Ok(Outcome::Failed);
+                }
+                run(app, ApprovalRuleCommand::Delete { id }).await
+            }
+        }
     }
-    let mut command = ApprovalRuleCommand::from_arg_matches(matches)?;
-    if let ApprovalRuleCommand::Delete { id } = &mut command
-        && let Some(text) = matches.subcommand().and_then(|(_, args)| args.get_raw("id")?.next()?.to_str())
-    {
-        *id = APPROVAL_RULES.id(app, text).await?.parse()?;
-    }
-    run(app, command).await
 }
 
 /// Runs one of them.
@@ -265,11 +279,6 @@ fn tell(app: &App, document: &Document, done: &str) -> anyhow::Result<Outcome> {
     let outcome = app.report(document, &format!("{done} approval rule {}, id {}.", rule.name, rule.id))?;
     rule.warn(app);
     Ok(outcome)
-}
-
-/// Parses the `RULE` argument into the released command's ID field. A name is nil until [`run_extended`] has resolved it.
-fn id_or_name(text: &str) -> Result<Uuid, Infallible> {
-    Ok(text.parse().unwrap_or_default())
 }
 
 async fn user_ids(app: &App, users: &[String]) -> anyhow::Result<Vec<String>> {

@@ -21,6 +21,7 @@ pub enum ChangelogCommand {
         page: PageArgs,
     },
     /// Add a manual entry (admin only).
+    #[command(name = "create", visible_alias = "add")]
     Add {
         /// Title of the entry.
         title: String,

@@ -1,6 +1,6 @@
 //! Completion scripts.
 
-use clap::{Args, CommandFactory as _};
+use clap::Args;
 use clap_complete::Shell;
 
 use crate::outcome::Outcome;
@@ -18,7 +18,7 @@ pub struct CompletionsArgs {
 /// Prints the script to stdout.
 pub fn print(args: &CompletionsArgs) -> anyhow::Result<Outcome> {
     let mut script = Vec::new();
-    clap_complete::generate(args.shell, &mut crate::args::Args::command(), "plumb", &mut script);
+    clap_complete::generate(args.shell, &mut crate::command(), "plumb", &mut script);
     std::io::Write::write_all(&mut std::io::stdout().lock(), &script)?;
     Ok(Outcome::Done)
 }

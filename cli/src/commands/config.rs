@@ -21,6 +21,7 @@ pub enum ConfigCommand {
     /// List server settings and their current values (admin only).
     List,
     /// Show a setting's current value, default and allowed values.
+    #[command(name = "show", visible_alias = "get")]
     Get {
         /// Setting key, such as `auth.access_token_expire_minutes`.
         key: String,

@@ -15,13 +15,13 @@ use crate::output::Table;
 /// `plumb forge …`
 #[derive(Debug, Subcommand)]
 pub enum ForgeCommand {
-    /// Link your forge account, and print the comment that confirms the link. Replaces your link on that host.
+    /// Link your Git account, and print the comment that confirms the link. Replaces your link on that host.
     #[command(after_help = "Example:
   plumb forge link github.com ada")]
     Link {
-        /// Host name of the forge, such as github.com.
+        /// Host name of the Git provider, such as github.com.
         host: String,
-        /// Your username on the forge.
+        /// Your username on that host.
         login: String,
     },
     /// List your linked accounts. Admins see the accounts of all users.
@@ -29,7 +29,7 @@ pub enum ForgeCommand {
         #[command(flatten)]
         page: PageArgs,
     },
-    /// Remove the link to a forge account.
+    /// Remove the link to a Git account.
     Unlink {
         /// Host name of your own link, or a link ID. Admins can remove any user's link by ID.
         #[arg(value_name = "HOST_OR_ID")]

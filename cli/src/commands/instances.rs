@@ -5,13 +5,14 @@ mod deletions;
 mod inputs;
 mod names;
 mod previews;
+mod released;
 mod view;
 mod waits;
 
 use std::collections::BTreeMap;
 
 use anyhow::bail;
-use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches as _, Subcommand};
+use clap::{Args, Subcommand};
 use serde::Deserialize;
 use serde_json::json;
 use uuid::Uuid;
@@ -19,7 +20,8 @@ use uuid::Uuid;
 use self::changes::{Options, Update};
 use self::deletions::Recovery;
 pub(super) use self::inputs::pairs;
-use self::names::id_or_name;
+use self::names::find_id;
+pub use self::released::{InstanceCommand, run};
 pub(super) use self::view::{Instance, show_attention, show_retained};
 use self::view::{describe, list, show};
 use self::waits::{until_ready, until_repaired};
@@ -31,13 +33,20 @@ use crate::outcome::Outcome;
 use crate::output::{confirm, facts};
 
 /// `plumb instance …`
-#[derive(Debug, Subcommand)]
-pub enum InstanceCommand {
+#[derive(Subcommand)]
+pub(crate) enum Command {
     /// Order an instance of a service. `plumb catalog show SERVICE` lists its sizes and inputs.
     #[command(after_help = "Examples:
   plumb instance order elasticsearch --size small --ttl 7d
   plumb instance order postgres --name orders-db --size large --protect --deliver-to shop/orders-db --wait")]
-    Order(OrderArgs),
+    #[command(visible_alias = "create")]
+    Order {
+        #[command(flatten)]
+        args: OrderArgs,
+        /// Instance name, unique in the business unit (default: the release name).
+        #[arg(long)]
+        name: Option<String>,
+    },
     /// List service instances.
     List {
         /// Filter by service name.
@@ -46,32 +55,36 @@ pub enum InstanceCommand {
         /// Filter by status, such as `ready` or `deleted`.
         #[arg(long)]
         status: Option<String>,
+        /// List only the instances that need attention.
+        #[arg(long)]
+        attention: bool,
         #[command(flatten)]
         page: PageArgs,
         #[command(flatten)]
         watch: Watch,
     },
     /// Show an instance's status, health, retained volumes and recent events.
+    #[command(visible_alias = "show")]
     Status {
         /// Instance name, release name, ID or short ID.
-        #[arg(value_name = "INSTANCE", value_parser = id_or_name)]
-        id: Uuid,
+        instance: String,
         #[command(flatten)]
         watch: Watch,
     },
     /// Print an instance's outputs, such as connection credentials. Access is recorded in the audit log.
     Outputs {
         /// Instance name, release name, ID or short ID.
-        #[arg(value_name = "INSTANCE", value_parser = id_or_name)]
-        id: Uuid,
+        instance: String,
         /// Name of a single output to print the value of (default: all outputs).
         name: Option<String>,
     },
     /// Reinstall an instance that failed, is down, or whose last upgrade failed.
     Retry {
         /// Instance name, release name, ID or short ID.
-        #[arg(value_name = "INSTANCE", value_parser = id_or_name)]
-        id: Uuid,
+        instance: String,
+        /// Skip the confirmation prompt.
+        #[arg(long, short)]
+        yes: bool,
         /// Wait until the instance is ready and healthy.
         #[arg(long, short)]
         wait: bool,
@@ -79,28 +92,52 @@ pub enum InstanceCommand {
     /// Change when an instance expires. An earlier expiry needs confirmation.
     Extend {
         /// Instance name, release name, ID or short ID.
-        #[arg(value_name = "INSTANCE", value_parser = id_or_name)]
-        id: Uuid,
+        instance: String,
         /// New time to live, counted from now, such as 12h or 7d; `forever` if the catalog allows it.
         ttl: String,
+        /// Skip the confirmation prompt.
+        #[arg(long, short)]
+        yes: bool,
     },
     /// Change an instance's size. The upgrade starts immediately.
     Resize {
         /// Instance name, release name, ID or short ID.
-        #[arg(value_name = "INSTANCE", value_parser = id_or_name)]
-        id: Uuid,
+        instance: String,
         /// New size, as listed by `plumb catalog show`.
         size: String,
+        #[command(flatten)]
+        options: Options,
     },
     /// Delete an instance. Its volumes are retained or deleted, as the service's volume policy specifies.
     Delete {
         /// Instance name, release name, ID or short ID.
-        #[arg(value_name = "INSTANCE", value_parser = id_or_name)]
-        id: Uuid,
+        instance: String,
         /// Skip the confirmation prompt.
         #[arg(long, short)]
         yes: bool,
         /// Wait until the instance is deleted.
+        #[arg(long, short)]
+        wait: bool,
+        #[command(flatten)]
+        recovery: Recovery,
+    },
+    /// Change an instance's name, size, inputs, delivered Secrets or deletion protection.
+    #[command(after_help = "Examples:
+  plumb instance update orders-db --input replicas=3 --dry-run
+  plumb instance update orders-db --protect --deliver-to shop/orders-db --wait")]
+    Update {
+        /// Instance name, release name, ID or short ID.
+        instance: String,
+        #[command(flatten)]
+        update: Update,
+        #[command(flatten)]
+        options: Options,
+    },
+    /// Read an instance's outputs and health again, and update its delivered Secrets.
+    Refresh {
+        /// Instance name, release name, ID or short ID.
+        instance: String,
+        /// Wait until the outputs are read and delivered.
         #[arg(long, short)]
         wait: bool,
     },
@@ -131,145 +168,73 @@ pub struct OrderArgs {
     wait: bool,
 }
 
-// Not a doc comment: it would replace the help of `plumb instance`.
-#[derive(Debug, Subcommand)]
-enum Extension {
-    /// Change an instance's name, size, inputs, delivered Secrets or deletion protection.
-    #[command(after_help = "Examples:
-  plumb instance update orders-db --input replicas=3 --dry-run
-  plumb instance update orders-db --protect --deliver-to shop/orders-db --wait")]
-    Update {
-        /// Instance name, release name, ID or short ID.
-        instance: String,
-        #[command(flatten)]
-        update: Update,
-        #[command(flatten)]
-        options: Options,
-    },
-    /// Read an instance's outputs and health again, and update its delivered Secrets.
-    Refresh {
-        /// Instance name, release name, ID or short ID.
-        instance: String,
-        /// Wait until the outputs are read and delivered.
-        #[arg(long, short)]
-        wait: bool,
-    },
-}
-
-/// The arguments for which the released [`InstanceCommand`] has no field.
-#[derive(Default)]
-struct Additions {
-    /// The `INSTANCE` argument as it was typed.
-    instance: Option<String>,
-    name: Option<String>,
-    yes: bool,
-    attention: bool,
-    options: Options,
-    recovery: Recovery,
-}
-
-/// Adds the subcommands and flags that [`InstanceCommand`] cannot get.
-pub(crate) fn extend(command: Command) -> Command {
-    let switch = |name: &'static str| Arg::new(name).long(name).action(ArgAction::SetTrue);
-    let name = Arg::new("new_name").long("name").value_name("NAME");
-    let name = name.help("Instance name, unique in the business unit (default: the release name)");
-    let yes = switch("yes").short('y').help("Skip the confirmation prompt");
-    let attention = switch("attention").help("List only the instances that need attention");
-    Extension::augment_subcommands(command)
-        .mut_subcommand("order", |order| order.arg(name))
-        .mut_subcommand("list", |list| list.arg(attention))
-        .mut_subcommand("retry", |retry| retry.arg(yes.clone()))
-        .mut_subcommand("extend", |extend| extend.arg(yes))
-        .mut_subcommand("resize", Options::augment_args)
-        .mut_subcommand("delete", Recovery::augment_args)
-}
-
-/// Runs a subcommand of the command that [`extend`] returns.
-pub(crate) async fn run_extended(app: &App, matches: &ArgMatches) -> anyhow::Result<Outcome> {
-    let Some((name, args)) = matches.subcommand().filter(|(name, _)| !Extension::has_subcommand(name)) else {
-        return run_extension(app, Extension::from_arg_matches(matches)?).await;
-    };
-    let text = |id| Some(args.try_get_raw(id).ok()??.next()?.to_str()?.to_owned());
-    let is_set = |id| matches!(args.try_get_one::<bool>(id), Ok(Some(true)));
-    let additions = Additions {
-        instance: text("id"),
-        name: text("new_name"),
-        yes: is_set("yes"),
-        attention: is_set("attention"),
-        options: if name == "resize" { Options::from_arg_matches(args)? } else { Options::default() },
-        recovery: if name == "delete" { Recovery::from_arg_matches(args)? } else { Recovery::default() },
-    };
-    run_with(app, InstanceCommand::from_arg_matches(matches)?, additions).await
-}
-
-/// Runs one of them.
-pub async fn run(app: &App, command: InstanceCommand) -> anyhow::Result<Outcome> {
-    run_with(app, command, Additions::default()).await
-}
-
-async fn run_extension(app: &App, command: Extension) -> anyhow::Result<Outcome> {
-    match command {
-        Extension::Update { instance, update, options } => {
-            changes::update(app, names::find_id(app, &instance).await?, update, &options).await
-        }
-        Extension::Refresh { instance, wait } => {
-            let id = names::find_id(app, &instance).await?.to_string();
-            let instance = app.client.call(routes::REFRESH_INSTANCE, [&id]).send().await?;
-            if wait { until_ready(app, instance).await } else { show(app, &instance) }
+impl Command {
+    pub(crate) async fn run(self, app: &App) -> anyhow::Result<Outcome> {
+        match self {
+            Self::Order { args, name } => order(app, args, name).await,
+            Self::List { service, status, attention, page, watch } => {
+                let look = async || {
+                    let call = app.client.call(routes::LIST_INSTANCES, []);
+                    let call = call.query("service_type", service.as_ref()).query("status", status.as_ref());
+                    let call = call.query("attention", attention.then_some(true));
+                    let instances = call.page(&page).send().await?;
+                    app.look_up(&instances, &["id"]).await;
+                    anyhow::Ok(instances)
+                };
+                watch.show(app, look, list).await
+            }
+            Self::Status { instance, watch } => {
+                let id = find_id(app, &instance).await?;
+                let look = async || {
+                    let instance = view::get(app, id).await?;
+                    app.look_up(&instance, &["instance_id", "message", "error"]).await;
+                    anyhow::Ok(instance)
+                };
+                watch.show(app, look, describe).await
+            }
+            Self::Outputs { instance, name } => {
+                outputs(app, find_id(app, &instance).await?, name.as_deref()).await
+            }
+            Self::Retry { instance, yes, wait } => {
+                retry(app, find_id(app, &instance).await?, yes, wait).await
+            }
+            Self::Extend { instance, ttl, yes } => {
+                changes::set_expiry(app, find_id(app, &instance).await?, &ttl, yes).await
+            }
+            Self::Resize { instance, size, options } => {
+                changes::resize(app, find_id(app, &instance).await?, &size, &options).await
+            }
+            Self::Delete { instance, yes, wait, recovery } => {
+                deletions::run(app, find_id(app, &instance).await?, &recovery, yes, wait).await
+            }
+            Self::Update { instance, update, options } => {
+                changes::update(app, find_id(app, &instance).await?, update, &options).await
+            }
+            Self::Refresh { instance, wait } => {
+                let id = find_id(app, &instance).await?.to_string();
+                let instance = app.client.call(routes::REFRESH_INSTANCE, [&id]).send().await?;
+                if wait { until_ready(app, instance).await } else { show(app, &instance) }
+            }
         }
     }
 }
 
-async fn run_with(app: &App, mut command: InstanceCommand, additions: Additions) -> anyhow::Result<Outcome> {
-    if let (Some(id), Some(text)) = (names::id_of(&mut command), &additions.instance) {
-        *id = names::find_id(app, text).await?;
+async fn retry(app: &App, id: Uuid, yes: bool, wait: bool) -> anyhow::Result<Outcome> {
+    let before: Instance = view::get(app, id).await?.read()?;
+    if let Some(loss) = before.problem(&["data_lost"]) {
+        let effect = format!("{}\nA retry accepts the loss: missing volumes start empty.", loss.summary);
+        if !yes && !confirm(&effect, "--yes").await? {
+            app.screen.note("Nothing was changed.");
+            return Ok(Outcome::Failed);
+        }
     }
-    match command {
-        InstanceCommand::Order(args) => order(app, args, additions.name).await,
-        InstanceCommand::List { service, status, page, watch } => {
-            let look = async || {
-                let call = app.client.call(routes::LIST_INSTANCES, []);
-                let call = call.query("service_type", service.as_ref()).query("status", status.as_ref());
-                let call = call.query("attention", additions.attention.then_some(true));
-                let instances = call.page(&page).send().await?;
-                app.look_up(&instances, &["id"]).await;
-                anyhow::Ok(instances)
-            };
-            watch.show(app, look, list).await
-        }
-        InstanceCommand::Status { id, watch } => {
-            let look = async || {
-                let instance = view::get(app, id).await?;
-                app.look_up(&instance, &["instance_id", "message", "error"]).await;
-                anyhow::Ok(instance)
-            };
-            watch.show(app, look, describe).await
-        }
-        InstanceCommand::Outputs { id, name } => outputs(app, id, name.as_deref()).await,
-        InstanceCommand::Retry { id, wait } => {
-            let before: Instance = view::get(app, id).await?.read()?;
-            if let Some(loss) = before.problem(&["data_lost"]) {
-                let effect =
-                    format!("{}\nA retry accepts the loss: missing volumes start empty.", loss.summary);
-                if !additions.yes && !confirm(&effect, "--yes").await? {
-                    app.screen.note("Nothing was changed.");
-                    return Ok(Outcome::Failed);
-                }
-            }
-            let call = app.client.call(routes::RETRY_INSTANCE, [&id.to_string()]).creates(None);
-            let instance = call.send().await?;
-            let Instance { status, .. } = instance.read()?;
-            match (wait, status.as_str()) {
-                (false, _) => show(app, &instance),
-                (true, "ready") => until_repaired(app, id).await,
-                (true, _) => until_ready(app, instance).await,
-            }
-        }
-        InstanceCommand::Extend { id, ttl } => changes::set_expiry(app, id, &ttl, additions.yes).await,
-        InstanceCommand::Resize { id, size } => changes::resize(app, id, &size, &additions.options).await,
-        InstanceCommand::Delete { id, yes, wait } => {
-            deletions::run(app, id, &additions.recovery, yes, wait).await
-        }
+    let call = app.client.call(routes::RETRY_INSTANCE, [&id.to_string()]).creates(None);
+    let instance = call.send().await?;
+    let Instance { status, .. } = instance.read()?;
+    match (wait, status.as_str()) {
+        (false, _) => show(app, &instance),
+        (true, "ready") => until_repaired(app, id).await,
+        (true, _) => until_ready(app, instance).await,
     }
 }
 

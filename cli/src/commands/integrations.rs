@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand, ValueEnum};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use super::config::{boolean, history, masked, number, on_the_command_line, read_file, shown};
 use super::trials;
@@ -15,7 +15,7 @@ use crate::app::App;
 use crate::args::PageArgs;
 use crate::failure::Usage;
 use crate::outcome::Outcome;
-use crate::output::{confirm, facts, read_secret_line};
+use crate::output::{Table, confirm, facts, read_secret_line};
 
 /// `plumb integration …`
 #[derive(Debug, Subcommand)]
@@ -211,6 +211,24 @@ pub async fn run(app: &App, command: IntegrationCommand) -> anyhow::Result<Outco
             history(app, &changes).await
         }
     }
+}
+
+/// With `--json`, each item has the `name` and the `settings` that `plumb integration show` prints.
+pub(crate) async fn list(app: &App) -> anyhow::Result<Outcome> {
+    let mut items = Vec::new();
+    for integration in Name::value_variants() {
+        let settings: Value = app.client.call(integration.calls().get, []).send().await?.read()?;
+        let name = integration.to_possible_value().map(|name| name.get_name().to_owned());
+        items.push(json!({ "name": name, "settings": settings }));
+    }
+    let table = Table::new(&["NAME", "SETTINGS"]).shrinking("SETTINGS");
+    app.table(&Document::of(&json!({ "items": items })), table, "", |item: Value| {
+        let pairs = item["settings"].as_object().into_iter().flatten().filter_map(|(name, value)| {
+            let text = field(value);
+            (!name.starts_with("updated_") && !text.is_empty()).then(|| format!("{name}={text}"))
+        });
+        [shown(&item["name"]), Vec::from_iter(pairs).join(" ")]
+    })
 }
 
 async fn unset(app: &App, calls: &Calls, fields: Vec<String>, yes: bool) -> anyhow::Result<Outcome> {

@@ -1,18 +1,16 @@
 //! Pausing the installation, and recovering it after a restore.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use chrono::Utc;
 use serde_json::json;
 
+use super::watch::reload;
 use crate::api::routes;
 use crate::api::views::{InstallationStatus, RestoreProgress};
 use crate::app::App;
 use crate::outcome::Outcome;
 use crate::output::{Screen, ago, confirm, facts};
-
-const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 /// `plumb admin status`
 pub(super) async fn status(app: &App) -> anyhow::Result<Outcome> {
@@ -24,17 +22,13 @@ pub(super) async fn pause(app: &App, reason: &str, wait: bool) -> anyhow::Result
     let call = app.client.call(routes::PAUSE_INSTALLATION, []).body(json!({ "reason": reason }));
     let mut document = call.send().await?;
     if wait {
-        let progress = app.screen.progress();
-        loop {
-            let status: InstallationStatus = document.read()?;
+        let call = app.client.call(routes::GET_INSTALLATION_STATUS, []);
+        document = reload(&app.screen.progress(), document, call, |status: InstallationStatus| {
             anyhow::ensure!(status.paused.is_some(), "the installation was resumed while waiting");
-            if status.executors_running == 0 {
-                break;
-            }
-            progress.now(&format!("executors still running: {}", status.executors_running));
-            tokio::time::sleep(POLL_INTERVAL).await;
-            document = app.client.call(routes::GET_INSTALLATION_STATUS, []).send().await?;
-        }
+            let running = status.executors_running;
+            Ok((running > 0).then(|| format!("executors still running: {running}")))
+        })
+        .await?;
     }
     app.show(&document, show)
 }

@@ -1,31 +1,24 @@
 //! `plumb catalog diff --fleet`: what a file would do to every live instance.
 
-use std::time::Duration;
-
 use plumbline_core::provisioning::previews::{Preview, PreviewDetail};
 use serde_json::json;
 
+use super::watch::reload;
 use crate::api::routes;
 use crate::app::App;
 use crate::outcome::Outcome;
 use crate::output::{Screen, clean};
 
-/// Between two looks at a preview that is not complete.
-const PAUSE: Duration = Duration::from_secs(1);
-
 /// Waits for the preview and shows it. Fails if any instance could not be looked at.
 pub(super) async fn run(app: &App, catalog: &str) -> anyhow::Result<Outcome> {
     let call = app.client.call(routes::CREATE_PREVIEW, []).body(json!({ "catalog": catalog }));
-    let mut document = call.creates(None).send().await?;
-    let mut preview: Preview = document.read()?;
-    let progress = app.screen.progress();
-    while preview.pending > 0 {
-        progress.now(&format!("previewing upgrades: {} instances remaining", preview.pending));
-        tokio::time::sleep(PAUSE).await;
-        document = app.client.call(routes::GET_PREVIEW, [&preview.id.to_string()]).send().await?;
-        preview = document.read()?;
-    }
-    drop(progress);
+    let started = call.creates(None).send().await?;
+    let call = app.client.call(routes::GET_PREVIEW, [&started.read::<Preview>()?.id.to_string()]);
+    let document = reload(&app.screen.progress(), started, call, |Preview { pending, .. }: Preview| {
+        Ok((pending > 0).then(|| format!("previewing upgrades: {pending} instances remaining")))
+    })
+    .await?;
+    let preview: Preview = document.read()?;
     app.look_up(&document, &["examples"]).await;
     let shown = app.show(&document, show)?;
     Ok(if preview.groups.iter().any(|group| group.error.is_some()) { Outcome::Failed } else { shown })

@@ -1,17 +1,13 @@
 //! Replacing the root key of all secrets.
 
-use std::time::Duration;
-
 use clap::Args as ClapArgs;
 
+use super::watch::reload;
 use crate::api::views::Rekey;
 use crate::api::{Document, routes};
 use crate::app::App;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table};
-
-/// The server's sweeps come once a minute.
-const PAUSE: Duration = Duration::from_secs(2);
 
 /// How to look at it.
 #[derive(Debug, ClapArgs)]
@@ -43,18 +39,13 @@ async fn begin(app: &App) -> anyhow::Result<Document> {
     app.client.call(routes::REQUEST_REKEY, []).creates(None).send().await
 }
 
-async fn follow(app: &App, mut document: Document) -> anyhow::Result<Document> {
-    let progress = app.screen.progress();
-    loop {
-        let job: Rekey = document.read()?;
-        if job.status != "running" {
-            return Ok(document);
-        }
+async fn follow(app: &App, document: Document) -> anyhow::Result<Document> {
+    reload(&app.screen.progress(), document, app.client.call(routes::GET_REKEY, []), |job: Rekey| {
         let resealed: i64 = job.columns.iter().map(|column| column.resealed).sum();
-        progress.now(&format!("{resealed} values re-encrypted {}", job.note.unwrap_or_default()));
-        tokio::time::sleep(PAUSE).await;
-        document = get(app).await?;
-    }
+        let note = job.note.unwrap_or_default();
+        Ok((job.status == "running").then(|| format!("{resealed} values re-encrypted {note}")))
+    })
+    .await
 }
 
 fn show(screen: &Screen, job: Rekey) -> anyhow::Result<()> {

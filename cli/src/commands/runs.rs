@@ -11,6 +11,7 @@ mod notices;
 pub(super) mod plans;
 mod progress;
 mod releases;
+pub(crate) mod shortcuts;
 pub(super) mod standing;
 mod teardown;
 mod trigger;

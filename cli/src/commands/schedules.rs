@@ -30,6 +30,7 @@ pub enum ScheduleCommand {
   plumb schedule create demo teardown --run destroy --cron '0 19 * * fri'")]
     Create(CreateArgs),
     /// Update a schedule. Omitted options keep their values.
+    #[command(name = "update", visible_alias = "edit")]
     Edit(EditArgs),
     /// Pause a schedule.
     Pause {

@@ -28,6 +28,7 @@ pub enum SessionCommand {
         page: PageArgs,
     },
     /// End one of your sessions.
+    #[command(name = "delete", visible_alias = "end")]
     End {
         /// Session ID.
         session: Uuid,

@@ -1,7 +1,6 @@
 //! `plumb status`: what needs attention in the business unit, as on the console's Home page.
 
 use chrono::Utc;
-use clap::Command;
 use serde::Deserialize;
 
 use super::instances::{Instance, show_attention};
@@ -62,12 +61,6 @@ struct Reason {
 struct HaltedRollout {
     service: String,
     reason: Option<String>,
-}
-
-pub(crate) fn command() -> Command {
-    Command::new("status")
-        .about("Show what needs attention: approvals, failures, drift, instances and halted rollouts")
-        .after_help("Exits with 0 whatever it finds, and with 1 if the status cannot be read.")
 }
 
 pub(crate) async fn run(app: &App) -> anyhow::Result<Outcome> {

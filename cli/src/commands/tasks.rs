@@ -1,21 +1,17 @@
 //! The queue, and waiting for a short task's result.
 
-use std::time::Duration;
-
 use chrono::Utc;
 use clap::Subcommand;
 use serde::Deserialize;
 use uuid::Uuid;
 
+use super::watch::reload;
 use crate::api::views::Task;
 use crate::api::{Document, routes};
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, ago, facts};
-
-const FIRST_PAUSE: Duration = Duration::from_millis(200);
-const LONGEST_PAUSE: Duration = Duration::from_secs(2);
 
 /// `plumb tasks …`
 #[derive(Debug, Subcommand)]
@@ -114,24 +110,23 @@ async fn poll(
     let started: Started = started.read()?;
     let progress = app.screen.progress();
     progress.now(doing);
-    let mut pause = FIRST_PAUSE;
-    loop {
-        let document = app.client.call(routes::GET_TASK, [started.id()]).send().await?;
-        let task: Task = document.read()?;
-        match task.status.as_str() {
-            "done" => return Ok((document, task)),
-            "queued" | "running" if awaits_retries || task.last_error.is_none() => {}
-            ended => {
-                let why = task.last_error.unwrap_or_else(|| format!("the task's status is {ended}"));
+    let call = app.client.call(routes::GET_TASK, [started.id()]);
+    let first = call.clone().send().await?;
+    let document =
+        reload(&progress, first, call, |task: Task| match (task.status.as_str(), task.last_error) {
+            ("done", _) => Ok(None),
+            ("queued" | "running", None) => Ok(Some(doing.to_owned())),
+            ("queued" | "running", Some(error)) if awaits_retries => {
+                Ok(Some(format!("{doing}; retrying after error: {error}")))
+            }
+            (ended, error) => {
+                let why = error.unwrap_or_else(|| format!("the task's status is {ended}"));
                 anyhow::bail!("{doing} failed: {why} (see plumb tasks show {})", task.id)
             }
-        }
-        if let Some(error) = &task.last_error {
-            progress.now(&format!("{doing}; retrying after error: {error}"));
-        }
-        tokio::time::sleep(pause).await;
-        pause = (pause * 3 / 2).min(LONGEST_PAUSE);
-    }
+        })
+        .await?;
+    let task = document.read()?;
+    Ok((document, task))
 }
 
 fn list(app: &App, tasks: &Document) -> anyhow::Result<Outcome> {

@@ -4,7 +4,7 @@ use std::str::FromStr;
 
 use anyhow::Context as _;
 use chrono::Utc;
-use clap::{Arg, ArgMatches, Args, Command, FromArgMatches as _, Subcommand, ValueEnum};
+use clap::{Args, Subcommand, ValueEnum};
 use plumbline_core::formats::text::bare_email;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -171,21 +171,27 @@ impl FromStr for Member {
     }
 }
 
-/// Adds the flag that the released `List` variant lacks.
-pub(crate) fn extend(command: Command) -> Command {
-    let search = Arg::new("search").long("search").short('s').value_name("TEXT");
-    let search = search.help("Filter by text contained in the name or email address");
-    command.mut_subcommands(|sub| if sub.get_name() == "list" { sub.arg(search.clone()) } else { sub })
+#[derive(Subcommand)]
+pub(crate) enum Added {
+    List {
+        /// Filter by email address.
+        #[arg(long, value_name = "ADDRESS")]
+        email: Option<String>,
+        /// Filter by text contained in the name or email address.
+        #[arg(long, short, value_name = "TEXT")]
+        search: Option<String>,
+        /// Filter by business unit (slug or ID).
+        #[arg(long, value_name = "UNIT")]
+        unit: Option<String>,
+        #[command(flatten)]
+        page: PageArgs,
+    },
 }
 
-/// Runs a subcommand of the command that [`extend`] returns.
-pub(crate) async fn run_extended(app: &App, matches: &ArgMatches) -> anyhow::Result<Outcome> {
-    match UserCommand::from_arg_matches(matches)? {
-        UserCommand::List { email, unit, page } => {
-            let search = matches.subcommand().and_then(|(_, args)| args.get_one::<String>("search")).cloned();
-            list(app, email, search, unit, page).await
-        }
-        command => run(app, command).await,
+impl Added {
+    pub(crate) async fn run(self, app: &App) -> anyhow::Result<Outcome> {
+        let Self::List { email, search, unit, page } = self;
+        list(app, email, search, unit, page).await
     }
 }
 

@@ -27,6 +27,7 @@ pub enum WaiverCommand {
   plumb waiver create policy 'own/main.*' --reason 'until the migration' --days 14 --workspace web-prod")]
     Create(CreateArgs),
     /// End a waiver early, starting with the next plan (admin only).
+    #[command(name = "delete", visible_alias = "end")]
     End {
         /// Waiver ID.
         id: Uuid,

@@ -8,14 +8,14 @@ use clap::Args;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::api::Document;
+use crate::api::{Call, Document};
 use crate::app::App;
 use crate::outcome::Outcome;
-use crate::output::Screen;
+use crate::output::{Progress, Screen};
 
 /// Between two looks.
 const PAUSE: Duration = Duration::from_secs(2);
-/// The first pause of [`until`]. It grows to [`PAUSE`].
+/// The first pause of a wait. It grows to [`PAUSE`].
 const FIRST_PAUSE: Duration = Duration::from_millis(100);
 /// Clears a terminal and goes to its beginning.
 const CLEAR: &[u8] = b"\x1b[2J\x1b[H";
@@ -61,6 +61,22 @@ impl Watch {
     }
 }
 
+/// Reloads a document with `call` for as long as `pending` returns a progress text. Returns the last document.
+pub(super) async fn reload<T: DeserializeOwned>(
+    progress: &Progress,
+    mut document: Document,
+    call: Call<'_>,
+    pending: impl Fn(T) -> anyhow::Result<Option<String>>,
+) -> anyhow::Result<Document> {
+    let mut pause = FIRST_PAUSE;
+    loop {
+        let Some(text) = pending(document.read()?)? else { return Ok(document) };
+        progress.now(&text);
+        back_off(&mut pause).await;
+        document = call.clone().send().await?;
+    }
+}
+
 /// Calls `poll` until it returns a result, and shows its progress text until then. `None` if the user pressed Ctrl-C.
 pub(super) async fn until<T>(
     app: &App,
@@ -80,8 +96,7 @@ pub(super) async fn until<T>(
                     last = text;
                 }
             }
-            tokio::time::sleep(pause).await;
-            pause = (pause * 3 / 2).min(PAUSE);
+            back_off(&mut pause).await;
         }
     };
     let result = tokio::select! {
@@ -93,4 +108,9 @@ pub(super) async fn until<T>(
         eprintln!("Stopped waiting. The scan continues on the server; see its status: {status_command}");
     }
     Ok(result)
+}
+
+async fn back_off(pause: &mut Duration) {
+    tokio::time::sleep(*pause).await;
+    *pause = (*pause * 3 / 2).min(PAUSE);
 }

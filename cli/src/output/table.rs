@@ -43,11 +43,21 @@ impl Table {
         for cell in self.rows.iter_mut().flatten() {
             *cell = screen.named(cell);
         }
+        self.put_name_first(screen);
         screen.print(&self.render(screen))?;
         if let Some(cursor) = next_cursor {
             screen.note(&format!("Next page: --cursor {cursor}"));
         }
         Ok(())
+    }
+
+    /// Moves a leading ID to the end, but only at a terminal: scripts read it from the first column.
+    fn put_name_first(&mut self, screen: &Screen) {
+        if screen.width.is_some() && self.headers.starts_with(&["ID", "NAME"]) {
+            self.headers.rotate_left(1);
+            self.rows.iter_mut().for_each(|row| row.rotate_left(1));
+            self.shrinks = self.shrinks.and_then(|index| index.checked_sub(1));
+        }
     }
 
     fn render(&self, screen: &Screen) -> String {
@@ -166,5 +176,15 @@ mod tests {
     fn facts_align_and_skip_what_is_absent() {
         let text = facts(&[("id", Some("1".into())), ("error", None), ("status", Some("a\nb".into()))]);
         assert_eq!(text, "id      1\nstatus  a\n        b");
+    }
+
+    #[test]
+    fn the_name_is_first_at_a_terminal_and_the_id_in_a_pipe() {
+        for (width, expected) in [(Some(80), "NAME  ID\nweb   7"), (None, "ID  NAME\n7   web")] {
+            let mut table = Table::new(&["ID", "NAME"]);
+            table.row(["7".to_owned(), "web".to_owned()]);
+            table.put_name_first(&screen(width));
+            assert_eq!(table.render(&screen(width)), expected);
+        }
     }
 }

@@ -11,7 +11,9 @@ pub fn ago(at: Option<DateTime<Utc>>, now: DateTime<Utc>) -> String {
     } else if elapsed > 0 {
         format!("{} ago", seconds(elapsed))
     } else {
-        format!("in {}", seconds(-elapsed))
+        // The margin keeps an expiry that was just set to seven days from being rounded down to six.
+        let remaining = -elapsed;
+        format!("in {}", seconds(remaining + (remaining / 100).min(60)))
     }
 }
 
@@ -57,6 +59,7 @@ mod tests {
         assert_eq!(before(90_000), "25 h ago");
         assert_eq!(before(864_000), "10 d ago");
         assert_eq!(before(-600), "in 10 min");
+        assert_eq!(before(2 - 7 * 86_400), "in 7 d");
         assert_eq!(ago(None, now), "-");
     }
 

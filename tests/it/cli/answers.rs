@@ -42,7 +42,7 @@ use Scripts::{Bytes, Get, Nothing};
 /// columns are parted by one space.
 type Row = (&'static str, &'static str, Scripts, &'static str);
 
-const WEB: &str = "workspace web\nid W\nkind terraform\nenvironment prod\nregion eu-west-1\naccount global\n\
+const WEB: &str = "workspace web\nid W\nkind terraform\nenvironment prod\nregion eu-west-1\n\
     repository https://git.example.com/infra.git at main\ndirectory stacks/web\ntags team=web\n\
     state writes runs_only\nupdated -\nurl SERVER/workspaces/W";
 const PLAN: &str = "Plan: 2 to add, 1 to change, 0 to destroy.\n+ terraform_data.web (iam widening)";

@@ -152,3 +152,22 @@ async fn a_rejected_empty_value_says_how_to_clear_the_field() {
         assert!(ran.stderr.contains(&format!("`plumb integration unset slack {field}`")), "{ran:?}");
     }
 }
+
+#[tokio::test]
+async fn the_list_of_integrations_has_the_fields_that_are_set() {
+    let server = FakeServer::start().await;
+    let names = "checkov opa infracost budget promotion slack teams smtp webhook infra-repo notification drift inventory";
+    let settings = json!({ "mode": "warn", "host": null, "updated_by": "ada",
+        "secret": { "configured": true, "masked_tail": "…1234" } });
+    for name in names.split(' ') {
+        server.on("GET", &format!("/integrations/{name}"), [Reply::json(&settings)]);
+    }
+    let plumb = Plumb::signed_in(&server).await;
+
+    let table = plumb.run(&["integration", "list"]).await;
+    let document = plumb.run(&["integration", "list", "--json"]).await.json();
+
+    let expected = Vec::from_iter(names.split(' ').map(|name| format!("{name:12}  mode=warn secret=…1234")));
+    assert_eq!(Vec::from_iter(table.stdout.lines().skip(1)), expected, "{table:?}");
+    assert_eq!(document["items"][0], json!({ "name": "checkov", "settings": settings }));
+}

@@ -1,6 +1,6 @@
 //! The top-level help groups commands by task, and the help of each command stays its own.
 
-use super::server::Plumb;
+use super::server::{FakeServer, Plumb};
 
 #[tokio::test]
 async fn every_way_to_ask_for_help_works_without_a_server() {
@@ -8,15 +8,28 @@ async fn every_way_to_ask_for_help_works_without_a_server() {
     for words in [&["--help"][..], &["-h"], &["help"]] {
         let ran = plumb.run(words).await;
         assert_eq!(ran.code, 0, "{ran:?}");
-        for part in ["Get started:\n  login ", "\nState:\n  state ", "[alias: ws]", "--server", "Exit codes:"]
+        for part in
+            ["Daily commands:\n  login ", "state, resource", "plumb help COMMAND", "--server", "Exit codes:"]
         {
             assert!(ran.stdout.contains(part), "{part}: {ran:?}");
         }
+        assert!(ran.stdout.lines().count() <= 45, "{}", ran.stdout);
         assert!(!ran.stdout.contains('\u{1b}'), "no colors in a pipe: {ran:?}");
     }
     for words in [["help", "lock"], ["lock", "-h"]] {
         let ran = plumb.run(&words).await;
         assert!(ran.code == 0 && ran.stdout.contains("Commands:\n  show "), "{ran:?}");
-        assert!(!ran.stdout.contains("Get started:"), "{ran:?}");
+        assert!(!ran.stdout.contains("Daily commands:"), "{ran:?}");
     }
+}
+
+#[tokio::test]
+async fn suggestions_and_completions_have_the_commands_that_the_help_only_names() {
+    let plumb = Plumb::new(&FakeServer::start().await.url());
+
+    let mistyped = plumb.run(&["auto-aply"]).await;
+    let script = plumb.run(&["completions", "bash"]).await.stdout;
+
+    assert!(mistyped.code == 2 && mistyped.stderr.contains("'auto-apply'"), "{mistyped:?}");
+    assert!(script.contains("auto-apply") && script.contains("--attention"));
 }

@@ -62,3 +62,32 @@ async fn approve_names_notices_options_and_missing_checks_before_it_asks() {
         assert!(ran.stdout.contains(part), "{part}: {ran:?}");
     }
 }
+
+#[tokio::test]
+async fn a_refused_apply_is_explained_once_and_lists_no_skipped_steps() {
+    let server = server_with("apply", &["failed"]).await;
+    let mut failed = run("apply", "failed");
+    failed["error"] = json!("There is no state. Adopt it");
+    failed["notices"] = json!([Notice::error("unadopted_state", "There is no state").remedy("Adopt it")]);
+    server.on("GET", &format!("/runs/{RUN}"), [Reply::json(&failed)]);
+    let plumb = Plumb::signed_in(&server).await;
+    for last_line in ["There is no state. Adopt it", "another message"] {
+        let log = format!("reading\nplumbline: {last_line}\n");
+        let steps = json!({ "items": [
+            { "position": 1, "phase": "plan", "name": "Set Version", "status": "failed", "log_bytes": log.len() },
+            { "position": 2, "phase": "plan", "name": "Terraform Plan", "status": "skipped" },
+        ] });
+        let chunk =
+            json!({ "position": 1, "offset": 0, "next_offset": log.len(), "text": log, "complete": true });
+        server.on("GET", &format!("/runs/{RUN}/steps"), [Reply::json(&steps)]);
+        server.on("GET", &format!("/runs/{RUN}/logs"), [Reply::json(&chunk)]);
+
+        let ran = plumb.run(&["run", "apply", failed["workspace_id"].as_str().unwrap()]).await;
+
+        let text = format!("{}{}", ran.stderr, ran.stdout);
+        for part in ["reading", "Select tool version", "There is no state", "Adopt it", last_line] {
+            assert_eq!(text.matches(part).count(), 1, "{part}: {text}");
+        }
+        assert!(ran.code == 1 && !text.contains("Terraform Plan"), "{ran:?}");
+    }
+}

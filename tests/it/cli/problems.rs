@@ -51,7 +51,7 @@ async fn a_hint_depends_on_the_fields_of_a_problem_and_not_on_its_text() {
         (403, "forbidden", "grantable", json!(true), "No.\nAsk an admin for a grant"),
         (403, "forbidden", "other", json!(1), "plumb whoami"),
         (422, "invalid-field", "field", json!("workspace"), "plumb drift show"),
-        (422, "invalid-field", "field", json!("branch"), "--help"),
+        (422, "invalid-field", "field", json!("branch"), "error: No.\n  field: branch\n"),
     ] {
         let mut problem = json!({ "type": format!("urn:plumbline:problem:{slug}"), "detail": "No." });
         problem[field] = value;
@@ -59,7 +59,7 @@ async fn a_hint_depends_on_the_fields_of_a_problem_and_not_on_its_text() {
 
         let ran = plumb.run(&["drift", "repair", RUN]).await;
 
-        assert!(ran.code == 1 && ran.stderr.contains(hint), "{ran:?}");
+        assert!(ran.code == 1 && ran.stderr.contains(hint) && !ran.stderr.contains("--help"), "{ran:?}");
     }
 }
 

@@ -63,7 +63,7 @@ async fn connect_generates_a_missing_secret_once_and_never_prints_it() {
 #[tokio::test]
 async fn connect_says_whether_comments_show_diffs() {
     for (is_private, show_diffs, expected) in [
-        (true, true, "To hide them: plumb repo edit https://github.com/acme/infra --show-diffs false"),
+        (true, true, "To hide them: plumb repo update https://github.com/acme/infra --show-diffs false"),
         (true, false, "--show-diffs true"),
         (false, true, "The repository is public"),
     ] {

@@ -4,14 +4,14 @@
 
 use std::path::Path;
 
-use clap::{ArgAction, Command, CommandFactory as _};
+use clap::{ArgAction, Command};
 
 use super::surface::{Surface, stdout};
 use crate::emulator::program::programs;
 
 #[test]
 fn plumb_keeps_every_released_command_and_flag() {
-    let mut command = plumbline_cli::args::Args::command();
+    let mut command = plumbline_cli::command();
     command.build();
     let mut current = Surface::default();
     read_command(&mut current, "plumb", &command);
@@ -78,7 +78,10 @@ fn read_command(surface: &mut Surface, path: &str, command: &Command) {
         argument.add_to(surface, path);
     }
     for subcommand in command.get_subcommands() {
-        read_command(surface, &format!("{path} {}", subcommand.get_name()), subcommand);
+        // A renamed command keeps its released name as a visible alias.
+        for name in subcommand.get_name_and_visible_aliases() {
+            read_command(surface, &format!("{path} {name}"), subcommand);
+        }
     }
 }
 
@@ -97,6 +100,11 @@ fn from_help(binaries: &Path, program: &str) -> Surface {
             let long = syntax.iter().find(|word| word.starts_with("--")).copied();
             let global = matches!(heading, "Everywhere" | "Global options") && long != Some("--version");
             if syntax[0] == "help" || long == Some("--help") || (global && path != program) {
+                continue;
+            }
+            if heading == "More commands" {
+                let names = entry.split([' ', ',']).skip(1).filter(|name| !name.is_empty());
+                pending.extend(names.map(|name| format!("{path} {name}")));
                 continue;
             }
             let is_argument = entry.starts_with(['-', '<', '[']);

@@ -13,7 +13,7 @@ use crate::failure::Usage;
 use crate::outcome::Outcome;
 
 #[derive(Debug, Subcommand)]
-pub(super) enum UpdateCommand {
+pub(crate) enum UpdateCommand {
     /// Edit an approval rule (admin only). Omitted settings are unchanged.
     #[command(
         after_help = "The edit also applies to plans that await approval. It starts no apply: if a plan now meets its
@@ -28,7 +28,7 @@ Examples:
 
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "command-line switches")]
-pub(super) struct UpdateArgs {
+pub(crate) struct UpdateArgs {
     /// Approval rule name or ID.
     rule: String,
     /// New name.

@@ -1,7 +1,6 @@
 //! One service of the catalog, with what an order can choose: sizes and inputs.
 
 use anyhow::bail;
-use clap::{Arg, ArgMatches, Command};
 use plumbline_core::provisioning::catalog::{InputField, input_fields};
 use serde::Deserialize;
 use serde_json::Value;
@@ -12,8 +11,6 @@ use crate::app::App;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, facts};
 
-/// The ID of the argument that [`extend`] adds.
-const ARGUMENT: &str = "service";
 /// The JSON Schema keywords that restrict a value, besides its type.
 const LIMITS: [&str; 11] = [
     "minimum",
@@ -28,17 +25,6 @@ const LIMITS: [&str; 11] = [
     "minItems",
     "maxItems",
 ];
-
-/// Adds the optional `SERVICE` to `plumb catalog show`.
-pub(crate) fn extend(command: Command) -> Command {
-    let service = Arg::new(ARGUMENT).value_name("SERVICE").help("Service whose sizes and inputs to show");
-    command.mut_subcommand("show", |show| show.arg(service))
-}
-
-/// The `SERVICE` of `plumb catalog show`, if that is the subcommand and it has one.
-pub(crate) fn requested(matches: &ArgMatches) -> Option<&String> {
-    matches.subcommand_matches("show")?.get_one(ARGUMENT)
-}
 
 /// The services of the catalog, as the server sends them.
 pub(crate) async fn entries(app: &App) -> anyhow::Result<Vec<Value>> {

@@ -23,7 +23,7 @@ const CLOCK_SKEW_SECONDS: i64 = 60;
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("change").required(true).multiple(true)))]
 #[group(skip)]
-pub(super) struct Update {
+pub(crate) struct Update {
     /// New name, unique in the business unit.
     #[arg(long, group = "change", conflicts_with = "dry_run")]
     name: Option<String>,
@@ -51,7 +51,7 @@ pub(super) struct Update {
 }
 
 #[derive(Debug, Default, Args)]
-pub(super) struct Options {
+pub(crate) struct Options {
     /// Preview the change without making it. Exits with 1 if it would be refused.
     #[arg(long, conflicts_with = "wait")]
     dry_run: bool,

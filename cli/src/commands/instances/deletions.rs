@@ -10,10 +10,9 @@ use crate::api::routes;
 use crate::app::App;
 use crate::outcome::Outcome;
 
-// Not a doc comment: it would replace the help of `plumb instance delete`.
 #[derive(Default, Args)]
 #[group(multiple = false)]
-pub(super) struct Recovery {
+pub(crate) struct Recovery {
     /// Cancel a deletion that has not destroyed anything.
     #[arg(long)]
     cancel: bool,

@@ -1,34 +1,13 @@
 //! Finding an instance by its name, release name, ID or short ID.
 
-use std::convert::Infallible;
-
 use anyhow::bail;
 use plumbline_core::orchestration::names::ShortIdMatch;
 use uuid::Uuid;
 
-use super::InstanceCommand;
 use super::view::Instance;
 use crate::api::routes;
 use crate::app::App;
 use crate::short_ids;
-
-/// Parses the `INSTANCE` argument into the released commands' ID field. A name is nil until [`find_id`] has resolved it.
-pub(super) fn id_or_name(text: &str) -> Result<Uuid, Infallible> {
-    Ok(text.parse().unwrap_or_default())
-}
-
-/// The command's ID field, if it is about one instance.
-pub(super) fn id_of(command: &mut InstanceCommand) -> Option<&mut Uuid> {
-    match command {
-        InstanceCommand::Order(_) | InstanceCommand::List { .. } => None,
-        InstanceCommand::Status { id, .. }
-        | InstanceCommand::Outputs { id, .. }
-        | InstanceCommand::Retry { id, .. }
-        | InstanceCommand::Extend { id, .. }
-        | InstanceCommand::Resize { id, .. }
-        | InstanceCommand::Delete { id, .. } => Some(id),
-    }
-}
 
 /// Deleted instances are searched only if no other instance matches, because their names can be used again.
 pub(super) async fn find_id(app: &App, text: &str) -> anyhow::Result<Uuid> {

@@ -4,9 +4,10 @@ use serde::Deserialize;
 use serde_json::{Map, Value};
 use uuid::Uuid;
 
-use super::{inputs, waits};
+use super::inputs;
 use crate::api::routes;
 use crate::app::App;
+use crate::commands::watch::reload;
 use crate::outcome::Outcome;
 use crate::output::{Screen, facts};
 
@@ -24,16 +25,13 @@ struct Preview {
 /// Waits for the preview and shows it. Fails if the change would be refused.
 pub(super) async fn run(app: &App, id: Uuid, fields: Value) -> anyhow::Result<Outcome> {
     let id = id.to_string();
-    let mut document = app.client.call(routes::CREATE_INSTANCE_PREVIEW, [&id]).fields(fields).send().await?;
-    let mut preview: Preview = document.read()?;
-    let progress = app.screen.progress();
-    while preview.is_pending {
-        progress.now("previewing the change");
-        tokio::time::sleep(waits::PAUSE).await;
-        document = app.client.call(routes::GET_INSTANCE_PREVIEW, [&id, &preview.id]).send().await?;
-        preview = document.read()?;
-    }
-    drop(progress);
+    let started = app.client.call(routes::CREATE_INSTANCE_PREVIEW, [&id]).fields(fields).send().await?;
+    let call = app.client.call(routes::GET_INSTANCE_PREVIEW, [&id, &started.read::<Preview>()?.id]);
+    let document = reload(&app.screen.progress(), started, call, |preview: Preview| {
+        Ok(preview.is_pending.then(|| "previewing the change".to_owned()))
+    })
+    .await?;
+    let preview: Preview = document.read()?;
     app.show(&document, describe)?;
     Ok(Outcome::of(preview.error.is_none()))
 }

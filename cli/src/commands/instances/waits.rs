@@ -1,17 +1,15 @@
 //! Waiting for the work on an instance, and turning its result into an exit code.
 
 use std::ops::ControlFlow::{self, Break, Continue};
-use std::time::Duration;
 
 use uuid::Uuid;
 
 use super::view::{Attention, Instance, get, show};
-use crate::api::Document;
+use crate::api::{Document, routes};
 use crate::app::App;
+use crate::commands::watch::reload;
 use crate::outcome::Outcome;
 
-/// The polling interval while waiting for an instance.
-pub(super) const PAUSE: Duration = Duration::from_secs(1);
 /// The events that start or end the retry of a ready instance.
 const RETRY_EVENTS: [&str; 4] = ["retried", "verified", "given_up", "deleting"];
 /// The events that start a resize or an input change.
@@ -82,29 +80,25 @@ pub(super) fn change_result(instance: &Instance) -> Option<Result<(), &str>> {
 /// Success also requires that the outputs are refreshed and delivered.
 async fn poll(
     app: &App,
-    mut document: Document,
+    document: Document,
     check: impl Fn(&Instance) -> ControlFlow<Result<(), String>, &str>,
 ) -> anyhow::Result<Outcome> {
-    let progress = app.screen.progress();
-    loop {
-        let instance: Instance = document.read()?;
-        match check(&instance) {
-            Continue(status) => progress.now(&format!("{} is {status}", instance.name())),
-            Break(Ok(())) if instance.is_refreshing == Some(true) => {
-                progress.now(&format!("{} is being refreshed", instance.name()))
-            }
-            Break(result) => {
-                drop(progress);
-                show(app, &document)?;
-                let failure =
-                    result.err().or_else(|| instance.problem(&REFRESH_FAILURES).map(Attention::text));
-                if let Some(why) = &failure {
-                    app.screen.note(why);
-                }
-                return Ok(Outcome::of(failure.is_none()));
-            }
-        }
-        tokio::time::sleep(PAUSE).await;
-        document = get(app, &instance.id).await?;
+    let call = app.client.call(routes::GET_INSTANCE, [&document.read::<Instance>()?.id]);
+    let document = reload(&app.screen.progress(), document, call, |instance: Instance| {
+        let status = match check(&instance) {
+            Continue(status) => status,
+            Break(Ok(())) if instance.is_refreshing == Some(true) => "being refreshed",
+            Break(_) => return Ok(None),
+        };
+        Ok(Some(format!("{} is {status}", instance.name())))
+    })
+    .await?;
+    show(app, &document)?;
+    let instance: Instance = document.read()?;
+    let failure = check(&instance).break_value().and_then(Result::err);
+    let failure = failure.or_else(|| instance.problem(&REFRESH_FAILURES).map(Attention::text));
+    if let Some(why) = &failure {
+        app.screen.note(why);
     }
+    Ok(Outcome::of(failure.is_none()))
 }

@@ -19,9 +19,10 @@ pub enum IgnoreCommand {
     #[command(after_help = "In a pattern, * matches any characters.
 
 Examples:
-  plumb inventory ignore add --arn 'arn:aws:s3:::scratch-*' --dry-run
-  plumb inventory ignore add --type ec2:snapshot --note 'Created by the backup job'
-  plumb inventory ignore add --tag team=sandbox")]
+  plumb inventory ignore create --arn 'arn:aws:s3:::scratch-*' --dry-run
+  plumb inventory ignore create --type ec2:snapshot --note 'Created by the backup job'
+  plumb inventory ignore create --tag team=sandbox")]
+    #[command(name = "create", visible_alias = "add")]
     Add {
         #[command(flatten)]
         pattern: Pattern,

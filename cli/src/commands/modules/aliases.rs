@@ -20,12 +20,14 @@ pub(crate) enum AliasCommand {
         page: PageArgs,
     },
     /// Make runs read another service's modules and state from this business unit (admin only).
+    #[command(name = "create", visible_alias = "add")]
     Add {
         /// Host and organization, such as app.terraform.io/acme.
         #[arg(value_name = "HOST/ORG", value_parser = pair)]
         alias: Pair,
     },
     /// Remove a host alias (admin only).
+    #[command(name = "delete", visible_alias = "remove")]
     Remove {
         /// Host and organization, such as app.terraform.io/acme.
         #[arg(value_name = "HOST/ORG", value_parser = pair)]

@@ -4,7 +4,7 @@ mod aliases;
 mod usage;
 mod view;
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use anyhow::{Context as _, ensure};
 use clap::Parser;
@@ -14,13 +14,13 @@ use self::aliases::AliasCommand;
 use self::usage::UsageArgs;
 use self::view::{Module, Versions};
 use super::require_changes;
+use super::watch::reload;
 use crate::api::{Document, given, routes};
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::Progress;
 
-const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const SYNC_WAIT_MINUTES_MAX: u64 = 10;
 
 /// Publish Terraform modules from Git tags.
@@ -48,8 +48,9 @@ pub(crate) enum ModuleCommand {
     },
     /// Add a module and publish its version tags (admin only).
     #[command(after_help = "Examples:
-  plumb module add vpc/aws https://github.com/acme/terraform-aws-vpc.git
-  plumb module add dns/aws https://github.com/acme/infra.git --path modules/dns --tag-prefix dns/")]
+  plumb module create vpc/aws https://github.com/acme/terraform-aws-vpc.git
+  plumb module create dns/aws https://github.com/acme/infra.git --path modules/dns --tag-prefix dns/")]
+    #[command(name = "create", visible_alias = "add")]
     Add {
         #[arg(value_name = "NAME/PROVIDER", value_parser = pair, help = MODULE)]
         module: Pair,
@@ -91,6 +92,7 @@ pub(crate) enum ModuleCommand {
         no_wait: bool,
     },
     /// Remove a module and all its versions (admin only).
+    #[command(name = "delete", visible_alias = "remove")]
     Remove {
         #[arg(value_name = "NAME/PROVIDER", value_parser = pair, help = MODULE)]
         module: Pair,
@@ -210,22 +212,20 @@ async fn follow(app: &App, document: Document, no_wait: bool) -> anyhow::Result<
 pub(super) async fn await_sync(
     app: &App,
     progress: &Progress,
-    mut document: Document,
+    document: Document,
     began: Instant,
 ) -> anyhow::Result<Document> {
-    loop {
-        let module: Module = document.read()?;
+    let call = app.client.call(routes::GET_MODULE, [&document.read::<Module>()?.id]);
+    reload(progress, document, call, |module: Module| {
         if !module.syncing {
-            return Ok(document);
+            return Ok(None);
         }
         ensure!(
             began.elapsed().as_secs() < SYNC_WAIT_MINUTES_MAX * 60,
             "the sync has not finished after {SYNC_WAIT_MINUTES_MAX} minutes; it continues, and `plumb module show` prints its status"
         );
-        progress.now(&format!("publishing {}; versions so far: {}", module.address(), module.version_count));
-        tokio::time::sleep(POLL_INTERVAL).await;
-        document = app.client.call(routes::GET_MODULE, [&module.id]).send().await?;
-    }
+        Ok(Some(format!("publishing {}; versions so far: {}", module.address(), module.version_count)))
+    }).await
 }
 
 /// Prints a module with its versions, and returns whether its last sync published everything that it could.

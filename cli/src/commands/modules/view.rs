@@ -125,7 +125,7 @@ impl Module {
 
 pub(super) fn list(app: &App, document: &Document) -> anyhow::Result<Outcome> {
     let table = Table::new(&["MODULE", "LATEST", "VERSIONS", "SHARED", "STATUS", "REPOSITORY"]);
-    let empty = "No modules. Add one with `plumb module add`.";
+    let empty = "No modules. Add one with `plumb module create`.";
     app.table(document, table.shrinking("REPOSITORY"), empty, |module: Module| {
         [
             format!("{}/{}", module.name, module.provider),

@@ -20,6 +20,8 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(2);
 /// A slow server is polled less often: the pause is at least this many times its last response time, up to a limit.
 const PAUSE_PER_RESPONSE_TIME: u32 = 10;
 const SLOW_SERVER_PAUSE_MAX: Duration = Duration::from_secs(1);
+/// Starts the lines that the executor adds to a log, such as the error of a failed step.
+const EXECUTOR_PREFIX: &str = "plumbline: ";
 
 /// Where the logs go.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -61,6 +63,8 @@ pub struct Follow<'a> {
     waiting: Option<Waiting>,
     carry_over: Option<CarryOver>,
     progress: Progress,
+    /// The executor's last line, until it is known not to be the run's error, which the result shows.
+    held: String,
 }
 
 impl<'a> Follow<'a> {
@@ -74,6 +78,7 @@ impl<'a> Follow<'a> {
             waiting: None,
             carry_over: None,
             progress: app.screen.progress(),
+            held: String::new(),
         }
     }
 
@@ -113,13 +118,23 @@ impl<'a> Follow<'a> {
             if run.is_settled() || Instant::now() >= steps_due {
                 let mut moved = false;
                 // Read after the run: when the run has settled, these are the last steps.
-                for step in self.steps().await? {
+                let steps = self.steps().await?;
+                let has = |status: &str| steps.iter().any(|step| step.status == status);
+                if has("running") || !has("failed") {
+                    self.release()?;
+                }
+                for step in steps {
                     moved |= self.report(&step, run.is_settled()).await?;
                 }
                 pause = if moved { SHORTEST_PAUSE } else { (pause * 3 / 2).min(LONGEST_PAUSE) };
                 steps_due = Instant::now() + pause;
             }
             if run.is_settled() {
+                let held = self.held.trim_start_matches(EXECUTOR_PREFIX).trim_end();
+                let is_error = run.error.as_ref().is_some_and(|error| error.contains(held));
+                if run.status != "failed" || !is_error {
+                    self.release()?;
+                }
                 return Ok(document);
             }
             tokio::time::sleep(pause.min(FIRST_PAUSE.max(began.elapsed() / 30)).max(pause_min)).await;
@@ -163,7 +178,8 @@ impl<'a> Follow<'a> {
         }
         let read = self.logs != Logs::Hidden && step.phase != "approval" && step.status != "pending";
         let news = read && self.drain(step, run_is_settled).await?;
-        if changed && is_over(step) && step.phase != "approval" {
+        let never_ran = step.status == "skipped" && before != "running" && !news;
+        if changed && is_over(step) && step.phase != "approval" && !never_ran {
             self.progress.line(&view::step_ended(&self.app.screen, step));
         }
         Ok(changed || news)
@@ -189,12 +205,27 @@ impl<'a> Follow<'a> {
             let end = seen.partial.rfind('\n').map_or(0, |at| at + 1);
             let rest = seen.partial.split_off(end);
             let lines = std::mem::replace(&mut seen.partial, rest);
-            self.show_log(&lines)?;
+            self.show_or_hold(step, &lines)?;
             news |= advanced;
             if !advanced && !chunk.complete {
                 return Ok(news);
             }
         }
+    }
+
+    fn show_or_hold(&mut self, step: &Step, lines: &str) -> anyhow::Result<()> {
+        let Some(last) = lines.split_inclusive('\n').next_back() else { return Ok(()) };
+        self.release()?;
+        let may_fail = matches!(step.status.as_str(), "running" | "failed");
+        if self.logs == Logs::Progress && may_fail && last.starts_with(EXECUTOR_PREFIX) {
+            self.held.push_str(last);
+        }
+        self.show_log(&lines[..lines.len() - self.held.len()])
+    }
+
+    fn release(&mut self) -> anyhow::Result<()> {
+        let held = std::mem::take(&mut self.held);
+        self.show_log(&held)
     }
 
     fn show_log(&self, text: &str) -> anyhow::Result<()> {

@@ -6,6 +6,7 @@ use clap::Args;
 use uuid::Uuid;
 
 use super::follow::{Follow, Logs, finish};
+use super::view::step_label;
 use crate::api::views::{LogChunk, Step};
 use crate::api::{Page, routes};
 use crate::app::App;
@@ -65,7 +66,7 @@ pub(super) async fn logs(app: &App, args: &LogsArgs) -> anyhow::Result<Outcome> 
 async fn print_all(app: &App, id: &str) -> anyhow::Result<()> {
     let steps: Page<Step> = app.client.call(routes::LIST_STEPS, [id]).send().await?.read()?;
     for step in steps.items.iter().filter(|step| step.log_bytes > 0) {
-        app.screen.note(&format!("── {} {} ──", step.phase, step.name));
+        app.screen.note(&format!("── {} {} ──", step.phase, step_label(step)));
         print_step(app, id, step.position, 0, Screen::print_log).await?;
         if step.log_truncated {
             app.screen.note("(the log exceeded the size limit; its middle part was removed)");

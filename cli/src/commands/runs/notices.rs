@@ -16,6 +16,7 @@ const WARNING_LINES_MAX: usize = 8;
 #[serde(default)]
 pub(in crate::commands) struct Review {
     id: String,
+    error: Option<String>,
     /// `None` from a server up to 0.2.0.
     pub(super) notices: Option<Vec<Notice>>,
     notices_omitted: u32,
@@ -38,8 +39,9 @@ impl Review {
 
     /// The errors and warnings. `None` if there are none.
     pub(super) fn list(&self, screen: &Screen) -> Option<String> {
-        let mut lines: Vec<String> =
-            self.notices.iter().flatten().map(|notice| show(screen, notice)).collect();
+        let notices =
+            self.notices.iter().flatten().filter(|notice| screen.json || !self.error_repeats(notice));
+        let mut lines: Vec<String> = notices.map(|notice| show(screen, notice)).collect();
         if self.notices_omitted > 0 {
             lines.push(format!("{} more not shown: plumb run logs {}", self.notices_omitted, self.id));
         }
@@ -49,6 +51,12 @@ impl Review {
     /// Whether the plan was made from Terragrunt's mock outputs.
     pub(super) fn uses_mock_outputs(&self) -> bool {
         self.notices.iter().flatten().any(|notice| notice.code == MOCK_OUTPUTS)
+    }
+
+    /// Whether the run's error, which is shown too, has the whole notice and its remedy.
+    fn error_repeats(&self, notice: &Notice) -> bool {
+        let (Some(error), Some(remedy)) = (&self.error, &notice.remedy) else { return false };
+        notice.detail.is_none() && error.contains(&notice.headline()) && error.contains(remedy.as_str())
     }
 
     fn conditions(&self) -> Vec<String> {

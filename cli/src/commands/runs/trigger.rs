@@ -20,15 +20,16 @@ use crate::outcome::Outcome;
 #[derive(Debug, Args)]
 pub struct TriggerArgs {
     /// Workspace name or ID.
-    workspace: String,
+    #[arg(required = true)]
+    pub(super) workspace: Option<String>,
     /// Branch, refs/tags/NAME or full commit ID to run (default: the workspace's branch; for a destroy, the last
     /// applied commit).
     #[arg(long, short)]
-    branch: Option<String>,
+    pub(super) branch: Option<String>,
     /// Upload and run the uncommitted code in this directory: the workspace's directory or the repository's root. Files
     /// that Git or .terraformignore ignores are left out.
     #[arg(long, value_name = "DIR", conflicts_with_all = ["branch", "idempotency_key"])]
-    local_dir: Option<PathBuf>,
+    pub(super) local_dir: Option<PathBuf>,
     /// Message that describes the run.
     #[arg(long, short)]
     message: Option<String>,
@@ -98,7 +99,8 @@ pub(super) async fn trigger(app: &App, command: &str, args: &TriggerArgs) -> any
     if args.with_dependents && command != "destroy" {
         return Err(Usage::error("--with-dependents applies only to `plumb run destroy`"));
     }
-    let workspace_id = workspaces::find_id(app, &args.workspace).await?;
+    let workspace = args.workspace.as_deref().ok_or_else(|| Usage::error("specify a workspace"))?;
+    let workspace_id = workspaces::find_id(app, workspace).await?;
     let options = RunOptions {
         targets: args.targets.clone(),
         replace: args.replace.clone(),

@@ -2,6 +2,7 @@
 
 use chrono::Utc;
 use plumbline_core::delivery::runs::code::RunTarget;
+use plumbline_core::formats::runs::step_names;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -104,7 +105,7 @@ pub(super) fn steps(screen: &Screen, steps: Vec<Step>) -> anyhow::Result<()> {
         table.row([
             step.position.to_string(),
             step.phase.clone(),
-            step.name.clone(),
+            step_label(&step).to_owned(),
             screen.status(&step.status),
             step.attempt.to_string(),
             took(&step).unwrap_or_default(),
@@ -289,7 +290,7 @@ pub(in crate::commands) async fn ending(app: &App, document: &Document) -> anyho
             format!("{}\n\n{approve}", reviewed().await?)
         }
         "planned" => {
-            let promote = next("promote", "To apply this plan:", "run promote");
+            let promote = next("promote", "Start an apply, which plans this commit again:", "run promote");
             format!("{}\n\n{promote}", reviewed().await?)
         }
         "applied" => {
@@ -353,9 +354,18 @@ pub(super) fn waiting(waiting: &Waiting) -> String {
     format!("{}{before}", waiting.reason)
 }
 
+/// The label that the console shows, which for most steps is the name in the API.
+pub(super) fn step_label(step: &Step) -> &str {
+    match step.name.as_str() {
+        step_names::VERSION => "Select tool version",
+        step_names::DERIVE => "Analyze plan",
+        name => name,
+    }
+}
+
 pub(super) fn step_began(step: &Step) -> String {
     let attempt = if step.attempt > 1 { format!(", attempt {}", step.attempt) } else { String::new() };
-    format!("• {} {}{attempt}", step.phase, step.name)
+    format!("• {} {}{attempt}", step.phase, step_label(step))
 }
 
 pub(super) fn step_ended(screen: &Screen, step: &Step) -> String {
@@ -366,7 +376,7 @@ pub(super) fn step_ended(screen: &Screen, step: &Step) -> String {
     };
     let took = took(step).map(|took| format!(" ({took})")).unwrap_or_default();
     let word = if step.status == "succeeded" { "" } else { step.status.as_str() };
-    format!("{mark} {} {}{took} {word}", step.phase, step.name)
+    format!("{mark} {} {}{took} {word}", step.phase, step_label(step))
 }
 
 fn took(step: &Step) -> Option<String> {

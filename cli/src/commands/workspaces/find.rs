@@ -5,6 +5,9 @@ use uuid::Uuid;
 use crate::api::views::Workspace;
 use crate::api::{Document, Page, routes};
 use crate::app::App;
+use crate::checkout::Checkout;
+use crate::commands::export::PAGE_ITEMS;
+use crate::failure::Usage;
 
 /// Pages read when looking for a name; a search narrows them, so this many means that it did not.
 const PAGES_MAX: usize = 20;
@@ -62,6 +65,26 @@ pub async fn get(app: &App, text: &str) -> anyhow::Result<Document> {
     app.client.call(routes::GET_WORKSPACE, [&id]).send().await
 }
 
+/// The only workspace of the checkout's repository and current directory.
+pub(crate) async fn of_checkout(app: &App, checkout: &Checkout) -> anyhow::Result<Workspace> {
+    let directory = checkout.directory.as_str();
+    let call = app.client.call(routes::LIST_WORKSPACES, []).query("folder", Some(directory));
+    let mut found: Vec<Workspace> = call.query("limit", Some(PAGE_ITEMS)).all().await?;
+    found.retain(|workspace| checkout.remote_of(&workspace.repo_url).is_some());
+    let (mut here, below): (Vec<Workspace>, Vec<Workspace>) =
+        found.into_iter().partition(|workspace| workspace.tf_working_dir == directory);
+    let none = format!("no workspace uses the directory `{directory}` of this checkout's remotes");
+    let problem = match here.len() {
+        1 => return Ok(here.remove(0)),
+        0 if below.is_empty() => format!("{none}; specify a workspace, or create it with plumb init"),
+        0 => format!("{none}; specify one of these, or change to its directory:\n{}", lines(&below)),
+        count => {
+            format!("{count} workspaces use the directory `{directory}`; specify one:\n{}", lines(&here))
+        }
+    };
+    Err(Usage::error(problem))
+}
+
 async fn search(app: &App, name: &str, environment: Option<&str>) -> anyhow::Result<Vec<Workspace>> {
     let mut found = Vec::new();
     let mut cursor = None;
@@ -83,7 +106,9 @@ fn lines(workspaces: &[Workspace]) -> String {
         .iter()
         .take(CANDIDATES_MAX)
         .map(|it| {
-            let place = format!("{}, {}, {}", it.environment, it.region, it.aws_account_id);
+            let cloud =
+                [it.region.as_str(), it.aws_account_id.as_str()].into_iter().filter(|part| *part != "global");
+            let place = Vec::from_iter([it.environment.as_str()].into_iter().chain(cloud)).join(", ");
             format!("  {}  {}  ({place}; {} {})", it.id, it.name, it.repo_url, it.tf_working_dir)
         })
         .collect();

@@ -1,7 +1,6 @@
 //! Executor profiles: `plumb workspace profiles`, and `--profile` of `create` and `update`.
 
 use anyhow::{Context as _, ensure};
-use clap::Subcommand;
 use plumbline_core::platform::profiles::DEFAULT;
 use serde::Deserialize;
 
@@ -9,13 +8,6 @@ use crate::api::routes;
 use crate::app::App;
 use crate::outcome::Outcome;
 use crate::output::Table;
-
-// Not a doc comment: it would replace the help of `plumb workspace`.
-#[derive(Debug, Subcommand)]
-pub(crate) enum ProfileCommand {
-    /// List the executor profiles that this business unit's workspaces can use.
-    Profiles,
-}
 
 #[derive(Deserialize)]
 struct Profiles {

@@ -185,7 +185,7 @@ fn describe(app: &App, assessed: Assessed, cluster: Option<String>) -> String {
         ("cluster", cluster.or_else(|| is_helm.then(|| "none".to_owned()))),
         ("environment", Some(environment)),
         ("region", Some(workspace.region.clone())),
-        ("account", Some(workspace.aws_account_id.clone())),
+        ("account", Some(workspace.aws_account_id.clone()).filter(|id| id != "global")),
         ("AWS profiles", (!profiles.is_empty()).then(|| profiles.join(", "))),
         ("repository", (!workspace.repo_url.is_empty()).then_some(repository)),
         ("uploads", uploads.filter(|mode| mode != "off")),

@@ -2,8 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use clap::CommandFactory as _;
-
 use super::rows;
 
 /// The words of every command that has none below it.
@@ -21,7 +19,8 @@ fn leaves(command: &clap::Command, before: &str, into: &mut BTreeSet<String>) {
 #[test]
 fn no_command_is_without_its_row() {
     let mut all = BTreeSet::new();
-    leaves(&plumbline_cli::args::Args::command(), "", &mut all);
+    let plumb = plumbline_cli::command();
+    leaves(&plumb, "", &mut all);
     // They need no server, and have tests of their own.
     assert!(all.remove("completions") && all.remove("catalog validate") && all.len() > 40, "{all:?}");
     // They speak the state's own protocol: `tests/it/tf` and `tests/it/emulator/adoption.rs` run them against the real server.
@@ -32,10 +31,16 @@ fn no_command_is_without_its_row() {
     assert!(all.remove("migrate hcp"));
     // `tests/it/cli/doctor.rs` covers it.
     assert!(all.remove("doctor"));
-    let lines: Vec<&str> = rows().iter().map(|row| row.0).collect();
-    let missing: Vec<&String> = all
-        .iter()
-        .filter(|words| !lines.iter().any(|line| format!("{line} ").starts_with(&format!("{words} "))))
-        .collect();
-    assert_eq!(missing, Vec::<&String>::new());
+    // They read a checkout or a file, or combine several responses, and have their own tests.
+    all.retain(|words| !["init", "plan", "apply", "integration list"].contains(&words.as_str()));
+    all.retain(|words| !words.starts_with("setup "));
+    for row in rows() {
+        // A row can use an alias.
+        let path = row.0.split(' ').scan(&plumb, |command, word| {
+            *command = command.find_subcommand(word)?;
+            Some(command.get_name().to_owned())
+        });
+        all.remove(&Vec::from_iter(path).join(" "));
+    }
+    assert!(all.is_empty(), "commands without a row: {all:?}");
 }

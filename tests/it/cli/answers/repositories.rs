@@ -6,7 +6,7 @@ use super::Row;
 use super::Scripts::{Get, Nothing};
 use super::world::id;
 
-const REPOSITORY: &str = "repository github.com/acme/infra\nid O\nurl https://github.com/acme/infra\nforge github\n\
+const REPOSITORY: &str = "repository github.com/acme/infra\nid O\nurl https://github.com/acme/infra\nprovider github\n\
     allow forks false\ntrusted bots renovate\nshow diffs false\nsynced -";
 
 pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
@@ -62,14 +62,14 @@ fn repositories() -> Vec<Row> {
             "repo connect https://github.com/acme/infra --forge gitea --api-credential forge --poll-only --workspace web",
             r#"POST /repositories {"api_credential_id":"G","forge":"forgejo","poll_only":true,"url":"https://github.com/acme/infra","workspace_ids":["W"]}"#,
             Get("GET /tasks/T"),
-            "repository github.com/acme/infra\nforge github\nwebhook none; changes are found by polling\n\
+            "repository github.com/acme/infra\nprovider github\nwebhook none; changes are found by polling\n\
              opted in 1 workspace\nstarted 2 runs",
         ),
         (
             "repo list",
             "GET /repositories",
             Get("GET /repositories"),
-            "ID REPOSITORY FORGE SYNCED ERROR\nO github.com/acme/infra github -",
+            "ID REPOSITORY PROVIDER SYNCED ERROR\nO github.com/acme/infra github -",
         ),
         ("repo show acme/infra", "GET /repositories/O", Get("GET /repositories/O"), REPOSITORY),
         (

@@ -7,7 +7,7 @@ use plumbline_core::formats::configurations::{Backend, Module, is_tool_directory
 use plumbline_core::formats::variables::environment::is_token_for;
 use serde_json::Value;
 
-use super::checkouts::{Checkouts, Code, is_same_repository};
+use super::checkouts::{Checkouts, Code};
 use super::dependents;
 use super::old_state::{Location, normalize};
 use super::report::{Reader, Report};
@@ -15,6 +15,7 @@ use super::workspace::Workspace;
 use crate::api::routes;
 use crate::api::views::StateConsumers;
 use crate::app::App;
+use crate::checkout::is_same_repository;
 use crate::output::Progress;
 
 /// Backend settings that tell one state from another.

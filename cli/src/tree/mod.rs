@@ -1,0 +1,172 @@
+//! The command tree that `plumb` parses and runs: the released commands of [`crate::args`], and all later ones.
+
+mod extended;
+mod spellings;
+
+use clap::{CommandFactory as _, Parser, Subcommand};
+
+use self::extended::Extended::{self, Added, Released};
+pub use self::spellings::parse;
+use crate::app::App;
+use crate::args::{self, GlobalArgs};
+use crate::commands::workspaces::{assign, aws_profiles, backends, overview, profiles};
+use crate::commands::{
+    self, approval_rules, auto_apply, catalog, drift, grants, init, instances, integrations, migrate,
+    modules, repositories, resource_details, runs, setup, status, teams, users, variables, workspaces,
+};
+use crate::help;
+use crate::outcome::Outcome;
+
+/// Plan, review, approve and apply Terraform and Helm changes with Plumbline.
+#[derive(Parser)]
+#[command(name = "plumb", version, max_term_width = 100)]
+pub(crate) struct Plumb {
+    #[command(flatten)]
+    global: GlobalArgs,
+    #[command(subcommand)]
+    command: Extended<args::Command, Command>,
+}
+
+#[derive(Subcommand)]
+#[allow(clippy::large_enum_variant, reason = "a process has one value")]
+enum Command {
+    /// Set up the stacks of this Git checkout, and plan them.
+    Init(init::InitArgs),
+    #[command(flatten)]
+    Shortcut(runs::shortcuts::Shortcut),
+    /// Show what needs attention, such as approvals and drift.
+    #[command(after_help = "Exits with 0 whatever it finds, and with 1 if the status cannot be read.")]
+    Status,
+    /// Export, compare and apply a business unit's setup as a YAML file.
+    #[command(subcommand)]
+    Setup(setup::SetupCommand),
+    #[command(subcommand, visible_alias = "ws")]
+    Workspace(Extended<workspaces::WorkspaceCommand, Workspace>),
+    #[command(subcommand, visible_alias = "variable")]
+    Var(Extended<variables::VariableCommand, variables::import::ImportCommand>),
+    #[command(subcommand)]
+    Drift(Extended<drift::DriftCommand, Drift>),
+    #[command(subcommand)]
+    Repo(Extended<repositories::RepoCommand, repositories::rules::RuleExtension>),
+    #[command(subcommand)]
+    ApprovalRule(Extended<approval_rules::ApprovalRuleCommand, approval_rules::Added>),
+    #[command(subcommand)]
+    Catalog(Extended<catalog::CatalogCommand, Catalog>),
+    #[command(subcommand)]
+    User(Extended<users::UserCommand, users::Added>),
+    #[command(subcommand)]
+    Integration(Extended<integrations::IntegrationCommand, Integration>),
+    #[command(subcommand)]
+    Instance(instances::Command),
+    #[command(flatten)]
+    Grants(grants::GrantExtension),
+    #[command(subcommand)]
+    Team(teams::TeamCommand),
+    #[command(subcommand)]
+    Module(modules::ModuleCommand),
+    #[command(subcommand)]
+    Resource(resource_details::ResourceCommand),
+    #[command(subcommand)]
+    AutoApply(auto_apply::AutoApplyCommand),
+    #[command(subcommand)]
+    Migrate(migrate::MigrateCommand),
+}
+
+#[derive(Subcommand)]
+enum Workspace {
+    #[command(flatten)]
+    Assign(assign::AssignCommand),
+    #[command(flatten)]
+    AwsProfiles(aws_profiles::AwsProfileCommand),
+    #[command(flatten)]
+    Overview(overview::OverviewCommand),
+    #[command(flatten)]
+    Backend(backends::BackendCommand),
+    /// List the executor profiles that this business unit's workspaces can use.
+    Profiles,
+}
+
+#[derive(Subcommand)]
+enum Drift {
+    #[command(flatten)]
+    Repairs(drift::repairs::RepairCommand),
+    #[command(flatten)]
+    Additions(drift::additions::AdditionCommand),
+}
+
+#[derive(Subcommand)]
+enum Catalog {
+    Show {
+        /// Service whose sizes and inputs to show.
+        service: Option<String>,
+    },
+    #[command(subcommand)]
+    Namespace(catalog::namespaces::NamespaceCommand),
+}
+
+#[derive(Subcommand)]
+enum Integration {
+    /// List all integrations and their settings, with secrets masked (operator or admin).
+    List,
+}
+
+/// The definition of every command.
+pub fn command() -> clap::Command {
+    help::summarize(spellings::add_aliases(Plumb::command()))
+}
+
+impl Plumb {
+    pub(crate) async fn run(self) -> anyhow::Result<Outcome> {
+        let Self { global, command } = self;
+        let command = match command {
+            Released(command) => command,
+            // `catalog validate` needs no server.
+            Added(Command::Catalog(Released(command))) => args::Command::Catalog(command),
+            Added(command) => return Box::pin(command.run(&App::new(&global)?)).await,
+        };
+        Box::pin(commands::run(args::Args { global, command })).await
+    }
+}
+
+impl Command {
+    async fn run(self, app: &App) -> anyhow::Result<Outcome> {
+        match self {
+            Self::Init(args) => Box::pin(init::run(app, args)).await,
+            Self::Shortcut(command) => Box::pin(runs::shortcuts::run(app, command)).await,
+            Self::Status => status::run(app).await,
+            Self::Setup(command) => Box::pin(setup::run(app, command)).await,
+            Self::Workspace(Released(command)) => workspaces::run(app, command).await,
+            Self::Workspace(Added(Workspace::Assign(command))) => assign::run(app, command).await,
+            Self::Workspace(Added(Workspace::AwsProfiles(command))) => aws_profiles::run(app, command).await,
+            Self::Workspace(Added(Workspace::Overview(command))) => overview::run(app, command).await,
+            Self::Workspace(Added(Workspace::Backend(command))) => backends::run(app, command).await,
+            Self::Workspace(Added(Workspace::Profiles)) => profiles::list(app).await,
+            Self::Var(Released(command)) => variables::run(app, command).await,
+            Self::Var(Added(command)) => variables::import::run(app, command).await,
+            Self::Drift(Released(command)) => drift::run(app, command).await,
+            Self::Drift(Added(Drift::Repairs(command))) => drift::repairs::run(app, command).await,
+            Self::Drift(Added(Drift::Additions(command))) => drift::additions::run(app, command).await,
+            Self::Repo(Released(command)) => repositories::run(app, command).await,
+            Self::Repo(Added(command)) => repositories::rules::run(app, command).await,
+            Self::ApprovalRule(Released(command)) => approval_rules::run(app, command).await,
+            Self::ApprovalRule(Added(command)) => command.run(app).await,
+            Self::Catalog(Released(command)) => catalog::run(app, command).await,
+            Self::Catalog(Added(Catalog::Show { service })) => match service {
+                Some(name) => catalog::service::show(app, &name).await,
+                None => catalog::run(app, catalog::CatalogCommand::Show).await,
+            },
+            Self::Catalog(Added(Catalog::Namespace(command))) => catalog::namespaces::run(app, command).await,
+            Self::User(Released(command)) => users::run(app, command).await,
+            Self::User(Added(command)) => command.run(app).await,
+            Self::Integration(Released(command)) => integrations::run(app, command).await,
+            Self::Integration(Added(Integration::List)) => integrations::list(app).await,
+            Self::Instance(command) => command.run(app).await,
+            Self::Grants(command) => grants::run(app, command).await,
+            Self::Team(command) => teams::run(app, command).await,
+            Self::Module(command) => modules::run(app, command).await,
+            Self::Resource(command) => resource_details::run(app, command).await,
+            Self::AutoApply(command) => auto_apply::run(app, command).await,
+            Self::Migrate(command) => migrate::run(app, command).await,
+        }
+    }
+}

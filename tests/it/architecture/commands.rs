@@ -1,0 +1,161 @@
+//! Every `plumb` command in the documents exists, and those in fenced blocks are complete.
+
+use std::ffi::OsString;
+
+use clap::Command;
+
+use super::documents::documents;
+use super::root;
+
+/// The arguments of each `plumb` call in a line of shell, up to the end of that call.
+fn calls(code: &str) -> impl Iterator<Item = &str> {
+    code.match_indices("plumb ")
+        .filter(move |(at, _)| {
+            !code[..*at].ends_with(|c: char| c.is_ascii_alphanumeric() || c == '-' || c == '/')
+        })
+        .map(move |(at, name)| &code[at + name.len()..])
+        .filter_map(|rest| rest.split([';', '(', ')', '#', '&']).next()?.split(" | ").next())
+}
+
+/// The first subcommand or flag in `arguments` that `plumb` does not have.
+fn unknown_word<'a>(plumb: &Command, arguments: &'a str) -> Option<&'a str> {
+    let mut command = plumb;
+    let mut words = arguments.split_whitespace().map(|word| word.trim_matches(['[', ']', ',']));
+    while let Some(word) = words.next().filter(|word| !matches!(*word, "--" | "||")) {
+        let has_workspace =
+            command.get_positionals().any(|argument| argument.get_id().as_str().starts_with("workspace"));
+        if has_workspace && matches!(word, "-w" | "--workspace") {
+            continue;
+        }
+        if let Some(flag) = word.strip_prefix("--") {
+            let name = flag.split(['=', '|']).next()?;
+            let Some(argument) = command.get_arguments().find(|argument| {
+                argument.get_long() == Some(name)
+                    || argument.get_all_aliases().unwrap_or_default().contains(&name)
+            }) else {
+                return Some(word);
+            };
+            // The value of a global flag is not a subcommand.
+            if command.has_subcommands() && argument.get_action().takes_values() && !flag.contains('=') {
+                words.next();
+            }
+        } else if let [b'-', letter @ (b'a'..=b'z' | b'A'..=b'Z')] = word.as_bytes() {
+            if !command.get_arguments().any(|argument| argument.get_short() == Some(char::from(*letter))) {
+                return Some(word);
+            }
+        } else if command.has_subcommands() {
+            // After a placeholder or a list of alternatives, the command is unknown.
+            if !word.chars().all(|c| c.is_ascii_lowercase() || c == '-') {
+                return None;
+            }
+            let Some(subcommand) = command.find_subcommand(word) else { return Some(word) };
+            command = subcommand;
+        }
+    }
+    None
+}
+
+#[test]
+fn every_command_and_flag_that_a_document_shows_exists() {
+    let mut plumb = plumbline_cli::command();
+    plumb.build();
+    let unknown = |code: &str| calls(code).find_map(|call| unknown_word(&plumb, call)).map(str::to_owned);
+    for (code, expected) in [
+        ("plumb --business-unit all state quarantine list WORKSPACE --json -q | jq --raw-output", None),
+        ("plumb tf WORKSPACE -- plan --anything", None),
+        ("plumb state list -w WORKSPACE", None),
+        ("plumb state burn", Some("burn")),
+        ("plumb whoami && plumb run list --burn=1", Some("--burn=1")),
+        ("plumb run list -Z", Some("-Z")),
+    ] {
+        assert_eq!(unknown(code).as_deref(), expected, "{code}");
+    }
+    let mut shown = 0;
+    let mut wrong = Vec::new();
+    for document in documents() {
+        for code in &document.code {
+            shown += calls(code).count();
+            wrong.extend(unknown(code).map(|word| format!("{}: {word} in {code}", document.name)));
+        }
+    }
+    assert!(wrong.is_empty(), "unknown commands or flags: {wrong:#?}");
+    assert!(shown > 100, "only {shown} commands were found");
+}
+
+/// The words of each command in a line of shell. A substitution is a command of its own, unless it is quoted.
+fn shell_commands(line: &str) -> Vec<Vec<String>> {
+    let (mut commands, mut outer, mut words) = (Vec::new(), Vec::new(), Vec::new());
+    let (mut word, mut quote) = (None::<String>, None::<char>);
+    for c in line.chars().chain([';']) {
+        match c {
+            _ if quote == Some(c) => quote = None,
+            _ if quote.is_some() => word.get_or_insert_default().push(c),
+            '\'' | '"' => (quote, word) = (Some(c), Some(word.unwrap_or_default())),
+            '#' if word.is_none() => break,
+            ' ' => words.extend(word.take()),
+            '(' => outer.push((std::mem::take(&mut words), word.take())),
+            ')' | ';' | '|' | '&' | '<' | '>' => {
+                words.extend(word.take().filter(|last| c != '>' || last != "2"));
+                commands.push(std::mem::take(&mut words));
+                if c == ')' {
+                    (words, word) = outer.pop().unwrap_or_default();
+                }
+            }
+            _ => word.get_or_insert_default().push(c),
+        }
+    }
+    // A quoted word can continue on the next line.
+    words.extend(word);
+    commands.push(words);
+    commands
+}
+
+/// Examples have placeholders such as `RUN`.
+fn with_any_values(command: Command) -> Command {
+    let any = clap::builder::ValueParser::string;
+    command
+        .mut_args(|arg| if arg.get_action().takes_values() { arg.value_parser(any()) } else { arg })
+        .mut_subcommands(with_any_values)
+}
+
+/// For each `plumb` call in the fenced blocks of a text, its usage error if it has one.
+fn usage_errors(plumb: &Command, text: &str) -> Vec<Option<String>> {
+    let text = text.replace("\\\n", " ").replace("<(", "$(");
+    let lines = text.split("```").skip(1).step_by(2).flat_map(str::lines);
+    let is_prefix =
+        |word: &String| word.contains('=') || ["$", "-", "run:", "if", "then", "do"].contains(&word.as_str());
+    let mut errors = Vec::new();
+    for words in lines.flat_map(shell_commands) {
+        let line = words.join(" ");
+        let words = Vec::from_iter(words.into_iter().skip_while(is_prefix).map(OsString::from));
+        if words.first().is_some_and(|program| program == "plumb") && !line.contains('…') {
+            let error =
+                plumbline_cli::parse(|| plumb.clone(), &words).err().filter(|error| error.use_stderr());
+            errors.push(error.map(|error| format!("{line}\n{error}")));
+        }
+    }
+    errors
+}
+
+#[test]
+fn every_command_in_a_fenced_block_parses() {
+    let plumb = with_any_values(plumbline_cli::command());
+    for (line, is_valid) in [
+        ("plumb approve $(cat id) --comment 'a | b' 2>log # fine", true),
+        ("cat file | A=b plumb run list \\\n web", true),
+        ("$ plumb workspace lock web", false),
+        ("id=$(plumb run show RUN extra)", false),
+    ] {
+        let errors = usage_errors(&plumb, &format!("```sh\n{line}\n```"));
+        assert!(errors.len() == 1 && errors[0].is_none() == is_valid, "{line}: {errors:?}");
+    }
+    let (mut shown, mut wrong) = (0, Vec::new());
+    for document in documents() {
+        let text = std::fs::read_to_string(root().join(&document.name)).unwrap();
+        let errors = usage_errors(&plumb, &text);
+        shown += errors.len();
+        wrong.extend(errors.into_iter().flatten().map(|error| format!("{}: {error}", document.name)));
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(shown > 20, "only {shown} commands were found");
+}

@@ -1,0 +1,92 @@
+//! `plumb plan` and `plumb apply` in a Git checkout.
+
+use serde_json::json;
+
+use super::runs::server_with;
+use super::server::{FakeServer, Plumb, Ran, Reply, ran};
+use crate::git::git;
+
+const DEV: &str = "0190f3c2-0000-7000-8000-0000000000b0";
+
+struct Scene {
+    server: FakeServer,
+    plumb: Plumb,
+    checkout: tempfile::TempDir,
+}
+
+impl Scene {
+    /// A clean checkout of `main`, whose remote is the SSH form of the workspaces' URL.
+    async fn start() -> Self {
+        let server = server_with("plan", &["planned"]).await;
+        let places = [
+            ("dev", "infra", "dev"),
+            ("other", "other", "dev"),
+            ("blue", "infra", "prod"),
+            ("green", "infra", "prod"),
+        ];
+        let items = Vec::from_iter(places.into_iter().enumerate().map(|(index, (name, repository, directory))| {
+            json!({ "id": format!("0190f3c2-0000-7000-8000-0000000000b{index}"), "name": name, "repo_ref": "main",
+                "repo_url": format!("https://git.example.com/acme/{repository}"), "tf_working_dir": directory })
+        }));
+        server.on("GET", "/workspaces", [Reply::json(&json!({ "items": items }))]);
+        server.on("GET", &format!("/workspaces/{DEV}"), [Reply::json(&items[0])]);
+        let plumb = Plumb::signed_in(&server).await;
+        let scene = Self { server, plumb, checkout: tempfile::tempdir().expect("a directory") };
+        scene.git("init --initial-branch=main");
+        scene.git("commit --allow-empty -m first");
+        scene.git("remote add origin git@git.example.com:Acme/infra.git");
+        scene.git("update-ref refs/remotes/origin/main HEAD");
+        scene
+    }
+
+    fn git(&self, line: &str) {
+        git(self.checkout.path(), &Vec::from_iter(line.split(' ')));
+    }
+
+    async fn run(&self, directory: &str, line: &str) -> Ran {
+        let directory = self.checkout.path().join(directory);
+        std::fs::create_dir_all(&directory).expect("a directory");
+        let mut command = self.plumb.command(&Vec::from_iter(line.split(' ').chain(["--no-wait"])));
+        command.current_dir(directory).env("PATH", std::env::var_os("PATH").unwrap_or_default());
+        ran(command.output().await.expect("plumb ends"))
+    }
+}
+
+#[tokio::test]
+async fn a_run_starts_only_if_one_workspace_has_the_remote_and_the_directory() {
+    let scene = Scene::start().await;
+    for (directory, message) in [("prod", "2 workspaces use"), ("", "no workspace uses the directory `.`")] {
+        let ran = scene.run(directory, "apply").await;
+
+        assert_eq!(ran.code, 2, "{ran:?}");
+        assert!([message, "blue", "green"].into_iter().all(|part| ran.stderr.contains(part)), "{ran:?}");
+    }
+    assert!(scene.server.asked("POST", "/runs").is_empty());
+
+    for (directory, line, command) in [("dev", "plan", "plan"), ("prod", "apply -w dev", "apply")] {
+        let ran = scene.run(directory, line).await;
+
+        assert!(ran.code == 0 && !ran.stderr.contains("Warning"), "{ran:?}");
+        let body = scene.server.asked("POST", "/runs").pop().unwrap().body;
+        assert!(body["workspace_id"] == DEV && body["command"] == command, "{body}");
+    }
+}
+
+#[tokio::test]
+async fn a_warning_says_how_the_checkout_differs_from_the_planned_code() {
+    let scene = Scene::start().await;
+    std::fs::write(scene.checkout.path().join("main.tf"), "").unwrap();
+    for (change, difference) in [
+        ("add main.tf", "has uncommitted changes"),
+        ("commit -m second", "has unpushed commits"),
+        ("checkout -b feature", "is on branch feature"),
+        ("checkout --detach", "is at another commit"),
+    ] {
+        scene.git(change);
+
+        let ran = scene.run("dev", "plan").await;
+
+        let warning = format!("the run uses main as pushed to origin, but this checkout {difference}.");
+        assert!(ran.code == 0 && ran.stderr.contains(&warning), "{ran:?}");
+    }
+}
