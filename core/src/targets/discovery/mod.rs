@@ -18,6 +18,7 @@ mod directories;
 #[cfg(feature = "store")]
 mod entries;
 mod environments;
+mod inputs;
 #[cfg(feature = "store")]
 mod kept_backends;
 #[cfg(feature = "store")]
@@ -61,6 +62,8 @@ pub use details::{
 #[cfg(feature = "store")]
 pub(crate) use environments::contradicts;
 pub(crate) use environments::{names_environment, without_environments};
+#[doc(hidden)]
+pub use inputs::{NeedInput, NeededAccount, NeededState, NeededVariable};
 pub use model::{
     Candidate, DeclaredBackend, DiscoverRequest, Discovered, ImportEntry, ImportRequest, ImportResult,
     ImportedWorkspace, Oddity, SkippedEntry,

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::details::MovedWorkspace;
 use super::{DeclaredBackend, DiscoverRequest, ImportEntry, ImportRequest};
-use crate::formats::ids::ClusterId;
+use crate::formats::ids::{ClusterId, WorkspaceId};
 use crate::formats::workspaces::backends::{StateMode, Wrapper};
 use crate::platform::secrets::SecretText;
 use crate::targets::workspaces::assignments::PathAssignment;
@@ -160,6 +160,9 @@ pub struct EntryBody {
     /// Ignored.
     #[serde(default, skip_serializing)]
     pub needs: Vec<super::Need>,
+    /// Ignored.
+    #[serde(default, skip_serializing)]
+    pub workspace_id: Option<WorkspaceId>,
     /// Ignored.
     #[serde(default, skip_serializing)]
     pub proposed: Option<super::ProposedSettings>,

@@ -7,6 +7,7 @@ use super::supplies::{Supplied, Supplies, Variables};
 use super::{LISTED_MAX, Need, ProposedSettings};
 use crate::formats::configurations::{Argument, Cloud, Provider};
 use crate::formats::text::{is_line, shell_word};
+use crate::targets::discovery::{NeedInput, NeededAccount};
 use crate::targets::workspaces::assignments::check_link;
 use crate::targets::workspaces::{check_account, check_region};
 
@@ -94,17 +95,32 @@ pub(super) fn needs(
         };
         let link =
             format!("plumb workspace update {name} {} {}", terms.flag, account.as_deref().unwrap_or("ID"));
-        let register = registering(cloud, account.as_deref(), supplies);
+        let register = registering(cloud, Some(account.as_deref().unwrap_or("ID")), supplies);
         // Only an AWS account can be linked before it is registered.
         let is_linked = cloud == Cloud::Aws && linked.is_some();
         let command = if is_linked { register.trim_end_matches(" && ").to_owned() } else { register + &link };
-        needs.push(Need::new("account", summary, command));
+        let input = NeededAccount { cloud: terms.register.0.to_owned(), account_id: account };
+        needs.push(Need::new("account", summary, command).with_input(NeedInput::Account(input)));
     }
     needs.extend(profile_needs(stack, has, supplies, name));
     if has.region.is_none() && default(stack, Cloud::Aws).is_some_and(|it| it.region == Argument::Unknown) {
         needs.push(Need::undetermined("account", "the region of the AWS provider"));
     }
     needs
+}
+
+/// The accounts that the stack would lack if it kept its backend.
+pub(super) fn with_kept_backend(
+    stack: &Stack,
+    (has, variables): (&Supplied, &Variables),
+    supplies: &Supplies,
+) -> Vec<NeededAccount> {
+    let keeping = Supplied { keeps_backend: true, ..has.clone() };
+    let account = |need: Need| match need.input? {
+        NeedInput::Account(account) => Some(account),
+        NeedInput::Variable(_) | NeedInput::State(_) => None,
+    };
+    needs(stack, (&keeping, variables), supplies, "").into_iter().filter_map(account).collect()
 }
 
 /// The clouds that a stack uses without credentials or a profile in its code, and the cloud of a backend that runs use.

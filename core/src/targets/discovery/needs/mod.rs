@@ -23,10 +23,12 @@ use super::listing::Known;
 use super::places::{GLOBAL, clouds_of};
 use super::rules::Survey;
 use super::tree::Tree;
-use super::{CandidateDetail, Oddity};
+use super::{CandidateDetail, NeedInput, NeededAccount, NeededState, NeededVariable, Oddity};
 use crate::formats::configurations::Program;
+use crate::formats::ids::WorkspaceId;
 use crate::formats::states::locations::can_keep;
 use crate::formats::text::shell_word;
+use crate::formats::variables::credentials::looks_secret;
 use crate::formats::workspaces::backends::StateMode;
 use crate::targets::workspaces::WorkspaceKind;
 use crate::targets::workspaces::assignments::{self, PathAssignment};
@@ -43,6 +45,9 @@ pub struct Readiness {
     /// Settings from the provider configuration that the workspace lacks. The import uses them only with `accept_proposed`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub proposed: Option<ProposedSettings>,
+    /// The existing Terraform workspace whose needs these are.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub workspace_id: Option<WorkspaceId>,
 }
 
 /// Something that a stack needs.
@@ -56,6 +61,9 @@ pub struct Need {
     pub command: Option<String>,
     /// Whether discovery could not determine if anything is needed.
     pub is_undetermined: bool,
+    /// What to ask the user for. Absent if only the command supplies the need.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub input: Option<NeedInput>,
 }
 
 /// Settings from a stack's provider configuration.
@@ -84,11 +92,15 @@ impl Readiness {
 
 impl Need {
     fn new(kind: &str, summary: String, command: String) -> Self {
-        Self { kind: kind.into(), summary, command: Some(command), is_undetermined: false }
+        Self { kind: kind.into(), summary, command: Some(command), is_undetermined: false, input: None }
+    }
+
+    fn with_input(self, input: NeedInput) -> Self {
+        Self { input: Some(input), ..self }
     }
 
     fn undetermined(kind: &str, summary: impl Into<String>) -> Self {
-        Self { kind: kind.into(), summary: summary.into(), command: None, is_undetermined: true }
+        Self { kind: kind.into(), summary: summary.into(), command: None, is_undetermined: true, input: None }
     }
 }
 
@@ -148,11 +160,17 @@ pub(super) fn assess(
         needs.extend(accounts::needs(&stack, (&has, &variables), supplies, &name));
         needs.extend(program_needs(&stack, &has, &name));
         needs.extend(build_need(&stack, &has, &name));
-        needs.extend(state_need(detail, &stack, &has, &name));
+        needs.extend(state_need(detail, &stack, &has, &name).map(|need| {
+            if need.is_undetermined || has.keeps_backend {
+                return need;
+            }
+            let accounts = accounts::with_kept_backend(&stack, (&has, &variables), supplies);
+            need.with_input(state_input((survey, tree), detail, &var_files, accounts))
+        }));
         needs.extend(stack.gaps);
         reads.extend((!stack.upstreams.is_empty()).then_some((at, stack.upstreams)));
         let proposed = Some(proposed).filter(|proposed| *proposed != ProposedSettings::default());
-        detail.readiness = Readiness { needs, proposed };
+        detail.readiness = Readiness { needs, proposed, workspace_id: known.map(|known| known.id) };
     }
     upstreams::add_needs((survey, tree), (existing, supplies), &reads, candidates);
 }
@@ -199,7 +217,10 @@ fn variable_needs(stack: &Stack, name: &str) -> Vec<Need> {
     let (listed, rest) = stack.variables.split_at(LISTED_MAX.min(stack.variables.len()));
     let mut needs = Vec::from_iter(stack.environment.iter().take(LISTED_MAX).map(|key| {
         let command = format!("plumb var set {} VALUE --env --workspace {name}", shell_word(key));
+        let is_secret = looks_secret(key, None, false);
+        let input = NeededVariable { name: key.clone(), is_environment: true, is_secret, is_hcl: false };
         Need::new("variable", format!("the environment variable {key}, for get_env"), command)
+            .with_input(NeedInput::Variable(input))
     }));
     if let Some(doubt) = stack.variables_doubt.as_ref().filter(|_| !listed.is_empty()) {
         let names = Vec::from_iter(listed.iter().map(|variable| variable.name.as_str())).join(", ");
@@ -211,10 +232,14 @@ fn variable_needs(stack: &Stack, name: &str) -> Vec<Need> {
         return needs;
     }
     needs.extend(listed.iter().map(|variable| {
+        let is_hcl = variable.is_complex;
+        let is_secret = variable.is_sensitive || looks_secret(&variable.name, None, is_hcl);
+        let input = NeededVariable { name: variable.name.clone(), is_environment: false, is_secret, is_hcl };
         let value = if variable.is_sensitive { "--secret --value-stdin" } else { "VALUE" };
         let hcl = if variable.is_complex { " --hcl" } else { "" };
         let command = format!("plumb var set {} {value}{hcl} --workspace {name}", shell_word(&variable.name));
         Need::new("variable", format!("a value for the variable {}", variable.name), command)
+            .with_input(NeedInput::Variable(input))
     }));
     if !rest.is_empty() {
         let command = format!("plumb workspace update {name} --var-file FILE");
@@ -286,4 +311,20 @@ fn state_need(detail: &CandidateDetail, stack: &Stack, has: &Supplied, name: &st
         format!("its state from {place}: {choice}"),
         format!("plumb workspace adopt {name}"),
     ))
+}
+
+fn state_input(
+    (survey, tree): (&Survey<'_>, &Tree),
+    CandidateDetail { candidate, settings, .. }: &CandidateDetail,
+    var_files: &[String],
+    accounts: Vec<NeededAccount>,
+) -> NeedInput {
+    let (path, workspace) = (&candidate.path, candidate.terraform_workspace.as_deref());
+    // With a partial configuration, `terraform init` would fail.
+    let is_complete = upstreams::state(survey, tree, path, var_files, workspace, &settings.variant).is_some();
+    NeedInput::State(NeededState {
+        can_keep: is_complete && candidate.backend.as_ref().is_some_and(|backend| can_keep(&backend.kind)),
+        backend_file: survey.backend_file(path, var_files, &settings.variant),
+        accounts,
+    })
 }

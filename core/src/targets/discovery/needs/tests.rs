@@ -309,3 +309,30 @@ fn packaged_code_needs_a_build_if_it_or_its_libraries_are_missing() {
     assert_eq!(builds(&[gemfile, ("app/src/vendor/a.rb", "")]), "");
     assert_eq!(builds(&[gemfile, ("app/plumbline.yaml", "hooks: {pre_plan: [bundle]}")]), "");
 }
+
+#[test]
+fn a_need_specifies_what_to_ask_for() {
+    let inputs = |code: &str| {
+        let mut found = assessed(&[("app/main.tf", code)], &Supplies::default(), &Choices::default());
+        json!(Vec::from_iter(found.remove(0).readiness.needs.into_iter().filter_map(|need| need.input)))
+    };
+    let code =
+        "variable \"db_password\" {}\nterraform {\n backend \"s3\" {\n bucket = \"b\"\n key = \"k\"\n }\n}\n";
+    assert_eq!(
+        inputs(code),
+        json!([
+            { "type": "variable", "name": "db_password", "is_environment": false, "is_secret": true, "is_hcl": false },
+            { "type": "state", "can_keep": true, "backend_file": null, "accounts": [{ "cloud": "aws", "account_id": null }] },
+        ])
+    );
+    assert_eq!(inputs("terraform {\n backend \"s3\" {}\n}\n")[0]["can_keep"], false);
+}
+
+#[test]
+fn the_command_for_an_unnamed_account_also_registers_it() {
+    assert_eq!(
+        needs(&[("app/main.tf", "provider \"aws\" {}\n")], &Supplies::default(), "account"),
+        ["plumb account aws create ID --name NAME --plan-role ARN --apply-role ARN && \
+          plumb workspace update app --aws-account-id ID"]
+    );
+}

@@ -124,7 +124,7 @@ fn owners(
 }
 
 /// Where the code stores the state of one deployment.
-fn state(
+pub(super) fn state(
     survey: &Survey<'_>,
     tree: &Tree,
     path: &str,
