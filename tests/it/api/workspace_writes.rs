@@ -174,3 +174,13 @@ async fn a_grant_follows_its_workspace_into_another_environment_only_when_that_i
     assert_eq!(moved["selectors"]["carried"][0]["id"], by_name);
     assert_eq!(audited(&backend, "workspace.update").await[0]["selectors"], moved["selectors"]);
 }
+
+#[tokio::test]
+async fn linking_an_unregistered_aws_account_returns_a_warning() {
+    let backend = start().await;
+    let path = format!("workspaces/{}", backend.workspace);
+    for (account, warns) in [("444455556666", true), ("global", false)] {
+        let edited = backend.call_ok("PUT", &path, json!({ "aws_account_id": account })).await;
+        assert_eq!(edited["warnings"].to_string().contains("plumb account aws create"), warns, "{edited}");
+    }
+}

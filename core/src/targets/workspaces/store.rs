@@ -369,3 +369,13 @@ const RETARGET: &str = "UPDATE workspaces SET retargeted_at = plumbline_now() WH
 pub(super) async fn mark_retargeted(tx: &Tx<'_>, id: WorkspaceId) -> Result<(), DbError> {
     tx.execute(RETARGET, &[&id]).await.map(drop)
 }
+
+const LACKS_AWS_ACCOUNT: &str = "
+    SELECT 1 FROM workspaces w
+    WHERE w.id = $1 AND w.aws_account_id <> 'global' AND w.state_aws_account_id IS NULL AND NOT EXISTS (
+        SELECT 1 FROM aws_accounts a WHERE a.business_unit_id = w.business_unit_id AND a.account_id = w.aws_account_id)";
+
+/// Whether runs would take their credentials from an AWS account that is not registered.
+pub(super) async fn lacks_aws_account(query: &impl Query, id: WorkspaceId) -> Result<bool, DbError> {
+    Ok(query.query_opt(LACKS_AWS_ACCOUNT, &[&id]).await?.is_some())
+}

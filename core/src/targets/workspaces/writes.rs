@@ -168,7 +168,14 @@ pub(super) async fn update_locked(
         let is_automated = now_selected.is_some_and(|workspace| selections.automate(&workspace));
         shift.check_confined(&[changed, confirmed].concat(), is_automated)?;
     }
-    let written = Written::new(Action::WorkspaceUpdate, after, shift, details, applied);
+    let mut written = Written::new(Action::WorkspaceUpdate, after, shift, details, applied);
+    let account = &written.workspace.aws_account_id;
+    if *account != before.aws_account_id && store::lacks_aws_account(tx, id).await? {
+        written.warnings.push(format!(
+            "the AWS account {account} is not registered, so runs get no credentials from it; register it with \
+             `plumb account aws create {account}`"
+        ));
+    }
     edit.consent.check(&written)?;
     Ok(written)
 }
