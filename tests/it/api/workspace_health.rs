@@ -204,3 +204,24 @@ async fn an_approved_run_that_was_stopped_before_its_apply_began_needs_no_attent
     assert_eq!(codes(&world).await, "not_checked");
     assert_eq!(world.get("overview").await.1["failed"]["total"], 0);
 }
+
+#[tokio::test]
+async fn a_failure_whose_cause_is_resolved_only_advises_a_new_plan() {
+    let world = WorkspaceFixture::new().await;
+    let summary = async || health(&world).await["summary"].as_str().unwrap().to_owned();
+    let (_, executor) = start(&world, json!({ "command": "apply" })).await;
+    let notices = Notices::from_iter([Notice::error(UNADOPTED_STATE, "The state is in another backend")]);
+    assert!(executor.call(Method::PUT, "steps/2/notices", json!(notices)).await.0.is_success());
+    assert_eq!(executor.fail("permanent", "adopt the state").await.0, StatusCode::NO_CONTENT);
+    assert_eq!(codes(&world).await, "attention unadopted_state");
+    world.move_state(1).await;
+    assert!(summary().await.ends_with("That is resolved; plan again."));
+
+    world.set_gate(GateKind::Scan, GateMode::Enforce).await;
+    let (_, executor) = start(&world, json!({ "command": "plan" })).await;
+    fail_scan(&executor).await;
+    assert!(!summary().await.contains("plumb "));
+    let baseline = format!("workspaces/{}/baseline", world.workspace);
+    assert!(world.post(&baseline, json!({ "reason": "Existing code" })).await.0.is_success());
+    assert!(summary().await.ends_with("are now accepted; plan again."));
+}

@@ -38,6 +38,10 @@ pub(super) struct Evidence {
     pub(super) failed_latest: Option<Failure>,
     /// The latest run of the workspace's branch that reached its gates, if a gate failed.
     pub(super) failed_gate: Option<Failure>,
+    /// Whether that run's scan findings are now in the baseline.
+    pub(super) has_accepted_findings: bool,
+    /// Whether the latest run failed because the state was not adopted at that time.
+    pub(super) has_failed_unadopted: bool,
 }
 
 /// The health of one workspace.
@@ -81,12 +85,24 @@ pub(super) fn evaluate(evidence: &Evidence, drift: &DriftVerdict) -> Health {
     if let Some(Failure { run_id, error }) = &evidence.failed_latest
         && !explained.contains(&Some(*run_id))
     {
-        add("run_failed", quoting("The latest run failed", error.as_deref()), Some(*run_id));
+        let statement = "The latest run failed";
+        let summary = if evidence.failed_gate.as_ref().is_some_and(|gated| gated.run_id == *run_id) {
+            gate_summary(statement, error.as_deref(), evidence)
+        } else if evidence.has_failed_unadopted {
+            format!("{statement} because the state was not adopted. That is resolved; plan again.")
+        } else {
+            quoting(statement, error.as_deref())
+        };
+        add("run_failed", summary, Some(*run_id));
     }
     if let Some(Failure { run_id, error }) = &evidence.failed_gate
         && evidence.failed_latest.as_ref().is_none_or(|latest| latest.run_id != *run_id)
     {
-        add("gate_failed", quoting("An earlier run failed a gate", error.as_deref()), Some(*run_id));
+        add(
+            "gate_failed",
+            gate_summary("An earlier run failed a gate", error.as_deref(), evidence),
+            Some(*run_id),
+        );
     }
     if let Some(Failure { run_id, error }) = &evidence.failed_check {
         add("check_failed", quoting("A check block failed", error.as_deref()), Some(*run_id));
@@ -119,6 +135,14 @@ pub(super) fn evaluate_fleet(statuses: &[HealthStatus]) -> FleetHealth {
         (HealthStatus::Ok, "No workspace needs attention.".to_owned())
     };
     FleetHealth { status, summary, ok: count(HealthStatus::Ok), attention, not_checked }
+}
+
+/// Quotes only the first sentence of the error. The run has the remedies.
+fn gate_summary(statement: &str, error: Option<&str>, evidence: &Evidence) -> String {
+    if evidence.has_accepted_findings {
+        return format!("{statement}. Its scan findings are now accepted; plan again.");
+    }
+    quoting(statement, error.and_then(|error| error.split(". ").next()))
 }
 
 /// A statement, followed by the first line of its cause.

@@ -7,6 +7,14 @@ SELECT w.id, w.unaccepted_run_id, w.blocked_reason, w.blocked_run_id, w.path_sta
        latest.id AS latest_id, latest.error AS latest_error,
        coalesce(latest.has_failed, false) AS has_latest_failed,
        gated.id AS failed_gate_id, gated.error AS failed_gate_error,
+       CASE WHEN gated.id IS NULL THEN false
+            ELSE (SELECT true FROM gate_baseline_entries b WHERE b.workspace_id = w.id AND b.run_id = gated.id LIMIT 1)
+                 IS TRUE END AS has_accepted_findings,
+       -- A plan only warns of an unadopted state, so it failed for another reason.
+       CASE WHEN latest.has_failed AND latest.command <> 'plan'
+            THEN (SELECT bool_or(s.notices @> '{"notices": [{"code": "unadopted_state"}]}')
+                  FROM run_steps s WHERE s.run_id = latest.id) IS TRUE
+            ELSE false END AS has_failed_unadopted,
        checked.id AS checked_id,
        (SELECT found
         FROM run_steps s, jsonb_path_query(s.notices, '$.notices[*] ? (@.code == "check_failed")') found
@@ -25,7 +33,7 @@ FROM unnest((SELECT $1::uuid[])) AS wanted (id)
 JOIN workspaces w ON w.id = wanted.id
 -- The latest run of the workspace's branch that has a result.
 LEFT JOIN LATERAL (
-    SELECT id, error, has_failed
+    SELECT id, command, error, has_failed
     -- A run that is cancelled or superseded after its approval also has the status `failed`.
     FROM runs, LATERAL (SELECT status = 'failed' AND coalesce(status_reason, '') NOT IN ('cancelled', 'superseded')
                        ) AS result (has_failed)
