@@ -194,7 +194,13 @@ test("an admin chooses among hundreds of directories and imports them", async ({
   await expect(row("billing")).toContainText("staging");
   const link = (name: string) => row("billing").getByRole("link", { name });
   await expect(link("billing")).toHaveAttribute("href", /workspaces\/[\da-f-]{36}$/);
-  await expect(link("Select an account")).toHaveAttribute("href", /\?tab=settings$/);
+  await row("billing").getByRole("button", { name: "Select an account" }).click();
+  await page.getByRole("button", { name: "Register account" }).click();
+  const registering = page.getByRole("dialog", { name: "Register AWS account" });
+  await registering.getByRole("button", { name: "Cancel" }).click();
+  const selecting = page.getByRole("dialog", { name: "Select the AWS account" });
+  await expect(selecting.getByRole("combobox", { name: "AWS account" })).toBeVisible();
+  await selecting.getByRole("button", { name: "Close" }).click();
   await inspect(page, "import-result");
   await page.getByRole("button", { name: "Plan all" }).click();
   await expect(page.getByRole("dialog", { name: "Plan 13 workspaces" })).toContainText("unfinished setup");

@@ -1,11 +1,13 @@
-import type { ReactNode } from "react";
+import { lazy, type ReactNode, Suspense } from "react";
 import { useAll } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useUnit } from "@/app/user";
-import { LinkButton } from "@/components/Button";
+import { DialogButton } from "@/components/Dialog";
 import { Notice } from "@/components/Status";
 import { useRequirements } from "@/features/variables/useDeclarations";
 import { backendClouds, missingAccounts } from "./accountNeeds";
+
+const SelectAccountDialog = lazy(() => import("./SelectAccountDialog"));
 
 /** Warns if the code or its kept backend uses a cloud for which the workspace has no credentials. */
 export function MissingAccounts({ workspace }: { workspace: Schema<"Workspace"> }): ReactNode {
@@ -17,33 +19,44 @@ export function MissingAccounts({ workspace }: { workspace: Schema<"Workspace"> 
   if (!aws || !effective) return null;
   const registered = aws.map(({ account_id }) => account_id);
   const missing = missingAccounts(clouds, workspace, registered, environment);
+  const cloud = clouds.find((one) => missingAccounts([one], workspace, registered, environment).length > 0);
   return (
-    missing.length > 0 && (
+    cloud && (
       <Notice
         tone="warning"
         title={`No credentials for the ${missing.join(" and the ")}`}
-        actions={<AccountLinks id={workspace.id} />}
+        actions={<SelectAccountButton id={workspace.id} need={{ cloud, account_id: null }} />}
       >
-        The code needs them to plan. An admin registers the account, then selects it in this workspace’s
-        settings.
+        The code needs them to plan. An admin selects or registers the account.
       </Notice>
     )
   );
 }
 
-/** The two steps that give a workspace a cloud account. */
-export function AccountLinks({ id }: { id: string }): ReactNode {
-  const { can, path } = useUnit();
+export function SelectAccountButton({
+  id,
+  need,
+  onLinked,
+}: {
+  id: string;
+  need: Schema<"NeededAccount">;
+  onLinked?(): void;
+}): ReactNode {
   return (
-    can("administer_workspaces") && (
-      <>
-        <LinkButton small href={path("settings/accounts")}>
-          Register an account
-        </LinkButton>
-        <LinkButton small href={path(`workspaces/${id}`, { tab: "settings" })}>
-          Select an account
-        </LinkButton>
-      </>
+    useUnit().can("administer_workspaces") && (
+      <DialogButton label="Select an account" small>
+        {(close) => (
+          <Suspense>
+            <SelectAccountDialog
+              {...{ id, need }}
+              onClose={(isLinked) => {
+                close();
+                if (isLinked) onLinked?.();
+              }}
+            />
+          </Suspense>
+        )}
+      </DialogButton>
     )
   );
 }

@@ -13,6 +13,7 @@ import { OptIn } from "./OptIn";
 import { AtlantisNotice, Directory, Environment, Notes, SkippedTable } from "./parts";
 import { PlanAllButton } from "./PlanAllButton";
 import { isUnadopted, Remedies, without } from "./Remedies";
+import { ScanOffer } from "./ScanOffer";
 
 const NAMES_IN_COMMAND_MAX = 10;
 
@@ -49,6 +50,7 @@ export function ResultStep({
         )}
       </Notice>
       {created.length > 0 && is_connected && <OptIn created={created} />}
+      {created.length > 0 && <ScanOffer />}
       {gained && (
         <Notice title="Grants and rules that cover the new workspaces">
           {gained.map(({ id, summary, examples, workspace_count }) => (
