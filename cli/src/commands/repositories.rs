@@ -1,6 +1,6 @@
 //! Repositories and their webhook deliveries.
 
-mod connect;
+pub(super) mod connect;
 mod find;
 mod pull_requests;
 pub(crate) mod rules;
@@ -19,8 +19,8 @@ use crate::args::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, ago, facts};
 
-pub(super) use find::find_id_or_only;
 use find::{find_id, find_optional_id};
+pub(super) use find::{find_id_or_only, parse_url};
 
 /// `plumb repo …`
 #[derive(Debug, Subcommand)]
@@ -111,7 +111,7 @@ pub struct EditArgs {
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
-enum Forge {
+pub(super) enum Forge {
     /// GitHub.com or GitHub Enterprise.
     Github,
     /// Forgejo.

@@ -152,6 +152,7 @@ async fn backends_var_files_and_guesses_are_shown_and_a_corrected_guess_is_not_i
         &imported.stderr,
         &["a guess for: billing, hosted", &format!("billing: {backend}"), adopt[0], adopt[1]],
     );
+    assert_eq!(imported.stderr.matches(backend).count(), 1, "{}", imported.stderr);
     let shown = terminal.ok("plumb workspace show app-prod").await;
     assert_has(&shown.stdout, &["var files env/prod.tfvars", "tool tofu", "at master"]);
 

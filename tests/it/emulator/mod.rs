@@ -27,6 +27,7 @@ pub mod program;
 mod promotions;
 mod provider_cache;
 mod pushes;
+mod quick_start;
 mod redaction;
 mod reviews;
 pub mod session;

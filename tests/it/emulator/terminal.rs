@@ -85,9 +85,13 @@ impl Terminal {
 
     /// Runs a line at a terminal, where the user answers a question with yes.
     pub(super) async fn run(&self, line: &str) -> Printed {
+        self.run_typing(line, "yes\n").await
+    }
+
+    pub(super) async fn run_typing(&self, line: &str, typed: &str) -> Printed {
         let pty = nix::pty::openpty(None, None).expect("a terminal");
         let mut keyboard = std::fs::File::from(pty.master);
-        keyboard.write_all(b"yes\n").expect("typed");
+        keyboard.write_all(typed.as_bytes()).expect("typed");
         let mut shell = tokio::process::Command::new("/bin/sh");
         shell.args(["-c", &format!("{}{line}", self.exports)]).current_dir(&self.checkout);
         shell.env_clear().env("PATH", "/usr/bin:/bin").env("HOME", self.checkout.join("home"));

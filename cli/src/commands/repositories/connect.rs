@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::{Forge, counted, credential_id, find, wait_for_sync};
 use crate::api::views::{ConnectedRepository, SyncResult};
-use crate::api::{Server, routes};
+use crate::api::{Document, Server, routes};
 use crate::app::App;
 use crate::commands::{runs, workspaces};
 use crate::outcome::Outcome;
@@ -55,9 +55,44 @@ struct Diffs {
 
 pub(super) async fn run(app: &App, args: &ConnectArgs) -> anyhow::Result<Outcome> {
     let url = find::parse_url(&args.url)?;
-    let credential = credential_id(app, args.api_credential.as_deref()).await?;
     let workspace_ids = workspaces::find_ids(app, &args.workspaces).await?;
-    if registers_webhook(app, args, &url).await? {
+    let (connected, task, result) = send(app, args, &url, workspace_ids).await?;
+    app.report(&task, &summary(&connected, &result))?;
+    require_success(result)?;
+    if connected.repository.forge != "none" {
+        let diffs = serde_json::from_value(task.read::<Value>()?["result"].take()).unwrap_or_default();
+        app.screen.note(&diffs_note(&connected, &diffs, url.as_str()));
+    }
+    app.screen.note(&next_step(&connected, &args.url));
+    Ok(Outcome::Done)
+}
+
+/// Connects the repository, and changes no workspace. Prints nothing to stdout.
+pub(in crate::commands) async fn without_opt_in(
+    app: &App,
+    url: &RepoUrl,
+    forge: Option<Forge>,
+    poll_only: bool,
+) -> anyhow::Result<()> {
+    let args = ConnectArgs {
+        url: url.as_str().to_owned(),
+        forge,
+        api_credential: None,
+        poll_only,
+        workspaces: Vec::new(),
+    };
+    require_success(send(app, &args, url, Some(Vec::new())).await?.2)
+}
+
+/// Also returns the task and the result of the first sync.
+async fn send(
+    app: &App,
+    args: &ConnectArgs,
+    url: &RepoUrl,
+    workspace_ids: Option<Vec<String>>,
+) -> anyhow::Result<(ConnectedRepository, Document, SyncResult)> {
+    let credential = credential_id(app, args.api_credential.as_deref()).await?;
+    if registers_webhook(app, args, url).await? {
         ensure_secret(app).await?;
     }
     let body = json!({
@@ -69,7 +104,10 @@ pub(super) async fn run(app: &App, args: &ConnectArgs) -> anyhow::Result<Outcome
     runs::warn(&app.screen, connected.warnings.iter().cloned().chain(loopback_warning(&connected)));
 
     let (task, result) = wait_for_sync(app, &started).await.context(STILL_CONNECTED)?;
-    app.report(&task, &summary(&connected, &result))?;
+    Ok((connected, task, result))
+}
+
+fn require_success(result: SyncResult) -> anyhow::Result<()> {
     let failures = Vec::from_iter(
         [
             ("The webhook could not be registered", result.webhook_error),
@@ -83,12 +121,7 @@ pub(super) async fn run(app: &App, args: &ConnectArgs) -> anyhow::Result<Outcome
         "{STILL_CONNECTED}, but:\n{}\nFix the cause, then run this command again.",
         failures.join("\n")
     );
-    if connected.repository.forge != "none" {
-        let diffs = serde_json::from_value(task.read::<Value>()?["result"].take()).unwrap_or_default();
-        app.screen.note(&diffs_note(&connected, &diffs, url.as_str()));
-    }
-    app.screen.note(&next_step(&connected, &args.url));
-    Ok(Outcome::Done)
+    Ok(())
 }
 
 /// Predicts the server's choice of forge. An unknown forge needs no secret, because the server rejects the request.

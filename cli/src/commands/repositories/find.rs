@@ -53,7 +53,7 @@ pub(in crate::commands) async fn find_id_or_only(app: &App, text: Option<&str>) 
 }
 
 /// The error omits the text, which may contain a password.
-pub(super) fn parse_url(text: &str) -> anyhow::Result<RepoUrl> {
+pub(in crate::commands) fn parse_url(text: &str) -> anyhow::Result<RepoUrl> {
     RepoUrl::parse(text, LocalRepos::Allowed)
         .map_err(|why| Usage::error(format!("invalid repository URL: {why}")))
 }

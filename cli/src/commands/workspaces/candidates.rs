@@ -89,35 +89,10 @@ pub(super) fn print_imported(screen: &Screen, result: &Value) -> anyhow::Result<
         NEEDS,
     ];
     table(created, columns).print(screen, "Nothing was imported.", None)?;
-    note_skipped(screen, rows(result, &["skipped"]).iter());
-    note_settings(screen, result, created);
-    note_warnings(screen, created);
-    for gain in rows(result, &["gained"]) {
-        let names = Vec::from_iter(texts(gain, "examples"));
-        let more = gain["workspace_count"].as_u64().unwrap_or(0).saturating_sub(names.len() as u64);
-        let more = if more == 0 { String::new() } else { format!(" and {more} more") };
-        screen.note(&format!("The {} covers {}{more}", text(gain, "summary"), names.join(", ")));
-    }
-    let updated = rows(result, &["updated"]);
-    for row in updated {
-        let upstream = Vec::from_iter(texts(row, "depends_on")).join(", ");
-        let upstream = if upstream.is_empty() { "no workspace" } else { &upstream };
-        screen.note(&format!("{} now depends on {upstream}", text(row, "name")));
-    }
-    note_warnings(screen, updated);
-    needs::note(screen, created);
-    let guessed: Vec<String> =
-        created.iter().filter(|row| is_guess(row)).map(|row| text(row, "name")).collect();
-    if !guessed.is_empty() {
-        screen.note(&format!(
-            "The environment is a guess for: {}. Approval rules depend on it, so approvers see a warning until you \
-             confirm or correct it:\n  plumb workspace assign 'PATTERN:environment=NAME'",
-            guessed.join(", ")
-        ));
-    }
-    let (foreign, ready): (Vec<&Value>, Vec<&Value>) = created
-        .iter()
-        .partition(|row| row["backend"]["is_foreign"] == true && row["state_mode"] != "external");
+    note_imported(screen, result);
+    // One paragraph below explains adoption for all of these.
+    needs::note_only(screen, created, |row, need| need["kind"] != "state" || !must_adopt(row));
+    let (foreign, ready): (Vec<&Value>, Vec<&Value>) = created.iter().partition(|row| must_adopt(row));
     if !foreign.is_empty() {
         let lines = foreign.iter().map(|row| format!("  {}: {}\n", NAME.1(row), BACKEND.1(row)));
         screen.note(&format!(
@@ -138,6 +113,36 @@ pub(super) fn print_imported(screen: &Screen, result: &Value) -> anyhow::Result<
         screen.note(&format!("Next: plumb run plan {}", text(first, "name")));
     }
     Ok(())
+}
+
+/// What an import skipped, assumed and changed.
+pub(crate) fn note_imported(screen: &Screen, result: &Value) {
+    let created = rows(result, &["created"]);
+    note_skipped(screen, rows(result, &["skipped"]).iter());
+    note_settings(screen, result, created);
+    note_warnings(screen, created);
+    for gain in rows(result, &["gained"]) {
+        let names = Vec::from_iter(texts(gain, "examples"));
+        let more = gain["workspace_count"].as_u64().unwrap_or(0).saturating_sub(names.len() as u64);
+        let more = if more == 0 { String::new() } else { format!(" and {more} more") };
+        screen.note(&format!("The {} covers {}{more}", text(gain, "summary"), names.join(", ")));
+    }
+    let updated = rows(result, &["updated"]);
+    for row in updated {
+        let upstream = Vec::from_iter(texts(row, "depends_on")).join(", ");
+        let upstream = if upstream.is_empty() { "no workspace" } else { &upstream };
+        screen.note(&format!("{} now depends on {upstream}", text(row, "name")));
+    }
+    note_warnings(screen, updated);
+    let guessed: Vec<String> =
+        created.iter().filter(|row| is_guess(row)).map(|row| text(row, "name")).collect();
+    if !guessed.is_empty() {
+        screen.note(&format!(
+            "The environment is a guess for: {}. Approval rules depend on it, so approvers see a warning until you \
+             confirm or correct it:\n  plumb workspace assign 'PATTERN:environment=NAME'",
+            guessed.join(", ")
+        ));
+    }
 }
 
 /// The backend file and the environment variables that select a workspace's state.
@@ -165,7 +170,7 @@ fn table(items: &[Value], columns: &[Column]) -> Table {
     table
 }
 
-fn note_skipped<'v>(screen: &Screen, skipped: impl Iterator<Item = &'v Value>) {
+pub(crate) fn note_skipped<'v>(screen: &Screen, skipped: impl Iterator<Item = &'v Value>) {
     let mut skipped = skipped.peekable();
     if skipped.peek().is_none() {
         return;
@@ -209,6 +214,10 @@ fn note_warnings(screen: &Screen, items: &[Value]) {
     for (warning, names) in names {
         screen.note(&format!("warning: {}: {warning}", names.join(", ")));
     }
+}
+
+fn must_adopt(row: &Value) -> bool {
+    row["backend"]["is_foreign"] == true && row["state_mode"] != "external"
 }
 
 fn is_guess(row: &Value) -> bool {

@@ -115,7 +115,7 @@ pub(super) async fn import(app: &App, args: &ImportArgs) -> anyhow::Result<Outco
     }
     let result = wait(app, &started, "importing workspaces", print_imported).await?;
     if args.opt_in {
-        opt_in::run(app, &result).await?;
+        opt_in::run(app, rows(&result, &["created"])).await?;
     } else if !app.screen.json {
         opt_in::offer(&app.screen, &result);
     }
@@ -211,11 +211,11 @@ fn print_branches(screen: &Screen, result: &Value) -> anyhow::Result<()> {
     table.print(screen, "The repository has no branches.", None)
 }
 
-pub(super) fn rows<'v>(result: &'v Value, names: &[&str]) -> &'v [Value] {
+pub(crate) fn rows<'v>(result: &'v Value, names: &[&str]) -> &'v [Value] {
     let list = names.iter().find_map(|name| result.get(name)?.as_array()).or_else(|| result.as_array());
     list.map(Vec::as_slice).unwrap_or_default()
 }
 
-pub(super) fn text(value: &Value, name: &str) -> String {
+pub(crate) fn text(value: &Value, name: &str) -> String {
     value.get(name).and_then(Value::as_str).unwrap_or_default().to_owned()
 }

@@ -39,6 +39,17 @@ pub(super) fn note(screen: &Screen, items: &[Value]) {
     }
 }
 
+/// Like [`note`], for the needs that `is_listed` selects from a stack and a need.
+pub(crate) fn note_only(screen: &Screen, items: &[Value], is_listed: impl Fn(&Value, &Value) -> bool) {
+    let mut items = items.to_vec();
+    for row in &mut items {
+        let listed: Value =
+            rows(row, &["needs"]).iter().filter(|need| is_listed(row, need)).cloned().collect();
+        row["needs"] = listed;
+    }
+    note(screen, &items);
+}
+
 fn paragraphs(items: &[Value]) -> Vec<String> {
     let mut open: BTreeMap<String, Vec<String>> = BTreeMap::new();
     let (mut having, mut order) = (BTreeMap::<[String; 2], Vec<usize>>::new(), Vec::new());

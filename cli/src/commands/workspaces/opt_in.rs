@@ -11,9 +11,9 @@ use crate::app::App;
 use crate::output::Screen;
 
 /// Opts in the new workspaces, except those of projects that disable autoplan.
-pub(super) async fn run(app: &App, result: &Value) -> anyhow::Result<()> {
+pub(crate) async fn run(app: &App, created: &[Value]) -> anyhow::Result<()> {
     let (manual, wanted): (Vec<&Value>, Vec<&Value>) =
-        rows(result, &["created"]).iter().partition(|row| row["autoplan_disabled"] == true);
+        created.iter().partition(|row| row["autoplan_disabled"] == true);
     let mut warnings = BTreeSet::new();
     for (at, row) in wanted.iter().enumerate() {
         let id = text(row, "id");

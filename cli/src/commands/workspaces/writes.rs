@@ -71,7 +71,7 @@ pub(super) async fn update(app: &App, current: &Document, settings: Settings) ->
 }
 
 /// Prints the grants, rules and warnings in the response to a write.
-pub(super) fn report(app: &App, document: Document) -> anyhow::Result<Document> {
+pub(crate) fn report(app: &App, document: Document) -> anyhow::Result<Document> {
     let Consequences { selectors, warnings } = document.read()?;
     selectors.note(&app.screen, "The workspace");
     for warning in warnings {

@@ -1,0 +1,60 @@
+//! Lets pushes start runs, and pull requests too if the Git provider and a token are known.
+//!
+//! Neither starts an apply: the first sync after an opt-in only records the branch.
+
+use plumbline_core::formats::forges::{ForgeKind, host_of_key, repository_key};
+use serde_json::json;
+
+use super::InitArgs;
+use super::source::Source;
+use super::stacks::Stack;
+use crate::api::routes;
+use crate::api::views::Repository;
+use crate::app::App;
+use crate::commands::repositories::{Forge, connect};
+use crate::commands::workspaces::opt_in;
+
+/// Returns the remaining steps to a pull request comment.
+pub(super) async fn ensure(
+    app: &App,
+    args: &InitArgs,
+    source: &Source,
+    ready: &[&Stack],
+) -> anyhow::Result<Option<String>> {
+    if args.no_connect {
+        return Ok(None);
+    }
+    // A workspace that is in use may be opted out on purpose.
+    let is_unused = |stack: &Stack| {
+        !source
+            .existing
+            .iter()
+            .any(|one| stack.workspace_id.as_ref() == Some(&one.id) && one.last_run.is_some())
+    };
+    let unused = Vec::from_iter(ready.iter().filter(|stack| is_unused(stack)).map(|stack| {
+        json!({ "id": stack.workspace_id, "name": stack.name, "autoplan_disabled": stack.candidate["autoplan_disabled"] })
+    }));
+    opt_in::run(app, &unused).await?;
+
+    let key = repository_key(&source.url);
+    // At version 1, no user has connected the repository.
+    let is_connected = |repository: &Repository| repository.key == key && repository.version > 1;
+    let connected = app.client.call(routes::LIST_REPOSITORIES, []).find(is_connected).await?;
+    let is_plain_git = matches!(args.forge, Some(Forge::None)) || source.url.local_path().is_some();
+    if is_plain_git || (connected.is_some() && args.forge.is_none() && !args.token_stdin) {
+        return Ok(None);
+    }
+    let is_known = connected.is_some() || ForgeKind::of_host(host_of_key(&key)).is_some();
+    if source.has_token() && (is_known || args.forge.is_some()) {
+        let poll_only = args.poll_only || app.server().is_loopback();
+        connect::without_opt_in(app, &source.url, args.forge, poll_only).await?;
+        return Ok(Some(format!("Connected {key}. Open a pull request to get its plan as a comment.")));
+    }
+    let token = if source.has_token() { "" } else { " --token-stdin < token.txt" };
+    let (forge, others) =
+        if is_known { ("", "") } else { (" --forge gitea", "   # or github, gitlab, forgejo") };
+    Ok(Some(format!(
+        "For plans as pull request comments, with a Git token that can write to the repository:\n  \
+         1. plumb init --no-plan{forge}{token}{others}\n  2. Open a pull request."
+    )))
+}

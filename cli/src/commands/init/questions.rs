@@ -1,0 +1,93 @@
+//! Asks at a terminal. Without one, collects the missing flags so that one error names them all.
+
+use std::io::IsTerminal as _;
+
+use crate::failure::Usage;
+use crate::output::plain;
+
+pub(super) struct Questions {
+    pub(super) is_terminal: bool,
+    accepts_defaults: bool,
+    /// Only flags and defaults answer, and nothing counts as missing.
+    pub(super) is_muted: bool,
+    pub(super) missing: Vec<String>,
+}
+
+impl Questions {
+    pub(super) fn new(accepts_defaults: bool) -> Self {
+        Self {
+            is_terminal: std::io::stdin().is_terminal(),
+            accepts_defaults,
+            is_muted: false,
+            missing: Vec::new(),
+        }
+    }
+
+    /// Whether the question can be asked. Otherwise its flag is recorded as missing.
+    pub(super) fn can_ask(&mut self, question: &str, flag: &str) -> bool {
+        if !self.is_muted && !self.is_terminal {
+            self.missing.push(format!("\n  {flag}\n      {question}"));
+        }
+        !self.is_muted && self.is_terminal
+    }
+
+    /// `None` if the question is unanswered.
+    pub(super) fn text(
+        &mut self,
+        question: &str,
+        flag: &str,
+        default: Option<&str>,
+    ) -> anyhow::Result<Option<String>> {
+        if self.accepts_defaults && default.is_some() {
+            return Ok(default.map(str::to_owned));
+        }
+        if !self.can_ask(question, flag) {
+            return Ok(None);
+        }
+        eprint!("{} [{}]: ", plain(question), plain(default.unwrap_or("Enter skips")));
+        let mut line = String::new();
+        // Ctrl-D must not accept the default.
+        anyhow::ensure!(std::io::stdin().read_line(&mut line)? > 0, "cancelled; nothing was imported");
+        let answer = if line.trim().is_empty() { default } else { Some(line.trim()) };
+        Ok(answer.map(str::to_owned))
+    }
+
+    /// `given` is the flag's value. The first choice is the default.
+    pub(super) fn choose(
+        &mut self,
+        question: &str,
+        (flag, given): (&str, Option<&str>),
+        choices: &[&str],
+    ) -> anyhow::Result<Option<String>> {
+        if given.is_some() {
+            return Ok(given.map(str::to_owned));
+        }
+        let list = choices.join("|");
+        loop {
+            let answer = self.text(question, &format!("{flag} {list}"), choices.first().copied())?;
+            if answer.as_deref().is_none_or(|answer| choices.contains(&answer)) {
+                return Ok(answer);
+            }
+            eprintln!("Enter one of: {}", choices.join(", "));
+        }
+    }
+
+    /// Reads a secret without echo. `None` if it is skipped, or without a terminal.
+    pub(super) fn hidden(&self, question: &str) -> anyhow::Result<Option<String>> {
+        if !self.is_terminal {
+            return Ok(None);
+        }
+        let answer = rpassword::prompt_password(format!("{} [hidden; Enter skips]: ", plain(question)))?;
+        Ok((!answer.is_empty()).then_some(answer))
+    }
+
+    pub(super) fn finish(self) -> anyhow::Result<()> {
+        if self.missing.is_empty() {
+            return Ok(());
+        }
+        Err(Usage::error(format!(
+            "cannot ask without a terminal, so nothing was imported. Supply these (--yes accepts each first choice):{}",
+            self.missing.concat()
+        )))
+    }
+}
