@@ -1,16 +1,19 @@
 //! Terraform and environment variables of the business unit, of variable sets and of workspaces.
 
+pub(crate) mod checks;
 pub(crate) mod import;
+mod prompt;
 
-use std::io::Read as _;
+use std::io::{IsTerminal as _, Read as _};
 use std::path::PathBuf;
 
 use chrono::Utc;
 use clap::{Args, Subcommand};
 use plumbline_core::formats::text_files::Encoding;
-use plumbline_core::formats::variables::{credentials, files};
+use plumbline_core::formats::variables::files;
 use serde_json::{Map, Value, json};
 
+pub(crate) use self::prompt::prompt_secret;
 use super::{variable_sets, workspaces};
 use crate::api::routes::{self, Route};
 use crate::api::views::{Effective, Variable};
@@ -96,7 +99,7 @@ pub struct SetArgs {
     /// Read the value from this file, byte for byte.
     #[arg(long, value_name = "FILE", conflicts_with = "value_stdin")]
     value_file: Option<PathBuf>,
-    /// Read the value from stdin, byte for byte.
+    /// Read the value from stdin, byte for byte. At a terminal, a secret is read from a hidden prompt.
     #[arg(long)]
     value_stdin: bool,
     /// Set an environment variable for Terraform and its providers, not a Terraform variable.
@@ -178,6 +181,13 @@ impl Owner {
         }
     }
 
+    fn workspace_id(&self) -> Option<&str> {
+        match self {
+            Self::Workspace(id) => Some(id.as_str()),
+            Self::Unit | Self::Set(_) => None,
+        }
+    }
+
     fn list<'a>(&self, app: &'a App) -> Call<'a> {
         match self {
             Self::Unit => app.client.call(routes::LIST_VARIABLES, []),
@@ -220,14 +230,24 @@ async fn set(app: &App, args: &SetArgs) -> anyhow::Result<Outcome> {
     if args.is_secret() && args.value.is_some() {
         return Err(refuse());
     }
-    let value = value(app, args)?;
     let owner = Owner::find(app, &args.owner).await?;
+    let existing = owner.find_name(app, Name { key: &args.key, is_env: args.env }).await?;
+    let stored = existing.as_ref();
+    let is_secret = args.is_secret() || !args.no_secret && stored.is_some_and(|one| one.is_secret);
+    let is_hcl = args.hcl || !args.no_hcl && stored.is_some_and(|one| one.is_hcl);
+    if is_secret && args.value.is_some() {
+        return Err(refuse());
+    }
+    let value = value(app, args, is_secret)?;
+    let category = if args.env { ENV } else { "terraform" };
+    let known = value.as_ref().or(stored.and_then(|one| one.value.as_ref()));
+    let draft = json!({
+        "key": args.key, "category": category, "value": known, "is_secret": is_secret, "is_hcl": is_hcl,
+    });
+    let advice = checks::check(app, owner.workspace_id(), vec![draft]).await?;
     let mut body = named(args, value);
-    let outcome = match owner.find_name(app, Name { key: &args.key, is_env: args.env }).await? {
+    let outcome = match existing {
         Some(existing) => {
-            if existing.is_secret && args.value.is_some() && !args.no_secret {
-                return Err(refuse());
-            }
             if body.is_empty() {
                 return Err(Usage::error("nothing to change: specify a value or an option; see --help"));
             }
@@ -245,14 +265,27 @@ async fn set(app: &App, args: &SetArgs) -> anyhow::Result<Outcome> {
             tell(app, &owner.create(app, body.into()).await?, "Created")?
         }
     };
-    if !args.env && credentials::is_environment_name(files::name(&args.key)) {
-        app.screen.note(&format!(
-            "{0} looks like an environment variable, but was set as the Terraform variable var.{0}. \
-             To set the environment variable, repeat the command with --env.",
-            files::name(&args.key)
-        ));
+    if let Some(advice) = advice.first() {
+        warn(&app.screen, args, advice, is_hcl);
     }
     Ok(outcome)
+}
+
+/// Prints the server's warnings, each with the option that resolves it.
+fn warn(screen: &Screen, args: &SetArgs, advice: &checks::Advice, is_hcl: bool) {
+    for checks::Warning { code, message } in &advice.warnings {
+        let remedy = match code.as_str() {
+            "exposed_secret" if args.no_secret => continue,
+            "exposed_secret" => " To hide it, repeat the command with --secret and without the value.",
+            "wrong_type" if advice.is_hcl && !is_hcl => " Repeat the command with --hcl.",
+            "wrong_category" if advice.is_secret => {
+                " To set the environment variable, repeat the command with --env and --secret."
+            }
+            "wrong_category" => " To set the environment variable, repeat the command with --env.",
+            _ => "",
+        };
+        screen.note(&format!("warning: {}: {message}{remedy}", args.key));
+    }
 }
 
 fn is_env(category: Option<&str>) -> bool {
@@ -272,7 +305,10 @@ fn named(args: &SetArgs, value: Option<String>) -> Map<String, Value> {
     }))
 }
 
-fn value(app: &App, args: &SetArgs) -> anyhow::Result<Option<String>> {
+fn value(app: &App, args: &SetArgs, is_secret: bool) -> anyhow::Result<Option<String>> {
+    if args.value_stdin && is_secret && !files::is_file(&args.key) && std::io::stdin().is_terminal() {
+        return prompt_secret(&args.key).map(Some);
+    }
     let mut bytes = Vec::new();
     match &args.value_file {
         Some(path) => {

@@ -254,3 +254,55 @@ async fn an_outdated_import_shows_a_new_preview_and_asks_again() {
     let sent = Vec::from_iter(sent.map(|asked| json!([asked.body["dry_run"], asked.body["revision"]])));
     assert_eq!(sent, [json!([true, null]), json!([false, "r1"]), json!([true, null])]);
 }
+
+#[tokio::test]
+async fn set_prints_the_servers_warnings_also_if_the_code_cannot_be_read() {
+    let server = FakeServer::start().await;
+    let plumb = Plumb::signed_in(&server).await;
+    let own = format!("/workspaces/{WORKSPACE}/variables");
+    server.on("GET", &own, [page(&[])]);
+    server.on("POST", &own, [Reply::status(201, &variable("TOKEN", json!("v"), false))]);
+    let warning = json!({ "code": "exposed_secret", "message": "Viewers can read it." });
+    let advice = json!({ "is_secret": true, "is_hcl": false, "warnings": [warning] });
+    let checked = json!({ "is_code_outdated": true, "items": [advice] });
+    server.on("POST", "/variables/check", [Reply::json(&checked)]);
+
+    let warned = plumb.run(&["var", "set", "TOKEN", "v", "--env", "-w", WORKSPACE]).await;
+    let intended = plumb.run(&["var", "set", "TOKEN", "v", "--no-secret", "-w", WORKSPACE]).await;
+
+    for part in ["warning: TOKEN: Viewers can read it.", "--secret", "not checked against the current code"] {
+        assert!(warned.code == 0 && warned.stderr.contains(part), "{part}: {warned:?}");
+    }
+    assert!(intended.code == 0 && !intended.stderr.contains("Viewers"), "{intended:?}");
+    let draft =
+        json!({ "key": "TOKEN", "category": "env", "value": "v", "is_secret": false, "is_hcl": false });
+    assert_eq!(server.asked("POST", "/variables/check")[0].body["items"], json!([draft]));
+}
+
+#[tokio::test]
+async fn a_secret_at_a_terminal_is_hidden_and_must_be_one_line() {
+    use nix::sys::termios::{LocalFlags, tcgetattr};
+    use tokio::io::AsyncReadExt as _;
+
+    let server = FakeServer::start().await;
+    let plumb = Plumb::signed_in(&server).await;
+    server.on("GET", "/variables", [page(&[])]);
+    server.on("POST", "/variables", [Reply::status(201, &variable("key", Value::Null, true))]);
+
+    for (typed, code) in [("hush \n", 0), ("\n", 2), ("first\nsecond", 2)] {
+        let terminal = nix::pty::openpty(None, None).unwrap();
+        let (mut keyboard, slave) = (std::fs::File::from(terminal.master), terminal.slave);
+        let echoes = || tcgetattr(&slave).unwrap().local_flags.contains(LocalFlags::ECHO);
+        let mut command = plumb.command(&["var", "set", "key", "--secret", "--value-stdin"]);
+        let mut child = command.stdin(slave.try_clone().unwrap()).spawn().unwrap();
+        let mut prompt = [0_u8; 12];
+        child.stderr.as_mut().unwrap().read_exact(&mut prompt).await.unwrap();
+        assert_eq!((&prompt, echoes()), (b"Value of key", false));
+
+        keyboard.write_all(typed.as_bytes()).unwrap();
+        let done = ran(child.wait_with_output().await.unwrap());
+        assert_eq!((done.code, echoes()), (code, true), "{done:?}");
+    }
+    let bodies = Vec::from_iter(server.asked("POST", "/variables").into_iter().map(|asked| asked.body));
+    assert_eq!(bodies, [json!({ "key": "key", "value": "hush ", "is_secret": true })]);
+}

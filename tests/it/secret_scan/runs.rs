@@ -113,6 +113,8 @@ pub async fn applied(stage: &SecretScanFixture, forge: &Forge, links: Value) -> 
     stage.post(&own, json!({ "key": "shape", "value": shape, "is_secret": true, "is_hcl": true })).await;
     let content = format!("IMPORTED_TOKEN={}", stage.plant_plain("VariableImport.content", "of a file"));
     stage.post(&format!("variable-sets/{shared}/variables/import"), json!({ "content": content })).await;
+    let draft = json!({ "key": "token", "value": stage.plant("VariableDraft.value", "of a check") });
+    stage.post("variables/check", json!({ "items": [draft] })).await;
     let value = stage.plant("RunVariable.value", "of the run");
     let variables = json!([{ "key": "of_the_run", "value": value, "is_secret": true }]);
     let run = apply(stage, &workspace, variables).await;

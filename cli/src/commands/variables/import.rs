@@ -10,7 +10,7 @@ use plumbline_core::formats::variables::imports::{FILE_BYTES_MAX, InvalidFile};
 use serde::Deserialize;
 use serde_json::json;
 
-use super::{Owner, OwnerArgs, kind};
+use super::{Owner, OwnerArgs, checks, kind};
 use crate::api::{ApiError, routes};
 use crate::app::App;
 use crate::failure::Usage;
@@ -22,7 +22,7 @@ use crate::output::{Screen, Table, confirm};
 pub(crate) enum ImportCommand {
     /// Import a .tfvars, .tfvars.json or .env file. Shows the changes first.
     #[command(
-        after_help = "Existing secrets stay secret, and well-known credentials become secret. An error imports nothing.
+        after_help = "Secrets stay secret; credentials and sensitive variables become secret. An error imports nothing.
 
 Examples:
   plumb var import prod.tfvars --workspace web-prod
@@ -79,7 +79,11 @@ pub(crate) async fn run(app: &App, command: ImportCommand) -> anyhow::Result<Out
     let call = match Owner::find(app, &owner).await? {
         Owner::Unit => app.client.call(routes::IMPORT_VARIABLES, []),
         Owner::Set(id) => app.client.call(routes::IMPORT_SET_VARIABLES, [&id]),
-        Owner::Workspace(id) => app.client.call(routes::IMPORT_WORKSPACE_VARIABLES, [&id]),
+        Owner::Workspace(id) => {
+            // Has the server read the code, so that the import knows the sensitive variables and the types.
+            checks::check(app, Some(id.as_str()), Vec::new()).await?;
+            app.client.call(routes::IMPORT_WORKSPACE_VARIABLES, [&id])
+        }
     };
     let send = |dry_run: bool, revision: Option<String>| {
         let fields = json!({

@@ -10,7 +10,7 @@ use super::{
     Backoff, ClaimedTask, Enqueued, FailedAttempt, FinishedOutcome, Lease, LeasePhase, LiveLease, NewTask,
     TaskClass, TaskError, enqueue_store,
 };
-use crate::formats::ids::{IdSource, TaskId};
+use crate::formats::ids::{BusinessUnitId, IdSource, TaskId};
 use crate::platform::db::{Db, DbError, Query, Tx};
 use crate::platform::limits::Limits;
 use crate::platform::metrics::{self, Mishap};
@@ -198,7 +198,19 @@ pub(crate) async fn find_recent_result(
     task: &ClaimedTask,
     age_max: Duration,
 ) -> Result<Option<Value>, DbError> {
-    store::find_recent_result(query, task, age_max).await
+    let subject = (task.business_unit_id, task.subject_id);
+    store::find_recent_result(query, subject, (task.kind.as_str(), &task.payload), age_max).await
+}
+
+/// The latest result of a job without parameters, whoever requested it.
+pub(crate) async fn find_job_result(
+    query: &impl Query,
+    job: super::Job,
+    subject: (BusinessUnitId, uuid::Uuid),
+    age_max: Duration,
+) -> Result<Option<Value>, DbError> {
+    let (kind, payload) = job.stored();
+    store::find_recent_result(query, subject, (kind.as_str(), &payload), age_max).await
 }
 
 async fn requeue(

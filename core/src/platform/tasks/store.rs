@@ -295,16 +295,12 @@ const FIND_RECENT_RESULT: &str = "
 
 pub(super) async fn find_recent_result(
     query: &impl Query,
-    task: &ClaimedTask,
+    (unit, subject): (BusinessUnitId, Uuid),
+    (kind, payload): (&str, &Value),
     age_max: Duration,
 ) -> Result<Option<Value>, DbError> {
-    let (kind, seconds) = (task.kind.as_str(), age_max.as_secs_f64());
-    let row = query
-        .query_opt(
-            FIND_RECENT_RESULT,
-            &[&task.business_unit_id, &task.subject_id, &kind, &task.payload, &seconds],
-        )
-        .await?;
+    let seconds = age_max.as_secs_f64();
+    let row = query.query_opt(FIND_RECENT_RESULT, &[&unit, &subject, &kind, payload, &seconds]).await?;
     Ok(row.and_then(|row| row.get("result")))
 }
 

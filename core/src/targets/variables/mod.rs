@@ -12,6 +12,9 @@ mod model;
 mod rules;
 
 #[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod checks;
+#[cfg(feature = "store")]
 pub mod copies;
 #[cfg(feature = "store")]
 pub mod effective;

@@ -8,6 +8,7 @@ use plumbline_core::Deps;
 use plumbline_core::formats::ids::{RunId, VariableId, WorkspaceId};
 use plumbline_core::platform::access::Ctx;
 use plumbline_core::platform::page::Page;
+use plumbline_core::targets::variables::checks::{self, CheckedVariables, VariableCheck};
 use plumbline_core::targets::variables::{
     EffectiveVariables, NewVariable, Owner, Variable, VariableChange, effective, service,
 };
@@ -24,6 +25,7 @@ pub(super) fn routes() -> Vec<Endpoint> {
     endpoints![
         list_variables,
         create_variable,
+        check_variables,
         get_variable,
         update_variable,
         delete_variable,
@@ -82,6 +84,17 @@ async fn create_variable(
     once: Once<NewVariable>,
 ) -> Result<Response, Problem> {
     create_for(&deps, &ctx, once, Owner::Unit, "variables").await
+}
+
+/// Check variables without storing them. Returns recommended settings, and warnings about readable secrets and wrong types.
+#[utoipa::path(post, path = "/variables/check", tag = "variables", request_body = VariableCheck,
+    responses((status = 200, body = CheckedVariables), (status = 404, description = "The workspace does not exist.")))]
+async fn check_variables(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Body(request): Body<VariableCheck>,
+) -> Result<Json<CheckedVariables>, Problem> {
+    Ok(Json(checks::check(&deps, &ctx, &request).await?))
 }
 
 /// Get a business unit variable.

@@ -127,3 +127,33 @@ async fn an_imported_backend_is_unadopted_until_the_workspace_keeps_it() {
     plane.call("PUT", &format!("{app}/backend"), &*admin, json!({ "state_mode": "external" })).await;
     assert!(reasons(&plane, &admin, &app).await.is_empty());
 }
+
+#[tokio::test]
+async fn checks_and_imports_use_the_latest_declarations() {
+    let plane = plane().await;
+    let admin = plane.user(Role::Admin).await;
+    let repository = Repository::with(&["app/main.tf"]);
+    write(&repository, "app/main.tf", &CODE.replace("password", "salt"));
+    let server = GitServer::serve(&repository, None).await;
+    let new = json!({ "name": "app", "environment": "dev", "repo_url": server.url, "tf_working_dir": "app" });
+    let (_, _, made) = plane.call("POST", "/api/v1/workspaces", &*admin, new).await;
+    let workspace = format!("/api/v1/workspaces/{}", made["id"].as_str().unwrap());
+    let check = async || {
+        let items = ["salt", "zones"].map(|key| json!({ "key": key, "is_secret": false, "is_hcl": false }));
+        let body = json!({ "workspace_id": made["id"], "items": items });
+        let (_, _, found) = plane.call("POST", "/api/v1/variables/check", &*admin, body).await;
+        let code = |at: usize| found["items"][at]["warnings"][0]["code"].clone();
+        json!([found["is_code_outdated"], code(0), code(1)])
+    };
+
+    assert_eq!(check().await, json!([true, null, null]));
+    plane.short(&format!("{workspace}/declarations"), &admin, None).await;
+    assert_eq!(check().await, json!([false, "exposed_secret", "wrong_type"]));
+    plane.advance(std::time::Duration::from_secs(60)).await;
+    assert_eq!(check().await, json!([true, "exposed_secret", "wrong_type"]));
+
+    let file = json!({ "content": "salt = \"pepper\"\nzones = {}\n" });
+    let (_, _, imported) = plane.call("POST", &format!("{workspace}/variables/import"), &*admin, file).await;
+    assert_eq!(imported["items"][0]["is_secret"], true, "{imported}");
+    assert_eq!(imported["items"][1]["warning"], "The code expects a list, but the value is a map.");
+}

@@ -1,7 +1,7 @@
 //! Importing `.tfvars` and `.env` files. The syntax is tested in `plumbline-formats`.
 
 use http::StatusCode;
-use plumbline_core::formats::variables::{credentials, files};
+use plumbline_core::formats::variables::files;
 use serde_json::{Value, json};
 
 use super::{SECRET, text};
@@ -167,13 +167,4 @@ async fn a_refused_file_imports_nothing_and_is_not_quoted() {
         );
     }
     assert_eq!(world.effective().await, before);
-}
-
-#[test]
-fn the_console_knows_the_same_credential_names() {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../ui/src/features/variables/credentials.ts");
-    let source = std::fs::read_to_string(path).unwrap();
-    let lists = source.split("export ").next().unwrap();
-    let listed = Vec::from_iter(lists.split('"').skip(1).step_by(2));
-    assert_eq!(listed, [&credentials::ENDINGS[..], &credentials::LAST_WORDS[..]].concat());
 }

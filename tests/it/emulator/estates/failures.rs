@@ -19,7 +19,7 @@ output "token" {
 async fn a_failed_run_names_its_error_and_the_result_of_each_resource() {
     let estate = Estate::with(&[("web/main.tf", PARTIAL_APPLY), ("web/zones.tf", ZONES)]).await;
     estate.create("web", "").await;
-    estate.plumb("var set zones '[\"a\"]' --workspace web", 0).await;
+    estate.expect("var set zones '[\"a\"]' --workspace web", 0, &["expects a list", "with --hcl"]).await;
     estate.plumb("run plan web", 1).await;
     let error = "terraform plan failed: Invalid value for input variable (web/zones.tf:2, var.zones)";
     let shown = estate.expect("run show RUN", 0, &[error, "plumb var set zones --hcl --workspace"]).await;

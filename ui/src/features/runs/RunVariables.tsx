@@ -1,11 +1,13 @@
 import { type ReactNode, use, useRef, useState } from "react";
+import type { Api } from "@/api/transport";
 import type { Schema } from "@/api/types";
 import { Button } from "@/components/Button";
 import { Checkbox } from "@/components/Fields";
 import { FieldError } from "@/components/Form";
 import formStyles from "@/components/Form.module.css";
 import type { FormValues } from "@/components/formValues";
-import { presetOf } from "@/features/variables/declared";
+import { checkVariables, useAdvice } from "@/features/variables/advice";
+import { PresetCheckbox, presetFlag } from "@/features/variables/PresetCheckbox";
 import styles from "./Runs.module.css";
 
 /** The variables of one run, as rows of a form. */
@@ -39,13 +41,18 @@ export function RunVariables({ isTerraform }: { isTerraform: boolean }): ReactNo
   );
 }
 
-export function runVariables(values: FormValues): Schema<"RunVariable">[] {
-  return values.all("variable").map((row) => ({
+export async function runVariables(api: Api, values: FormValues): Promise<Schema<"RunVariable">[]> {
+  const rows = values.all("variable");
+  const draftOf = (row: string) => ({
     key: values.text(`key-${row}`),
     value: values.raw(`value-${row}`),
-    category: values.flag(`env-${row}`) ? "env" : "terraform",
     is_hcl: values.flag(`hcl-${row}`),
-    is_secret: values.flag(`secret-${row}`),
+  });
+  const advice = await checkVariables(api, rows.map(draftOf));
+  return rows.map((row, index) => ({
+    ...draftOf(row),
+    category: presetFlag(values, `env-${row}`, advice[index]?.category === "env") ? "env" : "terraform",
+    is_secret: presetFlag(values, `secret-${row}`, advice[index]?.is_secret),
   }));
 }
 
@@ -60,8 +67,9 @@ function Variable({ row, isTerraform, onRemove }: RowProps): ReactNode {
   // The name presets these until the user changes them.
   const [secret, setSecret] = useState<boolean>();
   const [environment, setEnvironment] = useState<boolean>();
-  const preset = presetOf(key.trim());
-  const isSecret = secret ?? preset.is_secret;
+  const [preset] = useAdvice([{ key: key.trim() }]);
+  const looksSecret = preset?.is_secret ?? false;
+  const isSecret = secret ?? looksSecret;
   const control = {
     className: formStyles.control,
     "data-mono": true,
@@ -90,19 +98,21 @@ function Variable({ row, isTerraform, onRemove }: RowProps): ReactNode {
       />
       <Button variant="quiet" icon="cross" aria-label="Remove variable" onPress={onRemove} />
       <div className="row">
-        <Checkbox
+        <PresetCheckbox
           name={`secret-${row}`}
           label="Secret"
-          checked={isSecret}
-          onChange={({ target }) => setSecret(target.checked)}
+          preset={looksSecret}
+          chosen={secret}
+          onChoose={setSecret}
         />
         <Checkbox name={`hcl-${row}`} label={isTerraform ? "HCL" : "JSON"} />
         {isTerraform && (
-          <Checkbox
+          <PresetCheckbox
             name={`env-${row}`}
             label="Environment variable"
-            checked={environment ?? preset.category === "env"}
-            onChange={({ target }) => setEnvironment(target.checked)}
+            preset={preset?.category === "env"}
+            chosen={environment}
+            onChoose={setEnvironment}
           />
         )}
       </div>

@@ -83,7 +83,7 @@ export function StartRunDialog({
         command,
         branch,
         message: values.optional("message"),
-        variables: runVariables(values),
+        variables: await runVariables(api, values),
       },
     });
     goTo(unit.path(`runs/${run.id}`));

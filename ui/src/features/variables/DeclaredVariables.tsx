@@ -9,7 +9,8 @@ import { LongTable } from "@/components/Table";
 import { None } from "@/components/Time";
 import { LongText } from "@/components/Value";
 import { shortSha } from "@/text/format";
-import { type Declared, storedMismatchOf, type Supply, supplyOf } from "./declared";
+import { useStoredAdvice, warningOf } from "./advice";
+import { type Declared, type Supply, supplyOf } from "./declared";
 import { MissingVariables } from "./MissingVariables";
 import { Source } from "./Source";
 import { useRequirements } from "./useDeclarations";
@@ -22,11 +23,7 @@ export function DeclaredVariables({ workspace }: { workspace: Schema<"Workspace"
   const canEdit = useAccess(workspace).may("edit_variables");
   const { variables = [], commit_sha } = code.data ?? {};
   const supply = (row: Declared) => supplyOf(row, effective ?? []);
-
-  function isExposed(row: Declared): boolean {
-    const found = supply(row);
-    return row.is_sensitive && found.kind === "variable" && !found.variable.is_secret;
-  }
+  const adviceOf = useStoredAdvice(id, variables, effective);
 
   function action(row: Declared): ReactNode {
     const found = supply(row);
@@ -76,12 +73,12 @@ export function DeclaredVariables({ workspace }: { workspace: Schema<"Workspace"
               cell: (row) => (
                 <>
                   <Supplier supply={supply(row)} />
-                  {storedMismatchOf(row, effective) && (
+                  {warningOf(adviceOf(row), "wrong_type") && (
                     <div>
                       <Status tone="warning">Wrong type</Status>
                     </div>
                   )}
-                  {isExposed(row) && (
+                  {warningOf(adviceOf(row), "exposed_secret") && (
                     <div>
                       <Status tone="warning">Not stored as a secret</Status>
                     </div>

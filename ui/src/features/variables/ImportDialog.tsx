@@ -11,7 +11,6 @@ import { Notice, Tag, type Tone } from "@/components/Status";
 import { Table } from "@/components/Table";
 import { LongText } from "@/components/Value";
 import { count } from "@/text/format";
-import { type Declared, mismatchOf } from "./declared";
 import { base64Of } from "./files";
 import { importVariables, listVariables, type Scope } from "./scopes";
 import { changedKeys } from "./staleImport";
@@ -39,12 +38,10 @@ interface Preview extends Pick<Schema<"ImportedVariables">, "format" | "items" |
 
 interface Props {
   scope: Scope;
-  /** Variables that the code declares as sensitive become secrets. */
-  declared?: Declared[];
   onClose(): void;
 }
 
-export default function ImportDialog({ scope, declared = [], onClose }: Props): ReactNode {
+export default function ImportDialog({ scope, onClose }: Props): ReactNode {
   const api = useApi();
   const [isPasted, setPasted] = useState(true);
   const [file, setFile] = useState<File>();
@@ -52,20 +49,11 @@ export default function ImportDialog({ scope, declared = [], onClose }: Props): 
   // Closing would not stop the import, and would lose its error.
   const [isImporting, setImporting] = useState(false);
 
-  // The code can be read after the preview, so this is applied when it is shown and saved.
-  const sensitive = declared.flatMap(({ name, is_sensitive }) =>
-    is_sensitive ? [name, `TF_VAR_${name}`] : [],
-  );
-  const sensitiveKeys = (items: Item[]) =>
-    items.map(({ key }) => key).filter((key) => sensitive.includes(key));
-
   async function show(request: Preview["request"], before?: Preview["stored"]): Promise<string[]> {
-    const dryRun = (secret_keys?: string[]) =>
-      importVariables(api, scope, { ...request, secret_keys, dry_run: true });
-    const [first, stored] = await Promise.all([dryRun(), listVariables(api, scope)]);
-    const changed = before ? changedKeys(first.items, before, stored) : [];
-    const secret_keys = sensitiveKeys(first.items);
-    setPreview({ ...(secret_keys.length > 0 ? await dryRun(secret_keys) : first), request, stored, changed });
+    const dryRun = importVariables(api, scope, { ...request, dry_run: true });
+    const [found, stored] = await Promise.all([dryRun, listVariables(api, scope)]);
+    const changed = before ? changedKeys(found.items, before, stored) : [];
+    setPreview({ ...found, request, stored, changed });
     return changed;
   }
 
@@ -83,7 +71,9 @@ export default function ImportDialog({ scope, declared = [], onClose }: Props): 
 
   async function save({ request, revision, items, stored }: Preview, values: FormValues): Promise<void> {
     setImporting(true);
-    const secret_keys = [...sensitiveKeys(items), ...values.all("secret_keys")];
+    // What the preview showed as a secret stays one, even if the code has changed since.
+    const shown = items.filter(({ is_secret }) => is_secret).map(({ key }) => key);
+    const secret_keys = [...shown, ...values.all("secret_keys")];
     try {
       await importVariables(api, scope, { ...request, secret_keys, revision });
     } catch (error) {
@@ -152,13 +142,7 @@ export default function ImportDialog({ scope, declared = [], onClose }: Props): 
           }
         >
           {scope.kind === "workspace" && <UnreadCode id={scope.id} />}
-          <Changes
-            {...preview}
-            declared={declared}
-            items={preview.items.map((item) =>
-              sensitive.includes(item.key) ? { ...item, is_secret: true, value: null, previous: null } : item,
-            )}
-          />
+          <Changes {...preview} />
         </Form>
       )}
     </Dialog>
@@ -176,7 +160,7 @@ function UnreadCode({ id }: { id: string }): ReactNode {
 
 const focus = (element: HTMLElement | null) => element?.focus();
 
-function Changes({ format, items, changed, declared }: Preview & { declared: Declared[] }): ReactNode {
+function Changes({ format, items, changed }: Preview): ReactNode {
   const totals = Object.keys(STATUSES).flatMap((status) => {
     const amount = items.filter((item) => item.status === status).length;
     return amount > 0 ? [`${amount} ${status}`] : [];
@@ -203,7 +187,7 @@ function Changes({ format, items, changed, declared }: Preview & { declared: Dec
               </>
             ),
           },
-          { header: "Value", cell: (item) => <Value item={item} declared={declared} /> },
+          { header: "Value", cell: (item) => <Value item={item} /> },
           {
             header: "Secret",
             cell: ({ key, is_secret }) => (
@@ -224,16 +208,7 @@ function Changes({ format, items, changed, declared }: Preview & { declared: Dec
   );
 }
 
-function Value({ item, declared }: { item: Item; declared: Declared[] }): ReactNode {
-  const { value, previous, is_secret, status } = item;
-  const file = item.category === "terraform" && declared.find(({ name }) => name === item.key)?.var_file;
-  const warning = [
-    item.warning,
-    status === "new" && file && `Overrides the value in ${file}.`,
-    status !== "unchanged" && mismatchOf(item, declared),
-  ]
-    .filter(Boolean)
-    .join(" ");
+function Value({ item: { value, previous, is_secret, warning } }: { item: Item }): ReactNode {
   return (
     <>
       {value ? (

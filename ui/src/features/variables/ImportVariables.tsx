@@ -1,11 +1,10 @@
 import { lazy, type ReactNode, Suspense } from "react";
 import { DialogButton } from "@/components/Dialog";
-import type { Declared } from "./declared";
 import type { Scope } from "./scopes";
 
 const ImportDialog = lazy(() => import("./ImportDialog"));
 
-export function ImportVariablesButton(props: { scope: Scope; declared?: Declared[] }): ReactNode {
+export function ImportVariablesButton(props: { scope: Scope }): ReactNode {
   return (
     <DialogButton label="Import file">
       {(close) => (

@@ -11,8 +11,10 @@ import { Form } from "@/components/Form";
 import type { FormValues } from "@/components/formValues";
 import { Notice } from "@/components/Status";
 import { count } from "@/text/format";
-import { type Declared, mismatchOf, presetOf, storedMismatchOf, supplyOf } from "./declared";
+import { checkVariables, useAdvice, useStoredAdvice, warningOf } from "./advice";
+import { type Declared, supplyOf } from "./declared";
 import { ImportVariablesButton } from "./ImportVariables";
+import { PresetCheckbox, presetFlag } from "./PresetCheckbox";
 import { createVariable } from "./scopes";
 import { useRequirements } from "./useDeclarations";
 
@@ -27,8 +29,9 @@ interface Props {
 /** Asks for the required variables that have no value. */
 export function MissingVariables({ workspace, quiet }: Props): ReactNode {
   const { code, effective = [], missing, problems } = useRequirements(workspace.id);
+  const adviceOf = useStoredAdvice(workspace.id, code.data?.variables, effective);
   const mismatches = (code.data?.variables ?? []).flatMap((variable) => {
-    const reason = storedMismatchOf(variable, effective);
+    const reason = warningOf(adviceOf(variable), "wrong_type");
     return reason ? [`${variable.name}: ${reason}`] : [];
   });
   const canEdit = useAccess(workspace).may("edit_variables");
@@ -83,7 +86,9 @@ export function SetVariablesButton(props: DialogProps): ReactNode {
 
 function MissingDialog({ workspace, onSaved, onClose }: DialogProps & { onClose(): void }): ReactNode {
   const api = useApi();
-  const { code, missing, problems } = useRequirements(workspace.id);
+  const { missing, problems } = useRequirements(workspace.id);
+  const drafts = (missing ?? []).map(({ name, category }) => ({ key: name, category }));
+  const presets = useAdvice(drafts, workspace.id);
   const [taken, setTaken] = useState<string[]>([]);
 
   function finish(): void {
@@ -101,8 +106,10 @@ function MissingDialog({ workspace, onSaved, onClose }: DialogProps & { onClose(
       is_hcl: values.flag(`hcl-${name}`),
       is_secret: values.flag(`secret-${name}`),
     }));
-    for (const body of bodies) {
-      const mismatch = mismatchOf(body, asked);
+    const advice = await checkVariables(api, bodies, workspace.id);
+    for (const [index, body] of bodies.entries()) {
+      body.is_secret = presetFlag(values, `secret-${body.key}`, advice[index]?.is_secret);
+      const mismatch = warningOf(advice[index], "wrong_type");
       if (mismatch) throw invalidField(`value-${body.key}`, mismatch);
     }
     // The API refuses to replace a workspace variable, but would override a new inherited one.
@@ -135,15 +142,15 @@ function MissingDialog({ workspace, onSaved, onClose }: DialogProps & { onClose(
         <Form
           submit="Save variables"
           onSubmit={save}
-          actions={
-            <ImportVariablesButton
-              scope={{ kind: "workspace", id: workspace.id }}
-              declared={code.data?.variables}
-            />
-          }
+          actions={<ImportVariablesButton scope={{ kind: "workspace", id: workspace.id }} />}
         >
           {missing.map((variable, index) => (
-            <Fields key={`${variable.category} ${variable.name}`} variable={variable} isFirst={index === 0} />
+            <Fields
+              key={`${variable.category} ${variable.name}`}
+              variable={variable}
+              looksSecret={presets.find(({ key }) => key === variable.name)?.is_secret}
+              isFirst={index === 0}
+            />
           ))}
         </Form>
       ) : (
@@ -165,10 +172,16 @@ function MissingDialog({ workspace, onSaved, onClose }: DialogProps & { onClose(
   );
 }
 
-function Fields({ variable, isFirst }: { variable: Declared; isFirst: boolean }): ReactNode {
-  const { name, category, type, description } = variable;
-  const { is_hcl, is_secret } = presetOf(name, [variable]);
-  const [isSecret, setSecret] = useState(is_secret);
+interface FieldsProps {
+  variable: Declared;
+  looksSecret?: boolean;
+  isFirst: boolean;
+}
+
+function Fields({ variable, looksSecret = variable.is_sensitive, isFirst }: FieldsProps): ReactNode {
+  const { name, category, type, description, is_hcl } = variable;
+  const [secret, setSecret] = useState<boolean>();
+  const isSecret = secret ?? looksSecret;
   const hint = [type && `Type: ${type}.`, category === "env" && "Environment variable.", description];
   return (
     <div role="group" aria-label={`Variable ${name}`} className="stack tight">
@@ -190,11 +203,12 @@ function Fields({ variable, isFirst }: { variable: Declared; isFirst: boolean })
         {category === "terraform" && (
           <Checkbox name={`hcl-${name}`} label="HCL expression" defaultChecked={is_hcl} />
         )}
-        <Checkbox
+        <PresetCheckbox
           name={`secret-${name}`}
           label="Secret"
-          checked={isSecret}
-          onChange={({ target }) => setSecret(target.checked)}
+          preset={looksSecret}
+          chosen={secret}
+          onChoose={setSecret}
         />
       </div>
     </div>

@@ -6,7 +6,8 @@ import { DialogButton, FormDialog } from "@/components/Dialog";
 import { Checkbox, SelectField, TextArea, TextField } from "@/components/Fields";
 import type { FormValues } from "@/components/formValues";
 import { Notice } from "@/components/Status";
-import { type Declared, mismatchOf, presetOf } from "./declared";
+import { checkVariables, useAdvice } from "./advice";
+import type { Declared } from "./declared";
 import { FILE_PREFIX, fileValue, isFile } from "./files";
 import { HELM_PREFIX, isHelmValue } from "./helm";
 import { createVariable, type Scope, updateVariable } from "./scopes";
@@ -34,7 +35,7 @@ interface Props {
   variable?: Variable;
   /** The inherited variable that a new one overrides. */
   inherited?: Schema<"EffectiveVariable">;
-  /** The variables of the workspace's code, which preset the fields. */
+  /** The variables of the workspace's code. The fields are checked again when they change. */
   declared?: Declared[];
   /** The key that a new variable starts with. */
   name?: string;
@@ -52,7 +53,7 @@ export function VariableDialog({
   const api = useApi();
   const initial = variable ?? inherited;
   const [typedKey, setTypedKey] = useState(initial?.key ?? proposed);
-  // The key presets each of these until the user changes it.
+  // The server presets each of these until the user changes it.
   const [chosen, setChosen] = useState<{ category?: Category; is_hcl?: boolean; is_secret?: boolean }>(
     initial
       ? {
@@ -62,19 +63,25 @@ export function VariableDialog({
         }
       : {},
   );
-  const preset = presetOf(typedKey.trim(), declared);
-  const category = chosen.category ?? preset.category;
+  const [typedValue, setTypedValue] = useState<string>();
+  const isHelm = chosen.category === "helm";
+  const name = typedKey.trim();
+  const draft = {
+    ...chosen,
+    key: isHelm && !isHelmValue(name) ? HELM_PREFIX + name : name,
+    category: chosen.category === "helm" ? ("terraform" as const) : chosen.category,
+    value: (typedValue ?? initial?.value) || undefined,
+  };
+  const workspaceId = scope.kind === "workspace" ? scope.id : undefined;
+  const [preset] = useAdvice([draft], workspaceId, declared);
+  const category = chosen.category ?? preset?.category ?? "terraform";
   const flag = (name: "is_hcl" | "is_secret") => ({
-    checked: chosen[name] ?? preset[name],
+    checked: chosen[name] ?? preset?.[name] ?? false,
     onChange: ({ target }: ChangeEvent<HTMLInputElement>) => setChosen({ ...chosen, [name]: target.checked }),
   });
-  const isHelm = category === "helm";
   const [wantsFile, setWantsFile] = useState(Boolean(initial && isFile(initial.key)));
   const [file, setFile] = useState<File>();
   const asFile = wantsFile && category !== "helm";
-  const [typedValue, setTypedValue] = useState<string>();
-  const given = { key: typedKey.trim(), value: typedValue ?? initial?.value, is_hcl: flag("is_hcl").checked };
-  const mismatch = category !== "helm" && given.value && mismatchOf({ ...given, category }, declared);
 
   async function saveFile(values: FormValues): Promise<unknown> {
     const value = file && (await fileValue(file));
@@ -83,30 +90,36 @@ export function VariableDialog({
       return updateVariable(api, scope, variable.id, { body, version: values.version });
     }
     if (!value) throw invalidField("value", "Choose a file that is not empty.");
-    const name = inherited?.key ?? values.text("key");
+    const [advice] = await checkVariables(api, [draft], workspaceId);
     return createVariable(api, scope, {
       key: isFile(name) ? name : FILE_PREFIX + name,
-      category: category === "env" ? "env" : "terraform",
+      category: draft.category ?? advice?.category,
       value,
       is_secret: true,
       description: values.optional("description"),
     });
   }
 
-  function save(values: FormValues): Promise<unknown> {
-    const flags = { is_secret: values.flag("is_secret"), is_hcl: values.flag("is_hcl") };
+  async function save(values: FormValues): Promise<unknown> {
     if (variable) {
+      const flags = { is_secret: values.flag("is_secret"), is_hcl: values.flag("is_hcl") };
       const description = edited(values.raw("description"), variable.description);
       const body = { ...flags, description, value: newValue(variable, values) };
       return updateVariable(api, scope, variable.id, { body, version: values.version });
     }
     const value = values.raw("value");
-    if (flags.is_secret && !value) throw invalidField("value", "Enter the secret's value.");
-    const name = inherited?.key ?? values.text("key");
-    const key = isHelm && !isHelmValue(name) ? HELM_PREFIX + name : name;
-    const description = values.optional("description");
-    const stored = category === "helm" ? "terraform" : category;
-    return createVariable(api, scope, { ...flags, category: stored, key, value, description });
+    const [advice] = await checkVariables(api, [draft], workspaceId);
+    const is_secret = chosen.is_secret ?? advice?.is_secret;
+    if (is_secret && !value) throw invalidField("value", "Enter the secret's value.");
+    const stored = draft.category ?? advice?.category;
+    return createVariable(api, scope, {
+      key: draft.key,
+      category: stored,
+      value,
+      is_secret,
+      is_hcl: stored !== "env" && (chosen.is_hcl ?? advice?.is_hcl),
+      description: values.optional("description"),
+    });
   }
 
   return (
@@ -183,7 +196,6 @@ export function VariableDialog({
               {...flag("is_hcl")}
             />
           )}
-          {mismatch && <Notice tone="warning">{mismatch}</Notice>}
           {isHelm && (
             <Checkbox
               name="is_hcl"
@@ -200,11 +212,11 @@ export function VariableDialog({
             hint="Can be replaced but never read again, and is redacted in logs and plans."
             {...flag("is_secret")}
           />
-          {preset.is_secret && chosen.is_secret === false && (
-            <Notice tone="warning">
-              This looks like a secret. Viewers can read values that are not secret.
+          {preset?.warnings.map(({ code, message }) => (
+            <Notice key={code} tone="warning">
+              {message}
             </Notice>
-          )}
+          ))}
         </>
       )}
       <TextArea name="description" label="Description" rows={2} defaultValue={variable?.description ?? ""} />

@@ -65,7 +65,7 @@ function StoredVariables({ workspace }: { workspace: Schema<"Workspace"> }): Rea
       actions={
         canEdit ? (
           <>
-            {workspace.kind !== "helm" && <ImportVariablesButton scope={scope} declared={declared} />}
+            {workspace.kind !== "helm" && <ImportVariablesButton scope={scope} />}
             <AddVariable scope={scope} declared={declared} />
           </>
         ) : (

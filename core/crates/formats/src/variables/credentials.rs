@@ -1,12 +1,12 @@
 //! Recognises credentials, so that they are stored as secrets without being marked.
 //!
 //! Only the end of a name counts: `secret_name` and `token_ttl` are ordinary settings, and a secret cannot be read again.
-//! `ui/src/features/variables/credentials.ts` has the same rules for names.
 
 use super::environment::TOKEN_PREFIX;
+use super::{files, imports};
 
 /// The last words of a credential's name, in lower case and without separators.
-pub const ENDINGS: [&str; 31] = [
+const ENDINGS: [&str; 31] = [
     "accesskey",
     "accesskeyid",
     "accountkey",
@@ -40,7 +40,14 @@ pub const ENDINGS: [&str; 31] = [
     "webhookurl",
 ];
 /// These count only as whole words, unlike in `bypass` or `compat`.
-pub const LAST_WORDS: [&str; 3] = ["pass", "pat", "pwd"];
+const LAST_WORDS: [&str; 3] = ["pass", "pat", "pwd"];
+
+/// Whether a variable should be stored as a secret, by the rules of a file import. Without a value, the key decides.
+pub fn looks_secret(key: &str, value: Option<&str>, is_hcl: bool) -> bool {
+    let text = value.unwrap_or_default();
+    let literal = if is_hcl { imports::read_literal(key, text) } else { None };
+    files::is_file(key) || literal.map_or_else(|| holds_credential(key, text), |one| one.is_credential)
+}
 
 /// Whether a variable of this name usually holds a credential.
 pub fn is_credential(name: &str) -> bool {

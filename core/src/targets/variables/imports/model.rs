@@ -21,7 +21,8 @@ pub struct VariableImport {
     /// Format of the file. By default, it is detected from `file_name`, and then from the content.
     #[serde(default)]
     pub format: Option<VariableFileFormat>,
-    /// Keys to store as secrets, in addition to existing secrets and recognised credentials. Each must be in the file.
+    /// Keys to store as secrets, in addition to existing secrets, recognised credentials and sensitive variables.
+    /// Each must be in the file.
     #[serde(default)]
     pub secret_keys: Vec<String>,
     /// Whether to return a preview and change nothing.
@@ -67,7 +68,7 @@ pub struct ImportedVariable {
     pub is_secret: bool,
     /// Whether the value is an HCL expression.
     pub is_hcl: bool,
-    /// Set if the value has no effect, overrides an inherited variable, or is an empty secret.
+    /// Set if the value has no effect or the wrong type, overrides another value, or is an empty secret.
     pub warning: Option<String>,
 }
 

@@ -10,10 +10,12 @@ use super::{ImportedVariable, ImportedVariables, VariableImport, VariableImportS
 use crate::Deps;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::BusinessUnitId;
+use crate::formats::variables::files;
 use crate::formats::variables::imports::{self, Assignment, InvalidFile, VariableFileFormat};
-use crate::formats::variables::{environment, files};
 use crate::platform::access::Ctx;
 use crate::platform::db::Tx;
+use crate::targets::variables::checks::rules::{mismatch, target};
+use crate::targets::variables::checks::{self, Declared};
 use crate::targets::variables::store::{self, Of, StoredVariable};
 use crate::targets::variables::{
     InvalidVariable, NewVariable, Origin, Owner, VariableCategory, VariableChange, VariableError, rules,
@@ -78,11 +80,17 @@ pub async fn import(
             let of = Of::Owner(service::id_of(owner, unit));
             let stored = store::list(tx, of, None, rules::OWNER_VARIABLES_MAX).await?;
             let known = known(tx, ctx, owner, unit, &stored).await?;
+            let code = match owner {
+                Owner::Workspace(id) => checks::service::declared(tx, unit, id).await?,
+                Owner::Unit | Owner::Set(_) => Vec::new(),
+            };
             let mut steps = Vec::new();
             for assignment in assignments {
                 let line = assignment.line;
-                let new = variable(assignment, format, request, &known)?;
-                steps.push(step(deps, line, new, &stored, &known)?);
+                let mut new = variable(assignment, format, request, &known)?;
+                let declared = checks::rules::find(&code, new.category, &new.key);
+                new.is_secret |= declared.is_some_and(|one| one.is_sensitive);
+                steps.push(step(deps, line, new, &stored, &known, declared)?);
             }
             let revision = revision(&steps, &known);
             if request.revision.as_ref().is_some_and(|seen| *seen != revision) {
@@ -189,21 +197,13 @@ fn variable(
     Ok(NewVariable { key, category, value: value.into(), is_secret, is_hcl, description: None })
 }
 
-/// What a variable sets in a run: `TF_VAR_name`, `file:name` and `name` all set `var.name`.
-fn target(category: VariableCategory, key: &str) -> (VariableCategory, &str) {
-    let name = files::name(key);
-    match name.strip_prefix(environment::INPUT_PREFIX) {
-        Some(input) if category == VariableCategory::Env => (VariableCategory::Terraform, input),
-        _ => (category, name),
-    }
-}
-
 fn step<'a>(
     deps: &Deps,
     line: usize,
     new: NewVariable,
     all: &'a [StoredVariable],
     known: &[Known],
+    declared: Option<&Declared>,
 ) -> Result<Step<'a>, VariableError> {
     let find = |key: &str| all.iter().find(|one| one.category == new.category && one.key == key);
     let stored = find(&new.key);
@@ -242,6 +242,8 @@ fn step<'a>(
         let empty = (new.is_secret && is_empty).then(|| "The secret is empty.".to_owned());
         overrides.into_iter().chain(empty).reduce(|first, second| format!("{first} {second}"))
     };
+    let warnings = warning.into_iter().chain(code_warnings(&new, status, declared));
+    let warning = warnings.reduce(|first, second| format!("{first} {second}"));
     let shown = ImportedVariable {
         line,
         key: new.key.clone(),
@@ -254,6 +256,16 @@ fn step<'a>(
         warning,
     };
     Ok(Step { shown, new, stored })
+}
+
+fn code_warnings(new: &NewVariable, status: Status, declared: Option<&Declared>) -> Vec<String> {
+    let Some(declared) = declared.filter(|_| status != Status::Unchanged) else { return Vec::new() };
+    let file = declared.var_file.as_ref().filter(|_| status == Status::New && new.category.is_terraform());
+    let overrides = file.map(|file| format!("Overrides the value in {file}."));
+    overrides
+        .into_iter()
+        .chain(mismatch(declared, new.category, Some(new.value.as_str()), new.is_hcl))
+        .collect()
 }
 
 fn check_room(steps: &[Step<'_>], stored: &[StoredVariable]) -> Result<(), InvalidVariable> {

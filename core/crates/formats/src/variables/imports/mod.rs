@@ -93,8 +93,14 @@ pub fn read(
 
 /// Whether an import would store this HCL value as a secret. So it is for anything that is not one literal.
 pub fn may_be_credential(key: &str, expression: &str) -> bool {
-    let found = read(format!("{key} = {expression}\n").as_bytes(), None, Some(VariableFileFormat::Tfvars));
-    !found.is_ok_and(|(_, all)| matches!(all.as_slice(), [one] if !one.is_credential))
+    read_literal(key, expression).is_none_or(|one| one.is_credential)
+}
+
+/// An HCL expression as an import would read it. `None` unless it is one literal.
+pub fn read_literal(key: &str, expression: &str) -> Option<Assignment> {
+    let line = format!("{key} = {expression}\n");
+    let (_, mut all) = read(line.as_bytes(), None, Some(VariableFileFormat::Tfvars)).ok()?;
+    all.pop().filter(|_| all.is_empty())
 }
 
 /// The last known part decides, as in `.env.production`, `prod.env.tfvars` or `terraform.tfvars.example`.

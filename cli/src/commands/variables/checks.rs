@@ -1,0 +1,71 @@
+//! The server's advice about variables that are about to be stored.
+
+use std::time::Duration;
+
+use anyhow::Context as _;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use crate::api::{ApiError, routes};
+use crate::app::App;
+use crate::commands::tasks;
+
+/// A slow Git server or a paused queue must not prevent setting a variable.
+const READ_TIMEOUT: Duration = Duration::from_secs(15);
+
+#[derive(Deserialize)]
+struct Checked {
+    items: Vec<Advice>,
+    is_code_outdated: bool,
+}
+
+#[derive(Deserialize)]
+pub(crate) struct Advice {
+    pub(crate) is_secret: bool,
+    pub(crate) is_hcl: bool,
+    pub(crate) warnings: Vec<Warning>,
+}
+
+#[derive(Deserialize)]
+pub(crate) struct Warning {
+    pub(crate) code: String,
+    pub(crate) message: String,
+}
+
+/// The advice for each item, after the server has read the workspace's code. Servers up to 0.3.0 give none.
+pub(crate) async fn check(
+    app: &App,
+    workspace_id: Option<&str>,
+    items: Vec<Value>,
+) -> anyhow::Result<Vec<Advice>> {
+    let body = json!({ "workspace_id": workspace_id, "items": items });
+    let call = app.client.call(routes::CHECK_VARIABLES, []).fields(body);
+    let mut checked: Checked = match call.clone().send().await {
+        Err(error) if is_unsupported(&error) => return Ok(Vec::new()),
+        result => result?.read()?,
+    };
+    if let Some(id) = workspace_id.filter(|_| checked.is_code_outdated) {
+        match read_code(app, id).await {
+            Ok(()) => checked = call.send().await?.read()?,
+            Err(error) => {
+                app.screen.note(&format!("Variables were not checked against the current code: {error}"));
+            }
+        }
+    }
+    Ok(checked.items)
+}
+
+async fn read_code(app: &App, id: &str) -> anyhow::Result<()> {
+    let started = app.client.call(routes::READ_DECLARATIONS, [id]).creates(None).send().await?;
+    let waiting = tasks::wait_for_first_attempt(app, &started, "reading the workspace's code");
+    let (_, task) = tokio::time::timeout(READ_TIMEOUT, waiting).await.context("reading it timed out")??;
+    let code = task.result.unwrap_or_default();
+    match code["problems"][0].as_str() {
+        Some(problem) if code["variables"][0].is_null() => anyhow::bail!("{problem}"),
+        _ => Ok(()),
+    }
+}
+
+fn is_unsupported(error: &anyhow::Error) -> bool {
+    matches!(error.downcast_ref::<ApiError>(), Some(ApiError::Problem(problem)) if [404, 405].contains(&problem.status))
+}
