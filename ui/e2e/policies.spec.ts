@@ -61,7 +61,7 @@ test("an admin writes, checks, edits, restores and deletes a policy", async ({ p
   await expect(checks.getByRole("listitem").filter({ hasText: "Failed" })).toContainText("test_wrong");
   await press("Create policy");
   await expect(page.getByRole("heading", { level: 1 })).toHaveText(`sizes ${MARKUP}`);
-  await expect(page.getByText("Enabled", { exact: true })).toBeVisible();
+  await expect(page.getByText("Not evaluated", { exact: true })).toBeVisible();
 
   await planned;
   await press("Dry run…");

@@ -1,5 +1,7 @@
 //! Policies of a business unit.
 
+mod listing;
+
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -28,7 +30,7 @@ const SAMPLE_RUN: &str =
 /// `plumb policy …`
 #[derive(Debug, Subcommand)]
 pub enum PolicyCommand {
-    /// List policies.
+    /// List policies, including the bundled ones, and whether runs evaluate them.
     List {
         #[command(flatten)]
         page: PageArgs,
@@ -121,6 +123,22 @@ struct Shown {
     #[serde(flatten)]
     policy: Policy,
     applicability: Option<Applicability>,
+    #[serde(default)]
+    enforcement: Enforcement,
+}
+
+/// Whether runs evaluate a policy. Empty with servers up to 0.3.0.
+#[derive(Default, Deserialize)]
+struct Enforcement {
+    code: String,
+    warning: Option<String>,
+    remedy: Option<String>,
+}
+
+impl Enforcement {
+    fn describe(&self) -> Option<String> {
+        Some(format!("Warning: {}\n{}", self.warning.as_ref()?, self.remedy.as_deref().unwrap_or_default()))
+    }
 }
 
 #[derive(Default, Deserialize)]
@@ -145,7 +163,7 @@ impl Applicability {
 /// Runs one of them.
 pub async fn run(app: &App, command: PolicyCommand) -> anyhow::Result<Outcome> {
     match command {
-        PolicyCommand::List { page } => list(app, page).await,
+        PolicyCommand::List { page } => listing::list(app, page).await,
         PolicyCommand::Show { policy, number } => show(app, &policy, number).await,
         PolicyCommand::Save { name, file, fields } => save(app, &name, &file, &fields).await,
         PolicyCommand::Versions { policy } => versions(app, &policy).await,
@@ -161,40 +179,19 @@ pub async fn run(app: &App, command: PolicyCommand) -> anyhow::Result<Outcome> {
     }
 }
 
-async fn list(app: &App, page: PageArgs) -> anyhow::Result<Outcome> {
-    let policies = app.client.call(routes::LIST_POLICIES, []).page(&page).send().await?;
-    let table = Table::new(&["ID", "NAME", "SEVERITY", "VERSION", "IN USE", "INPUT", "RUNS", "DESCRIPTION"]);
-    app.table(&policies, table.shrinking("DESCRIPTION"), "No policies.", |Shown { policy, applicability }| {
-        let Applicability { input, applies_to, is_overridden } = applicability.unwrap_or_default();
-        let runs = if is_overridden { format!("{applies_to} (overridden)") } else { applies_to };
-        let in_use = match policy.version_in_use {
-            _ if !policy.enabled => "disabled".into(),
-            Some(version) => version.to_string(),
-            None => policy.check.status,
-        };
-        let description = policy.description.unwrap_or_default();
-        [
-            policy.id,
-            policy.name,
-            policy.severity,
-            policy.version.to_string(),
-            in_use,
-            input,
-            runs,
-            description,
-        ]
-    })
-}
-
 async fn show(app: &App, policy: &str, version: Option<u32>) -> anyhow::Result<Outcome> {
     let id = find_id(app, policy).await?;
+    let latest = app.client.call(routes::GET_POLICY, [&id]).send().await;
+    // A deleted policy has only versions.
+    let shown = latest.as_ref().ok().map(Document::read::<Shown>).transpose()?;
+    let enforcement = shown.map(|shown| shown.enforcement).unwrap_or_default();
     let document = match version {
-        None => app.client.call(routes::GET_POLICY, [&id]).send().await?,
+        None => latest?,
         Some(version) => {
             app.client.call(routes::GET_POLICY_VERSION, [&id, &version.to_string()]).send().await?
         }
     };
-    app.show(&document, |screen, Shown { policy, applicability }| {
+    app.show(&document, |screen, Shown { policy, applicability, .. }| {
         screen.print(policy.rego.unwrap_or_default().trim_end())?;
         screen.note(&format!(
             "Version {}, {}: {}",
@@ -204,6 +201,9 @@ async fn show(app: &App, policy: &str, version: Option<u32>) -> anyhow::Result<O
         ));
         if let Some(applicability) = applicability {
             screen.note(&applicability.describe());
+        }
+        if let Some(warning) = enforcement.describe() {
+            screen.note(&warning);
         }
         Ok(())
     })
@@ -222,7 +222,8 @@ async fn save(app: &App, name: &str, file: &Path, fields: &Fields) -> anyhow::Re
         "rego": read_text(file)?, "tests_rego": fields.tests.as_deref().map(read_text).transpose()?,
         "severity": fields.severity, "description": fields.description, "enabled": fields.enabled,
     });
-    let call = match find(app, name).await? {
+    let known = find(app, name).await?;
+    let call = match &known {
         Some(known) => {
             let seen = app.client.call(routes::GET_POLICY, [&known.id]).send().await?;
             app.client.call(routes::UPDATE_POLICY, [&known.id]).if_match(&seen)
@@ -233,6 +234,9 @@ async fn save(app: &App, name: &str, file: &Path, fields: &Fields) -> anyhow::Re
         }
     };
     let saved = call.fields(body).send().await?;
+    if known.map(|known| known.version) == Some(saved.read::<Policy>()?.version) {
+        app.screen.note("The policy is unchanged, so no version was added.");
+    }
     tell_check(app, saved).await
 }
 
@@ -248,7 +252,7 @@ async fn tell_check(app: &App, mut document: Document) -> anyhow::Result<Outcome
     }
     drop(progress);
     let is_valid = policy.check.status == "passed";
-    app.show(&document, |screen, Shown { policy, applicability }| {
+    app.show(&document, |screen, Shown { policy, applicability, enforcement }| {
         let Policy { id, name, version, check, .. } = policy;
         match check.reason {
             Some(cause) if check.status == "waiting" => screen.print(&format!(
@@ -261,6 +265,9 @@ async fn tell_check(app: &App, mut document: Document) -> anyhow::Result<Outcome
         }
         if let Some(applicability) = applicability.filter(|_| is_valid) {
             screen.print(&applicability.describe())?;
+        }
+        if let Some(warning) = enforcement.describe() {
+            screen.print(&warning)?;
         }
         check.warnings.iter().try_for_each(|warning| screen.print(&format!("Warning: {warning}")))
     })?;

@@ -247,3 +247,38 @@ async fn unit_tests_are_run_without_saving_anything() {
     assert_eq!(outcomes, [("test_none", "failed"), ("test_one", "passed")]);
     assert_eq!(found["ok"], false);
 }
+
+#[tokio::test]
+async fn a_policy_reports_whether_runs_evaluate_it() {
+    let world = WorkspaceFixture::new().await;
+    let viewer = world.plane.user(Role::Viewer).await;
+    let policy = world.saved("no-databases", DENIES).await;
+    assert!(policy["enforcement"]["remedy"].as_str().unwrap().ends_with("opa mode=enforce"), "{policy}");
+
+    for (mode, code, bundled) in
+        [("warn", "gate_warns", 0), ("off", "gate_off", 5), ("enforce", "enforced", 5)]
+    {
+        let body = json!({ "mode": mode, "use_bundled": bundled > 0 });
+        let (path, token) = ("/api/v1/integrations/opa", world.token.as_str());
+        assert_eq!(
+            world.plane.call_with("PUT", path, token, body, &[("if-match", "*")]).await.0,
+            StatusCode::OK
+        );
+
+        let gate = world.read_as(&viewer, "policies/gate").await;
+        assert_eq!(gate["enforcement"]["code"], code);
+        assert_eq!(gate["enforcement"]["is_evaluated"], mode != "off");
+        assert_eq!(gate["bundled"].as_array().unwrap().len(), bundled);
+        assert_eq!(world.read_as(&viewer, "policies").await["items"][0]["enforcement"], gate["enforcement"]);
+    }
+    assert_eq!(world.edited(&policy, json!({ "enabled": false })).await["enforcement"]["code"], "disabled");
+}
+
+#[tokio::test]
+async fn saving_an_identical_policy_adds_no_version() {
+    let world = WorkspaceFixture::new().await;
+    let policy = world.saved("no-databases", DENIES).await;
+
+    assert_eq!(world.edited(&policy, json!({ "rego": DENIES, "severity": "block" })).await, policy);
+    assert_eq!(world.get("audit?action=policy.update").await.1["items"], json!([]));
+}

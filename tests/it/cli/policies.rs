@@ -69,3 +69,29 @@ async fn save_stops_waiting_when_the_server_reports_why_validation_cannot_run() 
     assert_eq!(ran.code, 1, "{ran:?}");
     assert!(ran.stdout.contains("validation could not run: conftest is not installed"), "{ran:?}");
 }
+
+#[tokio::test]
+async fn save_show_and_list_report_a_policy_that_runs_do_not_evaluate() {
+    let server = FakeServer::start().await;
+    let plumb = Plumb::signed_in(&server).await;
+    let off = json!({ "code": "gate_off", "warning": "The gate is off.", "remedy": "Turn it on." });
+    let policy = json!({ "id": ID, "name": "queues", "version": 1, "version_in_use": 1, "severity": "block",
+        "enabled": true, "check": { "status": "passed" }, "enforcement": off });
+    let bundled = json!([{ "name": "bundled/tags", "description": "Tags", "severity": "block" }]);
+    server.on("GET", "/policies", [Reply::json(&json!({ "items": [policy] }))]);
+    server.on("GET", "/policies/gate", [Reply::json(&json!({ "enforcement": off, "bundled": bundled }))]);
+    for method in ["GET", "PUT"] {
+        server.on(method, &format!("/policies/{ID}"), [Reply::json(&policy)]);
+    }
+
+    let saved = plumb.run(&["policy", "save", "queues", POLICY]).await;
+    let shown = plumb.run(&["policy", "show", "queues"]).await;
+    let listed = plumb.run(&["policy", "list"]).await;
+
+    for output in [&saved.stdout, &shown.stderr, &listed.stderr] {
+        assert!(output.contains("Warning: The gate is off.\nTurn it on."), "{output}");
+    }
+    assert!(saved.code == 0 && saved.stderr.contains("unchanged"), "{saved:?}");
+    assert!(listed.stdout.contains("bundled/tags"), "{listed:?}");
+    assert_eq!(listed.stdout.matches("no (gate off)").count(), 2, "{listed:?}");
+}

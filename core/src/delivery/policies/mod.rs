@@ -7,6 +7,9 @@
 #[cfg(feature = "store")]
 pub(crate) mod context;
 #[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod enforcement;
+#[cfg(feature = "store")]
 mod error;
 #[cfg(feature = "store")]
 mod inputs;

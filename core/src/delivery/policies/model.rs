@@ -108,7 +108,7 @@ pub struct PolicyWithSource {
 }
 
 /// Request to create a policy.
-#[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewPolicy {
     /// Policy name of 1 to 120 characters, unique in the business unit.

@@ -7,7 +7,7 @@ use super::model::{
 };
 pub use super::released::list;
 use super::store::{self, NewVersion};
-use super::{PolicyError, rules, tasks};
+use super::{CheckStatus, PolicyError, rules, tasks};
 use crate::Deps;
 use crate::delivery::gates::Severity;
 use crate::formats::ids::{BusinessUnitId, PolicyId};
@@ -85,7 +85,7 @@ pub async fn list_with_source(
     Ok(Page::from_rows(rows, page.limit, |found| found.policy.id.into()))
 }
 
-/// Saves a new version. `version` is the one that the caller saw; `None` edits whatever is there.
+/// Saves a new version if anything changed. `version` is the one that the caller saw; `None` edits whatever is there.
 #[plumbline_macros::boxed]
 pub async fn update(
     deps: &Deps,
@@ -103,7 +103,12 @@ pub async fn update(
                 return Err(PolicyError::VersionMismatch { actual });
             }
             let unit = before.policy.business_unit_id;
-            let new = rules::changed(as_new(before.policy, before.source), change);
+            let stored = as_new(before.policy.clone(), before.source.clone());
+            let new = rules::changed(stored.clone(), change);
+            // Saving a refused version again repeats its validation, which a newer release may pass.
+            if new == stored && before.policy.newest.check.status != CheckStatus::Refused {
+                return Ok(before);
+            }
             rules::check(&new)?;
             let saving = Saving { id, unit, version: actual + 1, restored_from: None };
             let after = save(tx, deps, ctx, saving, new).await?;

@@ -1,5 +1,6 @@
 //! Policies of a business unit, and trying them. They are evaluated elsewhere: by short tasks and by executors.
 
+use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
 use axum::Json;
@@ -7,13 +8,15 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use plumbline_core::Deps;
+use plumbline_core::delivery::gates;
 use plumbline_core::delivery::policies::{
-    NewPolicy, PolicyChange, PolicyVersion, PolicyWithSource, TestPolicies, VerifyPolicy, service, trials,
+    NewPolicy, PolicyChange, PolicyVersion, PolicyWithSource, TestPolicies, VerifyPolicy, enforcement,
+    service, trials,
 };
 use plumbline_core::formats::ids::PolicyId;
 use plumbline_core::platform::page::Page;
 
-use super::policy_views::{PolicyVersionView, PolicyView, PolicyWithSourceView};
+use super::policy_views::{PolicyGate, PolicyVersionView, PolicyView, PolicyWithSourceView};
 use super::workspaces::TaskAccepted;
 use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::Caller;
@@ -27,6 +30,7 @@ pub(super) fn routes() -> Vec<Endpoint> {
     endpoints![
         list_policies,
         create_policy,
+        get_policy_gate,
         test_policies,
         verify_policy,
         get_policy,
@@ -47,10 +51,29 @@ async fn list_policies(
     Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<PolicyView>>, Problem> {
     let page = service::list_with_source(&deps, &ctx, query.page(&deps)).await?;
-    Ok(Json(page.map(|found| PolicyWithSourceView::from(found).view)))
+    let units: HashSet<_> = page.items.iter().map(|found| found.policy.business_unit_id).collect();
+    let conn = deps.db.conn().await?;
+    let mut modes = HashMap::new();
+    for unit in units {
+        modes.insert(unit, gates::service::modes(&conn, unit, &deps.limits).await?.policy);
+    }
+    Ok(Json(page.map(|found| {
+        let mode = modes[&found.policy.business_unit_id];
+        PolicyWithSourceView::new(found, mode).view
+    })))
 }
 
-/// Create a policy. A background task validates it. Runs evaluate the policy from now on, unless `check` becomes `refused`.
+/// Get the status of the policy gate, and the bundled policies that it uses.
+#[utoipa::path(get, path = "/policies/gate", tag = "policies", responses(
+    (status = 200, body = PolicyGate),
+    (status = 400, description = "The request must select a single business unit."),
+))]
+async fn get_policy_gate(State(deps): State<Deps>, Caller(ctx): Caller) -> Result<Json<PolicyGate>, Problem> {
+    let (mode, bundled_severity) = enforcement::gate(&deps, &ctx).await?;
+    Ok(Json(PolicyGate::new(mode, bundled_severity)))
+}
+
+/// Create a policy. A background task validates it. `enforcement` reports whether runs evaluate it.
 #[utoipa::path(post, path = "/policies", tag = "policies", request_body = NewPolicy,
     params(("Idempotency-Key" = Option<String>, Header)),
     responses(
@@ -64,7 +87,8 @@ async fn create_policy(
 ) -> Result<Response, Problem> {
     once.answer_and_wake(&deps, &ctx, async |tx, new| {
         let made = service::create(tx, &deps, &ctx, new).await?;
-        Ok(Created::at(format!("/api/v1/policies/{}", made.policy.id), PolicyWithSourceView::from(made)))
+        let mode = gates::service::modes(tx, made.policy.business_unit_id, &deps.limits).await?.policy;
+        Ok(Created::at(format!("/api/v1/policies/{}", made.policy.id), PolicyWithSourceView::new(made, mode)))
     })
     .await
 }
@@ -77,14 +101,14 @@ async fn get_policy(
     Caller(ctx): Caller,
     Path(id): Path<PolicyId>,
 ) -> Result<Response, Problem> {
-    answer(service::get(&deps, &ctx, id).await?)
+    answer(&deps, service::get(&deps, &ctx, id).await?).await
 }
 
 /// Update a policy. Omitted fields are unchanged. Runs use the previous source until the new version is validated.
 #[utoipa::path(put, path = "/policies/{id}", tag = "policies", request_body = PolicyChange,
     params(("id" = Uuid, Path), ("If-Match" = String, Header)),
     responses(
-        (status = 200, body = PolicyWithSourceView, description = "The new version."),
+        (status = 200, body = PolicyWithSourceView, description = "The new version, or the latest if nothing changed."),
         (status = 409, description = "A policy with this name already exists."),
     ))]
 async fn update_policy(
@@ -96,7 +120,7 @@ async fn update_policy(
 ) -> Result<Response, Problem> {
     let changed = service::update(&deps, &ctx, id, seen.version, change).await?;
     deps.waker.wake(Duration::ZERO).await;
-    answer(changed)
+    answer(&deps, changed).await
 }
 
 /// Delete a policy. Its versions are kept; restore a version to recover the policy.
@@ -149,7 +173,8 @@ async fn restore_policy_version(
 ) -> Result<Response, Problem> {
     once.answer_and_wake(&deps, &ctx, async |tx, ()| {
         let restored = service::restore(tx, &deps, &ctx, id, version).await?;
-        Ok(Created::at(format!("/api/v1/policies/{id}"), PolicyWithSourceView::from(restored)))
+        let mode = gates::service::modes(tx, restored.policy.business_unit_id, &deps.limits).await?.policy;
+        Ok(Created::at(format!("/api/v1/policies/{id}"), PolicyWithSourceView::new(restored, mode)))
     })
     .await
 }
@@ -189,7 +214,9 @@ async fn verify_policy(
     .await
 }
 
-fn answer(policy: PolicyWithSource) -> Result<Response, Problem> {
+async fn answer(deps: &Deps, policy: PolicyWithSource) -> Result<Response, Problem> {
+    let conn = deps.db.conn().await?;
+    let mode = gates::service::modes(&conn, policy.policy.business_unit_id, &deps.limits).await?.policy;
     let version = policy.policy.newest.version;
-    etag::respond(&HeaderMap::new(), &PolicyWithSourceView::from(policy), Some(version))
+    etag::respond(&HeaderMap::new(), &PolicyWithSourceView::new(policy, mode), Some(version))
 }

@@ -1,5 +1,7 @@
 //! Policies as the API shows them: with the input that they read, which is derived from their source.
 
+use plumbline_core::delivery::gates::{GateMode, Severity};
+use plumbline_core::delivery::policies::enforcement::PolicyEnforcement;
 use plumbline_core::delivery::policies::{
     Policy, PolicySource, PolicyVersion, PolicyVersionSource, PolicyWithSource,
 };
@@ -37,6 +39,8 @@ pub(super) struct PolicyView {
     policy: Policy,
     /// The input and the kind of run of the latest version.
     applicability: PolicyApplicability,
+    /// Whether runs evaluate the policy.
+    enforcement: PolicyEnforcement,
 }
 
 /// A policy with the source code of its latest version.
@@ -51,9 +55,48 @@ pub(super) struct PolicyWithSourceView {
     source: PolicySource,
 }
 
-impl From<PolicyWithSource> for PolicyWithSourceView {
-    fn from(PolicyWithSource { policy, source }: PolicyWithSource) -> Self {
-        Self { view: PolicyView { policy, applicability: PolicyApplicability::of(&source) }, source }
+impl PolicyWithSourceView {
+    pub(super) fn new(PolicyWithSource { policy, source }: PolicyWithSource, mode: GateMode) -> Self {
+        let enforcement = PolicyEnforcement::of(&policy, mode);
+        Self {
+            view: PolicyView { policy, applicability: PolicyApplicability::of(&source), enforcement },
+            source,
+        }
+    }
+}
+
+/// The policy gate of a business unit.
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+pub(super) struct PolicyGate {
+    /// Whether runs evaluate valid, enabled policies.
+    enforcement: PolicyEnforcement,
+    /// The bundled policies that runs evaluate while the gate is on. Empty if they are turned off.
+    bundled: Vec<BundledPolicy>,
+}
+
+/// A policy that comes with Plumbline.
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+pub(super) struct BundledPolicy {
+    /// Name of the policy in findings.
+    name: String,
+    /// What the policy requires.
+    description: String,
+    /// Severity of the policy's findings.
+    severity: Severity,
+}
+
+impl PolicyGate {
+    pub(super) fn new(mode: GateMode, bundled_severity: Option<Severity>) -> Self {
+        let describe = |policy: plumbline_policy::Policy| {
+            // Each policy starts with a comment of one line.
+            let description = policy.files.first()?.text.lines().next()?.trim_start_matches("# ").to_owned();
+            Some(BundledPolicy { name: policy.name, description, severity: bundled_severity? })
+        };
+        let all = plumbline_policy::bundled(plumbline_policy::Severity::Block);
+        Self {
+            enforcement: PolicyEnforcement::of_gate(mode),
+            bundled: all.into_iter().filter_map(describe).collect(),
+        }
     }
 }
 

@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { POLL_ACTIVE_MS, POLL_LIST_MS, useApi, usePages } from "@/api/queries";
+import { POLL_ACTIVE_MS, POLL_LIST_MS, useApi, usePages, useRead } from "@/api/queries";
 import { useUnit } from "@/app/user";
 import { Empty } from "@/components/Await";
 import { LinkButton } from "@/components/Button";
@@ -8,7 +8,7 @@ import { Link } from "@/components/Link";
 import { Facts, Section } from "@/components/Page";
 import { PagedTable } from "@/components/Table";
 import { Time } from "@/components/Time";
-import { Applicability, GateNotice, PolicyStatus, SEVERITIES, usePolicyGate } from "./PolicyStatus";
+import { Applicability, GateNotice, PolicyStatus, SEVERITIES } from "./PolicyStatus";
 
 export function PolicyList(): ReactNode {
   const unit = useUnit();
@@ -90,16 +90,22 @@ export function PolicyList(): ReactNode {
 }
 
 function OtherPolicies(): ReactNode {
-  const gate = usePolicyGate();
-  if (!gate) return null;
+  const enabled = useUnit().can("read_integrations");
+  const gate = useRead("/api/v1/integrations/opa", {}, { enabled }).data;
+  const bundled = useRead("/api/v1/policies/gate", {}).data?.bundled;
+  if (!gate || !bundled) return null;
   return (
     <Section title="Other policies" description="These are configured on the Gates tab.">
       <Facts
         items={[
           [
             "Bundled policies",
-            gate.use_bundled
-              ? `Public buckets, deletions, encryption, required tags and IAM wildcards, with severity ${gate.bundled_severity}`
+            bundled.length > 0
+              ? bundled.map(({ name, severity, description }) => (
+                  <p key={name} className="prose">
+                    <code>{name}</code> ({severity}): {description}
+                  </p>
+                ))
               : "Off",
           ],
           [

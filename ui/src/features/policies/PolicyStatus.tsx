@@ -15,8 +15,9 @@ export function CheckStatus({ check }: { check: Schema<"PolicyCheck"> }): ReactN
 
 export function PolicyStatus({ policy }: { policy: Schema<"Policy"> }): ReactNode {
   if (!policy.enabled) return <Status icon="dash">Disabled</Status>;
-  if (policy.check.status === "passed") return <Status tone="good">Enabled</Status>;
-  return <CheckStatus check={policy.check} />;
+  if (policy.check.status !== "passed") return <CheckStatus check={policy.check} />;
+  if (!policy.enforcement.is_evaluated) return <Status tone="warning">Not evaluated</Status>;
+  return <Status tone="good">Enabled</Status>;
 }
 
 const INPUTS: Record<string, string> = {
@@ -43,28 +44,23 @@ export function Applicability({ policy }: { policy: Schema<"Policy"> }): ReactNo
   );
 }
 
-/** The policy gate's settings, if the user may read them. */
-export function usePolicyGate(): Schema<"OpaView"> | undefined {
-  return useRead("/api/v1/integrations/opa", {}, { enabled: useUnit().can("read_integrations") }).data;
-}
-
 /** Says so if an enabled policy cannot block a run. */
 export function GateNotice(): ReactNode {
   const unit = useUnit();
-  const mode = usePolicyGate()?.mode;
-  if (!mode || mode === "enforce") return null;
+  const gate = useRead("/api/v1/policies/gate", {}).data?.enforcement;
+  if (!gate?.warning) return null;
   return (
     <Notice
-      tone={mode === "off" ? "warning" : "info"}
+      tone={gate.is_evaluated ? "info" : "warning"}
       actions={
-        <LinkButton small href={unit.path("policies", { tab: "gates" })}>
-          Gate settings
-        </LinkButton>
+        unit.can("read_integrations") && (
+          <LinkButton small href={unit.path("policies", { tab: "gates" })}>
+            Gate settings
+          </LinkButton>
+        )
       }
     >
-      {mode === "off"
-        ? "The policy gate is off, so runs do not evaluate any policy."
-        : "The policy gate only warns, so findings do not block runs."}
+      {gate.warning}
     </Notice>
   );
 }

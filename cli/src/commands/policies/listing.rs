@@ -1,0 +1,81 @@
+//! `plumb policy list`: the business unit's policies, then the bundled ones.
+
+use serde::Deserialize;
+
+use super::{Applicability, Enforcement, Shown};
+use crate::api::{ApiError, Page, routes};
+use crate::app::App;
+use crate::args::PageArgs;
+use crate::outcome::Outcome;
+use crate::output::Table;
+
+#[derive(Default, Deserialize)]
+struct Gate {
+    enforcement: Enforcement,
+    bundled: Vec<Bundled>,
+}
+
+#[derive(Deserialize)]
+struct Bundled {
+    name: String,
+    description: String,
+    severity: String,
+}
+
+pub(super) async fn list(app: &App, page: PageArgs) -> anyhow::Result<Outcome> {
+    let policies = app.client.call(routes::LIST_POLICIES, []).page(&page).send().await?;
+    let Gate { enforcement, bundled } = gate(app).await?;
+    app.show(&policies, |screen, page: Page<Shown>| {
+        let mut table =
+            Table::new(&["NAME", "SEVERITY", "VERSION", "IN USE", "INPUT", "RUNS", "DESCRIPTION", "ID"]);
+        page.items.into_iter().for_each(|shown| table.row(row(shown)));
+        if page.next_cursor.is_none() {
+            let used = in_use(&enforcement, "yes".into());
+            for Bundled { name, description, severity } in bundled {
+                let cells: [&str; 8] = [&name, &severity, "-", &used, "-", "-", &description, "-"];
+                table.row(cells.map(str::to_owned));
+            }
+        }
+        table.shrinking("DESCRIPTION").print(screen, "No policies.", page.next_cursor.as_deref())?;
+        if let Some(warning) = enforcement.describe() {
+            screen.note(&warning);
+        }
+        Ok(())
+    })
+}
+
+async fn gate(app: &App) -> anyhow::Result<Gate> {
+    let error = match app.client.call(routes::GET_POLICY_GATE, []).send().await {
+        Ok(document) => return document.read(),
+        Err(error) => error,
+    };
+    match error.downcast_ref::<ApiError>() {
+        // Servers up to 0.3.0 do not have the route.
+        Some(ApiError::Problem(problem)) if problem.status == 404 => {}
+        Some(ApiError::Problem(problem)) if problem.slug() == "unit-required" => {
+            app.screen.note("For the policy gate and the bundled policies, add --business-unit SLUG.");
+        }
+        _ => return Err(error),
+    }
+    Ok(Gate::default())
+}
+
+fn row(Shown { policy, applicability, enforcement }: Shown) -> [String; 8] {
+    let Applicability { input, applies_to, is_overridden } = applicability.unwrap_or_default();
+    let runs = if is_overridden { format!("{applies_to} (overridden)") } else { applies_to };
+    let version = match policy.version_in_use {
+        _ if !policy.enabled => "disabled".into(),
+        Some(version) => version.to_string(),
+        None => policy.check.status,
+    };
+    let (used, description) = (in_use(&enforcement, version), policy.description.unwrap_or_default());
+    [policy.name, policy.severity, policy.version.to_string(), used, input, runs, description, policy.id]
+}
+
+fn in_use(enforcement: &Enforcement, version: String) -> String {
+    match enforcement.code.as_str() {
+        "gate_off" => "no (gate off)".into(),
+        "gate_warns" => format!("{version} (warns only)"),
+        _ => version,
+    }
+}
