@@ -2,6 +2,7 @@
 
 use chrono::{TimeDelta, Utc};
 use clap::{Args, Subcommand, ValueEnum};
+use serde::Deserialize;
 use serde_json::json;
 use uuid::Uuid;
 
@@ -74,6 +75,22 @@ pub struct CreateArgs {
     /// Days until the key expires, 1 to 3650 (default: no expiry).
     #[arg(long, value_name = "DAYS", value_parser = clap::value_parser!(u16).range(1..=3650))]
     expires_in_days: Option<u16>,
+    /// Also allow the key to manage teams and grants. Requires --capability admin.
+    #[arg(long, conflicts_with = "workspaces")]
+    manage_access: bool,
+}
+
+/// A key or trust rule, with the field that servers up to 0.3.0 do not send.
+#[derive(Deserialize)]
+pub(super) struct WithAccess<T> {
+    #[serde(flatten)]
+    pub(super) record: T,
+    #[serde(default)]
+    pub(super) manages_access: bool,
+}
+
+pub(super) fn describe_access(capability: &str, manages_access: bool) -> String {
+    if manages_access { format!("{capability} (manages access)") } else { capability.to_owned() }
 }
 
 /// How far a key goes.
@@ -108,19 +125,23 @@ pub async fn run(app: &App, command: ApiKeyCommand) -> anyhow::Result<Outcome> {
             let keys = app.client.call(routes::LIST_API_KEYS, []).page(&page).send().await?;
             let table =
                 Table::new(&["ID", "NAME", "TOKEN", "CAPABILITY", "LAST USED", "STATUS"]).shrinking("NAME");
-            app.table(&keys, table, "No API keys.", |key: ApiKey| {
+            app.table(&keys, table, "No API keys.", |shown: WithAccess<ApiKey>| {
+                let key = shown.record;
+                let access = describe_access(&key.capability, shown.manages_access);
                 let used = ago(key.last_used_at, Utc::now());
                 let status = status(&key);
-                [key.id, key.name, key.token_prefix + "…", key.capability, used, status]
+                [key.id, key.name, key.token_prefix + "…", access, used, status]
             })
         }
         ApiKeyCommand::Create(args) => create(app, args).await,
         ApiKeyCommand::Show { id } => {
             let key = app.client.call(routes::GET_API_KEY, [&id.to_string()]).send().await?;
             app.look_up(&key, &["workspace_ids"]).await;
-            app.show(&key, |screen, key: ApiKey| {
+            app.show(&key, |screen, shown: WithAccess<ApiKey>| {
+                let key = shown.record;
+                let access = describe_access(&key.capability, shown.manages_access);
                 screen.print(&format!("{} {} ({}…)", key.id, key.name, key.token_prefix))?;
-                screen.print(&format!("capability {}, {}", key.capability, status(&key)))?;
+                screen.print(&format!("capability {access}, {}", status(&key)))?;
                 match key.workspace_ids {
                     Some(ids) => {
                         screen.print(&format!("restricted to workspaces: {}", screen.named(&ids.join(", "))))
@@ -159,6 +180,7 @@ async fn create(app: &App, args: CreateArgs) -> anyhow::Result<Outcome> {
         "name": args.name, "capability": args.capability.word(),
         "workspace_ids": workspaces::find_ids(app, &args.workspaces).await?,
         "expires_at": args.expires_in_days.map(|days| Utc::now() + TimeDelta::days(days.into())),
+        "manages_access": args.manage_access.then_some(true),
     });
     let made = app.client.call(routes::CREATE_API_KEY, []).fields(body).send().await?;
     tell(app, &made)

@@ -8,7 +8,7 @@ use crate::api::routes;
 use crate::api::views::CiTrustRule;
 use crate::app::App;
 use crate::args::PageArgs;
-use crate::commands::api_keys::Capability;
+use crate::commands::api_keys::{Capability, WithAccess, describe_access};
 use crate::commands::workspaces;
 use crate::outcome::Outcome;
 use crate::output::{Table, confirm, facts};
@@ -68,6 +68,9 @@ pub struct CreateArgs {
     /// Lifetime of an issued API key in minutes, 5 to 120.
     #[arg(long, value_name = "MINUTES", default_value_t = 15, value_parser = clap::value_parser!(u32).range(5..=120))]
     key_minutes: u32,
+    /// Also allow issued keys to manage teams and grants. Requires --capability admin.
+    #[arg(long, conflicts_with = "workspaces")]
+    manage_access: bool,
 }
 
 fn claim(text: &str) -> Result<(String, String), String> {
@@ -81,15 +84,17 @@ pub async fn run(app: &App, command: CiTrustCommand) -> anyhow::Result<Outcome> 
         CiTrustCommand::List { page } => {
             let rules = app.client.call(routes::LIST_CI_TRUST_RULES, []).page(&page).send().await?;
             let table = Table::new(&["ID", "NAME", "CAPABILITY", "SUBJECT"]).shrinking("SUBJECT");
-            app.table(&rules, table, "No trust rules.", |rule: CiTrustRule| {
-                [rule.id, rule.name, rule.capability, rule.subject]
+            app.table(&rules, table, "No trust rules.", |shown: WithAccess<CiTrustRule>| {
+                let rule = shown.record;
+                [rule.id, rule.name, describe_access(&rule.capability, shown.manages_access), rule.subject]
             })
         }
         CiTrustCommand::Create(args) => create(app, args).await,
         CiTrustCommand::Show { id } => {
             let rule = app.client.call(routes::GET_CI_TRUST_RULE, [&id.to_string()]).send().await?;
             app.look_up(&rule, &["workspace_ids"]).await;
-            app.show(&rule, |screen, rule: CiTrustRule| {
+            app.show(&rule, |screen, shown: WithAccess<CiTrustRule>| {
+                let rule = shown.record;
                 let claims = rule.claims.iter().map(|(name, text)| format!("{name}={text}"));
                 let claims = claims.collect::<Vec<_>>().join(", ");
                 let workspaces =
@@ -101,7 +106,7 @@ pub async fn run(app: &App, command: CiTrustCommand) -> anyhow::Result<Outcome> 
                     ("audience", Some(rule.audience)),
                     ("subject", Some(rule.subject)),
                     ("claims", Some(claims).filter(|claims| !claims.is_empty())),
-                    ("capability", Some(rule.capability)),
+                    ("capability", Some(describe_access(&rule.capability, shown.manages_access))),
                     ("workspaces", Some(workspaces)),
                     ("keys", Some(format!("valid for {} minutes", rule.key_minutes))),
                 ]))
@@ -122,6 +127,7 @@ async fn create(app: &App, args: CreateArgs) -> anyhow::Result<Outcome> {
         "name": args.name, "issuer": args.issuer, "audience": args.audience, "subject": args.subject,
         "claims": Value::from_iter(args.claims), "capability": args.capability.word(),
         "key_minutes": args.key_minutes, "workspace_ids": workspaces::find_ids(app, &args.workspaces).await?,
+        "manages_access": args.manage_access.then_some(true),
     });
     let rule = app.client.call(routes::CREATE_CI_TRUST_RULE, []).fields(body).creates(None).send().await?;
     app.show(&rule, |screen, rule: CiTrustRule| {

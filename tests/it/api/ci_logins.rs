@@ -392,3 +392,24 @@ async fn keys_of_jobs_long_over_are_forgotten() {
     plumbline_core::identity::api_keys::service::forget(&ci.plane().deps).await.unwrap();
     assert_eq!(count().await, 0);
 }
+
+#[tokio::test]
+async fn the_keys_of_a_rule_manage_access_only_if_the_rule_allows_it() {
+    for (manages_access, expected) in [(false, StatusCode::FORBIDDEN), (true, StatusCode::CREATED)] {
+        let ci = Ci::start().await;
+        let mut rule = ci.rule();
+        rule["manages_access"] = json!(true);
+        assert_eq!(ci.create(rule.clone()).await.2["field"], "manages_access");
+        rule["capability"] = json!("admin");
+        rule["manages_access"] = json!(manages_access);
+        ci.trust(rule).await;
+        ci.fetch().await.unwrap();
+        let key = ci.key().await;
+
+        let token = key["token"].as_str().unwrap();
+        let created = ci.plane().call("POST", "/api/v1/teams", token, json!({ "name": "web" })).await;
+        assert_eq!(created.0, expected, "{}", created.2);
+        let (_, _, rules) = ci.plane().call("GET", "/api/v1/ci-trust-rules", &*ci.backend.token, None).await;
+        assert_eq!(rules["items"][0]["manages_access"], manages_access);
+    }
+}

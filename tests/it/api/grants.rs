@@ -263,3 +263,61 @@ async fn an_api_key_is_told_its_own_permissions_and_not_those_of_its_owner() {
         json!([false, "the API key has the read capability"])
     );
 }
+
+#[tokio::test]
+async fn an_identical_grant_is_stored_once_and_older_copies_go_with_it() {
+    const COPY: &str = "
+        INSERT INTO grants (id, business_unit_id, team_id, rights, selector)
+        SELECT gen_random_uuid(), business_unit_id, team_id, rights, selector FROM grants";
+    let unit = Unit::new().await;
+    let first = unit.give("web", "apply", json!({ "names": ["net", "shop"] })).await;
+    assert_eq!(unit.give("web", "apply", json!({ "names": ["shop", "net"] })).await, first);
+    let path = format!("grants/{}", text(&first["id"]));
+
+    unit.world.run_sql(COPY).await;
+    unit.change("PUT", &path, "*", Some(json!({ "rights": ["read_state"] }))).await;
+    assert_eq!(unit.permissions().await, json!([["read_state"], ["read_state"]]));
+
+    unit.world.run_sql(COPY).await;
+    unit.give("web", "read_state", json!({ "names": ["net"] })).await;
+    unit.change("DELETE", &path, "*", None).await;
+    assert_eq!(unit.permissions().await, json!([[], ["read_state"]]));
+    assert_eq!(unit.world.get("audit?action=grant.delete").await.1["items"].as_array().unwrap().len(), 3);
+}
+
+#[tokio::test]
+async fn a_key_that_manages_access_reaches_only_the_teams_and_grants_of_its_unit() {
+    let unit = Unit::new().await;
+    let (world, plane) = (&unit.world, &unit.world.plane);
+    let new = json!({ "name": "setup", "capability": "admin", "manages_access": true });
+    for (field, lesser) in [("capability", json!("apply")), ("workspace_ids", json!([unit.prod]))] {
+        let mut body = new.clone();
+        body[field] = lesser;
+        assert_eq!(world.post("api-keys", body).await.1["field"], "manages_access");
+    }
+    let (_, first) = world.post("api-keys", new.clone()).await;
+    let (_, log) = world.get("audit?action=api_key.create").await;
+    assert_eq!(log["items"][0]["details"]["manages_access"], true, "{log}");
+    let (_, key) = world.post(&format!("api-keys/{}/rotate", text(&first["id"])), json!({})).await;
+    assert_eq!(world.get("api-keys").await.1["items"][0]["manages_access"], true);
+    let outsider = plane.member(plane.unit("other-unit").await, Role::Admin).await;
+    let (_, _, theirs) = plane.call("POST", "/api/v1/teams", &*outsider, json!({ "name": "ops" })).await;
+    let (token, foreign) = (text(&key["token"]), format!("teams/{}", text(&theirs["id"])));
+
+    for (method, path, body, expected) in [
+        ("POST", "teams", Some(json!({ "name": "ops", "members": [unit.email] })), StatusCode::CREATED),
+        ("POST", "grants", Some(grant(&unit.email)), StatusCode::CREATED),
+        ("GET", "grants", None, StatusCode::OK),
+        ("DELETE", foreign.as_str(), None, StatusCode::NOT_FOUND),
+        ("GET", "users", None, StatusCode::FORBIDDEN),
+        ("POST", "api-keys", Some(new), StatusCode::FORBIDDEN),
+    ] {
+        let (status, _, answer) = plane.call(method, &format!("/api/v1/{path}"), &*token, body).await;
+        assert_eq!(status, expected, "{method} {path}: {answer}");
+    }
+    let (_, log) = world.get("audit?action=grant.create").await;
+    assert!(log.to_string().contains(&text(&key["id"])), "{log}");
+
+    world.run_sql("UPDATE memberships SET role = 'operator'").await;
+    assert_eq!(plane.call("GET", "/api/v1/grants", &*token, None).await.0, StatusCode::FORBIDDEN);
+}

@@ -10,6 +10,7 @@ use crate::platform::access::{Capability, Role};
 
 /// An API key, without its token.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[schema(as = ApiKeyRecord)]
 pub struct ApiKeyView {
     /// API key ID.
     pub id: ApiKeyId,
@@ -46,6 +47,7 @@ pub struct ApiKeyView {
 /// Request to create an API key.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
+#[schema(as = NewApiKeyRecord)]
 pub struct NewApiKey {
     /// Name of the key, 1 to 255 characters.
     pub name: String,
@@ -78,6 +80,7 @@ pub struct Rotation {
 
 /// An API key with its newly issued token.
 #[derive(Clone, Serialize, utoipa::ToSchema)]
+#[schema(as = MintedKeyRecord)]
 pub struct MintedKey {
     /// The API key.
     #[serde(flatten)]

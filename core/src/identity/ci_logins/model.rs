@@ -10,6 +10,7 @@ use crate::platform::access::Capability;
 
 /// A trust rule, which lets CI jobs exchange an OIDC token for a short-lived API key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[schema(as = TrustRuleRecord)]
 pub struct TrustRuleView {
     /// Trust rule ID.
     pub id: TrustRuleId,
@@ -40,6 +41,7 @@ pub struct TrustRuleView {
 /// Request to create a trust rule.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
+#[schema(as = NewTrustRuleRecord)]
 pub struct NewTrustRule {
     /// Name of the rule, 1 to 255 characters.
     pub name: String,

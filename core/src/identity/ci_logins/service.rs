@@ -6,6 +6,7 @@ use jsonwebtoken::jwk::JwkSet;
 use serde_json::{Value, json};
 
 use super::model::{CiClaims, CiKey, CiLogin, NewTrustRule, TrustRuleView};
+pub use super::released::create;
 use super::store::{self, Issuer};
 use super::tokens::{self, Presented};
 use super::{CiLoginError, rules};
@@ -20,6 +21,7 @@ use crate::platform::business_units;
 use crate::platform::db::{DbError, Tx};
 use crate::platform::page::{Page, PageRequest};
 use crate::platform::tasks::{self, NewTask, TaskKind};
+use crate::platform::teams::managers;
 
 /// The name of the unique constraint on names.
 const NAME_CONSTRAINT: &str = "ci_trust_rules_name";
@@ -29,21 +31,26 @@ const RULES_MAX: i64 = 200;
 const PENDING_SECONDS: u64 = 2;
 
 /// Makes a rule in the caller's transaction, so that an idempotency key can commit with it.
+#[doc(hidden)]
 #[plumbline_macros::boxed]
-pub async fn create(
+pub async fn create_with_access(
     tx: &Tx<'_>,
     deps: &Deps,
     ctx: &Ctx,
     new: &NewTrustRule,
+    manages_access: bool,
 ) -> Result<TrustRuleView, CiLoginError> {
     ctx.require(Permission::AdministerKeys)?;
     let unit = ctx.unit()?;
     rules::check(new, deps.allow_private_addresses)?;
+    if manages_access && let Some(reason) = managers::refusal(new.capability, new.workspace_ids.is_some()) {
+        return Err(CiLoginError::Invalid { field: "manages_access", reason });
+    }
     if store::count(tx, unit).await? >= RULES_MAX {
         return Err(CiLoginError::TooMany { max: RULES_MAX });
     }
     let id: TrustRuleId = deps.ids.mint();
-    store::insert(tx, id, unit, new, ctx.actor.user_id()).await.map_err(duplicate)?;
+    store::insert(tx, id, unit, new, ctx.actor.user_id(), manages_access).await.map_err(duplicate)?;
     if let Some(listed) = &new.workspace_ids {
         let wanted = api_keys::distinct(listed);
         let count = wanted.len() as u64;
@@ -57,8 +64,9 @@ pub async fn create(
     let made = store::find(tx, Some(unit), id).await?.ok_or(CiLoginError::NotFound)?;
     // The first job need not wait for them.
     ask_for_keys(tx, deps, &made, ctx.traceparent.clone()).await?;
-    let actor = ctx.actor.clone();
-    audit::service::record(tx, &entry(actor, Action::CiTrustRuleCreate, unit, id, json!(made))).await?;
+    let (actor, mut details) = (ctx.actor.clone(), json!(made));
+    details["manages_access"] = json!(manages_access);
+    audit::service::record(tx, &entry(actor, Action::CiTrustRuleCreate, unit, id, details)).await?;
     Ok(made)
 }
 

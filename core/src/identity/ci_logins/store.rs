@@ -45,8 +45,8 @@ fn view(row: &Row) -> Result<TrustRuleView, DbError> {
 
 const INSERT: &str = "
     INSERT INTO ci_trust_rules (id, business_unit_id, name, issuer, audience, subject, claims, capability, confined,
-                                key_minutes, created_by)
-    VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)";
+                                key_minutes, created_by, manages_access)
+    VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12)";
 
 pub(super) async fn insert(
     tx: &Tx<'_>,
@@ -54,6 +54,7 @@ pub(super) async fn insert(
     unit: BusinessUnitId,
     new: &NewTrustRule,
     made_by: Option<UserId>,
+    manages_access: bool,
 ) -> Result<(), DbError> {
     let claims = serde_json::json!(new.claims);
     tx.execute(
@@ -70,6 +71,7 @@ pub(super) async fn insert(
             &new.workspace_ids.is_some(),
             &new.key_minutes,
             &made_by,
+            &manages_access,
         ],
     )
     .await?;

@@ -8,7 +8,7 @@ use super::{Grant, GrantChange, GrantError, GrantView, NewGrant, Right, store};
 use crate::Deps;
 use crate::formats::fields::InvalidField;
 use crate::formats::ids::{BusinessUnitId, TeamId, UserId};
-use crate::platform::access::{AccessError, Ctx, Permission};
+use crate::platform::access::{AccessError, Ctx};
 use crate::platform::audit::{self, ActionName, Entry};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::page::{Page, PageRequest};
@@ -24,8 +24,9 @@ const NOT_FOUND: GrantError = GrantError::NotFound("grant");
 /// The grants of the business unit, newest first.
 #[plumbline_macros::boxed]
 pub async fn list(deps: &Deps, ctx: &Ctx, page: PageRequest) -> Result<Page<GrantView>, GrantError> {
-    ctx.require(Permission::AdministerUsers)?;
-    let (unit, conn) = (ctx.unit()?, deps.db.conn().await?);
+    let conn = deps.db.conn().await?;
+    teams::managers::require::<GrantError>(&conn, ctx).await?;
+    let unit = ctx.unit()?;
     let rows = store::list(&conn, unit, page.cursor, page.limit + 1).await?;
     let Page { items, next_cursor } = Page::from_rows(rows, page.limit, |grant| grant.id);
     Ok(Page { items: views(&conn, unit, items).await?, next_cursor })
@@ -34,20 +35,23 @@ pub async fn list(deps: &Deps, ctx: &Ctx, page: PageRequest) -> Result<Page<Gran
 /// One grant.
 #[plumbline_macros::boxed]
 pub async fn get(deps: &Deps, ctx: &Ctx, id: Uuid) -> Result<GrantView, GrantError> {
-    ctx.require(Permission::AdministerUsers)?;
     let conn = deps.db.conn().await?;
+    teams::managers::require::<GrantError>(&conn, ctx).await?;
     view(&conn, ctx, id).await
 }
 
-/// Creates a grant, which applies from the next request.
+/// Creates a grant, which applies from the next request. If an identical grant exists, it is returned instead.
 #[plumbline_macros::boxed]
 pub async fn create(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: NewGrant) -> Result<GrantView, GrantError> {
-    ctx.require(Permission::AdministerUsers)?;
+    teams::managers::require::<GrantError>(tx, ctx).await?;
     let unit = ctx.unit()?;
     lock_unit(tx, unit).await?;
     let rights = check_rights(new.rights)?;
     new.selector.check()?;
     let grantee = grantee(tx, unit, new.team, new.user).await?;
+    if let Some(id) = store::identical(tx, unit, grantee, &rights, &new.selector).await?.pop() {
+        return view(tx, ctx, id).await;
+    }
     if store::count(tx, unit).await? >= GRANTS_MAX {
         let reason = format!("a business unit can have at most {GRANTS_MAX} grants; widen an existing one");
         return Err(InvalidField::new("selector", reason).into());
@@ -86,6 +90,8 @@ pub async fn update(
     }
     let updated = view(&tx, ctx, id).await?;
     if is_changed {
+        delete_copies(&tx, ctx, &before).await?;
+        delete_copies(&tx, ctx, &updated.grant).await?;
         record(&tx, ctx, UPDATE, &updated.grant, Some(&before)).await?;
     }
     tx.commit().await?;
@@ -99,8 +105,21 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, id: Uuid) -> Result<(), GrantError> 
     let tx = conn.begin().await?;
     let grant = lock(&tx, ctx, id).await?;
     store::delete(&tx, id).await?;
+    delete_copies(&tx, ctx, &grant).await?;
     record(&tx, ctx, DELETE, &grant, None).await?;
     Ok(tx.commit().await?)
+}
+
+/// Releases up to 0.3.0 stored a grant as often as it was created. A copy would keep the access that a change removes.
+async fn delete_copies(tx: &Tx<'_>, ctx: &Ctx, grant: &Grant) -> Result<(), DbError> {
+    let (unit, grantee) = (grant.business_unit_id, (grant.team_id, grant.user_id));
+    let mut copies = store::identical(tx, unit, grantee, &grant.rights, &grant.selector).await?;
+    copies.retain(|id| *id != grant.id);
+    for id in copies {
+        store::delete(tx, id).await?;
+        record(tx, ctx, DELETE, &Grant { id, ..grant.clone() }, None).await?;
+    }
+    Ok(())
 }
 
 /// The user with this email address or ID, also if they are not a member.
@@ -122,7 +141,7 @@ pub(super) fn not_a_member() -> InvalidField {
 
 /// Authorizes a change to a grant, and reads it under its unit's lock.
 async fn lock(tx: &Tx<'_>, ctx: &Ctx, id: Uuid) -> Result<Grant, GrantError> {
-    ctx.require(Permission::AdministerUsers)?;
+    teams::managers::require::<GrantError>(tx, ctx).await?;
     let unit = store::find(tx, ctx.scope.unit(), id).await?.ok_or(NOT_FOUND)?.business_unit_id;
     lock_unit(tx, unit).await?;
     store::find(tx, Some(unit), id).await?.ok_or(NOT_FOUND)

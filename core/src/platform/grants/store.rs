@@ -133,6 +133,25 @@ pub(super) async fn count(query: &impl Query, unit: BusinessUnitId) -> Result<i6
     Ok(query.query_one(COUNT, &[&unit]).await?.get(0))
 }
 
+// Containment in both directions ignores the order of lists.
+const IDENTICAL: &str = "
+    SELECT id FROM grants
+    WHERE (team_id = $2 OR user_id = $3) AND business_unit_id = $1
+        AND rights @> $4 AND rights <@ $4 AND selector @> $5 AND selector <@ $5
+    ORDER BY id FOR UPDATE";
+
+/// Locks the grantee's grants that have these rights and this selector.
+pub(super) async fn identical(
+    tx: &Tx<'_>,
+    unit: BusinessUnitId,
+    (team, user): (Option<TeamId>, Option<UserId>),
+    rights: &[Right],
+    selector: &Selector,
+) -> Result<Vec<Uuid>, DbError> {
+    let rows = tx.query(IDENTICAL, &[&unit, &team, &user, &words(rights), &json!(selector)]).await?;
+    Ok(rows.iter().map(|row| row.get(0)).collect())
+}
+
 const INSERT: &str = "
     INSERT INTO grants (id, business_unit_id, team_id, user_id, rights, selector) VALUES ($1, $2, $3, $4, $5, $6)";
 

@@ -5,6 +5,7 @@
 //! to the next request; each single sign-on replaces the user's groups, and a sign-in that lists none removes them all.
 
 mod error;
+pub mod managers;
 pub(crate) mod members;
 mod members_store;
 mod model;

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::members::{MEMBER_ADD, MEMBER_REMOVE};
 use super::members_store::{self, User};
 use super::rules::{self, DIRECT_MEMBERS_MAX, TEAM_GROUPS_MAX, TEAMS_MAX};
-use super::{NewTeam, Team, TeamChange, TeamDetail, TeamError, store};
+use super::{NewTeam, Team, TeamChange, TeamDetail, TeamError, managers, store};
 use crate::Deps;
 use crate::formats::fields::InvalidField;
 use crate::formats::ids::{BusinessUnitId, TeamId, UserId};
@@ -63,14 +63,15 @@ pub async fn list(deps: &Deps, ctx: &Ctx, page: PageRequest) -> Result<Page<Team
 
 /// A team with its members and groups.
 pub async fn get(deps: &Deps, ctx: &Ctx, id: TeamId) -> Result<TeamDetail, TeamError> {
-    ctx.require(Permission::AdministerUsers)?;
-    detail(&deps.db.conn().await?, ctx, id).await
+    let conn = deps.db.conn().await?;
+    managers::require::<TeamError>(&conn, ctx).await?;
+    detail(&conn, ctx, id).await
 }
 
 /// Creates a team in the caller's transaction, so that an idempotency key can commit with it.
 #[plumbline_macros::boxed]
 pub async fn create(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: &NewTeam) -> Result<TeamDetail, TeamError> {
-    ctx.require(Permission::AdministerUsers)?;
+    managers::require::<TeamError>(tx, ctx).await?;
     let unit = ctx.unit()?;
     lock_unit(tx, unit).await?;
     rules::check_description(&new.description)?;
@@ -179,7 +180,7 @@ pub async fn remove_member(deps: &Deps, ctx: &Ctx, id: TeamId, user: UserId) -> 
 
 /// Authorizes a change, and returns the team as it is under the lock.
 async fn lock(tx: &Tx<'_>, ctx: &Ctx, id: TeamId) -> Result<Team, TeamError> {
-    ctx.require(Permission::AdministerUsers)?;
+    managers::require::<TeamError>(tx, ctx).await?;
     let unit = store::find(tx, ctx.scope.unit(), id).await?.ok_or(NOT_FOUND)?.business_unit_id;
     lock_unit(tx, unit).await?;
     store::find(tx, Some(unit), id).await?.ok_or(NOT_FOUND)

@@ -148,3 +148,13 @@ pub(super) async fn groups(query: &impl Query, id: TeamId) -> Result<Vec<TeamGro
     let rows = query.query(GROUPS, &[&id]).await?;
     Ok(rows.iter().map(|row| TeamGroup { name: row.get(0), member_count: row.get(1) }).collect())
 }
+
+const MANAGERS: &str = "
+    SELECT k.id FROM api_keys k LEFT JOIN ci_trust_rules r ON r.id = k.trust_rule_id
+    WHERE k.id = ANY ($1) AND (k.manages_access OR r.manages_access)
+    UNION ALL
+    SELECT id FROM ci_trust_rules WHERE id = ANY ($1) AND manages_access";
+
+pub(super) async fn managers(query: &impl Query, ids: Vec<uuid::Uuid>) -> Result<Vec<uuid::Uuid>, DbError> {
+    Ok(query.query(MANAGERS, &[&ids]).await?.iter().map(|row| row.get(0)).collect())
+}

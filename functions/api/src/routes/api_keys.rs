@@ -4,15 +4,73 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use chrono::{DateTime, Utc};
 use plumbline_core::Deps;
-use plumbline_core::formats::ids::ApiKeyId;
+use plumbline_core::formats::ids::{ApiKeyId, WorkspaceId};
 use plumbline_core::identity::api_keys::{self, ApiKeyView, MintedKey, NewApiKey, Rotation};
+use plumbline_core::platform::access::Capability;
 use plumbline_core::platform::page::Page;
+use plumbline_core::platform::teams::managers;
+use serde::{Deserialize, Serialize};
 
 use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
 use crate::problem::Problem;
+
+/// Request to create an API key.
+#[derive(Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = NewApiKey)]
+struct KeyRequest {
+    /// Name of the key, 1 to 255 characters.
+    name: String,
+    /// Access level of the key. Default: `read`.
+    #[serde(default = "read")]
+    capability: Capability,
+    /// Workspaces to restrict the key to. Default: all workspaces in the business unit.
+    #[serde(default)]
+    workspace_ids: Option<Vec<WorkspaceId>>,
+    /// Time at which the key expires. Default: never.
+    #[serde(default)]
+    expires_at: Option<DateTime<Utc>>,
+    /// Whether the key can manage the business unit's teams and grants. Requires the `admin` capability and no
+    /// `workspace_ids`.
+    #[serde(default)]
+    manages_access: bool,
+}
+
+fn read() -> Capability {
+    Capability::Read
+}
+
+/// An API key, without its token.
+#[derive(Serialize, utoipa::ToSchema)]
+#[schema(as = ApiKeyView)]
+struct ShownKey {
+    /// The key's other fields.
+    #[serde(flatten)]
+    record: ApiKeyView,
+    /// Whether the key can manage the business unit's teams and grants.
+    manages_access: bool,
+}
+
+/// An API key with its newly issued token.
+#[derive(Serialize, utoipa::ToSchema)]
+#[schema(as = MintedKey)]
+struct IssuedKey {
+    /// The API key.
+    #[serde(flatten)]
+    key: ShownKey,
+    /// The key's token. It is returned only once.
+    token: String,
+}
+
+impl IssuedKey {
+    fn new(MintedKey { key, token }: MintedKey, manages_access: bool) -> Self {
+        Self { key: ShownKey { record: key, manages_access }, token }
+    }
+}
 
 pub(super) fn routes() -> Vec<Endpoint> {
     endpoints![list_api_keys, create_api_key, get_api_key, revoke_api_key, regenerate_api_key, rotate_api_key]
@@ -20,67 +78,76 @@ pub(super) fn routes() -> Vec<Endpoint> {
 
 /// List API keys. Returns the business unit's keys, newest first, including revoked and expired keys.
 #[utoipa::path(get, path = "/api-keys", tag = "api-keys", params(PageQuery), responses(
-    (status = 200, body = Page<ApiKeyView>),
+    (status = 200, body = Page<ShownKey>),
     (status = 400, description = "The request must select a single business unit."),
 ))]
 async fn list_api_keys(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<PageQuery>,
-) -> Result<Json<Page<ApiKeyView>>, Problem> {
-    Ok(Json(api_keys::service::list(&deps, &ctx, query.page(&deps)).await?))
+) -> Result<Json<Page<ShownKey>>, Problem> {
+    let page = api_keys::service::list(&deps, &ctx, query.page(&deps)).await?;
+    let ids = page.items.iter().map(|record| record.id.0).collect();
+    let managing = managers::among(&deps.db.conn().await?, ids).await?;
+    Ok(Json(page.map(|record| ShownKey { manages_access: managing.contains(&record.id.0), record })))
 }
 
 /// Create an API key that acts as the caller. The token is returned only once; a retry creates another key.
-#[utoipa::path(post, path = "/api-keys", tag = "api-keys", request_body = NewApiKey,
-    responses((status = 201, body = MintedKey)))]
+#[utoipa::path(post, path = "/api-keys", tag = "api-keys", request_body = KeyRequest,
+    responses((status = 201, body = IssuedKey)))]
 async fn create_api_key(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-    Body(new): Body<NewApiKey>,
+    Body(request): Body<KeyRequest>,
 ) -> Result<Response, Problem> {
-    Ok(created(api_keys::service::create(&deps, &ctx, &new).await?))
+    let KeyRequest { name, capability, workspace_ids, expires_at, manages_access } = request;
+    let new = NewApiKey { name, capability, workspace_ids, expires_at };
+    let minted = api_keys::service::create_with_access(&deps, &ctx, &new, manages_access).await?;
+    Ok(created(IssuedKey::new(minted, manages_access)))
 }
 
 /// Get an API key.
 #[utoipa::path(get, path = "/api-keys/{id}", tag = "api-keys", params(("id" = Uuid, Path)),
-    responses((status = 200, body = ApiKeyView)))]
+    responses((status = 200, body = ShownKey)))]
 async fn get_api_key(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<ApiKeyId>,
-) -> Result<Json<ApiKeyView>, Problem> {
-    Ok(Json(api_keys::service::get(&deps, &ctx, id).await?))
+) -> Result<Json<ShownKey>, Problem> {
+    let manages_access = managers::includes(&deps.db.conn().await?, id.0).await?;
+    Ok(Json(ShownKey { record: api_keys::service::get(&deps, &ctx, id).await?, manages_access }))
 }
 
 /// Revoke an API key. Revoking a key that is already revoked succeeds.
 #[utoipa::path(delete, path = "/api-keys/{id}", tag = "api-keys", params(("id" = Uuid, Path)),
-    responses((status = 200, body = ApiKeyView)))]
+    responses((status = 200, body = ShownKey)))]
 async fn revoke_api_key(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<ApiKeyId>,
-) -> Result<Json<ApiKeyView>, Problem> {
-    Ok(Json(api_keys::service::revoke(&deps, &ctx, id).await?))
+) -> Result<Json<ShownKey>, Problem> {
+    let manages_access = managers::includes(&deps.db.conn().await?, id.0).await?;
+    Ok(Json(ShownKey { record: api_keys::service::revoke(&deps, &ctx, id).await?, manages_access }))
 }
 
 /// Regenerate an API key's token. The new token is returned only once; the old token stops working immediately.
 #[utoipa::path(post, path = "/api-keys/{id}/regenerate", tag = "api-keys", params(("id" = Uuid, Path)), responses(
-    (status = 200, body = MintedKey),
+    (status = 200, body = IssuedKey),
     (status = 409, description = "The key is revoked or expired."),
 ))]
 async fn regenerate_api_key(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<ApiKeyId>,
-) -> Result<Json<MintedKey>, Problem> {
-    Ok(Json(api_keys::service::regenerate(&deps, &ctx, id).await?))
+) -> Result<Json<IssuedKey>, Problem> {
+    let manages_access = managers::includes(&deps.db.conn().await?, id.0).await?;
+    Ok(Json(IssuedKey::new(api_keys::service::regenerate(&deps, &ctx, id).await?, manages_access)))
 }
 
 /// Rotate an API key. The new key's token is returned only once; the old key expires after an overlap period.
 #[utoipa::path(post, path = "/api-keys/{id}/rotate", tag = "api-keys", params(("id" = Uuid, Path)),
     request_body = Rotation, responses(
-        (status = 201, body = MintedKey),
+        (status = 201, body = IssuedKey),
         (status = 409, description = "The key is revoked, expired or already rotated."),
     ))]
 async fn rotate_api_key(
@@ -89,10 +156,11 @@ async fn rotate_api_key(
     Path(id): Path<ApiKeyId>,
     Body(rotation): Body<Rotation>,
 ) -> Result<Response, Problem> {
-    Ok(created(api_keys::service::rotate(&deps, &ctx, id, &rotation).await?))
+    let manages_access = managers::includes(&deps.db.conn().await?, id.0).await?;
+    Ok(created(IssuedKey::new(api_keys::service::rotate(&deps, &ctx, id, &rotation).await?, manages_access)))
 }
 
-fn created(minted: MintedKey) -> Response {
-    let location = format!("/api/v1/api-keys/{}", minted.key.id);
+fn created(minted: IssuedKey) -> Response {
+    let location = format!("/api/v1/api-keys/{}", minted.key.record.id);
     (StatusCode::CREATED, [(header::LOCATION, location)], Json(minted)).into_response()
 }

@@ -1,19 +1,75 @@
 //! Sign-in of CI systems, and the rules that say whose tokens are taken.
 
+use std::collections::BTreeMap;
+
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
 use plumbline_core::Deps;
-use plumbline_core::formats::ids::TrustRuleId;
+use plumbline_core::formats::ids::{TrustRuleId, WorkspaceId};
 use plumbline_core::identity::ci_logins::{self, CiKey, CiLogin, NewTrustRule, TrustRuleView};
+use plumbline_core::platform::access::Capability;
 use plumbline_core::platform::page::Page;
+use plumbline_core::platform::teams::managers;
+use serde::{Deserialize, Serialize};
 
 use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::{Caller, Client};
 use crate::endpoint::{Endpoint, endpoints};
 use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
+
+/// Request to create a trust rule.
+#[derive(Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = NewTrustRule)]
+struct RuleRequest {
+    /// Name of the rule, 1 to 255 characters.
+    name: String,
+    /// Required issuer (`iss` claim), such as `https://token.actions.githubusercontent.com`.
+    issuer: String,
+    /// Required audience (`aud` claim) of the token.
+    audience: String,
+    /// Required subject (`sub` claim), such as `repo:acme/infra:ref:refs/heads/main`. `*` matches any text without a
+    /// colon.
+    subject: String,
+    /// Additional claims that must match exactly, such as `environment`.
+    #[serde(default)]
+    claims: BTreeMap<String, String>,
+    /// Access level of issued keys. Default: `plan`.
+    #[serde(default = "plan")]
+    capability: Capability,
+    /// Workspaces to restrict issued keys to. Default: all workspaces in the business unit.
+    #[serde(default)]
+    workspace_ids: Option<Vec<WorkspaceId>>,
+    /// Lifetime of issued keys, 5 to 120 minutes. Default: 15.
+    #[serde(default = "quarter_of_an_hour")]
+    key_minutes: i32,
+    /// Whether issued keys can manage the business unit's teams and grants. Requires the `admin` capability and no
+    /// `workspace_ids`.
+    #[serde(default)]
+    manages_access: bool,
+}
+
+fn plan() -> Capability {
+    Capability::Plan
+}
+
+fn quarter_of_an_hour() -> i32 {
+    15
+}
+
+/// A trust rule, which lets CI jobs exchange an OIDC token for a short-lived API key.
+#[derive(Serialize, utoipa::ToSchema)]
+#[schema(as = TrustRuleView)]
+struct ShownRule {
+    /// The rule's other fields.
+    #[serde(flatten)]
+    record: TrustRuleView,
+    /// Whether issued keys can manage the business unit's teams and grants.
+    manages_access: bool,
+}
 
 pub(super) fn routes() -> Vec<Endpoint> {
     endpoints![exchange_ci_token, list_trust_rules, create_trust_rule, get_trust_rule, delete_trust_rule]
@@ -38,45 +94,62 @@ async fn exchange_ci_token(
 
 /// List the business unit's CI trust rules, newest first.
 #[utoipa::path(get, path = "/ci-trust-rules", tag = "ci-trust-rules", params(PageQuery), responses(
-    (status = 200, body = Page<TrustRuleView>),
+    (status = 200, body = Page<ShownRule>),
     (status = 400, description = "The request must select a single business unit."),
 ))]
 async fn list_trust_rules(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<PageQuery>,
-) -> Result<Json<Page<TrustRuleView>>, Problem> {
-    Ok(Json(ci_logins::service::list(&deps, &ctx, query.page(&deps)).await?))
+) -> Result<Json<Page<ShownRule>>, Problem> {
+    let page = ci_logins::service::list(&deps, &ctx, query.page(&deps)).await?;
+    let ids = page.items.iter().map(|record| record.id.0).collect();
+    let managing = managers::among(&deps.db.conn().await?, ids).await?;
+    Ok(Json(page.map(|record| ShownRule { manages_access: managing.contains(&record.id.0), record })))
 }
 
 /// Create a CI trust rule. It defines which OIDC tokens are accepted and what access they grant.
-#[utoipa::path(post, path = "/ci-trust-rules", tag = "ci-trust-rules", request_body = NewTrustRule,
+#[utoipa::path(post, path = "/ci-trust-rules", tag = "ci-trust-rules", request_body = RuleRequest,
     params(("Idempotency-Key" = Option<String>, Header)),
     responses(
-        (status = 201, body = TrustRuleView),
+        (status = 201, body = ShownRule),
         (status = 409, description = "The name is in use, or a request with the same key is in progress."),
     ))]
 async fn create_trust_rule(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-    once: Once<NewTrustRule>,
+    once: Once<RuleRequest>,
 ) -> Result<Response, Problem> {
-    once.answer_and_wake(&deps, &ctx, async |tx, new| {
-        let made = ci_logins::service::create(tx, &deps, &ctx, &new).await?;
-        Ok(Created::at(format!("/api/v1/ci-trust-rules/{}", made.id), made))
+    once.answer_and_wake(&deps, &ctx, async |tx, request| {
+        let RuleRequest {
+            name,
+            issuer,
+            audience,
+            subject,
+            claims,
+            capability,
+            workspace_ids,
+            key_minutes,
+            manages_access,
+        } = request;
+        let new =
+            NewTrustRule { name, issuer, audience, subject, claims, capability, workspace_ids, key_minutes };
+        let record = ci_logins::service::create_with_access(tx, &deps, &ctx, &new, manages_access).await?;
+        Ok(Created::at(format!("/api/v1/ci-trust-rules/{}", record.id), ShownRule { record, manages_access }))
     })
     .await
 }
 
 /// Get a CI trust rule.
 #[utoipa::path(get, path = "/ci-trust-rules/{id}", tag = "ci-trust-rules", params(("id" = Uuid, Path)),
-    responses((status = 200, body = TrustRuleView)))]
+    responses((status = 200, body = ShownRule)))]
 async fn get_trust_rule(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<TrustRuleId>,
-) -> Result<Json<TrustRuleView>, Problem> {
-    Ok(Json(ci_logins::service::get(&deps, &ctx, id).await?))
+) -> Result<Json<ShownRule>, Problem> {
+    let manages_access = managers::includes(&deps.db.conn().await?, id.0).await?;
+    Ok(Json(ShownRule { record: ci_logins::service::get(&deps, &ctx, id).await?, manages_access }))
 }
 
 /// Delete a CI trust rule and revoke the API keys issued through it.

@@ -5,14 +5,14 @@ import { invalidField } from "@/api/errors";
 import { useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { ErrorNotice } from "@/components/Await";
-import { SelectField, TextField } from "@/components/Fields";
+import { Checkbox, SelectField, TextField } from "@/components/Fields";
 import type { FormValues } from "@/components/formValues";
 import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
 import { count, words } from "@/text/format";
 import styles from "../Settings.module.css";
 
 type Capability = Schema<"Capability">;
-type Access = Pick<Schema<"ApiKeyView">, "capability" | "workspace_ids">;
+type Access = Pick<Schema<"ApiKeyView">, "capability" | "workspace_ids"> & { manages_access?: boolean };
 
 const MATCHES_MAX = 12;
 const NAMES_SHOWN_MAX = 3;
@@ -26,13 +26,15 @@ const CAPABILITIES: Record<Capability, string> = {
 
 export function AccessFields({ capability }: { capability: Capability }): ReactNode {
   const [scope, setScope] = useState("all");
+  const [level, setLevel] = useState<string>(capability);
   return (
     <>
       <SelectField
         name="capability"
         label="Access"
         options={Object.entries(CAPABILITIES)}
-        defaultValue={capability}
+        value={level}
+        onChange={(event) => setLevel(event.target.value)}
       />
       <SelectField
         name="scope"
@@ -45,13 +47,20 @@ export function AccessFields({ capability }: { capability: Capability }): ReactN
         onChange={(event) => setScope(event.target.value)}
       />
       {scope === "selected" && <WorkspaceChoices />}
+      {scope === "all" && level === "admin" && (
+        <Checkbox
+          name="manages_access"
+          label="Manage teams and grants"
+          hint="The key can let any member of this business unit apply, approve and read state."
+        />
+      )}
     </>
   );
 }
 
 export function accessOf(values: FormValues): Access {
   const capability = values.text<Capability>("capability");
-  if (values.text("scope") === "all") return { capability };
+  if (values.text("scope") === "all") return { capability, manages_access: values.flag("manages_access") };
   const workspace_ids = values.all("workspace");
   if (workspace_ids.length === 0) throw invalidField("workspace_ids", "Select at least one workspace.");
   return { capability, workspace_ids };
@@ -100,7 +109,7 @@ function WorkspaceChoices(): ReactNode {
   );
 }
 
-export function AccessCell({ capability, workspace_ids: ids }: Access): ReactNode {
+export function AccessCell({ capability, workspace_ids: ids, manages_access }: Access): ReactNode {
   const links = ids?.map((id) => (
     <div key={id}>
       <WorkspaceLink id={id} />
@@ -109,6 +118,7 @@ export function AccessCell({ capability, workspace_ids: ids }: Access): ReactNod
   return (
     <>
       {words(capability)}
+      {manages_access && <div className="small nowrap">Manages teams and grants</div>}
       {!links ? (
         <div className="muted small nowrap">All workspaces</div>
       ) : links.length > NAMES_SHOWN_MAX ? (
