@@ -75,8 +75,17 @@ const INSERT: &str = "
     RETURNING id, workspace_id, gate, rule, resource, reason, expires_at, created_by, created_at";
 const COUNT: &str =
     "SELECT count(*) FROM gate_waivers WHERE business_unit_id = $1 AND expires_at > plumbline_now()";
+// A repeated request has almost the same expiry. Any other expiry renews or shortens the waiver.
+const IDENTICAL: &str = "
+    SELECT id, workspace_id, gate, rule, resource, reason, expires_at, created_by, created_at,
+           abs(extract(epoch FROM plumbline_now() + make_interval(days => $7) - expires_at)) < 3600 AS is_repeated
+    FROM gate_waivers
+    WHERE business_unit_id = $1 AND expires_at > plumbline_now()
+      AND (workspace_id, gate, rule, resource, reason) IS NOT DISTINCT FROM ($2, $3, $4, $5, $6)
+    ORDER BY expires_at DESC LIMIT 1";
 
-/// Makes a waiver in the caller's transaction. It counts from the next plan on.
+/// Makes a waiver in the caller's transaction. It counts from the next plan on. An identical waiver is returned instead,
+/// and one that differs only in its expiry is replaced.
 #[plumbline_macros::boxed]
 pub async fn create(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: &NewWaiver) -> Result<Waiver, GateError> {
     ctx.require(Permission::AdministerGates)?;
@@ -90,13 +99,27 @@ pub async fn create(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: &NewWaiver) -> Res
         let found = workspaces::service::find(tx, ctx.scope, workspace_id).await?;
         found.ok_or(GateError::NotFound("workspace"))?;
     }
+    let gate = new.gate.as_str();
+    let identical = tx
+        .query_opt(
+            IDENTICAL,
+            &[&unit, &new.workspace_id, &gate, &new.rule, &new.resource, &new.reason, &new.days],
+        )
+        .await?;
+    let mut replaced = Vec::new();
+    if let Some(row) = identical {
+        let existing = waiver(&row)?;
+        if row.get::<_, bool>("is_repeated") {
+            return Ok(existing);
+        }
+        replaced = tx.query(END, &[&existing.id, &unit]).await?;
+    }
     if tx.query_one(COUNT, &[&unit]).await?.get::<_, i64>(0) >= WAIVERS_MAX {
         let reason = format!("the limit of {WAIVERS_MAX} active waivers is reached; end one first");
         return Err(GateError::Invalid { field: "rule", reason });
     }
     let id: GateWaiverId = deps.ids.mint();
     let by = ctx.actor.user_id();
-    let gate = new.gate.as_str();
     let row = tx
         .query_one(
             INSERT,
@@ -104,6 +127,7 @@ pub async fn create(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: &NewWaiver) -> Res
         )
         .await?;
     let made = waiver(&row)?;
+    record_ends(tx, ctx, unit, replaced).await?;
     record(tx, ctx, unit, &made, Action::GateWaive).await?;
     Ok(made)
 }
@@ -125,10 +149,16 @@ pub async fn list(deps: &Deps, ctx: &Ctx, page: PageRequest) -> Result<Page<Waiv
     Ok(Page::from_rows(found, page.limit, |waiver| waiver.id.0))
 }
 
+// Also ends the copies that releases up to 0.3.0 stored, which would keep the finding waived.
 const END: &str = "
-    UPDATE gate_waivers SET expires_at = plumbline_now()
-    WHERE id = $1 AND ($2::uuid IS NULL OR business_unit_id = $2) AND expires_at > plumbline_now()
-    RETURNING business_unit_id, id, workspace_id, gate, rule, resource, reason, expires_at, created_by, created_at";
+    UPDATE gate_waivers w SET expires_at = plumbline_now()
+    FROM gate_waivers o
+    WHERE o.id = $1 AND ($2::uuid IS NULL OR o.business_unit_id = $2) AND o.expires_at > plumbline_now()
+      AND w.business_unit_id = o.business_unit_id AND w.expires_at > plumbline_now()
+      AND (w.workspace_id, w.gate, w.rule, w.resource, w.reason)
+          IS NOT DISTINCT FROM (o.workspace_id, o.gate, o.rule, o.resource, o.reason)
+    RETURNING w.business_unit_id, w.id, w.workspace_id, w.gate, w.rule, w.resource, w.reason, w.expires_at,
+              w.created_by, w.created_at";
 
 /// Ends a waiver. It counts from the next plan on.
 #[plumbline_macros::boxed]
@@ -136,11 +166,10 @@ pub async fn end(deps: &Deps, ctx: &Ctx, id: GateWaiverId) -> Result<(), GateErr
     ctx.require(Permission::AdministerGates)?;
     deps.db
         .transaction(async |tx| {
-            let row = tx.query_opt(END, &[&id, &ctx.scope.unit()]).await?;
-            let row = row.ok_or(GateError::NotFound("waiver"))?;
-            let unit = row.get("business_unit_id");
+            let rows = tx.query(END, &[&id, &ctx.scope.unit()]).await?;
+            let unit = rows.first().ok_or(GateError::NotFound("waiver"))?.get("business_unit_id");
             business_units::service::require_in_use::<GateError>(tx, ctx, unit).await?;
-            record(tx, ctx, unit, &waiver(&row)?, Action::GateWaiverEnd).await
+            record_ends(tx, ctx, unit, rows).await
         })
         .await
 }
@@ -180,6 +209,13 @@ fn waiver(row: &Row) -> Result<Waiver, DbError> {
         created_by: row.get("created_by"),
         created_at: row.get("created_at"),
     })
+}
+
+async fn record_ends(tx: &Tx<'_>, ctx: &Ctx, unit: BusinessUnitId, rows: Vec<Row>) -> Result<(), GateError> {
+    for row in rows {
+        record(tx, ctx, unit, &waiver(&row)?, Action::GateWaiverEnd).await?;
+    }
+    Ok(())
 }
 
 async fn record(
