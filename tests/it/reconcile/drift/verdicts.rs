@@ -250,4 +250,6 @@ async fn the_untracked_count_is_known_only_where_an_account_was_scanned() {
     assert_eq!(known().await, [true, true, false]);
     let key = world.scoped_key(&world.workspace).await;
     assert_eq!(world.read_as(&key, "drift/summary").await["is_untracked_known"], false);
+    execute(&world, "UPDATE workspaces SET region = 'global'").await;
+    assert_eq!(known().await, [false; 3]);
 }

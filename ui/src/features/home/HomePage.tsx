@@ -38,9 +38,9 @@ export default function HomePage(): ReactNode {
       <Await query={query}>
         {(overview) => (
           <div className="stack loose">
-            {!overview.applied && <Checklist overview={overview} />}
             {overview.applied && <Health overview={overview} />}
             <Attention overview={overview} />
+            {!overview.applied && <Checklist overview={overview} />}
             {overview.applied && <RemainingSteps overview={overview} />}
             {overview.applied && <RecentlyApplied />}
           </div>

@@ -24,7 +24,9 @@ export function NoticeList({ run }: { run: Run }): ReactNode {
           <Entry
             notice={notice}
             run={run}
-            isFolded={notice.severity === "warning" && notices.length > SHORT_LIST}
+            isFolded={
+              notice.severity === "warning" && notice.code !== "check_failed" && notices.length > SHORT_LIST
+            }
           />
         </li>
       ))}

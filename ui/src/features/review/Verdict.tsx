@@ -6,8 +6,8 @@ import { Icon, type IconName } from "@/components/Icon";
 import { Link } from "@/components/Link";
 import { Message } from "@/components/Message";
 import { Tag, type Tone } from "@/components/Status";
-import { stepLabel } from "@/features/runs/labels";
-import { count, money, number } from "@/text/format";
+import { costAmount, stepLabel } from "@/features/runs/labels";
+import { count, number } from "@/text/format";
 import { type Apply, ApplyCounts } from "./apply";
 import { Dangers } from "./changes/Dangers";
 import { GATES, isBlocking } from "./checks/gates";
@@ -90,7 +90,7 @@ export function Verdict({
               {run.cost_change.monthly === 0 ? "cost change" : "per month"}
               {unpriced > 0 && `, ${number(unpriced)} unpriced`}
             </dt>
-            <dd>{money(run.cost_change.monthly, run.cost_change.currency, { signed: true })}</dd>
+            <dd>{costAmount(run.cost_change)}</dd>
           </div>
         )}
         {!run.cost_change && run.planned_at && run.workspace_kind === "terraform" && !isDriftCheck && (

@@ -89,8 +89,14 @@ export function runTitle(run: Run): string | undefined {
   );
 }
 
-/** `+$41.00`, with the number of resources that the amount leaves out. */
-export function costText({ monthly, currency, unpriced }: Schema<"CostChange">): string {
-  const amount = money(monthly, currency, { signed: true });
+/** `+$41.00`, or a dash if only resources without a price could change the cost. */
+export function costAmount({ monthly, currency, unpriced }: Schema<"CostChange">): string {
+  return monthly === 0 && unpriced > 0 ? "—" : money(monthly, currency, { signed: true });
+}
+
+/** The amount, with the number of resources that it leaves out. */
+export function costText(change: Schema<"CostChange">): string {
+  const { unpriced } = change;
+  const amount = costAmount(change);
   return unpriced > 0 ? `${amount} (${number(unpriced)} unpriced)` : amount;
 }

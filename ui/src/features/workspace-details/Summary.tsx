@@ -14,7 +14,14 @@ import styles from "./Summary.module.css";
 export function Summary({ workspace }: { workspace: Schema<"Workspace"> }): ReactNode {
   const { path } = useUnit();
   const deployment = useDeployment(workspace);
-  const { last_run, repo_url } = workspace;
+  const { last_run, repo_url, drift_verdict: verdict } = workspace;
+  // Every item shows an apply at the time when it ended.
+  const applied = deployment.data?.applied;
+  const endOf = (runId?: string | null) => (runId === applied?.run_id ? applied?.applied_at : undefined);
+  const examined = verdict.examined && {
+    ...verdict.examined,
+    at: endOf(verdict.examined.run_id) ?? verdict.examined.at,
+  };
   const tags = Object.entries(workspace.tags).map(([key, value]) => `${key}=${value}`);
   const repository = repo_url.replace(/^\w+:\/\/[^/]*\/|^[^/]*:|(\.git)?\/*$/g, "");
   const items: [string, ReactNode][] = [
@@ -43,16 +50,17 @@ export function Summary({ workspace }: { workspace: Schema<"Workspace"> }): Reac
         <>
           <RunStatus run={last_run} />{" "}
           <Link href={path(`runs/${last_run.id}`)}>
-            <Time at={last_run.created_at} />
+            {!endOf(last_run.id) && "started "}
+            <Time at={endOf(last_run.id) ?? last_run.created_at} />
           </Link>
         </>
       ),
     ],
     ["Deployed commit", <DeployedCommit query={deployment} />],
-    ["Monthly cost", <MonthlyCost cost={deployment.data?.applied?.cost} />],
+    ["Monthly cost", <MonthlyCost cost={applied?.cost} />],
     // Health is "Not checked" only because drift is, which the next item says.
     ["Health", workspace.health.status !== "not_checked" && <HealthStatus health={workspace.health} />],
-    ["Drift", <DriftStatus verdict={workspace.drift_verdict} />],
+    ["Drift", <DriftStatus verdict={{ ...verdict, examined }} />],
     [
       "Tags",
       tags.length > 0 && (

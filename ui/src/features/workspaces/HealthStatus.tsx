@@ -22,6 +22,7 @@ const REASONS: Partial<Record<string, Look>> = {
   directory_missing: ["Directory missing", "warning"],
   drifted: ["Drifted", "warning"],
   gate_failed: ["Gate failed", "danger"],
+  check_failed: ["Assertion failed", "warning"],
   run_failed: ["Run failed", "danger"],
 };
 
