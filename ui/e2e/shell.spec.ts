@@ -8,7 +8,7 @@ const PAGES = NAVIGATION.flat();
 const CHANGES =
   /^(accept|add|apply|approve|archive|break|cancel|check (all|now)|comment|connect|create|delete|disable|discard|edit|extend|force|freeze|ignore|import|invite|lock|new|order|pause|plan again|promote|reject|release|remove|replay|reset|restore|resume|retry|revoke|roll back|rotate|save|scan|set up|start|sync|unblock|unlock|waive)\b/i;
 /** Requests that every viewer can make. Reading declarations is a POST because it starts a task. */
-const READ_ONLY_POSTS = /\/(refresh|presence|workspaces\/[\da-f-]{36}\/declarations)$/;
+const READ_ONLY_POSTS = /\/(refresh|presence|variables\/check|workspaces\/[\da-f-]{36}\/declarations)$/;
 
 async function settle(page: Page): Promise<void> {
   await expect(page.locator("h1")).toBeVisible();
