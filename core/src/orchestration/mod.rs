@@ -39,6 +39,9 @@ pub mod scan_dispatch;
 pub mod self_tests;
 #[cfg(feature = "store")]
 #[doc(hidden)]
+pub mod setups;
+#[cfg(feature = "store")]
+#[doc(hidden)]
 pub mod stored_objects;
 #[cfg(feature = "store")]
 pub mod sweeps;

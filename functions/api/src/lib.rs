@@ -16,6 +16,7 @@ pub mod openapi;
 pub mod problem;
 mod refresh_cookie;
 pub mod routes;
+mod setup;
 pub mod stages;
 #[doc(hidden)]
 pub mod tfe;

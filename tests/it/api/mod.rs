@@ -59,6 +59,7 @@ mod runs;
 pub(crate) mod schedules;
 mod selected_settings;
 mod sessions;
+mod setup;
 mod shell;
 mod smart_http;
 mod state;

@@ -31,6 +31,7 @@ mod runs;
 pub mod saved_files;
 pub mod server;
 mod sessions;
+mod setup;
 mod status;
 mod users;
 mod variables;

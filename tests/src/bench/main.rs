@@ -29,6 +29,7 @@ mod remote_plans;
 mod runs;
 mod server;
 mod services;
+mod setup;
 mod state;
 mod terraform;
 mod terragrunt;
@@ -38,7 +39,7 @@ use std::process::ExitCode;
 
 use harness::Report;
 
-const GROUPS: [&str; 23] = [
+const GROUPS: [&str; 24] = [
     "policy",
     "queue",
     "state",
@@ -62,6 +63,7 @@ const GROUPS: [&str; 23] = [
     "discovery",
     "inventory",
     "grants",
+    "setup",
 ];
 const DOCUMENT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/benchmarks.md");
 
@@ -119,6 +121,7 @@ async fn measure(group: &str, report: &mut Report) -> anyhow::Result<()> {
         "discovery" => git::discovery::run(report).await,
         "inventory" => inventory::run(report).await,
         "grants" => grants::run(report).await,
+        "setup" => setup::run(report).await,
         other => anyhow::bail!("there is no group {other}"),
     }
 }

@@ -139,6 +139,20 @@ pub async fn update_integration(
     Ok(view(deps, integration, &values))
 }
 
+/// Validates a field of an integration. Returns the value as it would be stored, or null for a secret.
+#[doc(hidden)]
+pub fn check_field(
+    deps: &Deps,
+    setting: &'static Setting,
+    field: &str,
+    value: &Json,
+) -> Result<Json, ConfigError> {
+    Ok(match read(deps, setting, field, value)? {
+        Given::Plain(value) => json!(value),
+        Given::Secret(_) => Json::Null,
+    })
+}
+
 /// Takes every value of an integration away.
 #[plumbline_macros::boxed]
 pub async fn delete_integration(

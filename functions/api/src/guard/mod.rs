@@ -48,6 +48,27 @@ pub(crate) async fn guard(
     // A key has a limit of its own: a job that runs wild must not keep out the person who comes to stop it.
     let principal = ctx.actor.api_key_id().map(Uuid::from).or(ctx.actor.user_id().map(Uuid::from));
     limit_rate(&deps, principal.unwrap_or_default()).await?;
+    authorize(deps, ctx, rule, request, next).await
+}
+
+/// The guard of requests that a handler makes for its own caller, who is already authenticated and rate-limited.
+pub(crate) async fn in_process(
+    State(deps): State<Deps>,
+    mut request: Request,
+    next: Next,
+) -> Result<Response, Problem> {
+    let ctx = request.extensions_mut().remove::<Ctx>().ok_or_else(Problem::closed)?;
+    let rule = rule_of(&request)?.ok_or_else(Problem::closed)?;
+    authorize(deps, ctx, rule, request, next).await
+}
+
+async fn authorize(
+    deps: Deps,
+    ctx: Ctx,
+    rule: &'static Rule,
+    request: Request,
+    next: Next,
+) -> Result<Response, Problem> {
     let request = match check(&ctx, rule.need) {
         Ok(()) => request,
         Err(ROLE_REFUSAL) => grants::check(&deps, &ctx, rule, request).await?,

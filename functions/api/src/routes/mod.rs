@@ -57,6 +57,7 @@ pub(crate) mod runs;
 mod schedules;
 mod self_tests;
 mod sessions;
+mod setup;
 mod source_uploads;
 mod state_consumers;
 mod state_locks;
@@ -137,6 +138,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         schedules::routes(),
         self_tests::routes(),
         sessions::routes(),
+        setup::routes(),
         source_uploads::routes(),
         state_consumers::routes(),
         state_locks::routes(),

@@ -77,11 +77,21 @@ impl Node {
         }
     }
 
-    pub(super) fn is_null(&self) -> bool {
+    /// The line on which the node starts, from 1.
+    #[doc(hidden)]
+    pub fn line(&self) -> usize {
+        self.line
+    }
+
+    /// Whether the node is empty, `~` or `null`.
+    #[doc(hidden)]
+    pub fn is_null(&self) -> bool {
         self.scalar().is_some_and(Scalar::is_null)
     }
 
-    pub(super) fn is_map(&self) -> bool {
+    /// Whether the node is a mapping.
+    #[doc(hidden)]
+    pub fn is_map(&self) -> bool {
         matches!(*self.content, Content::Map(_))
     }
 

@@ -1,0 +1,219 @@
+//! The business unit's setup as one file. The server validates, compares and applies it.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::Context as _;
+use clap::{Args, Subcommand};
+use plumbline_core::formats::yaml::{self, Dialect, Node};
+use serde_json::{Value, json};
+
+use crate::api::{Document, routes};
+use crate::app::App;
+use crate::failure::Usage;
+use crate::input::read_text;
+use crate::outcome::Outcome;
+use crate::output::{confirm, plain};
+
+const VALIDATION_POLLS_MAX: usize = 60;
+const VALIDATION_PAUSE: Duration = Duration::from_secs(2);
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum SetupCommand {
+    /// Print the business unit's setup as YAML, with references in place of secrets.
+    #[command(after_help = "Example:\n  plumb setup export > setup.yaml")]
+    Export,
+    /// Show what applying a setup file would change, and who would gain access.
+    #[command(after_help = "Example:\n  plumb setup diff setup.yaml --prune --exit-code")]
+    Diff {
+        #[command(flatten)]
+        source: Source,
+        /// Exit with code 4 if there are changes.
+        #[arg(long)]
+        exit_code: bool,
+    },
+    /// Apply a setup file. Repeat the command to complete an interrupted apply.
+    #[command(after_help = "Example:\n  plumb setup apply setup.yaml")]
+    Apply {
+        #[command(flatten)]
+        source: Source,
+        /// Skip the confirmation prompt.
+        #[arg(long, short)]
+        yes: bool,
+    },
+    /// Print the JSON schema of setup files.
+    Schema,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Source {
+    /// Setup file. Its secrets are read from the environment variables that it names.
+    file: PathBuf,
+    /// Delete objects that are missing from the file's sections, except instances and workspaces with state.
+    #[arg(long)]
+    prune: bool,
+    /// Accept a file that names another business unit than the selected one.
+    #[arg(long)]
+    allow_other_unit: bool,
+}
+
+pub(crate) async fn run(app: &App, command: SetupCommand) -> anyhow::Result<Outcome> {
+    match command {
+        SetupCommand::Export => {
+            let document = app.client.call(routes::EXPORT_SETUP, []).send().await?;
+            app.show(&document, |screen, export: Value| {
+                warn(app, &export["warnings"]);
+                screen.print_file(export["file"].as_str().context("the response has no file")?)
+            })
+        }
+        SetupCommand::Schema => {
+            let schema: Value = app.client.call(routes::GET_SETUP_SCHEMA, []).send().await?.read()?;
+            app.screen.print_file(&format!("{schema:#}\n"))?;
+            Ok(Outcome::Done)
+        }
+        SetupCommand::Diff { source, exit_code } => {
+            let diff = compare(app, &source.request()?).await?;
+            show(app, &diff)?;
+            let has_changes = !items(&diff["changes"]).is_empty();
+            Ok(if exit_code && has_changes { Outcome::HasChanges } else { Outcome::Done })
+        }
+        SetupCommand::Apply { source, yes } => Box::pin(apply(app, source.request()?, yes)).await,
+    }
+}
+
+impl Source {
+    fn request(&self) -> anyhow::Result<Value> {
+        let file = read_text(&self.file)?;
+        let root = yaml::parse(file.as_bytes(), Dialect::Strict)
+            .with_context(|| format!("cannot read {}", self.file.display()))?;
+        let mut secrets = json!({});
+        read_secrets(&root, &mut secrets)?;
+        Ok(
+            json!({ "file": file, "secrets": secrets, "prune": self.prune, "allow_other_unit": self.allow_other_unit }),
+        )
+    }
+}
+
+/// The server decides what an unset or empty variable means.
+fn read_secrets(node: &Node, secrets: &mut Value) -> anyhow::Result<()> {
+    if let Some(name) = node.get("from_env").and_then(Node::text) {
+        if name == "PLUMB_API_KEY" {
+            return Err(Usage::error(format!("line {}: a setup file cannot refer to {name}", node.line())));
+        }
+        if let Some(value) = std::env::var_os(name) {
+            secrets[name] = value
+                .to_str()
+                .with_context(|| format!("the environment variable {name} is not UTF-8"))?
+                .into();
+        }
+    }
+    for child in node.pairs().map(|(_, value)| value).chain(node.items()) {
+        read_secrets(child, secrets)?;
+    }
+    Ok(())
+}
+
+async fn compare(app: &App, request: &Value) -> anyhow::Result<Value> {
+    let diff: Value = app.client.call(routes::DIFF_SETUP, []).body(request.clone()).send().await?.read()?;
+    anyhow::ensure!(diff["changes"].is_array(), "the response has no list of changes");
+    Ok(diff)
+}
+
+async fn apply(app: &App, mut request: Value, yes: bool) -> anyhow::Result<Outcome> {
+    let mut diff = compare(app, &request).await?;
+    // A broken pipe would otherwise end the command with exit code 0.
+    show(app, &diff)
+        .map_err(|error| anyhow::anyhow!("cannot print the diff, so nothing was changed: {error}"))?;
+    let mut pending = Vec::from_iter(items(&diff["changes"]).iter().map(|change| change["id"].clone()));
+    let total = pending.len();
+    if !items(&diff["obstacles"]).is_empty()
+        || (total > 0 && !yes && !confirm("Apply these changes?", "--yes").await?)
+    {
+        app.screen.note("Nothing was changed.");
+        return Ok(Outcome::Failed);
+    }
+    while !pending.is_empty() {
+        request["changes"] = json!(pending);
+        let sent = app.client.call(routes::APPLY_SETUP, []).body(request.clone()).send().await;
+        let batch: Value =
+            sent.context("the apply is incomplete; repeat it to make the remaining changes")?.read()?;
+        warn(app, &batch["warnings"]);
+        let before = pending.len();
+        pending.retain(|id| !items(&batch["applied"]).contains(id));
+        anyhow::ensure!(pending.len() < before, "the server made none of the remaining changes");
+        app.screen.note(&format!("Applied {} of {total}.", total - pending.len()));
+    }
+    if total > 0 {
+        diff = compare(app, &request).await?;
+    }
+    for _ in 0..VALIDATION_POLLS_MAX {
+        if diff["is_validating"] != true {
+            break;
+        }
+        tokio::time::sleep(VALIDATION_PAUSE).await;
+        diff = compare(app, &request).await?;
+    }
+    anyhow::ensure!(
+        diff["is_validating"] != true,
+        "a policy is saved, but not validated yet; see `plumb policy list`"
+    );
+    anyhow::ensure!(
+        items(&diff["changes"]).is_empty(),
+        "the business unit still differs from the file; see `plumb setup diff`"
+    );
+    if let Some(obstacle) = items(&diff["obstacles"]).first() {
+        anyhow::bail!("{}", text(obstacle));
+    }
+    Ok(Outcome::Done)
+}
+
+fn show(app: &App, diff: &Value) -> anyhow::Result<()> {
+    let (changes, mut lines) = (items(&diff["changes"]), Vec::new());
+    let mut counts = [0_usize; 3];
+    for change in changes {
+        let (index, sign) = match text(&change["action"]) {
+            "create" => (0, '+'),
+            "delete" => (2, '-'),
+            _ => (1, '~'),
+        };
+        counts[index] += 1;
+        lines.push(format!("{sign} {}", text(&change["object"])));
+        for field in items(&change["fields"]) {
+            let (name, from, to) = (text(&field["name"]), &field["from"], &field["to"]);
+            if text(to).trim_end().contains('\n') {
+                lines.push(format!("    {name}:"));
+                lines.extend(text(from).lines().map(|line| format!("      - {line}")));
+                lines.extend(text(to).lines().map(|line| format!("      + {line}")));
+            } else if sign == '+' {
+                lines.push(format!("    {name}: {to}"));
+            } else {
+                lines.push(format!("    {name}: {from} -> {to}"));
+            }
+        }
+    }
+    lines.extend(items(&diff["access"]).iter().map(|gain| format!("Access: {}", text(gain))));
+    let ([created, updated, deleted], unit) = (counts, text(&diff["business_unit"]));
+    lines.push(if changes.is_empty() {
+        format!("Business unit {unit}: no changes.")
+    } else {
+        format!("Business unit {unit}: {created} to create, {updated} to update, {deleted} to delete.")
+    });
+    app.report(&Document::of(diff), &plain(&lines.join("\n")))?;
+    warn(app, &diff["warnings"]);
+    for obstacle in items(&diff["obstacles"]) {
+        eprintln!("Cannot apply: {}", plain(text(obstacle)));
+    }
+    Ok(())
+}
+
+fn warn(app: &App, warnings: &Value) {
+    items(warnings).iter().for_each(|warning| app.screen.note(&format!("Warning: {}", text(warning))));
+}
+
+fn items(value: &Value) -> &[Value] {
+    value.as_array().map(Vec::as_slice).unwrap_or_default()
+}
+
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}

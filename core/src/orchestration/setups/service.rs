@@ -1,0 +1,46 @@
+//! Loads the facts, with the caller's rights.
+
+use std::collections::HashMap;
+
+use serde_json::Value;
+
+use super::{StoredSecrets, store};
+use crate::Deps;
+use crate::platform::access::{AccessError, Ctx, Permission};
+use crate::platform::business_units;
+use crate::targets::workspaces::{InvalidField, NewWorkspace, Settings, WorkspaceError};
+
+/// Facts about a business unit that no list returns.
+pub struct UnitFacts {
+    /// The business unit's slug.
+    pub slug: String,
+    /// By workspace ID: `git`, `state_consumers`, `variable_set_ids`, `has_variables` and `has_state`.
+    pub links: HashMap<String, Value>,
+    /// The ID and email address of each member and approver.
+    pub users: Vec<(String, String)>,
+    /// Empty unless the caller is an admin: a comparison would let others test guesses.
+    pub stored: StoredSecrets,
+}
+
+/// Loads the facts of the caller's business unit. A workspace-scoped key is refused.
+#[plumbline_macros::boxed]
+pub async fn load(deps: &Deps, ctx: &Ctx) -> Result<UnitFacts, WorkspaceError> {
+    ctx.require(Permission::Read)?;
+    if ctx.workspaces().is_some() {
+        return Err(AccessError::KeyConfined.into());
+    }
+    let unit = ctx.unit()?;
+    let conn = deps.db.conn().await?;
+    let is_admin = ctx.require(Permission::AdministerVariables).is_ok();
+    Ok(UnitFacts {
+        slug: business_units::service::find_slug(&conn, unit).await?.unwrap_or_default(),
+        links: store::links(&conn, unit).await?,
+        users: store::users(&conn, unit).await?,
+        stored: StoredSecrets(if is_admin { store::secrets(&conn, unit).await? } else { HashMap::new() }),
+    })
+}
+
+/// The settings as they would be stored.
+pub fn validate_workspace(deps: &Deps, new: NewWorkspace) -> Result<Settings, InvalidField> {
+    Settings::validate_with(new, deps.local_repos(), false)
+}

@@ -1,0 +1,42 @@
+//! Reads across a whole business unit.
+
+use std::collections::HashMap;
+
+use serde_json::Value;
+use uuid::Uuid;
+
+use crate::formats::ids::BusinessUnitId;
+use crate::platform::db::{Conn, DbError, Query as _};
+
+/// An encrypted value and its row.
+pub(super) struct Ciphertext {
+    pub(super) table: String,
+    pub(super) row: Uuid,
+    pub(super) sealed: Option<String>,
+}
+
+pub(super) async fn links(conn: &Conn, unit: BusinessUnitId) -> Result<HashMap<String, Value>, DbError> {
+    let rows = conn.query(include_str!("sql/links.sql"), &[&unit]).await?;
+    Ok(rows.iter().map(|row| (row.get(0), row.get(1))).collect())
+}
+
+const USERS: &str = "
+    SELECT id::text, lower(email) FROM users WHERE id IN (
+        SELECT user_id FROM memberships WHERE business_unit_id = $1
+        UNION SELECT unnest(approvers) FROM approval_rules WHERE business_unit_id = $1)";
+
+pub(super) async fn users(conn: &Conn, unit: BusinessUnitId) -> Result<Vec<(String, String)>, DbError> {
+    Ok(conn.query(USERS, &[&unit]).await?.iter().map(|row| (row.get(0), row.get(1))).collect())
+}
+
+pub(super) async fn secrets(
+    conn: &Conn,
+    unit: BusinessUnitId,
+) -> Result<HashMap<String, Ciphertext>, DbError> {
+    let mut found = HashMap::new();
+    for row in conn.query(include_str!("sql/secrets.sql"), &[&unit]).await? {
+        let stored = Ciphertext { table: row.get("source"), row: row.get("id"), sealed: row.get("sealed") };
+        found.insert(row.get("owner"), stored);
+    }
+    Ok(found)
+}

@@ -1,0 +1,121 @@
+//! Who gains which rights: through a grant or rule, by joining a team, or because a workspace starts to match.
+
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+
+use plumbline_core::platform::selectors::Subject;
+use serde_json::Value;
+
+use super::entry::{Entry, items, pairs, selector, text};
+use super::kinds::has;
+use super::plan::Plan;
+use super::writes::added;
+
+const NAMED_MAX: usize = 10;
+const SECTIONS: &str = "workspaces teams grants auto_apply_rules drift_repair_rules";
+
+/// The workspaces of each holder and right.
+type Rights<'a> = BTreeMap<(String, &'a str), BTreeSet<&'a str>>;
+
+pub(super) fn gains(plan: &Plan) -> Vec<String> {
+    if !plan
+        .steps
+        .iter()
+        .any(|step| step.entry.kind.parent.is_empty() && has(SECTIONS, step.entry.kind.section))
+    {
+        return Vec::new();
+    }
+    let (stored, outcome) = (Vec::from_iter(&plan.current.entries), plan.outcome());
+    let guessed = stored.iter().filter(|entry| entry.view["environment_guessed"] == true);
+    let guessed: HashSet<(&str, &str)> =
+        guessed.map(|entry| (entry.name.as_str(), text(&entry.fields["environment"]))).collect();
+    let (before, after) = (rights(&stored, &guessed), rights(&outcome, &guessed));
+    let teams: BTreeMap<String, &Value> = outcome
+        .iter()
+        .filter(|entry| entry.kind.noun == "team")
+        .map(|team| (team.label(), &team.fields))
+        .collect();
+    let mut lines = Vec::new();
+    for (held, workspaces) in &after {
+        let (holder, right) = held;
+        let gained =
+            workspaces.iter().copied().filter(|name| before.get(held).is_none_or(|had| !had.contains(name)));
+        let gained = Vec::from_iter(gained);
+        if !gained.is_empty() || !before.contains_key(held) {
+            let members = teams.get(holder).map(|team| {
+                format!(" ({})", joined(&Value::Null, team).unwrap_or_else(|| "no members".into()))
+            });
+            lines.push(format!(
+                "{holder}{} gains {right} on {}",
+                members.unwrap_or_default(),
+                summary(&gained)
+            ));
+        }
+    }
+    for step in plan.steps.iter().filter(|step| step.entry.kind.noun == "team") {
+        let Some(members) = step.stored().and_then(|old| joined(&old.fields, &step.entry.fields)) else {
+            continue;
+        };
+        let team = step.entry.label();
+        for ((_, right), workspaces) in after.iter().filter(|((holder, _), _)| *holder == team) {
+            let workspaces = summary(&Vec::from_iter(workspaces.iter().copied()));
+            lines.push(format!("{members}: joining {team} gives {right} on {workspaces}"));
+        }
+    }
+    if plan.current.hidden.contains("grants") {
+        lines.push("Access through grants is unknown: you cannot read them".to_owned());
+    }
+    lines
+}
+
+fn rights<'a>(entries: &[&'a Entry], guessed: &HashSet<(&str, &str)>) -> Rights<'a> {
+    let mut workspaces = Vec::new();
+    for &entry in entries.iter().filter(|entry| entry.kind.noun == "workspace") {
+        let environment = text(&entry.fields["environment"]);
+        let subject = Subject {
+            name: text(&entry.fields["name"]).to_owned(),
+            environment: environment.to_owned(),
+            is_environment_guessed: guessed.contains(&(entry.name.as_str(), environment)),
+            tags: pairs(&entry.fields["tags"])
+                .map(|(key, tag)| (key.clone(), text(tag).to_owned()))
+                .collect(),
+        };
+        workspaces.push((entry.name.as_str(), subject));
+    }
+    let mut all = Rights::new();
+    for &entry in entries {
+        let fields = &entry.fields;
+        let (holder, rights) = match entry.kind.section {
+            "grants" => {
+                let holder = fields["team"]
+                    .as_str()
+                    .map_or_else(|| text(&fields["user"]).to_owned(), |team| format!("team {team}"));
+                (holder, Vec::from_iter(items(&fields["rights"]).iter().map(text)))
+            }
+            "auto_apply_rules" | "drift_repair_rules" => (entry.label(), vec!["automatic approval"]),
+            _ => continue,
+        };
+        let selector = selector(fields).unwrap_or_default();
+        let matched = Vec::from_iter(
+            workspaces.iter().filter(|(_, subject)| selector.matches(subject)).map(|(name, _)| *name),
+        );
+        for right in rights {
+            all.entry((holder.clone(), right)).or_default().extend(matched.iter().copied());
+        }
+    }
+    all
+}
+
+/// The users and groups that a team gains.
+fn joined(old: &Value, new: &Value) -> Option<String> {
+    let groups = added(old, new, "groups").into_iter().map(|group| format!("group {group}"));
+    let all = Vec::from_iter(added(old, new, "members").into_iter().map(str::to_owned).chain(groups));
+    (!all.is_empty()).then(|| all.join(", "))
+}
+
+fn summary(workspaces: &[&str]) -> String {
+    match workspaces.len() {
+        0 => "no workspace yet".to_owned(),
+        1..=NAMED_MAX => workspaces.join(", "),
+        count => format!("{} and {} more", workspaces[..NAMED_MAX].join(", "), count - NAMED_MAX),
+    }
+}

@@ -1,0 +1,301 @@
+//! Validates the whole file before the first write, with the rules of the use cases.
+
+use std::collections::{HashMap, HashSet};
+
+use futures::future::BoxFuture;
+use plumbline_core::Deps;
+use plumbline_core::delivery::drift::repairs;
+use plumbline_core::delivery::schedules::Timing;
+use plumbline_core::delivery::{approval_rules, auto_apply, policies, repositories};
+use plumbline_core::formats::variables::credentials::looks_secret;
+use plumbline_core::orchestration::setups;
+use plumbline_core::platform::access::{Ctx, Permission};
+use plumbline_core::platform::{config, teams};
+use plumbline_core::provisioning::instances;
+use plumbline_core::state_backend::inventory::ignore_rules;
+use plumbline_core::targets::cloud_accounts::{aws, azure, clusters, gcp};
+use plumbline_core::targets::git_credentials;
+use plumbline_core::targets::variables::{NewVariable, sets};
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::current::Current;
+use super::entry::{Entry, canonicalize, each_mut, field_of, items, pairs, remove, selector, text};
+use super::file::File;
+use super::kinds::{KINDS, has};
+use super::plan::{Action, Plan, Step};
+use super::{names, writes};
+use crate::body::{decode, invalid_field};
+use crate::guard::{Need, RULES};
+use crate::problem::Problem;
+
+/// No two workspaces have the same values in all of these.
+const LOCATION: &str =
+    "environment aws_account_id region repo_url tf_working_dir var_files terraform_workspace";
+
+/// Checks that every reference names an object that will exist, and gives workspaces their full names.
+pub(super) fn resolve(file: &mut File, current: &Current, prune: bool) -> Result<(), Problem> {
+    let mut short = names::short_names(&current.entries);
+    short.extend(names::short_names(&file.entries));
+    let pruned =
+        Vec::from_iter(KINDS.iter().map(|kind| kind.root()).filter(|section| prune && file.manages(section)));
+    let kept = current.entries.iter().filter(|entry| !pruned.contains(&entry.kind.section));
+    let top_level = file.entries.iter().chain(kept).filter(|entry| entry.kind.parent.is_empty());
+    let mut known: HashSet<(&str, String)> =
+        top_level.map(|entry| (entry.kind.section, entry.name.clone())).collect();
+    known.extend(current.facts.users.iter().map(|(_, email)| ("users", email.clone())));
+    for entry in &mut file.entries {
+        let mut unknown = None;
+        names::visit(&mut entry.fields, &mut |field, section, name| {
+            let full = short.get(name.as_str()).filter(|_| section == "workspaces");
+            if let Some(Some(full)) = full {
+                name.clone_from(full);
+            }
+            // An export has the ID of an object that no list shows.
+            let is_id = section != "azure_subscriptions" && name.parse::<Uuid>().is_ok();
+            if is_id
+                || known.contains(&(section, name.clone()))
+                || (section == "teams" && current.hidden.contains(section))
+            {
+                return;
+            }
+            let message = match (section, full) {
+                ("users", _) => format!("{name} is not a member of the business unit; invite the user first"),
+                (_, Some(None)) => format!("several workspaces are named {name}; write {name}@ENVIRONMENT"),
+                _ => format!("{name} is not in `{section}`"),
+            };
+            unknown = Some((field.to_owned(), message));
+        });
+        if let Some((field, message)) = unknown {
+            return Err(entry.invalid(&field, &message));
+        }
+        canonicalize(&mut entry.fields);
+    }
+    Ok(())
+}
+
+/// Rejects a cycle of `depends_on`, and puts upstream workspaces first, so that no step makes a temporary cycle.
+pub(super) fn order_dependencies(entries: &mut [Entry]) -> Result<(), Problem> {
+    let all = Vec::from_iter(entries.iter().filter(|entry| entry.kind.section == "git"));
+    let mut downstream: HashMap<&str, Vec<usize>> =
+        all.iter().map(|entry| (entry.parent.as_str(), Vec::new())).collect();
+    let mut waiting = vec![0_usize; all.len()];
+    for (index, entry) in all.iter().enumerate() {
+        for upstream in items(&entry.fields["depends_on"]) {
+            if let Some(list) = downstream.get_mut(text(upstream)) {
+                list.push(index);
+                waiting[index] += 1;
+            }
+        }
+    }
+    let mut ready = Vec::from_iter((0..all.len()).rev().filter(|index| waiting[*index] == 0));
+    let mut order: HashMap<String, usize> = HashMap::new();
+    while let Some(index) = ready.pop() {
+        order.insert(all[index].parent.clone(), order.len());
+        for &next in &downstream[all[index].parent.as_str()] {
+            waiting[next] -= 1;
+            ready.extend((waiting[next] == 0).then_some(next));
+        }
+    }
+    if let Some(entry) = all.iter().find(|entry| !order.contains_key(&entry.parent)) {
+        return Err(entry.invalid("depends_on", "`depends_on` leads to a cycle"));
+    }
+    entries.sort_by_key(|entry| (entry.kind.rank, order.get(&entry.parent).copied()));
+    Ok(())
+}
+
+/// Gives fields the form in which they are stored, so that a second diff is empty.
+pub(super) fn normalize(deps: &Deps, entry: &mut Entry, old: Option<&Entry>) -> Result<(), Problem> {
+    let fields = &mut entry.fields;
+    if fields["selector"].is_object() {
+        selector(fields)?.check()?;
+    }
+    for (name, setting) in entry.kind.integration.map(|integration| integration.fields).unwrap_or_default() {
+        if !setting.is_secret() && !fields[*name].is_null() {
+            fields[*name] = config::service::check_field(deps, setting, name, &fields[*name])?;
+        }
+    }
+    match (entry.kind.noun, old) {
+        ("workspace", _) => {
+            let mut new = json!({});
+            for name in
+                LOCATION.split(' ').chain(["name", "kind", "repo_ref", "tool", "tool_version", "tags"])
+            {
+                new[name] = fields[name].clone();
+            }
+            let settings = setups::validate_workspace(deps, decode(new.to_string().as_bytes())?)?;
+            fields["repo_url"] = json!(settings.repo_url());
+            fields["tf_working_dir"] = json!(settings.tf_working_dir());
+            fields["var_files"] = json!(settings.var_files());
+            fields["terraform_workspace"] = json!(settings.terraform_workspace());
+            fields["description"] = json!(text(&fields["description"]).trim());
+        }
+        ("schedule", _) => {
+            let timing = Timing::parse(text(&fields["cron"]), text(&fields["time_zone"]))?;
+            fields["time_zone"] = json!(timing.zone_name());
+        }
+        ("grant", _) if items(&fields["rights"]).is_empty() => {
+            return Err(invalid_field("rights", "must not be empty"));
+        }
+        // The server chose the branch.
+        ("directory rule", Some(old))
+            if fields["workspace"].is_object() && fields["workspace"]["branch"].is_null() =>
+        {
+            fields["workspace"]["branch"] = old.fields["workspace"]["branch"].clone();
+        }
+        ("instance", Some(old)) => {
+            // The stored inputs include the service's defaults, and an update is a patch.
+            if is_contained(&fields["inputs"], &old.fields["inputs"]) {
+                remove(fields, "inputs");
+            }
+            for target in each_mut(&mut fields["deliver_to"]) {
+                let ending = format!("/{}", text(target));
+                if let Some(full) =
+                    items(&old.fields["deliver_to"]).iter().find(|full| text(full).ends_with(&ending))
+                {
+                    target.clone_from(full);
+                }
+            }
+            canonicalize(fields);
+        }
+        _ => {}
+    }
+    Ok(())
+}
+
+pub(super) fn exposed_secret(entry: &Entry) -> Option<String> {
+    let value = entry.fields["value"].as_str()?;
+    looks_secret(text(&entry.fields["key"]), Some(value), entry.fields["is_hcl"] == true).then(|| {
+        entry.remark(
+            "value",
+            "looks like a secret, which every member could read; use `secret: { from_env: NAME }`.",
+        )
+    })
+}
+
+/// Reports early what the guard would refuse halfway. All writes of a kind need the same permission.
+pub(super) fn missing_rights(ctx: &Ctx, steps: &[Step]) -> Vec<String> {
+    let (mut seen, mut missing) = (HashSet::new(), Vec::new());
+    for entry in steps.iter().map(|step| &step.entry).filter(|entry| seen.insert(entry.kind.rank)) {
+        // The route of the Git settings also admits operators, but only for the opt-in.
+        let route = format!("/api/v1{}", entry.kind.item.trim_end_matches("/git"));
+        let need =
+            RULES.iter().find(|rule| rule.method != "GET" && rule.path() == route).map(|rule| rule.need);
+        // A caller who can read teams and grants can change them.
+        if let Some(Need::May(permission)) =
+            need.filter(|need| *need != Need::May(Permission::AdministerUsers))
+            && let Err(refusal) = ctx.require(permission)
+        {
+            missing.push(entry.remark("", &format!("{refusal}.")));
+        }
+    }
+    missing
+}
+
+/// Rejects a workspace at the location of another one, which is usually a rename.
+pub(super) fn check_locations(plan: &Plan) -> Result<(), Problem> {
+    let deleted =
+        plan.steps.iter().filter(|step| matches!(step.action, Action::Delete)).map(|step| &step.entry);
+    let mut taken = HashMap::new();
+    for entry in deleted
+        .chain(plan.outcome())
+        .filter(|entry| entry.kind.noun == "workspace" && entry.view["variant"].is_null())
+    {
+        let location = Value::from_iter(LOCATION.split(' ').map(|name| entry.fields[name].clone()));
+        let is_new = plan.current.names.id("workspaces", &entry.name).is_none();
+        if let Some(other) = taken.insert(location.to_string(), &entry.name).filter(|_| is_new) {
+            let message = format!(
+                "has the same directory and target as {other}; for a rename, add `renamed_from: {other}`"
+            );
+            return Err(entry.invalid("", &message));
+        }
+    }
+    Ok(())
+}
+
+/// An update is validated as the creation of the updated object, of which only errors in changed fields count.
+pub(super) async fn validate(plan: &Plan, step: &Step) -> Result<(), Problem> {
+    let entry = &step.entry;
+    let body = match &step.action {
+        Action::Delete => return Ok(()),
+        Action::Update(old) if entry.kind.is_settings() => writes::update_body(plan, step, old),
+        Action::Create | Action::Update(_) => writes::create_body(plan, entry),
+    };
+    let is_missing =
+        |variable: &str| plan.input.secrets.get(variable).is_none_or(|given| given.trim().is_empty());
+    let omits_secret = step
+        .stored()
+        .is_some_and(|old| old.secrets().iter().any(|(field, _)| entry.fields.get(*field).is_none()));
+    if entry.secrets().iter().any(|(_, variable)| is_missing(variable))
+        || (omits_secret && entry.kind.noun != "variable")
+    {
+        return Ok(());
+    }
+    let Err(problem) = dry_run(plan, entry, body).await else { return Ok(()) };
+    let counts = match (&step.action, problem.status) {
+        (_, 403) | (Action::Update(_), 409) => false,
+        (Action::Update(_), 400..500) if entry.kind.noun != "variable" => {
+            step.changed.get(field_of(&problem)).is_some()
+        }
+        _ => true,
+    };
+    if counts { Err(entry.locate(problem)) } else { Ok(()) }
+}
+
+/// Calls the creating use case in a transaction that is never committed.
+fn dry_run<'a>(plan: &'a Plan, entry: &'a Entry, mut body: Value) -> BoxFuture<'a, Result<(), Problem>> {
+    Box::pin(async move {
+        let (deps, ctx, kind) = (&plan.client.deps, &plan.client.ctx, entry.kind);
+        // Their targets may not exist yet.
+        for reference in ["workspace_id", "aws_account_id", "api_credential_id"] {
+            remove(&mut body, reference);
+        }
+        if kind.noun == "repository" {
+            body["poll_only"] = json!(true);
+        }
+        for (name, setting) in kind.integration.map(|integration| integration.fields).unwrap_or_default() {
+            if !body[*name].is_null() {
+                config::service::check_field(deps, setting, name, &body[*name])?;
+            }
+        }
+        let body = body.to_string();
+        let body = body.as_bytes();
+        if kind.noun == "variable" {
+            return decode::<NewVariable>(body)?
+                .check()
+                .map_err(|invalid| invalid_field(invalid.field, &invalid.reason));
+        }
+        if !kind.parent.is_empty() || has("workspaces grants", kind.section) {
+            return Ok(());
+        }
+        let mut conn = deps.db.conn().await?;
+        let tx = conn.begin().await?;
+        match kind.section {
+            "git_credentials" => _ = git_credentials::service::create(&tx, deps, ctx, decode(body)?).await?,
+            "aws_accounts" => _ = aws::service::create(&tx, deps, ctx, decode(body)?).await?,
+            "azure_subscriptions" => _ = azure::service::create(&tx, deps, ctx, decode(body)?).await?,
+            "gcp_projects" => _ = gcp::service::create(&tx, deps, ctx, decode(body)?).await?,
+            "clusters" => _ = clusters::service::create(&tx, deps, ctx, decode(body)?).await?,
+            "variable_sets" => _ = sets::create(&tx, deps, ctx, decode(body)?).await?,
+            "policies" => _ = policies::service::create(&tx, deps, ctx, decode(body)?).await?,
+            "teams" => _ = teams::service::create(&tx, deps, ctx, &decode(body)?).await?,
+            "approval_rules" => {
+                _ = approval_rules::service::create_view(&tx, deps, ctx, &decode(body)?, None, &[]).await?
+            }
+            "auto_apply_rules" => _ = auto_apply::service::create(&tx, deps, ctx, &decode(body)?).await?,
+            "drift_repair_rules" => _ = repairs::admin::create(&tx, deps, ctx, &decode(body)?).await?,
+            "inventory_ignore_rules" => _ = ignore_rules::create(&tx, deps, ctx, &decode(body)?).await?,
+            "repositories" => _ = repositories::service::connect(&tx, deps, ctx, &decode(body)?).await?,
+            "instances" => _ = instances::service::order(&tx, deps, ctx, decode(body)?).await?,
+            _ => {}
+        }
+        Ok(())
+    })
+}
+
+fn is_contained(part: &Value, whole: &Value) -> bool {
+    if part.is_object() && whole.is_object() {
+        return pairs(part).all(|(name, value)| is_contained(value, &whole[name]));
+    }
+    part == whole
+}

@@ -1,0 +1,201 @@
+//! The business unit's objects as entries. The API's lists leave out what Plumbline manages itself: the workspaces of
+//! instances and of open pull requests, and bundled and Git policies.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+
+use plumbline_core::orchestration::setups::{self, UnitFacts};
+use serde_json::{Value, json};
+
+use super::client::Client;
+use super::entry::{Entry, items, pairs, text};
+use super::kinds::{KINDS, Kind, has, path};
+use super::names::Names;
+use super::schema;
+use crate::problem::Problem;
+
+pub(super) struct Current {
+    pub(super) facts: UnitFacts,
+    /// In the order of their addresses.
+    pub(super) entries: Vec<Entry>,
+    pub(super) names: Names,
+    /// The top-level sections that the caller cannot read.
+    pub(super) hidden: BTreeSet<&'static str>,
+    pub(super) warnings: Vec<String>,
+}
+
+impl Current {
+    /// An object that `wanted` renames is known by its new name, and keeps the old one in its fields.
+    pub(super) async fn read(client: &Client, wanted: &[Entry]) -> Result<Self, Problem> {
+        let facts = setups::load(&client.deps, &client.ctx).await?;
+        let mut current = Self {
+            facts,
+            entries: Vec::new(),
+            names: Names::default(),
+            hidden: BTreeSet::new(),
+            warnings: Vec::new(),
+        };
+        for (id, email) in &current.facts.users {
+            current.names.insert("users", email, id);
+        }
+        for kind in KINDS.iter() {
+            let views = current.views(client, kind).await;
+            match views {
+                Ok(views) => current.add(kind, views, wanted)?,
+                Err(problem) if problem.status == 403 => _ = current.hidden.insert(kind.root()),
+                Err(problem) => return Err(problem),
+            }
+        }
+        // Every member can list teams, so an empty list proves no right to manage them.
+        if current.hidden.contains("grants") {
+            current.hidden.insert("teams");
+        }
+        current.entries.sort_by_cached_key(Entry::address);
+        Ok(current)
+    }
+
+    /// Each object of a kind, with the name of its parent.
+    async fn views(&self, client: &Client, kind: &Kind) -> Result<Vec<(String, Value)>, Problem> {
+        if kind.integration.is_some() {
+            return Ok(vec![(String::new(), client.get(kind.item).await?)]);
+        }
+        let mut views = Vec::new();
+        if kind.parent.is_empty() {
+            for mut view in client.list(kind.collection).await? {
+                if has("teams policies", kind.section) {
+                    let route = path(kind.item, &[text(&view["id"])]);
+                    view = client.get(&route).await?;
+                }
+                views.push((String::new(), view));
+            }
+            return Ok(views);
+        }
+        let mut schedules: HashMap<String, Vec<Value>> = HashMap::new();
+        if kind.section == "schedules" {
+            for view in client.list("/schedules").await? {
+                schedules.entry(text(&view["workspace_id"]).to_owned()).or_default().push(view);
+            }
+        }
+        for parent in &self.entries {
+            if parent.kind.section != kind.parent {
+                continue;
+            }
+            let route = path(kind.collection, &[parent.id()]);
+            let found = match kind.section {
+                "schedules" => schedules.remove(parent.id()).unwrap_or_default(),
+                "directory_rules" => items(&client.get(&route).await?["rules"]).to_vec(),
+                "variables" if parent.view["has_variables"] == false => Vec::new(),
+                "variables" => client.list(&route).await?,
+                settings => vec![parent.view[settings].clone()],
+            };
+            views.extend(found.into_iter().map(|view| (parent.name.clone(), view)));
+        }
+        Ok(views)
+    }
+
+    fn add(
+        &mut self,
+        kind: &'static Kind,
+        views: Vec<(String, Value)>,
+        wanted: &[Entry],
+    ) -> Result<(), Problem> {
+        let (mut entries, mut taken, mut ambiguous) = (Vec::new(), HashSet::new(), BTreeSet::<String>::new());
+        for (parent, view) in views {
+            let Some(view) = self.adapt(kind, view) else { continue };
+            let mut fields = schema::project(&kind.schema, &view);
+            self.names.name_all(&mut fields);
+            let entry = Entry { view, ..Entry::new(kind, &parent, fields) };
+            if !taken.insert(entry.name.clone()) && kind.noun == "workspace" {
+                ambiguous.insert(entry.name.clone());
+            }
+            entries.push(entry);
+        }
+        let renames = renames(kind, wanted)?;
+        for name in &ambiguous {
+            let message = format!(
+                "several workspaces are named {name}; give them distinct names with `plumb workspace update`"
+            );
+            let listed = wanted.iter().find(|entry| entry.kind.rank == kind.rank && entry.name == *name);
+            if let Some(entry) = listed.or(renames.get(name).copied()) {
+                return Err(entry.invalid("name", &message));
+            }
+            self.warnings.push(format!("Left out: {message}."));
+        }
+        for mut entry in entries.into_iter().filter(|entry| !ambiguous.contains(&entry.name)) {
+            if let Some(new) = renames.get(&entry.name) {
+                if taken.contains(&new.name) {
+                    return Err(
+                        new.invalid("renamed_from", &format!("already exists, and so does {}", entry.name))
+                    );
+                }
+                self.names.alias(kind.section, &entry.name, &new.name);
+                entry.name.clone_from(&new.name);
+            }
+            if kind.parent.is_empty() {
+                self.names.insert(kind.section, &entry.name, entry.id());
+            }
+            self.entries.push(entry);
+        }
+        Ok(())
+    }
+
+    /// Gives a response the fields of its request. `None` if the object does not belong in the file.
+    fn adapt(&self, kind: &Kind, mut view: Value) -> Option<Value> {
+        match kind.noun {
+            "variable" => view["secret"] = json!({ "configured": view["is_secret"] }),
+            "Git credential" => {
+                let field = if view["kind"] == "token" { "token" } else { "private_key" };
+                view[field] = view["secret"].clone();
+                if view["kind"] != "ssh_key" {
+                    view["host_keys"] = Value::Null;
+                }
+            }
+            "workspace" => {
+                let links = self.facts.links.get(text(&view["id"]))?;
+                pairs(links).for_each(|(name, value)| view[name] = value.clone());
+            }
+            "team" => {
+                let direct = items(&view["members"]).iter().filter(|member| member["is_direct"] == true);
+                view["members"] = Value::from_iter(direct.map(|member| member["email"].clone()));
+                view["groups"] =
+                    Value::from_iter(items(&view["groups"]).iter().map(|group| group["name"].clone()));
+            }
+            // Each workspace's repository is recorded automatically. Connecting it raises the version.
+            "repository" if view["version"] == 1 => return None,
+            "directory rule" => view["ignore"] = json!(view["workspace"].is_null()),
+            "instance" if has("deleting deleted", text(&view["status"])) => return None,
+            "instance" => {
+                let live =
+                    items(&view["deliveries"]).iter().filter(|delivery| delivery["status"] != "removing");
+                let targets = live.map(|delivery| {
+                    ["cluster", "namespace", "secret"].map(|part| text(&delivery[part])).join("/")
+                });
+                view["deliver_to"] = Value::from_iter(targets);
+            }
+            _ => {}
+        }
+        Some(view)
+    }
+}
+
+/// The entries of a kind that have `renamed_from`, by their previous name.
+fn renames<'a>(kind: &Kind, wanted: &'a [Entry]) -> Result<HashMap<String, &'a Entry>, Problem> {
+    let wanted =
+        Vec::from_iter(wanted.iter().filter(|entry| kind.is_renamable() && entry.kind.rank == kind.rank));
+    let mut used: HashSet<String> = wanted.iter().map(|entry| entry.name.clone()).collect();
+    let mut renames = HashMap::new();
+    for entry in wanted {
+        let Some(old) = entry.node.as_ref().and_then(|node| node.get("renamed_from")?.text()) else {
+            continue;
+        };
+        let old = if kind.noun == "workspace" && !old.contains('@') {
+            format!("{old}@{}", text(&entry.fields["environment"]))
+        } else {
+            old.to_owned()
+        };
+        if !used.insert(old.clone()) {
+            return Err(entry.invalid("renamed_from", &format!("the file still uses the name {old}")));
+        }
+        renames.insert(old, entry);
+    }
+    Ok(renames)
+}

@@ -1,0 +1,180 @@
+//! One object, in the terms of the file.
+
+use axum::http::StatusCode;
+use plumbline_core::formats::forges::repository_key;
+use plumbline_core::formats::repositories::{LocalRepos, RepoUrl};
+use plumbline_core::formats::yaml::Node;
+use plumbline_core::platform::selectors::Selector;
+use serde_json::Value;
+
+use super::kinds::{Kind, has};
+use super::{names, schema};
+use crate::body::decode;
+use crate::problem::Problem;
+
+/// The rank of the kind, the parent's name and the entry's name.
+pub(super) type Address = (usize, String, String);
+
+#[derive(Clone)]
+pub(super) struct Entry {
+    pub(super) kind: &'static Kind,
+    /// The name of the entry that it is nested in, or empty.
+    pub(super) parent: String,
+    /// Its identifying fields as text.
+    pub(super) name: String,
+    /// With defaults, and with names in place of IDs.
+    pub(super) fields: Value,
+    /// The API's response, for a stored object.
+    pub(super) view: Value,
+    /// Its source, for an entry of the file.
+    pub(super) node: Option<Node>,
+}
+
+impl Entry {
+    pub(super) fn new(kind: &'static Kind, parent: &str, mut fields: Value) -> Self {
+        canonicalize(&mut fields);
+        Self {
+            kind,
+            parent: parent.to_owned(),
+            name: name_of(kind, &fields),
+            fields,
+            view: Value::Null,
+            node: None,
+        }
+    }
+
+    pub(super) fn address(&self) -> Address {
+        (self.kind.rank, self.parent.clone(), self.name.clone())
+    }
+
+    pub(super) fn id(&self) -> &str {
+        text(&self.view["id"])
+    }
+
+    /// Such as `variable size of app@prod`.
+    pub(super) fn label(&self) -> String {
+        let own = format!("{} {}", self.kind.noun, self.name);
+        if self.parent.is_empty() { own } else { format!("{} of {}", own.trim_end(), self.parent) }
+    }
+
+    /// The line of a field, or else of the entry.
+    pub(super) fn line(&self, field: &str) -> Option<usize> {
+        self.node.as_ref().map(|node| node.get(field).unwrap_or(node).line())
+    }
+
+    /// A sentence about one of its fields.
+    pub(super) fn remark(&self, field: &str, message: &str) -> String {
+        let place = self.line(field).map(|line| format!("Line {line}: ")).unwrap_or_default();
+        format!("{place}{}: {message}", self.label())
+    }
+
+    pub(super) fn invalid(&self, field: &str, message: &str) -> Problem {
+        invalid(self.line(field), &format!("{}: {message}", self.label()))
+    }
+
+    /// Adds the entry and its line to the error of a use case.
+    pub(super) fn locate(&self, problem: Problem) -> Problem {
+        let field = field_of(&problem).to_owned();
+        let detail =
+            self.remark(&field, if problem.detail.is_empty() { &problem.title } else { &problem.detail });
+        let mut located = Problem { detail, ..problem };
+        located.facts.extend(self.line(&field).map(|line| ("line".to_owned(), Value::from(line))));
+        located
+    }
+
+    /// Each field that refers to a secret, with the name of its environment variable.
+    pub(super) fn secrets(&self) -> Vec<(&str, &str)> {
+        let secrets = pairs(&self.fields).filter(|(name, _)| schema::is_secret(self.kind.field(name)));
+        secrets.filter_map(|(name, value)| Some((name.as_str(), value["from_env"].as_str()?))).collect()
+    }
+}
+
+/// The file cannot be used.
+pub(super) fn invalid(line: Option<usize>, message: &str) -> Problem {
+    let detail = line.map_or_else(|| format!("{message}."), |line| format!("Line {line}: {message}."));
+    let mut problem =
+        Problem::new(StatusCode::UNPROCESSABLE_ENTITY, "invalid-field", "Invalid field value", detail);
+    problem.facts.extend(line.map(|line| ("line".to_owned(), Value::from(line))));
+    problem
+}
+
+/// The file's name for the top-level field that an error is about, or empty.
+pub(super) fn field_of(problem: &Problem) -> &str {
+    let path = problem.facts.get("field").map(text).unwrap_or_default();
+    names::in_file(path.split(['.', '[']).next().unwrap_or_default())
+}
+
+pub(super) fn selector(fields: &Value) -> Result<Selector, Problem> {
+    decode(fields["selector"].to_string().as_bytes())
+}
+
+/// Removes differences without meaning: the order of sets, and case where the server ignores it.
+pub(super) fn canonicalize(fields: &mut Value) {
+    for (name, value) in fields.as_object_mut().into_iter().flatten() {
+        if has("user users members subscription_id azure_subscription_id tenant_id client_id", name) {
+            for one in each_mut(value) {
+                if let Value::String(text) = one {
+                    *text = text.to_lowercase();
+                }
+            }
+        }
+        match value {
+            Value::Array(set) if !has("var_files backend_config trigger_paths", name) => {
+                set.sort_by(|one, other| text(one).cmp(text(other)));
+                set.dedup();
+            }
+            Value::Object(tags) if name == "tags" => {
+                let lower = serde_json::Map::from_iter(
+                    tags.iter().map(|(key, tag)| (key.to_ascii_lowercase(), tag.clone())),
+                );
+                // Keys that differ only in case are left for validation to reject.
+                if lower.len() == tags.len() {
+                    *tags = lower;
+                }
+            }
+            nested if has("selector window workspace", name) => canonicalize(nested),
+            _ => {}
+        }
+    }
+}
+
+pub(super) fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+pub(super) fn items(value: &Value) -> &[Value] {
+    value.as_array().map(Vec::as_slice).unwrap_or_default()
+}
+
+pub(super) fn pairs(value: &Value) -> impl Iterator<Item = (&String, &Value)> {
+    value.as_object().into_iter().flatten()
+}
+
+/// The items of a list, or the value itself.
+pub(super) fn each_mut(value: &mut Value) -> &mut [Value] {
+    match value {
+        Value::Array(items) => items.as_mut_slice(),
+        one => std::slice::from_mut(one),
+    }
+}
+
+pub(super) fn remove(value: &mut Value, name: &str) -> Option<Value> {
+    value.as_object_mut()?.remove(name)
+}
+
+fn name_of(kind: &Kind, fields: &Value) -> String {
+    let get = |name: &str| text(&fields[name]).to_owned();
+    match kind.noun {
+        "integration" => kind.section.to_owned(),
+        "workspace" => format!("{}@{}", get("name"), get("environment")),
+        "variable" if fields["category"] == "terraform" => get("key"),
+        "repository" => RepoUrl::parse(&get("url"), LocalRepos::Allowed)
+            .map_or_else(|_| get("url"), |url| repository_key(&url)),
+        "grant" => {
+            let rights = Vec::from_iter(items(&fields["rights"]).iter().map(text)).join(", ");
+            let scope = selector(fields).unwrap_or_default();
+            format!("to {}{} ({rights}; {scope})", get("team"), get("user"))
+        }
+        _ => Vec::from_iter(kind.identity.split_whitespace().map(get)).join(" "),
+    }
+}

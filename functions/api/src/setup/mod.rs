@@ -1,0 +1,24 @@
+//! A business unit as one YAML file: export, diff and apply.
+//!
+//! The file and the business unit both become lists of entries, whose difference is a list of ordered steps. Objects are
+//! read and written by in-process requests to the API's own routes, so each one passes its guard, validation and audit.
+//! The fields of an entry are those of the route's request schema.
+//!
+//! Entries hold references to secrets, never values. An apply runs only steps whose IDs the caller sends back.
+
+mod access;
+mod checks;
+mod client;
+mod current;
+mod entry;
+mod export;
+mod file;
+mod kinds;
+mod names;
+mod plan;
+mod schema;
+mod writes;
+
+pub(crate) use export::export;
+pub(crate) use plan::{Input, Plan};
+pub(crate) use schema::document as json_schema;

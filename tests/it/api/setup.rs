@@ -1,0 +1,296 @@
+//! Exporting, comparing and applying a business unit as one file.
+
+use http::StatusCode;
+use plumbline_core::formats::yaml::{self, Dialect};
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
+use serde_json::{Value, json};
+
+use super::cloud_accounts::{MARK, SECRET_KEY, azure, cluster, gcp};
+use super::teams::Admin;
+use crate::instances::seeds;
+use crate::plane::TestPlane;
+use crate::store::state_client::{Backend, insert_workspace, state};
+
+const EVERY_KIND: &str = include_str!("setup.yaml");
+const PASSWORD: &str = "SETUP_APP_PROD_DB_PASSWORD";
+
+/// A request that is valid in every business unit.
+pub(super) fn no_changes() -> Value {
+    json!({ "file": "business_unit: default\nversion: 1", "allow_other_unit": true })
+}
+
+fn request(file: &str) -> Value {
+    json!({ "file": file, "secrets": {
+        "SETUP_GIT_TOKEN": "hunter2-git-0123456789\n",
+        "SETUP_012345678901_ACCESS_KEY_ID": "AKIA0123456789ABCDEF",
+        "SETUP_012345678901_SECRET_ACCESS_KEY": SECRET_KEY,
+        "SETUP_0F9619FF_8B86_D011_B42D_00CF4FC964FF_CLIENT_SECRET": azure()["client_secret"],
+        "SETUP_PAYMENTS_PROD_SERVICE_ACCOUNT_JSON": gcp()["service_account_json"],
+        "SETUP_PROD_KUBECONFIG": cluster()["kubeconfig"],
+        "SETUP_EDGE_KUBECONFIG": cluster()["kubeconfig"],
+        "SETUP_WEBHOOK_SECRET": "hunter2-webhook-0123456789-0123456789",
+        "SETUP_APP_PROD_DB_PASSWORD": "hunter2-database",
+    } })
+}
+
+fn sections(text: &str) -> Value {
+    request(&format!("business_unit: default\n{text}\nversion: 1\n"))
+}
+
+fn with(mut request: Value, field: &str, value: impl Into<Value>) -> Value {
+    request[field] = value.into();
+    request
+}
+
+fn column(diff: &Value, field: &str) -> Vec<String> {
+    diff["changes"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|change| change[field].as_str().unwrap().to_owned())
+        .collect()
+}
+
+/// Adds what a file cannot: a user, and the catalog with its cluster.
+async fn prepare(plane: &TestPlane) -> Admin<'_> {
+    let admin = Admin::of(plane, "default").await;
+    let unit = plane.unit("default").await;
+    let ada = json!({ "email": "ada@example.com", "memberships": [{ "business_unit_id": unit, "role": "viewer" }] });
+    admin.ok("POST", "users", ada).await;
+    admin.ok("POST", "clusters", cluster()).await;
+    seeds::offer(plane).await;
+    admin
+}
+
+async fn diff(admin: &Admin<'_>, request: &Value) -> Value {
+    let diff = admin.ok("POST", "setup/diff", request.clone()).await;
+    assert!(!diff.to_string().contains(MARK), "{diff}");
+    diff
+}
+
+/// Returns the diff that was applied, and checks that nothing remains.
+async fn apply(admin: &Admin<'_>, request: &Value) -> Value {
+    let shown = diff(admin, request).await;
+    let mut pending = column(&shown, "id");
+    loop {
+        let batch = admin.ok("POST", "setup/apply", with(request.clone(), "changes", pending.clone())).await;
+        pending.drain(..batch["applied"].as_array().unwrap().len());
+        if pending.is_empty() {
+            break;
+        }
+    }
+    assert_eq!(diff(admin, request).await["changes"], json!([]));
+    shown
+}
+
+async fn export(admin: &Admin<'_>) -> String {
+    admin.ok("GET", "setup", None).await["file"].as_str().unwrap().to_owned()
+}
+
+async fn audit_entries(plane: &TestPlane) -> i64 {
+    let conn = plane.db().conn().await.unwrap();
+    conn.query_one("SELECT count(*) FROM audit_entries", &[]).await.unwrap().get(0)
+}
+
+#[tokio::test]
+async fn an_export_applied_to_an_empty_installation_exports_identically() {
+    let (first, second) = (TestPlane::start().await, TestPlane::start().await);
+    let (source, target) = (prepare(&first).await, prepare(&second).await);
+    apply(&source, &request(&format!("\u{feff}{}", EVERY_KIND.replace('\n', "\r\n")))).await;
+    let file = export(&source).await;
+
+    apply(&target, &request(&file)).await;
+
+    assert_eq!(export(&target).await, file);
+    assert!(!file.contains(MARK) && !file.contains("[]"), "no secret and no empty section: {file}");
+    for exact in [r#"value: "1.10""#, r#"value: "no""#, r#"account_id: "012345678901""#, "cluster: edge"] {
+        assert!(file.contains(exact), "{exact}: {file}");
+    }
+    let schema = source.ok("GET", "setup/schema", None).await;
+    let document: Value = yaml::from_slice(file.as_bytes(), Dialect::Strict).unwrap();
+    jsonschema::validate(&schema, &document).unwrap();
+
+    let before = audit_entries(&second).await;
+    let again = apply(&target, &with(request(EVERY_KIND), "prune", true)).await;
+    assert_eq!((&again["changes"], audit_entries(&second).await), (&json!([]), before));
+}
+
+#[tokio::test]
+async fn a_diff_writes_nothing_and_an_interrupted_apply_continues() {
+    let plane = TestPlane::start().await;
+    let (admin, request) = (prepare(&plane).await, request(EVERY_KIND));
+    let before = audit_entries(&plane).await;
+    let ids = column(&diff(&admin, &request).await, "id");
+    assert_eq!(audit_entries(&plane).await, before);
+
+    for (index, batch) in ids.chunks(5).enumerate() {
+        assert_eq!(column(&diff(&admin, &request).await, "id"), ids[index * 5..]);
+        admin.ok("POST", "setup/apply", with(request.clone(), "changes", batch.to_vec())).await;
+    }
+
+    assert_eq!(diff(&admin, &request).await["changes"], json!([]));
+}
+
+#[tokio::test]
+async fn only_the_confirmed_diff_is_applied() {
+    let plane = TestPlane::start().await;
+    let (admin, request) =
+        (Admin::of(&plane, "default").await, sections("variables: [{ key: size, value: m }]"));
+    let ids = column(&diff(&admin, &request).await, "id");
+    admin.ok("POST", "variables", json!({ "key": "size", "value": "xl" })).await;
+
+    let (status, problem) = admin.call("POST", "setup/apply", with(request, "changes", ids)).await;
+
+    assert_eq!(status, StatusCode::PRECONDITION_FAILED, "{problem}");
+    assert!(export(&admin).await.contains("value: xl"));
+}
+
+#[tokio::test]
+async fn edits_and_renames_update_in_place_and_show_who_gains_access() {
+    let plane = TestPlane::start().await;
+    let admin = prepare(&plane).await;
+    apply(&admin, &request(EVERY_KIND)).await;
+    let edits = [
+        (
+            "name: chart\n    environment: prod",
+            "name: shop\n    renamed_from: chart@prod\n    environment: dev",
+        ),
+        ("workspace: chart", "workspace: shop"),
+        ("    tags: { Team: web }\n    variable_sets: [common]\n", ""),
+        ("    git: { depends_on: [app@dev] }\n", ""),
+        ("state_consumers: { workspaces: [app@prod] }", "git: { depends_on: [app@prod] }"),
+        ("members: [Ada@example.com], groups: [web-admins]", "groups: [ops]"),
+        ("[approve, apply]", "[approve]"),
+        ("note: Experiments", "note: Trials"),
+        ("checkov: { mode: off }", "checkov: {}"),
+    ];
+    let file = edits.iter().fold(EVERY_KIND.to_owned(), |file, (old, new)| file.replace(*old, new));
+
+    let shown = apply(&admin, &request(&file)).await;
+
+    assert_eq!(column(&shown, "action"), ["update"; 9], "{shown}");
+    for gain in [
+        "team web (group ops) gains approve on shop@dev",
+        "group ops: joining team web gives approve on app@dev, shop@dev",
+    ] {
+        assert!(shown["access"].as_array().unwrap().contains(&json!(gain)), "{gain}: {shown}");
+    }
+}
+
+#[tokio::test]
+async fn a_secret_is_rotated_or_kept_but_never_emptied() {
+    let plane = TestPlane::start().await;
+    let admin = Admin::of(&plane, "default").await;
+    let request = sections(&format!("variables: [{{ key: db, secret: {{ from_env: {PASSWORD} }} }}]"));
+    let unset = with(request.clone(), "secrets", json!({}));
+    let set_to = |value: &str| with(request.clone(), "secrets", json!({ PASSWORD: value }));
+    assert_eq!(admin.call("POST", "setup/apply", unset.clone()).await.0, StatusCode::UNPROCESSABLE_ENTITY);
+    apply(&admin, &request).await;
+
+    let kept = diff(&admin, &unset).await;
+    assert!(kept["changes"] == json!([]) && kept["warnings"].to_string().contains(PASSWORD), "{kept}");
+    assert_eq!(admin.call("POST", "setup/apply", set_to("")).await.0, StatusCode::UNPROCESSABLE_ENTITY);
+    assert_eq!(column(&apply(&admin, &set_to("hunter2-rotated")).await, "action"), ["update"]);
+
+    let operator = plane.user(Role::Operator).await;
+    let guess =
+        plane.call("POST", "/api/v1/setup/diff", operator.as_str(), set_to("hunter2-rotated")).await.2;
+    assert_eq!(column(&guess, "action"), ["update"], "a correct guess is not confirmed");
+}
+
+#[tokio::test]
+async fn a_file_gives_the_caller_no_more_rights() {
+    let plane = TestPlane::start().await;
+    let admin = Admin::of(&plane, "default").await;
+    let operator = plane.user(Role::Operator).await;
+    let key = admin.ok("POST", "api-keys", json!({ "name": "ci", "capability": "admin" })).await;
+    let manager = json!({ "name": "access", "capability": "admin", "manages_access": true });
+    let manager = admin.ok("POST", "api-keys", manager).await;
+    let (key, manager) = (key["token"].as_str().unwrap(), manager["token"].as_str().unwrap());
+    let (set, team) = ("variable_sets: [{ name: common }]", "teams: [{ name: web }]");
+
+    for (token, file, expected) in
+        [(operator.as_str(), set, 422_u16), (key, set, 200), (key, team, 403), (manager, team, 200)]
+    {
+        let ids = column(&diff(&admin, &sections(file)).await, "id");
+        assert_eq!(ids.len(), 1, "{file}");
+        let (status, _, body) =
+            plane.call("POST", "/api/v1/setup/apply", token, with(sections(file), "changes", ids)).await;
+        assert_eq!(status, expected, "{file}: {body}");
+    }
+
+    let partial = plane.call("GET", "/api/v1/setup", key, None).await.2;
+    assert!(!partial["file"].as_str().unwrap().contains("\ngrants:"), "{partial}");
+    assert!(partial["warnings"].to_string().contains("`grants`"), "{partial}");
+}
+
+#[tokio::test]
+async fn pruning_is_explicit_and_spares_state_instances_and_omitted_sections() {
+    let backend = Backend::start().await;
+    assert_eq!(backend.write(None, &state(1, "l", "a")).await.0, StatusCode::OK);
+    let admin = prepare(&backend.plane).await;
+    let full = "workspaces: [{ name: unused, environment: dev, repo_url: 'https://git.example.com/a.git' }]\n\
+                instances: [{ name: docs, service_type: web, size: small }]\nteams: [{ name: web }]";
+    apply(&admin, &sections(full)).await;
+    let empty = sections("workspaces: []\ninstances: []");
+    assert_eq!(diff(&admin, &empty).await["changes"], json!([]));
+
+    let shown = apply(&admin, &with(empty, "prune", true)).await;
+
+    assert_eq!(column(&shown, "object"), ["workspace unused@dev"]);
+    let warnings = shown["warnings"].to_string();
+    assert!(warnings.contains("net@dev") && warnings.contains("instance docs"), "{warnings}");
+}
+
+#[tokio::test]
+async fn workspaces_with_the_same_name_and_environment_are_left_alone() {
+    let plane = TestPlane::start().await;
+    let admin = Admin::of(&plane, "default").await;
+    for _ in 0..2 {
+        insert_workspace(&plane, plane.unit("default").await, "runs_only").await;
+    }
+
+    let shown = diff(&admin, &with(sections("workspaces: []"), "prune", true)).await;
+
+    assert!(shown["changes"] == json!([]) && shown["warnings"].to_string().contains("net@dev"), "{shown}");
+    let listed = sections("workspaces: [{ name: net, environment: dev, repo_url: '' }]");
+    assert_eq!(admin.call("POST", "setup/diff", listed).await.0, StatusCode::UNPROCESSABLE_ENTITY);
+}
+
+#[tokio::test]
+async fn an_invalid_file_is_refused_with_its_line() {
+    let plane = TestPlane::start().await;
+    let admin = Admin::of(&plane, "default").await;
+    let workspace = |last: &str| {
+        sections(&format!("workspaces:\n- name: a\n  environment: dev\n  repo_url: ''\n  {last}"))
+    };
+    for (request, line, cause) in [
+        (request(""), 1, "truncated"),
+        (request("business_unit: default\nworkspaces: []\n"), 2, "truncated"),
+        (request("version: 1\nbusiness_unit: payments"), 2, "another business unit"),
+        (sections("teams: ~"), 2, "must be a list"),
+        (sections("teams: []\nteams: []"), 3, "duplicate key"),
+        (sections("teams:\n- name: a\n- name: a"), 4, "already defined on line 3"),
+        (sections("teams:\n- name: a\n  members: [bob@example.com]"), 4, "invite"),
+        (sections("clusters:\n- name: a\n  kubeconfig: hunter2"), 4, "from_env"),
+        (sections("aws_accounts:\n- name: a\n  account_id: 12"), 4, "account_id"),
+        (sections("integrations:\n  infracost:\n    currency: euro"), 4, "currency"),
+        (sections("instances:\n- inputs: { engine: 1.10 }"), 3, "ambiguous number"),
+        (workspace("regoin: x"), 6, "`region`"),
+        (workspace("tf_working_dir: ../x"), 6, "tf_working_dir"),
+        (workspace("cluster: none"), 6, "not in `clusters`"),
+        (workspace("git: { depends_on: [a] }"), 6, "cycle"),
+        (workspace("schedules: [{ name: a, command: plan, cron: often }]"), 6, "cron"),
+    ] {
+        let (status, problem) = admin.call("POST", "setup/diff", request).await;
+
+        assert_eq!(
+            (status, &problem["line"]),
+            (StatusCode::UNPROCESSABLE_ENTITY, &json!(line)),
+            "{cause}: {problem}"
+        );
+        let detail = problem["detail"].as_str().unwrap();
+        assert!(detail.contains(cause) && !detail.contains(MARK), "{cause}: {problem}");
+    }
+}

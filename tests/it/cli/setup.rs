@@ -1,0 +1,48 @@
+//! Secret references, confirmation, batches and exit codes of `plumb setup`.
+
+use serde_json::{Value, json};
+
+use super::server::{FakeServer, Plumb, Reply, ran};
+
+fn diff(ids: &[&str]) -> Reply {
+    let changes = Value::from_iter(
+        ids.iter().map(|id| json!({ "id": id, "action": "create", "object": format!("team {id}") })),
+    );
+    Reply::json(
+        &json!({ "business_unit": "default", "changes": changes, "access": ["team a gains plan on app@dev"] }),
+    )
+}
+
+#[tokio::test]
+async fn an_apply_sends_the_confirmed_changes_until_none_is_left() {
+    let server = FakeServer::start().await;
+    server.on("POST", "/setup/diff", [diff(&["a", "b"]), diff(&["a", "b"]), diff(&["a", "b"]), diff(&[])]);
+    server.on("POST", "/setup/apply", ["a", "b"].map(|id| Reply::json(&json!({ "applied": [id] }))));
+    let plumb = Plumb::signed_in(&server).await;
+    let path = plumb.config().join("setup.yaml");
+    std::fs::write(
+        &path,
+        "variables: [{ secret: { from_env: SETUP_SET } }, { secret: { from_env: SETUP_UNSET } }]",
+    )
+    .unwrap();
+    let file = path.to_str().unwrap();
+
+    let compared = plumb.run(&["setup", "diff", file, "--exit-code"]).await;
+    assert!(compared.code == 4 && compared.stdout.contains("+ team b\nAccess: team a gains"), "{compared:?}");
+    let unconfirmed = plumb.run(&["setup", "apply", file]).await;
+    assert_eq!(unconfirmed.code, 2, "{unconfirmed:?}");
+    let applied = ran(plumb
+        .command(&["setup", "apply", file, "--yes"])
+        .env("SETUP_SET", "hunter2")
+        .output()
+        .await
+        .unwrap());
+
+    assert_eq!(applied.code, 0, "{applied:?}");
+    let sent = server.asked("POST", "/setup/apply");
+    assert_eq!(
+        Value::from_iter(sent.iter().map(|one| one.body["changes"].clone())),
+        json!([["a", "b"], ["b"]])
+    );
+    assert_eq!(sent[0].body["secrets"], json!({ "SETUP_SET": "hunter2" }));
+}
