@@ -265,8 +265,7 @@ fn a_report_is_capped_visibly() {
 
 #[test]
 fn the_guide_lists_every_covered_type() {
-    let guide =
-        String::from_utf8(read(&corpus().join("../../../docs/guides/drift-and-inventory.md"))).unwrap();
+    let guide = String::from_utf8(read(&corpus().join("../../../docs/guides/drift.md"))).unwrap();
     for name in parent_types() {
         assert!(guide.contains(&format!("`{name}`")), "{name}");
     }
