@@ -1,8 +1,7 @@
 //! The first steps of the README, run as printed by a new user with a clean environment.
 
 use super::terminal::{Terminal, first_steps};
-
-const README_REPOSITORY: &str = "https://git.example.com/infrastructure.git";
+use crate::git::git;
 
 #[tokio::test]
 async fn the_commands_of_the_readme_work_as_printed() {
@@ -16,15 +15,16 @@ async fn the_commands_of_the_readme_work_as_printed() {
     let examples = plumbline_emulator::examples::serve(&home, &terminal.emulator.facts, "terraform").await;
     let _examples = examples.expect("the examples are served");
     let repository = terminal.repository(&[("main.tf", "resource \"terraform_data\" \"it\" {}\n")]).await;
+    git(&terminal.checkout.join("git/demo"), &["remote", "add", "origin", &repository.url]);
     let (mut name, mut run) = (String::new(), String::new());
 
     for line in first_steps().1 {
-        let line =
-            line.replace(README_REPOSITORY, &repository.url).replace("NAME", &name).replace("RUN", &run);
-        let printed = terminal.run(&line).await;
+        let line = line.replace("NAME", &name).replace("RUN", &run);
+        let typed = if line.starts_with("plumb init") { "\n\n" } else { "yes\n" };
+        let printed = terminal.run_typing(&format!("cd git/demo && {line}"), typed).await;
         let expected = if line.contains("exit code 3") { 3 } else { 0 };
         assert_eq!(printed.code, Some(expected), "{line}: {printed:?}");
-        name = printed.word_after("Next: plumb run plan ").unwrap_or(name);
+        name = printed.word_after("Next: plumb apply ").unwrap_or(name);
         run = printed.word_after("plumb approve ").unwrap_or(run);
     }
 
