@@ -1,7 +1,7 @@
 # The secrets are created empty and migrate writes their values, so no value reaches the Terraform state.
 
 resource "aws_secretsmanager_secret" "root_key" {
-  #checkov:skip=CKV2_AWS_57:A rotation must re-encrypt the database; see docs/operations/root-key-rotation.md.
+  #checkov:skip=CKV2_AWS_57:A rotation must re-encrypt the database; see docs/operations/backup-and-restore.md.
   name        = "${var.name}/root-key"
   description = "Root encryption key. No stored secret can be decrypted without it."
   kms_key_id  = aws_kms_key.data.arn

@@ -209,7 +209,7 @@ variable "executor_size" {
 }
 
 variable "executor_profiles" {
-  description = "Executor profiles by name (docs/guides/executor-profiles.md). business_units lists the slugs that may use a profile, or \"*\". image_digest is an image in the module's executor repository. Other attributes default to those of the default executor."
+  description = "Executor profiles by name (docs/operations/executor-profiles.md). business_units lists the slugs that may use a profile, or \"*\". image_digest is an image in the module's executor repository. Other attributes default to those of the default executor."
   type = map(object({
     business_units     = list(string)
     description        = optional(string, "")

@@ -73,7 +73,7 @@ status=0
 
 # `write_section HEADING TEXT` replaces a section of the document with the part of the text from its heading on.
 write_section() {
-  local document=docs/reference/benchmarks.md section rest
+  local document=tests/src/bench/README.md section rest
   section=$(sed -n "/^## $1\$/,\$p" <<<"$2")
   [ -n "$section" ] || return 0
   rest=$(awk -v heading="## $1" '/^## / { skip = ($0 == heading) } !skip' "$document")

@@ -18,7 +18,7 @@ const METHOD = `
 - A hook prints the logs, within the default size limit. They are read from the object store.
 - The workspaces are created through the API, in 10 accounts with two regions each.`;
 
-/** Prints the figures as a section of docs/reference/benchmarks.md, and fails the run if one misses its target. */
+/** Prints the figures as a section of tests/src/bench/README.md, and fails the run if one misses its target. */
 export default class Report implements Reporter {
   private readonly figures: Figure[] = [];
 

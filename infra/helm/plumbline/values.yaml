@@ -115,7 +115,7 @@ executor:
   podAnnotations: {}
   nodeSelector: {}
   tolerations: []
-  # Executor profiles by name: docs/guides/executor-profiles.md. For example:
+  # Executor profiles by name: docs/operations/executor-profiles.md. For example:
   #   large:
   #     businessUnits: ["*"]
   #     resources: { requests: { cpu: "2", memory: 16Gi }, limits: { memory: 16Gi } }

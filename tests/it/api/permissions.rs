@@ -1,4 +1,4 @@
-//! Every route as everybody: what `docs/reference/permissions.md` says, by hand, is what is answered.
+//! Every route as everybody: what `permissions.md` says, by hand, is what is answered.
 
 mod rights;
 
@@ -20,7 +20,7 @@ use crate::instances::seeds;
 use crate::plane::{ADMIN_EMAIL, TestPlane};
 use crate::store::state_client::insert_workspace;
 
-const DOCUMENT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/permissions.md");
+const DOCUMENT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/it/api/permissions.md");
 const ALLOWED: &str = "✓";
 
 /// The document's table: the columns, and the cells of each route, named `METHOD /path`.

@@ -16,7 +16,7 @@ pub(super) struct Document {
     pub code: Vec<String>,
     /// Link targets, as written.
     links: Vec<String>,
-    /// The anchors of the headings.
+    /// The anchors of the headings and table rows.
     anchors: Vec<String>,
 }
 
@@ -32,6 +32,8 @@ impl Document {
                 document.code.push(line.to_owned());
             } else {
                 document.anchors.extend(line.starts_with('#').then(|| anchor(line)));
+                let row = line.strip_prefix("| <a id=\"").and_then(|rest| rest.split('"').next());
+                document.anchors.extend(row.map(str::to_owned));
                 prose.extend([line, "\n"]);
             }
         }
@@ -115,10 +117,27 @@ fn every_relative_link_and_anchor_resolves() {
 }
 
 #[test]
+fn the_manual_stays_within_its_size_budget() {
+    const BYTES_MAX: u64 = 420_000;
+    let pages = documents().into_iter().filter(|document| document.name.starts_with("docs/"));
+    let bytes: u64 = pages.map(|page| page.path().metadata().expect("a file").len()).sum();
+    assert!(bytes <= BYTES_MAX, "docs/ has {bytes} bytes of Markdown; shorten it to {BYTES_MAX}");
+}
+
+#[test]
 fn the_index_links_every_page() {
     let documents = documents();
-    let index = documents.iter().find(|document| document.name == "docs/README.md").expect("an index");
-    let linked: BTreeSet<PathBuf> = index.links.iter().filter_map(|link| index.resolve(link)).collect();
+    let linked: BTreeSet<PathBuf> = documents
+        .iter()
+        .flat_map(|index| {
+            // Contributor pages have their own index.
+            let lists = move |link: &&String| {
+                index.name
+                    == if link.contains("contributing/") { "CONTRIBUTING.md" } else { "docs/README.md" }
+            };
+            index.links.iter().filter(lists).filter_map(move |link| index.resolve(link))
+        })
+        .collect();
     let exempt = ["docs/README.md", "docs/adr", "docs/examples"];
     let is_page = |path: &Path| path.starts_with("docs") && !exempt.iter().any(|name| path.starts_with(name));
     let missing: Vec<&String> = documents
@@ -126,7 +145,7 @@ fn the_index_links_every_page() {
         .filter(|document| is_page(Path::new(&document.name)) && !linked.contains(&document.path()))
         .map(|document| &document.name)
         .collect();
-    assert!(missing.is_empty(), "docs/README.md does not link {missing:#?}");
+    assert!(missing.is_empty(), "docs/README.md or CONTRIBUTING.md must link {missing:#?}");
 }
 
 /// The arguments of each `plumb` call in a line of shell, up to the end of that call.

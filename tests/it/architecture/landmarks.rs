@@ -76,7 +76,7 @@ fn the_documents_that_everybody_looks_for_exist_and_are_about_something() {
         "docs/reference/cli.md",
         "docs/reference/configuration.md",
         "docs/reference/errors.md",
-        "docs/operations/faults.md",
+        "tests/it/faults/README.md",
         "docs/operations/runbook.md",
         "docs/contributing/extending.md",
         "docs/contributing/testing.md",

@@ -32,7 +32,7 @@ const INVENTORY_METHOD: &str = "\
   repository, so they hold their slots but use no CPU. On AWS, executors do not share CPU with the functions.
 ";
 
-/// `docs/reference/benchmarks.md`. It names no date: figures are compared by what is beside them, not by age.
+/// `tests/src/bench/README.md`. It names no date: figures are compared by what is beside them, not by age.
 pub(crate) fn document(table: &str) -> String {
     format!(
         "# Benchmarks\n\n\

@@ -62,7 +62,7 @@ function Fields({ setup: { values, stored, overridden, defaultRedirectUri } }: {
         description={
           <>
             Create a confidential OpenID Connect client with this redirect URL. The manual has{" "}
-            <Link href="/manual/reference/identity-providers#vendor-setup">the steps for each vendor</Link>.
+            <Link href="/manual/guides/access#vendor-setup">the steps for each vendor</Link>.
           </>
         }
       >
