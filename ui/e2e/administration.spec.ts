@@ -83,6 +83,14 @@ test("a superadmin manages units, settings, keys and a pause", async ({ page, st
   await page.getByRole("link", { name: "CLI", exact: true }).click();
   await expect(page.getByRole("heading", { name: "Install", exact: true })).toBeVisible();
   await inspect(page, "manual");
+  await page.getByRole("searchbox", { name: "Search the manual" }).fill("stale-plan");
+  const result = page.getByRole("link", { name: "› stale-plan" });
+  await expect(result).toBeVisible();
+  await inspect(page, "manual-search", { filled: false });
+  await result.click();
+  await expect(page.getByRole("row", { name: "stale-plan" })).toBeInViewport();
+  await page.goto("/manual/reference/yaml#helm-values");
+  await expect(page).toHaveURL(/\/manual\/reference\/files#helm-values$/);
 });
 
 test("a user ends another session and starts to link a Git account", async ({ page, unit, installation }) => {

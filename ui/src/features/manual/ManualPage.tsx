@@ -1,41 +1,59 @@
 import { useLocation } from "@tanstack/react-router";
 import { type ReactNode, useEffect } from "react";
 import { useLoad } from "@/api/queries";
-import { useParam } from "@/app/location";
+import { useGoTo, useParam, useSearch } from "@/app/location";
 import { NotFound } from "@/app/NotFound";
 import { Await } from "@/components/Await";
 import { Command } from "@/components/Code";
+import { SearchFilter } from "@/components/Filters";
 import { ExternalLink, Link } from "@/components/Link";
 import { Page } from "@/components/Page";
 import tableStyles from "@/components/Table.module.css";
 import { httpUrl } from "@/text/urls";
 import styles from "./Manual.module.css";
-import { type Block, parseBlocks, parseSpans } from "./markdown";
-import { INDEX, PAGES, pathOf } from "./pages";
+import { type Block, parseSpans, rowAnchor } from "./markdown";
+import { movedTo } from "./moved";
+import { INDEX, loadPage, PAGES, pathOf } from "./pages";
+import { SearchResults } from "./SearchResults";
 
-const usePageName = () => useParam("_splat") || INDEX;
+const usePageName = () => useParam("_splat").replace(/\.md$/, "") || INDEX;
 
 export default function ManualPage(): ReactNode {
   const page = usePageName();
-  const load = PAGES.get(page);
-  const query = useLoad(["manual", page], async () => parseBlocks((await load?.()) ?? ""), {
-    immutable: true,
-  });
+  const query = useLoad(["manual", page], () => loadPage(page), { immutable: true });
   const hash = useLocation({ select: ({ hash }) => hash });
+  const [{ q }] = useSearch();
+  const words = q?.trim();
   // The heading does not exist yet when the router looks for it.
-  useEffect(() => void document.getElementById(hash)?.scrollIntoView(), [hash, query.data]);
-  if (!load) return <NotFound>The manual has no such page.</NotFound>;
-  const title = query.data?.[0];
+  useEffect(() => void document.getElementById(hash)?.scrollIntoView(), [hash, query.data, words]);
+  if (!PAGES.has(page)) return <MovedPage page={page} hash={hash} />;
+  const title = words ? undefined : query.data?.[0];
   return (
     <Page
       title={title?.kind === "heading" ? title.text.replaceAll("`", "") : "Manual"}
       crumbs={page === INDEX ? undefined : [["Manual", "/manual"]]}
+      actions={<SearchFilter label="Search the manual" />}
     >
-      <Await query={query}>
-        {(blocks) => <div className={`stack ${styles.manual}`}>{blocks.slice(1).map(renderBlock)}</div>}
-      </Await>
+      {words ? (
+        <SearchResults text={words} />
+      ) : (
+        <Await query={query}>
+          {(blocks) => <div className={`stack ${styles.manual}`}>{blocks.slice(1).map(renderBlock)}</div>}
+        </Await>
+      )}
     </Page>
   );
+}
+
+function MovedPage({ page, hash }: { page: string; hash: string }): ReactNode {
+  const goTo = useGoTo();
+  const load = async () => (await movedTo(page, hash)) ?? "";
+  const query = useLoad(["manual-moved", page, hash], load, { immutable: true });
+  const target = query.data;
+  useEffect(() => {
+    if (target) goTo(`/manual/${target}`, { replace: true });
+  }, [target, goTo]);
+  return <Await query={query}>{() => !target && <NotFound>The manual has no such page.</NotFound>}</Await>;
 }
 
 function renderBlock(block: Block, key: number): ReactNode {
@@ -81,7 +99,7 @@ function renderBlock(block: Block, key: number): ReactNode {
             </thead>
             <tbody>
               {block.rows.map((row, index) => (
-                <tr key={index}>
+                <tr key={index} id={rowAnchor(row)}>
                   {row.map((text, index) => (
                     <td key={index}>
                       <Text text={text} />

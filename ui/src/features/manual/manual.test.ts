@@ -1,7 +1,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { parseBlocks, parseSpans } from "./markdown";
-import { PAGES, pathOf } from "./pages";
+import { anchorsOf, parseBlocks, parseSpans } from "./markdown";
+import { movedTo } from "./moved";
+import { loadPage, PAGES, pathOf } from "./pages";
 
 test("a list item keeps its continuation lines and its code", () => {
   expect(
@@ -24,6 +25,10 @@ test("a list item keeps its continuation lines and its code", () => {
   ]);
 });
 
+test("a longer fence can contain a shorter one", () => {
+  expect(parseBlocks("````md\n```\na\n```\n````")).toEqual([{ kind: "code", text: "```\na\n```" }]);
+});
+
 test("a screenshot leaves no empty paragraph", () => {
   expect(parseBlocks("![A page](../images/page.png)\n\nText")).toEqual([{ kind: "paragraph", text: "Text" }]);
 });
@@ -43,11 +48,13 @@ test("only pages that the console has become links", () => {
     "../README.md",
     "../../CHANGELOG.md",
     "../examples/",
+    "../contributing/testing.md",
   ];
   expect(links.map((link) => pathOf(link, "guides/runs"))).toEqual([
     "/manual/reference/cli#install",
     "/manual/guides/runs#troubleshooting",
     "/manual",
+    undefined,
     undefined,
     undefined,
   ]);
@@ -62,12 +69,31 @@ test("each link from the console to the manual has its page and heading", async 
     ]);
   expect(links.length).toBeGreaterThan(1);
   for (const [link, page = "", anchor] of links) {
-    const ids = parseBlocks((await PAGES.get(page)?.()) ?? "").flatMap((block) =>
-      "id" in block ? block.id : [],
-    );
+    const ids = anchorsOf(await loadPage(page));
     expect(
       ids.some((id) => !anchor || id === anchor),
       link,
     ).toBe(true);
   }
+});
+
+test("each link that a release contains still has its page and anchor", async () => {
+  const lines = readFileSync(new URL("released-links.txt", import.meta.url), "utf8").split("\n");
+  const links = lines.filter((line) => line && !line.startsWith("#"));
+  expect(links.length).toBeGreaterThan(200);
+  const broken: string[] = [];
+  for (const link of links) {
+    const [oldPage = "", oldAnchor = ""] = link.split("#");
+    const target = PAGES.has(oldPage) ? link : await movedTo(oldPage, oldAnchor);
+    const [page = "", anchor] = (target ?? "").split("#");
+    const exists = anchorsOf(await loadPage(page)).some((id) => !anchor || id === anchor);
+    if (!exists || (oldAnchor && anchor !== oldAnchor)) broken.push(link);
+  }
+  expect(broken).toEqual([]);
+}, 60_000);
+
+test("a moved page replaces an anchor that is gone, and an unknown page has not moved", async () => {
+  expect(await movedTo("reference/yaml", "gone")).toBe("reference/files#yaml-rules");
+  expect(await movedTo("problems/stale-plan", "")).toBe("reference/errors#stale-plan");
+  expect(await movedTo("guides/unknown", "")).toBeUndefined();
 });

@@ -14,7 +14,7 @@ const HEADING = /^(#{1,6}) (.+)/;
 const ITEM = /^(?:-|(\d+)\.) /;
 const IMAGE = /^!\[[^\]]*\]\(\S+\)$/;
 const SPAN =
-  /`(?<code>[^`]+)`|(?<image>!)?\[(?<label>(?:`[^`]*`|[^[\]`])*)\]\((?<href>[^)\s]+)\)|\*\*(?<strong>.+?)\*\*|(?<![\w*])\*(?<emphasis>\w[^*]*)\*/g;
+  /`(?<code>[^`]+)`|(?<image>!)?\[(?<label>(?:`[^`]*`|[^[\]`])*)\]\((?<href>[^)\s]+)\)|\*\*(?<strong>.+?)\*\*|(?<![\w*])\*(?<emphasis>\w[^*]*)\*|<a id="[\w-]+"><\/a>/g;
 
 export function parseBlocks(markdown: string): Block[] {
   const lines = markdown.split("\n");
@@ -35,7 +35,8 @@ export function parseBlocks(markdown: string): Block[] {
       blocks.push({ kind: "heading", level: marks.length, text, id: anchorOf(text) });
     } else if (line.startsWith("```")) {
       lines.shift();
-      blocks.push({ kind: "code", text: take((line) => !line.startsWith("```")).join("\n") });
+      const fence = line.replace(/[^`].*/, "");
+      blocks.push({ kind: "code", text: take((line) => !line.startsWith(fence)).join("\n") });
       lines.shift();
     } else if (line.startsWith("    ")) {
       blocks.push({ kind: "code", text: indented(4).join("\n").trimEnd() });
@@ -72,6 +73,18 @@ export function parseSpans(text: string): Span[] {
     end = index + match.length;
   }
   return [...spans, { kind: "text" as const, text: text.slice(end) }].filter((span) => span.text);
+}
+
+/** A table row is a link target if it starts with an empty `<a id>`, which `parseSpans` leaves out. */
+export function rowAnchor([first = ""]: string[]): string | undefined {
+  return /^<a id="([\w-]+)">/.exec(first)?.[1];
+}
+
+export function anchorsOf(blocks: Block[]): string[] {
+  return blocks.flatMap((block) => {
+    if (block.kind === "table") return block.rows.flatMap((row) => rowAnchor(row) ?? []);
+    return block.kind === "heading" ? [block.id] : [];
+  });
 }
 
 function cellsOf(row: string): string[] {

@@ -1,7 +1,9 @@
 // The manual is built into the console, so it matches the installed version and needs no internet access.
 
+import { type Block, parseBlocks } from "./markdown";
+
 const FILES = import.meta.glob<string>(
-  ["../../../../docs/*.md", "../../../../docs/{guides,deploy,reference,operations,contributing}/*.md"],
+  ["../../../../docs/*.md", "../../../../docs/{guides,deploy,reference,operations}/*.md"],
   { query: "?raw", import: "default" },
 );
 
@@ -11,6 +13,11 @@ export const INDEX = "README";
 export const PAGES = new Map(
   Object.entries(FILES).map(([file, load]) => [file.replace(/^.*?\/docs\/|\.md$/g, ""), load]),
 );
+
+/** An unknown page has no blocks. */
+export async function loadPage(page: string): Promise<Block[]> {
+  return parseBlocks((await PAGES.get(page)?.()) ?? "");
+}
 
 /** The console's path for a relative link on a page, unless its target is not part of the console. */
 export function pathOf(link: string, page: string): string | undefined {
