@@ -9,10 +9,11 @@ use crate::commands::{
     instances, integrations, inventory, logins, passwords, policies, repositories, runs, schedules, sessions,
     state_locks, tasks, terraform, tfstates, users, variable_sets, variables, waivers, workspaces,
 };
+use crate::tree::released::LaterCommands as _;
 
 /// Plan, review, approve and apply Terraform and Helm changes with Plumbline.
 #[derive(Debug, Parser)]
-#[command(name = "plumb", version, max_term_width = 100)]
+#[command(name = "plumb", version, max_term_width = 100, with_later_commands())]
 pub struct Args {
     #[command(flatten)]
     pub global: GlobalArgs,

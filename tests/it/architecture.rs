@@ -1,10 +1,12 @@
 //! The rules of the tree: layers, names, documents.
 
+mod commands;
 mod documents;
 mod domains;
 mod images;
 mod landmarks;
 mod layers;
+mod reference;
 mod runs;
 mod scripts;
 mod secret_fields;
@@ -70,10 +72,12 @@ fn the_error_reference_has_one_entry_for_each_problem_slug() {
     assert!(used.contains("not-found") && used.len() > 20, "slugs are found: {used:?}");
     let page = std::fs::read_to_string(root().join("docs/reference/errors.md")).expect("the reference");
     let mut documented = BTreeSet::new();
-    for entry in page.split("\n## ").skip(1) {
-        let (slug, text) = entry.split_once("\n\n").expect("a heading and its text");
-        assert!(text.starts_with("HTTP "), "{slug} does not start with its status");
-        assert!(text.split(". ").count() > 1 && text.len() > 60, "{slug} needs a cause and a next step");
+    for row in page.lines().filter_map(|line| line.strip_prefix("| <a id=\"")) {
+        let (slug, cells) = row.split_once("\"></a>").expect("an anchor");
+        let cells = cells.strip_prefix(&format!("`{slug}` | ")).expect("the anchor is the slug");
+        let (status, text) = cells.split_once(" | ").expect("a status and a text");
+        assert!(status.split(" or ").all(|code| code.parse::<u16>().is_ok()), "{slug} has no status");
+        assert!(text.contains(". ") && text.len() > 30, "{slug} needs a cause and a next step");
         assert!(documented.insert(slug.to_owned()), "{slug} has two entries");
     }
     let (missing, unused): (Vec<_>, Vec<_>) =

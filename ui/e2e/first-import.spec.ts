@@ -126,7 +126,7 @@ test("code with a backend and required variables gets from import to applied wit
   });
 
   await test.step("the scan's findings are accepted, and the change is applied", async () => {
-    await openTab(page, "Checks");
+    await openTab(page, "Gates");
     await button(page, "Accept as baseline").click();
     await field(page, "Reason").fill("Existing code");
     await button(dialog(page), "Accept findings").click();

@@ -77,7 +77,7 @@ test("a Terraform plan shows what is dangerous, why, its cost and the missing ap
   await expect(page.getByText("1 matching change")).toBeVisible();
   await expect(row(page, "terraform_data.read_replica")).toContainText('"db.t3.medium"');
 
-  await page.getByRole("tab", { name: "Checks" }).click();
+  await page.getByRole("tab", { name: "Gates" }).click();
   await expect(region(page, "Scan")).toContainText("1 violation, not enforced");
   await expect(region(page, "Policy")).toContainText("Waived: Serves the public orders API");
   await inspect(page, "review-checks");
@@ -154,7 +154,7 @@ test("a viewer sees the changes without values, and no control", async ({ page, 
   await expect(page.getByRole("main")).not.toContainText("postgres-17");
   await expect(page.getByRole("main").getByRole("button")).toHaveCount(0);
   await inspect(page, "review-viewer", { filled: false });
-  await page.getByRole("tab", { name: "Checks" }).click();
+  await page.getByRole("tab", { name: "Gates" }).click();
   await expect(region(page, "Policy")).toContainText("2 warnings");
   expect(refused).toEqual([]);
 });

@@ -129,10 +129,10 @@ test("the approval dialog repeats warnings and options, and offers a new plan wh
   await expect(page.getByRole("navigation", { name: "Steps" })).toContainText(
     /Plan\s*succeeded with warnings/,
   );
-  await expect(page.getByRole("region", { name: "Decision" })).toContainText("No checks ran");
+  await expect(page.getByRole("region", { name: "Decision" })).toContainText("No gates ran");
   await expect(button(page, "Plan again")).toHaveCount(0);
   await inspect(page, "review-warnings");
-  await openTab(page, "Checks");
+  await openTab(page, "Gates");
   await expect(page.getByRole("tabpanel").getByRole("link", { name: "Open Gates" })).toBeVisible();
 
   await api.PATCH("/api/v1/workspaces/{id}/variables/{variable_id}", {

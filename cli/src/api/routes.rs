@@ -198,6 +198,10 @@ routes! {
     UPDATE_WORKSPACE_GIT: 1 = Patch "/api/v1/workspaces/{id}/git";
     LIST_BRANCHES: 1 = Post "/api/v1/workspaces/{id}/branches";
     ASSIGN_WORKSPACES: 0 = Post "/api/v1/workspaces/assign";
+    EXPORT_SETUP: 0 = Get "/api/v1/setup";
+    GET_SETUP_SCHEMA: 0 = Get "/api/v1/setup/schema";
+    DIFF_SETUP: 0 = Post "/api/v1/setup/diff";
+    APPLY_SETUP: 0 = Post "/api/v1/setup/apply";
     GET_OVERVIEW: 0 = Get "/api/v1/overview";
     LIST_NAMES: 0 = Get "/api/v1/names";
     RESOLVE_SHORT_ID: 0 = Get "/api/v1/short-ids";
@@ -296,6 +300,7 @@ routes! {
     GET_INSTANCE_PREVIEW: 2 = Get "/api/v1/instances/{id}/previews/{preview_id}";
     LIST_POLICIES: 0 = Get "/api/v1/policies";
     CREATE_POLICY: 0 = Post "/api/v1/policies";
+    GET_POLICY_GATE: 0 = Get "/api/v1/policies/gate";
     TEST_POLICIES: 0 = Post "/api/v1/policies/test";
     VERIFY_POLICY: 0 = Post "/api/v1/policies/verify";
     GET_POLICY: 1 = Get "/api/v1/policies/{id}";
@@ -307,6 +312,8 @@ routes! {
 
     LIST_VARIABLES: 0 = Get "/api/v1/variables";
     CREATE_VARIABLE: 0 = Post "/api/v1/variables";
+    CHECK_VARIABLES: 0 = Post "/api/v1/variables/check";
+    READ_DECLARATIONS: 1 = Post "/api/v1/workspaces/{id}/declarations";
     IMPORT_VARIABLES: 0 = Post "/api/v1/variables/import";
     GET_VARIABLE: 1 = Get "/api/v1/variables/{id}";
     UPDATE_VARIABLE: 1 = Patch "/api/v1/variables/{id}";

@@ -38,6 +38,7 @@ pub enum RepoCommand {
         repo: String,
     },
     /// Change a repository's settings (admin only). Omitted options keep their values.
+    #[command(name = "update", visible_alias = "edit")]
     Edit(EditArgs),
     /// Check a repository for changes now, and start the runs that they require.
     Sync {
@@ -71,10 +72,10 @@ pub struct EditArgs {
     /// Product that hosts the repository.
     #[arg(long, value_enum)]
     forge: Option<Forge>,
-    /// Git credential for the forge's API.
+    /// Git credential for the Git provider's API.
     #[arg(long, value_name = "NAME_OR_ID")]
     api_credential: Option<String>,
-    /// Use the repository's HTTPS clone credential for the forge's API.
+    /// Use the repository's HTTPS clone credential for the Git provider's API.
     #[arg(long, conflicts_with = "api_credential")]
     no_api_credential: bool,
     /// Whether operators can start plans for pull requests from forks.
@@ -151,7 +152,7 @@ pub async fn run(app: &App, command: RepoCommand) -> anyhow::Result<Outcome> {
 
 async fn list(app: &App, page: &PageArgs) -> anyhow::Result<Outcome> {
     let found = app.client.call(routes::LIST_REPOSITORIES, []).page(page).send().await?;
-    let table = Table::new(&["ID", "REPOSITORY", "FORGE", "SYNCED", "ERROR"]).shrinking("ERROR");
+    let table = Table::new(&["ID", "REPOSITORY", "PROVIDER", "SYNCED", "ERROR"]).shrinking("ERROR");
     let now = Utc::now();
     app.table(&found, table, "No repositories.", |repo: Repository| {
         [repo.id, repo.key, repo.forge, ago(repo.synced_at, now), repo.last_error.unwrap_or_default()]
@@ -190,7 +191,7 @@ fn describe(screen: &Screen, described: Described) -> anyhow::Result<()> {
         ("repository", Some(repo.key)),
         ("id", Some(repo.id)),
         ("url", Some(repo.url)),
-        ("forge", Some(repo.forge)),
+        ("provider", Some(repo.forge)),
         ("api credential", repo.api_credential_id.map(|id| screen.named(&id))),
         ("allow forks", Some(repo.allow_forks.to_string())),
         ("trusted bots", logins(&repo.trusted_bots)),

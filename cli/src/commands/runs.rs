@@ -34,7 +34,7 @@ use crate::outcome::Outcome;
 pub use follow::{Follow, Logs, finish};
 pub(super) use follow::{outcome_of, until_settled};
 pub(super) use notices::Review;
-pub(super) use trigger::{follow_started, started};
+pub(super) use trigger::{follow_started, secret, started};
 pub(super) use view::{ListedRun, NAMED_FIELDS, ending, subject, warn};
 
 const FOLLOWS: &str =

@@ -31,7 +31,7 @@ use crate::args::PageArgs;
 use crate::outcome::Outcome;
 
 pub use find::{find_id, get};
-pub(super) use find::{find_ids, find_optional_id};
+pub(super) use find::{find_ids, find_optional_id, of_checkout};
 
 /// `plumb workspace …`
 #[derive(Debug, Subcommand)]

@@ -1,6 +1,7 @@
 //! The command tree that `plumb` parses and runs: the released commands of [`crate::args`], and all later ones.
 
 mod extended;
+pub(crate) mod released;
 mod spellings;
 
 use clap::{CommandFactory as _, Parser, Subcommand};

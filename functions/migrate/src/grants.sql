@@ -208,6 +208,8 @@ GRANT SELECT, INSERT, UPDATE, DELETE ON scan_results TO plumbline_callback;
 REVOKE EXECUTE ON FUNCTION run_starter(uuid) FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION run_starter(uuid) TO plumbline_api, plumbline_callback;
 GRANT SELECT (author) ON pull_requests TO plumbline_callback;
+-- A fork's code is scanned before it is planned.
+GRANT SELECT (is_fork) ON pull_requests TO plumbline_callback;
 -- The redaction set: earlier secret values, and who shares outputs. The reconciler expires and re-encrypts the values.
 GRANT SELECT, INSERT, UPDATE (unseen_since), DELETE ON deployed_secrets TO plumbline_callback;
 GRANT SELECT ON state_consumers TO plumbline_callback;

@@ -372,6 +372,7 @@ pub(super) fn body_for(route: &Route) -> Option<Value> {
             json!({ "cluster": "prod", "namespace": "a", "business_unit": "default" })
         }
         (_, pattern) if pattern.ends_with("/force-delete") => json!({ "mode": "skip_hooks" }),
+        (_, "/api/v1/setup/diff" | "/api/v1/setup/apply") => super::setup::no_changes(),
         (_, "/api/v1/selectors/preview") => json!({ "selector": { "names": ["*"] } }),
         (_, "/api/v1/admin/pause" | "/api/v1/freeze") => json!({ "reason": "maintenance" }),
         (_, pattern) if pattern.ends_with("/lock") => json!({ "reason": "by hand" }),
@@ -464,6 +465,7 @@ async fn ids_of_another_unit_in_parameters_and_bodies_find_nothing() {
         ("PATCH", &myself, json!({ "remove_memberships": [id("business-units")] })),
         ("POST", "/api/v1/accepted-notices", json!({ "run_id": id("runs"), "code": "ignored_setting" })),
         ("POST", "/api/v1/changelog/sync", json!({ "repository_id": id("repositories") })),
+        ("POST", "/api/v1/variables/check", json!({ "workspace_id": id("workspaces") })),
         ("POST", "/api/v1/inventory/import-blocks", json!({ "ids": [id("inventory")] })),
         ("POST", "/api/v1/presence", json!({ "bu_slug": "default" })),
     ] {

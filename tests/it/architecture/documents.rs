@@ -3,8 +3,6 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use clap::{Command, CommandFactory as _};
-
 use super::{root, sources};
 
 /// A Markdown file, split into the parts that the tests check.
@@ -146,75 +144,6 @@ fn the_index_links_every_page() {
         .map(|document| &document.name)
         .collect();
     assert!(missing.is_empty(), "docs/README.md or CONTRIBUTING.md must link {missing:#?}");
-}
-
-/// The arguments of each `plumb` call in a line of shell, up to the end of that call.
-fn calls(code: &str) -> impl Iterator<Item = &str> {
-    code.match_indices("plumb ")
-        .filter(move |(at, _)| {
-            !code[..*at].ends_with(|c: char| c.is_ascii_alphanumeric() || c == '-' || c == '/')
-        })
-        .map(move |(at, name)| &code[at + name.len()..])
-        .filter_map(|rest| rest.split([';', '(', ')', '#', '&']).next()?.split(" | ").next())
-}
-
-/// The first subcommand or flag in `arguments` that `plumb` does not have.
-fn unknown_word<'a>(plumb: &Command, arguments: &'a str) -> Option<&'a str> {
-    let mut command = plumb;
-    let mut words = arguments.split_whitespace().map(|word| word.trim_matches(['[', ']', ',']));
-    while let Some(word) = words.next().filter(|word| !matches!(*word, "--" | "||")) {
-        if let Some(flag) = word.strip_prefix("--") {
-            let name = flag.split(['=', '|']).next()?;
-            let Some(argument) = command.get_arguments().find(|argument| {
-                argument.get_long() == Some(name)
-                    || argument.get_all_aliases().unwrap_or_default().contains(&name)
-            }) else {
-                return Some(word);
-            };
-            // The value of a global flag is not a subcommand.
-            if command.has_subcommands() && argument.get_action().takes_values() && !flag.contains('=') {
-                words.next();
-            }
-        } else if let [b'-', letter @ (b'a'..=b'z' | b'A'..=b'Z')] = word.as_bytes() {
-            if !command.get_arguments().any(|argument| argument.get_short() == Some(char::from(*letter))) {
-                return Some(word);
-            }
-        } else if command.has_subcommands() {
-            // After a placeholder or a list of alternatives, the command is unknown.
-            if !word.chars().all(|c| c.is_ascii_lowercase() || c == '-') {
-                return None;
-            }
-            let Some(subcommand) = command.find_subcommand(word) else { return Some(word) };
-            command = subcommand;
-        }
-    }
-    None
-}
-
-#[test]
-fn every_command_and_flag_that_a_document_shows_exists() {
-    let mut plumb = plumbline_cli::args::Args::command();
-    plumb.build();
-    let unknown = |code: &str| calls(code).find_map(|call| unknown_word(&plumb, call)).map(str::to_owned);
-    for (code, expected) in [
-        ("plumb --business-unit all state quarantine list WORKSPACE --json -q | jq --raw-output", None),
-        ("plumb tf WORKSPACE -- plan --anything", None),
-        ("plumb state burn", Some("burn")),
-        ("plumb whoami && plumb run list --burn=1", Some("--burn=1")),
-        ("plumb run list -Z", Some("-Z")),
-    ] {
-        assert_eq!(unknown(code).as_deref(), expected, "{code}");
-    }
-    let mut shown = 0;
-    let mut wrong = Vec::new();
-    for document in documents() {
-        for code in &document.code {
-            shown += calls(code).count();
-            wrong.extend(unknown(code).map(|word| format!("{}: {word} in {code}", document.name)));
-        }
-    }
-    assert!(wrong.is_empty(), "unknown commands or flags: {wrong:#?}");
-    assert!(shown > 100, "only {shown} commands were found");
 }
 
 #[test]

@@ -32,6 +32,7 @@ pub mod saved_files;
 pub mod server;
 mod sessions;
 mod setup;
+mod shortcuts;
 mod status;
 mod users;
 mod variables;

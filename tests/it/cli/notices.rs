@@ -56,7 +56,7 @@ async fn approve_names_notices_options_and_missing_checks_before_it_asks() {
         "Only these targets were planned: module.db",
         "Applied commits that this run lacks: 2",
         "No refresh",
-        "No checks ran",
+        "No gates ran",
         "Warning: Variables changed since the plan: zones",
     ] {
         assert!(ran.stdout.contains(part), "{part}: {ran:?}");

@@ -9,17 +9,19 @@ const WORDS: [&str; 9] =
     ["password", "passphrase", "secret", "token", "key", "credential", "kubeconfig", "private", "value"];
 
 /// Texts that are called so and are none, and why.
-const HARMLESS: [(&str, &str); 40] = [
+const HARMLESS: [(&str, &str); 42] = [
     ("EnvironmentFacet.value", "a name"),
     ("TagFacet.key", "a workspace's tag"),
     ("TagFacet.value", "a workspace's tag"),
     ("InventoryGroup.value", "an account, a region or an asset type"),
     ("Items_InventoryGroup.items.value", "an account, a region or an asset type"),
-    ("ApiKeyView.token_prefix", "what people know a key by: too short to be used"),
+    ("ApiKeyRecord.token_prefix", "what people know a key by: too short to be used"),
     ("TerraformLogin.token_prefix", "too short to be used"),
     ("CiKey.token_type", "the word `bearer`"),
     ("TokenPair.token_type", "the word `bearer`"),
     ("EffectiveVariable.key", "a name"),
+    ("VariableDraft.key", "a name"),
+    ("VariableAdvice.key", "a name"),
     ("NewVariable.key", "a name"),
     ("ImportedVariable.key", "a name"),
     ("ImportedVariable.value", "null for a secret"),

@@ -1,5 +1,5 @@
 //! Measures the budgets of the design and fails over budget. Words on the command line choose groups by their names;
-//! only a whole run writes `docs/reference/benchmarks.md`.
+//! only a whole run writes `tests/src/bench/README.md`.
 //!
 //! The figure that counts is CPU time of the server's processes, or a ratio to a baseline of the same run: both stay
 //! what they are on a busy machine, wall time does not.
@@ -65,7 +65,7 @@ const GROUPS: [&str; 24] = [
     "grants",
     "setup",
 ];
-const DOCUMENT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/benchmarks.md");
+const DOCUMENT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/bench/README.md");
 
 #[tokio::main]
 async fn main() -> anyhow::Result<ExitCode> {

@@ -32,10 +32,10 @@ Examples:
 pub struct ConnectArgs {
     /// Git repository URL.
     url: String,
-    /// Product that hosts the repository. Required for a self-hosted forge.
+    /// Product that hosts the repository. Required for a self-hosted Git provider.
     #[arg(long, value_enum)]
     forge: Option<Forge>,
-    /// Git credential for the forge's API (default: the repository's HTTPS clone credential).
+    /// Git credential for the Git provider's API (default: the repository's HTTPS clone credential).
     #[arg(long, value_name = "NAME_OR_ID")]
     api_credential: Option<String>,
     /// Poll for changes every minute instead of registering a webhook.
@@ -153,7 +153,7 @@ async fn ensure_secret(app: &App) -> anyhow::Result<()> {
 
 fn loopback_warning(connected: &ConnectedRepository) -> Option<String> {
     let url: Server = connected.webhook_url.as_ref()?.parse().ok()?;
-    let warning = "the webhook URL is a loopback address, which a forge on another machine cannot reach; \
+    let warning = "the webhook URL is a loopback address, which a Git provider on another machine cannot reach; \
                    use --poll-only to connect without a webhook";
     url.is_loopback().then(|| warning.into())
 }
@@ -166,7 +166,7 @@ fn summary(connected: &ConnectedRepository, result: &SyncResult) -> String {
     };
     facts(&[
         ("repository", Some(connected.repository.key.clone())),
-        ("forge", Some(connected.repository.forge.clone())),
+        ("provider", Some(connected.repository.forge.clone())),
         ("webhook", Some(webhook)),
         ("opted in", Some(counted(connected.workspace_ids.len(), "workspace"))),
         ("started", (result.runs_started > 0).then(|| counted(result.runs_started, "run"))),
@@ -186,7 +186,7 @@ fn next_step(connected: &ConnectedRepository, url: &str) -> String {
 }
 
 fn diffs_note(connected: &ConnectedRepository, diffs: &Diffs, url: &str) -> String {
-    let edit = format!("plumb repo edit {url} --show-diffs");
+    let edit = format!("plumb repo update {url} --show-diffs");
     match (diffs.is_private, diffs.show_diffs.unwrap_or(connected.repository.show_diffs)) {
         (Some(false), _) => "The repository is public, so comments show counts only.".into(),
         (_, true) => {

@@ -80,7 +80,7 @@ impl Review {
                 "No refresh: the plan ignores changes made outside of Terraform.",
             ),
             (options.refresh_only, "Refresh only: the plan updates the state and changes no resources."),
-            (is_unchecked, "No checks ran: no scan, policy or budget gate was on for this run."),
+            (is_unchecked, "No gates ran: no scan, policy or budget gate was on for this run."),
         ];
         lines.extend(facts.into_iter().filter(|(holds, _)| *holds).map(|(_, text)| text.to_owned()));
         lines

@@ -186,7 +186,7 @@ fn variables(args: &TriggerArgs) -> anyhow::Result<Vec<Value>> {
     Ok(variables)
 }
 
-fn secret(flag: &str, text: &str) -> anyhow::Result<(String, String)> {
+pub(in crate::commands) fn secret(flag: &str, text: &str) -> anyhow::Result<(String, String)> {
     if let Some((key, _)) = text.split_once('=') {
         return Err(Usage::error(format!("{flag} takes only a name: export {key}, then pass {flag} {key}")));
     }

@@ -140,14 +140,10 @@ async fn policies(
         }
         None => (None, Vec::new()),
     };
-    let uses_bundled =
-        values.get(&registry::OPA_USE_BUNDLED, &deps.limits) != Some(config::Value::Bool(false));
-    let severity = values.text(&registry::OPA_BUNDLED_SEVERITY, &deps.limits);
     let own = policies::service::to_evaluate(tx, unit).await?;
     let required_tags = values.text(&registry::OPA_REQUIRED_TAGS, &deps.limits).unwrap_or_default();
     let policies = PolicySet {
-        bundled: uses_bundled
-            .then(|| severity.as_deref().and_then(Severity::parse).unwrap_or(Severity::Block)),
+        bundled: policies::enforcement::bundled_severity(values, &deps.limits),
         own,
         repository,
         facts: facts(&required_tags),

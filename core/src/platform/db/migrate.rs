@@ -141,6 +141,7 @@ migrations! {
     1166 "instance_checks";
     1167 "delivered_secrets";
     1168 "pull_request_run_lists";
+    1170 "access_managers";
 }
 
 const CREATE_TABLE: &str = "

@@ -15,7 +15,7 @@ use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::platform::access::{AccessError, Ctx};
 use plumbline_core::platform::grants::ROLE_REFUSAL;
-use plumbline_core::platform::rate_limits;
+use plumbline_core::platform::{rate_limits, teams};
 use utoipa::openapi::OpenApi;
 use uuid::Uuid;
 
@@ -72,11 +72,32 @@ async fn authorize(
     let request = match check(&ctx, rule.need) {
         Ok(()) => request,
         Err(ROLE_REFUSAL) => grants::check(&deps, &ctx, rule, request).await?,
+        Err(AccessError::KeysForbidden)
+            if matches!(rule.below.split('/').nth(1), Some("teams" | "grants")) =>
+        {
+            require_access_manager(&deps, &ctx).await?;
+            request
+        }
         Err(refusal) => return Err(refusal.into()),
     };
     let mut request = confinement::check(&deps, &ctx, rule, request).await?;
     request.extensions_mut().insert(ctx);
     Ok(next.run(request).await)
+}
+
+async fn require_access_manager(deps: &Deps, ctx: &Ctx) -> Result<(), Problem> {
+    let conn = deps.db.conn().await?;
+    match teams::managers::require::<teams::TeamError>(&conn, ctx).await {
+        Err(teams::TeamError::Access(refusal)) => {
+            let mut problem = Problem::from(refusal);
+            problem.detail =
+                "This API key cannot manage teams and grants. Sign in as an admin, or use an admin's key \
+                that was created with --manage-access."
+                    .into();
+            Err(problem)
+        }
+        result => result.map_err(Problem::from),
+    }
 }
 
 pub(crate) async fn limit_rate(deps: &Deps, principal: Uuid) -> Result<(), Problem> {

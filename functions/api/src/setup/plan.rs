@@ -174,7 +174,7 @@ impl Plan {
         let listed: HashSet<Address> = file.entries.iter().map(Entry::address).collect();
         let parents: HashSet<(&str, String)> =
             file.entries.iter().map(|entry| (entry.kind.section, entry.name.clone())).collect();
-        let (mut stored, mut unlisted) = (HashMap::new(), Vec::new());
+        let (mut stored, mut unlisted, mut grants) = (HashMap::new(), Vec::new(), HashSet::new());
         for entry in &self.current.entries {
             let (kind, address) = (entry.kind, entry.address());
             let is_managed = if kind.parent.is_empty() {
@@ -182,7 +182,10 @@ impl Plan {
             } else {
                 parents.contains(&(kind.parent, entry.parent.clone()))
             };
-            // Older installations can hold identical grants. All but one count as unlisted.
+            // Older installations can hold identical grants. Deleting one deletes them all.
+            if kind.noun == "grant" && !grants.insert(entry.address()) {
+                continue;
+            }
             if listed.contains(&address) && !stored.contains_key(&address) {
                 stored.insert(address, entry.clone());
             } else if is_managed {

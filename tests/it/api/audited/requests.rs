@@ -216,6 +216,7 @@ async fn variables(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) 
     let place = place.replace("{id}", &set);
     let variable = if method == "POST" { String::new() } else { stage.id(unit, &place, new.clone()).await };
     let body = match (method, path) {
+        ("POST", "variables/check") => Some(json!({ "items": [new] })),
         ("POST", "variable-sets") => Some(json!({ "name": "another" })),
         ("PATCH", "variable-sets/{id}") => Some(json!({ "priority": 1 })),
         _ if path.ends_with("/import") => Some(json!({ "content": "k = 1" })),
@@ -491,6 +492,7 @@ async fn others(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -> 
             let request = by_admin(&path.replace("{id}", &id));
             if method == "PUT" { request.with(json!({ "rights": ["approve"] })) } else { request }
         }
+        ("POST", "setup/diff" | "setup/apply") => by_admin(path).with(crate::api::setup::no_changes()),
         ("POST", "selectors/preview") => by_admin(path).with(json!({ "selector": { "names": ["*"] } })),
         ("POST", "git-credentials") => by_admin(path).with(forge),
         (_, path) if path.starts_with("git-credentials/") => {

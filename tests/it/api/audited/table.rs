@@ -54,6 +54,7 @@ const OF_THE_RUN: &str = "a phase of a run reads what is the run's; its begin is
 const GOES_ON: &str = "a session goes on whose begin is recorded; that a token comes twice is, too";
 const ASKS_A_FORGE: &str = "lists branches; a login that it takes is recorded when it is used";
 const POLLS: &str = "does what the next poll would do; the runs that it starts are recorded";
+const DELEGATES: &str = "each change is recorded by its own use case";
 const LOOKS: &str = "says what would change, and changes nothing";
 const ADDITIONS: &str = "attribute paths, and the redacted rules and policies that no state manages";
 const FINDINGS: &str = "identifiers, tags and attribute paths, without attribute values";
@@ -353,6 +354,7 @@ rows! {
     "GET /api/v1/overview"                                             nothing NAMES;
     "GET /api/v1/policies"                                             nothing NAMES;
     "POST /api/v1/policies"                                            unit PolicyCreate;
+    "GET /api/v1/policies/gate"                                        nothing NAMES;
     "POST /api/v1/policies/test"                                       unit PolicyTest;
     "POST /api/v1/policies/verify"                                     unit PolicyTest;
     "GET /api/v1/policies/{id}"                                        nothing NAMES;
@@ -413,6 +415,10 @@ rows! {
     "POST /api/v1/selectors/preview"                                   nothing LOOKS;
     "GET /api/v1/sessions"                                             nothing OWN;
     "DELETE /api/v1/sessions/{id}"                                     platform SessionEnd;
+    "GET /api/v1/setup"                                                nothing NAMES;
+    "POST /api/v1/setup/apply"                                         nothing DELEGATES;
+    "POST /api/v1/setup/diff"                                          nothing LOOKS;
+    "GET /api/v1/setup/schema"                                         nothing OPEN;
     "GET /api/v1/short-ids"                                            nothing NAMES;
     "GET /api/v1/state-versions/{id}"                                  nothing NAMES;
     "GET /api/v1/state-versions/{id}/diff"                             unit StateRead;
@@ -463,6 +469,7 @@ rows! {
     "DELETE /api/v1/variable-sets/{id}/workspaces/{workspace_id}"      unit VariableSetDetach;
     "GET /api/v1/variables"                                            nothing NAMES;
     "POST /api/v1/variables"                                           unit VariableCreate;
+    "POST /api/v1/variables/check"                                     nothing LOOKS;
     "POST /api/v1/variables/import"                                    unit VariableCreate;
     "GET /api/v1/variables/{id}"                                       nothing NAMES;
     "PATCH /api/v1/variables/{id}"                                     unit VariableUpdate;

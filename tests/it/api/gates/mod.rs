@@ -354,3 +354,25 @@ async fn the_policy_repository_reaches_the_executor_with_the_credential_of_its_h
     assert_eq!([&source.repo_url, &source.branch, &source.working_dir], [url.as_str(), "v2", "prod"]);
     assert_eq!((repository.severity, source.credentials[0].host.as_str()), (Severity::Warn, host));
 }
+
+#[tokio::test]
+async fn an_identical_waiver_is_stored_once_and_older_copies_end_with_it() {
+    const COPY: &str = "
+        INSERT INTO gate_waivers (id, business_unit_id, gate, rule, reason, expires_at)
+        SELECT gen_random_uuid(), business_unit_id, gate, rule, reason, expires_at FROM gate_waivers";
+    let world = WorkspaceFixture::new().await;
+    let mut new = waiver("CKV_AWS_18");
+    let first = world.post("gate-waivers", new.clone()).await;
+    assert_eq!(world.post("gate-waivers", new.clone()).await, first);
+
+    new["days"] = json!(60);
+    let (_, renewed) = world.post("gate-waivers", new).await;
+    assert_ne!(renewed["expires_at"], first.1["expires_at"]);
+    assert_eq!(world.get("gate-waivers").await.1["items"], json!([renewed]));
+
+    world.run_sql(COPY).await;
+    let (_, other) = world.post("gate-waivers", waiver("CKV_AWS_19")).await;
+    let path = format!("/api/v1/gate-waivers/{}", renewed["id"].as_str().unwrap());
+    world.plane.call("DELETE", &path, world.token.as_str(), None).await;
+    assert_eq!(world.get("gate-waivers").await.1["items"], json!([other]));
+}

@@ -94,7 +94,7 @@ function Review({ run, steps, approvals }: Progress): ReactNode {
               },
               run.command !== "drift" && {
                 id: "checks",
-                label: "Checks",
+                label: "Gates",
                 badge: findings && number(findings),
                 content: <ChecksTab run={run} />,
               },

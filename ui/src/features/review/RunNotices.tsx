@@ -22,7 +22,7 @@ export function RunNotices({ run, seen }: { run: Run; seen: SeenPlan }): ReactNo
           title="The plan changed while this page was open"
           actions={<Button onPress={seen.acknowledge}>Acknowledge the new plan</Button>}
         >
-          The changes and checks below are those of the new plan. Review them before you approve.
+          The changes and gate results below are those of the new plan. Review them before you approve.
         </Notice>
       )}
       {isSavedPlan(run) && !run.is_stale && (

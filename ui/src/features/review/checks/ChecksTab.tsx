@@ -20,14 +20,14 @@ export default function ChecksTab({ run }: { run: Run }): ReactNode {
   const reports = useFindings(run);
   if (isUnchecked(run)) {
     return (
-      <Empty title="No checks ran">
+      <Empty title="No gates ran">
         <GatesOff />
       </Empty>
     );
   }
   if (run.gates.length === 0 && !reports.isLoading && !reports.data?.items.length) {
     return run.completed_at ? (
-      <Empty title="No results">The run ended before its checks reported a result.</Empty>
+      <Empty title="No results">The run ended before its gates reported a result.</Empty>
     ) : (
       <Empty title="No results yet">The scan, policies and the budget are checked while planning.</Empty>
     );

@@ -143,7 +143,7 @@ function Effect({ run, plan, leading, review, seen }: DialogProps): ReactNode {
         {target && <p className="prose">Target: {target}</p>}
         <Dangers plan={plan} leading={leading} />
         {unenforced > 0 && <p>{count(unenforced, "violation")}, not enforced</p>}
-        {isUnchecked(run) && <p>No checks ran</p>}
+        {isUnchecked(run) && <p>No gates ran</p>}
         {cost && <p>Monthly cost change: {costText(cost)}</p>}
       </Notice>
       <PlanEffects review={review} path={path} />

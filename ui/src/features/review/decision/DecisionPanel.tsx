@@ -42,7 +42,7 @@ export function DecisionPanel(decision: Decision): ReactNode {
       <Actions {...decision} />
       {isUnchecked(run) && (
         <div className={styles.part}>
-          <h2>No checks ran</h2>
+          <h2>No gates ran</h2>
           <p className="muted small">
             <GatesOff />
           </p>
@@ -50,7 +50,7 @@ export function DecisionPanel(decision: Decision): ReactNode {
       )}
       {run.gates.length > 0 && !isUnchecked(run) && (
         <div className={styles.part}>
-          <h2>Checks</h2>
+          <h2>Gates</h2>
           <ul className={styles.gates}>
             {inOrder(run.gates).map((gate) => (
               <li key={gate.gate}>
