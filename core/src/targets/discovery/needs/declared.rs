@@ -119,7 +119,7 @@ impl Declarations {
                 || backend.as_ref().is_some_and(|backend| can_keep(&backend.kind)),
             backend,
             backend_file: survey.backend_file(&detail.candidate.path, var_files, &detail.settings.variant),
-            declares_state: Readiness { needs, proposed: None }.needs_state(),
+            declares_state: Readiness { needs, proposed: None, workspace_id: None }.needs_state(),
         }
     }
 }
