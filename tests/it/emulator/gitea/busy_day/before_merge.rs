@@ -48,12 +48,9 @@ pub(super) async fn dependent_workspace(day: &Day<'_>) {
     both.finish(2).await.has(&[": 2 applied", "terraform_data.replica"]);
 
     let upstream = day.write(OUTPUTS, &three).await;
-    let waiting = upstream.follow_until(DECIDE).await;
-    waiting.has(&[
-        ": 1 applied; dependents: 1 awaiting approval",
-        "[`prod-db` (dependent)](",
-        "terraform_data.db",
-    ]);
+    upstream.follow_until(DECIDE).await.has(&["[`prod-db` (dependent)](", "terraform_data.db"]);
+    // The run of the automatic merge may still be planning.
+    upstream.shows(&[": 1 applied; dependents: 1 awaiting approval"]).await;
     upstream.finish(2).await.has(&["dependents: 1 applied"]);
 }
 
