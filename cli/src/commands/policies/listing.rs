@@ -27,12 +27,12 @@ pub(super) async fn list(app: &App, page: PageArgs) -> anyhow::Result<Outcome> {
     let Gate { enforcement, bundled } = gate(app).await?;
     app.show(&policies, |screen, page: Page<Shown>| {
         let mut table =
-            Table::new(&["NAME", "SEVERITY", "VERSION", "IN USE", "INPUT", "RUNS", "DESCRIPTION", "ID"]);
+            Table::new(&["ID", "NAME", "SEVERITY", "VERSION", "IN USE", "INPUT", "RUNS", "DESCRIPTION"]);
         page.items.into_iter().for_each(|shown| table.row(row(shown)));
         if page.next_cursor.is_none() {
             let used = in_use(&enforcement, "yes".into());
             for Bundled { name, description, severity } in bundled {
-                let cells: [&str; 8] = [&name, &severity, "-", &used, "-", "-", &description, "-"];
+                let cells: [&str; 8] = ["-", &name, &severity, "-", &used, "-", "-", &description];
                 table.row(cells.map(str::to_owned));
             }
         }
@@ -69,7 +69,7 @@ fn row(Shown { policy, applicability, enforcement }: Shown) -> [String; 8] {
         None => policy.check.status,
     };
     let (used, description) = (in_use(&enforcement, version), policy.description.unwrap_or_default());
-    [policy.name, policy.severity, policy.version.to_string(), used, input, runs, description, policy.id]
+    [policy.id, policy.name, policy.severity, policy.version.to_string(), used, input, runs, description]
 }
 
 fn in_use(enforcement: &Enforcement, version: String) -> String {

@@ -39,7 +39,7 @@ pub(super) fn rows() -> Vec<Row> {
             "policy list",
             "GET /policies",
             Get("GET /policies"),
-            "NAME SEVERITY VERSION IN USE INPUT RUNS DESCRIPTION ID\ntags warn 2 1 scalr terraform (overridden) L",
+            "ID NAME SEVERITY VERSION IN USE INPUT RUNS DESCRIPTION\nL tags warn 2 1 scalr terraform (overridden)",
         ),
         ("policy show tags", "GET /policies/L", Get("GET /policies/L"), "package main"),
         (
