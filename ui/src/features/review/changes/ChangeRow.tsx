@@ -18,7 +18,8 @@ const FINDINGS_MAX = 3;
 /** The attributes of a destroyed resource only identify it. */
 const DESTROYED_ATTRIBUTES_MAX = 3;
 
-const rank = ({ severity }: Schema<"Finding">): number => ({ block: 0, warn: 1, info: 2 })[severity];
+const rank = ({ severity, waived }: Schema<"Finding">): number =>
+  waived ? 3 : { block: 0, warn: 1, info: 2 }[severity];
 
 export type Findings = Map<string, Schema<"Finding">[]>;
 
@@ -59,7 +60,7 @@ export const ChangeRow = memo(function ChangeRow({
   const names = isResource ? new Set([address, address.replaceAll(/\[("(\\.|[^"\\])*"|\d+)\]/g, "")]) : [];
   const findings = [...names]
     .flatMap((name) => allFindings?.get(name) ?? [])
-    .filter(({ waived }) => !waived)
+    .filter(({ waived }) => !waived || waived.waiver_id)
     .sort((a, b) => rank(a) - rank(b));
   const notes = notesOf(change);
   const { shown, folded } = arrange(change);

@@ -22,7 +22,7 @@ export function FindingLine({ finding }: { finding: Finding }): ReactNode {
   return (
     <p>
       <Severity finding={finding} />
-      &ensp;{finding.message} <span className="muted">· {finding.rule}</span>
+      &ensp;{finding.message} <span className="muted">· {finding.waived?.reason ?? finding.rule}</span>
     </p>
   );
 }
