@@ -160,7 +160,7 @@ async fn edits_and_renames_update_in_place_and_show_who_gains_access() {
         ("    tags: { Team: web }\n    variable_sets: [common]\n", ""),
         ("    git: { depends_on: [app@dev] }\n", ""),
         ("state_consumers: { workspaces: [app@prod] }", "git: { depends_on: [app@prod] }"),
-        ("members: [Ada@example.com], groups: [web-admins]", "groups: [ops]"),
+        ("members: [Ada@example.com], groups: [Web-Admins]", "groups: [ops]"),
         ("[approve, apply]", "[approve]"),
         ("note: Experiments", "note: Trials"),
         ("checkov: { mode: off }", "checkov: {}"),
@@ -241,6 +241,23 @@ async fn pruning_is_explicit_and_spares_state_instances_and_omitted_sections() {
     assert_eq!(column(&shown, "object"), ["workspace unused@dev"]);
     let warnings = shown["warnings"].to_string();
     assert!(warnings.contains("net@dev") && warnings.contains("instance docs"), "{warnings}");
+}
+
+#[tokio::test]
+async fn pruning_keeps_a_listed_grant_that_older_data_has_twice() {
+    const COPY: &str = "
+        INSERT INTO grants (id, business_unit_id, team_id, rights, selector)
+        SELECT gen_random_uuid(), business_unit_id, team_id, rights, selector FROM grants";
+    let plane = TestPlane::start().await;
+    let admin = Admin::of(&plane, "default").await;
+    let file = "teams: [{ name: web }]\ngrants: [{ team: web, rights: [plan], selector: { names: [app] } }]";
+    apply(&admin, &sections(file)).await;
+    plane.db().conn().await.unwrap().batch(COPY).await.unwrap();
+
+    let shown = apply(&admin, &with(sections(file), "prune", true)).await;
+
+    assert_eq!(shown["changes"], json!([]));
+    assert_eq!(admin.ok("GET", "grants", None).await["items"].as_array().unwrap().len(), 2);
 }
 
 #[tokio::test]

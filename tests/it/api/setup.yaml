@@ -65,7 +65,7 @@ policies:
       	input.databases
       }
 teams:
-  - { name: web, members: [Ada@example.com], groups: [web-admins] }
+  - { name: web, members: [Ada@example.com], groups: [Web-Admins] }
 approval_rules:
   - { name: prod, workspace: chart, risk_min: replace, teams: [web], not_author: true }
 grants:

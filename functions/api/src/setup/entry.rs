@@ -111,7 +111,7 @@ pub(super) fn selector(fields: &Value) -> Result<Selector, Problem> {
 /// Removes differences without meaning: the order of sets, and case where the server ignores it.
 pub(super) fn canonicalize(fields: &mut Value) {
     for (name, value) in fields.as_object_mut().into_iter().flatten() {
-        if has("user users members subscription_id azure_subscription_id tenant_id client_id", name) {
+        if has("user users members groups subscription_id azure_subscription_id tenant_id client_id", name) {
             for one in each_mut(value) {
                 if let Value::String(text) = one {
                     *text = text.to_lowercase();

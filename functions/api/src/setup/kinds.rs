@@ -191,8 +191,7 @@ fn workspaces() -> Vec<Kind> {
 fn rules() -> Vec<Kind> {
     vec![
         Kind {
-            defaults: r#"{"enabled": true, "description": "", "tests_rego": ""}"#,
-            derived: "severity",
+            defaults: r#"{"enabled": true, "description": "", "tests_rego": "", "severity": "block"}"#,
             ..kind("policies", "policy", "/policies", "/policies/{id}", "name")
         },
         Kind {
