@@ -67,6 +67,9 @@ async fn a_real_gitea_has_obstacles_until_its_branch_protection_allows_the_merge
 
     let access = format!("/collaborators/{PLUMBLINE}");
     host.send(BOB, Method::PUT, &access, json!({ "permission": "write" })).await;
+    // Without admin access, the rule on stale approvals is unreadable, so Carol's does not count.
+    assert_obstacles(forge, 1, &["1 of the 2 approvals", "optional"]).await;
+    host.review("carol", 1, Verdict::Approve).await;
     assert_obstacles(forge, 1, &["optional"]).await;
     assert_eq!(blocking_checks(forge).await, "");
     host.protect(json!({ "required_approvals": 5 })).await;
