@@ -64,7 +64,7 @@ pub enum RepoCommand {
     },
 }
 
-/// `plumb repo edit`
+/// `plumb repo update`
 #[derive(Debug, Args)]
 pub struct EditArgs {
     /// Repository ID, URL or OWNER/NAME.

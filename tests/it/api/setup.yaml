@@ -82,7 +82,7 @@ repositories:
     api_credential: git
     trusted_bots: [renovate]
     directory_rules:
-      - { pattern: "examples/*", ignore: true }
+      - { pattern: "./examples/*/", ignore: true }
       - { pattern: "envs/*", workspace: { environment: dev, branch: main, variable_sets: [common] } }
 instances:
   - { name: docs, service_type: web, size: small, inputs: { colour: red } }

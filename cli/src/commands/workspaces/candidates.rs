@@ -106,7 +106,7 @@ pub(super) fn print_imported(screen: &Screen, result: &Value) -> anyhow::Result<
     if result["atlantis"].is_object() && !created.is_empty() {
         screen.note(
             "Once Atlantis no longer serves the repository, Plumbline can accept comments that start with `atlantis`:\n  \
-             plumb repo edit REPO --atlantis-commands true",
+             plumb repo update REPO --atlantis-commands true",
         );
     }
     if let Some(first) = ready.first() {

@@ -163,6 +163,14 @@ pub(super) fn normalize(deps: &Deps, entry: &mut Entry, old: Option<&Entry>) -> 
     Ok(())
 }
 
+/// The API does not tell an instance's own inputs from defaults, so omitting one cannot remove it.
+pub(super) fn kept_inputs(entry: &Entry, old: &Entry) -> Option<String> {
+    let stored = pairs(&old.fields["inputs"]).map(|(name, _)| name.as_str());
+    let kept = Vec::from_iter(stored.filter(|name| entry.fields["inputs"].get(*name).is_none())).join(", ");
+    (!kept.is_empty())
+        .then(|| entry.remark("inputs", &format!("keeps the inputs that the file omits: {kept}.")))
+}
+
 pub(super) fn exposed_secret(entry: &Entry) -> Option<String> {
     let value = entry.fields["value"].as_str()?;
     looks_secret(text(&entry.fields["key"]), Some(value), entry.fields["is_hcl"] == true).then(|| {

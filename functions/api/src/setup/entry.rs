@@ -2,7 +2,7 @@
 
 use axum::http::StatusCode;
 use plumbline_core::formats::forges::repository_key;
-use plumbline_core::formats::repositories::{LocalRepos, RepoUrl};
+use plumbline_core::formats::repositories::{LocalRepos, RepoUrl, check_working_dir};
 use plumbline_core::formats::yaml::Node;
 use plumbline_core::platform::selectors::Selector;
 use serde_json::Value;
@@ -33,6 +33,12 @@ pub(super) struct Entry {
 impl Entry {
     pub(super) fn new(kind: &'static Kind, parent: &str, mut fields: Value) -> Self {
         canonicalize(&mut fields);
+        if kind.section == "directory_rules"
+            && !text(&fields["pattern"]).trim().is_empty()
+            && let Ok(stored) = check_working_dir(text(&fields["pattern"]))
+        {
+            fields["pattern"] = stored.into();
+        }
         Self {
             kind,
             parent: parent.to_owned(),

@@ -195,6 +195,7 @@ impl Plan {
         for mut entry in std::mem::take(&mut file.entries) {
             let old = stored.remove(&entry.address()).or_else(|| predecessor(&entry, &mut unlisted));
             if old.as_ref().is_none_or(|old| old.fields != entry.fields) {
+                self.warnings.extend(old.as_ref().and_then(|old| checks::kept_inputs(&entry, old)));
                 checks::normalize(&self.client.deps, &mut entry, old.as_ref())
                     .map_err(|problem| entry.locate(problem))?;
             }
