@@ -57,7 +57,11 @@ impl Flow {
             self.count("SELECT count(*) FROM tasks WHERE class = 'short' AND status = 'running'").await;
         let worker = self.worker(i32::try_from(held).unwrap() + 1);
         let outbound = OutboundFunction(self.plane.as_function(Function::Outbound));
-        Box::pin(plumbline_worker::handle(&worker, &FakeLauncher::default(), &outbound)).await.unwrap();
+        let launcher = FakeLauncher::default();
+        // On a slow machine, one invocation can reach its time limit.
+        while Box::pin(plumbline_worker::handle(&worker, &launcher, &outbound)).await.unwrap().short_tasks > 0
+        {
+        }
     }
 
     /// Handles every delivery, but starts no executor.

@@ -123,7 +123,7 @@ async fn a_plan_with_a_rejected_change_names_it_and_has_the_rules_of_its_merge()
     assert_says(&comment, &format!("**rejected** change of #{rejected}"));
     assert_says(&comment, "2 more approvals required");
 
-    flow.command(BOB, rejected, "retry").await;
+    flow.follow(rejected, "retry").await;
     assert_eq!(flow.latest("net").await["status"], "awaiting_approval");
     assert_says(flow.command(BOB, number, "approve").await, "1 more approval required");
 }
