@@ -239,6 +239,12 @@ async fn set(app: &App, args: &SetArgs) -> anyhow::Result<Outcome> {
         return Err(refuse());
     }
     let value = value(app, args, is_secret)?;
+    // A command that failed earlier in the pipeline leaves stdin empty.
+    if args.value_stdin && value.as_deref() == Some("") && stored.is_some_and(|one| one.is_secret) {
+        return Err(Usage::error(
+            "stdin is empty, so the secret was kept; to empty it, pass --value-file /dev/null",
+        ));
+    }
     let category = if args.env { ENV } else { "terraform" };
     let known = value.as_ref().or(stored.and_then(|one| one.value.as_ref()));
     let draft = json!({

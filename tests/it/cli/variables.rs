@@ -306,3 +306,14 @@ async fn a_secret_at_a_terminal_is_hidden_and_must_be_one_line() {
     let bodies = Vec::from_iter(server.asked("POST", "/variables").into_iter().map(|asked| asked.body));
     assert_eq!(bodies, [json!({ "key": "key", "value": "hush ", "is_secret": true })]);
 }
+
+#[tokio::test]
+async fn empty_stdin_does_not_replace_a_secret() {
+    let server = FakeServer::start().await;
+    let plumb = Plumb::signed_in(&server).await;
+    server.on("GET", "/variables", [page(&[variable("key", json!(null), true)])]);
+
+    let refused = plumb.run(&["var", "set", "key", "--value-stdin"]).await;
+
+    assert!(refused.code == 2 && refused.stderr.contains("the secret was kept"), "{refused:?}");
+}
