@@ -62,7 +62,7 @@ pub(crate) async fn run(app: &App, command: SetupCommand) -> anyhow::Result<Outc
         SetupCommand::Export => {
             let document = app.client.call(routes::EXPORT_SETUP, []).send().await?;
             app.show(&document, |screen, export: Value| {
-                warn(app, &export["warnings"]);
+                warn(&export["warnings"]);
                 screen.print_file(export["file"].as_str().context("the response has no file")?)
             })
         }
@@ -135,9 +135,10 @@ async fn apply(app: &App, mut request: Value, yes: bool) -> anyhow::Result<Outco
     while !pending.is_empty() {
         request["changes"] = json!(pending);
         let sent = app.client.call(routes::APPLY_SETUP, []).body(request.clone()).send().await;
-        let batch: Value =
-            sent.context("the apply is incomplete; repeat it to make the remaining changes")?.read()?;
-        warn(app, &batch["warnings"]);
+        let batch: Value = sent
+            .context("the apply is incomplete; `plumb setup diff` shows the remaining changes")?
+            .read()?;
+        warn(&batch["warnings"]);
         let before = pending.len();
         pending.retain(|id| !items(&batch["applied"]).contains(id));
         anyhow::ensure!(pending.len() < before, "the server made none of the remaining changes");
@@ -199,15 +200,16 @@ fn show(app: &App, diff: &Value) -> anyhow::Result<()> {
         format!("Business unit {unit}: {created} to create, {updated} to update, {deleted} to delete.")
     });
     app.report(&Document::of(diff), &plain(&lines.join("\n")))?;
-    warn(app, &diff["warnings"]);
+    warn(&diff["warnings"]);
     for obstacle in items(&diff["obstacles"]) {
         eprintln!("Cannot apply: {}", plain(text(obstacle)));
     }
     Ok(())
 }
 
-fn warn(app: &App, warnings: &Value) {
-    items(warnings).iter().for_each(|warning| app.screen.note(&format!("Warning: {}", text(warning))));
+/// Printed even with --quiet: a warning can mean that a secret or a grant was kept.
+fn warn(warnings: &Value) {
+    items(warnings).iter().for_each(|warning| eprintln!("Warning: {}", plain(text(warning))));
 }
 
 fn items(value: &Value) -> &[Value] {

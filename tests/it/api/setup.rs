@@ -197,6 +197,20 @@ async fn a_secret_is_rotated_or_kept_but_never_emptied() {
     let guess =
         plane.call("POST", "/api/v1/setup/diff", operator.as_str(), set_to("hunter2-rotated")).await.2;
     assert_eq!(column(&guess, "action"), ["update"], "a correct guess is not confirmed");
+
+    let stale = with(request.clone(), "changes", column(&diff(&admin, &request).await, "id"));
+    apply(&admin, &set_to("hunter2-colleague")).await;
+    assert_eq!(admin.call("POST", "setup/apply", stale).await.0, StatusCode::PRECONDITION_FAILED);
+
+    let shown = apply(&admin, &sections("variables: [{ key: db, value: plain }]")).await;
+    assert!(shown["changes"].to_string().contains("(secret)"), "{shown}");
+
+    // The value is not valid base64.
+    apply(
+        &admin,
+        &sections(&format!("variables: [{{ key: 'file:ca', secret: {{ from_env: {PASSWORD} }} }}]")),
+    )
+    .await;
 }
 
 #[tokio::test]

@@ -8,9 +8,8 @@ fn diff(ids: &[&str]) -> Reply {
     let changes = Value::from_iter(
         ids.iter().map(|id| json!({ "id": id, "action": "create", "object": format!("team {id}") })),
     );
-    Reply::json(
-        &json!({ "business_unit": "default", "changes": changes, "access": ["team a gains plan on app@dev"] }),
-    )
+    Reply::json(&json!({ "business_unit": "default", "changes": changes, "warnings": ["kept"],
+            "access": ["team a gains plan on app@dev"] }))
 }
 
 #[tokio::test]
@@ -27,7 +26,8 @@ async fn an_apply_sends_the_confirmed_changes_until_none_is_left() {
     .unwrap();
     let file = path.to_str().unwrap();
 
-    let compared = plumb.run(&["setup", "diff", file, "--exit-code"]).await;
+    let compared = plumb.run(&["setup", "diff", file, "--exit-code", "--quiet"]).await;
+    assert!(compared.stderr.contains("Warning: kept"), "{compared:?}");
     assert!(compared.code == 4 && compared.stdout.contains("+ team b\nAccess: team a gains"), "{compared:?}");
     let unconfirmed = plumb.run(&["setup", "apply", file]).await;
     assert_eq!(unconfirmed.code, 2, "{unconfirmed:?}");

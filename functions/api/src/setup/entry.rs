@@ -3,7 +3,9 @@
 use axum::http::StatusCode;
 use plumbline_core::formats::forges::repository_key;
 use plumbline_core::formats::repositories::{LocalRepos, RepoUrl, check_working_dir};
+use plumbline_core::formats::variables::files;
 use plumbline_core::formats::yaml::Node;
+use plumbline_core::platform::secrets::SecretText;
 use plumbline_core::platform::selectors::Selector;
 use serde_json::Value;
 
@@ -86,6 +88,15 @@ impl Entry {
         let mut located = Problem { detail, ..problem };
         located.facts.extend(self.line(&field).map(|line| ("line".to_owned(), Value::from(line))));
         located
+    }
+
+    /// A secret as the API takes it, which is base64 for the content of a `file:` variable.
+    pub(super) fn stored_form(&self, given: &SecretText) -> SecretText {
+        if files::is_file(text(&self.fields["key"])) {
+            files::encode(given.as_bytes()).into()
+        } else {
+            given.clone()
+        }
     }
 
     /// Each field that refers to a secret, with the name of its environment variable.

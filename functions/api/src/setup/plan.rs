@@ -229,6 +229,9 @@ impl Plan {
             }
             changed[name] = value.clone();
         }
+        if kind.noun == "variable" && changed["value"].is_string() && !old.fields["secret"].is_null() {
+            changed["secret"] = Value::Null;
+        }
         let check = &old.view["check"];
         if changed != json!({}) {
             self.steps.push(Step { entry, action: Action::Update(Box::new(old)), changed });
@@ -256,7 +259,12 @@ impl Plan {
                 (Some(given), Some(old)) => {
                     let setting = entry.kind.integration.and_then(|integration| integration.setting(field));
                     let owner = setting.map_or(old.id(), |setting| setting.name);
-                    if self.current.facts.stored.matches(&self.client.deps, owner, field, given) {
+                    if self.current.facts.stored.matches(
+                        &self.client.deps,
+                        owner,
+                        field,
+                        &entry.stored_form(given),
+                    ) {
                         unchanged.push(field.to_owned());
                     }
                 }
@@ -312,7 +320,11 @@ impl Step {
             json!({ "name": name, "from": old, "to": schema::shorten(field, new) })
         }));
         let mut change = json!({ "action": action, "section": self.entry.kind.root(), "object": self.entry.label(), "fields": fields });
-        let stored = self.stored().map(Entry::id).unwrap_or_default();
+        let mut stored = self.stored().map(Entry::id).unwrap_or_default().to_owned();
+        // Only the version shows that someone else has rotated a secret.
+        if let Some(old) = self.stored().filter(|old| !old.secrets().is_empty()) {
+            stored += &old.view["version"].to_string();
+        }
         let digest = Sha256Digest::of_both(stored.as_bytes(), change.to_string().as_bytes()).to_string();
         change["id"] = Value::from(&digest[..20]);
         change

@@ -88,7 +88,7 @@ fn body(plan: &Plan, entry: &Entry, fields: &Value, request: &str) -> Value {
         .request(Value::Object(taken.map(|(name, value)| (name.clone(), value.clone())).collect()));
     for (field, variable) in entry.secrets() {
         match plan.input.secrets.get(variable) {
-            Some(secret) => body[field] = secret.expose().into(),
+            Some(secret) => body[field] = entry.stored_form(secret).expose().into(),
             None => _ = remove(&mut body, field),
         }
     }
