@@ -89,7 +89,7 @@ test("a superadmin manages units, settings, keys and a pause", async ({ page, st
   await inspect(page, "manual-search", { filled: false });
   await result.click();
   await expect(page.getByRole("row", { name: "stale-plan" })).toBeInViewport();
-  await page.goto("/manual/reference/yaml#helm-values");
+  await page.goto(`${url}/manual/reference/yaml#helm-values`);
   await expect(page).toHaveURL(/\/manual\/reference\/files#helm-values$/);
 });
 
