@@ -1,8 +1,8 @@
 import { execFileSync } from "node:child_process";
 import { readFile } from "node:fs/promises";
-import { resolve } from "node:path";
 import type { Page } from "@playwright/test";
 import { data, expect, type Schemas, signIn, test, waitFor } from "./harness";
+import { binary } from "./harness/emulator";
 import { inspect } from "./inspect";
 import { MARKUP } from "./page";
 
@@ -69,9 +69,8 @@ test("an admin verifies the log, and the CLI accepts its export", async ({ page,
   await page.getByRole("button", { name: "Download" }).click();
   const file = testInfo.outputPath("audit.jsonl");
   await (await download).saveAs(file);
-  const plumb = resolve(process.env.PLUMBLINE_BIN || "../target/debug", "plumb");
   const args = ["audit", "verify", "--file", file, "--public-key", checkpoint?.public_key ?? ""];
-  expect(execFileSync(plumb, args, { encoding: "utf8" })).toContain("intact");
+  expect(execFileSync(binary("plumb"), args, { encoding: "utf8" })).toContain("intact");
   await inspect(page, "audit-export", { filled: false });
   await page.getByRole("button", { name: "Done" }).click();
 

@@ -8,6 +8,7 @@ import { waitFor } from "../../seed/lib/wait";
 import { PRICES } from "../../seed/sources";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
+const BINARIES = process.env.PLUMBLINE_BIN || join(root, "target/debug");
 const STOP_TIMEOUT_MS = 60_000;
 
 const OPTIONS = "--port 0 --store-port 0 --pg-port 0 --fsync off --sweep-seconds 1".split(" ");
@@ -25,6 +26,8 @@ const SETTINGS = {
   PLUMBLINE_INSTALL_TOOLS: "on",
 };
 
+export const binary = (name: string) => resolve(BINARIES, name);
+
 /** With `scans`, the scan gate keeps its default mode instead of being off. */
 export type EmulatorOptions = { args?: string[]; env?: Record<string, string>; scans?: boolean };
 export type Emulator = Installation & { stop: () => void };
@@ -34,7 +37,7 @@ export async function startEmulator(
   logFile: string,
   { args = [], env, scans }: EmulatorOptions = {},
 ): Promise<Emulator> {
-  const program = resolve(process.env.PLUMBLINE_BIN || join(root, "target/debug"), "plumbline-emulator");
+  const program = binary("plumbline-emulator");
   const dir = mkdtempSync(join(tmpdir(), "plumbline-e2e-"));
   // Under root, Postgres and runs have their own users.
   chmodSync(dir, 0o711);

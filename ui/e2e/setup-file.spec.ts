@@ -1,0 +1,71 @@
+import { execFile } from "node:child_process";
+import { mkdtempSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import type { Credentials } from "../seed/lib/api";
+import type { Installation } from "../seed/lib/installation";
+import { sourceFile } from "../seed/sources";
+import { apiAs, createUser, data, expect, test } from "./harness";
+import { binary } from "./harness/emulator";
+
+/** Each seeded business unit, with some of the objects that its export must have. */
+const UNITS = {
+  default: ["name: orders-prod", "key: database_password", "name: backups", "service_type: bucket"],
+  payments: ["name: ledger-prod"],
+};
+
+/** Adds what a setup file does not hold, and returns two admins of every unit. */
+async function prepare({ url, superadmin, kubeconfig }: Installation, catalog: string) {
+  const api = await apiAs(url, superadmin, "default");
+  await api.POST("/api/v1/clusters", { body: { name: "local", kubeconfig } });
+  await api.PUT("/api/v1/catalog", { body: { catalog } });
+  await api.POST("/api/v1/business-units", { body: { slug: "payments", name: "Payments" } });
+  const { items } = await data(api.GET("/api/v1/business-units"));
+  const memberships = items.map(({ id }) => ({ business_unit_id: id, role: "admin" as const }));
+  const admin = (name: string) => createUser(url, api, { email: `${name}@example.com`, name, memberships });
+  return Promise.all([admin("first"), admin("second")]);
+}
+
+/** Signs in, and returns a function that runs `plumb` in a business unit and throws if it fails. */
+async function plumbAs({ url, kubeconfig }: Installation, { email, password }: Credentials, dir: string) {
+  const env = {
+    PLUMB_SERVER: url,
+    PLUMB_CONFIG_DIR: mkdtempSync(join(dir, "plumb-")),
+    PLUMB_PASSWORD: password,
+    SETUP_LOCAL_KUBECONFIG: kubeconfig,
+    SETUP_ORDERS_PROD_DATABASE_PASSWORD: "example-database-password",
+  };
+  const plumb = (unit: string, ...args: string[]) =>
+    promisify(execFile)(binary("plumb"), args, { env: { ...env, PLUMB_BUSINESS_UNIT: unit } });
+  await plumb("default", "login", "--email", email);
+  return plumb;
+}
+
+test("the seed's setup is copied exactly, and written only once", async ({ installation, startEmpty }) => {
+  const empty = await startEmpty({ env: { PLUMBLINE_INSTALL_TOOLS: "on" } });
+  // Two callers, so that background work of the first apply is never counted against the second.
+  const [first, second] = await prepare(empty, sourceFile(installation, "catalog.yaml"));
+  const inSeed = await plumbAs(installation, installation.superadmin, empty.dir);
+  const asFirst = await plumbAs(empty, first, empty.dir);
+  const asSecond = await plumbAs(empty, second, empty.dir);
+
+  for (const [unit, objects] of Object.entries(UNITS)) {
+    const api = await apiAs(empty.url, empty.superadmin, unit);
+    const auditOf = (user_id: string) => data(api.GET("/api/v1/audit", { params: { query: { user_id } } }));
+    const exported = await inSeed(unit, "setup", "export");
+    expect(exported.stderr, `warnings about ${unit}`).toBe("");
+    for (const object of objects) expect(exported.stdout).toContain(object);
+    const file = test.info().outputPath(`${unit}.yaml`);
+    writeFileSync(file, exported.stdout);
+
+    const beforeFirst = await auditOf(first.id);
+    await asFirst(unit, "setup", "apply", file, "--yes");
+    expect(await auditOf(first.id)).not.toEqual(beforeFirst);
+    expect((await asFirst(unit, "setup", "export")).stdout).toBe(exported.stdout);
+
+    const beforeSecond = await auditOf(second.id);
+    const again = await asSecond(unit, "setup", "apply", file, "--yes");
+    expect(again.stdout).toContain(`Business unit ${unit}: no changes.`);
+    expect(await auditOf(second.id)).toEqual(beforeSecond);
+  }
+});
