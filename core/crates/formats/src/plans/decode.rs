@@ -10,6 +10,7 @@ use serde::de::{Deserializer as _, Error as _, MapAccess, Visitor};
 use serde_json::Value;
 use serde_json::value::RawValue;
 
+use super::numbers::quote_ambiguous;
 use crate::text::truncate;
 
 /// Why a plan could not be read.
@@ -77,6 +78,12 @@ pub(crate) fn decode(bytes: &[u8]) -> Result<Cow<'_, str>, PlanUnreadable> {
         Cow::Borrowed(text) => find_plan(text).map(Cow::Borrowed),
         Cow::Owned(text) => find_plan(&text).map(|plan| Cow::Owned(plan.to_owned())),
     }
+}
+
+/// The one plan in these bytes, parsed so that long numbers that differ do not compare as equal.
+pub(super) fn parse(bytes: &[u8]) -> Result<Value, PlanUnreadable> {
+    let text = decode(bytes)?;
+    serde_json::from_str(&quote_ambiguous(&text)).map_err(|error| PlanUnreadable::unfit(&error))
 }
 
 fn not_a_plan(why: impl Into<String>) -> PlanUnreadable {

@@ -14,6 +14,7 @@ mod effect;
 mod examination;
 mod format;
 mod graph;
+mod numbers;
 mod redaction;
 mod requests;
 mod risk;

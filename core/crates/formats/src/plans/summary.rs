@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::actions::PlanAction;
-use super::decode::{PlanUnreadable, decode};
+use super::decode::{PlanUnreadable, parse};
 use super::drift;
 
 /// Change counts of a plan, derived from `terraform show -json`.
@@ -88,7 +88,7 @@ struct ActionsJson {
 
 /// Counts a plan's changes.
 pub fn summarise(json: &[u8]) -> Result<PlanSummary, PlanUnreadable> {
-    let plan = serde_json::from_str(&decode(json)?).map_err(|error| PlanUnreadable::unfit(&error))?;
+    let plan = parse(json)?;
     summarise_value(&plan, &drift::counted(&plan))
 }
 

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::book::{Entry, Facts as BookFacts, PlanBook};
 use super::changes::{ChangeKind, PlanChange};
-use super::decode::decode;
+use super::decode::parse;
 use super::diff::{Differences, differences};
 use super::drift;
 use super::examination::{Examination, Sources};
@@ -41,8 +41,7 @@ pub fn examine_plan(
     sources: Sources,
     inspect: impl FnOnce(&Value),
 ) -> Result<(ReadPlan, Effects), PlanUnreadable> {
-    let mut plan: Value =
-        serde_json::from_str(&decode(json)?).map_err(|error| PlanUnreadable::unfit(&error))?;
+    let mut plan = parse(json)?;
     inspect(&plan);
     let drift = drift::counted(&plan);
     let mut examination = Examination::begin(&plan, sources, known.scrub);

@@ -26,7 +26,7 @@ const CAUSES_MAX: usize = 1_000;
 /// Finds the drift in the output of `terraform show -json <plan>`, which must not be redacted: masks hide differences.
 /// Whether the plan is complete is in its summary.
 pub fn find_drift(json: &[u8], scrub: Scrub<'_>) -> Result<PlanDrift, PlanUnreadable> {
-    let plan: Value = serde_json::from_str(&decode(json)?).map_err(|error| PlanUnreadable::unfit(&error))?;
+    let plan = decode::parse(json)?;
     let [drifted, planned] = ["resource_drift", "resource_changes"].map(|name| current(&plan[name]));
     let mut found = outside_changes(&plan, &drifted, &planned);
     add_planned_changes(&plan, &causes(&plan, &drifted), &mut found);

@@ -48,7 +48,7 @@ pub struct RestoredAttribute {
 
 /// Examines the output of `terraform show -json <plan>`, which must not be redacted: masks hide differences.
 pub fn find_restoration(json: &[u8], scrub: Scrub<'_>) -> Result<Restoration, PlanUnreadable> {
-    let plan: Value = serde_json::from_str(&decode(json)?).map_err(|error| PlanUnreadable::unfit(&error))?;
+    let plan = decode::parse(json)?;
     let mut objections = other_effects(&summarise_value(&plan, &[])?);
     let (drifted, mut restored) = (current(&plan["resource_drift"]), Vec::new());
     for resource in list(&plan["resource_changes"]).iter().filter(|resource| resource["mode"] != "data") {

@@ -124,3 +124,23 @@ fn list_items_of_kubernetes_objects_are_paired_by_name_unless_they_were_reordere
         ["containers[0].image", "containers[0].name", "containers[1].image", "containers[1].name"]
     );
 }
+
+#[test]
+fn long_numbers_that_differ_in_their_last_digit_are_a_change_and_can_be_sensitive() {
+    let plan = r#"{"format_version":"1.2","resource_changes":[{"address":"a.b","type":"a","change":{
+        "actions":["update"],"before_sensitive":{"n":MARK},"after_sensitive":{"n":MARK},
+        "before":{"text":"\"é\\","third":0.33333333333333333333,"n":OLD,"same":OLD},
+        "after":{"text":"\"é\\","third":0.33333333333333333333,"n":NEW,"same":OLD}}}]}"#;
+    for digits in ["12345678902234567890123", "-0.12345678902234567890123", "123456789022345678"] {
+        let (old, new) = (format!("{digits}1"), format!("{digits}2"));
+        let plan = plan.replace("OLD", &old).replace("NEW", &new);
+        let [open, secret] =
+            ["false", "true"].map(|mark| store(plan.replace("MARK", mark).as_bytes()).unwrap());
+        let attributes = |book: &PlanBook| page(book, &book.index.page(None, None, 1)).remove(0).attributes;
+
+        assert_eq!(json!(attributes(&open.book)), json!([{ "path": "n", "before": old, "after": new }]));
+        assert!(open.redacted["resource_changes"][0]["change"]["after"]["third"].is_number());
+        assert!(attributes(&secret.book)[0].sensitive);
+        assert!(!secret.redacted.to_string().contains("23456789"));
+    }
+}
