@@ -216,12 +216,17 @@ async fn a_failure_whose_cause_is_resolved_only_advises_a_new_plan() {
     assert_eq!(codes(&world).await, "attention unadopted_state");
     world.move_state(1).await;
     assert!(summary().await.ends_with("That is resolved; plan again."));
+}
 
+#[tokio::test]
+async fn a_failed_gate_is_summarized_from_its_result() {
+    let world = WorkspaceFixture::new().await;
     world.set_gate(GateKind::Scan, GateMode::Enforce).await;
     let (_, executor) = start(&world, json!({ "command": "plan" })).await;
     fail_scan(&executor).await;
-    assert!(!summary().await.contains("plumb "));
-    let baseline = format!("workspaces/{}/baseline", world.workspace);
-    assert!(world.post(&baseline, json!({ "reason": "Existing code" })).await.0.is_success());
-    assert!(summary().await.ends_with("are now accepted; plan again."));
+    world.run_sql("UPDATE runs SET error = 'other wording'").await;
+    assert_eq!(
+        health(&world).await["summary"],
+        "The latest run failed: the scan gate failed: 1 blocking finding"
+    );
 }

@@ -2,6 +2,7 @@
 
 use super::{FleetHealth, Health, HealthReason, HealthStatus};
 use crate::delivery::drift::{DriftOutcome, DriftVerdict, MATCHED_AT_LAST_APPLY};
+use crate::formats::gates::GateResult;
 use crate::formats::ids::RunId;
 use crate::formats::text::truncate;
 
@@ -38,8 +39,8 @@ pub(super) struct Evidence {
     pub(super) failed_latest: Option<Failure>,
     /// The latest run of the workspace's branch that reached its gates, if a gate failed.
     pub(super) failed_gate: Option<Failure>,
-    /// Whether that run's scan findings are now in the baseline.
-    pub(super) has_accepted_findings: bool,
+    /// That run's gate results. Empty if it used break-glass.
+    pub(super) gate_results: Vec<GateResult>,
     /// Whether the latest run failed because the state was not adopted at that time.
     pub(super) has_failed_unadopted: bool,
 }
@@ -137,12 +138,11 @@ pub(super) fn evaluate_fleet(statuses: &[HealthStatus]) -> FleetHealth {
     FleetHealth { status, summary, ok: count(HealthStatus::Ok), attention, not_checked }
 }
 
-/// Quotes only the first sentence of the error. The run has the remedies.
+/// Names the failed gate without the remedies, which the run has. Quotes the error if no result explains it.
 fn gate_summary(statement: &str, error: Option<&str>, evidence: &Evidence) -> String {
-    if evidence.has_accepted_findings {
-        return format!("{statement}. Its scan findings are now accepted; plan again.");
-    }
-    quoting(statement, error.and_then(|error| error.split(". ").next()))
+    let failed = evidence.gate_results.iter().find(|result| result.is_closed());
+    let cause = failed.map(|result| format!("the {} gate failed: {}", result.gate, result.describe()));
+    quoting(statement, cause.as_deref().or(error))
 }
 
 /// A statement, followed by the first line of its cause.

@@ -7,9 +7,8 @@ SELECT w.id, w.unaccepted_run_id, w.blocked_reason, w.blocked_run_id, w.path_sta
        latest.id AS latest_id, latest.error AS latest_error,
        coalesce(latest.has_failed, false) AS has_latest_failed,
        gated.id AS failed_gate_id, gated.error AS failed_gate_error,
-       CASE WHEN gated.id IS NULL THEN false
-            ELSE (SELECT true FROM gate_baseline_entries b WHERE b.workspace_id = w.id AND b.run_id = gated.id LIMIT 1)
-                 IS TRUE END AS has_accepted_findings,
+       -- With break-glass, a failed result may have been overridden.
+       CASE WHEN gated.break_glass_at IS NULL THEN gated.gate_results END AS gate_results,
        -- A plan only warns of an unadopted state, so it failed for another reason.
        CASE WHEN latest.has_failed AND latest.command <> 'plan'
             THEN (SELECT bool_or(s.notices @> '{"notices": [{"code": "unadopted_state"}]}')
@@ -43,7 +42,7 @@ LEFT JOIN LATERAL (
     ORDER BY id DESC LIMIT 1) latest ON true
 -- The latest run of the workspace's branch that reached its gates, if one failed. Drift checks run no gates.
 LEFT JOIN LATERAL (
-    SELECT id, error, status_reason
+    SELECT id, error, status_reason, gate_results, break_glass_at
     FROM runs
     WHERE workspace_id = w.id AND command <> 'drift' AND pull_request_id IS NULL
       AND (branch = w.repo_ref OR (w.repo_url = '' AND (command = 'drift' OR approved_at IS NOT NULL)))
