@@ -133,6 +133,12 @@ test("code with a backend and required variables gets from import to applied wit
     await submit(page, "Done");
     await expect(page.getByText("The baseline now contains these scan findings.")).toBeVisible();
     await expect(button(page, "Accept as baseline")).toHaveCount(0);
+    await page.getByRole("link", { name: "web", exact: true }).first().click();
+    const runLink = page.getByRole("link", { name: "Open the run" }).first();
+    await expect(runLink).toBeVisible();
+    await expect(page.getByText("Resolved; plan again")).toBeVisible();
+    await expect(button(page, "Accept as baseline")).toHaveCount(0);
+    await page.goBack();
     await button(page, "Plan again").click();
     await submit(page, "Start run");
     await button(page, "Approve").click();

@@ -11,7 +11,7 @@ import { Message } from "@/components/Message";
 import { Notice } from "@/components/Status";
 import { Time } from "@/components/Time";
 import { isBlocking } from "@/features/review/checks/gates";
-import type { Run } from "@/features/review/queries";
+import { type Run, useFindings } from "@/features/review/queries";
 import { IncompleteBackend, isUnpinned, UnacceptedBackend } from "@/features/state/KeptBackend";
 import { UnadoptedState } from "@/features/state/UnadoptedState";
 import { MissingVariables } from "@/features/variables/MissingVariables";
@@ -62,9 +62,7 @@ export function Notices({ workspace }: Props): ReactNode {
                   <LinkButton small href={path(`runs/${reason.run_id}`)}>
                     Open the run
                   </LinkButton>
-                  {FAILURES.includes(reason.code) && can("administer_gates") && (
-                    <AcceptFailedScan runId={reason.run_id} />
-                  )}
+                  {FAILURES.includes(reason.code) && <FailedScan runId={reason.run_id} />}
                 </>
               )
             }
@@ -93,11 +91,22 @@ export function Notices({ workspace }: Props): ReactNode {
   );
 }
 
-/** Offers a baseline if the findings of a scan failed the run. */
-function AcceptFailedScan({ runId }: { runId: string }): ReactNode {
+/** The next step, if the findings of a scan failed the run. */
+function FailedScan({ runId }: { runId: string }): ReactNode {
   const run = useRead("/api/v1/runs/{id}", { path: { id: runId } }).data as Run | undefined;
   const scan = run?.gates.find(({ gate, verdict }) => gate === "scan" && verdict === "violated");
   if (!run || !scan || !isBlocking(scan, run)) return null;
+  return <ScanRemedy run={run} />;
+}
+
+function ScanRemedy({ run }: { run: Run }): ReactNode {
+  const { can } = useUnit();
+  const { data, isLoading } = useFindings(run);
+  if (data?.is_scan_accepted) {
+    const isStillBlocked = run.gates.some((result) => result.gate !== "scan" && isBlocking(result, run));
+    return <strong>{isStillBlocked ? "Accepted; another gate also failed" : "Resolved; plan again"}</strong>;
+  }
+  if (isLoading || !can("administer_gates")) return null;
   return <AcceptFindingsButton id={run.workspace_id} label="Accept as baseline" small />;
 }
 
