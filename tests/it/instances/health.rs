@@ -193,6 +193,7 @@ async fn after_the_old_version_is_restored_the_failed_instance_is_upgraded_again
     assert_eq!(retry().await, 202);
     give_up(&world).await;
     assert_eq!(world.rollout().await["state"], "rolling", "a tenant's retry halts nothing");
+    assert_eq!(world.fleet().await["status"], "rolling", "the next sweep upgrades the instance");
 
     world.sweep().await;
     for _upgrade_and_verify in 0..2 {

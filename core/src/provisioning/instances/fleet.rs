@@ -65,6 +65,7 @@ fn status(summary: &FleetService, problems: &Problems) -> &'static str {
         RolloutState::Rolling if problems.has_pending || summary.in_flight > 0 => "rolling",
         RolloutState::Rolling if problems.held > 0 => "left_behind",
         RolloutState::Rolling if problems.needs_attention => "needs_attention",
+        RolloutState::Rolling if summary.behind > 0 => "left_behind",
         RolloutState::Rolling => "up_to_date",
     }
 }

@@ -71,7 +71,7 @@ fn service(row: &Row) -> Result<FleetService, DbError> {
 pub(super) struct Problems {
     pub(super) is_retired: bool,
     pub(super) held: i64,
-    /// Whether an instance is outdated, and neither held nor failing.
+    /// Whether the rollout has an instance left to upgrade.
     pub(super) has_pending: bool,
     pub(super) needs_attention: bool,
 }
@@ -79,9 +79,9 @@ pub(super) struct Problems {
 const PROBLEMS: &str = concat!(
     "SELECT s.name, NOT s.is_offered, count(i.held_reason) FILTER (WHERE i.status = 'ready'), bool_or(EXISTS (",
     include_str!("sql/attention.sql"),
-    ")), bool_or(i.status = 'ready' AND i.held_reason IS NULL AND i.installed_digest IS DISTINCT FROM z.digest
-                 AND i.lost_claims = '{}' AND (i.installed_digest IS NOT NULL OR i.error IS NULL))
-     FROM services s JOIN instances i ON i.service = s.name AND i.status <> 'deleted'
+    ")), bool_or(",
+    include_str!("sql/is_upgradable.sql"),
+    ") FROM services s JOIN instances i ON i.service = s.name AND i.status <> 'deleted'
      JOIN service_sizes z ON (z.service, z.name) = (i.service, i.size) GROUP BY s.name"
 );
 

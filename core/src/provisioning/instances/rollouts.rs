@@ -55,8 +55,7 @@ async fn begin(
             }
             let Some(found) = store::lock(tx, Scope::All, id).await? else { return Ok(false) };
             let instance = found.instance;
-            if !instance.is_behind
-                || found.has_lost_claims
+            if !sweeps_store::is_upgradable(tx, id).await?
                 || store::has_task(tx, id).await?
                 || definitions::update_hold(tx, id).await?
             {

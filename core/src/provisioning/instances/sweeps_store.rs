@@ -184,8 +184,25 @@ pub(super) async fn list_behind(
 ) -> Result<Vec<(InstanceId, String)>, DbError> {
     let services: Vec<&str> = open.iter().map(|room| room.service.as_str()).collect();
     let most: Vec<i32> = open.iter().map(|room| room.in_flight_max).collect();
-    let rows = query.query(include_str!("sql/list_behind.sql"), &[&services, &most, &operator]).await?;
+    let sql = concat!(
+        "WITH upgradable AS (
+             SELECT i.id, i.service, i.business_unit_id, i.installed_digest
+             FROM instances i JOIN service_sizes z ON z.service = i.service AND z.name = i.size WHERE ",
+        include_str!("sql/is_upgradable.sql"),
+        "), ",
+        include_str!("sql/list_behind.sql")
+    );
+    let rows = query.query(sql, &[&services, &most, &operator]).await?;
     Ok(rows.iter().map(|row| (row.get("id"), row.get("service"))).collect())
+}
+
+const IS_UPGRADABLE: &str = concat!(
+    "SELECT 1 FROM instances i JOIN service_sizes z ON z.service = i.service AND z.name = i.size WHERE i.id = $1 AND ",
+    include_str!("sql/is_upgradable.sql")
+);
+
+pub(super) async fn is_upgradable(tx: &Tx<'_>, id: InstanceId) -> Result<bool, DbError> {
+    Ok(tx.query_opt(IS_UPGRADABLE, &[&id]).await?.is_some())
 }
 
 const IN_FLIGHT: &str = "

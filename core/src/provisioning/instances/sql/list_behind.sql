@@ -1,4 +1,5 @@
-WITH open AS (
+-- Continues the WITH clause that defines `upgradable`.
+open AS (
     SELECT * FROM unnest($1::text[], $2::integer[]) AS open (service, in_flight_max)
 ), flying AS (
     -- An upgrade is over once its instance has been looked at. A tenant's resize or retry must not keep the fleet waiting.
@@ -15,16 +16,9 @@ WITH open AS (
                PARTITION BY i.service ORDER BY (i.installed_digest IS NULL) DESC, (u.slug = $3) DESC, i.id
            ) AS place
     FROM open
-    JOIN service_sizes z ON z.service = open.service
-    JOIN instances i ON i.service = z.service AND i.size = z.name AND i.installed_digest IS DISTINCT FROM z.digest
+    JOIN upgradable i ON i.service = open.service
     JOIN business_units u ON u.id = i.business_unit_id
-    WHERE i.status = 'ready' AND i.held_reason IS NULL AND i.lost_claims = '{}' AND u.frozen_at IS NULL
-      -- It failed on a definition that was healthy on it before. That says nothing about the version, and must not halt it.
-      AND (i.error IS NOT NULL AND i.attempted_definition = i.proven_definition
-           AND i.proven_definition ->> 'digest' = encode(z.digest, 'hex')) IS NOT TRUE
-      -- Nor does a tenant's failed change that could not be reverted.
-      AND (i.previous_settings ? 'is_unrevertable') IS NOT TRUE
-      AND NOT EXISTS (SELECT 1 FROM tasks t WHERE t.subject_id = i.id)
+    WHERE u.frozen_at IS NULL AND NOT EXISTS (SELECT 1 FROM tasks t WHERE t.subject_id = i.id)
 )
 SELECT behind.id, behind.service
 FROM behind
