@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::ClusterId;
-use plumbline_core::formats::protocol::instance_checks::{Health, WatchedKind};
+use plumbline_core::formats::protocol::instance_checks::{Health, RequiredObject, WatchedKind};
 use plumbline_core::formats::releases::{ReleaseName, availability, release_of, wants_pods};
 use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
 use plumbline_core::provisioning::instances::observations::{self, Observed};
@@ -102,7 +102,7 @@ pub(crate) async fn scan(deps: &Deps, task: &ClaimedTask) -> Result<Value, Faile
     };
     let watched = live::watched(deps, cluster_id).await.map_err(retry)?;
     let mut errors = Vec::new();
-    let survey = Survey::take(&server, &watched.kinds, &mut errors).await;
+    let mut survey = Survey::take(&server, &watched.kinds, &mut errors).await;
     let mut noted = |listed: Result<Vec<ObjectMeta>, Failed>, what: &str| {
         listed.map_err(|Failed(why)| errors.push(format!("cannot list {what}: {why}"))).ok()
     };
@@ -114,6 +114,9 @@ pub(crate) async fn scan(deps: &Deps, task: &ClaimedTask) -> Result<Value, Faile
             list_metadata(&server, "secrets", "owner!=helm").await,
             "Secrets, so outputs are not updated",
         );
+    }
+    if let Some(survey) = &mut survey {
+        Box::pin(survey.add_missing(&server, &watched.objects, &mut errors)).await;
     }
     // First, because a missing release is not installed again if its claims are gone.
     if let Some(claims) = &claims {
@@ -176,6 +179,44 @@ impl Survey {
         Some(survey)
     }
 
+    /// Marks the releases that lack an object as down. For a kind that cannot be listed, the executor's last result stays.
+    async fn add_missing(
+        &mut self,
+        server: &ApiServer,
+        releases: &[(String, Vec<RequiredObject>)],
+        errors: &mut Vec<String>,
+    ) {
+        let mut by_kind: BTreeMap<&WatchedKind, Vec<(&String, &RequiredObject)>> = BTreeMap::new();
+        for (release, objects) in releases {
+            for object in objects {
+                by_kind.entry(&object.kind).or_default().push((release, object));
+            }
+        }
+        for (WatchedKind { api_version, plural, .. }, mut missing) in by_kind {
+            let path = path_of(api_version, plural);
+            // An object that was edited or restored manually may lack Helm's label.
+            for selector in [MANAGED_BY_HELM, ""] {
+                let mut found: BTreeSet<(String, String)> = BTreeSet::new();
+                let listed = list(server, &path, selector, Detail::Metadata, |item: Item<ObjectMeta>| {
+                    found.insert((item.metadata.namespace, item.metadata.name));
+                })
+                .await;
+                if let Err(Failed(why)) = listed {
+                    errors.push(format!("cannot list {plural}, so their deletion is not detected: {why}"));
+                    missing.retain(|(_, it)| it.is_missing);
+                    break;
+                }
+                missing.retain(|(_, it)| !found.contains(&(it.namespace.clone(), it.name.clone())));
+                if missing.is_empty() {
+                    break;
+                }
+            }
+            for (release, object) in missing {
+                self.observed.unready.entry(release.clone()).or_insert_with(|| object.not_found());
+            }
+        }
+    }
+
     async fn add(
         &mut self,
         server: &ApiServer,
@@ -183,8 +224,7 @@ impl Survey {
         kind: &str,
         plural: &str,
     ) -> Result<(), Failed> {
-        let (group, version) = api_version.split_once('/').unwrap_or_default();
-        list(server, &["apis", group, version, plural], MANAGED_BY_HELM, Detail::Full, |object: Value| {
+        list(server, &path_of(api_version, plural), MANAGED_BY_HELM, Detail::Full, |object: Value| {
             let Some(release) = release_of(&object).as_ref().map(ToString::to_string) else { return };
             if wants_pods(kind, &object) {
                 self.observed.wanting_pods.insert(release.clone());
@@ -196,6 +236,13 @@ impl Survey {
             }
         })
         .await
+    }
+}
+
+fn path_of<'a>(api_version: &'a str, plural: &'a str) -> Vec<&'a str> {
+    match api_version.split_once('/') {
+        Some((group, version)) => vec!["apis", group, version, plural],
+        None => vec!["api", api_version, plural],
     }
 }
 

@@ -64,6 +64,29 @@ async fn a_kept_claim_stays_mounted_and_a_release_that_lost_it_is_not_reinstalle
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_instance_that_lacks_an_object_other_than_a_job_is_down_until_a_retry() {
+    for helm in helms() {
+        let case = StoreCase::start(&helm).await;
+        let store = case.order(json!({ "job": "works" })).await;
+        store.kubectl("delete job job");
+        store.kubectl("label configmap conf app.kubernetes.io/managed-by-");
+        case.live.scan().await;
+        store.is_well().await;
+
+        let down = [("health", "down"), ("health_reason", "ConfigMap conf: not found")];
+        store.kubectl("delete configmap conf");
+        case.live.scan().await;
+        store.shows(&down).await;
+        store.call("POST", "/refresh", Value::Null).await;
+        store.shows(&down).await;
+
+        store.call("POST", "/retry", Value::Null).await;
+        case.live.scan().await;
+        store.is_well().await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn an_order_fails_on_a_failed_job_an_unready_pod_or_a_failed_test_and_can_be_corrected() {
     for helm in helms() {
         let case = StoreCase::start(&helm).await;

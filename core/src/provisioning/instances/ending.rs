@@ -199,6 +199,7 @@ async fn move_on(
             record_checked(tx, ids, instance, health.unwrap_or(&Health::Healthy)).await?;
             match health {
                 Some(Health::Unknown) => ("verified", "Upgrade complete; no object reports its health"),
+                Some(Health::Down(_)) => ("verified", "Upgrade complete; the instance is down"),
                 _ => ("verified", "Health check passed after the upgrade"),
             }
         }

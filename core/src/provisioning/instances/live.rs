@@ -12,7 +12,7 @@ use super::sweeps::Moved;
 use super::{InstanceError, InstanceStatus, health, live_store, notices};
 use crate::Deps;
 use crate::formats::ids::{ClusterId, IdSource};
-use crate::formats::protocol::instance_checks::{Health, LiveState, WatchedKind};
+use crate::formats::protocol::instance_checks::{Health, LiveState, RequiredObject, WatchedKind};
 use crate::platform::access::Scope;
 use crate::platform::db::{DbError, Tx};
 
@@ -24,6 +24,8 @@ const LOSSES_MAX: i64 = 500;
 pub struct Watched {
     /// Each kind with the releases that have it.
     pub kinds: Vec<(WatchedKind, Vec<String>)>,
+    /// Each release with the objects that must exist.
+    pub objects: Vec<(String, Vec<RequiredObject>)>,
     /// Whether outputs are read from Secrets there, or delivered to them.
     pub has_secrets: bool,
 }

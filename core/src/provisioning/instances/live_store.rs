@@ -24,6 +24,9 @@ const KINDS: &str = "
     SELECT kind, array_agg(i.namespace || '/' || i.release_name)
     FROM instances i, jsonb_array_elements(i.live -> 'kinds') AS kind
     WHERE i.cluster_id = $1 AND i.status = 'ready' GROUP BY kind ORDER BY kind";
+const OBJECTS: &str = "
+    SELECT namespace || '/' || release_name, live -> 'objects' FROM instances
+    WHERE cluster_id = $1 AND status = 'ready' AND live ? 'objects'";
 const HAS_SECRETS: &str = "
     SELECT EXISTS (SELECT 1 FROM instances WHERE cluster_id = $1 AND status = 'ready' AND secret_versions <> '{}')
         OR EXISTS (SELECT 1 FROM delivered_secrets d JOIN catalog_namespaces n ON n.id = d.namespace_id WHERE n.cluster_id = $1)";
@@ -32,7 +35,10 @@ pub(super) async fn watched(query: &impl Query, cluster: ClusterId) -> Result<Wa
     let rows = query.query(KINDS, &[&cluster]).await?;
     let kinds =
         rows.iter().map(|row| Ok((decode(row.get(0))?, row.get(1)))).collect::<Result<_, DbError>>()?;
-    Ok(Watched { kinds, has_secrets: query.query_one(HAS_SECRETS, &[&cluster]).await?.get(0) })
+    let rows = query.query(OBJECTS, &[&cluster]).await?;
+    let objects =
+        rows.iter().map(|row| Ok((row.get(0), decode(row.get(1))?))).collect::<Result<_, DbError>>()?;
+    Ok(Watched { kinds, objects, has_secrets: query.query_one(HAS_SECRETS, &[&cluster]).await?.get(0) })
 }
 
 const LOST: &str = "

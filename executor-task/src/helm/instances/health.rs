@@ -3,8 +3,12 @@
 use std::time::Duration;
 
 use plumbline_formats::protocol::InstanceHealthReport;
-use plumbline_formats::protocol::instance_checks::{Health, InstanceResult, LiveState, WatchedKind};
-use plumbline_formats::releases::{History, Manifest, Object, RevisionStatus, availability, wants_pods};
+use plumbline_formats::protocol::instance_checks::{
+    Health, InstanceResult, LiveState, RequiredObject, WatchedKind,
+};
+use plumbline_formats::releases::{
+    History, Manifest, Object, ObjectKey, RevisionStatus, availability, wants_pods,
+};
 use reqwest::Method;
 
 use super::{Attempt, outputs, refused, storage};
@@ -73,25 +77,39 @@ pub(super) async fn observe(
     let claims = uses
         .filter(|one| one.key.namespace.as_ref() == Some(&order.release.namespace))
         .filter_map(|one| Some((one.key.name, one.claim["metadata"]["uid"].as_str()?.to_owned())));
-    let health = live.iter().filter_map(|object| Some(availability(object["kind"].as_str()?, object))).max();
     let mut state = LiveState {
-        health: match health.unwrap_or_default() {
-            Health::Down(why) => Health::Down(api.shown(&why)),
-            health => health,
-        },
         claims: claims.collect(),
         storage_difference: storage::difference(attempt, manifest).await?,
         ..LiveState::default()
     };
-    for object in manifest.resources().filter(|object| is_watched(object)) {
-        let (api_version, kind) = (object.api_version().to_owned(), object.key.kind.clone());
-        let resource = api.resource(&api_version, &kind).await?.unwrap_or_default();
-        state.kinds.extend(resource["name"].as_str().map(|plural| WatchedKind {
-            api_version,
-            kind,
-            plural: plural.into(),
-        }));
+    let existing = Vec::from_iter(live.iter().filter_map(|object| ObjectKey::of(object, "")));
+    for object in manifest.resources() {
+        let (api_version, key) = (object.api_version(), &object.key);
+        let resource = api.resource(api_version, &key.kind).await?.unwrap_or_default();
+        // If the cluster no longer serves this API version, the object may exist in another.
+        let Some(plural) = resource["name"].as_str() else { continue };
+        let kind =
+            WatchedKind { api_version: api_version.into(), kind: key.kind.clone(), plural: plural.into() };
+        if is_watched(object) {
+            state.kinds.insert(kind.clone());
+        }
+        if !is_temporary(object) {
+            let namespace = key.namespace.clone().filter(|_| resource["namespaced"] == true);
+            let is_missing = !existing.iter().any(|it| {
+                (&it.group, &it.kind, &it.name) == (&key.group, &key.kind, &key.name)
+                    && (namespace.is_none() || it.namespace == namespace)
+            });
+            let namespace = namespace.unwrap_or_default();
+            state.objects.push(RequiredObject { kind, namespace, name: key.name.clone(), is_missing });
+        }
     }
+    let absent = state.objects.iter().filter(|it| it.is_missing).map(|it| Health::Down(it.not_found()));
+    let present = live.iter().filter_map(|object| Some(availability(object["kind"].as_str()?, object)));
+    let health = present.chain(absent).max().unwrap_or_default();
+    state.health = match health {
+        Health::Down(why) => Health::Down(api.shown(&why)),
+        health => health,
+    };
     result.done.wants_pods =
         live.iter().any(|object| wants_pods(object["kind"].as_str().unwrap_or_default(), object));
     Ok(InstanceResult { live: Some(state), ..result })
@@ -100,6 +118,13 @@ pub(super) async fn observe(
 /// Whether it is a Job or a custom resource, for which Helm does not wait.
 pub(super) fn is_watched(object: &Object) -> bool {
     object.key.reports_readiness() && !matches!(object.key.group.as_str(), "" | "apps")
+}
+
+/// Whether the cluster may delete the object once it has finished.
+fn is_temporary(object: &Object) -> bool {
+    object.key.only_runs()
+        || object.key.kind == "CertificateSigningRequest"
+        || object.body["spec"]["ttlSecondsAfterFinished"].is_number()
 }
 
 async fn try_report(attempt: Attempt<'_>) -> Result<(), StepError> {

@@ -54,6 +54,8 @@ pub struct LiveState {
     pub claims: BTreeMap<String, String>,
     /// Its kinds outside the core and `apps` groups that can report health, such as Jobs and custom resources.
     pub kinds: BTreeSet<WatchedKind>,
+    /// The objects of its manifest that must exist.
+    pub objects: Vec<RequiredObject>,
     /// How the size of a claim differs from what the chart requests.
     pub storage_difference: Option<String>,
 }
@@ -69,6 +71,26 @@ pub enum Health {
     Healthy,
     /// It does not, and why.
     Down(String),
+}
+
+/// An object without which its release is down.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RequiredObject {
+    /// Its kind.
+    pub kind: WatchedKind,
+    /// Empty for a cluster-scoped object.
+    pub namespace: String,
+    /// Its name.
+    pub name: String,
+    /// Whether the executor did not find it.
+    pub is_missing: bool,
+}
+
+impl RequiredObject {
+    /// The health reason of a release that lacks this object.
+    pub fn not_found(&self) -> String {
+        format!("{} {}: not found", self.kind.kind, self.name)
+    }
 }
 
 /// A kind of object that the cluster scan lists.
