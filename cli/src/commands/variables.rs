@@ -313,7 +313,9 @@ fn named(args: &SetArgs, value: Option<String>) -> Map<String, Value> {
 
 fn value(app: &App, args: &SetArgs, is_secret: bool) -> anyhow::Result<Option<String>> {
     if args.value_stdin && is_secret && !files::is_file(&args.key) && std::io::stdin().is_terminal() {
-        return prompt_secret(&args.key).map(Some);
+        let prompt = format!("Value of {} (hidden)", args.key.escape_debug());
+        let typed = prompt_secret(&prompt, "use --value-file")?;
+        return typed.ok_or_else(|| Usage::error("no value was entered")).map(Some);
     }
     let mut bytes = Vec::new();
     match &args.value_file {

@@ -308,6 +308,26 @@ async fn a_secret_at_a_terminal_is_hidden_and_must_be_one_line() {
 }
 
 #[tokio::test]
+async fn init_refuses_a_pasted_secret_of_several_lines() {
+    let server = FakeServer::start().await;
+    let plumb = Plumb::signed_in(&server).await;
+    server.on("GET", "/integrations/checkov", [Reply::json(&json!({}))]);
+    server.on("GET", "/git-credentials", [page(&[])]);
+    server.on("GET", "/workspaces", [page(&[])]);
+
+    for (typed, expected) in [("first\nsecond\n", "accepts one line"), ("\n", "Git token was entered")] {
+        let terminal = nix::pty::openpty(None, None).unwrap();
+        let mut keyboard = std::fs::File::from(terminal.master);
+        keyboard.write_all(typed.as_bytes()).unwrap();
+        let mut command = plumb.command(&["init", "--token-stdin", "--repo-url", "https://git.test/a/b"]);
+        let child = command.stdin(terminal.slave).spawn().unwrap();
+        let done = ran(child.wait_with_output().await.unwrap());
+        assert!(done.code != 0 && done.stderr.contains(expected), "{done:?}");
+    }
+    assert!(server.asked("POST", "/git-credentials").is_empty());
+}
+
+#[tokio::test]
 async fn empty_stdin_does_not_replace_a_secret() {
     let server = FakeServer::start().await;
     let plumb = Plumb::signed_in(&server).await;

@@ -2,6 +2,7 @@
 
 use std::io::IsTerminal as _;
 
+use crate::commands::variables::prompt_secret;
 use crate::failure::Usage;
 use crate::output::plain;
 
@@ -77,8 +78,8 @@ impl Questions {
         if !self.is_terminal {
             return Ok(None);
         }
-        let answer = rpassword::prompt_password(format!("{} [hidden; Enter skips]: ", plain(question)))?;
-        Ok((!answer.is_empty()).then_some(answer))
+        let prompt = format!("{} [hidden; Enter skips]", plain(question));
+        prompt_secret(&prompt, "use --secret-var, --store-aws-keys, or --token-stdin with a pipe")
     }
 
     pub(super) fn finish(self) -> anyhow::Result<()> {

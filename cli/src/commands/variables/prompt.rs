@@ -11,29 +11,32 @@ use crate::failure::Usage;
 /// Some terminals truncate a line at 1,024 bytes.
 const LINE_BYTES_MAX: usize = 1_000;
 
-/// Reads one line from the terminal on stdin, without echoing it.
-pub(crate) fn prompt_secret(key: &str) -> anyhow::Result<String> {
+/// Reads one line from the terminal on stdin, without echoing it. `None` if the line is empty.
+///
+/// `remedy` tells the user how to pass a longer value.
+pub(crate) fn prompt_secret(prompt: &str, remedy: &str) -> anyhow::Result<Option<String>> {
     let original = tcgetattr(stdin())?;
-    let typed = read_hidden(key, original.clone());
+    let typed = read_hidden(prompt, original.clone());
     tcsetattr(stdin(), SetArg::TCSANOW, &original)?;
     eprintln!();
     let typed = typed?;
-    let line = typed.trim_end_matches(['\r', '\n']);
-    if line.is_empty() {
-        return Err(Usage::error("no value was entered"));
+    // Ctrl-D cancels the command, while Enter only skips the value.
+    if typed.is_empty() {
+        return Err(Usage::error("cancelled; no value was entered"));
     }
+    let line = typed.trim_end_matches(['\r', '\n']);
     if line.contains('\n') || line.len() > LINE_BYTES_MAX {
         return Err(Usage::error(format!(
-            "the prompt accepts one line of up to {LINE_BYTES_MAX} bytes; use plumb var set with --value-file"
+            "the prompt accepts one line of up to {LINE_BYTES_MAX} bytes; {remedy}"
         )));
     }
-    Ok(line.to_owned())
+    Ok((!line.is_empty()).then(|| line.to_owned()))
 }
 
-fn read_hidden(key: &str, mut mode: Termios) -> anyhow::Result<String> {
+fn read_hidden(prompt: &str, mut mode: Termios) -> anyhow::Result<String> {
     mode.local_flags.remove(LocalFlags::ECHO);
     tcsetattr(stdin(), SetArg::TCSANOW, &mode)?;
-    eprint!("Value of {} (hidden): ", key.escape_debug());
+    eprint!("{prompt}: ");
     let mut typed = String::new();
     stdin().read_line(&mut typed)?;
     // Reads the rest of a paste: in this mode, a pause of 0.1 seconds ends the input.
