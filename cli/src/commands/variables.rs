@@ -166,7 +166,7 @@ const DELETE: Routes =
     (routes::DELETE_VARIABLE, routes::DELETE_SET_VARIABLE, routes::DELETE_WORKSPACE_VARIABLE);
 
 /// Whose variables, by id.
-enum Owner {
+pub(crate) enum Owner {
     Unit,
     Set(String),
     Workspace(String),
@@ -178,13 +178,6 @@ impl Owner {
             (Some(workspace), _) => Ok(Self::Workspace(workspaces::find_id(app, workspace).await?)),
             (None, Some(set)) => Ok(Self::Set(variable_sets::find(app, set).await?.id)),
             (None, None) => Ok(Self::Unit),
-        }
-    }
-
-    fn workspace_id(&self) -> Option<&str> {
-        match self {
-            Self::Workspace(id) => Some(id.as_str()),
-            Self::Unit | Self::Set(_) => None,
         }
     }
 
@@ -250,8 +243,11 @@ async fn set(app: &App, args: &SetArgs) -> anyhow::Result<Outcome> {
     let draft = json!({
         "key": args.key, "category": category, "value": known, "is_secret": is_secret, "is_hcl": is_hcl,
     });
-    let advice = checks::check(app, owner.workspace_id(), vec![draft]).await?;
+    let advice = checks::check(app, &owner, vec![draft]).await?;
     let mut body = named(args, value);
+    if advice.iter().any(|one| is_made_secret(args, one)) {
+        body.insert("is_secret".into(), true.into());
+    }
     let outcome = match existing {
         Some(existing) => {
             if body.is_empty() {
@@ -271,17 +267,29 @@ async fn set(app: &App, args: &SetArgs) -> anyhow::Result<Outcome> {
             tell(app, &owner.create(app, body.into()).await?, "Created")?
         }
     };
+    if matches!(owner, Owner::Unit) {
+        app.screen
+            .note("Set in the business unit, for all its workspaces. For one workspace, use --workspace.");
+    }
     if let Some(advice) = advice.first() {
         warn(&app.screen, args, advice, is_hcl);
     }
     Ok(outcome)
 }
 
+/// A mistyped rotation must not make the new secret readable.
+fn is_made_secret(args: &SetArgs, advice: &checks::Advice) -> bool {
+    !args.no_secret && advice.warnings.iter().any(|warning| warning.code == "similar_secret")
+}
+
 /// Prints the server's warnings, each with the option that resolves it.
 fn warn(screen: &Screen, args: &SetArgs, advice: &checks::Advice, is_hcl: bool) {
     for checks::Warning { code, message } in &advice.warnings {
         let remedy = match code.as_str() {
-            "exposed_secret" if args.no_secret => continue,
+            "exposed_secret" if args.no_secret || is_made_secret(args, advice) => continue,
+            "similar_secret" if !args.no_secret => {
+                " The new variable is also secret. To rotate a secret, use its exact key, with --env only for an environment variable."
+            }
             "exposed_secret" => " To hide it, repeat the command with --secret and without the value.",
             "wrong_type" if advice.is_hcl && !is_hcl => " Repeat the command with --hcl.",
             "wrong_category" if advice.is_secret => {

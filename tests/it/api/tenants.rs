@@ -465,6 +465,7 @@ async fn ids_of_another_unit_in_parameters_and_bodies_find_nothing() {
         ("PATCH", &myself, json!({ "remove_memberships": [id("business-units")] })),
         ("POST", "/api/v1/accepted-notices", json!({ "run_id": id("runs"), "code": "ignored_setting" })),
         ("POST", "/api/v1/changelog/sync", json!({ "repository_id": id("repositories") })),
+        ("POST", "/api/v1/variables/check", json!({ "variable_set_id": id("variable-sets") })),
         ("POST", "/api/v1/variables/check", json!({ "workspace_id": id("workspaces") })),
         ("POST", "/api/v1/inventory/import-blocks", json!({ "ids": [id("inventory")] })),
         ("POST", "/api/v1/presence", json!({ "bu_slug": "default" })),

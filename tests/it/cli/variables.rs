@@ -328,6 +328,27 @@ async fn init_refuses_a_pasted_secret_of_several_lines() {
 }
 
 #[tokio::test]
+async fn a_mistyped_rotation_is_stored_as_a_secret() {
+    let server = FakeServer::start().await;
+    let plumb = Plumb::signed_in(&server).await;
+    server.on("GET", "/variables", [page(&[])]);
+    server.on("POST", "/variables", [Reply::status(201, &variable("salt", Value::Null, true))]);
+    let warning = json!({ "code": "similar_secret", "message": "The other keeps its value." });
+    let advice = json!({ "is_secret": true, "is_hcl": false, "warnings": [warning] });
+    let checked = json!({ "is_code_outdated": false, "items": [advice] });
+    server.on("POST", "/variables/check", [Reply::json(&checked)]);
+
+    let warned = plumb.run(&["var", "set", "salt", "v"]).await;
+    plumb.run(&["var", "set", "salt", "v", "--no-secret"]).await;
+
+    for part in ["keeps its value", "Set in the business unit"] {
+        assert!(warned.code == 0 && warned.stderr.contains(part), "{part}: {warned:?}");
+    }
+    let sent = server.asked("POST", "/variables");
+    assert_eq!(json!([sent[0].body["is_secret"], sent[1].body["is_secret"]]), json!([true, false]));
+}
+
+#[tokio::test]
 async fn empty_stdin_does_not_replace_a_secret() {
     let server = FakeServer::start().await;
     let plumb = Plumb::signed_in(&server).await;

@@ -58,7 +58,7 @@ async fn variables_of_every_scope_and_category_reach_terraform_and_unused_ones_a
     assert!(mistaken.stderr.contains("repeat the command with --env"), "{mistaken:?}");
     let meant = call(&plumb, &format!("var set {token} --env"), 0).await;
     assert!(
-        meant.stdout.contains("Created the environment variable") && meant.stderr.is_empty(),
+        meant.stdout.contains("Created the environment variable") && meant.stderr.contains("keeps its value"),
         "{meant:?}"
     );
     let reserved = call(&plumb, "var set TF_HTTP_ADDRESS x --env", 1).await;

@@ -12,7 +12,7 @@ use super::stacks::Stack;
 use super::{InitArgs, PLANS_MAX};
 use crate::api::{given, routes};
 use crate::app::App;
-use crate::commands::variables::checks;
+use crate::commands::variables::{Owner, checks};
 use crate::commands::{runs, workspaces};
 use crate::failure::Usage;
 
@@ -178,7 +178,7 @@ impl<'a> Answers<'a> {
 async fn store_answer(app: &App, id: &str, answer: Answer) -> anyhow::Result<String> {
     match answer {
         Answer::Variable(mut body) => {
-            for advice in checks::check(app, Some(id), vec![body.clone()]).await? {
+            for advice in checks::check(app, &Owner::Workspace(id.to_owned()), vec![body.clone()]).await? {
                 if let Some(wrong) = advice.warnings.iter().find(|warning| warning.code == "wrong_type") {
                     anyhow::bail!("{}: {}", body["key"], wrong.message);
                 }

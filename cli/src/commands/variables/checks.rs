@@ -6,6 +6,7 @@ use anyhow::Context as _;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use super::Owner;
 use crate::api::{ApiError, routes};
 use crate::app::App;
 use crate::commands::tasks;
@@ -33,12 +34,13 @@ pub(crate) struct Warning {
 }
 
 /// The advice for each item, after the server has read the workspace's code. Servers up to 0.3.0 give none.
-pub(crate) async fn check(
-    app: &App,
-    workspace_id: Option<&str>,
-    items: Vec<Value>,
-) -> anyhow::Result<Vec<Advice>> {
-    let body = json!({ "workspace_id": workspace_id, "items": items });
+pub(crate) async fn check(app: &App, owner: &Owner, items: Vec<Value>) -> anyhow::Result<Vec<Advice>> {
+    let (workspace_id, set_id) = match owner {
+        Owner::Unit => (None, None),
+        Owner::Set(id) => (None, Some(id)),
+        Owner::Workspace(id) => (Some(id), None),
+    };
+    let body = json!({ "workspace_id": workspace_id, "variable_set_id": set_id, "items": items });
     let call = app.client.call(routes::CHECK_VARIABLES, []).fields(body);
     let mut checked: Checked = match call.clone().send().await {
         Err(error) if is_unsupported(&error) => return Ok(Vec::new()),

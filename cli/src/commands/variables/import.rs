@@ -81,7 +81,7 @@ pub(crate) async fn run(app: &App, command: ImportCommand) -> anyhow::Result<Out
         Owner::Set(id) => app.client.call(routes::IMPORT_SET_VARIABLES, [&id]),
         Owner::Workspace(id) => {
             // Has the server read the code, so that the import knows the sensitive variables and the types.
-            checks::check(app, Some(id.as_str()), Vec::new()).await?;
+            checks::check(app, &Owner::Workspace(id.clone()), Vec::new()).await?;
             app.client.call(routes::IMPORT_WORKSPACE_VARIABLES, [&id])
         }
     };

@@ -210,7 +210,7 @@ pub(super) fn id_of(owner: Owner, unit: BusinessUnitId) -> Uuid {
 }
 
 /// The owner, if the scope has it.
-async fn find_owner(query: &impl Query, scope: Scope, owner: Owner) -> Result<Of, VariableError> {
+pub(super) async fn find_owner(query: &impl Query, scope: Scope, owner: Owner) -> Result<Of, VariableError> {
     match (owner, scope) {
         (Owner::Unit, Scope::All) => Ok(Of::AnyUnit),
         (Owner::Unit, Scope::One(unit)) => Ok(Of::Owner(unit.into())),

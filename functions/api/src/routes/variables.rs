@@ -88,7 +88,7 @@ async fn create_variable(
 
 /// Check variables without storing them. Returns recommended settings, and warnings about readable secrets and wrong types.
 #[utoipa::path(post, path = "/variables/check", tag = "variables", request_body = VariableCheck,
-    responses((status = 200, body = CheckedVariables), (status = 404, description = "The workspace does not exist.")))]
+    responses((status = 200, body = CheckedVariables), (status = 404, description = "The workspace or set does not exist.")))]
 async fn check_variables(
     State(deps): State<Deps>,
     Caller(ctx): Caller,

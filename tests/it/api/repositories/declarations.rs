@@ -129,6 +129,27 @@ async fn an_imported_backend_is_unadopted_until_the_workspace_keeps_it() {
 }
 
 #[tokio::test]
+async fn a_new_variable_with_the_name_of_a_secret_is_checked_as_a_secret() {
+    let plane = plane().await;
+    let admin = plane.user(Role::Admin).await;
+    let secret = json!({ "key": "file:salt", "category": "env", "value": "AAAA", "is_secret": true });
+    plane.call("POST", "/api/v1/variables", &*admin, secret).await;
+
+    for (key, category, expected) in [
+        ("salt", "env", json!([true, "similar_secret"])),
+        ("salt", "terraform", json!([true, "similar_secret"])),
+        ("TF_VAR_salt", "env", json!([true, "similar_secret"])),
+        ("file:salt", "env", json!([true, null])),
+        ("size", "env", json!([false, null])),
+    ] {
+        let body = json!({ "items": [{ "key": key, "category": category }] });
+        let (_, _, found) = plane.call("POST", "/api/v1/variables/check", &*admin, body).await;
+        let advice = &found["items"][0];
+        assert_eq!(json!([advice["is_secret"], advice["warnings"][0]["code"]]), expected, "{key} {category}");
+    }
+}
+
+#[tokio::test]
 async fn checks_and_imports_use_the_latest_declarations() {
     let plane = plane().await;
     let admin = plane.user(Role::Admin).await;

@@ -2,16 +2,19 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::formats::ids::WorkspaceId;
+use crate::formats::ids::{VariableSetId, WorkspaceId};
 use crate::targets::variables::{VariableCategory, VariableValue};
 
 /// Request to check variables before they are stored.
 #[derive(Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct VariableCheck {
-    /// Workspace whose code declares the variables.
+    /// Workspace that will store the variables, and whose code declares them.
     #[serde(default)]
     pub workspace_id: Option<WorkspaceId>,
+    /// Variable set that will store the variables, if there is no workspace. The default is the business unit.
+    #[serde(default)]
+    pub variable_set_id: Option<VariableSetId>,
     /// The variables, at most 500.
     #[serde(default)]
     pub items: Vec<VariableDraft>,
@@ -57,7 +60,7 @@ pub struct VariableAdvice {
     pub category: VariableCategory,
     /// Whether the declared type requires an HCL expression.
     pub is_hcl: bool,
-    /// Whether the variable looks like a credential, or is declared as sensitive.
+    /// Whether the variable looks like a credential, is declared as sensitive, or has the name of a stored secret.
     pub is_secret: bool,
     /// Likely mistakes.
     pub warnings: Vec<VariableWarning>,
@@ -66,10 +69,17 @@ pub struct VariableAdvice {
 /// A likely mistake in a variable.
 #[derive(Debug, Serialize, utoipa::ToSchema)]
 pub struct VariableWarning {
-    /// `exposed_secret`, `wrong_type` or `wrong_category`. Later releases can add codes.
+    /// `exposed_secret`, `similar_secret`, `wrong_type` or `wrong_category`. Later releases can add codes.
     pub code: &'static str,
     /// Description of the mistake. It never contains the value.
     pub message: String,
+}
+
+/// A variable that the workspace, variable set or business unit already has.
+pub(super) struct Existing {
+    pub key: String,
+    pub category: VariableCategory,
+    pub is_secret: bool,
 }
 
 /// A variable in the result of a declarations task.

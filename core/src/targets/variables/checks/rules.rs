@@ -1,5 +1,6 @@
 //! Recommendations and warnings for one variable.
 
+use super::model::Existing;
 use super::{Declared, VariableAdvice, VariableDraft, VariableWarning};
 use crate::formats::variables::credentials::{is_credential, is_environment_name, looks_secret};
 use crate::formats::variables::{environment, files, helm, imports};
@@ -11,7 +12,7 @@ const MAP: &str = "a map";
 const LIST: &str = "a list";
 const SINGLE: &str = "a single value";
 
-pub(super) fn advise(draft: &VariableDraft, code: &[Declared]) -> VariableAdvice {
+pub(super) fn advise(draft: &VariableDraft, code: &[Declared], existing: &[Existing]) -> VariableAdvice {
     let name = files::name(&draft.key);
     let recommended = category_of(name, code);
     let category = draft.category.unwrap_or(recommended);
@@ -38,7 +39,15 @@ pub(super) fn advise(draft: &VariableDraft, code: &[Declared]) -> VariableAdvice
             format!("This looks like an environment variable, but sets the Terraform variable var.{name}.");
         warn("wrong_category", message);
     }
-    let is_secret = secrecy.is_some();
+    let similar = similar_secret(existing, category, &draft.key);
+    if let Some(other) = similar {
+        let kind = if other.category == Env { "environment" } else { "Terraform" };
+        warn(
+            "similar_secret",
+            format!("The secret {kind} variable {} is separate, and keeps its value.", other.key),
+        );
+    }
+    let is_secret = secrecy.is_some() || similar.is_some();
     VariableAdvice { key: draft.key.clone(), category: recommended, is_hcl: needs_hcl, is_secret, warnings }
 }
 
@@ -99,6 +108,18 @@ pub(crate) fn mismatch(
         }
         _ => None,
     }
+}
+
+/// The secret that a new variable was probably meant to replace: only its category or prefix differs.
+fn similar_secret<'a>(
+    existing: &'a [Existing],
+    category: VariableCategory,
+    key: &str,
+) -> Option<&'a Existing> {
+    if existing.iter().any(|one| one.category == category && one.key == key) {
+        return None;
+    }
+    existing.iter().find(|one| one.is_secret && target(Env, &one.key).1 == target(Env, key).1)
 }
 
 /// `None` unless the expression is one literal. `null` matches every type.

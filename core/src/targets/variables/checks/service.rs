@@ -4,13 +4,16 @@ use std::time::Duration;
 
 use serde::Deserialize;
 
+use super::model::Existing;
 use super::{CheckedVariables, Declared, VariableCheck, rules};
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::db::{DbError, Query};
 use crate::platform::tasks::{self, Job};
-use crate::targets::variables::{InvalidVariable, VariableError};
+use crate::targets::variables::rules::OWNER_VARIABLES_MAX;
+use crate::targets::variables::service::find_owner;
+use crate::targets::variables::{InvalidVariable, Owner, VariableError, store};
 use crate::targets::workspaces::{self, WorkspaceKind};
 
 const ITEMS_MAX: usize = 500;
@@ -38,8 +41,8 @@ pub async fn check(
         return Err(InvalidVariable::new("items", format!("must have at most {ITEMS_MAX} variables")).into());
     }
     let (mut code, mut is_code_outdated) = (Vec::new(), false);
+    let conn = deps.db.conn().await?;
     if let Some(id) = request.workspace_id {
-        let conn = deps.db.conn().await?;
         let found = workspaces::service::find(&conn, ctx.scope, id).await?;
         let workspace = found.filter(|_| ctx.reaches(id)).ok_or(VariableError::NotFound("workspace"))?;
         let unit = workspace.business_unit_id;
@@ -52,7 +55,8 @@ pub async fn check(
                 && (drafts.is_empty() || drafts.iter().any(rules::depends_on_code));
         }
     }
-    let items = drafts.iter().map(|draft| rules::advise(draft, &code)).collect();
+    let existing = list_existing(&conn, ctx, request).await?;
+    let items = drafts.iter().map(|draft| rules::advise(draft, &code, &existing)).collect();
     Ok(CheckedVariables { items, is_code_outdated })
 }
 
@@ -63,6 +67,24 @@ pub(crate) async fn declared(
     id: WorkspaceId,
 ) -> Result<Vec<Declared>, DbError> {
     Ok(find_code(query, unit, id, USABLE_AGE_MAX).await?.unwrap_or_default())
+}
+
+async fn list_existing(
+    query: &impl Query,
+    ctx: &Ctx,
+    request: &VariableCheck,
+) -> Result<Vec<Existing>, VariableError> {
+    // A workspace-scoped key cannot list the variables of a set or of the business unit.
+    let reads_unit = ctx.workspaces().is_none();
+    let owner = match (request.workspace_id, request.variable_set_id) {
+        (Some(id), _) => Owner::Workspace(id),
+        (None, Some(id)) if reads_unit => Owner::Set(id),
+        (None, None) if reads_unit && ctx.scope.unit().is_some() => Owner::Unit,
+        (None, _) => return Ok(Vec::new()),
+    };
+    let of = find_owner(query, ctx.scope, owner).await?;
+    let rows = store::list(query, of, None, OWNER_VARIABLES_MAX).await?.into_iter();
+    Ok(rows.map(|row| Existing { key: row.key, category: row.category, is_secret: row.is_secret }).collect())
 }
 
 async fn find_code(

@@ -10,7 +10,7 @@ fn advise(draft: Value) -> VariableAdvice {
         Declared { name: "zones".into(), is_hcl: true, is_sensitive: true, ..Declared::default() },
         Declared { name: "AWS_ZONE".into(), ..Declared::default() },
     ];
-    rules::advise(&serde_json::from_value(draft).unwrap(), &code)
+    rules::advise(&serde_json::from_value(draft).unwrap(), &code, &[])
 }
 
 #[test]
