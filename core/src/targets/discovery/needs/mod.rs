@@ -216,11 +216,9 @@ fn planned(CandidateDetail { candidate, settings, .. }: &CandidateDetail) -> Sup
 fn variable_needs(stack: &Stack, name: &str) -> Vec<Need> {
     let (listed, rest) = stack.variables.split_at(LISTED_MAX.min(stack.variables.len()));
     let mut needs = Vec::from_iter(stack.environment.iter().take(LISTED_MAX).map(|key| {
-        let command = format!("plumb var set {} VALUE --env --workspace {name}", shell_word(key));
         let is_secret = looks_secret(key, None, false);
         let input = NeededVariable { name: key.clone(), is_environment: true, is_secret, is_hcl: false };
-        Need::new("variable", format!("the environment variable {key}, for get_env"), command)
-            .with_input(NeedInput::Variable(input))
+        variable_need(format!("the environment variable {key}, for get_env"), input, name)
     }));
     if let Some(doubt) = stack.variables_doubt.as_ref().filter(|_| !listed.is_empty()) {
         let names = Vec::from_iter(listed.iter().map(|variable| variable.name.as_str())).join(", ");
@@ -235,17 +233,21 @@ fn variable_needs(stack: &Stack, name: &str) -> Vec<Need> {
         let is_hcl = variable.is_complex;
         let is_secret = variable.is_sensitive || looks_secret(&variable.name, None, is_hcl);
         let input = NeededVariable { name: variable.name.clone(), is_environment: false, is_secret, is_hcl };
-        let value = if variable.is_sensitive { "--secret --value-stdin" } else { "VALUE" };
-        let hcl = if variable.is_complex { " --hcl" } else { "" };
-        let command = format!("plumb var set {} {value}{hcl} --workspace {name}", shell_word(&variable.name));
-        Need::new("variable", format!("a value for the variable {}", variable.name), command)
-            .with_input(NeedInput::Variable(input))
+        variable_need(format!("a value for the variable {}", variable.name), input, name)
     }));
     if !rest.is_empty() {
         let command = format!("plumb workspace update {name} --var-file FILE");
         needs.push(Need::new("variable", format!("values for {} more variables", rest.len()), command));
     }
     needs
+}
+
+fn variable_need(summary: String, input: NeededVariable, name: &str) -> Need {
+    let value = if input.is_secret { "--secret --value-stdin" } else { "VALUE" };
+    let env = if input.is_environment { " --env" } else { "" };
+    let hcl = if input.is_hcl { " --hcl" } else { "" };
+    let command = format!("plumb var set {} {value}{env}{hcl} --workspace {name}", shell_word(&input.name));
+    Need::new("variable", summary, command).with_input(NeedInput::Variable(input))
 }
 
 fn program_needs(stack: &Stack, has: &Supplied, name: &str) -> Vec<Need> {

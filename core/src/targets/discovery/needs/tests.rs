@@ -64,6 +64,15 @@ fn a_variable_is_needed_unless_something_sets_it() {
 }
 
 #[test]
+fn the_command_for_a_credential_stores_a_secret() {
+    let files = [("app/main.tf", "variable \"db_password\" {}\n")];
+    assert_eq!(
+        needs(&files, &Supplies::default(), "variable"),
+        ["plumb var set db_password --secret --value-stdin --workspace app"]
+    );
+}
+
+#[test]
 fn a_secret_file_supplies_its_variable() {
     let files = [("app/main.tf", "variable \"kubeconfig\" {}\nvariable \"ca\" {}\nvariable \"key\" {}\n")];
     let mut supplies = Supplies::default();
