@@ -14,7 +14,7 @@ use super::questions::Questions;
 use crate::api::routes;
 use crate::api::views::GitCredential;
 use crate::app::App;
-use crate::checkout::Remote;
+use crate::checkout::{Remote, is_same_repository};
 use crate::commands::repositories::parse_url;
 use crate::commands::tasks;
 use crate::failure::{Usage, sentence};
@@ -52,8 +52,7 @@ impl Source {
         };
         let stored: Vec<GitCredential> = app.client.call(routes::LIST_GIT_CREDENTIALS, []).all().await?;
         let mut existing: Vec<Existing> = app.client.call(routes::LIST_WORKSPACES, []).all().await?;
-        let key = repository_key(&url);
-        existing.retain(|one| parse_url(&one.repo_url).is_ok_and(|other| repository_key(&other) == key));
+        existing.retain(|one| is_same_repository(&one.repo_url, url.as_str()));
         // Discovery recognizes a workspace only under the same spelling of the URL.
         match existing.first() {
             Some(_) if existing.iter().any(|one| one.repo_url == url.as_str()) => {}
