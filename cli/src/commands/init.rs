@@ -117,12 +117,15 @@ pub(crate) async fn run(app: &App, args: InitArgs) -> anyhow::Result<Outcome> {
         app.screen.document(&Document::of(&result))?;
     }
     // A webhook that cannot be registered does not prevent the plans.
-    if let Some(steps) = connected? {
-        app.screen.note(&steps);
-    }
+    let mut steps = connected?;
     let is_planned = |run: &Value| run["status"] == "planned";
     if let Some((stack, _)) = planned.iter().zip(&plans).find(|(_, run)| is_planned(run)) {
-        app.screen.note(&format!("Next: plumb apply {}", shell_word(&stack.name)));
+        steps.insert(0, format!("plumb apply {}", shell_word(&stack.name)));
+    }
+    if !steps.is_empty() {
+        let lines =
+            Vec::from_iter(steps.iter().enumerate().map(|(at, step)| format!("  {}. {step}", at + 1)));
+        app.screen.note(&format!("Next steps:\n{}", lines.join("\n")));
     }
     Ok(Outcome::of(args.no_plan || (!plans.is_empty() && plans.iter().all(is_planned))))
 }

@@ -24,7 +24,7 @@ async fn the_commands_of_the_readme_work_as_printed() {
         let printed = terminal.run_typing(&format!("cd git/demo && {line}"), typed).await;
         let expected = if line.contains("exit code 3") { 3 } else { 0 };
         assert_eq!(printed.code, Some(expected), "{line}: {printed:?}");
-        name = printed.word_after("Next: plumb apply ").unwrap_or(name);
+        name = printed.word_after("Next steps:\n  1. plumb apply ").unwrap_or(name);
         run = printed.word_after("plumb approve ").unwrap_or(run);
     }
 

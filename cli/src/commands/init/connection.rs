@@ -20,9 +20,9 @@ pub(super) async fn ensure(
     args: &InitArgs,
     source: &Source,
     ready: &[&Stack],
-) -> anyhow::Result<Option<String>> {
+) -> anyhow::Result<Vec<String>> {
     if args.no_connect {
-        return Ok(None);
+        return Ok(Vec::new());
     }
     // A workspace that is in use may be opted out on purpose.
     let is_unused = |stack: &Stack| {
@@ -42,19 +42,23 @@ pub(super) async fn ensure(
     let connected = app.client.call(routes::LIST_REPOSITORIES, []).find(is_connected).await?;
     let is_plain_git = matches!(args.forge, Some(Forge::None)) || source.url.local_path().is_some();
     if is_plain_git || (connected.is_some() && args.forge.is_none() && !args.token_stdin) {
-        return Ok(None);
+        return Ok(Vec::new());
     }
+    let open = "Open a pull request to get its plan as a comment.".to_owned();
     let is_known = connected.is_some() || ForgeKind::of_host(host_of_key(&key)).is_some();
     if source.has_token() && (is_known || args.forge.is_some()) {
         let poll_only = args.poll_only || app.server().is_loopback();
         connect::without_opt_in(app, &source.url, args.forge, poll_only).await?;
-        return Ok(Some(format!("Connected {key}. Open a pull request to get its plan as a comment.")));
+        app.screen.note(&format!("Connected {key}."));
+        let link = format!("To use comment commands: plumb forge link {} LOGIN", host_of_key(&key));
+        return Ok(vec![open, link]);
     }
     let token = if source.has_token() { "" } else { " --token-stdin < token.txt" };
     let (forge, others) =
         if is_known { ("", "") } else { (" --forge gitea", "   # or github, gitlab, forgejo") };
-    Ok(Some(format!(
-        "For plans as pull request comments, with a Git token that can write to the repository:\n  \
-         1. plumb init --no-plan{forge}{token}{others}\n  2. Open a pull request."
-    )))
+    let setup = format!(
+        "For pull request comments, connect with a Git token that can write to the repository:\n     \
+         plumb init --no-plan{forge}{token}{others}"
+    );
+    Ok(vec![setup, open])
 }
