@@ -39,7 +39,7 @@ const UNTRANSLATED: [(&str, &str, &str); 16] = [
     ("abort_on_execution_order_fail", "true", "dependents always wait after a failure"),
     ("allowed_regexp_prefixes", "", "comment commands take names with `*` wildcards"),
     ("apply_requirements", "", "use approval rules and branch protection"),
-    ("automerge", "false", "run `plumb repo edit REPO --auto-merge true`"),
+    ("automerge", "false", "run `plumb repo update REPO --auto-merge true`"),
     ("custom_policy_check", "false", "use Rego policies"),
     ("delete_source_branch_on_merge", "false", "use the forge's setting"),
     ("emoji_reaction", "", "the reactions are fixed"),
