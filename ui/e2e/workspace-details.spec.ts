@@ -262,6 +262,21 @@ test("variables keep the input on errors and never show a secret", async ({ page
   await expect(row(page, "SALT")).toContainText("Secret");
 });
 
+test("a failed variable check is shown until a check succeeds", async ({ page, unit }) => {
+  const { id } = await unit.workspace();
+  await signIn(page, unit.operator);
+  await page.route("**/variables/check", (route) => route.fulfill({ status: 404 }));
+  await page.goto(unit.path(`workspaces/${id}?tab=variables`));
+  await button(page, "Add variable").click();
+  await field(page, "Key").fill("db");
+  const failure = page.getByRole("dialog").getByText("The variable check failed");
+  await expect(failure).toBeVisible();
+
+  await page.unroute("**/variables/check");
+  await field(page, "Key").fill("db_password");
+  await expect(failure).toBeHidden();
+});
+
 test("an admin shares a variable through a set", async ({ page, unit }) => {
   await unit.workspace();
   await signIn(page, unit.admin);

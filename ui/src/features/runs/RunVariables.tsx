@@ -7,6 +7,7 @@ import { FieldError } from "@/components/Form";
 import formStyles from "@/components/Form.module.css";
 import type { FormValues } from "@/components/formValues";
 import { checkVariables, useAdvice } from "@/features/variables/advice";
+import { CheckFailure } from "@/features/variables/CheckFailure";
 import { PresetCheckbox, presetFlag } from "@/features/variables/PresetCheckbox";
 import styles from "./Runs.module.css";
 
@@ -67,7 +68,8 @@ function Variable({ row, isTerraform, onRemove }: RowProps): ReactNode {
   // The name presets these until the user changes them.
   const [secret, setSecret] = useState<boolean>();
   const [environment, setEnvironment] = useState<boolean>();
-  const [preset] = useAdvice([{ key: key.trim() }]);
+  const { items, hasFailed } = useAdvice([{ key: key.trim() }]);
+  const [preset] = items;
   const looksSecret = preset?.is_secret ?? false;
   const isSecret = secret ?? looksSecret;
   const control = {
@@ -116,6 +118,7 @@ function Variable({ row, isTerraform, onRemove }: RowProps): ReactNode {
           />
         )}
       </div>
+      {hasFailed && <CheckFailure />}
     </div>
   );
 }

@@ -23,7 +23,7 @@ export function DeclaredVariables({ workspace }: { workspace: Schema<"Workspace"
   const canEdit = useAccess(workspace).may("edit_variables");
   const { variables = [], commit_sha } = code.data ?? {};
   const supply = (row: Declared) => supplyOf(row, effective ?? []);
-  const adviceOf = useStoredAdvice(id, variables, effective);
+  const { adviceOf } = useStoredAdvice(id, variables, effective);
 
   function action(row: Declared): ReactNode {
     const found = supply(row);

@@ -12,6 +12,7 @@ import type { FormValues } from "@/components/formValues";
 import { Notice } from "@/components/Status";
 import { count } from "@/text/format";
 import { checkVariables, useAdvice, useStoredAdvice, warningOf } from "./advice";
+import { CheckFailure } from "./CheckFailure";
 import { type Declared, supplyOf } from "./declared";
 import { ImportVariablesButton } from "./ImportVariables";
 import { PresetCheckbox, presetFlag } from "./PresetCheckbox";
@@ -29,7 +30,7 @@ interface Props {
 /** Asks for the required variables that have no value. */
 export function MissingVariables({ workspace, quiet }: Props): ReactNode {
   const { code, effective = [], missing, problems } = useRequirements(workspace.id);
-  const adviceOf = useStoredAdvice(workspace.id, code.data?.variables, effective);
+  const { adviceOf, hasFailed } = useStoredAdvice(workspace.id, code.data?.variables, effective);
   const mismatches = (code.data?.variables ?? []).flatMap((variable) => {
     const reason = warningOf(adviceOf(variable), "wrong_type");
     return reason ? [`${variable.name}: ${reason}`] : [];
@@ -39,6 +40,7 @@ export function MissingVariables({ workspace, quiet }: Props): ReactNode {
   return (
     <>
       {!quiet && <Unchecked problems={problems} />}
+      {!quiet && hasFailed && <CheckFailure />}
       {!quiet && !missing && problems.length === 0 && (
         <p className="muted small">Checking the code for required variables…</p>
       )}
@@ -88,7 +90,8 @@ function MissingDialog({ workspace, onSaved, onClose }: DialogProps & { onClose(
   const api = useApi();
   const { missing, problems } = useRequirements(workspace.id);
   const drafts = (missing ?? []).map(({ name, category }) => ({ key: name, category }));
-  const presets = useAdvice(drafts, workspace.id);
+  const scope = { kind: "workspace", id: workspace.id } as const;
+  const { items: presets, hasFailed } = useAdvice(drafts, scope);
   const [taken, setTaken] = useState<string[]>([]);
 
   function finish(): void {
@@ -106,7 +109,7 @@ function MissingDialog({ workspace, onSaved, onClose }: DialogProps & { onClose(
       is_hcl: values.flag(`hcl-${name}`),
       is_secret: values.flag(`secret-${name}`),
     }));
-    const advice = await checkVariables(api, bodies, workspace.id);
+    const advice = await checkVariables(api, bodies, scope);
     for (const [index, body] of bodies.entries()) {
       body.is_secret = presetFlag(values, `secret-${body.key}`, advice[index]?.is_secret);
       const mismatch = warningOf(advice[index], "wrong_type");
@@ -119,7 +122,7 @@ function MissingDialog({ workspace, onSaved, onClose }: DialogProps & { onClose(
     setTaken(supplied.map(({ name }) => name));
     if (supplied.length > 0) return;
     for (const body of bodies) {
-      await createVariable(api, { kind: "workspace", id: workspace.id }, body).catch((error: unknown) => {
+      await createVariable(api, scope, body).catch((error: unknown) => {
         if (error instanceof ApiError && error.slug === "variable-exists") {
           throw new Error(`Another user set ${body.key} while you were editing. That value was kept.`);
         }
@@ -133,6 +136,7 @@ function MissingDialog({ workspace, onSaved, onClose }: DialogProps & { onClose(
   return (
     <Dialog title={`Required variables of ${workspace.name}`} onClose={onClose}>
       <Unchecked problems={problems} />
+      {hasFailed && <CheckFailure />}
       {taken.length > 0 && (
         <Notice role="alert" tone="warning" title="Nothing was saved">
           Another user set {taken.join(", ")} while you were editing.

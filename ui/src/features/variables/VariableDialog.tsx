@@ -7,6 +7,7 @@ import { Checkbox, SelectField, TextArea, TextField } from "@/components/Fields"
 import type { FormValues } from "@/components/formValues";
 import { Notice } from "@/components/Status";
 import { checkVariables, useAdvice } from "./advice";
+import { CheckFailure } from "./CheckFailure";
 import type { Declared } from "./declared";
 import { FILE_PREFIX, fileValue, isFile } from "./files";
 import { HELM_PREFIX, isHelmValue } from "./helm";
@@ -72,8 +73,8 @@ export function VariableDialog({
     category: chosen.category === "helm" ? ("terraform" as const) : chosen.category,
     value: (typedValue ?? initial?.value) || undefined,
   };
-  const workspaceId = scope.kind === "workspace" ? scope.id : undefined;
-  const [preset] = useAdvice([draft], workspaceId, declared);
+  const { items, hasFailed } = useAdvice([draft], scope, declared);
+  const [preset] = items;
   const category = chosen.category ?? preset?.category ?? "terraform";
   const flag = (name: "is_hcl" | "is_secret") => ({
     checked: chosen[name] ?? preset?.[name] ?? false,
@@ -90,7 +91,7 @@ export function VariableDialog({
       return updateVariable(api, scope, variable.id, { body, version: values.version });
     }
     if (!value) throw invalidField("value", "Choose a file that is not empty.");
-    const [advice] = await checkVariables(api, [draft], workspaceId);
+    const [advice] = await checkVariables(api, [draft], scope);
     return createVariable(api, scope, {
       key: isFile(name) ? name : FILE_PREFIX + name,
       category: draft.category ?? advice?.category,
@@ -108,7 +109,7 @@ export function VariableDialog({
       return updateVariable(api, scope, variable.id, { body, version: values.version });
     }
     const value = values.raw("value");
-    const [advice] = await checkVariables(api, [draft], workspaceId);
+    const [advice] = await checkVariables(api, [draft], scope);
     const is_secret = chosen.is_secret ?? advice?.is_secret;
     if (is_secret && !value) throw invalidField("value", "Enter the secret's value.");
     const stored = draft.category ?? advice?.category;
@@ -212,6 +213,7 @@ export function VariableDialog({
             hint="Can be replaced but never read again, and is redacted in logs and plans."
             {...flag("is_secret")}
           />
+          {hasFailed && <CheckFailure />}
           {preset?.warnings.map(({ code, message }) => (
             <Notice key={code} tone="warning">
               {message}

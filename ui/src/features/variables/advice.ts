@@ -5,38 +5,47 @@ import { useApi } from "@/api/queries";
 import type { Api } from "@/api/transport";
 import type { Schema } from "@/api/types";
 import { type Declared, supplyOf } from "./declared";
+import type { Scope } from "./scopes";
 
 type Draft = Schema<"VariableDraft">;
 type Advice = Schema<"VariableAdvice">;
 
 const TYPING_PAUSE_MS = 150;
 
-export async function checkVariables(api: Api, items: Draft[], workspace_id?: string): Promise<Advice[]> {
+export async function checkVariables(api: Api, items: Draft[], scope?: Scope): Promise<Advice[]> {
   if (items.length === 0) return [];
-  return (await api.post("/api/v1/variables/check", { body: { workspace_id, items } })).items;
+  const workspace_id = scope?.kind === "workspace" ? scope.id : undefined;
+  const variable_set_id = scope?.kind === "set" ? scope.id : undefined;
+  const body = { workspace_id, variable_set_id, items };
+  return (await api.post("/api/v1/variables/check", { body })).items;
 }
 
 /**
  * The latest advice, which lags behind typing: a form must call {@link checkVariables} before it saves.
  * It is not cached, because drafts can hold secrets. A change of `declared` repeats the check.
  */
-export function useAdvice(drafts: Draft[], workspaceId?: string, declared?: Declared[]): Advice[] {
+export function useAdvice(
+  drafts: Draft[],
+  scope?: Scope,
+  declared?: Declared[],
+): { items: Advice[]; hasFailed: boolean } {
   const api = useApi();
-  const [advice, setAdvice] = useState<Advice[]>([]);
-  const request = JSON.stringify(drafts.filter(({ key }) => key));
+  const [advice, setAdvice] = useState<Advice[] | null>([]);
+  const request = JSON.stringify({ items: drafts.filter(({ key }) => key), owner: scope });
   const code = JSON.stringify(declared);
   useEffect(() => {
     let isCurrent = true;
     const timer = setTimeout(async () => {
-      const found = await checkVariables(api, JSON.parse(request) as Draft[], workspaceId).catch(() => []);
+      const { items, owner } = JSON.parse(request) as { items: Draft[]; owner?: Scope };
+      const found = await checkVariables(api, items, owner).catch(() => null);
       if (isCurrent) setAdvice(found);
     }, TYPING_PAUSE_MS);
     return () => {
       isCurrent = false;
       clearTimeout(timer);
     };
-  }, [api, request, workspaceId, code]);
-  return advice;
+  }, [api, request, code]);
+  return { items: advice ?? [], hasFailed: advice === null };
 }
 
 export function warningOf(advice: Advice | undefined, wanted: string): string | undefined {
@@ -48,7 +57,7 @@ export function useStoredAdvice(
   workspaceId: string,
   declared: Declared[] = [],
   effective: Schema<"EffectiveVariable">[] = [],
-): (variable: Declared) => Advice | undefined {
+): { adviceOf: (variable: Declared) => Advice | undefined; hasFailed: boolean } {
   function draftOf(variable: Declared): Draft | undefined {
     const supply = supplyOf(variable, effective);
     if (supply.kind !== "variable") return undefined;
@@ -56,9 +65,10 @@ export function useStoredAdvice(
     return { key, category, value, is_hcl, is_secret };
   }
   const drafts = declared.flatMap((variable) => draftOf(variable) ?? []);
-  const advice = useAdvice(drafts, workspaceId, declared);
-  return (variable) => {
+  const { items, hasFailed } = useAdvice(drafts, { kind: "workspace", id: workspaceId }, declared);
+  function adviceOf(variable: Declared): Advice | undefined {
     const draft = draftOf(variable);
-    return advice.find(({ key }) => key === draft?.key);
-  };
+    return items.find(({ key }) => key === draft?.key);
+  }
+  return { adviceOf, hasFailed };
 }
