@@ -296,6 +296,10 @@ async fn an_invalid_file_is_refused_with_its_line() {
     let workspace = |last: &str| {
         sections(&format!("workspaces:\n- name: a\n  environment: dev\n  repo_url: ''\n  {last}"))
     };
+    let many = |section: &str, fields: &str, count: usize| {
+        let entries = Vec::from_iter((0..count).map(|n| format!("- {{ {fields}{n} }}")));
+        sections(&format!("{section}:\n{}", entries.join("\n")))
+    };
     for (request, line, cause) in [
         (request(""), 1, "truncated"),
         (request("business_unit: default\nworkspaces: []\n"), 2, "truncated"),
@@ -313,6 +317,11 @@ async fn an_invalid_file_is_refused_with_its_line() {
         (workspace("cluster: none"), 6, "not in `clusters`"),
         (workspace("git: { depends_on: [a] }"), 6, "cycle"),
         (workspace("schedules: [{ name: a, command: plan, cron: often }]"), 6, "cron"),
+        (workspace("schedules: [{ name: '', command: plan, cron: '@daily' }]"), 6, "one line"),
+        (workspace("backend_config: [bucket=states]"), 6, "state_mode is external"),
+        (workspace("terragrunt_version: latest"), 6, "only to Terragrunt"),
+        (many("variable_sets", "name: set", 101), 103, "at most 100"),
+        (many("variables", "value: m, key: size", 201), 203, "at most 200"),
     ] {
         let (status, problem) = admin.call("POST", "setup/diff", request).await;
 

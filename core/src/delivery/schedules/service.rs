@@ -39,16 +39,28 @@ pub async fn create(
     let unit = workspace.business_unit_id;
     business_units::service::require_in_use::<ScheduleError>(tx, ctx, unit).await?;
     let now = store::now(tx).await?;
-    let timing = timing::check(new, now, deps.limits.schedule_gap_min)?;
-    let new = &NewSchedule { time_zone: timing.zone_name().into(), ..new.clone() };
     let count = store::count(tx, workspace.id).await?;
-    if count >= SCHEDULES_MAX {
-        return Err(ScheduleError::TooMany(count));
-    }
+    let timing = check_new(deps, new, now, count)?;
+    let new = &NewSchedule { time_zone: timing.zone_name().into(), ..new.clone() };
     let place = Place { id: deps.ids.mint(), unit, workspace: workspace.id, created_by: ctx.actor.user_id() };
     let made = store::insert(tx, &place, new, timing.next(now).filter(|_| new.enabled), grantee(ctx)).await?;
     record(tx, ctx, &made, Action::ScheduleCreate).await?;
     Ok(look_ahead(made))
+}
+
+/// Validates a new schedule of a workspace that has `count` others.
+#[doc(hidden)]
+pub fn check_new(
+    deps: &Deps,
+    new: &NewSchedule,
+    now: DateTime<Utc>,
+    count: i64,
+) -> Result<Timing, ScheduleError> {
+    let timing = timing::check(new, now, deps.limits.schedule_gap_min)?;
+    if count >= SCHEDULES_MAX {
+        return Err(ScheduleError::TooMany(count));
+    }
+    Ok(timing)
 }
 
 /// One schedule.

@@ -8,7 +8,8 @@ use super::{StoredSecrets, store};
 use crate::Deps;
 use crate::platform::access::{AccessError, Ctx, Permission};
 use crate::platform::business_units;
-use crate::targets::workspaces::{InvalidField, NewWorkspace, Settings, WorkspaceError};
+use crate::targets::workspaces::backends::{Backend, BackendChange};
+use crate::targets::workspaces::{InvalidField, NewWorkspace, Settings, WorkspaceError, descriptions};
 
 /// Facts about a business unit that no list returns.
 pub struct UnitFacts {
@@ -40,7 +41,14 @@ pub async fn load(deps: &Deps, ctx: &Ctx) -> Result<UnitFacts, WorkspaceError> {
     })
 }
 
-/// The settings as they would be stored.
-pub fn validate_workspace(deps: &Deps, new: NewWorkspace) -> Result<Settings, InvalidField> {
-    Settings::validate_with(new, deps.local_repos(), false)
+/// The settings, backend options and description as they would be stored.
+pub fn validate_workspace(
+    deps: &Deps,
+    new: NewWorkspace,
+    backend: BackendChange,
+    description: &str,
+) -> Result<(Settings, Backend, String), InvalidField> {
+    let settings = Settings::validate_with(new, deps.local_repos(), false)?;
+    let backend = backend.over_directory(&Backend::default(), settings.kind(), settings.tf_working_dir())?;
+    Ok((settings, backend, descriptions::check(description)?.unwrap_or_default()))
 }

@@ -46,6 +46,16 @@ impl BackendChange {
 
     /// The validated settings after this change.
     pub(crate) fn over(self, before: &Backend, workspace: &Workspace) -> Result<Backend, InvalidField> {
+        self.over_directory(before, workspace.kind, &workspace.tf_working_dir)
+    }
+
+    /// [`Self::over`] for a workspace that may not exist yet.
+    pub(crate) fn over_directory(
+        self,
+        before: &Backend,
+        kind: WorkspaceKind,
+        working_dir: &str,
+    ) -> Result<Backend, InvalidField> {
         let state_mode = self.state_mode.unwrap_or(before.state_mode);
         let kept = if state_mode == before.state_mode { before.backend_config.clone() } else { Vec::new() };
         let wrapper = self.wrapper.unwrap_or(before.wrapper);
@@ -57,7 +67,7 @@ impl BackendChange {
             build_command: text(self.build_command, before.build_command.clone()),
             terragrunt_version: text(self.terragrunt_version, wrapper.and(before.terragrunt_version.clone())),
         };
-        validate(wanted, workspace.kind, &workspace.tf_working_dir)
+        validate(wanted, kind, working_dir)
     }
 }
 

@@ -9,7 +9,7 @@ use crate::platform::db::{DbError, Query};
 const CHARS_MAX: usize = 1_000;
 
 /// The text to store; `None` if it is blank.
-pub(super) fn check(text: &str) -> Result<Option<String>, InvalidField> {
+pub(crate) fn check(text: &str) -> Result<Option<String>, InvalidField> {
     let text = text.trim().replace("\r\n", "\n");
     if text.chars().count() > CHARS_MAX
         || text.contains(|c: char| c.is_control() && !matches!(c, '\n' | '\t'))

@@ -5,24 +5,26 @@ use std::collections::{HashMap, HashSet};
 use futures::future::BoxFuture;
 use plumbline_core::Deps;
 use plumbline_core::delivery::drift::repairs;
-use plumbline_core::delivery::schedules::Timing;
+use plumbline_core::delivery::schedules::{self, Timing};
 use plumbline_core::delivery::{approval_rules, auto_apply, policies, repositories};
 use plumbline_core::formats::variables::credentials::looks_secret;
 use plumbline_core::orchestration::setups;
 use plumbline_core::platform::access::{Ctx, Permission};
+use plumbline_core::platform::db::Tx;
 use plumbline_core::platform::{config, teams};
 use plumbline_core::provisioning::instances;
 use plumbline_core::state_backend::inventory::ignore_rules;
 use plumbline_core::targets::cloud_accounts::{aws, azure, clusters, gcp};
 use plumbline_core::targets::git_credentials;
-use plumbline_core::targets::variables::{NewVariable, sets};
+use plumbline_core::targets::variables::{NewVariable, check_room, sets};
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::current::Current;
 use super::entry::{Entry, canonicalize, each_mut, field_of, items, pairs, remove, selector, text};
 use super::file::File;
-use super::kinds::{KINDS, has};
+use super::kinds::{KINDS, Kind, has};
 use super::plan::{Action, Plan, Step};
 use super::{names, writes};
 use crate::body::{decode, invalid_field};
@@ -32,6 +34,9 @@ use crate::problem::Problem;
 /// No two workspaces have the same values in all of these.
 const LOCATION: &str =
     "environment aws_account_id region repo_url tf_working_dir var_files terraform_workspace";
+/// The sections with a quota per business unit. Their use cases lock the business unit first.
+const WITH_QUOTA: &str = "variable_sets policies teams approval_rules auto_apply_rules drift_repair_rules \
+    inventory_ignore_rules instances";
 
 /// Checks that every reference names an object that will exist, and gives workspaces their full names.
 pub(super) fn resolve(file: &mut File, current: &Current, prune: bool) -> Result<(), Problem> {
@@ -117,18 +122,20 @@ pub(super) fn normalize(deps: &Deps, entry: &mut Entry, old: Option<&Entry>) -> 
     }
     match (entry.kind.noun, old) {
         ("workspace", _) => {
-            let mut new = json!({});
-            for name in
-                LOCATION.split(' ').chain(["name", "kind", "repo_ref", "tool", "tool_version", "tags"])
-            {
-                new[name] = fields[name].clone();
-            }
-            let settings = setups::validate_workspace(deps, decode(new.to_string().as_bytes())?)?;
+            let (settings, backend, description) = setups::validate_workspace(
+                deps,
+                pick(fields, &format!("{LOCATION} name kind repo_ref tool tool_version tags"))?,
+                pick(fields, "state_mode backend_config wrapper build_command terragrunt_version")?,
+                text(&fields["description"]),
+            )?;
             fields["repo_url"] = json!(settings.repo_url());
             fields["tf_working_dir"] = json!(settings.tf_working_dir());
             fields["var_files"] = json!(settings.var_files());
             fields["terraform_workspace"] = json!(settings.terraform_workspace());
-            fields["description"] = json!(text(&fields["description"]).trim());
+            fields["description"] = json!(description);
+            fields["backend_config"] = json!(backend.backend_config);
+            fields["build_command"] = json!(backend.build_command.unwrap_or_default());
+            fields["terragrunt_version"] = json!(backend.terragrunt_version.unwrap_or_default());
         }
         ("schedule", _) => {
             let timing = Timing::parse(text(&fields["cron"]), text(&fields["time_zone"]))?;
@@ -221,8 +228,70 @@ pub(super) fn check_locations(plan: &Plan) -> Result<(), Problem> {
     Ok(())
 }
 
+/// Validates every step. Deletions run last, so they free no quota.
+pub(super) async fn validate(plan: &Plan) -> Result<(), Problem> {
+    check_owner_quotas(plan)?;
+    for (kind, steps) in transactions(&plan.steps) {
+        let needs_database = kind.parent.is_empty() && !has("variables workspaces grants", kind.section);
+        let mut conn = if needs_database { Some(plan.client.deps.db.conn().await?) } else { None };
+        let tx = match &mut conn {
+            Some(conn) => Some(conn.begin().await?),
+            None => None,
+        };
+        for step in steps {
+            validate_step(plan, step, tx.as_ref()).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Creations under one quota share a transaction, so that each counts the earlier ones. Other steps have their own.
+fn transactions(steps: &[Step]) -> Vec<(&'static Kind, Vec<&Step>)> {
+    let (mut groups, mut shared) = (Vec::new(), HashMap::new());
+    for step in steps {
+        let (kind, next) = (step.entry.kind, groups.len());
+        let position = match step.action {
+            Action::Delete => continue,
+            Action::Create if has(WITH_QUOTA, kind.section) => *shared.entry(kind.rank).or_insert(next),
+            Action::Create | Action::Update(_) => next,
+        };
+        if position == next {
+            groups.push((kind, Vec::new()));
+        }
+        groups[position].1.push(step);
+    }
+    groups
+}
+
+/// Counts variables and schedules in memory, because their owner may not exist yet.
+fn check_owner_quotas(plan: &Plan) -> Result<(), Problem> {
+    let mut counts: HashMap<(usize, &str), i64> = HashMap::new();
+    for entry in &plan.current.entries {
+        *counts.entry((entry.kind.rank, entry.parent.as_str())).or_default() += 1;
+    }
+    let check = |entry: &Entry, others: i64| -> Result<(), Problem> {
+        match entry.kind.noun {
+            "variable" => {
+                check_room(others + 1, 0).map_err(|invalid| invalid_field(invalid.field, &invalid.reason))?
+            }
+            "schedule" => {
+                let new = pick(&entry.fields, "name command cron time_zone")?;
+                schedules::service::check_new(&plan.client.deps, &new, plan.client.ctx.now, others)?;
+            }
+            _ => {}
+        }
+        Ok(())
+    };
+    for Step { entry, .. } in plan.steps.iter().filter(|step| matches!(step.action, Action::Create)) {
+        let count = counts.entry((entry.kind.rank, entry.parent.as_str())).or_default();
+        check(entry, *count).map_err(|problem| entry.locate(problem))?;
+        *count += 1;
+    }
+    Ok(())
+}
+
 /// An update is validated as the creation of the updated object, of which only errors in changed fields count.
-pub(super) async fn validate(plan: &Plan, step: &Step) -> Result<(), Problem> {
+async fn validate_step(plan: &Plan, step: &Step, tx: Option<&Tx<'_>>) -> Result<(), Problem> {
     let entry = &step.entry;
     let body = match &step.action {
         Action::Delete => return Ok(()),
@@ -239,7 +308,7 @@ pub(super) async fn validate(plan: &Plan, step: &Step) -> Result<(), Problem> {
     {
         return Ok(());
     }
-    let Err(problem) = dry_run(plan, entry, body).await else { return Ok(()) };
+    let Err(problem) = dry_run(plan, entry, body, tx).await else { return Ok(()) };
     let counts = match (&step.action, problem.status) {
         (_, 403) | (Action::Update(_), 409) => false,
         (Action::Update(_), 400..500) if entry.kind.noun != "variable" => {
@@ -251,7 +320,12 @@ pub(super) async fn validate(plan: &Plan, step: &Step) -> Result<(), Problem> {
 }
 
 /// Calls the creating use case in a transaction that is never committed.
-fn dry_run<'a>(plan: &'a Plan, entry: &'a Entry, mut body: Value) -> BoxFuture<'a, Result<(), Problem>> {
+fn dry_run<'a>(
+    plan: &'a Plan,
+    entry: &'a Entry,
+    mut body: Value,
+    tx: Option<&'a Tx<'_>>,
+) -> BoxFuture<'a, Result<(), Problem>> {
     Box::pin(async move {
         let (deps, ctx, kind) = (&plan.client.deps, &plan.client.ctx, entry.kind);
         // Their targets may not exist yet.
@@ -273,32 +347,34 @@ fn dry_run<'a>(plan: &'a Plan, entry: &'a Entry, mut body: Value) -> BoxFuture<'
                 .check()
                 .map_err(|invalid| invalid_field(invalid.field, &invalid.reason));
         }
-        if !kind.parent.is_empty() || has("workspaces grants", kind.section) {
-            return Ok(());
-        }
-        let mut conn = deps.db.conn().await?;
-        let tx = conn.begin().await?;
+        let Some(tx) = tx else { return Ok(()) };
         match kind.section {
-            "git_credentials" => _ = git_credentials::service::create(&tx, deps, ctx, decode(body)?).await?,
-            "aws_accounts" => _ = aws::service::create(&tx, deps, ctx, decode(body)?).await?,
-            "azure_subscriptions" => _ = azure::service::create(&tx, deps, ctx, decode(body)?).await?,
-            "gcp_projects" => _ = gcp::service::create(&tx, deps, ctx, decode(body)?).await?,
-            "clusters" => _ = clusters::service::create(&tx, deps, ctx, decode(body)?).await?,
-            "variable_sets" => _ = sets::create(&tx, deps, ctx, decode(body)?).await?,
-            "policies" => _ = policies::service::create(&tx, deps, ctx, decode(body)?).await?,
-            "teams" => _ = teams::service::create(&tx, deps, ctx, &decode(body)?).await?,
+            "git_credentials" => _ = git_credentials::service::create(tx, deps, ctx, decode(body)?).await?,
+            "aws_accounts" => _ = aws::service::create(tx, deps, ctx, decode(body)?).await?,
+            "azure_subscriptions" => _ = azure::service::create(tx, deps, ctx, decode(body)?).await?,
+            "gcp_projects" => _ = gcp::service::create(tx, deps, ctx, decode(body)?).await?,
+            "clusters" => _ = clusters::service::create(tx, deps, ctx, decode(body)?).await?,
+            "variable_sets" => _ = sets::create(tx, deps, ctx, decode(body)?).await?,
+            "policies" => _ = policies::service::create(tx, deps, ctx, decode(body)?).await?,
+            "teams" => _ = teams::service::create(tx, deps, ctx, &decode(body)?).await?,
             "approval_rules" => {
-                _ = approval_rules::service::create_view(&tx, deps, ctx, &decode(body)?, None, &[]).await?
+                _ = approval_rules::service::create_view(tx, deps, ctx, &decode(body)?, None, &[]).await?
             }
-            "auto_apply_rules" => _ = auto_apply::service::create(&tx, deps, ctx, &decode(body)?).await?,
-            "drift_repair_rules" => _ = repairs::admin::create(&tx, deps, ctx, &decode(body)?).await?,
-            "inventory_ignore_rules" => _ = ignore_rules::create(&tx, deps, ctx, &decode(body)?).await?,
-            "repositories" => _ = repositories::service::connect(&tx, deps, ctx, &decode(body)?).await?,
-            "instances" => _ = instances::service::order(&tx, deps, ctx, decode(body)?).await?,
+            "auto_apply_rules" => _ = auto_apply::service::create(tx, deps, ctx, &decode(body)?).await?,
+            "drift_repair_rules" => _ = repairs::admin::create(tx, deps, ctx, &decode(body)?).await?,
+            "inventory_ignore_rules" => _ = ignore_rules::create(tx, deps, ctx, &decode(body)?).await?,
+            "repositories" => _ = repositories::service::connect(tx, deps, ctx, &decode(body)?).await?,
+            "instances" => _ = instances::service::order(tx, deps, ctx, decode(body)?).await?,
             _ => {}
         }
         Ok(())
     })
+}
+
+/// Decodes some of the fields as a request.
+fn pick<T: DeserializeOwned>(fields: &Value, names: &str) -> Result<T, Problem> {
+    let picked = names.split(' ').map(|name| (name.to_owned(), fields[name].clone()));
+    decode(Value::Object(picked.collect()).to_string().as_bytes())
 }
 
 fn is_contained(part: &Value, whole: &Value) -> bool {

@@ -106,9 +106,7 @@ impl Plan {
         plan.compare(file)?;
         plan.obstacles.extend(checks::missing_rights(&plan.client.ctx, &plan.steps));
         checks::check_locations(&plan)?;
-        for step in &plan.steps {
-            checks::validate(&plan, step).await?;
-        }
+        Box::pin(checks::validate(&plan)).await?;
         Ok(plan)
     }
 
