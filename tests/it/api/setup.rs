@@ -334,3 +334,27 @@ async fn an_invalid_file_is_refused_with_its_line() {
         assert!(detail.contains(cause) && !detail.contains(MARK), "{cause}: {problem}");
     }
 }
+
+#[tokio::test]
+async fn values_that_the_server_normalizes_converge() {
+    let plane = TestPlane::start().await;
+    let admin = Admin::of(&plane, "default").await;
+    let file = r#"
+git_credentials:
+- { name: git, kind: token, host: "Git.Example.com:443", path_prefix: /acme/, token: { from_env: SETUP_GIT_TOKEN } }
+workspaces:
+- name: app
+  environment: dev
+  repo_url: https://git.example.com/infra.git
+  description: "a\r\nb"
+  build_command: " "
+  state_mode: external
+  backend_config: [./dev.hcl]
+teams: [{ name: web, groups: [" Ops "] }]
+approval_rules:
+- { name: hours, risk_min: replace, window: { days: [mon, fri], from: "09:00", to: "17:00", zone: europe/vienna } }"#;
+
+    apply(&admin, &sections(file)).await;
+
+    assert!(export(&admin).await.contains("zone: Europe/Vienna"));
+}

@@ -78,6 +78,17 @@ impl Settings {
         Ok(settings)
     }
 
+    /// The request with its host, path prefix, host keys and API URL as they would be stored. It needs no secret.
+    #[doc(hidden)]
+    pub fn canonical(mut new: NewGitCredential) -> Result<NewGitCredential, InvalidField> {
+        check_owners(&new)?;
+        new.host = host("host", &new.host, new.kind.transport())?;
+        new.path_prefix = new.path_prefix.as_deref().map(path_prefix).transpose()?;
+        new.host_keys = new.host_keys.as_deref().map(|lines| host_keys(lines, &new.host)).transpose()?;
+        new.api_url = new.api_url.as_deref().map(|url| api_url(url, true)).transpose()?;
+        Ok(new)
+    }
+
     /// The stored credential with an edit over it.
     pub fn change(
         now: GitCredential,

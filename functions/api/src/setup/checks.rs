@@ -137,6 +137,21 @@ pub(super) fn normalize(deps: &Deps, entry: &mut Entry, old: Option<&Entry>) -> 
             fields["build_command"] = json!(backend.build_command.unwrap_or_default());
             fields["terragrunt_version"] = json!(backend.terragrunt_version.unwrap_or_default());
         }
+        ("Git credential", _) => {
+            let given = pick(fields, "name kind host path_prefix host_keys api_url")?;
+            let new = git_credentials::Settings::canonical(given)?;
+            let stored = json!({
+                "host": new.host, "path_prefix": new.path_prefix, "host_keys": new.host_keys, "api_url": new.api_url,
+            });
+            for (name, value) in pairs(&stored).filter(|(_, value)| !value.is_null()) {
+                fields[name] = value.clone();
+            }
+            canonicalize(fields);
+        }
+        ("approval rule", _) if fields["window"].is_object() => {
+            let window: approval_rules::Window = decode(fields["window"].to_string().as_bytes())?;
+            fields["window"] = json!(window);
+        }
         ("schedule", _) => {
             let timing = Timing::parse(text(&fields["cron"]), text(&fields["time_zone"]))?;
             fields["time_zone"] = json!(timing.zone_name());

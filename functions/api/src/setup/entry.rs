@@ -125,13 +125,13 @@ pub(super) fn selector(fields: &Value) -> Result<Selector, Problem> {
     decode(fields["selector"].to_string().as_bytes())
 }
 
-/// Removes differences without meaning: the order of sets, and case where the server ignores it.
+/// Removes differences without meaning: the order of sets, and case and padding where the server ignores them.
 pub(super) fn canonicalize(fields: &mut Value) {
     for (name, value) in fields.as_object_mut().into_iter().flatten() {
         if has("user users members groups subscription_id azure_subscription_id tenant_id client_id", name) {
             for one in each_mut(value) {
                 if let Value::String(text) = one {
-                    *text = text.to_lowercase();
+                    *text = text.trim().to_lowercase();
                 }
             }
         }
