@@ -88,6 +88,10 @@ async fn export(admin: &Admin<'_>) -> String {
     admin.ok("GET", "setup", None).await["file"].as_str().unwrap().to_owned()
 }
 
+fn references(export: &str) -> Vec<&str> {
+    export.lines().filter_map(|line| line.trim().strip_prefix("from_env: ")).collect()
+}
+
 async fn audit_entries(plane: &TestPlane) -> i64 {
     let conn = plane.db().conn().await.unwrap();
     conn.query_one("SELECT count(*) FROM audit_entries", &[]).await.unwrap().get(0)
@@ -99,8 +103,12 @@ async fn an_export_applied_to_an_empty_installation_exports_identically() {
     let (source, target) = (prepare(&first).await, prepare(&second).await);
     apply(&source, &request(&format!("\u{feff}{}", EVERY_KIND.replace('\n', "\r\n")))).await;
     let file = export(&source).await;
+    let mut copy = request(&file);
+    for name in references(&file) {
+        copy["secrets"][name] = copy["secrets"][name.rsplit_once('_').unwrap().0].clone();
+    }
 
-    apply(&target, &request(&file)).await;
+    apply(&target, &copy).await;
 
     assert_eq!(export(&target).await, file);
     assert!(!file.contains(MARK) && !file.contains("[]"), "no secret and no empty section: {file}");
@@ -357,4 +365,21 @@ approval_rules:
     apply(&admin, &sections(file)).await;
 
     assert!(export(&admin).await.contains("zone: Europe/Vienna"));
+}
+
+#[tokio::test]
+async fn a_secret_keeps_its_exported_name_when_a_similar_one_is_added() {
+    let plane = TestPlane::start().await;
+    let admin = Admin::of(&plane, "default").await;
+    let secret =
+        |key: &str| sections(&format!("variables: [{{ key: {key}, secret: {{ from_env: {PASSWORD} }} }}]"));
+    apply(&admin, &secret("db_main")).await;
+    let before = export(&admin).await;
+
+    apply(&admin, &secret("db__main")).await;
+
+    let after = export(&admin).await;
+    let (before, after) = (references(&before), references(&after));
+    assert_eq!(after[1], before[0]);
+    assert_ne!(after[0], before[0]);
 }

@@ -1,8 +1,9 @@
 //! Writes the business unit as YAML. Equal setups give equal text: it has no ID or time, and a fixed order.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 
 use plumbline_core::Deps;
+use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::platform::access::Ctx;
 use serde_json::{Value, json};
 
@@ -44,7 +45,7 @@ pub(crate) async fn export(deps: Deps, ctx: Ctx) -> Result<(String, Vec<String>)
 fn tree(entries: &[Entry]) -> Value {
     let short: HashMap<String, String> =
         names::short_names(entries).into_iter().filter_map(|(name, full)| Some((full?, name))).collect();
-    let (mut document, mut variables) = (json!({}), HashSet::new());
+    let mut document = json!({});
     let mut positions: HashMap<(&str, &str), usize> = HashMap::new();
     for entry in entries {
         let kind = entry.kind;
@@ -55,12 +56,7 @@ fn tree(entries: &[Entry]) -> Value {
             }
         });
         for (field, _) in entry.secrets() {
-            let parent = short.get(&entry.parent).unwrap_or(&entry.parent);
-            let words = match kind.noun {
-                "variable" => format!("setup {parent} {}", entry.name),
-                _ => format!("setup {} {field}", entry.name),
-            };
-            fields[field]["from_env"] = variable_name(&words, &mut variables).into();
+            fields[field]["from_env"] = variable_name(entry, field).into();
         }
         let owner = match positions.get(&(kind.parent, entry.parent.as_str())).copied() {
             Some(_) if fields == json!({}) => continue,
@@ -79,15 +75,15 @@ fn tree(entries: &[Entry]) -> Value {
     document
 }
 
-fn variable_name(words: &str, taken: &mut HashSet<String>) -> String {
+/// Depends only on the secret's own identity. The digest separates secrets with the same words, such as `a-b` and `a_b`.
+fn variable_name(entry: &Entry, field: &str) -> String {
+    let Entry { kind, parent, name, .. } = entry;
+    let identity = json!([kind.parent, kind.section, parent, name, field]).to_string();
+    let digest = Sha256Digest::of(identity.as_bytes()).to_string();
+    let field = if kind.noun == "variable" { "" } else { field };
+    let words = format!("setup {parent} {name} {field} {}", &digest[..12]);
     let words = words.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
-    let base = Vec::from_iter(words).join("_").to_ascii_uppercase();
-    let (mut name, mut count) = (base.clone(), 1);
-    while !taken.insert(name.clone()) {
-        count += 1;
-        name = format!("{base}_{count}");
-    }
-    name
+    Vec::from_iter(words).join("_").to_ascii_uppercase()
 }
 
 /// Writes a value after its `key:` or `-`.
