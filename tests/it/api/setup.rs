@@ -383,3 +383,24 @@ async fn a_secret_keeps_its_exported_name_when_a_similar_one_is_added() {
     assert_eq!(after[1], before[0]);
     assert_ne!(after[0], before[0]);
 }
+
+#[tokio::test]
+async fn access_follows_the_selector_name_until_a_rename() {
+    let plane = TestPlane::start().await;
+    let admin = Admin::of(&plane, "default").await;
+    let workspace = |name: &str| {
+        sections(&format!(
+            "workspaces: [{{ {name}, environment: dev, repo_url: 'https://git.example.com/a.git' }}]"
+        ))
+    };
+    apply(&admin, &workspace("name: envs/app")).await;
+    plane.db().conn().await.unwrap().batch("UPDATE workspaces SET selector_name = 'envs/*'").await.unwrap();
+    let grant =
+        "teams: [{ name: web }]\ngrants: [{ team: web, rights: [plan], selector: { names: ['envs/a*'] } }]";
+
+    let granted = apply(&admin, &sections(grant)).await;
+    let renamed = diff(&admin, &workspace("name: envs/api, renamed_from: envs/app")).await;
+
+    assert_eq!(granted["access"], json!(["team web (no members) gains plan on no workspace yet"]));
+    assert_eq!(renamed["access"], json!(["team web (no members) gains plan on envs/api@dev"]));
+}

@@ -15,7 +15,7 @@ use crate::targets::workspaces::{InvalidField, NewWorkspace, Settings, Workspace
 pub struct UnitFacts {
     /// The business unit's slug.
     pub slug: String,
-    /// By workspace ID: `git`, `state_consumers`, `variable_set_ids`, `has_variables` and `has_state`.
+    /// By workspace ID: `git`, `state_consumers`, `variable_set_ids`, `selector_name`, `has_variables` and `has_state`.
     pub links: HashMap<String, Value>,
     /// The ID and email address of each member and approver.
     pub users: Vec<(String, String)>,

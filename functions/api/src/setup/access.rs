@@ -1,6 +1,6 @@
 //! Who gains which rights: through a grant or rule, by joining a team, or because a workspace starts to match.
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use plumbline_core::platform::selectors::Subject;
 use serde_json::Value;
@@ -25,10 +25,14 @@ pub(super) fn gains(plan: &Plan) -> Vec<String> {
         return Vec::new();
     }
     let (stored, outcome) = (Vec::from_iter(&plan.current.entries), plan.outcome());
-    let guessed = stored.iter().filter(|entry| entry.view["environment_guessed"] == true);
-    let guessed: HashSet<(&str, &str)> =
-        guessed.map(|entry| (entry.name.as_str(), text(&entry.fields["environment"]))).collect();
-    let (before, after) = (rights(&stored, &guessed), rights(&outcome, &guessed));
+    let originals: HashMap<&str, &Entry> = plan
+        .current
+        .entries
+        .iter()
+        .filter(|entry| entry.kind.noun == "workspace")
+        .map(|entry| (entry.name.as_str(), entry))
+        .collect();
+    let (before, after) = (rights(&stored, &originals), rights(&outcome, &originals));
     let teams: BTreeMap<String, &Value> = outcome
         .iter()
         .filter(|entry| entry.kind.noun == "team")
@@ -67,14 +71,18 @@ pub(super) fn gains(plan: &Plan) -> Vec<String> {
     lines
 }
 
-fn rights<'a>(entries: &[&'a Entry], guessed: &HashSet<(&str, &str)>) -> Rights<'a> {
+fn rights<'a>(entries: &[&'a Entry], originals: &HashMap<&str, &Entry>) -> Rights<'a> {
     let mut workspaces = Vec::new();
     for &entry in entries.iter().filter(|entry| entry.kind.noun == "workspace") {
-        let environment = text(&entry.fields["environment"]);
+        // Changing the name or the environment confirms it.
+        let original = originals.get(entry.name.as_str()).copied();
+        let unchanged = |field: &str| original.filter(|old| old.fields[field] == entry.fields[field]);
+        let selector_name = unchanged("name").and_then(|old| old.view["selector_name"].as_str());
         let subject = Subject {
-            name: text(&entry.fields["name"]).to_owned(),
-            environment: environment.to_owned(),
-            is_environment_guessed: guessed.contains(&(entry.name.as_str(), environment)),
+            name: selector_name.unwrap_or(text(&entry.fields["name"])).to_owned(),
+            environment: text(&entry.fields["environment"]).to_owned(),
+            is_environment_guessed: unchanged("environment")
+                .is_some_and(|old| old.view["environment_guessed"] == true),
             tags: pairs(&entry.fields["tags"])
                 .map(|(key, tag)| (key.clone(), text(tag).to_owned()))
                 .collect(),

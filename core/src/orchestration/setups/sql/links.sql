@@ -4,6 +4,7 @@ SELECT w.id::text, jsonb_build_object(
         'depends_on', ARRAY(SELECT u.id FROM unnest(w.depends_on) AS d (id) JOIN workspaces u ON u.id = d.id)),
     'state_consumers', jsonb_build_object('all_workspaces', w.shares_outputs_with_unit, 'workspace_ids', consumers.ids),
     'variable_set_ids', attached.ids,
+    'selector_name', w.selector_name,
     'has_variables', EXISTS (SELECT 1 FROM variables v WHERE v.owner_id = w.id),
     'has_state', w.state_mode = 'external' OR w.helm_release IS NOT NULL OR t.head_version_id IS NOT NULL
         OR (w.kind = 'helm' AND EXISTS (SELECT 1 FROM runs r WHERE r.workspace_id = w.id AND r.status = 'applied')))
