@@ -52,7 +52,7 @@ pub struct NewApiKey {
     /// Name of the key, 1 to 255 characters.
     pub name: String,
     /// Access level of the key. Default: `read`.
-    #[serde(default = "read")]
+    #[serde(default = "NewApiKey::default_capability")]
     pub capability: Capability,
     /// Workspaces to restrict the key to. Default: all workspaces in the business unit.
     #[serde(default)]
@@ -62,8 +62,11 @@ pub struct NewApiKey {
     pub expires_at: Option<DateTime<Utc>>,
 }
 
-fn read() -> Capability {
-    Capability::Read
+impl NewApiKey {
+    #[doc(hidden)]
+    pub fn default_capability() -> Capability {
+        Capability::Read
+    }
 }
 
 /// Request to rotate an API key. The old and new keys are both valid during an overlap period.

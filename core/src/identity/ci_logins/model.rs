@@ -56,22 +56,26 @@ pub struct NewTrustRule {
     #[serde(default)]
     pub claims: BTreeMap<String, String>,
     /// Access level of issued keys. Default: `plan`.
-    #[serde(default = "plan")]
+    #[serde(default = "NewTrustRule::default_capability")]
     pub capability: Capability,
     /// Workspaces to restrict issued keys to. Default: all workspaces in the business unit.
     #[serde(default)]
     pub workspace_ids: Option<Vec<WorkspaceId>>,
     /// Lifetime of issued keys, 5 to 120 minutes. Default: 15.
-    #[serde(default = "quarter_of_an_hour")]
+    #[serde(default = "NewTrustRule::default_key_minutes")]
     pub key_minutes: i32,
 }
 
-fn plan() -> Capability {
-    Capability::Plan
-}
+impl NewTrustRule {
+    #[doc(hidden)]
+    pub fn default_capability() -> Capability {
+        Capability::Plan
+    }
 
-fn quarter_of_an_hour() -> i32 {
-    15
+    #[doc(hidden)]
+    pub fn default_key_minutes() -> i32 {
+        15
+    }
 }
 
 /// Request to exchange a CI job's OIDC token for an API key.

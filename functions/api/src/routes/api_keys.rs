@@ -26,7 +26,7 @@ struct KeyRequest {
     /// Name of the key, 1 to 255 characters.
     name: String,
     /// Access level of the key. Default: `read`.
-    #[serde(default = "read")]
+    #[serde(default = "NewApiKey::default_capability")]
     capability: Capability,
     /// Workspaces to restrict the key to. Default: all workspaces in the business unit.
     #[serde(default)]
@@ -38,10 +38,6 @@ struct KeyRequest {
     /// `workspace_ids`.
     #[serde(default)]
     manages_access: bool,
-}
-
-fn read() -> Capability {
-    Capability::Read
 }
 
 /// An API key, without its token.

@@ -38,26 +38,18 @@ struct RuleRequest {
     #[serde(default)]
     claims: BTreeMap<String, String>,
     /// Access level of issued keys. Default: `plan`.
-    #[serde(default = "plan")]
+    #[serde(default = "NewTrustRule::default_capability")]
     capability: Capability,
     /// Workspaces to restrict issued keys to. Default: all workspaces in the business unit.
     #[serde(default)]
     workspace_ids: Option<Vec<WorkspaceId>>,
     /// Lifetime of issued keys, 5 to 120 minutes. Default: 15.
-    #[serde(default = "quarter_of_an_hour")]
+    #[serde(default = "NewTrustRule::default_key_minutes")]
     key_minutes: i32,
     /// Whether issued keys can manage the business unit's teams and grants. Requires the `admin` capability and no
     /// `workspace_ids`.
     #[serde(default)]
     manages_access: bool,
-}
-
-fn plan() -> Capability {
-    Capability::Plan
-}
-
-fn quarter_of_an_hour() -> i32 {
-    15
 }
 
 /// A trust rule, which lets CI jobs exchange an OIDC token for a short-lived API key.
