@@ -96,6 +96,7 @@ async fn a_secret_in_every_field_is_found_nowhere_after_everything_was_done_with
     let mut stage = SecretScanFixture::start(&scratch.path().join("home")).await;
     people::people(&stage).await;
     settings::settings(&stage).await;
+    settings::setup_file(&stage).await;
     settings::refusals(&stage).await;
     let links = settings::accounts(&stage).await;
     let forge = repositories::forge(&stage, scratch.path()).await;

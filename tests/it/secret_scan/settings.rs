@@ -135,6 +135,33 @@ pub async fn accounts(stage: &SecretScanFixture) -> Value {
             "gcp_project_id": "payments-prod", "cluster_id": id(&made[3]) })
 }
 
+/// The secrets of a setup file: stored, replaced, compared, unused and refused.
+pub async fn setup_file(stage: &SecretScanFixture) {
+    let plant = |what: &str| stage.plant("SetupRequest.secrets", what);
+    let request = |section: &str, secrets: Value| json!({ "file": format!("business_unit: default\n{section}\nversion: 1\n"), "secrets": secrets });
+    let set = "variable_sets: [{ name: from-file, variables: [{ key: db, secret: { from_env: GIVEN } }] }]";
+    let unused = plant("unused");
+    for what in ["at first", "replaced"] {
+        let mut body = request(set, json!({ "GIVEN": plant(what), "UNUSED": unused }));
+        let diff = stage.post("setup/diff", body.clone()).await;
+        body["changes"] = Value::from_iter(diff["changes"].as_array().unwrap().iter().map(id));
+        stage.post("setup/apply", body.clone()).await;
+        assert_eq!(stage.post("setup/diff", body).await["changes"], json!([]));
+    }
+    let cluster = |value: &str| format!("clusters: [{{ name: lost, kubeconfig: {value} }}]");
+    let broken =
+        kubeconfig(&stage.plant_plain("SetupRequest.secrets", "not YAML")).replace("users:", "users: [\"");
+    for body in [
+        request(&cluster("{ from_env: GIVEN }"), json!({ "GIVEN": broken })),
+        request(&cluster(&stage.plant_plain("SetupRequest.file", "inline")), json!({})),
+        request(set, json!({ "GIVEN": [plant("in a list")] })),
+    ] {
+        for path in ["setup/diff", "setup/apply"] {
+            stage.refused(Method::POST, path, &stage.admin, body.clone()).await;
+        }
+    }
+}
+
 /// What is refused is not kept either, nor repeated.
 pub async fn refusals(stage: &SecretScanFixture) {
     let lost = |field: &str, what: &str| stage.plant_plain(field, what);
