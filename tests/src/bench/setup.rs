@@ -31,7 +31,7 @@ async fn measure(server: &Server, workspaces: usize) -> anyhow::Result<f64> {
     server.execute("ANALYZE").await?;
     let edited = request(workspaces, "data");
     let cost = server
-        .measure(3, async |_| {
+        .measure(3000 / workspaces, async |_| {
             let count = changes(server, &edited).await?.len();
             ensure!(count == workspaces, "{count} changes for {workspaces} workspaces");
             Ok(())
