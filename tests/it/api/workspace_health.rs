@@ -229,4 +229,8 @@ async fn a_failed_gate_is_summarized_from_its_result() {
         health(&world).await["summary"],
         "The latest run failed: the scan gate failed: 1 blocking finding"
     );
+
+    let baseline = format!("workspaces/{}/baseline", world.workspace);
+    assert!(world.post(&baseline, json!({ "reason": "Existing code" })).await.0.is_success());
+    assert!(health(&world).await["summary"].as_str().unwrap().ends_with("since then; plan again."));
 }

@@ -39,6 +39,8 @@ pub(super) struct Evidence {
     pub(super) failed_latest: Option<Failure>,
     /// The latest run of the workspace's branch that reached its gates, if a gate failed.
     pub(super) failed_gate: Option<Failure>,
+    /// Whether any of that run's scan findings were added to the baseline. Others may still block.
+    pub(super) has_accepted_findings: bool,
     /// That run's gate results. Empty if it used break-glass.
     pub(super) gate_results: Vec<GateResult>,
     /// Whether the latest run failed because the state was not adopted at that time.
@@ -140,6 +142,9 @@ pub(super) fn evaluate_fleet(statuses: &[HealthStatus]) -> FleetHealth {
 
 /// Names the failed gate without the remedies, which the run has. Quotes the error if no result explains it.
 fn gate_summary(statement: &str, error: Option<&str>, evidence: &Evidence) -> String {
+    if evidence.has_accepted_findings {
+        return format!("{statement}. The baseline has changed since then; plan again.");
+    }
     let failed = evidence.gate_results.iter().find(|result| result.is_closed());
     let cause = failed.map(|result| format!("the {} gate failed: {}", result.gate, result.describe()));
     quoting(statement, cause.as_deref().or(error))

@@ -89,6 +89,7 @@ fn evidence(row: &Row) -> Evidence {
         failed_after_apply: row.get("failed_after_apply"),
         failed_gate: failure("failed_gate_id", "failed_gate_error"),
         unadopted_in: row.get::<_, Option<RunId>>("latest_id").filter(|_| row.get("is_unadopted")),
+        has_accepted_findings: row.get("has_accepted_findings"),
         gate_results: row
             .get::<_, Option<Value>>("gate_results")
             .and_then(|results| serde_json::from_value(results).ok())

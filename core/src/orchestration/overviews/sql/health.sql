@@ -7,6 +7,9 @@ SELECT w.id, w.unaccepted_run_id, w.blocked_reason, w.blocked_run_id, w.path_sta
        latest.id AS latest_id, latest.error AS latest_error,
        coalesce(latest.has_failed, false) AS has_latest_failed,
        gated.id AS failed_gate_id, gated.error AS failed_gate_error,
+       CASE WHEN gated.id IS NULL THEN false
+            ELSE (SELECT true FROM gate_baseline_entries b WHERE b.workspace_id = w.id AND b.run_id = gated.id LIMIT 1)
+                 IS TRUE END AS has_accepted_findings,
        -- With break-glass, a failed result may have been overridden.
        CASE WHEN gated.break_glass_at IS NULL THEN gated.gate_results END AS gate_results,
        -- A plan only warns of an unadopted state, so it failed for another reason.
