@@ -27,18 +27,24 @@ async function prepare({ url, superadmin, kubeconfig }: Installation, catalog: s
 }
 
 /** Signs in, and returns a function that runs `plumb` in a business unit and throws if it fails. */
-async function plumbAs({ url, kubeconfig }: Installation, { email, password }: Credentials, dir: string) {
+async function plumbAs({ url }: Installation, { email, password }: Credentials, dir: string, secrets = {}) {
   const env = {
     PLUMB_SERVER: url,
     PLUMB_CONFIG_DIR: mkdtempSync(join(dir, "plumb-")),
     PLUMB_PASSWORD: password,
-    SETUP_LOCAL_KUBECONFIG: kubeconfig,
-    SETUP_ORDERS_PROD_DATABASE_PASSWORD: "example-database-password",
   };
   const plumb = (unit: string, ...args: string[]) =>
-    promisify(execFile)(binary("plumb"), args, { env: { ...env, PLUMB_BUSINESS_UNIT: unit } });
+    promisify(execFile)(binary("plumb"), args, { env: { ...env, ...secrets, PLUMB_BUSINESS_UNIT: unit } });
   await plumb("default", "login", "--email", email);
   return plumb;
+}
+
+/** A value for each environment variable that an export refers to. */
+function secretsOf(exported: string, { kubeconfig }: Installation) {
+  const names = exported.match(/(?<=from_env: )\w+/g) ?? [];
+  return Object.fromEntries(
+    names.map((name) => [name, name.includes("KUBECONFIG") ? kubeconfig : "example-secret"]),
+  );
 }
 
 test("the seed's setup is copied exactly, and written only once", async ({ installation, startEmpty }) => {
@@ -46,8 +52,6 @@ test("the seed's setup is copied exactly, and written only once", async ({ insta
   // Two callers, so that background work of the first apply is never counted against the second.
   const [first, second] = await prepare(empty, sourceFile(installation, "catalog.yaml"));
   const inSeed = await plumbAs(installation, installation.superadmin, empty.dir);
-  const asFirst = await plumbAs(empty, first, empty.dir);
-  const asSecond = await plumbAs(empty, second, empty.dir);
 
   for (const [unit, objects] of Object.entries(UNITS)) {
     const api = await apiAs(empty.url, empty.superadmin, unit);
@@ -57,6 +61,9 @@ test("the seed's setup is copied exactly, and written only once", async ({ insta
     for (const object of objects) expect(exported.stdout).toContain(object);
     const file = test.info().outputPath(`${unit}.yaml`);
     writeFileSync(file, exported.stdout);
+    const secrets = secretsOf(exported.stdout, empty);
+    const asFirst = await plumbAs(empty, first, empty.dir, secrets);
+    const asSecond = await plumbAs(empty, second, empty.dir, secrets);
 
     const beforeFirst = await auditOf(first.id);
     await asFirst(unit, "setup", "apply", file, "--yes");
