@@ -22,6 +22,7 @@ if [ "$*" = lambda ]; then
   exit
 fi
 use_postgres
+packages=()
 # With --lambda, the emulator starts only if the executor and every function exist.
 with_lambda=(--bin=executor-task --bin=plumbline-{emulator,api,tfstate,signin,webhooks,callback,console,worker,outbound,reconciler,drift})
 if [ "$*" = git ] || [ "$*" = uploads ]; then
@@ -32,7 +33,10 @@ elif [ "$*" = "cloud-block uploads" ] || [ "$*" = "uploads cloud-block" ]; then
 elif [ "$*" = inventory ]; then
   binaries=(--bin=executor-task --bin=plumbline-{emulator,worker})
   use_tool terraform
-elif [ "$*" = console ] || [ "$*" = helm ] || [ "$*" = catalog ]; then
+elif [[ "$* " =~ ^((catalog|setup)\ )+$ ]]; then
+  # Without the ECS and Lambda SDKs, as in a release of the emulator.
+  binaries=(--bin=executor-task --bin=plumbline-emulator) packages=(--no-default-features)
+elif [ "$*" = console ] || [ "$*" = helm ]; then
   binaries=("${PROGRAMS[@]/#/--bin=}")
 elif [ "$*" = providers ] || [ "$*" = terragrunt ] || [ "$*" = cloud-block ]; then
   binaries=("${PROGRAMS[@]/#/--bin=}")
@@ -60,7 +64,6 @@ if [ $# -eq 0 ] || [[ " $* " == *" terragrunt "* ]]; then
   export_tool PLUMBLINE_TEST_TERRAGRUNT terragrunt-1.0
 fi
 # The same packages in both commands: others would have other features, and everything would be built twice.
-packages=()
 for package in tests emulator executor cli api tfstate signin webhooks callback console worker outbound reconciler drift migrate; do
   packages+=(-p "plumbline-$package")
 done
