@@ -69,10 +69,12 @@ async fn operate(attempt: Attempt<'_>, bundle: &InstanceBundle) -> Result<Instan
     match order.operation {
         Operation::Provision | Operation::Upgrade | Operation::Preview => {
             let package = fetch(client, bundle, log).await?;
-            Box::pin(install::run(attempt, &package)).await
+            Box::pin(install::run(attempt, &package, &extras().await?)).await
         }
         Operation::Verify => match extras().await? {
-            InstanceExtras::Ordered | InstanceExtras::SkipHooks => Box::pin(health::verify(attempt)).await,
+            InstanceExtras::Ordered | InstanceExtras::CheckClaims { .. } | InstanceExtras::SkipHooks => {
+                Box::pin(health::verify(attempt)).await
+            }
             InstanceExtras::Refresh => Box::pin(health::refresh(attempt)).await,
             InstanceExtras::Deliver { secret, data } => {
                 Box::pin(outputs::deliver(attempt, &secret, data.as_ref())).await

@@ -5,8 +5,8 @@ use serde_json::{Value, json};
 
 use super::stateful::kubectl;
 use super::store_case::StoreCase;
-use crate::executor::helm::world::helms;
-use crate::kubernetes::unique;
+use crate::executor::helm::world::{helms, one_helm};
+use crate::kubernetes::{Cluster, unique};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_custom_resource_keeps_its_claim_and_its_ready_condition_counts() {
@@ -61,6 +61,66 @@ async fn a_kept_claim_stays_mounted_and_a_release_that_lost_it_is_not_reinstalle
         store.call("POST", "/retry", Value::Null).await;
         store.is_well().await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_update_or_a_rollout_finds_a_lost_claim_before_it_changes_anything() {
+    let Some(helm) = one_helm() else { return };
+    let case = StoreCase::start(&helm).await;
+    let world = &case.live.world;
+    let (updated, upgraded) = (case.order(json!({})).await, case.order(json!({})).await);
+    updated.kubectl("delete pvc data --wait=false");
+    upgraded.kubectl("delete pvc data --wait=false");
+
+    updated.update(json!({ "retentionDays": 7 })).await;
+    world.apply(&case.catalog.replace("{ unique:", "{ tag: v2, unique:")).await;
+    case.live.settle().await;
+    for store in [&updated, &upgraded] {
+        store.shows(&[("status", "ready"), ("inputs", "{}"), ("error", "deleted or replaced: data")]).await;
+        assert_eq!(world.attention(&store.id).await, ["data_lost"]);
+        assert_eq!(store.helm("status -o json")["version"], 1);
+    }
+    assert_eq!(world.rollout().await["state"], "rolling");
+    case.live.scan().await;
+    assert_eq!(world.count("SELECT count(*) FROM instance_events WHERE kind = 'data_lost'").await, 2);
+
+    // Kubernetes keeps a claim while a pod mounts it.
+    updated.kubectl("delete deployments --all");
+    updated.kubectl("delete pvc data --ignore-not-found --timeout=60s");
+    updated.call("POST", "/retry", Value::Null).await;
+    updated.is_well().await;
+    upgraded.call("DELETE", "", Value::Null).await;
+    upgraded.shows(&[("status", "deleted")]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_scan_reports_a_kind_that_it_cannot_list_and_keeps_the_executors_result() {
+    let Some(helm) = one_helm() else { return };
+    let (case, name) = (StoreCase::start(&helm).await, unique("scanner"));
+    let (world, cluster) = (&case.live.world, Cluster::shared());
+    let kubeconfig = cluster.namespace_kubeconfig(&name);
+    let kinds = "secrets,persistentvolumeclaims,deployments.apps,statefulsets.apps,daemonsets.apps";
+    kubectl(&name, &format!("create clusterrole {name} --verb=list --resource={kinds}"));
+    kubectl(
+        &name,
+        &format!("create clusterrolebinding {name} --clusterrole={name} --serviceaccount={name}:deployer"),
+    );
+    let user = format!("--as=system:serviceaccount:{name}:deployer");
+    let can_list = ["auth", "can-i", "list", "secrets", "--all-namespaces", user.as_str()];
+    case.live.until_it("the role is bound", async || cluster.kubectl(&can_list).status.success()).await;
+    world.register("clusters", json!({ "name": "limited", "kubeconfig": kubeconfig })).await;
+
+    let (unseen, seen) = (case.order(json!({})).await, case.order(json!({})).await);
+    unseen.kubectl("delete configmap conf");
+    seen.kubectl("delete configmap conf");
+    seen.call("POST", "/refresh", Value::Null).await;
+    world.execute("UPDATE instances SET cluster_id = (SELECT id FROM clusters WHERE name = 'limited')").await;
+    case.live.scan().await;
+
+    unseen.is_well().await;
+    seen.shows(&[("health", "down"), ("health_reason", "ConfigMap conf: not found")]).await;
+    let (_, fleet) = world.as_root("GET", "fleet", Value::Null).await;
+    assert!(fleet["unseen_clusters"].to_string().contains("cannot list configmaps"), "{fleet}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -105,7 +105,7 @@ pub(super) fn check_update(found: &StoredInstance, activity: &Activity) -> Resul
     if !matches!(from, InstanceStatus::Ready | InstanceStatus::Failed) {
         return Err(InstanceError::Status { from, to: InstanceStatus::Ready });
     }
-    if found.has_lost_claims {
+    if !found.lost_claims.is_empty() {
         return Err(InstanceError::NotResizable(
             "it has lost a volume claim; restore the data, then retry the instance",
         ));

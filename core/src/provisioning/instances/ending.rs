@@ -33,6 +33,8 @@ pub(super) enum Ended {
     Removed(Vec<VolumeReport>),
     /// It was not started, for a reason that the next attempt would have too.
     Refused(String),
+    /// It was not started, because these volume claims were deleted or replaced.
+    ClaimsLost(Vec<String>),
     /// A preview has found this.
     Previewed(Shape),
     /// It has not worked.
@@ -77,28 +79,12 @@ pub(super) async fn end(
     let place = (instance.business_unit_id, instance.id);
     let installed = match ended {
         Ended::Failed(failure) => return fail(tx, deps, (task, operation), found, &failure, false).await,
-        // A refusal is what the preview was to find out, and no dead letter.
-        Ended::Refused(why) if operation == Operation::Preview => {
-            conclude_preview(tx, task, Err(&shortened(&why))).await?;
-            return finish(FinishedOutcome::Done, None).await;
-        }
-        Ended::Refused(why) => {
-            let is_untouched = operation == Operation::Upgrade && task.attempts == 1;
-            fail(
-                tx,
-                deps,
-                (task, operation),
-                found,
-                &FailedAttempt::Permanent(shortened(&why)),
-                is_untouched,
-            )
-            .await?;
-            match (operation, Cause::of(task)) {
-                (Operation::Upgrade, Cause::Resize { .. }) => {
-                    definitions_store::undo_begin(tx, instance.id).await?
-                }
-                (Operation::Deprovision, _) => deletions_store::set_begun(tx, instance.id, false).await?,
-                _ => {}
+        Ended::Refused(why) => return refuse(tx, deps, task, operation, found, &why).await,
+        Ended::ClaimsLost(claims) => {
+            let why = live::record_lost(tx, deps.ids, found, &claims).await?;
+            refuse(tx, deps, task, operation, found, &why).await?;
+            if operation == Operation::Upgrade {
+                definitions_store::undo_begin(tx, instance.id).await?;
             }
             return Ok(());
         }
@@ -119,6 +105,31 @@ pub(super) async fn end(
     Ok(record_of(tx, &Actor::System, place, Action::InstanceTaskDone, details).await?)
 }
 
+#[plumbline_macros::boxed]
+async fn refuse(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    task: &ClaimedTask,
+    operation: Operation,
+    found: &StoredInstance,
+    why: &str,
+) -> Result<(), InstanceError> {
+    let (id, why) = (found.instance.id, shortened(why));
+    // A refusal is what the preview was to find out, and no dead letter.
+    if operation == Operation::Preview {
+        conclude_preview(tx, task, Err(why.as_str())).await?;
+        return tasks::service::finish(tx, task.lease, FinishedOutcome::Done, None, None).await.map_err(lost);
+    }
+    let is_untouched = operation == Operation::Upgrade && task.attempts == 1;
+    fail(tx, deps, (task, operation), found, &FailedAttempt::Permanent(why), is_untouched).await?;
+    match (operation, Cause::of(task)) {
+        (Operation::Upgrade, Cause::Resize { .. }) => definitions_store::undo_begin(tx, id).await?,
+        (Operation::Deprovision, _) => deletions_store::set_begun(tx, id, false).await?,
+        _ => {}
+    }
+    Ok(())
+}
+
 async fn end_follow_up(
     tx: &Tx<'_>,
     deps: &Deps,
@@ -132,7 +143,9 @@ async fn end_follow_up(
         Ended::Failed(failure) => {
             return fail(tx, deps, (task, Operation::Verify), found, &failure, false).await;
         }
-        Ended::Removed(_) | Ended::Previewed(_) => Err("the executor reported another operation".to_owned()),
+        Ended::Removed(_) | Ended::Previewed(_) | Ended::ClaimsLost(_) => {
+            Err("the executor reported another operation".to_owned())
+        }
     };
     outputs::conclude(tx, deps.ids, task, found, result.as_deref().map_err(String::as_str)).await?;
     tasks::service::finish(tx, task.lease, FinishedOutcome::Done, None, None).await.map_err(lost)?;
@@ -273,6 +286,10 @@ async fn give_up(
                 )
                 .await?;
             }
+        }
+        // The loss is already announced, and no fault of the version, unless an earlier attempt may have caused it.
+        Operation::Upgrade if is_untouched && !found.lost_claims.is_empty() => {
+            store::upgrade_failed(tx, id, error).await?;
         }
         Operation::Upgrade | Operation::Verify => give_up_upgrade(tx, ids, task, &found, error).await?,
     }

@@ -103,6 +103,23 @@ pub(super) async fn record_objects(
     live_store::set(tx, found.instance.id, live).await
 }
 
+/// Reports the lost claims that stopped an attempt on a locked instance. Returns the attempt's error.
+pub(super) async fn record_lost(
+    tx: &Tx<'_>,
+    ids: IdSource,
+    found: &StoredInstance,
+    claims: &[String],
+) -> Result<String, DbError> {
+    let unreported =
+        found.live.claims.keys().filter(|name| claims.contains(name) && !found.lost_claims.contains(name));
+    let unreported = Vec::from_iter(unreported.map(String::as_str));
+    report_lost(tx, ids, found, unreported).await?;
+    Ok(format!(
+        "volume claims in use were deleted or replaced: {}; restore the data, then retry the instance",
+        claims.join(", ")
+    ))
+}
+
 async fn report_lost(
     tx: &Tx<'_>,
     ids: IdSource,

@@ -103,7 +103,7 @@ async fn install_again(deps: &Deps, id: InstanceId, began_at: DateTime<Utc>) -> 
             let place = (instance.business_unit_id, id);
             let why = Some("the Helm release is missing from the cluster");
             store::advance(tx, id, InstanceStatus::Failed, why).await?;
-            let message = if found.has_lost_claims {
+            let message = if !found.lost_claims.is_empty() {
                 "Helm release is missing; not reinstalling, because its volumes would be empty"
             } else {
                 store::advance(tx, id, InstanceStatus::Provisioning, why).await?;

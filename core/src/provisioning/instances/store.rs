@@ -39,7 +39,7 @@ pub(super) struct StoredInstance {
     pub(super) held_reason: Option<String>,
     pub(super) is_protected: bool,
     pub(super) live: LiveState,
-    pub(super) has_lost_claims: bool,
+    pub(super) lost_claims: Vec<String>,
     pub(super) has_wanted_pods: bool,
     pub(super) removal_mode: Option<ForceMode>,
 }
@@ -85,7 +85,7 @@ macro_rules! select {
                     encode(z.digest, 'hex') AS digest, s.rollout_state, i.proven_definition, i.has_own_namespace,
                     i.secrets_sealed, i.health_reason, i.health_checked_at, coalesce(i.name, i.release_name) AS name,
                     i.default_inputs, i.held_reason, i.is_protected, i.live, i.removal_mode, i.has_wanted_pods,
-                    i.lost_claims <> '{}' AS has_lost_claims,
+                    i.lost_claims,
                     CASE WHEN i.health = 'healthy' AND i.health_checked_at < (SELECT plumbline_now()) - interval '30 minutes'
                          THEN 'unknown' ELSE i.health END AS health
              FROM instances i
@@ -150,7 +150,7 @@ fn instance(row: &Row) -> Result<StoredInstance, DbError> {
         is_protected: row.get("is_protected"),
         live: serde_json::from_value(row.get("live")).map_err(unreadable)?,
         has_wanted_pods: row.get("has_wanted_pods"),
-        has_lost_claims: row.get("has_lost_claims"),
+        lost_claims: row.get("lost_claims"),
         removal_mode: row.get::<_, Option<&str>>("removal_mode").and_then(ForceMode::parse),
     })
 }

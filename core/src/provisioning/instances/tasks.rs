@@ -89,6 +89,11 @@ pub async fn extras(deps: &Deps, caller: &InstanceCaller) -> Result<InstanceExtr
         (Cause::Deliver { id, .. }, ..) => deliveries::extras(deps, &found, id).await,
         (Cause::Refresh { .. }, ..) => Ok(InstanceExtras::Refresh),
         (_, Operation::Deprovision, Some(ForceMode::SkipHooks)) => Ok(InstanceExtras::SkipHooks),
+        (_, Operation::Provision | Operation::Upgrade | Operation::Preview, _)
+            if !found.live.claims.is_empty() || !found.lost_claims.is_empty() =>
+        {
+            Ok(InstanceExtras::CheckClaims { expected: found.live.claims, lost: found.lost_claims })
+        }
         _ => Ok(InstanceExtras::Ordered),
     }
 }
@@ -229,9 +234,10 @@ pub async fn report_result(
     caller: &InstanceCaller,
     result: InstanceResult,
 ) -> Result<(), InstanceError> {
-    let InstanceResult { done, live, secret_versions } = result;
+    let InstanceResult { done, live, secret_versions, lost_claims } = result;
     let outputs_sealed = secrets::seal_outputs(&deps.keys, caller.instance_id, &done.outputs)?;
     report(deps, caller, |found| match (&done.refused, &done.unmade, caller.operation) {
+        _ if !lost_claims.is_empty() => Ended::ClaimsLost(Vec::from_iter(lost_claims)),
         (Some(why), ..) => Ended::Refused(why.clone()),
         (None, Some(shape), Operation::Preview) => Ended::Previewed(shape.clone()),
         (None, Some(shape), _) => Ended::permanent(&shape.refusal()),

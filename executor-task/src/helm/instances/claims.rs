@@ -3,15 +3,18 @@
 //! A claim belongs to the instance whose label it has. The label is put only on claims that the chart creates, as objects
 //! or through a StatefulSet, and on claims whose name contains the unique release name. It is never overwritten.
 
+use std::collections::BTreeSet;
+
 use chrono::DateTime;
 use plumbline_formats::catalog::VolumePolicy;
 use plumbline_formats::protocol::Operation;
+use plumbline_formats::protocol::instance_checks::InstanceExtras;
 use plumbline_formats::releases::{
     ClaimDeletion, History, Manifest, Object, ObjectKey, Part, claims_of, expected_claims, release_of,
 };
 use serde_json::{Value, json};
 
-use super::{Attempt, name, owner, unless_denied};
+use super::{Attempt, is_terminating, name, owner, unless_denied};
 use crate::error::StepError;
 use crate::helm::api::Target;
 
@@ -174,6 +177,21 @@ impl<'a> Claims<'a> {
         client.session.bundle.attempt == 1
             || created.zip(ordered).is_some_and(|(created, ordered)| created.timestamp() < ordered)
     }
+}
+
+/// As in the cluster scan, a claim is lost if it is missing, terminating or replaced, and a denied list proves no loss.
+pub(super) async fn find_lost(
+    attempt: Attempt<'_>,
+    extras: &InstanceExtras,
+) -> Result<BTreeSet<String>, StepError> {
+    let InstanceExtras::CheckClaims { expected, lost } = extras else { return Ok(BTreeSet::new()) };
+    let mut lost = BTreeSet::from_iter(lost.iter().cloned());
+    if let Some(live) = unless_denied(attempt.api.list(target(attempt), "").await)? {
+        let exists =
+            |uid: &str| live.iter().any(|claim| claim["metadata"]["uid"] == uid && !is_terminating(claim));
+        lost.extend(expected.iter().filter(|(_, uid)| !exists(uid.as_str())).map(|(claim, _)| claim.clone()));
+    }
+    Ok(lost)
 }
 
 /// The claims in the release's namespace.

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use plumbline_formats::protocol::instance_checks::InstanceResult;
+use plumbline_formats::protocol::instance_checks::{InstanceExtras, InstanceResult};
 use plumbline_formats::protocol::{InstanceDone, Operation};
 use plumbline_formats::releases::{History, Manifest, Patience, unready};
 use plumbline_formats::shapes::Shape;
 use serde_json::json;
 
-use super::claims::Claims;
+use super::claims::{Claims, find_lost};
 use super::preflight::{self, Checked};
 use super::stuck_pods::StuckPods;
 use super::{Attempt, health, namespaces, outputs, refused, reported};
@@ -24,8 +24,17 @@ const WATCH_INTERVAL: Duration = Duration::from_secs(2);
 const RECOVERY_SECONDS_MAX: u64 = 120;
 
 /// Installs or upgrades the release, or reports what an upgrade would change.
-pub(super) async fn run(attempt: Attempt<'_>, package: &Package<'_>) -> Result<InstanceResult, StepError> {
+pub(super) async fn run(
+    attempt: Attempt<'_>,
+    package: &Package<'_>,
+    extras: &InstanceExtras,
+) -> Result<InstanceResult, StepError> {
     let Attempt { client, order, .. } = attempt;
+    // First, because the rollback of a pending revision would also create a lost claim again.
+    let lost_claims = find_lost(attempt, extras).await?;
+    if !lost_claims.is_empty() {
+        return Ok(InstanceResult { lost_claims, ..InstanceResult::default() });
+    }
     let history = recovered_history(attempt).await?;
     let checked = match Box::pin(preflight::check(attempt, package, &history)).await {
         Ok(checked) => checked,

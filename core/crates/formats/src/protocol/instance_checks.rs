@@ -6,13 +6,20 @@ use serde::{Deserialize, Serialize};
 
 use super::InstanceDone;
 
-/// The response to `POST instance/extras`, which an executor requests for a `verify` or `deprovision` order.
+/// The response to `POST instance/extras`, which an executor requests for every order.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", tag = "work")]
 pub enum InstanceExtras {
     /// The operation as ordered.
     #[default]
     Ordered,
+    /// Provision, upgrade or preview only if no volume claim is lost.
+    CheckClaims {
+        /// The recorded [`LiveState::claims`].
+        expected: BTreeMap<String, String>,
+        /// The claims whose loss is recorded, but not accepted.
+        lost: Vec<String>,
+    },
     /// Deprovision without the chart's hooks.
     SkipHooks,
     /// Instead of verifying, read the outputs and the live state once. An unready release is no failure.
@@ -42,6 +49,8 @@ pub struct InstanceResult {
     pub live: Option<LiveState>,
     /// The resource version, by name, of each Secret that the outputs were read from or delivered to.
     pub secret_versions: BTreeMap<String, String>,
+    /// The claims that failed [`InstanceExtras::CheckClaims`]. If there are any, the attempt changed nothing.
+    pub lost_claims: BTreeSet<String>,
 }
 
 /// What a release's live objects show.
