@@ -72,7 +72,7 @@ pub(crate) async fn run(app: &App, command: SetupCommand) -> anyhow::Result<Outc
             Ok(Outcome::Done)
         }
         SetupCommand::Diff { source, exit_code } => {
-            let diff = compare(app, &source.request()?).await?;
+            let diff = compare_validated(app, &source.request()?).await?;
             show(app, &diff)?;
             let has_changes = !items(&diff["changes"]).is_empty();
             Ok(if exit_code && has_changes { Outcome::HasChanges } else { Outcome::Done })
@@ -119,6 +119,18 @@ async fn compare(app: &App, request: &Value) -> anyhow::Result<Value> {
     Ok(diff)
 }
 
+/// Waits until the file's saved policies are validated. The server refuses the file if one is invalid.
+async fn compare_validated(app: &App, request: &Value) -> anyhow::Result<Value> {
+    for _ in 0..VALIDATION_POLLS_MAX {
+        let diff = compare(app, request).await?;
+        if diff["is_validating"] != true {
+            return Ok(diff);
+        }
+        tokio::time::sleep(VALIDATION_PAUSE).await;
+    }
+    anyhow::bail!("a policy is saved, but not validated yet; see `plumb policy list`")
+}
+
 async fn apply(app: &App, mut request: Value, yes: bool) -> anyhow::Result<Outcome> {
     let mut diff = compare(app, &request).await?;
     // A broken pipe would otherwise end the command with exit code 0.
@@ -144,27 +156,13 @@ async fn apply(app: &App, mut request: Value, yes: bool) -> anyhow::Result<Outco
         anyhow::ensure!(pending.len() < before, "the server made none of the remaining changes");
         app.screen.note(&format!("Applied {} of {total}.", total - pending.len()));
     }
-    if total > 0 {
-        diff = compare(app, &request).await?;
+    if total > 0 || diff["is_validating"] == true {
+        diff = compare_validated(app, &request).await?;
     }
-    for _ in 0..VALIDATION_POLLS_MAX {
-        if diff["is_validating"] != true {
-            break;
-        }
-        tokio::time::sleep(VALIDATION_PAUSE).await;
-        diff = compare(app, &request).await?;
-    }
-    anyhow::ensure!(
-        diff["is_validating"] != true,
-        "a policy is saved, but not validated yet; see `plumb policy list`"
-    );
     anyhow::ensure!(
         items(&diff["changes"]).is_empty(),
         "the business unit still differs from the file; see `plumb setup diff`"
     );
-    if let Some(obstacle) = items(&diff["obstacles"]).first() {
-        anyhow::bail!("{}", text(obstacle));
-    }
     Ok(Outcome::Done)
 }
 

@@ -282,3 +282,24 @@ async fn saving_an_identical_policy_adds_no_version() {
     assert_eq!(world.edited(&policy, json!({ "rego": DENIES, "severity": "block" })).await, policy);
     assert_eq!(world.get("audit?action=policy.update").await.1["items"], json!([]));
 }
+
+#[tokio::test]
+async fn a_setup_file_is_refused_until_its_invalid_rego_changes() {
+    let world = WorkspaceFixture::new().await;
+    let request = |rego: &str, severity: &str| {
+        let policy = json!({ "name": "tags", "rego": rego, "severity": severity });
+        json!({ "file": format!("business_unit: default\npolicies:\n- {policy}\nversion: 1") })
+    };
+    world.saved("tags", "not rego").await;
+    assert_eq!(world.post("setup/diff", request("not rego", "block")).await.1["is_validating"], true);
+    world.plane.do_short_and_settle().await.unwrap();
+
+    for (path, severity) in [("setup/diff", "block"), ("setup/diff", "warn"), ("setup/apply", "warn")] {
+        let (status, problem) = world.post(path, request("not rego", severity)).await;
+        assert_eq!((status.as_u16(), &problem["line"]), (422, &json!(3)), "{problem}");
+        assert!(problem["detail"].as_str().unwrap().contains("rego_parse_error"), "{problem}");
+    }
+
+    let (_, corrected) = world.post("setup/diff", request(DENIES, "block")).await;
+    assert!(corrected["warnings"].to_string().contains("plumb policy test"), "{corrected}");
+}

@@ -46,3 +46,20 @@ async fn an_apply_sends_the_confirmed_changes_until_none_is_left() {
     );
     assert_eq!(sent[0].body["secrets"], json!({ "SETUP_SET": "hunter2" }));
 }
+
+#[tokio::test]
+async fn a_diff_waits_for_the_validation_of_a_saved_policy() {
+    let server = FakeServer::start().await;
+    server.on(
+        "POST",
+        "/setup/diff",
+        [Reply::json(&json!({ "changes": [], "is_validating": true })), diff(&["a"])],
+    );
+    let plumb = Plumb::signed_in(&server).await;
+    let path = plumb.config().join("setup.yaml");
+    std::fs::write(&path, "version: 1").unwrap();
+
+    let compared = plumb.run(&["setup", "diff", path.to_str().unwrap(), "--exit-code"]).await;
+
+    assert_eq!(compared.code, 4, "{compared:?}");
+}

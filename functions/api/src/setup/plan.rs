@@ -207,6 +207,9 @@ impl Plan {
         let unchanged = self.unchanged_secrets(&entry, old.as_ref());
         let kind = entry.kind;
         self.warnings.extend(checks::exposed_secret(&entry));
+        if kind.noun == "policy" {
+            self.check_rego(&entry, old.as_ref())?;
+        }
         let Some(old) = old else {
             self.steps.push(Step {
                 changed: schema::shorten(&kind.schema, &entry.fields),
@@ -230,17 +233,27 @@ impl Plan {
         if kind.noun == "variable" && changed["value"].is_string() && !old.fields["secret"].is_null() {
             changed["secret"] = Value::Null;
         }
-        let check = &old.view["check"];
         if changed != json!({}) {
             self.steps.push(Step { entry, action: Action::Update(Box::new(old)), changed });
-        } else if check["status"] == "refused" {
-            self.obstacles
-                .push(entry.remark("rego", &format!("failed validation: {}", text(&check["reason"]))));
         } else if old.view["status"] == "failed" {
             self.warnings.push(entry.remark("", "has failed; see `plumb instance show`."));
-        } else {
-            self.is_validating |= check["status"] == "waiting";
         }
+        Ok(())
+    }
+
+    /// The API function runs no Rego. A task validates each saved version, so only stored text has a result.
+    fn check_rego(&mut self, entry: &Entry, old: Option<&Entry>) -> Result<(), Problem> {
+        let Some(old) = old.filter(|old| old.fields["rego"] == entry.fields["rego"]) else {
+            let message =
+                "its Rego is validated only after it is saved; try it first with `plumb policy test`.";
+            self.warnings.push(entry.remark("rego", message));
+            return Ok(());
+        };
+        let check = &old.view["check"];
+        if check["status"] == "refused" {
+            return Err(entry.invalid("rego", &format!("failed validation: {}", text(&check["reason"]))));
+        }
+        self.is_validating |= check["status"] == "waiting";
         Ok(())
     }
 
