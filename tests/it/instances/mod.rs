@@ -27,6 +27,7 @@ mod releases;
 mod rollouts;
 mod secrets;
 pub(crate) mod seeds;
+mod setups;
 mod simulation;
 mod state;
 mod stateful;

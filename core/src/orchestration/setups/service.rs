@@ -17,6 +17,8 @@ pub struct UnitFacts {
     pub slug: String,
     /// By workspace ID: `git`, `state_consumers`, `variable_set_ids`, `selector_name`, `has_variables` and `has_state`.
     pub links: HashMap<String, Value>,
+    /// By instance ID: the inputs that users have set, without defaults.
+    pub given_inputs: HashMap<String, Value>,
     /// The ID and email address of each member and approver.
     pub users: Vec<(String, String)>,
     /// Empty unless the caller is an admin: a comparison would let others test guesses.
@@ -36,6 +38,7 @@ pub async fn load(deps: &Deps, ctx: &Ctx) -> Result<UnitFacts, WorkspaceError> {
     Ok(UnitFacts {
         slug: business_units::service::find_slug(&conn, unit).await?.unwrap_or_default(),
         links: store::links(&conn, unit).await?,
+        given_inputs: store::given_inputs(&conn, unit).await?,
         users: store::users(&conn, unit).await?,
         stored: StoredSecrets(if is_admin { store::secrets(&conn, unit).await? } else { HashMap::new() }),
     })

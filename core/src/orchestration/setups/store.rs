@@ -20,6 +20,16 @@ pub(super) async fn links(conn: &Conn, unit: BusinessUnitId) -> Result<HashMap<S
     Ok(rows.iter().map(|row| (row.get(0), row.get(1))).collect())
 }
 
+const GIVEN_INPUTS: &str =
+    "SELECT id::text, inputs FROM instances WHERE business_unit_id = $1 AND status <> 'deleted'";
+
+pub(super) async fn given_inputs(
+    conn: &Conn,
+    unit: BusinessUnitId,
+) -> Result<HashMap<String, Value>, DbError> {
+    Ok(conn.query(GIVEN_INPUTS, &[&unit]).await?.iter().map(|row| (row.get(0), row.get(1))).collect())
+}
+
 const USERS: &str = "
     SELECT id::text, lower(email) FROM users WHERE id IN (
         SELECT user_id FROM memberships WHERE business_unit_id = $1

@@ -166,10 +166,6 @@ pub(super) fn normalize(deps: &Deps, entry: &mut Entry, old: Option<&Entry>) -> 
             fields["workspace"]["branch"] = old.fields["workspace"]["branch"].clone();
         }
         ("instance", Some(old)) => {
-            // The stored inputs include the service's defaults, and an update is a patch.
-            if is_contained(&fields["inputs"], &old.fields["inputs"]) {
-                remove(fields, "inputs");
-            }
             for target in each_mut(&mut fields["deliver_to"]) {
                 let ending = format!("/{}", text(target));
                 if let Some(full) =
@@ -183,14 +179,6 @@ pub(super) fn normalize(deps: &Deps, entry: &mut Entry, old: Option<&Entry>) -> 
         _ => {}
     }
     Ok(())
-}
-
-/// The API does not tell an instance's own inputs from defaults, so omitting one cannot remove it.
-pub(super) fn kept_inputs(entry: &Entry, old: &Entry) -> Option<String> {
-    let stored = pairs(&old.fields["inputs"]).map(|(name, _)| name.as_str());
-    let kept = Vec::from_iter(stored.filter(|name| entry.fields["inputs"].get(*name).is_none())).join(", ");
-    (!kept.is_empty())
-        .then(|| entry.remark("inputs", &format!("keeps the inputs that the file omits: {kept}.")))
 }
 
 pub(super) fn exposed_secret(entry: &Entry) -> Option<String> {
@@ -390,11 +378,4 @@ fn dry_run<'a>(
 fn pick<T: DeserializeOwned>(fields: &Value, names: &str) -> Result<T, Problem> {
     let picked = names.split(' ').map(|name| (name.to_owned(), fields[name].clone()));
     decode(Value::Object(picked.collect()).to_string().as_bytes())
-}
-
-fn is_contained(part: &Value, whole: &Value) -> bool {
-    if part.is_object() && whole.is_object() {
-        return pairs(part).all(|(name, value)| is_contained(value, &whole[name]));
-    }
-    part == whole
 }

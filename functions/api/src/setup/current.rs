@@ -170,6 +170,8 @@ impl Current {
                     ["cluster", "namespace", "secret"].map(|part| text(&delivery[part])).join("/")
                 });
                 view["deliver_to"] = Value::from_iter(targets);
+                let given = self.facts.given_inputs.get(text(&view["id"]));
+                view["given_inputs"] = json!(given);
             }
             _ => {}
         }

@@ -246,7 +246,7 @@ fn rules() -> Vec<Kind> {
             )
         },
         Kind {
-            derived: "inputs",
+            defaults: r#"{"inputs": {}}"#,
             initial: "ttl",
             ..kind("instances", "instance", "/instances", "/instances/{id}", "name")
         },

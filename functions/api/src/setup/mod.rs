@@ -13,6 +13,7 @@ mod current;
 mod entry;
 mod export;
 mod file;
+mod inputs;
 mod kinds;
 mod names;
 mod plan;

@@ -15,7 +15,7 @@ use super::current::Current;
 use super::entry::{Address, Entry, invalid, pairs, text};
 use super::file::File;
 use super::kinds::has;
-use super::{access, checks, schema, writes};
+use super::{access, checks, inputs, schema, writes};
 use crate::problem::Problem;
 
 const BATCH_STEPS_MAX: usize = 200;
@@ -49,7 +49,7 @@ pub(super) struct Step {
     /// The file's entry, or the stored one if it is deleted.
     pub(super) entry: Entry,
     pub(super) action: Action,
-    /// The new value of each field that changes.
+    /// The new value of each field that changes, or the merge patch of an instance's inputs.
     pub(super) changed: Value,
 }
 
@@ -193,7 +193,6 @@ impl Plan {
         for mut entry in std::mem::take(&mut file.entries) {
             let old = stored.remove(&entry.address()).or_else(|| predecessor(&entry, &mut unlisted));
             if old.as_ref().is_none_or(|old| old.fields != entry.fields) {
-                self.warnings.extend(old.as_ref().and_then(|old| checks::kept_inputs(&entry, old)));
                 checks::normalize(&self.client.deps, &mut entry, old.as_ref())
                     .map_err(|problem| entry.locate(problem))?;
             }
@@ -228,7 +227,11 @@ impl Plan {
                     entry.invalid(name, &format!("`{name}` is {}, and cannot be changed", old.fields[name]))
                 );
             }
-            changed[name] = value.clone();
+            if name != "inputs" {
+                changed[name] = value.clone();
+            } else if let Some(patch) = inputs::patch(value, &old.view["given_inputs"], &old.fields[name]) {
+                changed[name] = patch;
+            }
         }
         if kind.noun == "variable" && changed["value"].is_string() && !old.fields["secret"].is_null() {
             changed["secret"] = Value::Null;

@@ -1,0 +1,47 @@
+//! Compares the inputs of an instance. The API reports them with their defaults, and updates them with a merge patch.
+
+use serde_json::Value;
+
+use super::entry::pairs;
+
+/// The file's inputs, with `null` for each input that a user has set and the file omits. `None` if nothing changes.
+pub(super) fn patch(wanted: &Value, given: &Value, effective: &Value) -> Option<Value> {
+    let mut patch = wanted.clone();
+    unset_omitted(&mut patch, given);
+    (!is_contained(&patch, effective)).then_some(patch)
+}
+
+fn unset_omitted(patch: &mut Value, given: &Value) {
+    let Value::Object(fields) = patch else { return };
+    for (name, value) in pairs(given) {
+        unset_omitted(fields.entry(name.clone()).or_insert(Value::Null), value);
+    }
+}
+
+fn is_contained(part: &Value, whole: &Value) -> bool {
+    if part.is_object() && whole.is_object() {
+        return pairs(part).all(|(name, value)| is_contained(value, &whole[name]));
+    }
+    part == whole
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::patch;
+
+    #[test]
+    fn omitted_inputs_are_unset_and_defaults_are_no_change() {
+        let given = json!({ "disk": { "size": 20 } });
+        let effective = json!({ "disk": { "size": 20, "class": "ssd" }, "replicas": 1 });
+        for (wanted, expected) in [
+            (given.clone(), None),
+            (effective.clone(), None),
+            (json!({}), Some(json!({ "disk": null }))),
+            (json!({ "disk": {} }), Some(json!({ "disk": { "size": null } }))),
+        ] {
+            assert_eq!(patch(&wanted, &given, &effective), expected, "{wanted}");
+        }
+    }
+}

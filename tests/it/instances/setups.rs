@@ -1,0 +1,26 @@
+//! Instances in a setup file.
+
+use http::StatusCode;
+use serde_json::json;
+
+use super::world::CatalogFixture;
+
+#[tokio::test]
+async fn an_input_that_the_setup_file_omits_is_unset() {
+    let world = CatalogFixture::start().await;
+    let id = world.order_with(json!({ "colour": "red" })).await;
+    world.work().await.done().await;
+    let before = world.instance(&id).await;
+    let entry = json!({ "name": before["name"], "service_type": "web", "size": "small" });
+    let file = format!("business_unit: blue\ninstances: [{entry}]\nversion: 1");
+    let (_, diff) = world.call("POST", "setup/diff", json!({ "file": file })).await;
+    let change = &diff["changes"][0];
+    assert_eq!(change["fields"][0]["to"], json!({ "colour": null }), "{diff}");
+
+    let (status, batch) =
+        world.call("POST", "setup/apply", json!({ "file": file, "changes": [change["id"]] })).await;
+
+    assert_eq!(status, StatusCode::OK, "{batch}");
+    assert_eq!(world.instance(&id).await["inputs"], json!({}));
+    assert_eq!(world.call("POST", "setup/diff", json!({ "file": file })).await.1["changes"], json!([]));
+}
