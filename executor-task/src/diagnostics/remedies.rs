@@ -1,6 +1,7 @@
 //! What to do in Plumbline about a Terraform error whose own advice is missing or meant for a terminal.
 
 use plumbline_formats::notices::Notice;
+use plumbline_formats::variables::credentials::looks_secret;
 
 use super::terraform::{Diagnostic, Workspace};
 
@@ -45,8 +46,9 @@ pub(super) fn for_error(Diagnostic { summary, detail, .. }: &Diagnostic) -> Opti
 pub(super) fn for_variable(workspace: &Workspace<'_>, name: &str, diagnostic: &Diagnostic) -> Option<String> {
     let id = &workspace.id;
     if diagnostic.summary == "No value for required variable" {
+        let value = if looks_secret(name, None, false) { "--secret --value-stdin" } else { "VALUE" };
         return Some(format!(
-            "Set the variable: `plumb var set {name} VALUE --workspace {id}`. Add `--hcl` for a list, map or object."
+            "Set the variable: `plumb var set {name} {value} --workspace {id}`. Add `--hcl` for a list, map or object."
         ));
     }
     let variable = workspace.variables.iter().find(|variable| variable.key == name)?;

@@ -116,6 +116,14 @@ fn a_missing_variable_names_the_command_that_sets_it() {
 }
 
 #[test]
+fn a_missing_secret_is_set_from_standard_input() {
+    let output = include_str!("fixtures/terraform-missing-variable.txt").replace("region", "db_password");
+    let (notices, _) = read("plan", 1, &output);
+    let remedy = notices[0].remedy.as_ref().unwrap();
+    assert!(remedy.contains("`plumb var set db_password --secret --value-stdin --workspace W`"), "{remedy}");
+}
+
+#[test]
 fn a_wrong_value_names_the_workspace_variable_and_not_the_generated_file() {
     for output in [
         include_str!("fixtures/terraform-1.11-values.txt"),
