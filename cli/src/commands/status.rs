@@ -5,6 +5,7 @@ use serde::Deserialize;
 
 use super::instances::{Instance, show_attention};
 use super::runs::ListedRun;
+use super::workspaces::Health;
 use crate::api::routes;
 use crate::app::App;
 use crate::outcome::Outcome;
@@ -44,17 +45,6 @@ struct Workspace {
     name: String,
     environment: String,
     health: Option<Health>,
-}
-
-#[derive(Deserialize)]
-struct Health {
-    reasons: Vec<Reason>,
-}
-
-#[derive(Deserialize)]
-struct Reason {
-    summary: String,
-    run_id: Option<String>,
 }
 
 #[derive(Deserialize)]

@@ -32,6 +32,7 @@ use crate::outcome::Outcome;
 
 pub use find::{find_id, get};
 pub(super) use find::{find_ids, find_optional_id, of_checkout};
+pub(super) use view::Health;
 
 /// `plumb workspace …`
 #[derive(Debug, Subcommand)]

@@ -5,7 +5,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::view::Module;
-use crate::api::{Document, routes};
+use crate::api::{Document, Page, routes};
 use crate::app::App;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table};
@@ -51,12 +51,6 @@ struct Version {
 }
 
 #[derive(Deserialize)]
-struct Workspace {
-    name: String,
-    environment: String,
-}
-
-#[derive(Deserialize)]
 struct Shared {
     source: String,
     version: String,
@@ -64,12 +58,7 @@ struct Shared {
 }
 
 #[derive(Deserialize)]
-struct Listing {
-    items: Vec<WorkspaceUsage>,
-}
-
-#[derive(Deserialize)]
-struct WorkspaceUsage {
+struct Workspace {
     name: String,
     environment: String,
     dependencies: Option<Vec<Dependency>>,
@@ -104,7 +93,7 @@ pub(super) async fn describe(app: &App, module: &Module) -> anyhow::Result<Strin
     let is_module =
         |source: &str| source.to_lowercase().split("//").next().is_some_and(|it| it.ends_with(ending));
     let call = app.client.call(routes::LIST_MODULE_USAGE_WORKSPACES, []).query("source", Some(&address));
-    let all: Vec<WorkspaceUsage> = call.query("limit", Some(PAGE_SIZE)).all().await?;
+    let all: Vec<Workspace> = call.query("limit", Some(PAGE_SIZE)).all().await?;
     let own =
         all.iter().filter(|one| one.dependencies.iter().flatten().any(|it| is_module(&it.source))).count();
     let call = app.client.call(routes::GET_MODULE_USAGE, []).query("source", Some(&address));
@@ -121,7 +110,7 @@ pub(super) async fn describe(app: &App, module: &Module) -> anyhow::Result<Strin
     ))
 }
 
-fn print_workspaces(screen: &Screen, listing: Listing) -> anyhow::Result<()> {
+fn print_workspaces(screen: &Screen, listing: Page<Workspace>) -> anyhow::Result<()> {
     let mut all = listing.items;
     all.sort_by(|one, other| (&one.name, &one.environment).cmp(&(&other.name, &other.environment)));
     let mut table = Table::new(&["WORKSPACE", "ENVIRONMENT", "KIND", "SOURCE", "VERSION"]);

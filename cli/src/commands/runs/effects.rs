@@ -5,7 +5,7 @@ use serde::Deserialize;
 
 use super::progress::is_not_found;
 use crate::api::routes;
-use crate::api::views::Run;
+use crate::api::views::{Run, Workspace};
 use crate::app::App;
 use crate::output::{Screen, Tone, one_line};
 
@@ -17,16 +17,9 @@ struct RunReview {
     cautions: Vec<Caution>,
     commands: Vec<ApplyCommand>,
     omitted: u32,
-    dependents: Vec<Dependent>,
+    dependents: Vec<Workspace>,
     undoes: Vec<Undoing>,
     objections: Vec<Objection>,
-}
-
-#[derive(Deserialize)]
-struct Dependent {
-    id: String,
-    name: String,
-    environment: String,
 }
 
 #[derive(Deserialize)]

@@ -4,15 +4,10 @@ use anyhow::{Context as _, ensure};
 use plumbline_core::platform::profiles::DEFAULT;
 use serde::Deserialize;
 
-use crate::api::routes;
+use crate::api::{Page, routes};
 use crate::app::App;
 use crate::outcome::Outcome;
 use crate::output::Table;
-
-#[derive(Deserialize)]
-struct Profiles {
-    items: Vec<Profile>,
-}
 
 #[derive(Deserialize)]
 struct Profile {
@@ -22,7 +17,7 @@ struct Profile {
 
 pub(crate) async fn list(app: &App) -> anyhow::Result<Outcome> {
     let document = app.client.call(routes::LIST_EXECUTOR_PROFILES, []).send().await?;
-    app.show(&document, |screen, profiles: Profiles| {
+    app.show(&document, |screen, profiles: Page<Profile>| {
         let mut table = Table::new(&["NAME", "DESCRIPTION"]);
         table.row([DEFAULT.to_owned(), "The installation's standard executor".to_owned()]);
         for Profile { name, description } in profiles.items {
@@ -36,7 +31,7 @@ pub(crate) async fn list(app: &App) -> anyhow::Result<Outcome> {
 pub(super) async fn require_available(app: &App, profile: Option<&str>) -> anyhow::Result<()> {
     let Some(profile) = profile else { return Ok(()) };
     let listed = app.client.call(routes::LIST_EXECUTOR_PROFILES, []).send().await;
-    let Profiles { items } = listed.context("cannot list the executor profiles")?.read()?;
+    let Page::<Profile> { items, .. } = listed.context("cannot list the executor profiles")?.read()?;
     let names = Vec::from_iter([DEFAULT].into_iter().chain(items.iter().map(|one| one.name.as_str())));
     ensure!(
         names.contains(&profile),

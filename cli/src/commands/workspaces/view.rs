@@ -33,16 +33,18 @@ pub(super) struct Assessed {
 }
 
 #[derive(Deserialize)]
-struct Health {
+pub(crate) struct Health {
+    #[serde(default)]
     status: String,
-    reasons: Vec<Reason>,
+    pub(crate) reasons: Vec<Reason>,
 }
 
 #[derive(Deserialize)]
-struct Reason {
+pub(crate) struct Reason {
+    #[serde(default)]
     code: String,
-    summary: String,
-    run_id: Option<String>,
+    pub(crate) summary: String,
+    pub(crate) run_id: Option<String>,
 }
 
 impl Health {

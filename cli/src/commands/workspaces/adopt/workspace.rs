@@ -1,6 +1,7 @@
 //! A workspace with the settings of its backend, for which the released view has no fields.
 
 use plumbline_core::formats::states::locations::BackendLocation;
+use plumbline_core::state_backend::tfstates::ExternalStateView;
 use serde::Deserialize;
 
 use crate::api::views;
@@ -15,12 +16,7 @@ pub(super) struct Workspace {
     pub variant: serde_json::Value,
     pub wrapper: Option<String>,
     state_mode: Option<String>,
-    external_state: Option<ExternalState>,
-}
-
-#[derive(Clone, Deserialize)]
-struct ExternalState {
-    backend: Option<BackendLocation>,
+    external_state: Option<ExternalStateView>,
 }
 
 impl Workspace {
