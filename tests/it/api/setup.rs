@@ -404,3 +404,36 @@ async fn access_follows_the_selector_name_until_a_rename() {
     assert_eq!(granted["access"], json!(["team web (no members) gains plan on no workspace yet"]));
     assert_eq!(renamed["access"], json!(["team web (no members) gains plan on envs/api@dev"]));
 }
+
+fn one_workspace(fields: &str) -> String {
+    format!("workspaces: [{{ {fields}, repo_url: 'https://git.example.com/a.git' }}]")
+}
+
+#[tokio::test]
+async fn a_diff_shows_the_workspaces_that_lose_an_approval_rule() {
+    let plane = TestPlane::start().await;
+    let admin = Admin::of(&plane, "default").await;
+    let rule = |scope: &str| {
+        format!("approval_rules: [{{ name: two, risk_min: replace, selector: {{ {scope} }} }}]")
+    };
+    apply(&admin, &sections(&one_workspace("name: app, environment: dev, tags: { tier: a }"))).await;
+    apply(&admin, &sections(&rule("names: [app], environments: [dev], tags: { tier: a }"))).await;
+
+    for (file, lost) in [
+        (one_workspace("name: api, renamed_from: app, environment: dev, tags: { tier: a }"), Some("api@dev")),
+        (
+            one_workspace("name: app, renamed_from: app@dev, environment: prod, tags: { tier: a }"),
+            Some("app@prod"),
+        ),
+        (one_workspace("name: app, environment: dev"), Some("app@dev")),
+        (rule("names: [other]"), Some("app@dev")),
+        ("approval_rules: []".to_owned(), Some("app@dev")),
+        (rule("names: ['a*']"), None),
+        ("workspaces: []".to_owned(), None),
+    ] {
+        let shown = diff(&admin, &with(sections(&file), "prune", true)).await;
+
+        let expected = Vec::from_iter(lost.map(|name| format!("approval rule two no longer covers {name}")));
+        assert_eq!(shown["access"], json!(expected), "{file}");
+    }
+}

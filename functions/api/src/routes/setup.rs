@@ -34,7 +34,7 @@ struct SetupDiff {
     /// `from` and `to`.
     #[schema(value_type = Vec<Object>)]
     changes: Vec<Value>,
-    /// Who gains which rights on which workspaces.
+    /// Who gains which rights on which workspaces, and which workspaces lose an approval rule.
     access: Vec<String>,
     /// Objects that are kept, and secrets that were not compared.
     warnings: Vec<String>,

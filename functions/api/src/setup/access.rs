@@ -1,9 +1,12 @@
 //! Who gains which rights: through a grant or rule, by joining a team, or because a workspace starts to match.
+//! Also, which workspaces lose an approval rule.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use plumbline_core::platform::selectors::Subject;
+use plumbline_core::formats::ids::{BusinessUnitId, WorkspaceId};
+use plumbline_core::platform::selectors::{Candidate, Restriction, Subject};
 use serde_json::Value;
+use uuid::Uuid;
 
 use super::entry::{Entry, items, pairs, selector, text};
 use super::kinds::has;
@@ -11,10 +14,12 @@ use super::plan::Plan;
 use super::writes::added;
 
 const NAMED_MAX: usize = 10;
-const SECTIONS: &str = "workspaces teams grants auto_apply_rules drift_repair_rules";
+const SECTIONS: &str = "workspaces teams approval_rules grants auto_apply_rules drift_repair_rules";
 
 /// The workspaces of each holder and right.
 type Rights<'a> = BTreeMap<(String, &'a str), BTreeSet<&'a str>>;
+/// By `NAME@ENVIRONMENT` after any rename. Their IDs are nil, because entries refer to each other by name.
+type Workspaces<'a> = BTreeMap<&'a str, Candidate>;
 
 pub(super) fn gains(plan: &Plan) -> Vec<String> {
     if !plan
@@ -32,7 +37,9 @@ pub(super) fn gains(plan: &Plan) -> Vec<String> {
         .filter(|entry| entry.kind.noun == "workspace")
         .map(|entry| (entry.name.as_str(), entry))
         .collect();
-    let (before, after) = (rights(&stored, &originals), rights(&outcome, &originals));
+    let (old_workspaces, new_workspaces) =
+        (candidates(&stored, &originals), candidates(&outcome, &originals));
+    let (before, after) = (rights(&stored, &old_workspaces), rights(&outcome, &new_workspaces));
     let teams: BTreeMap<String, &Value> = outcome
         .iter()
         .filter(|entry| entry.kind.noun == "team")
@@ -65,14 +72,23 @@ pub(super) fn gains(plan: &Plan) -> Vec<String> {
             lines.push(format!("{members}: joining {team} gives {right} on {workspaces}"));
         }
     }
+    for old in stored.iter().filter(|entry| entry.kind.section == "approval_rules") {
+        let new = outcome.iter().find(|new| new.kind.rank == old.kind.rank && new.name == old.name);
+        let still = new.map(|new| covered(new, &new_workspaces)).unwrap_or_default();
+        let mut lost = Vec::from_iter(covered(old, &old_workspaces));
+        lost.retain(|name| new_workspaces.contains_key(name) && !still.contains(name));
+        if !lost.is_empty() {
+            lines.push(format!("{} no longer covers {}", old.label(), summary(&lost)));
+        }
+    }
     if plan.current.hidden.contains("grants") {
         lines.push("Access through grants is unknown: you cannot read them".to_owned());
     }
     lines
 }
 
-fn rights<'a>(entries: &[&'a Entry], originals: &HashMap<&str, &Entry>) -> Rights<'a> {
-    let mut workspaces = Vec::new();
+fn candidates<'a>(entries: &[&'a Entry], originals: &HashMap<&str, &Entry>) -> Workspaces<'a> {
+    let mut workspaces = Workspaces::new();
     for &entry in entries.iter().filter(|entry| entry.kind.noun == "workspace") {
         // Changing the name or the environment confirms it.
         let original = originals.get(entry.name.as_str()).copied();
@@ -87,8 +103,27 @@ fn rights<'a>(entries: &[&'a Entry], originals: &HashMap<&str, &Entry>) -> Right
                 .map(|(key, tag)| (key.clone(), text(tag).to_owned()))
                 .collect(),
         };
-        workspaces.push((entry.name.as_str(), subject));
+        let candidate = Candidate {
+            id: WorkspaceId(Uuid::nil()),
+            business_unit_id: BusinessUnitId(Uuid::nil()),
+            name: text(&entry.fields["name"]).to_owned(),
+            subject,
+        };
+        workspaces.insert(entry.name.as_str(), candidate);
     }
+    workspaces
+}
+
+/// The workspaces that an approval rule covers.
+fn covered<'a>(rule: &Entry, workspaces: &Workspaces<'a>) -> BTreeSet<&'a str> {
+    let environment = rule.fields["environment"].as_str().map(str::to_owned);
+    let restriction = Restriction::new(None, environment, selector(&rule.fields).ok());
+    let only = rule.fields["workspace"].as_str();
+    let matched = workspaces.iter().filter(|(_, one)| restriction.covers(one)).map(|(name, _)| *name);
+    matched.filter(|name| only.is_none_or(|only| only == *name)).collect()
+}
+
+fn rights<'a>(entries: &[&'a Entry], workspaces: &Workspaces<'a>) -> Rights<'a> {
     let mut all = Rights::new();
     for &entry in entries {
         let fields = &entry.fields;
@@ -104,7 +139,7 @@ fn rights<'a>(entries: &[&'a Entry], originals: &HashMap<&str, &Entry>) -> Right
         };
         let selector = selector(fields).unwrap_or_default();
         let matched = Vec::from_iter(
-            workspaces.iter().filter(|(_, subject)| selector.matches(subject)).map(|(name, _)| *name),
+            workspaces.iter().filter(|(_, one)| selector.matches(&one.subject)).map(|(name, _)| *name),
         );
         for right in rights {
             all.entry((holder.clone(), right)).or_default().extend(matched.iter().copied());
