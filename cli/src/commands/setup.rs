@@ -144,6 +144,7 @@ async fn apply(app: &App, mut request: Value, yes: bool) -> anyhow::Result<Outco
         app.screen.note("Nothing was changed.");
         return Ok(Outcome::Failed);
     }
+    let mut has_waited = false;
     while !pending.is_empty() {
         request["changes"] = json!(pending);
         let sent = app.client.call(routes::APPLY_SETUP, []).body(request.clone()).send().await;
@@ -153,6 +154,12 @@ async fn apply(app: &App, mut request: Value, yes: bool) -> anyhow::Result<Outco
         warn(&batch["warnings"]);
         let before = pending.len();
         pending.retain(|id| !items(&batch["applied"]).contains(id));
+        // The server postpones deletions until the file's policies are valid.
+        if pending.len() == before && !has_waited {
+            compare_validated(app, &request).await?;
+            has_waited = true;
+            continue;
+        }
         anyhow::ensure!(pending.len() < before, "the server made none of the remaining changes");
         app.screen.note(&format!("Applied {} of {total}.", total - pending.len()));
     }

@@ -303,3 +303,24 @@ async fn a_setup_file_is_refused_until_its_invalid_rego_changes() {
     let (_, corrected) = world.post("setup/diff", request(DENIES, "block")).await;
     assert!(corrected["warnings"].to_string().contains("plumb policy test"), "{corrected}");
 }
+
+#[tokio::test]
+async fn a_setup_file_prunes_only_after_its_policies_are_valid() {
+    for (rego, expected) in [("not rego", 422_u16), (DENIES, 200)] {
+        let world = WorkspaceFixture::new().await;
+        world.saved("old", DENIES).await;
+        let policy = json!({ "name": "new", "rego": rego });
+        let file = format!("business_unit: default\npolicies:\n- {policy}\nversion: 1");
+        let request = |changes: &[&Value]| json!({ "file": file, "prune": true, "changes": changes });
+        let (_, diff) = world.post("setup/diff", request(&[])).await;
+        let (create, delete) = (&diff["changes"][0]["id"], &diff["changes"][1]["id"]);
+
+        assert_eq!(world.post("setup/apply", request(&[create, delete])).await.1["applied"], json!([create]));
+        assert_eq!(world.post("setup/apply", request(&[delete])).await.1["applied"], json!([]));
+        world.plane.do_short_and_settle().await.unwrap();
+
+        let (status, batch) = world.post("setup/apply", request(&[delete])).await;
+        assert_eq!(status.as_u16(), expected, "{batch}");
+        assert_eq!(batch["applied"] == json!([delete]), status.is_success(), "{batch}");
+    }
+}

@@ -47,7 +47,8 @@ struct SetupDiff {
 /// The result of one batch.
 #[derive(Serialize, utoipa::ToSchema)]
 struct SetupBatch {
-    /// The IDs of the changes that were made. Repeat the request with the others.
+    /// The IDs of the changes that were made. Repeat the request with the others. Deletions wait until the file's policies
+    /// are saved and valid.
     applied: Vec<String>,
     /// Warnings about these changes.
     warnings: Vec<String>,

@@ -138,6 +138,11 @@ impl Plan {
             return Err(invalid(None, obstacle.trim_end_matches('.')));
         }
         let mut confirmed: HashSet<String> = std::mem::take(&mut self.input.changes).into_iter().collect();
+        let awaits_validation = self.is_validating
+            || self
+                .steps
+                .iter()
+                .any(|step| step.entry.kind.noun == "policy" && !matches!(step.action, Action::Delete));
         let mut batch = Vec::new();
         for step in std::mem::take(&mut self.steps) {
             if let Some(id) = confirmed.take(text(&step.describe()["id"])) {
@@ -152,6 +157,10 @@ impl Plan {
                 "The resource was modified concurrently",
                 detail,
             ));
+        }
+        // A working policy must stay until its replacement is known to be valid.
+        if awaits_validation {
+            batch.retain(|(_, step)| !matches!(step.action, Action::Delete));
         }
         batch.truncate(BATCH_STEPS_MAX);
         self.warnings.clear();
