@@ -437,3 +437,25 @@ async fn a_diff_shows_the_workspaces_that_lose_an_approval_rule() {
         assert_eq!(shown["access"], json!(expected), "{file}");
     }
 }
+
+#[tokio::test]
+async fn pruning_refuses_to_delete_what_an_omitted_section_uses() {
+    let plane = TestPlane::start().await;
+    let admin = Admin::of(&plane, "default").await;
+    let file = "teams: [{ name: web }]\ngrants: [{ team: web, rights: [plan], selector: { names: [app] } }]\n\
+                approval_rules: [{ name: two, risk_min: replace, workspace: app }]";
+    apply(&admin, &sections(&one_workspace("name: app, environment: dev"))).await;
+    apply(&admin, &sections(file)).await;
+    let prune = |file: &str| with(sections(file), "prune", true);
+
+    for (pruned, omitted, user) in
+        [("teams", "grants", "grant to web"), ("workspaces", "approval_rules", "approval rule two")]
+    {
+        let (status, problem) = admin.call("POST", "setup/diff", prune(&format!("{pruned}: []"))).await;
+        assert_eq!(status, StatusCode::UNPROCESSABLE_ENTITY, "{problem}");
+        assert!(problem["detail"].as_str().unwrap().contains(user), "{problem}");
+
+        let shown = apply(&admin, &prune(&format!("{pruned}: []\n{omitted}: []"))).await;
+        assert_eq!(column(&shown, "section"), [omitted, pruned]);
+    }
+}

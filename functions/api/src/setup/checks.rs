@@ -210,6 +210,39 @@ pub(super) fn missing_rights(ctx: &Ctx, steps: &[Step]) -> Vec<String> {
     missing
 }
 
+/// Rejects a deletion that would delete or change a kept object. [`resolve`] checks the file's own references.
+pub(super) fn check_deletions(plan: &Plan) -> Result<(), Problem> {
+    let deleted: HashMap<(&str, String), &Entry> = plan
+        .steps
+        .iter()
+        .filter(|step| matches!(step.action, Action::Delete))
+        .map(|Step { entry, .. }| ((entry.kind.section, entry.name.clone()), entry))
+        .collect();
+    if deleted.is_empty() {
+        return Ok(());
+    }
+    let changed: HashSet<_> = plan.steps.iter().filter_map(Step::stored).map(Entry::address).collect();
+    for kept in &plan.current.entries {
+        if changed.contains(&kept.address()) || deleted.contains_key(&(kept.kind.parent, kept.parent.clone()))
+        {
+            continue;
+        }
+        let mut used: Option<&Entry> = None;
+        names::visit(&mut kept.fields.clone(), &mut |_, section, name| {
+            used = used.or(deleted.get(&(section, name.clone())).copied());
+        });
+        if let Some(used) = used {
+            let message = format!(
+                "cannot be pruned while it is used by the {}; keep it, or remove that use in the file's `{}` section",
+                kept.label(),
+                kept.kind.root()
+            );
+            return Err(used.invalid("", &message));
+        }
+    }
+    Ok(())
+}
+
 /// Rejects a workspace at the location of another one, which is usually a rename.
 pub(super) fn check_locations(plan: &Plan) -> Result<(), Problem> {
     let deleted =
