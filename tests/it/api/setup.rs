@@ -459,3 +459,19 @@ async fn pruning_refuses_to_delete_what_an_omitted_section_uses() {
         assert_eq!(column(&shown, "section"), [omitted, pruned]);
     }
 }
+
+#[tokio::test]
+async fn an_unmatched_rename_is_refused_unless_there_is_nothing_to_rename() {
+    let plane = TestPlane::start().await;
+    let admin = Admin::of(&plane, "default").await;
+    let file =
+        |name: &str| sections(&one_workspace(&format!("name: {name}, renamed_from: ap, environment: dev")));
+
+    let created = apply(&admin, &file("app")).await;
+    let (status, problem) = admin.call("POST", "setup/diff", file("api")).await;
+
+    assert!(created["warnings"].to_string().contains("matches no workspace"), "{created}");
+    assert_eq!(diff(&admin, &file("app")).await["warnings"], json!([]));
+    assert_eq!(status, StatusCode::UNPROCESSABLE_ENTITY, "{problem}");
+    assert!(problem["detail"].as_str().unwrap().contains("such as app@dev"), "{problem}");
+}

@@ -181,6 +181,22 @@ pub(super) fn normalize(deps: &Deps, entry: &mut Entry, old: Option<&Entry>) -> 
     Ok(())
 }
 
+/// A new entry's `renamed_from` is an error if it could mean an unlisted object. Otherwise, returns a warning.
+pub(super) fn unmatched_rename(entry: &Entry, unlisted: &[Entry]) -> Result<Option<String>, Problem> {
+    let Some(old) = entry.node.as_ref().and_then(|node| node.get("renamed_from")?.text()) else {
+        return Ok(None);
+    };
+    let cause = format!("`renamed_from: {old}` matches no {}", entry.kind.noun);
+    if let Some(other) = unlisted.iter().find(|other| other.kind.rank == entry.kind.rank) {
+        let message = format!(
+            "{cause}; name an existing one, such as {}, or remove the field to create a new one",
+            other.name
+        );
+        return Err(entry.invalid("renamed_from", &message));
+    }
+    Ok(Some(entry.remark("renamed_from", &format!("{cause}, so a new one is created."))))
+}
+
 pub(super) fn exposed_secret(entry: &Entry) -> Option<String> {
     let value = entry.fields["value"].as_str()?;
     looks_secret(text(&entry.fields["key"]), Some(value), entry.fields["is_hcl"] == true).then(|| {

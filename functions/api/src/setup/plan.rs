@@ -202,6 +202,9 @@ impl Plan {
         }
         for mut entry in std::mem::take(&mut file.entries) {
             let old = stored.remove(&entry.address()).or_else(|| predecessor(&entry, &mut unlisted));
+            if old.is_none() {
+                self.warnings.extend(checks::unmatched_rename(&entry, &unlisted)?);
+            }
             if old.as_ref().is_none_or(|old| old.fields != entry.fields) {
                 checks::normalize(&self.client.deps, &mut entry, old.as_ref())
                     .map_err(|problem| entry.locate(problem))?;
