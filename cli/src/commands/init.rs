@@ -150,6 +150,8 @@ async fn set_up(app: &App, args: &InitArgs) -> anyhow::Result<(Source, Vec<Stack
         runs::warn(&app.screen, checkout.differences(remote, reference).await.into_iter().map(warning));
     }
     let mut stacks = stacks::select(&found, &source, directory)?;
+    let read = found["ref"].as_str().unwrap_or_default();
+    runs::warn(&app.screen, stacks.iter().filter_map(|stack| stack.branch_warning(&source.existing, read)));
 
     Box::pin(answers.collect(&mut questions, &stacks)).await?;
     let scan = scan::ask(app, args, scan_settings, &mut questions)?;

@@ -32,7 +32,7 @@ pub(super) struct Source {
 pub(super) struct Existing {
     pub(super) id: String,
     pub(super) repo_url: String,
-    repo_ref: String,
+    pub(super) repo_ref: String,
     pub(super) tf_working_dir: String,
     pub(super) last_run: Option<Value>,
 }

@@ -5,7 +5,7 @@ use std::path::Path;
 use plumbline_core::targets::discovery::NeedInput;
 use serde_json::{Value, json};
 
-use super::source::Source;
+use super::source::{Existing, Source};
 use crate::api::routes;
 use crate::app::App;
 use crate::commands::tasks;
@@ -27,6 +27,17 @@ pub(super) struct Stack {
 impl Stack {
     pub(super) fn is_ready(&self) -> bool {
         self.workspace_id.is_some() && self.is_answerable && self.inputs.is_empty()
+    }
+
+    /// An imported stack is planned on its workspace's branch, whichever branch discovery has read.
+    pub(super) fn branch_warning(&self, existing: &[Existing], read: &str) -> Option<String> {
+        let tracked = &existing.iter().find(|one| Some(&one.id) == self.workspace_id.as_ref())?.repo_ref;
+        (tracked.trim_start_matches("refs/heads/") != read.trim_start_matches("refs/heads/")).then(|| {
+            format!(
+                "runs of {} use {tracked} as pushed, not {read}; `plumb plan --branch` selects another branch.",
+                self.name
+            )
+        })
     }
 
     fn new(candidate: &Value) -> Self {
@@ -109,4 +120,19 @@ pub(super) async fn import(app: &App, found: &Value, stacks: &mut [Stack]) -> an
     candidates::note_skipped(&app.screen, rows(found, &["errors"]).iter());
     candidates::note_imported(&app.screen, &result);
     Ok(true)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Existing, Stack, json};
+
+    #[test]
+    fn an_imported_stack_warns_that_it_tracks_another_branch() {
+        let existing = json!([{ "id": "1", "repo_url": "", "repo_ref": "main", "tf_working_dir": "." }]);
+        let existing: Vec<Existing> = serde_json::from_value(existing).unwrap();
+        let stack = Stack::new(&json!({ "name": "app", "workspace_id": "1" }));
+
+        assert!(stack.branch_warning(&existing, "feat").unwrap().contains("use main as pushed, not feat"));
+        assert_eq!(stack.branch_warning(&existing, "refs/heads/main"), None);
+    }
 }
