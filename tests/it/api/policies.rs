@@ -309,6 +309,7 @@ async fn a_setup_file_prunes_only_after_its_policies_are_valid() {
     for (rego, expected) in [("not rego", 422_u16), (DENIES, 200)] {
         let world = WorkspaceFixture::new().await;
         world.saved("old", DENIES).await;
+        world.plane.do_short_and_settle().await.unwrap();
         let policy = json!({ "name": "new", "rego": rego });
         let file = format!("business_unit: default\npolicies:\n- {policy}\nversion: 1");
         let request = |changes: &[&Value]| json!({ "file": file, "prune": true, "changes": changes });

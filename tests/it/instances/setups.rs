@@ -3,7 +3,7 @@
 use http::StatusCode;
 use serde_json::json;
 
-use super::world::CatalogFixture;
+use super::world::{CATALOG, CatalogFixture};
 
 #[tokio::test]
 async fn an_input_that_the_setup_file_omits_is_unset() {
@@ -23,4 +23,26 @@ async fn an_input_that_the_setup_file_omits_is_unset() {
     assert_eq!(status, StatusCode::OK, "{batch}");
     assert_eq!(world.instance(&id).await["inputs"], json!({}));
     assert_eq!(world.call("POST", "setup/diff", json!({ "file": file })).await.1["changes"], json!([]));
+}
+
+#[tokio::test]
+async fn nested_inputs_are_unset_and_defaults_are_no_change() {
+    let world = CatalogFixture::start().await;
+    let schema = "days: { default: 1 }, disk: { type: object, additionalProperties: false, properties: { size: { type: integer } } }";
+    world.apply(&CATALOG.replace("colour: { enum: [red, blue] }", schema)).await;
+    let id = world.order_with(json!({ "disk": { "size": 20 } })).await;
+    world.work().await.done().await;
+    let name = world.instance(&id).await["name"].take();
+
+    for (inputs, patch) in [
+        (json!({ "disk": { "size": 20 } }), json!(null)),
+        (json!({ "disk": { "size": 20 }, "days": 1 }), json!(null)),
+        (json!({}), json!({ "disk": null })),
+        (json!({ "disk": {} }), json!({ "disk": { "size": null } })),
+    ] {
+        let entry = json!({ "name": name, "service_type": "web", "size": "small", "inputs": inputs });
+        let file = format!("business_unit: blue\ninstances: [{entry}]\nversion: 1");
+        let (status, diff) = world.call("POST", "setup/diff", json!({ "file": file })).await;
+        assert_eq!((status, &diff["changes"][0]["fields"][0]["to"]), (StatusCode::OK, &patch), "{diff}");
+    }
 }

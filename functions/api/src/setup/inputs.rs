@@ -24,24 +24,3 @@ fn is_contained(part: &Value, whole: &Value) -> bool {
     }
     part == whole
 }
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::patch;
-
-    #[test]
-    fn omitted_inputs_are_unset_and_defaults_are_no_change() {
-        let given = json!({ "disk": { "size": 20 } });
-        let effective = json!({ "disk": { "size": 20, "class": "ssd" }, "replicas": 1 });
-        for (wanted, expected) in [
-            (given.clone(), None),
-            (effective.clone(), None),
-            (json!({}), Some(json!({ "disk": null }))),
-            (json!({ "disk": {} }), Some(json!({ "disk": { "size": null } }))),
-        ] {
-            assert_eq!(patch(&wanted, &given, &effective), expected, "{wanted}");
-        }
-    }
-}
