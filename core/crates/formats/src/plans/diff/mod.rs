@@ -125,12 +125,6 @@ impl<'a> Walk<'a> {
             }
             (Some(before), Some(after), _) if before == after => {}
             (Some(Value::String(old)), Some(Value::String(new)), _) => self.compare_texts(old, new),
-            // A browser would round both integers to the same number.
-            (Some(Value::Number(old)), Some(Value::Number(new)), _)
-                if !old.is_f64() && !new.is_f64() && old.as_f64() == new.as_f64() =>
-            {
-                self.compare_texts(&old.to_string(), &new.to_string());
-            }
             (before, after, _) => self.emit(before, after, false),
         }
     }

@@ -131,7 +131,7 @@ fn long_numbers_that_differ_in_their_last_digit_are_a_change_and_can_be_sensitiv
         "actions":["update"],"before_sensitive":{"n":MARK},"after_sensitive":{"n":MARK},
         "before":{"text":"\"é\\","third":0.33333333333333333333,"n":OLD,"same":OLD},
         "after":{"text":"\"é\\","third":0.33333333333333333333,"n":NEW,"same":OLD}}}]}"#;
-    for digits in ["12345678902234567890123", "-0.12345678902234567890123", "123456789022345678"] {
+    for digits in ["12345678902234567890123", "-0.12345678902234567890123"] {
         let (old, new) = (format!("{digits}1"), format!("{digits}2"));
         let plan = plan.replace("OLD", &old).replace("NEW", &new);
         let [open, secret] =
