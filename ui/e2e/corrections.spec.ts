@@ -24,14 +24,15 @@ test("wrong and outdated variables are refused", async ({ page, unit }) => {
   await button(page, "Set variables of app").click();
   await field(page, "owner").fill("mine");
   await field(page, "tags").fill('["dev"]');
-  await button(page, "Save variables").click();
-  await expect(dialog(page)).toContainText("The code expects a map, but the value is a list.");
-
-  await field(page, "tags").fill('{ env = "dev" }');
   await set("owner", "theirs");
   await button(page, "Save variables").click();
-  await expect(dialog(page)).toContainText("Another user set owner while you were editing.");
+  await expect(dialog(page)).toContainText("The code expects a map, but the value is a list.");
+  // A failed save reloads the variables.
   await expect(field(page, "owner")).toHaveCount(0);
+
+  await field(page, "tags").fill('{ env = "dev" }');
+  await button(page, "Save variables").click();
+  await expect(dialog(page)).toContainText("set owner while you were editing.");
 
   await button(page, "Import file").click();
   await field(page, "Content").fill('tags = { env = "dev" }\nsize = "small"\n');

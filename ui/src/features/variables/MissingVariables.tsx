@@ -1,4 +1,4 @@
-import { type ReactNode, useState } from "react";
+import { type ReactNode, useRef, useState } from "react";
 import { ApiError, invalidField } from "@/api/errors";
 import { useApi } from "@/api/queries";
 import type { Schema } from "@/api/types";
@@ -93,6 +93,8 @@ function MissingDialog({ workspace, onSaved, onClose }: DialogProps & { onClose(
   const scope = { kind: "workspace", id: workspace.id } as const;
   const { items: presets, hasFailed } = useAdvice(drafts, scope);
   const [taken, setTaken] = useState<string[]>([]);
+  // Variables with unsaved input. A reload removes one from the form as soon as it has a value.
+  const edited = useRef(new Map<string, Declared>());
 
   function finish(): void {
     onClose();
@@ -118,7 +120,9 @@ function MissingDialog({ workspace, onSaved, onClose }: DialogProps & { onClose(
     // The API refuses to replace a workspace variable, but would override a new inherited one.
     const path = { id: workspace.id };
     const { items } = await api.get("/api/v1/workspaces/{id}/variables/effective", { path });
-    const supplied = asked.filter((variable) => supplyOf(variable, items).kind !== "missing");
+    for (const variable of asked) edited.current.set(variable.name, variable);
+    const supplied = [...edited.current.values()].filter((one) => supplyOf(one, items).kind !== "missing");
+    edited.current.clear();
     setTaken(supplied.map(({ name }) => name));
     if (supplied.length > 0) return;
     for (const body of bodies) {
@@ -139,7 +143,7 @@ function MissingDialog({ workspace, onSaved, onClose }: DialogProps & { onClose(
       {hasFailed && <CheckFailure />}
       {taken.length > 0 && (
         <Notice role="alert" tone="warning" title="Nothing was saved">
-          Another user set {taken.join(", ")} while you were editing.
+          Another user or an import set {taken.join(", ")} while you were editing.
         </Notice>
       )}
       {missing?.length ? (
@@ -154,6 +158,7 @@ function MissingDialog({ workspace, onSaved, onClose }: DialogProps & { onClose(
               variable={variable}
               looksSecret={presets.find(({ key }) => key === variable.name)?.is_secret}
               isFirst={index === 0}
+              onEdit={() => edited.current.set(variable.name, variable)}
             />
           ))}
         </Form>
@@ -180,9 +185,10 @@ interface FieldsProps {
   variable: Declared;
   looksSecret?: boolean;
   isFirst: boolean;
+  onEdit: () => void;
 }
 
-function Fields({ variable, looksSecret = variable.is_sensitive, isFirst }: FieldsProps): ReactNode {
+function Fields({ variable, looksSecret = variable.is_sensitive, isFirst, onEdit }: FieldsProps): ReactNode {
   const { name, category, type, description, is_hcl } = variable;
   const [secret, setSecret] = useState<boolean>();
   const isSecret = secret ?? looksSecret;
@@ -199,6 +205,7 @@ function Fields({ variable, looksSecret = variable.is_sensitive, isFirst }: Fiel
         rows={is_hcl ? 3 : 1}
         autoComplete="off"
         autoFocus={isFirst}
+        onInput={onEdit}
         data-secret={isSecret || undefined}
         required
         mono
