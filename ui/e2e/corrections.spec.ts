@@ -32,7 +32,7 @@ test("wrong and outdated variables are refused", async ({ page, unit }) => {
 
   await field(page, "tags").fill('{ env = "dev" }');
   await button(page, "Save variables").click();
-  await expect(dialog(page)).toContainText("set owner while you were editing.");
+  await expect(dialog(page)).toContainText("Another user or an import set owner while you were editing.");
 
   await button(page, "Import file").click();
   await field(page, "Content").fill('tags = { env = "dev" }\nsize = "small"\n');
