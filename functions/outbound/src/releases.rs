@@ -169,9 +169,7 @@ impl Survey {
         let mut unchecked = BTreeSet::new();
         for (WatchedKind { api_version, kind, plural }, releases) in kinds {
             if let Err(Failed(why)) = survey.add(server, api_version, kind, plural).await {
-                errors.push(format!(
-                    "cannot list {plural}, so the health of their instances is unknown: {why}"
-                ));
+                errors.push(unlisted(plural, &why));
                 unchecked.extend(releases);
             }
         }
@@ -179,7 +177,8 @@ impl Survey {
         Some(survey)
     }
 
-    /// Marks the releases that lack an object as down. For a kind that cannot be listed, the executor's last result stays.
+    /// Marks the releases that lack an object as down. If a kind cannot be listed, the health of its releases is unknown,
+    /// unless the executor found an object missing.
     async fn add_missing(
         &mut self,
         server: &ApiServer,
@@ -202,7 +201,10 @@ impl Survey {
                 })
                 .await;
                 if let Err(Failed(why)) = listed {
-                    errors.push(format!("cannot list {plural}, so their deletion is not detected: {why}"));
+                    errors.push(unlisted(plural, &why));
+                    for (release, _) in &missing {
+                        self.checked.remove(*release);
+                    }
                     missing.retain(|(_, it)| it.is_missing);
                     break;
                 }
@@ -237,6 +239,10 @@ impl Survey {
         })
         .await
     }
+}
+
+fn unlisted(plural: &str, why: &str) -> String {
+    format!("cannot list {plural}, so the health of their instances is unknown: {why}")
 }
 
 fn path_of<'a>(api_version: &'a str, plural: &'a str) -> Vec<&'a str> {

@@ -94,7 +94,7 @@ async fn an_update_or_a_rollout_finds_a_lost_claim_before_it_changes_anything() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_scan_reports_a_kind_that_it_cannot_list_and_keeps_the_executors_result() {
+async fn a_kind_that_the_scan_cannot_list_makes_health_unknown_unless_it_is_down() {
     let Some(helm) = one_helm() else { return };
     let (case, name) = (StoreCase::start(&helm).await, unique("scanner"));
     let (world, cluster) = (&case.live.world, Cluster::shared());
@@ -117,7 +117,7 @@ async fn a_scan_reports_a_kind_that_it_cannot_list_and_keeps_the_executors_resul
     world.execute("UPDATE instances SET cluster_id = (SELECT id FROM clusters WHERE name = 'limited')").await;
     case.live.scan().await;
 
-    unseen.is_well().await;
+    unseen.shows(&[("status", "ready"), ("health", "unknown")]).await;
     seen.shows(&[("health", "down"), ("health_reason", "ConfigMap conf: not found")]).await;
     let (_, fleet) = world.as_root("GET", "fleet", Value::Null).await;
     assert!(fleet["unseen_clusters"].to_string().contains("cannot list configmaps"), "{fleet}");
