@@ -131,7 +131,7 @@ pub async fn load_input(
         let plan = plan.map_err(|error| FailedAttempt::Retry(unreadable(error.to_string())))?;
         TestInput::supplied(plan.as_bytes().to_vec()).map_err(unreadable).map_err(FailedAttempt::Permanent)
     } else if let Some(key) = &asked.plan_key {
-        let plan = deps.blobs.get(key).await;
+        let plan = crate::delivery::runs::compression::read(deps, key, None).await;
         let plan = plan.map_err(|error| FailedAttempt::Retry(unreadable(error.to_string())))?;
         Ok(TestInput::redacted(plan.into()))
     } else if let Some(plan) = &asked.plan_json {
