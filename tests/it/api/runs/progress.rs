@@ -1,6 +1,10 @@
 //! The status of each planned change, while an apply runs and afterwards.
 
+use plumbline_core::delivery::gates::GateMode;
+use plumbline_core::platform::limits::Limits;
+
 use super::*;
+use crate::plane::TestPlane;
 
 fn resource(address: &str, revision: u16, [started, completed, failed]: [u16; 3]) -> Value {
     json!({
@@ -94,4 +98,95 @@ async fn a_large_plan_is_counted_whole_and_paged_with_failures_first() {
         executor.call(Method::POST, "apply/progress", too_many).await.0,
         StatusCode::UNPROCESSABLE_ENTITY
     );
+}
+
+/// Starts an apply that creates `a.b[0]` and so on.
+async fn applying(world: &WorkspaceFixture, size: usize) -> (String, FakeExecutor<'_>) {
+    let create = |n: usize| json!({ "address": format!("a.b[{n}]"), "mode": "managed", "change": { "actions": ["create"] } });
+    let changes: Vec<Value> = (0..size).map(create).collect();
+    let plan =
+        json!({ "format_version": "1.2", "complete": true, "errored": false, "resource_changes": changes });
+    let id = world.trigger("apply").await;
+    assert_eq!(
+        FakeExecutor::start(&world.plane).await.plan(&plan.to_string()).await.0,
+        StatusCode::NO_CONTENT
+    );
+    world.post(&format!("approvals/{id}/approve"), json!({})).await;
+    let executor = FakeExecutor::start(&world.plane).await;
+    assert_eq!(executor.begin_apply().await.0, StatusCode::NO_CONTENT);
+    (id, executor)
+}
+
+#[tokio::test]
+async fn indexed_and_unindexed_plans_follow_reports_and_the_end_of_the_run_alike() {
+    for size in [3, 150] {
+        let world = WorkspaceFixture::new().await;
+        let (id, executor) = applying(&world, size).await;
+        let expect = async |first: &str, rest: &str| {
+            let page = progress(&world, &id, "?limit=1").await;
+            assert_eq!([&page["items"][0]["address"], &page["items"][0]["status"]], ["a.b[1]", first]);
+            assert_eq!([&page["counts"][first], &page["counts"][rest]], [1, size - 1]);
+        };
+        for (revision, counts, first) in
+            [(1, [1, 0, 0], "running"), (2, [1, 0, 1], "failed"), (1, [1, 0, 0], "failed")]
+        {
+            report(&executor, json!({ "resources": [resource("a.b[1]", revision, counts)] })).await;
+            expect(first, "pending").await;
+        }
+        report(&executor, json!({ "resources": [], "result": { "is_complete": true } })).await;
+        expect("failed", "not_started").await;
+        report(&executor, json!({ "resources": [resource("a.stray", 1, [1, 0, 0])] })).await;
+        expect("failed", "pending").await;
+        assert_eq!(executor.fail("permanent", "no").await.0, StatusCode::NO_CONTENT);
+        expect("failed", "unknown").await;
+    }
+}
+
+const POOL_SIZE: usize = 2;
+
+/// Rows of progress that all connections have read so far.
+async fn rows_read(plane: &TestPlane) -> i64 {
+    const READ: &str = "
+        SELECT sum(seq_tup_read + idx_tup_fetch)::int8 FROM pg_stat_user_tables
+        WHERE relname IN ('apply_progress', 'progress_entries')";
+    for function in [Function::Api, Function::Callback] {
+        let (deps, mut held) = (plane.as_function(function), Vec::new());
+        for _ in 0..POOL_SIZE {
+            held.push(deps.db.conn().await.unwrap());
+        }
+        for conn in &held {
+            conn.batch("SELECT pg_stat_force_next_flush()").await.unwrap();
+        }
+    }
+    let conn = plane.db().conn().await.unwrap();
+    conn.query_one(READ, &[]).await.unwrap().get(0)
+}
+
+#[tokio::test]
+async fn a_poll_reads_a_few_rows_and_no_object_at_any_size() {
+    for size in [200, 2_000] {
+        let limits = Limits { bcrypt_cost: 4, scan_mode: GateMode::Off, ..Limits::default() };
+        let world = WorkspaceFixture::on(TestPlane::start_with(limits, POOL_SIZE).await).await;
+        let (id, executor) = applying(&world, size).await;
+        let started = Vec::from_iter((0..size).map(|n| resource(&format!("a.b[{n}]"), 1, [1, 0, 0])));
+        for resources in started.chunks(500) {
+            report(&executor, json!({ "resources": resources })).await;
+        }
+        assert_eq!(progress(&world, &id, "?limit=1").await["counts"]["running"], size);
+        // From here on, a read of any object fails the request.
+        let rows = world.plane.db().conn().await.unwrap().query("SELECT key FROM blobs", &[]).await.unwrap();
+        for row in &rows {
+            world.plane.deps.blobs.delete(row.get(0)).await.unwrap();
+        }
+
+        // Often enough for generic plans.
+        for done in 1..=14 {
+            report(&executor, json!({ "resources": [resource(&format!("a.b[{done}]"), 2, [1, 1, 0])] }))
+                .await;
+            let before = rows_read(&world.plane).await;
+            assert_eq!(progress(&world, &id, "?limit=1").await["counts"]["done"], done);
+            let read = rows_read(&world.plane).await - before;
+            assert!((1..=12).contains(&read), "{read} rows for {size} changes");
+        }
+    }
 }

@@ -26,7 +26,7 @@ words! {
 }
 
 /// The part of a plan's change that progress needs.
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(in crate::delivery::runs) struct PlannedChange {
     pub(super) address: String,
     pub(super) kind: ChangeKind,
@@ -81,14 +81,21 @@ pub struct ProgressCounts {
 impl ProgressCounts {
     /// Counts these changes.
     pub fn of(changes: &[ChangeProgress]) -> Self {
-        let count = |status| changes.iter().filter(|change| change.status == status).count();
-        Self {
-            pending: count(ChangeStatus::Pending),
-            running: count(ChangeStatus::Running),
-            done: count(ChangeStatus::Done),
-            failed: count(ChangeStatus::Failed),
-            not_started: count(ChangeStatus::NotStarted),
-            unknown: count(ChangeStatus::Unknown),
+        let mut counts = Self::default();
+        for change in changes {
+            *counts.count_mut(change.status) += 1;
+        }
+        counts
+    }
+
+    pub(super) fn count_mut(&mut self, status: ChangeStatus) -> &mut usize {
+        match status {
+            ChangeStatus::Pending => &mut self.pending,
+            ChangeStatus::Running => &mut self.running,
+            ChangeStatus::Done => &mut self.done,
+            ChangeStatus::Failed => &mut self.failed,
+            ChangeStatus::NotStarted => &mut self.not_started,
+            ChangeStatus::Unknown => &mut self.unknown,
         }
     }
 }

@@ -31,7 +31,9 @@ pub(super) enum Evidence {
     Never,
 }
 
-/// The resource changes of a plan with their statuses, those that need attention first.
+/// The resource changes of a plan with their statuses, in the given order.
+///
+/// Unless the evidence is complete, addresses are independent: `planned` can be just the changes at some of them.
 pub(super) fn derive(
     planned: &[PlannedChange],
     reports: &[ResourceReport],
@@ -59,14 +61,12 @@ pub(super) fn derive(
     let reports: BTreeMap<&str, &ResourceReport> =
         reports.iter().map(|report| (&*report.address, report)).collect();
     let nothing = ResourceReport::default();
-    let mut changes: Vec<ChangeProgress> = planned()
+    planned()
         .map(|change| {
             let address = change.address.as_str();
             progress(change, reports.get(address).copied().unwrap_or(&nothing), expected[address], apply)
         })
-        .collect();
-    changes.sort_by_key(|change| change.status);
-    changes
+        .collect()
 }
 
 /// Whether the action creates, updates or reads, and whether it deletes.

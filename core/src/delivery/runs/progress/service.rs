@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use serde_json::json;
 
-use super::rules::{self, Apply, Evidence};
-use super::{ChangeStatus, ProgressCounts, RunProgress};
+use super::index::{self, Request};
+use super::rules::{Apply, Evidence};
+use super::{ChangeStatus, RunProgress};
 use crate::Deps;
 use crate::delivery::runs::service::{plans, records::reading};
 use crate::delivery::runs::store::progress::StoredApply;
@@ -59,28 +60,27 @@ pub async fn get(
     limit: Option<usize>,
 ) -> Result<RunProgress, RunError> {
     // The run, then its result, then the reports: each is written after what is read later, and vouches for it.
-    let (run, planned) = plans::all_changes(deps, ctx, id).await?;
+    let (run, key) = plans::locate(deps, ctx, id).await?;
     let conn = deps.db.conn().await?;
     let StoredApply { has_started, result, is_helm, has_written_state } =
         store::progress::find_apply(&conn, id).await?.ok_or(RunError::NotFound("run"))?;
-    let reports = store::progress::reports(&conn, id).await?;
     let shows_values = grants::service::allows(&conn, ctx, run.workspace_id, Operation::ReadLogs).await?;
     if shows_values {
         reading::record(&conn, &run, ctx, json!({ "progress": true })).await?;
     }
+    drop(conn);
     let evidence = match (is_helm, result.is_complete) {
         (true, _) => Evidence::Never,
         (false, true) => Evidence::Complete,
         (false, false) => Evidence::Partial,
     };
     let apply = Apply { status: run.status, has_started, evidence, has_written_state };
-    let mut changes = rules::derive(&planned, &reports, apply);
-    let counts = ProgressCounts::of(&changes);
-    changes.retain(|change| status.is_none_or(|status| change.status == status));
-    let (total, from, mut bytes) = (changes.len(), cursor.unwrap_or(0), 0);
-    let page = changes.into_iter().skip(from).take(limit.unwrap_or(PAGE_CHANGES).clamp(1, PAGE_CHANGES_MAX));
-    let mut items = Vec::new();
-    for mut change in page {
+    let (from, limit) = (cursor.unwrap_or(0), limit.unwrap_or(PAGE_CHANGES).clamp(1, PAGE_CHANGES_MAX));
+    // One more shows whether another page follows.
+    let request = Request { run: id, key: &key, apply, status, from, limit: limit + 1 };
+    let (counts, changes) = index::page(deps, &request).await?;
+    let (found, mut items, mut bytes) = (changes.len(), Vec::new(), 0);
+    for mut change in changes.into_iter().take(limit) {
         if !shows_values {
             (change.resource_id, change.error_detail) = (None, None);
         }
@@ -90,7 +90,7 @@ pub async fn get(
             break;
         }
     }
-    let next_cursor = Some(from + items.len()).filter(|next| *next < total).map(|next| next.to_string());
+    let next_cursor = (items.len() < found).then(|| (from + items.len()).to_string());
     let outputs = result.outputs.filter(|_| run.status == RunStatus::Applied);
     Ok(RunProgress { has_started, counts, items, next_cursor, outputs })
 }

@@ -85,6 +85,6 @@ pub(crate) async fn reports(query: &impl Query, run: RunId) -> Result<Vec<Resour
     query.query(REPORTS, &[&run]).await?.iter().map(|row| parse(row.get("report"))).collect()
 }
 
-fn parse<T: DeserializeOwned>(json: &str) -> Result<T, DbError> {
+pub(crate) fn parse<T: DeserializeOwned>(json: &str) -> Result<T, DbError> {
     serde_json::from_str(json).map_err(|error| DbError::Row(format!("apply progress: {error}")))
 }
