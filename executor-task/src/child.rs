@@ -262,6 +262,9 @@ impl Program {
             }
         };
         let _ = tokio::time::timeout(DRAIN_PATIENCE, drain).await;
+        if let Output::Kept(kept) = &output {
+            log.remember(&kept.stderr.bytes);
+        }
         if !leftovers.is_empty() {
             log.line(&format!(
                 "plumbline: finding: processes outlived the step and were killed: {}",

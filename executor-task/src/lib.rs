@@ -34,6 +34,7 @@ mod configuration;
 mod credential_server;
 mod credentials;
 mod diagnostics;
+mod disk;
 mod download;
 mod download_cache;
 mod effect;

@@ -4,7 +4,6 @@
 
 use std::collections::VecDeque;
 use std::fs::File;
-use std::io::Write as _;
 use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -16,6 +15,7 @@ use tokio::sync::Notify;
 use tokio::task::JoinHandle;
 
 use crate::callback::Callback;
+use crate::child::keep_end;
 use crate::error::StepError;
 use crate::log_redaction::{Redactor, Secrets};
 
@@ -59,6 +59,7 @@ struct Text {
     tail: VecDeque<u8>,
     tail_max: usize,
     left_out: u64,
+    last_output: Vec<u8>,
     is_finished: bool,
     warnings: Vec<String>,
     notices: Notices,
@@ -111,6 +112,7 @@ impl Log {
             tail: VecDeque::new(),
             tail_max: usize::try_from(tail_max).unwrap_or(usize::MAX),
             left_out: 0,
+            last_output: Vec::new(),
             is_finished: false,
             warnings: Vec::new(),
             notices: Notices::default(),
@@ -128,11 +130,22 @@ impl Log {
     /// Appends raw output of a child.
     pub(crate) fn write(&self, bytes: &[u8]) {
         let mut text = self.text();
+        keep_end(&mut text.last_output, bytes);
         let mut shown = Vec::with_capacity(bytes.len());
         text.redactor.push(&self.shared.secrets, bytes, &mut shown);
         text.append(&shown);
         drop(text);
         self.shared.more.notify_one();
+    }
+
+    /// Adds output that must not be logged to [`Self::last_output`].
+    pub(crate) fn remember(&self, bytes: &[u8]) {
+        keep_end(&mut self.text().last_output, bytes);
+    }
+
+    /// The end of the step's output, even if the disk had no room for it. It is not redacted: never show it.
+    pub(crate) fn last_output(&self) -> String {
+        String::from_utf8_lossy(&self.text().last_output).into_owned()
     }
 
     /// Appends a line of our own.
@@ -232,7 +245,8 @@ impl Text {
     }
 
     fn store(&mut self, bytes: &[u8]) {
-        match self.file.write_all(bytes) {
+        // At an offset, so that the rest of a failed write is overwritten.
+        match self.file.write_all_at(bytes, self.written) {
             Ok(()) => self.written += bytes.len() as u64,
             // A full disk costs log, never the run.
             Err(error) => tracing::warn!(%error, "failed to write to the log file"),

@@ -297,6 +297,8 @@ impl Session {
         let mut done = report(StepStatus::Succeeded);
         let span = tracing::info_span!("step", otel.name = name);
         let result = work(&log, &mut done).instrument(span.clone()).await;
+        let directories = [self.layout.ours.as_path(), self.layout.repo.as_path(), self.layout.tmp.as_path()];
+        let result = result.map_err(|error| crate::disk::explain_step(error, &log, &directories));
         if let Err(error) = &result {
             log.line(&format!("plumbline: {error}"));
             if let Some(notice) = failure_after_apply(name, "failed", error) {

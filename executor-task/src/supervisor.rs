@@ -150,6 +150,7 @@ pub(crate) async fn finish(callback: &Callback, result: Result<(), StepError>, l
         tracing::info!("attempt done");
         return Outcome::Reported;
     };
+    let error = crate::disk::explain(error);
     tracing::warn!(%error, "attempt failed");
     telemetry::mark_failed(&Span::current());
     let Some(kind) = error.kind() else { return Outcome::Fenced };

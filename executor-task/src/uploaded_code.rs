@@ -84,7 +84,7 @@ async fn download(session: &Session, upload: &UploadedSource, to: &Path) -> Resu
 }
 
 fn not_unpacked(error: io::Error) -> StepError {
-    if error.kind() == io::ErrorKind::StorageFull {
+    if matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded) {
         return StepError::machine("failed to unpack the uploaded code")(error);
     }
     StepError::Permanent(format!("the uploaded code cannot be unpacked: {error}"))

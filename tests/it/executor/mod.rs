@@ -10,6 +10,7 @@ pub(crate) mod confinement;
 mod costs;
 mod credential_renewal;
 mod credentials;
+mod disk;
 mod encryption;
 mod environment;
 pub(crate) mod fake_callback;

@@ -26,6 +26,8 @@ pub(crate) struct ExecutorFixture {
     root: tempfile::TempDir,
     pub(crate) bundle: Bundle,
     pub(crate) environment: Vec<(String, String)>,
+    /// A command that starts the executor, whose path is appended.
+    pub(crate) wrapper: Vec<String>,
     uid: Option<u32>,
 }
 
@@ -48,7 +50,8 @@ impl ExecutorFixture {
         let repo = root.path().join("repos/stack");
         std::fs::create_dir_all(&repo).unwrap();
         git(&repo, &["init", "--quiet"]);
-        let world = Self { bundle: bundle(&repo), environment: Vec::new(), uid: None, root };
+        let world =
+            Self { bundle: bundle(&repo), environment: Vec::new(), wrapper: Vec::new(), uid: None, root };
         world.commit(files);
         world
     }
@@ -99,6 +102,10 @@ impl ExecutorFixture {
         let task_id = fake.bundle.lock().unwrap().task_id;
         let log = std::fs::File::create(self.root.path().join("executor.log")).unwrap();
         let mut command = Command::new(plumbline_tests::bin("executor-task"));
+        if let Some((program, args)) = self.wrapper.split_first() {
+            command = Command::new(program);
+            command.args(args).arg(plumbline_tests::bin("executor-task"));
+        }
         if let Some(uid) = self.uid {
             command.uid(uid).gid(uid).env("HOME", self.root.path());
         }

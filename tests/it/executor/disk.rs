@@ -1,0 +1,76 @@
+//! An executor whose disk fills up.
+
+use std::process::Command;
+
+use plumbline_core::formats::digest::Sha256Digest;
+
+use super::fake_tool;
+use super::world::{ExecutorFixture, open_directory};
+
+fn planning(script: &str) -> ExecutorFixture {
+    let mut world = ExecutorFixture::with(&[("main.tf", "")]);
+    let tools = world.scratch("tools");
+    fake_tool::write(&tools, "1.99.0", script);
+    world.environment.push(("PLUMBLINE_TOOL_DIRS".into(), tools.display().to_string()));
+    world.bundle.tool.version = Some("1.99.0".into());
+    world
+}
+
+async fn failure(world: &ExecutorFixture) -> String {
+    let finished = world.run().await;
+    let failed = finished.fake.told().failed.clone();
+    failed.unwrap_or_else(|| panic!("no failure was reported: {}", world.executor_log())).error
+}
+
+/// Runs with `TMPDIR` on a tmpfs that only the executor sees. It needs a user namespace, but not root.
+async fn failure_on_tmpfs(mut world: ExecutorFixture, options: &str) -> String {
+    let directory = open_directory();
+    let path = directory.path().display().to_string();
+    let script = format!("mount -t tmpfs -o {options} tmpfs '{path}' && exec \"$0\"");
+    let wrapper = ["unshare", "--user", "--map-root-user", "--mount", "sh", "-c", script.as_str()];
+    let probe = Command::new(wrapper[0]).args(&wrapper[1..]).arg("true").output().unwrap();
+    assert!(probe.status.success(), "this test needs to mount a tmpfs in a user namespace: {probe:?}");
+    world.wrapper = wrapper.map(str::to_owned).into();
+    world.environment.push(("TMPDIR".into(), path));
+    // The namespace has only one user.
+    world.environment.push(("PLUMBLINE_ISOLATION".into(), "off".into()));
+    failure(&world).await
+}
+
+fn assert_names(error: &str, cause: &str, original: &str) {
+    assert!(error.starts_with("The executor's disk") && error.contains(cause), "{error}");
+    assert!(error.matches("more storage").count() == 1 && error.contains(original), "{error}");
+}
+
+#[tokio::test]
+async fn a_repository_that_does_not_fit_names_the_disk() {
+    let noise = Vec::from_iter((0..90_000_u32).map(|n| Sha256Digest::of(&n.to_be_bytes()).to_string()));
+    let world = planning("exit 1");
+    world.commit(&[("large.txt", noise.concat().as_str())]);
+    assert_names(&failure_on_tmpfs(world, "size=2m").await, "disk", "git fetch");
+}
+
+#[tokio::test]
+async fn a_tool_that_fails_silently_without_space_or_inodes_names_the_disk() {
+    for (fill, cause) in [
+        ("head -c 9000000 /dev/zero > \"$TMPDIR/large\"", "is full"),
+        ("touch \"$TMPDIR\"/{1..600}", "no free inodes"),
+    ] {
+        let world = planning(&format!("{fill} 2> /dev/null; exit 1"));
+        assert_names(&failure_on_tmpfs(world, "size=8m,nr_inodes=500").await, cause, "terraform plan");
+    }
+}
+
+#[tokio::test]
+async fn a_failed_write_before_the_first_step_names_the_disk() {
+    let error = failure_on_tmpfs(planning("exit 1"), "nr_inodes=3").await;
+    assert_names(&error, "inodes", "failed to create the working directory");
+}
+
+#[tokio::test]
+async fn a_refused_write_names_the_disk_although_space_is_free_and_another_failure_does_not() {
+    let error = failure(&planning("LC_ALL=C head -c 1 /dev/zero > /dev/full; exit 1")).await;
+    assert_names(&error, "most likely", "terraform plan");
+    let other = failure(&planning("exit 1")).await;
+    assert!(!other.contains("disk"), "{other}");
+}
