@@ -128,11 +128,15 @@ fn workspaces(screen: &Screen, title: &str, sample: Sample<Workspace>, all: &str
 }
 
 fn runs(screen: &Screen, title: &str, sample: Sample<ListedRun>, all: &str) -> anyhow::Result<()> {
-    let columns = ["RUN", "WORKSPACE", "COMMAND", "STATUS", "CHANGES", "RISK", "CREATED"];
+    let mut columns = vec!["RUN", "WORKSPACE", "COMMAND", "STATUS", "CHANGES", "RISK", "CREATED"];
+    let has_waiting = sample.items.iter().any(|listed| listed.run.waiting.is_some());
+    columns.extend(has_waiting.then_some("WAITING"));
     section(screen, title, sample, all, &columns, |table, listed| {
         let (workspace, changes, risk) = (listed.workspace(), listed.changes(), listed.risk());
         let (status, created) = (screen.status(&listed.run.status), ago(listed.run.created_at, Utc::now()));
-        table.row([listed.run.id, workspace, listed.run.command, status, changes, risk, created]);
+        let waiting = has_waiting.then(|| listed.waiting());
+        let cells = [listed.run.id, workspace, listed.run.command, status, changes, risk, created];
+        table.row(cells.into_iter().chain(waiting));
     })
 }
 

@@ -57,7 +57,7 @@ async fn a_pause_lets_executors_finish_and_launches_none_until_it_ends() {
     plane.advance(Duration::from_secs(20 * 60)).await;
     assert_eq!(leases::judge_silent(&plane.as_function(Function::Reconciler)).await.unwrap(), 0);
     assert_eq!(as_root(plane, "POST", "admin/resume", None).await["paused"], Value::Null);
-    assert_eq!(world.run(&queued).await["waiting"], Value::Null);
+    assert_eq!(world.run(&queued).await["waiting_code"], "worker");
     FakeExecutor::start(plane).await;
     assert_eq!(world.status(&queued).await, "running");
 }

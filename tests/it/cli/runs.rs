@@ -301,17 +301,28 @@ async fn a_waiting_run_says_for_what_it_waits() {
     let plumb = Plumb::signed_in(&server).await;
     let mut waits = run("apply", "pending");
     waits["waiting"] = json!({ "position": 2, "reason": "another run is active in the workspace" });
+    let (mut closer, mut starting) = (waits.clone(), waits.clone());
+    closer["waiting"]["position"] = json!(1);
+    starting["waiting"] = json!({ "position": 0, "reason": "the executor is starting" });
+    starting["waiting_code"] = json!("executor_starting");
     let path = format!("/runs/{RUN}");
     server.on(
         "GET",
         &path,
-        [Reply::json(&waits), Reply::json(&waits), Reply::json(&run("apply", "applied"))],
+        [
+            Reply::json(&waits),
+            Reply::json(&waits),
+            Reply::json(&closer),
+            Reply::json(&starting),
+            Reply::json(&run("apply", "applied")),
+        ],
     );
 
     let ran = plumb.run(&["run", "apply", WORKSPACE]).await;
 
     assert_eq!(ran.code, 0, "{ran:?}");
     let said = "waiting: another run is active in the workspace (2 runs ahead)";
+    assert_eq!(ran.stderr.matches("waiting: ").count(), 1, "{ran:?}");
     assert_eq!(ran.stderr.matches(said).count(), 1, "{ran:?}");
 }
 

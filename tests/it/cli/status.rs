@@ -26,11 +26,19 @@ async fn anything_waiting_wrong_or_unknown_prevents_the_all_clear() {
         json!([{ "summary": "The workspace is blocked.", "run_id": RUN }, { "summary": "It drifted." }]);
     let web = json!({ "total": 11, "items": [{ "name": "web", "environment": "prod", "health": { "reasons": reasons } }] });
     let waiting = json!({ "total": 1, "items": [run("apply", "awaiting_approval")] });
+    let mut queued = run("apply", "applying");
+    queued["waiting"] = json!({ "position": 2, "reason": "at its limit" });
+    let active = json!({ "total": 1, "items": [queued] });
     for (fields, code, parts) in [
         (
             json!({ "awaiting_approval": waiting }),
             0,
             &["Awaiting approval (1)", RUN, "+2 ~1 -0", "unknown"][..],
+        ),
+        (
+            json!({ "health": health("not_checked", 1), "active": active }),
+            0,
+            &["WAITING", "at its limit (2 runs ahead)"],
         ),
         (json!({ "halted_rollouts": [{ "service": "db" }] }), 0, &["The rollout of db has halted"]),
         (json!({ "health": health("not_checked", 3) }), 0, &["Summary.", "Not checked (3)"]),

@@ -10,6 +10,28 @@ use crate::executors::FakeExecutor;
 use crate::forges::{ALICE, Host as _, MAIN};
 
 #[tokio::test]
+async fn a_push_to_many_workspaces_is_queued_behind_a_later_push_to_one() {
+    let mut flow = Flow::github().await;
+    let many = ["app", "db", "w1", "w2", "w3", "w4"];
+    for name in many.into_iter().skip(2) {
+        flow.push(MAIN, &format!("{name}/main.tf"), 1).await;
+        flow.add_workspace(name, MAIN).await;
+        flow.configure(name, json!({ "webhook_enabled": true })).await;
+    }
+    flow.settle().await;
+    for name in many {
+        flow.push(MAIN, &format!("{name}/main.tf"), 2).await;
+    }
+    flow.receive().await;
+    flow.push(MAIN, "modules/tags/main.tf", 2).await;
+    flow.receive().await;
+
+    assert_eq!(flow.count("SELECT count(*) FROM tasks WHERE kind = 'run_plan'").await, 7);
+    let first = FakeExecutor::start(&flow.plane).await.bundle.run_id.to_string();
+    assert_eq!(flow.latest("net").await["id"], first);
+}
+
+#[tokio::test]
 async fn a_push_runs_the_workspaces_whose_inputs_changed_and_each_delivery_says_why() {
     let flow = Flow::github().await;
     let hooks = flow.forge.hooks().await;

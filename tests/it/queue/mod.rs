@@ -15,4 +15,5 @@ mod routes;
 mod sqs;
 mod sts;
 mod sts_sessions;
+mod urgency;
 mod worker;

@@ -79,6 +79,7 @@ async fn a_slow_pull_and_interruptions_delay_a_run_that_says_why() {
     plane.advance(5 * MINUTE).await;
     plane.sweep(&ecs.0).await;
     assert!(waiting().await.starts_with("the executor has not started: Fargate is pulling"));
+    assert_eq!(world.run(&id).await["waiting_code"], "executor_delayed");
     assert_eq!(startup(plane).await["status"], "waiting");
 
     let interrupted = stopped("Your Spot Task was interrupted.");

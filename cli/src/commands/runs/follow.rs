@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use super::automatic::Automatic;
+use super::view::WaitingCode;
 use super::{Review, view};
 use crate::api::views::{CarryOver, LogChunk, Run, Step, Waiting};
 use crate::api::{Document, Page, routes};
@@ -109,7 +110,7 @@ impl<'a> Follow<'a> {
             let pause_min = (requested.elapsed() * PAUSE_PER_RESPONSE_TIME).min(SLOW_SERVER_PAUSE_MAX);
             let run: Run = document.read()?;
             self.app.look_up(&document, view::NAMED_FIELDS).await;
-            self.report_waiting(&run);
+            self.report_waiting(&run, &document.read()?);
             self.report_carry_over(&run);
             if !is_decided && let Some(decision) = document.read::<Automatic>()?.describe() {
                 self.progress.line(&format!("Automatic approval {decision}"));
@@ -146,15 +147,19 @@ impl<'a> Follow<'a> {
         Ok(steps.read::<Page<Step>>()?.items)
     }
 
-    fn report_waiting(&mut self, run: &Run) {
-        if run.waiting != self.waiting {
-            if let Some(waiting) = &run.waiting {
-                self.progress.line(&format!("waiting: {}", self.app.screen.named(&view::waiting(waiting))));
-            }
-            self.waiting.clone_from(&run.waiting);
-        }
+    /// Prints each new reason once. The position, and the start that every run waits for, only update the moving line.
+    fn report_waiting(&mut self, run: &Run, code: &WaitingCode) {
         let cancelling = if run.cancel_requested { ", being cancelled" } else { "" };
-        self.progress.now(&format!("{}{cancelling}", run.status.replace('_', " ")));
+        let mut text = format!("{}{cancelling}", run.status.replace('_', " "));
+        if let Some(waiting) = &run.waiting {
+            text = format!("waiting: {}", self.app.screen.named(&view::waiting(waiting)));
+            let is_new = self.waiting.as_ref().is_none_or(|last| last.reason != waiting.reason);
+            if is_new && code.waiting_code.as_deref() != Some("executor_starting") {
+                self.progress.line(&text);
+            }
+        }
+        self.waiting.clone_from(&run.waiting);
+        self.progress.now(&text);
     }
 
     fn report_carry_over(&mut self, run: &Run) {

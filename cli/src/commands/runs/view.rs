@@ -73,6 +73,11 @@ impl ListedRun {
         self.run.plan_summary.as_ref().map(short).unwrap_or_default()
     }
 
+    /// Empty unless the run waits.
+    pub(in crate::commands) fn waiting(&self) -> String {
+        self.run.waiting.as_ref().map(waiting).unwrap_or_default()
+    }
+
     /// Empty until there is a plan. A plan without a risk class could not be read.
     pub(in crate::commands) fn risk(&self) -> String {
         self.run.plan_summary.as_ref().map_or("", |_| self.risk.as_deref().unwrap_or("unknown")).to_owned()
@@ -342,6 +347,12 @@ pub(super) fn cancelled(run: &Run) -> String {
         "cancelled" => format!("Run {} was cancelled.", run.id),
         status => format!("Requested cancellation of run {}; its status is {status}.", run.id),
     }
+}
+
+/// The code of a run's `waiting`. Older servers send none.
+#[derive(Deserialize)]
+pub(super) struct WaitingCode {
+    pub(super) waiting_code: Option<String>,
 }
 
 /// Why a run waits, and how many runs are ahead of it.

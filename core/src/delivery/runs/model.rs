@@ -92,7 +92,8 @@ words! {
 /// Why a run is queued.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Waiting {
-    /// Number of runs ahead of this run, including the active run.
+    /// Number of runs ahead of this run: in its workspace, including the active run, or else in its business unit's
+    /// executor queue, including instance operations and counted up to 1,000. More urgent work can raise the number.
     pub position: i64,
     /// Description of what the run is waiting for.
     pub reason: String,
@@ -148,8 +149,8 @@ pub struct Run {
     /// The result of comparing the plan with the one that was approved in a pull request.
     #[serde(default)]
     pub carry_over: Option<CarryOver>,
-    /// Set while the run is queued for its workspace. Outside lists, also set while a pause or a freeze holds the run,
-    /// with position 0.
+    /// Set while the run waits for its workspace or for an executor, also with the status `applying`. The response that
+    /// creates a run reports only a wait for the workspace.
     pub waiting: Option<Waiting>,
     /// Number of planned changes by action.
     pub plan_summary: Option<PlanSummary>,

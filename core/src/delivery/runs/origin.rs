@@ -4,6 +4,7 @@ use serde::Serialize;
 
 use super::Run;
 use crate::formats::ids::UserId;
+use crate::platform::tasks::urgency::Work;
 
 /// [`Run::trigger_source`], parsed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -52,6 +53,22 @@ impl Source {
             Self::Dependency => "dependency",
             Self::DriftScan => "drift_scan",
             Self::DriftRepair => "drift_repair",
+        }
+    }
+
+    /// The urgency of a run's plan. `is_bulk`: the run is one of many, or no user requested it.
+    pub(crate) fn work(self, is_bulk: bool) -> Work {
+        match self {
+            Self::DriftScan => Work::Background,
+            Self::Schedule | Self::Dependency => Work::Bulk,
+            _ if is_bulk => Work::Bulk,
+            Self::User
+            | Self::Promotion
+            | Self::Repetition
+            | Self::Instance
+            | Self::Push
+            | Self::PullRequest
+            | Self::DriftRepair => Work::Interactive,
         }
     }
 

@@ -13,6 +13,7 @@ use crate::platform::audit::{self, ActionName, Entry};
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Tx};
 use crate::platform::profiles;
+use crate::platform::tasks::urgency::Work;
 use crate::platform::tasks::{self, Job, NewTask};
 
 const START: ActionName = ActionName("installation.self_test");
@@ -46,8 +47,7 @@ pub async fn start(deps: &Deps, ctx: &Ctx, new: &NewSelfTest) -> Result<SelfTest
     }
     let mut task = NewTask::of_job(Job::SelfTest, unit, id.0);
     task.payload["profile"] = json!(profile);
-    // Ahead of a backlog of runs, which would look like a fault.
-    task.priority = 0;
+    task.priority = Work::SelfTest.priority();
     task.requested_by = ctx.actor.user_id();
     tasks::service::enqueue(&tx, deps.ids, &task).await?;
     let details = json!({ "profile": profile });

@@ -1,13 +1,14 @@
 //! Background scans: drift checks and inventory listings. They run last and use at most a quarter of a business unit's
 //! slots, because a dispatch task creates them only while there is room. The end of a scan requests the next dispatch.
 
+use super::urgency::Work;
 use super::{NewTask, TaskClass, TaskKind, service};
 use crate::formats::ids::{BusinessUnitId, IdSource};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::limits::Limits;
 
 /// The priority that makes a task a background scan.
-pub const PRIORITY: i32 = 300;
+pub const PRIORITY: i32 = Work::Background.priority();
 /// Background scans get one slot in this many.
 const SHARE: i64 = 4;
 

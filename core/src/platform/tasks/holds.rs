@@ -128,11 +128,6 @@ pub(crate) fn changing_kinds() -> Vec<&'static str> {
     TaskKind::ALL.iter().filter(|kind| kind.changes_infrastructure()).map(|kind| kind.as_str()).collect()
 }
 
-/// Why the subject's queued task cannot be claimed, if a pause or a freeze holds it.
-pub(crate) async fn find_reason(query: &impl Query, subject: uuid::Uuid) -> Result<Option<String>, DbError> {
-    store::find_reason(query, subject).await
-}
-
 /// An audit entry about the whole installation.
 pub(crate) fn entry(ctx: &Ctx, action: Action, details: Value) -> Entry {
     Entry::new(None, ctx.actor.clone(), action, "installation", "installation", details)

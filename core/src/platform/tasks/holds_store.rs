@@ -57,23 +57,3 @@ pub(super) async fn set_held_kinds(
     query.execute(SET_HELD_KINDS, &[&unit, &kinds]).await?;
     Ok(())
 }
-
-const FIND_REASON: &str = "
-    SELECT t.kind = ANY (q.held_kinds) AS is_frozen, u.frozen_by, u.freeze_reason, l.pause_reason
-    FROM tasks t
-    JOIN queue_units q ON q.business_unit_id = t.business_unit_id AND q.class = t.class
-    JOIN business_units u ON u.id = t.business_unit_id
-    JOIN launch_budget l ON l.id = 1
-    WHERE t.subject_id = $1 AND t.status = 'queued'
-      AND (t.kind = ANY (q.held_kinds) OR (t.class = 'executor' AND l.paused_at IS NOT NULL))
-    LIMIT 1";
-
-pub(super) async fn find_reason(query: &impl Query, subject: uuid::Uuid) -> Result<Option<String>, DbError> {
-    let Some(row) = query.query_opt(FIND_REASON, &[&subject]).await? else { return Ok(None) };
-    let text = |column: &str| row.get::<_, Option<String>>(column).unwrap_or_else(|| "unknown".to_owned());
-    Ok(Some(if row.get::<_, bool>("is_frozen") {
-        format!("the business unit was frozen by {}: {}", text("frozen_by"), text("freeze_reason"))
-    } else {
-        format!("the installation is paused: {}", text("pause_reason"))
-    }))
-}

@@ -31,6 +31,10 @@ pub mod sweeps;
 mod sweeps_store;
 #[cfg(test)]
 mod tests;
+pub(crate) mod urgency;
+pub(crate) mod waits;
+#[cfg(feature = "store")]
+mod waits_store;
 
 #[doc(hidden)]
 pub use kinds::Job;

@@ -6,6 +6,7 @@ use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::urgency::Work;
 use super::{Job, TaskKind};
 use crate::formats::ids::{BusinessUnitId, TaskId, UserId};
 use crate::formats::text::words;
@@ -119,7 +120,7 @@ impl NewTask {
             subject_id: subject.into(),
             payload: Value::Object(serde_json::Map::new()),
             dedupe_key,
-            priority: 100,
+            priority: Work::Interactive.priority(),
             delay: Duration::ZERO,
             traceparent: None,
             requested_by: None,

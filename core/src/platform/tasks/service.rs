@@ -1,14 +1,17 @@
 //! Use cases of the queue. The functions that take a transaction are what other features call.
 
+use std::collections::HashMap;
 use std::time::Duration;
 
 use serde_json::Value;
 
 use super::rules::{after_failure, attempts_max, backoff};
 use super::store::{self, Claim, ClaimTerms, Leaving};
+use super::urgency::Work;
+use super::waits::{self, Wait};
 use super::{
     Backoff, ClaimedTask, Enqueued, FailedAttempt, FinishedOutcome, Lease, LeasePhase, LiveLease, NewTask,
-    TaskClass, TaskError, enqueue_store,
+    TaskClass, TaskError, enqueue_store, waits_store,
 };
 use crate::formats::ids::{BusinessUnitId, IdSource, TaskId};
 use crate::platform::db::{Db, DbError, Query, Tx};
@@ -29,8 +32,8 @@ pub(crate) async fn enqueue_all(tx: &Tx<'_>, ids: IdSource, tasks: &[NewTask]) -
     enqueue_store::insert_all(tx, &rows).await
 }
 
-/// Claims up to `batch` due tasks of one business unit: the least recently served one that has room. An empty answer
-/// means that there is nothing to claim now.
+/// Claims up to `batch` due tasks of one business unit: the least recently served one that has room, unless another
+/// gets an early turn for an approved apply. An empty answer means that there is nothing to claim now.
 pub async fn claim(
     db: &Db,
     class: TaskClass,
@@ -190,6 +193,24 @@ pub async fn park(tx: &Tx<'_>, lease: Lease, delay: Duration) -> Result<(), Task
 /// Makes the subject's queued tasks due now. Wake the worker after the commit.
 pub async fn hasten(tx: &Tx<'_>, subject_id: uuid::Uuid) -> Result<(), DbError> {
     store::hasten(tx, subject_id).await
+}
+
+/// Makes the subject's tasks at least as urgent as the work that waits for them.
+pub(crate) async fn expedite(tx: &Tx<'_>, subject_id: uuid::Uuid, work: Work) -> Result<(), DbError> {
+    store::expedite(tx, subject_id, work).await
+}
+
+/// Why subjects have no executor yet, with at most one statement. Omits those that wait for none.
+pub(crate) async fn find_waits(
+    query: &impl Query,
+    subjects: &[uuid::Uuid],
+    limits: &Limits,
+) -> Result<HashMap<uuid::Uuid, Wait>, DbError> {
+    if subjects.is_empty() {
+        return Ok(HashMap::new());
+    }
+    let found = waits_store::list(query, subjects, limits).await?;
+    Ok(found.iter().filter_map(|(subject, facts)| Some((*subject, waits::explain(facts)?))).collect())
 }
 
 /// The result of the latest task with the same kind, subject and payload, whoever requested it.

@@ -5,6 +5,7 @@ use std::time::Duration;
 use serde_json::Value;
 use uuid::Uuid;
 
+use super::urgency::{OVERTAKES_MAX, Work};
 use super::{
     ClaimedTask, FinishedOutcome, Job, Lease, LeasePhase, LiveLease, NewTask, TaskClass, TaskKind,
     TaskStatus, TaskView,
@@ -63,6 +64,11 @@ pub(super) async fn claim(query: &impl Query, terms: &ClaimTerms<'_>) -> Result<
                 &kinds,
                 &terms.executors_max,
                 &terms.launches_per_second,
+                &Work::ApprovedApply.priority(),
+                &Work::Interactive.priority(),
+                &Work::Bulk.priority(),
+                &Work::Background.priority(),
+                &OVERTAKES_MAX,
             ],
         )
         .await?;
@@ -386,4 +392,13 @@ const HASTEN: &str = "
 pub(super) async fn hasten(query: &impl Query, subject_id: uuid::Uuid) -> Result<(), DbError> {
     query.execute(HASTEN, &[&subject_id]).await?;
     Ok(())
+}
+
+// Skips a locked task, like `HASTEN`: that task is being claimed or cancelled.
+const EXPEDITE: &str = "
+    UPDATE tasks SET priority = $2
+    WHERE id = ANY (ARRAY(SELECT id FROM tasks WHERE subject_id = $1 AND priority > $2 FOR NO KEY UPDATE SKIP LOCKED))";
+
+pub(super) async fn expedite(query: &impl Query, subject_id: Uuid, work: Work) -> Result<(), DbError> {
+    query.execute(EXPEDITE, &[&subject_id, &work.priority()]).await.map(drop)
 }

@@ -232,7 +232,7 @@ impl Step<'_> {
         let wanted = module.workspace(&instance.release_name);
         let workspace = hidden::ensure(tx, self.deps.ids, (operator, instance.id), wanted).await?;
         self.park(RUN_PAUSE).await?;
-        let order = Order { task: self.task, command, module };
+        let order = Order { task: self.task, command, module, is_bulk: Cause::of(self.task).is_bulk() };
         let run = ordered::trigger(tx, self.deps, &workspace, &order).await?;
         tracing::info!(run.id = %run, "started a run for an instance");
         if command.mutates() {

@@ -9,10 +9,8 @@ use super::Instance;
 use crate::formats::ids::{BusinessUnitId, IdSource, InstanceId, PreviewId, UserId};
 use crate::platform::access::{Ctx, TraceParent};
 use crate::platform::db::{DbError, Tx};
+use crate::platform::tasks::urgency::Work;
 use crate::platform::tasks::{self, ClaimedTask, NewTask, TaskClass, TaskKind};
-
-/// What a tenant waits for comes before what nobody has asked them about.
-const BACKGROUND_PRIORITY: i32 = 150;
 
 /// Why there is a task: its payload. Each is an object in JSON, as payloads are.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -40,6 +38,11 @@ impl Cause {
     /// Whether the task only keeps outputs current. It is stored as a verification.
     pub(super) fn is_follow_up(&self) -> bool {
         matches!(self, Self::Refresh { .. } | Self::Deliver { .. })
+    }
+
+    /// Whether the task is fleet-wide or routine work, which no user of the instance waits for.
+    pub(super) fn is_bulk(&self) -> bool {
+        matches!(self, Self::Sweep {} | Self::Preview(_) | Self::Refresh { .. })
     }
 
     /// Of a task; the most careful one if it does not say.
@@ -99,8 +102,8 @@ impl Wish {
         let key = format!("{}:{}:{payload}", kind.as_str(), subject.id);
         let mut task = NewTask::new(kind, subject.unit, subject.id, key);
         (task.payload, task.traceparent, task.requested_by) = (payload, self.traceparent.clone(), self.by);
-        if matches!(self.cause, Cause::Sweep {} | Cause::Preview(_) | Cause::Refresh { .. }) {
-            task.priority = BACKGROUND_PRIORITY;
+        if self.cause.is_bulk() {
+            task.priority = Work::Bulk.priority();
         }
         if subject.is_module && !matches!(self.cause, Cause::Deliver { .. }) {
             // It needs no executor: the runs that it orders have their own.

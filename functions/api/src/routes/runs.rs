@@ -99,6 +99,9 @@ struct CreateRun {
     /// Justification for an emergency override of policies, budget and approval rules. Admins only.
     #[serde(default)]
     break_glass: Option<String>,
+    /// Marks the run as one of many, so that its plan is queued behind those that users wait for. Ignored with `upload_id`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    bulk: Option<bool>,
 }
 
 /// Create a run. A run that can change the workspace waits while another run holds the workspace.
@@ -129,6 +132,7 @@ async fn create_run(
         needs.extend((new.command.mutates() && new.auto_approve_if_no_changes).then_some(Operation::Approve));
         let run = match upload {
             Some(upload) => runs::service::uploaded::trigger(tx, &deps, &ctx, &new, upload).await,
+            None if request.bulk == Some(true) => runs::service::trigger_bulk(tx, &deps, &ctx, &new).await,
             None => runs::service::trigger(tx, &deps, &ctx, &new).await,
         };
         let run = run.map_err(|error| naming_rights(error, &needs))?;
@@ -205,6 +209,10 @@ pub(crate) struct RunDetail {
     target: Option<RunTarget>,
     /// The uploaded code that the run uses instead of a commit.
     upload: Option<SourceUpload>,
+    /// Present while `waiting` is set: `workspace`, `freeze`, `pause`, `retry_backoff`, `unit_limit`, `installation_limit`,
+    /// `launch_rate`, `worker`, `executor_starting` or `executor_delayed`. Later releases can add codes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    waiting_code: Option<String>,
 }
 
 /// Get a run with its notices. The `detail` of a notice is null unless the caller can read logs.
@@ -215,7 +223,7 @@ async fn get_run(
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
 ) -> Result<Json<RunDetail>, Problem> {
-    let run = runs::views::get(&deps, &ctx, id).await?;
+    let (run, waiting_code) = runs::views::get_with_waiting_code(&deps, &ctx, id).await?;
     let notices = notices::show(&deps, &ctx, &run.run).await?;
     let (code, target) = code::service::show(&deps, &ctx, id, &notices.notices).await?;
     let upload = if run.run.branch == plumbline_core::formats::uploads::BRANCH {
@@ -223,7 +231,7 @@ async fn get_run(
     } else {
         None
     };
-    Ok(Json(RunDetail { run, notices, code, target, upload }))
+    Ok(Json(RunDetail { run, waiting_code, notices, code, target, upload }))
 }
 
 /// Request to cancel a run.

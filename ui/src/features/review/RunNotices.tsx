@@ -81,9 +81,11 @@ function Waiting({ run, waiting }: { run: Run; waiting: Schema<"Waiting"> }): Re
     <Notice
       icon="clock"
       actions={
-        <LinkButton small href={path(blocker ? `runs/${blocker}` : `workspaces/${run.workspace_id}`)}>
-          {blocker ? "Open the blocking run" : "Open the workspace"}
-        </LinkButton>
+        run.waiting_code === "workspace" && (
+          <LinkButton small href={path(blocker ? `runs/${blocker}` : `workspaces/${run.workspace_id}`)}>
+            {blocker ? "Open the blocking run" : "Open the workspace"}
+          </LinkButton>
+        )
       }
     >
       {sentence(waiting.reason)}

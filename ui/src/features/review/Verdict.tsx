@@ -133,6 +133,10 @@ function outcomeOf(run: Run, steps: Schema<"Step">[], apply?: Apply | null): Sen
           : text,
     };
   }
+  if (run.waiting && run.status !== "pending") {
+    const phase = run.status === "applying" ? "apply" : "plan";
+    return { tone: "neutral", text: `The ${phase} is waiting for an executor.` };
+  }
   if (run.status === "applying") return { tone: "info", text: "Applying the approved plan…" };
   if (hasPlan(run)) return undefined;
   if (run.status !== "pending") return { tone: "info", text: `${step("running") ?? "Planning"}…` };

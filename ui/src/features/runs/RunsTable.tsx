@@ -33,7 +33,12 @@ export const RUN_COLUMNS = {
     cell: (run) => (
       <>
         <RunStatus run={run} />
-        {run.waiting && <div className="muted small">{run.waiting.reason}</div>}
+        {run.waiting && (
+          <div className="muted small">
+            {run.waiting.reason}
+            {run.waiting.position > 0 && ` (${run.waiting.position} ahead)`}
+          </div>
+        )}
       </>
     ),
   },

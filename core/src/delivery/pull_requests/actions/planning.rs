@@ -54,11 +54,10 @@ impl Session<'_, '_> {
             return Ok(0);
         }
         self.batch.supersede(self.tx, older, "the pull request was planned again").await?;
-        self.batch.create(self.tx, actor, &runs).await?;
+        self.batch.create_with(self.tx, actor, &runs, why == Planning::Outdated).await?;
         store::set_plans(self.tx, self.id, &plans, why == Planning::Outdated).await?;
         reviews::retire_replies(self.tx, self.id).await?;
         if why == Planning::Outdated {
-            self.batch.deprioritize(runs.iter().map(|run| run.id).collect());
             replies::retire(self.tx, self.id, None).await?;
         }
         Ok(runs.len())

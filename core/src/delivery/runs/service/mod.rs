@@ -22,6 +22,8 @@ pub(crate) use self::creation::checks::check_releasable;
 pub use self::creation::copies::repeat_with;
 pub use self::creation::copies::{promote, trigger_proven};
 #[doc(hidden)]
+pub use self::creation::trigger_bulk;
+#[doc(hidden)]
 pub use self::creation::uploaded;
 pub(crate) use self::creation::{bases, batches, ordered, repairs};
 pub use self::creation::{scheduled, trigger};

@@ -2,16 +2,17 @@
 WITH run AS (
     INSERT INTO runs (id, business_unit_id, workspace_id, command, waiting, hold_reason, branch, message, trigger_source,
                       auto_approve_if_no_changes, auto_approve_skip_apply, allow_destroy, commit_sha, pull_request_id,
-                      base_sha, head_ref, authors, backend, executor_profile, commit_seen_at)
+                      base_sha, head_ref, authors, backend, executor_profile, commit_seen_at, plan_priority)
     SELECT new.id, $1, new.workspace_id, new.command, new.mutates, new.hold_reason, new.branch, new.message, new.source,
            new.mutates, new.mutates, new.allow_destroy, new.commit_sha, new.pull_request_id, new.base_sha, new.head_ref,
            -- The change of a run that was never applied is part of the run that replaces it.
            ARRAY(SELECT DISTINCT unnest(new.authors || unapplied_authors(new.replaces))),
-           backend_of(new.workspace_id), (SELECT executor_profile FROM workspaces WHERE id = new.workspace_id), plumbline_now()
+           backend_of(new.workspace_id), (SELECT executor_profile FROM workspaces WHERE id = new.workspace_id), plumbline_now(),
+           new.plan_priority
     FROM jsonb_to_recordset($2) AS new (
         id uuid, workspace_id uuid, command text, mutates boolean, hold_reason text, branch text, message text, source text,
         allow_destroy boolean, commit_sha text, pull_request_id uuid, base_sha text, head_ref text, authors text[],
-        replaces uuid)
+        replaces uuid, plan_priority int)
     RETURNING id, workspace_id, waiting
 )
 INSERT INTO run_steps (business_unit_id, run_id, position, phase, name)

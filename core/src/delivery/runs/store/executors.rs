@@ -1,6 +1,5 @@
 //! SQL of what the platform reported about a run's executors.
 
-use crate::formats::ids::RunId;
 use crate::platform::db::{DbError, Query};
 use crate::platform::tasks::Lease;
 
@@ -24,15 +23,4 @@ const STARTED: &str = "
 pub(crate) async fn find_started(query: &impl Query, lease: Lease) -> Result<Option<Started>, DbError> {
     let row = query.query_opt(STARTED, &[&lease.task_id, &lease.token]).await?;
     Ok(row.map(|row| Started { stop_reason: row.get(0), profile: row.get(1), workspace_name: row.get(2) }))
-}
-
-// The previous launch's reason stays visible until the next launch has one of its own, or connects.
-const STARTUP_REASON: &str = "
-    SELECT CASE WHEN traded_at IS NULL THEN startup_reason END FROM executors
-    WHERE subject_id = $1 AND (traded_at IS NOT NULL OR startup_reason IS NOT NULL)
-    ORDER BY id DESC LIMIT 1";
-
-/// The platform's reason why the run's executor has not started.
-pub(crate) async fn find_startup_reason(query: &impl Query, run: RunId) -> Result<Option<String>, DbError> {
-    Ok(query.query_opt(STARTUP_REASON, &[&run]).await?.and_then(|row| row.get(0)))
 }

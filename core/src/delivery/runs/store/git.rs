@@ -99,11 +99,12 @@ pub(crate) async fn outdated_waiting(
     Ok(query.query(OUTDATED_WAITING, &[&workspaces, &commits]).await?.iter().map(|row| row.get(0)).collect())
 }
 
-const PENDING: &str = "SELECT id FROM runs WHERE id = ANY ($1) AND status = 'pending' ORDER BY id";
+const PENDING: &str =
+    "SELECT id, plan_priority FROM runs WHERE id = ANY ($1) AND status = 'pending' ORDER BY id";
 
-/// Those of the runs that have neither started nor ended.
-pub(crate) async fn pending(query: &impl Query, runs: Vec<RunId>) -> Result<Vec<RunId>, DbError> {
-    Ok(query.query(PENDING, &[&runs]).await?.iter().map(|row| row.get(0)).collect())
+/// Those of the runs that have neither started nor ended, with their priorities.
+pub(crate) async fn pending(query: &impl Query, runs: Vec<RunId>) -> Result<Vec<(RunId, i32)>, DbError> {
+    Ok(query.query(PENDING, &[&runs]).await?.iter().map(|row| (row.get(0), row.get(1))).collect())
 }
 
 const SET_HOLDS: &str = "

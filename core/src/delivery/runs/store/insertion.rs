@@ -37,6 +37,7 @@ pub(crate) struct InsertRun<'a> {
     pub(crate) upload: Option<SourceUploadId>,
     /// See the column `runs.authors`. It also inherits those of `promoted_from`.
     pub(crate) authors: Vec<String>,
+    pub(crate) plan_priority: i32,
 }
 
 /// Inserts the run and all of its steps.
@@ -73,6 +74,7 @@ pub(crate) async fn insert(query: &impl Query, new: &InsertRun<'_>) -> Result<()
                 &new.authors,
                 &new.triggered_by_key,
                 &new.upload,
+                &new.plan_priority,
             ],
         )
         .await?;

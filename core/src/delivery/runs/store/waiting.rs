@@ -14,8 +14,16 @@ macro_rules! eligible {
     };
 }
 
+// A run is as urgent as the most urgent run that waits behind it.
+macro_rules! priority {
+    () => {
+        "(SELECT min(o.plan_priority) FROM runs o WHERE o.workspace_id = r.workspace_id AND o.waiting) AS priority"
+    };
+}
+
 const NEXT_WAITING: &str = concat!(
-    "SELECT r.id, r.business_unit_id, r.traceparent",
+    "SELECT r.id, r.business_unit_id, r.traceparent, ",
+    priority!(),
     eligible!(),
     "AND r.workspace_id = $1 ORDER BY r.id LIMIT 1 FOR NO KEY UPDATE OF r SKIP LOCKED"
 );
@@ -25,6 +33,7 @@ const STOP_WAITING: &str = "UPDATE runs SET waiting = false WHERE id = $1 AND wa
 pub(crate) struct NextWaiting {
     pub(crate) id: RunId,
     pub(crate) unit: BusinessUnitId,
+    pub(crate) priority: i32,
     pub(crate) traceparent: Option<TraceParent>,
 }
 
@@ -37,6 +46,7 @@ pub(crate) async fn lock_next_waiting(
     Ok(row.map(|row| NextWaiting {
         id: row.get("id"),
         unit: row.get("business_unit_id"),
+        priority: row.get("priority"),
         traceparent: row.get::<_, Option<&str>>("traceparent").and_then(TraceParent::parse),
     }))
 }
@@ -46,17 +56,27 @@ pub(crate) async fn stop_waiting(query: &impl Query, id: RunId) -> Result<bool, 
 }
 
 const START_ALL: &str = concat!(
-    "WITH next AS MATERIALIZED (SELECT DISTINCT ON (r.workspace_id) r.id, r.workspace_id",
+    "WITH next AS MATERIALIZED (SELECT DISTINCT ON (r.workspace_id) r.id, r.workspace_id, ",
+    priority!(),
     eligible!(),
     "AND w.id = ANY ($1) AND w.active_run_id IS NULL AND w.blocked_at IS NULL AND w.locked_at IS NULL
      ORDER BY r.workspace_id, r.id
     ), taken AS (UPDATE workspaces w SET active_run_id = next.id FROM next WHERE w.id = next.workspace_id)
-    UPDATE runs r SET waiting = false FROM next WHERE r.id = next.id RETURNING r.id"
+    UPDATE runs r SET waiting = false FROM next WHERE r.id = next.id RETURNING r.id, next.priority"
 );
 
-/// Gives each free workspace to its next waiting run, and returns those runs. The caller holds the workspaces' rows.
-pub(crate) async fn start_all(query: &impl Query, workspaces: &[WorkspaceId]) -> Result<Vec<RunId>, DbError> {
-    Ok(query.query(START_ALL, &[&workspaces.to_vec()]).await?.iter().map(|row| row.get(0)).collect())
+/// Gives each free workspace to its next waiting run, and returns those runs with their priorities. The caller
+/// holds the workspaces' rows.
+pub(crate) async fn start_all(
+    query: &impl Query,
+    workspaces: &[WorkspaceId],
+) -> Result<Vec<(RunId, i32)>, DbError> {
+    Ok(query
+        .query(START_ALL, &[&workspaces.to_vec()])
+        .await?
+        .iter()
+        .map(|row| (row.get(0), row.get(1)))
+        .collect())
 }
 
 const WAIT_AGAIN: &str = "UPDATE runs SET waiting = true WHERE id = $1 AND status = 'pending'";

@@ -1,24 +1,18 @@
 -- $1 class, $2 batch, $3 default cap of a unit, $4 who claims, $5 lease in seconds, $6 wall clock in seconds or NULL,
--- $7 phase, $8 known kinds. It goes on from `claim_rationed.sql` or `claim_unrationed.sql`, which give `budget`.
+-- $7 phase, $8 known kinds. It goes on from `claim_rationed.sql` or `claim_unrationed.sql`, which give `budget`,
+-- order the units in `line`, choose `picked` from `due`, and update the unit in `served`.
 --
 -- Every CTE is MATERIALIZED: a LIMIT inside a joined subquery is run once per outer row by some plans, and then more
 -- rows are claimed than asked for. Room is a counter on the row that is locked, never a count(*): after waiting for a
 -- lock Postgres looks at the new version of the row, but a subquery still sees the old snapshot.
 unit AS MATERIALIZED (
-    SELECT q.business_unit_id, q.held_kinds,
+    SELECT q.business_unit_id, q.held_kinds, q.overtakes,
            LEAST($2, coalesce(q.running_max, $3) - q.running, (SELECT room FROM budget)) AS room
-    FROM (
-        SELECT o.business_unit_id, o.held_kinds
-        FROM queue_units o
-        WHERE o.class = $1 AND o.running < coalesce(o.running_max, $3)
-          AND (SELECT room FROM budget) > 0
-        ORDER BY o.last_served_at, o.business_unit_id
-        -- A fence: units are sorted first, then looked at one after the other, and no further than to the first that
-        -- has due work and is not in other hands.
-        OFFSET 0
-    ) line
+    -- Units are sorted first, then looked at one after the other, and no further than to the first that has due work
+    -- and is not in other hands.
+    FROM line
     CROSS JOIN LATERAL (
-        SELECT u.business_unit_id, u.running_max, u.running, u.held_kinds
+        SELECT u.business_unit_id, u.running_max, u.running, u.held_kinds, u.overtakes
         FROM queue_units u
         WHERE u.business_unit_id = line.business_unit_id AND u.class = $1
           -- Once more: this one is looked at again after the lock, on the newest version of the row.
@@ -35,8 +29,8 @@ unit AS MATERIALIZED (
              AND NOT line.held_kinds @> ARRAY[t.kind]
            ORDER BY t.priority, t.run_after, t.id LIMIT 1) IS NOT NULL
     LIMIT 1
-), picked AS MATERIALIZED (
-    SELECT t.id
+), due AS MATERIALIZED (
+    SELECT t.id, t.priority, t.run_after
     FROM tasks t
     WHERE t.business_unit_id = (SELECT business_unit_id FROM unit) AND t.class = $1 AND t.status = 'queued'
       AND t.run_after <= (SELECT plumbline_now()) AND t.kind = ANY($8)
@@ -45,12 +39,6 @@ unit AS MATERIALIZED (
     ORDER BY t.priority, t.run_after, t.id
     LIMIT (SELECT room FROM unit)
     FOR NO KEY UPDATE OF t SKIP LOCKED
-), served AS (
-    -- Also when nothing was picked: the next call must look at another unit.
-    UPDATE queue_units q
-    SET last_served_at = plumbline_now(), running = q.running + (SELECT count(*) FROM picked)::int
-    FROM unit
-    WHERE q.business_unit_id = unit.business_unit_id AND q.class = $1
 ), claimed AS (
     UPDATE tasks t
     SET status = 'running',

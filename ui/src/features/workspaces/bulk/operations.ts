@@ -10,7 +10,10 @@ const CONFLICTS_MAX = 5;
 export function startRun(api: Api, command: "plan" | "drift", message?: string): Perform {
   return async ({ id }, idempotencyKey) => ({
     status: "started",
-    run: await api.post("/api/v1/runs", { body: { workspace_id: id, command, message }, idempotencyKey }),
+    run: await api.post("/api/v1/runs", {
+      body: { workspace_id: id, command, message, bulk: true },
+      idempotencyKey,
+    }),
   });
 }
 

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::service::ending::cancellation::finish_cancelled;
-use crate::delivery::runs::service::records::followers;
+use crate::delivery::runs::service::records::{self, followers};
 use crate::delivery::runs::store::{git, waiting};
 use crate::delivery::runs::{EndReason, RunError, RunStatus};
 use crate::formats::ids::{BusinessUnitId, IdSource, PullRequestId, RunId, WorkspaceId};
@@ -17,10 +17,8 @@ use crate::formats::protocol::RunCommand;
 use crate::platform::access::Actor;
 use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::{DbError, Tx};
-use crate::platform::tasks::{self, NewTask, TaskKind};
-
-/// After the plans that users wait for, and before background scans.
-const UNHURRIED_PRIORITY: i32 = 200;
+use crate::platform::tasks::urgency::FAN_OUT_RUNS_MAX;
+use crate::platform::tasks::{self, TaskKind};
 
 /// A run to create. The field names are those of `sql/insert_all.sql`.
 #[derive(Clone, Debug, Serialize)]
@@ -58,7 +56,6 @@ pub(crate) struct Batch {
     workspaces: BTreeSet<WorkspaceId>,
     changed: Vec<RunId>,
     plans: Vec<RunId>,
-    unhurried: Vec<RunId>,
     reports: BTreeSet<PullRequestId>,
     created: usize,
     reports_open: bool,
@@ -75,7 +72,6 @@ impl Batch {
             reports: BTreeSet::new(),
             changed,
             plans,
-            unhurried: Vec::new(),
             created: 0,
             reports_open: false,
             entries,
@@ -146,13 +142,26 @@ impl Batch {
         actor: &Actor,
         runs: &[GitRun],
     ) -> Result<(), DbError> {
+        self.create_with(tx, actor, runs, false).await
+    }
+
+    /// [`Self::create`]. Runs that no user requested are bulk work, however few they are.
+    pub(crate) async fn create_with(
+        &mut self,
+        tx: &Tx<'_>,
+        actor: &Actor,
+        runs: &[GitRun],
+        is_unrequested: bool,
+    ) -> Result<(), DbError> {
         if runs.is_empty() {
             return Ok(());
         }
+        let is_bulk = is_unrequested || runs.len() > FAN_OUT_RUNS_MAX;
         let mut rows = Vec::new();
         for run in runs {
             let mut row = json!(run);
             row["mutates"] = json!(run.command.mutates());
+            row["plan_priority"] = json!(run.source.work(is_bulk).priority());
             rows.push(row);
             self.plans.extend((!run.command.mutates()).then_some(run.id));
             self.reports_open |= run.merge.is_none();
@@ -164,11 +173,6 @@ impl Batch {
         }
         self.created += runs.len();
         git::insert_all(tx, self.unit, &Value::Array(rows)).await
-    }
-
-    /// Queues these new plans behind those that users wait for.
-    pub(crate) fn deprioritize(&mut self, plans: Vec<RunId>) {
-        self.unhurried.extend(plans);
     }
 
     /// Records that the pending runs of `dependents` follow a run of `upstream`, and updates the pull requests behind it.
@@ -221,14 +225,8 @@ impl Batch {
             // A command may have cancelled a plan that an earlier one in the same transaction created.
             let mut plans = git::pending(tx, self.plans).await?;
             plans.extend(waiting::start_all(tx, &workspaces).await?);
-            let kind = TaskKind::RunPlan;
-            let task = |id: &RunId| {
-                let task = NewTask::new(kind, self.unit, *id, format!("{}:{id}", kind.as_str()));
-                if self.unhurried.contains(id) {
-                    NewTask { priority: UNHURRIED_PRIORITY, ..task }
-                } else {
-                    task
-                }
+            let task = |&(id, priority): &(RunId, i32)| {
+                records::task(TaskKind::RunPlan, self.unit, id, priority, None)
             };
             tasks::service::enqueue_all(tx, self.ids, &Vec::from_iter(plans.iter().map(task))).await?;
             self.reports

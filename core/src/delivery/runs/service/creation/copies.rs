@@ -26,7 +26,7 @@ pub async fn trigger_proven(
     ctx.require(permission_for(new.command))?;
     validate(new)?;
     let commit = proven.and_then(|run| run.commit_sha.as_deref());
-    let origin = Origin { source: Source::Promotion, from: proven.map(|run| run.id), commit, upload: None };
+    let origin = Origin { from: proven.map(|run| run.id), commit, ..Origin::new(Source::Promotion) };
     let run = create(tx, deps, ctx, new, &origin).await?;
     let Some(proven) = proven else { return Ok(run) };
     let names = variables::one_off_names(variables::pinned_variables(tx, proven.id).await?);
@@ -56,7 +56,7 @@ pub async fn promote(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: RunId) -> Result<R
     };
     let commit = from.run.commit_sha.as_deref();
     let origin =
-        Origin { source: Source::Promotion, from: Some(id), commit, upload: uploaded::reused(&from) };
+        Origin { from: Some(id), commit, upload: uploaded::reused(&from), ..Origin::new(Source::Promotion) };
     create(tx, deps, ctx, &new, &origin).await
 }
 
@@ -91,7 +91,7 @@ pub async fn repeat_with(
         return Err(RunError::Invalid { field: "at_same_commit".into(), reason });
     }
     let origin =
-        Origin { source: Source::Repetition, from: Some(id), commit, upload: uploaded::reused(&from) };
+        Origin { from: Some(id), commit, upload: uploaded::reused(&from), ..Origin::new(Source::Repetition) };
     create(tx, deps, ctx, &new, &origin).await
 }
 

@@ -38,7 +38,17 @@ use crate::targets::workspaces::{self, Workspace};
 pub async fn trigger(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: &NewRun) -> Result<Run, RunError> {
     authorize_trigger(tx, ctx, new).await?;
     validate(new)?;
-    let origin = Origin { source: Source::User, from: None, commit: None, upload: None };
+    let origin = Origin::new(Source::User);
+    create(tx, deps, ctx, new, &origin).await
+}
+
+/// [`trigger`] for one run of a bulk action.
+#[doc(hidden)]
+#[plumbline_macros::boxed]
+pub async fn trigger_bulk(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: &NewRun) -> Result<Run, RunError> {
+    authorize_trigger(tx, ctx, new).await?;
+    validate(new)?;
+    let origin = Origin { is_bulk: true, ..Origin::new(Source::User) };
     create(tx, deps, ctx, new, &origin).await
 }
 
@@ -61,6 +71,14 @@ struct Origin<'a> {
     commit: Option<&'a str>,
     /// Replaces the branch and the commit.
     upload: Option<SourceUploadId>,
+    /// See [`Source::work`].
+    is_bulk: bool,
+}
+
+impl Origin<'_> {
+    fn new(source: Source) -> Self {
+        Self { source, from: None, commit: None, upload: None, is_bulk: false }
+    }
 }
 
 /// Who asks for a run.
@@ -133,6 +151,7 @@ async fn insert_run(
     let Code { branch, commit, upload } = revisions::choose(tx, workspace, new, origin).await?;
     // Uploaded code never reaches the apply phase without an approval.
     let skips_apply = new.auto_approve_skip_apply || upload.is_some();
+    let work = origin.source.work(origin.is_bulk);
     let insert = InsertRun {
         id,
         unit,
@@ -156,17 +175,18 @@ async fn insert_run(
         commit: commit.as_deref(),
         upload,
         authors: asker.authors,
+        plan_priority: work.priority(),
     };
     insertion::insert(tx, &insert).await?;
     if mutates && !waiting {
         workspaces::service::set_active_run(tx, workspace.id, Some(id)).await?;
     }
     if !waiting {
-        let mut task = records::task(TaskKind::RunPlan, unit, id, asker.traceparent);
-        if origin.source == Source::DriftScan {
-            task.priority = tasks::background::PRIORITY;
-        }
+        let task = records::task(TaskKind::RunPlan, unit, id, work.priority(), asker.traceparent);
         tasks::service::enqueue(tx, deps.ids, &task).await?;
+    } else if let Some(active) = workspace.active_run_id {
+        // Otherwise this run would wait for the whole backlog that the active run is part of.
+        tasks::service::expedite(tx, active.0, work).await?;
     }
     let StoredRun { run, upload_sha256, .. } =
         store::find(tx, None, id).await?.ok_or(RunError::NotFound("run"))?;

@@ -30,6 +30,8 @@ pub(crate) struct Order<'a> {
     pub(crate) command: RunCommand,
     /// With every variable that the run is given.
     pub(crate) module: Module,
+    /// Whether no user waits for the operation.
+    pub(crate) is_bulk: bool,
 }
 
 /// Asks for a run as Plumbline itself. Wake the worker after the commit.
@@ -65,7 +67,7 @@ pub(crate) async fn trigger(
         workspace,
         asker,
         &new,
-        &Origin { source: Source::Instance, from: None, commit: None, upload: None },
+        &Origin { is_bulk: order.is_bulk, ..Origin::new(Source::Instance) },
     )
     .await?;
     store::ordered::insert(tx, &run, task, &order.module).await?;

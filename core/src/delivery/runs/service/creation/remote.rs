@@ -52,7 +52,7 @@ pub async fn create(deps: &Deps, ctx: &Ctx, request: RemoteRequest) -> Result<Ru
         details: json!({ "remote": options }),
         authors,
     };
-    let origin = Origin { source: Source::User, from: None, commit: None, upload };
+    let origin = Origin { upload, ..Origin::new(Source::User) };
     let id = Box::pin(insert_run(&tx, deps, &workspace, asker, &new, &origin, options.is_saved)).await?.id;
     store::remote::set_options(&tx, id, options).await?;
     tx.commit().await?;

@@ -54,6 +54,7 @@ pub(crate) async fn trigger(
     };
     let details = json!({ "commit": commit, "rule": starter.rule() });
     let asker = Asker { run_id: deps.ids.mint(), actor, traceparent, details, authors: Vec::new() };
-    let origin = Origin { source: Source::DriftRepair, from: None, commit, upload };
+    let origin =
+        Origin { commit, upload, is_bulk: starter.rule().is_some(), ..Origin::new(Source::DriftRepair) };
     create_in(tx, deps, workspace, asker, &new, &origin).await
 }

@@ -51,7 +51,7 @@ pub async fn trigger(
         details: json!({ "schedule": { "id": scheduled.schedule_id, "name": scheduled.name } }),
         authors: authors(tx, scheduled.schedule_id).await?,
     };
-    let origin = Origin { source: Source::Schedule, from: None, commit: None, upload: None };
+    let origin = Origin::new(Source::Schedule);
     create_in(tx, deps, workspace, asker, &new, &origin).await?;
     Ok(())
 }
@@ -69,7 +69,7 @@ pub(crate) async fn trigger_drift_check(
         details: json!({}),
         authors: Vec::new(),
     };
-    let origin = Origin { source: Source::DriftScan, from: None, commit: None, upload: None };
+    let origin = Origin::new(Source::DriftScan);
     create_in(tx, deps, workspace, asker, &NewRun::drift_check(workspace.id), &origin).await.map(drop)
 }
 

@@ -32,7 +32,7 @@ pub async fn trigger(
         return Err(invalid("cannot be used for a drift check; start a plan"));
     }
     validate(new)?;
-    let origin = Origin { source: Source::User, from: None, commit: None, upload: Some(upload) };
+    let origin = Origin { upload: Some(upload), ..Origin::new(Source::User) };
     create(tx, deps, ctx, new, &origin).await
 }
 

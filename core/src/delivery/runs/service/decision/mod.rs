@@ -26,6 +26,7 @@ use crate::formats::protocol::StepStatus;
 use crate::platform::access::Actor;
 use crate::platform::audit::{self, Action};
 use crate::platform::db::Tx;
+use crate::platform::tasks::urgency::Work;
 use crate::platform::tasks::{self, TaskKind};
 
 /// The only place that approves a run and queues its apply. Ends with the audit entry, which locks the chain.
@@ -83,7 +84,8 @@ pub(crate) async fn start_apply(
     let is_skipped = is_empty && run.auto_approve_skip_apply;
     if !is_skipped {
         let trace = ballot.map_or(stored.traceparent.as_ref(), |user| user.traceparent).cloned();
-        let task = records::task(TaskKind::RunApply, run.business_unit_id, run.id, trace);
+        let work = if ballot.is_some() { Work::ApprovedApply } else { Work::AutomaticApply };
+        let task = records::task(TaskKind::RunApply, run.business_unit_id, run.id, work.priority(), trace);
         tasks::service::enqueue(tx, deps.ids, &task).await?;
     }
     followers::progressed(tx, deps.ids, stored).await?;

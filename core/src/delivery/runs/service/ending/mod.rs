@@ -122,8 +122,8 @@ pub(crate) async fn start_next_waiting(
     let Some(next) = waiting::lock_next_waiting(tx, workspace_id).await? else { return Ok(None) };
     waiting::stop_waiting(tx, next.id).await?;
     workspaces::service::set_active_run(tx, workspace_id, Some(next.id)).await?;
-    tasks::service::enqueue(tx, ids, &records::task(TaskKind::RunPlan, next.unit, next.id, next.traceparent))
-        .await?;
+    let task = records::task(TaskKind::RunPlan, next.unit, next.id, next.priority, next.traceparent);
+    tasks::service::enqueue(tx, ids, &task).await?;
     Ok(Some(next.id))
 }
 

@@ -66,14 +66,15 @@ pub struct VoteView {
     pub at: DateTime<Utc>,
 }
 
-/// The views of runs that the caller has read, in their order and with one query. A run whose workspace was deleted in
+/// The views of runs that the caller has read, in their order and with why they wait. A run whose workspace was deleted in
 /// the meantime is omitted, because it was deleted too.
-pub async fn of_all(deps: &Deps, ctx: &Ctx, runs: Vec<Run>) -> Result<Vec<RunView>, RunError> {
+pub async fn of_all(deps: &Deps, ctx: &Ctx, mut runs: Vec<Run>) -> Result<Vec<RunView>, RunError> {
     ctx.require(Permission::Read)?;
     if runs.is_empty() {
         return Ok(Vec::new());
     }
     let conn = deps.db.conn().await?;
+    reading::explain_waits(&conn, &mut runs, &deps.limits).await?;
     Ok(store::views::views(&conn, runs).await?)
 }
 
@@ -85,12 +86,26 @@ pub async fn of(query: &impl Query, run: Run) -> Result<RunView, RunError> {
 /// One run, with its staleness and what the caller can do with it.
 #[plumbline_macros::boxed]
 pub async fn get(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<RunView, RunError> {
+    Ok(get_with_waiting_code(deps, ctx, id).await?.0)
+}
+
+/// [`get`], and the code of the run's `waiting`.
+#[doc(hidden)]
+#[plumbline_macros::boxed]
+pub async fn get_with_waiting_code(
+    deps: &Deps,
+    ctx: &Ctx,
+    id: RunId,
+) -> Result<(RunView, Option<String>), RunError> {
     ctx.require(Permission::Read)?;
     let conn = deps.db.conn().await?;
-    let stored = reading::get_with_hold(&conn, ctx, id).await?;
+    let mut stored = store::find(&conn, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
+    let mut codes =
+        reading::explain_waits(&conn, std::slice::from_mut(&mut stored.run), &deps.limits).await?;
     let is_stale = actions::is_stale(&conn, &stored).await?;
     let actions = Some(actions::available(&conn, deps, ctx, &stored).await?);
-    Ok(RunView { is_stale, actions, ..of(&conn, stored.run).await? })
+    let view = RunView { is_stale, actions, ..of(&conn, stored.run).await? };
+    Ok((view, codes.pop().flatten().map(str::to_owned)))
 }
 
 /// Who has approved a run's plan, by name, which votes no longer count, and what its rules still require.

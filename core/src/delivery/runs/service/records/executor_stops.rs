@@ -11,12 +11,6 @@ use crate::platform::tasks::ClaimedTask;
 
 const CODE: &str = "executor_stopped";
 
-/// Why a run that has not ended is waiting for its executor, if the platform gave a reason.
-pub(super) async fn find_delay(query: &impl Query, run: RunId) -> Result<Option<String>, DbError> {
-    let reason = store::executors::find_startup_reason(query, run).await?;
-    Ok(reason.map(|reason| format!("the executor has not started: {reason}")))
-}
-
 /// Records that the executor of a run's last attempt ended without a report. Returns the run's error, with the
 /// platform's reason if there is one. The caller has locked the workspace and the run.
 pub(crate) async fn unreported(

@@ -41,9 +41,10 @@ pub(crate) fn task(
     kind: TaskKind,
     unit: BusinessUnitId,
     run: RunId,
+    priority: i32,
     traceparent: Option<TraceParent>,
 ) -> NewTask {
-    NewTask { traceparent, ..NewTask::new(kind, unit, run, format!("{}:{run}", kind.as_str())) }
+    NewTask { priority, traceparent, ..NewTask::new(kind, unit, run, format!("{}:{run}", kind.as_str())) }
 }
 
 /// Records that an admin has opened policies, budget and approval rules for a run.

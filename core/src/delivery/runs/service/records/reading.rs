@@ -4,16 +4,16 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use super::executor_stops;
 use crate::Deps;
 use crate::delivery::runs::service::records;
+use crate::delivery::runs::store;
 pub use crate::delivery::runs::store::progress::has_begun_apply;
-use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{Run, RunError, RunStatus, Waiting};
 use crate::formats::ids::RunId;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::audit::{self, Action};
 use crate::platform::db::{DbError, Query};
+use crate::platform::limits::Limits;
 use crate::platform::tasks;
 
 /// How long one entry stands for reading the same thing again.
@@ -29,22 +29,33 @@ pub(crate) async fn record(query: &impl Query, run: &Run, ctx: &Ctx, what: Value
 pub async fn get(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Run, RunError> {
     ctx.require(Permission::Read)?;
     let conn = deps.db.conn().await?;
-    Ok(get_with_hold(&conn, ctx, id).await?.run)
+    let mut run = store::find(&conn, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?.run;
+    explain_waits(&conn, std::slice::from_mut(&mut run), &deps.limits).await?;
+    Ok(run)
 }
 
-/// Reads a run, and shows a pause, a freeze or an executor that has not started as the reason it waits.
-pub(crate) async fn get_with_hold(query: &impl Query, ctx: &Ctx, id: RunId) -> Result<StoredRun, RunError> {
-    let mut stored = store::find(query, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
-    let run = &mut stored.run;
-    if run.waiting.is_none() && run.completed_at.is_none() && run.status != RunStatus::AwaitingApproval {
-        // Clients poll this while they follow a run, so both statements share one round trip.
-        let (held, delayed) = futures::try_join!(
-            tasks::holds::find_reason(query, id.0),
-            executor_stops::find_delay(query, id)
-        )?;
-        run.waiting = held.or(delayed).map(|reason| Waiting { position: 0, reason, blocking_run_id: None });
+/// Sets `waiting` on the runs that wait for an executor. Returns each run's waiting code, in order.
+pub(crate) async fn explain_waits(
+    query: &impl Query,
+    runs: &mut [Run],
+    limits: &Limits,
+) -> Result<Vec<Option<&'static str>>, DbError> {
+    let mut subjects = Vec::new();
+    for run in runs.iter() {
+        if run.waiting.is_none() && run.completed_at.is_none() && run.status != RunStatus::AwaitingApproval {
+            subjects.push(run.id.0);
+        }
     }
-    Ok(stored)
+    let mut waits = tasks::service::find_waits(query, &subjects, limits).await?;
+    let explain = |run: &mut Run| match waits.remove(&run.id.0) {
+        Some(wait) => {
+            run.waiting =
+                Some(Waiting { position: wait.position, reason: wait.reason, blocking_run_id: None });
+            Some(wait.code)
+        }
+        None => run.waiting.is_some().then_some("workspace"),
+    };
+    Ok(runs.iter_mut().map(explain).collect())
 }
 
 /// Whether the run is the latest plan of an open pull request, which can be approved in advance or rejected.

@@ -1,0 +1,39 @@
+-- The executor tasks of the subjects $1 that are queued or launching. $2 default cap of a unit, $3 cap of the
+-- installation, $4 launches per second, $5 how many tasks of a unit to count.
+WITH clock AS MATERIALIZED (
+    SELECT plumbline_now() AS now
+), waiting AS MATERIALIZED (
+    SELECT t.id, t.subject_id, t.business_unit_id, t.kind, t.status, t.run_after, q.held_kinds, q.running,
+           coalesce(q.running_max, $2) AS unit_max
+    FROM tasks t JOIN queue_units q ON q.business_unit_id = t.business_unit_id AND q.class = t.class
+    WHERE t.subject_id = ANY ($1) AND t.class = 'executor' AND (t.status = 'queued' OR t.lease_phase = 'launching')
+), lines AS MATERIALIZED (
+    -- Read once for each unit, however many subjects it has.
+    SELECT unit.business_unit_id, ARRAY(
+        SELECT t.id FROM tasks t
+        WHERE t.business_unit_id = unit.business_unit_id AND t.class = 'executor' AND t.status = 'queued'
+          AND t.run_after <= (SELECT now FROM clock) AND NOT unit.held_kinds @> ARRAY[t.kind]
+        ORDER BY t.priority, t.run_after, t.id LIMIT $5) AS ids
+    FROM (SELECT DISTINCT business_unit_id, held_kinds FROM waiting WHERE status = 'queued') unit
+)
+SELECT w.subject_id, w.status = 'running' AS is_launching, w.unit_max,
+       extract(epoch FROM clock.now - w.run_after)::float8 AS due_seconds,
+       (SELECT coalesce(u.frozen_by, 'unknown') || ': ' || coalesce(u.freeze_reason, 'unknown') FROM business_units u
+        WHERE u.id = w.business_unit_id AND w.kind = ANY (w.held_kinds)) AS frozen,
+       CASE WHEN l.paused_at IS NOT NULL THEN coalesce(l.pause_reason, 'unknown') END AS paused,
+       -- The previous launch's reason stays visible until the next launch has one of its own, or connects.
+       (SELECT CASE WHEN x.traded_at IS NULL THEN x.startup_reason END FROM (
+            SELECT id, traded_at, startup_reason FROM executors WHERE subject_id = w.subject_id
+            -- A fence: otherwise the planner may walk all executors in the order of their IDs.
+            OFFSET 0) x
+        WHERE x.traded_at IS NOT NULL OR x.startup_reason IS NOT NULL ORDER BY x.id DESC LIMIT 1) AS startup_reason,
+       coalesce(array_position(lines.ids, w.id) - 1, $5)::bigint AS ahead,
+       (w.unit_max - w.running)::bigint AS unit_room,
+       ($3 - l.running)::bigint AS installation_room,
+       -- As in `claim_rationed.sql`.
+       floor(LEAST(GREATEST($4, 1.0),
+                   l.tokens + $4 * GREATEST(0, extract(epoch FROM clock.now - l.refilled_at)::float8)))::bigint AS launch_room
+FROM waiting w
+LEFT JOIN lines ON lines.business_unit_id = w.business_unit_id
+JOIN launch_budget l ON l.id = 1
+CROSS JOIN clock

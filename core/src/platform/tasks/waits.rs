@@ -1,0 +1,78 @@
+//! Why a task has no executor yet. Each condition of the claim has a reason here.
+
+/// How many queued tasks of a business unit are read to find a position.
+pub(super) const POSITION_MAX: i64 = 1_000;
+/// How long a claimable task can wait for a worker before that is reported.
+const UNCLAIMED_SECONDS_MAX: f64 = 60.0;
+
+/// A task that is queued or launching, and the state of the queue.
+pub(super) struct Facts {
+    pub(super) is_launching: bool,
+    /// Negative during a backoff.
+    pub(super) due_seconds: f64,
+    /// Who froze the unit and why, if the freeze holds this task.
+    pub(super) freeze: Option<String>,
+    pub(super) pause: Option<String>,
+    /// Why the platform has not started the executor.
+    pub(super) startup_reason: Option<String>,
+    /// The unit's claimable tasks that come first, up to [`POSITION_MAX`].
+    pub(super) ahead: i64,
+    pub(super) unit_max: i32,
+    /// Free slots of the unit.
+    pub(super) unit_room: i64,
+    /// Free slots of the installation.
+    pub(super) installation_room: i64,
+    /// Launches that the rate limit allows now.
+    pub(super) launch_room: i64,
+}
+
+/// What a task waits for.
+pub(crate) struct Wait {
+    /// Published as a run's `waiting_code`.
+    pub(crate) code: &'static str,
+    pub(crate) reason: String,
+    /// The unit's tasks that come first; 0 unless the task waits for capacity.
+    pub(crate) position: i64,
+}
+
+/// `None` if a worker is about to claim the task. Of several reasons, returns the one that usually lasts longest.
+pub(super) fn explain(facts: &Facts) -> Option<Wait> {
+    let wait = |code, reason: String| Wait { code, reason, position: 0 };
+    let delay = facts.startup_reason.as_ref();
+    let delay = delay.map(|why| wait("executor_delayed", format!("the executor has not started: {why}")));
+    if facts.is_launching {
+        return delay.or_else(|| Some(wait("executor_starting", "the executor is starting".into())));
+    }
+    if let Some(freeze) = &facts.freeze {
+        return Some(wait("freeze", format!("the business unit was frozen by {freeze}")));
+    }
+    if let Some(pause) = &facts.pause {
+        return Some(wait("pause", format!("the installation is paused: {pause}")));
+    }
+    if facts.due_seconds < 0.0 {
+        let reason = "the last attempt did not complete, and the next starts after a delay";
+        return delay.or_else(|| Some(wait("retry_backoff", reason.into())));
+    }
+    let is_overdue = facts.due_seconds > UNCLAIMED_SECONDS_MAX;
+    capacity(facts)
+        .or(delay)
+        .or_else(|| is_overdue.then(|| wait("worker", "no worker has claimed the task yet".into())))
+}
+
+/// The tasks ahead count as started, so the reason stays the same between the end of a task and the next claim.
+fn capacity(facts: &Facts) -> Option<Wait> {
+    let (code, mut reason) = if facts.unit_room.min(facts.installation_room) > facts.ahead {
+        if facts.launch_room > facts.ahead {
+            return None;
+        }
+        ("launch_rate", "the installation is at its launch rate limit".to_owned())
+    } else if facts.unit_room <= facts.installation_room {
+        ("unit_limit", format!("the business unit is at its executor limit of {}", facts.unit_max))
+    } else {
+        ("installation_limit", "the installation is at its executor limit".to_owned())
+    };
+    if facts.ahead >= POSITION_MAX {
+        reason.push_str(", and the queue is too long to count in full");
+    }
+    Some(Wait { code, reason, position: facts.ahead })
+}

@@ -1,0 +1,39 @@
+//! SQL that reads what keeps tasks from getting an executor.
+
+use uuid::Uuid;
+
+use super::waits::{Facts, POSITION_MAX};
+use crate::platform::db::{DbError, Param, Query, Row};
+use crate::platform::limits::Limits;
+
+/// The subjects that have a queued or launching executor task.
+pub(super) async fn list(
+    query: &impl Query,
+    subjects: &[Uuid],
+    limits: &Limits,
+) -> Result<Vec<(Uuid, Facts)>, DbError> {
+    let params: [&dyn Param; 5] = [
+        &subjects,
+        &limits.unit_executors_max,
+        &limits.executors_max,
+        &limits.launches_per_second,
+        &POSITION_MAX,
+    ];
+    let rows = query.query(include_str!("sql/waits.sql"), &params).await?;
+    Ok(rows.iter().map(|row| (row.get("subject_id"), facts(row))).collect())
+}
+
+fn facts(row: &Row) -> Facts {
+    Facts {
+        is_launching: row.get("is_launching"),
+        due_seconds: row.get("due_seconds"),
+        freeze: row.get("frozen"),
+        pause: row.get("paused"),
+        startup_reason: row.get("startup_reason"),
+        ahead: row.get("ahead"),
+        unit_max: row.get("unit_max"),
+        unit_room: row.get("unit_room"),
+        installation_room: row.get("installation_room"),
+        launch_room: row.get("launch_room"),
+    }
+}
