@@ -10,7 +10,7 @@ locals {
   alarms = merge(
     {
       for name in setsubtract(keys(local.functions), ["migrate"]) : "${name}-errors" => merge(local.function_metrics[name], {
-        description = "Invocations of ${name} are failing. Read its log."
+        description = "Invocations of ${name} are failing. Read its log${contains(keys(local.schedules), name) ? ", or run plumb doctor to find a failing sweep" : ""}."
         metric      = "Errors", statistic = "Sum", above = 0, periods = 2
       })
     },

@@ -36,6 +36,13 @@ groups:
         annotations:
           summary: The reconciler has not run for 5 minutes, or metrics cannot be scraped
           runbook: docs/operations/alerts.md#plumblinereconcilersilent
+      - alert: PlumblineSweepFailing
+        expr: plumbline_sweep_failures > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: A periodic sweep keeps failing; plumb doctor names the sweep, the item and the error
+          runbook: docs/operations/alerts.md#plumblinesweepfailing
       - alert: PlumblineRolloutHalted
         expr: plumbline_rollout_state{state="halted"} == 1
         labels: { severity: warning }

@@ -1,6 +1,7 @@
 //! `plumb doctor`: checks the server, the sign-in and the local tools, or with `--deep` the installation.
 
 mod deep;
+mod installation;
 mod startup;
 
 use std::path::{Path, PathBuf};
@@ -76,6 +77,7 @@ pub async fn run(global: &GlobalArgs, args: &DoctorArgs) -> anyhow::Result<Outco
         let is_local = EMULATOR_IS_SUPPORTED && app.as_ref().is_some_and(|app| app.server().is_loopback());
         if let Some(app) = app.filter(|_| checks.iter().all(Check::is_acceptable)) {
             checks.extend(startup::check(&app).await);
+            checks.extend(installation::check(&app).await);
         }
         checks.extend(check_tools(&args.cache, is_local).await);
     } else if let Some(app) = app.filter(|_| checks.iter().all(Check::is_acceptable)) {
@@ -83,6 +85,7 @@ pub async fn run(global: &GlobalArgs, args: &DoctorArgs) -> anyhow::Result<Outco
             return Ok(Outcome::Interrupted);
         };
         checks.extend(more);
+        checks.extend(installation::check(&app).await);
     } else {
         checks.push(deep::not_checked("self-test", "an earlier check failed".into(), None));
     }

@@ -4,14 +4,18 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
+use super::sweeps::{Failures, RETRY_SOON};
 use crate::Deps;
 use crate::delivery::drift;
 use crate::delivery::runs::RunError;
 use crate::formats::ids::BusinessUnitId;
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Tx};
+use crate::platform::sweep_failures;
 use crate::platform::tasks::{ClaimedTask, TaskClass, background};
 use crate::state_backend::inventory;
+
+const SWEEP: &str = "scans.due";
 
 /// What one tick of the `drift` function did.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize)]
@@ -25,22 +29,26 @@ pub struct Tick {
 /// Updates each unit's inventory scopes and queues a dispatch or classification where one is due. Safe to run concurrently.
 #[plumbline_macros::boxed]
 pub async fn enqueue_due(deps: &Deps) -> Result<Tick, DbError> {
+    let failures = Failures::load(deps).await?;
+    let (queued, pass) = failures.begin(SWEEP).run(Box::pin(enqueue_all(deps))).await;
+    let failed_units = pass.failing();
+    let error = queued.as_ref().err().map(|error| sweep_failures::describe(error));
+    failures.end(deps, SWEEP, RETRY_SOON, pass, error).await;
+    Ok(Tick { queued_units: queued?, failed_units })
+}
+
+async fn enqueue_all(deps: &Deps) -> Result<usize, DbError> {
     let units = business_units::service::list_active(&deps.db.conn().await?).await?;
-    let mut tick = Tick::default();
+    let mut queued = 0;
     for unit in units {
-        match deps.db.transaction(async |tx| enqueue_for(tx, deps, unit).await).await {
-            Ok(queued) => tick.queued_units += usize::from(queued),
-            Err(error @ DbError::Unavailable(_)) => return Err(error),
-            Err(error) => {
-                tracing::error!(business_unit.id = %unit, ?error, "failed to queue due scans");
-                tick.failed_units += 1;
-            }
-        }
+        let work = async { deps.db.transaction(async |tx| enqueue_for(tx, deps, unit).await).await };
+        queued +=
+            usize::from(sweep_failures::attempt(format!("business unit {unit}"), work).await == Some(true));
     }
-    if tick.queued_units > 0 {
+    if queued > 0 {
         deps.waker.wake(Duration::ZERO).await;
     }
-    Ok(tick)
+    Ok(queued)
 }
 
 async fn enqueue_for(tx: &Tx<'_>, deps: &Deps, unit: BusinessUnitId) -> Result<bool, DbError> {

@@ -77,6 +77,16 @@ async fn the_executor_check_fails_on_a_server_error_and_is_omitted_without_permi
 }
 
 #[tokio::test]
+async fn the_servers_own_checks_are_shown_and_a_warning_keeps_the_exit_code() {
+    let server = healthy_server().await;
+    let plumb = Plumb::signed_in(&server).await;
+    let warning = json!({ "name": "sweeps", "status": "warning", "detail": "failed", "remedy": "Retry." });
+    server.on("GET", "/admin/checks", [Reply::json(&json!({ "checks": [warning] }))]);
+    let done = doctor(&plumb, "terraform", &["--json"]).await;
+    assert_eq!((done.code, check(&done, "sweeps")), (0, warning), "{done:?}");
+}
+
+#[tokio::test]
 async fn each_required_check_fails_with_a_remedy() {
     let server = healthy_server().await;
     let plumb = Plumb::signed_in(&server).await;

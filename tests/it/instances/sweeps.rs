@@ -29,6 +29,19 @@ async fn a_thousand_instances_whose_time_is_over_in_the_same_second_are_removed_
 }
 
 #[tokio::test]
+async fn an_instance_that_cannot_expire_does_not_hold_back_the_others_of_its_unit() {
+    let world = CatalogFixture::start().await;
+    world.insert_ready(3).await;
+    world
+        .execute("UPDATE instances SET failed_removals = 1 WHERE id = (SELECT id FROM instances LIMIT 1)")
+        .await;
+    world.execute("ALTER TABLE instances ADD CHECK (status <> 'deleting' OR failed_removals = 0)").await;
+    world.plane.advance(LIFE).await;
+    world.sweep().await;
+    assert_eq!(world.count(REMOVALS).await, 2);
+}
+
+#[tokio::test]
 async fn beginning_and_resuming_a_thousand_removals_takes_as_many_round_trips_as_one() {
     let mut trips = Vec::new();
     for count in [1, 1_000] {

@@ -7,7 +7,7 @@
 
 pub mod messages;
 mod model;
-mod redaction;
+pub(crate) mod redaction;
 #[cfg(feature = "store")]
 mod released;
 mod rules;

@@ -46,7 +46,7 @@ const NAMES: [&str; 10] = [
 const ASSIGNED: [&str; 2] = ["token", "sig"];
 
 /// The text without what looks like a secret.
-pub(super) fn redact(text: &str) -> String {
+pub(crate) fn redact(text: &str) -> String {
     words(&logins(&private_keys(text)))
 }
 

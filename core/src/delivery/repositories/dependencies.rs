@@ -17,6 +17,7 @@ use crate::platform::audit::{Action, Entry};
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Query, Row, Tx};
 use crate::platform::grants::{self, Operation};
+use crate::platform::sweep_failures;
 use crate::platform::tasks::{self, ClaimedTask, FinishedOutcome};
 
 const HELD: &str = "
@@ -89,13 +90,16 @@ pub async fn sweep(deps: &Deps) -> Result<usize, DbError> {
         .collect();
     let mut changed = 0;
     for (unit, ids) in units {
-        let tx = conn.begin().await?;
-        let mut batch = Batch::new(deps.ids, unit);
-        tracked::lock(&tx, ids.clone()).await?;
-        refresh(&tx, &mut batch, ids, None).await?;
-        changed += batch.changed();
-        batch.finish(&tx).await?;
-        tx.commit().await?;
+        let work = async {
+            let tx = conn.begin().await?;
+            let mut batch = Batch::new(deps.ids, unit);
+            tracked::lock(&tx, ids.clone()).await?;
+            refresh(&tx, &mut batch, ids, None).await?;
+            let count = batch.changed();
+            batch.finish(&tx).await?;
+            tx.commit().await.map(|()| count)
+        };
+        changed += sweep_failures::attempt(format!("business unit {unit}"), work).await.unwrap_or(0);
     }
     Ok(changed)
 }

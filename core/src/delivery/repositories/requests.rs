@@ -6,6 +6,7 @@ use crate::formats::forges::repository_key;
 use crate::formats::ids::{BusinessUnitId, IdSource, RepositoryId, WorkspaceId};
 use crate::formats::repositories::{LocalRepos, RepoUrl};
 use crate::platform::db::{DbError, Tx};
+use crate::platform::sweep_failures;
 use crate::platform::tasks::{self, NewTask, TaskKind};
 
 /// Queues a sync unless one is queued. Wake the worker after the commit.
@@ -26,10 +27,15 @@ pub(super) fn sync_task(unit: BusinessUnitId, id: RepositoryId) -> NewTask {
 pub(super) async fn link_workspaces(deps: &Deps) -> Result<(), DbError> {
     let unlinked = tracked::unlinked(&deps.db.conn().await?, None).await?;
     for (unit, url, ids) in &unlinked {
-        let mut conn = deps.db.conn().await?;
-        let tx = conn.begin().await?;
-        link(&tx, deps.ids, *unit, url, ids).await?;
-        tx.commit().await?;
+        // A URL can contain credentials, so a workspace names the item.
+        let Some(first) = ids.iter().map(|id| id.0).min() else { continue };
+        let work = async {
+            let mut conn = deps.db.conn().await?;
+            let tx = conn.begin().await?;
+            link(&tx, deps.ids, *unit, url, ids).await?;
+            tx.commit().await
+        };
+        sweep_failures::attempt(format!("workspace {first}"), work).await;
     }
     Ok(())
 }

@@ -7,6 +7,7 @@ use super::observation::ReadBranch;
 use crate::formats::ids::{BusinessUnitId, PullRequestId, RepositoryId, RunId, WorkspaceId};
 use crate::formats::inputs::InputSpec;
 use crate::platform::db::{DbError, Query, Row, Tx};
+use crate::platform::sweep_failures;
 use crate::targets::workspaces::WorkspaceKind;
 
 /// A workspace as the Git flow sees it.
@@ -200,7 +201,8 @@ pub(super) async fn opt_in(tx: &Tx<'_>, ids: &[WorkspaceId]) -> Result<(), DbErr
 const UNLINKED: &str = "
     SELECT business_unit_id, repo_url, array_agg(id) FROM workspaces
     WHERE linked_url IS DISTINCT FROM repo_url AND instance_id IS NULL AND ($1::uuid IS NULL OR business_unit_id = $1)
-    GROUP BY business_unit_id, repo_url ORDER BY business_unit_id, repo_url LIMIT 1000";
+    GROUP BY business_unit_id, repo_url ORDER BY business_unit_id, repo_url LIMIT $2";
+const UNLINKED_URLS_MAX: i64 = 1000;
 
 /// The workspaces that are new or have a new URL, by unit and URL.
 pub(super) async fn unlinked(
@@ -208,7 +210,7 @@ pub(super) async fn unlinked(
     unit: Option<BusinessUnitId>,
 ) -> Result<Vec<(BusinessUnitId, String, Vec<WorkspaceId>)>, DbError> {
     Ok(query
-        .query(UNLINKED, &[&unit])
+        .query(UNLINKED, &[&unit, &sweep_failures::limit(UNLINKED_URLS_MAX)])
         .await?
         .iter()
         .map(|row| (row.get(0), row.get(1), row.get(2)))

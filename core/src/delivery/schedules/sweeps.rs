@@ -12,6 +12,7 @@ use crate::delivery::runs::{self, RunError};
 use crate::platform::access::Scope;
 use crate::platform::db::{DbError, Tx};
 use crate::platform::grants;
+use crate::platform::sweep_failures;
 use crate::targets::workspaces;
 
 const BATCH: i64 = 200;
@@ -24,19 +25,14 @@ const GRANT_LOST: &str =
 pub async fn start_due(deps: &Deps) -> Result<usize, DbError> {
     let (mut decided, mut started) = (0, 0);
     for _ in 0..BATCHES_MAX {
-        let batch = sweeps_store::due(&deps.db.conn().await?, BATCH).await?;
-        let is_last = batch.len() < usize::try_from(BATCH).unwrap_or(usize::MAX);
+        let limit = sweep_failures::limit(BATCH);
+        let batch = sweeps_store::due(&deps.db.conn().await?, limit).await?;
+        let is_last = batch.len() < usize::try_from(limit).unwrap_or(usize::MAX);
         for due in &batch {
-            match tick(deps, due).await {
-                Ok(outcome) => {
-                    decided += usize::from(outcome != Outcome::Elsewhere);
-                    started += usize::from(outcome == Outcome::Started);
-                }
-                // It is still due: the next sweep finds it.
-                Err(error) => {
-                    tracing::error!(schedule.id = %due.schedule, error = %error, "failed to process a due schedule");
-                }
-            }
+            let outcome =
+                sweep_failures::attempt(format!("schedule {}", due.schedule), tick(deps, due)).await;
+            decided += usize::from(matches!(outcome, Some(Outcome::Started | Outcome::Refused)));
+            started += usize::from(outcome == Some(Outcome::Started));
         }
         if is_last {
             break;

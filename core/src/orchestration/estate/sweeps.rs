@@ -3,6 +3,7 @@
 use super::{DAYS_MAX, service, store};
 use crate::Deps;
 use crate::platform::db::DbError;
+use crate::platform::sweep_failures;
 
 /// Today's sample is replaced this often, so that a finished day shows how it ended.
 const SAMPLE_INTERVAL_MINUTES: i32 = 60;
@@ -11,16 +12,17 @@ const UNITS_PER_SWEEP_MAX: i64 = 20;
 /// Samples the business units that are due. A unit that fails does not stop the others.
 pub(crate) async fn sample(deps: &Deps) -> Result<usize, DbError> {
     let conn = deps.db.conn().await?;
-    let due = store::due(&conn, SAMPLE_INTERVAL_MINUTES, UNITS_PER_SWEEP_MAX).await?;
-    let mut outcome = Ok(due.len());
+    let due = store::due(&conn, SAMPLE_INTERVAL_MINUTES, sweep_failures::limit(UNITS_PER_SWEEP_MAX)).await?;
+    let mut sampled = 0;
     for unit in due {
-        let recorded = match service::measure(&conn, Some(unit)).await {
-            Ok(measurement) => store::record(&conn, unit, measurement).await,
-            Err(error) => Err(error),
+        let work = async {
+            let measurement = service::measure(&conn, Some(unit)).await?;
+            store::record(&conn, unit, measurement).await
         };
-        outcome = recorded.and(outcome);
+        sampled +=
+            usize::from(sweep_failures::attempt(format!("business unit {unit}"), work).await.is_some());
     }
-    outcome
+    Ok(sampled)
 }
 
 /// Deletes the samples that no period includes any more.

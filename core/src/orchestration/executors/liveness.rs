@@ -8,7 +8,8 @@ use super::{ExecutorError, service, startup};
 use crate::Deps;
 use crate::formats::ids::ExecutorId;
 use crate::platform::db::{DbError, Tx};
-use crate::platform::ports::{ExecutorFate, Launcher};
+use crate::platform::ports::{ExecutorFate, LaunchError, Launcher};
+use crate::platform::sweep_failures;
 
 /// Executors that one call asks the platform about; ECS takes no more.
 const BATCH: i64 = 100;
@@ -36,29 +37,48 @@ pub async fn refresh_fates(deps: &Deps, launcher: &dyn Launcher) -> Result<usize
         let Some(last) = alive.last() else { return Ok(stopped) };
         after = last.id;
         let handles: Vec<String> = alive.iter().map(|executor| executor.handle.clone()).collect();
-        let fates = launcher.describe(&handles).await?;
-        for (executor, fate) in alive.iter().zip(fates) {
-            match fate {
-                ExecutorFate::Stopped { reason } => {
-                    if let Some(age) = executor.starting_for {
-                        let outlook = Outlook::of(&reason, age);
-                        startup::record(&deps.db.conn().await?, executor.id, &reason, outlook).await?;
-                    }
-                    stopped += usize::from(mark_stopped(deps, executor.id, &displayable(&reason)).await?);
-                }
-                ExecutorFate::Unknown => {
-                    stopped += usize::from(handle_missing(deps, launcher, executor.id).await?);
-                }
-                ExecutorFate::Running => {
-                    if executor.was_missing {
-                        store::clear_missing(&deps.db.conn().await?, executor.id).await?;
-                    }
-                    if let Some(age) = executor.starting_for {
-                        startup::observe_pending(deps, launcher, (executor.id, &executor.handle), age)
-                            .await?;
-                    }
-                }
+        let mut fates = match launcher.describe(&handles).await {
+            Ok(fates) => fates.into_iter(),
+            Err(error @ LaunchError::Throttled(_)) => return Err(error.into()),
+            // One executor can fail the whole request, so each is described separately.
+            Err(_) => Vec::new().into_iter(),
+        };
+        for executor in &alive {
+            let work = refresh(deps, launcher, executor, fates.next());
+            let done = sweep_failures::attempt(format!("executor {}", executor.id), work).await;
+            stopped += usize::from(done == Some(true));
+        }
+    }
+}
+
+/// `true` if the executor was marked as stopped.
+async fn refresh(
+    deps: &Deps,
+    launcher: &dyn Launcher,
+    executor: &store::Alive,
+    mut fate: Option<ExecutorFate>,
+) -> Result<bool, ExecutorError> {
+    if fate.is_none() {
+        fate = launcher.describe(std::slice::from_ref(&executor.handle)).await?.pop();
+    }
+    let Some(fate) = fate else { return Ok(false) };
+    match fate {
+        ExecutorFate::Stopped { reason } => {
+            if let Some(age) = executor.starting_for {
+                let outlook = Outlook::of(&reason, age);
+                startup::record(&deps.db.conn().await?, executor.id, &reason, outlook).await?;
             }
+            mark_stopped(deps, executor.id, &displayable(&reason)).await
+        }
+        ExecutorFate::Unknown => handle_missing(deps, launcher, executor.id).await,
+        ExecutorFate::Running => {
+            if executor.was_missing {
+                store::clear_missing(&deps.db.conn().await?, executor.id).await?;
+            }
+            if let Some(age) = executor.starting_for {
+                startup::observe_pending(deps, launcher, (executor.id, &executor.handle), age).await?;
+            }
+            Ok(false)
         }
     }
 }
@@ -66,32 +86,41 @@ pub async fn refresh_fates(deps: &Deps, launcher: &dyn Launcher) -> Result<usize
 /// Finds executors whose launch was not recorded, because the worker died right after it. What was never launched is
 /// marked as stopped once its attempt is over.
 pub async fn adopt_unrecorded(deps: &Deps, launcher: &dyn Launcher) -> Result<usize, ExecutorError> {
-    let found = store::unrecorded(&deps.db.conn().await?, launcher.name(), RECORD_WITHIN, BATCH).await?;
+    let limit = sweep_failures::limit(BATCH);
+    let found = store::unrecorded(&deps.db.conn().await?, launcher.name(), RECORD_WITHIN, limit).await?;
     let mut adopted = 0;
-    for executor in found {
-        match launcher.find(executor.task_id, executor.lease_token).await? {
-            Some(handle) => service::record_launched(deps, executor.id, &handle).await?,
-            None if executor.wanted => continue,
-            None => {
-                mark_stopped(deps, executor.id, "the executor was never launched").await?;
-            }
-        }
-        adopted += 1;
+    for executor in &found {
+        let item = format!("executor {}", executor.id);
+        let done = sweep_failures::attempt(item, adopt(deps, launcher, executor)).await;
+        adopted += usize::from(done == Some(true));
     }
     Ok(adopted)
+}
+
+async fn adopt(
+    deps: &Deps,
+    launcher: &dyn Launcher,
+    executor: &store::Unrecorded,
+) -> Result<bool, ExecutorError> {
+    match launcher.find(executor.task_id, executor.lease_token).await? {
+        Some(handle) => service::record_launched(deps, executor.id, &handle).await?,
+        None if executor.wanted => return Ok(false),
+        None => {
+            mark_stopped(deps, executor.id, "the executor was never launched").await?;
+        }
+    }
+    Ok(true)
 }
 
 /// Stops executors that hold no task any more, and those that were asked to stop and did not. An apply that holds the
 /// state lock first gets [`Launcher::apply_stop_delay`] to upload its state.
 pub async fn stop_unwanted(deps: &Deps, launcher: &dyn Launcher) -> Result<usize, ExecutorError> {
-    let delay = launcher.apply_stop_delay();
+    let (limit, delay) = (sweep_failures::limit(BATCH), launcher.apply_stop_delay());
     let unwanted =
-        store::take_unwanted(&deps.db.conn().await?, launcher.name(), LEAVE_WITHIN, BATCH, delay).await?;
+        store::take_unwanted(&deps.db.conn().await?, launcher.name(), LEAVE_WITHIN, limit, delay).await?;
     for (handle, reason) in &unwanted {
         // Asked again by the next sweep until the platform says that it has stopped.
-        if let Err(error) = launcher.stop(handle, reason).await {
-            tracing::warn!(executor.handle = handle, %error, "failed to stop an executor");
-        }
+        sweep_failures::attempt(format!("executor {handle}"), launcher.stop(handle, reason)).await;
     }
     Ok(unwanted.len())
 }

@@ -16,6 +16,7 @@ use crate::platform::access::Actor;
 use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::Tx;
 use crate::platform::metrics::{self, Mishap};
+use crate::platform::sweep_failures;
 use crate::platform::tasks::{
     FailedAttempt, FinishedOutcome, LeasePhase, TaskError, Verdict, backoff, on_silence, service,
 };
@@ -36,14 +37,9 @@ pub async fn judge_silent(deps: &Deps) -> Result<usize, TaskError> {
         let Some(last) = suspects.last() else { break };
         after = last.lease.task_id;
         for suspect in &suspects {
-            match judge(deps, suspect, in_grace).await {
-                Ok(verdict) => acted += usize::from(verdict != Verdict::Leave),
-                Err(TaskError::Db(error)) if error.is_transient() => return Err(error.into()),
-                // One broken task must not keep the others waiting.
-                Err(error) => {
-                    tracing::error!(task.id = %suspect.lease.task_id, %error, "failed to process an unresponsive task");
-                }
-            }
+            let item = format!("task {}", suspect.lease.task_id);
+            let verdict = sweep_failures::attempt(item, judge(deps, suspect, in_grace)).await;
+            acted += usize::from(verdict.is_some_and(|verdict| verdict != Verdict::Leave));
         }
     }
     if acted > 0 {

@@ -1,7 +1,9 @@
 //! What the reconciler does each minute. Every sweep is itself a claim, commits by itself, and is safe at any
 //! parallelism.
 
+mod failures;
 mod released;
+mod store;
 
 use std::future::Future;
 use std::sync::{Mutex, PoisonError};
@@ -9,12 +11,18 @@ use std::time::{Duration, Instant};
 
 use futures::future::BoxFuture;
 
+use self::failures::RETRY_LATER;
+#[doc(hidden)]
+pub use self::failures::count_failures;
+pub(crate) use self::failures::{Failures, RETRY_SOON};
 pub use self::released::run_all;
+pub(crate) use self::store::{Failure, oldest_failures};
 use crate::Deps;
 use crate::delivery::{modules, policies, pull_requests, repositories, runs, schedules};
 use crate::identity::{api_keys, oidc_logins, presence, sessions};
 use crate::orchestration::{estate, executors, leases};
 use crate::platform::ports::Launcher;
+use crate::platform::sweep_failures::describe;
 use crate::platform::{audit, downloads, idempotency, rate_limits, rekeys, tasks};
 use crate::provisioning::instances;
 use crate::state_backend::{resources, tfstates};
@@ -25,7 +33,7 @@ use crate::targets::issuer_keys;
 pub struct SweepReport {
     /// Which one.
     pub name: &'static str,
-    /// How many rows it changed, or why it stopped.
+    /// How many rows it changed, or an error if it stopped or any of its items is failing.
     pub outcome: Result<usize, String>,
     /// How long it took.
     pub elapsed: Duration,
@@ -38,10 +46,11 @@ pub struct SweepReport {
 #[plumbline_macros::boxed]
 pub async fn run_due(deps: &Deps, launcher: &dyn Launcher, pace: &Pace) -> Vec<SweepReport> {
     let is_retention_due = pace.claim_retention(Instant::now());
+    let failures = Failures::load(deps).await.unwrap_or_else(Failures::unreadable);
     let mut reports = Vec::new();
     for sweep in all(deps, launcher) {
         if is_retention_due || !sweep.is_retention {
-            reports.push(run(sweep).await);
+            reports.push(run(deps, &failures, sweep).await);
         }
     }
     reports
@@ -73,6 +82,8 @@ impl Pace {
 struct Sweep<'a> {
     name: &'static str,
     is_retention: bool,
+    /// The longest wait before a failing item is retried.
+    wait_max: Duration,
     work: BoxFuture<'a, Result<usize, String>>,
 }
 
@@ -125,7 +136,7 @@ fn all<'a>(deps: &'a Deps, launcher: &'a dyn Launcher) -> Vec<Sweep<'a>> {
         sweep("estate.samples", estate::sweeps::sample(deps)),
         retention("estate.retention", async { estate::sweeps::purge(deps).await.map(rows) }),
         // Last: it moves the most bytes, and must not keep the others from running.
-        sweep("runs.logs", runs::sweeps::compact_logs(deps)),
+        Sweep { wait_max: RETRY_LATER, ..sweep("runs.logs", runs::sweeps::compact_logs(deps)) },
     ]
 }
 
@@ -133,26 +144,32 @@ fn sweep<'a, E: std::error::Error>(
     name: &'static str,
     work: impl Future<Output = Result<usize, E>> + Send + 'a,
 ) -> Sweep<'a> {
-    let work = Box::pin(async { work.await.map_err(|error| error.to_string()) });
-    Sweep { name, is_retention: false, work }
+    let work = Box::pin(async { work.await.map_err(|error| describe(&error)) });
+    Sweep { name, is_retention: false, wait_max: RETRY_SOON, work }
 }
 
 fn retention<'a, E: std::error::Error>(
     name: &'static str,
     work: impl Future<Output = Result<usize, E>> + Send + 'a,
 ) -> Sweep<'a> {
-    Sweep { is_retention: true, ..sweep(name, work) }
+    Sweep { is_retention: true, wait_max: RETRY_LATER, ..sweep(name, work) }
 }
 
-async fn run(Sweep { name, work, .. }: Sweep<'_>) -> SweepReport {
+async fn run(deps: &Deps, failures: &Failures, sweep: Sweep<'_>) -> SweepReport {
+    let Sweep { name, wait_max, work, .. } = sweep;
     let began = Instant::now();
-    let outcome = work.await;
+    let (mut outcome, pass) = failures.begin(name).run(work).await;
     let elapsed = began.elapsed();
-    match &outcome {
-        Ok(0) => {}
-        Ok(touched) => tracing::info!(sweep.name = name, touched, ?elapsed, "sweep"),
-        Err(error) => tracing::error!(sweep.name = name, error, ?elapsed, "sweep failed"),
+    if let Ok(touched @ 1..) = outcome {
+        tracing::info!(sweep.name = name, touched, ?elapsed, "sweep");
     }
+    let (error, failing) = (outcome.clone().err(), pass.failing());
+    // Items that wait for a retry count too: on AWS, the alarm stays on only while invocations fail.
+    if error.is_none() && failing > 0 {
+        let first = pass.failed.first_key_value().map(|(item, error)| format!("; {item}: {error}"));
+        outcome = Err(format!("failing items: {failing}{}", first.unwrap_or_default()));
+    }
+    failures.end(deps, name, wait_max, pass, error).await;
     SweepReport { name, outcome, elapsed }
 }
 

@@ -6,6 +6,7 @@ use super::sweeps_store as store;
 use crate::Deps;
 use crate::platform::config;
 use crate::platform::db::DbError;
+use crate::platform::sweep_failures;
 
 /// Batches of finished tasks that one sweep deletes at most.
 const FORGET_BATCHES_MAX: usize = 20;
@@ -15,11 +16,18 @@ const FORGET_BATCH: i64 = 1_000;
 pub async fn repair_counters(deps: &Deps) -> Result<usize, DbError> {
     let mut conn = deps.db.conn().await?;
     let units = store::miscounted(&conn).await?;
+    let mut repaired = 0;
     for (unit, class) in &units {
-        let tx = conn.begin().await?;
-        store::recount_unit(&tx, *unit, *class).await?;
-        tx.commit().await?;
-        tracing::warn!(business_unit.id = %unit, class = class.as_str(), "a queue counter was repaired");
+        let work = async {
+            let tx = conn.begin().await?;
+            store::recount_unit(&tx, *unit, *class).await?;
+            tx.commit().await
+        };
+        let item = format!("{} counter of business unit {unit}", class.as_str());
+        if sweep_failures::attempt(item, work).await.is_some() {
+            tracing::warn!(business_unit.id = %unit, class = class.as_str(), "a queue counter was repaired");
+            repaired += 1;
+        }
     }
     let budget = store::budget_miscounted(&conn).await?;
     if budget {
@@ -28,7 +36,7 @@ pub async fn repair_counters(deps: &Deps) -> Result<usize, DbError> {
         tx.commit().await?;
         tracing::warn!("the count of running executors was repaired");
     }
-    let repaired = units.len() + usize::from(budget);
+    repaired += usize::from(budget);
     if repaired > 0 {
         deps.waker.wake(Duration::ZERO).await;
     }

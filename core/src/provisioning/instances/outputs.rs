@@ -15,6 +15,7 @@ use crate::Deps;
 use crate::formats::ids::{IdSource, InstanceId};
 use crate::formats::protocol::instance_checks::LiveState;
 use crate::platform::db::{DbError, Tx};
+use crate::platform::sweep_failures;
 use crate::platform::tasks::{self, ClaimedTask, TaskKind};
 
 /// Instances of one sweep.
@@ -37,16 +38,20 @@ pub(super) struct Installed {
 
 /// Queues the refreshes and deliveries that are due.
 pub async fn sweep(deps: &Deps) -> Result<usize, InstanceError> {
-    let due = outputs_store::list_due(&deps.db.conn().await?, None, BATCH).await?;
+    let due = outputs_store::list_due(&deps.db.conn().await?, None, sweep_failures::limit(BATCH)).await?;
     let mut started = Moved::default();
     for (subject, _) in due {
-        let queued = deps.db.transaction(async |tx| {
-            Ok(outputs_store::try_lock(tx, subject.id).await?
-                && enqueue_due(tx, deps.ids, subject.id).await?)
-        });
-        started.note(subject.id, queued.await)?;
+        started.attempt(subject.id, Box::pin(lock_and_enqueue(deps, subject.id))).await;
     }
     Ok(started.finish(deps).await)
+}
+
+async fn lock_and_enqueue(deps: &Deps, id: InstanceId) -> Result<bool, InstanceError> {
+    deps.db
+        .transaction(async |tx| {
+            Ok(outputs_store::try_lock(tx, id).await? && enqueue_due(tx, deps.ids, id).await?)
+        })
+        .await
 }
 
 /// The same for one locked instance. Returns whether anything was due.

@@ -18,6 +18,7 @@ use crate::formats::releases::ReleaseName;
 use crate::platform::access::{Actor, Scope};
 use crate::platform::audit::Action;
 use crate::platform::db::DbError;
+use crate::platform::sweep_failures;
 use crate::platform::tasks::service::database;
 use crate::platform::tasks::{FailedAttempt, NewTask, TaskKind};
 
@@ -28,20 +29,21 @@ const BATCH: i64 = 500;
 pub async fn enqueue_due(deps: &Deps) -> Result<usize, DbError> {
     let period = deps.limits.release_scan_period.as_secs_f64();
     let due = sweeps_store::list_unseen_clusters(&deps.db.conn().await?, period).await?;
-    for (unit, cluster) in &due {
-        deps.db
-            .transaction(async |tx| {
-                if !sweeps_store::ask_for_look(tx, *cluster, period).await? {
-                    return Ok::<_, DbError>(());
-                }
+    let mut queued = 0;
+    for (unit, cluster) in due {
+        let work = async {
+            let mut conn = deps.db.conn().await?;
+            let tx = conn.begin().await?;
+            if sweeps_store::ask_for_look(&tx, cluster, period).await? {
                 let key = format!("{}:{cluster}", TaskKind::ReleaseScan.as_str());
-                let task = NewTask::new(TaskKind::ReleaseScan, *unit, *cluster, key);
-                crate::platform::tasks::service::enqueue(tx, deps.ids, &task).await?;
-                Ok(())
-            })
-            .await?;
+                let task = NewTask::new(TaskKind::ReleaseScan, unit, cluster, key);
+                crate::platform::tasks::service::enqueue(&tx, deps.ids, &task).await?;
+            }
+            tx.commit().await
+        };
+        queued += usize::from(sweep_failures::attempt(format!("cluster {cluster}"), work).await.is_some());
     }
-    Ok(due.len())
+    Ok(queued)
 }
 
 /// The time before a look: nothing that changed after it can be judged by it.

@@ -1,5 +1,6 @@
 //! Upgrades of the fleet: instances follow the catalog a few at a time, the operator's own first.
 
+use super::sweeps::Moved;
 use super::sweeps_store::{self, Room};
 use super::wishes::Wish;
 use super::{InstanceError, definitions, store};
@@ -21,14 +22,12 @@ pub async fn advance(deps: &Deps) -> Result<usize, InstanceError> {
         }
         sweeps_store::list_behind(&conn, &open, &operator).await?
     };
-    let mut begun = 0;
+    let mut begun = Moved::default();
+    // A failing instance keeps its place in its service's rollout: the first instances are the canaries of the others.
     for (id, service) in due {
-        begun += usize::from(begin(deps, id, &service).await?);
+        begun.attempt(id, Box::pin(begin(deps, id, &service))).await;
     }
-    if begun > 0 {
-        deps.waker.wake(std::time::Duration::ZERO).await;
-    }
-    Ok(begun)
+    Ok(begun.finish(deps).await)
 }
 
 /// How many of a service may be under way now. `None`: none.

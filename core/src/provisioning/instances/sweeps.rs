@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use serde_json::json;
 
 use super::service::entry;
@@ -10,10 +11,11 @@ use super::wishes::{Subject, Wish};
 use super::{InstanceError, notices, store, sweeps_store};
 use crate::Deps;
 use crate::delivery::notifications::Event;
-use crate::formats::ids::{BusinessUnitId, InstanceId};
+use crate::formats::ids::InstanceId;
 use crate::platform::access::{Actor, Scope};
 use crate::platform::audit::{self, Action};
 use crate::platform::db::{DbError, Tx};
+use crate::platform::sweep_failures;
 use crate::platform::tasks::{self, TaskKind};
 
 /// Instances that one tick moves; the others come with the next ones.
@@ -26,12 +28,8 @@ const REMOVAL_SECONDS_MAX: f64 = 24.0 * 60.0 * 60.0;
 
 /// Begins to remove what has lived its time.
 pub async fn expire(deps: &Deps) -> Result<usize, InstanceError> {
-    let due = sweeps_store::list_expired(&deps.db.conn().await?, BATCH).await?;
-    let mut moved = Moved::default();
-    for (unit, ids) in due {
-        moved.note_unit(unit, deps.db.transaction(async |tx| expire_these(tx, deps, ids).await).await)?;
-    }
-    Ok(moved.finish(deps).await)
+    let due = sweeps_store::list_expired(&deps.db.conn().await?, sweep_failures::limit(BATCH)).await?;
+    Ok(remove_all(deps, Removal::Expire, due.into_values().collect()).await)
 }
 
 async fn expire_these(tx: &Tx<'_>, deps: &Deps, ids: Vec<InstanceId>) -> Result<usize, DbError> {
@@ -49,10 +47,12 @@ async fn expire_these(tx: &Tx<'_>, deps: &Deps, ids: Vec<InstanceId>) -> Result<
 
 /// Warns business units of instances that are about to expire, once per expiry time.
 pub async fn warn_of_expiry(deps: &Deps) -> Result<usize, InstanceError> {
-    let due = sweeps_store::list_expiring(&deps.db.conn().await?, WARNINGS_MAX).await?;
+    let due =
+        sweeps_store::list_expiring(&deps.db.conn().await?, sweep_failures::limit(WARNINGS_MAX)).await?;
     let mut warned = Moved::default();
     for id in due {
-        warned.note(id, deps.db.transaction(async |tx| warn(tx, deps, id).await).await)?;
+        let work = async { deps.db.transaction(async |tx| warn(tx, deps, id).await).await };
+        warned.attempt(id, Box::pin(work)).await;
     }
     Ok(warned.finish(deps).await)
 }
@@ -74,18 +74,47 @@ async fn warn(tx: &Tx<'_>, deps: &Deps, id: InstanceId) -> Result<bool, Instance
 /// Goes on removing what should be gone and nobody works on.
 pub async fn resume_removals(deps: &Deps) -> Result<usize, InstanceError> {
     let conn = deps.db.conn().await?;
-    let due = sweeps_store::list_stranded(&conn, REMOVAL_SECONDS, REMOVAL_SECONDS_MAX, BATCH).await?;
+    let limit = sweep_failures::limit(BATCH);
+    let due = sweeps_store::list_stranded(&conn, REMOVAL_SECONDS, REMOVAL_SECONDS_MAX, limit).await?;
     drop(conn);
+    Ok(remove_all(deps, Removal::Resume, due.into_values().collect()).await)
+}
+
+#[derive(Clone, Copy)]
+enum Removal {
+    Expire,
+    Resume,
+}
+
+/// Takes one transaction for each batch. If that fails, one for each of its instances finds the cause.
+async fn remove_all(deps: &Deps, removal: Removal, batches: Vec<Vec<InstanceId>>) -> usize {
     let mut moved = Moved::default();
-    for (unit, ids) in due {
-        let resumed = deps.db.transaction(async |tx| {
-            let stranded = sweeps_store::lock_stranded(tx, ids).await?;
-            enqueue_removals(tx, deps, &stranded).await?;
-            Ok(stranded.len())
-        });
-        moved.note_unit(unit, resumed.await)?;
+    for ids in batches {
+        if let Ok(count) = remove(deps, removal, ids.clone()).await {
+            moved.0 += count;
+            continue;
+        }
+        for id in ids {
+            let work = remove(deps, removal, vec![id]);
+            moved.0 += sweep_failures::attempt(format!("instance {id}"), work).await.unwrap_or(0);
+        }
     }
-    Ok(moved.finish(deps).await)
+    moved.finish(deps).await
+}
+
+async fn remove(deps: &Deps, removal: Removal, ids: Vec<InstanceId>) -> Result<usize, DbError> {
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    let count = match removal {
+        Removal::Expire => expire_these(&tx, deps, ids).await?,
+        Removal::Resume => {
+            let stranded = sweeps_store::lock_stranded(&tx, ids).await?;
+            enqueue_removals(&tx, deps, &stranded).await?;
+            stranded.len()
+        }
+    };
+    tx.commit().await?;
+    Ok(count)
 }
 
 async fn enqueue_removals(tx: &Tx<'_>, deps: &Deps, subjects: &[Subject]) -> Result<(), DbError> {
@@ -99,7 +128,7 @@ async fn enqueue_removals(tx: &Tx<'_>, deps: &Deps, subjects: &[Subject]) -> Res
 pub(super) struct Moved(usize);
 
 impl Moved {
-    /// One that cannot be helped does not keep the others waiting.
+    /// Counts a result in a task. Only a transient error fails the task, which the queue then retries.
     pub(super) fn note(
         &mut self,
         id: InstanceId,
@@ -113,16 +142,9 @@ impl Moved {
         Ok(())
     }
 
-    /// Nor does a whole unit.
-    fn note_unit(&mut self, unit: BusinessUnitId, result: Result<usize, DbError>) -> Result<(), DbError> {
-        match result {
-            Ok(moved) => self.0 += moved,
-            Err(error) if error.is_transient() => return Err(error),
-            Err(error) => {
-                tracing::error!(business_unit.id = %unit, %error, "failed to process instances")
-            }
-        }
-        Ok(())
+    /// Does the work for one instance in a sweep.
+    pub(super) async fn attempt(&mut self, id: InstanceId, work: BoxFuture<'_, Result<bool, InstanceError>>) {
+        self.0 += usize::from(sweep_failures::attempt(format!("instance {id}"), work).await == Some(true));
     }
 
     /// Whoever was moved has a task now.

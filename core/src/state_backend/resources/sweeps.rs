@@ -4,15 +4,19 @@
 use super::{store, tasks};
 use crate::Deps;
 use crate::platform::db::DbError;
+use crate::platform::sweep_failures;
 
 /// Workspaces that one tick enqueues; the others come with the next ones.
 const DUE_MAX: i64 = 500;
 
 /// Enqueues the indexing of what is due. Returns how many.
 pub async fn enqueue_due(deps: &Deps) -> Result<usize, DbError> {
-    let due = store::list_due(&deps.db.conn().await?, DUE_MAX).await?;
-    for (unit, workspace_id) in &due {
-        deps.db.transaction(async |tx| tasks::enqueue(tx, deps.ids, *unit, *workspace_id).await).await?;
+    let due = store::list_due(&deps.db.conn().await?, sweep_failures::limit(DUE_MAX)).await?;
+    let mut queued = 0;
+    for (unit, id) in due {
+        let work =
+            async { deps.db.transaction(async |tx| tasks::enqueue(tx, deps.ids, unit, id).await).await };
+        queued += usize::from(sweep_failures::attempt(format!("workspace {id}"), work).await.is_some());
     }
-    Ok(due.len())
+    Ok(queued)
 }

@@ -3,6 +3,7 @@
 use axum::Json;
 use axum::extract::State;
 use plumbline_core::Deps;
+use plumbline_core::orchestration::checks::{self, InstallationChecks};
 use plumbline_core::orchestration::executors::startup::{self, ExecutorStartup};
 use plumbline_core::orchestration::restores::{self, RestorePosition, RestoreProgress};
 use plumbline_core::platform::tasks::holds::{self, HoldRequest, InstallationStatus};
@@ -15,6 +16,7 @@ use crate::problem::Problem;
 pub(super) fn routes() -> Vec<Endpoint> {
     endpoints![
         get_installation_status,
+        get_installation_checks,
         get_executor_startup,
         pause_installation,
         resume_installation,
@@ -29,6 +31,15 @@ async fn get_installation_status(
     Caller(ctx): Caller,
 ) -> Result<Json<InstallationStatus>, Problem> {
     Ok(Json(holds::status(&deps, &ctx).await?))
+}
+
+/// Check the installation for problems, such as failing sweeps. Superadmins only.
+#[utoipa::path(get, path = "/admin/checks", tag = "admin", responses((status = 200, body = InstallationChecks)))]
+async fn get_installation_checks(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+) -> Result<Json<InstallationChecks>, Problem> {
+    Ok(Json(InstallationChecks { checks: checks::list(&deps, &ctx).await? }))
 }
 
 /// Show whether the latest executor connected, or the platform's reason why it did not. Superadmins only.

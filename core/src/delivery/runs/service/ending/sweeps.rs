@@ -8,9 +8,11 @@ use crate::delivery::runs::service::ending;
 use crate::delivery::runs::service::records::logs;
 use crate::delivery::runs::store::{self, waiting};
 use crate::delivery::runs::{EndReason, RunError, RunStatus, remote};
+use crate::formats::ids::{RunId, WorkspaceId};
 use crate::platform::access::{Actor, Scope};
 use crate::platform::audit::Action;
 use crate::platform::config;
+use crate::platform::sweep_failures;
 use crate::targets::workspaces;
 
 const BATCH: i64 = 200;
@@ -18,16 +20,13 @@ const FORGET_BATCHES_MAX: usize = 20;
 
 /// Starts waiting runs whose workspace is free. There are some only after a crash, an unblock or a state unlock.
 pub async fn start_waiting(deps: &Deps) -> Result<usize, RunError> {
-    let free = waiting::free_workspaces_with_waiting(&deps.db.conn().await?, BATCH).await?;
+    let free =
+        waiting::free_workspaces_with_waiting(&deps.db.conn().await?, sweep_failures::limit(BATCH)).await?;
     let mut started = 0;
     for workspace in free {
-        let mut conn = deps.db.conn().await?;
-        let tx = conn.begin().await?;
-        let now = workspaces::service::lock(&tx, Scope::All, workspace).await?;
-        if now.is_some_and(|now| now.takes_next_run()) {
-            started += usize::from(ending::start_next_waiting(&tx, deps.ids, workspace).await?.is_some());
-        }
-        tx.commit().await?;
+        let done =
+            sweep_failures::attempt(format!("workspace {workspace}"), start_next(deps, workspace)).await;
+        started += usize::from(done == Some(true));
     }
     if started > 0 {
         deps.waker.wake(Duration::ZERO).await;
@@ -35,53 +34,73 @@ pub async fn start_waiting(deps: &Deps) -> Result<usize, RunError> {
     Ok(started)
 }
 
+async fn start_next(deps: &Deps, workspace: WorkspaceId) -> Result<bool, RunError> {
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    let now = workspaces::service::lock(&tx, Scope::All, workspace).await?;
+    let is_started = now.is_some_and(|now| now.takes_next_run())
+        && ending::start_next_waiting(&tx, deps.ids, workspace).await?.is_some();
+    tx.commit().await?;
+    Ok(is_started)
+}
+
 /// Cancels runs whose plan nobody approved in time.
 pub async fn expire_plans(deps: &Deps) -> Result<usize, RunError> {
-    let due = store::sweeps::expired_plans(&deps.db.conn().await?, BATCH).await?;
+    let due = store::sweeps::expired_plans(&deps.db.conn().await?, sweep_failures::limit(BATCH)).await?;
     let mut expired = 0;
     for (id, workspace) in due {
-        let mut conn = deps.db.conn().await?;
-        let tx = conn.begin().await?;
-        workspaces::service::lock(&tx, Scope::All, workspace).await?;
-        let run = store::lock(&tx, None, id).await?;
-        // Approved or rejected meanwhile: then it is not ours any more.
-        let Some(run) = run.filter(|run| remote::is_confirmable(&run.run) && run.plan_expired) else {
-            continue;
-        };
-        let ending = Ending {
-            to: RunStatus::Cancelled,
-            reason: Some(EndReason::Expired),
-            error: Some("the plan expired before it was approved"),
-            actor: Actor::System,
-            action: Action::RunExpire,
-        };
-        ending::end(&tx, deps.ids, &run, &ending).await?;
-        tx.commit().await?;
-        expired += 1;
+        let done = sweep_failures::attempt(format!("run {id}"), expire_plan(deps, id, workspace)).await;
+        expired += usize::from(done == Some(true));
     }
     Ok(expired)
 }
 
+async fn expire_plan(deps: &Deps, id: RunId, workspace: WorkspaceId) -> Result<bool, RunError> {
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    workspaces::service::lock(&tx, Scope::All, workspace).await?;
+    let run = store::lock(&tx, None, id).await?;
+    // Approved or rejected meanwhile: then it is not ours any more.
+    let Some(run) = run.filter(|run| remote::is_confirmable(&run.run) && run.plan_expired) else {
+        return Ok(false);
+    };
+    let ending = Ending {
+        to: RunStatus::Cancelled,
+        reason: Some(EndReason::Expired),
+        error: Some("the plan expired before it was approved"),
+        actor: Actor::System,
+        action: Action::RunExpire,
+    };
+    ending::end(&tx, deps.ids, &run, &ending).await?;
+    tx.commit().await?;
+    Ok(true)
+}
+
 /// Cancels what waits, plans or awaits approval in archived units. A begun apply is finished.
 pub async fn end_archived(deps: &Deps) -> Result<usize, RunError> {
-    let found = store::sweeps::of_archived_units(&deps.db.conn().await?, BATCH).await?;
+    let found =
+        store::sweeps::of_archived_units(&deps.db.conn().await?, sweep_failures::limit(BATCH)).await?;
     let mut ended = 0;
     for (id, workspace) in found {
-        let mut conn = deps.db.conn().await?;
-        let tx = conn.begin().await?;
-        workspaces::service::lock(&tx, Scope::All, workspace).await?;
-        let run = store::lock(&tx, None, id).await?;
-        // Ended, or begun to apply, meanwhile.
-        let Some(run) = run.filter(|run| run.run.completed_at.is_none() && run.apply_begun_at.is_none())
-        else {
-            continue;
-        };
-        let why = Some("the business unit was archived");
-        cancellation::cancel_in(&tx, deps, &run, Actor::System, EndReason::UnitArchived, why).await?;
-        tx.commit().await?;
-        ended += 1;
+        let done = sweep_failures::attempt(format!("run {id}"), cancel_archived(deps, id, workspace)).await;
+        ended += usize::from(done == Some(true));
     }
     Ok(ended)
+}
+
+async fn cancel_archived(deps: &Deps, id: RunId, workspace: WorkspaceId) -> Result<bool, RunError> {
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    workspaces::service::lock(&tx, Scope::All, workspace).await?;
+    let run = store::lock(&tx, None, id).await?;
+    // Ended, or begun to apply, meanwhile.
+    let Some(run) = run.filter(|run| run.run.completed_at.is_none() && run.apply_begun_at.is_none()) else {
+        return Ok(false);
+    };
+    let why = Some("the business unit was archived");
+    cancellation::cancel_in(&tx, deps, &run, Actor::System, EndReason::UnitArchived, why).await?;
+    tx.commit().await?;
+    Ok(true)
 }
 
 /// Removes the values of variables of runs that ended some time ago.

@@ -1,0 +1,63 @@
+//! The checks of the installation that `plumb doctor` prints. They only read the database.
+
+use serde::Serialize;
+
+use super::sweeps::{self, Failure};
+use crate::Deps;
+use crate::platform::access::{Ctx, Permission};
+use crate::platform::tasks::holds::PauseError;
+
+const SWEEP_REMEDY: &str =
+    "Correct the cause, and the sweep retries automatically. Search the log for `sweep failed`.";
+
+/// The checks of the installation.
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+pub struct InstallationChecks {
+    /// The results. Several can have the same name.
+    pub checks: Vec<Check>,
+}
+
+/// The result of one check of the installation.
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+#[schema(as = InstallationCheck)]
+pub struct Check {
+    /// What was checked, such as `sweeps`.
+    pub name: &'static str,
+    /// `ok` or `warning`.
+    pub status: &'static str,
+    /// What was found.
+    pub detail: String,
+    /// What to do about a warning.
+    pub remedy: Option<&'static str>,
+}
+
+impl Check {
+    fn ok(name: &'static str, detail: String) -> Self {
+        Self { name, status: "ok", detail, remedy: None }
+    }
+
+    fn warning(name: &'static str, detail: String, remedy: &'static str) -> Self {
+        Self { name, status: "warning", detail, remedy: Some(remedy) }
+    }
+}
+
+/// Runs every check. Superadmins only, because the details can name objects of any business unit.
+#[plumbline_macros::boxed]
+pub async fn list(deps: &Deps, ctx: &Ctx) -> Result<Vec<Check>, PauseError> {
+    ctx.require(Permission::AdministerPlatform)?;
+    let conn = deps.db.conn().await?;
+    let failures = sweeps::oldest_failures(&conn).await?;
+    let mut checks = Vec::from_iter(failures.into_iter().map(failing_sweep));
+    if checks.is_empty() {
+        checks.push(Check::ok("sweeps", "no sweep has reported a failure".into()));
+    }
+    Ok(checks)
+}
+
+fn failing_sweep(Failure { sweep, item, error, attempts, first_failed_at, others }: Failure) -> Check {
+    let item = item.map(|item| format!(" on {item}")).unwrap_or_default();
+    let others = if others > 0 { format!(", other failing items: {others}") } else { String::new() };
+    let since = first_failed_at.format("%Y-%m-%d %H:%M UTC");
+    let detail = format!("{sweep} has failed{item} since {since} (attempts: {attempts}{others}): {error}");
+    Check::warning("sweeps", detail, SWEEP_REMEDY)
+}

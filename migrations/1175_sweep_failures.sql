@@ -1,0 +1,12 @@
+-- What the periodic sweeps currently fail on. A row is deleted when its item succeeds or is no longer due.
+
+CREATE TABLE sweep_failures (
+    sweep           text NOT NULL,
+    -- Empty if the sweep failed as a whole.
+    item            text NOT NULL,
+    failures        bigint NOT NULL DEFAULT 1,
+    error           text NOT NULL,
+    first_failed_at timestamptz NOT NULL DEFAULT plumbline_now(),
+    retry_at        timestamptz NOT NULL DEFAULT plumbline_now(),
+    PRIMARY KEY (sweep, item)
+);
