@@ -4,7 +4,7 @@ use crate::delivery::runs::StepPhase;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{BlobId, BusinessUnitId, RunId};
 use crate::platform::attempts::ExecutorCaller;
-use crate::platform::db::{DbError, Param, Query, Row};
+use crate::platform::db::{DbError, Param, Query, Row, Tx};
 
 /// The log of a step's current attempt.
 pub(crate) struct StoredLog {
@@ -119,11 +119,12 @@ pub(crate) async fn find_whole(
     }))
 }
 
+// Postgres overestimates these steps by far. The subquery and the order keep it on `run_steps_to_compact`: with a join, it
+// reads every run.
 const TO_COMPACT: &str = "
-    SELECT s.run_id, s.position, s.attempt, s.log_bytes, s.business_unit_id
-    FROM run_steps s JOIN runs r ON r.id = s.run_id
-    WHERE s.log_bytes > 0 AND s.log_blob_id IS NULL AND r.completed_at IS NOT NULL
-    ORDER BY r.completed_at LIMIT $1";
+    SELECT s.run_id, s.position, s.attempt, s.log_bytes, s.business_unit_id FROM run_steps s
+    WHERE s.log_bytes > 0 AND s.log_blob_id IS NULL AND (SELECT r.completed_at FROM runs r WHERE r.id = s.run_id) IS NOT NULL
+    ORDER BY s.run_id LIMIT $1";
 
 pub(crate) async fn ended(query: &impl Query, limit: i64) -> Result<Vec<EndedLog>, DbError> {
     let log = |row: &Row| EndedLog {
@@ -151,6 +152,23 @@ pub(crate) async fn read_all(query: &impl Query, log: &EndedLog) -> Result<Vec<u
         }
         rows.iter().for_each(|row| bytes.extend_from_slice(row.get(0)));
     }
+}
+
+const INSERT_UNCOMMITTED: &str = "
+    INSERT INTO blobs (id, business_unit_id, key, size_bytes, sha256, content_type) VALUES ($1, $2, $3, $4, $5, 'text/plain')";
+const DELETE_UNCOMMITTED: &str = "DELETE FROM blobs WHERE id = $1";
+
+/// Has the object removed in a day, unless [`set_moved`] follows. The trigger on deleted blobs records the removal.
+pub(crate) async fn schedule_removal(
+    tx: &Tx<'_>,
+    log: &EndedLog,
+    blob: BlobId,
+    key: &str,
+    sha256: Sha256Digest,
+) -> Result<(), DbError> {
+    let sha256: &[u8] = &sha256.0;
+    tx.execute(INSERT_UNCOMMITTED, &[&blob, &log.unit, &key, &log.length, &sha256]).await?;
+    tx.execute(DELETE_UNCOMMITTED, &[&blob]).await.map(drop)
 }
 
 const MOVED: &str = include_str!("../sql/log_moved.sql");

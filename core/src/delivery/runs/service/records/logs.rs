@@ -6,11 +6,12 @@ use super::{access, leases, reading};
 use crate::Deps;
 use crate::delivery::runs::{LogPage, RunError, store};
 use crate::formats::digest::Sha256Digest;
-use crate::formats::ids::RunId;
+use crate::formats::ids::{BlobId, RunId};
 use crate::platform::access::Ctx;
 use crate::platform::attempts::{self, ExecutorCaller};
 use crate::platform::db::{DbError, Query};
 use crate::platform::grants::Operation;
+use crate::platform::sweep_failures;
 
 /// Longest text of one answer, in bytes.
 const PAGE_BYTES_MAX: i64 = 256 << 10;
@@ -134,19 +135,34 @@ fn end_of_last_character(bytes: &[u8]) -> usize {
 
 /// Moves logs of ended runs into the object store and drops their chunks. Returns how many were moved.
 pub async fn compact(deps: &Deps, batch: i64) -> Result<usize, RunError> {
-    let conn = deps.db.conn().await?;
+    let ended = store::logs::ended(&deps.db.conn().await?, sweep_failures::limit(batch)).await?;
     let mut moved = 0;
-    for log in store::logs::ended(&conn, batch).await? {
-        let bytes = store::logs::read_all(&conn, &log).await?;
-        // Another sweep was faster, and has removed the chunks that we were reading.
-        if i64::try_from(bytes.len()) != Ok(log.length) {
-            continue;
-        }
-        let key = format!("runs/{}/{}/logs/{}-{}", log.unit, log.run, log.position, log.attempt);
-        let sha256 = Sha256Digest::of(&bytes);
-        // Two sweeps at once write the same bytes under the same key: the second write changes nothing.
-        deps.blobs.put(&key, bytes.into(), "text/plain; charset=utf-8").await?;
-        moved += usize::from(store::logs::set_moved(&conn, &log, deps.ids.mint(), &key, sha256).await?);
+    for log in &ended {
+        let item = format!("log {} of run {}", log.position, log.run);
+        moved += usize::from(sweep_failures::attempt(item, archive(deps, log)).await == Some(true));
     }
     Ok(moved)
+}
+
+/// `false` if the log was moved or deleted concurrently.
+async fn archive(deps: &Deps, log: &store::logs::EndedLog) -> Result<bool, RunError> {
+    let mut conn = deps.db.conn().await?;
+    let bytes = store::logs::read_all(&conn, log).await?;
+    if i64::try_from(bytes.len()) != Ok(log.length) {
+        let step = store::logs::find(&conn, log.run, log.position).await?;
+        if step.is_some_and(|step| step.key.is_none() && step.length == log.length) {
+            return Err(DbError::Row("the log's chunks do not add up to its length".into()).into());
+        }
+        return Ok(false);
+    }
+    // A restored database repeats positions and attempts, so they cannot name the object.
+    let blob: BlobId = deps.ids.mint();
+    let key = format!("runs/{}/{}/logs/{blob}", log.unit, log.run);
+    let sha256 = Sha256Digest::of(&bytes);
+    // Before the write, so that a crash after it leaves no unknown object.
+    let tx = conn.begin().await?;
+    store::logs::schedule_removal(&tx, log, blob, &key, sha256).await?;
+    tx.commit().await?;
+    deps.blobs.put(&key, bytes.into(), "text/plain; charset=utf-8").await?;
+    Ok(store::logs::set_moved(&conn, log, blob, &key, sha256).await?)
 }
