@@ -46,8 +46,7 @@ pub async fn sweep(deps: &Deps) -> Result<usize, RunError> {
     let due = store::due(&conn, PLAIN_AGE, sweep_failures::limit(COMPRESSIONS_PER_SWEEP)).await?;
     drop(conn);
     for plain in due {
-        let work = Box::pin(compress(deps, &plain));
-        let done = sweep_failures::attempt(format!("object {}", plain.key), work).await;
+        let done = sweep_failures::attempt(format!("object {}", plain.key), compress(deps, &plain)).await;
         processed += usize::from(done.is_some());
     }
     Ok(processed)
