@@ -22,6 +22,9 @@ pub mod changelog;
 #[doc(hidden)]
 pub mod directory_rules;
 #[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod evidence;
+#[cfg(feature = "store")]
 pub mod identity_tokens;
 #[cfg(feature = "store")]
 #[doc(hidden)]

@@ -1,6 +1,7 @@
 //! Looks for drift, with an executor that the test plays: what they say of a workspace, and when they say nothing.
 
 mod additions;
+mod evidence;
 mod fleet;
 mod repairs;
 mod reports;

@@ -17,6 +17,7 @@ const APPLIES_MIN: usize = 20;
 pub struct Coverage {
     pub operations: usize,
     runs: usize,
+    stored_verdicts: usize,
     /// By kind of action: how many succeeded, and how many were refused.
     actions: BTreeMap<String, (usize, usize)>,
     /// Kinds of action of which the second followed the first in one workspace.
@@ -28,7 +29,8 @@ pub struct Coverage {
 
 impl Coverage {
     pub fn add(&mut self, episode: &Episode<'_>) {
-        self.operations += episode.performed.len();
+        self.operations += episode.operations();
+        self.stored_verdicts += episode.world.stored_verdicts;
         let mut earlier = BTreeMap::<Workspace, BTreeSet<String>>::new();
         for (operation, outcome) in &episode.performed {
             let (action, kind) = (operation.action, operation.action.kind());
@@ -63,6 +65,8 @@ impl Coverage {
         assert!(self.pairs.len() >= PAIRS_MIN, "only {} pairs of actions met", self.pairs.len());
         let applies: usize = self.applies.values().sum();
         assert!(applies >= APPLIES_MIN, "only {applies} runs were applied");
+        let stored = self.stored_verdicts;
+        assert!(stored >= self.operations, "only {stored} verdicts came from stored evidence");
         let missing = self.missing(events);
         assert!(missing.is_empty(), "no pull request led to {missing:?}");
         for approver in approvers {
@@ -73,11 +77,12 @@ impl Coverage {
 
 impl fmt::Display for Coverage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { operations, runs, actions, pairs, applies, events } = self;
+        let Self { operations, runs, stored_verdicts, actions, pairs, applies, events } = self;
         let kinds = BTreeSet::from_iter(pairs.iter().flat_map(|(first, second)| [first, second])).len();
         writeln!(f, "{operations} operations, {runs} runs; applies by approver: {applies:?}")?;
         writeln!(f, "{} of {} ordered pairs of actions met on one workspace", pairs.len(), kinds * kinds)?;
         writeln!(f, "in pull requests: {events:?}")?;
+        writeln!(f, "{stored_verdicts} verdicts came from stored evidence")?;
         let counts = actions.iter().map(|(kind, (done, refused))| format!("{kind} {done}/{refused}"));
         write!(f, "succeeded/refused: {}", Vec::from_iter(counts).join(", "))
     }

@@ -3,6 +3,8 @@
 use std::panic::AssertUnwindSafe;
 
 use futures::FutureExt as _;
+use rand::rngs::StdRng;
+use rand::{Rng as _, SeedableRng as _};
 
 use super::generator::Generator;
 use super::model::Violation;
@@ -28,13 +30,25 @@ impl<'p> Episode<'p> {
 
     /// Plays a seed up to its first violation.
     pub async fn play(&mut self, seed: u64) -> Result<(), Violation> {
+        // Drawn apart from the operations, because refreshes must be frequent and must not displace them.
+        let mut refreshes = StdRng::seed_from_u64(seed);
         for operation in Generator::new(seed) {
-            self.perform(operation).await?;
-            if self.performed.len() == OPERATIONS {
+            if self.perform(operation).await? == Outcome::Skipped {
+                continue;
+            }
+            if refreshes.random_ratio(1, 3) {
+                self.perform(Operation::by_admin(operation.workspace, Action::RefreshEvidence)).await?;
+            }
+            if self.operations() == OPERATIONS {
                 break;
             }
         }
         self.close().await
+    }
+
+    /// How many operations were performed, without the refreshes.
+    pub fn operations(&self) -> usize {
+        self.performed.iter().filter(|(operation, _)| operation.action != Action::RefreshEvidence).count()
     }
 
     /// Fails with the first violation that the operation reveals. A panic is a violation too, so that it is shortened.

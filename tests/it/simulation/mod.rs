@@ -8,6 +8,7 @@
 //! 5. A secret that one view hides from a user appears in no other view of that user.
 //! 6. The record of a finished run or pull request only grows, or says that it expired.
 //! 7. Every waiting run names a cause, and following the offered actions ends it.
+//! 8. A health or drift verdict is never stale, whenever the stored evidence is refreshed.
 //!
 //! # Not checked yet
 //!
@@ -41,6 +42,7 @@ mod repository;
 mod runs;
 mod setup;
 mod shrinking;
+mod verdicts;
 mod views;
 mod workers;
 mod workspaces;

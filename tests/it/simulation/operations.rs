@@ -131,6 +131,8 @@ pub enum Action {
     Work,
     /// The reconciler runs every sweep, one of which replaces outdated plans.
     Sweep,
+    /// The reconciler runs only the sweep that stores the evidence of verdicts.
+    RefreshEvidence,
     /// The workspace's oldest executor reports its plan with a blocking scan finding.
     FailScan,
     FailExecutor,
@@ -255,14 +257,14 @@ pub enum Outcome {
 impl Action {
     /// Whether it only lets the workers and executors make progress.
     pub fn is_progress(self) -> bool {
-        matches!(self, Self::Launch | Self::Execute | Self::Work)
+        matches!(self, Self::Launch | Self::Execute | Self::Work | Self::RefreshEvidence)
     }
 
     /// Whether it ignores the operation's workspace.
     pub fn is_global(self) -> bool {
         use Action::{Add, Delete, Edit, Launch, ToggleMember, Wait, Work};
         matches!(self, Add(_) | Edit(_) | Delete(_) | ToggleMember(_) | Launch | Work | Wait { .. })
-            || matches!(self, Self::Sweep | Self::CheckPulls | Self::ApplyBeforeMerge)
+            || matches!(self, Self::Sweep | Self::CheckPulls | Self::ApplyBeforeMerge | Self::RefreshEvidence)
     }
 
     /// Its name in the coverage counts.

@@ -58,6 +58,7 @@ impl<'p> World<'p> {
             records: BTreeMap::new(),
             model: Model::default(),
             version: 1,
+            stored_verdicts: 0,
         };
         Box::pin(world.configure()).await;
         world.observe().await;

@@ -40,6 +40,8 @@ pub struct World<'p> {
     pub records: BTreeMap<Uuid, Vec<Value>>,
     pub model: Model,
     pub version: u32,
+    /// How many of the checked verdicts came from stored evidence.
+    pub stored_verdicts: usize,
 }
 
 pub struct Account {
@@ -87,7 +89,10 @@ impl World<'_> {
             self.model.pulls.values_mut().for_each(|pull| pull.is_overtaken = true);
         }
         if outcome != Outcome::Skipped {
-            self.observe().await;
+            if operation.action != Action::RefreshEvidence {
+                self.observe().await;
+            }
+            Box::pin(self.check_verdicts()).await;
         }
         outcome
     }
@@ -184,6 +189,7 @@ impl World<'_> {
             Action::Execute => self.execute(workspace).await,
             Action::Work => self.work().await,
             Action::Sweep => self.sweep().await,
+            Action::RefreshEvidence => self.refresh_evidence().await,
             Action::FailScan => Box::pin(self.fail_scan(workspace)).await,
             Action::FailExecutor => self.fail_executor(workspace).await,
             Action::KillExecutor => self.kill_executor(workspace).await,

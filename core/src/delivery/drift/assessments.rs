@@ -9,8 +9,9 @@ use super::{
     WorkspaceDrift, service,
 };
 use crate::Deps;
+use crate::delivery::evidence::Selection;
 use crate::delivery::runs::RunError;
-use crate::formats::ids::{BusinessUnitId, WorkspaceId};
+use crate::formats::ids::WorkspaceId;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::db::{DbError, Query};
 use crate::platform::grants;
@@ -27,16 +28,16 @@ pub async fn summary(
 ) -> Result<AssessedSummary, RunError> {
     ctx.require(Permission::Read)?;
     let conn = deps.db.conn().await?;
-    let ids = reached(&conn, ctx).await?;
+    let reached = Selection::reached(ctx);
     let mut only = ctx.workspaces_param();
     if let Some(wanted) = outcome {
-        let all = verdicts(&conn, &ids).await?.into_iter();
+        let all = verdicts(&conn, &reached).await?.into_iter();
         only = Some(all.filter(|(_, verdict)| verdict.outcome == wanted).map(|(id, _)| id.0).collect());
     }
     let found = service::summary_of(&conn, ctx, filter, only, page).await?;
     // After the page, so that a row whose check has ended has the verdict of that check.
-    let all = store::of(&conn, &ids).await?;
-    let scanned = scanned(&conn, ctx, &ids).await?;
+    let all = store::of(&conn, &reached).await?;
+    let scanned = scanned(&conn, ctx, None).await?;
     let by_id: HashMap<WorkspaceId, &Evidence> = all.iter().map(|one| (one.workspace_id, one)).collect();
     let listed = Vec::from_iter(found.by_workspace.iter().map(|row| row.workspace_id));
     let mut operations = grants::service::operations(&conn, ctx, &listed).await?;
@@ -64,8 +65,9 @@ pub async fn summary(
 pub async fn report(deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<AssessedReport, RunError> {
     let report = service::get(deps, ctx, id).await?;
     let conn = deps.db.conn().await?;
-    let evidence = store::of(&conn, &[id]).await?.pop().ok_or(RunError::NotFound("workspace"))?;
-    let assessment = assessment(&report.workspace, &evidence, &scanned(&conn, ctx, &[id]).await?);
+    let evidence =
+        store::of(&conn, &Selection::Ids(vec![id])).await?.pop().ok_or(RunError::NotFound("workspace"))?;
+    let assessment = assessment(&report.workspace, &evidence, &scanned(&conn, ctx, Some(id)).await?);
     let additions = super::additions::service::of(&conn, ctx, id).await?;
     let repair = super::repairs::service::of(&conn, id).await?;
     Ok(AssessedReport { report, additions, repair, assessment })
@@ -74,31 +76,22 @@ pub async fn report(deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<AssessedR
 /// The verdicts of those workspaces that exist.
 pub(crate) async fn verdicts(
     query: &impl Query,
-    ids: &[WorkspaceId],
+    selection: &Selection,
 ) -> Result<HashMap<WorkspaceId, DriftVerdict>, DbError> {
-    Ok(store::of(query, ids).await?.iter().map(|one| (one.workspace_id, evaluate(one))).collect())
-}
-
-/// The listed workspaces that the caller can access, newest first.
-pub(crate) async fn reached(query: &impl Query, ctx: &Ctx) -> Result<Vec<WorkspaceId>, DbError> {
-    store::listed(query, ctx.scope.unit(), ctx.workspaces_param(), true).await
-}
-
-/// The listed workspaces of one business unit, or of all active ones.
-pub(crate) async fn of_unit(
-    query: &impl Query,
-    unit: Option<BusinessUnitId>,
-) -> Result<Vec<WorkspaceId>, DbError> {
-    store::listed(query, unit, None, unit.is_some()).await
+    Ok(store::of(query, selection).await?.iter().map(|one| (one.workspace_id, evaluate(one))).collect())
 }
 
 async fn scanned(
     query: &impl Query,
     ctx: &Ctx,
-    ids: &[WorkspaceId],
+    only: Option<WorkspaceId>,
 ) -> Result<HashSet<WorkspaceId>, DbError> {
     // Workspace-scoped keys cannot read the inventory.
-    if ctx.workspaces().is_some() { Ok(HashSet::new()) } else { store::scanned(query, ids).await }
+    if ctx.workspaces().is_some() {
+        Ok(HashSet::new())
+    } else {
+        store::scanned(query, ctx.scope.unit(), only.map(|id| vec![id.0])).await
+    }
 }
 
 fn assessment(row: &WorkspaceDrift, evidence: &Evidence, scanned: &HashSet<WorkspaceId>) -> DriftAssessment {

@@ -9,6 +9,7 @@ use super::{
 };
 use crate::Deps;
 use crate::delivery::drift::{DriftOutcome, assessments};
+use crate::delivery::evidence::Selection;
 use crate::formats::fields::InvalidField;
 use crate::formats::ids::BusinessUnitId;
 use crate::orchestration::overviews::health;
@@ -64,9 +65,8 @@ pub(super) async fn measure(
     query: &impl Query,
     unit: Option<BusinessUnitId>,
 ) -> Result<Measurement, DbError> {
-    let ids = assessments::of_unit(query, unit).await?;
     let mut drift = DailyDrift::default();
-    for verdict in assessments::verdicts(query, &ids).await?.values() {
+    for verdict in assessments::verdicts(query, &Selection::of_unit(unit)).await?.values() {
         match verdict.outcome {
             DriftOutcome::Problem => drift.drifted += 1,
             DriftOutcome::Confirmed => drift.no_drift += 1,

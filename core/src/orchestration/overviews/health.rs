@@ -7,6 +7,7 @@ use super::{
 };
 use crate::Deps;
 use crate::delivery::drift::assessments as drift;
+use crate::delivery::evidence::Selection;
 use crate::formats::ids::WorkspaceId;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::db::{DbError, Query};
@@ -22,7 +23,7 @@ pub async fn add(
     views: Vec<WorkspaceView>,
 ) -> Result<Vec<AssessedWorkspace>, DbError> {
     let ids = Vec::from_iter(views.iter().map(|view| view.workspace.id));
-    join(query, ctx, views, &mut assess(query, &ids).await?).await
+    join(query, ctx, views, &mut assess(query, &Selection::Ids(ids)).await?).await
 }
 
 /// Like [`add`], for one workspace.
@@ -60,8 +61,7 @@ pub async fn overview(
 #[plumbline_macros::boxed]
 pub async fn of_installation(deps: &Deps) -> Result<Vec<Assessment>, DbError> {
     let conn = deps.db.conn().await?;
-    let ids = drift::of_unit(&conn, None).await?;
-    Ok(assess(&conn, &ids).await?.into_values().collect())
+    Ok(assess(&conn, &Selection::of_unit(None)).await?.into_values().collect())
 }
 
 /// The assessments of all workspaces that the caller can access.
@@ -71,23 +71,23 @@ pub(crate) async fn reached(
 ) -> Result<HashMap<WorkspaceId, Assessment>, WorkspaceError> {
     ctx.require(Permission::Read)?;
     let conn = deps.db.conn().await?;
-    let ids = drift::reached(&conn, ctx).await?;
-    Ok(assess(&conn, &ids).await?)
+    Ok(assess(&conn, &Selection::reached(ctx)).await?)
 }
 
-async fn assess(
+/// The assessments of those workspaces that exist. Checks no permission.
+pub async fn assess(
     query: &impl Query,
-    ids: &[WorkspaceId],
+    selection: &Selection,
 ) -> Result<HashMap<WorkspaceId, Assessment>, DbError> {
-    if ids.is_empty() {
+    if matches!(selection, Selection::Ids(ids) if ids.is_empty()) {
         return Ok(HashMap::new());
     }
-    let mut verdicts = drift::verdicts(query, ids).await?;
+    let mut verdicts = drift::verdicts(query, selection).await?;
     let assess = |(id, evidence): (WorkspaceId, rules::Evidence)| {
         let drift_verdict = verdicts.remove(&id)?;
         Some((id, Assessment { health: rules::evaluate(&evidence, &drift_verdict), drift_verdict }))
     };
-    Ok(store::health_evidence(query, ids).await?.into_iter().filter_map(assess).collect())
+    Ok(store::health_evidence(query, selection).await?.into_iter().filter_map(assess).collect())
 }
 
 fn with_status(all: &HashMap<WorkspaceId, Assessment>, status: HealthStatus) -> Vec<WorkspaceId> {

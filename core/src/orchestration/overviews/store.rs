@@ -8,6 +8,7 @@ use uuid::Uuid;
 use super::rules::{Evidence, Failure};
 use super::{HaltedRollout, LastRun, OverviewCounts, Sample, WorkspaceView};
 use crate::delivery::approval_rules::service::WaitingPlan;
+use crate::delivery::evidence::{Selection, version};
 use crate::delivery::runs::{EndReason, RunStatus};
 use crate::formats::ids::{BusinessUnitId, RunId, UserId, WorkspaceId};
 use crate::formats::notices::Notice;
@@ -64,12 +65,32 @@ fn last_run(row: &Row) -> Result<Option<LastRun>, DbError> {
     }))
 }
 
-/// Omits workspaces that no longer exist.
+// The subquery hides the array's length, so that one cached plan serves every page size.
+const HEALTH_OF_IDS: &str = concat!(
+    "WITH wanted AS (
+         SELECT w.*, NULL::jsonb AS health FROM unnest((SELECT $1::uuid[])) AS ids (id) JOIN workspaces w USING (id)),",
+    include_str!("../../delivery/evidence/sql/health.sql"),
+    include_str!("sql/health.sql")
+);
+
+const HEALTH_OF_UNITS: &str = concat!(
+    include_str!("sql/wanted.sql"),
+    include_str!("../../delivery/evidence/sql/health.sql"),
+    include_str!("sql/health.sql"),
+    "WHERE w.instance_id IS NULL AND w.proposed_by IS NULL"
+);
+
+/// Omits workspaces that no longer exist, but never those of archived business units.
 pub(super) async fn health_evidence(
     query: &impl Query,
-    ids: &[WorkspaceId],
+    selection: &Selection,
 ) -> Result<Vec<(WorkspaceId, Evidence)>, DbError> {
-    let rows = query.query(include_str!("sql/health.sql"), &[&ids.to_vec()]).await?;
+    let rows = match selection {
+        Selection::Ids(ids) => query.query(HEALTH_OF_IDS, &[ids]).await?,
+        Selection::Listed { unit, only, .. } => {
+            query.query(HEALTH_OF_UNITS, &[unit, only, &version()]).await?
+        }
+    };
     Ok(rows.iter().map(|row| (row.get("id"), evidence(row))).collect())
 }
 
@@ -134,37 +155,48 @@ pub(super) async fn runs_in(
     Ok(sample(&query.query(RUNS_IN, &[&reach.unit, &reach.workspaces, &statuses, &limit]).await?))
 }
 
+macro_rules! last_runs {
+    ($select:literal, $rest:literal) => {
+        concat!(
+            include_str!("sql/wanted.sql"),
+            include_str!("../../delivery/evidence/sql/last_run.sql"),
+            $select,
+            " FROM wanted w, jsonb_to_record(coalesce(w.last_run, (SELECT to_jsonb(l) FROM live_last_run l WHERE l.id = w.id)))
+                  AS r (run_id uuid, command text, status text, status_reason text, has_changes boolean) ",
+            $rest
+        )
+    };
+}
+
 // A run that is superseded after its approval has the status `failed`, but has applied nothing.
-const LAST_FAILED: &str = "
-    SELECT r.id, count(*) OVER () AS total
-    FROM workspaces w, LATERAL (SELECT * FROM runs WHERE workspace_id = w.id ORDER BY id DESC LIMIT 1) r
-    WHERE w.business_unit_id = ANY (ARRAY(SELECT id FROM business_units WHERE $1::uuid IS NULL OR id = $1))
-      AND w.instance_id IS NULL AND w.proposed_by IS NULL AND ($2::uuid[] IS NULL OR w.id = ANY ($2)) AND r.status = 'failed'
-      AND r.status_reason IS DISTINCT FROM 'superseded'
-    ORDER BY r.id DESC LIMIT $3";
+const LAST_FAILED: &str = last_runs!(
+    "SELECT r.run_id AS id, count(*) OVER () AS total",
+    "WHERE w.instance_id IS NULL AND w.proposed_by IS NULL AND r.status = 'failed'
+       AND r.status_reason IS DISTINCT FROM 'superseded'
+     ORDER BY r.run_id DESC LIMIT $4"
+);
 
 pub(super) async fn last_failed(
     query: &impl Query,
     reach: &Reach,
     limit: i64,
 ) -> Result<Sample<RunId>, DbError> {
-    Ok(sample(&query.query(LAST_FAILED, &[&reach.unit, &reach.workspaces, &limit]).await?))
+    Ok(sample(&query.query(LAST_FAILED, &[&reach.unit, &reach.workspaces, &version(), &limit]).await?))
 }
 
-const WITH_LAST_RUN: &str = "
-    SELECT w.id FROM workspaces w
-    LEFT JOIN LATERAL (SELECT * FROM runs WHERE workspace_id = w.id ORDER BY id DESC LIMIT 1) r ON true
-    WHERE w.business_unit_id = ANY (ARRAY(SELECT id FROM business_units WHERE $1::uuid IS NULL OR id = $1))
-      AND ($2::uuid[] IS NULL OR w.id = ANY ($2))
-      AND $3 IN (coalesce(r.status, 'none'), r.status_reason, CASE WHEN r.command = 'drift' AND r.status = 'planned'
-          THEN CASE r.has_changes WHEN true THEN 'drift_found' WHEN false THEN 'no_changes' END END)";
+const WITH_LAST_RUN: &str = last_runs!(
+    "SELECT w.id",
+    "WHERE $4 IN (coalesce(r.status, 'none'), r.status_reason, CASE WHEN r.command = 'drift' AND r.status = 'planned'
+         THEN CASE r.has_changes WHEN true THEN 'drift_found' WHEN false THEN 'no_changes' END END)"
+);
 
 pub(super) async fn with_last_run(
     query: &impl Query,
     reach: &Reach,
     status_or_reason: &str,
 ) -> Result<Vec<WorkspaceId>, DbError> {
-    let rows = query.query(WITH_LAST_RUN, &[&reach.unit, &reach.workspaces, &status_or_reason]).await?;
+    let rows =
+        query.query(WITH_LAST_RUN, &[&reach.unit, &reach.workspaces, &version(), &status_or_reason]).await?;
     Ok(rows.iter().map(|row| row.get("id")).collect())
 }
 

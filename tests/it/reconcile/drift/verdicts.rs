@@ -9,15 +9,21 @@ use plumbline_core::formats::notices::Notice;
 use plumbline_core::platform::access::Role;
 use serde_json::{Value, json};
 
+use super::evidence::refresh;
 use super::fleet::{dispatch, fleet, scan, set_interval, summary, tick};
 use super::reports::{apply, report, start};
 use super::{CLEAN, DRIFTED, execute};
 use crate::executors::{ADDS_ONE, FakeExecutor};
 use crate::world::WorkspaceFixture;
 
-/// The verdict as one line.
+/// The verdict as one line. The summary must agree, before and after its stored evidence is refreshed.
 async fn verdict(world: &WorkspaceFixture) -> String {
     let verdict = &report(world).await["verdict"];
+    for _ in 0..2 {
+        let all = Box::pin(summary(world)).await;
+        assert_eq!(&all["by_workspace"][0]["verdict"], verdict);
+        Box::pin(refresh(world)).await;
+    }
     ["outcome", "code", "summary"].map(|field| verdict[field].as_str().unwrap()).join(" ")
 }
 

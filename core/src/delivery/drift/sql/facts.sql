@@ -19,10 +19,10 @@ WITH facts AS (
            EXISTS (SELECT 1 FROM schedules s
                    WHERE s.workspace_id = w.id AND s.command = 'drift' AND s.next_due_at IS NOT NULL
                      AND s.grantee_id IS NULL) AS has_schedule,
-           EXISTS (SELECT 1 FROM runs x
-                   WHERE x.business_unit_id = w.business_unit_id AND x.status IN ('pending', 'running', 'planning')
-                     AND x.workspace_id = w.id AND x.command = 'drift'
-                     AND (x.branch = w.repo_ref OR w.repo_url = '')) AS is_under_way,
+           -- Not correlated, so that the runs are read once for all workspaces.
+           (w.id, CASE WHEN w.repo_url = '' THEN '' ELSE w.repo_ref END) IN (
+               SELECT x.workspace_id, unnest(ARRAY['', x.branch]) FROM runs x
+               WHERE x.command = 'drift' AND x.status IN ('pending', 'running', 'planning')) AS is_under_way,
            -- Why no background check can start: a word of `Obstacle`.
            CASE WHEN u.archived_at IS NOT NULL THEN 'archived'
                 WHEN w.instance_id IS NOT NULL THEN 'instance'
@@ -44,5 +44,7 @@ WITH facts AS (
     LEFT JOIN drift_reports r ON r.workspace_id = w.id
     LEFT JOIN tfstates t ON t.workspace_id = w.id AND t.business_unit_id = w.business_unit_id
     LEFT JOIN unit_config c ON c.business_unit_id = w.business_unit_id AND c.key = 'drift.interval_hours'
-    WHERE ($1::uuid IS NULL OR w.business_unit_id = $1) AND ($2::uuid[] IS NULL OR w.id = ANY ($2))
+    -- With OR instead of CASE, a cached plan expects a few workspaces, and looks up each of thousands by index.
+    WHERE CASE WHEN $1::uuid IS NULL THEN true ELSE w.business_unit_id = $1 END
+      AND CASE WHEN $2::uuid[] IS NULL THEN true ELSE w.id = ANY ($2) END
 )

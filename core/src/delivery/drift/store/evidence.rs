@@ -7,42 +7,55 @@ use uuid::Uuid;
 
 use crate::delivery::drift::verdicts::{ChangedInput, Evidence, Obstacle};
 use crate::delivery::drift::{DriftBasis, DriftExamined};
+use crate::delivery::evidence::{Selection, version};
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
 use crate::formats::plans::additions::parent_types;
 use crate::platform::db::{DbError, Query, Row, word};
 use crate::targets::workspaces::DriftStatus;
 
-const LISTED: &str = "
-    SELECT w.id FROM workspaces w JOIN business_units u ON u.id = w.business_unit_id
-    WHERE ($1::uuid IS NULL OR u.id = $1) AND ($2::uuid[] IS NULL OR w.id = ANY ($2)) AND w.instance_id IS NULL AND w.proposed_by IS NULL
-      AND ($3 OR u.archived_at IS NULL)
-    ORDER BY w.id DESC";
-
-/// The workspaces that lists show, newest first.
-pub(crate) async fn listed(
-    query: &impl Query,
-    unit: Option<BusinessUnitId>,
-    only: Option<Vec<Uuid>>,
-    has_archived: bool,
-) -> Result<Vec<WorkspaceId>, DbError> {
-    Ok(query.query(LISTED, &[&unit, &only, &has_archived]).await?.iter().map(|row| row.get(0)).collect())
+macro_rules! evidence_of {
+    ($wanted:literal) => {
+        concat!(
+            include_str!("../sql/facts.sql"),
+            ",",
+            include_str!("../../runs/sql/outdated_reads.sql"),
+            ",",
+            include_str!("../../evidence/sql/drift.sql"),
+            ", wanted AS (",
+            $wanted,
+            ")",
+            include_str!("../sql/evidence.sql")
+        )
+    };
 }
 
-const OF: &str = concat!(
-    include_str!("../sql/facts.sql"),
-    ",",
-    include_str!("../../runs/sql/outdated_reads.sql"),
-    include_str!("../sql/evidence.sql")
+// The subquery hides the array's length, so that one cached plan serves every page size. OFFSET keeps the join order.
+const OF_IDS: &str = evidence_of!(
+    "SELECT f.*, NULL::jsonb AS stored
+     FROM unnest((SELECT $4::uuid[])) AS ids (id), LATERAL (SELECT * FROM facts WHERE id = ids.id OFFSET 0) f"
+);
+
+// With OFFSET, each fact is evaluated once.
+const OF_LISTED: &str = evidence_of!(
+    "SELECT f.*, CASE WHEN s.version = $4 THEN s.drift END AS stored
+     FROM facts f LEFT JOIN current_evidence s ON s.workspace_id = f.id
+     WHERE f.is_listed AND ($5 OR f.is_unit_active) OFFSET 0"
 );
 
 /// Omits workspaces that no longer exist.
 pub(in crate::delivery::drift) async fn of(
     query: &impl Query,
-    ids: &[WorkspaceId],
+    selection: &Selection,
 ) -> Result<Vec<Evidence>, DbError> {
-    let rows = query
-        .query(OF, &[&None::<BusinessUnitId>, &None::<Vec<Uuid>>, &ids.to_vec(), &parent_types()])
-        .await?;
+    let types = parent_types();
+    let rows = match selection {
+        Selection::Ids(ids) => {
+            query.query(OF_IDS, &[&None::<BusinessUnitId>, &None::<Vec<Uuid>>, &types, ids]).await?
+        }
+        Selection::Listed { unit, only, has_archived } => {
+            query.query(OF_LISTED, &[unit, only, &types, &version(), has_archived]).await?
+        }
+    };
     rows.iter().map(evidence).collect()
 }
 
@@ -81,13 +94,17 @@ fn evidence(row: &Row) -> Result<Evidence, DbError> {
     })
 }
 
-const SCANNED: &str =
-    concat!("SELECT f.id FROM workspaces f WHERE f.id = ANY ($1) AND ", include_str!("../sql/scanned.sql"));
+const SCANNED: &str = concat!(
+    include_str!("../sql/facts.sql"),
+    "SELECT f.id FROM facts f WHERE (f.is_listed OR $2 IS NOT NULL) AND ",
+    include_str!("../sql/scanned.sql")
+);
 
-/// Those of the workspaces whose cloud account an inventory scan has listed.
+/// The workspaces whose cloud account an inventory scan has listed, among `only` or else among those that lists show.
 pub(crate) async fn scanned(
     query: &impl Query,
-    ids: &[WorkspaceId],
+    unit: Option<BusinessUnitId>,
+    only: Option<Vec<Uuid>>,
 ) -> Result<HashSet<WorkspaceId>, DbError> {
-    Ok(query.query(SCANNED, &[&ids.to_vec()]).await?.iter().map(|row| row.get(0)).collect())
+    Ok(query.query(SCANNED, &[&unit, &only]).await?.iter().map(|row| row.get(0)).collect())
 }

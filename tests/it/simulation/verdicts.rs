@@ -1,0 +1,50 @@
+//! Compares the verdicts that use stored evidence with those that are computed from scratch (property 8).
+
+use plumbline_core::delivery::evidence::{self, Selection};
+use plumbline_core::formats::ids::WorkspaceId;
+use plumbline_core::orchestration::overviews::health;
+use plumbline_core::platform::db::Query as _;
+use plumbline_runtime::Function;
+use serde_json::json;
+
+use super::operations::{Outcome, Workspace};
+use super::world::World;
+
+/// How many workspaces have current evidence, and in how many it names the newest run as that is now.
+const CURRENT: &str = "
+    SELECT count(*), count(*) FILTER (WHERE last_run @> to_jsonb(r) IS NOT FALSE)
+    FROM current_evidence e
+    LEFT JOIN LATERAL (SELECT id AS run_id, status, status_reason, has_changes FROM runs
+                       WHERE workspace_id = e.workspace_id ORDER BY id DESC LIMIT 1) r ON true";
+
+impl World<'_> {
+    pub async fn refresh_evidence(&self) -> Outcome {
+        let refreshed = evidence::refresh(&self.plane.as_function(Function::Reconciler)).await.unwrap();
+        if refreshed == 0 { Outcome::Skipped } else { Outcome::Done }
+    }
+
+    pub async fn check_verdicts(&mut self) {
+        // A verdict states its age, which can pass a full minute between two reads. A stale verdict differs twice.
+        if self.stale_verdict().await.is_some()
+            && let Some((workspace, details)) = self.stale_verdict().await
+        {
+            self.model.require(false, "8: a verdict is never stale", workspace, || details.clone());
+        }
+        let row = self.plane.db().conn().await.unwrap().query_one(CURRENT, &[]).await.unwrap();
+        let (current, correct): (i64, i64) = (row.get(0), row.get(1));
+        assert_eq!(current, correct, "a stored last run is stale");
+        self.stored_verdicts += usize::try_from(current).unwrap();
+    }
+
+    async fn stale_verdict(&self) -> Option<(Workspace, String)> {
+        let api = self.plane.as_function(Function::Api);
+        let conn = api.db.conn().await.unwrap();
+        let ids = Selection::Ids(self.workspaces.values().copied().map(WorkspaceId).collect());
+        let served = health::assess(&conn, &Selection::of_unit(None)).await.unwrap();
+        let computed = health::assess(&conn, &ids).await.unwrap();
+        self.workspaces.iter().find_map(|(workspace, id)| {
+            let [served, computed] = [&served, &computed].map(|all| json!(all.get(&WorkspaceId(*id))));
+            (served != computed).then(|| (*workspace, format!("served: {served}\ncomputed: {computed}")))
+        })
+    }
+}
