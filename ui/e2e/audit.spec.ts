@@ -74,7 +74,7 @@ test("an admin verifies the log, and the CLI accepts its export", async ({ page,
   await inspect(page, "audit-export", { filled: false });
   await page.getByRole("button", { name: "Done" }).click();
 
-  await page.route("**/api/v1/audit/verify", (route) =>
+  await page.route("**/api/v1/audit/verify?*", (route) =>
     route.fulfill({ json: { ok: true, chains: 1, entries: 5, broken: [] } }),
   );
   await page.getByRole("button", { name: "Verify" }).click();
@@ -83,11 +83,17 @@ test("an admin verifies the log, and the CLI accepts its export", async ({ page,
 
   // No API can corrupt the log.
   const broken = [{ chain_id: unit.id, sequence: 2, reason: "the hash does not match" }];
-  const json: Schemas["Verification"] = { ok: false, chains: 1, entries: 5, broken };
-  await page.route("**/api/v1/audit/verify", (route) => route.fulfill({ json }));
+  const restores = [{ acknowledged_at: "2026-01-31T00:00:00Z", lost_checkpoints: [{ first: 3, last: 4 }] }];
+  const counts = { ok: false, chains: 1, entries: 5, progress_percent: 50 };
+  const firstPage: Schemas["Verification"] = { ...counts, broken, restores: [], next_cursor: "next" };
+  const lastPage: Schemas["Verification"] = { ...counts, broken: [], restores };
+  await page.route("**/api/v1/audit/verify?*", (route) =>
+    route.fulfill({ json: route.request().url().includes("cursor=next") ? lastPage : firstPage }),
+  );
   await page.getByRole("button", { name: "Verify" }).click();
   await expect(page.getByRole("dialog")).toContainText("tampered with or corrupted");
   await expect(page.getByRole("row", { name: "Entry 2 the hash does not match" })).toBeVisible();
+  await expect(page.getByRole("dialog")).toContainText("Lost checkpoints: 3 to 4");
   await inspect(page, "audit-verification", { filled: false });
 });
 

@@ -2,11 +2,13 @@
 
 mod export;
 mod offline;
+pub(crate) mod online;
 
 use std::path::PathBuf;
 
 use chrono::{DateTime, Utc};
 use clap::{Args as ClapArgs, Subcommand};
+use plumbline_core::platform::audit::AcknowledgedRestore;
 use uuid::Uuid;
 
 use super::{users, workspaces};
@@ -86,7 +88,7 @@ pub async fn run(app: &App, command: AuditCommand) -> anyhow::Result<Outcome> {
     match command {
         AuditCommand::List(list) => self::list(app, *list).await,
         AuditCommand::Export { output, chain } => export::run(app, &output, chain).await,
-        AuditCommand::Verify(_) => verify(app).await,
+        AuditCommand::Verify(_) => online::verify(app, false).await,
     }
 }
 
@@ -125,21 +127,23 @@ async fn list(app: &App, mut list: ListArgs) -> anyhow::Result<Outcome> {
     })
 }
 
-async fn verify(app: &App) -> anyhow::Result<Outcome> {
-    let progress = app.screen.progress();
-    progress.now("verifying the audit chains");
-    let answer = app.client.call(routes::VERIFY_AUDIT, []).send().await?;
-    drop(progress);
-    let verdict: AuditVerdict = answer.read()?;
-    app.show(&answer, show)?;
-    Ok(Outcome::of(verdict.ok))
-}
-
-fn show(screen: &Screen, verdict: AuditVerdict) -> anyhow::Result<()> {
+fn show(screen: &Screen, verdict: AuditVerdict, restores: &[AcknowledgedRestore]) -> anyhow::Result<()> {
+    for restore in restores {
+        let at = restore.acknowledged_at.format("%Y-%m-%d %H:%M UTC");
+        let ranges =
+            Vec::from_iter(restore.lost_checkpoints.iter().map(|it| format!("{} to {}", it.first, it.last)));
+        let lost = if ranges.is_empty() { "none recorded".to_owned() } else { ranges.join(", ") };
+        screen.print(&format!("A database restore was acknowledged at {at}. Lost checkpoints: {lost}."))?;
+    }
     let size = format!("{} entries in {} chains", verdict.entries, verdict.chains);
     if verdict.ok {
         if verdict.checkpoint.is_none() {
             screen.note("No signed checkpoint exists yet, so only the hash chains were checked.");
+        }
+        if !restores.is_empty() {
+            return screen.print(&format!(
+                "The audit log lacks any entries written between a backup and its restore. The rest is valid: {size}."
+            ));
         }
         return screen.print(&format!("The audit log is intact: {size}."));
     }

@@ -24,6 +24,35 @@ async fn verify_fails_when_a_chain_is_broken() {
 }
 
 #[tokio::test]
+async fn an_interrupted_verification_resumes_with_its_earlier_failures() {
+    let server = FakeServer::start().await;
+    let plumb = Plumb::signed_in(&server).await;
+    let broken = json!([{ "chain_id": ID, "sequence": 7, "reason": "hash" }]);
+    let first = json!({ "ok": false, "entries": 10, "broken": broken, "next_cursor": "second" });
+    let last = json!({ "ok": false, "entries": 20, "broken": [] });
+    let refusal = Reply::problem(403, "forbidden", "Permission denied.");
+    server.on("GET", "/audit/verify", [Reply::json(&first), refusal, Reply::json(&last)]);
+
+    let ran = plumb.run(&["audit", "verify"]).await;
+    assert!(ran.code == 1 && ran.stdout.is_empty() && ran.stderr.contains("--resume"), "{ran:?}");
+    let ran = plumb.run(&["audit", "verify", "--resume", "--json"]).await;
+    assert_eq!((ran.code, ran.json()), (1, json!({ "ok": false, "entries": 20, "broken": broken })));
+    assert!(server.asked("GET", "/audit/verify")[2].query.contains("cursor=second"));
+    assert_eq!(plumb.run(&["audit", "verify", "--resume"]).await.code, 2, "nothing is left to resume");
+}
+
+#[tokio::test]
+async fn a_restored_log_passes_but_is_not_called_intact() {
+    let server = FakeServer::start().await;
+    let plumb = Plumb::signed_in(&server).await;
+    let lost = json!([{ "first": 3, "last": 4 }]);
+    let restore = json!({ "acknowledged_at": "2026-01-31T00:00:00Z", "lost_checkpoints": lost });
+    server.on("GET", "/audit/verify", [Reply::json(&json!({ "ok": true, "restores": [restore] }))]);
+    let ran = plumb.run(&["audit", "verify"]).await;
+    assert!(ran.code == 0 && ran.stdout.contains("3 to 4") && !ran.stdout.contains("intact"), "{ran:?}");
+}
+
+#[tokio::test]
 async fn a_checkpoint_that_does_not_hold_is_named() {
     let server = FakeServer::start().await;
     let plumb = Plumb::signed_in(&server).await;

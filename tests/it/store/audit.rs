@@ -53,7 +53,7 @@ pub(super) async fn checkpoint(plane: &TestPlane) -> bool {
 }
 
 /// What someone can do who owns the database.
-async fn tamper(conn: &Conn, sql: &str) {
+pub(super) async fn tamper(conn: &Conn, sql: &str) {
     let sql = format!("SET session_replication_role = replica; {sql}; SET session_replication_role = origin");
     conn.batch(&sql).await.expect("tampered");
 }
@@ -231,6 +231,9 @@ async fn a_history_that_was_rewritten_with_right_hashes_is_found_through_the_che
     let named = &found.broken[0];
     assert_eq!(named.sequence, 4, "the last entry that the checkpoint states: {named:?}");
     assert!(named.reason.contains("checkpoint"), "{named:?}");
+
+    assert!(checkpoint(&plane).await);
+    assert_eq!(verify(&plane).await.broken, found.broken, "a later checkpoint does not hide it");
 }
 
 #[tokio::test]

@@ -56,7 +56,7 @@ pub struct CheckpointLink<'a> {
 
 /// A walk along the checkpoints in the order of their numbers. A trusted signature vouches for all before it, because each
 /// body names the digest of the one before: so a key that was replaced need not be known for ever. Only the newest heads
-/// are kept: a chain that holds up to them held before.
+/// are kept.
 #[derive(Clone, Debug)]
 pub struct CheckpointWalk {
     sequence: i64,
@@ -73,6 +73,23 @@ impl Default for CheckpointWalk {
 }
 
 impl CheckpointWalk {
+    /// Continues after the checkpoint with the number and hash in `last`.
+    #[cfg(feature = "store")]
+    pub(super) fn resume(
+        last: Option<(i64, Sha256Digest)>,
+        heads: Vec<HeadView>,
+        unvouched: Option<i64>,
+    ) -> Self {
+        let (sequence, hash) = last.unwrap_or((0, NO_HASH));
+        Self { sequence, hash, heads, unvouched }
+    }
+
+    /// The heads of the last checkpoint that could be read.
+    #[cfg(feature = "store")]
+    pub(super) fn heads(&self) -> &[HeadView] {
+        &self.heads
+    }
+
     /// The number of the last checkpoint seen; 0 before the first.
     pub fn sequence(&self) -> i64 {
         self.sequence

@@ -4,22 +4,28 @@ use bytes::Bytes;
 use chrono::SecondsFormat;
 use serde_json::json;
 
-use super::checkpoint_walk::{CheckpointFault, CheckpointLink, CheckpointWalk, body_of};
+use super::AuditError;
+use super::checkpoint_walk::body_of;
 use super::keys;
-use super::rules::{self, Fault, NO_HASH};
+use super::rules::{self, NO_HASH};
 use super::signing;
 use super::store::{self, CheckpointRow};
-use super::views::{BrokenCheckpoint, CheckpointBody, CheckpointView, HeadView};
-use super::{AuditError, ChainId};
+use super::views::CheckpointBody;
 use crate::Deps;
 use crate::formats::digest::Sha256Digest;
-use crate::platform::db::Query;
 use crate::platform::ports::{BlobError, CheckpointSigner};
 
 const FORMAT: u32 = 1;
 
 /// Checkpoints read or copied at once.
-const BATCH: i64 = 100;
+pub(super) const BATCH: i64 = 100;
+
+/// The directory of the copies whose number another checkpoint had already taken.
+pub(super) const CONFLICTS: &str = "audit/conflicts";
+
+pub(super) fn conflict_key(row: &CheckpointRow) -> String {
+    format!("{CONFLICTS}/{}-{}.json", row.sequence, row.hash)
+}
 
 /// Where a checkpoint's copy lies.
 pub(super) fn key(sequence: i64) -> String {
@@ -53,8 +59,7 @@ async fn copy(deps: &Deps, row: &CheckpointRow) -> Result<(), BlobError> {
                 checkpoint.sequence = row.sequence,
                 "the object store has another audit checkpoint with this number; this is expected only after a restore"
             );
-            let beside = format!("audit/checkpoints/{}-{}.json", row.sequence, row.hash);
-            deps.blobs.put(&beside, text, "application/json").await
+            deps.blobs.put(&conflict_key(row), text, "application/json").await
         }
         other => other,
     }
@@ -98,62 +103,4 @@ async fn next(deps: &Deps, public_key: &keys::PublicKey) -> Result<Option<Checkp
         created_at: store::now(&conn).await?.to_rfc3339_opts(SecondsFormat::Micros, true),
         heads,
     }))
-}
-
-/// What the checkpoints say about the chains in scope: the newest one, and every place where an entry that it names is
-/// gone or different.
-pub(super) async fn verify(
-    deps: &Deps,
-    query: &impl Query,
-    trusted: &[keys::PublicKey],
-    chain: Option<ChainId>,
-) -> Result<(Option<CheckpointView>, Vec<(HeadView, Fault)>), AuditError> {
-    let mut walk = CheckpointWalk::default();
-    let mut faults = Vec::new();
-    loop {
-        let rows = store::checkpoints_after(query, walk.sequence(), BATCH).await?;
-        for row in &rows {
-            let link = CheckpointLink {
-                sequence: row.sequence,
-                hash: row.hash,
-                body: &row.body,
-                signed: keys::judge(trusted, &row.key_id, &row.body, &row.signature),
-            };
-            faults.extend(walk.step(&link).err().map(|fault| named(row.sequence, fault)));
-        }
-        if rows.is_empty() {
-            break;
-        }
-    }
-    faults.extend(walk.finish().map(|(sequence, fault)| named(sequence, fault)));
-    let next = walk.sequence() + 1;
-    // A copy beyond the last row says that rows were removed.
-    if deps.blobs.head(&key(next)).await?.is_some()
-        && store::checkpoints_after(query, walk.sequence(), 1).await?.is_empty()
-    {
-        faults.push(named(next, CheckpointFault::Lost));
-    }
-    if walk.sequence() == 0 && faults.is_empty() {
-        return Ok((None, Vec::new()));
-    }
-    let sequence = walk.sequence();
-    let heads: Vec<HeadView> = walk
-        .into_heads()
-        .into_iter()
-        .filter(|head| chain.is_none_or(|chain| chain == head.chain_id))
-        .collect();
-    let there = store::hashes_at(query, &heads).await?;
-    let broken: Vec<_> = heads
-        .into_iter()
-        .zip(there)
-        .filter(|(head, hash)| *hash != Some(head.hash))
-        .map(|(head, _)| (head, Fault::Checkpoint))
-        .collect();
-    faults.truncate(CheckpointView::FAULTS_MAX);
-    let ok = faults.is_empty() && broken.is_empty();
-    Ok((Some(CheckpointView { sequence, ok, faults }), broken))
-}
-
-fn named(sequence: i64, fault: CheckpointFault) -> BrokenCheckpoint {
-    BrokenCheckpoint { sequence, reason: fault.to_string() }
 }

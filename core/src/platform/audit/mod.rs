@@ -12,11 +12,17 @@ mod checkpoint_walk;
 #[cfg(feature = "store")]
 mod checkpoints;
 mod error;
+#[cfg(feature = "store")]
+mod export;
 #[cfg(feature = "signatures")]
 mod export_walk;
 #[cfg(feature = "signatures")]
 mod keys;
+#[cfg(feature = "store")]
+mod losses;
 mod model;
+#[cfg(feature = "store")]
+mod position;
 #[cfg(feature = "store")]
 mod redaction;
 #[cfg(feature = "store")]
@@ -47,6 +53,8 @@ pub(crate) use rules::canonical_json;
 pub use rules::{ChainWalk, Draft, Fault, Fields, Link, link_hash};
 #[cfg(feature = "store")]
 pub use signing::LocalSigner;
+#[doc(hidden)]
+pub use views::{AcknowledgedRestore, CheckpointRange, VerificationPage};
 pub use views::{
     Broken, BrokenCheckpoint, Chains, CheckpointBody, CheckpointView, EntryPage, EntryView, Export,
     ExportedEntry, HeadView, SignatureAlgorithm, SignedCheckpoint, Verification,

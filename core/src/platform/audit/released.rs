@@ -1,7 +1,7 @@
 //! Released functions that forward to their successors. Nothing else in this workspace calls them.
 
-use super::service::{Selection, list_selected};
-use super::{AuditError, EntryPage, Filter};
+use super::service::{Selection, list_selected, verify_page};
+use super::{AuditError, EntryPage, Filter, Verification};
 use crate::Deps;
 use crate::platform::access::Ctx;
 
@@ -15,4 +15,10 @@ pub async fn list(
     limit: Option<i64>,
 ) -> Result<EntryPage, AuditError> {
     list_selected(deps, ctx, filter, Selection::default(), cursor, limit).await
+}
+
+/// Checks every chain of the caller's scope from its first entry, and the checkpoints.
+#[plumbline_macros::boxed]
+pub async fn verify(deps: &Deps, ctx: &Ctx) -> Result<Verification, AuditError> {
+    Ok(verify_page(deps, ctx, None, None).await?.found)
 }

@@ -307,6 +307,12 @@ impl ChainWalk {
         Self { chain, sequence: 0, hash: NO_HASH }
     }
 
+    /// Continues from an earlier [`Self::position`].
+    #[cfg(feature = "store")]
+    pub(super) fn resume(chain: ChainId, (sequence, hash): (i64, Sha256Digest)) -> Self {
+        Self { chain, sequence, hash }
+    }
+
     /// Which chain.
     pub fn id(&self) -> ChainId {
         self.chain

@@ -13,8 +13,11 @@ use crate::platform::db::{DbError, Query};
 use crate::platform::page::PageRequest;
 
 pub use super::checkpoints::checkpoint;
-pub use super::released::list;
-pub use super::verification::{chains, export, verify};
+pub use super::export::{chains, export};
+pub(crate) use super::losses::unacknowledged_losses;
+pub use super::released::{list, verify};
+#[doc(hidden)]
+pub use super::verification::verify_page;
 
 /// Appends an entry to its chain. In a transaction, call it last: it locks the chain's head until the transaction ends.
 pub async fn record(query: &impl Query, entry: &Entry) -> Result<(), DbError> {
@@ -78,8 +81,8 @@ pub async fn list_selected(
         // A key whose owner is no longer an admin gets an error, not entries that silently lack details.
         Credential::Key { .. } => Permission::ReadAudit,
     })?;
-    let before: Option<Cursor> = cursor
-        .map(|text| text.parse().map_err(|()| invalid("cursor", "is not valid for this list")))
+    let before = cursor
+        .map(|text| parse_cursor(text).ok_or_else(|| invalid("cursor", "is not valid for this list")))
         .transpose()?;
     check_times(filter)?;
     let limit = PageRequest::new(limit, None, &deps.limits).limit;
@@ -104,6 +107,11 @@ pub async fn list_selected(
         .to_string()
     });
     Ok(EntryPage { items, next_cursor })
+}
+
+fn parse_cursor(text: &str) -> Option<(DateTime<Utc>, Cursor)> {
+    let cursor: Cursor = text.parse().ok()?;
+    Some((DateTime::from_timestamp_micros(cursor.micros).filter(|at| at.year() > 0)?, cursor))
 }
 
 /// Times of the common era: others are typing errors, and some of them Postgres cannot tell.

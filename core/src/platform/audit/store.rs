@@ -10,7 +10,7 @@ use tokio_postgres::types::Json;
 use super::Draft;
 use super::model::{ChainId, Cursor, Entry, Filter};
 use super::rules::{self, Content, Link};
-use super::views::{EntryView, HeadView};
+use super::views::{AcknowledgedRestore, EntryView, HeadView};
 use crate::formats::digest::Sha256Digest;
 use crate::platform::db::{DbError, Query, Row};
 
@@ -121,42 +121,66 @@ fn view(row: &Row) -> Result<EntryView, DbError> {
     })
 }
 
-/// Newest first; up to `limit` rows. Two statements, so that one unit's list follows its own index.
+const LIST: &str = "
+    SELECT chain_id, sequence, hash, business_unit_id, user_id, action, resource_type, resource_id, workspace_id, run_id,
+           details, created_at
+    FROM audit_page($1::integer, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)";
+
+/// Newest first; up to `limit` rows. `before` is a cursor with its time.
 pub(super) async fn list(
     query: &impl Query,
     chain: Option<ChainId>,
     filter: &Filter,
     excluded_actions: &[&str],
-    before: Option<Cursor>,
+    before: Option<(DateTime<Utc>, Cursor)>,
     limit: i64,
 ) -> Result<Vec<EntryView>, DbError> {
-    let (micros, sequence) = (before.map(|c| c.micros), before.map(|c| c.sequence));
-    let action = filter.action.as_deref();
-    let (resource_type, resource_id) = (filter.resource_type.as_deref(), filter.resource_id.as_deref());
-    let wanted: [&dyn crate::platform::db::Param; 9] = [
+    let (until, sequence, until_chain) = match before.filter(|(at, _)| filter.to.is_none_or(|to| *at < to)) {
+        Some((at, cursor)) => (Some(at), Some(cursor.sequence), Some(cursor.chain_id.0)),
+        None => (filter.to, None, None),
+    };
+    let chain = chain.map(|chain| chain.0);
+    let params: [&dyn crate::platform::db::Param; 13] = [
         &limit,
+        &chain,
         &filter.workspace_id,
         &filter.run_id,
-        &action,
         &filter.user_id,
-        &resource_type,
-        &resource_id,
+        &filter.action,
+        &filter.resource_type,
+        &filter.resource_id,
+        &excluded_actions,
         &filter.from,
-        &filter.to,
+        &until,
+        &sequence,
+        &until_chain,
     ];
-    let rows = match chain {
-        Some(chain) => {
-            let place: [&dyn crate::platform::db::Param; 3] = [&chain.0, &sequence, &excluded_actions];
-            query.query(include_str!("sql/list_chain.sql"), &[&wanted[..], &place[..]].concat()).await?
-        }
-        None => {
-            let before_chain = before.map(|c| c.chain_id.0);
-            let place: [&dyn crate::platform::db::Param; 4] =
-                [&micros, &sequence, &before_chain, &excluded_actions];
-            query.query(include_str!("sql/list_all.sql"), &[&wanted[..], &place[..]].concat()).await?
-        }
+    query.query(LIST, &params).await?.iter().map(view).collect()
+}
+
+// A recovery writes one entry per page, and ends with the step `credentials`.
+const RESTORES: &str = "
+    SELECT created_at, details -> 'lost_checkpoints'
+    FROM audit_page(100000, $1, NULL, NULL, NULL, 'installation.after_restore', NULL, NULL, '{}', NULL, NULL, NULL, NULL)
+    WHERE details ->> 'step' = 'credentials'";
+
+/// The completed recoveries after a restore, newest first.
+pub(super) async fn restores(query: &impl Query) -> Result<Vec<AcknowledgedRestore>, DbError> {
+    let rows = query.query(RESTORES, &[&ChainId::of(None).0]).await?;
+    let restore = |row: &Row| AcknowledgedRestore {
+        acknowledged_at: row.get(0),
+        lost_checkpoints: row.try_get::<_, Json<Vec<_>>>(1).map(|ranges| ranges.0).unwrap_or_default(),
     };
-    rows.iter().map(view).collect()
+    Ok(rows.iter().map(restore).collect())
+}
+
+const SIZE: &str = "
+    SELECT least(greatest(coalesce(sum(sequence), 0) + (SELECT coalesce(max(sequence), 0) FROM audit_checkpoints), 1), 1e15)::bigint
+    FROM audit_heads WHERE $1::uuid IS NULL OR chain_id = $1";
+
+/// The number of entries and checkpoints, going by their sequence numbers. At least 1.
+pub(super) async fn size(query: &impl Query, chain: Option<ChainId>) -> Result<i64, DbError> {
+    Ok(query.query_one(SIZE, &[&chain.map(|chain| chain.0)]).await?.get(0))
 }
 
 const HEADS: &str = "
@@ -211,24 +235,20 @@ pub(super) async fn walk(
     Ok(rows.into_iter().map(EntryRow).collect())
 }
 
-const STRAYS: &str = "
-    SELECT DISTINCT chain_id FROM audit_entries
-    WHERE ($1::uuid IS NULL OR chain_id = $1)
-      AND NOT EXISTS (SELECT 1 FROM audit_heads WHERE audit_heads.chain_id = audit_entries.chain_id)";
+const FIRST_CHAIN: &str = "
+    SELECT least((SELECT chain_id FROM audit_heads WHERE chain_id >= $1 AND sequence > 0 ORDER BY chain_id LIMIT 1),
+                 (SELECT chain_id FROM audit_entries WHERE chain_id >= $1 ORDER BY chain_id LIMIT 1))";
 
-/// Chains that have entries and no head: somebody removed it.
-pub(super) async fn headless(query: &impl Query, chain: Option<ChainId>) -> Result<Vec<ChainId>, DbError> {
-    let rows = query.query(STRAYS, &[&chain.map(|chain| chain.0)]).await?;
-    Ok(rows.iter().map(|row| ChainId(row.get(0))).collect())
+/// The lowest chain ID from `from` on that has a head or an entry.
+pub(super) async fn first_chain(query: &impl Query, from: ChainId) -> Result<Option<ChainId>, DbError> {
+    Ok(query.query_one(FIRST_CHAIN, &[&from.0]).await?.get::<_, Option<uuid::Uuid>>(0).map(ChainId))
 }
 
 const HASHES_AT: &str = "
-    SELECT named.chain_id, named.sequence, entry.hash
-    FROM unnest($1::uuid[], $2::bigint[]) AS named (chain_id, sequence)
-    LEFT JOIN audit_entries entry USING (chain_id, sequence)
-    ORDER BY named.chain_id";
+    SELECT (SELECT hash FROM audit_entries e WHERE e.chain_id = named.chain_id AND e.sequence = named.sequence) AS hash
+    FROM unnest($1::uuid[], $2::bigint[]) WITH ORDINALITY AS named (chain_id, sequence, place) ORDER BY place";
 
-/// The hashes of named entries, ordered by chain; `None` for one that is not there.
+/// The hashes of the named entries, in their order; `None` for one that is not there.
 pub(super) async fn hashes_at(
     query: &impl Query,
     heads: &[HeadView],
@@ -297,6 +317,15 @@ pub(super) async fn unstored_checkpoints(
     limit: i64,
 ) -> Result<Vec<CheckpointRow>, DbError> {
     query.query(UNSTORED, &[&limit]).await?.iter().map(checkpoint).collect()
+}
+
+const COPIED_UNTIL: &str = "
+    SELECT coalesce((SELECT min(sequence) - 1 FROM audit_checkpoints WHERE stored_at IS NULL AND sequence > 0),
+                    (SELECT max(sequence) FROM audit_checkpoints WHERE sequence > 0), 0)";
+
+/// The number up to which every checkpoint has been copied to the object store.
+pub(super) async fn copied_until(query: &impl Query) -> Result<i64, DbError> {
+    Ok(query.query_one(COPIED_UNTIL, &[]).await?.get(0))
 }
 
 const MARK_STORED: &str = "

@@ -128,6 +128,7 @@ pub struct BrokenCheckpoint {
 
 /// Result of an audit log verification.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+#[schema(as = VerificationRecord)]
 pub struct Verification {
     /// Whether the audit log passed verification.
     pub ok: bool,
@@ -144,6 +145,44 @@ pub struct Verification {
 impl Verification {
     /// Broken places reported at most.
     pub const BROKEN_MAX: usize = 100;
+}
+
+/// Result of an audit log verification, or of one page of it. The counts include earlier pages, and each failure is
+/// listed on one page only. `ok` is false until the last page, where it covers all pages.
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+#[schema(as = Verification)]
+#[non_exhaustive]
+pub struct VerificationPage {
+    /// The result so far.
+    #[serde(flatten)]
+    pub found: Verification,
+    /// Database restores that a superadmin acknowledged, newest first; only on the last page. Entries written between a
+    /// backup and its restore are missing, even if `ok` is true.
+    pub restores: Vec<AcknowledgedRestore>,
+    /// Estimated progress, from 0 to 100.
+    pub progress_percent: i64,
+    /// Pass as `cursor` to continue, within 24 hours of the first page; absent on the last page.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next_cursor: Option<String>,
+}
+
+/// Database restore that was acknowledged with `plumb admin after-restore`.
+#[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
+#[non_exhaustive]
+pub struct AcknowledgedRestore {
+    /// Time of the acknowledgment.
+    pub acknowledged_at: DateTime<Utc>,
+    /// Checkpoints that the object store had and the restored database lacked.
+    pub lost_checkpoints: Vec<CheckpointRange>,
+}
+
+/// Consecutive audit checkpoints.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct CheckpointRange {
+    /// Sequence number of the first checkpoint.
+    pub first: i64,
+    /// Sequence number of the last checkpoint, inclusive.
+    pub last: i64,
 }
 
 /// Audit log entry in the format used for offline verification.

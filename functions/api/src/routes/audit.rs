@@ -6,7 +6,7 @@ use chrono::{DateTime, Utc};
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::{RunId, UserId, WorkspaceId};
 use plumbline_core::platform::audit::service::Selection;
-use plumbline_core::platform::audit::{self, ChainId, Chains, EntryPage, Export, Filter, Verification};
+use plumbline_core::platform::audit::{self, ChainId, Chains, EntryPage, Export, Filter, VerificationPage};
 use serde::Deserialize;
 
 use crate::body::Query;
@@ -76,13 +76,25 @@ async fn list_audit_entries(
     Ok(Json(audit::service::list_selected(&deps, &ctx, &filter, selection, cursor, query.limit).await?))
 }
 
-/// Verify the audit log. Checks every hash chain in the caller's scope and the signed checkpoints. Admins only.
-#[utoipa::path(get, path = "/audit/verify", tag = "audit", responses((status = 200, body = Verification)))]
+#[derive(Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+struct VerifyQuery {
+    /// Maximum number of entries and checkpoints to check in this request, up to 10,000.
+    limit: Option<i64>,
+    /// The `next_cursor` value from the previous page.
+    cursor: Option<String>,
+}
+
+/// Verify the audit log. Checks every hash chain in the caller's scope and the signed checkpoints. Without `limit` and
+/// `cursor`, one request checks the whole log, which can time out. Admins only.
+#[utoipa::path(get, path = "/audit/verify", tag = "audit", params(VerifyQuery),
+    responses((status = 200, body = VerificationPage)))]
 async fn verify_audit_log(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-) -> Result<Json<Verification>, Problem> {
-    Ok(Json(audit::service::verify(&deps, &ctx).await?))
+    Query(query): Query<VerifyQuery>,
+) -> Result<Json<VerificationPage>, Problem> {
+    Ok(Json(audit::service::verify_page(&deps, &ctx, query.cursor.as_deref(), query.limit).await?))
 }
 
 #[derive(Deserialize, utoipa::IntoParams)]
