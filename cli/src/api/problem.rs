@@ -58,6 +58,7 @@ impl Problem {
             ("digest-mismatch", _) => {
                 "The plan has changed since you reviewed it. Review it again: plumb run show RUN"
             }
+            ("state-not-recovered", _) => "To continue without that state, add --discard-newer-state.",
             ("state-too-large", _) => {
                 "Use `plumb tf WORKSPACE -- apply` or `plumb state push`, which support states of any size."
             }

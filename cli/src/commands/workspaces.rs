@@ -16,6 +16,7 @@ pub(crate) mod overview;
 pub(crate) mod profiles;
 mod promote;
 mod share;
+pub(crate) mod unblock;
 mod view;
 pub(super) mod writes;
 
@@ -326,12 +327,7 @@ pub async fn run(app: &App, command: WorkspaceCommand) -> anyhow::Result<Outcome
             })
         }
         WorkspaceCommand::Unblock { workspace, note } => {
-            let id = find_id(app, &workspace).await?;
-            let call = app.client.call(routes::UNBLOCK_WORKSPACE, [&id]).body(json!({ "note": note }));
-            let document = call.send().await?;
-            app.show(&document, |screen, workspace: Workspace| {
-                screen.print(&format!("Unblocked {}.", workspace.name))
-            })
+            unblock::run(app, unblock::UnblockArgs { workspace, note, discard_newer_state: false }).await
         }
     }
 }

@@ -3,6 +3,8 @@
 //! Anything that the restored database shows as unfinished may have happened since. The work is split into steps and
 //! pages that each fit one request. Every page commits by itself and can be repeated.
 
+use std::time::Duration;
+
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use uuid::Uuid;
@@ -13,7 +15,7 @@ use crate::Deps;
 use crate::delivery::runs::{self, RunError};
 use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
 use crate::platform::access::{Ctx, Permission};
-use crate::platform::audit::{self, Action};
+use crate::platform::audit::{self, Action, CheckpointRange};
 use crate::platform::db::DbError;
 use crate::platform::tasks::{self, FinishedOutcome, TaskError, TaskKind, holds};
 use crate::state_backend::tfstates::service::{HeadCheck, check_head};
@@ -21,6 +23,7 @@ use crate::targets::workspaces;
 
 /// Tasks, runs or workspaces per request. The states of a page are checked concurrently.
 const PAGE_ROWS: i64 = 25;
+const STORE_TIMEOUT: Duration = Duration::from_secs(15);
 const PAUSE_REASON: &str = "the database was restored from a backup";
 const MAY_HAVE_RUN: &str = "the database was restored from a backup, and this operation may have run since";
 
@@ -140,6 +143,11 @@ pub async fn advance(deps: &Deps, ctx: &Ctx, at: RestorePosition) -> Result<Rest
 
 /// Audits a page. The steps that are a single transaction commit with their entry.
 async fn record(deps: &Deps, ctx: &Ctx, at: RestorePosition, findings: usize) -> Result<(), DbError> {
+    let mut details = json!({ "step": at.step, "after": at.after, "findings": findings });
+    if at.step == RestoreStep::Credentials {
+        let lost = Box::pin(lost_checkpoints(deps)).await;
+        details["lost_checkpoints"] = json!(lost);
+    }
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     match at.step {
@@ -147,9 +155,20 @@ async fn record(deps: &Deps, ctx: &Ctx, at: RestorePosition, findings: usize) ->
         RestoreStep::Credentials => store::raise_epoch(&tx).await?,
         RestoreStep::Tasks | RestoreStep::Runs | RestoreStep::States => {}
     }
-    let details = json!({ "step": at.step, "after": at.after, "findings": findings });
     audit::service::record(&tx, &holds::entry(ctx, Action::InstallationAfterRestore, details)).await?;
     tx.commit().await
+}
+
+/// A failing object store must not keep old credentials valid. No loss is acknowledged then, so audit verification fails
+/// until the recovery is repeated.
+async fn lost_checkpoints(deps: &Deps) -> Vec<CheckpointRange> {
+    let error = match tokio::time::timeout(STORE_TIMEOUT, audit::service::unacknowledged_losses(deps)).await {
+        Ok(Ok(lost)) => return lost,
+        Ok(Err(error)) => error.to_string(),
+        Err(elapsed) => elapsed.to_string(),
+    };
+    tracing::error!(%error, "the audit checkpoints could not be compared with the object store");
+    Vec::new()
 }
 
 /// Makes a task that changes infrastructure a dead letter, and queues any other running attempt again.
@@ -167,7 +186,7 @@ async fn end_task(
     if !kind.changes_infrastructure() {
         // Queuing would forget a cancellation. The lease sweep ends such an attempt, whose executor is revoked.
         if locked.is_running && !locked.is_cancelled {
-            tasks::service::give_back(&tx, task.lease, std::time::Duration::ZERO, PAUSE_REASON).await?;
+            tasks::service::give_back(&tx, task.lease, Duration::ZERO, PAUSE_REASON).await?;
         }
         tx.commit().await?;
         return Ok(None);
@@ -206,19 +225,22 @@ async fn cancel_run(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Option<RestoreF
 
 async fn check_state(deps: &Deps, ctx: &Ctx, workspace: &Named) -> Result<Option<RestoreFinding>, DbError> {
     let id = WorkspaceId(workspace.id);
-    let (kind, detail) = match check_head(deps, id).await? {
+    let (kind, detail, newer) = match check_head(deps, id).await? {
         HeadCheck::Current => return Ok(None),
         HeadCheck::Unverified(why) => {
             return Ok(Some(finding(RestoreFindingKind::StateUnverified, workspace, why)));
         }
         HeadCheck::Moved(key) => {
-            (RestoreFindingKind::StateMoved, format!("the object store has a newer state: {key}"))
+            (RestoreFindingKind::StateMoved, format!("the object store has a newer state: {key}"), Some(key))
         }
-        HeadCheck::Missing(key) => {
-            (RestoreFindingKind::StateMissing, format!("the object store lacks the current state: {key}"))
-        }
+        HeadCheck::Missing(key) => (
+            RestoreFindingKind::StateMissing,
+            format!("the object store lacks the current state: {key}"),
+            None,
+        ),
     };
-    block(deps, ctx, workspace.business_unit_id, id, &format!("{PAUSE_REASON}, and {detail}")).await?;
+    let reason = format!("{PAUSE_REASON}, and {detail}");
+    block(deps, ctx, workspace.business_unit_id, id, &reason, newer.as_deref()).await?;
     Ok(Some(finding(kind, workspace, detail)))
 }
 
@@ -228,9 +250,14 @@ async fn block(
     unit: BusinessUnitId,
     id: WorkspaceId,
     reason: &str,
+    newer_state: Option<&str>,
 ) -> Result<(), DbError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
+    // Also if a lost apply has already blocked the workspace.
+    if newer_state.is_some() {
+        store::set_newer_state(&tx, id, newer_state).await?;
+    }
     if workspaces::service::block_without_run(&tx, id, reason).await? {
         let details = json!({ "reason": reason });
         let actor = ctx.actor.clone();

@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use crate::formats::ids::{BusinessUnitId, RunId};
+use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
 use crate::platform::db::{DbError, Query, Row, Tx, word};
 use crate::platform::tasks::{ClaimedTask, TaskKind, claimed_from_row, holds};
 
@@ -149,4 +149,18 @@ const FIND_INSTANCE: &str = "
 
 pub(super) async fn find_instance(query: &impl Query, id: Uuid) -> Result<Option<Named>, DbError> {
     Ok(query.query_opt(FIND_INSTANCE, &[&id]).await?.as_ref().map(named))
+}
+
+const SET_NEWER_STATE: &str = "UPDATE workspaces SET newer_state_key = $2 WHERE id = $1";
+
+pub(super) async fn set_newer_state(tx: &Tx<'_>, id: WorkspaceId, key: Option<&str>) -> Result<(), DbError> {
+    tx.execute(SET_NEWER_STATE, &[&id, &key]).await?;
+    Ok(())
+}
+
+const LOCK_NEWER_STATE: &str = "SELECT newer_state_key FROM workspaces WHERE id = $1 FOR NO KEY UPDATE";
+
+/// The object key of the newer state that the recovery found for the workspace.
+pub(super) async fn lock_newer_state(query: &impl Query, id: WorkspaceId) -> Result<Option<String>, DbError> {
+    Ok(query.query_opt(LOCK_NEWER_STATE, &[&id]).await?.and_then(|row| row.get(0)))
 }

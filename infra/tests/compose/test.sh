@@ -332,6 +332,9 @@ restore_database_only() {
   ! plumb admin after-restore --yes --json >"$scratch/findings" 2>>"$scratch/commands.log" || die "after-restore found nothing"
   key=$(jq -ser '.[].findings[] | select(.kind == "state_moved") | .detail' "$scratch/findings" | grep -o 'states/.*')
   inside server plumbline-server get-object "$key" | cmp - "$scratch/newer.tfstate"
+  sign_in
+  refuses "newer state" plumb workspace unblock "$workspace" --note "not pushed"
+  equal "audit verdict and acknowledged restores" "true 2" "$(plumb audit verify --json | jq -r '"\(.ok) \(.restores | length)"')"
 }
 
 state_is_served() { plumb state pull --quiet slow | cmp - "$scratch/newer.tfstate"; }

@@ -46,6 +46,29 @@ async fn as_root(plane: &TestPlane, method: &str, path: &str) -> Value {
     answer
 }
 
+async fn unblock(backend: &Backend, discard: bool) -> (StatusCode, Value) {
+    let token = backend.plane.login(ADMIN_EMAIL).await;
+    let path = format!("/api/v1/workspaces/{}/unblock", backend.workspace);
+    let body = json!({ "note": "checked", "discard_newer_state": discard });
+    let (status, _, answer) = backend.plane.call("POST", &path, token.as_str(), body).await;
+    (status, answer)
+}
+
+/// Creates checkpoints, each after a new audit entry.
+async fn add_checkpoints(plane: &TestPlane, count: usize) {
+    for _ in 0..count {
+        // Stays below the rate limit for sign-ins.
+        plane.advance(std::time::Duration::from_secs(61)).await;
+        plane.login(ADMIN_EMAIL).await;
+        assert!(audit::service::checkpoint(&plane.as_function(Function::Reconciler)).await.unwrap());
+    }
+}
+
+async fn assert_lost(plane: &TestPlane, numbers: &str) {
+    let found = as_root(plane, "GET", "audit/verify").await;
+    assert!(found["ok"] == false && found["checkpoint"]["faults"].to_string().contains(numbers), "{found}");
+}
+
 async fn backend() -> Backend {
     let plane = TestPlane::start().await;
     plane.admin_token().await;
@@ -116,10 +139,74 @@ async fn a_state_written_after_the_backup_blocks_only_its_workspace() {
     assert_eq!(plane.deps.blobs.get(key).await.unwrap(), newest.as_bytes());
     let workspace = as_root(plane, "GET", &format!("workspaces/{}", backend.workspace)).await;
     assert!(workspace["blocked"]["reason"].as_str().unwrap().ends_with(key), "{workspace}");
+    let (status, problem) = unblock(&backend, false).await;
+    assert_eq!((status, problem["key"].as_str()), (StatusCode::CONFLICT, Some(key)), "{problem}");
 
     let token = plane.login(ADMIN_EMAIL).await;
     assert_eq!(backend.send_as(&token, "POST", &backend.path(), newest).await.0, StatusCode::OK);
     assert!(recover(plane).await.is_empty(), "pushing the named file repairs the state");
+    assert_eq!(unblock(&backend, false).await.0, StatusCode::OK);
+}
+
+#[tokio::test]
+async fn another_push_does_not_recover_a_newer_state_and_discarding_it_is_audited() {
+    let backend = backend().await;
+    let plane = &backend.plane;
+    assert_eq!(backend.write(None, &state(1, "l", "old")).await.0, StatusCode::OK);
+    back_up(plane).await;
+    assert_eq!(backend.write(None, &state(2, "l", "newer")).await.0, StatusCode::OK);
+    restore(plane).await;
+    let block = "UPDATE workspaces SET blocked_at = now(), blocked_reason = 'an apply was lost'";
+    plane.db().conn().await.unwrap().batch(block).await.unwrap();
+    recover(plane).await;
+    let (token, other) = (plane.login(ADMIN_EMAIL).await, state(2, "l", "other"));
+    assert_eq!(backend.send_as(&token, "POST", &backend.path(), other).await.0, StatusCode::OK);
+
+    let (_, problem) = unblock(&backend, false).await;
+    assert!(problem["type"].as_str().unwrap().ends_with("state-not-recovered"), "{problem}");
+    assert_eq!(unblock(&backend, true).await.0, StatusCode::OK);
+    let log = as_root(plane, "GET", "audit?action=workspace.unblock").await;
+    assert_eq!(log["items"].as_array().unwrap().len(), 1);
+    assert_eq!(log["items"][0]["details"]["discarded_state"], problem["key"]);
+}
+
+#[tokio::test]
+async fn lost_checkpoints_fail_verification_until_the_restore_is_acknowledged() {
+    let plane = &TestPlane::start().await;
+    plane.admin_token().await;
+    add_checkpoints(plane, 1).await;
+    back_up(plane).await;
+    add_checkpoints(plane, 3).await;
+    restore(plane).await;
+    // Before, while and after the database uses the numbers again.
+    for count in [0, 1, 4] {
+        add_checkpoints(plane, count).await;
+        assert_lost(plane, "numbers 2 to 4").await;
+    }
+    recover(plane).await;
+    let found = as_root(plane, "GET", "audit/verify?limit=1000").await;
+    assert_eq!(found["ok"], true, "{found}");
+    assert_eq!(found["restores"][0]["lost_checkpoints"], json!([{ "first": 2, "last": 4 }]));
+}
+
+#[tokio::test]
+async fn an_acknowledged_restore_does_not_cover_a_later_loss_of_the_same_numbers() {
+    let plane = &TestPlane::start().await;
+    plane.admin_token().await;
+    back_up(plane).await;
+    add_checkpoints(plane, 4).await;
+    restore(plane).await;
+    recover(plane).await;
+    add_checkpoints(plane, 3).await;
+    assert_eq!(as_root(plane, "GET", "audit/verify").await["ok"], true);
+
+    let cut = "BEGIN; SET LOCAL session_replication_role = replica;
+               DELETE FROM audit_checkpoints WHERE sequence > 1; COMMIT";
+    plane.db().conn().await.unwrap().batch(cut).await.unwrap();
+    for count in [0, 5] {
+        add_checkpoints(plane, count).await;
+        assert_lost(plane, "numbers 2 to 3").await;
+    }
 }
 
 #[tokio::test]
@@ -148,6 +235,6 @@ async fn audit_checkpoints_continue_beside_those_made_after_the_backup() {
 
     assert!(audit::service::checkpoint(&reconciler).await.unwrap());
     assert_eq!(plane.deps.blobs.get("audit/checkpoints/1.json").await.unwrap(), first);
-    let copies = plane.deps.blobs.list_after("audit/checkpoints", None).await.unwrap().unwrap();
-    assert_eq!(copies.len(), 2, "{copies:?}");
+    let copies = plane.deps.blobs.list_after("audit/conflicts", None).await.unwrap().unwrap();
+    assert_eq!(copies.len(), 1, "{copies:?}");
 }

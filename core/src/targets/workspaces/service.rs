@@ -44,6 +44,17 @@ pub async fn unblock(
     id: WorkspaceId,
     note: &str,
 ) -> Result<Workspace, WorkspaceError> {
+    unblock_discarding(tx, ctx, id, note, None).await
+}
+
+/// [`unblock`], which also audits the object key of a newer state that the user discards.
+pub(crate) async fn unblock_discarding(
+    tx: &Tx<'_>,
+    ctx: &Ctx,
+    id: WorkspaceId,
+    note: &str,
+    discarded_state: Option<&str>,
+) -> Result<Workspace, WorkspaceError> {
     ctx.require(Permission::AdministerState)?;
     let length = note.trim().chars().count();
     if length == 0 || length > NOTE_CHARS_MAX {
@@ -57,7 +68,10 @@ pub async fn unblock(
     }
     store::unblock(tx, id).await?;
     let after = store::find(tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)?;
-    let details = json!({ "note": note, "reason": blocked.reason });
+    let mut details = json!({ "note": note, "reason": blocked.reason });
+    if let Some(key) = discarded_state {
+        details["discarded_state"] = key.into();
+    }
     let mut entry = entry(ctx, Action::WorkspaceUnblock, &after, details);
     entry.run_id = blocked.run_id;
     audit::service::record(tx, &entry).await?;

@@ -1,6 +1,7 @@
 //! What can go wrong with a workspace, on the wire.
 
 use axum::http::StatusCode;
+use plumbline_core::orchestration::unblocking::UnblockError;
 use plumbline_core::targets::workspaces::writes::WriteError;
 use plumbline_core::targets::workspaces::{InvalidField, Locked, WorkspaceError};
 use serde_json::json;
@@ -61,6 +62,20 @@ impl From<WorkspaceError> for Problem {
             WorkspaceError::Blob(error) => error.into(),
             WorkspaceError::Db(error) => error.into(),
             WorkspaceError::Seal(error) => Self::internal(&error),
+        }
+    }
+}
+
+impl From<UnblockError> for Problem {
+    fn from(error: UnblockError) -> Self {
+        let detail = error.to_string();
+        match error {
+            UnblockError::NewerState(key) => {
+                Self::new(StatusCode::CONFLICT, "state-not-recovered", "A newer state exists", detail)
+                    .with("key", key)
+            }
+            UnblockError::Workspace(error) => error.into(),
+            UnblockError::Db(error) => error.into(),
         }
     }
 }

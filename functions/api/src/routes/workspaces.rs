@@ -10,12 +10,12 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use plumbline_core::Deps;
-use plumbline_core::delivery::{runs, workspace_locks};
+use plumbline_core::delivery::workspace_locks;
 use plumbline_core::formats::ids::{TaskId, WorkspaceId};
 use plumbline_core::orchestration::overviews::{
     self, AssessedWorkspace, HealthStatus, WorkspaceView, health,
 };
-use plumbline_core::orchestration::workspace_edits;
+use plumbline_core::orchestration::{unblocking, workspace_edits};
 use plumbline_core::platform::access::Ctx;
 use plumbline_core::platform::page::{Page, PageRequest};
 use plumbline_core::targets::discovery::{self, DiscoverBody, ImportBody};
@@ -336,6 +336,9 @@ async fn read_workspace_declarations(
 struct Unblock {
     /// What was checked and decided. Recorded in the audit log.
     note: String,
+    /// After a database restore, unblock although the newer state in the object store has not been pushed. Recorded in
+    /// the audit log. Default: `false`.
+    discard_newer_state: Option<bool>,
 }
 
 /// Unblock a workspace so that it accepts runs again. First review what the interrupted apply changed. Admins only.
@@ -343,7 +346,7 @@ struct Unblock {
     params(("id" = Uuid, Path)),
     responses(
         (status = 200, body = AssessedWorkspace),
-        (status = 409, description = "The workspace is not blocked, or a quarantined state must be promoted or discarded first."),
+        (status = 409, description = "The workspace is not blocked, or a quarantined or newer state must be resolved first."),
     ))]
 async fn unblock_workspace(
     State(deps): State<Deps>,
@@ -351,14 +354,7 @@ async fn unblock_workspace(
     Path(id): Path<WorkspaceId>,
     Body(request): Body<Unblock>,
 ) -> Result<Response, Problem> {
-    deps.db
-        .transaction(async |tx| {
-            workspaces::service::unblock(tx, &ctx, id, &request.note).await?;
-            runs::service::start_waiting(tx, &deps, id).await?;
-            Ok::<_, Problem>(())
-        })
-        .await?;
-    deps.waker.wake(Duration::ZERO).await;
+    unblocking::unblock(&deps, &ctx, id, &request.note, request.discard_newer_state.unwrap_or(false)).await?;
     let workspace = workspaces::service::get(&deps, &ctx, id).await?;
     answer(&deps, &ctx, &HeaderMap::new(), workspace).await
 }

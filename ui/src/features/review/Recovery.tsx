@@ -6,10 +6,10 @@ import { useUnit } from "@/app/user";
 import { Await, ErrorNotice } from "@/components/Await";
 import { LinkButton } from "@/components/Button";
 import { Command } from "@/components/Code";
-import { ActionButton, DialogButton, FormDialog } from "@/components/Dialog";
-import { TextArea } from "@/components/Fields";
+import { ActionButton, DialogButton } from "@/components/Dialog";
 import { Notice, Status } from "@/components/Status";
 import { AccessLink } from "@/features/access/AccessLink";
+import { UnblockDialog } from "@/features/workspaces/UnblockDialog";
 import { capitalize, count } from "@/text/format";
 import { type Run, useProgress } from "./queries";
 import styles from "./Recovery.module.css";
@@ -113,31 +113,7 @@ function Checklist({ run, reason }: { run: Run; reason: string }): ReactNode {
             </p>
             {unit.can("administer_state") && (
               <DialogButton small label="Unblock" isDisabled={unresolved > 0}>
-                {(close) => (
-                  <FormDialog
-                    title={`Unblock ${run.workspace_name}`}
-                    submit="Unblock workspace"
-                    onClose={close}
-                    onSubmit={(values) =>
-                      api.post("/api/v1/workspaces/{id}/unblock", {
-                        path,
-                        body: { note: values.text("note") },
-                      })
-                    }
-                  >
-                    <p>
-                      Waiting runs start at once. The next apply creates any unrecorded resource a second
-                      time.
-                    </p>
-                    <TextArea
-                      name="note"
-                      label="What you checked"
-                      hint="Recorded in the audit log."
-                      required
-                      autoFocus
-                    />
-                  </FormDialog>
-                )}
+                {(close) => <UnblockDialog id={run.workspace_id} name={run.workspace_name} onClose={close} />}
               </DialogButton>
             )}
           </div>

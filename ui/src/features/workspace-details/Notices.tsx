@@ -19,6 +19,7 @@ import { ConfirmEnvironmentButton } from "@/features/workspaces/ConfirmEnvironme
 import { lookOfReason } from "@/features/workspaces/HealthStatus";
 import { MissingAccounts } from "@/features/workspaces/MissingAccounts";
 import { SelectorChanges } from "@/features/workspaces/SelectorChanges";
+import { UnblockDialog } from "@/features/workspaces/UnblockDialog";
 import { AcceptFindingsButton } from "./Baseline";
 
 type Props = { workspace: Schema<"Workspace"> };
@@ -195,7 +196,6 @@ function Locked({ workspace, locked }: Props & { locked: Schema<"Locked"> }): Re
 }
 
 function Blocked({ workspace: { id, name }, blocked }: Props & { blocked: Schema<"Blocked"> }): ReactNode {
-  const api = useApi();
   const { can, path } = useUnit();
   return (
     <Notice
@@ -215,32 +215,7 @@ function Blocked({ workspace: { id, name }, blocked }: Props & { blocked: Schema
           )}
           {can("administer_state") && (
             <DialogButton label="Unblock" small>
-              {(close) => (
-                <FormDialog
-                  title={`Unblock ${name}?`}
-                  submit="Unblock workspace"
-                  danger
-                  onSubmit={(values) =>
-                    api.post("/api/v1/workspaces/{id}/unblock", {
-                      path: { id },
-                      body: { note: values.text("note") },
-                    })
-                  }
-                  onClose={close}
-                >
-                  <p>
-                    Waiting runs start. First resolve quarantined states and import unrecorded resources, or
-                    the next apply creates them a second time.
-                  </p>
-                  <TextArea
-                    name="note"
-                    label="What you checked"
-                    required
-                    autoFocus
-                    hint="Recorded in the audit log."
-                  />
-                </FormDialog>
-              )}
+              {(close) => <UnblockDialog id={id} name={name} onClose={close} />}
             </DialogButton>
           )}
         </>

@@ -9,6 +9,7 @@ use super::writes::home_of;
 use crate::Deps;
 use crate::formats::ids::WorkspaceId;
 use crate::platform::db::DbError;
+use crate::platform::ports::holds;
 use crate::state_backend::tfstates::StateError;
 use crate::state_backend::tfstates::store::{self, StateRow};
 use crate::targets::state_stores;
@@ -39,6 +40,35 @@ pub(crate) async fn check_head(deps: &Deps, workspace_id: WorkspaceId) -> Result
         Ok(Err(error)) => Ok(HeadCheck::Unverified(error.to_string())),
         Err(_) => Ok(HeadCheck::Unverified("the object store did not respond in time".into())),
     }
+}
+
+/// Whether the file of a [`HeadCheck::Moved`] has since been pushed. False if it cannot be read. Contents are compared,
+/// because any other push would also hide the file from [`check_head`].
+pub(crate) async fn is_recovered(deps: &Deps, workspace_id: WorkspaceId, key: &str) -> Result<bool, DbError> {
+    let row = store::find(&deps.db.conn().await?, None, workspace_id).await?;
+    // A workspace that keeps its own backend has only lost a copy.
+    let Some(row) = row.filter(|row| !row.is_external) else { return Ok(true) };
+    let error = match tokio::time::timeout(TIMEOUT, Box::pin(has_version_of(deps, &row, key))).await {
+        Ok(Ok(found)) => return Ok(found),
+        Ok(Err(StateError::Db(error))) => return Err(error),
+        Ok(Err(error)) => error.to_string(),
+        Err(elapsed) => elapsed.to_string(),
+    };
+    tracing::warn!(workspace.id = %workspace_id, %error, "the newer state could not be read");
+    Ok(false)
+}
+
+async fn has_version_of(deps: &Deps, row: &StateRow, key: &str) -> Result<bool, StateError> {
+    let home = home_of(deps, row).await?;
+    let Some(file) = home.blobs.head(key).await? else { return Ok(false) };
+    let size_bytes = i64::try_from(file.size_bytes).unwrap_or(i64::MAX);
+    let digests = store::list_digests_of_size(&deps.db.conn().await?, row.workspace_id, size_bytes).await?;
+    for digest in digests {
+        if holds(&*home.blobs, key, file.size_bytes, digest).await? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 async fn compare(deps: &Deps, row: &StateRow) -> Result<HeadCheck, StateError> {

@@ -1,0 +1,62 @@
+//! Unblocks a workspace, unless a restore left a newer state behind that has been neither pushed nor discarded.
+
+use std::time::Duration;
+
+use super::restores_store as store;
+use crate::Deps;
+use crate::delivery::runs;
+use crate::formats::ids::WorkspaceId;
+use crate::platform::access::{Ctx, Permission};
+use crate::platform::db::DbError;
+use crate::state_backend::tfstates::service::is_recovered;
+use crate::targets::workspaces::{self, WorkspaceError};
+
+/// Why a workspace stays blocked.
+#[derive(Debug, thiserror::Error)]
+pub enum UnblockError {
+    /// The object key of the newer state.
+    #[error(
+        "the database was restored, and no state version matches the newer state {0}; download that file from the \
+         object store and upload it with `plumb state push`, or the next apply may create its resources a second time"
+    )]
+    NewerState(String),
+    /// The workspace cannot be unblocked for another reason.
+    #[error(transparent)]
+    Workspace(#[from] WorkspaceError),
+    /// The database failed.
+    #[error(transparent)]
+    Db(#[from] DbError),
+}
+
+/// Unblocks the workspace and starts its next waiting run.
+#[plumbline_macros::boxed]
+pub async fn unblock(
+    deps: &Deps,
+    ctx: &Ctx,
+    id: WorkspaceId,
+    note: &str,
+    discard_newer_state: bool,
+) -> Result<(), UnblockError> {
+    ctx.require(Permission::AdministerState).map_err(WorkspaceError::from)?;
+    workspaces::service::get(deps, ctx, id).await?;
+    // No connection is held while the object store is read.
+    let newer = store::lock_newer_state(&deps.db.conn().await?, id).await?;
+    let recovered = match newer {
+        Some(key) => is_recovered(deps, id, &key).await?.then_some(key),
+        None => None,
+    };
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    let unpushed = store::lock_newer_state(&tx, id).await?.filter(|key| Some(key) != recovered.as_ref());
+    // First, so that its refusals take precedence. The refusal below rolls it back.
+    workspaces::service::unblock_discarding(&tx, ctx, id, note, unpushed.as_deref()).await?;
+    if let Some(key) = unpushed.filter(|_| !discard_newer_state) {
+        return Err(UnblockError::NewerState(key));
+    }
+    store::set_newer_state(&tx, id, None).await?;
+    runs::service::start_waiting(&tx, deps, id).await.map_err(WorkspaceError::from)?;
+    tx.commit().await?;
+    drop(conn);
+    deps.waker.wake(Duration::ZERO).await;
+    Ok(())
+}

@@ -1,0 +1,44 @@
+import { type ReactNode, useState } from "react";
+import { hasStatus } from "@/api/errors";
+import { useApi } from "@/api/queries";
+import { FormDialog } from "@/components/Dialog";
+import { Checkbox, TextArea } from "@/components/Fields";
+
+type Props = { id: string; name: string; onClose(): void };
+
+/** Offers to discard a newer state only after the server has refused because of it. */
+export function UnblockDialog({ id, name, onClose }: Props): ReactNode {
+  const api = useApi();
+  const [hasNewerState, setHasNewerState] = useState(false);
+  async function unblock(note: string, discard: boolean): Promise<void> {
+    const body = { note, discard_newer_state: discard || undefined };
+    try {
+      await api.post("/api/v1/workspaces/{id}/unblock", { path: { id }, body });
+    } catch (error) {
+      if (hasStatus(error, 409) && error.slug === "state-not-recovered") setHasNewerState(true);
+      throw error;
+    }
+  }
+  return (
+    <FormDialog
+      title={`Unblock ${name}?`}
+      submit="Unblock workspace"
+      danger
+      onSubmit={(values) => unblock(values.text("note"), values.flag("discard_newer_state"))}
+      onClose={onClose}
+    >
+      <p>
+        Waiting runs start. First resolve quarantined states and import unrecorded resources, or the next
+        apply creates them a second time.
+      </p>
+      <TextArea name="note" label="What you checked" required autoFocus hint="Recorded in the audit log." />
+      {hasNewerState && (
+        <Checkbox
+          name="discard_newer_state"
+          label="Discard the newer state"
+          hint="Runs use the current state. The file stays in the object store, and the audit log names it."
+        />
+      )}
+    </FormDialog>
+  );
+}
