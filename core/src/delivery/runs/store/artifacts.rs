@@ -37,12 +37,12 @@ pub(crate) struct StoredArtifact {
 
 const BEGIN: &str = include_str!("../sql/begin_artifact.sql");
 
-/// Returns the size and digest that the attempt first declared for the kind. `None` if the lease is lost.
+/// Returns the key, size and digest that the attempt first declared for the kind. `None` if the lease is lost.
 pub(crate) async fn begin(
     conn: &Conn,
     caller: &ExecutorCaller,
     new: &NewArtifact<'_>,
-) -> Result<Option<(u64, Option<Sha256Digest>)>, DbError> {
+) -> Result<Option<(String, u64, Option<Sha256Digest>)>, DbError> {
     let sha256: &[u8] = &new.terms.sha256.0;
     let params: [&dyn Param; 12] = [
         &new.blob_id,
@@ -60,10 +60,10 @@ pub(crate) async fn begin(
     ];
     let row = match conn.query_opt(BEGIN, &params).await {
         // The same request, repeated while the first was under way, waited for it: now it finds what that wrote.
-        Err(error) if error.is_duplicate_of("blobs_key") => conn.query_opt(BEGIN, &params).await?,
+        Err(error) if error.is_duplicate_of("artifacts_once") => conn.query_opt(BEGIN, &params).await?,
         first => first?,
     };
-    Ok(row.map(|row| (size_bytes(&row), digest(&row, "sha256"))))
+    Ok(row.map(|row| (row.get("key"), size_bytes(&row), digest(&row, "sha256"))))
 }
 
 const OF_ATTEMPT: &str = "

@@ -5,7 +5,7 @@ use crate::delivery::runs::store::artifacts::NewArtifact;
 pub(crate) use crate::delivery::runs::store::artifacts::find;
 use crate::delivery::runs::{RunError, store};
 use crate::formats::digest::Sha256Digest;
-use crate::formats::ids::RunId;
+use crate::formats::ids::{BlobId, RunId};
 use crate::formats::protocol::{ArtifactKind, Presigned, RunPhase, UploadBegin};
 use crate::platform::attempts::ExecutorCaller;
 use crate::platform::db::{DbError, Query};
@@ -57,14 +57,16 @@ pub async fn begin(
     if upload.size_bytes > ARTIFACT_BYTES_MAX {
         return Err(RunError::Artifact { kind, reason: "exceeds the 1 GiB size limit" });
     }
-    let key = format!("runs/{}/{}/{}/{}", caller.business_unit_id, caller.run_id, caller.lease.token, kind);
+    // Not the lease token, which a restored database can issue again.
+    let blob_id: BlobId = deps.ids.mint();
+    let key = format!("runs/{}/{}/{blob_id}/{kind}", caller.business_unit_id, caller.run_id);
     let terms = UploadTerms {
         size_bytes: upload.size_bytes,
         sha256: upload.sha256,
         content_type: content_type(upload.kind).into(),
     };
     let new = NewArtifact {
-        blob_id: deps.ids.mint(),
+        blob_id,
         id: deps.ids.mint(),
         kind: upload.kind,
         key: &key,
@@ -72,7 +74,8 @@ pub async fn begin(
         url_age: deps.limits.upload_url_age,
     };
     let declared = store::artifacts::begin(&deps.db.conn().await?, caller, &new).await?;
-    if declared.ok_or(RunError::LeaseLost)? != (upload.size_bytes, Some(upload.sha256)) {
+    let (key, size_bytes, sha256) = declared.ok_or(RunError::LeaseLost)?;
+    if (size_bytes, sha256) != (upload.size_bytes, Some(upload.sha256)) {
         return Err(RunError::Artifact { kind, reason: "this attempt already declared different content" });
     }
     Ok(deps.blobs.presign_put(&key, &terms, deps.limits.upload_url_age).await?)
