@@ -416,7 +416,14 @@ pub(super) fn effective(screen: &Screen, all: Effective) -> anyhow::Result<()> {
     }
     if all.removed_at.is_some() {
         let when = ago(all.removed_at, Utc::now());
-        screen.note(&format!("The run's variable values were purged {when}."));
+        screen.note(&format!(
+            "The run's variable values expired {when}. Values in the state are not affected."
+        ));
+    }
+    if !all.copies.is_empty() {
+        let copies = all.copies.join(", ");
+        screen
+            .note(&format!("These artifacts may contain the values, and can still be downloaded: {copies}."));
     }
     if all.pinned == Some(false) {
         screen

@@ -261,6 +261,14 @@ async fn nothing_is_deleted_without_a_yes() {
     assert_eq!(asked.code, 2, "{asked:?}");
     assert!(server.asked("DELETE", &path).is_empty());
 
+    for (is_enabled, period) in [(true, "for 7 days"), (false, "until a superadmin")] {
+        let settings =
+            json!({ "retention.enabled": { "value": is_enabled }, "retention.deleted_days": { "value": 7 } });
+        server.on("GET", "/runtime-config", [Reply::json(&settings)]);
+        let asked = plumb.run(&["workspace", "delete", ID]).await;
+        assert!(asked.stderr.contains(period), "{asked:?}");
+    }
+
     let meant = plumb.run(&["workspace", "delete", ID, "--yes", "--force"]).await;
     assert_eq!(meant.code, 0, "{meant:?}");
     assert!(meant.stdout.contains("Deleted workspace web and its approval rule two."), "{meant:?}");

@@ -136,6 +136,8 @@ async fn check(release: Release, lists: &[&str]) {
     estate.responses_are_unchanged().await;
     let drift = send(estate.as_admin(Method::GET, "integrations/drift")).await;
     assert_eq!(drift["interval_hours"], release.drift_interval_hours, "an upgrade keeps the default");
+    let retention = send(estate.as_admin(Method::GET, "runtime-config/retention.enabled")).await;
+    assert!(retention["value"] == false && retention["default"] == false, "an upgrade does not opt in");
     estate.encrypted_values_decrypt().await;
     estate.passwords_and_api_key_work().await;
     estate.waiting_run_can_be_approved().await;

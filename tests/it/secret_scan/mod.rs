@@ -1,6 +1,7 @@
 //! One secret in every field that takes one, the whole product at work with them, and then a look everywhere: nothing is
 //! found. A field or a sealed column that is new and that nothing is planted in fails the test as well.
 
+mod canary;
 mod crawl;
 mod fields;
 mod people;

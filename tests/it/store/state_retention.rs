@@ -9,6 +9,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use http::StatusCode;
+use plumbline_core::orchestration::objects;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::ports::BlobError;
 use plumbline_core::state_backend::tfstates::service;
@@ -60,7 +61,10 @@ impl History {
     }
 
     async fn sweep(&self) -> usize {
-        service::sweep_versions(&self.0.plane.as_function(Function::Reconciler)).await.unwrap()
+        let reconciler = self.0.plane.as_function(Function::Reconciler);
+        let rows = service::sweep_versions(&reconciler).await.unwrap();
+        objects::sweep(&reconciler).await.unwrap();
+        rows
     }
 
     async fn serials(&self) -> BTreeSet<i64> {
@@ -203,8 +207,8 @@ async fn a_removal_that_broke_off_goes_on_at_the_next_sweep_and_nobody_sees_what
     let rows = history.rows("state_versions").await;
     history.later(2 * DAY).await;
 
-    assert_eq!(history.sweep().await, 2, "marked, and neither body nor row is gone");
-    assert_eq!(history.rows("state_versions").await.len(), 12);
+    assert_eq!(history.sweep().await, 4, "two are marked, two are deleted");
+    assert_eq!(history.rows("object_removals").await.len(), 2);
     assert_eq!(history.serials().await, (3..13).collect());
     let (id, key) = &rows[0];
     for (method, path) in [("GET", ""), ("GET", "/download"), ("GET", "/diff"), ("POST", "/rollback")] {
@@ -216,8 +220,8 @@ async fn a_removal_that_broke_off_goes_on_at_the_next_sweep_and_nobody_sees_what
     store.store.delete(key).await.unwrap();
 
     store.before.refuses.store(false, Ordering::SeqCst);
-    assert_eq!(history.sweep().await, 2);
-    assert_eq!(history.rows("state_versions").await.len(), 10);
+    history.sweep().await;
+    assert!(history.rows("object_removals").await.is_empty());
     for (_, key) in &rows[..2] {
         assert!(!history.has_body(key).await);
     }

@@ -28,15 +28,6 @@ pub(crate) async fn enqueue_due(deps: &Deps) -> Result<usize, DbError> {
 /// Deletes the archives of removed modules, once no task can still be writing them.
 pub(crate) async fn delete_orphans(deps: &Deps) -> Result<usize, DbError> {
     let age_min = deps.limits.short_wall_clock;
-    let keys = version_store::list_orphans(&deps.db.conn().await?, age_min, DELETES_PER_SWEEP).await?;
-    let mut deleted = 0;
-    for key in keys {
-        if let Err(error) = deps.blobs.delete(&key).await {
-            tracing::warn!(blob.key = key, %error, "failed to delete an archive of a removed module");
-            continue;
-        }
-        version_store::delete_orphan(&deps.db.conn().await?, &key).await?;
-        deleted += 1;
-    }
-    Ok(deleted)
+    let deleted = version_store::delete_orphans(&deps.db.conn().await?, age_min, DELETES_PER_SWEEP).await?;
+    Ok(usize::try_from(deleted).unwrap_or(usize::MAX))
 }

@@ -123,21 +123,16 @@ pub(super) async fn announce(query: &impl Query, module: Uuid, key: &str) -> Res
     query.execute(ANNOUNCE, &[&module, &key]).await.map(drop)
 }
 
-const ORPHANS: &str = "
-    SELECT key FROM module_archives
-    WHERE module_id IS NULL AND created_at < plumbline_now() - make_interval(secs => $1) ORDER BY key LIMIT $2";
+const DELETE_ORPHANS: &str = "
+    DELETE FROM module_archives WHERE key = ANY (ARRAY(
+        SELECT key FROM module_archives
+        WHERE module_id IS NULL AND created_at < plumbline_now() - make_interval(secs => $1) ORDER BY key LIMIT $2))";
 
-/// The keys of removed modules' archives that are older than `age_min`.
-pub(super) async fn list_orphans(
+/// Deletes the rows of removed modules' archives that are older than `age_min`, and returns their number.
+pub(super) async fn delete_orphans(
     query: &impl Query,
     age_min: Duration,
     limit: i64,
-) -> Result<Vec<String>, DbError> {
-    Ok(query.query(ORPHANS, &[&age_min.as_secs_f64(), &limit]).await?.iter().map(|row| row.get(0)).collect())
-}
-
-const DELETE_ORPHAN: &str = "DELETE FROM module_archives WHERE key = $1 AND module_id IS NULL";
-
-pub(super) async fn delete_orphan(query: &impl Query, key: &str) -> Result<(), DbError> {
-    query.execute(DELETE_ORPHAN, &[&key]).await.map(drop)
+) -> Result<u64, DbError> {
+    query.execute(DELETE_ORPHANS, &[&age_min.as_secs_f64(), &limit]).await
 }

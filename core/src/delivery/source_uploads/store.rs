@@ -93,15 +93,15 @@ pub(super) async fn refuse(query: &impl Query, id: SourceUploadId, reason: &str)
 }
 
 const DUE: &str = "
-    SELECT id, workspace_id, is_staged FROM source_uploads
+    SELECT id, workspace_id FROM source_uploads
     WHERE check_at <= (SELECT plumbline_now()) ORDER BY check_at LIMIT $1";
 
-/// The uploads to review, each with its workspace and whether it may have a staged object.
+/// The uploads to review, each with its workspace.
 pub(super) async fn due(
     query: &impl Query,
     limit: i64,
-) -> Result<Vec<(SourceUploadId, WorkspaceId, bool)>, DbError> {
-    Ok(query.query(DUE, &[&limit]).await?.iter().map(|row| (row.get(0), row.get(1), row.get(2))).collect())
+) -> Result<Vec<(SourceUploadId, WorkspaceId)>, DbError> {
+    Ok(query.query(DUE, &[&limit]).await?.iter().map(|row| (row.get(0), row.get(1))).collect())
 }
 
 const REVIEW: &str = include_str!("sql/review.sql");
@@ -116,7 +116,7 @@ const DELETE_UNUSED: &str =
     "DELETE FROM source_uploads WHERE id = $1 AND NOT EXISTS (SELECT 1 FROM runs WHERE upload_id = $1)";
 const STOP_REVIEWS: &str = "UPDATE source_uploads SET check_at = NULL WHERE id = $1";
 
-/// The archive is deleted. The row stays if a run refers to it.
+/// Records the archive for removal. The row stays if a run refers to it.
 pub(super) async fn retire(query: &impl Query, id: SourceUploadId) -> Result<(), DbError> {
     if query.execute(DELETE_UNUSED, &[&id]).await? == 0 {
         query.execute(STOP_REVIEWS, &[&id]).await?;

@@ -1,13 +1,13 @@
-//! Deletes staged objects, and archives that no run needs any more.
-//!
-//! An upload is expired before its archive is deleted, and retired afterwards, so an interrupted sweep leaves no object behind.
+//! Expires uploads that no run needs any more. A trigger records their staged objects and archives for removal.
 
-use super::model::{key, staging_key};
+use std::time::Duration;
+
 use super::store;
 use crate::Deps;
 use crate::delivery::runs::RunError;
+use crate::formats::ids::{SourceUploadId, WorkspaceId};
 use crate::platform::access::Scope;
-use crate::platform::config;
+use crate::platform::{config, sweep_failures};
 use crate::targets::workspaces;
 
 /// Uploads that one sweep reviews.
@@ -17,24 +17,30 @@ const BATCH: i64 = 300;
 pub(crate) async fn expire(deps: &Deps) -> Result<usize, RunError> {
     let conn = deps.db.conn().await?;
     let age = config::service::run_secret_age(&conn, &deps.limits).await?;
-    let due = store::due(&conn, BATCH).await?;
+    let due = store::due(&conn, sweep_failures::limit(BATCH)).await?;
     drop(conn);
     let mut retired = 0;
-    for (id, workspace, is_staged) in due {
-        if is_staged {
-            deps.blobs.delete(&staging_key(id)).await?;
-        }
-        let mut conn = deps.db.conn().await?;
-        let tx = conn.begin().await?;
-        workspaces::service::lock(&tx, Scope::All, workspace).await?;
-        let is_kept = store::review(&tx, id, age).await?;
-        tx.commit().await?;
-        drop(conn);
-        if !is_kept {
-            deps.blobs.delete(&key(id)).await?;
-            store::retire(&deps.db.conn().await?, id).await?;
-            retired += 1;
-        }
+    for (id, workspace) in due {
+        let work = Box::pin(review(deps, id, workspace, age));
+        retired += sweep_failures::attempt(format!("upload {id}"), work).await.map_or(0, usize::from);
     }
     Ok(retired)
+}
+
+/// Returns whether the upload was retired.
+async fn review(
+    deps: &Deps,
+    id: SourceUploadId,
+    workspace: WorkspaceId,
+    age: Duration,
+) -> Result<bool, RunError> {
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    workspaces::service::lock(&tx, Scope::All, workspace).await?;
+    let is_kept = store::review(&tx, id, age).await?;
+    if !is_kept {
+        store::retire(&tx, id).await?;
+    }
+    tx.commit().await?;
+    Ok(!is_kept)
 }

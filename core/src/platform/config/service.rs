@@ -55,6 +55,22 @@ pub async fn run_secret_age(query: &impl Query, limits: &Limits) -> Result<Durat
     Ok(values.duration(&registry::RUN_SECRETS_HOURS, limits))
 }
 
+/// Whether the installation has opted in to deleting data that release 0.3.0 kept.
+pub(crate) async fn is_retention_enabled(query: &impl Query, limits: &Limits) -> Result<bool, DbError> {
+    Ok(deleted_object_age(query, limits).await?.is_some())
+}
+
+/// How long objects outlive their deleted workspace or run. `None` is forever: retention is not enabled.
+pub(crate) async fn deleted_object_age(
+    query: &impl Query,
+    limits: &Limits,
+) -> Result<Option<Duration>, DbError> {
+    let values = platform(query, &[&registry::RETENTION_ENABLED, &registry::DELETED_DAYS]).await?;
+    let is_enabled = matches!(values.get(&registry::RETENTION_ENABLED, limits), Some(Value::Bool(true)));
+    let days = values.integer(&registry::DELETED_DAYS, limits).unsigned_abs();
+    Ok(is_enabled.then(|| Duration::from_hours(24 * days)))
+}
+
 /// Every tunable of the platform, by key.
 pub async fn list_tunables(
     deps: &Deps,
@@ -316,6 +332,12 @@ async fn load(query: &impl Query, owner: Owner, keys: &[&str]) -> Result<Values,
     if keys.contains(&drift.name) {
         return Ok(values.with_default(drift, Value::Integer(store::default_drift_interval(query).await?)));
     }
+    let retention = &registry::RETENTION_ENABLED;
+    if keys.contains(&retention.name) {
+        return Ok(
+            values.with_default(retention, Value::Bool(store::default_retention_enabled(query).await?))
+        );
+    }
     Ok(values)
 }
 
@@ -355,7 +377,7 @@ fn unknown_field(integration: &Integration, field: &str) -> ConfigError {
 
 fn tunable(deps: &Deps, ctx: &Ctx, values: &Values, setting: &'static Setting) -> SettingView {
     let mut view = views::describe(setting);
-    view.default = setting.default_value(&deps.limits);
+    view.default = values.default_of(setting, &deps.limits);
     view.value = if setting.is_secret() { None } else { values.get(setting, &deps.limits) };
     if let Some(row) = values.rows().get(setting.name) {
         view.configured = row.value.is_some() || row.sealed.is_some();

@@ -77,6 +77,13 @@ pub(super) async fn default_drift_interval(query: &impl Query) -> Result<i64, Db
     Ok(query.query_one(DEFAULT_DRIFT_INTERVAL, &[]).await?.get(0))
 }
 
+const DEFAULT_RETENTION_ENABLED: &str = "SELECT default_retention_enabled FROM installation";
+
+/// The default of `retention.enabled`, which depends on the release that created the installation.
+pub(super) async fn default_retention_enabled(query: &impl Query) -> Result<bool, DbError> {
+    Ok(query.query_one(DEFAULT_RETENTION_ENABLED, &[]).await?.get(0))
+}
+
 const SHOWN: &str =
     "SELECT key, value FROM unit_config WHERE business_unit_id = $1 AND key = ANY ($2) AND is_set";
 

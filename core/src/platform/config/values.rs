@@ -30,7 +30,7 @@ impl Values {
         Self { own_default: Some((setting.name, value)), ..self }
     }
 
-    fn default_of(&self, setting: &Setting, limits: &Limits) -> Option<Value> {
+    pub(super) fn default_of(&self, setting: &Setting, limits: &Limits) -> Option<Value> {
         match &self.own_default {
             Some((name, value)) if *name == setting.name => Some(value.clone()),
             _ => setting.default_value(limits),

@@ -5,7 +5,7 @@
 //! - An object is named by its SHA-256, and its upload URL accepts no other content. Concurrent uploads therefore agree.
 //! - Objects are never overwritten: a corrupt one is deleted and uploaded again.
 //! - Nothing depends on an object. A missing one is a cache miss, so backups and restores can ignore the cache.
-//! - A row is written before its object and deleted after it, so the sweep finds every object.
+//! - A row is written before its object, and deleting the row records the object for removal.
 
 pub mod service;
 mod store;

@@ -43,22 +43,13 @@ pub async fn presign_put(
     Ok(deps.blobs.presign_put(&key, &terms, deps.limits.upload_url_age).await?)
 }
 
-/// Deletes objects that no run has used for 30 days, and returns their number.
+/// Records objects that no run has used for 30 days for removal, and returns their number.
 pub async fn sweep(deps: &Deps) -> Result<usize, DownloadError> {
-    let unused = store::list_unused(&deps.db.conn().await?, UNUSED_AGE_MAX, DELETES_PER_SWEEP).await?;
-    let mut deleted = 0;
-    for (unit, sha256) in unused {
-        let key = key(unit, sha256);
-        if let Err(error) = deps.blobs.delete(&key).await {
-            tracing::warn!(blob.key = key, %error, "failed to delete an unused cached download");
-            continue;
-        }
-        deleted +=
-            usize::from(store::delete_unused(&deps.db.conn().await?, unit, sha256, UNUSED_AGE_MAX).await?);
-    }
-    Ok(deleted)
+    let deleted = store::delete_unused(&deps.db.conn().await?, UNUSED_AGE_MAX, DELETES_PER_SWEEP).await?;
+    Ok(usize::try_from(deleted).unwrap_or(usize::MAX))
 }
 
+/// The trigger `release_objects` derives the same key.
 fn key(unit: BusinessUnitId, sha256: Sha256Digest) -> String {
     format!("downloads/{unit}/{sha256}")
 }

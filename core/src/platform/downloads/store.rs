@@ -20,37 +20,14 @@ pub(super) async fn touch(
     Ok(())
 }
 
-const LIST_UNUSED: &str = "
-    SELECT business_unit_id, sha256 FROM cached_downloads
-    WHERE used_at < plumbline_now() - make_interval(secs => $1)
-    ORDER BY used_at LIMIT $2";
-
-/// The objects of all business units that were not used for `age`, oldest first.
-pub(super) async fn list_unused(
-    query: &impl Query,
-    age: Duration,
-    limit: i64,
-) -> Result<Vec<(BusinessUnitId, Sha256Digest)>, DbError> {
-    let mut unused = Vec::new();
-    for row in query.query(LIST_UNUSED, &[&age.as_secs_f64(), &limit]).await? {
-        let sha256 =
-            Sha256Digest::from_slice(row.get("sha256")).ok_or_else(|| DbError::Row("sha256".into()))?;
-        unused.push((row.get("business_unit_id"), sha256));
-    }
-    Ok(unused)
-}
-
-// The age is checked again: a run that has used the row since may be uploading the object anew.
+// The age is checked twice: a run that uses the row concurrently may be uploading the object again.
 const DELETE_UNUSED: &str = "
     DELETE FROM cached_downloads
-    WHERE business_unit_id = $1 AND sha256 = $2 AND used_at < plumbline_now() - make_interval(secs => $3)";
+    WHERE used_at < (SELECT plumbline_now()) - make_interval(secs => $1) AND (business_unit_id, sha256) IN (
+        SELECT business_unit_id, sha256 FROM cached_downloads
+        WHERE used_at < (SELECT plumbline_now()) - make_interval(secs => $1) ORDER BY used_at LIMIT $2)";
 
-/// Returns whether the row was deleted.
-pub(super) async fn delete_unused(
-    query: &impl Query,
-    unit: BusinessUnitId,
-    sha256: Sha256Digest,
-    age: Duration,
-) -> Result<bool, DbError> {
-    Ok(query.execute(DELETE_UNUSED, &[&unit, &sha256.0.as_slice(), &age.as_secs_f64()]).await? > 0)
+/// Deletes the rows of all business units that were not used for `age`, oldest first, and returns their number.
+pub(super) async fn delete_unused(query: &impl Query, age: Duration, limit: i64) -> Result<u64, DbError> {
+    query.execute(DELETE_UNUSED, &[&age.as_secs_f64(), &limit]).await
 }

@@ -5,6 +5,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use plumbline_core::Deps;
+use plumbline_core::delivery::runs::variables::{RunVariables, list_with_copies};
 use plumbline_core::formats::ids::{RunId, VariableId, WorkspaceId};
 use plumbline_core::platform::access::Ctx;
 use plumbline_core::platform::page::Page;
@@ -221,11 +222,11 @@ async fn delete_workspace_variable(
 /// List a run's variables and their sources. Values are pinned when the run starts; until then, only the run's own
 /// variables are listed.
 #[utoipa::path(get, path = "/runs/{id}/variables", tag = "runs", params(("id" = Uuid, Path)),
-    responses((status = 200, body = EffectiveVariables, description = "The variables, sorted by key.")))]
+    responses((status = 200, body = RunVariables, description = "The variables, sorted by key.")))]
 async fn list_run_variables(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
-) -> Result<Json<EffectiveVariables>, Problem> {
-    Ok(Json(plumbline_core::delivery::runs::variables::list(&deps, &ctx, id).await?))
+) -> Result<Json<RunVariables>, Problem> {
+    Ok(Json(list_with_copies(&deps, &ctx, id).await?))
 }

@@ -56,7 +56,9 @@ async fn expired_versions_leave_the_bucket_and_wait_while_it_cannot_be_used() {
     conn.execute(EXPIRE, &[&world.backend.workspace]).await.unwrap();
     drop(conn);
     let sweep = async || {
-        service::sweep_versions(&world.backend.plane.as_function(Function::Reconciler)).await.unwrap()
+        let reconciler = world.backend.plane.as_function(Function::Reconciler);
+        service::sweep_versions(&reconciler).await.unwrap();
+        plumbline_core::orchestration::objects::sweep(&reconciler).await.unwrap()
     };
     world.cloud.lose("states-one");
     assert_eq!(sweep().await, 0, "a body that may be there keeps its row");
@@ -64,4 +66,11 @@ async fn expired_versions_leave_the_bucket_and_wait_while_it_cannot_be_used() {
     assert_eq!(sweep().await, 3);
     assert_eq!(world.cloud.keys("states-one").len(), 1);
     assert_eq!(world.body().await, state(4, "l", "a"));
+
+    let path = format!("workspaces/{}?force=true", world.backend.workspace);
+    assert_eq!(world.api("DELETE", &path, None).await.0, StatusCode::NO_CONTENT);
+    assert_eq!(sweep().await, 0, "a deleted workspace's state waits for its period");
+    world.backend.plane.advance(std::time::Duration::from_hours(8 * 24)).await;
+    assert_eq!(sweep().await, 1);
+    assert!(world.cloud.keys("states-one").is_empty());
 }

@@ -81,14 +81,16 @@ function Variables({ run }: { run: Run }): ReactNode {
   );
   return (
     <Await query={query}>
-      {({ items, pinned, removed_at }) => (
+      {({ items, pinned, removed_at, copies }) => (
         <>
           {!pinned && (
             <Notice>Only the run’s own variables are listed. The others are added when a run starts.</Notice>
           )}
           {removed_at && (
             <Notice>
-              The values were deleted <Time at={removed_at} />, after their retention period.
+              The values expired <Time at={removed_at} />. Values in the state are not affected.
+              {copies &&
+                ` These artifacts may contain the values, and can still be downloaded: ${copies.join(", ")}.`}
             </Notice>
           )}
           <Table
@@ -109,7 +111,7 @@ function Variables({ run }: { run: Run }): ReactNode {
               {
                 header: "Value",
                 cell: (variable) =>
-                  removed_at ? <span className="muted">Deleted</span> : <VariableValue {...{ variable }} />,
+                  removed_at ? <span className="muted">Expired</span> : <VariableValue {...{ variable }} />,
               },
               {
                 header: "Source",

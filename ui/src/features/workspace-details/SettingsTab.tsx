@@ -142,6 +142,17 @@ function General({ workspace }: Props): ReactNode {
   );
 }
 
+function FileRetention(): ReactNode {
+  const settings = useRead("/api/v1/runtime-config", {}).data;
+  const period = !settings
+    ? "for as long as the installation’s retention settings specify"
+    : settings["retention.enabled"]?.value
+      ? `for ${count(Number(settings["retention.deleted_days"]?.value), "day")}`
+      : "until a superadmin turns on retention.enabled";
+  const text = `Its files, including any secrets, stay in the object store ${period}.`;
+  return <p>{text} Bucket versioning keeps them longer.</p>;
+}
+
 function Deletion({ workspace: { id, name, kind, resource_count, external_state } }: Props): ReactNode {
   const api = useApi();
   const goTo = useGoTo();
@@ -168,9 +179,10 @@ function Deletion({ workspace: { id, name, kind, resource_count, external_state 
             >
               <p>
                 {isTerraform
-                  ? "Its runs, variables, schedules and state history are deleted and cannot be restored."
+                  ? "Its runs, variables, schedules and state history cannot be restored."
                   : "Its runs and schedules are deleted and cannot be restored. An installed release stays in the cluster."}
               </p>
+              <FileRetention />
               <p>Any approval rule that is limited to this workspace is deleted with it.</p>
               {external_state && <p>The state in its own backend is not changed.</p>}
               {resource_count && !external_state ? (

@@ -1,4 +1,4 @@
-//! SQL of the encrypted secret values that a workspace keeps for redaction.
+//! SQL of the encrypted secret values that a workspace keeps for redaction, and of the unredacted artifacts of runs.
 
 use std::time::Duration;
 
@@ -56,6 +56,44 @@ const MARK: &str = "
 /// Records which values a state contains, and which it lacks.
 pub(crate) async fn mark(query: &impl Query, present: &[Uuid], absent: &[Uuid]) -> Result<(), DbError> {
     query.execute(MARK, &[&present, &absent]).await.map(drop)
+}
+
+// The conditions on the key select the index `blobs_run_artifacts`. Plan files and working directories are deleted when
+// their run ends. An errored state stays, because it may be the only record of what an apply created.
+macro_rules! expired_copies {
+    () => {
+        " FROM blobs b
+        WHERE b.key LIKE 'runs/%' AND b.key NOT LIKE 'runs/%/logs/%' AND split_part(b.key, '/', 5) = kinds.name
+          AND b.created_at <= (SELECT plumbline_now()) - make_interval(secs => $1)
+          AND (SELECT r.completed_at FROM artifacts a JOIN runs r ON r.id = a.run_id WHERE a.blob_id = b.id)
+              <= (SELECT plumbline_now()) - make_interval(secs => $1) "
+    };
+}
+const COPY_KINDS: &[&str] = &["plan_json", "outputs"];
+
+const DELETE_COPIES: &str = concat!(
+    "WITH due AS (SELECT id FROM unnest($2::text[]) kinds (name), LATERAL (SELECT b.id",
+    expired_copies!(),
+    "ORDER BY b.created_at LIMIT $3 FOR UPDATE OF b SKIP LOCKED) copies),
+    artifact AS (DELETE FROM artifacts WHERE blob_id = ANY (ARRAY(SELECT id FROM due)))
+    DELETE FROM blobs WHERE id = ANY (ARRAY(SELECT id FROM due))"
+);
+
+/// Deletes the unredacted artifacts of runs that ended at least `age` ago, up to `limit` of each kind.
+pub(crate) async fn delete_copies(query: &impl Query, age: Duration, limit: i64) -> Result<u64, DbError> {
+    query.execute(DELETE_COPIES, &[&age.as_secs_f64(), &COPY_KINDS, &limit]).await
+}
+
+const COUNT_COPIES: &str = concat!(
+    "SELECT count(*), coalesce(sum(size_bytes), 0)::bigint FROM unnest($2::text[]) kinds (name), LATERAL (SELECT b.size_bytes",
+    expired_copies!(),
+    ") copies"
+);
+
+/// The number and total bytes of the unredacted artifacts of runs that ended at least `age` ago.
+pub(crate) async fn count_copies(query: &impl Query, age: Duration) -> Result<(i64, i64), DbError> {
+    let row = query.query_one(COUNT_COPIES, &[&age.as_secs_f64(), &COPY_KINDS]).await?;
+    Ok((row.get(0), row.get(1)))
 }
 
 const EXPIRE: &str = "

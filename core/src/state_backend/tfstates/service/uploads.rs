@@ -9,6 +9,7 @@ use crate::formats::protocol::{StateUploadAnswer, StateUploadBegin, StateUploadC
 use crate::platform::access::Actor;
 use crate::platform::db::Tx;
 use crate::platform::ports::{self, UploadTerms};
+use crate::platform::sweep_failures;
 use crate::state_backend::tfstates::contents::Beginning;
 use crate::state_backend::tfstates::store::{self, NewUpload, NewVersion, StateRow, UploadRow, UploadStatus};
 use crate::state_backend::tfstates::{
@@ -148,26 +149,27 @@ pub async fn sweep_uploads(deps: &Deps) -> Result<usize, StateError> {
         let Some((last, _)) = batch.last() else { return Ok(settled) };
         after = Some(last.id);
         for (upload, is_over) in &batch {
-            if let Some(arrived) = arrived(deps, upload).await? {
-                match bring_home(deps, upload).await {
-                    Ok(home) => match commit(deps, Committer::Sweep, upload, (arrived, &home)).await {
-                        Ok(_) | Err(StateError::UploadClosed) => settled += 1,
-                        Err(error) => return Err(error),
-                    },
-                    Err(StateError::Db(error)) => return Err(error.into()),
-                    // It stays pending, and its bytes where they came. Others do not wait for it.
-                    Err(error) => {
-                        tracing::warn!(state_upload.id = %upload.id, %error, "failed to commit a pending upload");
-                    }
-                }
-            } else if *is_over {
-                let conn = deps.db.conn().await?;
-                let closed =
-                    store::close_upload(&conn, upload, UploadStatus::Abandoned, upload.store_id).await?;
-                settled += usize::from(closed);
-            }
+            let work = Box::pin(sweep_one(deps, upload, *is_over));
+            let outcome = sweep_failures::attempt(format!("state upload {}", upload.id), work).await;
+            settled += usize::from(outcome == Some(true));
         }
     }
+}
+
+/// Returns whether the upload was settled. After an error it stays pending, with its object.
+async fn sweep_one(deps: &Deps, upload: &UploadRow, is_over: bool) -> Result<bool, StateError> {
+    if let Some(arrived) = arrived(deps, upload).await? {
+        let home = bring_home(deps, upload).await?;
+        return match commit(deps, Committer::Sweep, upload, (arrived, &home)).await {
+            Ok(_) | Err(StateError::UploadClosed) => Ok(true),
+            Err(error) => Err(error),
+        };
+    }
+    if !is_over {
+        return Ok(false);
+    }
+    let conn = deps.db.conn().await?;
+    Ok(store::close_upload(&conn, upload, UploadStatus::Abandoned, upload.store_id).await?)
 }
 
 /// Looks whether the announced bytes are there, and into the first of them: what their writer said of them is what the head

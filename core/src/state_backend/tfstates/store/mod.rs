@@ -35,9 +35,7 @@ pub(super) use quarantine::{
 };
 pub(super) use redacted_outputs::put_redacted_outputs;
 pub(super) use retention::{
-    Removal, claim_unchecked, expire_quarantined, expire_versions, list_expired_quarantined,
-    list_expired_versions, list_settled_uploads, remove_quarantined, remove_uploads, remove_versions,
-    set_checked,
+    claim_unchecked, delete_expired, expire_quarantined, expire_versions, set_checked,
 };
 pub(super) use staged::{
     NewStaged, StagedRow, delete_staged, find_staged, insert_staged, list_expired_staged,

@@ -1,8 +1,6 @@
 //! SQL of retention.
 
-use crate::formats::ids::{
-    BusinessUnitId, QuarantinedStateId, StateStoreId, StateUploadId, StateVersionId, WorkspaceId,
-};
+use crate::formats::ids::{BusinessUnitId, WorkspaceId};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::state_backend::tfstates::Retention;
 
@@ -75,80 +73,26 @@ pub(in crate::state_backend::tfstates) async fn expire_quarantined(
     Ok(i64::try_from(marked).unwrap_or(i64::MAX))
 }
 
-/// A row to remove, and its body unless another row has the same one.
-#[derive(Clone, Debug)]
-pub(in crate::state_backend::tfstates) struct Removal<Id> {
-    pub id: Id,
-    pub key: String,
-    /// Where the body lies; `None`: in the platform's own store.
-    pub store_id: Option<StateStoreId>,
-    pub is_shared: bool,
-    /// The body also came to the platform's store, under the same key, and was copied from there.
-    pub is_staged: bool,
+const DELETE_VERSIONS: &str = "
+    DELETE FROM state_versions WHERE id = ANY (ARRAY(
+        SELECT id FROM state_versions WHERE expired_at IS NOT NULL ORDER BY id LIMIT $1 FOR UPDATE SKIP LOCKED))";
+const DELETE_QUARANTINED: &str = "
+    DELETE FROM quarantined_states WHERE id = ANY (ARRAY(
+        SELECT id FROM quarantined_states WHERE expired_at IS NOT NULL ORDER BY id LIMIT $1 FOR UPDATE SKIP LOCKED))";
+const DELETE_UPLOADS: &str = "
+    DELETE FROM state_uploads WHERE id = ANY (ARRAY(
+        SELECT id FROM state_uploads
+        WHERE status <> 'pending' AND created_at < (SELECT plumbline_now()) - make_interval(secs => $2)
+        ORDER BY created_at LIMIT $1 FOR UPDATE SKIP LOCKED))";
+
+/// Deletes marked versions and quarantined states, and old settled uploads, up to `limit` of each. Returns their number.
+pub(in crate::state_backend::tfstates) async fn delete_expired(
+    query: &impl Query,
+    upload_age_seconds: f64,
+    limit: i64,
+) -> Result<u64, DbError> {
+    let versions = query.execute(DELETE_VERSIONS, &[&limit]).await?;
+    let quarantined = query.execute(DELETE_QUARANTINED, &[&limit]).await?;
+    let uploads = query.execute(DELETE_UPLOADS, &[&limit, &upload_age_seconds]).await?;
+    Ok(versions + quarantined + uploads)
 }
-
-// A promoted body has two rows. Whichever goes last takes it along.
-const EXPIRED_VERSIONS: &str = "
-    SELECT v.id, v.key, v.store_id, false AS is_staged, EXISTS (SELECT 1 FROM quarantined_states q
-        WHERE q.workspace_id = v.workspace_id AND q.key = v.key AND q.expired_at IS NULL) AS is_shared
-    FROM state_versions v WHERE v.expired_at IS NOT NULL AND ($1::uuid IS NULL OR v.id > $1)
-      AND (v.store_id IS NULL OR v.store_id <> ALL ($3))
-    ORDER BY v.id LIMIT $2";
-const EXPIRED_QUARANTINED: &str = "
-    SELECT q.id, q.key, q.store_id, false AS is_staged, EXISTS (SELECT 1 FROM state_versions v
-        WHERE v.workspace_id = q.workspace_id AND v.key = q.key) AS is_shared
-    FROM quarantined_states q WHERE q.expired_at IS NOT NULL AND ($1::uuid IS NULL OR q.id > $1)
-      AND (q.store_id IS NULL OR q.store_id <> ALL ($3))
-    ORDER BY q.id LIMIT $2";
-// The body of an upload that became a version, or went to quarantine, is that row's.
-const SETTLED_UPLOADS: &str = "
-    SELECT id, key, store_id, status <> 'abandoned' AS is_shared, store_id IS NOT NULL AS is_staged FROM state_uploads
-    WHERE status <> 'pending' AND created_at < (SELECT plumbline_now()) - $4 * interval '1 second'
-      AND ($1::uuid IS NULL OR id > $1)
-      AND (store_id IS NULL OR store_id <> ALL ($3))
-    ORDER BY id LIMIT $2";
-
-const REMOVE_VERSIONS: &str = "DELETE FROM state_versions WHERE id = ANY ($1) AND expired_at IS NOT NULL";
-const REMOVE_QUARANTINED: &str =
-    "DELETE FROM quarantined_states WHERE id = ANY ($1) AND expired_at IS NOT NULL";
-const REMOVE_UPLOADS: &str = "DELETE FROM state_uploads WHERE id = ANY ($1) AND status <> 'pending'";
-
-macro_rules! removals {
-    ($list:ident, $remove:ident, $id:ty, $found:ident, $gone:ident $(, $age:ident)?) => {
-        /// Rows to remove, after one of them, without those whose bodies lie in certain stores.
-        pub(in crate::state_backend::tfstates) async fn $list(
-            query: &impl Query,
-            after: Option<$id>,
-            limit: i64,
-            without: &[StateStoreId],
-            $($age: f64,)?
-        ) -> Result<Vec<Removal<$id>>, DbError> {
-            let without: Vec<uuid::Uuid> = without.iter().map(|id| id.0).collect();
-            let rows = query.query($found, &[&after, &limit, &without $(, &$age)?]).await?;
-            let removal = |row: &crate::platform::db::Row| Removal {
-                id: row.get("id"),
-                key: row.get("key"),
-                store_id: row.get("store_id"),
-                is_shared: row.get("is_shared"),
-                is_staged: row.get("is_staged"),
-            };
-            Ok(rows.iter().map(removal).collect())
-        }
-
-        /// Removes rows whose bodies are gone; returns how many were left.
-        pub(in crate::state_backend::tfstates) async fn $remove(query: &impl Query, ids: &[$id]) -> Result<u64, DbError> {
-            let ids: Vec<uuid::Uuid> = ids.iter().map(|id| id.0).collect();
-            query.execute($gone, &[&ids]).await
-        }
-    };
-}
-
-removals!(list_expired_versions, remove_versions, StateVersionId, EXPIRED_VERSIONS, REMOVE_VERSIONS);
-removals!(
-    list_expired_quarantined,
-    remove_quarantined,
-    QuarantinedStateId,
-    EXPIRED_QUARANTINED,
-    REMOVE_QUARANTINED
-);
-removals!(list_settled_uploads, remove_uploads, StateUploadId, SETTLED_UPLOADS, REMOVE_UPLOADS, age_seconds);

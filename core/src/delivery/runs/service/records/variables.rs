@@ -11,7 +11,7 @@ use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{Run, RunError, RunVariable};
 use crate::formats::ids::RunId;
 use crate::formats::notices::Notice;
-use crate::formats::protocol::{RunCommand, Variable};
+use crate::formats::protocol::{ArtifactKind, RunCommand, Variable};
 use crate::formats::variables::environment::{HCP_WORKSPACE_NAME, INPUT_PREFIX};
 use crate::formats::variables::helm;
 use crate::formats::workspaces::tags::{HCP_ORGANIZATION_TAG, HCP_WORKSPACE_TAG};
@@ -25,6 +25,34 @@ use crate::targets::workspaces::{Workspace, WorkspaceKind, lookups};
 
 /// Variables that a request may give a run.
 const OWN_MAX: usize = 200;
+
+/// A run's variables.
+#[doc(hidden)]
+#[derive(Debug, serde::Serialize, utoipa::ToSchema)]
+pub struct RunVariables {
+    #[serde(flatten)]
+    variables: EffectiveVariables,
+    /// With `removed_at`: the unredacted artifacts that can still be downloaded, and may contain the values.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    copies: Vec<String>,
+}
+
+/// [`list`], with the artifacts that still hold values that have expired.
+#[doc(hidden)]
+#[plumbline_macros::boxed]
+pub async fn list_with_copies(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<RunVariables, RunError> {
+    let variables = list(deps, ctx, id).await?;
+    let mut copies = Vec::new();
+    if variables.removed_at.is_some() {
+        let conn = deps.db.conn().await?;
+        for kind in [ArtifactKind::PlanJson, ArtifactKind::Outputs, ArtifactKind::ErroredState] {
+            if super::artifacts::has(&conn, id, kind).await? {
+                copies.push(kind.as_str().to_owned());
+            }
+        }
+    }
+    Ok(RunVariables { variables, copies })
+}
 
 /// The variables of a run, without secret values: where each comes from, and what it won over. Before the run has begun
 /// these are its own.

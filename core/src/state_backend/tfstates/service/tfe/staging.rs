@@ -6,6 +6,7 @@ use crate::formats::ids::{BusinessUnitId, StateUploadId};
 use crate::platform::ports::STAGED_BYTES_MAX;
 use crate::platform::secrets::SealError;
 use crate::platform::staging_tokens::sign;
+use crate::platform::sweep_failures;
 use crate::state_backend::tfstates::service::bodies::{BodyAt, Copied, copy_if_md5};
 use crate::state_backend::tfstates::service::writes::discard_body;
 use crate::state_backend::tfstates::store::{self, StagedRow};
@@ -15,7 +16,7 @@ pub(super) const WRONG_MD5: &str = "the state does not match its md5, so it was 
 /// Rows between two reads of the list.
 const SWEEP_BATCH: i64 = 100;
 
-/// The keys of the state, and of its JSON representation.
+/// The keys of the state, and of its JSON representation. The trigger `release_objects` derives them too.
 pub(super) fn keys(unit: BusinessUnitId, id: StateUploadId) -> [String; 2] {
     ["tfstate", "json"].map(|extension| format!("staging/tfstates/{unit}/{id}.{extension}"))
 }
@@ -55,7 +56,7 @@ pub(super) async fn verify(deps: &Deps, staged: &StagedRow) -> Result<(), StateE
 }
 
 /// Verifies states whose writer never finalized them, which the sweep of uploads then commits or quarantines, and deletes
-/// old rows with their objects. Safe at any parallelism. Returns how many rows it verified or deleted.
+/// old rows. Safe at any parallelism. Returns how many rows it verified or deleted.
 #[plumbline_macros::boxed]
 pub(in crate::state_backend::tfstates::service) async fn sweep_staged(
     deps: &Deps,
@@ -67,13 +68,9 @@ pub(in crate::state_backend::tfstates::service) async fn sweep_staged(
         let Some((last, _)) = batch.last() else { return Ok(changed) };
         after = Some(last.id);
         for (staged, is_over) in &batch {
-            match sweep_one(deps, staged, *is_over).await {
-                Ok(is_changed) => changed += usize::from(is_changed),
-                Err(StateError::Db(error)) => return Err(error.into()),
-                Err(error) => {
-                    tracing::warn!(state_upload.id = %staged.id, %error, "failed to verify a staged state");
-                }
-            }
+            let work = Box::pin(sweep_one(deps, staged, *is_over));
+            let outcome = sweep_failures::attempt(format!("staged state {}", staged.id), work).await;
+            changed += usize::from(outcome == Some(true));
         }
     }
 }
@@ -86,9 +83,6 @@ async fn sweep_one(deps: &Deps, staged: &StagedRow, is_over: bool) -> Result<boo
     };
     if !is_over {
         return Ok(is_verified);
-    }
-    for key in &keys(staged.business_unit_id, staged.id) {
-        deps.blobs.delete(key).await?;
     }
     Ok(store::delete_staged(&deps.db.conn().await?, staged).await?)
 }
