@@ -3,6 +3,7 @@
 mod automatic;
 mod comments;
 pub(super) mod effects;
+mod expiry;
 mod failed_gate;
 mod follow;
 mod gates;
@@ -247,7 +248,9 @@ pub async fn run(app: &App, command: RunCommand) -> anyhow::Result<Outcome> {
         }
         RunCommand::Steps { run } => {
             let steps = app.client.call(routes::LIST_STEPS, [&run.to_string()]).send().await?;
-            app.show(&steps, |screen, page: Page<Step>| view::steps(screen, page.items))
+            app.show(&steps, |screen, page: Page<Step>| view::steps(screen, page.items))?;
+            expiry::note(app, &run.to_string()).await;
+            Ok(Outcome::Done)
         }
         RunCommand::Logs(args) => logs::logs(app, &args).await,
         RunCommand::Unrecorded { run } => {
@@ -256,7 +259,9 @@ pub async fn run(app: &App, command: RunCommand) -> anyhow::Result<Outcome> {
         }
         RunCommand::Artifacts { run } => {
             let artifacts = app.client.call(routes::LIST_ARTIFACTS, [&run.to_string()]).send().await?;
-            app.show(&artifacts, |screen, page: Page<Artifact>| view::artifacts(screen, page.items))
+            app.show(&artifacts, |screen, page: Page<Artifact>| view::artifacts(screen, page.items))?;
+            expiry::note(app, &run.to_string()).await;
+            Ok(Outcome::Done)
         }
         RunCommand::Download { run, kind, output } => {
             let response = if kind == "source" {
@@ -281,10 +286,15 @@ async fn show(app: &App, id: &str, plan: bool) -> anyhow::Result<Outcome> {
     let run: Run = document.read()?;
     app.look_up(&document, NAMED_FIELDS).await;
     app.screen.print(&view::describe(app, &run, &document.read()?))?;
+    let expired = expiry::of(&document);
     if run.plan_summary.is_some() {
         app.screen.print("")?;
+        let plan = plan && !expired.as_ref().is_some_and(|expired| expired.artifacts);
         let text = if plan { plans::plan_text(app, &run).await? } else { plans::plan(app, &run).await? };
         app.screen.print(&effects::above(app, &run, text).await?)?;
+    }
+    if let Some(expired) = expired {
+        app.screen.print(&format!("\n{}", expired.message))?;
     }
     progress::print(app, &run).await?;
     if let Some(review) = document.read::<Review>()?.text(&app.screen) {

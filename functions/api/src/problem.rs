@@ -213,6 +213,12 @@ impl From<plumbline_core::delivery::runs::RunError> for Problem {
         let sentence = error.to_string();
         let conflict = |slug, title, detail| Self::new(StatusCode::CONFLICT, slug, title, detail);
         match error {
+            RunError::NotFound(RunError::EXPIRED) => Self::new(
+                StatusCode::NOT_FOUND,
+                "details-expired",
+                "The run's details have expired",
+                "This part of the run has expired. Its summary, gate results and approvals are kept.",
+            ),
             RunError::NotFound(what) => Self::not_found(what),
             RunError::IllegalMove { from, to } => {
                 conflict("illegal-transition", "The run's status does not allow this", sentence)

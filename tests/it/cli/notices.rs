@@ -7,6 +7,28 @@ use super::runs::{RUN, run, server_with};
 use super::server::{FakeServer, Plumb, Reply};
 
 #[tokio::test]
+async fn every_view_of_an_expired_run_says_so() {
+    let server = FakeServer::start().await;
+    let mut old = run("plan", "planned");
+    old["expired"] = json!({ "artifacts": true, "message": "The details have expired." });
+    server.on("GET", &format!("/runs/{RUN}"), [Reply::json(&old)]);
+    let gate = json!({ "gate": "policy", "verdict": "warned", "findings": [], "findings_left_out": 1 });
+    for (list, items) in [("steps", json!([])), ("artifacts", json!([])), ("findings", json!([gate]))] {
+        server.on("GET", &format!("/runs/{RUN}/{list}"), [Reply::json(&json!({ "items": items }))]);
+    }
+    let problem = Reply::problem(404, "details-expired", "The details have expired.");
+    server.on("GET", &format!("/runs/{RUN}/plan/changes"), [problem]);
+    let plumb = Plumb::signed_in(&server).await;
+
+    for command in ["show", "changes", "findings", "logs", "steps", "artifacts"] {
+        let ran = plumb.run(&["run", command, RUN]).await;
+        let text = format!("{}{}", ran.stdout, ran.stderr);
+        assert!(text.contains("have expired") && !text.contains("No findings"), "{ran:?}");
+        assert_eq!(ran.code == 0, command != "changes", "{ran:?}");
+    }
+}
+
+#[tokio::test]
 async fn run_show_and_a_followed_run_say_what_to_fix() {
     let server = FakeServer::start().await;
     let error = Notice::error("terraform_error", "Unsupported argument\u{1b}[2J")

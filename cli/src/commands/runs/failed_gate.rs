@@ -40,6 +40,9 @@ fn stopped_at_gate(document: &Document) -> Option<Run> {
 /// `None` unless one of the reports made the run fail.
 pub(super) fn explain(document: &Document, found: &RunFindings) -> Option<String> {
     let run = &stopped_at_gate(document)?;
+    if super::expiry::of(document).is_some_and(|expired| expired.artifacts) {
+        return None;
+    }
     // The first enforced gate that fails ends a run. Break-glass overrides every gate but the scan.
     let is_overridden = !document.read::<Value>().ok()?["break_glass"].is_null();
     let mut gates = GateKind::ALL.into_iter().filter(|gate| !is_overridden || *gate == GateKind::Scan);

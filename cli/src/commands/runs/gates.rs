@@ -51,6 +51,9 @@ pub(super) async fn findings(app: &App, run: &str) -> anyhow::Result<Outcome> {
     }
     let found = found.read::<RunFindings>()?;
     print_table(&app.screen, &found.items)?;
+    if found.items.iter().all(|report| report.findings.is_empty()) {
+        super::expiry::note(app, run).await;
+    }
     if found.items.iter().any(GateReport::has_failed) {
         let run = app.client.call(routes::GET_RUN, [run]).send().await?;
         if let Some(explanation) = failed_gate::explain(&run, &found) {
@@ -63,7 +66,9 @@ pub(super) async fn findings(app: &App, run: &str) -> anyhow::Result<Outcome> {
 fn print_table(screen: &Screen, reports: &[GateReport]) -> anyhow::Result<()> {
     let mut table = Table::new(&["GATE", "SEVERITY", "RULE", "LOCATION", "MESSAGE"]).shrinking("MESSAGE");
     for report in reports {
-        if let Some(reason) = report.reason.clone() {
+        let is_unlisted = report.findings.is_empty() && report.findings_left_out > 0;
+        let count = is_unlisted.then(|| format!("Findings: {}", report.findings_left_out));
+        if let Some(reason) = report.reason.clone().or(count) {
             table.row([report.gate.clone(), report.verdict.clone(), String::new(), String::new(), reason]);
         }
         for finding in report.findings.iter().cloned() {
@@ -91,7 +96,11 @@ fn print_table(screen: &Screen, reports: &[GateReport]) -> anyhow::Result<()> {
         let names: Vec<&str> = off.iter().map(|report| report.gate.as_str()).collect();
         screen.note(&format!("Gates that were off: {}.", names.join(", ")));
     }
-    let left_out: u64 = reports.iter().map(|report| report.findings_left_out).sum();
+    let left_out: u64 = reports
+        .iter()
+        .filter(|report| !report.findings.is_empty())
+        .map(|report| report.findings_left_out)
+        .sum();
     if left_out > 0 {
         screen.note(&format!("{left_out} more findings are not shown."));
     }

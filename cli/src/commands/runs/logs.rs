@@ -43,7 +43,9 @@ pub(super) async fn logs(app: &App, args: &LogsArgs) -> anyhow::Result<Outcome> 
     let id = args.run.to_string();
     if args.follow {
         let logs = if app.screen.json { Logs::Hidden } else { Logs::Answer };
-        return finish(app, Follow::from_beginning(app, &id, logs)).await;
+        let outcome = finish(app, Follow::from_beginning(app, &id, logs)).await?;
+        super::expiry::note(app, &id).await;
+        return Ok(outcome);
     }
     match args.step {
         Some(step) if app.screen.json => {
@@ -65,6 +67,9 @@ pub(super) async fn logs(app: &App, args: &LogsArgs) -> anyhow::Result<Outcome> 
 
 async fn print_all(app: &App, id: &str) -> anyhow::Result<()> {
     let steps: Page<Step> = app.client.call(routes::LIST_STEPS, [id]).send().await?.read()?;
+    if steps.items.iter().all(|step| step.log_bytes == 0) {
+        super::expiry::note(app, id).await;
+    }
     for step in steps.items.iter().filter(|step| step.log_bytes > 0) {
         app.screen.note(&format!("── {} {} ──", step.phase, step_label(step)));
         print_step(app, id, step.position, 0, Screen::print_log).await?;

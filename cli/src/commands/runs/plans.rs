@@ -8,7 +8,7 @@ use uuid::Uuid;
 
 use super::notices::Review;
 use super::view::summary;
-use super::{effects, releases};
+use super::{effects, expiry, releases};
 use crate::api::views::{AttributeChange, Plan, PlanChange, Run};
 use crate::api::{Page, routes};
 use crate::app::App;
@@ -49,7 +49,16 @@ pub(super) async fn changes(app: &App, args: ChangesArgs) -> anyhow::Result<Outc
     let id = args.run.to_string();
     let call = app.client.call(routes::LIST_PLAN_CHANGES, [&id]).query("risk", args.risk);
     let call = call.query("action", args.action).query("address", args.address);
-    let changes = call.page(&args.page).send().await?;
+    let changes = match call.page(&args.page).send().await {
+        Err(error) if expiry::is_cause(&error) && !app.screen.json => {
+            let run: Run = app.client.call(routes::GET_RUN, [&id]).send().await?.read()?;
+            if run.plan_summary.is_some() {
+                app.screen.print(&verdict(app, &run).await?)?;
+            }
+            return Err(error);
+        }
+        other => other?,
+    };
     let (mut outside_change, mut is_helm) = ("", false);
     if !app.screen.json {
         let run: Run = app.client.call(routes::GET_RUN, [&id]).send().await?.read()?;
@@ -75,8 +84,15 @@ pub(in crate::commands) async fn plan(app: &App, run: &Run) -> anyhow::Result<St
     listed(app, run, Depth::Addresses).await
 }
 
-/// [`plan`], optionally with the changed values.
+/// [`plan`], optionally with the changed values. Only the summary if the changes have expired.
 pub(in crate::commands) async fn listed(app: &App, run: &Run, depth: Depth) -> anyhow::Result<String> {
+    match list_changes(app, run, depth).await {
+        Err(error) if expiry::is_cause(&error) => verdict(app, run).await,
+        other => other,
+    }
+}
+
+async fn list_changes(app: &App, run: &Run, depth: Depth) -> anyhow::Result<String> {
     if run.is_helm() {
         return releases::plan(app, run, depth).await;
     }

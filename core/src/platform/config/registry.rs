@@ -59,9 +59,21 @@ settings! {
         Kind::Duration { unit: TimeUnit::Hours, min: 24, max: 365 * 24 },
         Fallback::Limit(|limits: &Limits| in_units(limits.run_secret_age, TimeUnit::Hours));
 
+    /// Days to keep the logs, artifacts and steps of a drift check without findings; 0 keeps them forever. Requires
+    /// `retention.enabled`.
+    CLEAN_CHECK_DAYS: Platform "retention.clean_check_days", Kind::Integer { min: 0, max: 36_500 }, Fallback::Integer(7);
+    /// Days to keep the logs, artifacts and steps of plans and other runs that applied nothing; 0 keeps them forever.
+    /// Requires `retention.enabled`.
+    PLAN_DAYS: Platform "retention.plan_days", Kind::Integer { min: 0, max: 36_500 }, Fallback::Integer(90);
+    /// Days to keep the logs, artifacts and steps of a run whose apply started; 0 keeps them forever. Requires
+    /// `retention.enabled`.
+    APPLY_DAYS: Platform "retention.apply_days", Kind::Integer { min: 0, max: 36_500 }, Fallback::Integer(0);
+
     /// Days to keep the logs of an ended run; 0 keeps them forever.
+    /// If unset, the period for the kind of run applies.
     RUN_LOG_DAYS: Platform "retention.run_log_days", Kind::Integer { min: 0, max: 36_500 }, Fallback::Integer(0);
     /// Days to keep the artifacts of an ended run, such as its plan JSON and outputs; 0 keeps them forever.
+    /// If unset, the period for the kind of run applies.
     RUN_ARTIFACT_DAYS: Platform "retention.run_artifact_days", Kind::Integer { min: 0, max: 36_500 }, Fallback::Integer(0);
 
     /// Number of most recent state versions to keep, regardless of age.

@@ -4,6 +4,7 @@ mod approvals;
 mod baselines;
 mod caveats;
 mod context;
+mod expiry;
 mod requests;
 mod scan_options;
 mod scan_results;

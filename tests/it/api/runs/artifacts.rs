@@ -198,6 +198,7 @@ async fn an_executor_that_did_not_restore_the_approved_working_directory_may_not
 #[tokio::test]
 async fn plan_files_go_when_their_run_ends_and_the_rest_after_the_configured_days() {
     let (mut world, store) = served().await;
+    world.run_sql("UPDATE installation SET default_retention_enabled = false").await;
     let (ended, _) = with_everything(&world).await;
     let waiting = world.trigger("apply").await;
     let plan = FakeExecutor::start(&world.plane).await;
@@ -216,6 +217,7 @@ async fn plan_files_go_when_their_run_ends_and_the_rest_after_the_configured_day
     let sweep = async || {
         let before = stored().await;
         let deleted = plumbline_core::delivery::runs::retention::sweep(&reconciler).await.unwrap();
+        plumbline_core::orchestration::objects::sweep(&reconciler).await.unwrap();
         assert_eq!(before - stored().await, deleted, "objects go with their rows");
         deleted
     };
@@ -225,7 +227,7 @@ async fn plan_files_go_when_their_run_ends_and_the_rest_after_the_configured_day
     assert_eq!(sweep().await, 2, "the plan file and the archive of the cancelled run");
     let day = Duration::from_hours(24);
     world.plane.advance(day * 400).await;
-    assert_eq!(sweep().await, 0, "everything else is kept by default");
+    assert_eq!(sweep().await, 0, "everything else is kept after an upgrade");
 
     let admin = world.plane.login(crate::plane::ADMIN_EMAIL).await;
     for (name, days) in [("run_log_days", 401), ("run_artifact_days", 403)] {
@@ -247,7 +249,11 @@ async fn plan_files_go_when_their_run_ends_and_the_rest_after_the_configured_day
     world.token = world.plane.user(Role::Admin).await;
     let left = world.artifacts(&ended).await;
     assert!(left.len() == 1 && left[0]["kind"] == "errored_state", "{left:?}");
-    assert_eq!(world.download(&ended, "log-1", &world.token).await, (StatusCode::OK, Vec::new()));
+    for path in ["artifacts/log-1", "logs?position=1", "plan"] {
+        assert_eq!(slug(&world.get(&format!("runs/{ended}/{path}")).await.1), "details-expired", "{path}");
+    }
+    let expired = world.run(&ended).await["expired"].take();
+    assert_eq!(json!([expired["logs"], expired["artifacts"], expired["steps"]]), json!([true, true, false]));
 }
 
 #[tokio::test]

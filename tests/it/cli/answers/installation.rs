@@ -45,6 +45,12 @@ pub(super) fn rows() -> Vec<Row> {
             "No apply was unfinished, and every state matches the object store.",
         ),
         (
+            "admin retention --plan-days 30",
+            "GET /admin/retention?plan_days=30",
+            Get("GET /admin/retention"),
+            "SETTING PERIOD RUNS OBJECTS SIZE\nretention.plan_days 30 d 2 9 512 B",
+        ),
+        (
             "admin rekey",
             "POST /admin/rekey",
             Get("POST /admin/rekey"),
@@ -56,6 +62,12 @@ pub(super) fn rows() -> Vec<Row> {
 pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
     let status = |paused: Value| json!({ "paused": paused, "executors_running": 1, "executors_queued": 2 });
     vec![
+        (
+            "GET /admin/retention",
+            200,
+            json!({ "is_enabled": false, "effects": [{ "setting": "retention.plan_days", "hours": 720, "runs": 2,
+                "objects": 9, "bytes": 512, "is_estimate": false, "is_lower_bound": false }] }),
+        ),
         ("GET /admin/status", 200, status(Value::Null)),
         ("POST /admin/pause", 200, status(json!({ "by": "ada@example.com", "reason": "upgrade" }))),
         ("POST /admin/resume", 200, status(Value::Null)),

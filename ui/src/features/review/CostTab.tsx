@@ -22,7 +22,7 @@ export default function CostTab({ run }: { run: Run }): ReactNode {
   const { cost_change: change } = run;
   const costs = useCosts(run);
   if (!change) return <NoEstimate run={run} />;
-  if (hasStatus(costs.error, 404)) {
+  if (hasStatus(costs.error, 404) || run.expired?.artifacts) {
     return (
       <Empty title={`${money(change.monthly, change.currency, { signed: true })} per month`}>
         The details of this estimate were deleted after their retention period.

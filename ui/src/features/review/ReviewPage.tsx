@@ -16,7 +16,7 @@ import { NoticeList } from "./NoticeList";
 import { PlanEffects } from "./PlanEffects";
 import {
   changeFilters,
-  hasPlan,
+  hasPlanDetails,
   type Progress,
   type Run,
   useChanges,
@@ -104,7 +104,7 @@ function Review({ run, steps, approvals }: Progress): ReactNode {
                   label: "Cost",
                   content: <CostTab run={run} />,
                 },
-              hasPlan(run) && {
+              hasPlanDetails(run) && {
                 id: "graph",
                 label: "Graph",
                 content: <GraphTab run={run} />,
@@ -114,7 +114,7 @@ function Review({ run, steps, approvals }: Progress): ReactNode {
             ]}
           />
         </div>
-        <StepRail run={run} steps={steps} />
+        {!run.expired?.steps && <StepRail run={run} steps={steps} />}
       </div>
     </RunPage>
   );

@@ -47,7 +47,10 @@ export function useApply(run: Run): UseQueryResult<Apply | null> {
         return apply.has_started ? apply : null;
       },
       {
-        enabled: ["apply", "destroy"].includes(run.command) && Boolean(run.approved_at && run.plan_summary),
+        enabled:
+          ["apply", "destroy"].includes(run.command) &&
+          Boolean(run.approved_at && run.plan_summary) &&
+          !run.expired?.artifacts,
         poll: hasEnded ? undefined : POLL_ACTIVE_MS,
       },
     ),

@@ -30,6 +30,11 @@ export function hasPlan(run: Run): boolean {
   return Boolean(run.approval_digest ?? run.plan_summary);
 }
 
+/** Whether the plan's changes can be loaded. Its summary outlives them. */
+export function hasPlanDetails(run: Run): boolean {
+  return hasPlan(run) && !run.expired?.artifacts;
+}
+
 export function hasNotice(run: Run, code: string): boolean {
   return run.notices.some((notice) => notice.code === code);
 }
@@ -51,7 +56,7 @@ function progressQuery(unit: string | undefined, id: string) {
       // The run comes first, so that an ended run never has steps that still run.
       const run = (await api.get("/api/v1/runs/{id}", options)) as Run;
       // The changes load beside the steps, not after the first render.
-      if (hasPlan(run) && !queryClient.getQueryState(planQuery(unit, run).queryKey)) {
+      if (hasPlanDetails(run) && !queryClient.getQueryState(planQuery(unit, run).queryKey)) {
         void queryClient.prefetchQuery(planQuery(unit, run));
         void queryClient.prefetchQuery(reviewQuery(unit, run));
         void queryClient.prefetchInfiniteQuery(changesQuery(unit, run, {}));
@@ -75,7 +80,7 @@ function planQuery(unit: string | undefined, run: Run) {
     unit,
     ["plan", run.id, run.approval_digest],
     (api, signal) => api.get("/api/v1/runs/{id}/plan", { path: { id: run.id }, signal }),
-    { enabled: hasPlan(run), immutable: true },
+    { enabled: hasPlanDetails(run), immutable: true },
   );
 }
 
@@ -114,7 +119,7 @@ function changesQuery(unit: string | undefined, run: Run, filters: Search) {
     select: ({ pages }) => ({ items: pages.flatMap(({ items }) => items), total: pages[0]?.total ?? 0 }),
     placeholderData: (previous, query) =>
       query?.queryKey.includes(run.approval_digest) ? previous : undefined,
-    enabled: hasPlan(run),
+    enabled: hasPlanDetails(run),
     staleTime: "static",
   });
 }
@@ -137,6 +142,6 @@ export function useCosts(run: Run): UseQueryResult<Schema<"RunCosts">> {
   return useLoad(
     ["resource-costs", run.id, run.approval_digest],
     (api, signal) => api.get("/api/v1/runs/{id}/costs", { path: { id: run.id }, signal }),
-    { enabled: Boolean(run.cost_change), immutable: true },
+    { enabled: Boolean(run.cost_change) && !run.expired?.artifacts, immutable: true },
   );
 }

@@ -41,11 +41,12 @@ pub(crate) async fn set_results(
 
 // Other branches and pull requests contain unmerged code, and a fork's branch can have any name. A scan that passed counts
 // too: the findings of an older scan have been fixed since.
+/// A JSON path that matches the `gate_results` of a run that completed its scan.
+pub(super) const COMPLETED_SCAN: &str = r#"$[*] ? (@.gate == "scan" && (@.verdict == "passed" || @.verdict == "warned" || @.verdict == "violated"))"#;
+
 const NEWEST_SCAN: &str = "
     SELECT id FROM runs
-    WHERE workspace_id = $1 AND branch = $2 AND pull_request_id IS NULL
-      AND EXISTS (SELECT FROM jsonb_array_elements(gate_results) AS result
-                  WHERE result ->> 'gate' = 'scan' AND result ->> 'verdict' IN ('passed', 'warned', 'violated'))
+    WHERE workspace_id = $1 AND branch = $2 AND pull_request_id IS NULL AND gate_results @? $3::text::jsonpath
     ORDER BY id DESC LIMIT 1";
 
 /// The newest run that completed a scan of the branch.
@@ -54,7 +55,7 @@ pub(crate) async fn find_newest_scan(
     workspace: WorkspaceId,
     branch: &str,
 ) -> Result<Option<RunId>, DbError> {
-    Ok(query.query_opt(NEWEST_SCAN, &[&workspace, &branch]).await?.map(|row| row.get("id")))
+    Ok(query.query_opt(NEWEST_SCAN, &[&workspace, &branch, &COMPLETED_SCAN]).await?.map(|row| row.get("id")))
 }
 
 const STARTER: &str = "SELECT email, display_name FROM run_starter($1)";

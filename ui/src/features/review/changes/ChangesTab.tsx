@@ -62,6 +62,7 @@ export function ChangesTab({ run, plan, changes, filters, apply }: Props): React
       </>
     );
   }
+  if (run.expired?.artifacts) return <Empty title="The planned changes have expired" />;
   const { data, error } = changes;
   const isFiltered = Object.keys(filters).length > 0;
   const startsOpen = allOpen ?? (data && data.total <= SHORT_LIST ? true : undefined);

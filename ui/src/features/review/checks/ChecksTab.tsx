@@ -44,6 +44,7 @@ export default function ChecksTab({ run }: { run: Run }): ReactNode {
       {findings}
     </section>
   );
+  if (run.expired?.artifacts) return inOrder(run.gates).map((gate) => section(gate));
   return (
     <>
       {blocking.length > 0 && <NextSteps run={run} gates={blocking} />}

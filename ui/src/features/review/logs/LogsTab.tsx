@@ -39,10 +39,11 @@ const WITHOUT_OUTPUT: Record<Step["status"], string> = {
 };
 
 /** Only for users who can read logs. */
-export function LogsTab({ run, steps }: { run: Schema<"Run">; steps: Step[] }): ReactNode {
+export function LogsTab({ run, steps }: { run: Schema<"RunDetail">; steps: Step[] }): ReactNode {
   const api = useApi();
   const [search, setSearch] = useSearch();
   const step = steps.find(({ position }) => String(position) === search.step) ?? defaultStep(run, steps);
+  if (run.expired?.logs) return <Empty title="The logs have expired" />;
   if (!step) return <Empty title="No logs yet">Logs appear when the run starts.</Empty>;
   const choose = (position: string) => void setSearch({ tab: "logs", step: position });
 
@@ -128,13 +129,7 @@ export function LogsTab({ run, steps }: { run: Schema<"Run">; steps: Step[] }): 
           onRead={() => choose(String(step.position))}
         />
       ) : (
-        <Empty
-          title={
-            step.log_truncated
-              ? "This log was deleted after its retention period"
-              : WITHOUT_OUTPUT[step.status]
-          }
-        />
+        <Empty title={WITHOUT_OUTPUT[step.status]} />
       )}
     </>
   );

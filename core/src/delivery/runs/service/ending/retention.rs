@@ -1,55 +1,209 @@
-//! Deletes the objects of ended runs: the plan file and the working directory at once, logs and other artifacts after the
-//! configured number of days.
+//! Removes the details of ended runs: the plan file and the working directory at once, and the rest after its period.
 //!
-//! An object is deleted before its row, so an interrupted sweep leaves nothing that the next one cannot find.
+//! A run's row, approvals and audit entries stay, and so does every step that a verdict reads. The sweep and the dry run use
+//! the same periods and the same SQL predicates.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use futures::StreamExt as _;
+use serde::{Deserialize, Serialize};
 
 use crate::Deps;
-use crate::delivery::runs::{RunError, store};
+use crate::delivery::runs::RunError;
+use crate::delivery::runs::store::retention as store;
 use crate::formats::protocol::ArtifactKind;
-use crate::platform::config;
+use crate::platform::config::{self, Setting, registry};
+use crate::platform::db::{DbError, Query};
+use crate::platform::limits::Limits;
 
-/// These hold every secret of the plan, and only the apply reads them.
-const FOR_APPLY_ONLY: [ArtifactKind; 2] = [ArtifactKind::PlanFile, ArtifactKind::WorkingDirectory];
-/// Objects of one class that one sweep deletes.
-const BATCH: i64 = 500;
-const DELETES_AT_ONCE: usize = 8;
+/// Objects of one kind that one sweep deletes, and executors.
+const ROWS_PER_SWEEP: i64 = 2_000;
+const RUNS_PER_BATCH: i64 = 100;
+/// How long one sweep keeps starting batches for one kind of run.
+const TIME_PER_KIND: Duration = Duration::from_secs(3);
+/// A dry run must fit into one request.
+const SAMPLED_RUNS_MAX: i64 = 1_000;
+const COUNTED_OBJECTS_MAX: i64 = 20_000;
 
-/// Returns how many objects were deleted.
+/// Periods to try in place of the stored settings.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default, Deserialize, utoipa::IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct ProposedRetention {
+    /// Proposed value of `retention.clean_check_days`.
+    #[param(maximum = 65535)]
+    pub clean_check_days: Option<u16>,
+    /// Proposed value of `retention.plan_days`.
+    #[param(maximum = 65535)]
+    pub plan_days: Option<u16>,
+    /// Proposed value of `retention.apply_days`.
+    #[param(maximum = 65535)]
+    pub apply_days: Option<u16>,
+    /// Proposed value of `retention.run_log_days`.
+    #[param(maximum = 65535)]
+    pub run_log_days: Option<u16>,
+    /// Proposed value of `retention.run_artifact_days`.
+    #[param(maximum = 65535)]
+    pub run_artifact_days: Option<u16>,
+}
+
+/// What one retention setting would remove.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, Serialize, utoipa::ToSchema)]
+pub struct RetentionEffect {
+    /// Key of the setting.
+    pub setting: &'static str,
+    /// The period that takes effect, in hours. Null if the data is kept forever.
+    pub hours: Option<i64>,
+    /// Runs that would lose their details. Null if the setting removes only objects.
+    pub runs: Option<i64>,
+    /// Objects that would be removed. Several settings can count the same object.
+    pub objects: i64,
+    /// Size of these objects.
+    pub bytes: i64,
+    /// Whether the numbers are extrapolated from a sample of 1,000 runs.
+    pub is_estimate: bool,
+    /// Whether counting stopped at 20,000 objects.
+    pub is_lower_bound: bool,
+}
+
+struct Period {
+    setting: &'static str,
+    subject: Subject,
+    /// Zero is forever.
+    days: i32,
+}
+
+enum Subject {
+    /// All details of the runs for which the SQL function `retention_kind` returns this.
+    Runs(&'static str),
+    /// These kinds of object, of every run.
+    Objects(Vec<&'static str>),
+}
+
+/// Returns how many objects were queued for removal.
 pub async fn sweep(deps: &Deps) -> Result<usize, RunError> {
-    let (log_age, artifact_age) =
-        config::service::run_retention(&deps.db.conn().await?, &deps.limits).await?;
-    let mut deleted = delete(deps, &FOR_APPLY_ONLY.map(ArtifactKind::as_str), Duration::ZERO).await?;
-    deleted += delete(deps, &["self_test"], Duration::ZERO).await?;
-    if let Some(age) = log_age {
-        deleted += delete(deps, &["log"], age).await?;
+    let conn = deps.db.conn().await?;
+    // The first two hold every secret of the plan, and only the apply reads them.
+    let transient = [ArtifactKind::PlanFile.as_str(), ArtifactKind::WorkingDirectory.as_str(), "self_test"];
+    let mut deleted = store::delete_objects(&conn, &transient, 0, ROWS_PER_SWEEP).await?;
+    let is_enabled = config::service::is_retention_enabled(&conn, &deps.limits).await?;
+    if is_enabled {
+        store::delete_executors(&conn, deps.limits.finished_task_age, ROWS_PER_SWEEP).await?;
     }
-    if let Some(age) = artifact_age {
-        // An errored state may be the only record of what an apply created.
-        let kinds = ArtifactKind::ALL.into_iter().filter(|kind| *kind != ArtifactKind::ErroredState);
-        deleted += delete(deps, &Vec::from_iter(kinds.map(ArtifactKind::as_str)), age).await?;
+    let periods = periods(&conn, &deps.limits, ProposedRetention::default()).await?;
+    drop(conn);
+    for Period { subject, days, .. } in periods {
+        deleted += match subject {
+            Subject::Runs(kind) if days > 0 && is_enabled => expire(deps, kind, days).await?,
+            Subject::Objects(kinds) if days > 0 => {
+                store::delete_objects(&deps.db.conn().await?, &kinds, days, ROWS_PER_SWEEP).await?
+            }
+            Subject::Runs(_) | Subject::Objects(_) => 0,
+        };
+    }
+    Ok(usize::try_from(deleted).unwrap_or(usize::MAX))
+}
+
+/// What sweeps would remove now if retention were enabled.
+pub(crate) async fn preview(
+    query: &impl Query,
+    limits: &Limits,
+    proposed: ProposedRetention,
+) -> Result<Vec<RetentionEffect>, DbError> {
+    let mut effects = Vec::new();
+    for Period { setting, subject, days } in periods(query, limits, proposed).await? {
+        let effect = match subject {
+            _ if days == 0 => RetentionEffect::default(),
+            Subject::Runs(kind) => preview_runs(query, kind, days).await?,
+            Subject::Objects(kinds) => {
+                let (objects, bytes) = store::count_objects(query, &kinds, days, COUNTED_OBJECTS_MAX).await?;
+                RetentionEffect {
+                    objects,
+                    bytes,
+                    is_lower_bound: objects == COUNTED_OBJECTS_MAX,
+                    ..RetentionEffect::default()
+                }
+            }
+        };
+        effects.push(RetentionEffect {
+            setting,
+            hours: (days > 0).then_some(24 * i64::from(days)),
+            ..effect
+        });
+    }
+    Ok(effects)
+}
+
+async fn periods(
+    query: &impl Query,
+    limits: &Limits,
+    proposed: ProposedRetention,
+) -> Result<[Period; 5], DbError> {
+    use registry::{APPLY_DAYS, CLEAN_CHECK_DAYS, PLAN_DAYS, RUN_ARTIFACT_DAYS, RUN_LOG_DAYS};
+    let settings = [&CLEAN_CHECK_DAYS, &PLAN_DAYS, &APPLY_DAYS, &RUN_LOG_DAYS, &RUN_ARTIFACT_DAYS];
+    let values = config::service::platform(query, &settings).await?;
+    let stored = |setting: &Setting| i32::try_from(values.integer(setting, limits)).unwrap_or(0);
+    let chosen = |setting: &Setting, proposed: Option<u16>| {
+        proposed.map(i32::from).or_else(|| values.is_set(setting).then(|| stored(setting)))
+    };
+    let logs = chosen(&RUN_LOG_DAYS, proposed.run_log_days);
+    let artifacts = chosen(&RUN_ARTIFACT_DAYS, proposed.run_artifact_days);
+    // A period that an admin chose for all logs or all artifacts is a promise to keep them that long.
+    let of_runs = |kind: &'static str, setting: &Setting, proposed: Option<u16>| {
+        let own = proposed.map_or_else(|| stored(setting), i32::from);
+        let days = [logs, artifacts].into_iter().flatten().fold(own, longer);
+        Period { setting: setting.name, subject: Subject::Runs(kind), days }
+    };
+    let of_objects = |kinds: Vec<&'static str>, setting: &Setting, days: Option<i32>| Period {
+        setting: setting.name,
+        subject: Subject::Objects(kinds),
+        days: days.unwrap_or(0),
+    };
+    // An errored state may be the only record of what an apply created.
+    let kinds = ArtifactKind::ALL.into_iter().filter(|kind| *kind != ArtifactKind::ErroredState);
+    Ok([
+        of_runs("clean_check", &CLEAN_CHECK_DAYS, proposed.clean_check_days),
+        of_runs("plan", &PLAN_DAYS, proposed.plan_days),
+        of_runs("apply", &APPLY_DAYS, proposed.apply_days),
+        of_objects(vec!["log"], &RUN_LOG_DAYS, logs),
+        of_objects(kinds.map(ArtifactKind::as_str).collect(), &RUN_ARTIFACT_DAYS, artifacts),
+    ])
+}
+
+fn longer(days: i32, other: i32) -> i32 {
+    if days == 0 || other == 0 { 0 } else { days.max(other) }
+}
+
+async fn expire(deps: &Deps, kind: &str, days: i32) -> Result<u64, DbError> {
+    let mut conn = deps.db.conn().await?;
+    let (began, mut deleted) = (Instant::now(), 0);
+    while began.elapsed() < TIME_PER_KIND {
+        // Outside a transaction, this only checks for work.
+        if store::lock_due(&conn, kind, days, 1).await?.is_empty() {
+            break;
+        }
+        let tx = conn.begin().await?;
+        let due = store::lock_due(&tx, kind, days, RUNS_PER_BATCH).await?;
+        let (needed, expired) = store::split_needed(&tx, due).await?;
+        store::postpone(&tx, needed, days).await?;
+        deleted += store::expire(&tx, expired).await?;
+        tx.commit().await?;
     }
     Ok(deleted)
 }
 
-async fn delete(deps: &Deps, kinds: &[&str], age: Duration) -> Result<usize, RunError> {
-    let expired = store::retention::expired(&deps.db.conn().await?, kinds, age, BATCH).await?;
-    let deletions = futures::stream::iter(expired).map(async |object| {
-        match deps.blobs.delete(&object.key).await {
-            Ok(()) => Some(object),
-            Err(error) => {
-                tracing::warn!(blob.key = object.key, %error, "failed to delete an expired run artifact or log");
-                None
-            }
-        }
-    });
-    let results: Vec<_> = deletions.buffer_unordered(DELETES_AT_ONCE).collect().await;
-    let deleted = Vec::from_iter(results.into_iter().flatten());
-    if !deleted.is_empty() {
-        store::retention::delete(&deps.db.conn().await?, &deleted).await?;
-    }
-    Ok(deleted.len())
+async fn preview_runs(query: &impl Query, kind: &str, days: i32) -> Result<RetentionEffect, DbError> {
+    let (due, sample) = store::sample_due(query, kind, days, SAMPLED_RUNS_MAX).await?;
+    let (_, expired) = store::split_needed(query, sample).await?;
+    let runs = i64::try_from(expired.len()).unwrap_or(SAMPLED_RUNS_MAX);
+    let (objects, bytes) = store::measure(query, expired).await?;
+    let scaled = |count: i64| count.saturating_mul(due) / due.clamp(1, SAMPLED_RUNS_MAX);
+    Ok(RetentionEffect {
+        runs: Some(scaled(runs)),
+        objects: scaled(objects),
+        bytes: scaled(bytes),
+        is_estimate: due > SAMPLED_RUNS_MAX,
+        ..RetentionEffect::default()
+    })
 }

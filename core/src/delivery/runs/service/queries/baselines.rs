@@ -9,7 +9,7 @@ use crate::delivery::gates::waivers::REASON_CHARS_MAX;
 use crate::delivery::gates::{
     Acceptable, BaselineChange, GateKind, GateReport, Verdict, exempt, is_blocking,
 };
-use crate::delivery::runs::service::records::access;
+use crate::delivery::runs::service::records::{access, expiry};
 use crate::delivery::runs::{Run, RunError, store};
 use crate::formats::ids::{RunId, WorkspaceId};
 use crate::formats::protocol::GateSettings;
@@ -47,6 +47,9 @@ pub async fn accept(
         return Err(invalid("reason", "must be one line of 1 to 1,000 characters"));
     }
     let run = choose_run(deps, ctx, workspace_id, request.run_id).await?;
+    if expiry::removed(&deps.db.conn().await?, &run).await?.artifacts {
+        return Err(RunError::NotFound(RunError::EXPIRED));
+    }
     let scan = findings(deps, ctx, run.id).await?.into_iter().find(is_completed_scan);
     let found = Acceptable::of(&scan.ok_or_else(|| invalid("run_id", "the run has no completed scan"))?);
     let addition = Addition {

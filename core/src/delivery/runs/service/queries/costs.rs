@@ -5,7 +5,7 @@ use serde_json::json;
 
 use super::views;
 use crate::Deps;
-use crate::delivery::runs::service::records::{artifacts, reading};
+use crate::delivery::runs::service::records::{expiry, reading};
 use crate::delivery::runs::{RunError, store};
 use crate::formats::costs::{CostReport, Decimal, ResourceCost};
 use crate::formats::ids::RunId;
@@ -70,7 +70,7 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<RunCosts, RunError
     let conn = deps.db.conn().await?;
     let run = store::find(&conn, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?.run;
     let view = views::of(&conn, run).await?;
-    let found = artifacts::find(&conn, id, ArtifactKind::Costs).await?;
+    let found = expiry::find_artifact(&conn, &view.run, ArtifactKind::Costs).await?;
     // If the latest attempt reported no totals, the artifact is an earlier attempt's and describes another plan.
     let found = found.filter(|_| view.cost_change.is_some()).ok_or(RunError::NotFound("cost estimate"))?;
     let shows_resources =

@@ -78,7 +78,8 @@ pub async fn artifact_key(deps: &Deps, ctx: &Ctx, id: RunId, kind: ArtifactKind)
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     let run = access::get(&tx, ctx, id, operation).await?;
-    let found = artifacts::find(&tx, id, kind).await?.ok_or(RunError::NotFound("artifact"))?;
+    let found =
+        records::expiry::find_artifact(&tx, &run.run, kind).await?.ok_or(RunError::NotFound("artifact"))?;
     let details = json!({ "artifact": kind });
     audit::service::record(&tx, &records::entry(&run.run, ctx.actor.clone(), Action::RunRead, details))
         .await?;
@@ -102,6 +103,9 @@ async fn log(deps: &Deps, ctx: &Ctx, id: RunId, position: i16) -> Result<Downloa
     let conn = deps.db.conn().await?;
     let run = access::get(&conn, ctx, id, Operation::ReadLogs).await?;
     let step = store::logs::find_whole(&conn, id, position, LIVE_LOG_BYTES_MAX).await?;
+    if step.as_ref().is_none_or(|step| step.length == 0) {
+        records::expiry::check_logs(&conn, &run.run).await?;
+    }
     let step = step.ok_or(RunError::NotFound("log"))?;
     reading::record(&conn, &run.run, ctx, json!({ "log": position })).await?;
     drop(conn);

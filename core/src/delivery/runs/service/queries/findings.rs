@@ -3,20 +3,24 @@
 use serde_json::json;
 
 use crate::Deps;
-use crate::delivery::gates::{GateKind, GateReport};
-use crate::delivery::runs::service::records::{access, artifacts, reading};
+use crate::delivery::gates::{GateKind, GateReport, GateResult};
+use crate::delivery::runs::service::records::{access, artifacts, expiry, reading};
 use crate::delivery::runs::{EndReason, RunError};
 use crate::formats::ids::RunId;
 use crate::formats::protocol::ArtifactKind;
 use crate::platform::access::Ctx;
 use crate::platform::grants::Operation;
 
-/// What the gates of a run's newest plan found. Empty if none was asked.
+/// What the gates of a run's newest plan found. Empty if none was asked. Once the findings have expired, only the
+/// results remain.
 #[plumbline_macros::boxed]
 pub async fn findings(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Vec<GateReport>, RunError> {
     let conn = deps.db.conn().await?;
     let run = access::get(&conn, ctx, id, Operation::ReadLogs).await?;
     let found = artifacts::find(&conn, id, ArtifactKind::GateResults).await?;
+    if found.is_none() && expiry::removed(&conn, &run.run).await?.artifacts {
+        return Ok(run.run.gates.into_iter().map(without_findings).collect());
+    }
     // A plan that fails reports no results, but uploads the findings that it has.
     let is_final = !run.run.gates.is_empty() || run.run.status_reason == Some(EndReason::Error);
     let Some(found) = found.filter(|_| is_final) else { return Ok(Vec::new()) };
@@ -32,4 +36,13 @@ pub async fn findings(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Vec<GateRepor
         report.result = corrected;
     }
     Ok(reports)
+}
+
+fn without_findings(result: GateResult) -> GateReport {
+    let counts = [result.counts.block, result.counts.warn, result.counts.info, result.counts.waived];
+    GateReport {
+        result,
+        findings: Vec::new(),
+        findings_left_out: counts.into_iter().fold(0, u32::saturating_add),
+    }
 }

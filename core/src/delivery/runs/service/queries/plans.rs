@@ -10,7 +10,7 @@ use serde_json::json;
 use crate::Deps;
 use crate::delivery::runs::progress::PlannedChange;
 pub use crate::delivery::runs::released::changes;
-use crate::delivery::runs::service::records::{artifacts, reading};
+use crate::delivery::runs::service::records::{artifacts, expiry, reading};
 use crate::delivery::runs::{Run, RunError, store};
 use crate::formats::ids::RunId;
 use crate::formats::plans::{
@@ -281,7 +281,7 @@ async fn find(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<(Run, Views), RunErro
     ctx.require(Permission::Read)?;
     let conn = deps.db.conn().await?;
     let run = store::find(&conn, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
-    let views = artifacts::find(&conn, id, ArtifactKind::PlanViews).await?;
+    let views = expiry::find_artifact(&conn, &run.run, ArtifactKind::PlanViews).await?;
     drop(conn);
     let views = views.filter(|_| run.plan_sha256.is_some()).ok_or(RunError::NotFound("plan"))?;
     Ok((run.run, Views::open(deps, views.key).await?))

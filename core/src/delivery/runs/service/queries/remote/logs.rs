@@ -14,7 +14,7 @@ use crate::delivery::runs::remote::{self};
 use crate::delivery::runs::service::decision::facts::{self, Moment};
 use crate::delivery::runs::service::queries::views;
 use crate::delivery::runs::service::records::leases::step_phase;
-use crate::delivery::runs::service::records::{access, doubts, logs, notices, reading};
+use crate::delivery::runs::service::records::{access, doubts, expiry, logs, notices, reading};
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::formats::ids::RunId;
 use crate::formats::links;
@@ -130,7 +130,11 @@ async fn summary(
         omitted,
         url,
     };
-    Ok(summary.text(phase))
+    let text = summary.text(phase);
+    Ok(match expiry::find(query, &run.run).await? {
+        Some(expired) => format!("{}\n{text}", expired.message),
+        None => text,
+    })
 }
 
 /// The findings as of the plan, which its approval does not change, and the number of effects that they leave out.
