@@ -65,6 +65,16 @@ impl Conn {
         Box::pin(async move { Ok(Tx { tx: self.client.transaction().await?, mode: self.mode }) })
     }
 
+    /// All rows of a statement that is planned for its values each time. A prepared statement soon gets a generic plan,
+    /// which cannot use an index for `$1 IS NULL OR column = $1`.
+    pub(crate) fn query_unprepared<'f>(
+        &'f self,
+        sql: &'f str,
+        params: &'f [&'f dyn Param],
+    ) -> Boxed<'f, Vec<Row>> {
+        Box::pin(async move { Ok(self.client.query_typed(sql, &typed(params)).await?) })
+    }
+
     /// Several statements without parameters: migrations and tests only.
     pub async fn batch(&self, sql: &str) -> Result<(), DbError> {
         Ok(self.client.batch_execute(sql).await?)

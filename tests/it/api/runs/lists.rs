@@ -123,6 +123,48 @@ async fn runs_are_found_by_words_commit_environment_and_time() {
 }
 
 #[tokio::test]
+async fn pages_of_a_long_history_have_every_matching_run_once_and_in_order() {
+    // A run every 10 days, for more years than a text search reads in steps.
+    const HISTORY: &str = "
+        INSERT INTO runs (id, business_unit_id, workspace_id, branch, command, status, trigger_source, message, created_at, completed_at)
+        SELECT rpad(lpad(to_hex(extract(epoch FROM at)::bigint * 1000), 12, '0'), 32, '0')::uuid, w.business_unit_id, w.id, 'main',
+            (ARRAY['plan', 'drift'])[1 + n % 2], (ARRAY['planned', 'failed', 'cancelled'])[1 + n % 3],
+            CASE WHEN n % 5 = 0 THEN 'schedule' ELSE 'user' END,
+            concat(CASE WHEN n % 7 = 0 THEN 'weekly ' END, CASE WHEN n <= 20 THEN 'ancient' END), at, at
+        FROM workspaces w, generate_series(1, 120) n,
+            LATERAL (SELECT timestamptz '2020-01-01Z' + n * interval '10 days') created (at)";
+    let world = WorkspaceFixture::new().await;
+    world.run_sql(HISTORY).await;
+    let of_workspace = format!("workspace_id={}&trigger=schedule", world.workspace);
+
+    for (filter, condition) in [
+        ("command=destroy", "false"),
+        ("status=failed,planned&command=plan", "status <> 'cancelled' AND command = 'plan'"),
+        (of_workspace.as_str(), "trigger_source = 'schedule'"),
+        (
+            "environment=dev&status=failed&to=2021-01-01T00:00:00Z",
+            "status = 'failed' AND created_at < '2021-01-01Z'",
+        ),
+        ("q=weekly", "message LIKE 'weekly%'"),
+        ("q=weekly&status=failed", "message LIKE 'weekly%' AND status = 'failed'"),
+        ("q=weekly&from=2022-06-01T00:00:00Z", "message LIKE 'weekly%' AND created_at >= '2022-06-01Z'"),
+        ("q=ancient", "message LIKE '%ancient'"),
+    ] {
+        let (mut found, mut cursor) = (Vec::<String>::new(), String::new());
+        loop {
+            let page = listed(&world, &format!("{filter}&limit=4{cursor}")).await;
+            let Some(last) = page.last() else { break };
+            cursor = format!("&cursor={last}");
+            assert_eq!(found.len() % 4, 0, "{filter}: only the last page is short");
+            found.extend(page);
+        }
+        let sql = format!("SELECT id::text FROM runs WHERE {condition} ORDER BY created_at DESC");
+        let rows = world.plane.db().conn().await.unwrap().query(&sql, &[]).await.unwrap();
+        assert_eq!(found, Vec::from_iter(rows.iter().map(|row| row.get::<_, String>(0))), "{filter}");
+    }
+}
+
+#[tokio::test]
 async fn workspaces_are_filtered_by_their_last_run() {
     let world = WorkspaceFixture::new().await;
     let found = async |word: &str| {

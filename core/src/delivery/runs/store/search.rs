@@ -1,13 +1,15 @@
 //! SQL of run lists.
 
+use std::cmp::Reverse;
+
 use chrono::{DateTime, Utc};
 use uuid::Uuid;
 
-use super::stored_run;
+use super::{FIND_ALL, stored_run};
 use crate::delivery::runs::{Run, RunSearch, RunStatus};
 use crate::formats::ids::BusinessUnitId;
 use crate::formats::protocol::RunCommand;
-use crate::platform::db::{DbError, Param, Query};
+use crate::platform::db::{Conn, DbError, Param, Query, Row};
 use crate::platform::page::PageRequest;
 
 /// A [`RunSearch`] with further conditions. A run must meet all of them.
@@ -28,13 +30,13 @@ pub struct RunQuery {
 
 macro_rules! filters {
     () => {
-        " WHERE ($1::uuid IS NULL OR r.business_unit_id = $1)
+        " ($1::uuid IS NULL OR r.business_unit_id = $1)
             AND ($2::uuid IS NULL OR r.workspace_id = $2)
-            AND ($3::text IS NULL OR r.status = $3)
+            AND r.status = ANY ($3)
             AND ($4::text IS NULL OR r.command = $4)
             AND ($5::uuid IS NULL OR r.id < $5)
             AND ($6::uuid[] IS NULL OR r.workspace_id = ANY ($6))
-            AND ($8::text[] IS NULL OR r.status = ANY ($8))
+            AND ($8::uuid IS NULL OR r.id >= $8)
             AND ($9::text IS NULL OR r.trigger_source = $9)
             AND ($10::uuid IS NULL OR r.triggered_by = $10)
             AND ($11::uuid IS NULL OR r.pull_request_id = $11)
@@ -60,6 +62,10 @@ macro_rules! has_terms {
                 coalesce(r.message, '') || ' ' || coalesce(r.commit_subject, '') || ' ' || r.branch || ' '
                     || coalesce(r.commit_sha, ''),
                 '[[:punct:]]+', ' ', 'g')) @@ (SELECT prefixes FROM terms)
+            AND ($17::text[] = '{}'
+                OR ARRAY[left(r.id::text, 5), r.workspace_id::text, r.status, r.command, r.trigger_source] @> $17)
+            AND ($18::text[] = '{}'
+                OR ARRAY[left(r.id::text, 5), r.workspace_id::text, r.status, r.command, r.trigger_source] && $18)
             OR r.pull_request_id = ANY (ARRAY(
                 SELECT id FROM pull_requests
                 WHERE ($1::uuid IS NULL OR business_unit_id = $1)
@@ -68,89 +74,202 @@ macro_rules! has_terms {
     };
 }
 
-macro_rules! select_found {
-    () => {
-        concat!(
-            " SELECT ",
-            run_columns!(),
-            " FROM runs r",
-            held!(),
-            " WHERE r.id = ANY (ARRAY(SELECT id FROM found ORDER BY id DESC LIMIT $7)) ORDER BY r.id DESC"
-        )
-    };
-}
-
-const LIST: &str =
-    concat!("SELECT ", run_columns!(), " FROM runs r", held!(), filters!(), " ORDER BY r.id DESC LIMIT $7");
-
-// For a common word, such as a default branch, the index would return most of the table. The newest runs fill a page.
-const SEARCH_NEWEST: &str = concat!(
-    with_terms!(),
-    ", found AS (SELECT id FROM (SELECT * FROM runs r",
+const LIST: &str = concat!(
+    "SELECT ",
+    run_columns!(),
+    " FROM runs r",
+    held!(),
+    " WHERE",
     filters!(),
-    " ORDER BY r.id DESC LIMIT 1000) r WHERE",
-    has_terms!(),
-    ")",
-    select_found!()
+    " ORDER BY r.id DESC LIMIT $7"
 );
 
-// Materialized, so that the planner does not parse the text of every run to serve the order.
-const SEARCH_ALL: &str = concat!(
+// `IS TRUE` keeps Postgres from reading the text index as well.
+const SEARCH_AMONG: &str =
+    concat!(with_terms!(), " SELECT id FROM runs r WHERE r.id = ANY ($16) AND", has_terms!(), " IS TRUE");
+
+// `MATERIALIZED` and `IS TRUE` keep Postgres on the text index: otherwise it would parse the text of every run to serve
+// the limit or a filter.
+const SEARCH: &str = concat!(
     with_terms!(),
-    ", found AS MATERIALIZED (SELECT id FROM runs r",
+    ", found AS MATERIALIZED (SELECT id FROM runs r WHERE ($11 IS NULL OR r.pull_request_id = $11) AND (",
     filters!(),
-    " AND",
+    ") IS TRUE AND",
     has_terms!(),
-    ")",
-    select_found!()
+    ") SELECT id FROM found LIMIT $7"
 );
+
+const NEWEST: &str = include_str!("../sql/newest.sql");
+
+/// Up to this many workspaces are read one by one. More are filtered from the business unit's index.
+const SEPARATE_WORKSPACES_MAX: usize = 20;
+/// The text index groups runs by the first five hexadecimal digits of their IDs: periods of about three days.
+const PERIOD_SHIFT_BITS: u32 = 108;
+/// How many periods each step of a search reads. Together they cover two years.
+const PERIOD_STEPS: [u128; 8] = [2, 2, 4, 8, 16, 32, 64, 128];
 
 /// One more than a page holds, if there is one. The caller resolves the environment into `only`.
 pub(crate) async fn list(
-    query: &impl Query,
+    conn: &Conn,
     unit: Option<BusinessUnitId>,
     only: Option<Vec<Uuid>>,
     wanted: &RunQuery,
     page: PageRequest,
 ) -> Result<Vec<Run>, DbError> {
-    let search = &wanted.search;
-    let words: Vec<&str> = search.statuses.iter().map(|status| status.as_str()).collect();
-    let (status, statuses) = match (search.filter.status.map(RunStatus::as_str), words.len()) {
-        (status, 0) => (status, None),
-        // Only an equality lets Postgres read `runs_by_status` in order.
-        (None, 1) => (Some(words[0]), None),
-        (status, _) => (status, Some(words)),
+    let mut selection = Selection {
+        unit,
+        only,
+        wanted,
+        first: None,
+        before: page.cursor,
+        candidates: Vec::new(),
+        periods: Vec::new(),
     };
-    let command = search.filter.command.map(RunCommand::as_str);
-    let limit = page.limit + 1;
-    let text = wanted.text.as_deref().filter(|text| !text.trim().is_empty());
-    let params: [&dyn Param; 14] = [
-        &unit,
-        &search.filter.workspace_id,
-        &status,
-        &command,
-        &page.cursor,
-        &only,
-        &limit,
-        &statuses,
-        &search.trigger,
-        &search.triggered_by,
-        &search.pull_request_id,
-        &wanted.from,
-        &wanted.to,
-        &text,
-    ];
-    let rows = if text.is_none() {
-        query.query(LIST, &params[..13]).await?
-    } else {
-        let newest = query.query(SEARCH_NEWEST, &params).await?;
-        if i64::try_from(newest.len()) == Ok(limit) {
-            newest
-        } else {
-            query.query(SEARCH_ALL, &params).await?
+    let has_times = wanted.from.is_some() || wanted.to.is_some();
+    if has_times {
+        let row =
+            conn.query_one(include_str!("../sql/id_range.sql"), &[&unit, &wanted.from, &wanted.to]).await?;
+        let (Some(first), Some(last)) = (row.get::<_, Option<Uuid>>(0), row.get::<_, Option<Uuid>>(1)) else {
+            return Ok(Vec::new());
+        };
+        let end = wanted.to.map(|_| Uuid::from_u128(last.as_u128().saturating_add(1)));
+        selection.first = wanted.from.map(|_| first);
+        selection.before = page.cursor.into_iter().chain(end).min();
+    }
+    let RunSearch { filter, statuses, trigger, triggered_by, pull_request_id } = &wanted.search;
+    let has_status = filter.status.is_some() || !statuses.is_empty();
+    let is_filtered = has_status
+        || filter.command.is_some()
+        || trigger.is_some()
+        || triggered_by.is_some()
+        || has_times
+        || selection.few_workspaces().is_some();
+    let has_text = wanted.text.as_deref().is_some_and(|text| !text.trim().is_empty());
+    let limit = usize::try_from(page.limit + 1).unwrap_or(0);
+    // A pull request has few runs, and an index of its own.
+    let mut ids = match (has_text, pull_request_id) {
+        (true, None) => search_text(conn, selection, limit).await?,
+        (true, Some(_)) => selection.ids(conn, SEARCH, None).await?,
+        (false, None) if is_filtered => selection.ids(conn, NEWEST, Some(limit)).await?,
+        (false, _) => return runs(&selection.rows(conn, LIST, Some(limit)).await?),
+    };
+    ids.sort_unstable_by_key(|id| Reverse(*id));
+    ids.truncate(limit);
+    runs(&conn.query(FIND_ALL, &[&ids]).await?)
+}
+
+/// Newest first.
+fn runs(rows: &[Row]) -> Result<Vec<Run>, DbError> {
+    let mut runs: Vec<Run> =
+        rows.iter().map(|row| stored_run(row).map(|stored| stored.run)).collect::<Result<_, _>>()?;
+    runs.sort_by_key(|run| Reverse(run.id.0));
+    Ok(runs)
+}
+
+/// At least the newest `limit` runs that match the text, in no order. The text index has no order, so reading all of
+/// its matches would cost as much as the word's history.
+async fn search_text(conn: &Conn, mut selection: Selection<'_>, limit: usize) -> Result<Vec<Uuid>, DbError> {
+    // A common word, such as a default branch, fills the page from the newest runs.
+    let sample = 2 * limit;
+    selection.candidates = selection.ids(conn, NEWEST, Some(sample)).await?;
+    let mut found = selection.ids(conn, SEARCH_AMONG, None).await?;
+    let oldest = match selection.candidates.last() {
+        Some(oldest) if found.len() < limit && selection.candidates.len() == sample => *oldest,
+        _ => return Ok(found),
+    };
+    selection.before = Some(oldest);
+    // A rare word has few matches in the whole history.
+    if selection.first.is_none() {
+        let older = selection.ids(conn, SEARCH, Some(sample)).await?;
+        if older.len() < sample {
+            found.extend(older);
+            return Ok(found);
         }
-    };
-    rows.iter().map(|row| stored_run(row).map(|stored| stored.run)).collect()
+    }
+    // Any other word is searched backward, a few periods at a time.
+    let first = selection.first.unwrap_or_default();
+    let mut end = (oldest.as_u128() >> PERIOD_SHIFT_BITS) + 1;
+    for step in PERIOD_STEPS {
+        let start = end.saturating_sub(step);
+        let reached = Uuid::from_u128(start << PERIOD_SHIFT_BITS).max(first);
+        selection.periods = (start..end).map(|period| format!("{period:05x}")).collect();
+        selection.first = Some(reached);
+        found.extend(selection.ids(conn, SEARCH, None).await?);
+        if found.len() >= limit || reached == first {
+            return Ok(found);
+        }
+        (selection.before, end) = (Some(reached), start);
+    }
+    (selection.first, selection.periods) = (Some(first), Vec::new());
+    found.extend(selection.ids(conn, SEARCH, None).await?);
+    Ok(found)
+}
+
+/// The parameters that the statements of a list share.
+struct Selection<'a> {
+    unit: Option<BusinessUnitId>,
+    only: Option<Vec<Uuid>>,
+    wanted: &'a RunQuery,
+    /// The range of run IDs, from `first` and below `before`.
+    first: Option<Uuid>,
+    before: Option<Uuid>,
+    /// The runs that [`SEARCH_AMONG`] reads.
+    candidates: Vec<Uuid>,
+    /// The periods that [`SEARCH`] reads; empty for all.
+    periods: Vec<String>,
+}
+
+impl Selection<'_> {
+    fn few_workspaces(&self) -> Option<&[Uuid]> {
+        self.only.as_deref().filter(|only| only.len() <= SEPARATE_WORKSPACES_MAX)
+    }
+
+    async fn ids(&self, conn: &Conn, sql: &str, limit: Option<usize>) -> Result<Vec<Uuid>, DbError> {
+        Ok(self.rows(conn, sql, limit).await?.iter().map(|row| row.get(0)).collect())
+    }
+
+    async fn rows(&self, conn: &Conn, sql: &str, limit: Option<usize>) -> Result<Vec<Row>, DbError> {
+        let search = &self.wanted.search;
+        let statuses: Vec<&str> = RunStatus::ALL
+            .into_iter()
+            .filter(|status| search.filter.status.is_none_or(|only| only == *status))
+            .filter(|status| search.statuses.is_empty() || search.statuses.contains(status))
+            .map(RunStatus::as_str)
+            .collect();
+        let command = search.filter.command.map(RunCommand::as_str);
+        let limit = limit.and_then(|limit| i64::try_from(limit).ok());
+        let separate = match search.filter.workspace_id {
+            Some(workspace) => Some(vec![workspace.0]),
+            None => self.few_workspaces().map(<[Uuid]>::to_vec),
+        };
+        let workspace = search.filter.workspace_id.map(|workspace| workspace.0.to_string());
+        let status = statuses.first().copied().filter(|_| statuses.len() == 1);
+        let keys: Vec<&str> = [workspace.as_deref(), status, command, search.trigger.as_deref()]
+            .into_iter()
+            .flatten()
+            .collect();
+        let params: [&dyn Param; 18] = [
+            &self.unit,
+            &search.filter.workspace_id,
+            &statuses,
+            &command,
+            &self.before,
+            &self.only,
+            &limit,
+            &self.first,
+            &search.trigger,
+            &search.triggered_by,
+            &search.pull_request_id,
+            &self.wanted.from,
+            &self.wanted.to,
+            &self.wanted.text,
+            &separate,
+            &self.candidates,
+            &keys,
+            &self.periods,
+        ];
+        conn.query_unprepared(sql, &params).await
+    }
 }
 
 const IN_ENVIRONMENT: &str = "
