@@ -120,6 +120,27 @@ async fn trends_count_failures_and_keep_automatic_approvals_out_of_the_times() {
 }
 
 #[tokio::test]
+async fn the_trends_of_a_finished_day_no_longer_read_its_runs() {
+    const AGE: &str = "
+        UPDATE runs SET planned_at = approved_at - interval '49 hours', approved_at = approved_at - interval '48 hours',
+            completed_at = completed_at - interval '48 hours'";
+    let world = WorkspaceFixture::new().await;
+    avoid_midnight(&world.plane).await;
+    let (_, executor) = world.applying().await;
+    assert_eq!(executor.apply_done().await.0, StatusCode::NO_CONTENT);
+    world.run_sql(AGE).await;
+
+    sweep(&world.plane).await;
+    world.run_sql("UPDATE runs SET status = 'failed', planned_at = approved_at").await;
+    let trends = world.read_as(&world.token, "estate/trends?days=3").await;
+
+    let runs = json!({ "succeeded": 1, "failed_plans": 0, "failed_applies": 0 });
+    assert_eq!(column(&trends["days"], "runs"), json!([runs, null, null]));
+    let approvals = json!({ "by_users": 1, "automatic": 0, "median_seconds": 3600, "p90_seconds": 3600 });
+    assert_eq!(trends["approvals"], approvals);
+}
+
+#[tokio::test]
 async fn a_day_keeps_its_last_sample_until_it_is_purged_and_a_day_without_one_is_a_gap() {
     let world = WorkspaceFixture::new().await;
     avoid_midnight(&world.plane).await;

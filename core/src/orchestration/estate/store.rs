@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use chrono::{DateTime, NaiveDate, Utc};
 
 use super::model::Measurement;
-use super::{ApprovalTimes, DailyCoverage, DailyDrift, DailyRuns, EstateEdge};
+use super::{ApprovalTimes, DAYS_MAX, DailyCoverage, DailyDrift, DailyRuns, EstateEdge};
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
 use crate::platform::db::{DbError, Param, Query, Row};
 
@@ -33,6 +33,8 @@ pub(super) async fn edges(
     Ok(query.query(include_str!("sql/edges.sql"), &[&unit]).await?.iter().map(edge).collect())
 }
 
+const RUNS: &str = concat!(include_str!("sql/days.sql"), include_str!("sql/runs.sql"));
+
 pub(super) async fn runs(
     query: &impl Query,
     unit: Option<BusinessUnitId>,
@@ -43,9 +45,11 @@ pub(super) async fn runs(
         failed_plans: row.get("failed_plans"),
         failed_applies: row.get("failed_applies"),
     };
-    let rows = query.query(include_str!("sql/runs.sql"), &[&unit, &since]).await?;
+    let rows = query.query(RUNS, &[&unit, &since]).await?;
     Ok(rows.iter().map(|row| (row.get("day"), runs(row))).collect())
 }
+
+const APPROVALS: &str = concat!(include_str!("sql/days.sql"), include_str!("sql/approvals.sql"));
 
 /// The entry without a day covers the whole period.
 pub(super) async fn approvals(
@@ -59,7 +63,7 @@ pub(super) async fn approvals(
         median_seconds: row.get("median_seconds"),
         p90_seconds: row.get("p90_seconds"),
     };
-    let rows = query.query(include_str!("sql/approvals.sql"), &[&unit, &since]).await?;
+    let rows = query.query(APPROVALS, &[&unit, &since]).await?;
     Ok(rows.iter().map(|row| (row.get("day"), times(row))).collect())
 }
 
@@ -113,9 +117,18 @@ const RECORD: &str = "
     VALUES ((plumbline_now() AT TIME ZONE 'UTC')::date, $1, $2, $3, $4, $5, $6, $7)
     ON CONFLICT (day, business_unit_id) DO UPDATE
     SET sampled_at = excluded.sampled_at, drifted = $2, no_drift = $3, not_checked = $4, assets_in_state = $5, assets = $6,
-        is_inventory_stale = $7";
+        is_inventory_stale = $7
+    RETURNING (day - $8 + 1)::timestamp AT TIME ZONE 'UTC'";
 
-/// Stores or replaces today's sample.
+// A day is finished an hour after midnight, when its last transactions have committed.
+const RECORD_DAYS: &str = concat!(
+    include_str!("sql/days.sql"),
+    "INSERT INTO estate_days (business_unit_id, day, succeeded, failed_plans, failed_applies, automatic, approval_seconds)
+     SELECT * FROM recent WHERE day < ((SELECT plumbline_now() - interval '1 hour') AT TIME ZONE 'UTC')::date
+     ORDER BY day ON CONFLICT DO NOTHING"
+);
+
+/// Stores or replaces today's sample, and stores the run figures of finished days.
 pub(super) async fn record(
     query: &impl Query,
     unit: BusinessUnitId,
@@ -124,13 +137,23 @@ pub(super) async fn record(
     let in_state = coverage.map(|coverage| coverage.assets_in_state);
     let assets = coverage.map(|coverage| coverage.assets);
     let is_stale = coverage.map(|coverage| coverage.is_stale);
-    let params: [&dyn Param; 7] =
-        [&unit, &drift.drifted, &drift.no_drift, &drift.not_checked, &in_state, &assets, &is_stale];
-    query.execute(RECORD, &params).await.map(drop)
+    let params: [&dyn Param; 8] = [
+        &unit,
+        &drift.drifted,
+        &drift.no_drift,
+        &drift.not_checked,
+        &in_state,
+        &assets,
+        &is_stale,
+        &DAYS_MAX,
+    ];
+    let since: DateTime<Utc> = query.query_one(RECORD, &params).await?.get(0);
+    query.execute(RECORD_DAYS, &[&unit, &since]).await.map(drop)
 }
 
-const PURGE: &str =
-    "DELETE FROM estate_samples WHERE day <= (SELECT plumbline_now() AT TIME ZONE 'UTC')::date - $1";
+const PURGE: &str = "
+    WITH days AS (DELETE FROM estate_days WHERE day <= (SELECT plumbline_now() AT TIME ZONE 'UTC')::date - $1)
+    DELETE FROM estate_samples WHERE day <= (SELECT plumbline_now() AT TIME ZONE 'UTC')::date - $1";
 
 pub(super) async fn purge(query: &impl Query, kept_days: i32) -> Result<u64, DbError> {
     query.execute(PURGE, &[&kept_days]).await
