@@ -10,7 +10,7 @@ use plumbline_core::targets::variables::sets;
 use serde_json::json;
 
 use super::documents::{Document, Resource};
-use super::requests::Params;
+use super::requests::{Paging, Params};
 use super::{Access, Located, Route, Subject, handler, ids, state_versions, workspaces};
 use crate::body::invalid_field;
 use crate::caller::Caller;
@@ -54,8 +54,16 @@ async fn list_versions(
 ) -> Result<Document, Problem> {
     let name = params.get(WORKSPACE_FILTER).ok_or_else(|| invalid_field(WORKSPACE_FILTER, "is required"))?;
     let id = workspaces::find_named(&deps, ctx.unit()?, ctx.workspaces(), name).await?.id;
-    let all = collect(&deps, |page| tfstates::service::list_versions(&deps, &ctx, id, page)).await?;
-    paged(&params, all, |one| state_versions::resource(one, &state_versions::base(&deps)))
+    let paging = unsearched(&params)?;
+    let all = tfstates::service::list_version_ids(&deps, &ctx, id).await?;
+    if paging.offset() >= all.len() {
+        return Ok(Document::page(Vec::new(), paging, all.len()));
+    }
+    let cursor = all[..paging.offset()].last().map(|previous| previous.0);
+    let page = PageRequest { limit: i64::try_from(paging.size).unwrap_or(1), cursor };
+    let versions = tfstates::service::list_versions(&deps, &ctx, id, page).await?.items;
+    let resources = versions.iter().map(|one| state_versions::resource(one, &state_versions::base(&deps)));
+    Ok(Document::page(resources.collect(), paging, all.len()))
 }
 
 async fn list_consumers(
@@ -106,10 +114,15 @@ async fn list_modules(
 }
 
 fn paged<T>(params: &Params, all: Vec<T>, describe: impl Fn(&T) -> Resource) -> Result<Document, Problem> {
+    let (paging, total) = (unsearched(params)?, all.len());
+    Ok(Document::page(paging.slice(all).iter().map(describe).collect(), paging, total))
+}
+
+/// The requested page of a list that has no search.
+fn unsearched(params: &Params) -> Result<Paging, Problem> {
     // A client would take every item for a match.
     if params.get("q").is_some() {
         return Err(super::not_supported("This list cannot be searched. Request it without q."));
     }
-    let (paging, total) = (params.paging()?, all.len());
-    Ok(Document::page(paging.slice(all).iter().map(describe).collect(), paging, total))
+    params.paging()
 }

@@ -34,6 +34,20 @@ pub async fn list_versions(
     Ok(Page::from_rows(rows, page.limit, |version| version.id.0))
 }
 
+/// The IDs of a workspace's newest versions, for clients that request pages by number.
+#[doc(hidden)]
+pub async fn list_version_ids(
+    deps: &Deps,
+    ctx: &Ctx,
+    workspace_id: WorkspaceId,
+) -> Result<Vec<StateVersionId>, StateError> {
+    const LISTED_MAX: i64 = 10_000;
+    ctx.require(Permission::Read)?;
+    let conn = deps.db.conn().await?;
+    find_row(&conn, ctx.scope.unit(), workspace_id).await?;
+    Ok(store::list_version_ids(&conn, workspace_id, LISTED_MAX).await?)
+}
+
 /// One version, without its body.
 pub async fn get_version(deps: &Deps, ctx: &Ctx, id: StateVersionId) -> Result<StateVersionView, StateError> {
     ctx.require(Permission::Read)?;

@@ -117,6 +117,18 @@ pub(in crate::state_backend::tfstates) async fn list_versions(
     rows.iter().map(|row| Ok(read(row)?.view)).collect()
 }
 
+const LIST_IDS: &str =
+    "SELECT id FROM state_versions WHERE workspace_id = $1 AND expired_at IS NULL ORDER BY id DESC LIMIT $2";
+
+/// Newest first. Reads only the index.
+pub(in crate::state_backend::tfstates) async fn list_version_ids(
+    query: &impl Query,
+    workspace_id: WorkspaceId,
+    limit: i64,
+) -> Result<Vec<StateVersionId>, DbError> {
+    Ok(query.query(LIST_IDS, &[&workspace_id, &limit]).await?.iter().map(|row| row.get(0)).collect())
+}
+
 const FIND: &str =
     select!("WHERE v.id = $2 AND ($1::uuid IS NULL OR v.business_unit_id = $1) AND v.expired_at IS NULL");
 

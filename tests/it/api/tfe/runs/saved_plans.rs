@@ -20,6 +20,8 @@ async fn a_saved_plan_takes_its_workspace_only_when_it_is_confirmed() {
         (&run["status"], &run["actions"]["is-confirmable"]),
         (&json!("planned_and_saved"), &json!(true))
     );
+    let path = format!("/workspaces/{}/runs?filter[status]=planned_and_saved", terraform.workspace);
+    assert_eq!(terraform.api.get(&path).await["meta"]["pagination"]["total-count"], 1);
     assert_eq!(retention::sweep(&world.plane.as_function(Function::Reconciler)).await.unwrap(), 0);
 
     assert_eq!(refusal(&terraform.act(&id, "apply").await), (409, "illegal-transition"));
