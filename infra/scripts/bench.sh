@@ -33,9 +33,13 @@ elif [ "$*" = "cloud-block uploads" ] || [ "$*" = "uploads cloud-block" ]; then
 elif [ "$*" = inventory ]; then
   binaries=(--bin=executor-task --bin=plumbline-{emulator,worker})
   use_tool terraform
-elif [[ "$* " =~ ^((catalog|setup)\ )+$ ]]; then
+elif [[ "$* " =~ ^((queue|aged|growth|catalog|setup)\ )+$ ]]; then
   # Without the ECS and Lambda SDKs, as in a release of the emulator.
   binaries=(--bin=executor-task --bin=plumbline-emulator) packages=(--no-default-features)
+  if [[ "$*" =~ aged|growth ]]; then
+    binaries+=(--bin=plumb)
+    use_tool terraform
+  fi
 elif [ "$*" = console ] || [ "$*" = helm ]; then
   binaries=("${PROGRAMS[@]/#/--bin=}")
 elif [ "$*" = providers ] || [ "$*" = terragrunt ] || [ "$*" = cloud-block ]; then
@@ -46,9 +50,11 @@ elif [ "$*" = scan ] || [ "$*" = "scan terragrunt" ]; then
   use_tool terraform checkov
 else
   binaries=(--bins)
-  command -v pgbench >/dev/null || die "pgbench is missing: install Postgres's client programs (postgresql-contrib)"
   use_tool terraform checkov conftest
   use_helm
+fi
+if [ $# -eq 0 ] || [[ " $* " == *" queue "* ]]; then
+  command -v pgbench >/dev/null || die "pgbench is missing: install Postgres's client programs (postgresql-contrib)"
   # An established queue, to be measured beside ours.
   if graphile=$(tool graphile-worker); then
     export PLUMBLINE_BENCH_NODE_MODULES=${graphile%/.bin/*}

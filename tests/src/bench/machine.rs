@@ -32,6 +32,23 @@ const INVENTORY_METHOD: &str = "\
   repository, so they hold their slots but use no CPU. On AWS, executors do not share CPU with the functions.
 ";
 
+const AGED_METHOD: &str = "\
+## Aged database
+
+`make bench BENCH=aged` measures only the rows in buffers: the 8 kB pages that `pg_stat_statements` counts. They do not
+depend on the processor or the build profile.
+
+- Real runs of a workspace with 50 resources are copied with SQL: 300 workspaces with 10,000 runs, then 100,000 runs,
+  then 3,000 workspaces. After each step, the sweeps run until they are idle, and the database is vacuumed.
+- The requests are the GET routes of the OpenAPI document with each filter, and `aged/requests.txt`. Routes of a single
+  object are measured for workspaces, runs and state versions. There are no pull requests, instances or cloud assets.
+- Each figure is the lower of two, after five executions that let Postgres switch to generic plans.
+- Every request or sweep over its budget is printed with its costliest statement.
+
+`make bench BENCH=growth` repeats a real drift check, plan and apply daily on a moved clock, with every sweep, and measures
+what they leave in Postgres and the object store.
+";
+
 /// `tests/src/bench/README.md`. It names no date: figures are compared by what is beside them, not by age.
 pub(crate) fn document(table: &str) -> String {
     format!(
@@ -42,7 +59,7 @@ pub(crate) fn document(table: &str) -> String {
          Postgres CPU is listed under details. `make bench` fails if a figure is over its budget.\n\n\
          Two rows compare Plumbline with Terraducktel, another self-hosted orchestrator for Terraform and Helm. Its figures were\n\
          measured separately; `make bench` does not run it.\n\n\
-         Measured on {}.\n\n{table}\n{GIT_METHOD}\n{INVENTORY_METHOD}",
+         Measured on {}.\n\n{table}\n{GIT_METHOD}\n{INVENTORY_METHOD}\n{AGED_METHOD}",
         describe()
     )
 }

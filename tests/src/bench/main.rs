@@ -4,6 +4,7 @@
 //! The figure that counts is CPU time of the server's processes, or a ratio to a baseline of the same run: both stay
 //! what they are on a busy machine, wall time does not.
 
+mod aged;
 mod audit;
 mod audited_requests;
 mod audited_writes;
@@ -13,6 +14,7 @@ mod emulator;
 mod functions;
 mod git;
 mod grants;
+mod growth;
 mod harness;
 mod inventory;
 mod lambda;
@@ -39,7 +41,7 @@ use std::process::ExitCode;
 
 use harness::Report;
 
-const GROUPS: [&str; 24] = [
+const GROUPS: [&str; 26] = [
     "policy",
     "queue",
     "state",
@@ -64,6 +66,8 @@ const GROUPS: [&str; 24] = [
     "inventory",
     "grants",
     "setup",
+    "aged",
+    "growth",
 ];
 const DOCUMENT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/bench/README.md");
 
@@ -122,6 +126,8 @@ async fn measure(group: &str, report: &mut Report) -> anyhow::Result<()> {
         "inventory" => inventory::run(report).await,
         "grants" => grants::run(report).await,
         "setup" => setup::run(report).await,
+        "aged" => Box::pin(aged::run(report)).await,
+        "growth" => Box::pin(growth::run(report)).await,
         other => anyhow::bail!("there is no group {other}"),
     }
 }

@@ -61,7 +61,21 @@ impl Server {
 
     /// The same, with more environment variables.
     pub(crate) async fn start_with(more: &[&str], environment: &[(&str, &str)]) -> anyhow::Result<Self> {
-        let scratch = scratch()?;
+        Self::start_in(scratch()?, more, environment).await
+    }
+
+    /// Stops the server with its Postgres, and starts it on the same data and other ports.
+    pub(crate) async fn restart(mut self, more: &[&str]) -> anyhow::Result<Self> {
+        let kept = std::mem::replace(&mut self.scratch, scratch()?);
+        drop(self);
+        Self::start_in(kept, more, &[]).await
+    }
+
+    async fn start_in(
+        scratch: tempfile::TempDir,
+        more: &[&str],
+        environment: &[(&str, &str)],
+    ) -> anyhow::Result<Self> {
         let (child, facts, _) = launch(scratch.path(), more, environment).await?;
         let password = std::fs::read_to_string(&facts.password_file)?;
         let http = plumbline_http::builder().timeout(PATIENCE).pool_max_idle_per_host(64).build()?;
