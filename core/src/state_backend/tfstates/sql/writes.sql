@@ -10,6 +10,8 @@ FROM (
         lag(r.id) OVER (ORDER BY v.id DESC) AS newer_run_id
     FROM state_versions v LEFT JOIN runs r ON r.id = v.run_id AND r.apply_begun_at <= v.created_at
     WHERE v.workspace_id = $1 AND v.id <= $2 AND v.expired_at IS NULL
+    -- No limit, but Postgres then plans for the first rows instead of joining and sorting every version.
+    ORDER BY v.id DESC LIMIT (SELECT NULL::bigint)
 ) w
 WHERE w.run_id IS NULL OR w.run_id IS DISTINCT FROM w.newer_run_id
 ORDER BY w.id DESC LIMIT $3
