@@ -132,33 +132,57 @@ async fn pages_of_a_long_history_have_every_matching_run_once_and_in_order() {
             CASE WHEN n % 5 = 0 THEN 'schedule' ELSE 'user' END,
             concat(CASE WHEN n % 7 = 0 THEN 'weekly ' END, CASE WHEN n <= 20 THEN 'ancient' END), at, at
         FROM workspaces w, generate_series(1, 120) n,
-            LATERAL (SELECT timestamptz '2020-01-01Z' + n * interval '10 days') created (at)";
+            LATERAL (SELECT timestamptz '2020-01-01Z' + n * interval '10 days') created (at)
+        WHERE (w.environment = 'dev') = (n % 11 < 8)";
     let world = WorkspaceFixture::new().await;
+    world.add_workspace(json!({ "environment": "staging" })).await;
     world.run_sql(HISTORY).await;
-    let of_workspace = format!("workspace_id={}&trigger=schedule", world.workspace);
+    let workspace = format!("workspace_id={}", world.workspace);
+    let user = uuid::Uuid::now_v7();
+    world
+        .run_sql(&format!("UPDATE runs SET triggered_by = '{user}' WHERE extract(day FROM created_at) < 20"))
+        .await;
+    let user = format!("triggered_by={user}");
+    // For each filter, its values with their meanings in SQL.
+    let filters: [&[(&str, &str)]; 9] = [
+        &[("status=failed", "status = 'failed'"), ("status=failed,planned", "status <> 'cancelled'")],
+        &[("command=plan", "command = 'plan'"), ("command=destroy", "false")],
+        &[("trigger=schedule", "trigger_source = 'schedule'"), ("trigger=user", "trigger_source = 'user'")],
+        &[(user.as_str(), "triggered_by IS NOT NULL")],
+        &[(workspace.as_str(), "environment = 'dev'")],
+        &[("environment=dev", "environment = 'dev'"), ("environment=staging", "environment = 'staging'")],
+        &[
+            ("from=2020-03-01T00:00:00Z", "created_at >= '2020-03-01Z'"),
+            ("from=2022-06-01T00:00:00Z", "created_at >= '2022-06-01Z'"),
+        ],
+        &[("to=2022-12-16T00:00:00Z", "created_at < '2022-12-16Z'")],
+        &[("q=week", "message LIKE 'weekly%'"), ("q=ancient", "message LIKE '%ancient'"), ("q=main", "true")],
+    ];
+    let mut seed = 1_usize;
+    let mut below = |bound: usize| {
+        seed = seed * 48_271 % 2_147_483_647;
+        seed % bound
+    };
+    let mut cases: Vec<Vec<(&str, &str)>> = filters.concat().into_iter().map(|value| vec![value]).collect();
+    for _ in 0..60 {
+        cases
+            .push(filters.iter().filter_map(|values| values.get(below(values.len() + 3)).copied()).collect());
+    }
 
-    for (filter, condition) in [
-        ("command=destroy", "false"),
-        ("status=failed,planned&command=plan", "status <> 'cancelled' AND command = 'plan'"),
-        (of_workspace.as_str(), "trigger_source = 'schedule'"),
-        (
-            "environment=dev&status=failed&to=2021-01-01T00:00:00Z",
-            "status = 'failed' AND created_at < '2021-01-01Z'",
-        ),
-        ("q=weekly", "message LIKE 'weekly%'"),
-        ("q=weekly&status=failed", "message LIKE 'weekly%' AND status = 'failed'"),
-        ("q=weekly&from=2022-06-01T00:00:00Z", "message LIKE 'weekly%' AND created_at >= '2022-06-01Z'"),
-        ("q=ancient", "message LIKE '%ancient'"),
-    ] {
+    for case in cases {
+        let (filter, condition): (Vec<&str>, Vec<&str>) =
+            case.into_iter().chain([("limit=4", "true")]).unzip();
+        let (filter, condition) = (filter.join("&"), condition.join(" AND "));
         let (mut found, mut cursor) = (Vec::<String>::new(), String::new());
         loop {
-            let page = listed(&world, &format!("{filter}&limit=4{cursor}")).await;
+            let page = listed(&world, &format!("{filter}{cursor}")).await;
             let Some(last) = page.last() else { break };
             cursor = format!("&cursor={last}");
             assert_eq!(found.len() % 4, 0, "{filter}: only the last page is short");
             found.extend(page);
         }
-        let sql = format!("SELECT id::text FROM runs WHERE {condition} ORDER BY created_at DESC");
+        let sql = format!("SELECT id::text FROM runs JOIN (SELECT id AS workspace_id, environment FROM workspaces) w USING (workspace_id)
+             WHERE {condition} ORDER BY created_at DESC");
         let rows = world.plane.db().conn().await.unwrap().query(&sql, &[]).await.unwrap();
         assert_eq!(found, Vec::from_iter(rows.iter().map(|row| row.get::<_, String>(0))), "{filter}");
     }

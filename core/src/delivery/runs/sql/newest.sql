@@ -13,8 +13,10 @@ kinds AS (
     WHERE command <> '' AND ($4::text IS NULL OR command = $4) AND ($9::text IS NULL OR trigger_source = $9)),
 wanted AS NOT MATERIALIZED (
     SELECT * FROM runs
-    WHERE ($5::uuid IS NULL OR id < $5) AND ($8::uuid IS NULL OR id >= $8) AND ($10::uuid IS NULL OR triggered_by = $10)
-      AND ($12::timestamptz IS NULL OR created_at >= $12) AND ($13::timestamptz IS NULL OR created_at < $13))
+    -- The subquery and `IS TRUE` keep Postgres from reading a whole period through another index.
+    -- Runs below the ID $8 pass here and are dropped later, because only the limit ends a scan.
+    WHERE ($5::uuid IS NULL OR id < (SELECT $5)) AND ($10::uuid IS NULL OR triggered_by = $10)
+      AND (($12::timestamptz IS NULL OR created_at >= $12 OR id < $8::uuid) AND ($13::timestamptz IS NULL OR created_at < $13)) IS TRUE)
 -- BETWEEN keeps the trigger in the sort order, so that Postgres cannot filter the primary key instead. It also lowers the
 -- row estimate, so the limit is a subquery: otherwise Postgres would read and sort the whole range.
 SELECT r.id FROM kinds k CROSS JOIN LATERAL (
@@ -22,12 +24,12 @@ SELECT r.id FROM kinds k CROSS JOIN LATERAL (
     WHERE r.business_unit_id = k.unit AND ($6::uuid[] IS NULL OR (r.workspace_id = ANY ($6)) IS TRUE)
       AND r.status = k.status AND r.command = k.command AND r.trigger_source BETWEEN k.trigger_source AND k.trigger_source
     ORDER BY r.trigger_source DESC, r.id DESC LIMIT (SELECT $7)) r
-WHERE $15::uuid[] IS NULL
+WHERE $15::uuid[] IS NULL AND ($8 IS NULL OR r.id >= $8)
 UNION ALL
 SELECT r.id FROM kinds k JOIN workspaces w ON w.business_unit_id = k.unit AND w.id = ANY ($15) CROSS JOIN LATERAL (
     SELECT r.id FROM wanted r
     WHERE r.workspace_id = w.id
       AND r.status = k.status AND r.command = k.command AND r.trigger_source BETWEEN k.trigger_source AND k.trigger_source
     ORDER BY r.trigger_source DESC, r.id DESC LIMIT (SELECT $7)) r
-WHERE $15 IS NOT NULL AND ($6 IS NULL OR w.id = ANY ($6))
+WHERE $15 IS NOT NULL AND ($8 IS NULL OR r.id >= $8) AND ($6 IS NULL OR w.id = ANY ($6))
 ORDER BY id DESC LIMIT $7
