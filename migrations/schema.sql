@@ -85,6 +85,80 @@ BEGIN
 END $function$
 ;
 
+CREATE OR REPLACE FUNCTION public.audit_key(chain uuid, value text)
+ RETURNS bigint
+ LANGUAGE sql
+ IMMUTABLE PARALLEL SAFE
+AS $function$
+    SELECT hashtextextended(value, uuid_hash_extended(chain, 0))
+$function$
+;
+
+CREATE OR REPLACE FUNCTION public.audit_page(size integer, only_chain uuid, workspace uuid, run uuid, actor uuid, action text, resource_type text, resource text, excluded_actions text[], since timestamp with time zone, until timestamp with time zone, until_sequence bigint, until_chain uuid)
+ RETURNS SETOF audit_entries
+ LANGUAGE plpgsql
+ STABLE
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
+ SET enable_sort TO 'off'
+ SET jit TO 'off'
+AS $function$
+DECLARE
+    -- One condition for each index that can serve the request. $1 is the chain.
+    keys text[] := array_remove(ARRAY[
+        'run_id = ' || quote_literal(run),
+        'chain_id = $1 AND workspace_id = ' || quote_literal(workspace),
+        'audit_key(chain_id, resource_id) = audit_key($1, ' || quote_literal(resource) || ')',
+        'user_id IS NOT NULL AND audit_key(chain_id, user_id::text) = audit_key($1, ' || quote_literal(actor) || ')',
+        'audit_key(chain_id, action) = audit_key($1, ' || quote_literal(action) || ')',
+        'audit_key(chain_id, resource_type) = audit_key($1, ' || quote_literal(resource_type) || ')'], NULL);
+    best text := coalesce(keys[1], $key$audit_key(chain_id, '') = audit_key($1, '')$key$);
+    key text;
+    chain uuid;
+    reached timestamptz;
+    oldest timestamptz;
+    matches audit_entries[];
+    page audit_entries[] := '{}';
+BEGIN
+    IF action = ANY (excluded_actions) THEN
+        RETURN;
+    END IF;
+    since := coalesce(since, '-infinity');
+    until := coalesce(until, 'infinity');
+    FOR chain IN
+        SELECT only_chain WHERE only_chain IS NOT NULL UNION ALL SELECT chain_id FROM audit_heads WHERE only_chain IS NULL
+    LOOP
+        -- Of several filters, follow the rarest: the one whose first page reaches furthest back.
+        IF cardinality(keys) > 1 AND run IS NULL THEN
+            oldest := 'infinity';
+            FOREACH key IN ARRAY keys LOOP
+                EXECUTE 'SELECT created_at FROM audit_entries WHERE ' || key
+                    || ' AND created_at BETWEEN $2 AND $3 ORDER BY created_at DESC OFFSET $4 LIMIT 1'
+                    INTO reached USING chain, since, until, size;
+                IF reached IS NULL OR reached < oldest THEN
+                    best := key;
+                    oldest := reached;
+                END IF;
+                EXIT WHEN reached IS NULL;
+            END LOOP;
+        END IF;
+        EXECUTE 'SELECT ARRAY(SELECT e FROM audit_entries e WHERE ' || best || ' AND created_at BETWEEN $2 AND $3
+            AND (chain_id = $1 AND ($5 IS NULL OR workspace_id = $5) AND ($6 IS NULL OR run_id = $6)
+                AND ($7 IS NULL OR user_id = $7) AND ($8 IS NULL OR action = $8) AND ($9 IS NULL OR resource_type = $9)
+                AND ($10 IS NULL OR resource_id = $10) AND action <> ALL ($11)
+                AND (created_at < $3 OR (sequence, chain_id) < ($12, $13))) IS TRUE
+            ORDER BY created_at DESC FETCH FIRST $4 ROWS WITH TIES)'
+            INTO matches USING chain, since, until, size, workspace, run, actor, action, resource_type, resource,
+                excluded_actions, until_sequence, until_chain;
+        page := ARRAY(SELECT e FROM unnest(page || matches) e
+                      ORDER BY e.created_at DESC, e.sequence DESC, e.chain_id DESC LIMIT size);
+        -- Once the page is full, older entries of the remaining chains cannot enter it.
+        since := coalesce((page[size]).created_at, since);
+    END LOOP;
+    RETURN QUERY SELECT * FROM unnest(page);
+END $function$
+;
+
 CREATE OR REPLACE FUNCTION public.audit_refuse()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -142,6 +216,29 @@ CREATE OR REPLACE FUNCTION public.delete_proposed_workspace(workspace uuid)
  SET search_path TO 'public', 'pg_temp'
 AS $function$
     DELETE FROM workspaces WHERE id = workspace AND proposed_by IS NOT NULL
+$function$
+;
+
+CREATE OR REPLACE FUNCTION public.delete_released_blobs(batch bigint)
+ RETURNS void
+ LANGUAGE sql
+ SECURITY DEFINER
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+    WITH released AS (
+        DELETE FROM released_blobs
+        WHERE id = ANY (ARRAY(SELECT id FROM released_blobs ORDER BY id LIMIT batch FOR UPDATE SKIP LOCKED)) RETURNING *
+    ), gone AS (
+        DELETE FROM blobs b USING released r WHERE b.id = r.id RETURNING b.*, r.released_at
+    )
+    INSERT INTO object_removals (key, class, size_bytes, released_at)
+    SELECT key,
+        CASE WHEN key LIKE 'runs/%/logs/%' THEN 'log'
+             WHEN split_part(key, '/', 5) IN ('plan_file', 'working_directory') THEN 'expired'
+             WHEN split_part(key, '/', 5) = 'errored_state' THEN 'state'
+             ELSE 'artifact' END,
+        size_bytes, greatest(released_at, CASE WHEN committed_at IS NULL THEN created_at + interval '1 day' END)
+    FROM gone ON CONFLICT DO NOTHING
 $function$
 ;
 
@@ -319,6 +416,26 @@ BEGIN
 END $function$
 ;
 
+CREATE OR REPLACE FUNCTION public.object_has_owner(object_key text, store uuid)
+ RETURNS boolean
+ LANGUAGE plpgsql
+ STABLE
+AS $function$
+BEGIN
+    IF object_key LIKE 'downloads/%' THEN
+        RETURN EXISTS (SELECT FROM cached_downloads WHERE business_unit_id = split_part(object_key, '/', 2)::uuid
+                       AND sha256 = decode(split_part(object_key, '/', 3), 'hex'));
+    END IF;
+    RETURN EXISTS (SELECT FROM blobs WHERE key = object_key)
+        OR EXISTS (SELECT FROM module_archives WHERE key = object_key)
+        OR EXISTS (SELECT FROM state_uploads WHERE key = object_key AND status = 'pending')
+        OR EXISTS (SELECT FROM state_versions
+                   WHERE key = object_key AND store_id IS NOT DISTINCT FROM store AND expired_at IS NULL)
+        OR EXISTS (SELECT FROM quarantined_states
+                   WHERE key = object_key AND store_id IS NOT DISTINCT FROM store AND expired_at IS NULL);
+END $function$
+;
+
 CREATE OR REPLACE FUNCTION public.plumbline_is_due(id uuid, attempted_at timestamp with time zone, interval_seconds bigint)
  RETURNS boolean
  LANGUAGE sql
@@ -339,6 +456,35 @@ CREATE OR REPLACE FUNCTION public.plumbline_now()
 AS $function$ SELECT clock_timestamp() $function$
 ;
 
+CREATE OR REPLACE FUNCTION public.record_evidence_change()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+DECLARE
+    subjects uuid[];
+BEGIN
+    IF TG_LEVEL = 'STATEMENT' THEN
+        subjects := ARRAY(SELECT DISTINCT workspace_id FROM changed);
+    ELSIF TG_TABLE_NAME = 'workspaces' THEN
+        subjects := ARRAY[OLD.id, NEW.id];
+    ELSIF TG_TABLE_NAME = 'variable_sets' THEN
+        subjects := ARRAY[OLD.business_unit_id, NEW.business_unit_id];
+    ELSIF TG_TABLE_NAME = 'variables' THEN
+        subjects := ARRAY[coalesce(OLD.workspace_id, OLD.business_unit_id), coalesce(NEW.workspace_id, NEW.business_unit_id)];
+    ELSIF TG_TABLE_NAME IN ('run_steps', 'shared_reads') THEN
+        -- A deleted run has recorded the change itself.
+        subjects := ARRAY(SELECT workspace_id FROM runs WHERE id IN (OLD.run_id, NEW.run_id));
+    ELSE
+        subjects := ARRAY[OLD.workspace_id, NEW.workspace_id];
+    END IF;
+    INSERT INTO evidence_changes (subject_id)
+    SELECT DISTINCT subject FROM unnest(subjects) AS subject WHERE subject IS NOT NULL ON CONFLICT DO NOTHING;
+    RETURN NULL;
+END $function$
+;
+
 CREATE OR REPLACE FUNCTION public.refuse_if_proposed()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -353,6 +499,102 @@ BEGIN
     RAISE foreign_key_violation USING CONSTRAINT = 'workspace_proposed',
         MESSAGE = 'the workspace is proposed by a pull request that is not merged';
 END $function$
+;
+
+CREATE OR REPLACE FUNCTION public.release_object(object_key text, store uuid, bytes bigint, has_expired boolean)
+ RETURNS void
+ LANGUAGE plpgsql
+AS $function$
+BEGIN
+    -- An expired object is always recorded: two sweeps that each delete one of its owners would see the other's row.
+    IF has_expired OR NOT object_has_owner(object_key, store) THEN
+        INSERT INTO object_removals AS known (key, store_id, class, size_bytes)
+        VALUES (object_key, store, CASE WHEN has_expired THEN 'expired' ELSE 'state' END, coalesce(bytes, 0))
+        -- The longer period wins. The new ID protects the record from a sweep that still saw this owner.
+        ON CONFLICT (key, store_id) DO UPDATE SET id = excluded.id, class = excluded.class, released_at = excluded.released_at
+        WHERE known.class = 'expired';
+    END IF;
+END $function$
+;
+
+CREATE OR REPLACE FUNCTION public.release_objects_of_row()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+DECLARE
+    has_workspace boolean;
+BEGIN
+    CASE TG_TABLE_NAME
+    WHEN 'state_versions', 'quarantined_states' THEN
+        PERFORM release_object(OLD.key, OLD.store_id, OLD.size_bytes, OLD.expired_at IS NOT NULL);
+    WHEN 'state_uploads' THEN
+        has_workspace := EXISTS (SELECT FROM tfstates WHERE workspace_id = OLD.workspace_id);
+        -- Otherwise the object has passed to a version or a quarantined state.
+        IF OLD.status IN ('pending', 'abandoned') OR NOT has_workspace THEN
+            PERFORM release_object(OLD.key, OLD.store_id, OLD.size_bytes, has_workspace);
+        END IF;
+        -- It was copied to the account's store from the installation's.
+        IF OLD.store_id IS NOT NULL THEN
+            PERFORM release_object(OLD.key, NULL, 0, has_workspace);
+        END IF;
+    WHEN 'staged_states' THEN
+        has_workspace := EXISTS (SELECT FROM tfstates WHERE workspace_id = OLD.workspace_id);
+        PERFORM release_object(format('staging/tfstates/%s/%s.%s', OLD.business_unit_id, OLD.id, extension), NULL, 0, has_workspace)
+        FROM unnest(ARRAY['tfstate', 'json']) AS extension;
+        IF NOT EXISTS (SELECT FROM state_uploads WHERE id = OLD.id) THEN
+            PERFORM release_object(OLD.key, NULL, 0, false);
+        END IF;
+    WHEN 'source_uploads' THEN
+        -- The row outlives its objects while a run refers to it. For a deletion, NEW is null.
+        IF OLD.is_staged AND NEW.is_staged IS NOT TRUE THEN
+            PERFORM release_object('staging/uploads/' || OLD.id, NULL, 0, true);
+        END IF;
+        IF OLD.check_at IS NOT NULL AND NEW.check_at IS NULL THEN
+            PERFORM release_object('uploads/' || OLD.id || '.tar.gz', NULL, OLD.size_bytes, true);
+        END IF;
+    WHEN 'module_archives' THEN
+        PERFORM release_object(OLD.key, NULL, 0, true);
+    WHEN 'cached_downloads' THEN
+        PERFORM release_object(format('downloads/%s/%s', OLD.business_unit_id, encode(OLD.sha256, 'hex')), NULL, 0, true);
+    END CASE;
+    RETURN NULL;
+END $function$
+;
+
+CREATE OR REPLACE FUNCTION public.release_objects_of_runs()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+BEGIN
+    CASE TG_TABLE_NAME
+    WHEN 'artifacts' THEN
+        INSERT INTO released_blobs (id) SELECT blob_id FROM gone ON CONFLICT DO NOTHING;
+    WHEN 'run_steps' THEN
+        INSERT INTO released_blobs (id) SELECT log_blob_id FROM gone WHERE log_blob_id IS NOT NULL ON CONFLICT DO NOTHING;
+    WHEN 'blobs' THEN
+        -- Retention deleted these, unless delete_released_blobs has just recorded them.
+        INSERT INTO object_removals (key, class, size_bytes, released_at)
+        SELECT key, 'expired', size_bytes,
+            greatest((SELECT plumbline_now()), CASE WHEN committed_at IS NULL THEN created_at + interval '1 day' END)
+        FROM gone ON CONFLICT DO NOTHING;
+    END CASE;
+    RETURN NULL;
+END $function$
+;
+
+CREATE OR REPLACE FUNCTION public.retention_kind(command text, status text, has_changes boolean, apply_begun_at timestamp with time zone)
+ RETURNS text
+ LANGUAGE sql
+ IMMUTABLE PARALLEL SAFE
+AS $function$
+    SELECT CASE WHEN apply_begun_at IS NOT NULL THEN 'apply'
+                WHEN command = 'drift' AND status = 'planned' AND NOT has_changes THEN 'clean_check'
+                ELSE 'plan' END
+$function$
 ;
 
 CREATE OR REPLACE FUNCTION public.run_starter(run uuid)
@@ -386,6 +628,16 @@ AS $function$
     SELECT old.authors FROM runs old
     WHERE old.id = run AND old.command = 'apply' AND old.status NOT IN ('applying', 'applied')
       AND NOT EXISTS (SELECT 1 FROM runs r WHERE includes_change(r, old))
+$function$
+;
+
+CREATE OR REPLACE FUNCTION public.without_details(notices jsonb)
+ RETURNS jsonb
+ LANGUAGE sql
+ IMMUTABLE PARALLEL SAFE STRICT
+AS $function$
+    SELECT jsonb_set(notices, '{notices}', coalesce(jsonb_agg(notice - 'detail' ORDER BY number), '[]'))
+    FROM jsonb_array_elements(notices -> 'notices') WITH ORDINALITY AS listed (notice, number)
 $function$
 ;
 
@@ -455,6 +707,7 @@ CREATE TABLE apply_progress (
     address_sha256 bytea NOT NULL,
     revision integer NOT NULL,
     report text NOT NULL,
+    indexed_revision integer,
     CONSTRAINT apply_progress_business_unit_id_run_id_fkey FOREIGN KEY (business_unit_id, run_id) REFERENCES runs(business_unit_id, id) ON DELETE CASCADE,
     CONSTRAINT apply_progress_pkey PRIMARY KEY (run_id, address_sha256)
 );
@@ -639,6 +892,8 @@ CREATE TABLE blobs (
     committed_at timestamp with time zone,
     upload_expires_at timestamp with time zone,
     created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    stored_bytes bigint,
+    discard_at timestamp with time zone,
     CONSTRAINT blobs_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
     CONSTRAINT blobs_key UNIQUE (key),
     CONSTRAINT blobs_pkey PRIMARY KEY (id),
@@ -961,6 +1216,18 @@ CREATE TABLE drift_reports (
     CONSTRAINT drift_reports_unit UNIQUE (business_unit_id, workspace_id)
 );
 
+CREATE TABLE estate_days (
+    business_unit_id uuid NOT NULL,
+    day date NOT NULL,
+    succeeded bigint NOT NULL,
+    failed_plans bigint NOT NULL,
+    failed_applies bigint NOT NULL,
+    automatic bigint NOT NULL,
+    approval_seconds bigint[] NOT NULL,
+    CONSTRAINT estate_days_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
+    CONSTRAINT estate_days_pkey PRIMARY KEY (business_unit_id, day)
+);
+
 CREATE TABLE estate_samples (
     day date NOT NULL,
     business_unit_id uuid NOT NULL,
@@ -974,6 +1241,12 @@ CREATE TABLE estate_samples (
     CONSTRAINT estate_samples_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
     CONSTRAINT estate_samples_inventory CHECK ((num_nulls(assets_in_state, assets, is_inventory_stale) = ANY (ARRAY[0, 3]))),
     CONSTRAINT estate_samples_pkey PRIMARY KEY (day, business_unit_id)
+);
+
+CREATE TABLE evidence_changes (
+    subject_id uuid NOT NULL,
+    transaction_id xid8 DEFAULT pg_current_xact_id() NOT NULL,
+    CONSTRAINT evidence_changes_pkey PRIMARY KEY (subject_id, transaction_id)
 );
 
 CREATE TABLE executors (
@@ -1202,6 +1475,7 @@ CREATE TABLE installation (
     epoch integer DEFAULT 1 NOT NULL,
     created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     default_drift_interval_hours integer DEFAULT 24 NOT NULL,
+    default_retention_enabled boolean DEFAULT true NOT NULL,
     CONSTRAINT installation_id_check CHECK ((id = 1)),
     CONSTRAINT installation_pkey PRIMARY KEY (id)
 );
@@ -1505,6 +1779,19 @@ CREATE TABLE modules (
     CONSTRAINT modules_pkey PRIMARY KEY (id)
 );
 
+CREATE TABLE object_removals (
+    id uuid DEFAULT gen_random_uuid() NOT NULL,
+    key text NOT NULL,
+    store_id uuid,
+    class text NOT NULL,
+    size_bytes bigint NOT NULL,
+    released_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    CONSTRAINT object_removals_class_check CHECK ((class = ANY (ARRAY['expired'::text, 'state'::text, 'artifact'::text, 'log'::text]))),
+    CONSTRAINT object_removals_once UNIQUE NULLS NOT DISTINCT (key, store_id),
+    CONSTRAINT object_removals_pkey PRIMARY KEY (id),
+    CONSTRAINT object_removals_store_id_fkey FOREIGN KEY (store_id) REFERENCES state_stores(id) ON DELETE CASCADE
+);
+
 CREATE TABLE oidc_sign_ins (
     state_hash bytea NOT NULL,
     user_id uuid,
@@ -1633,6 +1920,26 @@ CREATE TABLE previews (
     id uuid NOT NULL,
     created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     CONSTRAINT previews_pkey PRIMARY KEY (id)
+);
+
+CREATE TABLE progress_entries (
+    blob_id uuid NOT NULL,
+    address_sha256 bytea NOT NULL,
+    "position" integer NOT NULL,
+    status_rank smallint NOT NULL,
+    planned text NOT NULL,
+    progress text NOT NULL,
+    CONSTRAINT progress_entries_blob_id_fkey FOREIGN KEY (blob_id) REFERENCES progress_indexes(blob_id) ON DELETE CASCADE,
+    CONSTRAINT progress_entries_pkey PRIMARY KEY (blob_id, address_sha256, "position")
+);
+
+CREATE TABLE progress_indexes (
+    blob_id uuid NOT NULL,
+    business_unit_id uuid NOT NULL,
+    basis text NOT NULL,
+    counts text NOT NULL,
+    CONSTRAINT progress_indexes_business_unit_id_blob_id_fkey FOREIGN KEY (business_unit_id, blob_id) REFERENCES blobs(business_unit_id, id) ON DELETE CASCADE,
+    CONSTRAINT progress_indexes_pkey PRIMARY KEY (blob_id)
 );
 
 CREATE TABLE promotions (
@@ -1786,6 +2093,8 @@ CREATE TABLE queue_units (
     running integer DEFAULT 0 NOT NULL,
     last_served_at timestamp with time zone DEFAULT '1970-01-01 00:00:00+00'::timestamp with time zone NOT NULL,
     held_kinds text[] DEFAULT '{}'::text[] NOT NULL,
+    overtakes integer DEFAULT 0 NOT NULL,
+    was_served_early boolean DEFAULT false NOT NULL,
     CONSTRAINT queue_units_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
     CONSTRAINT queue_units_class_check CHECK ((class = ANY (ARRAY['executor'::text, 'short'::text]))),
     CONSTRAINT queue_units_pkey PRIMARY KEY (business_unit_id, class),
@@ -1853,6 +2162,12 @@ CREATE TABLE released_assets (
     is_destroyed boolean DEFAULT false NOT NULL,
     CONSTRAINT released_assets_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES inventories(business_unit_id),
     CONSTRAINT released_assets_pkey PRIMARY KEY (business_unit_id, key)
+);
+
+CREATE TABLE released_blobs (
+    id uuid NOT NULL,
+    released_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    CONSTRAINT released_blobs_pkey PRIMARY KEY (id)
 );
 
 CREATE TABLE repositories (
@@ -2071,6 +2386,9 @@ CREATE TABLE runs (
     was_released boolean DEFAULT false NOT NULL,
     commit_seen_at timestamp with time zone,
     hold_run_id uuid,
+    plan_priority integer DEFAULT 100 NOT NULL,
+    details_expired_at timestamp with time zone,
+    retained_since timestamp with time zone,
     CONSTRAINT runs_break_glass CHECK (((break_glass_at IS NULL) = (break_glass_reason IS NULL))),
     CONSTRAINT runs_pkey PRIMARY KEY (id),
     CONSTRAINT runs_status_check CHECK ((status = ANY (ARRAY['pending'::text, 'running'::text, 'planning'::text, 'planned'::text, 'awaiting_approval'::text, 'applying'::text, 'applied'::text, 'failed'::text, 'cancelled'::text]))),
@@ -2349,6 +2667,16 @@ CREATE TABLE state_versions (
     CONSTRAINT state_versions_sha256_check CHECK ((length(sha256) = 32)),
     CONSTRAINT state_versions_store FOREIGN KEY (business_unit_id, store_id) REFERENCES state_stores(business_unit_id, id),
     CONSTRAINT state_versions_unit UNIQUE (business_unit_id, id)
+);
+
+CREATE TABLE sweep_failures (
+    sweep text NOT NULL,
+    item text NOT NULL,
+    failures bigint DEFAULT 1 NOT NULL,
+    error text NOT NULL,
+    first_failed_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    retry_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    CONSTRAINT sweep_failures_pkey PRIMARY KEY (sweep, item)
 );
 
 CREATE TABLE sweep_ticks (
@@ -2654,6 +2982,16 @@ CREATE TABLE variables (
     CONSTRAINT variables_workspace FOREIGN KEY (business_unit_id, workspace_id) REFERENCES workspaces(business_unit_id, id) ON DELETE CASCADE
 );
 
+CREATE TABLE workspace_evidence (
+    workspace_id uuid NOT NULL,
+    version text NOT NULL,
+    subjects uuid[] NOT NULL,
+    drift jsonb NOT NULL,
+    health jsonb NOT NULL,
+    last_run jsonb NOT NULL,
+    CONSTRAINT workspace_evidence_pkey PRIMARY KEY (workspace_id)
+);
+
 CREATE TABLE workspaces (
     id uuid NOT NULL,
     business_unit_id uuid NOT NULL,
@@ -2729,6 +3067,7 @@ CREATE TABLE workspaces (
     variant jsonb,
     build_command text,
     terragrunt_version text,
+    newer_state_key text,
     CONSTRAINT workspaces_active_run FOREIGN KEY (business_unit_id, active_run_id) REFERENCES runs(business_unit_id, id) DEFERRABLE INITIALLY DEFERRED,
     CONSTRAINT workspaces_azure_subscription FOREIGN KEY (business_unit_id, azure_subscription_id) REFERENCES azure_subscriptions(business_unit_id, subscription_id),
     CONSTRAINT workspaces_blocked CHECK (((blocked_at IS NULL) = (blocked_reason IS NULL))),
@@ -2756,23 +3095,37 @@ CREATE INDEX api_keys_trust_rule ON public.api_keys USING btree (trust_rule_id, 
 
 CREATE INDEX api_keys_user ON public.api_keys USING btree (user_id);
 
+CREATE INDEX apply_progress_unindexed ON public.apply_progress USING btree (run_id, revision) WHERE (indexed_revision IS DISTINCT FROM revision);
+
 CREATE INDEX approval_rule_teams_team ON public.approval_rule_teams USING btree (team_id);
 
 CREATE INDEX artifacts_blob ON public.artifacts USING btree (blob_id);
 
 CREATE INDEX audit_checkpoints_unstored ON public.audit_checkpoints USING btree (sequence) WHERE (stored_at IS NULL);
 
+CREATE INDEX audit_entries_by_action ON public.audit_entries USING btree (audit_key(chain_id, action), created_at);
+
+CREATE INDEX audit_entries_by_resource ON public.audit_entries USING btree (audit_key(chain_id, resource_id), created_at);
+
+CREATE INDEX audit_entries_by_resource_type ON public.audit_entries USING btree (audit_key(chain_id, resource_type), created_at);
+
+CREATE INDEX audit_entries_by_time ON public.audit_entries USING btree (audit_key(chain_id, ''::text), created_at);
+
+CREATE INDEX audit_entries_by_user ON public.audit_entries USING btree (audit_key(chain_id, (user_id)::text), created_at) WHERE (user_id IS NOT NULL);
+
+CREATE INDEX audit_entries_by_workspace ON public.audit_entries USING btree (workspace_id, chain_id, created_at) WHERE (workspace_id IS NOT NULL);
+
 CREATE INDEX audit_entries_run ON public.audit_entries USING btree (run_id, sequence DESC) WHERE (run_id IS NOT NULL);
-
-CREATE INDEX audit_entries_time ON public.audit_entries USING btree (created_at, sequence, chain_id);
-
-CREATE INDEX audit_entries_workspace ON public.audit_entries USING btree (workspace_id, sequence DESC) WHERE (workspace_id IS NOT NULL);
 
 CREATE INDEX blobs_pending ON public.blobs USING btree (upload_expires_at) WHERE (committed_at IS NULL);
 
 CREATE INDEX blobs_run_artifacts ON public.blobs USING btree (split_part(key, '/'::text, 5), created_at) WHERE ((key ~~ 'runs/%'::text) AND (key !~~ 'runs/%/logs/%'::text));
 
 CREATE INDEX blobs_run_logs ON public.blobs USING btree (created_at) WHERE (key ~~ 'runs/%/logs/%'::text);
+
+CREATE INDEX blobs_to_compress ON public.blobs USING btree (created_at) WHERE ((stored_bytes IS NULL) AND (committed_at IS NOT NULL) AND (size_bytes >= 4096) AND (split_part(key, '/'::text, 5) = ANY (ARRAY['plan_json'::text, 'plan_json_redacted'::text])));
+
+CREATE INDEX blobs_to_discard ON public.blobs USING btree (discard_at) WHERE (discard_at IS NOT NULL);
 
 CREATE INDEX changelog_entries_by_date ON public.changelog_entries USING btree (business_unit_id, date DESC, id DESC) WHERE (deleted_at IS NULL);
 
@@ -2813,6 +3166,8 @@ CREATE INDEX executors_alive ON public.executors USING btree (status) WHERE (sta
 CREATE UNIQUE INDEX executors_run_password ON public.executors USING btree (run_password_hash);
 
 CREATE INDEX executors_subject ON public.executors USING btree (subject_id);
+
+CREATE INDEX executors_to_expire ON public.executors USING btree (COALESCE(stopped_at, launched_at)) WHERE (status = 'stopped'::text);
 
 CREATE UNIQUE INDEX executors_token ON public.executors USING btree (token_hash);
 
@@ -2872,6 +3227,10 @@ CREATE INDEX module_archives_by_module ON public.module_archives USING btree (mo
 
 CREATE UNIQUE INDEX modules_address ON public.modules USING btree (business_unit_id, lower(name), provider);
 
+CREATE INDEX object_removals_due ON public.object_removals USING btree (class, released_at) WHERE (store_id IS NULL);
+
+CREATE INDEX object_removals_due_in_store ON public.object_removals USING btree (store_id, class, released_at) WHERE (store_id IS NOT NULL);
+
 CREATE INDEX oidc_sign_ins_age ON public.oidc_sign_ins USING btree (created_at);
 
 CREATE INDEX oidc_sign_ins_session ON public.oidc_sign_ins USING btree (session_id);
@@ -2881,6 +3240,8 @@ CREATE INDEX oidc_sign_ins_user ON public.oidc_sign_ins USING btree (user_id);
 CREATE INDEX platform_config_history_key ON public.platform_config_history USING btree (key, id DESC);
 
 CREATE UNIQUE INDEX policies_name ON public.policies USING btree (business_unit_id, name) WHERE (deleted_at IS NULL);
+
+CREATE INDEX progress_entries_page ON public.progress_entries USING btree (blob_id, status_rank, "position");
 
 CREATE INDEX promotions_of_target ON public.promotions USING btree (target_id);
 
@@ -2899,6 +3260,8 @@ CREATE INDEX pull_requests_of_unit ON public.pull_requests USING btree (business
 CREATE INDEX pull_requests_open ON public.pull_requests USING btree (id) WHERE (status = 'open'::text);
 
 CREATE INDEX quarantined_states_expired ON public.quarantined_states USING btree (id) WHERE (expired_at IS NOT NULL);
+
+CREATE INDEX quarantined_states_key ON public.quarantined_states USING btree (key);
 
 CREATE INDEX quarantined_states_of_workspace ON public.quarantined_states USING btree (workspace_id, id DESC);
 
@@ -2920,17 +3283,17 @@ CREATE INDEX runs_by_pull_request ON public.runs USING btree (pull_request_id, i
 
 CREATE INDEX runs_by_short_id ON public.runs USING btree ("right"((id)::text, 6));
 
-CREATE INDEX runs_by_status ON public.runs USING btree (business_unit_id, status, id DESC);
+CREATE INDEX runs_by_status ON public.runs USING btree (business_unit_id, status, command, trigger_source, id) INCLUDE (workspace_id);
 
 CREATE INDEX runs_by_time ON public.runs USING btree (business_unit_id, created_at);
 
-CREATE INDEX runs_by_trigger ON public.runs USING btree (business_unit_id, trigger_source, id DESC);
-
 CREATE INDEX runs_by_upload ON public.runs USING btree (upload_id) WHERE (upload_id IS NOT NULL);
 
-CREATE INDEX runs_by_user ON public.runs USING btree (business_unit_id, triggered_by, id DESC) WHERE (triggered_by IS NOT NULL);
+CREATE INDEX runs_by_user ON public.runs USING btree (triggered_by, business_unit_id, status, command, trigger_source, id) INCLUDE (workspace_id) WHERE (triggered_by IS NOT NULL);
 
-CREATE INDEX runs_by_words ON public.runs USING gin (to_tsvector('simple'::regconfig, regexp_replace(((((((COALESCE(message, ''::text) || ' '::text) || COALESCE(commit_subject, ''::text)) || ' '::text) || branch) || ' '::text) || COALESCE(commit_sha, ''::text)), '[[:punct:]]+'::text, ' '::text, 'g'::text)));
+CREATE INDEX runs_by_words ON public.runs USING gin (to_tsvector('simple'::regconfig, regexp_replace(((((((COALESCE(message, ''::text) || ' '::text) || COALESCE(commit_subject, ''::text)) || ' '::text) || branch) || ' '::text) || COALESCE(commit_sha, ''::text)), '[[:punct:]]+'::text, ' '::text, 'g'::text)), (ARRAY["left"((id)::text, 5), (workspace_id)::text, status, command, trigger_source]));
+
+CREATE INDEX runs_checks_under_way ON public.runs USING btree (workspace_id) WHERE ((command = 'drift'::text) AND (status = ANY (ARRAY['pending'::text, 'running'::text, 'planning'::text])));
 
 CREATE INDEX runs_failed_applies ON public.runs USING btree (workspace_id, id DESC) WHERE ((status = 'failed'::text) AND (apply_begun_at IS NOT NULL));
 
@@ -2942,9 +3305,15 @@ CREATE INDEX runs_of_unit ON public.runs USING btree (business_unit_id, id DESC)
 
 CREATE INDEX runs_of_workspace ON public.runs USING btree (workspace_id, id DESC);
 
+CREATE INDEX runs_of_workspace_by_status ON public.runs USING btree (workspace_id, status, command, trigger_source, id) INCLUDE (triggered_by, status_reason);
+
 CREATE INDEX runs_rejected ON public.runs USING btree (workspace_id, id DESC) WHERE (status_reason = 'rejected'::text);
 
 CREATE INDEX runs_saved ON public.runs USING btree (plan_expires_at) WHERE ((status = 'planned'::text) AND (completed_at IS NULL));
+
+CREATE INDEX runs_saved_by_clients ON public.runs USING btree (workspace_id, id) WHERE (remote @> '{"is_saved": true}'::jsonb);
+
+CREATE INDEX runs_to_expire ON public.runs USING btree (retention_kind(command, status, has_changes, apply_begun_at), COALESCE(retained_since, completed_at)) WHERE ((completed_at IS NOT NULL) AND (details_expired_at IS NULL));
 
 CREATE INDEX runs_unapproved ON public.runs USING btree (plan_expires_at) WHERE (status = 'awaiting_approval'::text);
 
@@ -2978,7 +3347,9 @@ CREATE INDEX state_uploads_store ON public.state_uploads USING btree (store_id) 
 
 CREATE INDEX state_versions_expired ON public.state_versions USING btree (id) WHERE (expired_at IS NOT NULL);
 
-CREATE INDEX state_versions_of_workspace ON public.state_versions USING btree (workspace_id, id DESC);
+CREATE INDEX state_versions_key ON public.state_versions USING btree (key);
+
+CREATE INDEX state_versions_of_workspace ON public.state_versions USING btree (workspace_id, id DESC) INCLUDE (expired_at);
 
 CREATE INDEX state_versions_store ON public.state_versions USING btree (store_id) WHERE (store_id IS NOT NULL);
 
@@ -3034,6 +3405,8 @@ CREATE INDEX workspaces_unlinked ON public.workspaces USING btree (id) WHERE ((l
 
 CREATE INDEX workspaces_with_upstream ON public.workspaces USING btree (business_unit_id) WHERE (depends_on <> '{}'::uuid[]);
 
+CREATE TRIGGER release_objects AFTER DELETE ON public.artifacts REFERENCING OLD TABLE AS gone FOR EACH STATEMENT EXECUTE FUNCTION release_objects_of_runs();
+
 CREATE TRIGGER audit_checkpoints_no_delete BEFORE DELETE ON public.audit_checkpoints FOR EACH ROW EXECUTE FUNCTION audit_refuse();
 
 CREATE TRIGGER audit_checkpoints_no_truncate BEFORE TRUNCATE ON public.audit_checkpoints FOR EACH STATEMENT EXECUTE FUNCTION audit_refuse();
@@ -3046,19 +3419,92 @@ CREATE TRIGGER audit_entries_insert BEFORE INSERT ON public.audit_entries FOR EA
 
 CREATE TRIGGER audit_entries_no_truncate BEFORE TRUNCATE ON public.audit_entries FOR EACH STATEMENT EXECUTE FUNCTION audit_refuse();
 
+CREATE TRIGGER release_objects AFTER DELETE ON public.blobs REFERENCING OLD TABLE AS gone FOR EACH STATEMENT EXECUTE FUNCTION release_objects_of_runs();
+
+CREATE TRIGGER release_objects AFTER DELETE ON public.cached_downloads FOR EACH ROW EXECUTE FUNCTION release_objects_of_row();
+
+CREATE TRIGGER drift_reports_evidence AFTER INSERT OR DELETE OR UPDATE OF workspace_id, run_id, partly_checked ON public.drift_reports FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
+
+CREATE TRIGGER gate_baseline_entries_evidence AFTER INSERT OR DELETE OR UPDATE OF workspace_id, run_id ON public.gate_baseline_entries FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
+
+CREATE TRIGGER release_objects AFTER DELETE ON public.module_archives FOR EACH ROW EXECUTE FUNCTION release_objects_of_row();
+
 CREATE TRIGGER quarantined_states_not_proposed BEFORE INSERT ON public.quarantined_states FOR EACH ROW EXECUTE FUNCTION refuse_if_proposed();
+
+CREATE TRIGGER release_objects AFTER DELETE ON public.quarantined_states FOR EACH ROW EXECUTE FUNCTION release_objects_of_row();
+
+CREATE TRIGGER release_replaced_object AFTER UPDATE OF key ON public.quarantined_states FOR EACH ROW WHEN ((old.key <> new.key)) EXECUTE FUNCTION release_objects_of_row();
+
+CREATE TRIGGER resources_evidence AFTER UPDATE OF workspace_id, mode, type ON public.resources FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
+
+CREATE TRIGGER resources_evidence_deleted AFTER DELETE ON public.resources REFERENCING OLD TABLE AS changed FOR EACH STATEMENT EXECUTE FUNCTION record_evidence_change();
+
+CREATE TRIGGER resources_evidence_inserted AFTER INSERT ON public.resources REFERENCING NEW TABLE AS changed FOR EACH STATEMENT EXECUTE FUNCTION record_evidence_change();
+
+CREATE TRIGGER release_objects AFTER DELETE ON public.run_steps REFERENCING OLD TABLE AS gone FOR EACH STATEMENT EXECUTE FUNCTION release_objects_of_runs();
+
+CREATE TRIGGER run_steps_evidence AFTER UPDATE OF run_id, phase, summary, notices ON public.run_steps FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
+
+CREATE TRIGGER run_steps_evidence_deleted AFTER DELETE ON public.run_steps FOR EACH ROW WHEN (((old.summary IS NOT NULL) OR (old.notices IS NOT NULL))) EXECUTE FUNCTION record_evidence_change();
+
+CREATE TRIGGER run_steps_evidence_inserted AFTER INSERT ON public.run_steps FOR EACH ROW WHEN (((new.summary IS NOT NULL) OR (new.notices IS NOT NULL))) EXECUTE FUNCTION record_evidence_change();
+
+CREATE TRIGGER runs_evidence AFTER INSERT OR DELETE OR UPDATE OF id, workspace_id, command, status, status_reason, error, branch, commit_sha, base_serial, has_changes, options, remote, pull_request_id, upload_id, upload_sha256, pinned_variables, gate_results, break_glass_at, created_at, started_at, planned_at, approved_at, apply_begun_at, completed_at ON public.runs FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
 
 CREATE TRIGGER runs_not_proposed BEFORE INSERT ON public.runs FOR EACH ROW WHEN (((new.trigger_source <> 'push'::text) AND ((new.command <> 'plan'::text) OR (new.pull_request_id IS NULL)))) EXECUTE FUNCTION refuse_if_proposed();
 
+CREATE TRIGGER schedules_evidence AFTER INSERT OR DELETE OR UPDATE OF workspace_id, command, next_due_at, last_due_at ON public.schedules FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
+
 CREATE TRIGGER schedules_not_proposed BEFORE INSERT ON public.schedules FOR EACH ROW EXECUTE FUNCTION refuse_if_proposed();
+
+CREATE TRIGGER shared_reads_evidence AFTER INSERT OR DELETE OR UPDATE OF run_id, workspace_id, version_id, outputs_sha256 ON public.shared_reads FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
+
+CREATE TRIGGER release_objects AFTER DELETE OR UPDATE OF is_staged, check_at ON public.source_uploads FOR EACH ROW EXECUTE FUNCTION release_objects_of_row();
+
+CREATE TRIGGER release_objects AFTER DELETE ON public.staged_states FOR EACH ROW EXECUTE FUNCTION release_objects_of_row();
 
 CREATE TRIGGER staged_states_not_proposed BEFORE INSERT ON public.staged_states FOR EACH ROW EXECUTE FUNCTION refuse_if_proposed();
 
+CREATE TRIGGER release_objects AFTER DELETE ON public.state_uploads FOR EACH ROW EXECUTE FUNCTION release_objects_of_row();
+
 CREATE TRIGGER state_uploads_not_proposed BEFORE INSERT ON public.state_uploads FOR EACH ROW EXECUTE FUNCTION refuse_if_proposed();
+
+CREATE TRIGGER release_objects AFTER DELETE ON public.state_versions FOR EACH ROW EXECUTE FUNCTION release_objects_of_row();
+
+CREATE TRIGGER state_versions_evidence AFTER INSERT OR DELETE OR UPDATE OF id, created_at, outputs_sha256 ON public.state_versions FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
+
+CREATE TRIGGER tfstates_evidence AFTER INSERT OR DELETE OR UPDATE OF workspace_id, head_version_id ON public.tfstates FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
 
 CREATE TRIGGER tfstates_not_proposed BEFORE INSERT OR UPDATE OF head_version_id, lock_id ON public.tfstates FOR EACH ROW WHEN (((new.head_version_id IS NOT NULL) OR (new.lock_id IS NOT NULL))) EXECUTE FUNCTION refuse_if_proposed();
 
+CREATE TRIGGER variable_set_workspaces_evidence AFTER INSERT OR DELETE OR UPDATE OF variable_set_id, workspace_id, created_at ON public.variable_set_workspaces FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
+
+CREATE TRIGGER variable_sets_evidence AFTER INSERT OR DELETE OR UPDATE OF id, business_unit_id, all_workspaces, updated_at ON public.variable_sets FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
+
+CREATE TRIGGER variables_evidence AFTER INSERT OR DELETE OR UPDATE OF owner_id, key, updated_at ON public.variables FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
+
+CREATE TRIGGER workspaces_evidence AFTER INSERT OR DELETE OR UPDATE OF id, business_unit_id, kind, repo_url, repo_ref, state_mode, declares_state ON public.workspaces FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
+
 CREATE TRIGGER workspaces_not_proposed BEFORE UPDATE OF version, locked_at ON public.workspaces FOR EACH ROW WHEN ((new.proposed_by IS NOT NULL)) EXECUTE FUNCTION refuse_if_proposed();
+
+CREATE VIEW current_evidence AS
+ SELECT workspace_evidence.workspace_id,
+    workspace_evidence.version,
+    workspace_evidence.drift,
+    workspace_evidence.health,
+    workspace_evidence.last_run
+   FROM workspace_evidence
+  WHERE (NOT (workspace_evidence.workspace_id IN ( SELECT outdated_evidence.workspace_id
+           FROM outdated_evidence)));
+
+CREATE VIEW outdated_evidence AS
+ SELECT DISTINCT e.workspace_id
+   FROM ( SELECT workspace_evidence.workspace_id,
+            unnest(workspace_evidence.subjects) AS subject_id
+           FROM workspace_evidence) e
+  WHERE ((EXISTS ( SELECT
+           FROM evidence_changes)) AND ((e.subject_id IN ( SELECT DISTINCT evidence_changes.subject_id
+           FROM evidence_changes)) IS TRUE));
 
 CREATE VIEW team_member_sources AS
  SELECT team_users.business_unit_id,

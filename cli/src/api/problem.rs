@@ -67,7 +67,7 @@ impl Problem {
                 "List pending runs: plumb run list --status pending; cancel one: plumb run cancel RUN"
             }
             ("instance-status", _) => "Check the instance's status and events: plumb instance status ID",
-            ("wrong-credentials", _) => "",
+            ("wrong-credentials" | "details-expired", _) => "",
             (_, 401) => "Sign in: plumb login",
             (_, 403) if self.facts.contains_key("grantable") => "Ask an admin for a grant.",
             (_, 403) => "Check your roles with `plumb whoami`, or select another --business-unit SLUG.",

@@ -422,6 +422,8 @@ routes! {
     GET_REKEY: 0 = Get "/api/v1/admin/rekey";
     REQUEST_REKEY: 0 = Post "/api/v1/admin/rekey";
     GET_INSTALLATION_STATUS: 0 = Get "/api/v1/admin/status";
+    PREVIEW_RETENTION: 0 = Get "/api/v1/admin/retention";
+    GET_INSTALLATION_CHECKS: 0 = Get "/api/v1/admin/checks";
     GET_EXECUTOR_STARTUP: 0 = Get "/api/v1/admin/executor-startup";
     PAUSE_INSTALLATION: 0 = Post "/api/v1/admin/pause";
     RESUME_INSTALLATION: 0 = Post "/api/v1/admin/resume";

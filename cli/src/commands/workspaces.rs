@@ -353,6 +353,22 @@ async fn update(app: &App, text: &str, name: Option<String>, fields: &Fields) ->
     view::show(app, &writes::update(app, &current, writes::Settings { basic, separate }).await?).await
 }
 
+/// When the files of a deleted workspace are removed. API keys cannot read the settings, and older servers lack them.
+async fn file_retention(app: &App) -> String {
+    let response = app.client.call(routes::LIST_TUNABLES, []).send().await.ok();
+    let settings: Value = response.and_then(|document| document.read().ok()).unwrap_or_default();
+    let days = &settings["retention.deleted_days"]["value"];
+    let period = match settings["retention.enabled"]["value"].as_bool() {
+        Some(true) if days == 1 => "for 1 day".to_owned(),
+        Some(true) => format!("for {days} days"),
+        Some(false) => "until a superadmin turns on retention.enabled".to_owned(),
+        None => "for as long as the installation's retention settings specify".to_owned(),
+    };
+    format!(
+        "The workspace's files, including any secrets, stay in the object store {period}. Bucket versioning keeps them longer."
+    )
+}
+
 async fn delete(app: &App, text: &str, force: bool, yes: bool) -> anyhow::Result<Outcome> {
     let workspace: Workspace = get(app, text).await?.read()?;
     let rules = super::approval_rules::names_limited_to(app, &workspace.id).await;
@@ -361,6 +377,7 @@ async fn delete(app: &App, text: &str, force: bool, yes: bool) -> anyhow::Result
         [only] => format!(" and its approval rule {only}"),
         several => format!(" and its approval rules {}", several.join(", ")),
     };
+    app.screen.note(&file_retention(app).await);
     let question = format!(
         "Delete workspace {} ({}, {}){and_rules}?",
         workspace.name, workspace.environment, workspace.tf_working_dir

@@ -46,6 +46,8 @@ enum Command {
     #[command(subcommand, visible_alias = "variable")]
     Var(Extended<variables::VariableCommand, variables::import::ImportCommand>),
     #[command(subcommand)]
+    Audit(Extended<commands::audit::AuditCommand, Audit>),
+    #[command(subcommand)]
     Drift(Extended<drift::DriftCommand, Drift>),
     #[command(subcommand)]
     Repo(Extended<repositories::RepoCommand, repositories::rules::RuleExtension>),
@@ -83,8 +85,20 @@ enum Workspace {
     Overview(overview::OverviewCommand),
     #[command(flatten)]
     Backend(backends::BackendCommand),
+    Unblock(workspaces::unblock::UnblockArgs),
     /// List the executor profiles that this business unit's workspaces can use.
     Profiles,
+}
+
+#[derive(Subcommand)]
+enum Audit {
+    Verify {
+        #[command(flatten)]
+        source: commands::audit::VerifyArgs,
+        /// Continue the interrupted verification of this server and business unit.
+        #[arg(long, conflicts_with = "file")]
+        resume: bool,
+    },
 }
 
 #[derive(Subcommand)]
@@ -123,6 +137,10 @@ impl Plumb {
             Released(command) => command,
             // `catalog validate` needs no server.
             Added(Command::Catalog(Released(command))) => args::Command::Catalog(command),
+            // Neither does `audit verify --file`.
+            Added(Command::Audit(Added(Audit::Verify { source, resume: false }))) => {
+                args::Command::Audit(commands::audit::AuditCommand::Verify(source))
+            }
             Added(command) => return Box::pin(command.run(&App::new(&global)?)).await,
         };
         Box::pin(commands::run(args::Args { global, command })).await
@@ -142,6 +160,11 @@ impl Command {
             Self::Workspace(Added(Workspace::Overview(command))) => overview::run(app, command).await,
             Self::Workspace(Added(Workspace::Backend(command))) => backends::run(app, command).await,
             Self::Workspace(Added(Workspace::Profiles)) => profiles::list(app).await,
+            Self::Workspace(Added(Workspace::Unblock(args))) => workspaces::unblock::run(app, args).await,
+            Self::Audit(Released(command)) => commands::audit::run(app, command).await,
+            Self::Audit(Added(Audit::Verify { resume, .. })) => {
+                commands::audit::online::verify(app, resume).await
+            }
             Self::Var(Released(command)) => variables::run(app, command).await,
             Self::Var(Added(command)) => variables::import::run(app, command).await,
             Self::Drift(Released(command)) => drift::run(app, command).await,

@@ -51,6 +51,13 @@ pub async fn list(deps: &Deps, ctx: &Ctx) -> Result<Vec<Check>, PauseError> {
     if checks.is_empty() {
         checks.push(Check::ok("sweeps", "no sweep has reported a failure".into()));
     }
+    if !crate::platform::config::service::is_retention_enabled(&conn, &deps.limits).await? {
+        checks.push(Check::warning(
+            "retention",
+            "off, so old runs and deleted workspaces keep their data".into(),
+            "Preview it with `plumb admin retention`, then run `plumb config set retention.enabled true`.",
+        ));
+    }
     Ok(checks)
 }
 

@@ -12,6 +12,9 @@ pub mod archiving;
 pub mod auto_approvals;
 #[cfg(feature = "store")]
 #[doc(hidden)]
+pub mod checks;
+#[cfg(feature = "store")]
+#[doc(hidden)]
 pub mod deployments;
 #[cfg(feature = "store")]
 pub mod dispatch;
@@ -20,6 +23,9 @@ pub mod dispatch;
 pub mod estate;
 #[cfg(feature = "store")]
 pub mod leases;
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod objects;
 #[cfg(feature = "store")]
 pub mod overviews;
 #[cfg(feature = "store")]
@@ -33,6 +39,9 @@ pub mod restores;
 #[cfg(feature = "store")]
 mod restores_store;
 #[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod retention;
+#[cfg(feature = "store")]
 pub mod scan_dispatch;
 #[cfg(feature = "store")]
 #[doc(hidden)]
@@ -45,6 +54,9 @@ pub mod setups;
 pub mod stored_objects;
 #[cfg(feature = "store")]
 pub mod sweeps;
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod unblocking;
 #[cfg(feature = "store")]
 #[doc(hidden)]
 pub mod workspace_edits;

@@ -38,6 +38,8 @@ pub mod rate_limits;
 #[doc(hidden)]
 pub mod staging_tokens;
 #[cfg(feature = "store")]
+pub(crate) mod sweep_failures;
+#[cfg(feature = "store")]
 #[doc(hidden)]
 pub mod teams;
 

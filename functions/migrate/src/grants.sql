@@ -197,6 +197,8 @@ GRANT INSERT, UPDATE ON queue_units, touched_resources, artifacts, blobs, tfstat
 GRANT INSERT ON finished_tasks, state_versions TO plumbline_callback;
 GRANT SELECT, INSERT, UPDATE ON apply_progress TO plumbline_callback;
 GRANT SELECT ON apply_progress TO plumbline_api;
+GRANT UPDATE (indexed_revision) ON apply_progress TO plumbline_api;
+GRANT SELECT, INSERT, UPDATE ON progress_indexes, progress_entries TO plumbline_api;
 GRANT UPDATE ON launch_budget, executors, tickets, runs, run_steps, workspaces TO plumbline_callback;
 GRANT UPDATE (last_used_at) ON git_credentials TO plumbline_callback;
 -- What a bundle hands out; written by people alone.
@@ -257,6 +259,10 @@ GRANT SELECT, UPDATE (jwks, fetched_at) ON ci_issuers TO plumbline_outbound;
 -- Messages say who asked for a run.
 GRANT SELECT (id, email, display_name) ON users TO plumbline_outbound;
 GRANT SELECT (id, uploaded_by) ON source_uploads TO plumbline_outbound;
+
+-- The functions that run sweeps record their failures, and api reports them.
+GRANT SELECT, INSERT, UPDATE, DELETE ON sweep_failures TO plumbline_reconciler, plumbline_drift;
+GRANT SELECT ON sweep_failures TO plumbline_api;
 
 -- reconciler: every sweep. It forgets sessions but reads no password.
 GRANT SELECT ON user_presence, sessions, login_attempts, idempotency_keys, tasks, finished_tasks, queue_units, launch_budget,
@@ -512,7 +518,25 @@ GRANT SELECT ON grants, team_members TO plumbline_tfstate, plumbline_worker, plu
 GRANT SELECT (id, business_unit_id, name, selector) ON auto_apply_rules, drift_repair_rules
     TO plumbline_outbound, plumbline_worker, plumbline_reconciler;
 
+-- Only triggers record objects for removal. The dry run of retention counts them.
+GRANT SELECT ON object_removals TO plumbline_api;
+GRANT SELECT, DELETE ON object_removals TO plumbline_reconciler;
+GRANT EXECUTE ON FUNCTION delete_released_blobs(bigint) TO plumbline_reconciler;
+
+-- Retention removes the details of ended runs.
+GRANT DELETE ON run_steps, apply_progress, touched_resources, executors TO plumbline_reconciler;
+GRANT SELECT (run_id) ON apply_progress TO plumbline_reconciler;
+
+-- The stored evidence of verdicts. Triggers record changes as the owner, so writers need no grant.
+REVOKE EXECUTE ON FUNCTION record_evidence_change() FROM PUBLIC;
+GRANT SELECT ON current_evidence TO plumbline_api, plumbline_reconciler;
+GRANT SELECT ON outdated_evidence TO plumbline_reconciler;
+GRANT SELECT, INSERT, DELETE ON workspace_evidence, evidence_changes TO plumbline_reconciler;
+GRANT SELECT (workspace_id, run_id) ON gate_baseline_entries TO plumbline_reconciler;
+
 -- The daily samples behind the estate's charts.
+GRANT SELECT ON estate_days TO plumbline_api;
+GRANT SELECT, INSERT, DELETE ON estate_days TO plumbline_reconciler;
 GRANT SELECT ON estate_samples TO plumbline_api;
 GRANT SELECT, INSERT, UPDATE, DELETE ON estate_samples TO plumbline_reconciler;
 

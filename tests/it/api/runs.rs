@@ -6,6 +6,7 @@ mod artifacts;
 mod attempts;
 mod authors;
 mod code;
+mod compression;
 mod costs;
 mod decisions;
 mod empty_plans;

@@ -6,6 +6,7 @@
 
 mod claim;
 mod desk;
+mod failing_sweeps;
 pub mod fake_launcher;
 mod fencing;
 mod leases;

@@ -42,13 +42,19 @@ impl<'p> Episode<'p> {
             if self.operations() == OPERATIONS {
                 break;
             }
+            if self.operations() % 100 == 99 {
+                self.perform(Operation::by_admin(operation.workspace, Action::Expire)).await?;
+            }
         }
         self.close().await
     }
 
     /// How many operations were performed, without the refreshes.
     pub fn operations(&self) -> usize {
-        self.performed.iter().filter(|(operation, _)| operation.action != Action::RefreshEvidence).count()
+        self.performed
+            .iter()
+            .filter(|(operation, _)| !matches!(operation.action, Action::RefreshEvidence | Action::Expire))
+            .count()
     }
 
     /// Fails with the first violation that the operation reveals. A panic is a violation too, so that it is shortened.

@@ -13,8 +13,7 @@
 //! # Not checked yet
 //!
 //! - Forge reviews as approvals, automatic merges, forks and drafts. `git_flow` has examples of them.
-//! - Property 6 for a plan or log that retention has deleted, which looks as if it had never existed, and for the approval
-//!   rules of a finished run, which are the current ones.
+//! - Property 6 for the approval rules of a finished run, which are the current ones.
 //! - Catalog orders as approvers. `instances::simulation` drives the operations on instances.
 //!
 //! Webhooks arrive once and in order, and workers do not die: `git_flow::schedules` and `faults::schedule` cover those faults.
@@ -31,6 +30,7 @@ mod comments;
 mod coverage;
 mod episode;
 mod executor;
+mod expiry;
 mod generator;
 mod model;
 mod observation;

@@ -103,6 +103,8 @@ pub enum Action {
     Record,
     /// Compares the noted records with the current ones.
     CompareRecords,
+    /// Every ended run reaches the end of its retention period.
+    Expire,
 
     SetVariable,
     SetSecret,

@@ -19,8 +19,8 @@ use crate::forges::hosted::TOKEN;
 use crate::forges::{Host as _, PLUMBLINE};
 use crate::plane::{TestPlane, databases};
 
-/// How long the artifacts of a finished run are kept.
-pub const RETENTION_DAYS: u32 = 30;
+/// How long the details of an apply are kept.
+const RETENTION_DAYS: u32 = 30;
 
 /// Nothing on it depends on real time, so that a slow machine plays the same sequence.
 pub async fn plane() -> TestPlane {
@@ -69,7 +69,7 @@ impl<'p> World<'p> {
 
     async fn configure(&mut self) {
         let (root, url) = (self.plane.admin_token().await, self.repository.forge.url());
-        let retention = "/api/v1/runtime-config/retention.run_artifact_days";
+        let retention = "/api/v1/runtime-config/retention.apply_days";
         let (days, any) = (json!({ "value": RETENTION_DAYS }), [("if-match", "*")]);
         let (status, _, answer) = self.plane.call_with("PUT", retention, root.as_str(), days, &any).await;
         assert!(status.is_success(), "{answer}");

@@ -5,13 +5,13 @@ use uuid::Uuid;
 
 use super::operations::{Action, Operation, Outcome, View, Workspace};
 use super::policies::Right;
-use super::setup::RETENTION_DAYS;
 use super::world::World;
 
 /// The views that make up a run's record, below the run's path.
 const RECORD: [&str; 4] = ["", "/approvals", "/variables", "/plan"];
-/// Fields of these views that describe the present.
-const CURRENT: [&str; 5] = ["actions", "workspace_name", "is_stale", "rules", "missing_after_caller"];
+/// Fields of these views that describe the present, and the `detail` of a notice, which expires with its log.
+const CURRENT: [&str; 6] =
+    ["detail", "actions", "workspace_name", "is_stale", "rules", "missing_after_caller"];
 
 impl World<'_> {
     /// [`World::call`] checks the response.
@@ -67,9 +67,9 @@ impl World<'_> {
             .collect::<Vec<_>>();
         for (id, old) in &noted {
             let new = self.read_record(workspace, *id).await;
+            let says_expired = new[0]["expired"]["artifacts"] == true;
             for (view, (old, new)) in RECORD.iter().zip(old.iter().zip(&new)) {
-                let has_expired = !new["removed_at"].is_null()
-                    || (*view == "/plan" && self.model.hours >= RETENTION_DAYS * 24);
+                let has_expired = !new["removed_at"].is_null() || (*view == "/plan" && says_expired);
                 let loss = find_loss(old, new).filter(|_| !has_expired);
                 let check = "6: the record of a finished run only grows, or says that it expired";
                 self.model.require(loss.is_none(), check, workspace, || {

@@ -171,6 +171,7 @@ impl World<'_> {
             Action::Follow => self.follow(operation).await,
             Action::Read(view) => self.read(operation, view).await,
             Action::Record => self.record(workspace).await,
+            Action::Expire => Box::pin(self.expire(workspace)).await,
             Action::CompareRecords => self.compare_records(workspace).await,
             Action::SetVariable => self.set_size(operation).await,
             Action::SetSecret => self.set_variable(operation, "password", secret_of(workspace)).await,

@@ -2,6 +2,7 @@
 
 mod applies;
 mod audit;
+mod audit_pages;
 mod audit_restore;
 mod blob_faults;
 mod blobs;
@@ -18,6 +19,7 @@ mod idle;
 mod lock_waiters;
 mod migration_locks;
 pub mod object_stores;
+mod objects;
 mod plans;
 mod pooler;
 pub mod rekeys;

@@ -51,6 +51,9 @@ pub use service::module_credentials;
 #[doc(hidden)]
 pub use service::notices;
 #[cfg(feature = "store")]
+#[doc(hidden)]
+pub use service::records::compression;
+#[cfg(feature = "store")]
 pub use service::{
     approvals, artifacts, baselines, chart_logins, comments, costs, downloads, gates, locks, logs, plans,
     reports, retention, scan_results, scheduled, steps, sweeps, touched, variables, views,

@@ -56,6 +56,13 @@ pub async fn run_due(deps: &Deps, launcher: &dyn Launcher, pace: &Pace) -> Vec<S
     reports
 }
 
+/// Internal. Every sweep with its name, not yet started, so that a benchmark can measure each.
+#[cfg(feature = "testing")]
+#[doc(hidden)]
+pub fn each<'a>(deps: &'a Deps, launcher: &'a dyn Launcher) -> Vec<(&'static str, Work<'a>)> {
+    all(deps, launcher).into_iter().map(|sweep| (sweep.name, sweep.work)).collect()
+}
+
 /// Internal. Records when a process last ran the retention sweeps. They have no deadline, so a reconciler that ticks
 /// every second still runs them only about once a minute.
 #[doc(hidden)]
@@ -84,8 +91,10 @@ struct Sweep<'a> {
     is_retention: bool,
     /// The longest wait before a failing item is retried.
     wait_max: Duration,
-    work: BoxFuture<'a, Result<usize, String>>,
+    work: Work<'a>,
 }
+
+type Work<'a> = BoxFuture<'a, Result<usize, String>>;
 
 fn all<'a>(deps: &'a Deps, launcher: &'a dyn Launcher) -> Vec<Sweep<'a>> {
     vec![
@@ -131,8 +140,13 @@ fn all<'a>(deps: &'a Deps, launcher: &'a dyn Launcher) -> Vec<Sweep<'a>> {
         retention("tfstates.retention", tfstates::service::sweep_versions(deps)),
         retention("runs.retention", runs::retention::sweep(deps)),
         retention("source_uploads.retention", crate::delivery::source_uploads::sweeps::expire(deps)),
+        retention("runs.compression", runs::compression::sweep(deps)),
         retention("downloads.retention", downloads::service::sweep(deps)),
         retention("modules.retention", modules::sweeps::delete_orphans(deps)),
+        retention("runs.secret_copies", runs::sweeps::purge_copies(deps)),
+        // After the sweeps that delete the objects' rows.
+        retention("objects.removal", super::objects::sweep(deps)),
+        sweep("evidence.refresh", crate::delivery::evidence::refresh(deps)),
         sweep("estate.samples", estate::sweeps::sample(deps)),
         retention("estate.retention", async { estate::sweeps::purge(deps).await.map(rows) }),
         // Last: it moves the most bytes, and must not keep the others from running.

@@ -76,6 +76,12 @@ settings! {
     /// If unset, the period for the kind of run applies.
     RUN_ARTIFACT_DAYS: Platform "retention.run_artifact_days", Kind::Integer { min: 0, max: 36_500 }, Fallback::Integer(0);
 
+    /// Whether to delete expired runs, unredacted plans and the files of deleted workspaces. In an installation that was
+    /// created by release 0.3.0 or earlier, the default is false.
+    RETENTION_ENABLED: Platform "retention.enabled", Kind::Bool, Fallback::Bool(true);
+    /// Days to keep the state files, plans and logs of a deleted workspace or run, if `retention.enabled` is true.
+    DELETED_DAYS: Platform "retention.deleted_days", Kind::Integer { min: 1, max: 36_500 }, Fallback::Integer(7);
+
     /// Number of most recent state versions to keep, regardless of age.
     STATE_VERSIONS: Platform "retention.state_versions", Kind::Integer { min: 10, max: 1_000_000 },
         Fallback::Integer(100);

@@ -142,6 +142,14 @@ migrations! {
     1167 "delivered_secrets";
     1168 "pull_request_run_lists";
     1170 "access_managers";
+    1171 "queue_urgency";
+    1172 "object_removals";
+    1173 "run_expiry";
+    1174 "compressed_plans_and_progress";
+    1175 "sweep_failures";
+    1176 "workspace_evidence";
+    1177 "audit_filters";
+    1178 "run_lists_and_trends";
 }
 
 const CREATE_TABLE: &str = "

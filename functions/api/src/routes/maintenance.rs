@@ -3,12 +3,14 @@
 use axum::Json;
 use axum::extract::State;
 use plumbline_core::Deps;
+use plumbline_core::delivery::runs::retention::ProposedRetention;
 use plumbline_core::orchestration::checks::{self, InstallationChecks};
 use plumbline_core::orchestration::executors::startup::{self, ExecutorStartup};
 use plumbline_core::orchestration::restores::{self, RestorePosition, RestoreProgress};
+use plumbline_core::orchestration::retention::{self, RetentionPreview};
 use plumbline_core::platform::tasks::holds::{self, HoldRequest, InstallationStatus};
 
-use crate::body::Body;
+use crate::body::{Body, Query};
 use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
 use crate::problem::Problem;
@@ -18,6 +20,7 @@ pub(super) fn routes() -> Vec<Endpoint> {
         get_installation_status,
         get_installation_checks,
         get_executor_startup,
+        preview_retention,
         pause_installation,
         resume_installation,
         recover_after_restore
@@ -49,6 +52,17 @@ async fn get_executor_startup(
     Caller(ctx): Caller,
 ) -> Result<Json<ExecutorStartup>, Problem> {
     Ok(Json(startup::status(&deps, &ctx).await?))
+}
+
+/// Show what the stored or proposed retention settings would remove. Changes nothing. Superadmins only.
+#[utoipa::path(get, path = "/admin/retention", tag = "admin", params(ProposedRetention),
+    responses((status = 200, body = RetentionPreview)))]
+async fn preview_retention(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Query(proposed): Query<ProposedRetention>,
+) -> Result<Json<RetentionPreview>, Problem> {
+    Ok(Json(retention::preview(&deps, &ctx, proposed).await?))
 }
 
 /// Stop launching executors. Running executors finish, and new work is queued. Superadmins only.

@@ -9,6 +9,7 @@ use plumbline_core::Deps;
 use plumbline_core::delivery::drift::DriftOutcome;
 use plumbline_core::orchestration::overviews::{Assessment, HealthStatus, health};
 use plumbline_core::orchestration::scrapes::{Scans, service};
+use plumbline_core::orchestration::sweeps;
 use plumbline_core::platform::metrics::{QueueDepth, TaskCounts};
 use plumbline_core::provisioning::catalog::RolloutState;
 use plumbline_core::provisioning::instances::Fleet;
@@ -48,6 +49,8 @@ async fn scrape(State(deps): State<Deps>, headers: HeaderMap) -> Result<impl Int
     if let Some(seconds) = metrics.sweep_age_seconds {
         add::<Gauge>(&mut registry, "sweep_age_seconds", "Seconds since the last lease sweep").set(seconds);
     }
+    let failures = sweeps::count_failures(&deps).await?;
+    add::<Gauge>(&mut registry, "sweep_failures", "Failing sweeps and items of sweeps").set(failures);
     let mut text = String::new();
     encode(&mut text, &registry).map_err(|error| Problem::internal(&error))?;
     Ok(([(header::CONTENT_TYPE, OPENMETRICS)], text))

@@ -10,6 +10,7 @@ use plumbline_core::delivery::runs::code::{self, RunCode, RunTarget};
 use plumbline_core::delivery::runs::costs::{self, RunCosts};
 use plumbline_core::delivery::runs::downloads::Download;
 use plumbline_core::delivery::runs::notices::{self, RunNotices};
+use plumbline_core::delivery::runs::service::expiry::{self, ExpiredDetails};
 use plumbline_core::delivery::runs::service::review::{self, RunReview};
 use plumbline_core::delivery::runs::service::search::RunQuery;
 use plumbline_core::delivery::runs::touched::{self, UnrecordedResources};
@@ -209,6 +210,9 @@ pub(crate) struct RunDetail {
     target: Option<RunTarget>,
     /// The uploaded code that the run uses instead of a commit.
     upload: Option<SourceUpload>,
+    /// The details that retention has removed. Absent if it has removed none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    expired: Option<ExpiredDetails>,
     /// Present while `waiting` is set: `workspace`, `freeze`, `pause`, `retry_backoff`, `unit_limit`, `installation_limit`,
     /// `launch_rate`, `worker`, `executor_starting` or `executor_delayed`. Later releases can add codes.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -231,7 +235,8 @@ async fn get_run(
     } else {
         None
     };
-    Ok(Json(RunDetail { run, waiting_code, notices, code, target, upload }))
+    let expired = expiry::show(&deps, &run.run).await?;
+    Ok(Json(RunDetail { run, expired, waiting_code, notices, code, target, upload }))
 }
 
 /// Request to cancel a run.

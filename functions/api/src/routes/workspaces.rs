@@ -240,6 +240,8 @@ struct DeleteWorkspace {
 }
 
 /// Delete a workspace with its runs and state history. Does not destroy any resources.
+///
+/// Its files stay in the object store for `retention.deleted_days`, and for as long as `retention.enabled` is false.
 #[utoipa::path(delete, path = "/workspaces/{id}", tag = "workspaces", params(("id" = Uuid, Path), DeleteWorkspace),
     responses(
         (status = 204),

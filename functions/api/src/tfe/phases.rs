@@ -86,7 +86,7 @@ pub(super) async fn cost_estimate(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<R
             })
         }
         // A missing estimate must not fail the command or the list that includes it.
-        Err(RunError::NotFound("cost estimate")) => {
+        Err(RunError::NotFound("cost estimate" | RunError::EXPIRED)) => {
             json!({ "status": "errored", "error-message": "The run has no cost estimate, or it has expired." })
         }
         Err(error) => return Err(error.into()),

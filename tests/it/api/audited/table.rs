@@ -120,11 +120,13 @@ rows! {
     "POST /api/v1/accepted-notices"                                    named NOTICE_ACCEPT;
     "DELETE /api/v1/accepted-notices/{id}"                             named NOTICE_REVOKE;
     "POST /api/v1/admin/after-restore"                                 platform InstallationAfterRestore;
+    "GET /api/v1/admin/checks"                                         nothing NAMES;
     "GET /api/v1/admin/executor-startup"                               nothing NAMES;
     "POST /api/v1/admin/pause"                                         platform InstallationPause;
     "GET /api/v1/admin/rekey"                                          nothing NAMES;
     "POST /api/v1/admin/rekey"                                         platform RekeyBegin;
     "POST /api/v1/admin/resume"                                        platform InstallationResume;
+    "GET /api/v1/admin/retention"                                      nothing NAMES;
     "GET /api/v1/admin/self-test"                                      nothing TESTING;
     "POST /api/v1/admin/self-test"                                     named SELF_TEST;
     "DELETE /api/v1/admin/self-test"                                   nothing TESTING;

@@ -130,6 +130,25 @@ async fn a_lock_belongs_to_one_key_and_excludes_every_other_writer() {
 }
 
 #[tokio::test]
+async fn state_versions_are_listed_in_numbered_pages() {
+    let (backend, _store) = start().await;
+    let client = Client::new(&backend).await;
+    let (_, _, workspace) = client.act("lock").await;
+    let name = workspace["data"]["attributes"]["name"].as_str().unwrap();
+    for serial in 1..=3 {
+        assert_eq!(client.write(serial, &state(serial, "l", "x")).await.0, StatusCode::OK);
+    }
+    let list = format!("/state-versions?filter[organization][name]=default&filter[workspace][name]={name}");
+
+    for (number, serials) in [(1, json!([3, 2])), (2, json!([1])), (3, json!([]))] {
+        let page = client.tfe.get(&format!("{list}&page[size]=2&page[number]={number}")).await;
+        let listed = page["data"].as_array().unwrap().iter().map(|one| one["attributes"]["serial"].clone());
+        assert_eq!(Value::from_iter(listed), serials);
+        assert_eq!(page["meta"]["pagination"]["total-count"], 3);
+    }
+}
+
+#[tokio::test]
 async fn a_state_of_20_mb_is_written_and_read_without_passing_through_a_function() {
     let (backend, _store) = start().await;
     let client = Client::new(&backend).await;

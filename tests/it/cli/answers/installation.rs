@@ -15,7 +15,7 @@ pub(super) fn rows() -> Vec<Row> {
         ),
         (
             "audit verify",
-            "GET /audit/verify",
+            "GET /audit/verify?limit=10000",
             Get("GET /audit/verify"),
             "The audit log is intact: 40 entries in 2 chains.",
         ),

@@ -15,6 +15,11 @@ export function RunNotices({ run, seen }: { run: Run; seen: SeenPlan }): ReactNo
   const { path } = useUnit();
   return (
     <>
+      {run.expired && (
+        <Notice icon="clock" title="Details have expired">
+          {run.expired.message}
+        </Notice>
+      )}
       {seen.hasChanged && (
         <Notice
           role="alert"

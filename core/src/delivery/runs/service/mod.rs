@@ -49,7 +49,7 @@ pub use self::records::reading::get;
 pub use self::records::{artifacts, comments, logs, steps, variables};
 pub(crate) use self::records::{executor_stops, followers};
 #[doc(hidden)]
-pub use self::records::{external, notices, secrets};
+pub use self::records::{expiry, external, notices, secrets};
 pub use super::released::{list, repeat, search};
 pub(crate) use super::store::deployments::has_failed_after_apply;
 pub(crate) use super::store::facts::effects_and_histories;

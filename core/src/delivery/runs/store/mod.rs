@@ -3,6 +3,7 @@
 pub(super) mod artifacts;
 pub(super) mod automatic;
 pub(super) mod comments;
+pub(super) mod compression;
 pub(super) mod deployments;
 pub(super) mod executors;
 pub(super) mod external;

@@ -75,6 +75,8 @@ pub use uploads::{begin_upload, commit_upload, sweep_uploads};
 #[doc(hidden)]
 pub use upstreams::{adopted_outputs, adopted_upstreams};
 #[doc(hidden)]
+pub use versions::list_version_ids;
+#[doc(hidden)]
 pub use versions::try_rollback;
 pub use versions::{diff_versions, get_version, list_versions};
 pub use writes::{InlineWrite, WriteOutcome, write_inline};

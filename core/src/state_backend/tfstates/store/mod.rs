@@ -48,8 +48,8 @@ pub(super) use uploads::{
 };
 pub(crate) use versions::Noted;
 pub(super) use versions::{
-    NewVersion, VersionRow, accept, find_version, find_version_before, find_version_with_md5, list_versions,
-    note,
+    NewVersion, VersionRow, accept, find_version, find_version_before, find_version_with_md5,
+    list_version_ids, list_versions, note,
 };
 pub(super) use waiters::{list_waiters, record_waiter};
 
@@ -332,6 +332,19 @@ const ACCEPT_NEXT_LINEAGE: &str =
 pub(super) async fn set_accept_next_lineage(tx: &Tx<'_>, row: &StateRow) -> Result<(), DbError> {
     tx.execute(ACCEPT_NEXT_LINEAGE, &[&row.business_unit_id, &row.workspace_id]).await?;
     Ok(())
+}
+
+const DIGESTS_OF_SIZE: &str = "
+    SELECT sha256 FROM state_versions WHERE workspace_id = $1 AND size_bytes = $2 ORDER BY id DESC LIMIT 20";
+
+/// The digests of the workspace's newest versions of this size.
+pub(super) async fn list_digests_of_size(
+    query: &impl Query,
+    workspace_id: WorkspaceId,
+    size_bytes: i64,
+) -> Result<Vec<Sha256Digest>, DbError> {
+    let rows = query.query(DIGESTS_OF_SIZE, &[&workspace_id, &size_bytes]).await?;
+    Ok(rows.iter().filter_map(|row| Sha256Digest::from_slice(row.get(0))).collect())
 }
 
 // Uploads do not count as known: one that was pending at the time of a backup may have become the current state.

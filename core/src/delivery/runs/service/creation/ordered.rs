@@ -9,7 +9,7 @@ use crate::delivery::notifications::{self, News};
 use crate::delivery::runs::origin::{Source, author};
 pub(crate) use crate::delivery::runs::service::decision::automatic::approve_order;
 use crate::delivery::runs::service::ending::cancellation::cancel_in;
-use crate::delivery::runs::service::records::artifacts;
+use crate::delivery::runs::service::records::{artifacts, compression};
 pub(crate) use crate::delivery::runs::store::ordered::{Orderer, adopt, last_applied, module};
 use crate::delivery::runs::{EndReason, NewRun, Run, RunError, RunOptions, store};
 use crate::formats::catalog::Module;
@@ -86,7 +86,8 @@ pub(crate) async fn newest(
 /// A run's plan as viewers see it. Not inside a transaction.
 pub(crate) async fn read_plan(deps: &Deps, run: RunId) -> Result<Value, RunError> {
     let found = artifacts::find(&deps.db.conn().await?, run, ArtifactKind::PlanJsonRedacted).await?;
-    let bytes = deps.blobs.get_part(&found.ok_or(RunError::NotFound("plan"))?.key, 0..PLAN_BYTES_MAX).await?;
+    let key = found.ok_or(RunError::NotFound("plan"))?.key;
+    let bytes = compression::read(deps, &key, Some(PLAN_BYTES_MAX)).await?;
     let plan = serde_json::from_slice(&bytes).ok().filter(|plan: &Value| plan["format_version"].is_string());
     plan.ok_or(RunError::Artifact { kind: "plan_json", reason: "is not a valid plan or exceeds 8 MiB" })
 }

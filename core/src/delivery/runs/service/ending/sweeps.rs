@@ -6,6 +6,7 @@ use super::{Ending, cancellation};
 use crate::Deps;
 use crate::delivery::runs::service::ending;
 use crate::delivery::runs::service::records::logs;
+pub(crate) use crate::delivery::runs::store::secrets::count_copies;
 use crate::delivery::runs::store::{self, waiting};
 use crate::delivery::runs::{EndReason, RunError, RunStatus, remote};
 use crate::formats::ids::{RunId, WorkspaceId};
@@ -117,6 +118,18 @@ pub async fn forget_values(deps: &Deps) -> Result<usize, RunError> {
         }
     }
     Ok(forgotten)
+}
+
+/// Deletes the unredacted artifacts of runs whose variable values have expired, if retention is enabled.
+pub(crate) async fn purge_copies(deps: &Deps) -> Result<usize, RunError> {
+    const COPIES_MAX: i64 = 1_000;
+    let conn = deps.db.conn().await?;
+    if !config::service::is_retention_enabled(&conn, &deps.limits).await? {
+        return Ok(0);
+    }
+    let age = config::service::run_secret_age(&conn, &deps.limits).await?;
+    let deleted = store::secrets::delete_copies(&conn, age, COPIES_MAX).await?;
+    Ok(usize::try_from(deleted).unwrap_or(usize::MAX))
 }
 
 /// Moves logs of ended runs into the object store.

@@ -84,7 +84,8 @@ pub async fn artifact_key(deps: &Deps, ctx: &Ctx, id: RunId, kind: ArtifactKind)
     audit::service::record(&tx, &records::entry(&run.run, ctx.actor.clone(), Action::RunRead, details))
         .await?;
     tx.commit().await?;
-    Ok(found.key)
+    drop(conn);
+    Box::pin(records::compression::downloadable_key(deps, run.run.business_unit_id, kind, found.key)).await
 }
 
 /// Where the plan of a unit's run lies without its secrets; `None` if there is none.

@@ -184,13 +184,12 @@ async fn output_names(
     Ok(names)
 }
 
-/// A run with every entry of its plan, without their attributes.
+/// Every entry of the plan whose views are at `key`, without their attributes.
 pub(in crate::delivery::runs) async fn all_changes(
     deps: &Deps,
-    ctx: &Ctx,
-    id: RunId,
-) -> Result<(Run, Vec<PlannedChange>), RunError> {
-    let (run, views) = find(deps, ctx, id).await?;
+    key: &str,
+) -> Result<Vec<PlannedChange>, RunError> {
+    let views = Views::open(deps, key.to_owned()).await?;
     let (mut changes, mut cursor) = (Vec::new(), Some(0));
     while cursor.is_some() {
         let part = views.index.page(None, cursor, SEARCHED);
@@ -199,7 +198,7 @@ pub(in crate::delivery::runs) async fn all_changes(
         }
         cursor = part.next_cursor;
     }
-    Ok((run, changes))
+    Ok(changes)
 }
 
 /// What needs what.
@@ -278,13 +277,23 @@ impl Views {
 
 /// A plan that nobody could read has no views.
 async fn find(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<(Run, Views), RunError> {
+    let (run, key) = locate(deps, ctx, id).await?;
+    Ok((run, Views::open(deps, key).await?))
+}
+
+/// A run and the object key of its plan's views.
+pub(in crate::delivery::runs) async fn locate(
+    deps: &Deps,
+    ctx: &Ctx,
+    id: RunId,
+) -> Result<(Run, String), RunError> {
     ctx.require(Permission::Read)?;
     let conn = deps.db.conn().await?;
     let run = store::find(&conn, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
     let views = expiry::find_artifact(&conn, &run.run, ArtifactKind::PlanViews).await?;
     drop(conn);
     let views = views.filter(|_| run.plan_sha256.is_some()).ok_or(RunError::NotFound("plan"))?;
-    Ok((run.run, Views::open(deps, views.key).await?))
+    Ok((run.run, views.key))
 }
 
 fn parse<T: DeserializeOwned>(line: &[u8]) -> Result<T, RunError> {

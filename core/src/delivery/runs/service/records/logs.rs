@@ -65,7 +65,11 @@ pub async fn read(
 ) -> Result<LogPage, RunError> {
     let conn = deps.db.conn().await?;
     let run = access::get(&conn, ctx, id, Operation::ReadLogs).await?;
-    let step = store::logs::find(&conn, id, position).await?.ok_or(RunError::NotFound("step"))?;
+    let step = store::logs::find(&conn, id, position).await?;
+    if step.as_ref().is_none_or(|step| step.length == 0) {
+        super::expiry::check_logs(&conn, &run.run).await?;
+    }
+    let step = step.ok_or(RunError::NotFound("step"))?;
     reading::record(&conn, &run.run, ctx, json!({ "log": position })).await?;
     let (length, closed) = (step.length, step.is_closed);
     let from = offset.clamp(0, length);

@@ -3,8 +3,11 @@
 pub(crate) mod access;
 pub mod artifacts;
 pub mod comments;
+pub mod compression;
 pub(crate) mod doubts;
 pub(crate) mod executor_stops;
+#[doc(hidden)]
+pub mod expiry;
 #[doc(hidden)]
 pub mod external;
 pub(crate) mod followers;
