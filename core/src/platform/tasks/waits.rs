@@ -1,5 +1,7 @@
 //! Why a task has no executor yet. Each condition of the claim has a reason here.
 
+/// The code of the wait that every task has, however idle the queue is.
+pub(crate) const STARTING: &str = "executor_starting";
 /// How many queued tasks of a business unit are read to find a position.
 pub(super) const POSITION_MAX: i64 = 1_000;
 /// How long a claimable task can wait for a worker before that is reported.
@@ -41,7 +43,7 @@ pub(super) fn explain(facts: &Facts) -> Option<Wait> {
     let delay = facts.startup_reason.as_ref();
     let delay = delay.map(|why| wait("executor_delayed", format!("the executor has not started: {why}")));
     if facts.is_launching {
-        return delay.or_else(|| Some(wait("executor_starting", "the executor is starting".into())));
+        return delay.or_else(|| Some(wait(STARTING, "the executor is starting".into())));
     }
     if let Some(freeze) = &facts.freeze {
         return Some(wait("freeze", format!("the business unit was frozen by {freeze}")));

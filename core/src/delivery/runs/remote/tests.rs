@@ -69,7 +69,7 @@ fn a_retry_starts_beyond_everything_that_was_served() {
 
 #[test]
 fn the_waiting_note_follows_the_lines_that_clients_drop() {
-    let log = read(parts(RunPhase::Apply, Some("https://p.example/runs/1"), &[], None), 0, 1_000);
+    let log = read(parts(RunPhase::Apply, Some("approval: https://p.example/runs/1"), &[], None), 0, 1_000);
     assert_eq!(Vec::from_iter(log.lines().skip(3)), ["Waiting for approval: https://p.example/runs/1"]);
 }
 

@@ -46,19 +46,16 @@ impl Part<'_> {
     }
 }
 
-/// The stream so far. `waiting_at` ends the opening note, if the phase had to wait.
+/// The stream so far. `awaited` is what the phase had to wait for, if anything.
 /// `summary` is set once the phase has ended.
 pub fn parts<'a>(
     phase: RunPhase,
-    waiting_at: Option<&str>,
+    awaited: Option<&str>,
     steps: &'a [StepLog],
     summary: Option<&str>,
 ) -> Vec<Part<'a>> {
-    let (banner, awaited) = match phase {
-        RunPhase::Plan => ("", "the workspace"),
-        RunPhase::Apply => (DROPPED_LINES, "approval"),
-    };
-    let note = waiting_at.map(|url| format!("Waiting for {awaited}: {url}\n")).unwrap_or_default();
+    let banner = if phase == RunPhase::Apply { DROPPED_LINES } else { "" };
+    let note = awaited.map(|awaited| format!("Waiting for {awaited}\n")).unwrap_or_default();
     let mut parts = vec![Part::Text(format!("{}{banner}{note}", char::from(STX)))];
     let discarded: usize = steps.iter().map(|step| step.discarded).sum();
     if discarded > 0 {

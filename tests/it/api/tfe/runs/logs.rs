@@ -83,6 +83,31 @@ async fn a_queued_run_links_to_its_workspace() {
 }
 
 #[tokio::test]
+async fn the_log_of_a_phase_says_why_it_has_no_executor() {
+    let world = WorkspaceFixture::new().await;
+    let terraform = Terraform::of(&world).await;
+    let apply = terraform.planned(json!({}), ADDS_ONE).await;
+    world.trigger("plan").await;
+    let busy = FakeExecutor::start(&world.plane).await;
+    world.run_sql("UPDATE queue_units SET running_max = 1 WHERE class = 'executor'").await;
+    terraform.act(&apply, "apply").await;
+    let plan = terraform.start(true, json!({})).await;
+
+    let note = "Waiting for an executor: the business unit is at its executor limit of 1. See http";
+    for (id, is_waiting) in [(&plan, true), (&apply, false)] {
+        let log = terraform.log(&terraform.log_path("plans/plan", id).await, 0).await;
+        assert_eq!(log.contains(note), is_waiting, "{log}");
+    }
+    let path = terraform.log_path("applies/apply", &apply).await;
+    let waiting = terraform.log(&path, 0).await;
+    assert!(waiting.lines().nth(3).unwrap().starts_with(note), "{waiting}");
+
+    busy.plan(ADDS_ONE).await;
+    FakeExecutor::start(&world.plane).await.begin_apply().await;
+    assert!(terraform.log(&path, 0).await.starts_with(&waiting), "offsets do not move");
+}
+
+#[tokio::test]
 async fn a_failed_hook_after_the_apply_is_a_warning() {
     let world = WorkspaceFixture::new().await;
     let terraform = Terraform::of(&world).await;

@@ -12,13 +12,22 @@ use crate::platform::secrets::{Domain, Keyring, SealError};
 /// How long a token outlives both its creation and the end of its run.
 const GRACE: TimeDelta = TimeDelta::hours(1);
 
+/// What a phase waits for. Tokens contain the numbers.
+#[derive(Clone, Copy)]
+pub(super) enum Awaited {
+    Nothing = 0,
+    /// The workspace for a plan, and approval for an apply.
+    Clearance = 1,
+    Executor = 2,
+}
+
 /// Permission to read the log of one phase.
 pub(super) struct LogToken {
     pub(super) run_id: RunId,
     pub(super) phase: RunPhase,
-    /// Whether the phase was waiting when the token was created. It is in the token, so that the offsets of a URL never move.
-    pub(super) was_waiting: bool,
-    /// What a plan was waiting for. May be empty.
+    /// As of the token's creation. It is in the token, so that the offsets of a URL never move.
+    pub(super) awaited: Awaited,
+    /// Why the phase was waiting. May be empty.
     pub(super) reason: String,
     pub(super) created_at: DateTime<Utc>,
 }
@@ -27,7 +36,7 @@ impl LogToken {
     pub(super) fn sign(&self, keys: &Keyring) -> Result<String, SealError> {
         let mut bytes = self.run_id.0.as_bytes().to_vec();
         bytes.extend(self.created_at.timestamp().to_be_bytes());
-        bytes.extend([u8::from(self.phase == RunPhase::Apply), u8::from(self.was_waiting)]);
+        bytes.extend([u8::from(self.phase == RunPhase::Apply), self.awaited as u8]);
         bytes.extend(self.reason.bytes());
         let signature =
             mac(keys.key(Domain::Sessions).map_err(SealError::Key)?, &bytes).finalize().into_bytes();
@@ -44,11 +53,15 @@ impl LogToken {
             .find(|key| mac(key, signed).verify_slice(signature).is_ok())?;
         let (run, rest) = signed.split_first_chunk::<16>()?;
         let (seconds, flags) = rest.split_first_chunk::<8>()?;
-        let (&[is_apply, was_waiting], reason) = flags.split_first_chunk::<2>()?;
+        let (&[is_apply, awaited], reason) = flags.split_first_chunk::<2>()?;
         Some(Self {
             run_id: RunId(Uuid::from_bytes(*run)),
             phase: if is_apply == 1 { RunPhase::Apply } else { RunPhase::Plan },
-            was_waiting: was_waiting == 1,
+            awaited: match awaited {
+                1 => Awaited::Clearance,
+                2 => Awaited::Executor,
+                _ => Awaited::Nothing,
+            },
             reason: String::from_utf8_lossy(reason).into_owned(),
             created_at: DateTime::from_timestamp(i64::from_be_bytes(*seconds), 0)?,
         })

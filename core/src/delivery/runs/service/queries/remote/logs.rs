@@ -4,9 +4,8 @@ use std::ops::Range;
 
 use serde_json::json;
 
-use super::log_tokens::LogToken;
+use super::log_tokens::{Awaited, LogToken};
 use crate::Deps;
-use crate::delivery::runs::RunError;
 use crate::delivery::runs::decision::{Objection, findings};
 use crate::delivery::runs::remote::summaries::Summary;
 use crate::delivery::runs::remote::transcripts::{self, Part, StepLog};
@@ -16,12 +15,14 @@ use crate::delivery::runs::service::queries::views;
 use crate::delivery::runs::service::records::leases::step_phase;
 use crate::delivery::runs::service::records::{access, doubts, expiry, logs, notices, reading};
 use crate::delivery::runs::store::{self, StoredRun};
+use crate::delivery::runs::{RunError, RunStatus};
 use crate::formats::ids::RunId;
 use crate::formats::links;
 use crate::formats::protocol::RunPhase;
 use crate::platform::access::{Ctx, Scope};
 use crate::platform::db::Query;
 use crate::platform::grants::Operation;
+use crate::platform::tasks::waits;
 use crate::targets::workspaces;
 
 const PAGE_BYTES_MAX: usize = 1 << 20;
@@ -32,15 +33,23 @@ const REASON_CHARS_MAX: usize = 160;
 #[plumbline_macros::boxed]
 pub async fn token(deps: &Deps, ctx: &Ctx, id: RunId, phase: RunPhase) -> Result<String, RunError> {
     let conn = deps.db.conn().await?;
-    let run = access::get(&conn, ctx, id, Operation::ReadLogs).await?.run;
+    let mut run = access::get(&conn, ctx, id, Operation::ReadLogs).await?.run;
     reading::record(&conn, &run, ctx, json!({ "log": phase })).await?;
-    let was_waiting = match phase {
-        RunPhase::Plan => run.waiting.is_some(),
-        RunPhase::Apply => remote::is_confirmable(&run),
+    let is_current = (phase == RunPhase::Apply) == (run.status == RunStatus::Applying);
+    let awaited = match phase {
+        RunPhase::Plan if run.waiting.is_some() => Awaited::Clearance,
+        RunPhase::Apply if remote::is_confirmable(&run) => Awaited::Clearance,
+        RunPhase::Plan | RunPhase::Apply if is_current => {
+            let mut codes =
+                reading::explain_waits(&conn, std::slice::from_mut(&mut run), &deps.limits).await?;
+            let is_delayed = codes.pop().flatten().is_some_and(|code| code != waits::STARTING);
+            if is_delayed { Awaited::Executor } else { Awaited::Nothing }
+        }
+        RunPhase::Plan | RunPhase::Apply => Awaited::Nothing,
     };
     let reason = run.waiting.iter().flat_map(|waiting| waiting.reason.chars());
     let reason = reason.filter(|it| !it.is_control()).take(REASON_CHARS_MAX).collect();
-    Ok(LogToken { run_id: id, phase, was_waiting, reason, created_at: ctx.now }.sign(&deps.keys)?)
+    Ok(LogToken { run_id: id, phase, awaited, reason, created_at: ctx.now }.sign(&deps.keys)?)
 }
 
 /// At most `limit` bytes from `offset`. Empty if there are none yet.
@@ -69,11 +78,13 @@ pub async fn read(
     };
     drop(conn);
     let workspace_url = links::workspace(&deps.public_url, run.run.workspace_id);
-    let awaited = token.was_waiting.then(|| match phase {
-        RunPhase::Plan if token.reason.is_empty() => workspace_url,
-        RunPhase::Plan => format!("{}. See {workspace_url}", token.reason),
-        RunPhase::Apply => url,
-    });
+    let awaited = match token.awaited {
+        Awaited::Nothing => None,
+        Awaited::Clearance if phase == RunPhase::Apply => Some(format!("approval: {url}")),
+        Awaited::Clearance if token.reason.is_empty() => Some(format!("the workspace: {workspace_url}")),
+        Awaited::Clearance => Some(format!("the workspace: {}. See {workspace_url}", token.reason)),
+        Awaited::Executor => Some(format!("an executor: {}. See {url}", token.reason)),
+    };
     let parts = transcripts::parts(phase, awaited.as_deref(), &steps, summary.as_deref());
     let limit = limit.unwrap_or(PAGE_BYTES_MAX).min(PAGE_BYTES_MAX);
     let mut page = Vec::new();
