@@ -32,6 +32,20 @@ async fn a_push_to_many_workspaces_is_queued_behind_a_later_push_to_one() {
 }
 
 #[tokio::test]
+async fn a_small_push_expedites_the_bulk_run_that_holds_its_workspace() {
+    let flow = Flow::github().await;
+    for name in ["db", "net"] {
+        let new = json!({ "workspace_id": flow.workspaces[name], "command": "apply", "bulk": true });
+        flow.ok("POST", "runs", new).await;
+    }
+    flow.push(MAIN, "modules/tags/main.tf", 2).await;
+    flow.receive().await;
+
+    let first = FakeExecutor::start(&flow.plane).await.bundle.run_id.to_string();
+    assert_eq!(flow.latest("net").await["waiting"]["blocking_run_id"], first);
+}
+
+#[tokio::test]
 async fn a_push_runs_the_workspaces_whose_inputs_changed_and_each_delivery_says_why() {
     let flow = Flow::github().await;
     let hooks = flow.forge.hooks().await;

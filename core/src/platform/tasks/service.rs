@@ -195,9 +195,9 @@ pub async fn hasten(tx: &Tx<'_>, subject_id: uuid::Uuid) -> Result<(), DbError> 
     store::hasten(tx, subject_id).await
 }
 
-/// Makes the subject's tasks at least as urgent as the work that waits for them.
-pub(crate) async fn expedite(tx: &Tx<'_>, subject_id: uuid::Uuid, work: Work) -> Result<(), DbError> {
-    store::expedite(tx, subject_id, work).await
+/// Makes the subjects' tasks at least as urgent as the work that waits for them.
+pub(crate) async fn expedite(tx: &Tx<'_>, subjects: &[uuid::Uuid], work: Work) -> Result<(), DbError> {
+    store::expedite(tx, subjects, work).await
 }
 
 /// Why subjects have no executor yet, with at most one statement. Omits those that wait for none.

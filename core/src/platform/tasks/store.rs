@@ -397,8 +397,8 @@ pub(super) async fn hasten(query: &impl Query, subject_id: uuid::Uuid) -> Result
 // Skips a locked task, like `HASTEN`: that task is being claimed or cancelled.
 const EXPEDITE: &str = "
     UPDATE tasks SET priority = $2
-    WHERE id = ANY (ARRAY(SELECT id FROM tasks WHERE subject_id = $1 AND priority > $2 FOR NO KEY UPDATE SKIP LOCKED))";
+    WHERE id = ANY (ARRAY(SELECT id FROM tasks WHERE subject_id = ANY ($1) AND priority > $2 FOR NO KEY UPDATE SKIP LOCKED))";
 
-pub(super) async fn expedite(query: &impl Query, subject_id: Uuid, work: Work) -> Result<(), DbError> {
-    query.execute(EXPEDITE, &[&subject_id, &work.priority()]).await.map(drop)
+pub(super) async fn expedite(query: &impl Query, subjects: &[Uuid], work: Work) -> Result<(), DbError> {
+    query.execute(EXPEDITE, &[&subjects, &work.priority()]).await.map(drop)
 }

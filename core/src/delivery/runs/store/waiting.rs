@@ -79,6 +79,17 @@ pub(crate) async fn start_all(
         .collect())
 }
 
+const ACTIVE_RUNS: &str = "SELECT active_run_id FROM workspaces WHERE id = ANY ($1)";
+
+/// The runs that hold these workspaces.
+pub(crate) async fn active_runs(
+    query: &impl Query,
+    workspaces: Vec<WorkspaceId>,
+) -> Result<Vec<uuid::Uuid>, DbError> {
+    let rows = query.query(ACTIVE_RUNS, &[&workspaces]).await?;
+    Ok(rows.iter().filter_map(|row| row.get::<_, Option<uuid::Uuid>>(0)).collect())
+}
+
 const WAIT_AGAIN: &str = "UPDATE runs SET waiting = true WHERE id = $1 AND status = 'pending'";
 
 /// A run that has not begun waits once more, at the place that its age gives it.

@@ -17,7 +17,7 @@ use crate::formats::protocol::RunCommand;
 use crate::platform::access::Actor;
 use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::{DbError, Tx};
-use crate::platform::tasks::urgency::FAN_OUT_RUNS_MAX;
+use crate::platform::tasks::urgency::{FAN_OUT_RUNS_MAX, Work};
 use crate::platform::tasks::{self, TaskKind};
 
 /// A run to create. The field names are those of `sql/insert_all.sql`.
@@ -157,11 +157,13 @@ impl Batch {
             return Ok(());
         }
         let is_bulk = is_unrequested || runs.len() > FAN_OUT_RUNS_MAX;
-        let mut rows = Vec::new();
+        let (mut rows, mut urgent) = (Vec::new(), Vec::new());
         for run in runs {
+            let work = run.source.work(is_bulk);
+            urgent.extend((run.command.mutates() && work == Work::Interactive).then_some(run.workspace_id));
             let mut row = json!(run);
             row["mutates"] = json!(run.command.mutates());
-            row["plan_priority"] = json!(run.source.work(is_bulk).priority());
+            row["plan_priority"] = json!(work.priority());
             rows.push(row);
             self.plans.extend((!run.command.mutates()).then_some(run.id));
             self.reports_open |= run.merge.is_none();
@@ -172,6 +174,11 @@ impl Batch {
             self.note(run.id, run.workspace_id, actor, Action::RunTrigger, details);
         }
         self.created += runs.len();
+        if !urgent.is_empty() {
+            // Otherwise these runs would wait for the whole backlog that the active runs are part of.
+            let active = waiting::active_runs(tx, urgent).await?;
+            tasks::service::expedite(tx, &active, Work::Interactive).await?;
+        }
         git::insert_all(tx, self.unit, &Value::Array(rows)).await
     }
 

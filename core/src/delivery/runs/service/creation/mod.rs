@@ -186,7 +186,7 @@ async fn insert_run(
         tasks::service::enqueue(tx, deps.ids, &task).await?;
     } else if let Some(active) = workspace.active_run_id {
         // Otherwise this run would wait for the whole backlog that the active run is part of.
-        tasks::service::expedite(tx, active.0, work).await?;
+        tasks::service::expedite(tx, &[active.0], work).await?;
     }
     let StoredRun { run, upload_sha256, .. } =
         store::find(tx, None, id).await?.ok_or(RunError::NotFound("run"))?;
