@@ -143,6 +143,26 @@ test("rare plans are explained: unreadable, provider actions and carry-over", as
   await page.unrouteAll({ behavior: "ignoreErrors" });
 });
 
+test("a run with expired details says so, and does not request them", async ({ page, seeded }) => {
+  // Retention takes at least a day, so its result is simulated.
+  const expired = { artifacts: true, logs: true, steps: true, message: "Its summary is kept." };
+  await page.route(`**/api/v1/runs/${seeded.runs.applied}`, async (route) => {
+    const response = await route.fetch();
+    await route.fulfill({ json: { ...(await response.json()), expired } });
+  });
+  const requested: string[] = [];
+  page.on("request", (request) => requested.push(request.url()));
+  await signIn(page, seeded.users.admin);
+  await page.goto(`/u/default/runs/${seeded.runs.applied}?tab=changes`);
+  await expect(page.getByText(expired.message)).toBeVisible();
+  await expect(page.getByText("The planned changes have expired")).toBeVisible();
+  await expect(page.getByRole("tab", { name: "Graph" })).toBeHidden();
+  await page.getByRole("tab", { name: "Logs" }).click();
+  await expect(page.getByText("The logs have expired")).toBeVisible();
+  expect(requested.filter((url) => /\/api\/v1\/runs\/.*\/(plan|progress|costs|logs)/.test(url))).toEqual([]);
+  await page.unrouteAll({ behavior: "ignoreErrors" });
+});
+
 test("a viewer sees the changes without values, and no control", async ({ page, seeded }) => {
   const refused: string[] = [];
   page.on("response", (response) => response.status() === 403 && refused.push(response.url()));
@@ -244,7 +264,12 @@ test("two users approve, one by keyboard and one on a phone", async ({ page, pag
   await phone.getByLabel("Add a comment").scrollIntoViewIfNeeded();
   await expect(button(phone, "Approve")).toBeInViewport({ ratio: 1 });
   await button(phone, "Approve").click();
+  await data(unit.admin.api.PUT("/api/v1/freeze", { body: { reason: "Quarter close" } }));
   await button(phone, "Approve and apply").click();
+  await expect(region(phone, "Verdict")).toContainText("The apply is waiting for an executor.");
+  await expect(phone.getByRole("main")).toContainText(/The business unit was frozen by \S+: Quarter close/);
+  await expect(phone.getByRole("link", { name: "Open the workspace" })).toBeHidden();
+  await data(unit.admin.api.DELETE("/api/v1/freeze"));
   await expect(region(page, "Verdict")).toContainText("Created 1 resource.");
 });
 
