@@ -8,7 +8,6 @@ use crate::api::views::JwtSecret;
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::commands::rekeys::{self, RekeyArgs};
-use crate::commands::retention::{self, RetentionArgs};
 use crate::commands::{issuer_keys, maintenance};
 use crate::outcome::Outcome;
 
@@ -35,8 +34,6 @@ pub enum AdminCommand {
         #[arg(long, short)]
         yes: bool,
     },
-    /// Show what the current or proposed retention settings would remove. Changes nothing.
-    Retention(RetentionArgs),
     /// Re-encrypt all secrets with the current root key, without downtime. Resumes the job if one is already running.
     Rekey(RekeyArgs),
     /// Rotate the secret that signs access tokens. Users stay signed in.
@@ -67,7 +64,6 @@ pub async fn run(app: &App, command: AdminCommand) -> anyhow::Result<Outcome> {
         AdminCommand::Pause { reason, wait } => maintenance::pause(app, &reason, wait).await,
         AdminCommand::Resume => maintenance::resume(app).await,
         AdminCommand::AfterRestore { yes } => maintenance::after_restore(app, yes).await,
-        AdminCommand::Retention(args) => retention::preview(app, &args).await,
         AdminCommand::Rekey(args) => rekeys::run(app, &args).await,
         AdminCommand::RotateJwtSecret { overlap_minutes } => {
             let body = json!({ "overlap_minutes": overlap_minutes });

@@ -39,7 +39,7 @@ pub mod rekeys;
 pub mod repositories;
 pub(crate) mod resource_details;
 mod resources;
-mod retention;
+pub(crate) mod retention;
 pub mod runs;
 pub mod schedules;
 pub(crate) mod selector;

@@ -10,7 +10,7 @@ use crate::output::{Screen, Table, bytes};
 
 /// `plumb admin retention`
 #[derive(Debug, Args)]
-pub struct RetentionArgs {
+pub(crate) struct RetentionArgs {
     /// Try this value of `retention.clean_check_days` (default: the current setting).
     #[arg(long, value_name = "DAYS")]
     clean_check_days: Option<u16>,
@@ -45,7 +45,7 @@ struct Effect {
     is_lower_bound: bool,
 }
 
-pub(super) async fn preview(app: &App, args: &RetentionArgs) -> anyhow::Result<Outcome> {
+pub(crate) async fn preview(app: &App, args: &RetentionArgs) -> anyhow::Result<Outcome> {
     let call = app
         .client
         .call(routes::PREVIEW_RETENTION, [])

@@ -396,8 +396,18 @@ fn table(screen: &Screen, page: Page<Variable>) -> anyhow::Result<()> {
     table.print(screen, "No variables.", page.next_cursor.as_deref())
 }
 
+/// [`Effective`], with the fields that the released type lacks.
+#[derive(serde::Deserialize)]
+pub(super) struct EffectiveDetail {
+    #[serde(flatten)]
+    all: Effective,
+    #[serde(default)]
+    copies: Vec<String>,
+}
+
 /// The merged view, of a workspace or of a run.
-pub(super) fn effective(screen: &Screen, all: Effective) -> anyhow::Result<()> {
+pub(super) fn effective(screen: &Screen, detail: EffectiveDetail) -> anyhow::Result<()> {
+    let EffectiveDetail { all, copies } = detail;
     let mut table = Table::new(&["KEY", "VALUE", "KIND", "SOURCE", "OVERRIDES"]).shrinking("VALUE");
     for one in all.items {
         let shown = match all.removed_at {
@@ -420,8 +430,8 @@ pub(super) fn effective(screen: &Screen, all: Effective) -> anyhow::Result<()> {
             "The run's variable values expired {when}. Values in the state are not affected."
         ));
     }
-    if !all.copies.is_empty() {
-        let copies = all.copies.join(", ");
+    if !copies.is_empty() {
+        let copies = copies.join(", ");
         screen
             .note(&format!("These artifacts may contain the values, and can still be downloaded: {copies}."));
     }

@@ -46,6 +46,8 @@ enum Command {
     #[command(subcommand, visible_alias = "variable")]
     Var(Extended<variables::VariableCommand, variables::import::ImportCommand>),
     #[command(subcommand)]
+    Admin(Extended<commands::admin::AdminCommand, Admin>),
+    #[command(subcommand)]
     Audit(Extended<commands::audit::AuditCommand, Audit>),
     #[command(subcommand)]
     Drift(Extended<drift::DriftCommand, Drift>),
@@ -88,6 +90,12 @@ enum Workspace {
     Unblock(workspaces::unblock::UnblockArgs),
     /// List the executor profiles that this business unit's workspaces can use.
     Profiles,
+}
+
+#[derive(Subcommand)]
+enum Admin {
+    /// Show what the current or proposed retention settings would remove. Changes nothing.
+    Retention(commands::retention::RetentionArgs),
 }
 
 #[derive(Subcommand)]
@@ -161,6 +169,8 @@ impl Command {
             Self::Workspace(Added(Workspace::Backend(command))) => backends::run(app, command).await,
             Self::Workspace(Added(Workspace::Profiles)) => profiles::list(app).await,
             Self::Workspace(Added(Workspace::Unblock(args))) => workspaces::unblock::run(app, args).await,
+            Self::Admin(Released(command)) => commands::admin::run(app, command).await,
+            Self::Admin(Added(Admin::Retention(args))) => commands::retention::preview(app, &args).await,
             Self::Audit(Released(command)) => commands::audit::run(app, command).await,
             Self::Audit(Added(Audit::Verify { resume, .. })) => {
                 commands::audit::online::verify(app, resume).await

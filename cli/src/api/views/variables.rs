@@ -46,8 +46,6 @@ pub struct Effective {
     pub fits: bool,
     pub pinned: Option<bool>,
     pub removed_at: Option<DateTime<Utc>>,
-    #[serde(default)]
-    pub copies: Vec<String>,
 }
 
 /// One of them.
