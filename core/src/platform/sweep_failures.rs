@@ -11,6 +11,9 @@ use std::time::{Duration, Instant};
 
 use futures::future::BoxFuture;
 
+use crate::formats::ids::StateStoreId;
+use crate::platform::ports::BlobError;
+
 /// Recorded items that one pass retries.
 const RETRIES_MAX: usize = 500;
 /// The time that one pass may lose to failed retries, and again to new failures. Timeouts must not delay other sweeps for long.
@@ -33,14 +36,29 @@ pub(crate) fn attempt<'a, T: 'a, E: Error + 'a>(
     item: String,
     work: impl Future<Output = Result<T, E>> + Send + 'a,
 ) -> BoxFuture<'a, Option<T>> {
+    attempt_with(item, work, |_| false)
+}
+
+/// [`attempt`] for work in a business unit's own cloud account. An external error is one that only the unit can correct:
+/// it is recorded and retried, but raises no alert.
+pub(crate) fn attempt_with<'a, T: 'a, E: Error + 'a>(
+    item: String,
+    work: impl Future<Output = Result<T, E>> + Send + 'a,
+    is_external: impl FnOnce(&E) -> bool + Send + 'a,
+) -> BoxFuture<'a, Option<T>> {
     let work = Box::pin(work);
     Box::pin(async move {
         if !PASS.try_with(|pass| pass.borrow_mut().admit(&item)).unwrap_or(true) {
             return None;
         }
         let began = Instant::now();
-        work.await.inspect_err(|error| note(&item, error, began.elapsed())).ok()
+        work.await.inspect_err(|error| note(&item, error, is_external(error), began.elapsed())).ok()
     })
+}
+
+/// Whether the error of a state store is external. `None` is the installation's store.
+pub(crate) fn is_external_fault(store: Option<StateStoreId>, error: &BlobError) -> bool {
+    matches!((store, error), (_, BlobError::Unusable { .. }) | (Some(_), BlobError::StoreMissing { .. }))
 }
 
 /// An error's message, with the reason that Postgres gave. Other causes are left out, because they can quote data.
@@ -57,6 +75,13 @@ pub(crate) fn describe(error: &dyn Error) -> String {
     }
 }
 
+/// An item that failed in an earlier pass.
+pub(crate) struct Earlier {
+    pub(crate) item: String,
+    pub(crate) is_due: bool,
+    pub(crate) is_external: bool,
+}
+
 /// One execution of one sweep.
 #[derive(Default)]
 pub(crate) struct Pass {
@@ -64,6 +89,8 @@ pub(crate) struct Pass {
     pub(crate) failed: BTreeMap<String, String>,
     /// The items that failed earlier, are still due, and were not retried.
     pub(crate) postponed: BTreeSet<String>,
+    /// The items whose last error was external.
+    pub(crate) external: BTreeSet<String>,
     /// The items that failed earlier or in this pass.
     known: BTreeSet<String>,
     retries: Vec<String>,
@@ -72,12 +99,13 @@ pub(crate) struct Pass {
 }
 
 impl Pass {
-    /// Takes the items that failed earlier, in the order of their retry times, and whether each retry is due.
-    pub(crate) fn new(recorded: &[(String, bool)]) -> Self {
-        let due = recorded.iter().filter(|(_, is_due)| *is_due).take(RETRIES_MAX);
+    /// Takes the items that failed earlier, in the order of their retry times.
+    pub(crate) fn new(recorded: &[Earlier]) -> Self {
+        let due = recorded.iter().filter(|it| it.is_due).take(RETRIES_MAX);
         Self {
-            known: recorded.iter().map(|(item, _)| item.clone()).collect(),
-            retries: due.map(|(item, _)| item.clone()).collect(),
+            known: recorded.iter().map(|it| it.item.clone()).collect(),
+            external: recorded.iter().filter(|it| it.is_external).map(|it| it.item.clone()).collect(),
+            retries: due.map(|it| it.item.clone()).collect(),
             ..Self::default()
         }
     }
@@ -90,9 +118,9 @@ impl Pass {
         }))
     }
 
-    /// The number of items that are still failing.
+    /// The number of items that are still failing, other than with an external error.
     pub(crate) fn failing(&self) -> usize {
-        self.failed.len() + self.postponed.len()
+        self.failed.keys().chain(&self.postponed).filter(|item| !self.external.contains(*item)).count()
     }
 
     fn admit(&mut self, item: &str) -> bool {
@@ -111,7 +139,9 @@ impl Pass {
         is_admitted
     }
 
-    fn fail(&mut self, item: &str, error: String, elapsed: Duration) {
+    fn fail(&mut self, item: &str, error: String, is_external: bool, elapsed: Duration) {
+        self.external.remove(item);
+        self.external.extend(is_external.then(|| item.to_owned()));
         if self.known.insert(item.to_owned()) {
             self.lost_to_new += elapsed;
         } else {
@@ -121,8 +151,8 @@ impl Pass {
     }
 }
 
-fn note(item: &str, error: &dyn Error, elapsed: Duration) {
-    if PASS.try_with(|pass| pass.borrow_mut().fail(item, describe(error), elapsed)).is_err() {
+fn note(item: &str, error: &dyn Error, is_external: bool, elapsed: Duration) {
+    if PASS.try_with(|pass| pass.borrow_mut().fail(item, describe(error), is_external, elapsed)).is_err() {
         tracing::error!(sweep.item = item, %error, "sweep failed");
     }
 }
@@ -133,14 +163,15 @@ mod tests {
 
     #[test]
     fn slow_retries_starve_neither_new_items_nor_the_longest_waiting_retry() {
-        let mut pass = Pass::new(&["oldest", "slow", "next"].map(|item| (item.to_owned(), true)));
-        pass.fail("slow", "timeout".into(), LOST_TIME_MAX);
+        let due = |item: &str| Earlier { item: item.to_owned(), is_due: true, is_external: false };
+        let mut pass = Pass::new(&["oldest", "slow", "next"].map(due));
+        pass.fail("slow", "timeout".into(), false, LOST_TIME_MAX);
         assert_eq!(
             ["slow", "next", "oldest", "new"].map(|item| pass.admit(item)),
             [false, false, true, true]
         );
 
-        pass.fail("new", "timeout".into(), LOST_TIME_MAX);
+        pass.fail("new", "timeout".into(), false, LOST_TIME_MAX);
         assert!(!pass.admit("newer"));
         assert_eq!(pass.failing(), 3);
     }

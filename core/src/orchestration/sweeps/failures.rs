@@ -7,7 +7,7 @@ use crate::Deps;
 use crate::delivery::notifications::redaction::redact;
 use crate::orchestration::executors::startup_rules::displayable;
 use crate::platform::db::DbError;
-use crate::platform::sweep_failures::Pass;
+use crate::platform::sweep_failures::{Earlier, Pass};
 
 /// The longest wait before a retry of work that is time-critical.
 pub(crate) const RETRY_SOON: Duration = Duration::from_secs(30);
@@ -16,7 +16,7 @@ pub(super) const RETRY_LATER: Duration = Duration::from_secs(3600);
 /// The item under which the failure of a whole sweep is recorded.
 const WHOLE_SWEEP: &str = "";
 
-/// Internal. How many items and whole sweeps are failing.
+/// Internal. How many items and whole sweeps are failing, other than with an external error.
 #[doc(hidden)]
 pub async fn count_failures(deps: &Deps) -> Result<i64, DbError> {
     store::count(&deps.db.conn().await?).await
@@ -65,9 +65,9 @@ impl Failures {
 
     async fn save(&self, deps: &Deps, sweep: &str, wait_max: Duration, pass: &Pass) -> Result<(), DbError> {
         if self.0.is_some() && !pass.failed.is_empty() {
-            store::record(&deps.db.conn().await?, sweep, &pass.failed, wait_max).await?;
+            store::record(&deps.db.conn().await?, sweep, pass, wait_max).await?;
         }
-        let mut resolved = Vec::from_iter(self.of(sweep).iter().map(|(item, _)| item.clone()));
+        let mut resolved = Vec::from_iter(self.of(sweep).iter().map(|it| it.item.clone()));
         resolved.retain(|item| !pass.failed.contains_key(item) && !pass.postponed.contains(item));
         // A sweep that stopped early has not seen every item that is due.
         if !resolved.is_empty() && !pass.failed.contains_key(WHOLE_SWEEP) {
@@ -76,7 +76,7 @@ impl Failures {
         Ok(())
     }
 
-    fn of(&self, sweep: &str) -> &[(String, bool)] {
+    fn of(&self, sweep: &str) -> &[Earlier] {
         self.0.as_ref().and_then(|recorded| recorded.get(sweep)).map(Vec::as_slice).unwrap_or_default()
     }
 }
