@@ -124,16 +124,24 @@ async fn a_filter_without_a_match_does_not_read_the_history() {
     record(&plane, None, 1).await;
     let conn = plane.db().conn().await.unwrap();
     let grow = "
-        INSERT INTO audit_entries SELECT chain_id, n, previous_hash, hash, canonical, NULL, chain_id, action,
-            resource_type, resource_id, chain_id, chain_id, details, created_at + n * interval '1 second'
+        INSERT INTO audit_entries SELECT chain_id, n, previous_hash, hash, canonical, NULL, md5((n % 5 = 2)::text)::uuid,
+            (n % 5 = 3)::text, (n % 5 = 4)::text, resource_id, md5((n % 5 = 0)::text)::uuid, chain_id,
+            details, created_at + n * interval '1 second'
         FROM audit_entries, generate_series(2, 3000) n; ANALYZE audit_entries";
     tamper(&conn, grow).await;
+    // Each of these is in a fifth of the entries, and no entry has two of them.
+    let common = ["md5('true')::uuid", "NULL", "md5('true')::uuid", "'true'", "'true'"];
     let id = "md5('x')::uuid";
     let filters = [id, id, id, "'x'", "'x'", "'x'", "'9000-01-01'", "'2000-01-01'"];
     for chain in ["NULL", "'00000000-0000-0000-0000-000000000000'"] {
-        for (place, value) in filters.into_iter().enumerate() {
+        let single = filters.into_iter().enumerate().map(|filter| vec![filter]);
+        let pairs = [(0, 2), (0, 3), (0, 4), (2, 3), (2, 4), (3, 4)]
+            .map(|(first, second): (usize, usize)| vec![(first, common[first]), (second, common[second])]);
+        for chosen in single.chain(pairs) {
             let mut values = ["NULL"; 8];
-            values[place] = value;
+            for (place, value) in chosen {
+                values[place] = value;
+            }
             let (columns, times) = (values[..6].join(","), values[6..].join(","));
             let explain = format!(
                 "EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON)
