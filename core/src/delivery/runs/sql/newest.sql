@@ -11,25 +11,41 @@ WITH RECURSIVE present AS (
 kinds AS (
     SELECT * FROM present
     WHERE command <> '' AND ($4::text IS NULL OR command = $4) AND ($9::text IS NULL OR trigger_source = $9)),
+-- Whether to read each workspace's own index ranges from the start.
+ranges AS (SELECT ($15::uuid[] IS NOT NULL OR cardinality($6::uuid[]) * count(*) <= 200) IS TRUE AS are_few FROM kinds),
 wanted AS NOT MATERIALIZED (
     SELECT * FROM runs
     -- The subquery and `IS TRUE` keep Postgres from reading a whole period through another index.
     -- Runs below the ID $8 pass here and are dropped later, because only the limit ends a scan.
     WHERE ($5::uuid IS NULL OR id < (SELECT $5)) AND ($10::uuid IS NULL OR triggered_by = $10)
-      AND (($12::timestamptz IS NULL OR created_at >= $12 OR id < $8::uuid) AND ($13::timestamptz IS NULL OR created_at < $13)) IS TRUE)
+      AND (($12::timestamptz IS NULL OR created_at >= $12 OR id < $8::uuid) AND ($13::timestamptz IS NULL OR created_at < $13)) IS TRUE),
 -- BETWEEN keeps the trigger in the sort order, so that Postgres cannot filter the primary key instead. It also lowers the
 -- row estimate, so the limit is a subquery: otherwise Postgres would read and sort the whole range.
-SELECT r.id FROM kinds k CROSS JOIN LATERAL (
-    SELECT r.id FROM wanted r
-    WHERE r.business_unit_id = k.unit AND ($6::uuid[] IS NULL OR (r.workspace_id = ANY ($6)) IS TRUE)
-      AND r.status = k.status AND r.command = k.command AND r.trigger_source BETWEEN k.trigger_source AND k.trigger_source
-    ORDER BY r.trigger_source DESC, r.id DESC LIMIT (SELECT $7)) r
-WHERE $15::uuid[] IS NULL AND ($8 IS NULL OR r.id >= $8)
-UNION ALL
-SELECT r.id FROM kinds k JOIN workspaces w ON w.business_unit_id = k.unit AND w.id = ANY ($15) CROSS JOIN LATERAL (
+of_unit AS (
+    SELECT k.*, r.* FROM kinds k CROSS JOIN LATERAL (
+        SELECT * FROM (
+            SELECT id, $6::uuid[] IS NULL OR workspace_id = ANY ($6) AS is_match, row_number() OVER () = 10 * $7 + 100 AS is_last
+            FROM (SELECT r.id, r.workspace_id FROM wanted r
+                  WHERE r.business_unit_id = k.unit AND r.status = k.status AND r.command = k.command
+                    AND r.trigger_source BETWEEN k.trigger_source AND k.trigger_source
+                  ORDER BY r.trigger_source DESC, r.id DESC LIMIT (SELECT 10 * $7 + 100)) r) r
+        WHERE is_match OR is_last LIMIT $7) r
+    WHERE NOT (SELECT are_few FROM ranges) AND ($8 IS NULL OR r.id >= $8)),
+-- The kinds to read by workspace: all, or those whose scan stopped while older runs could still enter the page.
+remaining AS (
+    SELECT * FROM kinds WHERE (SELECT are_few FROM ranges)
+    UNION ALL
+    SELECT unit, status, command, trigger_source FROM of_unit k
+    WHERE is_last AND (SELECT count(*) FROM of_unit WHERE is_match AND id >= k.id) < $7),
+chosen AS MATERIALIZED (
+    SELECT id, business_unit_id FROM workspaces
+    WHERE id = ANY (coalesce($15, $6)) AND ($6 IS NULL OR id = ANY ($6)) AND EXISTS (SELECT FROM remaining))
+SELECT id FROM of_unit WHERE is_match
+UNION
+SELECT r.id FROM remaining k JOIN chosen w ON w.business_unit_id = k.unit CROSS JOIN LATERAL (
     SELECT r.id FROM wanted r
     WHERE r.workspace_id = w.id
       AND r.status = k.status AND r.command = k.command AND r.trigger_source BETWEEN k.trigger_source AND k.trigger_source
     ORDER BY r.trigger_source DESC, r.id DESC LIMIT (SELECT $7)) r
-WHERE $15 IS NOT NULL AND ($8 IS NULL OR r.id >= $8) AND ($6 IS NULL OR w.id = ANY ($6))
+WHERE $8 IS NULL OR r.id >= $8
 ORDER BY id DESC LIMIT $7

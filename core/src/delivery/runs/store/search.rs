@@ -101,12 +101,12 @@ const SEARCH: &str = concat!(
 
 const NEWEST: &str = include_str!("../sql/newest.sql");
 
-/// Up to this many workspaces are read one by one. More are filtered from the business unit's index.
+/// Up to this many workspaces are always read one by one. For more, [`NEWEST`] decides.
 const SEPARATE_WORKSPACES_MAX: usize = 20;
 /// The text index groups runs by the first five hexadecimal digits of their IDs: periods of about three days.
 const PERIOD_SHIFT_BITS: u32 = 108;
 /// How many periods each step of a search reads. Together they cover two years.
-const PERIOD_STEPS: [u128; 8] = [2, 2, 4, 8, 16, 32, 64, 128];
+const PERIOD_STEPS: [u128; 7] = [4, 4, 8, 16, 32, 64, 128];
 
 /// One more than a page holds, if there is one. The caller resolves the environment into `only`.
 pub(crate) async fn list(
@@ -143,7 +143,7 @@ pub(crate) async fn list(
         || trigger.is_some()
         || triggered_by.is_some()
         || has_times
-        || selection.few_workspaces().is_some();
+        || selection.only.is_some();
     let has_text = wanted.text.as_deref().is_some_and(|text| !text.trim().is_empty());
     let limit = usize::try_from(page.limit + 1).unwrap_or(0);
     // A pull request has few runs, and an index of its own.
@@ -178,18 +178,10 @@ async fn search_text(conn: &Conn, mut selection: Selection<'_>, limit: usize) ->
         _ => return Ok(found),
     };
     selection.before = Some(oldest);
-    // A rare word has few matches in the whole history.
-    if selection.first.is_none() {
-        let older = selection.ids(conn, SEARCH, Some(sample)).await?;
-        if older.len() < sample {
-            found.extend(older);
-            return Ok(found);
-        }
-    }
     // Any other word is searched backward, a few periods at a time.
     let first = selection.first.unwrap_or_default();
     let mut end = (oldest.as_u128() >> PERIOD_SHIFT_BITS) + 1;
-    for step in PERIOD_STEPS {
+    for (index, step) in PERIOD_STEPS.into_iter().enumerate() {
         let start = end.saturating_sub(step);
         let reached = Uuid::from_u128(start << PERIOD_SHIFT_BITS).max(first);
         selection.periods = (start..end).map(|period| format!("{period:05x}")).collect();
@@ -199,6 +191,16 @@ async fn search_text(conn: &Conn, mut selection: Selection<'_>, limit: usize) ->
             return Ok(found);
         }
         (selection.before, end) = (Some(reached), start);
+        // If the whole history cannot fill the page, one statement finds the rest.
+        if index == 0 && first.is_nil() {
+            (selection.first, selection.periods) = (None, Vec::new());
+            let missing = limit - found.len();
+            let older = selection.ids(conn, SEARCH, Some(missing)).await?;
+            if older.len() < missing {
+                found.extend(older);
+                return Ok(found);
+            }
+        }
     }
     (selection.first, selection.periods) = (Some(first), Vec::new());
     found.extend(selection.ids(conn, SEARCH, None).await?);
@@ -220,10 +222,6 @@ struct Selection<'a> {
 }
 
 impl Selection<'_> {
-    fn few_workspaces(&self) -> Option<&[Uuid]> {
-        self.only.as_deref().filter(|only| only.len() <= SEPARATE_WORKSPACES_MAX)
-    }
-
     async fn ids(&self, conn: &Conn, sql: &str, limit: Option<usize>) -> Result<Vec<Uuid>, DbError> {
         Ok(self.rows(conn, sql, limit).await?.iter().map(|row| row.get(0)).collect())
     }
@@ -240,7 +238,7 @@ impl Selection<'_> {
         let limit = limit.and_then(|limit| i64::try_from(limit).ok());
         let separate = match search.filter.workspace_id {
             Some(workspace) => Some(vec![workspace.0]),
-            None => self.few_workspaces().map(<[Uuid]>::to_vec),
+            None => self.only.clone().filter(|only| only.len() <= SEPARATE_WORKSPACES_MAX),
         };
         let workspace = search.filter.workspace_id.map(|workspace| workspace.0.to_string());
         let status = statuses.first().copied().filter(|_| statuses.len() == 1);
