@@ -1,7 +1,8 @@
 -- The drift status of workspaces: $1 business unit or NULL, $2 workspace IDs or NULL. Statements continue after this CTE.
-WITH facts AS (
+-- It follows the CTE `stored` of the macro `facts!`.
+, facts AS (
     SELECT w.id, w.business_unit_id, w.name, w.kind, w.environment, w.region, w.aws_account_id, w.azure_subscription_id,
-           w.gcp_project_id, w.drift_status, w.drift_checked_at,
+           w.gcp_project_id, w.drift_status, w.drift_checked_at, e.drift AS stored,
            r.run_id, r.attempted_at, r.requested_at, r.partly_checked,
            coalesce(r.modified, 0) AS modified, coalesce(r.deleted, 0) AS deleted, coalesce(r.mismatch, 0) AS mismatch,
            coalesce(r.is_truncated, false) AS is_truncated, coalesce(r.additions, 0) AS additions,
@@ -29,13 +30,11 @@ WITH facts AS (
                 WHEN w.blocked_at IS NOT NULL THEN 'blocked'
                 WHEN w.path_status = 'orphaned' THEN 'directory_missing'
                 WHEN CASE WHEN w.kind = 'helm'
-                    THEN (SELECT x.command FROM runs x WHERE x.workspace_id = w.id AND x.status = 'applied'
-                          ORDER BY x.completed_at DESC LIMIT 1) IS DISTINCT FROM 'apply'
+                    THEN a.last_applied IS DISTINCT FROM 'apply'
                     -- The resources of an encrypted state cannot be counted.
                     ELSE t.head_version_id IS NULL OR t.head_resource_count IS NOT DISTINCT FROM 0 END THEN 'not_applied'
                 -- Its state can have been migrated or pushed without a run.
-                WHEN w.repo_url = '' AND (SELECT x.id FROM runs x WHERE x.workspace_id = w.id AND x.status = 'applied' LIMIT 1) IS NULL
-                    THEN 'no_code'
+                WHEN w.repo_url = '' AND a.last_applied IS NULL THEN 'no_code'
                 WHEN w.held_by_pull_request_id IS NOT NULL THEN 'held'
                 WHEN w.active_run_id IS NOT NULL THEN 'busy'
                 WHEN t.lock_id IS NOT NULL THEN 'state_locked' END AS obstacle
@@ -44,6 +43,11 @@ WITH facts AS (
     LEFT JOIN drift_reports r ON r.workspace_id = w.id
     LEFT JOIN tfstates t ON t.workspace_id = w.id AND t.business_unit_id = w.business_unit_id
     LEFT JOIN unit_config c ON c.business_unit_id = w.business_unit_id AND c.key = 'drift.interval_hours'
+    LEFT JOIN stored e ON e.workspace_id = w.id
+    CROSS JOIN LATERAL (
+        SELECT CASE WHEN e.drift IS NOT NULL THEN e.drift ->> 'last_applied'
+                    ELSE (SELECT x.command FROM runs x WHERE x.workspace_id = w.id AND x.status = 'applied'
+                          ORDER BY x.completed_at DESC LIMIT 1) END AS last_applied) a
     -- With OR instead of CASE, a cached plan expects a few workspaces, and looks up each of thousands by index.
     WHERE CASE WHEN $1::uuid IS NULL THEN true ELSE w.business_unit_id = $1 END
       AND CASE WHEN $2::uuid[] IS NULL THEN true ELSE w.id = ANY ($2) END

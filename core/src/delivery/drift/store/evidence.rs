@@ -14,9 +14,9 @@ use crate::platform::db::{DbError, Query, Row, word};
 use crate::targets::workspaces::DriftStatus;
 
 macro_rules! evidence_of {
-    ($wanted:literal) => {
+    ($facts:expr, $wanted:literal) => {
         concat!(
-            include_str!("../sql/facts.sql"),
+            $facts,
             ",",
             include_str!("../../runs/sql/outdated_reads.sql"),
             ",",
@@ -31,16 +31,13 @@ macro_rules! evidence_of {
 
 // The subquery hides the array's length, so that one cached plan serves every page size. OFFSET keeps the join order.
 const OF_IDS: &str = evidence_of!(
-    "SELECT f.*, NULL::jsonb AS stored
-     FROM unnest((SELECT $4::uuid[])) AS ids (id), LATERAL (SELECT * FROM facts WHERE id = ids.id OFFSET 0) f"
+    facts!(),
+    "SELECT f.* FROM unnest((SELECT $4::uuid[])) AS ids (id), LATERAL (SELECT * FROM facts WHERE id = ids.id OFFSET 0) f"
 );
 
 // With OFFSET, each fact is evaluated once.
-const OF_LISTED: &str = evidence_of!(
-    "SELECT f.*, CASE WHEN s.version = $4 THEN s.drift END AS stored
-     FROM facts f LEFT JOIN current_evidence s ON s.workspace_id = f.id
-     WHERE f.is_listed AND ($5 OR f.is_unit_active) OFFSET 0"
-);
+const OF_LISTED: &str =
+    evidence_of!(facts!("$4"), "SELECT * FROM facts WHERE is_listed AND ($5 OR is_unit_active) OFFSET 0");
 
 /// Omits workspaces that no longer exist.
 pub(in crate::delivery::drift) async fn of(
@@ -95,7 +92,7 @@ fn evidence(row: &Row) -> Result<Evidence, DbError> {
 }
 
 const SCANNED: &str = concat!(
-    include_str!("../sql/facts.sql"),
+    facts!(),
     "SELECT f.id FROM facts f WHERE (f.is_listed OR $2 IS NOT NULL) AND ",
     include_str!("../sql/scanned.sql")
 );

@@ -8,6 +8,7 @@ use crate::delivery::drift::{
     CountedDrift, DriftCounts, DriftFilter, DriftFleetCounts, DriftSummary, FleetDriftScan, RequestedScan,
     SkippedWorkspace, WorkspaceDrift,
 };
+use crate::delivery::evidence::version;
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
 use crate::platform::db::{DbError, Query, Row, Tx, word};
 use crate::platform::page::PageRequest;
@@ -16,14 +17,18 @@ use crate::targets::workspaces::DriftStatus;
 const ALL: Option<Vec<Uuid>> = None;
 
 macro_rules! fleet {
-    ($($rest:expr),+) => {
-        concat!(include_str!("../sql/facts.sql"), include_str!("../sql/fleet.sql"), $($rest),+)
+    (@stored $($version:literal)?; $($rest:expr),+) => {
+        concat!(facts!($($version)?), include_str!("../sql/fleet.sql"), $($rest),+)
+    };
+    ($rest:literal) => {
+        fleet!(@stored; $rest)
     };
 }
 
 macro_rules! views {
-    ($rest:literal) => {
+    ($rest:literal $(, $version:literal)?) => {
         fleet!(
+            @stored $($version)?;
             "SELECT f.*, (SELECT coalesce(sum(c.assets), 0)::bigint FROM inventory_counts c WHERE ",
             include_str!("../sql/untracked.sql"),
             ") AS untracked FROM ",
@@ -70,7 +75,8 @@ const LIST: &str = views!(
       WHERE is_listed AND ($3::text IS NULL OR drift_status = $3) AND ($4::uuid IS NULL OR id < $4)
         AND ($6::boolean IS NULL OR (stale_reason IS NOT NULL) = $6)
         AND ($7::text IS NULL OR CASE $7 WHEN 'modified' THEN modified WHEN 'deleted' THEN deleted ELSE mismatch END > 0)
-      ORDER BY id DESC LIMIT $5) f ORDER BY id DESC"
+      ORDER BY id DESC LIMIT $5) f ORDER BY id DESC",
+    "$8"
 );
 
 pub(crate) async fn list(
@@ -87,7 +93,10 @@ pub(crate) async fn list(
         CountedDrift::Mismatch => "mismatch",
     });
     query
-        .query(LIST, &[&unit, &only, &status, &page.cursor, &(page.limit + 1), &filter.stale, &kind])
+        .query(
+            LIST,
+            &[&unit, &only, &status, &page.cursor, &(page.limit + 1), &filter.stale, &kind, &version()],
+        )
         .await?
         .iter()
         .map(view)
@@ -95,6 +104,7 @@ pub(crate) async fn list(
 }
 
 const TOTALS: &str = fleet!(
+    @stored "$3";
     ", places AS MATERIALIZED (
          SELECT DISTINCT business_unit_id, aws_account_id, region, azure_subscription_id, gcp_project_id
          FROM fleet WHERE is_listed)
@@ -114,7 +124,7 @@ pub(crate) async fn totals(
     unit: Option<BusinessUnitId>,
     only: Option<Vec<Uuid>>,
 ) -> Result<DriftSummary, DbError> {
-    let row = query.query_one(TOTALS, &[&unit, &only]).await?;
+    let row = query.query_one(TOTALS, &[&unit, &only, &version()]).await?;
     Ok(DriftSummary {
         totals: DriftCounts {
             modified: row.get("modified"),
@@ -133,6 +143,7 @@ pub(crate) async fn totals(
 }
 
 const BY_STATUS: &str = fleet!(
+    @stored "$3";
     "SELECT count(*) FILTER (WHERE drift_status = 'clean') AS clean,
             count(*) FILTER (WHERE drift_status = 'drifted') AS drifted,
             count(*) FILTER (WHERE drift_status = 'unknown') AS unknown, count(stale_reason) AS stale
@@ -140,7 +151,7 @@ const BY_STATUS: &str = fleet!(
 );
 
 pub(crate) async fn count_by_status(query: &impl Query) -> Result<DriftFleetCounts, DbError> {
-    let row = query.query_one(BY_STATUS, &[&None::<BusinessUnitId>, &ALL]).await?;
+    let row = query.query_one(BY_STATUS, &[&None::<BusinessUnitId>, &ALL, &version()]).await?;
     Ok(DriftFleetCounts {
         clean: row.get("clean"),
         drifted: row.get("drifted"),
