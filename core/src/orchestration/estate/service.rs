@@ -23,7 +23,7 @@ use crate::targets::workspaces::WorkspaceError;
 pub async fn graph(deps: &Deps, ctx: &Ctx, filter: &GraphFilter) -> Result<EstateGraph, WorkspaceError> {
     let mut assessed = health::reached(deps, ctx).await?;
     let conn = deps.db.conn().await?;
-    let names = store::names(&conn, assessed.keys().copied().collect()).await?;
+    let names = store::names(&conn, ctx.scope.unit()).await?;
     let all = Vec::from_iter(names.into_iter().filter_map(|(id, name, environment)| {
         Some(EstateNode { id, name, environment, health: assessed.remove(&id)?.health, omitted_edges: 0 })
     }));

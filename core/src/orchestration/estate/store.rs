@@ -10,15 +10,15 @@ use crate::formats::ids::{BusinessUnitId, WorkspaceId};
 use crate::platform::db::{DbError, Param, Query, Row};
 
 const NAMES: &str = "
-    SELECT id, name, environment FROM unnest((SELECT $1::uuid[])) AS wanted (id) JOIN workspaces USING (id)
+    SELECT id, name, environment FROM workspaces WHERE $1::uuid IS NULL OR business_unit_id = $1
     ORDER BY lower(name), environment, id";
 
-/// The ID, name and environment of those workspaces that exist, by name.
+/// The ID, name and environment of the workspaces of one business unit or of all, by name.
 pub(super) async fn names(
     query: &impl Query,
-    ids: Vec<WorkspaceId>,
+    unit: Option<BusinessUnitId>,
 ) -> Result<Vec<(WorkspaceId, String, String)>, DbError> {
-    Ok(query.query(NAMES, &[&ids]).await?.iter().map(|row| (row.get(0), row.get(1), row.get(2))).collect())
+    Ok(query.query(NAMES, &[&unit]).await?.iter().map(|row| (row.get(0), row.get(1), row.get(2))).collect())
 }
 
 pub(super) async fn edges(
