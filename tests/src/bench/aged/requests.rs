@@ -12,7 +12,7 @@ const OPENAPI: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/openapi.json
 /// The first two have no object here. The last reads the whole log unless it is given a limit.
 const SKIPPED_ROUTES: [&str; 3] = ["/api/v1/admin/rekey", "/api/v1/runs/{id}/costs", "/api/v1/audit/verify"];
 /// These refuse an arbitrary value.
-const SKIPPED_FILTERS: [&str; 6] = ["against", "cursor", "ids", "last_run", "suffix", "user"];
+const SKIPPED_FILTERS: [&str; 4] = ["against", "cursor", "ids", "suffix"];
 
 /// The values of the placeholders, for a workspace with applies, one with mixed runs and one with only drift checks.
 const PLACEHOLDERS: &str = r#"
@@ -85,9 +85,11 @@ fn of_route(document: &Value, route: &str, operation: &Value) -> Vec<String> {
         let values = match name {
             _ if SKIPPED_FILTERS.contains(&name) => Vec::new(),
             "address" => vec!["terraform_data.r[0]"],
+            "last_run" => vec!["failed", "gate_closed", "drift_found", "no_changes", "none"],
             "position" => vec!["1"],
             "tag" => vec!["team:unmatched"],
             "trigger" => vec!["schedule"],
+            "user" => vec!["{user}"],
             "workspace_id" => vec!["{workspace}"],
             _ => values(document, &parameter["schema"]),
         };
