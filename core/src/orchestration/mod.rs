@@ -25,7 +25,7 @@ pub mod estate;
 pub mod leases;
 #[cfg(feature = "store")]
 #[doc(hidden)]
-pub mod objects;
+pub use crate::targets::objects;
 #[cfg(feature = "store")]
 pub mod overviews;
 #[cfg(feature = "store")]

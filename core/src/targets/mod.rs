@@ -10,6 +10,9 @@ pub mod git_credentials;
 #[doc(hidden)]
 pub mod host_aliases;
 pub mod issuer_keys;
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod objects;
 pub mod state_stores;
 pub mod variables;
 pub mod workspaces;

@@ -9,7 +9,6 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use http::StatusCode;
-use plumbline_core::orchestration::objects;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::ports::BlobError;
 use plumbline_core::state_backend::tfstates::service;
@@ -62,9 +61,7 @@ impl History {
 
     async fn sweep(&self) -> usize {
         let reconciler = self.0.plane.as_function(Function::Reconciler);
-        let rows = service::sweep_versions(&reconciler).await.unwrap();
-        objects::sweep(&reconciler).await.unwrap();
-        rows
+        service::sweep_versions(&reconciler).await.unwrap()
     }
 
     async fn serials(&self) -> BTreeSet<i64> {

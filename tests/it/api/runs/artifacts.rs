@@ -217,7 +217,6 @@ async fn plan_files_go_when_their_run_ends_and_the_rest_after_the_configured_day
     let sweep = async || {
         let before = stored().await;
         let deleted = plumbline_core::delivery::runs::retention::sweep(&reconciler).await.unwrap();
-        plumbline_core::orchestration::objects::sweep(&reconciler).await.unwrap();
         assert_eq!(before - stored().await, deleted, "objects go with their rows");
         deleted
     };

@@ -64,6 +64,7 @@ pub use quarantine::{accept_next_lineage, discard, list_quarantined};
 pub(crate) use reads::object_ids;
 pub use reads::{StateBody, addresses, download, download_link, read};
 pub(crate) use restores::{HeadCheck, check_head, is_recovered};
+pub(crate) use retention::expire_versions;
 pub use retention::sweep_versions;
 pub(crate) use sharing::{digest_shared, pin_shared};
 pub use sharing::{list_consumers, read_shared, share};
@@ -71,6 +72,7 @@ pub use sharing::{list_consumers, read_shared, share};
 pub use sharing::{set_sharing, shares_with_unit};
 #[doc(hidden)]
 pub use units::upstream_unit;
+pub(crate) use uploads::settle_uploads;
 pub use uploads::{begin_upload, commit_upload, sweep_uploads};
 #[doc(hidden)]
 pub use upstreams::{adopted_outputs, adopted_upstreams};

@@ -21,6 +21,13 @@ const SETTLED_UPLOAD_SECONDS: f64 = 30.0 * 86_400.0;
 /// Marks what is too old and removes what is marked. Safe at any parallelism. Returns how many rows were marked or
 /// removed.
 pub async fn sweep_versions(deps: &Deps) -> Result<usize, StateError> {
+    let count = Box::pin(expire_versions(deps)).await?;
+    crate::targets::objects::sweep(deps).await?;
+    Ok(count)
+}
+
+/// [`sweep_versions`] without the removal of objects, which the reconciler runs once for all sweeps.
+pub(crate) async fn expire_versions(deps: &Deps) -> Result<usize, StateError> {
     let rule = config::service::state_retention(&deps.db.conn().await?, &deps.limits).await?;
     let mut touched = 0;
     if rule.days > 0 {

@@ -142,6 +142,13 @@ pub async fn commit_upload(
 /// Settles uploads whose URL has expired: what is found becomes the head or goes to quarantine, what never came is
 /// given up when its time is over. Safe at any parallelism. Returns how many were settled.
 pub async fn sweep_uploads(deps: &Deps) -> Result<usize, StateError> {
+    let count = Box::pin(settle_uploads(deps)).await?;
+    crate::targets::objects::sweep(deps).await?;
+    Ok(count)
+}
+
+/// [`sweep_uploads`] without the removal of objects, which the reconciler runs once for all sweeps.
+pub(crate) async fn settle_uploads(deps: &Deps) -> Result<usize, StateError> {
     let age = deps.limits.pending_upload_age.as_secs_f64();
     let (mut settled, mut after) = (super::tfe::sweep_staged(deps).await?, None);
     loop {

@@ -81,8 +81,15 @@ enum Subject {
     Objects(Vec<&'static str>),
 }
 
-/// Returns how many objects were queued for removal.
+/// Removes what is due, and returns how many objects expired.
 pub async fn sweep(deps: &Deps) -> Result<usize, RunError> {
+    let count = Box::pin(delete_rows(deps)).await?;
+    crate::targets::objects::sweep(deps).await?;
+    Ok(count)
+}
+
+/// [`sweep`] without the removal of objects, which the reconciler runs once for all sweeps.
+pub(crate) async fn delete_rows(deps: &Deps) -> Result<usize, RunError> {
     let conn = deps.db.conn().await?;
     // The first two hold every secret of the plan, and only the apply reads them.
     let transient = [ArtifactKind::PlanFile.as_str(), ArtifactKind::WorkingDirectory.as_str(), "self_test"];
