@@ -86,7 +86,14 @@ impl Kind {
     pub(super) async fn delete(&self, app: &App, named: &str, yes: bool) -> anyhow::Result<Outcome> {
         let one: Value = self.find(app, named).await?.read()?;
         let (noun, name) = (self.noun, text(&one, "name"));
-        if app.declines_deletion(yes, &format!("Remove {noun} {name} and its stored secrets?")).await? {
+        let has_storage = one["state_bucket"].is_string() || one["state_container"].is_string();
+        let warning = if has_storage {
+            "Any state files that await removal stay in the account's storage, and are listed in the audit log. "
+        } else {
+            ""
+        };
+        let question = format!("{warning}Remove {noun} {name} and its stored secrets?");
+        if app.declines_deletion(yes, &question).await? {
             return Ok(Outcome::Failed);
         }
         let answer = app.client.call(self.delete, [&text(&one, "id")]).send().await?;

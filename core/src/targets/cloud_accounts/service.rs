@@ -91,8 +91,14 @@ pub(super) async fn delete<K: Kind>(deps: &Deps, ctx: &Ctx, id: Uuid) -> Outcome
             if !used.is_nobody() {
                 return Err(CloudAccountError::InUse(used));
             }
+            let mut entry = entry(ctx, &account, K::ACTIONS.delete, "name", json!(account.name));
+            // Without the account's credentials, nothing can remove these files.
+            if let Some(owner) = K::store_account(id)
+                && let Some(left) = state_stores::service::find_unremoved(tx, owner).await?
+            {
+                entry.details["states_left"] = left;
+            }
             store::delete::<K>(tx, id).await?;
-            let entry = entry(ctx, &account, K::ACTIONS.delete, "name", json!(account.name));
             audit::service::record(tx, &entry).await?;
             Ok(())
         })

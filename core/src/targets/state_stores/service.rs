@@ -8,6 +8,7 @@ use std::time::Instant;
 
 use super::described::Described;
 use super::rules::session_policy;
+pub(crate) use super::store::find_unremoved;
 use super::store::{self, AccountRow, WaysIn};
 use super::{Chosen, StateAccess, StatePlace, StateStoreError, StoreAccount, choose};
 use crate::Deps;

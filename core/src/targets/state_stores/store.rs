@@ -156,6 +156,22 @@ pub(super) async fn holders(
     Ok(query.query(HELD, &[&aws, &azure, &gcp, &limit]).await?.iter().map(|row| row.get("name")).collect())
 }
 
+const UNREMOVED: &str = "
+    SELECT jsonb_build_object('files', count(*), 'directories', (array_agg(DISTINCT
+        concat_ws('/', s.storage_account, s.bucket, s.prefix, regexp_replace(r.key, '[^/]*$', ''))))[1:100])
+    FROM state_stores s JOIN object_removals r ON r.store_id = s.id
+    WHERE s.aws_account_id = $1 OR s.azure_subscription_id = $2 OR s.gcp_project_id = $3
+    HAVING count(*) > 0";
+
+/// The number of state files that await removal from an account's buckets, and their first 100 directories.
+pub(crate) async fn find_unremoved(
+    query: &impl Query,
+    account: StoreAccount,
+) -> Result<Option<serde_json::Value>, DbError> {
+    let (aws, azure, gcp) = ids(account);
+    Ok(query.query_opt(UNREMOVED, &[&aws, &azure, &gcp]).await?.map(|row| row.get(0)))
+}
+
 fn ids(account: StoreAccount) -> (Option<AwsAccountId>, Option<AzureSubscriptionId>, Option<GcpProjectId>) {
     match account {
         StoreAccount::Aws(id) => (Some(id), None, None),

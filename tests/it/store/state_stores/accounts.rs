@@ -41,6 +41,13 @@ async fn an_account_is_not_deleted_while_a_state_lies_there_or_a_workspace_would
     let conn = world.backend.plane.db().conn().await.unwrap();
     let left: i64 = conn.query_one("SELECT count(*) FROM state_stores", &[]).await.unwrap().get(0);
     assert_eq!(left, 0, "its places went with it");
+    drop(conn);
+
+    let (_, audit) = world.api("GET", "audit?action=aws_account.delete", None).await;
+    let key = world.cloud.keys("states-one").into_iter().next().unwrap();
+    let (directory, _) = key.rsplit_once('/').unwrap();
+    let expected = json!({ "files": 1, "directories": [format!("states-one/{directory}/")] });
+    assert_eq!(audit["items"][0]["details"]["states_left"], expected);
 }
 
 #[tokio::test]
@@ -58,19 +65,20 @@ async fn expired_versions_leave_the_bucket_and_wait_while_it_cannot_be_used() {
     let sweep = async || {
         let reconciler = world.backend.plane.as_function(Function::Reconciler);
         service::sweep_versions(&reconciler).await.unwrap();
-        plumbline_core::orchestration::objects::sweep(&reconciler).await.unwrap()
+        let conn = world.backend.plane.db().conn().await.unwrap();
+        conn.query("SELECT 1 FROM object_removals", &[]).await.unwrap().len()
     };
     world.cloud.lose("states-one");
-    assert_eq!(sweep().await, 0, "a body that may be there keeps its row");
+    assert_eq!(sweep().await, 3, "a body that may be there keeps its row");
     world.cloud.restore("states-one");
-    assert_eq!(sweep().await, 3);
+    assert_eq!(sweep().await, 0);
     assert_eq!(world.cloud.keys("states-one").len(), 1);
     assert_eq!(world.body().await, state(4, "l", "a"));
 
     let path = format!("workspaces/{}?force=true", world.backend.workspace);
     assert_eq!(world.api("DELETE", &path, None).await.0, StatusCode::NO_CONTENT);
-    assert_eq!(sweep().await, 0, "a deleted workspace's state waits for its period");
+    assert_eq!(sweep().await, 1, "a deleted workspace's state waits for its period");
     world.backend.plane.advance(std::time::Duration::from_hours(8 * 24)).await;
-    assert_eq!(sweep().await, 1);
+    assert_eq!(sweep().await, 0);
     assert!(world.cloud.keys("states-one").is_empty());
 }

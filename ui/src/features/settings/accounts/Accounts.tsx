@@ -153,6 +153,9 @@ function Actions({ kind, account }: { kind: Kind; account: Account }): ReactNode
                   Plumbline deletes its settings and credentials for this {kind.noun}. The {kind.noun} itself
                   is not changed. It cannot be removed while it is in use.
                 </p>
+                {("state_bucket" in account || "state_container" in account) && (
+                  <p>State files that await removal stay in its storage, and are listed in the audit log.</p>
+                )}
               </FormDialog>
             ),
           },
