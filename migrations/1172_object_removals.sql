@@ -73,7 +73,8 @@ BEGIN
         has_workspace := EXISTS (SELECT FROM tfstates WHERE workspace_id = OLD.workspace_id);
         PERFORM release_object(format('staging/tfstates/%s/%s.%s', OLD.business_unit_id, OLD.id, extension), NULL, 0, has_workspace)
         FROM unnest(ARRAY['tfstate', 'json']) AS extension;
-        IF NOT EXISTS (SELECT FROM state_uploads WHERE id = OLD.id) THEN
+        -- Not while the workspace exists: after a restore, this can be a newer state than the database knows.
+        IF NOT has_workspace THEN
             PERFORM release_object(OLD.key, NULL, 0, false);
         END IF;
     WHEN 'source_uploads' THEN
@@ -103,21 +104,30 @@ CREATE TRIGGER release_objects AFTER DELETE OR UPDATE OF is_staged, check_at ON 
 CREATE TRIGGER release_objects AFTER DELETE ON module_archives FOR EACH ROW EXECUTE FUNCTION release_objects_of_row();
 CREATE TRIGGER release_objects AFTER DELETE ON cached_downloads FOR EACH ROW EXECUTE FUNCTION release_objects_of_row();
 
+-- The size of plan JSON in the object store. Null until compression has processed it. `size_bytes` and `sha256` always
+-- describe the plain content.
+ALTER TABLE blobs ADD COLUMN stored_bytes bigint;
+
 -- The blobs of deleted artifacts and steps. Deleting them in the same statement would make the deletion of a workspace
--- with many runs exceed the API's statement timeout.
+-- with many runs exceed the API's statement timeout. So would one row for each.
 CREATE TABLE released_blobs (
-    id uuid PRIMARY KEY,
+    id uuid PRIMARY KEY DEFAULT gen_random_uuid(),
+    blob_ids uuid[] NOT NULL,
     released_at timestamptz NOT NULL DEFAULT plumbline_now()
 );
+
+CREATE FUNCTION release_blobs(ids uuid[]) RETURNS void LANGUAGE sql AS $$
+    INSERT INTO released_blobs (blob_ids) SELECT ids[n : n + 99] FROM generate_series(1, cardinality(ids), 100) n
+$$;
 
 -- Deletes released blobs and records their objects. An upload that was never committed is given a day to arrive.
 CREATE FUNCTION delete_released_blobs(batch bigint) RETURNS void
     LANGUAGE sql SECURITY DEFINER SET search_path = public, pg_temp AS $$
     WITH released AS (
         DELETE FROM released_blobs
-        WHERE id = ANY (ARRAY(SELECT id FROM released_blobs ORDER BY id LIMIT batch FOR UPDATE SKIP LOCKED)) RETURNING *
+        WHERE id = ANY (ARRAY(SELECT id FROM released_blobs ORDER BY id LIMIT batch / 100 FOR UPDATE SKIP LOCKED)) RETURNING *
     ), gone AS (
-        DELETE FROM blobs b USING released r WHERE b.id = r.id RETURNING b.*, r.released_at
+        DELETE FROM blobs b USING released r, unnest(r.blob_ids) listed (id) WHERE b.id = listed.id RETURNING b.*, r.released_at
     )
     INSERT INTO object_removals (key, class, size_bytes, released_at)
     SELECT key,
@@ -125,7 +135,8 @@ CREATE FUNCTION delete_released_blobs(batch bigint) RETURNS void
              WHEN split_part(key, '/', 5) IN ('plan_file', 'working_directory') THEN 'expired'
              WHEN split_part(key, '/', 5) = 'errored_state' THEN 'state'
              ELSE 'artifact' END,
-        size_bytes, greatest(released_at, CASE WHEN committed_at IS NULL THEN created_at + interval '1 day' END)
+        coalesce(stored_bytes, size_bytes),
+        greatest(released_at, CASE WHEN committed_at IS NULL THEN created_at + interval '1 day' END)
     FROM gone ON CONFLICT DO NOTHING
 $$;
 
@@ -135,13 +146,13 @@ CREATE FUNCTION release_objects_of_runs() RETURNS trigger
 BEGIN
     CASE TG_TABLE_NAME
     WHEN 'artifacts' THEN
-        INSERT INTO released_blobs (id) SELECT blob_id FROM gone ON CONFLICT DO NOTHING;
+        PERFORM release_blobs(ARRAY(SELECT blob_id FROM gone));
     WHEN 'run_steps' THEN
-        INSERT INTO released_blobs (id) SELECT log_blob_id FROM gone WHERE log_blob_id IS NOT NULL ON CONFLICT DO NOTHING;
+        PERFORM release_blobs(ARRAY(SELECT log_blob_id FROM gone WHERE log_blob_id IS NOT NULL));
     WHEN 'blobs' THEN
         -- Retention deleted these, unless delete_released_blobs has just recorded them.
         INSERT INTO object_removals (key, class, size_bytes, released_at)
-        SELECT key, 'expired', size_bytes,
+        SELECT key, 'expired', coalesce(stored_bytes, size_bytes),
             greatest((SELECT plumbline_now()), CASE WHEN committed_at IS NULL THEN created_at + interval '1 day' END)
         FROM gone ON CONFLICT DO NOTHING;
     END CASE;
@@ -149,11 +160,11 @@ BEGIN
 END $$;
 
 -- The blobs of workspaces that were deleted earlier. A self-test has no run.
-INSERT INTO released_blobs (id)
+SELECT release_blobs(ARRAY(
     SELECT id FROM blobs b
     WHERE key LIKE 'runs/%' AND key NOT LIKE '%/self_test'
       AND NOT EXISTS (SELECT FROM artifacts WHERE blob_id = b.id)
-      AND NOT EXISTS (SELECT FROM run_steps WHERE log_blob_id = b.id);
+      AND NOT EXISTS (SELECT FROM run_steps WHERE log_blob_id = b.id)));
 
 CREATE TRIGGER release_objects AFTER DELETE ON artifacts
     REFERENCING OLD TABLE AS gone FOR EACH STATEMENT EXECUTE FUNCTION release_objects_of_runs();

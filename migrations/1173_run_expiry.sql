@@ -21,4 +21,6 @@ $$;
 
 CREATE INDEX runs_to_expire ON runs (retention_kind(command, status, has_changes, apply_begun_at), coalesce(retained_since, completed_at))
     WHERE completed_at IS NOT NULL AND details_expired_at IS NULL;
+-- Each deleted run is checked against the foreign key `workspaces_active_run`.
+CREATE INDEX workspaces_of_active_run ON workspaces (business_unit_id, active_run_id) WHERE active_run_id IS NOT NULL;
 CREATE INDEX executors_to_expire ON executors (coalesce(stopped_at, launched_at)) WHERE status = 'stopped';

@@ -1,6 +1,3 @@
--- The size of plan JSON in the object store. Null until compression has processed it. `size_bytes` and `sha256` always
--- describe the plain content.
-ALTER TABLE blobs ADD COLUMN stored_bytes bigint;
 -- When a temporary copy of plan JSON is deleted. No artifact refers to such a row.
 ALTER TABLE blobs ADD COLUMN discard_at timestamptz;
 

@@ -120,6 +120,30 @@ async fn an_attempt_whose_rows_were_lost_does_not_reuse_a_key() {
     assert_eq!(executor.upload(ArtifactKind::PlanText, b"after the restore").await, 204);
 }
 
+#[tokio::test]
+async fn the_dry_run_counts_compressed_bytes() {
+    let (world, _, key) = upgraded_with_plan().await;
+    assert!(exists_after(&world.plane, 8, &key).await);
+    world.run_sql("UPDATE blobs SET stored_bytes = 1").await;
+    let admin = world.plane.login(ADMIN_EMAIL).await;
+    for setting in ["retention.run_secrets_hours", "retention.deleted_days"] {
+        let preview = world.plane.call("GET", "/api/v1/admin/retention", admin.as_str(), None).await.2;
+        let effect =
+            preview["effects"].as_array().unwrap().iter().find(|it| it["setting"] == setting).unwrap();
+        assert!(effect["objects"] != 0 && effect["bytes"] == effect["objects"], "{effect}");
+        world.run_sql("DELETE FROM workspaces").await;
+        assert!(exists_after(&world.plane, 0, &key).await);
+    }
+}
+
+#[tokio::test]
+async fn every_foreign_key_to_runs_has_an_index() {
+    const UNINDEXED: &str = "
+        SELECT conname::text FROM pg_constraint WHERE confrelid = 'runs'::regclass AND NOT EXISTS (
+            SELECT FROM pg_index WHERE indrelid = conrelid AND conkey[cardinality(conkey)] IN (indkey[0], indkey[1]))";
+    assert_eq!(texts(&TestPlane::start().await, UNINDEXED).await, Vec::<String>::new());
+}
+
 const KEYS_WITHOUT_TRIGGER: &str = "
     SELECT c.relname || '.' || a.attname FROM pg_attribute a JOIN pg_class c ON c.oid = a.attrelid
     WHERE c.relnamespace = 'public'::regnamespace AND c.relkind = 'r'

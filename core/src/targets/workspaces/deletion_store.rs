@@ -58,9 +58,12 @@ pub(super) async fn approval_rules(query: &impl Query, id: WorkspaceId) -> Resul
     Ok(query.query(APPROVAL_RULES, &[&id]).await?.iter().map(|row| row.get(0)).collect())
 }
 
+// A long history of runs takes more than the role's 10 seconds. On AWS, a request ends after 30.
+const EXTEND_TIMEOUT: &str = "SET LOCAL statement_timeout = '25s'";
 const DELETE: &str = "DELETE FROM workspaces WHERE id = $1";
 
 pub(super) async fn delete(tx: &Tx<'_>, id: WorkspaceId) -> Result<(), DbError> {
+    tx.execute(EXTEND_TIMEOUT, &[]).await?;
     tx.execute(DELETE, &[&id]).await?;
     Ok(())
 }

@@ -85,7 +85,8 @@ pub(crate) async fn delete_copies(query: &impl Query, age: Duration, limit: i64)
 }
 
 const COUNT_COPIES: &str = concat!(
-    "SELECT count(*), coalesce(sum(size_bytes), 0)::bigint FROM unnest($2::text[]) kinds (name), LATERAL (SELECT b.size_bytes",
+    "SELECT count(*), coalesce(sum(size_bytes), 0)::bigint FROM unnest($2::text[]) kinds (name),
+    LATERAL (SELECT coalesce(b.stored_bytes, b.size_bytes) AS size_bytes",
     expired_copies!(),
     ") copies"
 );
