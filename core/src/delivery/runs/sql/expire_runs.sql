@@ -30,6 +30,7 @@ expired AS (
 ), stopped AS (
     DELETE FROM executors WHERE subject_id = ANY ($1) AND status = 'stopped'
 ), artifact AS (
-    DELETE FROM artifacts WHERE blob_id = ANY (ARRAY(SELECT id FROM run_objects))
+    -- By its own ID, because compression can replace its blob concurrently. A trigger then releases the new blob.
+    DELETE FROM artifacts WHERE id = ANY (ARRAY(SELECT id FROM artifacts WHERE blob_id = ANY (ARRAY(SELECT id FROM run_objects))))
 )
 DELETE FROM blobs WHERE id = ANY (ARRAY(SELECT id FROM run_objects))

@@ -7,6 +7,8 @@ cutoff AS (
     SELECT b.id, b.key, coalesce(b.stored_bytes, b.size_bytes) AS size_bytes, b.created_at FROM blobs b
     WHERE b.created_at <= (SELECT ended_at FROM cutoff)
       AND (b.committed_at IS NOT NULL OR b.created_at <= (SELECT uploaded_at FROM cutoff))
+      -- Compression discards its own copies, and may still be writing this one.
+      AND b.discard_at IS NULL
       AND CASE WHEN b.key LIKE 'runs/%' THEN (
               SELECT coalesce(r.completed_at <= (SELECT ended_at FROM cutoff), false)
               FROM runs r WHERE r.id = split_part(b.key, '/', 3)::uuid) END IS NOT FALSE
