@@ -34,11 +34,11 @@ pub async fn request_test(
         (Some(run), None) => {
             // The same as for whoever downloads it.
             ctx.require(Permission::ReadLogs)?;
-            Some(
-                runs::downloads::find_redacted_plan(tx, unit, run)
-                    .await?
-                    .ok_or(PolicyError::NotFound("plan"))?,
-            )
+            let key = runs::downloads::find_redacted_plan(tx, unit, run).await?;
+            if key.is_none() && runs::service::expiry::has_expired_artifacts(tx, unit, run).await? {
+                return Err(PolicyError::NotFound(runs::RunError::EXPIRED));
+            }
+            Some(key.ok_or(PolicyError::NotFound("plan"))?)
         }
         (None, Some(Value::Object(_))) => None,
         (None, Some(_)) => return Err(InvalidField::new("plan_json", "must be an object").into()),

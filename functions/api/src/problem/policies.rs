@@ -2,6 +2,7 @@
 
 use axum::http::StatusCode;
 use plumbline_core::delivery::policies::PolicyError;
+use plumbline_core::delivery::runs::RunError;
 
 use super::Problem;
 use crate::etag;
@@ -10,6 +11,7 @@ impl From<PolicyError> for Problem {
     fn from(error: PolicyError) -> Self {
         let sentence = error.to_string();
         match error {
+            PolicyError::NotFound(RunError::EXPIRED) => RunError::NotFound(RunError::EXPIRED).into(),
             PolicyError::NotFound(what) => Self::not_found(what),
             PolicyError::Invalid(error) => error.into(),
             PolicyError::Exists => {

@@ -104,6 +104,22 @@ async fn an_expired_run_keeps_its_record_and_says_that_the_details_expired() {
         let (status, problem) = world.get(&format!("runs/{run}/{path}")).await;
         assert_eq!((status, slug(&problem)), (StatusCode::NOT_FOUND, "details-expired"), "{path}");
     }
+    let (status, problem) = world.post("policies/test", json!({ "run_id": run })).await;
+    assert_eq!((status, slug(&problem)), (StatusCode::NOT_FOUND, "details-expired"));
+}
+
+#[tokio::test]
+async fn the_installation_checks_suggest_retention_until_it_is_enabled() {
+    let world = WorkspaceFixture::new().await;
+    world.run_sql("UPDATE installation SET default_retention_enabled = false").await;
+    let checks = as_root(&world, "GET", "admin/checks", None).await;
+    let check = checks["checks"].as_array().unwrap().iter().find(|it| it["name"] == "retention").unwrap();
+    assert_eq!(check["status"], "warning");
+    assert!(check["remedy"].as_str().unwrap().contains("retention.enabled true"), "{check}");
+
+    set(&world, "enabled", json!(true)).await;
+    let checks = as_root(&world, "GET", "admin/checks", None).await;
+    assert!(checks["checks"].as_array().unwrap().iter().all(|it| it["name"] != "retention"), "{checks}");
 }
 
 #[tokio::test]

@@ -81,6 +81,28 @@ async fn a_saved_plan_cannot_be_confirmed_where_uploads_are_only_planned() {
 }
 
 #[tokio::test]
+async fn a_run_whose_details_expired_is_still_served() {
+    let world = WorkspaceFixture::new().await;
+    let terraform = Terraform::of(&world).await;
+    let id = terraform.planned(saved(), ADDS_ONE).await;
+    assert_eq!(terraform.act(&id, "discard").await.0, StatusCode::ACCEPTED);
+    world.run_sql("UPDATE executors SET status = 'stopped'").await;
+    world.run_sql("UPDATE runs SET retained_since = plumbline_now() - interval '91 days'").await;
+    terraform.planned(json!({}), NO_CHANGES).await;
+    let before = terraform.run(&id).await;
+
+    retention::sweep(&world.plane.as_function(Function::Reconciler)).await.unwrap();
+
+    assert_eq!(terraform.run(&id).await["status"], before["status"]);
+    let plan = terraform.api.get(&format!("/plans/plan-{id}")).await;
+    assert_eq!(plan["data"]["attributes"]["resource-additions"], 1);
+    let log = terraform.log(&terraform.log_path("plans/plan", &id).await, 0).await;
+    assert!(log.contains("have expired") && log.ends_with('\u{3}'), "{log}");
+    let download = terraform.api.call("GET", &format!("/plans/plan-{id}/json-output"), Value::Null).await;
+    assert_eq!(refusal(&download), (404, "details-expired"));
+}
+
+#[tokio::test]
 async fn a_saved_plan_can_be_rejected() {
     let world = WorkspaceFixture::new().await;
     let terraform = Terraform::of(&world).await;

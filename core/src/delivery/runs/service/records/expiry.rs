@@ -5,9 +5,10 @@ use serde::Serialize;
 use crate::Deps;
 use crate::delivery::runs::store::artifacts::{self, StoredArtifact};
 use crate::delivery::runs::store::retention::{self, Removed};
-use crate::delivery::runs::{Run, RunError, RunStatus};
+use crate::delivery::runs::{Run, RunError, RunStatus, store};
+use crate::formats::ids::{BusinessUnitId, RunId};
 use crate::formats::protocol::ArtifactKind;
-use crate::platform::db::Query;
+use crate::platform::db::{DbError, Query};
 
 /// The details of a run that retention has removed. Requests for them fail with `details-expired`.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
@@ -46,6 +47,16 @@ pub(crate) async fn removed(query: &impl Query, run: &Run) -> Result<Removed, Ru
         return Ok(Removed::default());
     }
     Ok(retention::removed(query, run.id).await?)
+}
+
+/// `false` also if the business unit has no such run.
+pub(crate) async fn has_expired_artifacts(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    id: RunId,
+) -> Result<bool, DbError> {
+    let is_known = store::find(query, Some(unit), id).await?.is_some();
+    Ok(is_known && retention::removed(query, id).await?.artifacts)
 }
 
 /// For a log that is missing or empty: fails if the run's logs have expired.
