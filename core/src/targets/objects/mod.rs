@@ -52,7 +52,11 @@ pub async fn sweep(deps: &Deps) -> Result<usize, DbError> {
     for (id, removals) in by_store {
         let item = id.map_or_else(|| "object store".to_owned(), |id| format!("state store {id}"));
         let opened = Box::pin(state_stores::service::opened(deps, id));
-        let Some(blobs) = sweep_failures::attempt(item, opened).await else { continue };
+        let opened = sweep_failures::attempt_with(item, opened, move |error| match error {
+            state_stores::StateStoreError::Store(error) => sweep_failures::is_external_fault(id, error),
+            state_stores::StateStoreError::Db(_) => false,
+        });
+        let Some(blobs) = opened.await else { continue };
         for chunk in removals.chunks(REMOVALS_PER_WRITE) {
             let mut work = Vec::new();
             for removal in chunk {
@@ -79,7 +83,8 @@ async fn periods(query: &impl Query, limits: &Limits) -> Result<Periods, DbError
 async fn remove(blobs: &dyn BlobStore, removal: &Removal) -> Option<Uuid> {
     if !removal.has_owner {
         let item = format!("object {}", removal.key);
-        sweep_failures::attempt(item, blobs.delete(&removal.key)).await?;
+        let (work, id) = (blobs.delete(&removal.key), removal.store_id);
+        sweep_failures::attempt_with(item, work, move |it| sweep_failures::is_external_fault(id, it)).await?;
     }
     Some(removal.id)
 }

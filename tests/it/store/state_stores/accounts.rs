@@ -1,6 +1,7 @@
 //! An account that holds states.
 
 use http::StatusCode;
+use plumbline_core::orchestration::sweeps;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::state_backend::tfstates::service;
 use plumbline_runtime::Function;
@@ -9,6 +10,7 @@ use serde_json::json;
 use super::super::state_client::state;
 use super::{ONE, StateStoreFixture};
 use crate::plane::slug;
+use crate::queue::fake_launcher::FakeLauncher;
 
 #[tokio::test]
 async fn an_account_is_not_deleted_while_a_state_lies_there_or_a_workspace_would_put_one_there() {
@@ -70,6 +72,14 @@ async fn expired_versions_leave_the_bucket_and_wait_while_it_cannot_be_used() {
     };
     world.cloud.lose("states-one");
     assert_eq!(sweep().await, 3, "a body that may be there keeps its row");
+    let reconciler = world.backend.plane.as_function(Function::Reconciler);
+    // In the third pass, the failures wait for their retry.
+    for _ in 0..3 {
+        let reports = Box::pin(sweeps::run_all(&reconciler, &FakeLauncher::default())).await;
+        assert!(reports.iter().all(|report| report.outcome.is_ok()), "{reports:?}");
+        assert_eq!(sweeps::count_failures(&reconciler).await.unwrap(), 0, "operators are not alerted");
+        assert!(world.backend.plane.count("SELECT count(*) FROM sweep_failures").await > 0);
+    }
     world.cloud.restore("states-one");
     assert_eq!(sweep().await, 0);
     assert_eq!(world.cloud.keys("states-one").len(), 1);

@@ -157,8 +157,13 @@ pub(crate) async fn settle_uploads(deps: &Deps) -> Result<usize, StateError> {
         after = Some(last.id);
         for (upload, is_over) in &batch {
             let work = Box::pin(sweep_one(deps, upload, *is_over));
-            let outcome = sweep_failures::attempt(format!("state upload {}", upload.id), work).await;
-            settled += usize::from(outcome == Some(true));
+            let (item, id) = (format!("state upload {}", upload.id), upload.store_id);
+            let outcome = sweep_failures::attempt_with(
+                item,
+                work,
+                move |error| matches!(error, StateError::Store(error) if sweep_failures::is_external_fault(id, error)),
+            );
+            settled += usize::from(outcome.await == Some(true));
         }
     }
 }
