@@ -200,6 +200,10 @@ fn doubt(evidence: &Evidence) -> Option<(&'static str, String)> {
         };
         return Some(("inputs_changed", why.to_owned()));
     }
+    // A block means that the state which was checked may be incomplete.
+    if evidence.examined.is_some() && evidence.obstacle.is_some_and(|obstacle| obstacle.code == "blocked") {
+        return Some(("stale", "the workspace is blocked".to_owned()));
+    }
     // One missed check is tolerated.
     let age_max = evidence.period.unwrap_or(PERIOD_DEFAULT).min(PERIOD_MAX) * 2 + QUEUE_ALLOWANCE;
     if evidence.now - evidence.examined.as_ref()?.at <= age_max {

@@ -221,6 +221,15 @@ async fn a_skipped_or_cancelled_check_is_not_a_result_and_a_skipped_one_starts_l
 }
 
 #[tokio::test]
+async fn a_blocked_workspace_is_not_confirmed() {
+    let world = fleet(4, &["app"]).await;
+    world.look(CLEAN).await;
+    assert_verdict(&world, "confirmed").await;
+    execute(&world, "UPDATE workspaces SET blocked_at = plumbline_now(), blocked_reason = 'restored'").await;
+    assert_verdict(&world, "not_checked stale Not checked: the workspace is blocked.").await;
+}
+
+#[tokio::test]
 async fn a_new_installation_checks_daily_and_an_upgraded_one_keeps_its_default() {
     let world = fleet(4, &["app"]).await;
     let interval = async || world.get("integrations/drift").await.1["interval_hours"].clone();
