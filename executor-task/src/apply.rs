@@ -5,7 +5,7 @@ use std::sync::Arc;
 use plumbline_formats::notices::Notice;
 use plumbline_formats::protocol::{ApplyBegun, ApplyDone, ArtifactKind, TouchedResource};
 use plumbline_formats::runs::step_names as names;
-use plumbline_state_proxy::{Backing, Child, Delivery, Live, StateProxy, Upstream};
+use plumbline_state_proxy::{Backing, Child, Delivery, Live, MemoryFile, StateProxy, Upstream, check_file};
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -247,15 +247,39 @@ fn summarise_touched(touched: &[TouchedResource]) -> Value {
 }
 
 async fn save_errored_state(session: &Session, terraform: &Terraform<'_>, log: &Log) {
-    match terraform::upload_left(session, ArtifactKind::ErroredState, &terraform.path("errored.tfstate"))
-        .await
-    {
-        Ok(None) => {}
-        Ok(Some(_)) => {
+    match upload_errored_state(session, terraform).await {
+        Ok(false) => {}
+        Ok(true) => {
             log.line("plumbline: terraform failed to write the state; errored.tfstate is saved with the run")
         }
         Err(error) => log.line(&format!("plumbline: failed to save errored.tfstate: {error}")),
     }
+}
+
+/// Returns `false` if Terraform left no such file.
+async fn upload_errored_state(session: &Session, terraform: &Terraform<'_>) -> Result<bool, StepError> {
+    let unreadable = |error: std::io::Error| StepError::Permanent(format!("it cannot be read: {error}"));
+    let from = terraform.path("errored.tfstate");
+    let mut copy = session.layout.ours.join("errored_state.upload");
+    let mut copied = crate::files::copy_left_by_child(&from, &copy);
+    let memory = copied.is_err().then(MemoryFile::create);
+    if let Some(Ok(memory)) = &memory {
+        copy = memory.path();
+        copied = crate::files::copy_left_by_child(&from, &copy);
+    }
+    if !copied.map_err(unreadable)? {
+        return Ok(false);
+    }
+    if let Err(reason) = check_file(&copy).map_err(unreadable)? {
+        // A part of a state still names resources that have to be imported.
+        let mut message = format!("it is incomplete or invalid: {reason}");
+        if copy.metadata().map_err(unreadable)?.len() > 0 {
+            upload(&session.callback, ArtifactKind::ErroredState, &copy).await?;
+            message.push_str("; the run has the fragment, which cannot be pushed");
+        }
+        return Err(StepError::Permanent(message));
+    }
+    upload(&session.callback, ArtifactKind::ErroredState, &copy).await.map(|_| true)
 }
 
 async fn outputs(

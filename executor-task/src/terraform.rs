@@ -7,8 +7,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use plumbline_formats::configurations::Encryption;
 use plumbline_formats::notices::Notice;
-use plumbline_formats::protocol::{ArtifactKind, RunCommand, RunPhase};
-use plumbline_state_proxy::{Backing, Digests, StateProxy};
+use plumbline_formats::protocol::{RunCommand, RunPhase};
+use plumbline_state_proxy::{Backing, StateProxy};
 use serde_json::Value;
 
 use crate::backend;
@@ -545,19 +545,4 @@ pub(crate) fn explain_unshared(ended: &Ended, log: &Log) {
              with this workspace. An admin can grant access with `plumb workspace share-state`",
         );
     }
-}
-
-/// Copies a file that the child left and uploads it. Returns its digests, if it was there.
-pub(crate) async fn upload_left(
-    session: &Session,
-    kind: ArtifactKind,
-    from: &Path,
-) -> Result<Option<Digests>, StepError> {
-    let copy = session.layout.ours.join(format!("{}.upload", kind.as_str()));
-    let is_there = crate::files::copy_left_by_child(from, &copy)
-        .map_err(|error| StepError::Permanent(format!("the {} cannot be read: {error}", kind.as_str())))?;
-    if !is_there {
-        return Ok(None);
-    }
-    crate::uploads::upload(&session.callback, kind, &copy).await.map(Some)
 }

@@ -23,7 +23,7 @@ async fn failure(world: &ExecutorFixture) -> String {
 }
 
 /// Runs with `TMPDIR` on a tmpfs that only the executor sees. `None` if no user namespace can mount one.
-async fn failure_on_tmpfs(mut world: ExecutorFixture, options: &str) -> Option<String> {
+fn use_tmpfs(world: &mut ExecutorFixture, options: &str) -> Option<tempfile::TempDir> {
     let directory = open_directory();
     let path = directory.path().display().to_string();
     let script = format!("mount -t tmpfs -o {options} tmpfs '{path}' && exec \"$0\"");
@@ -37,6 +37,11 @@ async fn failure_on_tmpfs(mut world: ExecutorFixture, options: &str) -> Option<S
     world.environment.push(("TMPDIR".into(), path));
     // The namespace has only one user.
     world.environment.push(("PLUMBLINE_ISOLATION".into(), "off".into()));
+    Some(directory)
+}
+
+async fn failure_on_tmpfs(mut world: ExecutorFixture, options: &str) -> Option<String> {
+    let _directory = use_tmpfs(&mut world, options)?;
     Some(failure(&world).await)
 }
 
@@ -78,4 +83,47 @@ async fn a_refused_write_names_the_disk_although_space_is_free_and_another_failu
     assert_names(&error, "most likely", "terraform plan");
     let other = failure(&planning("exit 1")).await;
     assert!(!other.contains("disk"), "{other}");
+}
+
+fn provisioning(command: &str, input_bytes: usize) -> ExecutorFixture {
+    let stack = format!(
+        r#"resource "terraform_data" "survivor" {{
+  input = "{}"
+  provisioner "local-exec" {{ command = "{command}" }}
+}}"#,
+        "x".repeat(input_bytes)
+    );
+    ExecutorFixture::with(&[("main.tf", stack.as_str())])
+}
+
+#[tokio::test]
+async fn an_apply_that_fills_the_disk_stores_its_state() {
+    for (fill, input_bytes) in [
+        ("head -c 40000000 /dev/zero > $TMPDIR/large; true", 4_000),
+        ("cd $TMPDIR && head -c 40000000 /dev/zero > large; truncate -s -600K large", 600_000),
+        ("cd $TMPDIR && touch $(seq 600) 2> /dev/null; true", 4_000),
+    ] {
+        let mut world = provisioning(fill, input_bytes);
+        let Some(_directory) = use_tmpfs(&mut world, "size=32m,nr_inodes=500") else { return };
+        let planned = world.run().await;
+        let applied = world.apply(&planned).await;
+        let log = world.executor_log();
+        assert!(log.contains("holding it in memory"), "{fill}: {log}");
+        let told = applied.fake.told();
+        let state: serde_json::Value = serde_json::from_slice(told.states.last().expect("a state")).unwrap();
+        assert_eq!(state["resources"][0]["name"], "survivor", "{fill}");
+        assert!(told.lock.is_none() && !told.artifacts.contains_key("errored_state"), "{fill}");
+    }
+}
+
+#[tokio::test]
+async fn an_incomplete_errored_state_is_not_reported_as_saved() {
+    for content in ["", "{"] {
+        let world = provisioning(&format!("printf '{content}' > errored.tfstate; exit 1"), 1);
+        let planned = world.run().await;
+        let applied = world.apply(&planned).await;
+        let log = applied.fake.log_of("Terraform Apply");
+        assert!(log.contains("it is incomplete") && !log.contains("is saved with the run"), "{log}");
+        assert_eq!(applied.fake.told().artifacts.contains_key("errored_state"), !content.is_empty());
+    }
 }

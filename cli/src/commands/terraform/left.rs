@@ -30,7 +30,9 @@ pub(super) fn name_errored(directory: &Path, began: Option<SystemTime>, workspac
     let path = directory.join("errored.tfstate");
     let written = path.metadata().and_then(|meta| meta.modified()).ok();
     let is_fresh = written.is_some() && written >= began;
-    if is_fresh {
+    if is_fresh && matches!(check_file(&path), Ok(Err(_))) {
+        eprintln!("Terraform failed to save the state: {} is incomplete or invalid.", path.display());
+    } else if is_fresh {
         eprintln!("Terraform saved the state to {}", path.display());
         eprintln!("After fixing the error, upload it: plumb state push {workspace} {}", path.display());
     }

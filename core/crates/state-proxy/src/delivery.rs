@@ -11,11 +11,15 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use plumbline_formats::digest::Sha256Digest;
+use tokio::fs::File;
+use tokio::io::AsyncReadExt as _;
 use tokio::sync::{Notify, watch};
 
 use crate::digests::Digests;
+use crate::memory_file::MemoryFile;
 use crate::sending::{Unsent, send_file};
 use crate::spools;
+use crate::transfers::create_private;
 use crate::upstream::Upstream;
 
 /// How long terraform waits for a delivery before it is told "kept" and goes on.
@@ -28,6 +32,9 @@ struct Waiting {
     number: u64,
     /// Earlier bodies that this one stands for.
     replaces: Vec<u64>,
+    /// Their files, kept while this body is only in memory.
+    older_files: Vec<PathBuf>,
+    memory: Option<MemoryFile>,
     path: PathBuf,
     digests: Digests,
     lock_id: Option<String>,
@@ -108,7 +115,7 @@ impl Delivery {
             progress.open.insert(number);
         });
         let path = spools::part(&self.shared.directory, number);
-        Spool { delivery: self.clone(), number, path, is_whole: false }
+        Spool { delivery: self.clone(), number, path, memory: None, is_whole: false }
     }
 
     /// Where the bodies lie.
@@ -118,10 +125,15 @@ impl Delivery {
 
     async fn deliver(&self, mut body: Waiting) -> Result<Kept, String> {
         let number = body.number;
+        let is_on_disk = body.memory.is_none();
         {
             let mut queue = self.queue();
             if let Some(replaced) = queue.waiting.take() {
-                remove(&replaced.path);
+                body.older_files = replaced.older_files;
+                body.older_files.push(replaced.path);
+                if is_on_disk {
+                    body.older_files.drain(..).for_each(|path| remove(&path));
+                }
                 body.replaces = replaced.replaces;
                 body.replaces.push(replaced.number);
             }
@@ -130,7 +142,9 @@ impl Delivery {
         self.shared.more.notify_one();
         let mut progress = self.shared.progress.subscribe();
         let settled = progress.wait_for(|progress| !progress.open.contains(&number));
-        match tokio::time::timeout(PATIENCE, settled).await {
+        // A body in memory would not survive this process, so only its delivery is acknowledged.
+        let patience = if is_on_disk { PATIENCE } else { Duration::MAX };
+        match tokio::time::timeout(patience, settled).await {
             Ok(Ok(progress)) => progress.refused.clone().map_or(Ok(Kept::Delivered), Err),
             Ok(Err(_)) | Err(_) => Ok(Kept::OnDisk),
         }
@@ -158,17 +172,50 @@ pub(crate) struct Spool {
     number: u64,
     /// Where the body goes.
     pub(crate) path: PathBuf,
+    memory: Option<MemoryFile>,
     is_whole: bool,
 }
 
 impl Spool {
-    /// Takes the whole body that is on disk. `Err` if it was refused while terraform waited.
+    /// Moves the first `length` bytes to memory after a disk error, and returns the file to append to.
+    pub(crate) async fn move_to_memory(&mut self, length: u64, cause: io::Error) -> Result<File, String> {
+        tracing::warn!(%cause, "failed to write the state to disk; holding it in memory");
+        let failed = |error: io::Error| format!("failed to save the state: {cause}; in memory: {error}");
+        let memory = MemoryFile::create().map_err(failed)?;
+        let mut file = create_private(&memory.path()).await.map_err(failed)?;
+        if length > 0 {
+            let mut written = File::open(&self.path).await.map_err(failed)?.take(length);
+            if tokio::io::copy(&mut written, &mut file).await.map_err(failed)? != length {
+                return Err(failed(io::ErrorKind::UnexpectedEof.into()));
+            }
+        }
+        remove(&self.path);
+        self.path = memory.path();
+        self.memory = Some(memory);
+        Ok(file)
+    }
+
+    /// Takes the whole body. `Err` if it was refused while terraform waited.
     pub(crate) async fn deliver(mut self, digests: Digests, lock_id: Option<String>) -> Result<Kept, String> {
         // Under the name of a whole body it outlives this process.
         let path = spools::whole(&self.delivery.shared.directory, self.number);
-        std::fs::rename(&self.path, &path).map_err(|error: io::Error| error.to_string())?;
+        if self.memory.is_none()
+            && let Err(error) = std::fs::rename(&self.path, &path)
+        {
+            self.move_to_memory(digests.size_bytes, error).await?;
+        }
+        let memory = self.memory.take();
+        let path = memory.as_ref().map_or(path, MemoryFile::path);
         self.is_whole = true;
-        let body = Waiting { number: self.number, replaces: Vec::new(), path, digests, lock_id };
+        let body = Waiting {
+            number: self.number,
+            replaces: Vec::new(),
+            older_files: Vec::new(),
+            memory,
+            path,
+            digests,
+            lock_id,
+        };
         self.delivery.deliver(body).await
     }
 }
@@ -196,6 +243,7 @@ async fn send_all(delivery: Delivery) {
             action(next.path.clone(), next.digests.sha256).await;
         }
         let result = send(&*delivery.shared.upstream, &next).await;
+        refused.extend_from_slice(&next.older_files);
         // Before terraform is told: what lies here is what the control plane does not have.
         match &result {
             Ok(()) => {

@@ -15,6 +15,7 @@ mod digests;
 mod facts;
 mod lock_check;
 mod locks;
+mod memory_file;
 mod pauses;
 mod proxy;
 mod reading;
@@ -30,6 +31,8 @@ pub use facts::{StateFileFacts, check_file};
 #[doc(hidden)]
 pub use lock_check::check_lock;
 pub use locks::{give_lock_back, has_unlock_route, take_lock};
+#[doc(hidden)]
+pub use memory_file::MemoryFile;
 pub use pauses::Pauses;
 pub use proxy::{Backing, Child, Live, StateProxy};
 pub use reading::{ReadError, download};

@@ -17,9 +17,10 @@ use tokio::io::AsyncWriteExt as _;
 use tokio_util::io::ReaderStream;
 
 use super::{Backing, Child, Live, Shared, guard};
-use crate::delivery::Kept;
+use crate::delivery::{Kept, Spool};
 use crate::digests::{Digesting, Digests};
 use crate::locks::{force_lock_open, give_lock_back, take_lock};
+use crate::memory_file::MemoryFile;
 use crate::reading::{ReadError, download};
 use crate::transfers::create_private;
 
@@ -86,8 +87,7 @@ async fn read(shared: &Shared, live: &Live) -> Response {
     let path =
         live.delivery.directory().join(format!("read-{}.json", hex::encode(rand::random::<[u8; 8]>())));
     let response = match patiently(shared, live, &path).await {
-        Ok(true) => serve(Some(&path)).await,
-        Ok(false) => serve(None).await,
+        Ok(response) => response,
         Err(error) => {
             // Terraform shows the status and drops the reason.
             shared.say(&error.to_string());
@@ -108,18 +108,25 @@ async fn read(shared: &Shared, live: &Live) -> Response {
 
 /// Under the lock terraform has changed things already: it reads once more before it writes a first state, and without an
 /// answer it gives up.
-async fn patiently(shared: &Shared, live: &Live, to: &Path) -> Result<bool, ReadError> {
+async fn patiently(shared: &Shared, live: &Live, to: &Path) -> Result<Response, ReadError> {
+    let mut memory = None;
     let began = Instant::now();
     loop {
-        let downloaded = download(&*live.upstream, to).await;
+        let to = memory.as_ref().map_or_else(|| to.to_owned(), MemoryFile::path);
+        let downloaded = download(&*live.upstream, &to).await;
         let is_locked = guard(&shared.lock).is_some();
         match downloaded {
             Err(ReadError::Passing(reason))
                 if is_locked && live.unlock_patience.is_none_or(|patience| began.elapsed() < patience) =>
             {
                 shared.say(&format!("waiting for the control plane: {reason}"));
+                // The cause may be a full disk, which waiting does not fix.
+                memory = MemoryFile::create().ok();
             }
-            downloaded => return downloaded,
+            downloaded => {
+                let exists = downloaded?;
+                return Ok(serve(exists.then_some(to.as_path())).await);
+            }
         }
         tokio::time::sleep(READ_PAUSE).await;
     }
@@ -137,10 +144,10 @@ async fn write(shared: &Shared, live: &Live, request: Request) -> Response {
         return (StatusCode::CONFLICT, "writing the state requires the state lock").into_response();
     }
     let headers = request.headers().clone();
-    let place = live.delivery.spool();
+    let mut place = live.delivery.spool();
     // A task of its own: a whole body is delivered also when the connection ends before the answer.
     let kept = tokio::spawn(async move {
-        match spool(request.into_body(), &place.path, &headers).await {
+        match spool(request.into_body(), &mut place, &headers).await {
             Ok(found) => place.deliver(found, lock_id).await.map_err(|reason| (StatusCode::CONFLICT, reason)),
             Err(reason) => Err((StatusCode::BAD_REQUEST, reason)),
         }
@@ -159,22 +166,38 @@ async fn write(shared: &Shared, live: &Live, request: Request) -> Response {
     }
 }
 
-async fn spool(body: Body, path: &Path, headers: &HeaderMap) -> Result<Digests, String> {
+async fn spool(body: Body, place: &mut Spool, headers: &HeaderMap) -> Result<Digests, String> {
     let mut stream = body.into_data_stream();
-    let mut file = create_private(path).await.map_err(|error| error.to_string())?;
+    let mut file = match create_private(&place.path).await {
+        Ok(file) => file,
+        Err(error) => place.move_to_memory(0, error).await?,
+    };
+    let mut length = 0;
     let mut digesting = Digesting::default();
     while let Some(chunk) = stream.next().await {
         let chunk = chunk.map_err(|error| error.to_string())?;
         digesting.update(&chunk);
-        file.write_all(&chunk).await.map_err(|error| error.to_string())?;
+        if let Err(error) = append(&mut file, &chunk).await {
+            file = place.move_to_memory(length, error).await?;
+            append(&mut file, &chunk).await.map_err(|error| error.to_string())?;
+        }
+        length += chunk.len() as u64;
     }
-    file.sync_all().await.map_err(|error| error.to_string())?;
+    if let Err(error) = file.sync_all().await {
+        place.move_to_memory(length, error).await?;
+    }
     let found = digesting.finish();
     let wanted = headers.get("content-md5").and_then(|value| value.to_str().ok());
     match wanted {
         Some(wanted) if wanted != STANDARD.encode(found.md5) => Err("Content-MD5 does not match".into()),
         _ => Ok(found),
     }
+}
+
+/// Tokio writes in the background. `flush` reports a failed write; `sync_all` does not.
+async fn append(file: &mut tokio::fs::File, bytes: &[u8]) -> std::io::Result<()> {
+    file.write_all(bytes).await?;
+    file.flush().await
 }
 
 async fn lock(shared: &Shared, live: &Live, request: Request) -> Response {
