@@ -80,7 +80,7 @@ pub enum WorkspaceCommand {
     Delete {
         /// Workspace name or ID.
         workspace: String,
-        /// Delete the workspace even if its state still contains resources (admin only).
+        /// Delete the workspace even if it is blocked or its state still contains resources (admin only).
         #[arg(long)]
         force: bool,
         /// Skip the confirmation prompt.

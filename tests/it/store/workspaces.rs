@@ -93,6 +93,20 @@ async fn an_empty_state_does_not_protect_and_an_unreadable_one_does() {
 }
 
 #[tokio::test]
+async fn a_blocked_workspace_with_an_empty_state_is_deleted_only_with_force() {
+    let plane = TestPlane::start().await;
+    let unit = plane.unit("blue").await;
+    let ctx = admin_of(unit);
+    let id = workspace(&plane, &ctx, "a").await;
+    write_state(&plane, unit, id, r#"{"version": 4, "resources": []}"#).await;
+    let block = "UPDATE workspaces SET blocked_at = now(), blocked_reason = 'an apply was lost'";
+    plane.db().conn().await.unwrap().batch(block).await.unwrap();
+    let refused = deletion::delete(&plane.deps, &ctx, id, false).await;
+    assert!(matches!(refused, Err(WorkspaceError::HasResources)));
+    deletion::delete(&plane.deps, &ctx, id, true).await.unwrap();
+}
+
+#[tokio::test]
 async fn a_held_state_lock_protects_also_from_force() {
     let plane = TestPlane::start().await;
     let unit = plane.unit("blue").await;

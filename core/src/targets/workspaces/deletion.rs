@@ -16,7 +16,7 @@ use crate::platform::ports::BlobError;
 use crate::targets::state_stores::{self, StateStoreError};
 
 /// Deletes a workspace with its runs and state history. Never destroys what the state names: a workspace whose state
-/// has resources, or whose state cannot be read, needs `force`, unless the state stays in its own backend.
+/// has resources, cannot be read or may be outdated needs `force`, unless the state stays in its own backend.
 #[plumbline_macros::boxed]
 pub async fn delete(deps: &Deps, ctx: &Ctx, id: WorkspaceId, force: bool) -> Result<(), WorkspaceError> {
     ctx.require(Permission::AdministerWorkspaces)?;
@@ -54,6 +54,9 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, id: WorkspaceId, force: bool) -> Res
             if facts.head != seen.head {
                 return Err(WorkspaceError::StateMoved);
             }
+            // The current state may lack what an apply created, so an empty one proves nothing.
+            let has_resources =
+                has_resources || workspace.blocked.is_some() || store::has_quarantined_state(tx, id).await?;
             if has_resources && !force && !backends::find(tx, id).await?.is_external() {
                 return Err(WorkspaceError::HasResources);
             }

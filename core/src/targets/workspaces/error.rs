@@ -41,8 +41,8 @@ pub enum WorkspaceError {
     StateLocked,
     /// Its state still names resources.
     #[error(
-        "the workspace's state still contains resources, which would be left unmanaged; destroy them first, or delete \
-         with force"
+        "the workspace's state still contains resources, or may be incomplete because the workspace is blocked or has \
+         a quarantined or unfinished write; resolve that and destroy the resources, or abandon them with force"
     )]
     HasResources,
     /// Its state changed while it was being looked at.
