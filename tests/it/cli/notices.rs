@@ -24,6 +24,7 @@ async fn every_view_of_an_expired_run_says_so() {
         let ran = plumb.run(&["run", command, RUN]).await;
         let text = format!("{}{}", ran.stdout, ran.stderr);
         assert!(text.contains("have expired") && !text.contains("No findings"), "{ran:?}");
+        assert!(!text.contains("No steps yet"), "{ran:?}");
         assert_eq!(ran.code == 0, command != "changes", "{ran:?}");
     }
 }

@@ -117,7 +117,7 @@ pub(super) fn steps(screen: &Screen, steps: Vec<Step>) -> anyhow::Result<()> {
             bytes(step.log_bytes),
         ]);
     }
-    table.print(screen, "No steps yet.", None)
+    table.print(screen, "No steps to show.", None)
 }
 
 pub(super) fn artifacts(screen: &Screen, artifacts: Vec<Artifact>) -> anyhow::Result<()> {
