@@ -108,7 +108,7 @@ BEGIN
     RETURN QUERY SELECT * FROM unnest(page);
 END $$;
 
--- The object key of a state that was written after the restored backup. Unblocking the workspace clears it.
+-- The object key of a state that a restore left newer or missing. Unblocking the workspace clears it.
 ALTER TABLE workspaces ADD COLUMN newer_state_key text;
-UPDATE workspaces SET newer_state_key = substring(blocked_reason FROM 'has a newer state: (.+)$')
-WHERE blocked_reason LIKE 'the database was restored from a backup, and the object store has a newer state: %';
+UPDATE workspaces SET newer_state_key = substring(blocked_reason FROM ' state: (.+)$')
+WHERE blocked_reason LIKE 'the database was restored from a backup, and the object store % state: %';

@@ -18,7 +18,7 @@ use crate::platform::access::{Ctx, Permission};
 use crate::platform::audit::{self, Action, CheckpointRange};
 use crate::platform::db::DbError;
 use crate::platform::tasks::{self, FinishedOutcome, TaskError, TaskKind, holds};
-use crate::state_backend::tfstates::service::{HeadCheck, check_head};
+use crate::state_backend::tfstates::service::{HeadCheck, check_head, recheck};
 use crate::targets::workspaces;
 
 /// Tasks, runs or workspaces per request. The states of a page are checked concurrently.
@@ -225,22 +225,32 @@ async fn cancel_run(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Option<RestoreF
 
 async fn check_state(deps: &Deps, ctx: &Ctx, workspace: &Named) -> Result<Option<RestoreFinding>, DbError> {
     let id = WorkspaceId(workspace.id);
-    let (kind, detail, newer) = match check_head(deps, id).await? {
+    let recorded = store::lock_newer_state(&deps.db.conn().await?, id).await?;
+    let (found, earlier) = futures::future::join(
+        Box::pin(check_head(deps, id)),
+        Box::pin(recheck(deps, id, recorded.as_deref())),
+    )
+    .await;
+    let check = match found? {
+        newest @ HeadCheck::Moved(_) => newest,
+        other => earlier?.unwrap_or(other),
+    };
+    let (kind, detail, key) = match check {
         HeadCheck::Current => return Ok(None),
         HeadCheck::Unverified(why) => {
             return Ok(Some(finding(RestoreFindingKind::StateUnverified, workspace, why)));
         }
         HeadCheck::Moved(key) => {
-            (RestoreFindingKind::StateMoved, format!("the object store has a newer state: {key}"), Some(key))
+            (RestoreFindingKind::StateMoved, format!("the object store has a newer state: {key}"), key)
         }
         HeadCheck::Missing(key) => (
             RestoreFindingKind::StateMissing,
             format!("the object store lacks the current state: {key}"),
-            None,
+            key,
         ),
     };
     let reason = format!("{PAUSE_REASON}, and {detail}");
-    block(deps, ctx, workspace.business_unit_id, id, &reason, newer.as_deref()).await?;
+    block(deps, ctx, workspace.business_unit_id, id, &reason, &key).await?;
     Ok(Some(finding(kind, workspace, detail)))
 }
 
@@ -250,14 +260,12 @@ async fn block(
     unit: BusinessUnitId,
     id: WorkspaceId,
     reason: &str,
-    newer_state: Option<&str>,
+    state_key: &str,
 ) -> Result<(), DbError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     // Also if a lost apply has already blocked the workspace.
-    if newer_state.is_some() {
-        store::set_newer_state(&tx, id, newer_state).await?;
-    }
+    store::set_newer_state(&tx, id, Some(state_key)).await?;
     if workspaces::service::block_without_run(&tx, id, reason).await? {
         let details = json!({ "reason": reason });
         let actor = ctx.actor.clone();

@@ -160,7 +160,7 @@ pub(super) async fn set_newer_state(tx: &Tx<'_>, id: WorkspaceId, key: Option<&s
 
 const LOCK_NEWER_STATE: &str = "SELECT newer_state_key FROM workspaces WHERE id = $1 FOR NO KEY UPDATE";
 
-/// The object key of the newer state that the recovery found for the workspace.
+/// The object key of the newer or missing state that the recovery found for the workspace.
 pub(super) async fn lock_newer_state(query: &impl Query, id: WorkspaceId) -> Result<Option<String>, DbError> {
     Ok(query.query_opt(LOCK_NEWER_STATE, &[&id]).await?.and_then(|row| row.get(0)))
 }

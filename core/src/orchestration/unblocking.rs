@@ -1,4 +1,4 @@
-//! Unblocks a workspace, unless a restore left a newer state behind that has been neither pushed nor discarded.
+//! Unblocks a workspace, unless a restore left a newer or missing state that has been neither recovered nor discarded.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use crate::delivery::runs;
 use crate::formats::ids::WorkspaceId;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::db::DbError;
-use crate::state_backend::tfstates::service::is_recovered;
+use crate::state_backend::tfstates::service::{HeadCheck, recheck};
 use crate::targets::workspaces::{self, WorkspaceError};
 
 /// Why a workspace stays blocked.
@@ -20,6 +20,11 @@ pub enum UnblockError {
          object store and upload it with `plumb state push`, or the next apply may create its resources a second time"
     )]
     NewerState(String),
+    /// The object key of the current state.
+    #[error(
+        "the current state {0} is still missing from the object store, or cannot be read; restore that file first"
+    )]
+    MissingState(String),
     /// The workspace cannot be unblocked for another reason.
     #[error(transparent)]
     Workspace(#[from] WorkspaceError),
@@ -40,18 +45,19 @@ pub async fn unblock(
     ctx.require(Permission::AdministerState).map_err(WorkspaceError::from)?;
     workspaces::service::get(deps, ctx, id).await?;
     // No connection is held while the object store is read.
-    let newer = store::lock_newer_state(&deps.db.conn().await?, id).await?;
-    let recovered = match newer {
-        Some(key) => is_recovered(deps, id, &key).await?.then_some(key),
-        None => None,
-    };
+    let recorded = store::lock_newer_state(&deps.db.conn().await?, id).await?;
+    let finding = recheck(deps, id, recorded.as_deref()).await?;
+    let recovered = recorded.filter(|_| finding.is_none());
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     let unpushed = store::lock_newer_state(&tx, id).await?.filter(|key| Some(key) != recovered.as_ref());
     // First, so that its refusals take precedence. The refusal below rolls it back.
     workspaces::service::unblock_discarding(&tx, ctx, id, note, unpushed.as_deref()).await?;
     if let Some(key) = unpushed.filter(|_| !discard_newer_state) {
-        return Err(UnblockError::NewerState(key));
+        return Err(match finding {
+            Some(HeadCheck::Missing(_)) => UnblockError::MissingState(key),
+            _ => UnblockError::NewerState(key),
+        });
     }
     store::set_newer_state(&tx, id, None).await?;
     runs::service::start_waiting(&tx, deps, id).await.map_err(WorkspaceError::from)?;

@@ -162,12 +162,34 @@ async fn another_push_does_not_recover_a_newer_state_and_discarding_it_is_audite
     let (token, other) = (plane.login(ADMIN_EMAIL).await, state(2, "l", "other"));
     assert_eq!(backend.send_as(&token, "POST", &backend.path(), other).await.0, StatusCode::OK);
 
+    assert_eq!(kinds(&recover(plane).await), ["state_moved"]);
     let (_, problem) = unblock(&backend, false).await;
     assert!(problem["type"].as_str().unwrap().ends_with("state-not-recovered"), "{problem}");
     assert_eq!(unblock(&backend, true).await.0, StatusCode::OK);
     let log = as_root(plane, "GET", "audit?action=workspace.unblock").await;
     assert_eq!(log["items"].as_array().unwrap().len(), 1);
     assert_eq!(log["items"][0]["details"]["discarded_state"], problem["key"]);
+}
+
+#[tokio::test]
+async fn a_missing_state_must_be_restored_or_discarded_before_unblocking() {
+    for discard in [false, true] {
+        let backend = backend().await;
+        let (plane, body) = (&backend.plane, state(1, "l", "only"));
+        assert_eq!(backend.write(None, &body).await.0, StatusCode::OK);
+        let sql = "SELECT key FROM state_versions";
+        let key: String = plane.db().conn().await.unwrap().query_one(sql, &[]).await.unwrap().get(0);
+        let file = plane.deps.blobs.get(&key).await.unwrap();
+        plane.deps.blobs.delete(&key).await.unwrap();
+        assert_eq!(kinds(&recover(plane).await), ["state_missing"]);
+
+        let (status, problem) = unblock(&backend, false).await;
+        assert_eq!((status, &problem["key"]), (StatusCode::CONFLICT, &json!(key)), "{problem}");
+        if !discard {
+            plane.deps.blobs.put(&key, file, "application/json").await.unwrap();
+        }
+        assert_eq!(unblock(&backend, discard).await.0, StatusCode::OK);
+    }
 }
 
 #[tokio::test]

@@ -16,7 +16,7 @@ pub(crate) struct UnblockArgs {
     /// Summary of what you checked and fixed, recorded in the audit log.
     #[arg(long)]
     pub(super) note: String,
-    /// After a database restore, continue without the newer state in the object store. The next apply may create its
+    /// After a database restore, continue without the newer or missing state. The next apply may create its
     /// resources a second time.
     #[arg(long)]
     pub(super) discard_newer_state: bool,

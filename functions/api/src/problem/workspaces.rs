@@ -70,10 +70,13 @@ impl From<UnblockError> for Problem {
     fn from(error: UnblockError) -> Self {
         let detail = error.to_string();
         match error {
-            UnblockError::NewerState(key) => {
-                Self::new(StatusCode::CONFLICT, "state-not-recovered", "A newer state exists", detail)
-                    .with("key", key)
-            }
+            UnblockError::NewerState(key) | UnblockError::MissingState(key) => Self::new(
+                StatusCode::CONFLICT,
+                "state-not-recovered",
+                "The state has not been recovered",
+                detail,
+            )
+            .with("key", key),
             UnblockError::Workspace(error) => error.into(),
             UnblockError::Db(error) => error.into(),
         }

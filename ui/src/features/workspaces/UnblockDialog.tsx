@@ -36,7 +36,7 @@ export function UnblockDialog({ id, name, onClose }: Props): ReactNode {
         <Checkbox
           name="discard_newer_state"
           label="Discard the newer state"
-          hint="Runs use the current state. The file stays in the object store, and the audit log names it."
+          hint="Continue without the newer or missing file. Nothing is deleted, and the audit log names the file."
         />
       )}
     </FormDialog>

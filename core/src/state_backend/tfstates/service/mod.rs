@@ -63,7 +63,7 @@ pub use quarantine::try_promote;
 pub use quarantine::{accept_next_lineage, discard, list_quarantined};
 pub(crate) use reads::object_ids;
 pub use reads::{StateBody, addresses, download, download_link, read};
-pub(crate) use restores::{HeadCheck, check_head, is_recovered};
+pub(crate) use restores::{HeadCheck, check_head, recheck};
 pub(crate) use retention::expire_versions;
 pub use retention::sweep_versions;
 pub(crate) use sharing::{digest_shared, pin_shared};

@@ -42,23 +42,42 @@ pub(crate) async fn check_head(deps: &Deps, workspace_id: WorkspaceId) -> Result
     }
 }
 
-/// Whether the file of a [`HeadCheck::Moved`] has since been pushed. False if it cannot be read. Contents are compared,
-/// because any other push would also hide the file from [`check_head`].
-pub(crate) async fn is_recovered(deps: &Deps, workspace_id: WorkspaceId, key: &str) -> Result<bool, DbError> {
+/// Checks the file of an earlier [`HeadCheck::Moved`] or [`HeadCheck::Missing`] again, and returns that finding if it
+/// still applies or the store cannot be read.
+pub(crate) async fn recheck(
+    deps: &Deps,
+    workspace_id: WorkspaceId,
+    key: Option<&str>,
+) -> Result<Option<HeadCheck>, DbError> {
+    let Some(key) = key else { return Ok(None) };
     let row = store::find(&deps.db.conn().await?, None, workspace_id).await?;
     // A workspace that keeps its own backend has only lost a copy.
-    let Some(row) = row.filter(|row| !row.is_external) else { return Ok(true) };
-    let error = match tokio::time::timeout(TIMEOUT, Box::pin(has_version_of(deps, &row, key))).await {
-        Ok(Ok(found)) => return Ok(found),
+    let Some(row) = row.filter(|row| !row.is_external) else { return Ok(None) };
+    let is_current = row.head.as_ref().is_some_and(|head| head.key == key);
+    let finding =
+        if is_current { HeadCheck::Missing(key.to_owned()) } else { HeadCheck::Moved(key.to_owned()) };
+    let error = match tokio::time::timeout(TIMEOUT, Box::pin(is_recovered(deps, &row, key))).await {
+        Ok(Ok(recovered)) => return Ok((!recovered).then_some(finding)),
         Ok(Err(StateError::Db(error))) => return Err(error),
         Ok(Err(error)) => error.to_string(),
         Err(elapsed) => elapsed.to_string(),
     };
-    tracing::warn!(workspace.id = %workspace_id, %error, "the newer state could not be read");
-    Ok(false)
+    tracing::warn!(workspace.id = %workspace_id, %error, "the state file could not be read");
+    Ok(Some(finding))
 }
 
-async fn has_version_of(deps: &Deps, row: &StateRow, key: &str) -> Result<bool, StateError> {
+async fn is_recovered(deps: &Deps, row: &StateRow, key: &str) -> Result<bool, StateError> {
+    if let Some(head) = row.head.as_ref().filter(|head| head.key == key) {
+        let blobs = state_stores::service::opened(deps, head.store_id).await?;
+        return Ok(blobs.head(key).await?.is_some());
+    }
+    let keys = [key.to_owned()];
+    let unknown = store::find_last_unknown_key(&deps.db.conn().await?, row.workspace_id, &keys).await?;
+    if unknown.is_none() {
+        // A missing state that another version has replaced.
+        return Ok(true);
+    }
+    // Contents are compared, because any other push also hides a newer file from `check_head`.
     let home = home_of(deps, row).await?;
     let Some(file) = home.blobs.head(key).await? else { return Ok(false) };
     let size_bytes = i64::try_from(file.size_bytes).unwrap_or(i64::MAX);
