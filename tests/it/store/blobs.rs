@@ -385,6 +385,22 @@ async fn a_directory_that_loses_its_root_says_so() {
 }
 
 #[tokio::test]
+async fn a_directory_is_removed_with_its_last_object() {
+    let root = tempfile::tempdir().unwrap();
+    let store = DirectoryStore::new(root.path(), "http://localhost", [1; 32]);
+    let entries = |path: &str| std::fs::read_dir(root.path().join(path)).unwrap().count();
+    let (plan, log) = ("runs/unit/run/1/plan", "runs/unit/run/logs/1");
+    for key in [plan, log] {
+        store.put(key, Bytes::from_static(b"x"), "text/plain").await.unwrap();
+    }
+
+    store.delete(plan).await.unwrap();
+    assert_eq!((entries("runs/unit/run"), entries("runs/unit/run/logs")), (1, 1));
+    store.delete(log).await.unwrap();
+    assert_eq!(entries("runs/unit"), 0);
+}
+
+#[tokio::test]
 async fn a_directory_describes_an_object_that_is_deleted_while_it_is_read() {
     let root = tempfile::tempdir().unwrap();
     let path = root.path().join("lock");

@@ -13,6 +13,10 @@ use crate::platform::ports::{BlobError, BlobHead, check_key};
 
 /// Where files grow before they get their name. No key can contain `~`, so it is out of every key's way.
 const INCOMING: &str = "~incoming";
+/// Directories up to this depth, such as `runs/UNIT`, stay when they are empty, because many writers share them.
+const KEPT_DEPTH: usize = 2;
+/// A deletion can remove an empty directory just after a writer has created it.
+const NAMING_RETRIES: usize = 3;
 
 pub(super) fn put(root: &Path, key: &str, bytes: &[u8]) -> Result<(), BlobError> {
     let mut incoming = Incoming::begin(root, key)?;
@@ -54,19 +58,34 @@ impl Incoming {
         let Self { root, key, path, file, hasher, size_bytes } = self;
         let fault = |error| store_error(&root, &key, &error);
         file.as_file().sync_all().map_err(fault)?;
-        let parents: Vec<&Path> = path.ancestors().skip(1).take_while(|ancestor| *ancestor != root).collect();
-        for parent in parents.into_iter().rev() {
-            ensure_directory(parent).map_err(fault)?;
-        }
-        match file.persist_noclobber(&path) {
-            Ok(_) => sync_parent(&path).map_err(fault),
-            Err(refused) if refused.error.kind() == ErrorKind::AlreadyExists => {
+        match name(file, &root, &path) {
+            Ok(()) => sync_parent(&path).map_err(fault),
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => {
                 let sha256 = hasher.finish();
                 let same = head(&root, &key)?
                     .is_some_and(|head| head.size_bytes == size_bytes && head.sha256 == Some(sha256));
                 if same { Ok(()) } else { Err(BlobError::Conflict(key)) }
             }
-            Err(refused) => Err(fault(refused.error)),
+            Err(error) => Err(fault(error)),
+        }
+    }
+}
+
+/// Moves the file to `path`, unless that exists.
+fn name(mut file: tempfile::NamedTempFile, root: &Path, path: &Path) -> io::Result<()> {
+    let parents: Vec<&Path> = path.ancestors().skip(1).take_while(|ancestor| *ancestor != root).collect();
+    let mut retries = 0..NAMING_RETRIES;
+    loop {
+        let error = match parents.iter().rev().try_for_each(|parent| ensure_directory(parent)) {
+            Ok(()) => {
+                let Err(refused) = file.persist_noclobber(path) else { return Ok(()) };
+                file = refused.file;
+                refused.error
+            }
+            Err(error) => error,
+        };
+        if error.kind() != ErrorKind::NotFound || retries.next().is_none() {
+            return Err(error);
         }
     }
 }
@@ -135,10 +154,17 @@ pub(super) fn list_after(
 
 pub(super) fn delete(root: &Path, key: &str) -> Result<(), BlobError> {
     match fs::remove_file(path_of(root, key)?) {
-        Ok(()) => Ok(()),
-        Err(error) if is_absent(&error) => require_root(root),
-        Err(error) => Err(store_error(root, key, &error)),
+        Ok(()) => {}
+        Err(error) if is_absent(&error) => return require_root(root),
+        Err(error) => return Err(store_error(root, key, &error)),
     }
+    // The empty directories of a run would take more space than everything that is kept of it.
+    for parent in Path::new(key).ancestors().skip(1) {
+        if parent.components().count() <= KEPT_DEPTH || fs::remove_dir(root.join(parent)).is_err() {
+            break;
+        }
+    }
+    Ok(())
 }
 
 fn path_of(root: &Path, key: &str) -> Result<PathBuf, BlobError> {
