@@ -24,9 +24,6 @@ pub mod estate;
 #[cfg(feature = "store")]
 pub mod leases;
 #[cfg(feature = "store")]
-#[doc(hidden)]
-pub use crate::targets::objects;
-#[cfg(feature = "store")]
 pub mod overviews;
 #[cfg(feature = "store")]
 #[doc(hidden)]

@@ -2,12 +2,12 @@
 
 use serde::Serialize;
 
-use super::objects;
 use crate::Deps;
 use crate::delivery::runs::retention::{self, ProposedRetention, RetentionEffect};
 use crate::delivery::runs::{RunError, sweeps};
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::config::{self, registry};
+use crate::targets::objects;
 
 /// What retention would remove, in all business units.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]

@@ -126,7 +126,7 @@ async fn the_sweep_deletes_objects_that_were_unused_for_30_days() {
     plane.advance(2 * DAY).await;
 
     assert_eq!(downloads::service::sweep(&reconciler).await.unwrap(), 2);
-    plumbline_core::orchestration::objects::sweep(&reconciler).await.unwrap();
+    plumbline_core::targets::objects::sweep(&reconciler).await.unwrap();
     assert_eq!([exists(plane, &used).await, exists(plane, &unused).await], [true, false]);
     assert_eq!(plane.count("SELECT count(*) FROM cached_downloads").await, 1);
 }

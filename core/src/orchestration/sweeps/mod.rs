@@ -26,7 +26,7 @@ use crate::platform::sweep_failures::describe;
 use crate::platform::{audit, downloads, idempotency, rate_limits, rekeys, tasks};
 use crate::provisioning::instances;
 use crate::state_backend::{resources, tfstates};
-use crate::targets::issuer_keys;
+use crate::targets::{issuer_keys, objects};
 
 /// What became of one sweep.
 #[derive(Clone, Debug)]
@@ -145,7 +145,7 @@ fn all<'a>(deps: &'a Deps, launcher: &'a dyn Launcher) -> Vec<Sweep<'a>> {
         retention("modules.retention", modules::sweeps::delete_orphans(deps)),
         retention("runs.secret_copies", runs::sweeps::purge_copies(deps)),
         // After the sweeps that delete the objects' rows.
-        retention("objects.removal", super::objects::sweep(deps)),
+        retention("objects.removal", objects::sweep(deps)),
         sweep("evidence.refresh", crate::delivery::evidence::refresh(deps)),
         sweep("estate.samples", estate::sweeps::sample(deps)),
         retention("estate.retention", async { estate::sweeps::purge(deps).await.map(rows) }),

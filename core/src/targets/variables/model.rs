@@ -350,6 +350,7 @@ pub struct EffectiveVariable {
 
 /// The variables passed to Terraform, after precedence is applied.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
+#[schema(as = EffectiveVariablesRecord)]
 pub struct EffectiveVariables {
     /// Terraform variables, then environment variables, each sorted by key.
     pub items: Vec<EffectiveVariable>,

@@ -169,7 +169,7 @@ async fn create_workspace_variable(
 /// List a workspace's effective variables, with each variable's source and the values it overrides. Precedence, lowest
 /// first: business unit, variable sets by ascending priority (ties by name), workspace, run.
 #[utoipa::path(get, path = "/workspaces/{id}/variables/effective", tag = "variables", params(("id" = Uuid, Path)),
-    responses((status = 200, body = EffectiveVariables, description = "The variables, sorted by key.")))]
+    responses((status = 200, body = RunVariables, description = "The variables, sorted by key.")))]
 async fn list_effective_variables(
     State(deps): State<Deps>,
     Caller(ctx): Caller,

@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use plumbline_core::delivery::runs::compression;
-use plumbline_core::orchestration::objects;
+use plumbline_core::targets::objects;
 
 use super::*;
 use crate::plane::TestPlane;

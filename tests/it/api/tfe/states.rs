@@ -234,7 +234,7 @@ async fn an_upload_that_its_client_never_finalizes_is_committed_by_the_unlock_or
     assert_eq!(backend.versions().await[0]["serial"], 2);
 
     assert_eq!(sweep(25 * 3600).await, 3, "the rows are deleted");
-    plumbline_core::orchestration::objects::sweep(&reconciler).await.unwrap();
+    plumbline_core::targets::objects::sweep(&reconciler).await.unwrap();
     assert!(!is_staged(&backend, &abandoned).await);
 }
 

@@ -26,9 +26,10 @@ use crate::targets::workspaces::{Workspace, WorkspaceKind, lookups};
 /// Variables that a request may give a run.
 const OWN_MAX: usize = 200;
 
-/// A run's variables.
+/// The variables passed to Terraform, after precedence is applied.
 #[doc(hidden)]
 #[derive(Debug, serde::Serialize, utoipa::ToSchema)]
+#[schema(as = EffectiveVariables)]
 pub struct RunVariables {
     #[serde(flatten)]
     variables: EffectiveVariables,
