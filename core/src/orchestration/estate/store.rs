@@ -151,9 +151,11 @@ pub(super) async fn record(
     query.execute(RECORD_DAYS, &[&unit, &since]).await.map(drop)
 }
 
+// Days expire with the samples, so that an idle sweep does not read them.
 const PURGE: &str = "
-    WITH days AS (DELETE FROM estate_days WHERE day <= (SELECT plumbline_now() AT TIME ZONE 'UTC')::date - $1)
-    DELETE FROM estate_samples WHERE day <= (SELECT plumbline_now() AT TIME ZONE 'UTC')::date - $1";
+    WITH samples AS (DELETE FROM estate_samples WHERE day <= (SELECT plumbline_now() AT TIME ZONE 'UTC')::date - $1 RETURNING day),
+    days AS (DELETE FROM estate_days WHERE EXISTS (SELECT FROM samples) AND day <= (SELECT max(day) FROM samples))
+    SELECT FROM samples";
 
 pub(super) async fn purge(query: &impl Query, kept_days: i32) -> Result<u64, DbError> {
     query.execute(PURGE, &[&kept_days]).await
