@@ -33,7 +33,7 @@ pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
         shell.run(&stack, &format!("{COMMIT} && {APPLY}")).await?;
     }
     shell.run(&stack, r#""$PLUMB" run plan stack && "$PLUMB" run drift stack"#).await?;
-    let objects = server.home().join("objects");
+    let objects = server.home().join("objects/plumbline");
     let blobs = Arc::new(DirectoryStore::new(&objects, "http://127.0.0.1:9/blobs", [0; 32]));
     let history = History { deps: Deps { blobs, ..server.deps()? }, server: &server, objects };
     history.settle().await?;

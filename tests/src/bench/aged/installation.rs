@@ -11,7 +11,7 @@ use plumbline_core::platform::config::registry::SETTINGS;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::secrets::Keyring;
 use reqwest::StatusCode;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::plan_runs::Shell;
 use crate::server::Server;
@@ -21,6 +21,7 @@ const METRICS_TOKEN: &str = "the-metrics-token-of-the-benchmark";
 const WARM_UPS: usize = 5;
 /// The lowest counts, which leaves out occasional work such as renewing a session.
 const SAMPLES: usize = 2;
+const NEWEST_AUDIT_ENTRIES: u32 = 60;
 const SETTLING_PASSES_MAX: usize = 50;
 
 const POSTGRES_SETTINGS: [&str; 3] = [
@@ -64,14 +65,7 @@ impl Installation {
         for (name, value) in
             periods.map(|name| (name, json!(3650))).chain([("metrics.token", json!(METRICS_TOKEN))])
         {
-            let request = server.http.put(format!("{}/api/v1/runtime-config/{name}", server.facts.url));
-            let request = request.bearer_auth(&server.token).header("X-Business-Unit", "default");
-            request
-                .header("If-Match", "*")
-                .json(&json!({ "value": value }))
-                .send()
-                .await?
-                .error_for_status()?;
+            put(&server, &format!("runtime-config/{name}"), json!({ "value": value })).await?;
         }
         let root = tempfile::tempdir()?;
         let (shell, stack) = Shell::with_workspace(&server, root.path()).await?;
@@ -103,6 +97,10 @@ impl Installation {
             .replace(":last", &last.to_string())
             .replace(":runs", &runs.to_string());
         self.server.execute(&script).await.context("cannot grow the database")?;
+        // The newest page of the audit log is the same at every size, whatever earlier measurements have added.
+        for hours in (24..24 + NEWEST_AUDIT_ENTRIES).rev() {
+            put(&self.server, "integrations/drift", json!({ "interval_hours": hours })).await?;
+        }
         self.server.execute("ANALYZE").await?;
         self.settle().await?;
         self.server.execute("VACUUM (ANALYZE, INDEX_CLEANUP ON)").await
@@ -163,4 +161,16 @@ impl Installation {
         let buffers = rows.iter().map(|row| row.get::<_, i64>(0)).sum();
         Ok(Reading { buffers, costliest: costliest.unwrap_or_default() })
     }
+}
+
+async fn put(server: &Server, path: &str, body: Value) -> anyhow::Result<()> {
+    let request = server.http.put(format!("{}/api/v1/{path}", server.facts.url)).bearer_auth(&server.token);
+    request
+        .header("X-Business-Unit", "default")
+        .header("If-Match", "*")
+        .json(&body)
+        .send()
+        .await?
+        .error_for_status()?;
+    Ok(())
 }
