@@ -278,8 +278,10 @@ async fn a_repeated_tick_skips_only_the_retention_sweeps() {
         let done = plumbline_reconciler::tick(&deps, &FakeLauncher::default(), &fine(), &pace).await;
         Vec::from_iter(done.sweeps.iter().map(|sweep| sweep.name))
     };
-    let (retention, others): (Vec<_>, Vec<_>) =
-        tick().await.into_iter().partition(|name| name.ends_with(".retention"));
+    let (retention, others): (Vec<_>, Vec<_>) = tick()
+        .await
+        .into_iter()
+        .partition(|name| name.ends_with(".retention") || *name == "runs.compression");
     assert!(retention.contains(&"runs.retention") && others.contains(&"tasks.leases"));
     assert_eq!(tick().await, others);
 }

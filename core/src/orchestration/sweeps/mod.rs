@@ -143,9 +143,9 @@ fn all<'a>(deps: &'a Deps, launcher: &'a dyn Launcher) -> Vec<Sweep<'a>> {
         retention("runs.compression", runs::compression::sweep(deps)),
         retention("downloads.retention", downloads::service::sweep(deps)),
         retention("modules.retention", modules::sweeps::delete_orphans(deps)),
-        retention("runs.secret_copies", runs::sweeps::purge_copies(deps)),
+        retention("secret_copies.retention", runs::sweeps::purge_copies(deps)),
         // After the sweeps that delete the objects' rows.
-        retention("objects.removal", objects::sweep(deps)),
+        retention("objects.retention", objects::sweep(deps)),
         sweep("evidence.refresh", crate::delivery::evidence::refresh(deps)),
         sweep("estate.samples", estate::sweeps::sample(deps)),
         retention("estate.retention", async { estate::sweeps::purge(deps).await.map(rows) }),
