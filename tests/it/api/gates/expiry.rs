@@ -81,6 +81,25 @@ async fn each_kind_of_run_has_its_period_and_needed_runs_stay() {
 }
 
 #[tokio::test]
+async fn a_run_that_cannot_expire_does_not_hold_back_its_batch() {
+    let mut world = WorkspaceFixture::new().await;
+    let (failing, other) = (unchanged(&world, "drift").await, unchanged(&world, "drift").await);
+    unchanged(&world, "drift").await;
+    world
+        .run_sql(&format!(
+            "ALTER TABLE runs ADD CONSTRAINT fault CHECK (id <> '{failing}' OR details_expired_at IS NULL)"
+        ))
+        .await;
+
+    sweep_after(&mut world, 8).await;
+    assert_eq!(expired(&world).await, [other.as_str()]);
+
+    world.run_sql("ALTER TABLE runs DROP CONSTRAINT fault").await;
+    sweep_after(&mut world, 0).await;
+    assert_eq!(expired(&world).await, [failing, other]);
+}
+
+#[tokio::test]
 async fn an_expired_run_keeps_its_record_and_says_that_the_details_expired() {
     let mut world = WorkspaceFixture::new().await;
     world.set_gate(GateKind::Policy, GateMode::Warn).await;

@@ -55,16 +55,25 @@ macro_rules! due {
     };
 }
 
-const LOCK_DUE: &str = concat!(due!(), " LIMIT $3 FOR NO KEY UPDATE SKIP LOCKED");
+// Passes over the runs that another sweep is expiring.
+const LIST_DUE: &str = concat!(due!(), " LIMIT $3 FOR NO KEY UPDATE SKIP LOCKED");
 
 /// The oldest runs of a kind whose retention period has ended.
-pub(crate) async fn lock_due(
+pub(crate) async fn list_due(
     query: &impl Query,
     kind: &str,
     days: i32,
     limit: i64,
 ) -> Result<Vec<RunId>, DbError> {
-    Ok(query.query(LOCK_DUE, &[&kind, &days, &limit]).await?.iter().map(|row| row.get(0)).collect())
+    Ok(query.query(LIST_DUE, &[&kind, &days, &limit]).await?.iter().map(|row| row.get(0)).collect())
+}
+
+const LOCK: &str =
+    "SELECT id FROM runs WHERE id = ANY ($1) AND details_expired_at IS NULL FOR NO KEY UPDATE SKIP LOCKED";
+
+/// Locks those of the runs that have not expired and that no other transaction holds.
+pub(crate) async fn lock(query: &impl Query, runs: Vec<RunId>) -> Result<Vec<RunId>, DbError> {
+    Ok(query.query(LOCK, &[&runs]).await?.iter().map(|row| row.get(0)).collect())
 }
 
 const SAMPLE_DUE: &str = concat!(

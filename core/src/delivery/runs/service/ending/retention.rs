@@ -10,10 +10,12 @@ use serde::{Deserialize, Serialize};
 use crate::Deps;
 use crate::delivery::runs::RunError;
 use crate::delivery::runs::store::retention as store;
+use crate::formats::ids::RunId;
 use crate::formats::protocol::ArtifactKind;
 use crate::platform::config::{self, Setting, registry};
 use crate::platform::db::{DbError, Query};
 use crate::platform::limits::Limits;
+use crate::platform::sweep_failures;
 
 /// Objects of one kind that one sweep deletes, and executors.
 const ROWS_PER_SWEEP: i64 = 2_000;
@@ -183,20 +185,33 @@ fn longer(days: i32, other: i32) -> i32 {
 }
 
 async fn expire(deps: &Deps, kind: &str, days: i32) -> Result<u64, DbError> {
-    let mut conn = deps.db.conn().await?;
     let (began, mut deleted) = (Instant::now(), 0);
     while began.elapsed() < TIME_PER_KIND {
-        // Outside a transaction, this only checks for work.
-        if store::lock_due(&conn, kind, days, 1).await?.is_empty() {
+        let due = store::list_due(&deps.db.conn().await?, kind, days, sweep_failures::limit(RUNS_PER_BATCH))
+            .await?;
+        if due.is_empty() {
             break;
         }
-        let tx = conn.begin().await?;
-        let due = store::lock_due(&tx, kind, days, RUNS_PER_BATCH).await?;
-        let (needed, expired) = store::split_needed(&tx, due).await?;
-        store::postpone(&tx, needed, days).await?;
-        deleted += store::expire(&tx, expired).await?;
-        tx.commit().await?;
+        let Ok(count) = Box::pin(expire_runs(deps, due.clone(), days)).await else {
+            // One at a time, to find and pass over the runs that fail.
+            for run in due {
+                let work = expire_runs(deps, vec![run], days);
+                deleted += sweep_failures::attempt(format!("run {run}"), work).await.unwrap_or(0);
+            }
+            break;
+        };
+        deleted += count;
     }
+    Ok(deleted)
+}
+
+async fn expire_runs(deps: &Deps, due: Vec<RunId>, days: i32) -> Result<u64, DbError> {
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    let (needed, expired) = store::split_needed(&tx, store::lock(&tx, due).await?).await?;
+    store::postpone(&tx, needed, days).await?;
+    let deleted = store::expire(&tx, expired).await?;
+    tx.commit().await?;
     Ok(deleted)
 }
 
