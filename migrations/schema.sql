@@ -104,16 +104,23 @@ CREATE OR REPLACE FUNCTION public.audit_page(size integer, only_chain uuid, work
  SET jit TO 'off'
 AS $function$
 DECLARE
-    -- One condition for each index that can serve the request. $1 is the chain.
+    -- The entries of one index range. $1 is the chain.
+    scan CONSTANT text := '(SELECT * FROM audit_entries WHERE %s AND created_at BETWEEN $2 AND $3 ORDER BY created_at DESC)';
+    kind CONSTANT text := $key$audit_key(chain_id, action || ' ' || resource_type)$key$;
+    -- The condition of the narrowest index that has one range for each kind.
+    split_key text := coalesce(
+        'audit_key(workspace_id, user_id::text) = ' || quote_literal(audit_key(workspace, actor::text)),
+        'workspace_id = ' || quote_literal(workspace),
+        'user_id IS NOT NULL AND audit_key(chain_id, user_id::text) = audit_key($1, ' || quote_literal(actor) || ')',
+        CASE WHEN resource_type IS NOT NULL THEN $key$audit_key(chain_id, 'kind') = audit_key($1, 'kind')$key$ END);
+    -- One condition for each single range that can serve the request.
     keys text[] := array_remove(ARRAY[
         'run_id = ' || quote_literal(run),
-        'chain_id = $1 AND workspace_id = ' || quote_literal(workspace),
         'audit_key(chain_id, resource_id) = audit_key($1, ' || quote_literal(resource) || ')',
-        'user_id IS NOT NULL AND audit_key(chain_id, user_id::text) = audit_key($1, ' || quote_literal(actor) || ')',
-        'audit_key(chain_id, action) = audit_key($1, ' || quote_literal(action) || ')',
-        'audit_key(chain_id, resource_type) = audit_key($1, ' || quote_literal(resource_type) || ')'], NULL);
-    best text := coalesce(keys[1], $key$audit_key(chain_id, '') = audit_key($1, '')$key$);
-    key text;
+        CASE WHEN split_key IS NULL THEN 'audit_key(chain_id, action) = audit_key($1, ' || quote_literal(action) || ')' END], NULL);
+    sources text[];
+    source text;
+    best text;
     chain uuid;
     reached timestamptz;
     oldest timestamptz;
@@ -128,22 +135,36 @@ BEGIN
     FOR chain IN
         SELECT only_chain WHERE only_chain IS NOT NULL UNION ALL SELECT chain_id FROM audit_heads WHERE only_chain IS NULL
     LOOP
+        sources := ARRAY(SELECT format(scan, key) FROM unnest(keys) key);
+        -- Postgres merges the ranges of the wanted kinds, and reads only as much of each as the page needs.
+        IF split_key IS NOT NULL AND run IS NULL THEN
+            EXECUTE format('WITH RECURSIVE present AS (
+                    (%1$s ORDER BY 1 LIMIT 1)
+                    UNION ALL
+                    SELECT next.* FROM present p, LATERAL (%1$s AND %2$s > p.kind ORDER BY 1 LIMIT 1) next)
+                SELECT string_agg(format($2, $3 || quote_literal(kind)), '' UNION ALL '') FROM present
+                WHERE chain_id = $1 AND ($4 IS NULL OR action = $4) AND ($5 IS NULL OR resource_type = $5) AND action <> ALL ($6)',
+                format('SELECT %s AS kind, chain_id, action, resource_type FROM audit_entries WHERE %s', kind, split_key), kind)
+                INTO source USING chain, scan, format('%s AND %s = ', split_key, kind), action, resource_type, excluded_actions;
+            CONTINUE WHEN source IS NULL;
+            sources := sources || source;
+        END IF;
+        best := coalesce(sources[1], format(scan, $key$audit_key(chain_id, '') = audit_key($1, '')$key$));
         -- Of several filters, follow the rarest: the one whose first page reaches furthest back.
-        IF cardinality(keys) > 1 AND run IS NULL THEN
+        IF cardinality(sources) > 1 AND run IS NULL THEN
             oldest := 'infinity';
-            FOREACH key IN ARRAY keys LOOP
-                EXECUTE 'SELECT created_at FROM audit_entries WHERE ' || key
-                    || ' AND created_at BETWEEN $2 AND $3 ORDER BY created_at DESC OFFSET $4 LIMIT 1'
+            FOREACH source IN ARRAY sources LOOP
+                EXECUTE 'SELECT created_at FROM (' || source || ') e ORDER BY created_at DESC OFFSET $4 LIMIT 1'
                     INTO reached USING chain, since, until, size;
                 IF reached IS NULL OR reached < oldest THEN
-                    best := key;
+                    best := source;
                     oldest := reached;
                 END IF;
                 EXIT WHEN reached IS NULL;
             END LOOP;
         END IF;
-        EXECUTE 'SELECT ARRAY(SELECT e FROM audit_entries e WHERE ' || best || ' AND created_at BETWEEN $2 AND $3
-            AND (chain_id = $1 AND ($5 IS NULL OR workspace_id = $5) AND ($6 IS NULL OR run_id = $6)
+        EXECUTE 'SELECT ARRAY(SELECT ROW(e.*)::audit_entries FROM (' || best || ') e
+            WHERE (chain_id = $1 AND ($5 IS NULL OR workspace_id = $5) AND ($6 IS NULL OR run_id = $6)
                 AND ($7 IS NULL OR user_id = $7) AND ($8 IS NULL OR action = $8) AND ($9 IS NULL OR resource_type = $9)
                 AND ($10 IS NULL OR resource_id = $10) AND action <> ALL ($11)
                 AND (created_at < $3 OR (sequence, chain_id) < ($12, $13))) IS TRUE
@@ -227,9 +248,9 @@ CREATE OR REPLACE FUNCTION public.delete_released_blobs(batch bigint)
 AS $function$
     WITH released AS (
         DELETE FROM released_blobs
-        WHERE id = ANY (ARRAY(SELECT id FROM released_blobs ORDER BY id LIMIT batch FOR UPDATE SKIP LOCKED)) RETURNING *
+        WHERE id = ANY (ARRAY(SELECT id FROM released_blobs ORDER BY id LIMIT batch / 100 FOR UPDATE SKIP LOCKED)) RETURNING *
     ), gone AS (
-        DELETE FROM blobs b USING released r WHERE b.id = r.id RETURNING b.*, r.released_at
+        DELETE FROM blobs b USING released r, unnest(r.blob_ids) listed (id) WHERE b.id = listed.id RETURNING b.*, r.released_at
     )
     INSERT INTO object_removals (key, class, size_bytes, released_at)
     SELECT key,
@@ -237,7 +258,8 @@ AS $function$
              WHEN split_part(key, '/', 5) IN ('plan_file', 'working_directory') THEN 'expired'
              WHEN split_part(key, '/', 5) = 'errored_state' THEN 'state'
              ELSE 'artifact' END,
-        size_bytes, greatest(released_at, CASE WHEN committed_at IS NULL THEN created_at + interval '1 day' END)
+        coalesce(stored_bytes, size_bytes),
+        greatest(released_at, CASE WHEN committed_at IS NULL THEN created_at + interval '1 day' END)
     FROM gone ON CONFLICT DO NOTHING
 $function$
 ;
@@ -501,6 +523,14 @@ BEGIN
 END $function$
 ;
 
+CREATE OR REPLACE FUNCTION public.release_blobs(ids uuid[])
+ RETURNS void
+ LANGUAGE sql
+AS $function$
+    INSERT INTO released_blobs (blob_ids) SELECT ids[n : n + 99] FROM generate_series(1, cardinality(ids), 100) n
+$function$
+;
+
 CREATE OR REPLACE FUNCTION public.release_object(object_key text, store uuid, bytes bigint, has_expired boolean)
  RETURNS void
  LANGUAGE plpgsql
@@ -543,7 +573,8 @@ BEGIN
         has_workspace := EXISTS (SELECT FROM tfstates WHERE workspace_id = OLD.workspace_id);
         PERFORM release_object(format('staging/tfstates/%s/%s.%s', OLD.business_unit_id, OLD.id, extension), NULL, 0, has_workspace)
         FROM unnest(ARRAY['tfstate', 'json']) AS extension;
-        IF NOT EXISTS (SELECT FROM state_uploads WHERE id = OLD.id) THEN
+        -- Not while the workspace exists: after a restore, this can be a newer state than the database knows.
+        IF NOT has_workspace THEN
             PERFORM release_object(OLD.key, NULL, 0, false);
         END IF;
     WHEN 'source_uploads' THEN
@@ -572,13 +603,13 @@ AS $function$
 BEGIN
     CASE TG_TABLE_NAME
     WHEN 'artifacts' THEN
-        INSERT INTO released_blobs (id) SELECT blob_id FROM gone ON CONFLICT DO NOTHING;
+        PERFORM release_blobs(ARRAY(SELECT blob_id FROM gone));
     WHEN 'run_steps' THEN
-        INSERT INTO released_blobs (id) SELECT log_blob_id FROM gone WHERE log_blob_id IS NOT NULL ON CONFLICT DO NOTHING;
+        PERFORM release_blobs(ARRAY(SELECT log_blob_id FROM gone WHERE log_blob_id IS NOT NULL));
     WHEN 'blobs' THEN
         -- Retention deleted these, unless delete_released_blobs has just recorded them.
         INSERT INTO object_removals (key, class, size_bytes, released_at)
-        SELECT key, 'expired', size_bytes,
+        SELECT key, 'expired', coalesce(stored_bytes, size_bytes),
             greatest((SELECT plumbline_now()), CASE WHEN committed_at IS NULL THEN created_at + interval '1 day' END)
         FROM gone ON CONFLICT DO NOTHING;
     END CASE;
@@ -2165,7 +2196,8 @@ CREATE TABLE released_assets (
 );
 
 CREATE TABLE released_blobs (
-    id uuid NOT NULL,
+    id uuid DEFAULT gen_random_uuid() NOT NULL,
+    blob_ids uuid[] NOT NULL,
     released_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     CONSTRAINT released_blobs_pkey PRIMARY KEY (id)
 );
@@ -2674,6 +2706,7 @@ CREATE TABLE sweep_failures (
     item text NOT NULL,
     failures bigint DEFAULT 1 NOT NULL,
     error text NOT NULL,
+    is_external boolean DEFAULT false NOT NULL,
     first_failed_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     retry_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     CONSTRAINT sweep_failures_pkey PRIMARY KEY (sweep, item)
@@ -3105,15 +3138,17 @@ CREATE INDEX audit_checkpoints_unstored ON public.audit_checkpoints USING btree 
 
 CREATE INDEX audit_entries_by_action ON public.audit_entries USING btree (audit_key(chain_id, action), created_at);
 
-CREATE INDEX audit_entries_by_resource ON public.audit_entries USING btree (audit_key(chain_id, resource_id), created_at);
+CREATE INDEX audit_entries_by_kind ON public.audit_entries USING btree (audit_key(chain_id, 'kind'::text), audit_key(chain_id, ((action || ' '::text) || resource_type)), created_at);
 
-CREATE INDEX audit_entries_by_resource_type ON public.audit_entries USING btree (audit_key(chain_id, resource_type), created_at);
+CREATE INDEX audit_entries_by_resource ON public.audit_entries USING btree (audit_key(chain_id, resource_id), created_at);
 
 CREATE INDEX audit_entries_by_time ON public.audit_entries USING btree (audit_key(chain_id, ''::text), created_at);
 
-CREATE INDEX audit_entries_by_user ON public.audit_entries USING btree (audit_key(chain_id, (user_id)::text), created_at) WHERE (user_id IS NOT NULL);
+CREATE INDEX audit_entries_by_user ON public.audit_entries USING btree (audit_key(chain_id, (user_id)::text), audit_key(chain_id, ((action || ' '::text) || resource_type)), created_at) WHERE (user_id IS NOT NULL);
 
-CREATE INDEX audit_entries_by_workspace ON public.audit_entries USING btree (workspace_id, chain_id, created_at) WHERE (workspace_id IS NOT NULL);
+CREATE INDEX audit_entries_by_workspace ON public.audit_entries USING btree (workspace_id, audit_key(chain_id, ((action || ' '::text) || resource_type)), created_at) WHERE (workspace_id IS NOT NULL);
+
+CREATE INDEX audit_entries_by_workspace_user ON public.audit_entries USING btree (audit_key(workspace_id, (user_id)::text), audit_key(chain_id, ((action || ' '::text) || resource_type)), created_at) WHERE (audit_key(workspace_id, (user_id)::text) IS NOT NULL);
 
 CREATE INDEX audit_entries_run ON public.audit_entries USING btree (run_id, sequence DESC) WHERE (run_id IS NOT NULL);
 
@@ -3386,6 +3421,8 @@ CREATE INDEX workspaces_by_name ON public.workspaces USING btree (business_unit_
 CREATE INDEX workspaces_helm_release ON public.workspaces USING btree (helm_release) WHERE (helm_release IS NOT NULL);
 
 CREATE UNIQUE INDEX workspaces_identity ON public.workspaces USING btree (business_unit_id, aws_account_id, region, environment, repo_url, tf_working_dir, md5((((var_files)::text || COALESCE(terraform_workspace, ''::text)) || COALESCE((variant)::text, ''::text)))) WHERE ((instance_id IS NULL) AND (proposed_by IS NULL));
+
+CREATE INDEX workspaces_of_active_run ON public.workspaces USING btree (business_unit_id, active_run_id) WHERE (active_run_id IS NOT NULL);
 
 CREATE INDEX workspaces_of_azure_subscription ON public.workspaces USING btree (business_unit_id, azure_subscription_id) WHERE (azure_subscription_id IS NOT NULL);
 
