@@ -106,15 +106,19 @@ impl Installation {
         self.server.execute("VACUUM (ANALYZE, INDEX_CLEANUP ON)").await
     }
 
-    pub(super) async fn request(&self, path: &str, expected: &str) -> anyhow::Result<Reading> {
+    pub(super) async fn get(&self, path: &str) -> reqwest::Result<reqwest::Response> {
         let token = if path == "/metrics" { METRICS_TOKEN } else { self.server.token.as_str() };
+        let request = self.server.http.get(format!("{}{path}", self.server.facts.url));
+        request.bearer_auth(token).header("X-Business-Unit", "default").send().await
+    }
+
+    pub(super) async fn request(&self, path: &str, expected: &str) -> anyhow::Result<Reading> {
         let mut readings = Vec::new();
         for round in 0..WARM_UPS + SAMPLES {
             if round >= WARM_UPS {
                 self.server.execute(RESET).await?;
             }
-            let request = self.server.http.get(format!("{}{path}", self.server.facts.url));
-            let response = request.bearer_auth(token).header("X-Business-Unit", "default").send().await?;
+            let response = self.get(path).await?;
             let status = response.status();
             let body = response.text().await?;
             ensure!(status == StatusCode::OK && body.contains(expected), "{status}: {body:.300}");

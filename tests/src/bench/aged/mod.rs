@@ -40,6 +40,11 @@ pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
     let lines = SHOWN.map(str::to_owned);
     let shown = requests::resolve(&installation.server, &lines).await?;
     let all = requests::resolve(&installation.server, &[requests::all()?, lines.to_vec()].concat()).await?;
+    // Some reads are audited. Both sizes must have entries of these kinds, so that only the history differs.
+    for path in all.keys() {
+        installation.get(path).await?;
+    }
+    installation.grow(1, 300, 34).await?;
     let young = measure(&installation, &all, report).await?;
     installation.grow(1, 300, 334).await?;
     let old = measure(&installation, &all, report).await?;
