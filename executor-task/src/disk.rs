@@ -17,6 +17,8 @@ const SYSTEM_ERRORS: [&str; 3] = ["no space left on device", "disk quota exceede
 const RELAYED: [&str; 2] = ["remote: ", "(remote-exec): "];
 /// Some file systems refuse writes before their last blocks are used.
 const FREE_BYTES_MIN: u128 = 64 << 10;
+/// The executor deletes a few of its own files before it measures.
+const FREE_INODES_MIN: u128 = 16;
 const REMEDY: &str = "Free space on the executor's host, or use an executor profile with more storage.";
 
 /// Puts the cause and its remedy before the error of a step that ran out of storage in one of `directories`.
@@ -52,7 +54,8 @@ fn measure(directory: &Path) -> Option<&'static str> {
     if found.blocks() > 0 && free_bytes < FREE_BYTES_MIN {
         return Some("The executor's disk is full");
     }
-    (found.files() > 0 && found.files_available() == 0).then_some("The executor's disk has no free inodes")
+    (found.files() > 0 && u128::from(found.files_available()) < FREE_INODES_MIN)
+        .then_some("The executor's disk has no free inodes")
 }
 
 fn reported(output: &str) -> Option<&'static str> {
