@@ -106,64 +106,49 @@ AS $function$
 DECLARE
     -- The entries of one index range. $1 is the chain.
     scan CONSTANT text := '(SELECT * FROM audit_entries WHERE %s AND created_at BETWEEN $2 AND $3 ORDER BY created_at DESC)';
-    kind CONSTANT text := $key$audit_key(chain_id, action || ' ' || resource_type)$key$;
+    single_key CONSTANT text := coalesce('run_id = ' || quote_literal(run), $key$audit_key(chain_id, '') = audit_key($1, '')$key$);
     -- The condition of the narrowest index that has one range for each kind.
-    split_key text := coalesce(
+    split_key CONSTANT text := coalesce(
+        'audit_key(workspace_id, resource_id) = ' || quote_literal(audit_key(workspace, resource)),
+        'audit_key(chain_id, resource_id) = audit_key($1, ' || quote_literal(resource) || ')',
         'audit_key(workspace_id, user_id::text) = ' || quote_literal(audit_key(workspace, actor::text)),
         'workspace_id = ' || quote_literal(workspace),
         'user_id IS NOT NULL AND audit_key(chain_id, user_id::text) = audit_key($1, ' || quote_literal(actor) || ')',
-        CASE WHEN resource_type IS NOT NULL THEN $key$audit_key(chain_id, 'kind') = audit_key($1, 'kind')$key$ END);
-    -- One condition for each single range that can serve the request.
-    keys text[] := array_remove(ARRAY[
-        'run_id = ' || quote_literal(run),
-        'audit_key(chain_id, resource_id) = audit_key($1, ' || quote_literal(resource) || ')',
-        CASE WHEN split_key IS NULL THEN 'audit_key(chain_id, action) = audit_key($1, ' || quote_literal(action) || ')' END], NULL);
-    sources text[];
+        $key$audit_key(chain_id, 'kind') = audit_key($1, 'kind')$key$);
+    kind CONSTANT text := format($key$audit_key(chain_id, action || ' ' || resource_type%s)$key$,
+        CASE WHEN resource IS NOT NULL THEN $key$ || coalesce(user_id::text, '')$key$ END);
+    is_split boolean;
     source text;
-    best text;
     chain uuid;
-    reached timestamptz;
-    oldest timestamptz;
     matches audit_entries[];
     page audit_entries[] := '{}';
 BEGIN
-    IF action = ANY (excluded_actions) THEN
-        RETURN;
-    END IF;
     since := coalesce(since, '-infinity');
     until := coalesce(until, 'infinity');
     FOR chain IN
         SELECT only_chain WHERE only_chain IS NOT NULL UNION ALL SELECT chain_id FROM audit_heads WHERE only_chain IS NULL
     LOOP
-        sources := ARRAY(SELECT format(scan, key) FROM unnest(keys) key);
+        source := format(scan, single_key);
+        is_split := run IS NULL AND num_nonnulls(workspace, actor, action, resource_type, resource) > 0;
+        -- Merging nearly all kinds is slow to plan, so it is left for when the newest entries cannot fill the page.
+        IF run IS NULL AND NOT is_split AND excluded_actions <> '{}' THEN
+            EXECUTE 'SELECT count(*) = 4 * $4 AND count(*) FILTER (WHERE action <> ALL ($5) AND created_at < $3) <= $4
+                     FROM (' || source || ' LIMIT 4 * $4) e' INTO is_split USING chain, since, until, size, excluded_actions;
+        END IF;
         -- Postgres merges the ranges of the wanted kinds, and reads only as much of each as the page needs.
-        IF split_key IS NOT NULL AND run IS NULL THEN
+        IF is_split THEN
             EXECUTE format('WITH RECURSIVE present AS (
                     (%1$s ORDER BY 1 LIMIT 1)
                     UNION ALL
                     SELECT next.* FROM present p, LATERAL (%1$s AND %2$s > p.kind ORDER BY 1 LIMIT 1) next)
                 SELECT string_agg(format($2, $3 || quote_literal(kind)), '' UNION ALL '') FROM present
-                WHERE chain_id = $1 AND ($4 IS NULL OR action = $4) AND ($5 IS NULL OR resource_type = $5) AND action <> ALL ($6)',
-                format('SELECT %s AS kind, chain_id, action, resource_type FROM audit_entries WHERE %s', kind, split_key), kind)
-                INTO source USING chain, scan, format('%s AND %s = ', split_key, kind), action, resource_type, excluded_actions;
+                WHERE chain_id = $1 AND ($4 IS NULL OR action = $4) AND ($5 IS NULL OR resource_type = $5) AND action <> ALL ($6)
+                  AND ($7 IS NULL OR user_id = $7)',
+                format('SELECT %s AS kind, chain_id, action, resource_type, user_id FROM audit_entries WHERE %s', kind, split_key), kind)
+                INTO source USING chain, scan, format('%s AND %s = ', split_key, kind), action, resource_type, excluded_actions, actor;
             CONTINUE WHEN source IS NULL;
-            sources := sources || source;
         END IF;
-        best := coalesce(sources[1], format(scan, $key$audit_key(chain_id, '') = audit_key($1, '')$key$));
-        -- Of several filters, follow the rarest: the one whose first page reaches furthest back.
-        IF cardinality(sources) > 1 AND run IS NULL THEN
-            oldest := 'infinity';
-            FOREACH source IN ARRAY sources LOOP
-                EXECUTE 'SELECT created_at FROM (' || source || ') e ORDER BY created_at DESC OFFSET $4 LIMIT 1'
-                    INTO reached USING chain, since, until, size;
-                IF reached IS NULL OR reached < oldest THEN
-                    best := source;
-                    oldest := reached;
-                END IF;
-                EXIT WHEN reached IS NULL;
-            END LOOP;
-        END IF;
-        EXECUTE 'SELECT ARRAY(SELECT ROW(e.*)::audit_entries FROM (' || best || ') e
+        EXECUTE 'SELECT ARRAY(SELECT ROW(e.*)::audit_entries FROM (' || source || ') e
             WHERE (chain_id = $1 AND ($5 IS NULL OR workspace_id = $5) AND ($6 IS NULL OR run_id = $6)
                 AND ($7 IS NULL OR user_id = $7) AND ($8 IS NULL OR action = $8) AND ($9 IS NULL OR resource_type = $9)
                 AND ($10 IS NULL OR resource_id = $10) AND action <> ALL ($11)
@@ -548,6 +533,27 @@ BEGIN
     END IF;
     INSERT INTO evidence_changes (subject_id)
     SELECT DISTINCT subject FROM unnest(subjects) AS subject WHERE subject IS NOT NULL ON CONFLICT DO NOTHING;
+    RETURN NULL;
+END $function$
+;
+
+CREATE OR REPLACE FUNCTION public.record_run_kind()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'public', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+BEGIN
+    IF TG_TABLE_NAME = 'workspaces' THEN
+        DELETE FROM workspace_run_kinds WHERE workspace_id = OLD.id;
+    ELSE
+        INSERT INTO workspace_run_kinds SELECT NEW.status, NEW.command, NEW.trigger_source, NEW.workspace_id
+        WHERE NOT EXISTS (
+            SELECT FROM workspace_run_kinds
+            WHERE (status, command, trigger_source, workspace_id) = (NEW.status, NEW.command, NEW.trigger_source, NEW.workspace_id));
+    END IF;
     RETURN NULL;
 END $function$
 ;
@@ -3203,6 +3209,13 @@ CREATE TABLE workspace_evidence (
     CONSTRAINT workspace_evidence_pkey PRIMARY KEY (workspace_id)
 );
 
+CREATE TABLE workspace_run_kinds (
+    status text NOT NULL,
+    command text NOT NULL,
+    trigger_source text NOT NULL,
+    workspace_id uuid NOT NULL
+);
+
 CREATE TABLE workspaces (
     id uuid NOT NULL,
     business_unit_id uuid NOT NULL,
@@ -3318,17 +3331,17 @@ CREATE INDEX artifacts_blob ON public.artifacts USING btree (blob_id);
 
 CREATE INDEX audit_checkpoints_unstored ON public.audit_checkpoints USING btree (sequence) WHERE (stored_at IS NULL);
 
-CREATE INDEX audit_entries_by_action ON public.audit_entries USING btree (audit_key(chain_id, action), created_at);
-
 CREATE INDEX audit_entries_by_kind ON public.audit_entries USING btree (audit_key(chain_id, 'kind'::text), audit_key(chain_id, ((action || ' '::text) || resource_type)), created_at);
 
-CREATE INDEX audit_entries_by_resource ON public.audit_entries USING btree (audit_key(chain_id, resource_id), created_at);
+CREATE INDEX audit_entries_by_resource ON public.audit_entries USING btree (audit_key(chain_id, resource_id), audit_key(chain_id, (((action || ' '::text) || resource_type) || COALESCE((user_id)::text, ''::text))), created_at);
 
 CREATE INDEX audit_entries_by_time ON public.audit_entries USING btree (audit_key(chain_id, ''::text), created_at);
 
 CREATE INDEX audit_entries_by_user ON public.audit_entries USING btree (audit_key(chain_id, (user_id)::text), audit_key(chain_id, ((action || ' '::text) || resource_type)), created_at) WHERE (user_id IS NOT NULL);
 
 CREATE INDEX audit_entries_by_workspace ON public.audit_entries USING btree (workspace_id, audit_key(chain_id, ((action || ' '::text) || resource_type)), created_at) WHERE (workspace_id IS NOT NULL);
+
+CREATE INDEX audit_entries_by_workspace_resource ON public.audit_entries USING btree (audit_key(workspace_id, resource_id), audit_key(chain_id, (((action || ' '::text) || resource_type) || COALESCE((user_id)::text, ''::text))), created_at) WHERE (audit_key(workspace_id, resource_id) IS NOT NULL);
 
 CREATE INDEX audit_entries_by_workspace_user ON public.audit_entries USING btree (audit_key(workspace_id, (user_id)::text), audit_key(chain_id, ((action || ' '::text) || resource_type)), created_at) WHERE (audit_key(workspace_id, (user_id)::text) IS NOT NULL);
 
@@ -3604,6 +3617,8 @@ CREATE UNIQUE INDEX variables_key ON public.variables USING btree (owner_id, key
 
 CREATE INDEX variables_of_owner ON public.variables USING btree (owner_id, id DESC);
 
+CREATE INDEX workspace_run_kinds_by_kind ON public.workspace_run_kinds USING btree (status, command, trigger_source, workspace_id);
+
 CREATE INDEX workspaces_by_name ON public.workspaces USING btree (business_unit_id, lower(name) COLLATE "C", id) WHERE (instance_id IS NULL);
 
 CREATE INDEX workspaces_helm_release ON public.workspaces USING btree (helm_release) WHERE (helm_release IS NOT NULL);
@@ -3684,6 +3699,8 @@ CREATE TRIGGER runs_evidence AFTER INSERT OR DELETE OR UPDATE OF id, workspace_i
 
 CREATE TRIGGER runs_keep_agent_name BEFORE UPDATE OF status ON public.runs FOR EACH ROW WHEN ((new.pool_id IS NOT NULL)) EXECUTE FUNCTION keep_agent_name();
 
+CREATE TRIGGER runs_kind AFTER INSERT OR UPDATE OF status, command, trigger_source, workspace_id ON public.runs FOR EACH ROW EXECUTE FUNCTION record_run_kind();
+
 CREATE TRIGGER runs_not_proposed BEFORE INSERT ON public.runs FOR EACH ROW WHEN (((new.trigger_source <> 'push'::text) AND ((new.command <> 'plan'::text) OR (new.pull_request_id IS NULL)))) EXECUTE FUNCTION refuse_if_proposed();
 
 CREATE TRIGGER runs_pin_pool BEFORE INSERT ON public.runs FOR EACH ROW EXECUTE FUNCTION pin_pool();
@@ -3723,6 +3740,8 @@ CREATE TRIGGER variables_evidence AFTER INSERT OR DELETE OR UPDATE OF owner_id, 
 CREATE TRIGGER workspaces_evidence AFTER INSERT OR DELETE OR UPDATE OF id, business_unit_id, kind, repo_url, repo_ref, state_mode, declares_state ON public.workspaces FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
 
 CREATE TRIGGER workspaces_not_proposed BEFORE UPDATE OF version, locked_at ON public.workspaces FOR EACH ROW WHEN ((new.proposed_by IS NOT NULL)) EXECUTE FUNCTION refuse_if_proposed();
+
+CREATE TRIGGER workspaces_run_kinds AFTER DELETE ON public.workspaces FOR EACH ROW EXECUTE FUNCTION record_run_kind();
 
 CREATE VIEW busy_executors AS
  SELECT x.agent_id

@@ -549,6 +549,10 @@ GRANT SELECT ON outdated_evidence TO plumbline_reconciler;
 GRANT SELECT, INSERT, DELETE ON workspace_evidence, evidence_changes TO plumbline_reconciler;
 GRANT SELECT (workspace_id, run_id) ON gate_baseline_entries TO plumbline_reconciler;
 
+-- Run lists skip the workspaces without runs of a kind.
+REVOKE EXECUTE ON FUNCTION record_run_kind() FROM PUBLIC;
+GRANT SELECT ON workspace_run_kinds TO plumbline_api;
+
 -- The daily samples behind the estate's charts.
 GRANT SELECT ON estate_days TO plumbline_api;
 GRANT SELECT, INSERT, DELETE ON estate_days TO plumbline_reconciler;

@@ -118,40 +118,62 @@ async fn a_cursor_that_is_modified_expired_or_of_another_scope_is_refused() {
     assert!(is_refused(unit, &cursor).await);
 }
 
+/// The filters of `audit_page`, in the order of its parameters: a value that is common, and one that is absent.
+const FILTERS: [(&str, &str, &str); 6] = [
+    ("workspace_id", "md5('true')::uuid", "md5('x')::uuid"),
+    ("run_id", "NULL", "md5('x')::uuid"),
+    ("user_id", "md5('true')::uuid", "md5('x')::uuid"),
+    ("action", "'true'", "'x'"),
+    ("resource_type", "'true'", "'x'"),
+    ("resource_id", "'true'", "'x'"),
+];
+
 #[tokio::test]
-async fn a_filter_without_a_match_does_not_read_the_history() {
+async fn every_combination_of_filters_finds_old_entries_without_reading_the_history() {
     let plane = TestPlane::start().await;
     record(&plane, None, 1).await;
     let conn = plane.db().conn().await.unwrap();
+    // Each common value is in a fifth of the entries, but only the oldest have several. The newest are all excluded.
     let grow = "
-        INSERT INTO audit_entries SELECT chain_id, n, previous_hash, hash, canonical, NULL, md5((n % 5 = 2)::text)::uuid,
-            (n % 5 = 3)::text, (n % 5 = 4)::text, resource_id, md5((n % 5 = 0)::text)::uuid, chain_id,
+        INSERT INTO audit_entries SELECT chain_id, n, previous_hash, hash, canonical, NULL, md5((bits & 1 > 0)::text)::uuid,
+            (bits & 2 > 0)::text, (bits & 4 > 0)::text, (bits & 8 > 0)::text, md5((bits & 16 > 0)::text)::uuid, chain_id,
             details, created_at + n * interval '1 second'
-        FROM audit_entries, generate_series(2, 3000) n; ANALYZE audit_entries";
+        FROM audit_entries, generate_series(2, 9000) n,
+            LATERAL (SELECT CASE WHEN n < 64 THEN n WHEN n < 6000 THEN 1 << (n % 5) ELSE 0 END) chosen (bits);
+        ANALYZE audit_entries";
     tamper(&conn, grow).await;
-    // Each of these is in a fifth of the entries, and no entry has two of them.
-    let common = ["md5('true')::uuid", "NULL", "md5('true')::uuid", "'true'", "'true'"];
-    let id = "md5('x')::uuid";
-    let filters = [id, id, id, "'x'", "'x'", "'x'", "'9000-01-01'", "'2000-01-01'"];
-    for chain in ["NULL", "'00000000-0000-0000-0000-000000000000'"] {
-        let single = filters.into_iter().enumerate().map(|filter| vec![filter]);
-        let pairs = [(0, 2), (0, 3), (0, 4), (2, 3), (2, 4), (3, 4)]
-            .map(|(first, second): (usize, usize)| vec![(first, common[first]), (second, common[second])]);
-        for chosen in single.chain(pairs) {
-            let mut values = ["NULL"; 8];
-            for (place, value) in chosen {
-                values[place] = value;
-            }
-            let (columns, times) = (values[..6].join(","), values[6..].join(","));
-            let explain = format!(
-                "EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON)
-                 SELECT * FROM audit_page(51, {chain}, {columns}, '{{}}', {times}, NULL, NULL)"
+    let absent = (0..6).map(|place| std::array::from_fn(|n| if n == place { FILTERS[n].2 } else { "NULL" }));
+    let common = (0..64)
+        .filter(|set| set & 2 == 0)
+        .map(|set| std::array::from_fn(|n| if (set >> n) & 1 == 1 { FILTERS[n].1 } else { "NULL" }));
+    let cases: Vec<[&str; 6]> = absent.chain(common).collect();
+    for (chain, excluded, since, until) in [
+        ("NULL", "{}", "-infinity", "infinity"),
+        ("'00000000-0000-0000-0000-000000000000'", "{false}", "-infinity", "infinity"),
+        ("NULL", "{true}", "-infinity", "infinity"),
+        ("NULL", "{}", "9000-01-01", "infinity"),
+        ("NULL", "{}", "-infinity", "2000-01-01"),
+    ] {
+        for values in &cases {
+            let page = format!(
+                "SELECT sequence FROM audit_page(5, {chain}, {}, '{excluded}', '{since}', '{until}', NULL, NULL)",
+                values.join(",")
             );
-            // The first call also reads the catalog.
-            conn.batch(&explain).await.unwrap();
+            let conditions = FILTERS
+                .iter()
+                .zip(values)
+                .map(|(it, value)| format!("({} = {value} OR {value} IS NULL)", it.0));
+            let compare = format!(
+                "SELECT ARRAY({page}), ARRAY(SELECT sequence FROM audit_entries WHERE {} AND action <> ALL ('{excluded}')
+                     AND created_at BETWEEN '{since}' AND '{until}' ORDER BY sequence DESC LIMIT 5)",
+                Vec::from_iter(conditions).join(" AND ")
+            );
+            let row = conn.query_one(&compare, &[]).await.unwrap();
+            assert_eq!(row.get::<_, Vec<i64>>(0), row.get::<_, Vec<i64>>(1), "{page}");
+            let explain = format!("EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON) {page}");
             let plans: Value = conn.query_one(&explain, &[]).await.unwrap().get(0);
             let blocks = |name: &str| plans[0]["Plan"][name].as_i64().unwrap();
-            assert!(blocks("Shared Hit Blocks") + blocks("Shared Read Blocks") < 50, "{explain}: {plans}");
+            assert!(blocks("Shared Hit Blocks") + blocks("Shared Read Blocks") < 80, "{page}: {plans}");
         }
     }
 }

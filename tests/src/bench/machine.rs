@@ -42,9 +42,6 @@ depend on the processor or the build profile.
   then 3,000 workspaces. After each step, the sweeps run until they are idle, and the database is vacuumed.
 - The requests are the GET routes of the OpenAPI document with each filter, and `aged/requests.txt`. Routes of a single
   object are measured for workspaces, runs and state versions. There are no pull requests, instances or cloud assets.
-- Known to grow, and not measured: `/audit` with `resource_id` and another filter, or with `exclude_reads` alone after many
-  reads. A run filter over many workspaces without recent matches rises once, to about three buffers per workspace for each
-  combination of status, command and trigger.
 - Each figure is the lower of two, after five executions that let Postgres switch to generic plans.
 - Every request or sweep over its budget is printed with its costliest statement.
 

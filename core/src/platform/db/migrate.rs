@@ -153,6 +153,8 @@ migrations! {
     1179 "agent_pools";
     1180 "agent_queue";
     1181 "warm_executors";
+    1182 "audit_filter_combinations";
+    1183 "workspace_run_kinds";
 }
 
 const CREATE_TABLE: &str = "

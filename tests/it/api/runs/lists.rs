@@ -189,6 +189,30 @@ async fn pages_of_a_long_history_have_every_matching_run_once_and_in_order() {
 }
 
 #[tokio::test]
+async fn old_runs_of_many_workspaces_are_found_behind_the_runs_of_others() {
+    const HISTORY: &str = "
+        INSERT INTO workspaces (id, business_unit_id, name, environment, aws_account_id, region, repo_url, tf_working_dir)
+        SELECT gen_random_uuid(), business_unit_id, 'w' || n, 'prod', 'global', 'global', repo_url, 'w' || n
+        FROM workspaces, generate_series(1, 250) n;
+        INSERT INTO runs (id, business_unit_id, workspace_id, branch, command, status, trigger_source, completed_at)
+        SELECT lpad(n::text, 32, '0')::uuid, business_unit_id, id, 'main', 'plan', 'failed', 'user', now()
+        FROM workspaces, generate_series(1, 300) n WHERE CASE WHEN n <= 3 THEN name = 'w' || n ELSE environment = 'dev' END";
+    let world = WorkspaceFixture::new().await;
+    let conn = world.plane.db().conn().await.unwrap();
+    conn.batch(HISTORY).await.unwrap();
+    let expected = [3, 2, 1].map(|n| uuid::Uuid::from_u128(n).to_string());
+
+    assert_eq!(listed(&world, "environment=prod&status=failed&limit=4").await, expected);
+    conn.batch("UPDATE runs SET status = 'cancelled'").await.unwrap();
+    assert_eq!(listed(&world, "environment=prod&status=cancelled&limit=4").await, expected);
+    assert!(listed(&world, "environment=prod&status=failed&limit=4").await.is_empty());
+
+    conn.batch("DELETE FROM workspaces WHERE environment = 'prod'").await.unwrap();
+    let left = conn.query("SELECT DISTINCT workspace_id FROM workspace_run_kinds", &[]).await.unwrap();
+    assert_eq!(left.len(), 1);
+}
+
+#[tokio::test]
 async fn workspaces_are_filtered_by_their_last_run() {
     let world = WorkspaceFixture::new().await;
     let found = async |word: &str| {

@@ -19,10 +19,15 @@ wanted AS NOT MATERIALIZED (
     -- Runs below the ID $8 pass here and are dropped later, because only the limit ends a scan.
     WHERE ($5::uuid IS NULL OR id < (SELECT $5)) AND ($10::uuid IS NULL OR triggered_by = $10)
       AND (($12::timestamptz IS NULL OR created_at >= $12 OR id < $8::uuid) AND ($13::timestamptz IS NULL OR created_at < $13)) IS TRUE),
+-- `IS TRUE` makes this one scan for each kind, instead of one lookup for each workspace.
+having_kind AS NOT MATERIALIZED (SELECT * FROM workspace_run_kinds WHERE (workspace_id = ANY ($6)) IS TRUE),
+scanned AS MATERIALIZED (
+    SELECT * FROM kinds k WHERE NOT (SELECT are_few FROM ranges) AND ($6 IS NULL OR EXISTS (
+        SELECT FROM having_kind WHERE (status, command, trigger_source) = (k.status, k.command, k.trigger_source) OFFSET 0))),
 -- BETWEEN keeps the trigger in the sort order, so that Postgres cannot filter the primary key instead. It also lowers the
 -- row estimate, so the limit is a subquery: otherwise Postgres would read and sort the whole range.
 of_unit AS (
-    SELECT k.*, r.* FROM kinds k CROSS JOIN LATERAL (
+    SELECT k.*, r.* FROM scanned k CROSS JOIN LATERAL (
         SELECT * FROM (
             SELECT id, $6::uuid[] IS NULL OR workspace_id = ANY ($6) AS is_match, row_number() OVER () = 10 * $7 + 100 AS is_last
             FROM (SELECT r.id, r.workspace_id FROM wanted r
@@ -30,21 +35,23 @@ of_unit AS (
                     AND r.trigger_source BETWEEN k.trigger_source AND k.trigger_source
                   ORDER BY r.trigger_source DESC, r.id DESC LIMIT (SELECT 10 * $7 + 100)) r) r
         WHERE is_match OR is_last LIMIT $7) r
-    WHERE NOT (SELECT are_few FROM ranges) AND ($8 IS NULL OR r.id >= $8)),
--- The kinds to read by workspace: all, or those whose scan stopped while older runs could still enter the page.
-remaining AS (
-    SELECT * FROM kinds WHERE (SELECT are_few FROM ranges)
+    WHERE $8 IS NULL OR r.id >= $8),
+-- The kinds whose scan stopped while older runs could still enter the page.
+unfinished AS MATERIALIZED (
+    SELECT * FROM of_unit k WHERE is_last AND (SELECT count(*) FROM of_unit WHERE is_match AND id >= k.id) < $7),
+remaining AS MATERIALIZED (
+    SELECT w.id AS workspace_id, k.status, k.command, k.trigger_source FROM kinds k JOIN workspaces w ON w.business_unit_id = k.unit
+    WHERE (SELECT are_few FROM ranges) AND w.id = ANY (coalesce($15, $6)) AND ($6 IS NULL OR w.id = ANY ($6))
     UNION ALL
-    SELECT unit, status, command, trigger_source FROM of_unit k
-    WHERE is_last AND (SELECT count(*) FROM of_unit WHERE is_match AND id >= k.id) < $7),
-chosen AS MATERIALIZED (
-    SELECT id, business_unit_id FROM workspaces
-    WHERE id = ANY (coalesce($15, $6)) AND ($6 IS NULL OR id = ANY ($6)) AND EXISTS (SELECT FROM remaining))
+    SELECT w.workspace_id, k.status, k.command, k.trigger_source FROM unfinished k CROSS JOIN LATERAL (
+        SELECT DISTINCT workspace_id FROM having_kind
+        WHERE (status, command, trigger_source) = (k.status, k.command, k.trigger_source)) w
+    JOIN workspaces owner ON owner.id = w.workspace_id AND owner.business_unit_id = k.unit)
 SELECT id FROM of_unit WHERE is_match
 UNION
-SELECT r.id FROM remaining k JOIN chosen w ON w.business_unit_id = k.unit CROSS JOIN LATERAL (
+SELECT r.id FROM remaining k CROSS JOIN LATERAL (
     SELECT r.id FROM wanted r
-    WHERE r.workspace_id = w.id
+    WHERE r.workspace_id = k.workspace_id
       AND r.status = k.status AND r.command = k.command AND r.trigger_source BETWEEN k.trigger_source AND k.trigger_source
     ORDER BY r.trigger_source DESC, r.id DESC LIMIT (SELECT $7)) r
 WHERE $8 IS NULL OR r.id >= $8
