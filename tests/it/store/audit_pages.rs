@@ -173,7 +173,8 @@ async fn every_combination_of_filters_finds_old_entries_without_reading_the_hist
             let explain = format!("EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON) {page}");
             let plans: Value = conn.query_one(&explain, &[]).await.unwrap().get(0);
             let blocks = |name: &str| plans[0]["Plan"][name].as_i64().unwrap();
-            assert!(blocks("Shared Hit Blocks") + blocks("Shared Read Blocks") < 80, "{page}: {plans}");
+            let limit = if plans[0]["Plan"]["Actual Rows"].as_f64() == Some(0.0) { 50 } else { 80 };
+            assert!(blocks("Shared Hit Blocks") + blocks("Shared Read Blocks") < limit, "{page}: {plans}");
         }
     }
 }
