@@ -52,7 +52,7 @@ async fn main() -> ExitCode {
     // Logs go to standard output, where they would corrupt an object.
     let has_logs = !matches!(command, Command::GetObject { .. });
     if has_logs {
-        plumbline_runtime::init_logs(env!("CARGO_PKG_NAME"));
+        plumbline_runtime::init_logs(env!("CARGO_BIN_NAME"));
     }
     let outcome = Box::pin(run(command)).await;
     match &outcome {
