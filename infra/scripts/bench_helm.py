@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Compares the plan of a large chart with Helm's dry run plus `kubectl diff`, prints a Markdown section, and fails over budget.
+"""Compares the plan of a large chart with Helm's dry run plus `kubectl diff`, prints a Markdown table, and fails over budget.
 
 Run it under infra/scripts/kubernetes.sh, which provides the cluster and the paths of Helm and kubectl.
 """
@@ -22,7 +22,6 @@ from typing import Any
 BUDGET = 1.5
 RUNS = 5
 COMPONENTS = 25
-OBJECTS = 200
 CHANGED = 50
 TIMEOUT_SECONDS = 300
 RELEASE = "app"
@@ -100,21 +99,10 @@ subjects: [{ kind: ServiceAccount, name: {{ $name }}, namespace: {{ $.Release.Na
 {{- end }}
 """
 
-SECTION = """\
-## Helm plans
-
-`make bench BENCH=helm` measures only this table.
-
+TABLE = """\
 | Helm | plan phase | `Helm Diff` step | Helm's dry run | `kubectl diff` | plan phase ÷ baseline | budget: ≤ {budget} |
 |---|---|---|---|---|---|---|
 {rows}
-
-- The chart has {objects} objects: Deployments without replicas, Services, ConfigMaps, Secrets, ServiceAccounts, Roles and
-  RoleBindings. It is installed on a real API server on the same machine, and new values change {changed} objects.
-- The baseline is `helm upgrade --install --dry-run=server -o json` plus
-  `kubectl diff --server-side --force-conflicts --field-manager helm` of its manifest.
-- The plan phase lasts from the start of a run's first step to the end of its last, on the emulator with the scan off.
-- Figures are the median of {runs} runs that alternate with the baseline, after one warm-up.
 """
 
 
@@ -244,7 +232,7 @@ def main() -> int:
         ratios.append(plan / (dry_run + diff))
         figures = " | ".join(f"{figure:.2f} s" for figure in seconds)
         rows.append(f"| {major} | {figures} | {ratios[-1]:.2f} | {'met' if ratios[-1] <= BUDGET else '**over**'} |")
-    print(SECTION.format(budget=BUDGET, rows="\n".join(rows), objects=OBJECTS, changed=CHANGED, runs=RUNS), end="")
+    print(TABLE.format(budget=BUDGET, rows="\n".join(rows)), end="")
     return int(max(ratios) > BUDGET)
 
 

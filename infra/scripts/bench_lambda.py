@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures the size and start time of each Lambda package, prints a Markdown section, and fails over budget."""
+"""Measures the size and start time of each Lambda package, prints a Markdown table, and fails over budget."""
 
 import argparse
 import json
@@ -29,24 +29,10 @@ KEY_DOMAINS = [
 NEXT_EVENT = "/2018-06-01/runtime/invocation/next"
 BASELINE = "baseline"
 
-SECTION = """\
-## Lambda packages
-
-`make bench BENCH=lambda` measures only this table. It packages the `release` profile; deployments use `dist`, which adds
-link-time optimization.
-
+TABLE = """\
 | function | zip size | start time | CPU time | budget: ≤ {budget} ms |
 |---|---|---|---|---|
 {rows}
-
-- Start time runs from starting the process until its first request for an event. Figures are the median of {starts}
-  interleaved starts. The baseline is a shell that only sends that request.
-- The functions have their AWS settings: S3, SQS, KMS, ECS, database TLS and a secret in Secrets Manager. `migrate`
-  reads its settings when it is invoked, so they are not part of its start.
-- Fakes of the Lambda runtime API and Secrets Manager listen on loopback, without TLS. On AWS, a cold start also includes
-  loading the package and the HTTPS request for the secret, and a function's CPU share depends on its memory size.
-  Nothing was measured on AWS.
-- On AWS, `outbound` is deployed as a container image instead of its zip archive.
 """
 
 
@@ -184,7 +170,7 @@ def main() -> None:
             over.append(name)
         megabytes = (packages / f"{name}.zip").stat().st_size / 1e6
         rows.append(f"| `{name}` | {megabytes:.1f} MB | {figures} | {'**over**' if name in over else 'met'} |")
-    print(SECTION.format(budget=BUDGET_MS, starts=STARTS, rows="\n".join(rows)), end="")
+    print(TABLE.format(budget=BUDGET_MS, rows="\n".join(rows)), end="")
     if over:
         sys.exit(f"error: start time is over {BUDGET_MS} ms: {', '.join(over)}")
 

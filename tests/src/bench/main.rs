@@ -1,5 +1,5 @@
-//! Measures the budgets of the design and fails over budget. Words on the command line choose groups by their names;
-//! only a whole run writes `tests/src/bench/README.md`.
+//! Measures the group named on the command line, prints its table, and fails over budget. `make bench` runs it once per
+//! group; a new group also needs a heading in `tests/src/bench/README.md`.
 //!
 //! The figure that counts is CPU time of the server's processes, or a ratio to a baseline of the same run: both stay
 //! what they are on a busy machine, wall time does not.
@@ -19,7 +19,6 @@ mod harness;
 mod inventory;
 mod lambda;
 mod login;
-mod machine;
 mod neighbour;
 mod plan_runs;
 mod plans;
@@ -38,67 +37,20 @@ mod terragrunt;
 mod uploads;
 mod warm;
 
-use std::panic::AssertUnwindSafe;
+use std::io::Write as _;
 use std::process::ExitCode;
 
-use futures::FutureExt as _;
+use anyhow::Context as _;
 use harness::Report;
-
-const GROUPS: [&str; 27] = [
-    "policy",
-    "queue",
-    "state",
-    "terraform",
-    "runs",
-    "end-to-end",
-    "warm",
-    "cloud-block",
-    "terragrunt",
-    "push",
-    "scan",
-    "providers",
-    "plans",
-    "audit",
-    "login",
-    "functions",
-    "uploads",
-    "services",
-    "catalog",
-    "emulator",
-    "git",
-    "discovery",
-    "inventory",
-    "grants",
-    "setup",
-    "aged",
-    "growth",
-];
-const DOCUMENT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/bench/README.md");
 
 #[tokio::main]
 async fn main() -> anyhow::Result<ExitCode> {
-    // Cargo adds `--bench`.
-    let wanted: Vec<String> = std::env::args().skip(1).filter(|word| !word.starts_with('-')).collect();
+    let group = std::env::args().nth(1).context("no group is named: run `make bench`")?;
     let mut report = Report::default();
-    let mut broken = false;
-    for group in GROUPS {
-        if !wanted.is_empty() && !wanted.iter().any(|word| group.contains(word.as_str())) {
-            continue;
-        }
-        eprintln!("measuring: {group}");
-        // A panic must not discard the figures of the other groups.
-        let outcome = AssertUnwindSafe(Box::pin(measure(group, &mut report))).catch_unwind().await;
-        if let Err(error) = outcome.unwrap_or_else(|_| Err(anyhow::anyhow!("the benchmark panicked"))) {
-            eprintln!("{group}: {error:#}");
-            report.holds(group, "measured", "failed".into(), format!("{error:#}"), false);
-            broken = true;
-        }
-    }
-    let table = report.table();
-    eprintln!("\n{table}");
-    if wanted.is_empty() && !broken {
-        std::fs::write(DOCUMENT, machine::document(&table))?;
-    }
+    // Only a complete table goes to standard output, from which it is published.
+    let outcome = Box::pin(measure(&group, &mut report)).await;
+    outcome.inspect_err(|_| eprintln!("{}", report.table()))?;
+    std::io::stdout().write_all(report.table().as_bytes())?;
     Ok(if report.is_over() { ExitCode::FAILURE } else { ExitCode::SUCCESS })
 }
 

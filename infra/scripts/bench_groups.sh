@@ -1,0 +1,78 @@
+#!/usr/bin/env bash
+# The binaries, tools and command of each benchmark group, for bench.py.
+#
+#   build GROUP...  builds the release binaries of the groups
+#   measure GROUP   prints the group's Markdown table, and exits with 1 if a row is over budget
+set -euo pipefail
+# shellcheck source=infra/scripts/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+RELEASE=${BIN%/*}/release
+FUNCTIONS=(plumbline-{api,tfstate,signin,webhooks,callback,console,worker,outbound,reconciler,drift})
+# The same for every group: other packages would resolve other features, and their dependencies would be built again.
+PACKAGES=(plumbline-{tests,emulator,executor,cli,server} "${FUNCTIONS[@]}")
+
+build() {
+  local group budgets binaries=()
+  need_cargo
+  for group in "$@"; do
+    case $group in
+      lambda)
+        CARGO_INCREMENTAL=0 PROFILE=release infra/scripts/package.sh
+        continue
+        ;;
+      # With --lambda, the emulator starts only if every function exists.
+      state | runs | uploads | git) binaries+=("${FUNCTIONS[@]}") ;;
+      functions) binaries+=(plumbline-{api,tfstate,reconciler}) ;;
+      inventory) binaries+=(plumbline-worker) ;;
+      providers) binaries+=(plumbline-server) ;;
+    esac
+    binaries+=("${PROGRAMS[@]}")
+  done
+  [ ${#binaries[@]} -gt 0 ] || return 0
+  mapfile -t binaries < <(printf '%s\n' "${binaries[@]}" | sort -u)
+  embed_console
+  budgets=$(CARGO_INCREMENTAL=0 cargo build --locked --release --message-format=json-render-diagnostics \
+    "${PACKAGES[@]/#/--package=}" "${binaries[@]/#/--bin=}" --bench budgets |
+    sed -n 's|.*"executable":"\([^"]*/budgets-[^"/]*\)".*|\1|p')
+  # Started through this link, because `cargo bench` would compile sources that are edited during the run.
+  ln -sfr "$budgets" "$RELEASE/budgets"
+}
+
+measure() {
+  local graphile
+  [ "$1" != lambda ] || exec infra/scripts/bench_lambda.py "${BIN%/*}/lambda"
+  # The release emulator installs the tools, which saves a debug build.
+  BIN=$RELEASE
+  export PLUMBLINE_BIN=$RELEASE
+  use_postgres
+  use_tool terraform
+  "$PLUMBLINE_PG_BIN/postgres" --version
+  case $1 in
+    console) exec infra/scripts/ui.sh bench ;;
+    helm) exec infra/scripts/kubernetes.sh infra/scripts/bench_helm.py "$RELEASE" ;;
+    policy) use_tool conftest ;;
+    scan) use_tool checkov ;;
+    services) use_helm ;;
+    terragrunt) export_tool PLUMBLINE_TEST_TERRAGRUNT terragrunt-1.0 ;;
+    providers)
+      export_tool PLUMBLINE_TEST_AWS_PROVIDER aws-provider
+      export_tool PLUMBLINE_TEST_ARCHIVE_PROVIDER archive-provider
+      ;;
+    queue)
+      command -v pgbench >/dev/null || die "pgbench is missing: install Postgres's client programs (postgresql-contrib)"
+      if graphile=$(tool graphile-worker); then
+        export PLUMBLINE_BENCH_NODE_MODULES=${graphile%/.bin/*}
+      else
+        skip "graphile-worker is unavailable" >&2
+      fi
+      ;;
+  esac
+  exec "$RELEASE/plumbline-emulator" with-postgres --fsync on -- "$RELEASE/budgets" "$1"
+}
+
+case ${1:-}:$# in
+  build:*) build "${@:2}" ;;
+  measure:2) measure "$2" ;;
+  *) die "usage: bench_groups.sh build GROUP... | measure GROUP" ;;
+esac

@@ -1,0 +1,103 @@
+#!/usr/bin/env python3
+"""Tests bench.py in a temporary repository, with the real page and a fake bench_groups.sh."""
+
+import os
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+PAGE = "tests/src/bench/README.md"
+# An environment variable with the name of a group, or `build`, replaces its command.
+FAKE = """#!/bin/sh
+echo "$*" >>target/calls
+[ "$1" = measure ] || { eval "$build"; exit; }
+eval "$(printenv "$2" || echo "echo '| new $2 | met |'")"
+"""
+OVER = "echo '| slow | **over** |'; exit 1"
+INTERRUPT = "echo '| partial | met |'; kill -INT $PPID"
+BOTH = ["build queue state", "measure queue", "measure state"]
+RESUMED = ["build state", "measure state"]
+
+
+class BenchTest(unittest.TestCase):
+    def setUp(self) -> None:
+        # A background job would pass on an ignored SIGINT.
+        signal.signal(signal.SIGINT, signal.default_int_handler)
+        self.root = Path(tempfile.mkdtemp())
+        self.addCleanup(shutil.rmtree, self.root)
+        for path in (PAGE, "infra/scripts/bench.py", ".gitignore"):
+            (self.root / path).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(ROOT / path, self.root / path)
+        (self.root / "infra/scripts/bench_groups.sh").write_text(FAKE)
+        self.shell("chmod +x infra/scripts/*; mkdir target; touch source; git init")
+        self.shell("git config user.name test; git config user.email test@localhost; git add .; git commit -m first")
+
+    def shell(self, command: str) -> str:
+        return subprocess.run(
+            ["sh", "-ec", command], cwd=self.root, env={"PATH": os.environ["PATH"]}, capture_output=True, text=True, check=True
+        ).stdout
+
+    def bench(self, groups: str = "queue state", **variables: str) -> tuple[int, list[str]]:
+        """Returns the exit code and the calls of the fake."""
+        calls = self.root / "target/calls"
+        calls.write_text("")
+        command = [sys.executable, str(self.root / "infra/scripts/bench.py"), *groups.split()]
+        done = subprocess.run(command, env={"PATH": os.environ["PATH"], **variables}, capture_output=True, check=False)
+        self.assertNotIn(b"Traceback", done.stderr)
+        return done.returncode, calls.read_text().splitlines()
+
+    def test_a_group_replaces_only_its_own_figures(self) -> None:
+        before, heading, section = (self.root / PAGE).read_text().partition("(`git`)\n\n")
+        self.assertEqual(self.bench("git"), (0, ["build git", "measure git"]))
+        page = (self.root / PAGE).read_text()
+        origin, table, rest = page.removeprefix(before + heading).split("\n\n", 2)
+        self.assertRegex(origin, rf"^Measured at commit `{self.shell('git rev-parse HEAD')[:8]}` on \d+ cores of ")
+        self.assertEqual([table, rest], ["| new git | met |", section.split("\n\n", 2)[2]])
+
+    def test_the_default_is_every_group_except_lambda(self) -> None:
+        in_rust = re.findall(r'"([a-z-]+)" =>', (ROOT / PAGE).with_name("main.rs").read_text())
+        self.assertCountEqual(self.bench("")[1][1:], [f"measure {group}" for group in [*in_rust, "console", "helm"]])
+        self.assertEqual(self.bench("lambda"), (0, ["build lambda", "measure lambda"]))
+
+    def test_an_unknown_group_builds_nothing(self) -> None:
+        self.assertEqual(self.bench("queue stat"), (2, []))
+
+    def test_a_failed_or_outdated_build_measures_nothing(self) -> None:
+        for build in ("exit 1", "echo edit >source"):
+            self.assertEqual(self.bench(build=build), (1, BOTH[:1]))
+
+    def test_a_resumed_run_keeps_its_verdict_and_the_next_run_measures_again(self) -> None:
+        self.assertEqual(self.bench(queue=OVER, state=INTERRUPT), (130, BOTH))
+        self.assertNotIn("| partial |", self.shell("git diff"))
+        self.shell("git commit -am publish")
+        self.assertEqual(self.bench(), (1, RESUMED))
+        self.assertEqual(self.bench(), (0, BOTH))
+
+    def test_another_selection_does_not_disturb_a_killed_run(self) -> None:
+        self.bench(state="kill -KILL $PPID")
+        self.assertEqual(self.bench("queue"), (0, ["build queue", "measure queue"]))
+        self.assertEqual(self.bench(), (0, RESUMED))
+
+    def test_a_failed_group_is_neither_stored_nor_published(self) -> None:
+        self.assertEqual(self.bench(queue="exit 1"), (1, BOTH))
+        self.shell("git commit -am publish")
+        for failure in ("true", "echo '| a | met |'; exit 1", OVER.replace("1", "143"), OVER.replace("slow", "failed")):
+            self.assertEqual(self.bench(queue=failure), (1, ["build queue", "measure queue"]))
+            self.assertEqual(self.shell("git status --porcelain"), "")
+
+    def test_changed_sources_or_compiler_settings_invalidate_results(self) -> None:
+        for change in ("true", "echo 1 >source", "echo 2 >source", "git commit -am edit", "echo 1 >new", "echo 2 >new"):
+            self.shell(change)
+            self.assertEqual(self.bench(state="exit 1"), (1, BOTH), change)
+        self.assertRegex(self.shell("git diff"), r"\+Measured at .* with local changes")
+        self.assertEqual(self.bench(CARGO_PROFILE_RELEASE_OPT_LEVEL="1"), (0, BOTH))
+
+
+if __name__ == "__main__":
+    unittest.main()
