@@ -115,11 +115,17 @@ fn every_relative_link_and_anchor_resolves() {
 }
 
 #[test]
-fn the_manual_stays_within_its_size_budget() {
-    const BYTES_MAX: u64 = 420_000;
-    let pages = documents().into_iter().filter(|document| document.name.starts_with("docs/"));
-    let bytes: u64 = pages.map(|page| page.path().metadata().expect("a file").len()).sum();
-    assert!(bytes <= BYTES_MAX, "docs/ has {bytes} bytes of Markdown; shorten it to {BYTES_MAX}");
+fn every_guide_stays_within_its_size_limit() {
+    const BYTES_MAX: u64 = 12_000;
+    let is_guide = |name: &str| name.starts_with("docs/") && !name.starts_with("docs/reference/");
+    for guide in documents().iter().filter(|document| is_guide(&document.name)) {
+        let bytes = guide.path().metadata().expect("a file").len();
+        assert!(
+            bytes <= BYTES_MAX,
+            "{} has {bytes} bytes, over {BYTES_MAX}: cover fewer cases, or move rare limits to docs/reference",
+            guide.name
+        );
+    }
 }
 
 #[test]
