@@ -8,6 +8,7 @@ set -euo pipefail
 
 # The version in RHEL 9 and Amazon Linux 2023.
 GLIBC_MAX=2.34
+PACKAGED=("${PROGRAMS[@]}" plumbline-server)
 
 build_in_container() {
   local image program needed
@@ -16,8 +17,8 @@ build_in_container() {
   # shellcheck disable=SC2016
   docker run --rm --user "$(id -u):$(id -g)" --volume "$ROOT:$ROOT" --volume "$target:$target" --workdir "$ROOT" \
     --env PLUMBLINE_CONSOLE_DIR --env "CARGO_TARGET_DIR=$target" --env "CARGO_HOME=$target/cargo" \
-    "$image" bash -c '. infra/scripts/lib.sh && build_programs --profile "$1"' bash "$profile"
-  for program in "${PROGRAMS[@]}"; do
+    "$image" bash -c '. infra/scripts/lib.sh && build_programs "$@"' bash "${options[@]}"
+  for program in "${PACKAGED[@]}"; do
     needed=$(readelf --version-info --wide "$built/$program" | grep -Eo 'GLIBC_[0-9.]+' | sort --version-sort | tail -n 1)
     is_at_most "${needed#GLIBC_}" "$GLIBC_MAX" || die "$program needs $needed, but releases must run on glibc $GLIBC_MAX"
   done
@@ -34,17 +35,18 @@ pack() {
 }
 
 profile=${PROFILE:-local}
+options=(--profile "$profile" --bin plumbline-server)
 output=${BIN%/*}/dist
 target=${BIN%/*}${PORTABLE:+/portable}
 built=$target/${profile/#dev/debug}
 embed_console
-if [ -n "${PORTABLE:-}" ]; then build_in_container; else build_programs --profile "$profile"; fi
+if [ -n "${PORTABLE:-}" ]; then build_in_container; else build_programs "${options[@]}"; fi
 version=$("$built/plumb" --version)
 suffix=${version##* }-linux-$(uname -m)
 
 stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
 mkdir -p "$output"
-pack plumbline "${PROGRAMS[@]}" >"$output/SHA256SUMS"
+pack plumbline "${PACKAGED[@]}" >"$output/SHA256SUMS"
 pack plumb plumb >>"$output/SHA256SUMS"
 say "Wrote plumbline-$suffix.tar.gz, plumb-$suffix.tar.gz and SHA256SUMS to $output."

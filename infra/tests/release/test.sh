@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Tests release.sh with real Docker, docker-registry, gh, Git and Helm, and a fake GitHub API. The images and tarballs
-# hold one line of text, so nothing is compiled.
+# hold one line of text, except in tarball.sh, which runs first.
 set -euo pipefail
 # shellcheck source=infra/tests/lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -90,6 +90,8 @@ pulled_content() {
   docker cp "$container:/content" - | tar -xO
   docker rm "$container" >/dev/null
 }
+
+infra/tests/release/tarball.sh
 
 use_tool docker-registry gh helm skopeo
 use_docker
