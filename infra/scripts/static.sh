@@ -1,32 +1,31 @@
 #!/usr/bin/env bash
 # Runs the static checks of scripts and deployment files. None of the default checks needs a network or a Docker engine.
-# Usage: static.sh [CHECK...]. The check `advisories` downloads the RustSec database, so it runs only when named.
-# ADVISORY_GRACE_DAYS makes it ignore the advisories that were added in that many days (default: 0).
+# Usage: static.sh [CHECK...]. `advisories` (crates) and `npm` (the console's packages) need a network, and run only when named.
+# ADVISORY_GRACE_DAYS makes `advisories` ignore those that were added in that many days (default: 0).
 set -euo pipefail
 # shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=infra/scripts/passed.sh
+. infra/scripts/passed.sh
 need_git
 
-DEFAULT_CHECKS=(scripts secrets workflows dockerfiles compose chart terraform tflint checkov costs)
+DEFAULT_CHECKS=(scripts python secrets workflows dockerfiles compose chart terraform tflint checkov costs)
 # These predate the Python linters.
 UNLINTED_PYTHON=(infra/scripts/fuzz_fixtures.py tests/fixtures/plans)
 CHART=infra/helm/plumbline
 CHART_VALUES=$CHART/ci/test-values.yaml
 
-# `files PATHSPEC...` lists the files that are committed, or that would be by `git add`.
-files() {
-  local path
-  git -C "$ROOT" ls-files -z --cached --others --exclude-standard --deduplicate -- "$@" |
-    while read -r -d '' path; do
-      [ ! -e "$ROOT/$path" ] || say "$path"
-    done
+check_scripts() {
+  local versions
+  versions=$(run_tool shellcheck --version)
+  unless_passed lint_scripts "$versions" .ci/run '*.sh'
 }
 
-check_scripts() {
-  local shell python status=0
-  mapfile -t shell < <(files .ci/run '*.sh')
+lint_scripts() { find . -type f -print0 | xargs -0 "$(tool shellcheck)" --norc --external-sources; }
+
+check_python() {
+  local python status=0
   mapfile -t python < <(files '*.py' "${UNLINTED_PYTHON[@]/#/:!}")
-  run_tool shellcheck --external-sources "${shell[@]}" || status=1
   run_tool ruff check --no-cache "${python[@]}" || status=1
   # Tests need no annotations.
   mapfile -t python < <(files '*.py' ':!tests/it' "${UNLINTED_PYTHON[@]/#/:!}")
@@ -64,6 +63,12 @@ check_chart() {
 }
 
 check_terraform() {
+  local versions
+  versions=$(TF_CLI_CONFIG_FILE=/dev/null CHECKPOINT_DISABLE=1 run_tool terraform version)
+  unless_passed test_terraform "$versions" infra/aws
+}
+
+test_terraform() {
   local mirror directory
   mirror=$(tool aws-provider-6)
   export TF_CLI_CONFIG_FILE=$scratch/terraformrc CHECKPOINT_DISABLE=1 AWS_EC2_METADATA_DISABLED=true
@@ -82,8 +87,15 @@ check_tflint() {
 }
 
 check_checkov() {
-  local options=(--skip-download --quiet --compact)
+  local versions
   export CKV_SKIP_PACKAGE_UPDATE_CHECK=true
+  versions=$(run_tool checkov --version && run_tool helm version)
+  # Checkov always reads the user's configuration.
+  unless_passed scan_deployments "$versions $(cat ~/.checkov.y*ml 2>/dev/null)" infra/aws "$CHART" infra/images/checkov.txt
+}
+
+scan_deployments() {
+  local options=(--skip-download --quiet --compact)
   run_tool checkov "${options[@]}" --framework terraform --directory infra/aws
   # Rendered here, because Checkov passes a chart that it cannot render.
   run_tool helm template plumbline "$CHART" --namespace plumbline --values "$CHART_VALUES" >"$scratch/chart.yaml"
@@ -112,16 +124,29 @@ check_advisories() {
   run_tool cargo-deny check --config "$config" --allow advisory-not-detected advisories
 }
 
+check_npm() {
+  local report=$scratch/audit.json findings
+  use_node
+  # With this level, npm fails only if it cannot audit. Offline, it would report no vulnerabilities.
+  (cd ui && npm audit --json --audit-level none --offline=false --package-lock-only --include={dev,optional,peer}) >"$report" ||
+    die "cannot audit the console's packages"
+  # The range is empty if npm could not list the package's versions, so a fix may exist.
+  findings=$(jq --null-input --raw-output 'input.vulnerabilities[] | select(.severity | IN("high", "critical"))
+    | "\(if .fixAvailable or .range == "" then "error" else "warning" end): \(.name) \(.range) has a \(.severity) vulnerability"' "$report")
+  say "${findings:-No high or critical vulnerabilities.}"
+  ! grep -q ^error <<<"$findings" || die "update these packages; 'npm audit' in ui/ shows the fixes"
+}
+
 [ $# -gt 0 ] || set -- "${DEFAULT_CHECKS[@]}"
 for name; do
-  declare -F "check_$name" >/dev/null || die "unknown check $name: use ${DEFAULT_CHECKS[*]} or advisories"
+  declare -F "check_$name" >/dev/null || die "unknown check $name: use ${DEFAULT_CHECKS[*]}, advisories or npm"
 done
 
 # The checks run on a copy: Terraform writes beside its configuration, and ignored files hold local secrets and state.
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 mkdir "$scratch/tree"
-files | tar --create --verbatim-files-from --files-from - | tar --extract --directory "$scratch/tree"
+copy_files "$scratch/tree"
 cd "$scratch/tree"
 
 failed=()

@@ -2,7 +2,7 @@
 # Builds and tests the web console: `ui.sh COMMAND [ARGUMENT...]`. Every command first brings ui/dist up to date.
 #
 #   build       only builds
-#   check       runs ESLint, Prettier and the type checker
+#   check       runs ESLint, Prettier and the type checker, unless the same files have passed before
 #   test        runs the unit tests
 #   e2e         runs the browser tests against an emulator
 #   seed        fills the running installation of `make up` with example data
@@ -15,6 +15,8 @@
 set -euo pipefail
 # shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=infra/scripts/passed.sh
+. infra/scripts/passed.sh
 
 in_ui() { (cd ui && npm "$@"); }
 
@@ -43,6 +45,14 @@ build() {
   unless_current ui/node_modules/.digest "$(cat ui/package.json ui/package-lock.json | sha256sum)" install_packages
   unless_current ui/dist/.digest "$(sources_digest)" in_ui run build
 } 9<ui >&2
+
+lint_console() {
+  local status=0
+  ln -s "$ROOT/ui/node_modules" ui/
+  in_ui run lint || status=1
+  in_ui run typecheck || status=1
+  return "$status"
+}
 
 use_emulator() {
   if [ -z "${PLUMBLINE_BIN:-}" ]; then
@@ -82,10 +92,8 @@ build
 case $1 in
   build) exit ;;
   check)
-    status=0
-    in_ui run lint || status=1
-    in_ui run typecheck || status=1
-    exit "$status"
+    unless_passed lint_console "$(node --version)" ui docs/openapi.json
+    exit
     ;;
   e2e | screenshot | bench)
     use_emulator
