@@ -66,6 +66,12 @@ cargo-nextest:
       package: cargo-nextest=0.9.132=hb17b654_0
       sha256: { amd64: a77214b86490ccf69d3f3fe90cdd25fb537d9b55a717b9ba86cc1b7ade0e45a1 }
 
+cargo-llvm-cov:
+  sources:
+    - from: conda
+      package: cargo-llvm-cov=0.8.5=hdab8a38_0
+      sha256: { amd64: da399bcf921a37f53f7aa0ef35fe4b82c823356f43b8f5c1f5279067401cfaa4 }
+
 # use_node in infra/scripts/lib.sh prefers a suitable Node.js on PATH.
 node:
   sources:

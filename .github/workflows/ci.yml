@@ -58,10 +58,21 @@ jobs:
       - run: .github/prepare-runner.sh rust tools
       - *restore-dependencies
       - run: infra/scripts/dependency_cache.sh restore
-      - run: infra/scripts/static.sh secrets advisories
+      - run: infra/scripts/static.sh secrets advisories npm
         env:
-          # A new advisory fails the nightly run for a week before it blocks changes and releases.
+          # A new RustSec advisory fails the nightly run for a week before it blocks changes and releases.
           ADVISORY_GRACE_DAYS: ${{ github.event_name == 'schedule' && '0' || '7' }}
+
+  coverage:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - *checkout
+      - run: .github/prepare-runner.sh rust tools
+      - run: rustup component add llvm-tools
+      - *restore-dependencies
+      - run: infra/scripts/dependency_cache.sh restore
+      - run: infra/scripts/coverage.sh
 
   macos:
     runs-on: macos-15

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# image_scan.sh [ARCHIVE...] scans images that `docker save` wrote, and fails on a critical vulnerability that has a fix.
+# image_scan.sh [ARCHIVE...] scans images that `docker save` wrote, and fails on a high or critical vulnerability that has a fix.
 # Without arguments, it builds and scans the executor image without its binary: the base image and every pinned tool.
 # VENDOR_FINDINGS=warn only reports those in the tools' Go binaries. There, Trivy's "fix" is a version of a library, which
 # no release of the tool may include yet.
@@ -23,11 +23,11 @@ install_trivy() {
   grep -qF "$checksum" "$scratch"/trivy/conda-meta/trivy-*.json || die "the checksum of $package is not $checksum"
 }
 
-# `critical_findings REPORT` prints one line per finding, which starts with `error` or `warning`.
-critical_findings() {
+# `findings REPORT` prints one line per finding, which starts with `error` or `warning`.
+findings() {
   jq --raw-output '.Results[] | .Target as $target
     | (if .Type == "gobinary" and env.VENDOR_FINDINGS == "warn" then "warning" else "error" end) as $level
-    | .Vulnerabilities[]? | select(.Severity == "CRITICAL")
+    | .Vulnerabilities[]?
     | "\($level): \($target) has \(.VulnerabilityID) in \(.PkgName) \(.InstalledVersion)"' "$1"
 }
 
@@ -44,7 +44,7 @@ for archive in "${archives[@]}"; do
   "$trivy" image --scanners vuln --severity HIGH,CRITICAL --ignore-unfixed --ignorefile .config/trivy-ignore.yaml \
     --timeout 20m --no-progress --skip-version-check --disable-telemetry --format json --output "$report" --input "$archive"
   "$trivy" convert --scanners vuln "$report"
-  critical_findings "$report" | tee "$scratch/findings" >&2
+  findings "$report" | tee "$scratch/findings" >&2
   if grep -q ^error "$scratch/findings"; then failed+=("${archive##*/}"); fi
 done
 [ ${#failed[@]} -eq 0 ] || die "the vulnerability scan failed for ${failed[*]}: see docs/contributing/pipelines.md#image-scan"
