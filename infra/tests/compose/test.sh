@@ -365,8 +365,9 @@ install_release() {
 
 upgrade_directory_store() {
   local backup
-  step "An installation of release 0.3.0 upgrades, and its backup is restored"
-  install_release 0.3.0
+  # Release 0.3.0 has the same Compose files.
+  step "An installation of release 0.4.0 upgrades, and its backup is restored"
+  install_release 0.4.0
   backup=$(job --no-deps backup now)
 
   copy_compose_files

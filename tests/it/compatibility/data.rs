@@ -1,5 +1,8 @@
 //! The current emulator migrates and opens a database and object store that a release wrote.
 
+mod continued;
+mod pull_requests;
+
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
@@ -30,14 +33,38 @@ struct Release {
     index_format: i32,
     /// The default of an installation that the release created.
     drift_interval_hours: u32,
+    /// The default of `retention.enabled` in such an installation.
+    has_retention: bool,
 }
 
-const RELEASE_0_1_0: Release =
-    Release { version: "0.1.0", last_migration: 1084, index_format: 1, drift_interval_hours: 0 };
-const RELEASE_0_2_0: Release =
-    Release { version: "0.2.0", last_migration: 1107, index_format: 2, drift_interval_hours: 0 };
-const RELEASE_0_3_0: Release =
-    Release { version: "0.3.0", last_migration: 1152, index_format: 3, drift_interval_hours: 24 };
+const RELEASE_0_1_0: Release = Release {
+    version: "0.1.0",
+    last_migration: 1084,
+    index_format: 1,
+    drift_interval_hours: 0,
+    has_retention: false,
+};
+const RELEASE_0_2_0: Release = Release {
+    version: "0.2.0",
+    last_migration: 1107,
+    index_format: 2,
+    drift_interval_hours: 0,
+    has_retention: false,
+};
+const RELEASE_0_3_0: Release = Release {
+    version: "0.3.0",
+    last_migration: 1152,
+    index_format: 3,
+    drift_interval_hours: 24,
+    has_retention: false,
+};
+const RELEASE_0_4_0: Release = Release {
+    version: "0.4.0",
+    last_migration: 1183,
+    index_format: 3,
+    drift_interval_hours: 24,
+    has_retention: true,
+};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn data_written_by_release_0_1_0_opens_after_migration() {
@@ -75,17 +102,31 @@ async fn data_written_by_release_0_3_0_opens_after_migration() {
     check(RELEASE_0_3_0, &new_lists).await;
 }
 
-/// The run plans an upload that calls a registry module. Its approver is a viewer, whose team has a grant.
+#[tokio::test(flavor = "multi_thread")]
+async fn data_written_by_release_0_4_0_opens_after_migration() {
+    check(RELEASE_0_4_0, &["pools", "instances", "pull-requests", "approvals"]).await;
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_waiting_run_of_release_0_3_0_is_applied_and_its_upload_runs_again() {
+    Box::pin(apply_waiting_run(RELEASE_0_3_0)).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_waiting_run_of_release_0_4_0_is_applied_and_its_upload_runs_again() {
+    Box::pin(apply_waiting_run(RELEASE_0_4_0)).await;
+}
+
+/// The run plans an upload that calls a registry module. Its approver is a viewer, whose team has a grant.
+async fn apply_waiting_run(release: Release) {
     // A plan is applied at the path of its checkout, which depends on the user and on TMPDIR.
     if !nix::unistd::geteuid().is_root() {
         eprintln!("SKIP: only root can apply a plan that root wrote");
         return;
     }
     if std::env::temp_dir() != Path::new("/tmp") {
-        let passed =
-            crate::again::run_again(&["a_waiting_run_of_release_0_3_0"], &[("TMPDIR", "/tmp")]).await;
+        let test = format!("a_waiting_run_of_release_{}", release.version.replace('.', "_"));
+        let passed = crate::again::run_again(&[test.as_str()], &[("TMPDIR", "/tmp")]).await;
         assert_eq!(passed, 1);
         return;
     }
@@ -95,7 +136,7 @@ async fn a_waiting_run_of_release_0_3_0_is_applied_and_its_upload_runs_again() {
     let directory = scratch();
     let mut options = Options::scratch(directory.path().join("home"), programs());
     options.tool_dirs.push(Path::new(&terraform).parent().unwrap().to_owned());
-    let estate = Estate::open(RELEASE_0_3_0, options).await;
+    let estate = Estate::open(release, options).await;
     let (url, passwords) = (estate.emulator.url(), &estate.expected["passwords"]);
     let admin = Session::sign_in_at(url, "admin@localhost", text(&passwords["admin@localhost"])).await;
     let ada = Session::sign_in_at(url, "ada@example.com", text(&passwords["ada@example.com"])).await;
@@ -137,7 +178,9 @@ async fn check(release: Release, lists: &[&str]) {
     let drift = send(estate.as_admin(Method::GET, "integrations/drift")).await;
     assert_eq!(drift["interval_hours"], release.drift_interval_hours, "an upgrade keeps the default");
     let retention = send(estate.as_admin(Method::GET, "runtime-config/retention.enabled")).await;
-    assert!(retention["value"] == false && retention["default"] == false, "an upgrade does not opt in");
+    for field in ["value", "default"] {
+        assert_eq!(retention[field], release.has_retention, "an upgrade does not opt in or out");
+    }
     estate.encrypted_values_decrypt().await;
     estate.passwords_and_api_key_work().await;
     estate.waiting_run_can_be_approved().await;
@@ -155,12 +198,16 @@ struct Estate {
 }
 
 impl Estate {
-    async fn open(release: Release, mut options: Options) -> Self {
+    async fn open(release: Release, options: Options) -> Self {
+        Self::open_dump(release, options, &read_fixture(release.version, "database.sql")).await
+    }
+
+    async fn open_dump(release: Release, mut options: Options, dump: &str) -> Self {
         let expected: Value = serde_json::from_str(&read_fixture(release.version, "expected.json")).unwrap();
         let home = &options.directory;
         options.sweep_interval = DAY;
         options.limits.release_scan_period = DAY;
-        restore_database(release, &options, &expected["saved_at"]).await;
+        restore_database(release, &options, dump, &expected["saved_at"]).await;
         let copy = std::process::Command::new("cp")
             .arg("-R")
             .arg(fixture(release.version, "objects"))
@@ -201,7 +248,7 @@ impl Estate {
                     }
                 }
                 // A grant's warnings are not stored. Releases up to 0.3.0 lack the one about the `cloud` block.
-                if path.starts_with("grants") {
+                if path.starts_with("grants") && self.release.last_migration <= RELEASE_0_3_0.last_migration {
                     let grants = match &mut documents[1] {
                         list if list["items"].is_array() => {
                             list["items"].as_array_mut().unwrap().as_mut_slice()
@@ -365,7 +412,7 @@ impl Estate {
 
 /// Restores the dump into the emulator's directory and sets the database clock back to the time of the dump, so that
 /// no token, plan or instance has expired.
-async fn restore_database(release: Release, options: &Options, saved_at: &Value) {
+async fn restore_database(release: Release, options: &Options, dump: &str, saved_at: &Value) {
     let settings = Settings {
         directory: options.directory.join("postgres"),
         cache: options.cache.join("postgres"),
@@ -381,9 +428,8 @@ async fn restore_database(release: Release, options: &Options, saved_at: &Value)
         "CREATE OR REPLACE FUNCTION plumbline_now() RETURNS timestamptz LANGUAGE sql VOLATILE PARALLEL SAFE
          AS $$ SELECT clock_timestamp() - interval '{age_seconds} seconds' $$"
     );
-    let dump = read_fixture(release.version, "database.sql");
     for (database, sql) in
-        [("postgres", "CREATE DATABASE plumbline"), ("plumbline", &dump), ("plumbline", &clock)]
+        [("postgres", "CREATE DATABASE plumbline"), ("plumbline", dump), ("plumbline", clock.as_str())]
     {
         let db =
             Db::new(&Connect { url: cluster.url(database), pool_size: 1, mode: PgMode::Direct }).unwrap();

@@ -1,0 +1,116 @@
+//! The pool, instance and setup file of release 0.4.0 stay usable.
+
+use std::time::Duration;
+
+use plumbline_emulator::{Options, Wakes};
+use serde_json::{Value, json};
+
+use super::{Estate, RELEASE_0_4_0, fixture, send, text};
+use crate::cli::server::{Plumb, Ran};
+use crate::emulator::program::{programs, scratch};
+use crate::polling::{TIMEOUT, poll};
+
+/// The requests are those of a released agent, which can be older than the server.
+#[tokio::test(flavor = "multi_thread")]
+async fn an_agent_of_release_0_4_0_gets_a_run_and_its_pool_token_registers_another_agent() {
+    let directory = scratch();
+    let options = Options::scratch(directory.path().join("home"), programs());
+    let estate = Estate::open(RELEASE_0_4_0, options).await;
+    let (plumb, agent) = (sign_in(&estate).await, &estate.expected["agent"]);
+    let post = |path: &str, token: &Value, body: &Value| {
+        let url = format!("{}/executor/v1/{path}", estate.emulator.url());
+        send(estate.http.post(url).bearer_auth(text(token)).json(body))
+    };
+    let code = directory.path().join("edge");
+    std::fs::create_dir(&code).unwrap();
+    std::fs::write(code.join("main.tf"), "resource \"terraform_data\" \"edge\" {}\n").unwrap();
+
+    succeeds(&plumb, &["run", "plan", "edge", "--no-wait", "--local-dir", code.to_str().unwrap()]).await;
+
+    let sync = json!({ "agent": agent["description"], "executors": [] });
+    poll(TIMEOUT, Duration::from_millis(500), || async {
+        let synced = post("agents/sync", &agent["secret"], &sync).await;
+        if synced["executors"][0]["ticket"].is_string() { Ok(()) } else { Err(synced.to_string()) }
+    })
+    .await;
+    let second = post("agents", &agent["pool_token"], &agent["description"]).await;
+    assert_eq!(second["pool_id"], agent["pool_id"]);
+    assert_ne!(second["agent_id"], agent["agent_id"]);
+    estate.emulator.stop().await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_instance_of_release_0_4_0_stays_protected_and_can_be_changed_and_deleted() {
+    let directory = scratch();
+    let home = directory.path().join("home");
+    std::fs::create_dir_all(home.join("kubernetes")).unwrap();
+    let journal = fixture(RELEASE_0_4_0.version, "kubernetes-journal");
+    std::fs::copy(journal, home.join("kubernetes/journal")).unwrap();
+    let estate = Estate::open(RELEASE_0_4_0, Options::scratch(home, programs())).await;
+    let plumb = sign_in(&estate).await;
+    // The cluster has the released objects, but a new port and certificate.
+    let kubeconfig = estate.emulator.facts.kubeconfig.to_str().unwrap();
+    succeeds(&plumb, &["cluster", "update", "local", "--kubeconfig", kubeconfig]).await;
+    assert_eq!(delivered_secrets(&plumb, kubeconfig).await, "secret/orders-db");
+    let delete = ["instance", "delete", "orders-db", "--yes", "--wait"];
+    let refused = run(&plumb, &delete).await;
+    assert!(refused.code != 0 && refused.stderr.contains("protect"), "{refused:?}");
+
+    let change =
+        ["instance", "update", "orders-db", "--unprotect", "--deliver-to", "storefront/db", "--wait"];
+    succeeds(&plumb, &change).await;
+    assert_eq!(delivered_secrets(&plumb, kubeconfig).await, "secret/db");
+    succeeds(&plumb, &delete).await;
+    assert_eq!(delivered_secrets(&plumb, kubeconfig).await, "");
+
+    estate.emulator.stop().await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_setup_file_of_release_0_4_0_matches_its_data_and_reverts_a_change() {
+    let directory = scratch();
+    let mut options = Options::scratch(directory.path().join("home"), programs());
+    options.wakes = Wakes::Never;
+    let estate = Estate::open(RELEASE_0_4_0, options).await;
+    let plumb = sign_in(&estate).await;
+    let file = fixture(RELEASE_0_4_0.version, "setup.yaml");
+    let file = file.to_str().unwrap();
+    let diff = ["setup", "diff", file, "--prune", "--exit-code"];
+    succeeds(&plumb, &diff).await;
+
+    succeeds(&plumb, &["pool", "update", "datacenter", "--allow-forks", "true"]).await;
+    assert_eq!(run(&plumb, &diff).await.code, 4);
+    succeeds(&plumb, &["setup", "apply", file, "--prune", "--yes"]).await;
+
+    succeeds(&plumb, &diff).await;
+    estate.emulator.stop().await.unwrap();
+}
+
+async fn sign_in(estate: &Estate) -> Plumb {
+    let plumb = Plumb::new(estate.emulator.url());
+    let login = ["login", "--email", "admin@localhost", "--password-stdin"];
+    let ran = plumb.run_with(&login, text(&estate.expected["passwords"]["admin@localhost"])).await;
+    assert_eq!(ran.code, 0, "{ran:?}");
+    plumb
+}
+
+async fn succeeds(plumb: &Plumb, arguments: &[&str]) {
+    let ran = run(plumb, arguments).await;
+    assert_eq!(ran.code, 0, "{arguments:?}: {ran:?}");
+}
+
+async fn run(plumb: &Plumb, arguments: &[&str]) -> Ran {
+    let mut arguments = arguments.to_vec();
+    arguments.extend(["--business-unit", "default"]);
+    let ran = tokio::time::timeout(TIMEOUT, plumb.run(&arguments)).await;
+    ran.unwrap_or_else(|error| panic!("{arguments:?}: {error}"))
+}
+
+async fn delivered_secrets(plumb: &Plumb, kubeconfig: &str) -> String {
+    let kubectl = std::env::var("PLUMBLINE_TEST_KUBECTL").unwrap_or_else(|_| "kubectl".into());
+    let mut command = tokio::process::Command::new(kubectl);
+    command.args(["--kubeconfig", kubeconfig, "--cache-dir"]).arg(plumb.config().join("kube"));
+    let output = command.args(["get", "secrets", "-n", "storefront", "-o", "name"]).output().await.unwrap();
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8_lossy(&output.stdout).trim().to_owned()
+}
