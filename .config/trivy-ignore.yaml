@@ -6,11 +6,11 @@ secrets:
       - core/crates/object-store/src/gcs/key.rs
       - core/src/targets/cloud_accounts/gcp/service_account.rs
       - tests/fixtures/release-0.1.0/generate.py
-      - tests/it/api/cloud_accounts/mod.rs
       - tests/it/architecture/secret_fields.rs
-      - tests/it/fake_services.rs
       - tests/it/secret_scan/settings.rs
       - tests/it/store/object_stores/fake_gcs.rs
+      - tests/support/src/api/cloud_accounts.rs
+      - tests/support/src/fake_services.rs
   - id: jwt-token
     statement: Valid only for the fixture's database, whose root key is published in the same file.
     paths: [tests/fixtures/release-*/expected.json]

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Keeps the compiled third-party crates outside the checkout, for CI runners that start every job with a new clone.
+# Keeps the compiled third-party crates outside the checkout, so that a new clone does not compile them again.
 # Usage: dependency_cache.sh restore | save
 # Plumbline's own crates are never cached: Cargo compares their sources by modification time, which another clone invalidates.
 set -euo pipefail
@@ -21,10 +21,10 @@ case ${1:-} in
     # `save` keeps one archive. If its dependencies differ, Cargo rebuilds the crates that changed.
     [ -f "$archive" ] ||
       archive=$(find "$directory" -name "$compiler-*.tar" -size "-${ARCHIVE_MEGABYTES_MAX}M" -print -quit 2>/dev/null || true)
-    [ -f "$archive" ] && [ ! -e "$target" ] || exit 0
+    [ -f "$archive" ] && [ ! -e "$BIN" ] || exit 0
     say "Restoring compiled dependencies from $archive"
     mkdir -p "$target"
-    tar --extract --file "$archive" --directory "$target" || rm -rf "$target" "$archive"
+    tar --extract --file "$archive" --directory "$target" || rm -rf "$BIN" "$target/provider" "$archive"
     ;;
   save)
     [ ! -f "$archive" ] || exit 0

@@ -3,7 +3,7 @@
 # manager, all on loopback. No container runs: infra/scripts/kubernetes_nodes.py reports the status of pods and claims.
 # Usage: kubernetes.sh [--rbac | --on-demand | --node IP] [COMMAND...]
 #   --rbac       Also gives pods their service accounts, checks permissions on owner references, and runs every controller.
-#   --on-demand  Starts the server only when tests/it/kubernetes.rs requests it, and leaves KUBECONFIG unchanged.
+#   --on-demand  Starts the server only when a test requests it, and leaves KUBECONFIG unchanged.
 #   --node IP    Like --rbac, for a command that starts a real node: listens on that address and simulates no status.
 # PLUMBLINE_TEST_CLUSTER names a directory with the admin's `kubeconfig`. Creating `requested` there starts the server, and
 # either `ready` or `failed` follows.

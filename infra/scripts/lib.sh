@@ -8,6 +8,9 @@ export PATH="$PATH:${CARGO_HOME:-$HOME/.cargo}/bin:/usr/local/cargo/bin:/usr/loc
 BIN=$(cd "$ROOT" && realpath -m "${CARGO_TARGET_DIR:-target}/debug")
 # The binaries that a local installation needs.
 PROGRAMS=(plumbline-emulator executor-task plumb)
+# These packages depend on all others. Selected beside another package, they give its dependencies the workspace's features.
+# shellcheck disable=SC2034
+WORKSPACE_FEATURES=(--package=plumbline-test-{suites,released-api})
 cd "$ROOT" || exit 1
 
 say() { printf '%s\n' "$*"; }
@@ -28,9 +31,7 @@ need_cargo() {
     die "cargo is missing: install Rust (https://rustup.rs) or put cargo on PATH"
   # Huge pages for rustc's allocator: page faults are expensive in virtual machines.
   export MALLOC_CONF=${MALLOC_CONF-thp:always,metadata_thp:always}
-  # The incremental cache slows a first build and takes gigabytes, so it is created only once a source file is edited.
-  [ -n "$(ls -A "$BIN/incremental" 2>/dev/null)$(git -C "$ROOT" status --porcelain -- '*.rs' '*.sql' 2>/dev/null)" ] ||
-    export CARGO_INCREMENTAL=${CARGO_INCREMENTAL:-0}
+  [ -e "$BIN" ] || "$ROOT/infra/scripts/dependency_cache.sh" restore >&2
 }
 
 need_git() {
@@ -57,10 +58,10 @@ build_other_programs() { cargo build --locked --bins --test aws --test released_
 build_all() { build_programs "$@" && build_other_programs; }
 
 # `tool NAME...` prints one path per tool and installs missing tools in .cache. The names are defined in
-# core/crates/tools/tools.yaml and infra/tools.yaml.
+# core/crates/tools/tools.yaml and infra/tools.yaml. The emulator installs them: the one in PLUMBLINE_BIN, or a debug build.
 tool() {
-  local emulator=$BIN/plumbline-emulator
-  if [ ! -x "$emulator" ] || [ -n "$(find "$ROOT/core/crates/tools" -type f -newer "$emulator")" ]; then
+  local emulator=${PLUMBLINE_BIN:-$BIN}/plumbline-emulator
+  if [[ -z ${PLUMBLINE_BIN:-} && (! -x $emulator || -n $(find "$ROOT/core/crates/tools" -type f -newer "$emulator")) ]]; then
     # shellcheck disable=SC2119
     build_programs || return
   fi

@@ -13,6 +13,7 @@ need_cargo
 export PLUMBLINE_TEST_MINUTES=${MINUTES:-10}
 export PLUMBLINE_TEST_SEED=${SEED:-$RANDOM}
 
+tests=(--test={emulator,executor,git})
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
 
@@ -20,7 +21,7 @@ trap 'rm -f "$log"' EXIT
 soak() {
   local what=$1 test=$2 again=${3:-0} status=0
   say "$what: from seed $PLUMBLINE_TEST_SEED, for $PLUMBLINE_TEST_MINUTES minutes"
-  "$BIN/plumbline-emulator" with-postgres -- cargo test -q --no-default-features --test it -- \
+  "$BIN/plumbline-emulator" with-postgres -- cargo test -q --no-default-features "${tests[@]}" -- \
     "$test" --nocapture 2>&1 | tee "$log" || status=$?
   [ "$status" -eq 0 ] ||
     die "$what: a seed failed; reproduce it with: make soak WHAT=$what MINUTES=$again SEED=$(sed -n 's/^seed //p' "$log" | tail -n 1)"
@@ -33,13 +34,13 @@ simulate() {
   local operations=${OPERATIONS:-100000}
   say "simulation: $operations operations from seed $PLUMBLINE_TEST_SEED"
   PLUMBLINE_TEST_OPERATIONS=$operations PLUMBLINE_TEST_REUSE_DATABASES=1 "$BIN/plumbline-emulator" with-postgres -- \
-    cargo test -q --no-default-features --test it -- seed_breaks_a_property --nocapture --test-threads 2 2>&1 | tee "$log" ||
+    cargo test -q --no-default-features "${tests[@]}" -- seed_breaks_a_property --nocapture --test-threads 2 2>&1 | tee "$log" ||
     die "simulation: a seed failed"
   grep -q '^running [1-9]' "$log" || die "simulation: no test matches"
 }
 
 compare() {
-  local count=${OPERATIONS:-300} run=("$BIN/plumbline-emulator" with-postgres -- cargo test -q --no-default-features --test it --)
+  local count=${OPERATIONS:-300} run=("$BIN/plumbline-emulator" with-postgres -- cargo test -q --no-default-features "${tests[@]}" --)
   use_test_tools
   export_tool PLUMBLINE_TEST_AWS_PROVIDER aws-provider
   say "differential: $count configurations from seed $PLUMBLINE_TEST_SEED"
@@ -49,14 +50,14 @@ compare() {
 
 exercise_catalog() {
   say "catalog: from seed $PLUMBLINE_TEST_SEED"
-  local run=("$BIN/plumbline-emulator" with-postgres -- cargo test -q --no-default-features --test it --)
+  local run=("$BIN/plumbline-emulator" with-postgres -- cargo test -q --no-default-features "${tests[@]}" --)
   use_helm
   PLUMBLINE_TEST_OPERATIONS=8000 "${run[@]}" instances::simulation::
   PLUMBLINE_TEST_OPERATIONS=${OPERATIONS:-200} infra/scripts/kubernetes.sh --on-demand "${run[@]}" instances::generated::
 }
 
 # The functions' own programs are what is killed.
-build_all --test it
+build_all "${tests[@]}"
 use_postgres
 use_tool terraform
 case ${WHAT:-all} in
@@ -64,7 +65,7 @@ case ${WHAT:-all} in
   all | states) soak states faults::states::no_history_breaks_a_promise_of_the_state_service ;;&
   all | services | fleet) use_helm ;;&
   all | services) soak services instances::storm::whoever_is_killed "$PLUMBLINE_TEST_MINUTES" ;;&
-  all | fleet) "$BIN/plumbline-emulator" with-postgres -- cargo test -q --no-default-features --test it -- instances::rollouts:: --nocapture ;;&
+  all | fleet) "$BIN/plumbline-emulator" with-postgres -- cargo test -q --no-default-features "${tests[@]}" -- instances::rollouts:: --nocapture ;;&
   all | simulation) simulate ;;&
   all | differential) compare ;;&
   all | catalog) exercise_catalog ;;&

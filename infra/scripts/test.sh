@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds, installs the tools, and runs tests against a private Postgres. The last line has the counts.
 # Usage: test.sh fast | all
-#        test.sh e2e [1-8]             the end-to-end tests, or an eighth of them and the suites that the change touches
+#        test.sh e2e [1-4]             the end-to-end tests, or a quarter of them and the suites that the change touches
 #        test.sh extended [1|2|3]      the extended suite, or a third of it
 #        test.sh integration TEXT...   the integration tests of any tier whose name contains a text
 #        test.sh unit TEXT...          the same for unit tests
@@ -12,6 +12,7 @@ case ${1:-} in e2e | all | extended) needs=e2e ;; *) needs='test' ;; esac
 # shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
 in_scratch "$@"
+need_cargo
 
 fast="default() & ($(grep -v '^ *#' .config/fast-tests.txt))"
 together="($fast) - ($(grep -v '^ *#' .config/isolated-tests.txt))"
@@ -23,7 +24,7 @@ case $tier in
   fast) selected=$fast ;;
   e2e)
     selected="default() - ($fast)" suites=(console-{unit,browser})
-    [[ ${2:-1} == [1-8] ]] || die "the part must be 1 to 8"
+    [[ ${2:-1} == [1-4] ]] || die "the part must be 1 to 4"
     ;;
   all) selected=$runnable suites=(console-{unit,browser} fuzz-{known,unknown}-ids) ;;
   extended)
@@ -35,24 +36,26 @@ case $tier in
       2) suites=(fuzz-unknown-ids) ;;
     esac
     ;;
-  integration) selected=$runnable targets=(--test it) options=("${@:2}") ;;
-  unit) selected=$runnable targets=(--lib) options=("${@:2}") ;;
-  *) die "usage: test.sh fast | e2e [1-8] | all | extended [1|2|3] | integration TEXT... | unit TEXT..." ;;
+  integration | unit)
+    selected=$runnable options=("${@:2}")
+    found=$(python3 infra/scripts/test_programs.py "$@")
+    mapfile -t targets <<<"$found"
+    ;;
+  *) die "usage: test.sh fast | e2e [1-4] | all | extended [1|2|3] | integration TEXT... | unit TEXT..." ;;
 esac
+if [ "$tier" = unit ]; then
+  targets+=(--lib "${WORKSPACE_FEATURES[@]}")
+fi
+has_aws=
+[[ $tier != e2e && $tier != all && ${targets[*]} != *--test=aws* ]] || has_aws=1
+# `aws` is built with other features. The smallest program takes its place, because no target would mean all targets.
+targets=("${targets[@]/#--test=aws/--test=sources}")
 # Nextest's arguments for the test programs without the ECS and Lambda SDKs, and for the one with them.
 main=(--locked --cargo-quiet --ignore-default-filter --no-default-features "${targets[@]}" "${options[@]}")
 aws=(--locked --cargo-quiet --ignore-default-filter --test aws "${options[@]}")
 
 # `names FILTERSET ARGUMENT...` lists tests.
 names() { cargo nextest list --message-format oneline --filterset "$@" | cut -d ' ' -f 2; }
-
-# The tests of the program `aws`. They are read from the source, because listing them would compile the SDKs.
-aws_names() {
-  local module
-  sed -n '/^mod queue {/,/^}/s/^ *mod \(.*\);$/\1/p' tests/it/aws.rs | while read -r module; do
-    sed -n "/^#\[.*test/{n;s/.*fn \(\w*\).*/queue::$module::\1/p}" "tests/it/queue/$module.rs"
-  done
-}
 
 # The change is what follows BASE, or else the upstream branch. In a new clone, it is the last 12 hours of commits.
 changes() {
@@ -64,26 +67,20 @@ changes() {
   git diff --numstat --no-renames "${base:-HEAD}" --
 }
 
-build_programs "${targets[@]}"
-use_tool cargo-nextest
-has_aws=
-case $tier in
-  e2e | all) has_aws=1 ;;
-  integration | unit)
-    # Nextest ignores a text that matches nothing if another one matches.
-    found=$(names "$selected" "${main[@]}")
-    for text in "${@:2}"; do
-      if [[ $tier == integration && $(aws_names) == *"$text"* ]]; then
-        has_aws=1
-      elif [[ $found != *"$text"* ]]; then
-        die "no test name contains '$text'; TEST selects integration tests, and UNIT unit tests"
-      fi
-    done
+case "$tier ${targets[*]}" in
+  # These tests start no program. The runner needs the emulator, which `tool` builds if it is missing.
+  unit* | 'integration --test=sources') cargo test --no-run --locked --no-default-features "${targets[@]}" ;;
+  *--tests | *--test=cli* | *--test=emulator* | *--test=executor*) build_programs "${targets[@]}" ;;
+  *)
+    PROGRAMS=(plumbline-emulator executor-task)
+    build_programs "${targets[@]}"
     ;;
 esac
+use_tool cargo-nextest
+[ "$tier" != fast ] || names 'kind(lib) | kind(test)' "${main[@]}" | python3 infra/scripts/test_programs.py verify
 if [[ $tier == e2e && -n ${2:-} ]]; then
   changes >"$TMPDIR/changes"
-  share=(python3 infra/scripts/test_share.py "$2/8" /dev/stdin "$TMPDIR/changes")
+  share=(python3 infra/scripts/test_share.py "$2/4" /dev/stdin "$TMPDIR/changes")
   selected="($selected) & test(/^($(names "$selected" "${main[@]}" | "${share[@]}" | paste -sd '|'))$/)"
   found=$(find ui/e2e -name '*.spec.ts' | "${share[@]}")
   mapfile -t specs <<<"$found"

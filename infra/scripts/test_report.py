@@ -16,7 +16,7 @@ SKIP = "SKIP: "
 def module_of(case: ElementTree.Element) -> str:
     """The top-level module of an integration test, or the package of any other test."""
     package = case.get("classname", "")
-    if package == "plumbline-tests::it":
+    if package.startswith("plumbline-test-"):
         return case.get("name", "").partition("::")[0]
     return package.partition("::")[0]
 

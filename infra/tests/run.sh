@@ -16,7 +16,7 @@ done
 if [ "$*" != release ]; then
   # The packages and images get these binaries, but not ui/dist.
   embed_console
-  build_all --test it
+  build_all --test emulator
 fi
 
 logs=$CACHE/deploy-tests/logs

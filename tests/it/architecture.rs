@@ -1,53 +1,16 @@
 //! The rules of the tree: layers, names, documents.
 
-mod commands;
 mod documents;
 mod domains;
 mod images;
 mod landmarks;
 mod layers;
-mod reference;
 mod runs;
-mod scripts;
-mod secret_fields;
 mod targets;
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
 
-fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
-}
-
-/// Every Rust file below a directory.
-fn sources(directory: &Path, into: &mut Vec<PathBuf>) {
-    for entry in std::fs::read_dir(directory).expect("a directory") {
-        let path = entry.expect("an entry").path();
-        if path.is_dir() {
-            sources(&path, into);
-        } else if path.extension().is_some_and(|ending| ending == "rs") {
-            into.push(path);
-        }
-    }
-}
-
-/// Every Rust file below a folder of the tree, named from the root, without its unit tests and comments.
-pub fn shipped_sources(folder: &str) -> Vec<(PathBuf, String)> {
-    let mut files = Vec::new();
-    sources(&root().join(folder), &mut files);
-    files.sort();
-    assert!(!files.is_empty(), "{folder} has sources");
-    files
-        .into_iter()
-        .map(|path| {
-            let text = std::fs::read_to_string(&path).expect("a source file");
-            let shipped = text.split("#[cfg(test)]").next().unwrap_or_default();
-            let code = shipped.lines().filter(|line| !line.trim_start().starts_with("//"));
-            let name = path.strip_prefix(root()).expect("below the root").to_owned();
-            (name, code.collect::<Vec<_>>().join("\n"))
-        })
-        .collect()
-}
+use plumbline_test_sources::{root, shipped_sources, sources};
 
 /// The slugs of problems in a source file: a word with dashes, followed by a title.
 fn slugs(source: &str) -> Vec<String> {
@@ -132,7 +95,7 @@ fn defines(source: &str, symbol: &str) -> bool {
 fn every_place_that_a_document_names_exists() {
     assert!(defines("pub async fn claim(", "claim") && !defines("pub fn claims(", "claim"));
     let mut places = 0;
-    for document in documents::documents() {
+    for document in plumbline_test_sources::documents::documents() {
         for (path, symbol) in document.code.iter().filter_map(|code| named_place(code)) {
             places += 1;
             let source = std::fs::read_to_string(root().join(&path))

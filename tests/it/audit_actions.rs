@@ -16,13 +16,15 @@ use plumbline_core::platform::audit::Action;
 use plumbline_core::platform::rekeys;
 use plumbline_core::platform::tasks::{self, FailedAttempt, TaskClass};
 use plumbline_runtime::Function;
+use plumbline_test_support::api::schedules::schedule;
+use plumbline_test_support::executors::{
+    ADDS_ONE, FakeExecutor, NO_CHANGES, nonce, prepare_on, record, trade,
+};
+use plumbline_test_support::plane::{ADMIN_EMAIL, PASSWORD, TestPlane};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
 use crate::api::inventory_rows::ignore_rule;
-use crate::api::schedules::schedule;
-use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES, nonce, prepare_on, record, trade};
-use crate::plane::{ADMIN_EMAIL, PASSWORD, TestPlane};
-use crate::world::WorkspaceFixture;
 
 /// A story that ends with some actions in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -279,7 +281,7 @@ async fn tell(story: Story) -> TestPlane {
         Story::RootKey => root_key().await,
         Story::OidcLogins => crate::api::oidc_logins::story().await,
         Story::Policies => settings::policies().await,
-        Story::Services => crate::instances::story().await,
+        Story::Services => plumbline_test_support::instances::story::story().await,
         Story::GitCredentials => settings::git_credentials().await,
         Story::GitFlow => git_flow::git_flow().await,
         Story::Scans => scans().await,

@@ -10,10 +10,9 @@ use http_body_util::Full;
 use hyper::body::{Bytes, Incoming};
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
+use plumbline_test_support::certificates::{self, authority, certificate};
 use serde_json::{Value, json};
 use tokio_rustls::TlsAcceptor;
-
-use crate::certificates::{self, authority, certificate};
 
 /// What is in its certificate; it is reached by its address.
 pub const NAME: &str = "kubernetes.example.com";

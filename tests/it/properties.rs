@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 const SECRET: &str = "secret-value-4711";
 
 fn config() -> ProptestConfig {
-    let rng_seed = RngSeed::Fixed(crate::soak::seed(1));
+    let rng_seed = RngSeed::Fixed(plumbline_test_support::soak::seed(1));
     ProptestConfig { rng_seed, failure_persistence: None, ..ProptestConfig::default() }
 }
 

@@ -30,7 +30,7 @@ struct Generator {
 impl Generator {
     fn new() -> Self {
         Self {
-            rng: StdRng::seed_from_u64(crate::soak::seed(1)),
+            rng: StdRng::seed_from_u64(plumbline_test_support::soak::seed(1)),
             format_keys: FORMAT_KEYS.split(' ').collect(),
         }
     }

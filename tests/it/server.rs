@@ -12,17 +12,16 @@ use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
+use plumbline_test_support::emulator::program::DEADLINE;
+use plumbline_test_support::emulator::session::{Session, client};
+use plumbline_test_support::git::{commit_and_push, init_with_work_tree, serve};
+use plumbline_test_support::plane::ROOT_KEY;
+use plumbline_test_support::polling::{ensure, eventually, poll};
+use plumbline_test_support::ports::reserved_port;
+use plumbline_test_support::server_process::ServerProcess;
+use plumbline_test_support::store::deployment::empty_database;
 use serde_json::json;
 use tokio::process::{Child, Command};
-
-use crate::emulator::program::DEADLINE;
-use crate::emulator::session::{Session, client};
-use crate::git::{commit_and_push, init_with_work_tree, serve};
-use crate::plane::ROOT_KEY;
-use crate::polling::{ensure, eventually, poll};
-use crate::ports::reserved_port;
-use crate::server_process::ServerProcess;
-use crate::store::deployment::empty_database;
 
 const PASSWORD: &str = "a password for tests only";
 const ADMIN: &str = "admin@plumbline.test";

@@ -4,11 +4,10 @@ use std::sync::{Arc, Mutex};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use plumbline_test_support::certificates::{self, authority, certificate};
 use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncWrite, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
-
-use crate::certificates::{self, authority, certificate};
 
 /// Who may send.
 pub const USER: &str = "plumbline";

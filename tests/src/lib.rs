@@ -17,11 +17,15 @@ pub fn bin(name: &str) -> PathBuf {
     // `make test` builds only some programs, so another one could be outdated.
     if let Ok(built) = std::env::var("PLUMBLINE_TEST_PROGRAMS") {
         let is_built = built.split(' ').any(|program| program == name);
-        assert!(is_built, "this test needs {name}: exclude it in .config/fast-tests.txt");
+        assert!(is_built, "this test needs {name}, which infra/scripts/test.sh did not build for it");
     }
-    let test = std::env::current_exe().expect("a test knows its own path");
-    let profile = test.parent().and_then(|deps| deps.parent()).expect("tests lie in target/<profile>/deps");
-    let program = profile.join(name);
+    let program = profile_directory().join(name);
     assert!(program.is_file(), "{} does not exist: build it with `cargo build --bins`", program.display());
     program
+}
+
+/// `target/<profile>` of the running test or benchmark.
+pub fn profile_directory() -> PathBuf {
+    let test = std::env::current_exe().expect("a test knows its own path");
+    test.ancestors().nth(2).expect("tests are in target/<profile>/deps").to_owned()
 }

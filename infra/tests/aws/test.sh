@@ -143,7 +143,7 @@ test_cloud_block() {
   local password
   password=$(secret "$admin_secret" | jq -er .password)
   PLUMBLINE_TEST_URL=$url PLUMBLINE_TEST_ADMIN_EMAIL=$EMAIL PLUMBLINE_TEST_ADMIN_PASSWORD=$password \
-    cargo nextest run --locked --no-default-features --test it --ignore-default-filter --no-tests fail --filterset 'test(/^deploy::cloud_block/)'
+    cargo nextest run --locked --no-default-features --test emulator --ignore-default-filter --no-tests fail --filterset 'test(/^deploy::cloud_block/)'
 }
 
 # Without these controls, the previous test would also pass if the stand-ins accepted everything.

@@ -435,7 +435,7 @@ run_launcher_conformance() {
   step "The Docker launcher passes the conformance suite"
   use_tool cargo-nextest
   PLUMBLINE_TEST_EXECUTOR_IMAGE=plumbline-executor:test \
-    cargo nextest run --locked --no-default-features --test it --ignore-default-filter --no-tests fail --filterset 'test(/^deploy::docker/)'
+    cargo nextest run --locked --no-default-features --test emulator --ignore-default-filter --no-tests fail --filterset 'test(/^deploy::docker/)'
 }
 
 use_docker

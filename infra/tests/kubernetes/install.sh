@@ -109,7 +109,7 @@ test_launcher() {
   get configmap/kube-root-ca.crt '{.data.ca\.crt}' >"$credentials/ca.crt"
   env "${api_server[@]}" PLUMBLINE_KUBERNETES_CREDENTIALS_DIR="$credentials" PLUMBLINE_KUBERNETES_NAMESPACE="$EXECUTORS" \
     PLUMBLINE_KUBERNETES_POD_TEMPLATE="$scratch/pod-template.json" \
-    cargo nextest run --locked --no-default-features --test it --ignore-default-filter --no-tests fail --filterset 'test(/^deploy::kubernetes/)'
+    cargo nextest run --locked --no-default-features --test emulator --ignore-default-filter --no-tests fail --filterset 'test(/^deploy::kubernetes/)'
   kubectl --namespace "$EXECUTORS" delete jobs --all --cascade=foreground >/dev/null
 }
 

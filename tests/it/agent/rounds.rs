@@ -11,11 +11,10 @@ use plumbline_containers::DockerLauncher;
 use plumbline_core::platform::adapters::LocalLauncher;
 use plumbline_core::platform::ports::{ExecutorFate, Launcher};
 use plumbline_runtime::Function;
+use plumbline_test_support::agent::InProcess;
+use plumbline_test_support::polling::{INTERVAL, TIMEOUT, ensure, poll};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use super::InProcess;
-use crate::polling::{INTERVAL, TIMEOUT, ensure, poll};
-use crate::world::WorkspaceFixture;
 
 struct Host {
     world: WorkspaceFixture,
@@ -39,7 +38,7 @@ impl Host {
     }
 
     fn launcher(&self) -> LocalLauncher {
-        let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("it/agent/waiting-executor.sh");
+        let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("agent/waiting-executor.sh");
         LocalLauncher::new(program, self.scratch.path().join("executors"), Vec::new())
     }
 

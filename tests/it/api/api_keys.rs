@@ -6,10 +6,9 @@ use http::StatusCode;
 use plumbline_core::formats::ids::UserId;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::plane::{Answer, TestPlane, slug};
+use plumbline_test_support::store::state_client::{Backend, insert_workspace, state};
 use serde_json::{Value, json};
-
-use crate::plane::{Answer, TestPlane, slug};
-use crate::store::state_client::{Backend, insert_workspace, state};
 
 const HOUR: Duration = Duration::from_secs(3600);
 

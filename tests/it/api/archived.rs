@@ -4,14 +4,14 @@ use http::StatusCode;
 use plumbline_core::delivery::runs::sweeps;
 use plumbline_core::platform::tasks::{self, FailedAttempt, TaskClass};
 use plumbline_runtime::Function;
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::plane::{Answer, TestPlane, slug};
+use plumbline_test_support::store::state_client::{Backend, lock_info, state};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
 use super::git_rows::{connection, link};
 use super::inventory_rows::{ignore_rule, repair_rule};
-use crate::executors::FakeExecutor;
-use crate::plane::{Answer, TestPlane, slug};
-use crate::store::state_client::{Backend, lock_info, state};
-use crate::world::WorkspaceFixture;
 
 /// A world whose unit can be archived.
 struct Unit {

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use http::StatusCode;
+use plumbline_test_support::plane::slug;
 
 use super::shell::{Route, routes};
 use super::tenants::{Foreign, body_for, path_with};
-use crate::plane::slug;
 
 /// What is not in a unit: people, what the platform is set to, the units themselves.
 const ELSEWHERE: [&str; 6] =

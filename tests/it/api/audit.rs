@@ -3,9 +3,8 @@
 use http::StatusCode;
 use plumbline_core::platform::access::{Actor, Role};
 use plumbline_core::platform::audit::{self, Action, Entry};
+use plumbline_test_support::plane::{TestPlane, slug};
 use serde_json::{Value, json};
-
-use crate::plane::{TestPlane, slug};
 
 fn actions(list: &Value) -> Vec<&str> {
     list["items"].as_array().expect("a list").iter().filter_map(|entry| entry["action"].as_str()).collect()
@@ -157,7 +156,7 @@ async fn entries_are_found_by_who_what_and_when_in_one_unit_and_in_all() {
 
 #[tokio::test]
 async fn an_attempt_that_was_lost_or_refused_is_found_with_its_run() {
-    let world = crate::world::WorkspaceFixture::new().await;
+    let world = plumbline_test_support::world::WorkspaceFixture::new().await;
     let (run, _executor) = world.applying().await;
     world.plane.advance(world.plane.deps.limits.apply_wall_clock + std::time::Duration::from_secs(1)).await;
     plumbline_core::orchestration::leases::judge_silent(&world.plane.deps).await.unwrap();

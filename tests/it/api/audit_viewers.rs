@@ -3,9 +3,8 @@
 use http::StatusCode;
 use plumbline_core::platform::access::{Actor, Role};
 use plumbline_core::platform::audit::{self, Action, Entry};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::json;
-
-use crate::world::WorkspaceFixture;
 
 #[tokio::test]
 async fn viewers_and_operators_see_actions_without_restricted_details() {

@@ -14,6 +14,9 @@ use http::StatusCode;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::audit::{Action, ChainId};
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::executors::{FakeExecutor, nonce, trade};
+use plumbline_test_support::plane::{ADMIN_EMAIL, Answer, PASSWORD, TestPlane};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -21,9 +24,6 @@ use self::requests::Request;
 use self::stage::AuditFixture;
 use self::table::{Chain, REFUSED_AGAIN, ROWS, Said, Whose};
 use super::shell::{self, Route};
-use crate::executors::{FakeExecutor, nonce, trade};
-use crate::plane::{ADMIN_EMAIL, Answer, PASSWORD, TestPlane};
-use crate::world::WorkspaceFixture;
 
 /// Method and path of every route there is.
 fn all_routes() -> Vec<(String, String)> {

@@ -6,10 +6,10 @@ use http::StatusCode;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::limits::Limits;
+use plumbline_test_support::plane::{ADMIN_EMAIL, PASSWORD, TestPlane, slug};
 use serde_json::{Value, json};
 
 use super::users::People;
-use crate::plane::{ADMIN_EMAIL, PASSWORD, TestPlane, slug};
 
 const TOKEN: &str = "/api/v1/auth/token";
 const REFRESH: &str = "/api/v1/auth/refresh";

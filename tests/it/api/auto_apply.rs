@@ -8,18 +8,13 @@ use http::StatusCode;
 use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::notices::Notice;
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::api::auto_apply::auto_apply_rule;
+use plumbline_test_support::api::gates::approval_rule;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
-use super::gates::approval_rule;
-use crate::executors::{ADDS_ONE, FakeExecutor};
-use crate::world::WorkspaceFixture;
-
 const RULES: &str = "auto-apply-rules";
-
-/// A rule that applies additions in `dev`.
-pub(crate) fn auto_apply_rule(name: &str) -> Value {
-    json!({ "name": name, "selector": { "environments": ["dev"] }, "max_risk": "additive" })
-}
 
 fn with(mut base: Value, fields: &Value) -> Value {
     base.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());

@@ -2,9 +2,8 @@
 
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::plane::{TestPlane, slug};
 use serde_json::{Value, json};
-
-use crate::plane::{TestPlane, slug};
 
 const UNITS: &str = "/api/v1/business-units";
 

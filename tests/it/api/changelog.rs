@@ -1,12 +1,12 @@
 //! The changelog: manual entries, and those of merged pull requests.
 
 use http::StatusCode;
+use plumbline_test_support::forges::{ALICE, BOB, Host as _, MergeStyle};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
 use super::connected::Connected;
 use super::git_rows::connection;
-use crate::forges::{ALICE, BOB, Host as _, MergeStyle};
-use crate::world::WorkspaceFixture;
 
 fn titles(page: &Value) -> Vec<&str> {
     page["items"].as_array().unwrap().iter().map(|entry| entry["title"].as_str().unwrap()).collect()

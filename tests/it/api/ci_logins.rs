@@ -7,11 +7,10 @@ use http::StatusCode;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::tasks::FailedAttempt;
+use plumbline_test_support::idp::{Idp, Mood};
+use plumbline_test_support::plane::{Answer, TestPlane, slug};
+use plumbline_test_support::store::state_client::{Backend, insert_workspace};
 use serde_json::{Value, json};
-
-use crate::idp::{Idp, Mood};
-use crate::plane::{Answer, TestPlane, slug};
-use crate::store::state_client::{Backend, insert_workspace};
 
 const AUDIENCE: &str = "https://plumbline.test";
 const SUBJECT: &str = "repo:acme/infra:ref:refs/heads/main";

@@ -8,11 +8,11 @@ use http::StatusCode;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::tasks::FailedAttempt;
+use plumbline_test_support::idp::Mood;
+use plumbline_test_support::plane::slug;
 use serde_json::{Value, json};
 
 use super::ci_logins::Ci;
-use crate::idp::Mood;
-use crate::plane::slug;
 
 const REFUSED: (StatusCode, &str) = (StatusCode::UNAUTHORIZED, "ci-token-refused");
 

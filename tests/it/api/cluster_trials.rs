@@ -4,12 +4,13 @@ use std::sync::Arc;
 
 use http::StatusCode;
 use plumbline_core::formats::protocol::AwsKeys;
+use plumbline_test_support::api::cloud_accounts::{ACCOUNT, Desk, MARK};
+use plumbline_test_support::fake_sts::FakeSts;
+use plumbline_test_support::plane::TestPlane;
 use serde_json::{Value, json};
 
-use super::cloud_accounts::{ACCOUNT, Desk, MARK};
+use crate::api::trials::TrialsExt as _;
 use crate::fake_cluster::FakeCluster;
-use crate::fake_sts::FakeSts;
-use crate::plane::TestPlane;
 
 const TOKEN: &str = "hunter2-kubernetes-token";
 

@@ -5,9 +5,8 @@ use std::time::Duration;
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::plane::{ADMIN_EMAIL, Answer, PASSWORD, TestPlane, slug};
 use serde_json::{Value, json};
-
-use crate::plane::{ADMIN_EMAIL, Answer, PASSWORD, TestPlane, slug};
 
 const ALL: &str = "/api/v1/runtime-config";
 const MINUTES: &str = "/api/v1/runtime-config/auth.access_token_expire_minutes";

@@ -7,13 +7,13 @@ use plumbline_core::formats::ids::RepositoryId;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::tasks::{self, NewTask, TaskKind};
 use plumbline_runtime::Function;
+use plumbline_test_support::forges::hosted::{Hosted, TOKEN};
+use plumbline_test_support::forges::{ALICE, Host as _, NewPull};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::repositories::plane;
-use crate::forges::hosted::{Hosted, TOKEN};
-use crate::forges::{ALICE, Host as _, NewPull};
-use crate::world::WorkspaceFixture;
 
 pub(crate) struct Connected {
     pub(crate) world: WorkspaceFixture,

@@ -3,13 +3,12 @@
 use http::StatusCode;
 use plumbline_core::delivery::runs::sweeps;
 use plumbline_runtime::Function;
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::plane::{TestPlane, slug};
+use plumbline_test_support::store::object_stores::{self, Store};
+use plumbline_test_support::store::state_client::{Backend, state};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use crate::executors::FakeExecutor;
-use crate::plane::{TestPlane, slug};
-use crate::store::object_stores::{self, Store};
-use crate::store::state_client::{Backend, state};
-use crate::world::WorkspaceFixture;
 
 /// A plane whose presigned URLs work for as long as the store lives.
 async fn served() -> (TestPlane, Store) {

@@ -6,12 +6,11 @@ use http::StatusCode;
 use plumbline_core::orchestration::sweeps;
 use plumbline_core::platform::access::Role;
 use plumbline_runtime::Function;
+use plumbline_test_support::executors::{FakeExecutor, NO_CHANGES};
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::queue::fake_launcher::FakeLauncher;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use crate::executors::{FakeExecutor, NO_CHANGES};
-use crate::plane::TestPlane;
-use crate::queue::fake_launcher::FakeLauncher;
-use crate::world::WorkspaceFixture;
 
 /// Runs the reconciler's sweeps, and returns how many units were sampled and how many samples were purged.
 pub(super) async fn sweep(plane: &TestPlane) -> [usize; 2] {

@@ -1,11 +1,11 @@
 //! Conditional requests on the routes that clients poll.
 
 use http::{StatusCode, header};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::json;
 
 use super::shell::routes;
 use super::tenants::{Foreign, path_with};
-use crate::world::WorkspaceFixture;
 
 #[tokio::test]
 async fn polled_routes_answer_304_to_their_own_tag_but_only_after_authentication() {

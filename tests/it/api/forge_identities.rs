@@ -2,12 +2,12 @@
 
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::forges::{ALICE, BOB, Host as _};
+use plumbline_test_support::world::{WorkspaceFixture, post};
 use serde_json::json;
 
 use super::connected::Connected;
 use super::git_rows::link;
-use crate::forges::{ALICE, BOB, Host as _};
-use crate::world::{WorkspaceFixture, post};
 
 const PATH: &str = "/api/v1/forge-identities";
 

@@ -8,18 +8,20 @@ mod reach;
 mod ssh;
 mod uses;
 
+use easy_ext::ext;
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::plane::{TestPlane, slug};
 use serde_json::{Value, json};
 
 use super::repositories::plane;
-use crate::plane::{TestPlane, slug};
 
 const PATH: &str = "/api/v1/git-credentials";
 /// In every secret, so that one search finds them all.
 const PLANTED: &str = "pl4nted";
 
+#[ext(GitCredentialsExt)]
 impl TestPlane {
     /// Stores a credential: its id.
     async fn store_credential(&self, token: &str, body: Value) -> String {

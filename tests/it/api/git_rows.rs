@@ -1,10 +1,10 @@
 //! Git flow and changelog objects for the sweeps over every route. No worker may sync them: their host does not exist.
 
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::plane::TestPlane;
 use serde_json::{Value, json};
 
 use super::tenants::Foreign;
-use crate::plane::TestPlane;
 
 /// By the path segment that the ID follows.
 pub(super) const IDS: [(&str, &str); 4] = [

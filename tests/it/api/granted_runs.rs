@@ -6,11 +6,10 @@ use http::StatusCode;
 use plumbline_core::delivery::schedules::sweeps::start_due;
 use plumbline_core::platform::access::Role;
 use plumbline_runtime::Function;
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::plane::slug;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use crate::executors::FakeExecutor;
-use crate::plane::slug;
-use crate::world::WorkspaceFixture;
 
 const HOUR: Duration = Duration::from_secs(3600);
 const SETS_A_VALUE: &str = r#"{"format_version":"1.2","complete":true,"errored":false,"resource_changes":[

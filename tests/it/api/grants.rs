@@ -2,9 +2,8 @@
 
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use crate::world::WorkspaceFixture;
 
 /// A valid grant for a member that matches no workspace.
 pub(super) fn grant(user: impl ToString) -> Value {
@@ -221,7 +220,7 @@ async fn an_explanation_has_every_source_and_the_near_misses_and_agrees_with_the
         reasons(&world.get(&named).await.1, "plan", "sources"),
         ["role operator", by_grants[0], by_grants[1]]
     );
-    let of_root = world.get(&format!("{own}?user={}", crate::plane::ADMIN_EMAIL)).await.1;
+    let of_root = world.get(&format!("{own}?user={}", plumbline_test_support::plane::ADMIN_EMAIL)).await.1;
     assert_eq!(reasons(&of_root, "approve", "sources"), ["superadmin", "role admin"]);
 
     world
@@ -241,7 +240,7 @@ async fn only_admins_explain_another_user_and_only_a_member() {
         unit.world.plane.call("GET", &path, token, None).await.0
     };
     assert_eq!(ask(&unit.viewer, &unit.email).await, StatusCode::OK);
-    for other in [crate::plane::ADMIN_EMAIL, &outsider, "nobody@plumbline.test"] {
+    for other in [plumbline_test_support::plane::ADMIN_EMAIL, &outsider, "nobody@plumbline.test"] {
         assert_eq!(ask(&unit.viewer, other).await, StatusCode::FORBIDDEN, "{other}");
     }
     for other in [outsider.as_str(), "nobody@plumbline.test"] {

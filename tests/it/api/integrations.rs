@@ -7,11 +7,11 @@ use plumbline_core::platform::config::{INTEGRATIONS, registry, service};
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::secrets::{Domain, Place};
+use plumbline_test_support::plane::{Answer, TestPlane, slug};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::config::holds_none_of;
-use crate::plane::{Answer, TestPlane, slug};
 
 const ANY: &[(&str, &str)] = &[("if-match", "*")];
 

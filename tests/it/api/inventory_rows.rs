@@ -2,10 +2,9 @@
 
 use plumbline_core::formats::ids::BusinessUnitId;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::plane::TestPlane;
 use serde_json::{Value, json};
 use uuid::Uuid;
-
-use crate::plane::TestPlane;
 
 /// The ID of both the ignore rule and the asset in the unit that has one of everything.
 pub(super) const ID: Uuid = Uuid::from_u128(0x0189_0000_0000_7000_8000_0000_0000_00b1);

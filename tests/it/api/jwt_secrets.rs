@@ -11,11 +11,10 @@ use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::secrets::{Domain, Place};
 use plumbline_runtime::Function;
+use plumbline_test_support::plane::{ADMIN_EMAIL, Answer, PASSWORD, TestPlane, slug};
+use plumbline_test_support::store::state_client::Backend;
 use serde_json::{Value, json};
 use uuid::Uuid;
-
-use crate::plane::{ADMIN_EMAIL, Answer, PASSWORD, TestPlane, slug};
-use crate::store::state_client::Backend;
 
 const SECRETS: &str = "/api/v1/auth/jwt-secrets";
 

@@ -3,10 +3,10 @@
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::plane::slug;
 use serde_json::{Value, json};
 
 use super::users::{People, Person};
-use crate::plane::slug;
 
 /// A key of somebody in a unit: its id and its token.
 async fn key(people: &People, owner: &Person, unit: &str) -> (String, String) {

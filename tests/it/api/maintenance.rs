@@ -7,11 +7,10 @@ use plumbline_core::orchestration::leases;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::tasks::{self, TaskClass};
 use plumbline_runtime::Function;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor};
+use plumbline_test_support::plane::{ADMIN_EMAIL, TestPlane};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use crate::executors::{ADDS_ONE, FakeExecutor};
-use crate::plane::{ADMIN_EMAIL, TestPlane};
-use crate::world::WorkspaceFixture;
 
 /// A successful request of the superadmin in the unit `default`.
 async fn as_root(plane: &TestPlane, method: &str, path: &str, body: Option<Value>) -> Value {

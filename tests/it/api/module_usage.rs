@@ -2,10 +2,9 @@
 
 use http::{Method, StatusCode};
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
-use crate::world::WorkspaceFixture;
 
 const SOURCE: &str = "git::https://git.example.com/vpc.git";
 

@@ -7,11 +7,10 @@ use plumbline_core::orchestration::sweeps;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::tasks::{self, FinishedOutcome, TaskClass};
 use plumbline_runtime::Function;
+use plumbline_test_support::git::git;
+use plumbline_test_support::plane::{Answer, TestPlane, slug};
+use plumbline_test_support::queue::fake_launcher::FakeLauncher;
 use serde_json::{Value, json};
-
-use crate::git::git;
-use crate::plane::{Answer, TestPlane, slug};
-use crate::queue::fake_launcher::FakeLauncher;
 
 const CODE: &str = "variable \"name\" {}\noutput \"id\" { value = var.name }\n";
 

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::store::state_client::insert_workspace;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
 use super::tenants::Foreign;
-use crate::store::state_client::insert_workspace;
-use crate::world::WorkspaceFixture;
 
 /// One field of each item of a list.
 fn each(list: &Value, field: &str) -> Value {

@@ -18,10 +18,9 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use http::{HeaderMap, Request, StatusCode, header};
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::limits::Limits;
+use plumbline_test_support::idp::{CLIENT_ID, CLIENT_SECRET, Idp};
+use plumbline_test_support::plane::{ADMIN_EMAIL, Answer, TestPlane, read};
 use serde_json::{Value, json};
-
-use crate::idp::{CLIENT_ID, CLIENT_SECRET, Idp};
-use crate::plane::{ADMIN_EMAIL, Answer, TestPlane, read};
 
 const LOGIN: &str = "/api/v1/auth/oidc/login";
 const CALLBACK: &str = "/api/v1/auth/oidc/callback";

@@ -2,11 +2,11 @@
 
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
 use super::tenants::Foreign;
-use crate::executors::FakeExecutor;
-use crate::world::WorkspaceFixture;
 
 const LISTS: [&str; 5] = ["awaiting_approval", "failed", "active", "blocked", "drifted"];
 

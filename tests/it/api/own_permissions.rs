@@ -1,9 +1,8 @@
 //! The permissions that `GET /me` lists.
 
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::json;
-
-use crate::world::WorkspaceFixture;
 
 #[tokio::test]
 async fn each_role_is_told_its_permissions() {

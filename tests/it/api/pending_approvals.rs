@@ -2,10 +2,9 @@
 
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor};
+use plumbline_test_support::world::{WorkspaceFixture, post};
 use serde_json::{Value, json};
-
-use crate::executors::{ADDS_ONE, FakeExecutor};
-use crate::world::{WorkspaceFixture, post};
 
 /// The token and email address of a new member.
 async fn user(world: &WorkspaceFixture, role: Role) -> (String, Value) {

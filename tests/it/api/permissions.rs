@@ -7,20 +7,20 @@ use std::time::Duration;
 
 use http::StatusCode;
 use plumbline_core::platform::access::{Capability, Role};
+use plumbline_test_support::api::gates::{approval_rule, waiver};
+use plumbline_test_support::api::schedules::schedule;
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::instances::seeds;
+use plumbline_test_support::plane::{ADMIN_EMAIL, TestPlane};
+use plumbline_test_support::store::state_client::insert_workspace;
 use serde_json::{Value, json};
 
-use super::gates::{approval_rule, waiver};
 use super::git_rows::{connection, link};
 use super::inventory_rows::{self, ignore_rule};
-use super::schedules::schedule;
 use super::shell::{Route, routes};
 use super::tenants::{Foreign, body_for, path_with};
-use crate::executors::FakeExecutor;
-use crate::instances::seeds;
-use crate::plane::{ADMIN_EMAIL, TestPlane};
-use crate::store::state_client::insert_workspace;
 
-const DOCUMENT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/it/api/permissions.md");
+const DOCUMENT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/api/permissions.md");
 const ALLOWED: &str = "✓";
 
 /// The document's table: the columns, and the cells of each route, named `METHOD /path`.
@@ -200,7 +200,7 @@ impl Everybody {
             ("POST", "/gate-waivers") => Some(waiver(&format!("CKV_{n}"))),
             ("POST", "/approval-rules") => Some(approval_rule(&format!("rule-{n}"))),
             ("POST", "/auto-apply-rules" | "/auto-apply-rules/dry-run") => {
-                Some(super::auto_apply::auto_apply_rule(&n.to_string()))
+                Some(plumbline_test_support::api::auto_apply::auto_apply_rule(&n.to_string()))
             }
             ("POST", "/accepted-notices") => {
                 Some(json!({ "run_id": self.unit.ids["runs"], "code": "ignored_setting" }))

@@ -4,6 +4,7 @@ mod dry_runs;
 
 use std::time::Duration;
 
+use easy_ext::ext;
 use http::StatusCode;
 use plumbline_core::delivery::policies::service::for_run;
 use plumbline_core::delivery::policies::tasks::postpone_check;
@@ -11,14 +12,14 @@ use plumbline_core::orchestration::{dispatch, sweeps};
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
 use plumbline_runtime::Function;
+use plumbline_test_support::plane::slug;
+use plumbline_test_support::queue::fake_launcher::FakeLauncher;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use crate::plane::slug;
-use crate::queue::fake_launcher::FakeLauncher;
-use crate::world::WorkspaceFixture;
 
 const DENIES: &str = "package main\ndeny contains change.address if some change in input.resource_changes";
 
+#[ext(PoliciesExt)]
 impl WorkspaceFixture {
     async fn saved(&self, name: &str, rego: &str) -> Value {
         let (status, policy) = self.post("policies", json!({ "name": name, "rego": rego })).await;
@@ -234,7 +235,8 @@ async fn unit_tests_are_run_without_saving_anything() {
         test_one if count(main.deny) == 1 with input as {\"resource_changes\": [{\"address\": \"a\"}]}\n\
         test_none if count(main.deny) == 1 with input as {}";
     let body = json!({ "rego": DENIES, "tests_rego": tests });
-    let (status, asked) = crate::world::post(&world.plane, &operator, "/api/v1/policies/verify", body).await;
+    let (status, asked) =
+        plumbline_test_support::world::post(&world.plane, &operator, "/api/v1/policies/verify", body).await;
     assert_eq!(status, StatusCode::ACCEPTED, "{asked}");
     let found = world.plane.do_short_and_settle().await.unwrap();
     let mut outcomes: Vec<(&str, &str)> = found["tests"]

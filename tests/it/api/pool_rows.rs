@@ -2,9 +2,8 @@
 
 use plumbline_core::formats::ids::BusinessUnitId;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::plane::TestPlane;
 use uuid::Uuid;
-
-use crate::plane::TestPlane;
 
 pub(super) const ID: Uuid = Uuid::from_u128(0x0189_0000_0000_7000_8000_0000_0000_1179);
 

@@ -3,79 +3,16 @@
 use std::time::Duration;
 
 use http::StatusCode;
-use plumbline_core::formats::protocol::agents::{Description, Platform, SyncRequest};
-use plumbline_core::orchestration::executors::agents;
-use plumbline_runtime::Function;
+use plumbline_test_support::api::pools::{
+    assign_pool, call, edit, pool_path, redeem, text, tickets, update_pool,
+};
+use plumbline_test_support::executors::claim_and_prepare;
+use plumbline_test_support::plane::{TestPlane, slug};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use crate::executors::{claim_and_prepare, nonce, trade};
-use crate::plane::{TestPlane, slug};
-use crate::world::WorkspaceFixture;
 
 const ACCOUNT: &str = "123456789012";
 const SILENCE: Duration = Duration::from_secs(61);
-
-/// Creates the pool `dc`, assigns it to the fixture's workspace, and returns it with its token.
-pub(crate) async fn assign_pool(world: &WorkspaceFixture) -> Value {
-    let (status, pool) = world.post("pools", json!({ "name": "dc" })).await;
-    assert_eq!(status, StatusCode::CREATED, "{pool}");
-    assert_eq!(edit(world, json!({ "pool": "dc" })).await.1["pool"], "dc");
-    pool
-}
-
-/// Registers an agent with two slots, and returns the tickets of its first sync.
-async fn tickets(plane: &TestPlane, pool: &Value) -> Vec<String> {
-    let callback = plane.as_function(Function::Callback);
-    let platform = Platform { architecture: "x86_64".into(), user: "root".into(), tmpdir: "/tmp".into() };
-    let agent = Description {
-        name: "host".into(),
-        version: "1".into(),
-        platform,
-        profiles: vec!["gpu".into()],
-        slots: 2,
-    };
-    let secret = agents::register(&callback, text(&pool["token"]["secret"]), &agent).await.unwrap().secret;
-    let response =
-        agents::sync(&callback, &secret, &SyncRequest { agent, executors: Vec::new() }).await.unwrap();
-    response.executors.into_iter().filter_map(|executor| executor.ticket).collect()
-}
-
-/// The response to the executor of the pool's queued run.
-pub(crate) async fn redeem(plane: &TestPlane, pool: &Value) -> (StatusCode, Value) {
-    trade(plane, &tickets(plane, pool).await[0], &nonce(1)).await
-}
-
-pub(crate) fn pool_path(pool: &Value) -> String {
-    format!("pools/{}", text(&pool["id"]))
-}
-
-pub(crate) async fn update_pool(
-    world: &WorkspaceFixture,
-    pool: &Value,
-    change: Value,
-) -> (StatusCode, Value) {
-    call(world, &world.token, "PATCH", &pool_path(pool), Some(change)).await
-}
-
-fn text(value: &Value) -> &str {
-    value.as_str().unwrap()
-}
-
-async fn call(
-    world: &WorkspaceFixture,
-    token: &str,
-    method: &str,
-    path: &str,
-    body: Option<Value>,
-) -> (StatusCode, Value) {
-    let answer =
-        world.plane.call_with(method, &format!("/api/v1/{path}"), token, body, &[("if-match", "*")]).await;
-    (answer.0, answer.2)
-}
-
-async fn edit(world: &WorkspaceFixture, change: Value) -> (StatusCode, Value) {
-    call(world, &world.token, "PUT", &format!("workspaces/{}", world.workspace), Some(change)).await
-}
 
 async fn delete(world: &WorkspaceFixture, path: &str) -> (StatusCode, Value) {
     call(world, &world.token, "DELETE", path, None).await

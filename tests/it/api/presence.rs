@@ -7,10 +7,10 @@ use http::StatusCode;
 use plumbline_core::identity::presence;
 use plumbline_core::platform::access::Role;
 use plumbline_runtime::Function;
+use plumbline_test_support::plane::{ADMIN_EMAIL, slug};
 use serde_json::{Value, json};
 
 use super::users::People;
-use crate::plane::{ADMIN_EMAIL, slug};
 
 async fn ping(people: &People, token: &str, slug: impl Into<Option<&str>>) -> (StatusCode, Value) {
     let body = match slug.into() {

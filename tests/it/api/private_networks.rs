@@ -5,11 +5,12 @@ use plumbline_core::platform::adapters::web::{self, Question, Reach};
 use plumbline_core::platform::adapters::{Git, GitError};
 use plumbline_core::targets::git_credentials::{AppKey, app_tokens};
 use plumbline_runtime::{Environment, deps_from};
+use plumbline_test_support::api::cloud_accounts::Desk;
+use plumbline_test_support::plane::{ROOT_KEY, TestPlane};
 use serde_json::json;
 
-use super::cloud_accounts::Desk;
+use crate::api::trials::TrialsExt as _;
 use crate::fake_cluster::FakeCluster;
-use crate::plane::{ROOT_KEY, TestPlane};
 
 const SETTING: &str = "PLUMBLINE_PRIVATE_NETWORKS";
 

@@ -2,20 +2,21 @@
 
 use std::collections::BTreeSet;
 
+use easy_ext::ext;
 use http::{Method, StatusCode};
 use plumbline_core::formats::notices::Notice;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::api::cloud_accounts;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor};
+use plumbline_test_support::plane::{TestPlane, slug};
+use plumbline_test_support::world::{WorkspaceFixture, post};
 use serde_json::{Value, json};
-
-use super::cloud_accounts;
-use crate::executors::{ADDS_ONE, FakeExecutor};
-use crate::plane::{TestPlane, slug};
-use crate::world::{WorkspaceFixture, post};
 
 /// What the executors of these tests clone.
 const COMMIT: &str = "c0ffee0000000000000000000000000000000000";
 
+#[ext(PromotionsExt)]
 impl WorkspaceFixture {
     async fn promote(&self, workspace: &str, body: Value) -> (StatusCode, Value) {
         self.post(&format!("environments/{workspace}/promote"), body).await

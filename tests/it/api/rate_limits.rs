@@ -7,11 +7,10 @@ use futures::future::join_all;
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::limits::Limits;
+use plumbline_test_support::executors::{FakeExecutor, NO_CHANGES};
+use plumbline_test_support::plane::{TestPlane, slug};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::json;
-
-use crate::executors::{FakeExecutor, NO_CHANGES};
-use crate::plane::{TestPlane, slug};
-use crate::world::WorkspaceFixture;
 
 /// Five a second and ten at once, by a clock that stands still.
 async fn limit(plane: &mut TestPlane) {

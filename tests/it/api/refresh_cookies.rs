@@ -4,9 +4,8 @@ use std::time::Duration;
 
 use http::{HeaderMap, StatusCode, header};
 use plumbline_core::platform::limits::Limits;
+use plumbline_test_support::plane::{ADMIN_EMAIL, Answer, PASSWORD, TestPlane, slug};
 use serde_json::json;
-
-use crate::plane::{ADMIN_EMAIL, Answer, PASSWORD, TestPlane, slug};
 
 const TOKEN: &str = "/api/v1/auth/token";
 const REFRESH: &str = "/api/v1/auth/refresh";

@@ -6,10 +6,9 @@ use http::StatusCode;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::rekeys::{self, RekeyStatus};
 use plumbline_core::platform::secrets::Keyring;
+use plumbline_test_support::plane::{ADMIN_EMAIL, PASSWORD, TestPlane, slug};
+use plumbline_test_support::store::rekeys::{NEXT_ROOT_KEY, both, finish};
 use serde_json::{Value, json};
-
-use crate::plane::{ADMIN_EMAIL, PASSWORD, TestPlane, slug};
-use crate::store::rekeys::{NEXT_ROOT_KEY, both, finish};
 
 const PATH: &str = "/api/v1/admin/rekey";
 

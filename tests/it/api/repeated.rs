@@ -5,18 +5,18 @@ use plumbline_core::formats::ids::BusinessUnitId;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::tasks::{self, FailedAttempt, TaskClass};
 use plumbline_runtime::Function;
+use plumbline_test_support::api::cloud_accounts;
+use plumbline_test_support::api::gates::{approval_rule, waiver};
+use plumbline_test_support::api::schedules::schedule;
+use plumbline_test_support::executors::{FakeExecutor, NO_CHANGES};
+use plumbline_test_support::instances::seeds;
+use plumbline_test_support::plane::{Answer, slug};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
-use super::cloud_accounts;
-use super::gates::{approval_rule, waiver};
 use super::git_rows::connection;
 use super::inventory_rows::{add_drift, ignore_rule, repair_rule};
-use super::schedules::schedule;
 use super::shell::{Route, routes};
-use crate::executors::{FakeExecutor, NO_CHANGES};
-use crate::instances::seeds;
-use crate::plane::{Answer, slug};
-use crate::world::WorkspaceFixture;
 
 /// A finished plan to promote, a dead letter to replay, an account to test.
 struct Desk {
@@ -114,14 +114,16 @@ impl Desk {
             "/api/v1/host-aliases" => ("", Some(super::module_rows::alias(&n.to_string()))),
             "/api/v1/gate-waivers" => ("", Some(waiver(&format!("CKV_{n}")))),
             "/api/v1/approval-rules" => ("", Some(approval_rule(&format!("rule-{n}")))),
-            "/api/v1/auto-apply-rules" => ("", Some(super::auto_apply::auto_apply_rule(&n.to_string()))),
+            "/api/v1/auto-apply-rules" => {
+                ("", Some(plumbline_test_support::api::auto_apply::auto_apply_rule(&n.to_string())))
+            }
             "/api/v1/grants" => {
                 let selector = json!({ "names": [n.to_string()] });
                 let rights = ["plan"];
                 (
                     "",
                     Some(
-                        json!({ "user": crate::plane::ADMIN_EMAIL, "rights": rights, "selector": selector }),
+                        json!({ "user": plumbline_test_support::plane::ADMIN_EMAIL, "rights": rights, "selector": selector }),
                     ),
                 )
             }

@@ -1,10 +1,9 @@
 //! One resource of a state: its attributes, how they changed, and its history.
 
 use http::StatusCode;
+use plumbline_test_support::store::state_client::Backend;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use crate::store::state_client::Backend;
-use crate::world::WorkspaceFixture;
 
 fn resource(name: &str, instance: &Value) -> Value {
     json!({ "mode": "managed", "type": "terraform_data", "name": name, "provider": "p", "instances": [instance] })

@@ -4,13 +4,14 @@ use http::StatusCode;
 use plumbline_core::platform::audit;
 use plumbline_core::platform::db::Query as _;
 use plumbline_runtime::Function;
+use plumbline_test_support::api::restores::recover;
+use plumbline_test_support::executors::{FakeExecutor, claim_and_prepare, nonce, trade};
+use plumbline_test_support::plane::{ADMIN_EMAIL, TestPlane};
+use plumbline_test_support::store::hooked_store::{Before, Hooked};
+use plumbline_test_support::store::state_client::{Backend, insert_workspace, state};
 use serde_json::{Value, json};
 
 use super::maintenance::world;
-use crate::executors::{FakeExecutor, claim_and_prepare, nonce, trade};
-use crate::plane::{ADMIN_EMAIL, TestPlane};
-use crate::store::hooked_store::{Before, Hooked};
-use crate::store::state_client::{Backend, insert_workspace, state};
 
 async fn back_up(plane: &TestPlane) {
     let conn = plane.db().conn().await.unwrap();
@@ -20,19 +21,6 @@ async fn back_up(plane: &TestPlane) {
 
 async fn restore(plane: &TestPlane) {
     plane.db().conn().await.unwrap().batch("CALL backup.restore()").await.unwrap();
-}
-
-/// Runs the whole recovery as the CLI does, and returns its findings.
-pub(crate) async fn recover(plane: &TestPlane) -> Vec<Value> {
-    let token = plane.login(ADMIN_EMAIL).await;
-    let (mut findings, mut next) = (Vec::new(), json!({}));
-    while !next.is_null() {
-        let (status, _, page) = plane.call("POST", "/api/v1/admin/after-restore", token.as_str(), next).await;
-        assert_eq!(status, StatusCode::OK, "{page}");
-        findings.extend(page["findings"].as_array().unwrap().iter().cloned());
-        next = page["next"].clone();
-    }
-    findings
 }
 
 fn kinds(findings: &[Value]) -> Vec<&str> {

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use easy_ext::ext;
 use futures::future::join_all;
 use http::StatusCode;
 use plumbline_core::delivery::runs;
@@ -9,11 +10,10 @@ use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::tasks;
 use plumbline_runtime::Function;
+use plumbline_test_support::executors::{FakeExecutor, NO_CHANGES};
+use plumbline_test_support::plane::slug;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use crate::executors::{FakeExecutor, NO_CHANGES};
-use crate::plane::slug;
-use crate::world::WorkspaceFixture;
 
 const SECOND: Duration = Duration::from_secs(1);
 const PLANTED: &str = "planted-secret-7f3a91c4";
@@ -21,6 +21,7 @@ const SEALED: &str =
     "SELECT count(*) FROM runs WHERE variables_sealed IS NOT NULL OR pinned_variables_sealed IS NOT NULL";
 const LOGINS: &str = "SELECT count(*) FROM finished_tasks WHERE payload ->> 'login_sealed' IS NOT NULL";
 
+#[ext(RetentionExt)]
 impl WorkspaceFixture {
     /// Moves time, and signs the admin in again: tokens do not live that long.
     async fn later(&mut self, by: Duration) {

@@ -1,12 +1,13 @@
 //! What people say about a run.
 
+use easy_ext::ext;
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::plane::slug;
+use plumbline_test_support::world::{WorkspaceFixture, post};
 use serde_json::{Value, json};
 
-use crate::plane::slug;
-use crate::world::{WorkspaceFixture, post};
-
+#[ext(RunCommentsExt)]
 impl WorkspaceFixture {
     async fn said(&self, run: &str) -> Vec<Value> {
         let (status, page) = self.get(&format!("runs/{run}/comments")).await;

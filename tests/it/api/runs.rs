@@ -21,7 +21,7 @@ mod progress;
 mod repeats;
 mod requests;
 mod touched;
-pub(super) mod uploads;
+mod uploads;
 
 use std::time::Duration;
 
@@ -31,10 +31,11 @@ use plumbline_core::formats::protocol::ArtifactKind;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query;
 use plumbline_runtime::Function;
+use plumbline_test_support::executors::{
+    ADDS_ONE, FakeExecutor, NO_CHANGES, claim_and_prepare, nonce, trade,
+};
+use plumbline_test_support::world::{WorkspaceFixture, post};
 use serde_json::{Value, json};
-
-use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES, claim_and_prepare, nonce, trade};
-use crate::world::{WorkspaceFixture, post};
 
 #[tokio::test]
 async fn a_plan_run_goes_from_pending_to_planned_and_holds_nothing() {

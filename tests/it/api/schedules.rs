@@ -2,35 +2,16 @@
 
 use std::time::Duration;
 
+use easy_ext::ext;
 use http::{HeaderMap, StatusCode};
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::api::schedules::schedule;
+use plumbline_test_support::plane::slug;
+use plumbline_test_support::world::{WorkspaceFixture, post};
 use serde_json::{Value, json};
 
-use crate::plane::slug;
-use crate::world::{WorkspaceFixture, post};
-
-/// A schedule that can be made.
-pub(crate) fn schedule(name: &str) -> Value {
-    json!({ "name": name, "command": "plan", "cron": "0 3 * * *", "time_zone": "Europe/Vienna" })
-}
-
+#[ext(SchedulesExt)]
 impl WorkspaceFixture {
-    /// Makes a schedule of the workspace; `fields` go over the usual ones.
-    pub(crate) async fn schedule(&self, name: &str, fields: Value) -> Value {
-        let mut new = schedule(name);
-        new.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
-        let (status, made) = self.post(&format!("workspaces/{}/schedules", self.workspace), new).await;
-        assert_eq!(status, StatusCode::CREATED, "{made}");
-        made
-    }
-
-    /// The same schedule now.
-    pub(crate) async fn again(&self, schedule: &Value) -> Value {
-        let (status, now) = self.get(&format!("schedules/{}", schedule["id"].as_str().unwrap())).await;
-        assert_eq!(status, StatusCode::OK, "{now}");
-        now
-    }
-
     async fn edit(&self, schedule: &Value, seen: &str, change: Value) -> (StatusCode, HeaderMap, Value) {
         let path = format!("/api/v1/schedules/{}", schedule["id"].as_str().unwrap());
         self.plane.call_with("PATCH", &path, self.token.as_str(), change, &[("if-match", seen)]).await

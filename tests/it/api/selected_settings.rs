@@ -3,10 +3,9 @@
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::store::state_client::Backend;
 use serde_json::{Value, json};
 use uuid::Uuid;
-
-use crate::store::state_client::Backend;
 
 /// One workspace, `net` in `dev`, and a viewer.
 struct Edits {

@@ -6,10 +6,10 @@ use axum::body::Body;
 use axum::extract::ConnectInfo;
 use http::{Request, StatusCode, header};
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::plane::{PASSWORD, TestPlane, read, slug};
 use serde_json::{Value, json};
 
 use super::users::People;
-use crate::plane::{PASSWORD, TestPlane, read, slug};
 
 /// Signs in as a program at an address.
 async fn sign_in_from(

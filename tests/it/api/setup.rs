@@ -4,13 +4,13 @@ use http::StatusCode;
 use plumbline_core::formats::yaml::{self, Dialect};
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::api::cloud_accounts::{MARK, SECRET_KEY, azure, cluster, gcp};
+use plumbline_test_support::instances::seeds;
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::store::state_client::{Backend, insert_workspace, state};
 use serde_json::{Value, json};
 
-use super::cloud_accounts::{MARK, SECRET_KEY, azure, cluster, gcp};
 use super::teams::Admin;
-use crate::instances::seeds;
-use crate::plane::TestPlane;
-use crate::store::state_client::{Backend, insert_workspace, state};
 
 const EVERY_KIND: &str = include_str!("setup.yaml");
 const PASSWORD: &str = "SETUP_APP_PROD_DB_PASSWORD";

@@ -4,9 +4,8 @@
 use axum::body::Body;
 use http::{HeaderMap, Request, StatusCode, header};
 use plumbline_core::platform::limits::Limits;
+use plumbline_test_support::plane::{TestPlane, read, slug};
 use serde_json::{Value, json};
-
-use crate::plane::{TestPlane, read, slug};
 
 const UNITS: &str = "/api/v1/business-units";
 
@@ -329,7 +328,7 @@ async fn the_document_is_served_and_every_reference_in_it_resolves() {
 
 #[test]
 fn the_checked_in_document_is_what_the_handlers_say() {
-    let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/openapi.json");
+    let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/openapi.json");
     let fresh = plumbline_api::openapi::document_text();
     let stored = std::fs::read_to_string(path).unwrap_or_default();
     assert!(

@@ -11,9 +11,8 @@ use axum::body::{Body, Bytes};
 use axum::extract::State;
 use base64::Engine as _;
 use http::{HeaderMap, Method, Response, StatusCode, Uri, header};
+use plumbline_test_support::git::git;
 use tokio::io::AsyncWriteExt as _;
-
-use crate::git::git;
 
 /// A repository with one commit on `main`, and one on `feature/a`.
 pub(super) struct Repository {

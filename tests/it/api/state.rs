@@ -1,5 +1,6 @@
 //! The state as people see it: one version, and taking a lock away.
 
+use easy_ext::ext;
 use http::StatusCode;
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::ids::ExecutorId;
@@ -8,11 +9,11 @@ use plumbline_core::platform::access::Role;
 use plumbline_core::state_backend::tfstates::LockInfo;
 use plumbline_core::state_backend::tfstates::service::{self, StateActor};
 use plumbline_runtime::Function;
+use plumbline_test_support::plane::slug;
+use plumbline_test_support::store::state_client::{Backend, lock_info, state};
 use serde_json::{Value, json};
 
-use crate::plane::slug;
-use crate::store::state_client::{Backend, lock_info, state};
-
+#[ext(StateExt)]
 impl Backend {
     async fn as_somebody(&self, method: &str, path: &str, token: &str) -> (StatusCode, Value) {
         let (status, _, body) = self.plane.call(method, &format!("/api/v1/{path}"), token, None).await;

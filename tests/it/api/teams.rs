@@ -5,9 +5,8 @@ use plumbline_core::formats::ids::{BusinessUnitId, UserId};
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::teams::service::resolve;
+use plumbline_test_support::plane::{TestPlane, slug};
 use serde_json::{Value, json};
-
-use crate::plane::{TestPlane, slug};
 
 /// The admin of a business unit.
 pub(super) struct Admin<'a> {

@@ -8,17 +8,17 @@ use plumbline_core::formats::protocol::ArtifactKind;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::secrets::{Domain, Place};
+use plumbline_test_support::api::cloud_accounts::KINDS;
+use plumbline_test_support::api::schedules::schedule;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor};
+use plumbline_test_support::instances::seeds;
+use plumbline_test_support::plane::{Answer, TestPlane};
+use plumbline_test_support::store::state_client::{Backend, state};
 use serde_json::{Value, json};
 
-use super::cloud_accounts::KINDS;
 use super::git_rows;
 use super::inventory_rows;
-use super::schedules::schedule;
 use super::shell::{Route, routes};
-use crate::executors::{ADDS_ONE, FakeExecutor};
-use crate::instances::seeds;
-use crate::plane::{Answer, TestPlane};
-use crate::store::state_client::{Backend, state};
 
 /// An id of nothing.
 const NOTHING: &str = "01890000-0000-7000-8000-000000000000";
@@ -494,7 +494,8 @@ async fn a_state_version_is_compared_with_no_version_of_another_unit() {
     let plane = foreign.plane();
     let other = plane.unit("other-unit").await;
     let stranger = plane.member(other, Role::Admin).await;
-    let workspace = crate::store::state_client::insert_workspace(plane, other, "runs_and_people").await;
+    let workspace =
+        plumbline_test_support::store::state_client::insert_workspace(plane, other, "runs_and_people").await;
     let path = format!("/api/v1/state/{workspace}");
     let written = foreign.backend.send_as(&stranger, "POST", &path, state(1, "l", "own")).await;
     assert_eq!(written.0, StatusCode::OK);

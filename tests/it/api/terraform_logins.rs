@@ -5,34 +5,12 @@ use std::time::Duration;
 use axum::body::Body;
 use http::{Request, StatusCode, header};
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::api::terraform_logins::{CHALLENGE, VERIFIER, consent, token_form};
+use plumbline_test_support::plane::{Answer, PASSWORD, TestPlane, read, slug};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
-use crate::plane::{Answer, PASSWORD, TestPlane, read, slug};
-use crate::world::WorkspaceFixture;
-
 const LOGINS: &str = "/api/v1/terraform-logins";
-const REDIRECT_URI: &str = "http://localhost:10003/login";
-/// The example in RFC 7636.
-const VERIFIER: &str = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk";
-const CHALLENGE: &str = "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM";
-
-/// The parameters of Terraform's authorization request.
-pub(crate) fn consent() -> Value {
-    json!({
-        "client_id": "terraform-cli", "response_type": "code", "redirect_uri": REDIRECT_URI, "state": "a&b=c",
-        "code_challenge": CHALLENGE, "code_challenge_method": "S256",
-    })
-}
-
-/// The body of the token request for the answer to a [`consent`].
-pub(crate) fn token_form(consented: &Value) -> String {
-    let url = consented["redirect_url"].as_str().unwrap();
-    let code = url.strip_prefix(&format!("{REDIRECT_URI}?state=a%26b%3Dc&code=")).expect(url);
-    format!(
-        "grant_type=authorization_code&client_id=terraform-cli&code={code}&code_verifier={VERIFIER}\
-         &redirect_uri={REDIRECT_URI}"
-    )
-}
 
 /// Logs in with a session. Returns the key's ID and token.
 pub(crate) async fn log_in(plane: &TestPlane, session: &str) -> (String, String) {
@@ -136,7 +114,7 @@ async fn a_key_acts_only_in_the_business_unit_of_its_consent() {
 #[tokio::test]
 async fn a_key_and_its_owners_session_are_one_approver() {
     let world = WorkspaceFixture::new().await;
-    let rule = super::gates::approval_rule("two");
+    let rule = plumbline_test_support::api::gates::approval_rule("two");
     assert_eq!(world.post("approval-rules", rule).await.0, StatusCode::CREATED);
     let run = world.planned().await;
     let plane = &world.plane;
@@ -207,7 +185,7 @@ async fn a_code_ends_with_its_time_its_session_a_restore_and_its_membership() {
     assert_refused(&plane, &form, "invalid_grant").await;
 
     let form = approve(&plane, &plane.user(Role::Viewer).await).await;
-    super::restores::recover(&plane).await;
+    plumbline_test_support::api::restores::recover(&plane).await;
     assert_refused(&plane, &form, "invalid_grant").await;
 
     let form = approve(&plane, &plane.user(Role::Viewer).await).await;

@@ -1,18 +1,21 @@
 //! A trace crosses the queue: from the request's header to the task, the claim and the executor's bundle.
 
+use easy_ext::ext;
 use http::{Method, StatusCode};
 use plumbline_core::formats::protocol::Bundle;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::executors::{
+    ADDS_ONE, FakeExecutor, NO_CHANGES, claim_and_prepare, nonce, trade,
+};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES, claim_and_prepare, nonce, trade};
-use crate::world::WorkspaceFixture;
 
 /// The `n`th trace.
 fn trace(n: u8) -> String {
     format!("00-{n:032x}-00f067aa0ba902b7-01")
 }
 
+#[ext(TracesExt)]
 impl WorkspaceFixture {
     /// Posts under a trace.
     async fn traced(&self, trace: &str, path: &str, body: impl Into<Option<Value>>) -> Value {

@@ -1,16 +1,18 @@
 //! Trying credentials of Azure, GCP, clusters, Slack and Infracost: short tasks, done by the real `outbound` against small
 //! services on this machine.
 
+use easy_ext::ext;
 use http::StatusCode;
 use plumbline_core::Endpoints;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::tasks::{self, FailedAttempt, TaskClass};
 use plumbline_runtime::Function;
+use plumbline_test_support::api::cloud_accounts::{
+    self, Desk, MARK, PROJECT, SUBSCRIPTION, azure, gcp, service_account,
+};
+use plumbline_test_support::fake_services::{FakeServices, Mood};
+use plumbline_test_support::plane::TestPlane;
 use serde_json::{Value, json};
-
-use super::cloud_accounts::{self, Desk, MARK, PROJECT, SUBSCRIPTION, azure, gcp, service_account};
-use crate::fake_services::{FakeServices, Mood};
-use crate::plane::TestPlane;
 
 const SECRET: &str = "hunter2~azure~abcd";
 const BOT: &str = "xoxb-hunter2-0123456789";
@@ -62,9 +64,10 @@ async fn set_up(desk: &Desk, services: &FakeServices) -> Vec<(&'static str, Stri
     ]
 }
 
+#[ext(TrialsExt)]
 impl Desk {
     /// Asks for a test, and lets `outbound` do it: the result as its task tells it.
-    pub(super) async fn try_out(&self, path: &str) -> Value {
+    pub(crate) async fn try_out(&self, path: &str) -> Value {
         let (status, headers, asked) = self.call("POST", path, None).await;
         assert_eq!(status, StatusCode::ACCEPTED, "{path}: {asked}");
         let location = format!("/api/v1/tasks/{}", asked["task_id"].as_str().unwrap());

@@ -11,11 +11,10 @@ use http::StatusCode;
 use plumbline_core::formats::ids::BusinessUnitId;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor};
+use plumbline_test_support::plane::{ADMIN_EMAIL, PASSWORD, TestPlane, slug};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use crate::executors::{ADDS_ONE, FakeExecutor};
-use crate::plane::{ADMIN_EMAIL, PASSWORD, TestPlane, slug};
-use crate::world::WorkspaceFixture;
 
 /// A plane with a superadmin and two units.
 pub(super) struct People {
@@ -363,5 +362,8 @@ async fn a_viewer_reads_the_names_of_their_unit_and_of_no_other() {
     assert_eq!(status, StatusCode::OK, "{page}");
     let names: Vec<&str> =
         page["items"].as_array().unwrap().iter().map(|user| user["name"].as_str().unwrap()).collect();
-    assert_eq!(names, [colleague.email.as_str(), viewer.email.as_str(), crate::plane::ADMIN_EMAIL]);
+    assert_eq!(
+        names,
+        [colleague.email.as_str(), viewer.email.as_str(), plumbline_test_support::plane::ADMIN_EMAIL]
+    );
 }

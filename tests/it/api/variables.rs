@@ -10,16 +10,17 @@ mod imports;
 mod runs;
 mod sets;
 
+use easy_ext::ext;
 use http::StatusCode;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::plane::{Answer, TestPlane, slug};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use crate::plane::{Answer, TestPlane, slug};
-use crate::world::WorkspaceFixture;
 
 /// A secret that is nowhere else.
 pub(super) const SECRET: &str = "planted-secret-7f3a91c4";
 
+#[ext(VariablesExt)]
 impl WorkspaceFixture {
     /// A call as the admin, relative to `/api/v1`, with `If-Match: *`.
     async fn api(&self, method: &str, path: &str, body: impl Into<Option<Value>>) -> Answer {
@@ -195,7 +196,7 @@ async fn no_value_is_in_the_database_in_clear_not_even_in_what_a_repetition_is_t
     let body = json!({"workspace_id": world.workspace, "command": "plan",
                       "variables": [{"key": "third", "value": SECRET, "is_secret": true}]});
     assert_eq!(world.post("runs", body).await.0, StatusCode::CREATED);
-    let executor = crate::executors::FakeExecutor::start(&world.plane).await;
+    let executor = plumbline_test_support::executors::FakeExecutor::start(&world.plane).await;
     assert_eq!(executor.bundle.variables.len(), 3);
     let rows = world.plane.every_row().await;
     assert!(rows["variables"].contains("open"), "the rows are there");

@@ -10,12 +10,12 @@ use plumbline_core::platform::adapters::InProcessWaker;
 use plumbline_core::platform::ports::Waker;
 use plumbline_core::platform::tasks::{self, FailedAttempt, TaskClass};
 use plumbline_runtime::Function;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES, claim_and_prepare};
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::json;
 
 use super::git_rows::connection;
-use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES, claim_and_prepare};
-use crate::plane::TestPlane;
-use crate::world::WorkspaceFixture;
 
 /// Counts wake-ups.
 #[derive(Debug, Default)]

@@ -11,12 +11,11 @@ use plumbline_core::delivery::webhooks::BODY_BYTES_MAX;
 use plumbline_core::formats::text::percent_encode;
 use plumbline_core::platform::adapters::InProcessWaker;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::plane::{read, slug};
+use plumbline_test_support::world::WorkspaceFixture;
 use ring::hmac;
 use serde_json::{Value, json};
 use uuid::Uuid;
-
-use crate::plane::{read, slug};
-use crate::world::WorkspaceFixture;
 
 const SECRET: &str = "a webhook secret for tests";
 const SHA: &str = "c0ffee0123456789c0ffee0123456789c0ffee01";

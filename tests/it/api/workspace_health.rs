@@ -3,11 +3,12 @@
 use http::{Method, StatusCode};
 use plumbline_core::delivery::gates::{GateKind, GateMode};
 use plumbline_core::formats::notices::{Notice, Notices, UNADOPTED_STATE};
+use plumbline_test_support::api::gates::fail_scan;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
-use super::gates::fail_scan;
-use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
-use crate::world::WorkspaceFixture;
+use crate::api::gates::GatesExt as _;
 
 /// The health of the fixture's workspace, on which the three routes must agree.
 async fn health(world: &WorkspaceFixture) -> Value {

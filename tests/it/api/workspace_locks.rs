@@ -2,18 +2,19 @@
 
 use std::collections::BTreeSet;
 
+use easy_ext::ext;
 use http::StatusCode;
 use plumbline_core::delivery::runs::sweeps;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::limits::Limits;
 use plumbline_runtime::Function;
+use plumbline_test_support::executors::{self, ADDS_ONE, FakeExecutor, NO_CHANGES};
+use plumbline_test_support::plane::{TestPlane, slug};
+use plumbline_test_support::store::state_client::{self, Backend, state};
+use plumbline_test_support::world::{WorkspaceFixture, post};
 use serde_json::{Value, json};
 
-use crate::executors::{self, ADDS_ONE, FakeExecutor, NO_CHANGES};
-use crate::plane::{TestPlane, slug};
-use crate::store::state_client::{self, Backend, state};
-use crate::world::{WorkspaceFixture, post};
-
+#[ext(WorkspaceLocksExt)]
 impl WorkspaceFixture {
     /// Locks as somebody.
     async fn lock_as(&self, token: &str, reason: &str) -> (StatusCode, Value) {

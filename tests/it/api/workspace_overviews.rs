@@ -1,10 +1,9 @@
 //! A workspace's description, deployed commit and cost.
 
 use http::StatusCode;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use crate::executors::{ADDS_ONE, FakeExecutor};
-use crate::world::WorkspaceFixture;
 
 #[tokio::test]
 async fn a_description_is_set_validated_and_removed() {

@@ -2,9 +2,8 @@
 
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use crate::world::WorkspaceFixture;
 
 async fn names(world: &WorkspaceFixture, query: &str) -> Vec<String> {
     let page = world.read_as(&world.token, &format!("workspaces?order=name&{query}")).await;

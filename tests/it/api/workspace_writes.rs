@@ -2,10 +2,9 @@
 
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::plane::slug;
+use plumbline_test_support::store::state_client::{Backend, state};
 use serde_json::{Value, json};
-
-use crate::plane::slug;
-use crate::store::state_client::{Backend, state};
 
 fn new_workspace(fields: &Value) -> Value {
     let mut new =

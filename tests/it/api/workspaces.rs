@@ -1,12 +1,12 @@
 //! Workspaces over HTTP.
 
+use easy_ext::ext;
 use http::{HeaderMap, StatusCode, header};
 use plumbline_core::formats::ids::{RunId, WorkspaceId};
 use plumbline_core::platform::access::Role;
 use plumbline_core::targets::workspaces;
+use plumbline_test_support::plane::{TestPlane, slug};
 use serde_json::{Value, json};
-
-use crate::plane::{TestPlane, slug};
 
 const WORKSPACES: &str = "/api/v1/workspaces";
 
@@ -27,6 +27,7 @@ fn names(list: &Value) -> Vec<&str> {
     list["items"].as_array().expect("a list").iter().filter_map(|item| item["name"].as_str()).collect()
 }
 
+#[ext(WorkspacesExt)]
 impl TestPlane {
     /// Makes a workspace and gives its path.
     async fn made(&self, token: &str, new: Value) -> String {

@@ -3,9 +3,8 @@
 use std::ffi::OsString;
 
 use clap::Command;
-
-use super::documents::documents;
-use super::root;
+use plumbline_test_sources::documents::documents;
+use plumbline_test_sources::root;
 
 /// The arguments of each `plumb` call in a line of shell, up to the end of that call.
 fn calls(code: &str) -> impl Iterator<Item = &str> {

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use super::{root, sources};
+use plumbline_test_sources::{root, sources};
 
 /// Lowest first.
 const DOMAINS: [&str; 8] = [

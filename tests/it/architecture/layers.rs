@@ -3,8 +3,9 @@
 
 use std::path::{Path, PathBuf};
 
+use plumbline_test_sources::{root, sources};
+
 use super::targets::has_tests;
-use super::{root, sources};
 
 const FORMATS: &str = "core/crates/formats/src";
 /// The files of the formats crate that may do I/O. All but the first are behind a Cargo feature.
@@ -176,6 +177,8 @@ fn no_file_is_a_place_for_everything() {
         "cli",
         "tests/src",
         "tests/it",
+        "tests/sources",
+        "tests/support",
     ] {
         sources(&root().join(folder), &mut all);
     }

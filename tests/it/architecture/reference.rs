@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 
 use plumbline_core::platform::config::registry::SETTINGS;
 use plumbline_core::platform::config::{INTEGRATIONS, Level};
-
-use super::{root, shipped_sources};
+use plumbline_test_sources::{root, shipped_sources};
 
 fn read(path: &str) -> String {
     std::fs::read_to_string(root().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))

@@ -1,7 +1,8 @@
 //! The layers of `delivery/runs`: SQL stays in its stores, its stages import in one direction, and one place starts an apply.
 
+use plumbline_test_sources::{root, sources};
+
 use super::domains::paths;
-use super::{root, sources};
 
 const RUNS: &str = "core/src/delivery/runs";
 /// The folders of `service`. Each imports only those after it.

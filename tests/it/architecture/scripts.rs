@@ -6,10 +6,9 @@ use std::process::{Command, Stdio};
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
+use plumbline_test_sources::root;
+use plumbline_test_support::emulator::program::{all_gone, descendants};
 use plumbline_tools::Tool;
-
-use super::root;
-use crate::emulator::program::{all_gone, descendants};
 
 #[test]
 fn every_tool_that_a_script_asks_for_is_defined() {

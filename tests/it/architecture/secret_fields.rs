@@ -22,9 +22,8 @@ use plumbline_core::platform::ports::LaunchRequest;
 use plumbline_core::platform::secrets::{Keyring, SecretText};
 use plumbline_core::targets::cloud_accounts::gcp::ServiceAccount;
 use plumbline_core::targets::git_credentials::AppKey;
+use plumbline_test_sources::shipped_sources;
 use serde_json::json;
-
-use super::shipped_sources;
 
 /// What a field is called that may hold a secret: any of these between underscores.
 const WORDS: [&str; 19] = [

@@ -3,9 +3,8 @@
 use std::path::Path;
 use std::process::Command;
 
+use plumbline_test_sources::{root, sources};
 use serde_json::Value;
-
-use super::{root, sources};
 
 /// The console's binary includes this file too, and runs its tests.
 const TESTED_ELSEWHERE: &str = "functions/api/src/stages.rs";

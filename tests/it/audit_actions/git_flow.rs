@@ -1,14 +1,14 @@
 //! The actions of the Git flow and the changelog.
 
 use plumbline_core::platform::audit::Action;
+use plumbline_test_sources::shipped_sources;
+use plumbline_test_support::forges::{ALICE, Host as _};
+use plumbline_test_support::plane::TestPlane;
 use serde_json::json;
 
 use super::{Story, ok, row};
 use crate::api::connected::Connected;
 use crate::api::git_rows::hold;
-use crate::architecture::shipped_sources;
-use crate::forges::{ALICE, Host as _};
-use crate::plane::TestPlane;
 
 pub(super) async fn git_flow() -> TestPlane {
     let connected = Connected::start().await;

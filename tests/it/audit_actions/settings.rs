@@ -1,14 +1,14 @@
 //! Stories of settings, credentials and variables.
 
+use plumbline_test_support::api::cloud_accounts::{self, KINDS};
+use plumbline_test_support::api::gates::{approval_rule, fail_scan, waiver};
+use plumbline_test_support::api::issuer_keys;
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
 use super::ok;
-use crate::api::cloud_accounts::{self, KINDS};
-use crate::api::gates::{approval_rule, fail_scan, waiver};
-use crate::api::issuer_keys;
-use crate::executors::FakeExecutor;
-use crate::plane::TestPlane;
-use crate::world::WorkspaceFixture;
 
 pub(super) async fn settings() -> TestPlane {
     let plane = TestPlane::start().await;

@@ -6,13 +6,13 @@ use http::{Method, StatusCode};
 use plumbline_core::platform::tasks::{self, TaskClass};
 use plumbline_core::state_backend::{resources, tfstates};
 use plumbline_runtime::Function;
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::store::state_client::{Backend, state};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::json;
 
 use super::ok;
-use crate::executors::FakeExecutor;
-use crate::plane::TestPlane;
-use crate::store::state_client::{Backend, state};
-use crate::world::WorkspaceFixture;
 
 /// Outputs that are read by a run, and a history that is too long.
 pub(super) async fn shared() -> TestPlane {

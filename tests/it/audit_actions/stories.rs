@@ -2,10 +2,10 @@
 
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::plane::{ADMIN_EMAIL, PASSWORD, TestPlane};
 use serde_json::{Value, json};
 
 use super::ok;
-use crate::plane::{ADMIN_EMAIL, PASSWORD, TestPlane};
 
 const FIRST: &str = "only for the first time";
 const OWN: &str = "chosen by the person";

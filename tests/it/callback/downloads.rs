@@ -9,9 +9,9 @@ use plumbline_core::platform::access::Role;
 use plumbline_core::platform::adapters::{DirectoryStore, GrantError};
 use plumbline_core::platform::downloads;
 use plumbline_runtime::Function;
+use plumbline_test_support::plane::TestPlane;
 
 use super::*;
-use crate::plane::TestPlane;
 
 const ARCHIVE: &[u8] = b"a provider";
 const DAY: Duration = Duration::from_secs(24 * 3600);

@@ -2,11 +2,11 @@
 
 use plumbline_core::formats::protocol::SCAN_REPORT_BYTES_MAX;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::api::issuer_keys::{served_plane, trusting_azure};
+use plumbline_test_support::executors::{claim_and_prepare, nonce, trade};
+use plumbline_test_support::keyless_scans::queue_scans;
 
 use super::*;
-use crate::api::issuer_keys::{served_plane, trusting_azure};
-use crate::executors::{claim_and_prepare, nonce, trade};
-use crate::keyless_scans::queue_scans;
 
 /// A business unit with one keyless scope.
 async fn keyless_world() -> WorkspaceFixture {

@@ -12,11 +12,10 @@ use std::collections::BTreeSet;
 
 use axum::body::Body;
 use http::{Request, StatusCode, header};
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::plane::{Answer, read, slug};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use crate::executors::FakeExecutor;
-use crate::plane::{Answer, read, slug};
-use crate::world::WorkspaceFixture;
 
 /// What a route takes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -134,7 +133,7 @@ impl Route {
             "/adopted-outputs" => json!({ "backends": ["s3"] }),
             "/upstream-unit" => json!({ "directory": "live/vpc" }),
             "/adopted-upstreams" => json!({ "locations": ["s3 (bucket=b)"] }),
-            "/external-state" => crate::executors::external_report("app", Some(1)),
+            "/external-state" => plumbline_test_support::executors::external_report("app", Some(1)),
             "/steps/{position}" => json!({ "status": "running", "summary": {}, "commit": "c0".repeat(20),
                                            "tool": "terraform", "tool_version": "1.11.4" }),
             "/reports" => json!({ "reports": [] }),

@@ -5,9 +5,9 @@ use std::time::Duration;
 use plumbline_core::formats::protocol::VERSION;
 use plumbline_core::orchestration::executors::service::mark_stopped;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::executors::{claim_and_prepare, nonce, trade};
 
 use super::*;
-use crate::executors::{claim_and_prepare, nonce, trade};
 
 async fn as_root(world: &WorkspaceFixture, method: &str, path: &str, body: Option<Value>) -> Answer {
     let root = world.plane.admin_token().await;

@@ -22,10 +22,11 @@ mod teams;
 mod variables;
 mod world;
 
+use Scripts::{Bytes, Get, Nothing};
+use plumbline_test_support::cli::server::{EMAIL, FakeServer, Plumb, Ran, ran};
 use serde_json::Value;
 
 use self::world::{IDS, id, path, replies, server};
-use super::server::{EMAIL, FakeServer, Plumb, Ran, ran};
 
 /// What a script gets with `--json`.
 #[derive(Clone, Copy, Debug)]
@@ -37,7 +38,6 @@ enum Scripts {
     /// The same bytes as people.
     Bytes,
 }
-use Scripts::{Bytes, Get, Nothing};
 
 /// One command: its words, the call that matters, what scripts get, and what people see. One capital letter is an id;
 /// columns are parted by one space.

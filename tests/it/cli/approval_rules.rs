@@ -1,8 +1,7 @@
 //! The options that limit an approval rule to some workspaces.
 
+use plumbline_test_support::cli::server::{FakeServer, Plumb, Reply};
 use serde_json::{Value, json};
-
-use super::server::{FakeServer, Plumb, Reply};
 
 const RULE: &str = "0190f3c2-0000-7000-8000-000000000092";
 const WORKSPACE: &str = "0190f3c2-0000-7000-8000-0000000000b1";

@@ -1,9 +1,9 @@
 //! Approving exactly what was shown.
 
+use plumbline_test_support::cli::server::{Plumb, Reply};
 use serde_json::json;
 
 use super::runs::{RUN, run, server_with};
-use super::server::{Plumb, Reply};
 
 #[tokio::test]
 async fn approve_shows_the_plan_and_sends_the_digest_that_it_showed() {

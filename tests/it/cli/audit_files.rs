@@ -4,11 +4,10 @@ use std::path::{Path, PathBuf};
 
 use plumbline_core::platform::audit;
 use plumbline_runtime::Function;
+use plumbline_test_support::cli::server::{Plumb, Ran};
+use plumbline_test_support::plane::{ADMIN_EMAIL, PASSWORD, TestPlane};
 use serde_json::Value;
 use tokio::sync::OnceCell;
-
-use super::server::{Plumb, Ran};
-use crate::plane::{ADMIN_EMAIL, PASSWORD, TestPlane};
 
 /// A control plane behind a socket, with entries in several chains, and `plumb` signed in to it.
 struct Desk {
@@ -59,7 +58,7 @@ impl Desk {
     async fn key(&self) -> &str {
         self.key
             .get_or_init(async || {
-                let ctx = crate::store::audit_context();
+                let ctx = plumbline_test_support::store::audit_context();
                 let api = self.plane.as_function(Function::Api);
                 audit::service::chains(&api, &ctx, None, None).await.unwrap().checkpoint.unwrap().public_key
             })
@@ -118,7 +117,7 @@ async fn an_export_is_whole_private_and_verifies_without_a_server() {
     let text = format!("-----BEGIN PUBLIC KEY-----\n{}\n-----END PUBLIC KEY-----\n", desk.key().await);
     std::fs::write(&pem, text).unwrap();
     assert_eq!(desk.verify_with(&desk.file("log.jsonl"), pem.to_str().unwrap()).await.code, 0);
-    for encoding in super::saved_files::AS_ON_WINDOWS {
+    for encoding in plumbline_test_support::cli::saved_files::AS_ON_WINDOWS {
         let (log, key) = (desk.file("saved.jsonl"), desk.file("saved.pem"));
         std::fs::write(&key, encoding(&std::fs::read_to_string(&pem).unwrap())).unwrap();
         for text in [lines.join("\n"), format!("\n{}\n\n  \n", lines.join("\n\t\n"))] {

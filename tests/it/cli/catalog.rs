@@ -2,11 +2,10 @@
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
+use plumbline_test_support::cli::server::{FakeServer, Plumb, Reply, ran};
+use plumbline_test_support::instances::seeds;
+use plumbline_test_support::polling::eventually;
 use serde_json::json;
-
-use super::server::{FakeServer, Plumb, Reply, ran};
-use crate::instances::seeds;
-use crate::polling::eventually;
 
 #[tokio::test]
 async fn a_file_is_checked_without_a_server_and_what_is_wrong_is_named_with_its_place() {

@@ -1,8 +1,7 @@
 //! Cloud accounts: where secrets come from, and how one is found.
 
+use plumbline_test_support::cli::server::{FakeServer, Plumb, Reply};
 use serde_json::{Value, json};
-
-use super::server::{FakeServer, Plumb, Reply};
 
 const ID: &str = "0190f3c2-0000-7000-8000-0000000000a1";
 const TASK: &str = "0190f3c2-0000-7000-8000-0000000000c1";

@@ -1,8 +1,7 @@
 //! `plumb config`, `plumb integration` and `plumb admin rotate-jwt-secret`.
 
+use plumbline_test_support::cli::server::{FakeServer, Plumb, Reply};
 use serde_json::{Value, json};
-
-use super::server::{FakeServer, Plumb, Reply};
 
 const KEY: &str = "auth.access_token_expire_minutes";
 

@@ -1,9 +1,8 @@
 //! `plumb doctor`: what fails, what only warns, and the remedies.
 
+use plumbline_test_support::cli::server::{FakeServer, Plumb, Ran, Reply, ran};
+use plumbline_test_support::executor::fake_tool;
 use serde_json::{Value, json};
-
-use super::server::{FakeServer, Plumb, Ran, Reply, ran};
-use crate::executor::fake_tool;
 
 async fn healthy_server() -> FakeServer {
     let server = FakeServer::start().await;

@@ -2,9 +2,8 @@
 
 use std::os::unix::fs::PermissionsExt as _;
 
+use plumbline_test_support::cli::server::{FakeServer, Plumb, Reply};
 use serde_json::json;
-
-use super::server::{FakeServer, Plumb, Reply};
 
 const WORKSPACE: &str = "0190f3c2-0000-7000-8000-0000000000b1";
 const VERSION: &str = "0190f3c2-0000-7000-8000-0000000000e1";

@@ -1,13 +1,13 @@
 //! `plumb drift`: a result that is missing or stale never looks clean.
 
+use plumbline_test_support::cli::server::{FakeServer, Plumb, Ran, Reply, ran};
+use plumbline_test_support::emulator::program::scratch;
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::emulator::template::initialised;
+use plumbline_test_support::git::git;
 use serde_json::{Value, json};
 
 use super::runs::{RUN, run, server_with};
-use super::server::{FakeServer, Plumb, Ran, Reply, ran};
-use crate::emulator::program::scratch;
-use crate::emulator::session::Session;
-use crate::emulator::template::initialised;
-use crate::git::git;
 
 const WORKSPACE: &str = "0190f3c2-0000-7000-8000-0000000000b1";
 

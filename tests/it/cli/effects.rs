@@ -1,9 +1,9 @@
 //! What `plumb` shows of a plan besides its changes, and who started and approved a run.
 
+use plumbline_test_support::cli::server::{FakeServer, Plumb, Reply};
 use serde_json::{Value, json};
 
 use super::runs::{RUN, run, server_with};
-use super::server::{FakeServer, Plumb, Reply};
 
 const WORKSPACE: &str = "0190f3c2-0000-7000-8000-0000000000b1";
 

@@ -1,9 +1,9 @@
 //! The output of a run that ends on a failed gate.
 
+use plumbline_test_support::cli::server::{Plumb, Ran, Reply};
 use serde_json::{Value, json};
 
 use super::runs::{RUN, run, server_with};
-use super::server::{Plumb, Ran, Reply};
 
 const WORKSPACE: &str = "0190f3c2-0000-7000-8000-0000000000b1";
 

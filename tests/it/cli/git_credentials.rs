@@ -1,8 +1,7 @@
 //! `plumb git-credential`: secrets come from stdin or a file and are never printed.
 
+use plumbline_test_support::cli::server::{FakeServer, Plumb, Reply};
 use serde_json::{Value, json};
-
-use super::server::{FakeServer, Plumb, Reply};
 
 const ID: &str = "01890000-0000-7000-8000-000000000001";
 const TASK: &str = "01890000-0000-7000-8000-000000000002";

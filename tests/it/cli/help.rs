@@ -1,6 +1,6 @@
 //! The top-level help groups commands by task, and the help of each command stays its own.
 
-use super::server::{FakeServer, Plumb};
+use plumbline_test_support::cli::server::{FakeServer, Plumb};
 
 #[tokio::test]
 async fn every_way_to_ask_for_help_works_without_a_server() {

@@ -2,9 +2,9 @@
 
 use std::io::Write as _;
 
+use plumbline_test_support::cli::server::{FakeServer, Plumb, Reply, ran};
 use serde_json::{Value, json};
 
-use super::server::{FakeServer, Plumb, Reply, ran};
 use super::status::overview;
 
 const ID: &str = "01890000-0000-7000-8000-0000000000a1";

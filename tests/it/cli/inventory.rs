@@ -1,8 +1,7 @@
 //! `plumb inventory`: waiting for scans, the CSV export and selecting assets to import.
 
+use plumbline_test_support::cli::server::{FakeServer, Plumb, Reply};
 use serde_json::{Value, json};
-
-use super::server::{FakeServer, Plumb, Reply};
 
 const ID: &str = "0190f3c2-0000-7000-8000-0000000000a4";
 const TIME: &str = "2020-01-31T12:00:00Z";

@@ -7,12 +7,10 @@ use std::process::Stdio;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_test_support::cli::server::{EMAIL, FakeServer, Plumb, Reply, tokens};
+use plumbline_test_support::emulator::session::client;
 use serde_json::json;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
-
-use crate::emulator::session::client;
-
-use super::server::{EMAIL, FakeServer, Plumb, Reply, tokens};
 
 const KEY: &str = "plb_the-key-of-a-program";
 

@@ -1,8 +1,7 @@
 //! Registry commands that must not report success.
 
+use plumbline_test_support::cli::server::{FakeServer, Plumb, Reply};
 use serde_json::json;
-
-use super::server::{FakeServer, Plumb, Reply};
 
 const ID: &str = "0190f3c2-0000-7000-8000-0000000000b1";
 const URL: &str = "https://git.example.com/infra.git";

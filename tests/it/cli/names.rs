@@ -1,9 +1,9 @@
 //! Names and short IDs, in output and in arguments. Other tests' servers have no names, as up to 0.2.0.
 
+use plumbline_test_support::cli::server::{FakeServer, Plumb, Reply};
 use serde_json::{Value, json};
 
 use super::runs::{RUN, run, server_with};
-use super::server::{FakeServer, Plumb, Reply};
 
 const SHORT: &str = "000000d1";
 const TWIN: &str = "0190f3c2-0000-7000-8000-0001000000d1";

@@ -1,10 +1,10 @@
 //! Where `plumb` shows a run's notices.
 
 use plumbline_core::formats::notices::Notice;
+use plumbline_test_support::cli::server::{FakeServer, Plumb, Reply};
 use serde_json::json;
 
 use super::runs::{RUN, run, server_with};
-use super::server::{FakeServer, Plumb, Reply};
 
 #[tokio::test]
 async fn every_view_of_an_expired_run_says_so() {

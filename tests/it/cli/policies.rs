@@ -1,12 +1,11 @@
 //! `plumb policy test` and `plumb policy save`.
 
+use plumbline_test_support::cli::server::{FakeServer, Plumb, Reply};
 use serde_json::json;
 
-use super::server::{FakeServer, Plumb, Reply};
-
 const ID: &str = "0190f3c2-0000-7000-8000-0000000000b1";
-const PLAN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/fixtures/cases/files/saved/plan-utf16.json");
-const POLICY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/fixtures/cases/files/saved/policy-bom.rego");
+const PLAN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../fixtures/cases/files/saved/plan-utf16.json");
+const POLICY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../fixtures/cases/files/saved/policy-bom.rego");
 
 #[tokio::test]
 async fn a_test_reads_windows_files_and_prints_errors_findings_and_warnings() {

@@ -1,8 +1,7 @@
 //! What people see when something does not work.
 
+use plumbline_test_support::cli::server::{FakeServer, Plumb, Reply};
 use serde_json::json;
-
-use super::server::{FakeServer, Plumb, Reply};
 
 const RUN: &str = "0190f3c2-0000-7000-8000-0000000000aa";
 
@@ -65,7 +64,7 @@ async fn a_hint_depends_on_the_fields_of_a_problem_and_not_on_its_text() {
 
 #[tokio::test]
 async fn a_server_that_is_not_there_is_named_with_what_to_check() {
-    let url = format!("http://127.0.0.1:{}", crate::ports::reserved_port());
+    let url = format!("http://127.0.0.1:{}", plumbline_test_support::ports::reserved_port());
 
     let ran = Plumb::new(&url).run_with(&["login", "--email", "a@b.c", "--password-stdin"], "x\n").await;
 

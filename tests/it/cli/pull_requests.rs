@@ -1,9 +1,9 @@
 //! The runs of pull requests, approvals in advance, and linked forge accounts.
 
+use plumbline_test_support::cli::server::{FakeServer, Plumb, Reply};
 use serde_json::{Value, json};
 
 use super::runs::{RUN, run, server_with};
-use super::server::{FakeServer, Plumb, Reply};
 
 /// A server whose run has these additional fields.
 async fn server_with_run(command: &str, status: &str, fields: Value) -> (FakeServer, Plumb) {

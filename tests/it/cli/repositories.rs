@@ -1,8 +1,7 @@
 //! Connecting and syncing repositories, and resolving the `REPO` argument.
 
+use plumbline_test_support::cli::server::{FakeServer, Plumb, Reply};
 use serde_json::{Value, json};
-
-use super::server::{FakeServer, Plumb, Reply};
 
 const URL: &str = "https://github.com/acme/infra";
 const WEBHOOK: &str = "/integrations/webhook";

@@ -1,9 +1,8 @@
 //! Runs: triggering, following, exit codes, logs.
 
+use plumbline_test_support::cli::server::{FakeServer, Plumb, Reply, ran};
+use plumbline_test_support::polling::eventually;
 use serde_json::{Value, json};
-
-use super::server::{FakeServer, Plumb, Reply, ran};
-use crate::polling::eventually;
 
 pub(super) const RUN: &str = "0190f3c2-0000-7000-8000-0000000000d1";
 const WORKSPACE: &str = "0190f3c2-0000-7000-8000-0000000000b1";

@@ -1,21 +1,11 @@
 //! Files and stdin as Windows saves them reach the API like plain UTF-8.
 
+use plumbline_test_support::cli::saved_files::AS_ON_WINDOWS;
+use plumbline_test_support::cli::server::{FakeServer, Plumb, Ran, Reply, ran};
 use serde_json::json;
 use tokio::io::AsyncWriteExt as _;
 
-use super::server::{FakeServer, Plumb, Ran, Reply, ran};
-
 const ID: &str = "01890000-0000-7000-8000-000000000001";
-
-/// What Windows PowerShell writes with `-Encoding utf8` and with `>`.
-pub const AS_ON_WINDOWS: [fn(&str) -> Vec<u8>; 2] = [
-    |text| marked(text).into_bytes(),
-    |text| marked(text).encode_utf16().flat_map(u16::to_le_bytes).collect(),
-];
-
-fn marked(text: &str) -> String {
-    format!("\u{feff}{}", text.replace('\n', "\r\n"))
-}
 
 async fn run(plumb: &Plumb, line: &str, stdin: &[u8]) -> Ran {
     let mut command = plumb.command(&Vec::from_iter(line.split(' ')));

@@ -2,9 +2,8 @@
 
 use std::os::unix::fs::PermissionsExt as _;
 
+use plumbline_test_support::cli::server::{EMAIL, FakeServer, Plumb, Reply, ran, tokens};
 use serde_json::json;
-
-use super::server::{EMAIL, FakeServer, Plumb, Reply, ran, tokens};
 
 #[tokio::test]
 async fn login_keeps_the_session_in_a_file_that_only_its_owner_reads() {

@@ -1,8 +1,7 @@
 //! Secret references, confirmation, batches and exit codes of `plumb setup`.
 
+use plumbline_test_support::cli::server::{FakeServer, Plumb, Reply, ran};
 use serde_json::{Value, json};
-
-use super::server::{FakeServer, Plumb, Reply, ran};
 
 fn diff(ids: &[&str]) -> Reply {
     let changes = Value::from_iter(

@@ -1,10 +1,10 @@
 //! `plumb plan` and `plumb apply` in a Git checkout.
 
+use plumbline_test_support::cli::server::{FakeServer, Plumb, Ran, Reply, ran};
+use plumbline_test_support::git::git;
 use serde_json::json;
 
 use super::runs::server_with;
-use super::server::{FakeServer, Plumb, Ran, Reply, ran};
-use crate::git::git;
 
 const DEV: &str = "0190f3c2-0000-7000-8000-0000000000b0";
 

@@ -1,9 +1,9 @@
 //! `plumb status` reports that all is well only with evidence.
 
+use plumbline_test_support::cli::server::{FakeServer, Plumb, Reply};
 use serde_json::{Value, json};
 
 use super::runs::{RUN, run};
-use super::server::{FakeServer, Plumb, Reply};
 
 const ALL_CLEAR: &str = "Nothing needs attention.";
 

@@ -1,8 +1,7 @@
 //! People and passwords on the command line.
 
+use plumbline_test_support::cli::server::{EMAIL, FakeServer, Plumb, Reply};
 use serde_json::json;
-
-use super::server::{EMAIL, FakeServer, Plumb, Reply};
 
 const ID: &str = "0190f3c2-0000-7000-8000-0000000000a1";
 

@@ -2,10 +2,10 @@
 
 use std::io::Write as _;
 
+use plumbline_test_support::cli::server::{FakeServer, Plumb, Reply, ran};
 use serde_json::{Value, json};
 
 use super::inventory::{asset, blocks, scope, summary};
-use super::server::{FakeServer, Plumb, Reply, ran};
 
 const ID: &str = "0190f3c2-0000-7000-8000-0000000000c7";
 

@@ -1,8 +1,7 @@
 //! Workspaces: names, tables, documents, short tasks.
 
+use plumbline_test_support::cli::server::{FakeServer, Plumb, Reply};
 use serde_json::{Value, json};
-
-use super::server::{FakeServer, Plumb, Reply};
 
 const ID: &str = "0190f3c2-0000-7000-8000-0000000000b1";
 const OTHER: &str = "0190f3c2-0000-7000-8000-0000000000b2";
@@ -107,7 +106,9 @@ async fn import_waits_for_its_task_and_prints_what_came_of_it() {
 
     let mut command =
         plumb.command(&["workspace", "import", "https://git.example.com/infra.git", "--ref", "main"]);
-    let ran = super::server::ran(command.env("PLUMB_GIT_TOKEN", "hush").output().await.expect("plumb ends"));
+    let ran = plumbline_test_support::cli::server::ran(
+        command.env("PLUMB_GIT_TOKEN", "hush").output().await.expect("plumb ends"),
+    );
 
     assert_eq!(ran.code, 0, "{ran:?}");
     assert!(ran.stdout.contains(ID) && ran.stdout.contains("stacks/web"), "{ran:?}");

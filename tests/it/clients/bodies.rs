@@ -1,12 +1,12 @@
 //! Bodies that are no states, and writes that HTTP itself breaks: refused with a reason, and the head is what it was.
 
 use http::StatusCode;
+use plumbline_test_support::cli::saved_files::AS_ON_WINDOWS;
+use plumbline_test_support::plane::slug;
+use plumbline_test_support::store::state_client::{Backend, basic, md5_of, state};
 use serde_json::{Value, json};
 
 use super::socket::Socket;
-use crate::cli::saved_files::AS_ON_WINDOWS;
-use crate::plane::slug;
-use crate::store::state_client::{Backend, basic, md5_of, state};
 
 const LINEAGE: &str = "l";
 

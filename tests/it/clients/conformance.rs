@@ -3,14 +3,14 @@
 use std::process::Output;
 
 use plumbline_emulator::Emulator;
+use plumbline_test_support::emulator::program::scratch;
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::emulator::template::initialised;
 use plumbline_tests::bin;
 use tokio::process::Command;
 
 use super::naive::{self, Defect};
 use super::program;
-use crate::emulator::program::scratch;
-use crate::emulator::session::Session;
-use crate::emulator::template::initialised;
 
 async fn conformance(arguments: &[&str]) -> Output {
     Command::new(bin("conformance")).args(arguments).output().await.unwrap()

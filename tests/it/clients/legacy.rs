@@ -2,12 +2,12 @@
 
 use std::path::Path;
 
+use plumbline_test_support::store::resources::bring_up_to_date;
+use plumbline_test_support::store::state_client::Backend;
 use serde_json::json;
 use tokio::process::Command;
 
 use super::program;
-use crate::store::resources::bring_up_to_date;
-use crate::store::state_client::Backend;
 
 const STATE: &str = include_str!("../../../core/src/state_backend/tfstates/contents/fixtures/version-3.json");
 

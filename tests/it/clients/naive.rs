@@ -9,10 +9,9 @@ use axum::extract::{DefaultBodyLimit, OriginalUri, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use axum::serve::ListenerExt as _;
+use plumbline_test_support::store::state_client::md5_of;
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
-
-use crate::store::state_client::md5_of;
 
 /// What a server does wrong.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -8,12 +8,13 @@ use plumbline_core::platform::db::Query as _;
 use plumbline_core::state_backend::tfstates::LockInfo;
 use plumbline_core::state_backend::tfstates::service;
 use plumbline_runtime::Function;
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::store::object_stores::Store;
+use plumbline_test_support::store::state_client::{
+    Backend, announce, insert_workspace, lock_info, send_signed,
+};
 use plumbline_tests::clients::{Favour, Insight, Methods, Place, Target, Who};
 use serde_json::json;
-
-use crate::plane::TestPlane;
-use crate::store::object_stores::{self, Store};
-use crate::store::state_client::{Backend, announce, insert_workspace, lock_info, send_signed};
 
 /// A plane behind real HTTP, over an object store that signed URLs reach.
 pub struct Ours {
@@ -27,7 +28,7 @@ pub struct Ours {
 
 impl Ours {
     pub async fn start() -> Self {
-        let store = object_stores::s3s_fs().await;
+        let store = plumbline_test_support::store::object_stores::s3::s3s_fs().await;
         let mut plane = TestPlane::start().await;
         plane.deps.blobs = store.blobs.clone();
         let backend = Backend::on(plane).await;

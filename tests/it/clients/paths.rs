@@ -3,16 +3,16 @@
 use axum::body::Body;
 use http::{Request, StatusCode};
 use plumbline_emulator::{Emulator, GatewayMode, Options};
+use plumbline_test_support::emulator::program::scratch;
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::emulator::template::initialised;
+use plumbline_test_support::store::state_client::{Backend, basic, lock_info, state};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 use serde_json::json;
 
 use super::socket::Socket;
-use crate::emulator::program::scratch;
-use crate::emulator::session::Session;
-use crate::emulator::template::initialised;
-use crate::store::state_client::{Backend, basic, lock_info, state};
 
 const METHODS: [&str; 14] = [
     "GET", "HEAD", "POST", "PUT", "DELETE", "LOCK", "UNLOCK", "PATCH", "OPTIONS", "PROPFIND", "TRACE",

@@ -2,10 +2,9 @@
 
 use std::time::Duration;
 
+use plumbline_test_support::store::state_client::{Backend, basic};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
-
-use crate::store::state_client::{Backend, basic};
 
 const ANSWER_WAIT_MAX: Duration = Duration::from_secs(30);
 

@@ -5,9 +5,9 @@
 use std::path::Path;
 
 use clap::{ArgAction, Command};
+use plumbline_test_support::emulator::program::programs;
 
 use super::surface::{Surface, stdout};
-use crate::emulator::program::programs;
 
 #[test]
 fn plumb_keeps_every_released_command_and_flag() {

@@ -14,13 +14,13 @@ use plumbline_core::platform::tasks::{self, TaskClass, TaskKind};
 use plumbline_core::state_backend::resources::{self, INDEX_FORMAT};
 use plumbline_emulator::postgres::{Cluster, Settings};
 use plumbline_emulator::{Emulator, Options, Wakes};
+use plumbline_test_support::cli::server::Plumb;
+use plumbline_test_support::emulator::program::{programs, scratch};
+use plumbline_test_support::emulator::session::{Session, client};
 use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::{fixture, read_fixture};
-use crate::cli::server::Plumb;
-use crate::emulator::program::{programs, scratch};
-use crate::emulator::session::{Session, client};
 
 const POSTGRES_PASSWORD: &str = "fake-postgres-password";
 const DAY: Duration = Duration::from_hours(24);
@@ -126,7 +126,7 @@ async fn apply_waiting_run(release: Release) {
     }
     if std::env::temp_dir() != Path::new("/tmp") {
         let test = format!("a_waiting_run_of_release_{}", release.version.replace('.', "_"));
-        let passed = crate::again::run_again(&[test.as_str()], &[("TMPDIR", "/tmp")]).await;
+        let passed = plumbline_test_support::again::run_again(&[test.as_str()], &[("TMPDIR", "/tmp")]).await;
         assert_eq!(passed, 1);
         return;
     }

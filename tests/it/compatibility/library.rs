@@ -7,10 +7,9 @@ use plumbline_core::identity::callers;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Tx;
 use plumbline_core::targets::workspaces::{self, NewWorkspace};
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor};
+use plumbline_test_support::plane::TestPlane;
 use serde_json::{from_value, json};
-
-use crate::executors::{ADDS_ONE, FakeExecutor};
-use crate::plane::TestPlane;
 
 #[tokio::test]
 async fn released_functions_create_a_workspace_and_start_cancel_and_repeat_a_run() {

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use plumbline_core::formats::protocol::VERSION;
 use plumbline_core::platform::limits::Limits;
+use plumbline_test_sources::shipped_sources;
 
 use super::{RELEASES, read_fixture};
-use crate::architecture::shipped_sources;
 
 const SOURCES: [&str; 6] =
     ["cli/src", "core/src", "core/crates", "executor-task/src", "functions", "local-emulator/src"];

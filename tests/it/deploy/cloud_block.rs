@@ -2,9 +2,10 @@
 
 use std::path::Path;
 
+use plumbline_test_support::emulator::session::Session;
+
 use super::setting;
 use crate::emulator::cloud_block::deployed::{self, Client};
-use crate::emulator::session::Session;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_client_exits_with_the_right_codes_and_uses_a_large_state() {

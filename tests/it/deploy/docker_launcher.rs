@@ -6,9 +6,9 @@ use std::time::Duration;
 use chrono::{TimeDelta, Utc};
 use plumbline_containers::DockerLauncher;
 use plumbline_core::platform::ports::{ExecutorFate, LaunchError, Launcher as _};
+use plumbline_test_support::launchers::conformance::{self, fate, parse_variables, request, stop_and_wait};
 
 use super::{output, setting};
-use crate::launchers::conformance::{self, fate, parse_variables, request, stop_and_wait};
 
 const IMAGE: &str = "PLUMBLINE_TEST_EXECUTOR_IMAGE";
 

@@ -7,10 +7,10 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use plumbline_containers::KubernetesLauncher;
 use plumbline_core::platform::ports::{LaunchError, Launcher as _};
+use plumbline_test_support::launchers::conformance::{self, Variables, request, stop_and_wait};
 use serde_json::{Value, json};
 
 use super::{output, setting};
-use crate::launchers::conformance::{self, Variables, request, stop_and_wait};
 
 const POD_TEMPLATE: &str = "PLUMBLINE_KUBERNETES_POD_TEMPLATE";
 const PROFILE_LABEL: &str = "io.plumbline.executor-profile";

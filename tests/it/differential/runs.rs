@@ -3,13 +3,13 @@
 use std::path::Path;
 
 use futures::StreamExt as _;
+use plumbline_test_support::executor::providers::image_terraform_directory;
 use serde_json::{Value, json};
 
 use super::features::{BACKEND, Configuration, TRACE, remote_state};
 use crate::emulator::estates::buckets::{ACCOUNT, Bucket};
 use crate::emulator::estates::terragrunt::{terragrunt, with};
 use crate::emulator::estates::{Estate, installed};
-use crate::executor::providers::image_terraform_directory;
 
 /// Chosen so that few configurations have most features.
 const SEEDS: [u64; 9] = [1, 2, 4, 5, 7, 15, 20, 51, 56];
@@ -32,8 +32,8 @@ struct Sides {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_run_has_the_result_of_the_users_own_command() {
     let Some(sides) = Sides::start().await else { return };
-    let seeds = crate::soak::operations()
-        .map_or(SEEDS.to_vec(), |count| (crate::soak::seed(0)..).take(count).collect());
+    let seeds = plumbline_test_support::soak::operations()
+        .map_or(SEEDS.to_vec(), |count| (plumbline_test_support::soak::seed(0)..).take(count).collect());
     let compare = async |seed| {
         let it = Configuration::generate(seed);
         let compared = sides.compare(seed, &it).await;

@@ -8,12 +8,11 @@ use std::process::Command;
 
 use plumbline_core::delivery::gates::{GateMode, GateReport};
 use plumbline_core::formats::protocol::{RunCommand, Variable};
+use plumbline_test_support::executor::world::ExecutorFixture;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 use serde_json::{Value, json};
-
-use crate::executor::world::ExecutorFixture;
 
 const CASES: usize = 36;
 const SECRET: &str = "hunter2-hunter2";
@@ -360,7 +359,9 @@ async fn findings_equal_checkovs_own() {
     let [Ok(checkov), Ok(tofu), Ok(mirror)] = settings.map(std::env::var) else {
         return eprintln!("SKIP: one of {settings:?} is not set; `make test-all` sets them");
     };
-    for seed in (crate::soak::seed(1)..).take(crate::soak::operations().unwrap_or(1)) {
+    for seed in (plumbline_test_support::soak::seed(1)..)
+        .take(plumbline_test_support::soak::operations().unwrap_or(1))
+    {
         let configuration = Configuration::generate(seed);
         let mut counts = BTreeMap::<Reported, (usize, usize)>::new();
         for finding in in_a_run(&configuration, [&checkov, &tofu], &mirror).await {

@@ -5,12 +5,11 @@ use std::collections::BTreeSet;
 use plumbline_core::platform::db::Query as _;
 use plumbline_emulator::{Emulator, Options};
 use plumbline_runtime::Function;
+use plumbline_test_support::emulator::program::{programs, scratch};
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::emulator::template::initialise;
+use plumbline_test_support::git::{commit_and_push, demo_repository};
 use serde_json::json;
-
-use super::program::{programs, scratch};
-use super::session::Session;
-use super::template::initialise;
-use crate::git::{commit_and_push, demo_repository};
 
 /// Imports, plans, approves, applies; changes one value and does it again; then looks at everything that was left.
 pub async fn one_change_from_git_to_applied(adjust: impl FnOnce(&mut Options)) {

@@ -3,11 +3,10 @@
 use std::path::Path;
 use std::process::Command;
 
+use plumbline_test_support::emulator::program::{Up, command, scratch};
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::git::{commit_and_push, init_with_work_tree, serve};
 use serde_json::{Value, json};
-
-use super::program::{Up, command, scratch};
-use super::session::Session;
-use crate::git::{commit_and_push, init_with_work_tree, serve};
 
 const FILES: [(&str, &str); 5] = [
     (
@@ -45,7 +44,7 @@ fn replicas(kubeconfig: &Path) -> Option<String> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_chart_goes_from_git_to_the_cluster_is_changed_and_removed() {
-    let Some(helm) = crate::executor::helm::world::helms().pop() else { return };
+    let Some(helm) = plumbline_test_support::executor::helm::world::helms().pop() else { return };
     let scratch = scratch();
     let home = scratch.path().join("home");
     let mut up = command(&[

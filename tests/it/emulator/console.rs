@@ -1,10 +1,9 @@
 //! Routing between the web console and the API. These tests pass with or without a built console.
 
 use plumbline_emulator::{Emulator, Hosting, Options};
-
-use super::program::scratch;
-use super::session::client;
-use super::template::initialised;
+use plumbline_test_support::emulator::program::scratch;
+use plumbline_test_support::emulator::session::client;
+use plumbline_test_support::emulator::template::initialised;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn pages_reach_the_console_and_unknown_api_paths_stay_problems() {

@@ -2,13 +2,12 @@
 
 use std::time::Duration;
 
+use plumbline_test_support::api::cloud_accounts::{PROJECT, azure, gcp};
+use plumbline_test_support::emulator::program::{Up, command, scratch};
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::fake_services::FakeServices;
+use plumbline_test_support::polling::poll;
 use serde_json::{Value, json};
-
-use super::program::{Up, command, scratch};
-use super::session::Session;
-use crate::api::cloud_accounts::{PROJECT, azure, gcp};
-use crate::fake_services::FakeServices;
-use crate::polling::poll;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn azure_and_google_sign_ins_go_to_the_configured_endpoints() {

@@ -20,11 +20,11 @@ mod variants;
 use std::path::PathBuf;
 
 use plumbline_emulator::Options;
+use plumbline_test_support::git::Repository;
+use plumbline_test_support::server_process::ServerProcess;
 use serde_json::Value;
 
 use super::terminal::Terminal;
-use crate::git::Repository;
-use crate::server_process::ServerProcess;
 
 const PLAIN: &str = "resource \"terraform_data\" \"it\" {}\n";
 

@@ -3,12 +3,11 @@
 use std::path::Path;
 
 use nix::sys::signal::Signal;
+use plumbline_test_support::cli::server::Plumb;
+use plumbline_test_support::emulator::program::{Up, command, scratch};
+use plumbline_test_support::git::git_command;
+use plumbline_test_support::polling::eventually;
 use serde_json::Value;
-
-use super::program::{Up, command, scratch};
-use crate::cli::server::Plumb;
-use crate::git::git_command;
-use crate::polling::eventually;
 
 /// The commands that the start message recommends.
 const PLAN: &str = "run plan example";

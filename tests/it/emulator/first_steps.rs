@@ -1,7 +1,8 @@
 //! The first steps of the README, run as printed by a new user with a clean environment.
 
+use plumbline_test_support::git::git;
+
 use super::terminal::{Terminal, first_steps};
-use crate::git::git;
 
 #[tokio::test]
 async fn the_commands_of_the_readme_work_as_printed() {

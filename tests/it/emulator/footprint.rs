@@ -7,10 +7,9 @@ use std::os::unix::process::CommandExt as _;
 use std::path::Path;
 
 use nix::sys::signal::Signal;
+use plumbline_test_support::emulator::program::{Up, command, descendants, scratch};
+use plumbline_test_support::polling::eventually;
 use serde_json::Value;
-
-use super::program::{Up, command, descendants, scratch};
-use crate::polling::eventually;
 
 /// `0100007F:1F90`, as the kernel prints addresses: words of four bytes in the machine's order.
 fn address(text: &str) -> SocketAddr {

@@ -1,11 +1,10 @@
 //! AWS's limits, on one machine.
 
 use plumbline_emulator::{Emulator, GatewayMode, Options};
+use plumbline_test_support::emulator::program::scratch;
+use plumbline_test_support::emulator::session::{Session, client};
+use plumbline_test_support::emulator::template::initialised;
 use serde_json::{Value, json};
-
-use super::program::scratch;
-use super::session::{Session, client};
-use super::template::initialised;
 
 async fn problem(request: reqwest::RequestBuilder) -> (u16, String) {
     let answer = request.send().await.expect("an answer");

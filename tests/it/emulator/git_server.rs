@@ -1,7 +1,7 @@
 //! Git's smart HTTP, as the demo and other tests use it.
 
-use super::program::scratch;
-use crate::git::{commit_and_push, demo_repository, git, git_command, serve};
+use plumbline_test_support::emulator::program::scratch;
+use plumbline_test_support::git::{commit_and_push, demo_repository, git, git_command, serve};
 
 #[tokio::test]
 async fn a_pushed_commit_can_be_cloned() {

@@ -6,13 +6,15 @@ mod everyday;
 use std::time::Duration;
 
 use plumbline_core::targets::forges::StatusState;
+use plumbline_test_support::emulator::program::DEADLINE;
+use plumbline_test_support::forges::gitea::{Gitea, GiteaRepository};
+use plumbline_test_support::forges::{
+    ALICE, BOB, Host as _, MAIN, MergeStyle, NewPull, PLUMBLINE, SeenComment,
+};
+use plumbline_test_support::polling::try_poll;
 use serde_json::{Value, json};
 
-use super::program::DEADLINE;
 use super::terminal::Terminal;
-use crate::forges::gitea::{Gitea, GiteaRepository};
-use crate::forges::{ALICE, BOB, Host as _, MAIN, MergeStyle, NewPull, PLUMBLINE, SeenComment};
-use crate::polling::try_poll;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Printed after a timeout. The database's log has the cause of a failed statement.
@@ -110,8 +112,9 @@ async fn set_size(repository: &GiteaRepository<'_>, size: &str) -> String {
 
 /// Compares everything but the names, the commit, the plan code and the run's URL.
 fn assert_matches_the_manual(comment: &str, server: &str) {
-    let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/first-pull-request.md"))
-        .unwrap();
+    let page =
+        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/first-pull-request.md"))
+            .unwrap();
     let shown = (page.split("````").nth(1).unwrap())
         .replace("https://plumbline.example.com", server)
         .replace("prod-web", "app")

@@ -1,9 +1,9 @@
 //! Discovery and import of repositories that were not written for Plumbline, through the CLI.
 
+use plumbline_test_support::git::git;
 use serde_json::{Value, json};
 
 use super::terminal::Terminal;
-use crate::git::git;
 
 const CALLER: &str = "module \"network\" {\n  source = \"../../shared-modules/network\"\n}\n";
 const FOREIGN_LAYOUT: [(&str, &str); 6] = [

@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use plumbline_core::platform::db::testing::set_clock_offset;
+use plumbline_test_support::emulator::program::{DEADLINE, scratch};
+use plumbline_test_support::emulator::session::client;
+use plumbline_test_support::polling::poll;
+use plumbline_test_support::server_process::ServerProcess;
 use serde_json::{Value, json};
 
 use super::estates::{Estate, installed};
-use super::program::{DEADLINE, scratch};
-use super::session::client;
-use crate::polling::poll;
-use crate::server_process::ServerProcess;
 
 const ACCOUNT: &str = "123456789012";
 const REGION: &str = "eu-west-1";

@@ -4,13 +4,12 @@ use std::path::Path;
 
 use plumbline_core::platform::db::Query as _;
 use plumbline_emulator::Emulator;
+use plumbline_test_support::emulator::program::scratch;
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::emulator::template::initialised;
+use plumbline_test_support::fake_sts::{FakeSts, REGION, Trust};
+use plumbline_test_support::git::{commit_and_push, init_with_work_tree, serve};
 use serde_json::{Value, json};
-
-use super::program::scratch;
-use super::session::Session;
-use crate::emulator::template::initialised;
-use crate::fake_sts::{FakeSts, REGION, Trust};
-use crate::git::{commit_and_push, init_with_work_tree, serve};
 
 const ACCOUNT: &str = "123456789012";
 const AUDIENCE: &str = "sts.amazonaws.com";

@@ -2,10 +2,10 @@
 //! Each function has its own Postgres role and keys in both.
 
 use plumbline_emulator::Hosting;
+use plumbline_test_support::pgbouncer::PgBouncer;
+use plumbline_test_support::ports::reserved_port;
 
 use super::change::one_change_from_git_to_applied;
-use crate::pgbouncer::PgBouncer;
-use crate::ports::reserved_port;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_change_goes_from_git_to_applied_in_one_process() {

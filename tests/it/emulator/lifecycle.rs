@@ -8,13 +8,14 @@ use nix::sys::signal::Signal;
 use plumbline_core::platform::adapters::LocalLauncher;
 use plumbline_core::platform::db::Query as _;
 use plumbline_emulator::{AlreadyRunning, Emulator, Hosting, Options, PortBusy};
+use plumbline_test_support::emulator::program::{
+    Up, all_gone, command, descendants, naming, programs, scratch,
+};
+use plumbline_test_support::emulator::session::{Session, client};
+use plumbline_test_support::emulator::template::initialised;
+use plumbline_test_support::git::{commit_and_push, demo_repository};
+use plumbline_test_support::polling::{INTERVAL, ensure, eventually, poll};
 use serde_json::json;
-
-use super::program::{Up, all_gone, command, descendants, naming, programs, scratch};
-use super::session::{Session, client};
-use super::template::initialised;
-use crate::git::{commit_and_push, demo_repository};
-use crate::polling::{INTERVAL, ensure, eventually, poll};
 
 #[tokio::test]
 async fn an_emulator_answers_and_stops_within_ten_seconds_without_leaving_a_process() {

@@ -1,10 +1,10 @@
 //! Real Terraform resolves a version constraint against the module registry.
 
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::git::git;
 use serde_json::json;
 
-use super::session::Session;
 use super::terminal::Terminal;
-use crate::git::git;
 
 const MODULE: &str = r#"
 module "labels" { source = "../labels" }

@@ -1,14 +1,13 @@
 //! A unit's webhook hears of a real run, through every function, and no secret of it.
 
 use plumbline_emulator::Emulator;
+use plumbline_test_support::emulator::program::scratch;
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::emulator::template::initialised;
+use plumbline_test_support::git::{commit_and_push, init_with_work_tree, serve};
+use plumbline_test_support::ports::reserved_port;
+use plumbline_test_support::receiver::Receiver;
 use serde_json::json;
-
-use super::program::scratch;
-use super::session::Session;
-use crate::emulator::template::initialised;
-use crate::git::{commit_and_push, init_with_work_tree, serve};
-use crate::ports::reserved_port;
-use crate::receiver::Receiver;
 
 const STACK: &str = r#"
 variable "key" {}

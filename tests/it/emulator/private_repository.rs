@@ -2,12 +2,11 @@
 
 use plumbline_core::platform::db::Query as _;
 use plumbline_emulator::Emulator;
+use plumbline_test_support::emulator::program::scratch;
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::emulator::template::initialised;
+use plumbline_test_support::git::{git, serve};
 use serde_json::json;
-
-use super::program::scratch;
-use super::session::Session;
-use super::template::initialised;
-use crate::git::{git, serve};
 
 /// Long, and with signs that every encoding changes.
 const SECRET: &str = "pl4nted/secret+of=the&forge";

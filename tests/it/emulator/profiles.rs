@@ -1,11 +1,10 @@
 //! A run with an executor profile, from the emulator's environment to Terraform's.
 
 use nix::sys::signal::Signal;
+use plumbline_test_support::emulator::program::{Up, command, scratch};
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::git::{commit_and_push, demo_repository};
 use serde_json::json;
-
-use super::program::{Up, command, scratch};
-use super::session::Session;
-use crate::git::{commit_and_push, demo_repository};
 
 const NEEDS_THE_PROFILE: &str = r#"resource "terraform_data" "tools" {
   provisioner "local-exec" {

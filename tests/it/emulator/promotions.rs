@@ -1,12 +1,11 @@
 //! From dev to staging with the real terraform.
 
 use plumbline_emulator::Emulator;
+use plumbline_test_support::emulator::program::scratch;
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::emulator::template::initialised;
+use plumbline_test_support::git::{commit_and_push, demo_repository};
 use serde_json::json;
-
-use super::program::scratch;
-use super::session::Session;
-use super::template::initialised;
-use crate::git::{commit_and_push, demo_repository};
 
 #[tokio::test]
 async fn the_commit_that_was_applied_is_planned_and_applied_in_staging_with_a_state_of_its_own() {

@@ -4,15 +4,17 @@ use std::path::{Path, PathBuf};
 
 use nix::sys::signal::Signal;
 use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_test_support::emulator::program::{Up, command, scratch};
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::executor::providers::{
+    Published, STACK, assert_used_image_terraform, image_terraform_directory,
+};
+use plumbline_test_support::git::{commit_and_push, init_with_work_tree, serve};
+use plumbline_test_support::polling::eventually;
 use plumbline_tests::registry::digest;
 use serde_json::json;
 
-use super::program::{Up, command, scratch};
-use super::session::Session;
 use crate::clients::program;
-use crate::executor::providers::{Published, STACK, assert_used_image_terraform, image_terraform_directory};
-use crate::git::{commit_and_push, init_with_work_tree, serve};
-use crate::polling::eventually;
 
 /// Waits for the upload, which can end after the run, and returns the object's file.
 async fn cached(home: &Path, sha256: Sha256Digest) -> PathBuf {

@@ -1,6 +1,7 @@
 //! A push to a connected repository, from the sync to the apply, with real Git and Terraform.
 
-use super::session::Session;
+use plumbline_test_support::emulator::session::Session;
+
 use super::terminal::Terminal;
 
 #[tokio::test]

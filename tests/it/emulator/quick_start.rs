@@ -3,10 +3,10 @@
 use std::path::Path;
 
 use plumbline_core::delivery::gates::GateMode;
+use plumbline_test_support::git::git;
 use serde_json::{Value, json};
 
 use super::terminal::Terminal;
-use crate::git::git;
 
 const PAGE: &str = include_str!("../../../docs/getting-started.md");
 const PASSWORD: &str = "hush-hush-1234";

@@ -6,16 +6,16 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use plumbline_core::formats::forges::ForgeKind;
+use plumbline_test_support::emulator::program::DEADLINE;
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::executor::helm::world::{one_helm, tool_dirs};
+use plumbline_test_support::forges::hosted::{Hosted, TOKEN};
+use plumbline_test_support::forges::{ALICE, Host as _, MAIN, NewPull, PLUMBLINE};
+use plumbline_test_support::polling::poll;
+use plumbline_test_support::receiver::Receiver;
 use serde_json::{Value, json};
 
-use super::program::DEADLINE;
-use super::session::Session;
 use super::terminal::Terminal;
-use crate::executor::helm::world::{one_helm, tool_dirs};
-use crate::forges::hosted::{Hosted, TOKEN};
-use crate::forges::{ALICE, Host as _, MAIN, NewPull, PLUMBLINE};
-use crate::polling::poll;
-use crate::receiver::Receiver;
 
 macro_rules! fixture {
     ($name:literal) => {

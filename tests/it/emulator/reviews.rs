@@ -2,13 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
+use plumbline_test_support::cli::server::{Plumb, ran};
+use plumbline_test_support::emulator::program::{Up, command, scratch};
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::executor::helm::world::{one_helm, tool_dirs};
+use plumbline_test_support::git::{Repository, commit_and_push, init_with_work_tree, serve};
 use serde_json::json;
-
-use super::program::{Up, command, scratch};
-use super::session::Session;
-use crate::cli::server::{Plumb, ran};
-use crate::executor::helm::world::{one_helm, tool_dirs};
-use crate::git::{Repository, commit_and_push, init_with_work_tree, serve};
 
 /// An emulator, a served repository, and `plumb` signed in as the admin.
 struct Review {

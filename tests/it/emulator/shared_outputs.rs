@@ -4,12 +4,11 @@ use std::path::Path;
 
 use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_emulator::Emulator;
+use plumbline_test_support::emulator::program::scratch;
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::emulator::template::initialised;
+use plumbline_test_support::git::{commit_and_push, init_with_work_tree, serve};
 use serde_json::{Value, json};
-
-use super::program::scratch;
-use super::session::Session;
-use super::template::initialised;
-use crate::git::{commit_and_push, init_with_work_tree, serve};
 
 const PRODUCER: &str = r#"
 resource "terraform_data" "hidden" { input = "never-shared-7f31" }

@@ -4,12 +4,11 @@
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
+use plumbline_test_support::cli::server::Plumb;
+use plumbline_test_support::emulator::program::{Up, command, scratch};
+use plumbline_test_support::idp::{CLIENT_ID, CLIENT_SECRET, Idp};
+use plumbline_test_support::polling::eventually;
 use serde_json::{Value, json};
-
-use super::program::{Up, command, scratch};
-use crate::cli::server::Plumb;
-use crate::idp::{CLIENT_ID, CLIENT_SECRET, Idp};
-use crate::polling::eventually;
 
 /// A browser that goes where it is sent one step at a time, and remembers what it was given.
 struct Browser {
@@ -146,7 +145,7 @@ async fn a_browser_and_the_command_line_sign_in_and_no_log_of_any_function_holds
     assert_eq!(browser.http.get(other).send().await.expect("an answer").status(), 404, "of another sign-in");
     let told = browser.http.get(&end).send().await.expect("an answer").text().await.expect("a page");
     assert!(told.contains("in your terminal"), "{told}");
-    let ran = crate::cli::server::ran(child.wait_with_output().await.expect("plumb ends"));
+    let ran = plumbline_test_support::cli::server::ran(child.wait_with_output().await.expect("plumb ends"));
     assert_eq!(ran.code, 0, "{ran:?}");
     assert!(ran.stdout.contains("as ada@plumbline.test."), "{ran:?}");
 

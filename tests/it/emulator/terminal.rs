@@ -5,11 +5,10 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use plumbline_emulator::{Emulator, Options};
+use plumbline_test_support::emulator::program::{DEADLINE, programs, scratch};
+use plumbline_test_support::emulator::template::initialised;
+use plumbline_test_support::git::{Repository, git, serve};
 use serde_json::Value;
-
-use super::program::{DEADLINE, programs, scratch};
-use super::template::initialised;
-use crate::git::{Repository, git, serve};
 
 const README_SERVER: &str = "http://127.0.0.1:8080";
 
@@ -123,7 +122,7 @@ impl Printed {
 
 /// The commands after `make up`: those up to the login, and the rest.
 pub(super) fn first_steps() -> (Vec<String>, Vec<String>) {
-    let readme = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../README.md"));
+    let readme = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../README.md"));
     let readme = readme.expect("the README");
     let section =
         readme.split("\n## ").find(|section| section.starts_with("First steps")).expect("the section");

@@ -1,12 +1,12 @@
 //! Runs with the real OpenTofu.
 
 use nix::sys::signal::Signal;
+use plumbline_test_support::emulator::program::{Up, command, scratch};
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::git::{commit_and_push, demo_repository};
 use serde_json::json;
 
-use super::program::{Up, command, scratch};
-use super::session::Session;
 use crate::clients::program;
-use crate::git::{commit_and_push, demo_repository};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn opentofu_takes_over_what_terraform_has_applied() {

@@ -6,12 +6,11 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
 use plumbline_core::formats::digest::Sha256Digest;
-
-use super::program::{command, scratch};
-use crate::cli::server::{Ran, ran};
-use crate::executor::fake_tool;
-use crate::executor::tools::{mirror, release};
-use crate::polling::eventually;
+use plumbline_test_support::cli::server::{Ran, ran};
+use plumbline_test_support::emulator::program::{command, scratch};
+use plumbline_test_support::executor::fake_tool;
+use plumbline_test_support::executor::tools::{mirror, release};
+use plumbline_test_support::polling::eventually;
 
 /// Refuses connections. It is the default mirror, so that no test contacts a vendor.
 const CLOSED: &str = "http://127.0.0.1:9";

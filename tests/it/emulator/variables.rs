@@ -1,13 +1,12 @@
 //! Terraform variables and environment variables from `plumb` to the real terraform.
 
 use plumbline_emulator::Emulator;
+use plumbline_test_support::cli::server::{Plumb, Ran, ran};
+use plumbline_test_support::emulator::program::scratch;
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::emulator::template::initialised;
+use plumbline_test_support::git::{commit_and_push, init_with_work_tree, serve};
 use serde_json::json;
-
-use super::program::scratch;
-use super::session::Session;
-use crate::cli::server::{Plumb, Ran, ran};
-use crate::emulator::template::initialised;
-use crate::git::{commit_and_push, init_with_work_tree, serve};
 
 const TOKEN: &str = "planted-cloudflare-token";
 const RUN_TOKEN: &str = "planted-token-of-one-run";

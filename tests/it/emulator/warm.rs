@@ -3,11 +3,10 @@
 use std::time::Duration;
 
 use nix::sys::signal::Signal;
-
-use super::program::{Up, scratch};
-use super::session::Session;
-use crate::git::demo_repository;
-use crate::polling::{INTERVAL, ensure, poll};
+use plumbline_test_support::emulator::program::{Up, scratch};
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::git::demo_repository;
+use plumbline_test_support::polling::{INTERVAL, ensure, poll};
 
 async fn wait_until_ready(session: &Session) {
     poll(Duration::from_secs(60), INTERVAL, || async move {

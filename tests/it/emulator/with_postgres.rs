@@ -6,9 +6,8 @@ use std::time::Duration;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use plumbline_core::platform::db::{Connect, Db, PgMode, Query as _};
-
-use super::program::{all_gone, command, descendants, scratch};
-use crate::polling::eventually;
+use plumbline_test_support::emulator::program::{all_gone, command, descendants, scratch};
+use plumbline_test_support::polling::eventually;
 
 fn pid(child: &Child) -> i32 {
     i32::try_from(child.id()).expect("a pid")

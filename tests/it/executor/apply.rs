@@ -4,9 +4,8 @@ use std::sync::atomic::Ordering;
 
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::protocol::{FailureKind, PlanReference};
-
-use super::world::{ExecutorFixture, open_directory, waiting_stack};
-use crate::git::git;
+use plumbline_test_support::executor::world::{ExecutorFixture, open_directory, waiting_stack};
+use plumbline_test_support::git::git;
 
 const STACK: &str = r#"
 resource "terraform_data" "one" { input = "first" }

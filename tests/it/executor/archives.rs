@@ -4,11 +4,10 @@ use std::io::Read as _;
 
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::protocol::RunCommand;
-
-use super::fake_callback::FakeCallback;
-use super::world::{ExecutorFixture, Finished, open_directory};
-use crate::git::git;
-use crate::polling::eventually;
+use plumbline_test_support::executor::fake_callback::FakeCallback;
+use plumbline_test_support::executor::world::{ExecutorFixture, Finished, open_directory};
+use plumbline_test_support::git::git;
+use plumbline_test_support::polling::eventually;
 
 const STACK: &str = "resource \"terraform_data\" \"one\" { input = file(\"content.txt\") }\n";
 

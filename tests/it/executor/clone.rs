@@ -12,11 +12,10 @@ use axum::response::{IntoResponse as _, Response};
 use base64::Engine as _;
 use plumbline_core::formats::protocol::{FailureKind, GitCredential};
 use plumbline_core::targets::git_credentials::GitSecret;
+use plumbline_test_support::executor::fake_callback::FakeCallback;
+use plumbline_test_support::executor::world::{ExecutorFixture, open_directory};
+use plumbline_test_support::git::git;
 use tokio::io::AsyncWriteExt as _;
-
-use super::fake_callback::FakeCallback;
-use super::world::{ExecutorFixture, open_directory};
-use crate::git::git;
 
 const STACK: (&str, &str) = ("main.tf", "resource \"terraform_data\" \"one\" {}\n");
 

@@ -8,11 +8,10 @@ use axum::body::Bytes;
 use axum::http::{HeaderMap, StatusCode, Uri};
 use axum::{Json, Router};
 use plumbline_core::formats::protocol::{ClusterAccess, TokenFile};
+use plumbline_test_support::executor::fake_tool;
+use plumbline_test_support::executor::world::{ExecutorFixture, Finished, open_directory};
+use plumbline_test_support::fake_services::FakeServices;
 use serde_json::{Value, json};
-
-use super::fake_tool;
-use super::world::{ExecutorFixture, Finished, open_directory};
-use crate::fake_services::FakeServices;
 
 const AKS_SERVER: &str = "6dae42f8-4368-4678-94ff-3960e28e3630";
 const GKE_SCOPES: &str =

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::process::Command;
 
-use super::fake_callback::FakeCallback;
-use super::fake_tool;
-use super::world::{ExecutorFixture, open_directory};
+use plumbline_test_support::executor::fake_callback::FakeCallback;
+use plumbline_test_support::executor::fake_tool;
+use plumbline_test_support::executor::world::{ExecutorFixture, open_directory};
 
 /// Each call of the tool says on standard error who it is; SIGNS has the address of the control plane.
 const SAYS: &str = r#"

@@ -5,9 +5,9 @@ use std::os::unix::fs::PermissionsExt as _;
 use plumbline_core::delivery::gates::{GateKind, GateMode, Verdict};
 use plumbline_core::formats::costs::CostReport;
 use plumbline_core::formats::protocol::Variable;
+use plumbline_test_support::executor::world::{ExecutorFixture, open_directory};
 
 use super::gates::{own, told};
-use super::world::{ExecutorFixture, open_directory};
 
 const INFRACOST: &str = include_str!("../../fixtures/costs/infracost.sh");
 const MAIN: &str = include_str!("../../fixtures/costs/main.tf");

@@ -6,13 +6,13 @@ use std::path::Path;
 use chrono::{DateTime, Utc};
 use http::StatusCode;
 use plumbline_core::formats::protocol::{AwsCredentials, AwsRole};
+use plumbline_test_support::executor::world::{ExecutorFixture, open_directory};
+use plumbline_test_support::fake_sts::{Canned, FakeSts, Principal};
+use plumbline_test_support::polling::eventually;
 use serde_json::Value;
 
 use super::credentials::{EXTERNAL_ID, ROLE, aws, role};
 use super::variables::variable;
-use super::world::{ExecutorFixture, open_directory};
-use crate::fake_sts::{Canned, FakeSts, Principal};
-use crate::polling::eventually;
 
 const TASK: &str = "arn:aws:sts::999999999999:assumed-role/executor/0123456789abcdef";
 const SESSION_SECONDS: i32 = 4;

@@ -6,12 +6,11 @@ use std::process::Command;
 
 use base64::Engine as _;
 use plumbline_core::formats::protocol::*;
+use plumbline_test_support::executor::fake_tool;
+use plumbline_test_support::executor::world::{ExecutorFixture, Finished, open_directory};
+use plumbline_test_support::fake_sts::{Canned, FakeSts, REGION};
+use plumbline_test_support::polling::eventually;
 use serde_json::{Value, json};
-
-use super::fake_tool;
-use super::world::{ExecutorFixture, Finished, open_directory};
-use crate::fake_sts::{Canned, FakeSts, REGION};
-use crate::polling::eventually;
 
 pub(super) const ROLE: &str = "arn:aws:iam::123456789012:role/plan";
 pub(super) const USER: &str = "arn:aws:iam::123456789012:user/plumbline";
@@ -147,7 +146,7 @@ pub(super) fn role(external_id: &str) -> AwsRole {
     }
 }
 
-pub(super) fn keys_of(principal: &crate::fake_sts::Principal) -> AwsKeys {
+pub(super) fn keys_of(principal: &plumbline_test_support::fake_sts::Principal) -> AwsKeys {
     AwsKeys {
         access_key_id: principal.keys.access_key_id().into(),
         secret_access_key: principal.keys.secret_access_key().into(),

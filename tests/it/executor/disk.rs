@@ -3,9 +3,8 @@
 use std::process::Command;
 
 use plumbline_core::formats::digest::Sha256Digest;
-
-use super::fake_tool;
-use super::world::{ExecutorFixture, open_directory};
+use plumbline_test_support::executor::fake_tool;
+use plumbline_test_support::executor::world::{ExecutorFixture, open_directory};
 
 fn planning(script: &str) -> ExecutorFixture {
     let mut world = ExecutorFixture::with(&[("main.tf", "")]);

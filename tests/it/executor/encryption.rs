@@ -3,10 +3,10 @@
 use std::path::PathBuf;
 
 use plumbline_core::formats::protocol::AwsKeys;
+use plumbline_test_support::executor::world::{ExecutorFixture, Finished};
 
 use super::credentials::aws;
 use super::variables::variable;
-use super::world::{ExecutorFixture, Finished};
 
 const STACK: &str = include_str!("../../fixtures/cases/encrypted-state/main.tf");
 const PLAIN: &str = "resource \"terraform_data\" \"item\" { input = \"one\" }\n";

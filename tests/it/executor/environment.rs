@@ -3,12 +3,12 @@
 use http::{HeaderMap, StatusCode};
 use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::protocol::{AwsKeys, FailureKind};
+use plumbline_test_support::executor::fake_tool;
+use plumbline_test_support::executor::world::{ExecutorFixture, open_directory};
+use plumbline_test_support::polling::eventually;
 
 use super::credentials::aws;
-use super::fake_tool;
 use super::variables::variable;
-use super::world::{ExecutorFixture, open_directory};
-use crate::polling::eventually;
 
 /// A world whose `terraform` runs `first` at the start of each call.
 fn with_tool(files: &[(&str, &str)], tools: &std::path::Path, first: &str) -> ExecutorFixture {

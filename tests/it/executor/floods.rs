@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use super::fake_tool;
-use super::world::{ExecutorFixture, open_directory};
+use plumbline_test_support::executor::fake_tool;
+use plumbline_test_support::executor::world::{ExecutorFixture, open_directory};
 
 const MEMORY_KIB_MAX: u64 = 120 << 10;
 

@@ -4,8 +4,8 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use super::world::{ExecutorFixture, open_directory};
-use crate::git::git;
+use plumbline_test_support::executor::world::{ExecutorFixture, open_directory};
+use plumbline_test_support::git::git;
 
 /// Shows in its plan whether the submodule's file is there.
 const STACK: &str = "output \"submodule\" { value = fileexists(\"${path.module}/inner/inside.txt\") }\n";

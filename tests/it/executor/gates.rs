@@ -6,10 +6,9 @@ use std::path::Path;
 use plumbline_core::delivery::gates::{GateKind, GateMode, GateReport, Severity, Verdict};
 use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::protocol::{PolicyRepository, PolicyText};
+use plumbline_test_support::executor::world::{ExecutorFixture, Finished, open_directory};
+use plumbline_test_support::git::git;
 use serde_json::json;
-
-use super::world::{ExecutorFixture, Finished, open_directory};
-use crate::git::git;
 
 /// Nothing that a provider is needed for.
 const PLAIN: &str = "resource \"terraform_data\" \"one\" { input = \"public\" }\n";

@@ -4,13 +4,13 @@ use std::path::Path;
 
 use plumbline_core::formats::protocol::{FailureKind, GitCredential};
 use plumbline_core::targets::git_credentials::{AppKey, GitSecret};
+use plumbline_test_support::executor::fake_tool;
+use plumbline_test_support::executor::world::{ExecutorFixture, Finished, open_directory};
+use plumbline_test_support::fake_github::{self, FakeGithub, Mood};
+use plumbline_test_support::git::git;
+use plumbline_test_support::sshd::Sshd;
 
 use super::clone::{Forge, LOGIN, token};
-use super::fake_tool;
-use super::world::{ExecutorFixture, Finished, open_directory};
-use crate::fake_github::{self, FakeGithub, Mood};
-use crate::git::git;
-use crate::sshd::Sshd;
 
 const STACK: (&str, &str) = ("main.tf", "resource \"terraform_data\" \"one\" {}\n");
 const SECRET: &str = "s3cret-s3cret";

@@ -2,8 +2,7 @@
 
 use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::protocol::{FailureKind, StepStatus};
-
-use super::world::{ExecutorFixture, Finished};
+use plumbline_test_support::executor::world::{ExecutorFixture, Finished};
 
 const STACK: &str = "variable \"made\" {}\nresource \"terraform_data\" \"one\" { input = var.made }\n";
 

@@ -1,9 +1,9 @@
 //! Code that runs in a plan tries what it must not be able to do. All of it fails, and is seen.
 
-use super::fake_callback::FakeCallback;
-use super::fake_tool;
-use super::world::{ExecutorFixture, is_named_by_a_process, open_directory};
-use crate::polling::eventually;
+use plumbline_test_support::executor::fake_callback::FakeCallback;
+use plumbline_test_support::executor::fake_tool;
+use plumbline_test_support::executor::world::{ExecutorFixture, is_named_by_a_process, open_directory};
+use plumbline_test_support::polling::eventually;
 
 const HOSTILE: &str = r#"
   http() { # method, host:port, path, header, body

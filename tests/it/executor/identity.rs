@@ -2,10 +2,9 @@
 
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::platform::ports::{CallerArn, CallerIdentity as _};
-
-use super::fake_tool;
-use super::world::{ExecutorFixture, Finished, open_directory};
-use crate::fake_sts::FakeSts;
+use plumbline_test_support::executor::fake_tool;
+use plumbline_test_support::executor::world::{ExecutorFixture, Finished, open_directory};
+use plumbline_test_support::fake_sts::FakeSts;
 
 const ARN: &str = "arn:aws:sts::123456789012:assumed-role/executor/0123456789abcdef";
 

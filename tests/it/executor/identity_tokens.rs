@@ -3,10 +3,9 @@
 use std::path::Path;
 
 use plumbline_core::formats::protocol::*;
+use plumbline_test_support::executor::world::{ExecutorFixture, open_directory};
+use plumbline_test_support::polling::eventually;
 use serde_json::{Value, json};
-
-use super::world::{ExecutorFixture, open_directory};
-use crate::polling::eventually;
 
 const PROVIDER: &str = "projects/1/locations/global/workloadIdentityPools/pool/providers/runs";
 const RUNNER: &str = "runner@payments-prod.iam.gserviceaccount.com";
@@ -120,7 +119,8 @@ async fn tokens_lie_in_files_that_are_renewed_while_the_call_runs_and_are_gone_w
 async fn an_attempt_that_gets_no_token_runs_nothing_and_may_be_tried_again() {
     let mut world = ExecutorFixture::with(&[("main.tf", "resource \"terraform_data\" \"one\" {}")]);
     world.bundle.token_files = vec![TokenFile::Azure];
-    let fake = super::fake_callback::FakeCallback::start(world.bundle.clone()).await;
+    let fake =
+        plumbline_test_support::executor::fake_callback::FakeCallback::start(world.bundle.clone()).await;
     fake.refuses_tokens.store(true, std::sync::atomic::Ordering::SeqCst);
     let refused = world.start_against(fake).finish().await;
     let told = refused.fake.told();

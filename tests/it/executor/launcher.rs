@@ -7,10 +7,11 @@ use std::time::Duration;
 use plumbline_core::formats::protocol::FailureKind;
 use plumbline_core::platform::adapters::LocalLauncher;
 use plumbline_core::platform::ports::{ExecutorFate, LaunchError, LaunchRequest, Launcher as _};
-
-use super::fake_callback::FakeCallback;
-use super::world::{ExecutorFixture, is_named_by_a_process, open_directory, waiting_stack};
-use crate::polling::{INTERVAL, eventually, poll};
+use plumbline_test_support::executor::fake_callback::FakeCallback;
+use plumbline_test_support::executor::world::{
+    ExecutorFixture, is_named_by_a_process, open_directory, waiting_stack,
+};
+use plumbline_test_support::polling::{INTERVAL, eventually, poll};
 
 fn request(world: &ExecutorFixture, fake: &FakeCallback) -> LaunchRequest {
     LaunchRequest {

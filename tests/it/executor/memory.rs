@@ -3,9 +3,8 @@
 use std::path::Path;
 
 use plumbline_core::formats::protocol::{AttemptFailed, FailureKind};
-
-use super::fake_tool;
-use super::world::{ExecutorFixture, Finished, open_directory, waiting_stack};
+use plumbline_test_support::executor::fake_tool;
+use plumbline_test_support::executor::world::{ExecutorFixture, Finished, open_directory, waiting_stack};
 
 const LIMIT_MIB: u64 = 1000;
 

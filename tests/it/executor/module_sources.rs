@@ -3,42 +3,23 @@
 use std::io::Write as _;
 use std::path::Path;
 
-use axum::Json;
-use axum::extract::State;
-use plumbline_core::formats::git_access::places::{Place, best};
-use plumbline_core::formats::protocol::module_credentials::{ModuleCredential, ModuleCredentialRequest};
 use plumbline_core::formats::protocol::{AwsKeys, GitCredential};
-use plumbline_core::formats::repositories::{LocalRepos, RepoUrl, Transport};
 use plumbline_core::targets::git_credentials::{AppKey, GitSecret};
+use plumbline_test_support::executor::fake_callback::FakeCallback;
+use plumbline_test_support::executor::fake_tool;
+use plumbline_test_support::executor::world::{ExecutorFixture, Finished, open_directory};
+use plumbline_test_support::fake_github::{self, FakeGithub};
+use plumbline_test_support::server_process::ServerProcess;
+use plumbline_test_support::sshd::Sshd;
 use serde_json::json;
 
 use super::clone::{Forge, token};
 use super::credentials::aws;
-use super::fake_callback::FakeCallback;
-use super::fake_tool;
 use super::git_access::{add_repository, failed};
 use super::variables::variable;
-use super::world::{ExecutorFixture, Finished, open_directory};
-use crate::fake_github::{self, FakeGithub};
-use crate::server_process::ServerProcess;
-use crate::sshd::Sshd;
 
 const RESOURCE: &str = "resource \"terraform_data\" \"one\" {}\n";
 const SECRET: &str = "s3cret-s3cret";
-
-/// The route of [`FakeCallback`].
-pub(super) async fn module_credential(
-    State(fake): State<FakeCallback>,
-    Json(request): Json<ModuleCredentialRequest>,
-) -> Json<ModuleCredential> {
-    let place = Place::of(&RepoUrl::parse(&request.repo_url, LocalRepos::Refused).unwrap()).unwrap();
-    let all = fake.module_credentials.lock().unwrap().clone();
-    let credential = best(all, &place, |one| {
-        let is_key = matches!(one.secret, GitSecret::SshKey { .. });
-        (if is_key { Transport::Ssh } else { Transport::Http }, &one.host, &one.path_prefix)
-    });
-    Json(ModuleCredential { credential })
-}
 
 fn call(name: &str, source: &str) -> String {
     format!("module \"{name}\" {{ source = \"{source}\" }}\n")

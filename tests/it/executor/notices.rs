@@ -2,9 +2,8 @@
 
 use plumbline_core::formats::notices::NoticeSeverity;
 use plumbline_core::formats::protocol::RunCommand;
-
-use super::fake_callback::FakeCallback;
-use super::world::ExecutorFixture;
+use plumbline_test_support::executor::fake_callback::FakeCallback;
+use plumbline_test_support::executor::world::ExecutorFixture;
 
 fn unadopted() -> ExecutorFixture {
     let stack = "terraform {\n  backend \"s3\" { bucket = \"hunter2-hunter2\" }\n}\n";

@@ -1,6 +1,6 @@
 //! What a run asks terraform for beside its command, with the real one.
 
-use super::world::ExecutorFixture;
+use plumbline_test_support::executor::world::ExecutorFixture;
 
 const STACK: &str = "
 resource \"terraform_data\" \"one\" { input = \"a\" }

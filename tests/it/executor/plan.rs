@@ -3,9 +3,8 @@
 use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::protocol::{FailureKind, RunCommand, StepStatus};
-
-use super::fake_tool;
-use super::world::{ExecutorFixture, open_directory};
+use plumbline_test_support::executor::fake_tool;
+use plumbline_test_support::executor::world::{ExecutorFixture, open_directory};
 
 const STACK: &str = r#"
 variable "password" {
@@ -116,7 +115,8 @@ async fn a_state_that_is_not_the_pinned_one_is_refused() {
     let mut world = ExecutorFixture::with(&[("main.tf", "resource \"terraform_data\" \"one\" {}\n")]);
     let applied = world.apply(&world.run().await).await;
     world.on_state_of(&applied);
-    let fake = super::fake_callback::FakeCallback::start(world.bundle.clone()).await;
+    let fake =
+        plumbline_test_support::executor::fake_callback::FakeCallback::start(world.bundle.clone()).await;
     fake.told().states.push(bytes::Bytes::from_static(b"{\"version\":4}"));
     let planned = world.start_against(fake).finish().await;
     assert!(planned.fake.told().failed.as_ref().expect("a report").error.contains("the state changed"));

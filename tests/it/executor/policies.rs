@@ -3,12 +3,12 @@
 use plumbline_core::delivery::gates::{GateKind, GateMode, GateReport, Severity, Verdict};
 use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::protocol::{PolicyRepository, PolicyText, Waiver};
+use plumbline_test_support::executor::fake_tool;
+use plumbline_test_support::executor::world::{ExecutorFixture, Finished, open_directory};
+use plumbline_test_support::git::git;
 use serde_json::{Value, json};
 
-use super::fake_tool;
 use super::gates::{own, told};
-use super::world::{ExecutorFixture, Finished, open_directory};
-use crate::git::git;
 
 macro_rules! case {
     ($name:literal) => {

@@ -1,83 +1,13 @@
 //! Installing providers from a signed registry, against a control plane that has no download cache.
 
 use std::os::unix::fs::PermissionsExt as _;
-use std::path::PathBuf;
 
 use plumbline_core::delivery::runs::pipeline::names;
-use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::protocol::RunCommand;
-use plumbline_tests::registry::{ARCHITECTURE, Registry, program_in};
-
-use super::fake_tool;
-use super::world::{ExecutorFixture, Finished, open_directory};
-
-/// A provider and a module of the registry.
-pub(crate) const STACK: &str = r#"
-terraform {
-  required_providers {
-    archive = { source = "acme/archive" }
-  }
-}
-module "stack" {
-  source  = "acme/stack/null"
-  version = "1.0.0"
-}
-"#;
-
-/// The directory of a Terraform with the executor image's minor version.
-pub(crate) fn image_terraform_directory() -> PathBuf {
-    let program = std::env::var_os("PLUMBLINE_TEST_IMAGE_TERRAFORM");
-    PathBuf::from(program.expect("`make test-e2e` sets PLUMBLINE_TEST_IMAGE_TERRAFORM")).with_file_name("")
-}
-
-/// Requires that a run used the executor image's minor version of Terraform.
-pub(crate) fn assert_used_image_terraform(run: &serde_json::Value) {
-    let version = run["tool_version"].as_str().expect("the run has a tool version");
-    let (minor, _) = version.rsplit_once('.').expect("a patch number");
-    let dockerfile = include_str!("../../../infra/images/Dockerfile");
-    assert!(
-        dockerfile.contains(&format!("ARG TERRAFORM_VERSION={minor}.")),
-        "the image has no Terraform {minor}"
-    );
-}
-
-/// A registry with the provider of [`STACK`].
-pub(crate) struct Published {
-    pub(crate) registry: Registry,
-    pub(crate) sha256: Sha256Digest,
-    pub(crate) size_bytes: u64,
-    program: PathBuf,
-}
-
-impl Published {
-    /// `None` if the provider is not installed.
-    pub(crate) async fn start() -> Option<Self> {
-        let Some(mirror) = std::env::var_os("PLUMBLINE_TEST_ARCHIVE_PROVIDER") else {
-            eprintln!("SKIP: PLUMBLINE_TEST_ARCHIVE_PROVIDER is not set; `make test-e2e` sets it");
-            return None;
-        };
-        let (registry, program) =
-            (Registry::start(None).await.unwrap(), program_in(mirror.as_ref()).unwrap());
-        let sha256 = registry.publish("archive", &program, 0).unwrap();
-        let size_bytes = registry.file("archive.zip").metadata().unwrap().len();
-        Some(Self { registry, sha256, size_bytes, program })
-    }
-
-    /// Changes the checksum file after it was signed. The provider's own checksum stays valid.
-    pub(crate) fn break_signature(&self) {
-        let sums = format!("{0}  archive.zip\n{0}  other.zip\n", self.sha256);
-        std::fs::write(self.registry.file("archive.sums"), sums).unwrap();
-    }
-
-    fn world(&self) -> ExecutorFixture {
-        let mut world = ExecutorFixture::with(&[("main.tf", STACK)]);
-        world.environment.push(("PLUMBLINE_TERRAFORM_REGISTRY".into(), self.registry.url.clone()));
-        world
-            .environment
-            .push(("PLUMBLINE_TOOL_DIRS".into(), image_terraform_directory().display().to_string()));
-        world
-    }
-}
+use plumbline_test_support::executor::fake_tool;
+use plumbline_test_support::executor::providers::Published;
+use plumbline_test_support::executor::world::{ExecutorFixture, Finished, open_directory};
+use plumbline_tests::registry::ARCHITECTURE;
 
 /// Gives the next executors an empty host cache. `None` where runs cannot have their own users.
 pub(crate) fn add_host_cache(world: &mut ExecutorFixture) -> Option<tempfile::TempDir> {

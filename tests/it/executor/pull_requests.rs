@@ -1,21 +1,23 @@
 //! Pull request plans: the merge into the base, and the effect that lets an approval carry over.
 
+use easy_ext::ext;
 use plumbline_core::formats::inputs::InputSpec;
 use plumbline_core::formats::protocol::{
     Effect, EffectSettings, FailureKind, Merge, OUTDATED_BASE, RunCommand,
 };
+use plumbline_test_support::executor::world::{ExecutorFixture, Finished};
+use plumbline_test_support::git::git;
 use uuid::Uuid;
 
 use super::variables::variable;
-use super::world::{ExecutorFixture, Finished};
-use crate::git::git;
 
 const HEAD_REF: &str = "refs/pull/7/head";
 const KEY: &str = "effect-key-never-shown";
 
+#[ext(PullRequestsExt)]
 impl ExecutorFixture {
     /// Commits `head` in a pull request and `base` on `main`, and asks for a plan of their merge.
-    pub(super) fn open_pull_request(&mut self, head: &[(&str, &str)], base: &[(&str, &str)]) {
+    pub(crate) fn open_pull_request(&mut self, head: &[(&str, &str)], base: &[(&str, &str)]) {
         git(&self.repo(), &["checkout", "--quiet", "--detach"]);
         self.bundle.source.commit = Some(self.commit(head));
         git(&self.repo(), &["update-ref", HEAD_REF, "HEAD"]);
@@ -25,13 +27,13 @@ impl ExecutorFixture {
     }
 
     /// Merges the pull request, and asks for an apply run of the merge commit.
-    pub(super) fn merge_pull_request(&mut self) {
+    pub(crate) fn merge_pull_request(&mut self) {
         git(&self.repo(), &["merge", "--quiet", "--no-edit", HEAD_REF]);
         (self.bundle.merge, self.bundle.source.commit) = (None, None);
         (self.bundle.command, self.bundle.run_id) = (RunCommand::Apply, Uuid::now_v7().into());
     }
 
-    pub(super) fn ask_for_effect(&mut self) {
+    pub(crate) fn ask_for_effect(&mut self) {
         let inputs = InputSpec {
             kind: self.bundle.kind,
             working_dir: ".".into(),

@@ -9,11 +9,10 @@ use plumbline_core::delivery::gates::{GateKind, GateMode, GateReport, Verdict};
 use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::protocol::{AcceptedFindings, RunCommand, StepStatus, Variable, Waiver};
+use plumbline_test_support::executor::fake_callback::FakeCallback;
+use plumbline_test_support::executor::world::{ExecutorFixture, Finished, open_directory};
 use serde_json::json;
 use uuid::Uuid;
-
-use super::fake_callback::FakeCallback;
-use super::world::{ExecutorFixture, Finished, open_directory};
 
 const COUNTED: &str =
     "variable \"n\" { default = 2 }\nresource \"terraform_data\" \"one\" { count = var.n }\n";

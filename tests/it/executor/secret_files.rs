@@ -5,9 +5,9 @@ use std::path::Path;
 
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::variables::files;
+use plumbline_test_support::executor::world::{ExecutorFixture, open_directory};
 
 use super::variables::variable;
-use super::world::{ExecutorFixture, open_directory};
 
 const TOKEN: &str = "q7Zk29XwLm40PbT5rN8vHc31";
 const BINARY: &[u8] = &[0x30, 0x82, 0, 0xff, b'\r', b'\n', 0xfe];

@@ -7,11 +7,12 @@ use std::sync::atomic::Ordering;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use plumbline_core::formats::protocol::FailureKind;
+use plumbline_test_support::executor::fake_tool;
+use plumbline_test_support::executor::world::{
+    ExecutorFixture, Running, is_named_by_a_process, open_directory, waiting_stack,
+};
+use plumbline_test_support::polling::{INTERVAL, TIMEOUT, eventually, poll};
 use tokio::net::unix::pipe::OpenOptions;
-
-use super::fake_tool;
-use super::world::{ExecutorFixture, Running, is_named_by_a_process, open_directory, waiting_stack};
-use crate::polling::{INTERVAL, TIMEOUT, eventually, poll};
 
 /// A plan that says `begun` and never ends; `stubborn` ones ignore interrupts.
 fn with_endless_plan(signs: &std::path::Path, is_stubborn: bool) -> ExecutorFixture {

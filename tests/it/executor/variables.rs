@@ -4,10 +4,9 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use http::StatusCode;
 use plumbline_core::formats::protocol::Variable;
+use plumbline_test_support::executor::world::{ExecutorFixture, Finished};
+use plumbline_test_support::executors::FakeExecutor;
 use serde_json::{Value, json};
-
-use super::world::{ExecutorFixture, Finished};
-use crate::executors::FakeExecutor;
 
 /// One variable of each way to declare a type that takes text.
 const STACK: &str = r#"
@@ -76,7 +75,7 @@ fn decoded(outputs: &Value, name: &str) -> String {
 
 /// The variables of a run that was asked for over the API, as the executor gets them from `callback`.
 async fn through_the_api(variables: &[Value]) -> Vec<Variable> {
-    let world = crate::world::WorkspaceFixture::new().await;
+    let world = plumbline_test_support::world::WorkspaceFixture::new().await;
     let place = format!("workspaces/{}/variables", world.workspace);
     for variable in variables {
         let (status, answer) = world.post(&place, variable.clone()).await;
@@ -245,7 +244,7 @@ async fn what_is_no_expression_never_reaches_terraform() {
 
 #[tokio::test]
 async fn the_files_with_the_values_are_gone_when_terraform_has_ended() {
-    let signs = super::world::open_directory();
+    let signs = plumbline_test_support::executor::world::open_directory();
     let stack = format!(
         r#"
 variable "typed" {{ type = string }}

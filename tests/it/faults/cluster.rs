@@ -5,8 +5,7 @@ use std::path::PathBuf;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use plumbline_emulator::postgres::{Cluster, Settings};
-
-use crate::emulator::program::scratch;
+use plumbline_test_support::emulator::program::scratch;
 
 /// Ends with the test.
 pub struct PrivateCluster {
@@ -21,9 +20,9 @@ impl PrivateCluster {
         let scratch = scratch();
         let settings = Settings {
             directory: scratch.path().join("cluster"),
-            cache: PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../.cache/postgres"),
+            cache: PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../.cache/postgres"),
             log: scratch.path().join("postgres.log"),
-            port: crate::ports::reserved_port(),
+            port: plumbline_test_support::ports::reserved_port(),
             password: uuid::Uuid::now_v7().simple().to_string(),
             // Committed is committed, also after an immediate stop.
             fsync: true,

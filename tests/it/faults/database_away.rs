@@ -6,11 +6,11 @@ use plumbline_core::delivery::gates::GateMode;
 use plumbline_core::platform::db::{PgMode, Query as _};
 use plumbline_core::platform::limits::Limits;
 use plumbline_runtime::Function;
+use plumbline_test_support::faults::stage::{NoShortTasks, PATIENCE, RunFaultFixture};
+use plumbline_test_support::plane::TestPlane;
 
 use super::cluster::PrivateCluster;
 use super::points::SLOW_STATE_READ;
-use super::stage::{NoShortTasks, PATIENCE, RunFaultFixture};
-use crate::plane::TestPlane;
 
 const POLL: Duration = Duration::from_millis(100);
 

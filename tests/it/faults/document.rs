@@ -6,7 +6,7 @@ use super::points::{POINTS, Phase, Victim};
 
 #[test]
 fn the_document_has_the_table_that_the_tests_check() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("it/faults/README.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("faults/README.md");
     let text = std::fs::read_to_string(path).unwrap();
     let table = text.split_once("|---|---|---|---|\n").unwrap().1.split_once("\n\n").unwrap().0;
     let rows: Vec<String> = POINTS

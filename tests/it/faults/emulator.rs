@@ -3,12 +3,12 @@
 
 use std::time::Duration;
 
+use plumbline_test_support::polling::eventually;
 use serde_json::json;
 
 use super::machine::Machine;
 use super::points::SLOW_STATE_READ;
 use super::sql_barrier::{SqlBarrier, Statement};
-use crate::polling::eventually;
 
 const LAUNCH_LEASE: Duration = Duration::from_secs(600);
 

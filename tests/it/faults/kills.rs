@@ -1,11 +1,11 @@
 //! SIGKILL of the executor and of the worker at each named point, sweeps, and what became of the run.
 
+use plumbline_test_support::faults::stage::{Attempt, RunFaultFixture};
+use plumbline_test_support::faults::worker_program::WorkerProgram;
 use serde_json::json;
 
 use super::points::{Becomes, POINTS, Phase, Point, Stop, Victim};
 use super::sql_barrier::SqlBarrier;
-use super::stage::{Attempt, RunFaultFixture};
-use super::worker_program::WorkerProgram;
 
 /// A run that is about to launch the point's phase.
 async fn run_before(stage: &RunFaultFixture, phase: Phase) -> String {

@@ -3,11 +3,11 @@
 use std::process::Command;
 use std::time::Duration;
 
+use plumbline_test_support::faults::gate::Gate;
+use plumbline_test_support::polling::poll;
 use serde_json::{Value, json};
 
-use super::gate::Gate;
 use super::machine::Machine;
-use crate::polling::poll;
 
 const STATE_BYTES_MIN: usize = 30 << 20;
 /// Terraform in one process and ours, built without optimisation, write and read 100 MB of JSON several times.

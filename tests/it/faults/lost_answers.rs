@@ -7,13 +7,12 @@ use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor};
+use plumbline_test_support::faults::gate::{Side, Wanted};
+use plumbline_test_support::faults::stage::RunFaultFixture;
+use plumbline_test_support::plane::TestPlane;
 use serde_json::json;
 use uuid::Uuid;
-
-use super::gate::{Side, Wanted};
-use super::stage::RunFaultFixture;
-use crate::executors::{ADDS_ONE, FakeExecutor};
-use crate::plane::TestPlane;
 
 /// Everything that an executor asks for once and must not be done twice.
 const ASKED_ONCE: [(&str, &str); 9] = [

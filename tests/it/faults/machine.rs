@@ -6,16 +6,15 @@ use std::time::Duration;
 use nix::sys::signal::Signal;
 use plumbline_core::platform::db::{Connect, Db, PgMode, Query as _, testing::set_clock_offset};
 use plumbline_emulator::Facts;
+use plumbline_test_support::emulator::program::{Up, scratch};
+use plumbline_test_support::emulator::session::{Session, client};
+use plumbline_test_support::faults::checks::{kill_below, processes_below};
+use plumbline_test_support::faults::gate::Gate;
+use plumbline_test_support::faults::stage::{PATIENCE, serve_slow_state, stack};
+use plumbline_test_support::git::{Repository, commit_and_push, init_with_work_tree, serve};
+use plumbline_test_support::polling::{ensure, poll};
+use plumbline_test_support::ports::reserved_port;
 use serde_json::{Value, json};
-
-use super::checks::{kill_below, processes_below};
-use super::gate::Gate;
-use super::stage::{PATIENCE, serve_slow_state, stack};
-use crate::emulator::program::{Up, scratch};
-use crate::emulator::session::{Session, client};
-use crate::git::{Repository, commit_and_push, init_with_work_tree, serve};
-use crate::polling::{ensure, poll};
-use crate::ports::reserved_port;
 
 const SWEEP_OFTEN: [&str; 2] = ["--sweep-seconds", "1"];
 const TICK: Duration = Duration::from_secs(45);

@@ -7,12 +7,10 @@
 #![expect(clippy::unwrap_used, reason = "in a test, a panic is the report")]
 
 mod agents;
-pub(crate) mod checks;
 mod cluster;
 mod database_away;
 mod document;
 mod emulator;
-mod gate;
 mod large_state;
 mod lost_answers;
 mod machine;
@@ -20,10 +18,8 @@ mod points;
 mod reports;
 mod schedule;
 mod sql_barrier;
-mod stage;
 mod stale;
 mod states;
 mod watchdog;
-pub mod worker_program;
 
 mod kills;

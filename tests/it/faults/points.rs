@@ -1,9 +1,10 @@
 //! Every named point of a run at which a test kills somebody, and what becomes of the run. The table of
 //! `tests/it/faults/README.md` says the same for people; a test compares the two.
 
-use super::gate::{Side, Wanted};
+use plumbline_test_support::faults::gate::{Side, Wanted};
+use plumbline_test_support::faults::stage::SLOW_STATE;
+
 use super::sql_barrier::Statement;
-use super::stage::SLOW_STATE;
 
 /// Which phase the run is in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

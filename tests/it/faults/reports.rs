@@ -5,14 +5,14 @@ use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::platform::db::{Connect, Db, PgMode, Query as _};
 use plumbline_core::platform::limits::Limits;
+use plumbline_test_support::faults::gate::{Side, Wanted};
+use plumbline_test_support::faults::stage::{PATIENCE, RunFaultFixture};
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::polling::{INTERVAL, ensure, poll};
 use plumbline_tests::wire::Wire;
 use serde_json::json;
 
-use super::gate::{Side, Wanted};
 use super::points::SLOW_STATE_READ;
-use super::stage::{PATIENCE, RunFaultFixture};
-use crate::plane::TestPlane;
-use crate::polling::{INTERVAL, ensure, poll};
 
 /// Runs a plan without polling the database. Returns its ID and the executor's requests, including those for objects.
 async fn plan(stage: &RunFaultFixture) -> (String, Vec<String>) {

@@ -2,9 +2,8 @@
 //! Nothing of the product knows about it.
 
 use plumbline_core::platform::db::{Conn, Connect, Db, PgMode, Query as _};
-
-use super::stage::PATIENCE;
-use crate::polling::{INTERVAL, ensure, poll};
+use plumbline_test_support::faults::stage::PATIENCE;
+use plumbline_test_support::polling::{INTERVAL, ensure, poll};
 
 const LOCK: i64 = 7_210_499;
 

@@ -7,13 +7,13 @@ use nix::sys::signal::{Signal, kill};
 use plumbline_core::delivery::gates::GateMode;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::limits::Limits;
+use plumbline_test_support::faults::gate::{Hold, Side, Wanted};
+use plumbline_test_support::faults::stage::{Attempt, PATIENCE, RunFaultFixture, pid_of};
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::polling::{INTERVAL, ensure, poll};
 use serde_json::{Value, json};
 
-use super::gate::{Hold, Side, Wanted};
 use super::points::SLOW_STATE_READ;
-use super::stage::{Attempt, PATIENCE, RunFaultFixture, pid_of};
-use crate::plane::TestPlane;
-use crate::polling::{INTERVAL, ensure, poll};
 
 const TICK: Duration = Duration::from_secs(45);
 /// Short enough to be passed in a few ticks.

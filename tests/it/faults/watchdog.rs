@@ -13,13 +13,13 @@ use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::secrets::{Domain, Keyring};
 use plumbline_drift::{Outcome, Watchdog, WatchdogError};
 use plumbline_runtime::{Environment, Function};
+use plumbline_test_support::faults::worker_program::runtime_api;
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::ports::reserved_port;
+use plumbline_test_support::receiver::{Receiver, Reply};
 use tokio::net::TcpListener;
 
 use super::cluster::PrivateCluster;
-use super::worker_program::runtime_api;
-use crate::plane::TestPlane;
-use crate::ports::reserved_port;
-use crate::receiver::{Receiver, Reply};
 
 const WEBHOOK_URL: &str = "PLUMBLINE_WATCHDOG_SLACK_WEBHOOK_URL";
 const SECRET: &str = "secret-webhook-path";

@@ -3,10 +3,12 @@
 use plumbline_core::formats::forges::ForgeKind;
 use plumbline_core::formats::git_secrets::GitSecret;
 use plumbline_core::targets::forges::{ForgeError, StatusState};
+use plumbline_test_support::forges::hosted::{
+    Fault, Hosted, RATE_LIMIT_SECONDS, SECONDARY_RATE_LIMIT_SECONDS, TOKEN,
+};
+use plumbline_test_support::forges::{ALICE, BOB, Host as _, MAIN, MergeStyle, NewPull, Verdict};
 
 use super::conformance::{MARKER, assert_obstacles, connect, plane};
-use super::hosted::{Fault, Hosted, RATE_LIMIT_SECONDS, SECONDARY_RATE_LIMIT_SECONDS, TOKEN};
-use super::{ALICE, BOB, Host as _, MAIN, MergeStyle, NewPull, Verdict};
 
 const KINDS: [ForgeKind; 2] = [ForgeKind::Github, ForgeKind::Gitlab];
 

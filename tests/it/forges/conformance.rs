@@ -7,14 +7,13 @@ use plumbline_core::formats::forges::{ForgeKind, PullRequestStatus};
 use plumbline_core::formats::git_secrets::GitSecret;
 use plumbline_core::formats::repositories::{LocalRepos, RepoUrl};
 use plumbline_core::targets::forges::{self, Account, CommitStatus, Forge, ForgeError, StatusState};
-
-use super::gitea::Gitea;
-use super::hosted::Hosted;
-use super::{
+use plumbline_test_support::forges::gitea::Gitea;
+use plumbline_test_support::forges::hosted::Hosted;
+use plumbline_test_support::forges::{
     ALICE, BOB, Host, MAIN, MergeStyle, NewPull, NewReview, POLL_INTERVAL, SeenStatus, Verdict, WAIT_MAX,
 };
-use crate::plane::TestPlane;
-use crate::polling::poll;
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::polling::poll;
 
 pub const OWN_PREFIX: &str = "plumbline/";
 pub const MARKER: &str = "<!-- plumbline -->";
@@ -261,7 +260,7 @@ async fn follows_merging_and_closing(host: &dyn Host, forge: &dyn Forge, number:
 }
 
 async fn registers_one_webhook(host: &dyn Host, forge: &dyn Forge) {
-    let url = format!("http://127.0.0.1:{}/api/v1/webhooks", crate::ports::reserved_port());
+    let url = format!("http://127.0.0.1:{}/api/v1/webhooks", plumbline_test_support::ports::reserved_port());
     for secret in ["the old secret", "the new secret"] {
         forge.ensure_webhook(&url, secret).await.unwrap();
     }

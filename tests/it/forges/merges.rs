@@ -3,12 +3,12 @@
 use plumbline_core::formats::forges::{ForgeKind, PullRequestStatus};
 use plumbline_core::formats::git_secrets::GitSecret;
 use plumbline_core::targets::forges::{ForgeError, ForgePullRequest};
+use plumbline_test_support::forges::gitea::Gitea;
+use plumbline_test_support::forges::hosted::Hosted;
+use plumbline_test_support::forges::{ALICE, BOB, Host, NewPull, POLL_INTERVAL, Verdict, WAIT_MAX};
+use plumbline_test_support::polling::{ensure, poll, try_poll};
 
 use super::conformance::{MARKER, assert_obstacles, connect, plane};
-use super::gitea::Gitea;
-use super::hosted::Hosted;
-use super::{ALICE, BOB, Host, NewPull, POLL_INTERVAL, Verdict, WAIT_MAX};
-use crate::polling::{ensure, poll, try_poll};
 
 #[tokio::test]
 async fn the_fakes_report_reviews_and_merge_only_the_named_head() {

@@ -6,14 +6,14 @@ use std::path::Path;
 use jsonschema::{Draft, Validator};
 use plumbline_core::formats::forges::ForgeKind;
 use plumbline_core::targets::forges::{MergeProgress, StatusState};
+use plumbline_test_support::forges::hosted::server::GRAPHQL;
+use plumbline_test_support::forges::hosted::{Exchange, Fault, Hosted};
+use plumbline_test_support::forges::{Host as _, items, text};
 use serde_json::{Value, json};
 
 use super::adapters::open;
 use super::conformance::{OWN_PREFIX, conforms, connect, plane};
-use super::hosted::server::GRAPHQL;
 use super::hosted::tests::cause_every_event;
-use super::hosted::{Exchange, Fault, Hosted};
-use super::{Host as _, items, text};
 
 /// The newest version of GitHub Enterprise Server in both packages.
 const FILE: &str = "ghes-3.19.json";

@@ -4,12 +4,12 @@ use http::Method;
 use plumbline_core::formats::forges::ForgeKind::{self, Github, Gitlab};
 use plumbline_core::targets::forges::Forge;
 use plumbline_core::targets::forges::StatusState::{Failure, Success};
+use plumbline_test_support::forges::gitea::{Gitea, GiteaRepository};
+use plumbline_test_support::forges::hosted::Hosted;
+use plumbline_test_support::forges::{ALICE, BOB, Host, MAIN, MergeStyle, NewPull, PLUMBLINE, Verdict};
 use serde_json::{Value, json};
 
 use super::conformance::{OWN_PREFIX, assert_obstacles, connect, plane};
-use super::gitea::{Gitea, GiteaRepository};
-use super::hosted::Hosted;
-use super::{ALICE, BOB, Host, MAIN, MergeStyle, NewPull, PLUMBLINE, Verdict};
 
 const BRANCH: &str = "change";
 

@@ -8,11 +8,11 @@ use plumbline_core::targets::forges::StatusState::{Failure, Pending, Success};
 use plumbline_core::targets::forges::{CommitStatus, Forge, StatusState};
 use plumbline_core::targets::git_credentials::AppKey;
 use plumbline_core::targets::git_credentials::app_tokens::{self, AppTokenError};
+use plumbline_test_support::forges::hosted::{Fault, Hosted};
+use plumbline_test_support::forges::{ALICE, BOB, Host as _, NewPull, NewReview, Verdict};
 
 use super::adapters::open;
 use super::conformance::{OWN_PREFIX, assert_obstacles, connect, plane};
-use super::hosted::{Fault, Hosted};
-use super::{ALICE, BOB, Host as _, NewPull, NewReview, Verdict};
 
 /// A fake with pull request 1, from the branch `a`. GitHub is called as an App.
 async fn start(kind: ForgeKind) -> (Hosted, Box<dyn Forge>) {

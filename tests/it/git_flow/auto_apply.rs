@@ -1,12 +1,12 @@
 //! Auto-apply rules and the runs that Git starts.
 
 use http::StatusCode;
+use plumbline_test_support::api::auto_apply::auto_apply_rule;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor};
+use plumbline_test_support::forges::MAIN;
 use serde_json::json;
 
 use super::harness::{Flow, assert_says, run_path};
-use crate::api::auto_apply::auto_apply_rule;
-use crate::executors::{ADDS_ONE, FakeExecutor};
-use crate::forges::MAIN;
 
 async fn covered() -> Flow {
     let flow = Flow::github().await;

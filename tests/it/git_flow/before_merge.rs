@@ -2,10 +2,10 @@
 
 use plumbline_core::platform::access::Role;
 use plumbline_core::targets::forges::StatusState::{Failure, Pending, Success};
+use plumbline_test_support::forges::{BOB, Host as _, Verdict};
 use serde_json::{Value, json};
 
 use super::harness::{Flow, assert_says};
-use crate::forges::{BOB, Host as _, Verdict};
 
 impl Flow {
     /// Opens and applies a pull request that adds `NAME/new.tf`. Bob must be linked.

@@ -6,12 +6,12 @@ use plumbline_core::formats::forges::ForgeKind;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::targets::forges::StatusState::{Pending, Success};
+use plumbline_test_support::forges::hosted::{Delivery, Fault};
+use plumbline_test_support::forges::{ALICE, BOB, Host as _, MAIN, MergeStyle, NewPull};
+use plumbline_test_support::plane::ADMIN_EMAIL;
 use serde_json::json;
 
 use super::harness::{Flow, approval_path, assert_says, run_path};
-use crate::forges::hosted::{Delivery, Fault};
-use crate::forges::{ALICE, BOB, Host as _, MAIN, MergeStyle, NewPull};
-use crate::plane::ADMIN_EMAIL;
 
 const CAROL: &str = "carol";
 const AWAITING: &str = "push apply awaiting_approval";

@@ -2,10 +2,10 @@
 
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::forges::{BOB, Host as _};
 use serde_json::json;
 
 use super::harness::{Flow, HOST, assert_says};
-use crate::forges::{BOB, Host as _};
 
 impl Flow {
     /// Starts linking the owner of a token to an account, and returns the comment that completes the link.

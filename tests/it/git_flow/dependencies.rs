@@ -4,11 +4,11 @@ use plumbline_core::delivery::repositories::dependencies;
 use plumbline_core::formats::notices::{Notice, UNIT_EXCLUDED};
 use plumbline_core::platform::access::Role;
 use plumbline_core::targets::forges::StatusState::{Failure, Pending, Success};
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::forges::{ALICE, MAIN};
 use serde_json::json;
 
 use super::harness::{Flow, approval_path, assert_says, run_path};
-use crate::executors::FakeExecutor;
-use crate::forges::{ALICE, MAIN};
 
 async fn chain() -> Flow {
     let flow = Flow::github().await;

@@ -3,10 +3,10 @@
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
 use plumbline_core::targets::forges::StatusState::{Pending, Success};
+use plumbline_test_support::forges::{ALICE, BOB, Host as _, MAIN, MergeStyle, NewPull};
 use serde_json::{Value, json};
 
 use super::harness::{Flow, assert_says, sized};
-use crate::forges::{ALICE, BOB, Host as _, MAIN, MergeStyle, NewPull};
 
 const PROPOSED: &str = "SELECT count(*) FROM workspaces WHERE proposed_by IS NOT NULL";
 const ALL: &str = "SELECT count(*) FROM workspaces";

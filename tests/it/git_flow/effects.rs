@@ -1,10 +1,10 @@
 //! Cautions, commands and undone applies in the comment of a pull request.
 
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::forges::Host as _;
 use serde_json::json;
 
 use super::harness::{Flow, assert_says, run_path};
-use crate::forges::Host as _;
 
 #[tokio::test]
 async fn a_comment_shows_as_much_of_the_effects_as_its_readers_may_know() {

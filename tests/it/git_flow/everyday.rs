@@ -8,9 +8,9 @@ mod shared_heads;
 mod unchecked;
 
 use plumbline_core::targets::forges::StatusState;
+use plumbline_test_support::forges::Host as _;
 
 use super::harness::Flow;
-use crate::forges::Host as _;
 
 /// A root module with one resource.
 fn resource(name: &str) -> String {

@@ -1,9 +1,10 @@
 //! What users do and see on the forge.
 
 use plumbline_core::targets::forges::StatusState;
+use plumbline_test_support::forges::github::APP_LOGIN;
+use plumbline_test_support::forges::{ALICE, BOB, Host as _, MergeStyle, NewPull, PLUMBLINE, SeenComment};
 
 use super::harness::{Flow, sized};
-use crate::forges::{ALICE, APP_LOGIN, BOB, Host as _, MergeStyle, NewPull, PLUMBLINE, SeenComment};
 
 impl Flow {
     /// Pushes one file as Alice, and returns the commit.

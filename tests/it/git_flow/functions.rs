@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use axum::body::Body;
 use http::{Request, StatusCode};
 use plumbline_core::Deps;
@@ -13,27 +12,17 @@ use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::tasks::{self, ClaimedTask, FailedAttempt, TaskClass, TaskKind};
 use plumbline_runtime::Function;
-use plumbline_worker::Outbound;
+use plumbline_test_support::forges::Host as _;
+use plumbline_test_support::forges::hosted::Delivery;
+use plumbline_test_support::git_flow::functions::OutboundFunction;
+use plumbline_test_support::plane::read;
+use plumbline_test_support::queue::fake_launcher::FakeLauncher;
 use serde_json::Value;
 
 use super::harness::{Flow, SECRET};
-use crate::forges::Host as _;
-use crate::forges::hosted::Delivery;
-use crate::plane::read;
-use crate::queue::fake_launcher::FakeLauncher;
 
 /// Longer than the slowest polling period and than a lease.
 pub const POLL_PERIOD: Duration = Duration::from_secs(601);
-
-/// The real `outbound` function, with its own dependencies.
-pub struct OutboundFunction(pub Deps);
-
-#[async_trait]
-impl Outbound for OutboundFunction {
-    async fn handle(&self, _worker: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
-        Box::pin(plumbline_outbound::handle(&self.0, task)).await
-    }
-}
 
 impl Flow {
     /// Takes the deliveries that the forge has not sent yet.

@@ -2,10 +2,10 @@
 
 use plumbline_core::platform::access::Role;
 use plumbline_core::targets::forges::StatusState::{Pending, Success};
+use plumbline_test_support::forges::{ALICE, BOB, Host as _, MAIN, Verdict};
 use serde_json::{Value, json};
 
 use super::harness::{Flow, assert_says, sized};
-use crate::forges::{ALICE, BOB, Host as _, MAIN, Verdict};
 
 const ERIN: &str = "erin";
 

@@ -10,12 +10,12 @@ use plumbline_core::formats::forges::ForgeKind;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::limits::Limits;
+use plumbline_test_support::forges::hosted::{Hosted, TOKEN};
+use plumbline_test_support::forges::{ALICE, Host as _, MAIN, PLUMBLINE};
+use plumbline_test_support::plane::TestPlane;
 use serde_json::{Value, json};
 
 use super::terraform::Cloud;
-use crate::forges::hosted::{Hosted, TOKEN};
-use crate::forges::{ALICE, Host as _, MAIN, PLUMBLINE};
-use crate::plane::TestPlane;
 
 pub const SECRET: &str = "plantedWebhookSecret0123456789";
 /// The host of every fake forge, as account links name it.

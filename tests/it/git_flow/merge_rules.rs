@@ -2,10 +2,10 @@
 
 use plumbline_core::platform::access::Role;
 use plumbline_core::targets::forges::StatusState;
+use plumbline_test_support::forges::{BOB, Host as _, Verdict};
 use serde_json::json;
 
 use super::harness::{Flow, assert_says};
-use crate::forges::{BOB, Host as _, Verdict};
 
 /// Pull request 1, from the branch `vpc`, is reviewed and will be merged automatically after its apply.
 async fn reviewed() -> Flow {

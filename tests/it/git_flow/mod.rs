@@ -1,7 +1,7 @@
 //! Pushes and pull requests, from the webhook delivery to the apply.
 
 mod forge;
-pub(crate) mod functions;
+mod functions;
 mod harness;
 mod terraform;
 

@@ -1,11 +1,11 @@
 //! Notices in the comment of a pull request, and their effect on carry-over.
 
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::forges::{ALICE, BOB, Host as _, MergeStyle};
 use serde_json::json;
 
 use super::harness::{Flow, assert_says};
-use crate::executors::FakeExecutor;
-use crate::forges::{ALICE, BOB, Host as _, MergeStyle};
 
 #[tokio::test]
 async fn a_comment_shows_as_much_of_an_error_as_its_readers_may_know() {

@@ -4,11 +4,11 @@ use http::Method;
 use plumbline_core::formats::notices::{Notice, OUTDATED_BASE_CODE};
 use plumbline_core::platform::access::Role;
 use plumbline_core::targets::forges::StatusState::Pending;
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::forges::{BOB, Host as _, MAIN, Verdict};
 use serde_json::{Value, json};
 
 use super::harness::{Flow, assert_says, run_path};
-use crate::executors::FakeExecutor;
-use crate::forges::{BOB, Host as _, MAIN, Verdict};
 
 impl Flow {
     /// `net` is applied before merging, and Bob is an operator.

@@ -13,12 +13,12 @@ use plumbline_core::formats::forges::ForgeKind;
 use plumbline_core::formats::git_secrets::GitSecret;
 use plumbline_core::platform::db::Query as _;
 use plumbline_runtime::Function;
+use plumbline_test_support::forges::hosted::TOKEN;
+use plumbline_test_support::forges::{BOB, Host as _, MAIN, PLUMBLINE};
 use serde_json::{Value, json};
 
 use super::functions::POLL_PERIOD;
 use super::harness::{Flow, WORKSPACES, assert_says};
-use crate::forges::hosted::TOKEN;
-use crate::forges::{BOB, Host as _, MAIN, PLUMBLINE};
 
 const MINUTE: Duration = Duration::from_secs(60);
 

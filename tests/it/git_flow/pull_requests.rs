@@ -5,12 +5,12 @@ use std::time::Duration;
 use plumbline_core::formats::forges::ForgeKind;
 use plumbline_core::platform::access::Role;
 use plumbline_core::targets::forges::StatusState::{Pending, Success};
+use plumbline_test_support::api::pools::{pool_path, redeem};
+use plumbline_test_support::forges::hosted::Fault;
+use plumbline_test_support::forges::{BOB, Host as _, MAIN, NewPull};
 use serde_json::json;
 
 use super::harness::{Flow, assert_says, run_path};
-use crate::api::pools::{pool_path, redeem};
-use crate::forges::hosted::Fault;
-use crate::forges::{BOB, Host as _, MAIN, NewPull};
 
 #[tokio::test]
 async fn a_pull_request_is_planned_without_a_lock_and_keeps_one_comment() {

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use plumbline_core::formats::forges::ForgeKind;
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::forges::{ALICE, Host as _, MAIN};
 use serde_json::{Value, json};
 
 use super::harness::{Flow, SECRET, assert_says, sized};
-use crate::executors::FakeExecutor;
-use crate::forges::{ALICE, Host as _, MAIN};
 
 #[tokio::test]
 async fn a_push_to_many_workspaces_is_queued_behind_a_later_push_to_one() {

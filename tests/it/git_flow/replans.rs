@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use plumbline_core::formats::forges::ForgeKind;
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::forges::{ALICE, BOB, Host as _, MAIN, MergeStyle, NewPull, Verdict};
+use plumbline_test_support::plane::ADMIN_EMAIL;
 use serde_json::json;
 
 use super::forge::next_in;
 use super::harness::{Flow, assert_says};
-use crate::forges::{ALICE, BOB, Host as _, MAIN, MergeStyle, NewPull, Verdict};
-use crate::plane::ADMIN_EMAIL;
 
 const APPROVED: &str = "Merge to apply the approved plans.";
 

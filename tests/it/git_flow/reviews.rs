@@ -3,12 +3,12 @@
 use chrono::TimeDelta;
 use plumbline_core::formats::forges::ForgeKind;
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::forges::hosted::Fault;
+use plumbline_test_support::forges::{ALICE, BOB, Host as _, MergeStyle, Verdict};
 use serde_json::json;
 
 use super::functions::POLL_PERIOD;
 use super::harness::{Flow, assert_says};
-use crate::forges::hosted::Fault;
-use crate::forges::{ALICE, BOB, Host as _, MergeStyle, Verdict};
 
 const TOO_EARLY: &str = "had not shown the whole plan before the review";
 

@@ -3,12 +3,12 @@
 use plumbline_core::delivery::pull_requests::carry_over;
 use plumbline_core::platform::access::Role;
 use plumbline_core::targets::forges::StatusState::{Failure, Success};
+use plumbline_test_support::forges::{ALICE, BOB, Host as _, MAIN, MergeStyle, NewPull, Verdict};
 use serde_json::json;
 
 use super::forge::next_in;
 use super::harness::{Flow, assert_says, run_path};
 use super::terraform::NET_OUTPUTS;
-use crate::forges::{ALICE, BOB, Host as _, MAIN, MergeStyle, NewPull, Verdict};
 
 async fn linked() -> Flow {
     let flow = Flow::github().await;

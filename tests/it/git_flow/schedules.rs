@@ -8,6 +8,9 @@ use futures::FutureExt as _;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::tasks::{ClaimedTask, TaskKind};
 use plumbline_core::targets::forges::StatusState;
+use plumbline_test_support::forges::hosted::{Delivery, Fault};
+use plumbline_test_support::forges::{ALICE, BOB, Host as _, MAIN, MergeStyle, NewPull, Verdict};
+use plumbline_test_support::plane::ADMIN_EMAIL;
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 use serde_json::{Value, json};
@@ -16,9 +19,6 @@ use super::forge::code_in;
 use super::functions::POLL_PERIOD;
 use super::harness::{Flow, WORKSPACES};
 use super::terraform::BROKEN;
-use crate::forges::hosted::{Delivery, Fault};
-use crate::forges::{ALICE, BOB, Host as _, MAIN, MergeStyle, NewPull, Verdict};
-use crate::plane::ADMIN_EMAIL;
 
 /// Fewer than the attempts of a report, which may give up after those.
 const FAILURES_MAX: usize = 7;

@@ -7,11 +7,11 @@ use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::ids::RunId;
 use plumbline_core::formats::notices::Notice;
 use plumbline_core::formats::protocol::{Effect, RunPhase};
+use plumbline_test_support::executors::{FakeExecutor, NO_CHANGES};
+use plumbline_test_support::store::state_client::{lock_info, state};
 use serde_json::{Value, json};
 
 use super::harness::{Flow, WORKSPACES};
-use crate::executors::{FakeExecutor, NO_CHANGES};
-use crate::store::state_client::{lock_info, state};
 
 /// A file that fails to plan.
 pub const BROKEN: &str = "resource \"terraform_data\" \"x\" { input = var.sizee }\n";

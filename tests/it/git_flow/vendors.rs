@@ -3,10 +3,10 @@
 use plumbline_core::formats::forges::ForgeKind;
 use plumbline_core::platform::access::Role;
 use plumbline_core::targets::forges::StatusState::Pending;
+use plumbline_test_support::forges::{BOB, Host as _, NewPull, NewReview, Verdict};
 use serde_json::json;
 
 use super::harness::{Flow, assert_says};
-use crate::forges::{BOB, Host as _, NewPull, NewReview, Verdict};
 
 #[tokio::test]
 async fn the_top_of_a_stack_is_planned_but_not_applied() {

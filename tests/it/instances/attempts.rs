@@ -3,12 +3,11 @@
 use std::time::Duration;
 
 use http::StatusCode;
+use plumbline_test_support::api::cloud_accounts::kubeconfig;
+use plumbline_test_support::executors::{claim_and_prepare, nonce, trade};
+use plumbline_test_support::instances::world::CatalogFixture;
+use plumbline_test_support::plane::TestPlane;
 use serde_json::{Value, json};
-
-use super::world::CatalogFixture;
-use crate::api::cloud_accounts::kubeconfig;
-use crate::executors::{claim_and_prepare, nonce, trade};
-use crate::plane::TestPlane;
 
 #[tokio::test]
 async fn an_installation_is_tried_five_times_and_then_says_why_it_failed_until_somebody_retries() {
@@ -136,11 +135,11 @@ async fn every_function_has_the_rights_that_the_general_plans_of_its_statements_
     let general = "DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET plan_cache_mode = force_generic_plan', current_database()); END $$";
     plane.db().conn().await.unwrap().batch(general).await.unwrap();
     let world = CatalogFixture::on(plane, &kubeconfig("token: hunter2-kubernetes")).await;
-    world.apply(super::world::CATALOG).await;
+    world.apply(plumbline_test_support::instances::world::CATALOG).await;
     world.ready().await;
     world.sweep().await;
     world.reap().await;
-    let runs = crate::world::WorkspaceFixture::on(world.plane).await;
+    let runs = plumbline_test_support::world::WorkspaceFixture::on(world.plane).await;
     let (run, executor) = runs.applying().await;
     executor.begin_apply().await;
     executor.apply_done().await;

@@ -1,8 +1,7 @@
 //! What a catalog edit does to existing instances, and how defaults are applied.
 
+use plumbline_test_support::instances::world::{CATALOG, CatalogFixture};
 use serde_json::{Value, json};
-
-use super::world::{CATALOG, CatalogFixture};
 
 fn with_inputs(properties: &str) -> String {
     CATALOG.replace("colour: { enum: [red, blue] }", properties)

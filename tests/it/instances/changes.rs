@@ -1,9 +1,8 @@
 //! Changing an instance's name, inputs and expiry.
 
 use http::StatusCode;
+use plumbline_test_support::instances::world::CatalogFixture;
 use serde_json::{Value, json};
-
-use super::world::CatalogFixture;
 
 async fn change(world: &CatalogFixture, id: &str, body: Value) -> (StatusCode, Value) {
     world.call("PATCH", &format!("instances/{id}"), body).await

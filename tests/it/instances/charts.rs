@@ -12,7 +12,7 @@ use http::{HeaderMap, StatusCode};
 /// What `/private` wants.
 pub(super) const LOGIN: (&str, &str) = ("reader", "hunter2-charts");
 
-const CASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/fixtures/cases/helm");
+const CASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../fixtures/cases/helm");
 
 /// An instance's inputs name the version that does not start for it, that fails its test, that brings it one more object.
 const OBJECTS: &str = r#"

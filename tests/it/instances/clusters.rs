@@ -1,12 +1,12 @@
 //! Instances in a cluster: their whole life with the real helm, the ways in, and what a look at its releases finds.
 
+use plumbline_test_support::api::cloud_accounts::aws;
+use plumbline_test_support::executor::helm::world::{helms, one_helm};
+use plumbline_test_support::ports::reserved_port;
 use serde_json::{Value, json};
 
 use super::charts::LOGIN;
 use super::live::Live;
-use crate::api::cloud_accounts::aws;
-use crate::executor::helm::world::{helms, one_helm};
-use crate::ports::reserved_port;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_service_is_ordered_resized_patched_and_cleans_itself_up() {

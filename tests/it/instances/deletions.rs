@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
+use plumbline_test_support::instances::world::CatalogFixture;
 use serde_json::{Value, json};
-
-use super::world::CatalogFixture;
 
 const DAY: Duration = Duration::from_secs(86_400);
 

@@ -6,9 +6,8 @@ use plumbline_core::formats::ids::ClusterId;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::provisioning::instances::{live, releases};
 use plumbline_runtime::Function;
+use plumbline_test_support::instances::world::{CATALOG, CatalogFixture};
 use serde_json::{Value, json};
-
-use super::world::{CATALOG, CatalogFixture};
 
 async fn cluster(world: &CatalogFixture) -> ClusterId {
     world.plane.db().conn().await.unwrap().query_one("SELECT id FROM clusters", &[]).await.unwrap().get(0)

@@ -4,9 +4,8 @@ use std::collections::BTreeSet;
 
 use http::StatusCode;
 use plumbline_core::formats::protocol::Operation;
+use plumbline_test_support::instances::world::{CATALOG, CatalogFixture};
 use serde_json::{Value, json};
-
-use super::world::{CATALOG, CatalogFixture};
 
 /// Does what is due until nothing is. The instances whose upgrades begin at these places can never be upgraded. Returns how many
 /// upgrades worked.
@@ -108,9 +107,14 @@ async fn an_upgrade_that_was_queued_when_the_rollout_halted_does_not_begin() {
     let (status, _) = world.as_root("POST", "catalog/web/pause", json!({})).await;
     assert_eq!(status, StatusCode::OK);
     for _ in 0..3 {
-        let (_, launch) = crate::executors::claim_and_prepare(&world.plane).await.expect("a task");
-        let (status, answer) =
-            crate::executors::trade(&world.plane, &launch.ticket, &crate::executors::nonce(1)).await;
+        let (_, launch) =
+            plumbline_test_support::executors::claim_and_prepare(&world.plane).await.expect("a task");
+        let (status, answer) = plumbline_test_support::executors::trade(
+            &world.plane,
+            &launch.ticket,
+            &plumbline_test_support::executors::nonce(1),
+        )
+        .await;
         assert_eq!(status, StatusCode::GONE, "{answer}");
     }
     assert_eq!(world.count("SELECT count(*) FROM finished_tasks WHERE outcome = 'superseded'").await, 3);

@@ -1,12 +1,12 @@
 //! The gates of the catalog's business unit apply to orders, resizes and previews.
 
 use http::StatusCode;
+use plumbline_test_support::executor::helm::world::one_helm;
+use plumbline_test_support::executors::{claim_and_prepare, nonce};
+use plumbline_test_support::instances::world::{CATALOG, CatalogFixture};
 use serde_json::{Value, json};
 
 use super::live::Live;
-use super::world::{CATALOG, CatalogFixture};
-use crate::executor::helm::world::one_helm;
-use crate::executors::{claim_and_prepare, nonce};
 
 const NO_TRACE: &str = include_str!("../../fixtures/cases/files/policies/no-trace.rego");
 

@@ -3,14 +3,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use plumbline_test_support::executor::helm::world::one_helm;
+use plumbline_test_support::soak;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 use serde_json::{Value, json};
 
 use super::store_case::{Store, StoreCase};
-use crate::executor::helm::world::one_helm;
-use crate::soak;
 
 const OPERATIONS: usize = 20;
 /// The oldest instance is deleted for a further one, because a catalog edit upgrades them all.

@@ -1,9 +1,9 @@
 //! Volumes that grow, on a real API server. The case has a claim of the chart and a claim of a StatefulSet.
 
+use plumbline_test_support::executor::helm::world::helms;
 use serde_json::json;
 
 use super::store_case::{Store, StoreCase};
-use crate::executor::helm::world::helms;
 
 fn sizes(store: &Store<'_>) -> String {
     store.fields("pvc", "spec.resources.requests.storage")

@@ -9,10 +9,9 @@ use plumbline_core::provisioning::instances::observations::{self, Observed};
 use plumbline_core::provisioning::instances::sweeps;
 use plumbline_outbound::TaskReference;
 use plumbline_runtime::Function;
+use plumbline_test_support::instances::world::{CATALOG, CatalogFixture};
+use plumbline_test_support::receiver::Receiver;
 use serde_json::{Value, json};
-
-use super::world::{CATALOG, CatalogFixture};
-use crate::receiver::Receiver;
 
 const HOUR: Duration = Duration::from_secs(3600);
 

@@ -16,17 +16,17 @@ use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
 use plumbline_core::provisioning::instances::rollouts;
 use plumbline_local_kubernetes::{Options, Server};
 use plumbline_runtime::Function;
+use plumbline_test_support::emulator::program::scratch;
+use plumbline_test_support::executor::helm::world::{kubectl, one_helm, tool_dirs};
+use plumbline_test_support::faults::checks::kill_below;
+use plumbline_test_support::instances::world::CatalogFixture;
+use plumbline_test_support::kubernetes::{Cluster, unique};
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::polling::{ensure, try_poll};
 use plumbline_worker::Outbound;
 use serde_json::Value;
 
 use super::charts::{Charts, serve};
-use super::world::CatalogFixture;
-use crate::emulator::program::scratch;
-use crate::executor::helm::world::{kubectl, one_helm, tool_dirs};
-use crate::faults::checks::kill_below;
-use crate::kubernetes::{Cluster, unique};
-use crate::plane::TestPlane;
-use crate::polling::{ensure, try_poll};
 
 const PATIENCE: Duration = Duration::from_secs(180);
 /// Nothing is queued or under way for any instance.

@@ -1,12 +1,12 @@
 //! The checks before and after an operation, refreshed outputs and failed deletions, on a real API server.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
+use plumbline_test_support::executor::helm::world::{helms, one_helm};
+use plumbline_test_support::kubernetes::{Cluster, unique};
 use serde_json::{Value, json};
 
 use super::stateful::kubectl;
 use super::store_case::StoreCase;
-use crate::executor::helm::world::{helms, one_helm};
-use crate::kubernetes::{Cluster, unique};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_custom_resource_keeps_its_claim_and_its_ready_condition_counts() {

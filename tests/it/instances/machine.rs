@@ -3,12 +3,11 @@
 use std::time::Duration;
 
 use nix::sys::signal::Signal;
+use plumbline_test_support::emulator::program::{Up, command, scratch};
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::faults::checks::kill_below;
+use plumbline_test_support::polling::poll;
 use serde_json::{Value, json};
-
-use crate::emulator::program::{Up, command, scratch};
-use crate::emulator::session::Session;
-use crate::faults::checks::kill_below;
-use crate::polling::poll;
 
 const PATIENCE: Duration = Duration::from_secs(120);
 

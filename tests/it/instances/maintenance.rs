@@ -1,10 +1,9 @@
 //! Instance operations during a freeze and after a restore.
 
 use http::StatusCode;
+use plumbline_test_support::api::restores::recover;
+use plumbline_test_support::instances::world::{CATALOG, CatalogFixture};
 use serde_json::json;
-
-use super::world::{CATALOG, CatalogFixture};
-use crate::api::restores::recover;
 
 async fn set_frozen(world: &CatalogFixture, is_frozen: bool) {
     let (method, body) =

@@ -8,9 +8,8 @@ use axum::body::{Body, to_bytes};
 use http::{Request, StatusCode};
 use plumbline_core::platform::tasks::background;
 use plumbline_runtime::Function;
+use plumbline_test_support::instances::world::{CATALOG, CatalogFixture};
 use serde_json::json;
-
-use super::world::{CATALOG, CatalogFixture};
 
 const TOKEN: &str = "hunter2-of-the-scraper";
 
@@ -101,7 +100,7 @@ async fn a_stuck_queue_shows_by_kind_and_unit_and_alerts_and_dashboard_name_what
     assert_eq!(scrape(&world, TOKEN).await.unwrap()[oldest], 0, "waiting background scans are not a stall");
 
     let read = |path: &str| {
-        std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(path)).unwrap()
+        std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(path)).unwrap()
     };
     let (alerts, runbook) = (read("infra/observability/alerts.yaml"), read("docs/operations/alerts.md"));
     let both = alerts.clone() + &read("infra/observability/dashboard.json");

@@ -26,17 +26,12 @@ mod races;
 mod releases;
 mod rollouts;
 mod secrets;
-pub(crate) mod seeds;
 mod setups;
 mod simulation;
 mod state;
 mod stateful;
 mod store_case;
 mod storm;
-mod story;
 mod sweeps;
 mod traces;
-pub(crate) mod workload_identity;
-mod world;
-
-pub(crate) use story::story;
+mod workload_identity;

@@ -1,10 +1,10 @@
 //! Services that are Terraform modules, with the real terraform and Git over HTTP.
 
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::git::{Repository, commit_and_push, git, init_with_work_tree, serve};
 use serde_json::{Value, json};
 
 use super::machine::Machine;
-use crate::emulator::session::Session;
-use crate::git::{Repository, commit_and_push, git, init_with_work_tree, serve};
 
 const MODULE: &str = r#"
 variable "plumbline_name" {}
@@ -174,7 +174,7 @@ async fn gates_and_approval_rules_hold_for_modules_and_what_they_kept_out_can_be
     let Session { http, url, token } = operator;
     let refused = http.post(format!("{url}/api/v1/{path}")).bearer_auth(token).json(&approval).send().await;
     let problem: Value = refused.unwrap().json().await.unwrap();
-    assert_eq!(crate::plane::slug(&problem), "approval-not-counted", "{problem}");
+    assert_eq!(plumbline_test_support::plane::slug(&problem), "approval-not-counted", "{problem}");
     let rule = format!("{url}/api/v1/approval-rules/{}", rule["id"].as_str().unwrap());
     assert_eq!(http.delete(rule).bearer_auth(token).send().await.unwrap().status(), 204);
     operator.post(&path, approval).await;

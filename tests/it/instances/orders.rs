@@ -3,9 +3,8 @@
 use futures::future::join_all;
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::instances::world::{CATALOG, CatalogFixture};
 use serde_json::{Value, json};
-
-use super::world::{CATALOG, CatalogFixture};
 
 #[tokio::test]
 async fn an_instance_is_ordered_installed_used_and_removed_and_says_what_became_of_it() {

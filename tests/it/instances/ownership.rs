@@ -2,12 +2,11 @@
 
 use http::{Method, StatusCode};
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::api::cloud_accounts::cluster;
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::instances::world::CatalogFixture;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::json;
-
-use super::world::CatalogFixture;
-use crate::api::cloud_accounts::cluster;
-use crate::executors::FakeExecutor;
-use crate::world::WorkspaceFixture;
 
 /// Starts the plan of a new Helm workspace, with its own registration of the catalog's cluster.
 async fn start_plan(world: &mut WorkspaceFixture) -> FakeExecutor<'_> {

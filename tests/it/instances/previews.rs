@@ -1,10 +1,10 @@
 //! What a catalog would do to the fleet, and what a rollout is held to afterwards.
 
+use plumbline_test_support::executor::helm::world::one_helm;
+use plumbline_test_support::instances::world::{CATALOG, CatalogFixture};
 use serde_json::{Value, json};
 
 use super::live::Live;
-use super::world::{CATALOG, CatalogFixture};
-use crate::executor::helm::world::one_helm;
 
 const IMAGE: &str = "update Deployment {namespace}/{release}: spec.template.spec.containers[0].image";
 

@@ -8,9 +8,8 @@ use plumbline_core::platform::db::testing::set_clock_offset;
 use plumbline_core::platform::tasks::{self, TaskClass};
 use plumbline_core::provisioning::instances::{modules, releases};
 use plumbline_runtime::Function;
+use plumbline_test_support::instances::world::{CATALOG, CatalogFixture};
 use serde_json::{Value, json};
-
-use super::world::{CATALOG, CatalogFixture};
 
 const TASKS: &str = "SELECT count(*) FROM tasks";
 

@@ -6,9 +6,8 @@ use plumbline_core::formats::ids::ClusterId;
 use plumbline_core::formats::releases::ReleaseName;
 use plumbline_core::provisioning::instances::releases::{self, Compared};
 use plumbline_runtime::Function;
+use plumbline_test_support::instances::world::CatalogFixture;
 use serde_json::{Value, json};
-
-use super::world::CatalogFixture;
 
 async fn look(world: &CatalogFixture, found: &[(&str, &str)]) -> Compared {
     let deps = world.plane.as_function(Function::Outbound);

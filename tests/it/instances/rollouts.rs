@@ -47,7 +47,7 @@ async fn fleet(live: &Live, input: &str, installed: usize) -> String {
 /// Returns what the casualty ran while the rollout was halted, and what the database said that it did.
 async fn halts_until_resumed(live: &Live, input: &str, timeout: &str) -> [String; 2] {
     let world = &live.world;
-    let is_soak = crate::soak::minutes().is_some();
+    let is_soak = plumbline_test_support::soak::minutes().is_some();
     let casualty = fleet(live, input, if is_soak { INSTANCES } else { INSTALLED }).await;
     world.apply(&live.charts.catalog("2.0.0").replace("60s", timeout)).await;
     live.until_it("the rollout halts", async || {

@@ -1,9 +1,9 @@
 //! Secret values in the errors that tenants read.
 
+use plumbline_test_support::executor::helm::world::one_helm;
 use serde_json::json;
 
 use super::live::Live;
-use crate::executor::helm::world::one_helm;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_error_of_an_instance_shows_no_value_of_its_secrets() {

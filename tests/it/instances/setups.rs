@@ -1,9 +1,8 @@
 //! Instances in a setup file.
 
 use http::StatusCode;
+use plumbline_test_support::instances::world::{CATALOG, CatalogFixture};
 use serde_json::json;
-
-use super::world::{CATALOG, CatalogFixture};
 
 #[tokio::test]
 async fn an_input_that_the_setup_file_omits_is_unset() {

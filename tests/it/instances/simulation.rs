@@ -9,13 +9,12 @@
 use std::collections::BTreeMap;
 
 use plumbline_core::formats::protocol::Operation;
+use plumbline_test_support::instances::world::{CATALOG, CatalogFixture, Worker};
+use plumbline_test_support::soak;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 use serde_json::{Value, json};
-
-use super::world::{CATALOG, CatalogFixture, Worker};
-use crate::soak;
 
 const OPERATIONS_PER_SEED: usize = 400;
 const INSTANCES_MAX: usize = 3;

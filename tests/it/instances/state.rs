@@ -5,9 +5,8 @@ use std::time::Duration;
 use plumbline_core::provisioning::instances::observations::Observed;
 use plumbline_core::provisioning::instances::releases;
 use plumbline_runtime::Function;
+use plumbline_test_support::instances::world::{CATALOG, CatalogFixture};
 use serde_json::{Value, json};
-
-use super::world::{CATALOG, CatalogFixture};
 
 /// The default namespace, a generated password and a text input.
 fn with_secret() -> String {

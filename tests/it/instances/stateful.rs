@@ -2,11 +2,11 @@
 
 use std::path::Path;
 
+use plumbline_test_support::executor::helm::world::helms;
+use plumbline_test_support::kubernetes::{Cluster, unique};
 use serde_json::{Value, json};
 
 use super::live::{AT_REST, Live};
-use crate::executor::helm::world::helms;
-use crate::kubernetes::{Cluster, unique};
 
 /// Claims that an uninstall would delete, one that it would keep, and one that the chart only mounts.
 const MORE_CLAIMS: &str = "

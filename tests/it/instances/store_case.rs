@@ -3,11 +3,11 @@
 use std::path::Path;
 use std::process::Command;
 
+use plumbline_test_support::kubernetes::{Cluster, unique};
 use serde_json::{Value, json};
 
 use super::live::Live;
 use super::stateful::kubectl;
-use crate::kubernetes::{Cluster, unique};
 
 /// A failure is final at once, so that no test waits for five timeouts.
 const ONE_ATTEMPT: &str = "

@@ -10,14 +10,14 @@ use bytes::Bytes;
 use nix::sys::signal::{Signal, kill};
 use plumbline_core::platform::db::Query as _;
 use plumbline_runtime::Function;
+use plumbline_test_support::executor::helm::world::tool_dirs;
+use plumbline_test_support::faults::worker_program::{WorkerProgram, runtime_api_every};
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 use serde_json::{Value, json};
 
 use super::charts::serve;
 use super::live::Live;
-use crate::executor::helm::world::tool_dirs;
-use crate::faults::worker_program::{WorkerProgram, runtime_api_every};
 
 const PROGRAMS: [&str; 6] = ["reconciler", "reconciler", "worker", "worker", "worker", "worker"];
 const STEPS_PER_MINUTE: u64 = 200;
@@ -256,8 +256,9 @@ impl Storm {
 #[tokio::test(flavor = "multi_thread")]
 async fn whoever_is_killed_helm_and_the_database_agree_in_the_end() {
     let Some(live) = Live::start().await else { return };
-    let seed = crate::soak::seed(6);
-    let steps = schedule(seed, crate::soak::minutes().unwrap_or(1).max(1) * STEPS_PER_MINUTE);
+    let seed = plumbline_test_support::soak::seed(6);
+    let steps =
+        schedule(seed, plumbline_test_support::soak::minutes().unwrap_or(1).max(1) * STEPS_PER_MINUTE);
     let kills = steps.iter().filter(|step| matches!(step, Step::KillProgram(_))).count();
     eprintln!("seed {seed}\n{} steps, of which {kills} kill a worker or a reconciler", steps.len());
     let mut storm = Storm::over(live).await;

@@ -3,9 +3,8 @@
 use std::time::Duration;
 
 use plumbline_core::platform::db::{Connect, Db, PgMode};
+use plumbline_test_support::instances::world::CatalogFixture;
 use plumbline_tests::wire::Wire;
-
-use super::world::CatalogFixture;
 
 const LIFE: Duration = Duration::from_secs(7 * 86_400 + 1);
 const REMOVALS: &str = "SELECT count(*) FROM tasks WHERE kind = 'instance_deprovision'";

@@ -7,14 +7,14 @@ use axum::routing::post;
 use bytes::Bytes;
 use opentelemetry_proto::tonic::collector::trace::v1::ExportTraceServiceRequest;
 use opentelemetry_proto::tonic::trace::v1::Span;
+use plumbline_test_support::executor::helm::world::{one_helm, tool_dirs};
+use plumbline_test_support::polling::eventually;
+use plumbline_test_support::ports::reserved_port;
 use prost::Message as _;
 use serde_json::{Value, json};
 
 use super::charts::{Charts, serve};
 use super::machine::Machine;
-use crate::executor::helm::world::{one_helm, tool_dirs};
-use crate::polling::eventually;
-use crate::ports::reserved_port;
 
 const TRACE: &str = "4bf92f3577b34da6a3ce929d0e0e4736";
 
@@ -32,7 +32,14 @@ async fn ready(collector: &str) -> Option<(Machine, String)> {
     machine.operator.put("catalog", json!({ "catalog": charts.catalog("1.0.0") })).await;
     let order =
         machine.request("POST", "instances").header("traceparent", format!("00-{TRACE}-00f067aa0ba902b7-01"));
-    let made: Value = order.json(&super::seeds::order()).send().await.unwrap().json().await.unwrap();
+    let made: Value = order
+        .json(&plumbline_test_support::instances::seeds::order())
+        .send()
+        .await
+        .unwrap()
+        .json()
+        .await
+        .unwrap();
     let id = made["id"].as_str().unwrap().to_owned();
     machine.until(&format!("instances/{id}"), "/status", "ready").await;
     Some((machine, id))

@@ -3,26 +3,16 @@
 use http::StatusCode;
 use plumbline_core::platform::adapters::LocalLauncher;
 use plumbline_runtime::Function;
+use plumbline_test_support::api::cloud_accounts::{ACCOUNT, kubeconfig};
+use plumbline_test_support::api::issuer_keys::{AUDIENCE, served_plane, trusting_aws, verify};
+use plumbline_test_support::executor::helm::world::tool_dirs;
+use plumbline_test_support::fake_sts::{FakeSts, Trust};
+use plumbline_test_support::instances::workload_identity::{eks_cluster, eks_user};
+use plumbline_test_support::instances::world::{CATALOG, CatalogFixture};
+use plumbline_test_support::plane::slug;
 use serde_json::{Value, json};
 
 use super::live::Live;
-use super::world::{CATALOG, CatalogFixture};
-use crate::api::cloud_accounts::{ACCOUNT, kubeconfig};
-use crate::api::issuer_keys::{AUDIENCE, served_plane, trusting_aws, verify};
-use crate::executor::helm::world::tool_dirs;
-use crate::fake_sts::{FakeSts, Trust};
-use crate::plane::slug;
-
-fn eks_user() -> Value {
-    let args = ["eks", "get-token", "--cluster-name", "main"];
-    json!({ "apiVersion": "client.authentication.k8s.io/v1beta1", "command": "aws", "args": args })
-}
-
-/// The request that registers an EKS cluster of the account in [`trusting_aws`].
-pub(crate) fn eks_cluster() -> Value {
-    let config = kubeconfig(&format!("exec: {}", eks_user()));
-    json!({ "name": "eks", "kubeconfig": config, "aws_account_id": ACCOUNT })
-}
 
 fn on_eks(catalog: &str) -> String {
     catalog.replace("cluster: main", "cluster: eks")

@@ -8,36 +8,26 @@ use std::time::Duration;
 use async_trait::async_trait;
 use http::StatusCode;
 use plumbline_core::formats::assets::ListedAsset;
-use plumbline_core::formats::ids::BusinessUnitId;
 use plumbline_core::platform::adapters::LocalLauncher;
 use plumbline_core::platform::db::Query as _;
-use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt, TaskClass};
-use plumbline_core::state_backend::inventory::scans;
+use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
 use plumbline_core::{Deps, Endpoints};
 use plumbline_runtime::Function;
+use plumbline_test_support::api::cloud_accounts::{ACCOUNT, PROJECT, SUBSCRIPTION};
+use plumbline_test_support::api::issuer_keys::{AUDIENCE, trusting_aws, trusting_azure, trusting_gcp};
+use plumbline_test_support::emulator::program::scratch;
+use plumbline_test_support::fake_sts::{FakeSts, REGION, Trust};
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::polling::{ensure, poll};
+use plumbline_test_support::world::WorkspaceFixture;
 use plumbline_worker::Outbound;
 use serde_json::{Value, json};
 
 use self::token_endpoints::{AZURE_ACCESS_TOKEN, GOOGLE_ACCESS_TOKEN, TokenEndpoints};
-use crate::api::cloud_accounts::{ACCOUNT, PROJECT, SUBSCRIPTION};
-use crate::api::issuer_keys::{AUDIENCE, trusting_aws, trusting_azure, trusting_gcp};
-use crate::emulator::program::scratch;
 use crate::fake_clouds::FakeClouds;
-use crate::fake_sts::{FakeSts, REGION, Trust};
-use crate::plane::TestPlane;
-use crate::polling::{ensure, poll};
-use crate::world::WorkspaceFixture;
 
 const TIMEOUT: Duration = Duration::from_secs(120);
 const TASK_ROLE: &str = "arn:aws:sts::999999999999:assumed-role/executor/task";
-
-/// Queues at most `count` requested scans, as a dispatch does.
-pub async fn queue_scans(plane: &TestPlane, unit: BusinessUnitId, count: i64) {
-    let mut conn = plane.db().conn().await.unwrap();
-    let tx = conn.begin().await.unwrap();
-    assert!(scans::start_due(&tx, plane.deps.ids, unit, TaskClass::Executor, count).await.unwrap() > 0);
-    tx.commit().await.unwrap();
-}
 
 struct NoOutbound;
 

@@ -8,9 +8,8 @@ use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::routing::post;
 use axum::{Json, Router};
+use plumbline_test_support::api::issuer_keys::{EXCHANGE, PROVIDER, RUNNER, verify};
 use serde_json::{Value, json};
-
-use crate::api::issuer_keys::{EXCHANGE, PROVIDER, RUNNER, verify};
 
 pub(super) const AZURE_ACCESS_TOKEN: &str = "azure-access-token";
 pub(super) const GOOGLE_ACCESS_TOKEN: &str = "google-access-token";

@@ -1,7 +1,5 @@
 //! The local launcher and the relay. `queue::ecs` and `deploy` run the same conformance suite for the other launchers.
 
-pub mod conformance;
-
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::sync::Arc;
@@ -12,9 +10,10 @@ use plumbline_containers::{RelayLauncher, RelayServer};
 use plumbline_core::platform::adapters::LocalLauncher;
 use plumbline_core::platform::ports::{LaunchError, Launcher as _};
 use plumbline_core::platform::profiles::Profiles;
-
-use crate::polling::eventually;
-use conformance::{Variables, parse_variables, request, stop_and_wait};
+use plumbline_test_support::launchers::conformance::{
+    self, Variables, parse_variables, request, stop_and_wait,
+};
+use plumbline_test_support::polling::eventually;
 
 /// An executor that writes its environment to a file named after its process ID, and then waits.
 const EXECUTOR: &str = "#!/bin/sh\nenv >variables && mv variables \"$STARTED/$$\"\nexec sleep 120\n";

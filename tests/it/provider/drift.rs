@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use plumbline_core::platform::db::testing::set_clock_offset;
+use plumbline_test_support::cli::server::{Plumb, ran};
+use plumbline_test_support::emulator::program::DEADLINE;
+use plumbline_test_support::executor::world::open_directory;
+use plumbline_test_support::polling::poll;
 use serde_json::{Value, json};
 
 use super::half_way::Plane;
 use super::{Mirror, world};
-use crate::cli::server::{Plumb, ran};
-use crate::emulator::program::DEADLINE;
-use crate::executor::world::open_directory;
-use crate::polling::poll;
 
 #[tokio::test]
 async fn a_plan_after_an_outside_change_shows_drift_change_and_read_apart() {

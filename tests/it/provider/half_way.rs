@@ -2,13 +2,13 @@
 
 use plumbline_core::platform::limits::Limits;
 use plumbline_emulator::{Emulator, Options};
+use plumbline_test_support::emulator::program::scratch;
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::emulator::template::initialised;
+use plumbline_test_support::git::git;
 use serde_json::{Value, json};
 
 use super::{Mirror, stack};
-use crate::emulator::program::scratch;
-use crate::emulator::session::Session;
-use crate::emulator::template::initialised;
-use crate::git::git;
 
 /// An emulator with one workspace, whose stack uses our provider.
 pub(super) struct Plane {

@@ -5,12 +5,14 @@ use std::os::unix::fs::PermissionsExt as _;
 
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::protocol::FailureKind;
+use plumbline_test_support::executor::fake_callback::FakeCallback;
+use plumbline_test_support::executor::world::{
+    ExecutorFixture, Finished, is_named_by_a_process, open_directory,
+};
+use plumbline_test_support::polling::eventually;
 use serde_json::json;
 
 use super::{Mirror, world};
-use crate::executor::fake_callback::FakeCallback;
-use crate::executor::world::{ExecutorFixture, Finished, is_named_by_a_process, open_directory};
-use crate::polling::eventually;
 
 /// Says on standard output what became of each try; SIGNS is a directory that it may write.
 const TRIES: &str = r#"#!/bin/bash

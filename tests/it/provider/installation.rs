@@ -3,11 +3,11 @@
 use std::process::Command;
 
 use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_test_support::executor::fake_tool;
+use plumbline_test_support::executor::world::open_directory;
 
 use super::{Mirror, world};
 use crate::executor::confinement::{can_confine, own_network};
-use crate::executor::fake_tool;
-use crate::executor::world::open_directory;
 
 const FILE: &str = r#"
 resource "plumbtest_file" "motd" {

@@ -14,7 +14,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::process::Command;
 
-use crate::executor::world::ExecutorFixture;
+use plumbline_test_support::executor::world::ExecutorFixture;
 
 const HEADER: &str = r#"
 terraform {

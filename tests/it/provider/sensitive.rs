@@ -1,9 +1,9 @@
 //! A secret that only the provider knows: the executor cannot know its value, only terraform's marks.
 
+use plumbline_test_support::executor::world::open_directory;
 use serde_json::Value;
 
 use super::{Mirror, stack, world};
-use crate::executor::world::open_directory;
 
 const MAIN: &str = r#"
 resource "plumbtest_secret" "one" {

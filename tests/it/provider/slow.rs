@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use plumbline_core::formats::protocol::FailureKind;
 use plumbline_core::platform::db::{Query as _, testing::set_clock_offset};
+use plumbline_test_support::executor::world::{is_named_by_a_process, open_directory};
+use plumbline_test_support::polling::eventually;
 use serde_json::{Value, json};
 
 use super::half_way::Plane;
 use super::{Mirror, world};
-use crate::executor::world::{is_named_by_a_process, open_directory};
-use crate::polling::eventually;
 
 /// Three in a row; the second says `begun` and waits for `go`.
 fn three(signs: &std::path::Path) -> String {

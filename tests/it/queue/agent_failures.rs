@@ -6,15 +6,15 @@ use http::{Method, StatusCode};
 use plumbline_core::formats::protocol::agents::{LaunchFailure, Status};
 use plumbline_core::orchestration::executors::agents::{end_abandoned, purge};
 use plumbline_runtime::Function;
+use plumbline_test_support::api::pools::pool_path;
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::fake_agent::{FakeAgent, RUNNING, stopped, try_register};
+use plumbline_test_support::plane::slug;
+use plumbline_test_support::store::state_client::{lock_info, state};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
 use super::agents::{admin, approved, fixture, redeem, revoke};
-use crate::api::pools::pool_path;
-use crate::executors::FakeExecutor;
-use crate::fake_agent::{FakeAgent, RUNNING, stopped, try_register};
-use crate::plane::slug;
-use crate::store::state_client::{lock_info, state};
-use crate::world::WorkspaceFixture;
 
 const LOCKS: &str = "SELECT count(*) FROM tfstates WHERE lock_id IS NOT NULL";
 

@@ -10,15 +10,14 @@ use plumbline_core::platform::db::{Connect, Db, PgMode};
 use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::tasks::{TaskClass, pools, sweeps};
 use plumbline_runtime::Function;
+use plumbline_test_support::api::pools::{assign_pool, pool_path};
+use plumbline_test_support::executors::{ADDS_ONE, nonce, trade};
+use plumbline_test_support::fake_agent::{FakeAgent, RUNNING, stopped, try_register};
+use plumbline_test_support::plane::{TestPlane, slug};
+use plumbline_test_support::queue::desk::cheap_limits;
+use plumbline_test_support::world::{WorkspaceFixture, post};
 use plumbline_tests::wire::Wire;
 use serde_json::{Value, json};
-
-use super::desk::cheap_limits;
-use crate::api::pools::{assign_pool, pool_path};
-use crate::executors::{ADDS_ONE, nonce, trade};
-use crate::fake_agent::{FakeAgent, RUNNING, stopped, try_register};
-use crate::plane::{TestPlane, slug};
-use crate::world::{WorkspaceFixture, post};
 
 /// A workspace and its pool. Retries are due at once.
 pub(super) async fn fixture() -> (WorkspaceFixture, Value) {

@@ -10,10 +10,9 @@ use plumbline_core::formats::ids::{BusinessUnitId, TaskId};
 use plumbline_core::platform::db::{PgMode, Query};
 use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::tasks::{ClaimedTask, FinishedOutcome, TaskClass, TaskKind, service};
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::queue::desk::{enqueue, enqueue_one, new_task, unit, units};
 use tokio::sync::Mutex;
-
-use super::desk::{enqueue, enqueue_one, new_task, unit, units};
-use crate::plane::TestPlane;
 
 const UNITS: usize = 20;
 const TASKS: usize = 2_000;

@@ -15,11 +15,10 @@ use plumbline_core::formats::ids::{ExecutorId, TaskId};
 use plumbline_core::platform::ports::{ExecutorFate, LaunchError, LaunchRequest, Launcher};
 use plumbline_core::platform::profiles::Profiles;
 use plumbline_ecs::{EcsLauncher, EcsSettings, config_loader};
+use plumbline_test_support::launchers::conformance;
+use plumbline_test_support::server_process::ServerProcess;
 use serde_json::{Value, json};
 use uuid::Uuid;
-
-use crate::launchers::conformance;
-use crate::server_process::ServerProcess;
 
 #[derive(Default)]
 pub(super) struct Cluster {

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use plumbline_core::platform::tasks::{TaskClass, TaskKind};
 use plumbline_ecs::EcsLauncher;
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::queue::desk::{enqueue, run_task, unit};
 
-use super::desk::{enqueue, run_task, unit};
 use super::ecs::start;
-use crate::plane::TestPlane;
 
 const MINUTE: Duration = Duration::from_secs(60);
 

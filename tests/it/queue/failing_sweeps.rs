@@ -5,12 +5,11 @@ use std::time::Duration;
 use plumbline_core::orchestration::{scan_dispatch, sweeps};
 use plumbline_core::platform::ports::BlobError;
 use plumbline_runtime::Function;
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::plane::{ADMIN_EMAIL, TestPlane};
+use plumbline_test_support::queue::fake_launcher::FakeLauncher;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::Value;
-
-use super::fake_launcher::FakeLauncher;
-use crate::executors::FakeExecutor;
-use crate::plane::{ADMIN_EMAIL, TestPlane};
-use crate::world::WorkspaceFixture;
 
 const LOG_KEY: &str = "SELECT key FROM blobs JOIN run_steps ON log_blob_id = blobs.id";
 const ATTEMPTS: &str = "SELECT max(failures) FROM sweep_failures";

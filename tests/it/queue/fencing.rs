@@ -5,9 +5,8 @@ use plumbline_core::platform::db::Query;
 use plumbline_core::platform::tasks::{
     Backoff, Enqueued, FailedAttempt, Lease, TaskClass, TaskError, TaskKind, service,
 };
-
-use super::desk::{enqueue, enqueue_one, new_task, unit};
-use crate::plane::TestPlane;
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::queue::desk::{enqueue, enqueue_one, new_task, unit};
 
 async fn assert_powerless(plane: &TestPlane, lease: Lease) {
     let lost = |result: Result<(), TaskError>| assert!(matches!(result, Err(TaskError::LeaseLost)));
@@ -140,7 +139,7 @@ async fn a_queued_twin_is_found_and_cannot_start_before_the_finder_commits() {
 
 #[tokio::test]
 async fn concurrent_enqueues_with_one_key_make_one_task() {
-    let plane = TestPlane::start_with(crate::queue::desk::cheap_limits(), 16).await;
+    let plane = TestPlane::start_with(plumbline_test_support::queue::desk::cheap_limits(), 16).await;
     let unit = unit(plane.db(), "unit-a").await;
     let work = new_task(TaskKind::WorkspaceBranches, unit);
     let answers = futures::future::join_all((0..16).map(|_| enqueue(plane.db(), &work))).await;

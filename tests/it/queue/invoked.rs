@@ -11,12 +11,11 @@ use axum::response::{IntoResponse, Response};
 use http::StatusCode;
 use plumbline_core::platform::tasks::{FailedAttempt, TaskClass, TaskKind};
 use plumbline_lambda::{Function, config_loader};
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::polling::eventually;
+use plumbline_test_support::queue::desk::{enqueue_one, unit};
 use plumbline_worker::{InvokedOutbound, Outbound};
 use serde_json::{Value, json};
-
-use super::desk::{enqueue_one, unit};
-use crate::plane::TestPlane;
-use crate::polling::eventually;
 
 const PATH: &str = "/2015-03-31/functions/outbound/invocations";
 const NO_ANSWER: &str = "the outbound function did not return a result";

@@ -9,10 +9,11 @@ use plumbline_core::platform::tasks::{
     ClaimedTask, TaskClass, TaskError, TaskKind, UNSTARTED_MAX, sweeps as queue,
 };
 use plumbline_runtime::Function;
-
-use super::desk::{cheap_limits, enqueue, enqueue_one, new_task, run_task, unit, units};
-use super::fake_launcher::FakeLauncher;
-use crate::plane::TestPlane;
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::queue::desk::{
+    cheap_limits, enqueue, enqueue_one, new_task, run_task, unit, units,
+};
+use plumbline_test_support::queue::fake_launcher::FakeLauncher;
 
 const LEASE: Duration = Duration::from_secs(60);
 const SECOND: Duration = Duration::from_secs(1);

@@ -7,9 +7,7 @@
 mod agent_failures;
 mod agents;
 mod claim;
-mod desk;
 mod failing_sweeps;
-pub mod fake_launcher;
 mod fencing;
 mod leases;
 mod parallel_sweeps;
@@ -19,5 +17,5 @@ mod sqs;
 mod sts;
 mod sts_sessions;
 mod urgency;
-pub mod warm;
+mod warm;
 mod worker;

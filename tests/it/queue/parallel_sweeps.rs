@@ -7,13 +7,12 @@ use plumbline_core::orchestration::sweeps::{self, SweepReport};
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::tasks::TaskKind;
 use plumbline_runtime::Function;
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::queue::desk::cheap_limits;
+use plumbline_test_support::queue::fake_launcher::FakeLauncher;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::json;
-
-use super::desk::cheap_limits;
-use super::fake_launcher::FakeLauncher;
-use crate::executors::FakeExecutor;
-use crate::plane::TestPlane;
-use crate::world::WorkspaceFixture;
 
 const MONTH_AND_MORE: Duration = Duration::from_secs(40 * 24 * 3600);
 
@@ -134,7 +133,7 @@ async fn each_sweep_does_its_work_once_when_eight_run_at_once() {
         assert!(log.iter().all(|byte| *byte == log[0]));
     }
     drop(conn);
-    let token = plane.login(crate::plane::ADMIN_EMAIL).await;
+    let token = plane.login(plumbline_test_support::plane::ADMIN_EMAIL).await;
     let (_, _, verified) = plane.call("GET", "/api/v1/audit/verify", &*token, None).await;
     assert_eq!(verified["ok"], true, "{verified}");
 }

@@ -6,11 +6,10 @@ use plumbline_core::Deps;
 use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
 use plumbline_runtime::Function;
+use plumbline_test_support::queue::fake_launcher::FakeLauncher;
+use plumbline_test_support::world::WorkspaceFixture;
 use plumbline_worker::Outbound;
 use serde_json::{Value, json};
-
-use super::fake_launcher::FakeLauncher;
-use crate::world::WorkspaceFixture;
 
 struct Idle;
 

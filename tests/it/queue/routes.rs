@@ -3,10 +3,9 @@
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::tasks::{FailedAttempt, TaskClass, TaskKind};
+use plumbline_test_support::plane::{TestPlane, slug};
+use plumbline_test_support::queue::desk::{enqueue, enqueue_one, new_task};
 use serde_json::{Value, json};
-
-use super::desk::{enqueue, enqueue_one, new_task};
-use crate::plane::{TestPlane, slug};
 
 fn ids(list: &Value) -> Vec<String> {
     let items = list["items"].as_array().expect("a list");

@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use plumbline_core::platform::tasks::{TaskClass, TaskKind};
 use plumbline_ecs::EcsLauncher;
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::queue::desk::{enqueue, enqueue_one, run_task, unit};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
-use super::desk::{enqueue, enqueue_one, run_task, unit};
 use super::ecs::{self, Shared};
-use crate::executors::FakeExecutor;
-use crate::plane::TestPlane;
-use crate::world::WorkspaceFixture;
 
 const MINUTE: Duration = Duration::from_secs(60);
 const NOT_FOUND: &str = "CannotPullContainerError: failed to resolve ref registry.test/executor: not found";

@@ -10,9 +10,8 @@ use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::protocol::IdentityProof;
 use plumbline_core::platform::ports::{CallerArn, CallerIdentity as _, IdentityError};
 use plumbline_sts::StsCallers;
-
-use crate::fake_sts::{Canned, FakeSts, HOST, Principal, REGION};
-use crate::server_process::ServerProcess;
+use plumbline_test_support::fake_sts::{Canned, FakeSts, HOST, Principal, REGION};
+use plumbline_test_support::server_process::ServerProcess;
 
 const BODY: &str = "Action=GetCallerIdentity&Version=2011-06-15";
 const CONTENT_TYPE: &str = "application/x-www-form-urlencoded; charset=utf-8";

@@ -7,9 +7,8 @@ use base64::Engine as _;
 use chrono::Utc;
 use plumbline_core::formats::protocol::{AwsKeys, AwsRole};
 use plumbline_sts::{Caller, Sts, StsError, eks_token};
-
-use crate::fake_sts::{FakeSts, Principal, REGION};
-use crate::server_process::ServerProcess;
+use plumbline_test_support::fake_sts::{FakeSts, Principal, REGION};
+use plumbline_test_support::server_process::ServerProcess;
 
 const USER: &str = "arn:aws:iam::123456789012:user/plumbline";
 const ROLE: &str = "arn:aws:iam::123456789012:role/plumbline/plan";

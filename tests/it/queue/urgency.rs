@@ -7,14 +7,13 @@ use plumbline_core::delivery::gates::GateMode;
 use plumbline_core::formats::ids::TaskId;
 use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::tasks::{NewTask, TaskClass, TaskKind};
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor};
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::queue::desk::{cheap_limits, enqueue, new_task, units};
+use plumbline_test_support::world::WorkspaceFixture;
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 use serde_json::{Value, json};
-
-use super::desk::{cheap_limits, enqueue, new_task, units};
-use crate::executors::{ADDS_ONE, FakeExecutor};
-use crate::plane::TestPlane;
-use crate::world::WorkspaceFixture;
 
 const APPROVED: i32 = 40;
 const INTERACTIVE: i32 = 100;

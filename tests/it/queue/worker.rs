@@ -11,12 +11,11 @@ use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::ports::{LaunchError, Waker};
 use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt, NOT_BEGUN_DELAY, TaskKind};
 use plumbline_runtime::Function;
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::queue::desk::{cheap_limits, enqueue_one, unit, units};
+use plumbline_test_support::queue::fake_launcher::FakeLauncher;
 use plumbline_worker::{Outbound, Worked};
 use serde_json::{Value, json};
-
-use super::desk::{cheap_limits, enqueue_one, unit, units};
-use super::fake_launcher::FakeLauncher;
-use crate::plane::TestPlane;
 
 /// Answers every short task the same way.
 struct Canned(Result<Value, FailedAttempt>);

@@ -7,18 +7,19 @@ mod repairs;
 mod reports;
 mod verdicts;
 
+use easy_ext::ext;
 use http::StatusCode;
 use plumbline_core::platform::limits::Limits;
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use crate::executors::FakeExecutor;
-use crate::world::WorkspaceFixture;
 
 const CLEAN: &str = r#"{"format_version":"1.2","complete":true,"errored":false,"output_changes":{
     "now":{"actions":["update"],"before":"then","after_unknown":true}}}"#;
 const DRIFTED: &str = r#"{"format_version":"1.2","complete":true,"errored":false,"resource_drift":[
     {"address":"terraform_data.a","mode":"managed","change":{"actions":["update"]}}]}"#;
 
+#[ext(DriftExt)]
 impl WorkspaceFixture {
     /// What is known of the workspace: status, whether there is a time, and whether it is in doubt.
     async fn drift(&self) -> (String, bool, bool) {
@@ -126,7 +127,8 @@ async fn a_look_during_an_apply_or_at_an_old_state_says_nothing() {
 #[tokio::test]
 async fn a_look_never_waits_holds_nothing_and_asks_no_gate() {
     let limits = Limits { bcrypt_cost: 4, ..Limits::default() };
-    let world = WorkspaceFixture::on(crate::plane::TestPlane::start_with(limits, 8).await).await;
+    let world =
+        WorkspaceFixture::on(plumbline_test_support::plane::TestPlane::start_with(limits, 8).await).await;
     let holder = world.trigger("apply").await;
     let id = world.trigger("drift").await;
     let run = world.run(&id).await;

@@ -12,12 +12,12 @@ use http::StatusCode;
 use plumbline_core::orchestration::scan_dispatch;
 use plumbline_core::platform::limits::Limits;
 use plumbline_runtime::Function;
+use plumbline_test_support::api::cloud_accounts::ACCOUNT;
+use plumbline_test_support::fake_sts::REGION;
+use plumbline_test_support::server_process::ServerProcess;
 use serde_json::{Value, json};
 
 use self::rig::{EXPLORED, Rig, VIEW, limits, one_page_per_task, queues, user_arn};
-use crate::api::cloud_accounts::ACCOUNT;
-use crate::fake_sts::REGION;
-use crate::server_process::ServerProcess;
 
 const QUEUED_SCANS: &str = "SELECT count(*) FROM tasks WHERE kind = 'inventory_scan'";
 const FINISHED_SCANS: &str = "SELECT count(*) FROM finished_tasks WHERE kind = 'inventory_scan'";

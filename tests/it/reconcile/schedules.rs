@@ -2,19 +2,20 @@
 
 use std::time::Duration;
 
+use easy_ext::ext;
 use http::StatusCode;
 use plumbline_core::delivery::schedules::sweeps::start_due;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::limits::Limits;
 use plumbline_runtime::Function;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
+use plumbline_test_support::plane::{TestPlane, slug};
+use plumbline_test_support::world::{WorkspaceFixture, post};
 use serde_json::{Value, json};
-
-use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
-use crate::plane::{TestPlane, slug};
-use crate::world::{WorkspaceFixture, post};
 
 const HOUR: Duration = Duration::from_secs(3600);
 
+#[ext(SchedulesExt)]
 impl WorkspaceFixture {
     /// A schedule that is due within the hour.
     async fn hourly(&self, name: &str, command: &str) -> Value {

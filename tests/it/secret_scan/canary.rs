@@ -10,17 +10,17 @@ use plumbline_core::orchestration::sweeps;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::db::testing::set_clock_offset;
 use plumbline_emulator::Emulator;
+use plumbline_test_support::emulator::program::{DEADLINE, scratch};
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::emulator::template::initialised;
+use plumbline_test_support::git::{commit_and_push, init_with_work_tree, serve};
+use plumbline_test_support::polling::{ensure, poll};
+use plumbline_test_support::queue::fake_launcher::FakeLauncher;
 use serde_json::json;
 
 use super::places::files;
 use super::scanner::{Hit, Scanner};
 use super::stage::id;
-use crate::emulator::program::{DEADLINE, scratch};
-use crate::emulator::session::Session;
-use crate::emulator::template::initialised;
-use crate::git::{commit_and_push, init_with_work_tree, serve};
-use crate::polling::{ensure, poll};
-use crate::queue::fake_launcher::FakeLauncher;
 
 const CANARIES: [(&str, &str); 2] = [("pw", "canary-in-the-state"), ("token", "canary-only-in-plans")];
 const STACK: &str = r#"

@@ -22,13 +22,13 @@ use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::db::testing::set_clock_offset;
 use plumbline_core::platform::rekeys::SEALED_COLUMNS;
 use plumbline_core::platform::secrets::{Domain, Keyring, Place};
+use plumbline_test_support::emulator::program::scratch;
 use serde_json::json;
 
 use self::places::{dump, files, scan_files};
 use self::processes::{Processes, Sightings};
 use self::scanner::{Hit, Scanner};
 use self::stage::SecretScanFixture;
-use crate::emulator::program::scratch;
 
 /// Files of the emulator's directory that are there to hold a secret.
 const SECRET_FILES: [&str; 6] =

@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use chrono::{TimeDelta, Utc};
 use http::Method;
+use plumbline_test_support::api::terraform_logins;
+use plumbline_test_support::idp::Idp;
+use plumbline_test_support::polling::poll;
 use serde_json::{Value, json};
 
 use super::stage::{SecretScanFixture, id};
-use crate::api::terraform_logins;
-use crate::idp::Idp;
-use crate::polling::poll;
 
 const CI_AUDIENCE: &str = "https://plumbline.test";
 const CI_SUBJECT: &str = "repo:acme/infra:ref:refs/heads/main";
@@ -112,7 +112,9 @@ async fn terraform_login(stage: &SecretScanFixture) {
     let consented = stage.post("terraform-logins", terraform_logins::consent()).await;
     stage.given("TerraformRedirect.redirect_url", "a code", &consented["redirect_url"]);
     let url = format!("{}/api/oauth/token", stage.up.facts().url);
-    let request = crate::emulator::session::client().post(url).body(terraform_logins::token_form(&consented));
+    let request = plumbline_test_support::emulator::session::client()
+        .post(url)
+        .body(terraform_logins::token_form(&consented));
     let (status, issued) = stage.send(request, "POST /api/oauth/token").await;
     assert_eq!(status, 200, "{issued}");
     let key = stage.given("OAuth.access_token", "of terraform login", &issued["access_token"]);

@@ -3,12 +3,12 @@
 use std::path::{Path, PathBuf};
 
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::fake_github::{self, APP_ID, FakeGithub, INSTALLATION_ID};
+use plumbline_test_support::git::{Repository, git, serve};
+use plumbline_test_support::sshd::Sshd;
 use serde_json::{Value, json};
 
 use super::stage::{SecretScanFixture, id};
-use crate::fake_github::{self, APP_ID, FakeGithub, INSTALLATION_ID};
-use crate::git::{Repository, git, serve};
-use crate::sshd::Sshd;
 
 /// Repositories behind a login, and who serves them.
 pub struct Forge {

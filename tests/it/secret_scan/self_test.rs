@@ -7,11 +7,11 @@ use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use plumbline_core::platform::db::testing::TestDatabase;
 use plumbline_core::platform::db::{PgMode, Query as _};
+use plumbline_test_support::plane::cluster_url;
 
 use super::places::{dump, scan_files};
 use super::processes::Processes;
 use super::scanner::{Hit, Scanner};
-use crate::plane::cluster_url;
 
 /// With signs that every encoding changes.
 const SECRET: &str = "pl4nted/\"secret\"+of=the&forge\\ü%";

@@ -7,11 +7,10 @@ use std::time::Duration;
 
 use http::Method;
 use plumbline_core::platform::db::{Connect, Db, PgMode};
+use plumbline_test_support::emulator::program::{Up, command};
+use plumbline_test_support::emulator::session::client;
+use plumbline_test_support::polling::poll;
 use serde_json::{Value, json};
-
-use crate::emulator::program::{Up, command};
-use crate::emulator::session::client;
-use crate::polling::poll;
 
 /// What every planted secret has in it.
 pub const MARK: &str = "pl4nted";

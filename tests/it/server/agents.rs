@@ -7,6 +7,15 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use nix::unistd::geteuid;
+use plumbline_test_support::certificates;
+use plumbline_test_support::emulator::program::scratch;
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::executor::helm::world::{helms, tool_dirs};
+use plumbline_test_support::git::{Repository, commit_and_push, init_with_work_tree, serve};
+use plumbline_test_support::kubernetes::{Cluster, unique};
+use plumbline_test_support::polling::{INTERVAL, TIMEOUT, ensure, eventually, poll};
+use plumbline_test_support::ports::reserved_port;
+use plumbline_test_support::store::deployment::empty_database;
 use plumbline_tests::agent::AgentProcess;
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -15,15 +24,6 @@ use tokio::process::Child;
 use url::Url;
 
 use super::{ADMIN, PASSWORD, Settings, minio, push_waiting_configuration, terminate};
-use crate::certificates;
-use crate::emulator::program::scratch;
-use crate::emulator::session::Session;
-use crate::executor::helm::world::{helms, tool_dirs};
-use crate::git::{Repository, commit_and_push, init_with_work_tree, serve};
-use crate::kubernetes::{Cluster, unique};
-use crate::polling::{INTERVAL, TIMEOUT, ensure, eventually, poll};
-use crate::ports::reserved_port;
-use crate::store::deployment::empty_database;
 
 const ONLINE: &str = "the agent is online";
 
@@ -59,7 +59,7 @@ impl Installation {
         let (server, target, git) = (reserved_port(), reserved_port(), port_of(&self.repository.url));
         let wrapper = [
             "python3".to_owned(),
-            concat!(env!("CARGO_MANIFEST_DIR"), "/it/server/private_network.py").to_owned(),
+            concat!(env!("CARGO_MANIFEST_DIR"), "/server/private_network.py").to_owned(),
             format!("{server}:{}", self.settings.ports[0]),
             format!("{target}:{target_port}"),
             format!("{git}:{git}"),

@@ -5,12 +5,13 @@ use std::sync::Arc;
 use bytes::Bytes;
 use plumbline_core::platform::ports::BlobStore as _;
 use plumbline_s3::{Keys, S3Store};
+use plumbline_test_support::emulator::program::DEADLINE;
+use plumbline_test_support::ports::reserved_port;
 use tokio::io::AsyncReadExt as _;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Notify;
 
-use super::{DEADLINE, PASSWORD, Settings, minio};
-use crate::ports::reserved_port;
+use super::{PASSWORD, Settings, minio};
 
 /// Above the 1,000 keys of one listing.
 const SMALL_OBJECTS: usize = 1005;

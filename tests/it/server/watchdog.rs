@@ -1,8 +1,9 @@
 //! `plumbline-server watchdog` beside a real server.
 
+use plumbline_test_support::receiver::Receiver;
+use plumbline_test_support::store::deployment::empty_database;
+
 use super::{Settings, terminate};
-use crate::receiver::Receiver;
-use crate::store::deployment::empty_database;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_watchdog_reports_a_stopped_server_and_its_recovery() {

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use plumbline_test_support::forges::{BOB, Host as _, Verdict};
 use uuid::Uuid;
 
 use super::operations::{Action, Operation, Outcome, Selection, User, Word, Workspace};
 use super::policies::{Right, Terms};
 use super::pulls::{Event, Posted, PullStatus};
 use super::world::World;
-use crate::forges::{BOB, Host as _, Verdict};
 
 /// How the comment labels the runs that are not the pull request's own.
 const ROLES: [&str; 4] = [" (revert)", " (dependent)", " (later change)", " (blocking run)"];

@@ -3,6 +3,7 @@
 use std::panic::AssertUnwindSafe;
 
 use futures::FutureExt as _;
+use plumbline_test_support::plane::TestPlane;
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 
@@ -11,7 +12,6 @@ use super::model::Violation;
 use super::operations::{Action, Operation, Outcome, PoolAction, User, Workspace};
 use super::policies::Kind;
 use super::world::World;
-use crate::plane::TestPlane;
 
 /// Generated operations of one seed. The operations that end its runs follow them.
 const OPERATIONS: usize = 450;

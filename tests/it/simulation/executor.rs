@@ -10,6 +10,9 @@ use plumbline_core::formats::notices::Notice;
 use plumbline_core::formats::plans::{Known, find_drift, find_restoration, read_plan};
 use plumbline_core::formats::protocol::{ArtifactKind, RunCommand, RunPhase};
 use plumbline_core::platform::ports::LaunchRequest;
+use plumbline_test_support::executors::{FakeExecutor, nonce, trade};
+use plumbline_test_support::forges::MAIN;
+use plumbline_test_support::store::state_client::lock_info;
 use serde_json::{Value as Json, json};
 use uuid::Uuid;
 
@@ -17,9 +20,6 @@ use super::cloud::{DEFAULT_SIZE, Inputs, Plan, secret_of};
 use super::code::{Item, Value};
 use super::operations::Workspace;
 use super::world::World;
-use crate::executors::{FakeExecutor, nonce, trade};
-use crate::forges::MAIN;
-use crate::store::state_client::lock_info;
 
 pub struct Executor<'p> {
     pub run: Uuid,

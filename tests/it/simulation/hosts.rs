@@ -8,12 +8,12 @@ use plumbline_agent::{Agent, Config, Transport};
 use plumbline_core::formats::ids::TaskId;
 use plumbline_core::platform::ports::{ExecutorFate, LaunchError, LaunchRequest, Launcher};
 use plumbline_runtime::Function;
+use plumbline_test_support::agent::InProcess;
+use plumbline_test_support::plane::TestPlane;
 use serde_json::Value;
 use uuid::Uuid;
 
 use super::world::id_of;
-use crate::agent::InProcess;
-use crate::plane::TestPlane;
 
 pub const SLOTS: usize = 3;
 

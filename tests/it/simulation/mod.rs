@@ -91,11 +91,11 @@ async fn no_pull_request_seed_breaks_a_property() {
 async fn no_pool_seed_breaks_a_property() {
     let mut events = POOL_ACTIONS.map(|(_, action)| Event::Pool(action)).to_vec();
     events.extend([Event::PoolApply, Event::LaunchAfterReassignment, Event::WarmLaunch]);
-    let operations = crate::soak::operations().unwrap_or(OPERATIONS);
+    let operations = plumbline_test_support::soak::operations().unwrap_or(OPERATIONS);
     let themes = [AUTOMATION, DEPENDENCIES, ADMINISTRATION];
     let mut coverage = Coverage::default();
-    for (played, seed) in
-        (1..).zip((crate::soak::seed(SEED)..).filter(|seed| themes.contains(&theme_of(*seed))))
+    for (played, seed) in (1..)
+        .zip((plumbline_test_support::soak::seed(SEED)..).filter(|seed| themes.contains(&theme_of(*seed))))
     {
         Box::pin(play(seed, &POOL_ACTIONS, &mut coverage)).await;
         let missing = coverage.missing(&events);
@@ -110,9 +110,10 @@ async fn no_pool_seed_breaks_a_property() {
 /// Plays the seeds of these themes, until their share of the operations is done. They must reach these approvers and events.
 #[expect(clippy::print_stdout, reason = "`make soak` shows the counts")]
 async fn simulate(themes: &[usize], approvers: &[Approver], events: &[Event]) {
-    let operations = crate::soak::operations().unwrap_or(OPERATIONS);
+    let operations = plumbline_test_support::soak::operations().unwrap_or(OPERATIONS);
     let mut coverage = Coverage::default();
-    for seed in (crate::soak::seed(SEED)..).filter(|seed| themes.contains(&theme_of(*seed))) {
+    for seed in (plumbline_test_support::soak::seed(SEED)..).filter(|seed| themes.contains(&theme_of(*seed)))
+    {
         Box::pin(play(seed, &[], &mut coverage)).await;
         // Any change of the product shifts a sequence, so a rare event gets a second share in which to occur.
         let shares = if operations >= OPERATIONS && !coverage.missing(events).is_empty() { 2 } else { 1 };

@@ -5,6 +5,7 @@ use std::time::Duration;
 use plumbline_core::orchestration::leases;
 use plumbline_core::platform::db::Query as _;
 use plumbline_runtime::Function;
+use plumbline_test_support::executors::{nonce, trade};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -15,7 +16,6 @@ use super::operations::{Moment, Operation, Outcome, POOLS, PoolAction, Workspace
 use super::policies::Right;
 use super::pulls::Event;
 use super::world::{World, id_of};
-use crate::executors::{nonce, trade};
 
 /// An agent that has not synced for this long is offline.
 const SILENCE: Duration = Duration::from_secs(61);

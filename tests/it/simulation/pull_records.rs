@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::forges::{Host as _, PLUMBLINE};
 use uuid::Uuid;
 
 use super::cloud::secret_of;
@@ -10,7 +11,6 @@ use super::operations::{Outcome, User, Workspace};
 use super::policies::Kind;
 use super::pulls::{Event, PullStatus};
 use super::world::{World, id_of};
-use crate::forges::{Host as _, PLUMBLINE};
 
 const SUMMARY_MARKER: &str = "<!-- plumbline:default -->";
 const PULL_ID: &str = "SELECT id FROM pull_requests WHERE number = $1";

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use plumbline_core::formats::forges::ForgeKind;
+use plumbline_test_support::forges::hosted::Hosted;
+use plumbline_test_support::forges::{ALICE, Host as _, MAIN, MergeStyle, NewPull};
 
 use super::code::{Code, Item, Tree, Value};
 use super::operations::{Extent, STACKS, User};
-use crate::forges::hosted::Hosted;
-use crate::forges::{ALICE, Host as _, MAIN, MergeStyle, NewPull};
 
 pub struct Repository {
     pub forge: Hosted,

@@ -1,6 +1,8 @@
 //! What users do with runs. Before they act on a run, they look at the actions that it offers (property 7).
 
 use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_test_support::api::runs::uploads::{archive, send as send_upload};
+use plumbline_test_support::forges::MAIN;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -9,8 +11,6 @@ use super::model::{Origin, Run};
 use super::operations::{Command, Extra, Operation, Outcome, Source, Verb, Workspace};
 use super::policies::Right;
 use super::world::{World, id_of};
-use crate::api::{archive, send_upload};
-use crate::forges::MAIN;
 
 /// Users start no run in a workspace that has this many unfinished ones.
 const UNFINISHED_MAX: usize = 2;

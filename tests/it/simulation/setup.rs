@@ -6,6 +6,9 @@ use std::time::Duration;
 use plumbline_core::delivery::gates::GateMode;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::limits::Limits;
+use plumbline_test_support::forges::hosted::TOKEN;
+use plumbline_test_support::forges::{Host as _, PLUMBLINE};
+use plumbline_test_support::plane::{TestPlane, databases};
 use serde_json::json;
 
 use super::cloud::Cloud;
@@ -15,9 +18,6 @@ use super::operations::{STACKS, User, Workspace};
 use super::policies::Labels;
 use super::repository::Repository;
 use super::world::{Account, WEBHOOK_SECRET, World, id_of};
-use crate::forges::hosted::TOKEN;
-use crate::forges::{Host as _, PLUMBLINE};
-use crate::plane::{TestPlane, databases};
 
 /// How long the details of an apply are kept.
 const RETENTION_DAYS: u32 = 30;

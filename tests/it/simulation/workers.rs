@@ -12,15 +12,15 @@ use plumbline_core::orchestration::{leases, sweeps};
 use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::ports::{ExecutorFate, LaunchError, LaunchRequest, Launcher};
 use plumbline_runtime::Function;
+use plumbline_test_support::executors::{prepare_on, record};
+use plumbline_test_support::git_flow::functions::OutboundFunction;
+use plumbline_test_support::queue::warm::prepare_warm;
 use serde_json::json;
 
 use super::executor::{Executor, Stage, accepted};
 use super::operations::{Action, Operation, Outcome, Workspace};
 use super::policies::Right;
 use super::world::World;
-use crate::executors::{prepare_on, record};
-use crate::git_flow::functions::OutboundFunction;
-use crate::queue::warm::prepare_warm;
 
 /// The handles of the executors that are running.
 #[derive(Debug)]

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use axum::body::Body;
 use http::{Request, StatusCode};
+use plumbline_test_support::forges::Host as _;
+use plumbline_test_support::plane::{TestPlane, read};
 use serde_json::Value;
 use uuid::Uuid;
 
@@ -17,8 +19,6 @@ use super::operations::{Action, Operation, Outcome, User, Workspace};
 use super::policies::Right;
 use super::pulls::{Pull, PullStatus};
 use super::repository::Repository;
-use crate::forges::Host as _;
-use crate::plane::{TestPlane, read};
 
 pub const WEBHOOK_SECRET: &str = "plantedWebhookSecret0123456789";
 

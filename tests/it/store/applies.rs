@@ -1,9 +1,8 @@
 //! What the SQL functions that define "applied" say about every kind of run.
 
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use crate::world::WorkspaceFixture;
 
 /// A pull request and an upload, both with the workspace's ID.
 const SETUP: &str = "

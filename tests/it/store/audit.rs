@@ -2,16 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use plumbline_core::formats::ids::{BusinessUnitId, SessionId};
-use plumbline_core::platform::access::{Actor, Credential, Ctx, Role, Scope};
+use plumbline_core::formats::ids::BusinessUnitId;
+use plumbline_core::platform::access::{Actor, Scope};
 use plumbline_core::platform::audit::{
     self, Action, CheckpointBody, Entry, PublicKey, Signed, SignedCheckpoint, Verification,
 };
 use plumbline_core::platform::db::{Conn, DbError, Query as _};
 use plumbline_runtime::Function;
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::store::audit::auditor;
 use serde_json::json;
-
-use crate::plane::TestPlane;
 
 pub(super) fn entry(unit: Option<BusinessUnitId>, n: i64) -> Entry {
     Entry {
@@ -23,19 +23,6 @@ pub(super) fn entry(unit: Option<BusinessUnitId>, n: i64) -> Entry {
         workspace_id: None,
         run_id: None,
         details: json!({ "n": n, "ratio": 1e2, "text": "a\0b" }),
-    }
-}
-
-pub(super) fn auditor(scope: Scope) -> Ctx {
-    Ctx {
-        actor: Actor::System,
-        credential: Credential::Session(SessionId(uuid::Uuid::nil())),
-        scope,
-        unit_archived: false,
-        role: Role::Admin,
-        is_superadmin: scope == Scope::All,
-        traceparent: None,
-        now: chrono::DateTime::UNIX_EPOCH,
     }
 }
 

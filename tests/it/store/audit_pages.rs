@@ -7,12 +7,13 @@ use plumbline_core::platform::audit::service::verify_page;
 use plumbline_core::platform::audit::{AuditError, Verification};
 use plumbline_core::platform::db::Query as _;
 use plumbline_runtime::Function;
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::store::audit::auditor;
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 use serde_json::{Value, json};
 
-use super::audit::{auditor, checkpoint, record, tamper, verify};
-use crate::plane::TestPlane;
+use super::audit::{checkpoint, record, tamper, verify};
 
 /// `#` is a sequence number.
 const TAMPERINGS: [&str; 14] = [

@@ -8,9 +8,10 @@ use plumbline_core::platform::access::Scope;
 use plumbline_core::platform::audit;
 use plumbline_core::platform::db::testing::TestDatabase;
 use plumbline_core::platform::db::{Connect, Db, PgMode, Query as _};
+use plumbline_test_support::plane::{TestPlane, cluster_url};
+use plumbline_test_support::store::audit::auditor;
 
-use super::audit::{auditor, checkpoint, entry, record, verify};
-use crate::plane::{TestPlane, cluster_url};
+use super::audit::{checkpoint, entry, record, verify};
 
 /// Programs of Postgres that are at least as new as the server; `None`, with the reason printed, where there are none.
 async fn programs(plane: &TestPlane) -> Option<[PathBuf; 2]> {

@@ -7,9 +7,10 @@ use plumbline_core::platform::ports::{BlobError, BlobStore};
 use plumbline_core::platform::secrets::SecretText;
 use plumbline_object_store::{AzureAccess, AzurePlace, AzureStore, GcsAccess, GcsPlace, GcsStore};
 use plumbline_s3::{S3Credentials, S3Place, S3Store};
+use plumbline_test_support::store::object_stores::{Remote, Store};
 
 use super::blobs::{in_pieces, varied, write_whole};
-use super::object_stores::{self, Remote, Store};
+use super::object_stores;
 
 /// Longer than a part of any store.
 const LARGE: usize = 12 << 20;

@@ -8,11 +8,12 @@ use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::protocol::Presigned;
 use plumbline_core::platform::adapters::DirectoryStore;
 use plumbline_core::platform::ports::{BlobError, BlobStore, PartWriter, UploadTerms, holds};
+use plumbline_test_support::polling::{ensure, poll};
+use plumbline_test_support::store::object_stores::Store;
+use plumbline_test_support::store::state_client::send_signed;
 use reqwest::StatusCode;
 
-use super::object_stores::{self, Store};
-use super::state_client::send_signed;
-use crate::polling::{ensure, poll};
+use super::object_stores;
 
 const MINUTE: Duration = Duration::from_secs(60);
 
@@ -374,7 +375,7 @@ async fn a_signed_download_gives_the_object_until_it_expires() {
 
 #[tokio::test]
 async fn a_directory_that_loses_its_root_says_so() {
-    let store = object_stores::directory().await;
+    let store = plumbline_test_support::store::object_stores::directory().await;
     let root = tempfile::tempdir().unwrap();
     let lost = DirectoryStore::new(root.path().join("gone"), "http://localhost", [1; 32]);
     drop(store);

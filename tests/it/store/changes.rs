@@ -9,9 +9,8 @@ use plumbline_core::formats::repositories::{LocalRepos, RepoUrl};
 use plumbline_core::formats::workspaces::WorkspaceKind;
 use plumbline_core::platform::adapters::GitError;
 use plumbline_core::targets::changes::{Impact, Remote};
-
-use crate::git::git;
-use crate::plane::TestPlane;
+use plumbline_test_support::git::git;
+use plumbline_test_support::plane::TestPlane;
 
 const HEAD_REF: &str = "refs/pull/1/head";
 

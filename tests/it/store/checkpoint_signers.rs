@@ -4,19 +4,20 @@ use std::sync::Arc;
 
 use http::StatusCode;
 use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::platform::access::Scope;
 use plumbline_core::platform::audit::{self, LocalSigner, PublicKey, SignatureAlgorithm, SignedCheckpoint};
 use plumbline_core::platform::ports::{CheckpointSigner, SignerError};
 use plumbline_core::platform::secrets::{Domain, Keyring};
 use plumbline_kms::KmsSigner;
 use plumbline_runtime::Function;
+use plumbline_test_support::plane::{ROOT_KEY, TestPlane};
+use plumbline_test_support::server_process::ServerProcess;
+use plumbline_test_support::store::audit::auditor;
+use plumbline_test_support::store::fake_kms::{FakeKms, REGION, credentials, moto_key};
+use plumbline_test_support::store::rekeys::{NEXT_ROOT_KEY, both};
 use serde_json::{Value, json};
 
-use super::audit::{auditor, checkpoint, record, verify};
-use super::fake_kms::{FakeKms, REGION, credentials, moto_key};
-use super::rekeys::{NEXT_ROOT_KEY, both};
-use crate::plane::{ROOT_KEY, TestPlane};
-use crate::server_process::ServerProcess;
-use plumbline_core::platform::access::Scope;
+use super::audit::{checkpoint, record, verify};
 
 /// What every signer must do; `other` has another key.
 async fn conforms(signer: &dyn CheckpointSigner, again: &dyn CheckpointSigner, other: &dyn CheckpointSigner) {

@@ -1,9 +1,6 @@
 //! A first deployment and a root key rotation with the real function binaries, moto's Secrets Manager, and a database
 //! owner that is not a superuser. The cluster is private because role passwords apply to a whole cluster.
 
-use std::fs::Permissions;
-use std::os::unix::fs::PermissionsExt as _;
-use std::path::Path;
 use std::process::Stdio;
 use std::time::Duration;
 
@@ -11,15 +8,15 @@ use axum::extract::Request;
 use axum::middleware::{Next, from_fn};
 use axum::response::IntoResponse as _;
 use plumbline_core::identity::users::passwords::verify;
-use plumbline_core::platform::db::{Connect, Db, PgMode, Query as _};
+use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::secrets::Keyring;
-use plumbline_emulator::postgres::{Cluster, Settings};
+use plumbline_emulator::postgres::Cluster;
 use plumbline_runtime::Function;
+use plumbline_test_support::faults::worker_program::runtime_api;
+use plumbline_test_support::plane::ROOT_KEY;
+use plumbline_test_support::server_process::ServerProcess;
+use plumbline_test_support::store::deployment::{empty_database, pool};
 use serde_json::{Value, json};
-
-use crate::faults::worker_program::runtime_api;
-use crate::plane::ROOT_KEY;
-use crate::server_process::ServerProcess;
 
 const NEW_ROOT_KEY: &str = "the root key of this year, 32 characters or more";
 /// moto takes the service and the region from this header, and does not verify the signature.
@@ -166,34 +163,6 @@ impl Installation {
         assert!(verify(password.clone(), row.get(1), 4).await);
         password
     }
-}
-
-/// A private cluster with the database `plumbline`, owned by `deployer`, which is not a superuser.
-pub async fn empty_database(scratch: &Path) -> Cluster {
-    std::fs::set_permissions(scratch, Permissions::from_mode(0o711)).unwrap();
-    let settings = Settings {
-        directory: scratch.join("cluster"),
-        cache: scratch.join("cache"),
-        log: scratch.join("postgres.log"),
-        port: 0,
-        password: "for-tests-only".into(),
-        fsync: false,
-        connections_max: 100,
-    };
-    let cluster = Cluster::start(&settings).await.unwrap();
-    let server = pool(cluster.url("postgres"));
-    for statement in [
-        "CREATE ROLE deployer LOGIN CREATEROLE PASSWORD 'for-tests-only'",
-        "ALTER ROLE deployer SET log_statement = 'all'",
-        "CREATE DATABASE plumbline OWNER deployer",
-    ] {
-        server.conn().await.unwrap().batch(statement).await.unwrap();
-    }
-    cluster
-}
-
-fn pool(url: String) -> Db {
-    Db::new(&Connect { url, pool_size: 1, mode: PgMode::Direct }).unwrap()
 }
 
 #[tokio::test]

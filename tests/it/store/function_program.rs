@@ -3,9 +3,8 @@
 use std::process::{Child, Command, Stdio};
 
 use plumbline_runtime::Function;
-
-use crate::faults::worker_program::runtime_api;
-use crate::plane::TestPlane;
+use plumbline_test_support::faults::worker_program::runtime_api;
+use plumbline_test_support::plane::TestPlane;
 
 /// Killed when dropped.
 pub struct FunctionProgram {

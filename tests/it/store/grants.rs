@@ -7,9 +7,8 @@ use plumbline_core::platform::audit;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::secrets::Domain;
 use plumbline_runtime::Function;
-
-use crate::plane::roles::{grant, pool_as};
-use crate::plane::{ADMIN_EMAIL, PASSWORD, TestPlane};
+use plumbline_test_support::plane::roles::{grant, pool_as};
+use plumbline_test_support::plane::{ADMIN_EMAIL, PASSWORD, TestPlane};
 
 /// A plane with grants, and its wiring as each role.
 async fn granted() -> TestPlane {

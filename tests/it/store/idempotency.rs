@@ -4,9 +4,8 @@ use std::time::Duration;
 
 use http::{HeaderMap, StatusCode};
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::plane::{TestPlane, slug};
 use serde_json::{Value, json};
-
-use crate::plane::{TestPlane, slug};
 
 const UNITS: &str = "/api/v1/business-units";
 

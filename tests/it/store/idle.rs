@@ -6,12 +6,11 @@ use std::time::Duration;
 
 use plumbline_core::platform::db::testing::checked_after;
 use plumbline_core::platform::db::{Connect, Db, PgMode, Query as _};
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::polling::{INTERVAL, ensure, poll};
 use plumbline_tests::wire::Wire;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
-
-use crate::plane::TestPlane;
-use crate::polling::{INTERVAL, ensure, poll};
 
 const IDLE: Duration = Duration::from_millis(50);
 

@@ -2,15 +2,16 @@
 
 use std::time::Duration;
 
+use easy_ext::ext;
 use http::StatusCode;
 use plumbline_core::formats::protocol::RunPhase;
 use plumbline_core::state_backend::tfstates::LockInfo;
 use plumbline_core::state_backend::tfstates::service;
 use plumbline_runtime::Function;
+use plumbline_test_support::store::state_client::{Backend, lock_info};
 use serde_json::{Value, json};
 
-use super::state_client::{Backend, lock_info};
-
+#[ext(LockWaitersExt)]
 impl Backend {
     async fn shown(&self) -> Value {
         let (status, lock) = self.api("GET", &format!("workspaces/{}/state-lock", self.workspace)).await;

@@ -1,8 +1,7 @@
 //! A migration beside a version that is still serving.
 
 use plumbline_core::platform::db::migrate;
-
-use crate::plane::TestPlane;
+use plumbline_test_support::plane::TestPlane;
 
 #[tokio::test]
 async fn a_migration_that_waits_for_a_lock_lets_requests_pass_and_retries() {

@@ -8,22 +8,20 @@ mod blob_faults;
 mod blobs;
 mod changes;
 mod checkpoint_signers;
-pub mod deployment;
-pub mod fake_kms;
+mod deployment;
 mod function_program;
 mod gcs_uploads;
 mod grants;
-pub(crate) mod hooked_store;
 mod idempotency;
 mod idle;
 mod lock_waiters;
 mod migration_locks;
-pub mod object_stores;
+mod object_stores;
 mod objects;
 mod plans;
 mod pooler;
-pub mod rekeys;
-pub mod resources;
+mod rekeys;
+mod resources;
 mod reused_databases;
 mod root_keys;
 mod round_trips;
@@ -32,7 +30,6 @@ mod schema;
 mod sealed_columns;
 mod sessions;
 mod state_adoptions;
-pub mod state_client;
 mod state_lock_infos;
 mod state_memory;
 mod state_people_uploads;
@@ -42,13 +39,8 @@ mod state_sharing;
 mod state_stores;
 mod state_uploads;
 mod state_versions;
-pub mod terraform_client;
+mod terraform_client;
 mod tfstates;
 mod tls;
 mod token_signers;
 mod workspaces;
-
-/// Whoever may read the whole audit log.
-pub fn audit_context() -> plumbline_core::platform::access::Ctx {
-    audit::auditor(plumbline_core::platform::access::Scope::All)
-}

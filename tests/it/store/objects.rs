@@ -8,13 +8,12 @@ use plumbline_core::orchestration::sweeps;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
 use plumbline_runtime::Function;
+use plumbline_test_support::executors::{FakeExecutor, NO_CHANGES};
+use plumbline_test_support::plane::{ADMIN_EMAIL, TestPlane};
+use plumbline_test_support::queue::fake_launcher::FakeLauncher;
+use plumbline_test_support::store::state_client::{Backend, state};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use super::state_client::{Backend, state};
-use crate::executors::{FakeExecutor, NO_CHANGES};
-use crate::plane::{ADMIN_EMAIL, TestPlane};
-use crate::queue::fake_launcher::FakeLauncher;
-use crate::world::WorkspaceFixture;
 
 /// What the migration does to an installation that is in use.
 const UPGRADED: &str = "UPDATE installation SET default_retention_enabled = false";

@@ -5,11 +5,10 @@ use http::StatusCode;
 use plumbline_core::platform::db::{Connect, Db, PgMode, Query as _};
 use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::tasks::{FinishedOutcome, TaskClass, service};
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor};
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::store::state_client::{Backend, state};
 use serde_json::json;
-
-use super::state_client::{Backend, state};
-use crate::executors::{ADDS_ONE, FakeExecutor};
-use crate::plane::TestPlane;
 
 /// After this many executions Postgres has decided.
 const ROUNDS: usize = 12;

@@ -3,16 +3,12 @@
 use std::collections::BTreeSet;
 
 use plumbline_core::platform::db::{Connect, Db, PgMode, Query as _};
+use plumbline_test_support::again::run_through_pooler;
+use plumbline_test_support::pgbouncer::PgBouncer;
+use plumbline_test_support::plane::cluster_url;
 
-use crate::again::run_again;
-use crate::pgbouncer::PgBouncer;
-use crate::plane::{POOLER_PORT_VARIABLE, cluster_url};
-
-/// Tests whose planes go through the pooler: claims, fencing and leases, whole runs, state, audit, idempotency, sessions.
-const THROUGH: [&str; 10] = [
-    "api::auth::",
-    "api::runs::",
-    "api::workspaces::",
+/// Tests whose planes go through the pooler: claims, fencing and leases, state, audit and idempotency.
+const THROUGH: [&str; 7] = [
     "queue::fencing::",
     "queue::leases::",
     "queue::worker::",
@@ -24,14 +20,9 @@ const THROUGH: [&str; 10] = [
 /// Fewer than these would mean that a filter matches nothing any more.
 const TESTS_MIN: usize = 80;
 
-async fn start() -> Option<PgBouncer> {
-    let url = url::Url::parse(&cluster_url()).unwrap();
-    PgBouncer::start(url.port().unwrap(), url.password().unwrap()).await
-}
-
 #[tokio::test]
 async fn transactions_of_one_client_get_different_server_connections() {
-    let Some(pooler) = start().await else { return };
+    let Some(pooler) = PgBouncer::for_test_cluster().await else { return };
     let mut url = url::Url::parse(&cluster_url()).unwrap();
     url.set_port(Some(pooler.port)).unwrap();
     let connect = Connect { url: url.into(), pool_size: 8, mode: PgMode::Pooled };
@@ -54,7 +45,5 @@ async fn transactions_of_one_client_get_different_server_connections() {
 
 #[tokio::test]
 async fn the_tests_of_the_store_and_the_queue_pass_through_a_transaction_pooler() {
-    let Some(pooler) = start().await else { return };
-    let passed = run_again(&THROUGH, &[(POOLER_PORT_VARIABLE, &pooler.port.to_string())]).await;
-    assert!(passed >= TESTS_MIN, "{passed} tests: {}", pooler.log());
+    run_through_pooler(&THROUGH, TESTS_MIN).await;
 }

@@ -3,41 +3,29 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use plumbline_core::Deps;
-use plumbline_core::platform::access::Ctx;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::rekeys::{self, Rekey, RekeyStatus};
 use plumbline_core::platform::secrets::{Domain, Keyring, Place, key_id_of};
 use plumbline_runtime::Function;
+use plumbline_test_support::plane::{ROOT_KEY, TestPlane};
+use plumbline_test_support::polling::{INTERVAL, ensure, poll};
+use plumbline_test_support::store::rekeys::{NEXT_ROOT_KEY, PATIENCE, both, finish, progress, superadmin};
+use plumbline_test_support::world::WorkspaceFixture;
 use tokio::sync::Mutex;
 use uuid::Uuid;
 
 use super::function_program::FunctionProgram;
-use crate::plane::{ROOT_KEY, TestPlane};
-use crate::polling::{INTERVAL, ensure, poll};
-use crate::world::WorkspaceFixture;
 
 /// Values that `plant` did not make: the secret of access tokens, as somebody has signed in.
 const MORE: usize = 1;
-/// The root key after that of every plane.
-pub const NEXT_ROOT_KEY: &str = "the next root key for tests only, 32 characters or more";
 const SECRETS: usize = 10_000;
 const WRITERS: usize = 20;
 /// Of those, functions that were not deployed again yet and still seal with the old root key.
 const OLD_WRITERS: usize = 4;
-const PATIENCE: Duration = Duration::from_secs(240);
-
-/// Both root keys, the new one being the current.
-pub fn both() -> Arc<Keyring> {
-    Arc::new(Keyring::from_roots(NEXT_ROOT_KEY, &[ROOT_KEY]).unwrap())
-}
-
-fn superadmin() -> Ctx {
-    super::audit_context()
-}
 
 /// A plane whose functions have both root keys.
 async fn rotating() -> WorkspaceFixture {
@@ -53,27 +41,8 @@ async fn request(deps: &Deps) -> Rekey {
     made.await.unwrap()
 }
 
-async fn progress(deps: &Deps) -> Rekey {
-    rekeys::service::get(deps, &superadmin()).await.unwrap()
-}
-
 fn resealed(job: &Rekey) -> i64 {
     job.columns.iter().map(|column| column.resealed).sum()
-}
-
-/// Sweeps until the job has ended; the clock is moved past the last look.
-pub async fn finish(plane: &TestPlane) -> Rekey {
-    let reconciler = plane.as_function(Function::Reconciler);
-    let deadline = Instant::now() + PATIENCE;
-    loop {
-        rekeys::sweeps::reseal(&reconciler).await.unwrap();
-        let job = progress(&plane.deps).await;
-        if job.status != RekeyStatus::Running {
-            return job;
-        }
-        assert!(Instant::now() < deadline, "{job:?}");
-        plane.advance(Duration::from_secs(31)).await;
-    }
 }
 
 /// Where a value lives: one of the sealed columns.

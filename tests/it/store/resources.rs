@@ -8,13 +8,13 @@ use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::orchestration::dispatch;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
-use plumbline_core::platform::tasks::{self, FailedAttempt, TaskClass, TaskKind};
+use plumbline_core::platform::tasks::{self, FailedAttempt, TaskClass};
 use plumbline_core::state_backend::resources::{sweeps, tasks as index};
 use plumbline_runtime::Function;
+use plumbline_test_support::plane::slug;
+use plumbline_test_support::store::resources::bring_up_to_date;
+use plumbline_test_support::store::state_client::{Backend, insert_workspace, state};
 use serde_json::{Value, json};
-
-use super::state_client::{Backend, insert_workspace, state};
-use crate::plane::slug;
 
 const SECRET: &str = "hunter2-0c9f";
 
@@ -39,32 +39,6 @@ fn machines(serial: i64, lineage: &str, count: usize) -> String {
                          "key": { "value": SECRET, "type": "string", "sensitive": true } },
             "resources": resources, "check_results": null })
     .to_string()
-}
-
-/// Sweeps as the reconciler, then indexes as the worker, until nothing is left. Returns what the tasks found.
-pub async fn bring_up_to_date(backend: &Backend) -> Vec<Value> {
-    sweeps::enqueue_due(&backend.plane.as_function(Function::Reconciler)).await.unwrap();
-    index_queued(&backend.plane).await
-}
-
-/// Runs the queued index tasks, and returns their results.
-pub async fn index_queued(plane: &crate::plane::TestPlane) -> Vec<Value> {
-    let worker = plane.as_function(Function::Worker);
-    let mut found = Vec::new();
-    loop {
-        let claimed =
-            tasks::service::claim(&worker.db, TaskClass::Short, "worker", 5, &worker.limits).await.unwrap();
-        if claimed.is_empty() {
-            return found;
-        }
-        // A classification that an index requests stays claimed.
-        for task in claimed.iter().filter(|task| task.kind == TaskKind::StateIndex) {
-            let result = index::index(&worker, task).await.unwrap();
-            let conn = worker.db.conn().await.unwrap();
-            tasks::service::finish_together(&conn, &[(task, Some(&result))]).await.unwrap();
-            found.push(result);
-        }
-    }
 }
 
 async fn search(backend: &Backend, token: &str, query: &str) -> Vec<String> {
@@ -313,7 +287,7 @@ async fn a_search_counts_the_states_that_it_could_not_search() {
 
 #[tokio::test]
 async fn a_failed_apply_queues_the_indexing_without_a_sweep() {
-    let world = crate::world::WorkspaceFixture::new().await;
+    let world = plumbline_test_support::world::WorkspaceFixture::new().await;
 
     world.applying().await.1.fail("permanent", "quota exceeded").await;
 

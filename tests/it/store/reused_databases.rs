@@ -3,10 +3,9 @@
 use std::time::Duration;
 
 use plumbline_core::platform::db::Query as _;
-
-use crate::plane::TestPlane;
-use crate::plane::databases::Reusable;
-use crate::world::WorkspaceFixture;
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::plane::databases::Reusable;
+use plumbline_test_support::world::WorkspaceFixture;
 
 #[tokio::test]
 async fn rows_the_clock_and_session_settings_are_reset() {

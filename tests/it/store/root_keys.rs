@@ -4,9 +4,8 @@ use std::process::{Command, Output, Stdio};
 use std::time::Duration;
 
 use plumbline_runtime::Function;
-
-use crate::emulator::program;
-use crate::plane::ROOT_KEY;
+use plumbline_test_support::emulator::program;
+use plumbline_test_support::plane::ROOT_KEY;
 
 const DEADLINE: Duration = Duration::from_secs(30);
 const ROOT: &str = "CREDENTIAL_ENCRYPTION_KEY";

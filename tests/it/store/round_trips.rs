@@ -6,11 +6,10 @@ use plumbline_core::identity::sessions;
 use plumbline_core::platform::db::{Connect, Db, PgMode};
 use plumbline_core::state_backend::tfstates::LockInfo;
 use plumbline_core::state_backend::tfstates::service::{self, InlineWrite};
+use plumbline_test_support::plane::ADMIN_EMAIL;
+use plumbline_test_support::store::state_client::{Backend, lock_info, state};
 use plumbline_tests::wire::Wire;
 use serde_json::json;
-
-use super::state_client::{Backend, lock_info, state};
-use crate::plane::ADMIN_EMAIL;
 
 /// The budget of the design, the look-up of the caller included.
 const ROUND_TRIPS_MAX: usize = 3;

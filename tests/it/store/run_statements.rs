@@ -1,11 +1,10 @@
 //! How many statements creating a run and reporting its plan take, counted on the wire.
 
 use plumbline_core::platform::db::{Connect, Db, PgMode};
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
+use plumbline_test_support::world::WorkspaceFixture;
 use plumbline_tests::wire::Wire;
 use serde_json::{Value, json};
-
-use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
-use crate::world::WorkspaceFixture;
 
 /// The statements of the creation and of the plan's callbacks, and the run's status after them.
 async fn count(fields: Value, plan: &str, max_risk: Option<&str>) -> ([usize; 2], Value) {

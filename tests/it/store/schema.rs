@@ -3,8 +3,7 @@
 use plumbline_core::platform::db::testing::TestDatabase;
 use plumbline_core::platform::db::{Conn, PgMode, Query as _};
 use plumbline_emulator::schema::describe;
-
-use crate::plane::{TestPlane, cluster_url};
+use plumbline_test_support::plane::{TestPlane, cluster_url};
 
 #[tokio::test]
 async fn schema_sql_is_what_a_fresh_database_looks_like() {

@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::rekeys::SEALED_COLUMNS;
-
-use crate::plane::TestPlane;
+use plumbline_test_support::plane::TestPlane;
 
 /// Columns whose names say that they are sealed, in order.
 const NAMED_SEALED: &str = r"
@@ -41,7 +40,7 @@ fn every_sealed_field_in_the_sources_is_in_the_registry() {
     let known: BTreeSet<&str> = columns.filter(|column| *column != "sealed").collect();
     let mut found = BTreeSet::new();
     let folders = ["core/src", "core/crates/formats/src"];
-    for (_, text) in folders.into_iter().flat_map(crate::architecture::shipped_sources) {
+    for (_, text) in folders.into_iter().flat_map(plumbline_test_sources::shipped_sources) {
         let words = text.split(|c: char| !(c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_'));
         let sealed = words.filter(|word| word.ends_with("_sealed") || word.ends_with("_encrypted"));
         found.extend(sealed.filter(|word| !NO_VALUES.contains(word)).map(str::to_owned));

@@ -4,8 +4,7 @@ use std::time::Duration;
 
 use plumbline_core::identity::sessions::{self, Origin, SessionError};
 use plumbline_core::platform::db::Query as _;
-
-use crate::plane::{ADMIN_EMAIL, PASSWORD, TestPlane};
+use plumbline_test_support::plane::{ADMIN_EMAIL, PASSWORD, TestPlane};
 
 fn from(address: &str) -> Origin {
     Origin::new(Some(address), None)

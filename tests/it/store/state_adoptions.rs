@@ -2,48 +2,20 @@
 
 use std::io::Write as _;
 
+use easy_ext::ext;
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::plane::slug;
+use plumbline_test_support::store::state_adoptions::adoption;
+use plumbline_test_support::store::state_client::{Backend, insert_workspace, state};
 use serde_json::{Value, json};
-
-use super::state_client::{Backend, announce, insert_workspace, state};
-use crate::plane::slug;
 
 const S3: Option<&str> = Some("s3 (bucket=states, key=app.tfstate)");
 const EMPTY: &str = r#"{"version":4,"serial":1,"lineage":"empty","outputs":{},"resources":[]}"#;
 
-fn adoption(source: Option<&str>, body: &str) -> Value {
-    let said: Value = serde_json::from_str(body).unwrap();
-    let tfstate = announce(None, said["serial"].as_i64().unwrap(), said["lineage"].as_str().unwrap(), body);
-    json!({ "source": source, "tfstate": tfstate })
-}
-
+#[ext(StateAdoptionsExt)]
 impl Backend {
-    /// Begins, uploads and commits; returns the last response.
-    pub async fn adopt(&self, source: Option<&str>, body: &str) -> (StatusCode, Value) {
-        let adoption = adoption(source, body);
-        match self.begin_adoption(&adoption, body).await {
-            Ok(commit) => self.post(&commit, &adoption).await,
-            Err(response) => response,
-        }
-    }
-
-    /// Begins and uploads; returns the path of the commit, or the response if there is nothing to upload.
-    async fn begin_adoption(&self, adoption: &Value, body: &str) -> Result<String, (StatusCode, Value)> {
-        let path = format!("{}/adoptions", self.path());
-        let (status, begun) = self.post(&path, adoption).await;
-        let Some(url) = begun["upload"]["request"]["url"].as_str() else { return Err((status, begun)) };
-        let key = url.split('?').next().unwrap().split("/blobs/").nth(1).unwrap();
-        self.plane.deps.blobs.put(key, body.to_owned().into(), "application/json").await.unwrap();
-        Ok(format!("{path}/{}/commit", begun["upload"]["upload_id"].as_str().unwrap()))
-    }
-
-    async fn post(&self, path: &str, body: &Value) -> (StatusCode, Value) {
-        let (status, _, body) = self.plane.call("POST", path, self.token.as_str(), body.clone()).await;
-        (status, body)
-    }
-
     async fn effect(&self, source: Option<&str>, body: &str) -> Value {
         let (status, answer) = self.adopt(source, body).await;
         assert_eq!(status, StatusCode::OK, "{answer}");

@@ -5,9 +5,8 @@ use plumbline_core::formats::protocol::RunPhase;
 use plumbline_core::state_backend::tfstates::LockInfo;
 use plumbline_core::state_backend::tfstates::service::{self, StateActor};
 use plumbline_runtime::Function;
+use plumbline_test_support::store::state_client::{Backend, lock_info};
 use serde_json::Value;
-
-use super::state_client::{Backend, lock_info};
 
 #[tokio::test]
 async fn whoever_meets_the_lock_of_a_run_is_told_which_run_holds_it_and_where_to_look() {

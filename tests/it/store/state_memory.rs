@@ -15,12 +15,11 @@ use plumbline_core::platform::ports::BlobStore as _;
 use plumbline_core::platform::secrets::Keyring;
 use plumbline_runtime::Function;
 use plumbline_s3::{Keys, S3Store};
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::store::object_stores;
+use plumbline_test_support::store::state_client::{Backend, state};
 use serde_json::{Value, json};
 use tokio::sync::{Mutex, mpsc};
-
-use super::object_stores;
-use super::state_client::{Backend, state};
-use crate::plane::TestPlane;
 
 const PATIENCE: Duration = Duration::from_secs(180);
 const STATE_BYTES: usize = 120 << 20;
@@ -194,7 +193,7 @@ async fn a_state_of_120_megabytes_is_compared_rolled_back_and_indexed_in_80_mega
     plumbline_http::install_tls_provider();
     let scratch = tempfile::tempdir().unwrap();
     std::fs::create_dir(scratch.path().join("plumbline")).unwrap();
-    let store_url = object_stores::serve_s3s(scratch.path().to_owned()).await;
+    let store_url = object_stores::s3::serve_s3s(scratch.path().to_owned()).await;
     let blobs = S3Store::with_keys(&Keys {
         endpoint: store_url.clone(),
         region: "us-east-1".into(),

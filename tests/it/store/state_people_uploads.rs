@@ -7,11 +7,12 @@ use plumbline_core::platform::db::Query as _;
 use plumbline_core::state_backend::tfstates::LockInfo;
 use plumbline_core::state_backend::tfstates::service;
 use plumbline_runtime::Function;
+use plumbline_test_support::plane::{TestPlane, slug};
+use plumbline_test_support::store::object_stores::{self, Store};
+use plumbline_test_support::store::state_client::{
+    self, Backend, insert_workspace, lock_info, send_signed, state,
+};
 use serde_json::{Value, json};
-
-use super::object_stores::{self, Store};
-use super::state_client::{self, Backend, insert_workspace, lock_info, send_signed, state};
-use crate::plane::{TestPlane, slug};
 
 struct UserUploadFixture {
     backend: Backend,
@@ -22,7 +23,7 @@ type Answer = (StatusCode, HeaderMap, Value);
 
 impl UserUploadFixture {
     async fn new() -> Self {
-        let store = object_stores::s3s_fs().await;
+        let store = object_stores::s3::s3s_fs().await;
         let mut plane = TestPlane::start().await;
         plane.deps.blobs = store.blobs.clone();
         Self { backend: Backend::on(plane).await, store }

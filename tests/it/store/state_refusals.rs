@@ -12,9 +12,10 @@ use plumbline_core::platform::db::Query as _;
 use plumbline_core::state_backend::tfstates::service::{self, StateActor};
 use plumbline_core::state_backend::tfstates::{LockInfo, StateError};
 use plumbline_runtime::Function;
+use plumbline_test_support::store::state_client::{
+    Backend, basic, insert_workspace, lock_info, md5_of, state,
+};
 use serde_json::Value;
-
-use super::state_client::{Backend, basic, insert_workspace, lock_info, md5_of, state};
 
 fn json_of(body: &[u8]) -> Value {
     serde_json::from_slice(body).unwrap_or(Value::Null)

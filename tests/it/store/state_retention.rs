@@ -13,12 +13,11 @@ use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::ports::BlobError;
 use plumbline_core::state_backend::tfstates::service;
 use plumbline_runtime::Function;
+use plumbline_test_support::plane::slug;
+use plumbline_test_support::store::hooked_store::{Before, Hooked};
+use plumbline_test_support::store::state_client::{Backend, state};
 use serde_json::{Value, json};
 use uuid::Uuid;
-
-use super::hooked_store::{Before, Hooked};
-use super::state_client::{Backend, state};
-use crate::plane::slug;
 
 const DAY: Duration = Duration::from_secs(86_400);
 

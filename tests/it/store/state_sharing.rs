@@ -4,13 +4,12 @@ use std::time::Duration;
 
 use http::{Request, StatusCode};
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
+use plumbline_test_support::plane::slug;
+use plumbline_test_support::store::resources::bring_up_to_date;
+use plumbline_test_support::store::state_client::{self, Backend, lock_info, state};
+use plumbline_test_support::world::{WorkspaceFixture, post};
 use serde_json::{Value, json};
-
-use super::resources::bring_up_to_date;
-use super::state_client::{self, Backend, lock_info, state};
-use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
-use crate::plane::slug;
-use crate::world::{WorkspaceFixture, post};
 
 /// A producer with a state, and an attempt of a run of another workspace.
 struct Sharing {

@@ -15,10 +15,9 @@ use plumbline_core::platform::ports::{BlobError, BlobHead, BlobStore, PartWriter
 use plumbline_core::state_backend::tfstates::service::{self, StateActor, StateBody};
 use plumbline_core::state_backend::tfstates::{LockInfo, StateError};
 use plumbline_runtime::Function;
-
-use super::object_stores::{self, Store};
-use super::state_client::{self, Backend, lock_info, send_signed, state};
-use crate::plane::TestPlane;
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::store::object_stores::{self, Store};
+use plumbline_test_support::store::state_client::{self, Backend, lock_info, send_signed, state};
 
 /// A plane over an S3 store that signed URLs reach, and an apply that holds the lock.
 struct RunUploadFixture {
@@ -29,7 +28,7 @@ struct RunUploadFixture {
 
 impl RunUploadFixture {
     async fn new() -> Self {
-        let store = object_stores::s3s_fs().await;
+        let store = object_stores::s3::s3s_fs().await;
         let mut plane = TestPlane::start().await;
         plane.deps.blobs = store.blobs.clone();
         let backend = Backend::on(plane).await;

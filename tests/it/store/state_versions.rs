@@ -1,16 +1,16 @@
 //! The order of versions.
 
+use std::sync::Arc;
+
 use async_trait::async_trait;
 use bytes::Bytes;
 use http::StatusCode;
 use plumbline_core::platform::ports::BlobError;
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::store::hooked_store::{Before, Hooked};
+use plumbline_test_support::store::state_client::{Backend, state};
 use serde_json::json;
-use std::sync::Arc;
 use tokio::sync::Notify;
-
-use super::hooked_store::{Before, Hooked};
-use super::state_client::{Backend, state};
-use crate::plane::TestPlane;
 
 const SLOW: &str = "slow";
 

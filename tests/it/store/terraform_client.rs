@@ -4,9 +4,9 @@ use std::path::Path;
 use std::process::{Output, Stdio};
 
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::store::state_client::Backend;
+use plumbline_test_support::store::terraform_client::{APPLY, is_there};
 use tokio::process::Command;
-
-use super::state_client::Backend;
 
 const MODULE: &str = r#"
 terraform {
@@ -21,17 +21,6 @@ pub(super) struct Terraform {
     pub(super) backend: Backend,
     address: String,
     directory: tempfile::TempDir,
-}
-
-/// Whether there is a terraform; if not, it is said why a test does nothing.
-pub async fn is_there() -> bool {
-    let found =
-        Command::new("terraform").arg("version").stdout(Stdio::null()).stderr(Stdio::null()).status().await;
-    let is_there = found.is_ok_and(|status| status.success());
-    if !is_there {
-        eprintln!("SKIP: terraform was not found on the PATH");
-    }
-    is_there
 }
 
 impl Terraform {
@@ -85,8 +74,6 @@ impl Terraform {
 fn text(output: &Output) -> String {
     format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
 }
-
-pub const APPLY: [&str; 4] = ["apply", "-auto-approve", "-input=false", "-no-color"];
 
 #[tokio::test]
 async fn terraform_inits_plans_applies_and_finds_nothing_more_to_do() {

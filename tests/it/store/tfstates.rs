@@ -11,10 +11,9 @@ use plumbline_core::platform::db::Query as _;
 use plumbline_core::state_backend::tfstates::service::{self, InlineWrite, StateActor};
 use plumbline_core::state_backend::tfstates::{LockInfo, StateError};
 use plumbline_runtime::Function;
+use plumbline_test_support::plane::slug;
+use plumbline_test_support::store::state_client::{Backend, lock_info, md5_of, state};
 use serde_json::{Value, json};
-
-use super::state_client::{Backend, lock_info, md5_of, state};
-use crate::plane::slug;
 
 fn json_of(body: &[u8]) -> Value {
     serde_json::from_slice(body).unwrap_or(Value::Null)

@@ -8,10 +8,9 @@ use std::time::Duration;
 use plumbline_core::platform::db::{Conn, Connect, Db, DbError, PgMode, Query as _};
 use plumbline_emulator::postgres::{Cluster, Settings};
 use plumbline_runtime::{Environment, deps_from};
-
-use crate::certificates::{authority, certificate};
-use crate::plane::{ROOT_KEY, cluster_url};
-use crate::polling::{INTERVAL, ensure, poll};
+use plumbline_test_support::certificates::{authority, certificate};
+use plumbline_test_support::plane::{ROOT_KEY, cluster_url};
+use plumbline_test_support::polling::{INTERVAL, ensure, poll};
 
 const PASSWORD: &str = "for-tests-only";
 

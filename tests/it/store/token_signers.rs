@@ -6,12 +6,11 @@ use jsonwebtoken::{Algorithm, DecodingKey, Validation};
 use plumbline_core::platform::ports::{SignerError, TokenSigner};
 use plumbline_core::targets::issuer_keys::{LocalTokenSigner, RsaPublicKey};
 use plumbline_kms::KmsTokenSigner;
+use plumbline_test_support::certificates::rsa_key;
+use plumbline_test_support::server_process::ServerProcess;
+use plumbline_test_support::store::fake_kms::{FakeKms, REGION, credentials, moto_key};
 use rsa::pkcs8::EncodePrivateKey as _;
 use serde_json::{Value, json};
-
-use super::fake_kms::{FakeKms, REGION, credentials, moto_key};
-use crate::certificates::rsa_key;
-use crate::server_process::ServerProcess;
 
 /// An RSA key of 1,024 bits.
 const SHORT: &str = "MIGfMA0GCSqGSIb3DQEBAQUAA4GNADCBiQKBgQDjvNaaYgWv8JrMDG+Bl56YWNwem1l0/JPmMpof/TPDeJZVnR8Gmb+e3zigMD3l\
@@ -122,6 +121,12 @@ async fn a_kms_whose_key_is_unfit_or_that_is_away_signs_no_token() {
     kms.answer(None);
     assert!(signer.public_key().await.is_ok(), "a failure is not kept");
     // The key of the checkpoints is none for tokens.
-    let other = KmsTokenSigner::new(super::fake_kms::KEY, REGION, Some(&kms.url), credentials()).unwrap();
+    let other = KmsTokenSigner::new(
+        plumbline_test_support::store::fake_kms::KEY,
+        REGION,
+        Some(&kms.url),
+        credentials(),
+    )
+    .unwrap();
     assert!(matches!(other.public_key().await, Err(SignerError::Refused(_))));
 }

@@ -5,9 +5,8 @@ use plumbline_core::formats::ids::{BusinessUnitId, SessionId, StateVersionId, Us
 use plumbline_core::platform::access::{Actor, Credential, Ctx, Role, Scope};
 use plumbline_core::platform::db::{Query as _, Tx};
 use plumbline_core::targets::workspaces::{self, NewWorkspace, WorkspaceError, deletion};
+use plumbline_test_support::plane::TestPlane;
 use serde_json::json;
-
-use crate::plane::TestPlane;
 
 fn admin_of(unit: BusinessUnitId) -> Ctx {
     Ctx {

@@ -2,10 +2,11 @@
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
+use plumbline_test_support::cli::server::ran;
+use plumbline_test_support::polling::eventually;
+use plumbline_test_support::store::terraform_client::APPLY;
 
-use super::stage::{APPLY, MODULE, TfCommandFixture};
-use crate::cli::server::ran;
-use crate::polling::eventually;
+use super::stage::{MODULE, TfCommandFixture};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn terraform_inits_plans_applies_and_shows_through_plumb_and_nothing_is_left_behind() {
@@ -126,7 +127,8 @@ async fn an_interrupt_reaches_terraform_once_and_its_state_is_kept_before_plumb_
     assert_eq!(stage.overrides().len(), 0, "provisioners see only the user's files");
     kill(Pid::from_raw(child.id().unwrap().try_into().unwrap()), Signal::SIGINT).unwrap();
     // Only the interrupt ends the provisioner: if the test released it too, the two would race.
-    let output = tokio::time::timeout(crate::polling::TIMEOUT, child.wait_with_output()).await;
+    let output =
+        tokio::time::timeout(plumbline_test_support::polling::TIMEOUT, child.wait_with_output()).await;
     let ended = ran(output.expect("the interrupt ends the apply").unwrap());
     assert_eq!(ended.code, 1, "{ended:?}");
     assert!(format!("{}{}", ended.stdout, ended.stderr).contains("nterrupt"), "{ended:?}");
@@ -147,8 +149,9 @@ async fn the_session_is_renewed_while_a_long_apply_runs() {
         command
     };
     let password = stage.config.path().join("password");
-    std::fs::write(&password, crate::plane::PASSWORD).unwrap();
-    let mut login = person(&["login", "--email", crate::plane::ADMIN_EMAIL, "--password-stdin"]);
+    std::fs::write(&password, plumbline_test_support::plane::PASSWORD).unwrap();
+    let mut login =
+        person(&["login", "--email", plumbline_test_support::plane::ADMIN_EMAIL, "--password-stdin"]);
     let login = ran(login.stdin(std::fs::File::open(&password).unwrap()).output().await.unwrap());
     assert_eq!(login.code, 0, "{login:?}");
     let init = ran(person(&["tf", "--", "init", "-input=false"]).output().await.unwrap());

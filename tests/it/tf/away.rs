@@ -4,12 +4,13 @@ use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
+use plumbline_test_support::cli::server::{Ran, ran};
+use plumbline_test_support::executor::world::PATIENCE;
+use plumbline_test_support::polling::{eventually, poll};
+use plumbline_test_support::store::terraform_client::APPLY;
 use tokio::process::Child;
 
-use super::stage::{APPLY, TfCommandFixture};
-use crate::cli::server::{Ran, ran};
-use crate::executor::world::PATIENCE;
-use crate::polling::{eventually, poll};
+use super::stage::TfCommandFixture;
 
 /// Waits for the test in the middle of an apply.
 const HELD: &str = r#"

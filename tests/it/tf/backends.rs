@@ -2,8 +2,9 @@
 
 use std::process::Stdio;
 
+use plumbline_test_support::cli::server::{FakeServer, Plumb, Reply, ran};
+
 use super::stage::{MODULE, TfCommandFixture};
-use crate::cli::server::{FakeServer, Plumb, Reply, ran};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_printed_block_and_the_printed_exports_lead_a_stock_terraform_to_the_state() {

@@ -1,10 +1,11 @@
 //! A viewer whose grant reads the state.
 
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::cli::server::ran;
+use plumbline_test_support::store::terraform_client::APPLY;
 use serde_json::json;
 
-use super::stage::{APPLY, MODULE, TfCommandFixture};
-use crate::cli::server::ran;
+use super::stage::{MODULE, TfCommandFixture};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn with_read_state_a_local_plan_works_without_the_lock_and_an_apply_does_not_start() {

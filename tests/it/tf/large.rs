@@ -3,8 +3,10 @@
 use std::path::Path;
 use std::time::Duration;
 
-use super::stage::{APPLY, TfCommandFixture};
-use crate::cli::server::ran;
+use plumbline_test_support::cli::server::ran;
+use plumbline_test_support::store::terraform_client::APPLY;
+
+use super::stage::TfCommandFixture;
 
 /// What one process may have in memory, whatever the state's size.
 const PEAK_BYTES_MAX: u64 = 64 << 20;
@@ -26,7 +28,10 @@ resource "terraform_data" "big" {{
 }
 
 /// Runs a call of `plumb` and gives its exit code, what it said, and the most memory that it ever had.
-async fn watched(stage: &TfCommandFixture, arguments: &[&str]) -> (crate::cli::server::Ran, u64) {
+async fn watched(
+    stage: &TfCommandFixture,
+    arguments: &[&str],
+) -> (plumbline_test_support::cli::server::Ran, u64) {
     let child = stage.plumb(arguments).spawn().unwrap();
     let status = format!("/proc/{}/status", child.id().unwrap());
     let ended = child.wait_with_output();

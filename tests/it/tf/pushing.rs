@@ -1,7 +1,8 @@
 //! `plumb state push`, `history`, `rm-lock`.
 
+use plumbline_test_support::store::state_client::state;
+
 use super::stage::{MODULE, TfCommandFixture};
-use crate::store::state_client::state;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_file_that_is_no_state_is_refused_before_anything_is_sent() {
@@ -107,7 +108,7 @@ async fn a_state_saved_on_windows_is_stored_as_plain_utf8() {
     let plain =
         include_str!("../../fixtures/cases/files/saved/state-bom.json").replace(['\u{feff}', '\r'], "");
     for (name, message) in [("state-utf16.json", "Pushed serial 3"), ("state-bom.json", "already")] {
-        let file = format!("{}/fixtures/cases/files/saved/{name}", env!("CARGO_MANIFEST_DIR"));
+        let file = format!("{}/../fixtures/cases/files/saved/{name}", env!("CARGO_MANIFEST_DIR"));
         let pushed = stage.run(&["state", "push", &workspace, &file, "--yes"]).await;
         assert!(pushed.code == 0 && pushed.stdout.contains(message), "{pushed:?}");
         assert_eq!(stage.backend.read().await.2, plain);

@@ -9,15 +9,13 @@ use axum::Router;
 use axum::extract::{Request, State};
 use axum::response::{IntoResponse as _, Response};
 use http::StatusCode;
+use plumbline_test_support::cli::server::{Ran, ran};
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::store::object_stores::{self, Store};
+use plumbline_test_support::store::state_client::Backend;
+use plumbline_test_support::store::terraform_client::is_there;
 use serde_json::Value;
 use tokio::process::Command;
-
-use crate::cli::server::{Ran, ran};
-use crate::plane::TestPlane;
-use crate::store::object_stores::{self, Store};
-use crate::store::state_client::Backend;
-pub use crate::store::terraform_client::APPLY;
-use crate::store::terraform_client::is_there;
 
 pub const MODULE: &str = r#"
 variable "value" { default = "one" }
@@ -47,7 +45,7 @@ impl TfCommandFixture {
         if !is_there().await {
             return None;
         }
-        let store = object_stores::s3s_fs().await;
+        let store = object_stores::s3::s3s_fs().await;
         let mut plane = TestPlane::start().await;
         plane.deps.blobs = store.blobs.clone();
         let backend = Arc::new(Backend::on(plane).await);

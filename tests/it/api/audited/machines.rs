@@ -5,17 +5,19 @@ use plumbline_core::delivery::gates::{GateKind, GateMode, conclude};
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::formats::protocol::{ArtifactKind, VERSION};
+use plumbline_test_support::api::cloud_accounts;
+use plumbline_test_support::executors::{
+    FakeExecutor, claim_and_prepare, external_report, external_tfstate, nonce,
+};
+use plumbline_test_support::instances::seeds;
+use plumbline_test_support::instances::workload_identity::eks_cluster;
+use plumbline_test_support::keyless_scans::queue_scans;
+use plumbline_test_support::store::state_client::{lock_info, state};
 use plumbline_tfstate::{ADOPTION_FILE, ADOPTIONS, Call, METHODS, UPLOADS};
 use serde_json::{Value, json};
 
-use super::super::cloud_accounts;
 use super::requests::Request;
 use super::stage::{AuditFixture, Unit, text};
-use crate::executors::{FakeExecutor, claim_and_prepare, external_report, external_tfstate, nonce};
-use crate::instances::seeds;
-use crate::instances::workload_identity::eks_cluster;
-use crate::keyless_scans::queue_scans;
-use crate::store::state_client::{lock_info, state};
 
 const LOCK: &str = "l-1";
 
@@ -127,7 +129,8 @@ pub(super) async fn executor_request(stage: &AuditFixture, method: &str, path: &
     }
     if below.starts_with("agents") {
         let pool = stage.made(unit, "POST", "pools", json!({ "name": "lab" })).await;
-        let agent = crate::fake_agent::FakeAgent::register(stage.plane(), &pool["token"], 1).await;
+        let agent =
+            plumbline_test_support::fake_agent::FakeAgent::register(stage.plane(), &pool["token"], 1).await;
         let (token, body) = match below {
             "agents" => (pool["token"]["secret"].as_str().unwrap().to_owned(), json!(agent.description)),
             _ => (agent.secret, json!({ "agent": agent.description, "executors": [] })),
@@ -167,7 +170,7 @@ pub(super) async fn executor_request(stage: &AuditFixture, method: &str, path: &
         return instance(stage, unit, report).await;
     }
     if below == "warm/poll" {
-        let token = Some(crate::queue::warm::launch_one(stage.plane()).await.ticket);
+        let token = Some(plumbline_test_support::queue::warm::launch_one(stage.plane()).await.ticket);
         let (method, path) = (method.into(), path.into());
         return Request { method, path, unit: unit.clone(), user: None, token, body: None };
     }
@@ -270,13 +273,16 @@ async fn instance(stage: &AuditFixture, unit: &Unit, report: &str) -> Request {
     let token = loop {
         let (task, launch) = claim_and_prepare(stage.plane()).await.expect("a task is due");
         if task.subject_id.to_string() == id {
-            let (_, bundle) = crate::executors::trade(stage.plane(), &launch.ticket, &nonce(1)).await;
+            let (_, bundle) =
+                plumbline_test_support::executors::trade(stage.plane(), &launch.ticket, &nonce(1)).await;
             break text(&bundle["token"]);
         }
     };
     if report == "identity-token" {
         // The entry goes to the unit that owns the cluster.
-        stage.made(unit, "POST", "aws-accounts", crate::api::issuer_keys::trusting_aws()).await;
+        stage
+            .made(unit, "POST", "aws-accounts", plumbline_test_support::api::issuer_keys::trusting_aws())
+            .await;
         let cluster = stage.id(unit, "clusters", eks_cluster()).await;
         stage.execute(&format!("UPDATE instances SET cluster_id = '{cluster}' WHERE id = '{id}'")).await;
     }
@@ -301,7 +307,8 @@ async fn next_token(stage: &AuditFixture, unit: &Unit) -> String {
     loop {
         let (task, launch) = claim_and_prepare(stage.plane()).await.expect("a task is due");
         if task.business_unit_id == unit.id {
-            let (_, bundle) = crate::executors::trade(stage.plane(), &launch.ticket, &nonce(1)).await;
+            let (_, bundle) =
+                plumbline_test_support::executors::trade(stage.plane(), &launch.ticket, &nonce(1)).await;
             return text(&bundle["token"]);
         }
     }
@@ -321,7 +328,7 @@ async fn self_test(stage: &AuditFixture, unit: &Unit) -> Request {
 
 /// A request of an executor that scans an OIDC account.
 async fn inventory(stage: &AuditFixture, unit: &Unit, route: &str) -> Request {
-    stage.made(unit, "POST", "aws-accounts", crate::api::issuer_keys::trusting_aws()).await;
+    stage.made(unit, "POST", "aws-accounts", plumbline_test_support::api::issuer_keys::trusting_aws()).await;
     stage.made(unit, "POST", "inventory/scans", json!({})).await;
     queue_scans(stage.plane(), unit.id, 1).await;
     let token = next_token(stage, unit).await;

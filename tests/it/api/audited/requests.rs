@@ -1,21 +1,21 @@
 //! How each route of the API succeeds.
 
 use plumbline_core::formats::notices::Notice;
+use plumbline_test_support::api::auto_apply::auto_apply_rule;
+use plumbline_test_support::api::cloud_accounts::{KINDS, Kind};
+use plumbline_test_support::api::gates::{approval_rule, fail_scan, waiver};
+use plumbline_test_support::api::runs::uploads;
+use plumbline_test_support::api::schedules::schedule;
+use plumbline_test_support::instances::seeds;
+use plumbline_test_support::plane::PASSWORD;
 use serde_json::{Value, json};
 
-use super::super::auto_apply::auto_apply_rule;
-use super::super::cloud_accounts::{KINDS, Kind};
-use super::super::gates::{approval_rule, fail_scan, waiver};
 use super::super::integrations::everything;
 use super::super::inventory_rows::{self, ignore_rule};
-use super::super::runs::uploads;
-use super::super::schedules::schedule;
 use super::super::shell::Route;
 use super::super::tenants::path_with;
 use super::super::terraform_logins;
 use super::stage::{AuditFixture, Person, Unit, text};
-use crate::instances::seeds;
-use crate::plane::PASSWORD;
 
 const FIRST: &str = "only for the first time";
 const OWN: &str = "chosen by the person";
@@ -164,7 +164,7 @@ async fn sign_in(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) ->
         }
         "auth/token" => request.unsigned().with(credentials),
         "me/password" => request.with(json!({ "current_password": PASSWORD, "new_password": OWN })),
-        "terraform-logins" => request.with(terraform_logins::consent()),
+        "terraform-logins" => request.with(plumbline_test_support::api::terraform_logins::consent()),
         "terraform-logins/{id}" => {
             let (id, _) = terraform_logins::log_in(stage.plane(), &member.token).await;
             Request::of(&member, unit, method, &format!("terraform-logins/{id}"))

@@ -9,16 +9,16 @@ use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::tasks::{self, FailedAttempt, TaskClass};
 use plumbline_runtime::Function;
+use plumbline_test_support::api::cloud_accounts::ACCOUNT;
+use plumbline_test_support::api::issuer_keys::trusting_aws;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES, plan_file};
+use plumbline_test_support::idp::Idp;
+use plumbline_test_support::plane::{ADMIN_EMAIL, TestPlane};
+use plumbline_test_support::store::state_client::{Backend, insert_workspace, state};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::super::cloud_accounts::ACCOUNT;
-use super::super::issuer_keys::trusting_aws;
 use super::super::tenants::Foreign;
-use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES, plan_file};
-use crate::idp::Idp;
-use crate::plane::{ADMIN_EMAIL, TestPlane};
-use crate::store::state_client::{Backend, insert_workspace, state};
 
 /// A person and their token.
 #[derive(Clone)]

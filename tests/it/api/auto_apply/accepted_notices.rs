@@ -2,10 +2,10 @@
 
 use http::{Method, StatusCode};
 use plumbline_core::formats::notices::{Notice, Notices};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
 use super::{covered, decision, send, start};
-use crate::world::WorkspaceFixture;
 
 const NOTICES: &str = "accepted-notices";
 const CODE: &str = "ignored_setting";

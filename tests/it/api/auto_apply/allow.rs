@@ -4,11 +4,12 @@ use http::{Method, StatusCode};
 use plumbline_core::delivery::gates::{GateKind, conclude};
 use plumbline_core::delivery::runs::summarise;
 use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_test_support::api::auto_apply::auto_apply_rule;
+use plumbline_test_support::executors::{ADDS_ONE, plan_file};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
-use super::{RULES, auto_apply_rule, covered, outcome, send, start, with};
-use crate::executors::{ADDS_ONE, plan_file};
-use crate::world::WorkspaceFixture;
+use super::{RULES, covered, outcome, send, start, with};
 
 /// The decision about a plan with these effects.
 async fn decide(world: &WorkspaceFixture, effects: &Value) -> String {

@@ -1,11 +1,11 @@
 //! A rule leaves a plan to a user if it may undo what a user applied, or repeat what a user rejected.
 
 use http::StatusCode;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
 use super::{covered, send, start};
-use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
-use crate::world::WorkspaceFixture;
 
 fn one_off() -> Value {
     json!({ "variables": [{ "key": "size", "value": "77", "is_secret": false }] })

@@ -1,13 +1,15 @@
 //! What a phase of a run gets of its workspace's accounts, and what is left behind of it.
 
+use easy_ext::ext;
 use http::StatusCode;
 use plumbline_core::formats::protocol::RunPhase;
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor, claim_and_prepare, nonce, trade};
 use serde_json::{Value, json};
 
 use super::*;
-use crate::executors::{ADDS_ONE, FakeExecutor, claim_and_prepare, nonce, trade};
 
+#[ext(BundlesExt)]
 impl Desk {
     async fn trigger(&self, workspace: &Value, command: &str) -> String {
         let body = json!({"workspace_id": workspace["id"], "command": command});

@@ -4,10 +4,10 @@ use http::{StatusCode, header};
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::secrets::{Domain, Place};
+use plumbline_test_support::plane::slug;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::plane::slug;
 
 #[tokio::test]
 async fn an_account_is_registered_read_masked_edited_and_forgotten_and_each_is_recorded() {

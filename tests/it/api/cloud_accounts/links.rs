@@ -2,10 +2,10 @@
 
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::plane::slug;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::plane::slug;
 
 fn value_of(kind: &Kind, account: &Value) -> Value {
     account[kind.linked_by].clone()

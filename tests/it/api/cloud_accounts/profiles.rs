@@ -1,10 +1,9 @@
 //! Further AWS accounts of a workspace, as named profiles.
 
 use http::StatusCode;
+use plumbline_test_support::api::cloud_accounts::{ACCOUNT, Desk, MARK, aws};
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor, nonce, trade};
 use serde_json::{Value, json};
-
-use super::{ACCOUNT, Desk, MARK, aws};
-use crate::executors::{ADDS_ONE, FakeExecutor, nonce, trade};
 
 const DNS: &str = "222222222222";
 

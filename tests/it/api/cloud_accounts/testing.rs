@@ -1,14 +1,15 @@
 //! Trying the credentials of an AWS account: a short task, done by the real `outbound` against a small STS.
 
+use easy_ext::ext;
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::tasks::{self, FailedAttempt, TaskClass};
 use plumbline_runtime::Function;
+use plumbline_test_support::fake_sts::{Canned, FakeSts, Principal};
+use plumbline_test_support::plane::TestPlane;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::fake_sts::{Canned, FakeSts, Principal};
-use crate::plane::TestPlane;
 
 const USER: &str = "arn:aws:iam::123456789012:user/plumbline";
 
@@ -26,6 +27,7 @@ fn of(user: &Principal) -> Value {
     new
 }
 
+#[ext(TestingExt)]
 impl Desk {
     /// Asks for a test of the account, and lets `outbound` do it.
     async fn test(&self, account: &Value) -> Result<Value, FailedAttempt> {

@@ -2,17 +2,18 @@
 
 use std::time::Duration;
 
+use easy_ext::ext;
 use http::StatusCode;
 use plumbline_core::formats::plans::RiskClass;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::api::gates::approval_rule;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
+use plumbline_test_support::plane::slug;
+use plumbline_test_support::world::{WorkspaceFixture, post};
 use serde_json::{Value, json};
 
-use super::approval_rule;
-use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
-use crate::plane::slug;
-use crate::world::{WorkspaceFixture, post};
-
+#[ext(ApprovalsExt)]
 impl WorkspaceFixture {
     async fn rule(&self, rule: Value) -> String {
         let (status, made) = self.post("approval-rules", rule).await;

@@ -2,11 +2,12 @@
 
 use http::StatusCode;
 use plumbline_core::delivery::gates::{Finding, GateKind, GateMode, Severity, exempt};
+use plumbline_test_support::api::gates::{fail_scan, finding};
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::json;
 
-use super::{fail_scan, finding, plan};
-use crate::executors::FakeExecutor;
-use crate::world::WorkspaceFixture;
+use super::{GatesExt as _, plan};
 
 /// Plans code that has the finding, applying the bundle's baseline as an executor does. Returns the run's status.
 async fn status_with_finding(world: &WorkspaceFixture, workspace: &str) -> String {

@@ -3,11 +3,12 @@
 use http::StatusCode;
 use plumbline_core::delivery::gates::{GateKind, GateMode, Severity};
 use plumbline_core::delivery::runs::{notices, summarise};
+use plumbline_test_support::api::gates::finding;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::json;
 
-use super::{finding, plan, saying};
-use crate::executors::{ADDS_ONE, FakeExecutor};
-use crate::world::WorkspaceFixture;
+use super::{GatesExt as _, plan, saying};
 
 const EMPTY: &str = r#"{"format_version":"1.2","resource_changes":[]}"#;
 

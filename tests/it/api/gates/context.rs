@@ -2,10 +2,11 @@
 
 use http::StatusCode;
 use plumbline_core::delivery::gates::{GateKind, GateMode};
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
-use crate::executors::{ADDS_ONE, FakeExecutor};
-use crate::world::WorkspaceFixture;
+use super::GatesExt as _;
 
 const ECHO: &str = "package main
 deny contains input.plumbline.context.workspace.name if input.resource_changes";

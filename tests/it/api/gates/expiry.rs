@@ -8,12 +8,13 @@ use plumbline_core::delivery::runs::retention;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
 use plumbline_runtime::Function;
+use plumbline_test_support::api::gates::finding;
+use plumbline_test_support::executors::{FakeExecutor, NO_CHANGES};
+use plumbline_test_support::plane::{ADMIN_EMAIL, slug};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
-use super::{finding, plan};
-use crate::executors::{FakeExecutor, NO_CHANGES};
-use crate::plane::{ADMIN_EMAIL, slug};
-use crate::world::WorkspaceFixture;
+use super::{GatesExt as _, plan};
 
 async fn unchanged(world: &WorkspaceFixture, command: &str) -> String {
     let run = world.trigger(command).await;

@@ -6,56 +6,23 @@ mod caveats;
 mod context;
 mod expiry;
 mod requests;
-mod scan_options;
+pub(super) mod scan_options;
 mod scan_results;
 mod selected_rules;
 mod team_rules;
 
-use http::{Method, StatusCode};
+use easy_ext::ext;
+use http::StatusCode;
 use plumbline_core::delivery::gates::{Finding, GateKind, GateMode, GateReport, Severity, conclude};
 use plumbline_core::formats::protocol::Bundle;
 use plumbline_core::platform::access::Role;
-use serde_json::{Value, json};
+use plumbline_test_support::api::gates::{finding, stop_at, waiver};
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor};
+use plumbline_test_support::plane::slug;
+use plumbline_test_support::world::{WorkspaceFixture, post};
+use serde_json::json;
 
-use crate::executors::{ADDS_ONE, FakeExecutor};
-use crate::plane::slug;
-use crate::world::{WorkspaceFixture, post};
-
-/// A waiver that can be made.
-pub(crate) fn waiver(rule: &str) -> Value {
-    json!({ "gate": "scan", "rule": rule, "reason": "until the migration", "days": 30 })
-}
-
-/// A rule that wants two people.
-pub(crate) fn approval_rule(name: &str) -> Value {
-    json!({ "name": name, "risk_min": "no_op", "approvers_min": 2 })
-}
-
-/// Ends the executor's run with one blocking scan finding, whatever the gate's mode.
-pub(crate) async fn fail_scan(executor: &FakeExecutor<'_>) {
-    let scan = conclude(GateKind::Scan, GateMode::Enforce, Ok(vec![finding(Severity::Block)]));
-    stop_at(executor, scan).await;
-}
-
-async fn stop_at(executor: &FakeExecutor<'_>, report: GateReport) {
-    let (results, sha256) = executor.upload_gates(&[report]).await;
-    let blocked = json!({ "gates": results, "gates_sha256": sha256 });
-    let (status, answer) = executor.call(Method::POST, "plan/blocked", blocked).await;
-    assert_eq!(status, StatusCode::NO_CONTENT, "{answer}");
-}
-
-fn finding(severity: Severity) -> Finding {
-    Finding {
-        rule: "CKV_AWS_20".into(),
-        severity,
-        message: "everybody can read the bucket".into(),
-        resource: Some("aws_s3_bucket.logs".into()),
-        place: Some("main.tf:3".into()),
-        guideline: None,
-        waived: None,
-    }
-}
-
+#[ext(GatesExt)]
 impl WorkspaceFixture {
     pub(crate) async fn set_gate(&self, gate: GateKind, mode: GateMode) {
         let name = match gate {
@@ -69,7 +36,7 @@ impl WorkspaceFixture {
         assert_eq!(answer.0, StatusCode::OK, "{}", answer.2);
     }
 
-    async fn findings(&self, run: &str) -> Vec<GateReport> {
+    pub(crate) async fn findings(&self, run: &str) -> Vec<GateReport> {
         let (status, found) = self.get(&format!("runs/{run}/findings")).await;
         assert_eq!(status, StatusCode::OK, "{found}");
         serde_json::from_value(found["items"].clone()).unwrap()

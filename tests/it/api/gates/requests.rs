@@ -1,11 +1,10 @@
 //! What cannot be asked for.
 
 use http::StatusCode;
+use plumbline_test_support::api::gates::{approval_rule, waiver};
+use plumbline_test_support::plane::slug;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use super::{approval_rule, waiver};
-use crate::plane::slug;
-use crate::world::WorkspaceFixture;
 
 fn with(mut body: Value, field: &str, value: Value) -> Value {
     body[field] = value;

@@ -1,15 +1,18 @@
 //! `block_on` and `order`, and the findings of a plan that failed.
 
+use easy_ext::ext;
 use http::StatusCode;
 use plumbline_core::delivery::gates::{GateKind, Severity};
 use plumbline_core::delivery::runs::summarise;
+use plumbline_test_support::api::auto_apply::auto_apply_rule;
+use plumbline_test_support::api::gates::finding;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor, nonce, trade};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
-use super::{finding, plan, saying};
-use crate::api::auto_apply::auto_apply_rule;
-use crate::executors::{ADDS_ONE, FakeExecutor, nonce, trade};
-use crate::world::WorkspaceFixture;
+use super::{GatesExt as _, plan, saying};
 
+#[ext(ScanOptionsExt)]
 impl WorkspaceFixture {
     pub(crate) async fn enforce_scan(&self, block_on: &str, order: &str) {
         let (path, any) = ("/api/v1/integrations/checkov", [("if-match", "*")]);

@@ -5,12 +5,13 @@ use plumbline_core::delivery::gates::{GateKind, GateMode, Severity};
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::protocol::ScanResult;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::api::gates::finding;
+use plumbline_test_support::api::pools::{assign_pool, redeem};
+use plumbline_test_support::executors::{FakeExecutor, send};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::json;
 
-use super::finding;
-use crate::api::pools::{assign_pool, redeem};
-use crate::executors::{FakeExecutor, send};
-use crate::world::WorkspaceFixture;
+use super::GatesExt as _;
 
 /// Plans the branch or a pull request, and saves a result with this mark. Returns the marks of the offered results.
 async fn scan(world: &WorkspaceFixture, pull: Option<u8>, mark: u8) -> Vec<u8> {

@@ -1,9 +1,8 @@
 //! Approval rules that select workspaces by name and tag.
 
 use http::StatusCode;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use crate::world::WorkspaceFixture;
 
 const RULES: &str = "approval-rules";
 

@@ -3,12 +3,11 @@
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor};
+use plumbline_test_support::plane::slug;
+use plumbline_test_support::polling::{INTERVAL, ensure, poll};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use crate::executors::{ADDS_ONE, FakeExecutor};
-use crate::plane::slug;
-use crate::polling::{INTERVAL, ensure, poll};
-use crate::world::WorkspaceFixture;
 
 const NOBODY: &str = "00000000-0000-0000-0000-000000000000";
 

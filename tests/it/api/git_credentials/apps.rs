@@ -1,8 +1,9 @@
 //! GitHub Apps: the token is made at use, by an assertion that the API can verify, and is kept nowhere.
 
+use plumbline_test_support::fake_github::{APP_ID, FakeGithub, INSTALLATION_ID, LOGIN, Mood};
+
 use super::super::smart_http::{GitServer, Repository};
 use super::*;
-use crate::fake_github::{APP_ID, FakeGithub, INSTALLATION_ID, LOGIN, Mood};
 
 pub(super) fn app(host: &str, api: &str, key: &str) -> Value {
     json!({ "name": "app", "kind": "github_app", "host": host, "app_id": APP_ID, "installation_id": INSTALLATION_ID,

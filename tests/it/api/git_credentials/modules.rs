@@ -2,10 +2,10 @@
 
 use http::Method;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor};
+use plumbline_test_support::world::WorkspaceFixture;
 
 use super::*;
-use crate::executors::{ADDS_ONE, FakeExecutor};
-use crate::world::WorkspaceFixture;
 
 async fn token(executor: &FakeExecutor<'_>, url: &str) -> Value {
     let (status, answer) = executor.call(Method::POST, "module-credential", json!({ "repo_url": url })).await;

@@ -2,14 +2,15 @@
 
 use http::{Method, StatusCode};
 use plumbline_core::targets::git_credentials::GitSecret;
+use plumbline_test_support::api::pools::{assign_pool, redeem, update_pool};
+use plumbline_test_support::fake_agent::FakeAgent;
+use plumbline_test_support::fake_github::{FakeGithub, LOGIN, Mood};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
+use super::GitCredentialsExt as _;
 use super::apps::app;
 use super::{plane, token_for};
-use crate::api::pools::{assign_pool, redeem, update_pool};
-use crate::fake_agent::FakeAgent;
-use crate::fake_github::{FakeGithub, LOGIN, Mood};
-use crate::world::WorkspaceFixture;
 
 const HOST: &str = "git.example.com";
 

@@ -43,7 +43,7 @@ async fn nothing_secret_is_sent_in_the_clear_but_on_one_machine() {
     let (_, _, made) = plane.call("POST", "/api/v1/workspaces", admin.as_str(), workspace).await;
     let run = json!({ "workspace_id": made["id"], "command": "plan" });
     assert_eq!(plane.call("POST", "/api/v1/runs", admin.as_str(), run).await.0, StatusCode::CREATED);
-    let executor = crate::executors::FakeExecutor::start(&plane).await;
+    let executor = plumbline_test_support::executors::FakeExecutor::start(&plane).await;
     assert!(executor.bundle.source.credentials.is_empty());
 }
 
@@ -69,7 +69,7 @@ async fn what_is_ours_to_protect_is_not_asked_for_repositories_or_tokens() {
 async fn a_host_that_does_not_answer_is_unreachable() {
     let plane = plane().await;
     let admin = plane.user(Role::Admin).await;
-    let closed = format!("127.0.0.1:{}", crate::ports::reserved_port());
+    let closed = format!("127.0.0.1:{}", plumbline_test_support::ports::reserved_port());
     let id = plane.store_credential(&admin, token_for(&closed, TOKEN)).await;
     let result = test(&plane, &admin, &id, &format!("http://{closed}/a")).await;
     assert_eq!(result["outcome"], "unreachable", "{result}");

@@ -1,8 +1,9 @@
 //! SSH against OpenSSH's own server: the pinned host is believed and no other, the unit's key is used and no other.
 
+use plumbline_test_support::sshd::Sshd;
+
 use super::super::smart_http::Repository;
 use super::*;
-use crate::sshd::Sshd;
 
 fn key(sshd: &Sshd, private: &str, hosts: &[String]) -> Value {
     json!({ "name": "deploy", "kind": "ssh_key", "host": format!("127.0.0.1:{}", sshd.port), "private_key": private,

@@ -192,7 +192,7 @@ async fn a_credential_that_changed_after_its_test_was_asked_for_is_not_sent() {
 #[tokio::test]
 async fn outbound_opens_credentials_with_its_own_role_and_keys() {
     let plane = plane().await;
-    crate::plane::roles::grant(plane.db()).await;
+    plumbline_test_support::plane::roles::grant(plane.db()).await;
     let admin = plane.user(Role::Admin).await;
     let (server, _repository, _) = private_repository(&plane, &admin).await;
     let path = "/api/v1/workspaces/discover";
@@ -200,7 +200,7 @@ async fn outbound_opens_credentials_with_its_own_role_and_keys() {
     let task = plane.claim_short().await;
     let function = Function::Outbound;
     let deps = plumbline_core::Deps {
-        db: crate::plane::roles::pool_as(&plane.database_url, function.role(), 1),
+        db: plumbline_test_support::plane::roles::pool_as(&plane.database_url, function.role(), 1),
         keys: std::sync::Arc::new(plane.deps.keys.only(function.key_domains())),
         ..plane.deps.clone()
     };

@@ -23,11 +23,10 @@ use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt, TaskKind};
 use plumbline_core::state_backend::inventory::scans::{find_open, record};
 use plumbline_core::state_backend::resources;
 use plumbline_runtime::Function;
+use plumbline_test_support::api::cloud_accounts::{ACCOUNT, aws};
+use plumbline_test_support::queue::fake_launcher::FakeLauncher;
+use plumbline_test_support::store::state_client::{Backend, insert_workspace};
 use serde_json::{Value, json};
-
-use super::cloud_accounts::{ACCOUNT, aws};
-use crate::queue::fake_launcher::FakeLauncher;
-use crate::store::state_client::{Backend, insert_workspace};
 
 const OTHER_ACCOUNT: &str = "210987654321";
 const SCAN_INTERVAL: Duration = Duration::from_secs(30 * 60);

@@ -4,12 +4,13 @@ use axum::body::Body;
 use http::{Request, StatusCode};
 use plumbline_core::platform::secrets::Domain;
 use plumbline_runtime::Function;
+use plumbline_test_support::api::issuer_keys::{
+    AUDIENCE, served_plane, token_of, trusting_aws, trusting_world,
+};
+use plumbline_test_support::executors::{FakeExecutor, claim_and_prepare, nonce, trade};
+use plumbline_test_support::plane::{TestPlane, slug};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use super::{AUDIENCE, served_plane, token_of, trusting_aws, trusting_world};
-use crate::executors::{FakeExecutor, claim_and_prepare, nonce, trade};
-use crate::plane::{TestPlane, slug};
-use crate::world::WorkspaceFixture;
 
 const DISCOVERY: &str = "/.well-known/openid-configuration";
 const JWKS: &str = "/.well-known/jwks.json";
@@ -108,7 +109,7 @@ async fn without_a_public_https_address_there_is_no_issuer_and_whoever_needs_it_
     let public_url =
         std::mem::replace(&mut world.plane.deps.public_url, "https://plumbline.example.com".into());
     assert_eq!(world.post("aws-accounts", trusting_aws()).await.0, StatusCode::CREATED);
-    super::link(&world).await;
+    plumbline_test_support::api::issuer_keys::link(&world).await;
     world.plane.deps.public_url = public_url;
     let run = world.trigger("plan").await;
     let (_, launch) = claim_and_prepare(&world.plane).await.unwrap();

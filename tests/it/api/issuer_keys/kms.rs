@@ -7,13 +7,12 @@ use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::ports::SignerError;
 use plumbline_core::targets::issuer_keys::IssuerError;
 use plumbline_runtime::Function;
+use plumbline_test_support::api::issuer_keys::{AUDIENCE, fetch, token_of, trusting_world, verify};
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::plane::{ADMIN_EMAIL, slug};
+use plumbline_test_support::store::fake_kms::{FakeKms, rsa_name};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use super::{AUDIENCE, fetch, token_of, trusting_world, verify};
-use crate::executors::FakeExecutor;
-use crate::plane::{ADMIN_EMAIL, slug};
-use crate::store::fake_kms::{FakeKms, rsa_name};
-use crate::world::WorkspaceFixture;
 
 const KEYS: &str = "/api/v1/auth/issuer-keys";
 

@@ -3,15 +3,14 @@
 use http::StatusCode;
 use plumbline_core::formats::protocol::TokenFile;
 use plumbline_core::platform::access::Role;
-use serde_json::{Value, json};
-
-use super::{
+use plumbline_test_support::api::cloud_accounts::{ACCOUNT, PROJECT, SUBSCRIPTION, azure, gcp};
+use plumbline_test_support::api::issuer_keys::{
     AUDIENCE, EXCHANGE, PROVIDER, RUNNER, ask, ask_for, link_to, refused, served_plane, trusting_aws,
     trusting_azure, trusting_gcp, trusting_world, verify,
 };
-use crate::api::cloud_accounts::{ACCOUNT, PROJECT, SUBSCRIPTION, azure, gcp};
-use crate::executors::{FakeExecutor, claim_and_prepare, nonce, trade};
-use crate::world::{WorkspaceFixture, post};
+use plumbline_test_support::executors::{FakeExecutor, claim_and_prepare, nonce, trade};
+use plumbline_test_support::world::{WorkspaceFixture, post};
+use serde_json::{Value, json};
 
 #[tokio::test]
 async fn azure_and_gcp_get_tokens_of_their_own_audience_and_nothing_secret_is_in_the_bundle() {

@@ -5,12 +5,11 @@ use std::time::Duration;
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::limits::Limits;
+use plumbline_test_support::api::issuer_keys::{AUDIENCE, fetch, token_of, trusting_world, verify};
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::plane::{ADMIN_EMAIL, Answer, slug};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use super::{AUDIENCE, fetch, token_of, trusting_world, verify};
-use crate::executors::FakeExecutor;
-use crate::plane::{ADMIN_EMAIL, Answer, slug};
-use crate::world::WorkspaceFixture;
 
 const KEYS: &str = "/api/v1/auth/issuer-keys";
 

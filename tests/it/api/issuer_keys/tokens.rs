@@ -7,13 +7,12 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use http::{Method, StatusCode};
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::limits::Limits;
+use plumbline_test_support::api::cloud_accounts::ACCOUNT;
+use plumbline_test_support::api::issuer_keys::{AUDIENCE, ask, refused, token_of, trusting_world, verify};
+use plumbline_test_support::api::pools::{assign_pool, redeem};
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor, send};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
-
-use super::{AUDIENCE, ask, refused, token_of, trusting_world, verify};
-use crate::api::cloud_accounts::ACCOUNT;
-use crate::api::pools::{assign_pool, redeem};
-use crate::executors::{ADDS_ONE, FakeExecutor, send};
-use crate::world::WorkspaceFixture;
 
 #[tokio::test]
 async fn plan_and_apply_get_tokens_that_a_cloud_verifies_and_that_name_them_by_ids() {
@@ -112,7 +111,7 @@ async fn whom_a_token_is_for_says_the_account_and_never_who_asks() {
 
 #[tokio::test]
 async fn a_workspace_without_such_an_account_gets_no_token_and_neither_do_strangers() {
-    let world = WorkspaceFixture::on(super::served_plane().await).await;
+    let world = WorkspaceFixture::on(plumbline_test_support::api::issuer_keys::served_plane().await).await;
     world.trigger("plan").await;
     let executor = FakeExecutor::start(&world.plane).await;
     assert_eq!(refused(&ask(&executor).await), (StatusCode::NOT_FOUND, "not-found"));
@@ -233,7 +232,7 @@ async fn a_token_names_the_pool_that_its_run_pinned() {
     let world = trusting_world().await;
     let pool = assign_pool(&world).await;
     world.trigger("plan").await;
-    super::link_to(&world, json!({ "pool": "none" })).await;
+    plumbline_test_support::api::issuer_keys::link_to(&world, json!({ "pool": "none" })).await;
     let bundle = redeem(&world.plane, &pool).await.1;
 
     let (path, body) = ("/executor/v1/identity-token", br#"{"for": "aws"}"#.to_vec());

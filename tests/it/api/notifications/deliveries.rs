@@ -2,11 +2,11 @@
 
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::executors::{FakeExecutor, NO_CHANGES};
+use plumbline_test_support::receiver::Posted;
 use serde_json::{Value, json};
 
 use super::{BOT, Office};
-use crate::executors::{FakeExecutor, NO_CHANGES};
-use crate::receiver::Posted;
 
 const EVERY: &str = "awaiting_approval,auto_approved,failed,applied,cancelled";
 
@@ -154,7 +154,7 @@ async fn a_message_names_the_rule_that_approved_a_run_or_why_it_did_not() {
     office.set_webhook("awaiting_approval,auto_approved").await;
     let slack = format!("{}/hooks/hunter2", office.receiver.url);
     office.set("slack", json!({ "webhook_url": slack, "events": "awaiting_approval,auto_approved" })).await;
-    let rule = crate::api::auto_apply::auto_apply_rule("small");
+    let rule = plumbline_test_support::api::auto_apply::auto_apply_rule("small");
     assert_eq!(office.world.post("auto-apply-rules", rule).await.0, StatusCode::CREATED);
 
     for (branch, event, field, words) in [
@@ -164,7 +164,10 @@ async fn a_message_names_the_rule_that_approved_a_run_or_why_it_did_not() {
         let new = json!({ "workspace_id": office.world.workspace, "command": "apply", "branch": branch,
                           "auto_approve_if_no_changes": true, "auto_approve_skip_apply": true });
         let (_, run) = office.world.post("runs", new).await;
-        let planned = FakeExecutor::start(&office.world.plane).await.plan(crate::executors::ADDS_ONE).await;
+        let planned = FakeExecutor::start(&office.world.plane)
+            .await
+            .plan(plumbline_test_support::executors::ADDS_ONE)
+            .await;
         assert_eq!(planned.0, StatusCode::NO_CONTENT, "{}", planned.1);
         office.world.post(&format!("runs/{}/cancel", run["id"].as_str().unwrap()), json!({})).await;
         office.work().await;

@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use http::StatusCode;
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::ports::reserved_port;
+use plumbline_test_support::receiver::{Posted, Receiver, Reply};
 use ring::hmac;
 use serde_json::json;
 
 use super::{Office, SIGNING};
-use crate::executors::FakeExecutor;
-use crate::ports::reserved_port;
-use crate::receiver::{Posted, Receiver, Reply};
 
 /// What a receiver does who wants to be sure: as the guide says.
 fn is_signed(posted: &Posted) -> bool {

@@ -6,11 +6,11 @@ use axum::routing::post;
 use axum::{Json, Router};
 use http::StatusCode;
 use plumbline_core::Endpoints;
+use plumbline_test_support::api::cloud_accounts::Desk;
+use plumbline_test_support::plane::TestPlane;
 use serde_json::{Value, json};
 
 use super::trials::{refusal, set, try_out};
-use crate::api::cloud_accounts::Desk;
-use crate::plane::TestPlane;
 use crate::smtpd::{ACCESS_TOKEN, Habit, MAILBOX, PASSWORD, Smtpd};
 
 const TENANT: &str = "0f9619ff-8b86-d011-b42d-00cf4fc964ff";

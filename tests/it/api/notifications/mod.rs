@@ -12,13 +12,12 @@ use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
 use plumbline_core::{Deps, Endpoints};
 use plumbline_outbound::TaskReference;
 use plumbline_runtime::Function;
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::queue::fake_launcher::FakeLauncher;
+use plumbline_test_support::receiver::Receiver;
+use plumbline_test_support::world::WorkspaceFixture;
 use plumbline_worker::Outbound;
 use serde_json::{Value, json};
-
-use crate::plane::TestPlane;
-use crate::queue::fake_launcher::FakeLauncher;
-use crate::receiver::Receiver;
-use crate::world::WorkspaceFixture;
 
 const BOT: &str = "xoxb-hunter2-0123456789";
 const SIGNING: &str = "hunter2 signs these events";

@@ -1,12 +1,13 @@
 //! Test messages: they arrive, or the answer says why not.
 
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::api::cloud_accounts::Desk;
+use plumbline_test_support::ports::reserved_port;
+use plumbline_test_support::receiver::Receiver;
 use serde_json::{Value, json};
 
 use super::{BOT, SIGNING, plane};
-use crate::api::cloud_accounts::Desk;
-use crate::ports::reserved_port;
-use crate::receiver::Receiver;
+use crate::api::trials::TrialsExt as _;
 use crate::smtpd::{Habit, PASSWORD, Smtpd, USER};
 
 pub(super) async fn set(desk: &Desk, integration: &str, fields: Value) {

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use http::StatusCode;
+use plumbline_test_support::idp::{CLIENT_ID, CLIENT_SECRET, Idp, Mood};
+use plumbline_test_support::plane::slug;
 use serde_json::{Value, json};
 
 use super::{CALLBACK, OidcFixture};
-use crate::idp::{CLIENT_ID, CLIENT_SECRET, Idp, Mood};
-use crate::plane::slug;
 
 async fn candidate(world: &OidcFixture, idp: &Idp) -> Value {
     let admin = world.plane.admin_token().await;

@@ -8,11 +8,11 @@ use http::StatusCode;
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::limits::Limits;
+use plumbline_test_support::idp::Idp;
+use plumbline_test_support::plane::slug;
 use serde_json::json;
 
 use super::{Browser, OidcFixture, ada};
-use crate::idp::Idp;
-use crate::plane::slug;
 
 const SECRET: &str = "what only this command line knows";
 

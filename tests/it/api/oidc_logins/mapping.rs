@@ -3,10 +3,10 @@
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::plane::{ADMIN_EMAIL, TestPlane};
 use serde_json::{Value, json};
 
 use super::{Browser, OidcFixture, ada};
-use crate::plane::{ADMIN_EMAIL, TestPlane};
 
 /// Ada in these groups.
 fn ada_in(groups: Value) -> Value {

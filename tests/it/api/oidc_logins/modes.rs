@@ -3,10 +3,10 @@
 use axum::body::Body;
 use http::{Request, StatusCode, header};
 use plumbline_core::platform::config::Overrides;
+use plumbline_test_support::plane::{ADMIN_EMAIL, PASSWORD, TestPlane, slug};
 use serde_json::{Value, json};
 
 use super::{Browser, CALLBACK, LOGIN, OidcFixture, ada};
-use crate::plane::{ADMIN_EMAIL, PASSWORD, TestPlane, slug};
 
 async fn advertised(plane: &TestPlane) -> Value {
     let (status, _, body) = plane.call("GET", "/api/v1/auth/config", None, None).await;
@@ -107,7 +107,7 @@ async fn settings_of_the_environment_come_first() {
     let mut overrides = Overrides::default();
     overrides.take("AUTH_PROVIDER", "oidc").unwrap();
     overrides.take("AUTH_OIDC_ISSUER", &world.idp.issuer).unwrap();
-    overrides.take("AUTH_OIDC_CLIENT_SECRET", crate::idp::CLIENT_SECRET).unwrap();
+    overrides.take("AUTH_OIDC_CLIENT_SECRET", plumbline_test_support::idp::CLIENT_SECRET).unwrap();
     world.plane.deps.overrides = overrides.into();
     world.idp.person(ada());
     assert_eq!(world.who_signs_in().await["email"], "ada@plumbline.test");
@@ -155,7 +155,7 @@ async fn whoever_cannot_follow_pages_gets_a_problem_document_and_nobody_keeps_an
         Request::get(format!("{CALLBACK}?state=x&code=y")).header(header::ACCEPT, "application/json");
     let response = world.plane.send(request.body(Body::empty()).unwrap()).await;
     assert_eq!(response.headers()[header::CACHE_CONTROL], "no-store");
-    let (status, _, body) = crate::plane::read(response).await;
+    let (status, _, body) = plumbline_test_support::plane::read(response).await;
     assert_eq!((status, slug(&body)), (StatusCode::UNAUTHORIZED, "oidc-start-again"));
     for path in [LOGIN, CALLBACK] {
         let sent = Browser::default().get(&world.plane, path).await;

@@ -2,10 +2,10 @@
 
 use http::StatusCode;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::plane::{PASSWORD, slug};
 use serde_json::{Value, json};
 
 use super::{Browser, OidcFixture, ada};
-use crate::plane::{PASSWORD, slug};
 
 #[tokio::test]
 async fn somebody_new_is_made_with_what_their_groups_give_and_found_again_by_their_subject() {
@@ -272,7 +272,7 @@ async fn who_was_of_another_provider_is_linked_anew_by_their_verified_address() 
     let world = OidcFixture::start().await;
     world.idp.person(ada());
     let id = world.who_signs_in().await["id"].clone();
-    let other = crate::idp::Idp::start().await;
+    let other = plumbline_test_support::idp::Idp::start().await;
     world.set("auth.oidc.issuer", json!(other.issuer)).await;
     let mut same = ada();
     same["sub"] = json!("a-lovelace");

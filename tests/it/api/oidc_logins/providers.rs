@@ -4,12 +4,12 @@ use axum::Router;
 use axum::body::Body;
 use http::{Request, header};
 use plumbline_runtime::Function;
+use plumbline_test_support::idp::{Fault, Mood};
+use plumbline_test_support::plane::slug;
 use serde_json::json;
 use tower::ServiceExt as _;
 
 use super::{Browser, HTML, LOGIN, OidcFixture, ada};
-use crate::idp::{Fault, Mood};
-use crate::plane::slug;
 
 /// One process of the function, which keeps what it has read.
 struct Process(Router);
@@ -85,7 +85,7 @@ async fn a_provider_in_trouble_is_not_asked_by_everybody_who_begins_a_sign_in() 
     }
     assert_eq!(world.idp.asked(), 1, "the second one was told what the first one learned");
     // Another provider is another one.
-    let other = crate::idp::Idp::start().await;
+    let other = plumbline_test_support::idp::Idp::start().await;
     world.set("auth.oidc.issuer", json!(other.issuer)).await;
     assert!(
         process.get(LOGIN, None).await.headers()[header::LOCATION]

@@ -1,14 +1,14 @@
 //! A provider that misbehaves, or somebody who pretends to be it: nobody comes in, nothing is made, and the log says why.
 
+use plumbline_test_support::idp::Fault;
 use serde_json::{Value, json};
 
 use super::{Browser, LOGIN, OidcFixture, ada};
-use crate::idp::Fault;
 
 /// What each fault is called in the audit log.
 fn faults(issuer: &str) -> Vec<(Fault, &'static str, &'static str)> {
     let other = json!("https://somebody.else.test");
-    let several = json!([crate::idp::CLIENT_ID, "somebody else"]);
+    let several = json!([plumbline_test_support::idp::CLIENT_ID, "somebody else"]);
     let past = json!(chrono::Utc::now().timestamp() - 3600);
     let soon = json!(chrono::Utc::now().timestamp() + 3600);
     let sent_to = format!("{issuer}/elsewhere");

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use http::StatusCode;
+use plumbline_test_support::plane::slug;
 use serde_json::{Value, json};
 
 use super::{Browser, OidcFixture, ada};
 use crate::api::teams::Admin;
-use crate::plane::slug;
 
 const ADA: &str = "ada@plumbline.test";
 

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::process::Command;
 
 use http::{StatusCode, header};
+use plumbline_test_support::idp::{CLIENT_ID, CLIENT_SECRET};
+use plumbline_test_support::ports::reserved_port;
+use plumbline_test_support::server_process::ServerProcess;
 use serde_json::{Value, json};
 use url::Url;
 
 use super::{Browser, CALLBACK, OidcFixture};
-use crate::idp::{CLIENT_ID, CLIENT_SECRET};
-use crate::ports::reserved_port;
-use crate::server_process::ServerProcess;
 
 /// The path of the module, which [`SERVER`] imports.
 const MODULE: &str = "PLUMBLINE_TEST_OIDC_PROVIDER";

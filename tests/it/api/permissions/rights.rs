@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::store::state_client::insert_workspace;
 use serde_json::json;
 use uuid::Uuid;
 
 use super::{ALLOWED, Everybody, Matrix, key, walk};
-use crate::store::state_client::insert_workspace;
 
 /// The name of the workspace that every route is called for.
 const INSIDE: &str = "net";

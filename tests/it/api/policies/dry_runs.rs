@@ -3,14 +3,14 @@
 use http::StatusCode;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::tasks::{self, FailedAttempt};
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
-use super::DENIES;
-use crate::executors::FakeExecutor;
-use crate::world::WorkspaceFixture;
+use super::{DENIES, PoliciesExt as _};
 
 pub(super) fn case(path: &str) -> String {
-    std::fs::read_to_string(format!("{}/fixtures/cases/files/{path}", env!("CARGO_MANIFEST_DIR"))).unwrap()
+    std::fs::read_to_string(format!("{}/../fixtures/cases/files/{path}", env!("CARGO_MANIFEST_DIR"))).unwrap()
 }
 
 fn plan_case(path: &str) -> Value {

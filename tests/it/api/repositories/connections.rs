@@ -3,12 +3,12 @@
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::store::state_client::insert_workspace;
+use plumbline_test_support::world::{WorkspaceFixture, post};
 use serde_json::{Value, json};
 
 use crate::api::git_rows::connection;
-use crate::executors::FakeExecutor;
-use crate::store::state_client::insert_workspace;
-use crate::world::{WorkspaceFixture, post};
 
 /// The repository of the world's workspace.
 const URL: &str = "https://git.example.com/infra.git";

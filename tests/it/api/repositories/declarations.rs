@@ -1,12 +1,12 @@
 //! What the code of a workspace declares, and the health that follows from it before any run.
 
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::plane::TestPlane;
 use serde_json::{Value, json};
 
 use super::imports::push;
 use super::plane;
 use crate::api::smart_http::{GitServer, Repository};
-use crate::plane::TestPlane;
 
 const CODE: &str = r#"
 terraform {

@@ -3,11 +3,11 @@
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
 use plumbline_runtime::Function;
+use plumbline_test_support::git::git;
 use serde_json::json;
 
 use super::plane;
 use crate::api::smart_http::{GitServer, Repository};
-use crate::git::git;
 
 const DISCOVER: &str = "/api/v1/workspaces/discover";
 const IMPORT: &str = "/api/v1/workspaces/import";

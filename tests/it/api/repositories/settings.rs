@@ -2,11 +2,11 @@
 
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::store::state_client::insert_workspace;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
 use crate::api::git_rows::hold;
-use crate::store::state_client::insert_workspace;
-use crate::world::WorkspaceFixture;
 
 async fn edit(world: &WorkspaceFixture, token: &str, workspace: &str, change: Value) -> (StatusCode, Value) {
     let path = format!("/api/v1/workspaces/{workspace}/git");

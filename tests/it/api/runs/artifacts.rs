@@ -1,13 +1,14 @@
 //! What a run leaves behind: listed, and downloaded from the object store.
 
+use easy_ext::ext;
 use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::plans::{Known, read_plan};
 use plumbline_core::formats::protocol::ArtifactKind;
+use plumbline_test_support::plane::{TestPlane, slug};
+use plumbline_test_support::store::object_stores::{self, Store};
 
 use super::*;
-use crate::plane::{TestPlane, slug};
-use crate::store::object_stores::{self, Store};
 
 /// A plane whose signed URLs are answered.
 async fn served() -> (WorkspaceFixture, Store) {
@@ -17,6 +18,7 @@ async fn served() -> (WorkspaceFixture, Store) {
     (WorkspaceFixture::on(plane).await, store)
 }
 
+#[ext(ArtifactsExt)]
 impl WorkspaceFixture {
     /// Downloads as somebody: the way that was taken, and the bytes.
     async fn download(&self, run: &str, name: &str, token: &str) -> (StatusCode, Vec<u8>) {
@@ -228,7 +230,7 @@ async fn plan_files_go_when_their_run_ends_and_the_rest_after_the_configured_day
     world.plane.advance(day * 400).await;
     assert_eq!(sweep().await, 0, "everything else is kept after an upgrade");
 
-    let admin = world.plane.login(crate::plane::ADMIN_EMAIL).await;
+    let admin = world.plane.login(plumbline_test_support::plane::ADMIN_EMAIL).await;
     for (name, days) in [("run_log_days", 401), ("run_artifact_days", 403)] {
         let (path, body) = (format!("/api/v1/runtime-config/retention.{name}"), json!({ "value": days }));
         assert_eq!(

@@ -1,7 +1,8 @@
 //! Who stays an author of the copies of a run, and so cannot approve them under a `not_author` rule.
 
+use plumbline_test_support::plane::slug;
+
 use super::*;
-use crate::plane::slug;
 
 /// Posts as a user, and plans the run that this starts.
 async fn planned_by(world: &WorkspaceFixture, token: &str, path: &str, body: Value) -> String {

@@ -1,7 +1,8 @@
 //! A run's links to its code, the commits since the last apply, and its target.
 
+use plumbline_test_support::api::gates::fail_scan;
+
 use super::*;
-use crate::api::gates::fail_scan;
 
 const COMMIT: &str = "c0ffee0000000000000000000000000000000000";
 const REPOSITORY: &str = "https://git.example.com/acme/ops/_git/infra";

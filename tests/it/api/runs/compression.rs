@@ -4,10 +4,10 @@ use std::process::Command;
 
 use plumbline_core::delivery::runs::compression;
 use plumbline_core::targets::objects;
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::store::object_stores;
 
 use super::*;
-use crate::plane::TestPlane;
-use crate::store::object_stores;
 
 fn plan() -> String {
     let delete = |n: u32| json!({ "address": format!("terraform_data.a{n}"), "mode": "managed", "change": { "actions": ["delete"] } });

@@ -4,24 +4,6 @@ use plumbline_core::delivery::runs::pipeline::names;
 
 use super::*;
 
-impl FakeExecutor<'_> {
-    /// Uploads and reports an estimate that saves 7.50 a month.
-    pub(crate) async fn estimate_costs(&self) {
-        let totals =
-            json!({ "currency": "USD", "before": "10.00", "after": "2.50", "delta": "-7.50", "unpriced": 1 });
-        let mut report = totals.clone();
-        report["source"] = json!("a price catalog");
-        report["resources"] = json!([
-            { "address": "aws_instance.web", "before": "10.00", "after": "2.50", "delta": "-7.50", "remarks": [] },
-            { "address": "aws_mq_broker.jobs", "reason": "no price", "remarks": [] },
-        ]);
-        let uploaded = self.upload(ArtifactKind::Costs, report.to_string().as_bytes()).await;
-        assert_eq!(uploaded, StatusCode::NO_CONTENT);
-        let done = json!({ "status": "succeeded", "summary": totals });
-        assert_eq!(self.step(self.position(names::COST), done).await.0, StatusCode::NO_CONTENT);
-    }
-}
-
 #[tokio::test]
 async fn viewers_get_the_totals_and_operators_the_resources_too() {
     let world = WorkspaceFixture::new().await;

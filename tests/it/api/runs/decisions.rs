@@ -1,7 +1,8 @@
 //! What people decide about runs and what they read of it: rejections, waiting, branches, words for the history.
 
+use plumbline_test_support::plane::slug;
+
 use super::*;
-use crate::plane::slug;
 
 #[tokio::test]
 async fn a_rejected_run_is_cancelled_for_good_and_says_so() {

@@ -1,7 +1,10 @@
 //! Plans that change nothing: what is asked for decides whether a person, an executor, or nobody is needed.
 
+use easy_ext::ext;
+
 use super::*;
 
+#[ext(EmptyPlansExt)]
 impl WorkspaceFixture {
     /// A run with these flags, planned with this plan: its id.
     async fn planned_with(&self, command: &str, flags: Value, plan: &str) -> String {

@@ -3,11 +3,11 @@
 use plumbline_core::formats::ids::StateVersionId;
 use plumbline_core::formats::protocol::PinnedState;
 use plumbline_core::formats::protocol::units::outputs_digest;
+use plumbline_test_support::executors::{external_report, external_tfstate, send};
+use plumbline_test_support::plane::slug;
+use plumbline_test_support::store::resources::index_queued;
 
 use super::*;
-use crate::executors::{external_report, external_tfstate, send};
-use crate::plane::slug;
-use crate::store::resources::index_queued;
 
 async fn change(world: &WorkspaceFixture, workspace: &str, change: Value) -> (StatusCode, Value) {
     let path = format!("/api/v1/workspaces/{workspace}/backend");

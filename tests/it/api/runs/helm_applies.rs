@@ -2,9 +2,9 @@
 
 use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::plans::summarise;
+use plumbline_test_support::api::cloud_accounts::cluster;
 
 use super::*;
-use crate::api::cloud_accounts::cluster;
 
 /// Runs a command to its end. Returns the run, and the release in its bundle.
 async fn apply(world: &WorkspaceFixture, command: &str, summary: Value) -> (Value, Value) {

@@ -2,9 +2,9 @@
 
 use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::plans::summarise;
+use plumbline_test_support::api::cloud_accounts::cluster;
 
 use super::*;
-use crate::api::cloud_accounts::cluster;
 
 /// Adds a Helm workspace with its own registration of one cluster, and selects it.
 async fn add_chart(world: &mut WorkspaceFixture, name: &str) {

@@ -12,13 +12,12 @@ use plumbline_core::orchestration::executors::TaskIdentity;
 use plumbline_core::platform::db::{Connect, Db, PgMode, Query as _};
 use plumbline_core::platform::ports::LaunchRequest;
 use plumbline_runtime::Function;
+use plumbline_test_support::executors::{FakeExecutor, nonce, prepare_on, record};
+use plumbline_test_support::fake_sts::{Canned, FakeSts, Principal};
+use plumbline_test_support::plane::slug;
+use plumbline_test_support::polling::{INTERVAL, eventually, poll};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::Value;
-
-use super::WorkspaceFixture;
-use crate::executors::{FakeExecutor, nonce, prepare_on, record};
-use crate::fake_sts::{Canned, FakeSts, Principal};
-use crate::plane::slug;
-use crate::polling::{INTERVAL, eventually, poll};
 
 const ACCOUNT: &str = "123456789012";
 const ROLE: &str = "executor";

@@ -5,25 +5,6 @@ use plumbline_core::orchestration::{executors, leases};
 
 use super::*;
 
-impl FakeExecutor<'_> {
-    /// Reports these notices for the first step of the attempt, without grouping them.
-    pub async fn report_notices(&self, notices: &[Notice]) {
-        let path = format!("steps/{}/notices", self.bundle.steps[0].position);
-        let (status, answer) =
-            self.call(Method::PUT, &path, json!({ "notices": notices, "notices_omitted": 0 })).await;
-        assert_eq!(status, StatusCode::NO_CONTENT, "{answer}");
-    }
-
-    /// Fails as Terraform does for an undeclared variable.
-    pub async fn fail_with_diagnostic(&self) {
-        let error = Notice::error("terraform_error", "Reference to undeclared input variable")
-            .at("main.tf", 3)
-            .detail("An input variable named sizee has not been declared.");
-        self.report_notices(&[Notice::warning("terraform_warning", "Deprecated attribute"), error]).await;
-        assert_eq!(self.fail("permanent", "terraform plan failed").await.0, StatusCode::NO_CONTENT);
-    }
-}
-
 fn codes(run: &Value) -> Vec<&str> {
     run["notices"].as_array().unwrap().iter().map(|notice| notice["code"].as_str().unwrap()).collect()
 }
@@ -69,7 +50,7 @@ async fn a_plan_from_mock_outputs_ends_only_a_plan_only_run_and_is_never_empty()
         let id = world.trigger(command).await;
         let executor = FakeExecutor::start(&world.plane).await;
         executor.report_notices(&[Notice::warning("mock_outputs", "This plan uses mock outputs")]).await;
-        let (status, answer) = executor.plan(crate::executors::NO_CHANGES).await;
+        let (status, answer) = executor.plan(plumbline_test_support::executors::NO_CHANGES).await;
         let run = world.run(&id).await;
         if command == "plan" {
             assert_eq!((&run["status"], &run["has_changes"]), (&json!("planned"), &json!(true)), "{answer}");

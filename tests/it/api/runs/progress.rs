@@ -2,9 +2,9 @@
 
 use plumbline_core::delivery::gates::GateMode;
 use plumbline_core::platform::limits::Limits;
+use plumbline_test_support::plane::TestPlane;
 
 use super::*;
-use crate::plane::TestPlane;
 
 fn resource(address: &str, revision: u16, [started, completed, failed]: [u16; 3]) -> Value {
     json!({

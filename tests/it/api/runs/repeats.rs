@@ -1,7 +1,8 @@
 //! Asking for an ended run once more.
 
+use plumbline_test_support::plane::slug;
+
 use super::*;
-use crate::plane::slug;
 
 #[tokio::test]
 async fn a_run_is_repeated_with_what_it_was_asked_for_at_its_commit_or_at_the_newest() {

@@ -1,10 +1,7 @@
 //! Runs of uploaded code.
 
-use std::io::Write as _;
 use std::time::Duration;
 
-use flate2::Compression;
-use flate2::write::GzEncoder;
 use http::{Method, StatusCode};
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::protocol::VERSION;
@@ -12,37 +9,15 @@ use plumbline_core::formats::uploads::ARCHIVE_BYTES_MAX;
 use plumbline_core::orchestration::sweeps;
 use plumbline_core::platform::access::Role;
 use plumbline_runtime::Function;
+use plumbline_test_support::api::auto_apply::auto_apply_rule;
+use plumbline_test_support::api::pools::{assign_pool, redeem, update_pool};
+use plumbline_test_support::api::runs::uploads::{archive, key_in, send};
+use plumbline_test_support::executors::{self, ADDS_ONE, FakeExecutor, NO_CHANGES, claim_and_prepare, nonce};
+use plumbline_test_support::queue::fake_launcher::FakeLauncher;
+use plumbline_test_support::world::{WorkspaceFixture, post};
 use serde_json::{Value, json};
 
-use crate::api::auto_apply::auto_apply_rule;
-use crate::api::pools::{assign_pool, redeem, update_pool};
-use crate::executors::{self, ADDS_ONE, FakeExecutor, NO_CHANGES, claim_and_prepare, nonce};
-use crate::plane::TestPlane;
-use crate::queue::fake_launcher::FakeLauncher;
-use crate::world::{WorkspaceFixture, post};
-
-/// A gzipped tar file with one empty file.
-pub(crate) fn archive(path: &str) -> Vec<u8> {
-    let mut tar = [0_u8; 1536];
-    tar[..path.len()].copy_from_slice(path.as_bytes());
-    tar[124..135].fill(b'0');
-    tar[148..156].fill(b' ');
-    tar[156] = b'0';
-    let checksum: u32 = tar.iter().map(|byte| u32::from(*byte)).sum();
-    tar[148..154].copy_from_slice(format!("{checksum:06o}").as_bytes());
-    let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
-    encoder.write_all(&tar).unwrap();
-    encoder.finish().unwrap()
-}
-
-/// Writes the object as the presigned request of a new upload would.
-pub(crate) async fn send(plane: &TestPlane, created: &Value, bytes: Vec<u8>) {
-    plane.deps.blobs.put(key_in(&created["put"]["url"]), bytes.into(), "application/gzip").await.unwrap();
-}
-
-fn key_in(url: &Value) -> &str {
-    url.as_str().unwrap().split('?').next().unwrap().split("/blobs/").nth(1).unwrap()
-}
+use crate::api::gates::scan_options::ScanOptionsExt as _;
 
 fn id_of(object: &Value) -> String {
     object["id"].as_str().unwrap().to_owned()

@@ -10,9 +10,8 @@ mod workspaces;
 use axum::body::Body;
 use http::{Request, StatusCode, header};
 use plumbline_core::formats::ids::WorkspaceId;
+use plumbline_test_support::plane::{Answer, TestPlane, read};
 use serde_json::{Value, json};
-
-use crate::plane::{Answer, TestPlane, read};
 
 /// Calls `/api/v2` as Terraform does.
 pub(crate) struct Tfe<'a> {

@@ -5,12 +5,12 @@ use http::{Request, StatusCode, header};
 use lambda_http::request::RequestContext;
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::executors::{FakeExecutor, NO_CHANGES};
+use plumbline_test_support::store::state_client::{Backend, state};
+use plumbline_test_support::world::post;
 use serde_json::{Value, json};
 
 use super::{Tfe, refusal};
-use crate::executors::{FakeExecutor, NO_CHANGES};
-use crate::store::state_client::{Backend, state};
-use crate::world::post;
 
 const BY_NAME: &str = "/organizations/default/workspaces/net";
 
@@ -84,7 +84,8 @@ async fn without_read_state_terraform_gets_a_sensitive_output_without_its_value_
     let as_terraform = async |path: &str| {
         let request = Request::get(format!("/api/v2{path}")).header("terraform-version", "1.11.4");
         let request = request.header(header::AUTHORIZATION, format!("Bearer {token}"));
-        crate::plane::read(backend.plane.send(request.body(Body::empty()).unwrap()).await).await
+        plumbline_test_support::plane::read(backend.plane.send(request.body(Body::empty()).unwrap()).await)
+            .await
     };
 
     let (status, _, output) = as_terraform(&password).await;
@@ -166,7 +167,7 @@ async fn an_output_in_which_a_run_found_a_secret_is_sensitive_until_an_apply_fin
     let run = backend
         .call_ok("POST", "runs", json!({ "workspace_id": backend.workspace, "command": "apply" }))
         .await;
-    FakeExecutor::start(plane).await.plan(crate::executors::ADDS_ONE).await;
+    FakeExecutor::start(plane).await.plan(plumbline_test_support::executors::ADDS_ONE).await;
     backend.call_ok("POST", &format!("approvals/{}/approve", run["id"].as_str().unwrap()), json!({})).await;
     report(&FakeExecutor::start(plane).await, &fixed, json!([])).await;
     assert_eq!([seen(&current).await, seen(&older).await], [json!("db://db"), Value::Null]);
@@ -193,7 +194,10 @@ async fn outputs_that_lambda_cannot_return_are_refused_with_the_reason() {
     // A quotation mark takes two bytes in the state, and four in Lambda's response.
     write(&backend, 1, &"\"".repeat(1536 << 10), "password").await;
 
-    assert_eq!(refusal(&crate::plane::read(get(true).await).await), (413, "response-too-large"));
+    assert_eq!(
+        refusal(&plumbline_test_support::plane::read(get(true).await).await),
+        (413, "response-too-large")
+    );
     assert_eq!(get(false).await.status(), StatusCode::OK);
 }
 

@@ -7,14 +7,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use plumbline_api::tfe::{Access, ROUTES, ids};
 use plumbline_core::platform::access::{Capability, Role};
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::plane::Answer;
+use plumbline_test_support::store::state_client::{Backend, insert_workspace, state};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{Tfe, attributes, refusal};
 use crate::api::terraform_logins::log_in;
-use crate::executors::FakeExecutor;
-use crate::plane::Answer;
-use crate::store::state_client::{Backend, insert_workspace, state};
 
 const REFERENCE: &str = include_str!("routes.md");
 const PROJECT: &str = "confidential";

@@ -6,14 +6,14 @@ use axum::body::Body;
 use http::{Request, StatusCode, header};
 use md5::Digest as _;
 use plumbline_core::platform::ports::STAGED_BYTES_MAX;
+use plumbline_test_support::api::runs::uploads::archive;
+use plumbline_test_support::plane::{Answer, TestPlane, read};
+use plumbline_test_support::store::object_stores::{self, Store};
+use plumbline_test_support::store::state_client::state;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
 use super::{Tfe, attributes, refusal};
-use crate::api::runs::uploads::archive;
-use crate::plane::{Answer, TestPlane, read};
-use crate::store::object_stores::{self, Store};
-use crate::store::state_client::state;
-use crate::world::WorkspaceFixture;
 
 /// The header that identifies a client.
 type Client = (&'static str, &'static str);
@@ -22,7 +22,7 @@ const OLD_TERRAFORM: Client = ("terraform-version", "1.5.7");
 const PYTFE: Client = ("user-agent", "pytfe/1.0");
 
 async fn start() -> (WorkspaceFixture, Store) {
-    let store = object_stores::s3s_fs().await;
+    let store = object_stores::s3::s3s_fs().await;
     let mut plane = TestPlane::start().await;
     plane.deps.blobs = store.blobs.clone();
     let world = WorkspaceFixture::on(plane).await;

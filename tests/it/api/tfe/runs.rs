@@ -14,13 +14,13 @@ use http::{Request, StatusCode};
 use http_body_util::BodyExt as _;
 use plumbline_core::delivery::runs::summarise;
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::api::runs::uploads::archive;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
+use plumbline_test_support::plane::Answer;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
 use super::{Tfe, attributes, refusal};
-use crate::api::runs::uploads::archive;
-use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
-use crate::plane::Answer;
-use crate::world::WorkspaceFixture;
 
 /// Terraform with an `apply` key of the workspace's admin. Runs are named by their UUID without hyphens.
 struct Terraform<'a> {

@@ -12,16 +12,16 @@ use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::state_backend::tfstates::{LockInfo, service};
 use plumbline_runtime::Function;
+use plumbline_test_support::plane::{Answer, TestPlane};
+use plumbline_test_support::store::object_stores::{self, Store};
+use plumbline_test_support::store::state_client::{Backend, insert_workspace, lock_info, state};
 use serde_json::{Value, json};
 
 use super::{Tfe, attributes, refusal};
-use crate::plane::{Answer, TestPlane};
-use crate::store::object_stores::{self, Store};
-use crate::store::state_client::{Backend, insert_workspace, lock_info, state};
 
 /// A workspace whose object store takes presigned requests.
 async fn start() -> (Backend, Store) {
-    let store = object_stores::s3s_fs().await;
+    let store = object_stores::s3::s3s_fs().await;
     let mut plane = TestPlane::start().await;
     plane.deps.blobs = store.blobs.clone();
     (Backend::on(plane).await, store)
@@ -342,7 +342,7 @@ async fn a_refused_forced_push_names_the_remedy_and_releases_only_its_own_lock()
         .header("authorization", format!("Bearer {}", client.tfe.token))
         .header("terraform-version", "1.5.7");
         let request = request.body(axum::body::Body::from(attributes(forced).to_string())).unwrap();
-        crate::plane::read(backend.plane.send(request).await).await
+        plumbline_test_support::plane::read(backend.plane.send(request).await).await
     };
     client.act("lock").await;
     assert_eq!(refusal(&push(&other, 5, "l").await), (409, "state-quarantined"));

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use plumbline_api::tfe::ids;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::limits::Limits;
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::store::state_client::{Backend, insert_workspace, state};
 use serde_json::{Value, json};
 
 use super::{Tfe, attributes, refusal};
-use crate::plane::TestPlane;
-use crate::store::state_client::{Backend, insert_workspace, state};
 
 const ALL: &str = "/organizations/default/workspaces";
 

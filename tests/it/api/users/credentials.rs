@@ -6,12 +6,12 @@ use http::StatusCode;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::limits::Limits;
+use plumbline_test_support::plane::{ADMIN_EMAIL, PASSWORD, TestPlane, slug};
+use plumbline_test_support::store::state_client::{Backend, lock_info};
 use serde_json::{Value, json};
 
 use super::{People, Person};
 use crate::api::shell::routes;
-use crate::plane::{ADMIN_EMAIL, PASSWORD, TestPlane, slug};
-use crate::store::state_client::{Backend, lock_info};
 
 const FIRST: &str = "only for the first time";
 const OWN: &str = "chosen by the person";

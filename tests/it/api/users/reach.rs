@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::plane::slug;
 use serde_json::{Value, json};
 
 use super::{People, Person, emails, slugs};
-use crate::plane::slug;
 
 const NOTHING: &str = "01890000-0000-7000-8000-000000000000";
 

@@ -3,10 +3,10 @@
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::plane::{PASSWORD, slug};
 use serde_json::{Value, json};
 
 use super::{People, Person};
-use crate::plane::{PASSWORD, slug};
 
 const CHOSEN: &str = "chosen by the admin of blue";
 

@@ -2,10 +2,10 @@
 
 use http::StatusCode;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::plane::slug;
 use serde_json::{Value, json};
 
 use super::{People, Person};
-use crate::plane::slug;
 
 /// The ways in which a superadmin could go.
 const WAYS: [&str; 3] = ["demote", "disable", "delete"];

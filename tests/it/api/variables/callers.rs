@@ -2,11 +2,11 @@
 
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::plane::{Answer, slug};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::json;
 
-use super::{SECRET, text};
-use crate::plane::{Answer, slug};
-use crate::world::WorkspaceFixture;
+use super::{SECRET, VariablesExt as _, text};
 
 #[tokio::test]
 async fn viewers_read_operators_write_workspaces_and_admins_write_the_unit_and_sets() {

@@ -1,11 +1,12 @@
 //! Variables that change between a plan and its apply.
 
 use http::StatusCode;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
+use super::VariablesExt as _;
 use super::{SECRET, text};
-use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
-use crate::world::WorkspaceFixture;
 
 async fn summaries(world: &WorkspaceFixture, run: &str) -> Vec<String> {
     let run = world.run(run).await;

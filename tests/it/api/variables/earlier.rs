@@ -1,16 +1,19 @@
 //! Earlier secret values: which runs get them for redaction, and when they are deleted.
 
+use easy_ext::ext;
 use http::{Method, StatusCode};
 use plumbline_core::delivery::runs::sweeps::forget_values;
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::platform::access::Role;
 use plumbline_runtime::Function;
+use plumbline_test_support::executors::{FakeExecutor, NO_CHANGES};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
+use super::VariablesExt as _;
 use super::text;
-use crate::executors::{FakeExecutor, NO_CHANGES};
-use crate::world::WorkspaceFixture;
 
+#[ext(EarlierExt)]
 impl WorkspaceFixture {
     /// Replaces the variable `token`.
     async fn set_token(&self, value: &str, is_secret: bool) {

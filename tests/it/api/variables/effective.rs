@@ -3,10 +3,10 @@
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
-use super::{SECRET, text};
-use crate::world::WorkspaceFixture;
+use super::{SECRET, VariablesExt as _, text};
 
 fn items(view: &Value) -> Vec<(&str, &Value, &Value)> {
     let items = view["items"].as_array().unwrap();

@@ -4,12 +4,13 @@ use http::StatusCode;
 use plumbline_core::formats::protocol::Variable;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::secrets::{Domain, Place};
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor};
+use plumbline_test_support::plane::slug;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
+use super::VariablesExt as _;
 use super::{SECRET, text};
-use crate::executors::{ADDS_ONE, FakeExecutor};
-use crate::plane::slug;
-use crate::world::WorkspaceFixture;
 
 fn env(key: &str, value: &str) -> Value {
     json!({"key": key, "category": "env", "value": value})

@@ -2,12 +2,13 @@
 
 use http::{Method, StatusCode};
 use plumbline_core::formats::variables::files;
+use plumbline_test_support::executors::{FakeExecutor, nonce, send, trade};
+use plumbline_test_support::fake_agent::FakeAgent;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
+use super::VariablesExt as _;
 use super::{SECRET, text};
-use crate::executors::{FakeExecutor, nonce, send, trade};
-use crate::fake_agent::FakeAgent;
-use crate::world::WorkspaceFixture;
 
 fn file(key: &str) -> Value {
     json!({ "key": key, "category": "env", "value": files::encode(SECRET.as_bytes()), "is_secret": true })

@@ -2,10 +2,11 @@
 
 use http::StatusCode;
 use plumbline_core::formats::variables::files;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
+use super::VariablesExt as _;
 use super::{SECRET, text};
-use crate::world::WorkspaceFixture;
 
 /// Each variable of a successful import as `key status value`.
 async fn import(world: &WorkspaceFixture, body: Value) -> Vec<String> {

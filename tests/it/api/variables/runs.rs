@@ -5,11 +5,14 @@ use std::time::Duration;
 use http::StatusCode;
 use plumbline_core::formats::protocol::Variable;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::executors::{
+    ADDS_ONE, FakeExecutor, NO_CHANGES, claim_and_prepare, nonce, trade,
+};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
+use super::VariablesExt as _;
 use super::{SECRET, text};
-use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES, claim_and_prepare, nonce, trade};
-use crate::world::WorkspaceFixture;
 
 fn pairs(variables: &[Variable]) -> Vec<(&str, &str)> {
     variables.iter().map(|one| (one.key.as_str(), one.value.as_str())).collect()
@@ -207,7 +210,7 @@ async fn own_variables_that_cannot_be_opened_are_a_conflict_for_whoever_asks_for
         world.get(&format!("runs/{id}/variables")).await,
         world.post(&format!("runs/{id}/promote"), json!({})).await,
     ] {
-        let slug = crate::plane::slug(&problem);
+        let slug = plumbline_test_support::plane::slug(&problem);
         assert_eq!((status, slug), (StatusCode::CONFLICT, "variables-unreadable"), "{problem}");
     }
 }

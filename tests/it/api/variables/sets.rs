@@ -1,11 +1,12 @@
 //! Variable sets: their fields, their attachments, and what goes with them.
 
 use http::StatusCode;
+use plumbline_test_support::plane::slug;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::json;
 
+use super::VariablesExt as _;
 use super::text;
-use crate::plane::slug;
-use crate::world::WorkspaceFixture;
 
 #[tokio::test]
 async fn a_set_is_made_edited_and_removed_with_its_variables() {

@@ -1,11 +1,11 @@
 //! The commands of `plumb pool`, and the pool of a workspace and a run.
 
+use plumbline_test_support::cli::server::Reply;
 use serde_json::{Value, json};
 
 use super::Scripts::{Get, Nothing};
 use super::world::{self, id, path, server};
 use super::{Row, asked, plain, run};
-use crate::cli::server::Reply;
 
 fn pool() -> Value {
     let agent = |letter: char, name: &str, status: &str| {

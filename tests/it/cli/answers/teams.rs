@@ -1,11 +1,11 @@
 //! The commands of `plumb team`.
 
+use plumbline_test_support::cli::server::Reply;
 use serde_json::{Value, json};
 
 use super::Scripts::{Get, Nothing};
 use super::world::{id, path, server};
 use super::{Row, run};
-use crate::cli::server::Reply;
 
 pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
     let team = json!({ "id": id('L'), "name": "dba", "description": "Databases", "member_count": 1 });

@@ -1,8 +1,7 @@
 //! A server on which every call of the command line succeeds.
 
+use plumbline_test_support::cli::server::{FakeServer, Reply};
 use serde_json::{Value, json};
-
-use crate::cli::server::{FakeServer, Reply};
 
 /// Ids of the one thing of each kind, and the letter that stands for it in the table.
 pub(super) const IDS: &[(char, &str)] = &[

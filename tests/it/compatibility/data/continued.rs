@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use plumbline_emulator::{Options, Wakes};
+use plumbline_test_support::cli::server::{Plumb, Ran};
+use plumbline_test_support::emulator::program::{programs, scratch};
+use plumbline_test_support::polling::{TIMEOUT, poll};
 use serde_json::{Value, json};
 
 use super::{Estate, RELEASE_0_4_0, fixture, send, text};
-use crate::cli::server::{Plumb, Ran};
-use crate::emulator::program::{programs, scratch};
-use crate::polling::{TIMEOUT, poll};
 
 /// The requests are those of a released agent, which can be older than the server.
 #[tokio::test(flavor = "multi_thread")]

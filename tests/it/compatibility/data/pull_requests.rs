@@ -4,14 +4,14 @@ use std::path::Path;
 use std::time::Duration;
 
 use plumbline_emulator::Options;
+use plumbline_test_support::emulator::program::{programs, scratch};
+use plumbline_test_support::forges::gitea::{Gitea, GiteaRepository};
+use plumbline_test_support::forges::{Host as _, NewPull};
+use plumbline_test_support::polling::{TIMEOUT, poll};
 use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::{Estate, RELEASE_0_4_0, fixture, read_fixture, send, text};
-use crate::emulator::program::{programs, scratch};
-use crate::forges::gitea::{Gitea, GiteaRepository};
-use crate::forges::{Host as _, NewPull};
-use crate::polling::{TIMEOUT, poll};
 
 const OWNER: &str = "acme";
 const AUTHOR: &str = "ada";

@@ -10,10 +10,9 @@ use axum::response::IntoResponse as _;
 use axum::{Json, Router};
 use hyper_util::rt::TokioIo;
 use hyper_util::service::TowerToHyperService;
+use plumbline_test_support::certificates;
 use serde_json::{Value, json};
 use tokio_rustls::TlsAcceptor;
-
-use crate::certificates;
 
 /// Serves workspace `app` of organization `acme`, and writes `ca.pem`. Returns the host name and the methods of all requests.
 pub async fn serve(directory: &Path, tfstate: Value) -> (String, Arc<Mutex<Vec<String>>>) {

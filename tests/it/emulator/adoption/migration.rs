@@ -2,13 +2,13 @@
 
 mod settings;
 
+use plumbline_test_support::cli::server::Ran;
+use plumbline_test_support::git::git;
 use serde_json::{Value, json};
 
 use super::cloud::organization::{FakeOrganization, resource};
 use super::stage::{AdoptionFixture, assert_says, item};
 use super::{APP, APPLY};
-use crate::cli::server::Ran;
-use crate::git::git;
 
 const NAMES: [&str; 4] = ["app", "cli", "laptop", "network"];
 const PASSWORD: &str = "hunter2-hunter2";

@@ -5,15 +5,14 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use plumbline_emulator::Emulator;
+use plumbline_test_support::cli::server::{Ran, ran};
+use plumbline_test_support::emulator::program::scratch;
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::emulator::template::initialised;
+use plumbline_test_support::git::{Repository, commit_and_push, init_with_work_tree, serve};
+use plumbline_test_support::store::object_stores::s3::serve_s3s_to;
 use serde_json::Value;
 use tokio::process::Command;
-
-use crate::cli::server::{Ran, ran};
-use crate::emulator::program::scratch;
-use crate::emulator::session::Session;
-use crate::emulator::template::initialised;
-use crate::git::{Repository, commit_and_push, init_with_work_tree, serve};
-use crate::store::object_stores::serve_s3s_to;
 
 pub struct AdoptionFixture {
     pub emulator: Emulator,

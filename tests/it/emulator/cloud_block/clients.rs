@@ -7,14 +7,13 @@ use std::process::Stdio;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
+use plumbline_test_support::emulator::program::{DEADLINE, Up, scratch};
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::polling::eventually;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::io::AsyncWriteExt as _;
 use tokio::process::{Child, Command};
-
-use crate::emulator::program::{DEADLINE, Up, scratch};
-use crate::emulator::session::Session;
-use crate::polling::eventually;
 
 /// The block that connects a configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

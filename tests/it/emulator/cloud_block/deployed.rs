@@ -2,12 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
+use plumbline_test_support::emulator::session::Session;
 use serde_json::json;
 use uuid::Uuid;
 
 use super::clients::{Backend, Installation};
 use super::matrix::{enforce_policy, invite_operator, run_scenarios};
-use crate::emulator::session::Session;
 
 const LARGE_STATE_BYTES: usize = 20_000_000;
 /// Plans do not print an attribute that does not change.

@@ -7,13 +7,13 @@ use std::time::Duration;
 
 use futures::FutureExt as _;
 use futures::future::join_all;
+use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::polling::{TIMEOUT, ensure, poll};
 use serde_json::json;
 
 use super::clients::{Backend, Directory, Installation};
 use crate::clients::program;
 use crate::emulator::estates::installed;
-use crate::emulator::session::Session;
-use crate::polling::{TIMEOUT, ensure, poll};
 
 const POLICY: &str = r#"package main
 

@@ -7,11 +7,11 @@ mod matrix;
 use std::path::Path;
 
 use nix::sys::signal::Signal;
+use plumbline_test_support::emulator::program::{Up, scratch};
 use serde_json::json;
 
 use self::clients::{Backend, Installation};
 use super::estates::installed;
-use super::program::{Up, scratch};
 use crate::clients::program;
 
 /// Prints what the official Python client reads of the workspace `web`.

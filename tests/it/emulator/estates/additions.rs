@@ -1,9 +1,9 @@
 //! Access that was added outside Terraform: the CLI, real Terraform, the real AWS provider and moto.
 
+use plumbline_test_support::emulator::session::client;
 use reqwest::Method;
 
 use super::{Estate, PLAIN};
-use crate::emulator::session::client;
 
 const STACK: &str = include_str!("../../../fixtures/cases/access-added-by-hand/main.tf");
 const ALLOW_ALL: &str =

@@ -1,9 +1,9 @@
 //! The apply gets the files that were planned and approved, at the same path.
 
 use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_test_support::executor::world::open_directory;
 
 use super::{Estate, PLAIN, installed};
-use crate::executor::world::open_directory;
 
 const SETUP: &str = r#"
 resource "terraform_data" "setup" {

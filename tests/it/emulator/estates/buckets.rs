@@ -3,12 +3,12 @@
 use std::path::Path;
 
 use plumbline_emulator::Options;
+use plumbline_test_support::emulator::session::client;
+use plumbline_test_support::server_process::ServerProcess;
 use reqwest::{Method, Response, StatusCode};
 use serde_json::Value;
 
 use super::Estate;
-use crate::emulator::session::client;
-use crate::server_process::ServerProcess;
 
 /// The options of `workspace create` and `workspace update` that link the account.
 pub(crate) const ACCOUNT: &str = "--aws-account-id 123456789012 --region eu-west-1";

@@ -1,7 +1,8 @@
 //! A checkout is complete, or the run names what is missing.
 
+use plumbline_test_support::git::git;
+
 use super::{Estate, PLAIN};
-use crate::git::git;
 
 const STATE: &str = r#"{"version": 4, "serial": 3, "lineage": "old", "terraform_version": "1.5.7", "resources": [{
   "mode": "managed", "type": "terraform_data", "name": "it", "provider": "provider[\"terraform.io/builtin/terraform\"]",

@@ -1,10 +1,10 @@
 //! Commands that an apply runs are shown to reviewers, and need a user.
 
+use plumbline_test_support::emulator::session::Session;
 use serde_json::{Value, json};
 
 use super::terragrunt::{MANAGED, terragrunt, with};
 use super::{Estate, PLAIN};
-use crate::emulator::session::Session;
 
 const ADDITIVE_RULE: &str = "auto-apply create dev --environment dev --max-risk additive";
 const SEED: &str = r#"

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use plumbline_test_support::polling::{INTERVAL, poll};
+
 use super::Estate;
-use crate::polling::{INTERVAL, poll};
 
 const PARTIAL_APPLY: &str = include_str!("../../../fixtures/cases/console/partial-apply/main.tf");
 const ZONES: &str = r#"

@@ -1,7 +1,8 @@
 //! Several AWS accounts in one workspace: the CLI, real Terraform, the real AWS provider and moto.
 
+use plumbline_test_support::server_process::ServerProcess;
+
 use super::{Estate, installed};
-use crate::server_process::ServerProcess;
 
 const STACK: &str = include_str!("../../../fixtures/cases/two-profiles/main.tf");
 /// Fails the plan or the apply in which a provider has another account or role.

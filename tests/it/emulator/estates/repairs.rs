@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
+use plumbline_test_support::emulator::session::client;
+use plumbline_test_support::polling::poll;
 use serde_json::{Value, json};
 
 use super::{Estate, PLAIN};
-use crate::emulator::session::client;
-use crate::polling::poll;
 
 const STACK: &str = include_str!("../../../fixtures/cases/tag-changed-by-hand/main.tf");
 /// A check, a plan, an apply and another check.

@@ -3,10 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use plumbline_emulator::Options;
+use plumbline_test_support::executor::providers::{assert_used_image_terraform, image_terraform_directory};
 
 use super::buckets::{ACCOUNT, Bucket};
 use super::{Estate, installed};
-use crate::executor::providers::{assert_used_image_terraform, image_terraform_directory};
 
 pub(super) const MANAGED: &str = "--terragrunt --state-mode managed";
 const PASSWORD: &str = "correct-horse-battery";

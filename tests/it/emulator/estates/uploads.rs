@@ -20,7 +20,7 @@ const UNCOMMITTED: [(&str, &str); 4] = [
 
 #[tokio::test(flavor = "multi_thread")]
 async fn uncommitted_terraform_and_helm_code_is_marked_reviewed_and_applied() {
-    let Some(helm) = crate::executor::helm::world::helms().pop() else { return };
+    let Some(helm) = plumbline_test_support::executor::helm::world::helms().pop() else { return };
     let tools = helm.parent().expect("a directory").to_owned();
     let estate = Estate::adjusted(&COMMITTED, |options| options.tool_dirs.push(tools)).await;
     let work = estate.work_tree();

@@ -1,8 +1,9 @@
 //! A directory with one state per environment.
 
+use plumbline_test_support::executor::providers::image_terraform_directory;
+
 use super::buckets::Bucket;
 use super::terragrunt::{terragrunt, with};
-use crate::executor::providers::image_terraform_directory;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_unit_that_terragrunt_applied_in_two_environments_is_imported_without_changes() {

@@ -2,11 +2,13 @@
 
 use http::Method;
 use plumbline_core::targets::forges::StatusState;
+use plumbline_test_support::forges::gitea::Gitea;
+use plumbline_test_support::forges::{
+    ALICE, BOB, Host as _, MAIN, MergeStyle, NewPull, SeenComment, Verdict,
+};
 use serde_json::{Value, json};
 
 use super::{Flow, plan_code};
-use crate::forges::gitea::Gitea;
-use crate::forges::{ALICE, BOB, Host as _, MAIN, MergeStyle, NewPull, SeenComment, Verdict};
 
 const CONTEXT: &str = "plumbline/default/plan";
 const OUTPUT: &str = "output \"subnet\" {\n  value = \"s-1\"\n}\n";

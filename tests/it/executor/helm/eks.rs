@@ -4,12 +4,13 @@ use std::time::{Duration, Instant};
 
 use plumbline_core::formats::protocol::{AwsCredentials, AwsRole, EksAccess};
 use plumbline_local_kubernetes::{Options, Server};
+use plumbline_test_support::executor::helm::world::{helms, helms_of};
+use plumbline_test_support::executor::world::open_directory;
+use plumbline_test_support::fake_sts::FakeSts;
 use serde_json::{Value, json};
 
-use super::world::{HelmFixture, helms, helms_of};
+use super::world::HelmFixture;
 use crate::executor::credentials::{EXTERNAL_ID, ROLE, USER, aws, keys_of, role};
-use crate::executor::world::open_directory;
-use crate::fake_sts::FakeSts;
 
 /// How long the cluster takes a token. Its clients read a token's file again after 50 seconds.
 const TOKEN_AGE_MAX: Duration = Duration::from_secs(62);

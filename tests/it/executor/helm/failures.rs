@@ -1,9 +1,10 @@
 use std::os::unix::fs::PermissionsExt as _;
 
 use plumbline_core::delivery::runs::has_changes;
+use plumbline_test_support::executor::helm::world::{helms, one_helm, tool_dirs};
+use plumbline_test_support::executor::world::open_directory;
 
-use super::world::{DEPLOYMENT, HelmFixture, Plan, SETTINGS, helms, one_helm, tool_dirs};
-use crate::executor::world::open_directory;
+use super::world::{DEPLOYMENT, HelmFixture, Plan, SETTINGS};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_deployment_that_never_gets_ready_goes_back_to_what_it_was() {

@@ -1,8 +1,9 @@
 //! Gatekeeper's templates and constraints in a Helm plan.
 
 use plumbline_core::delivery::gates::Verdict;
+use plumbline_test_support::executor::helm::world::one_helm;
 
-use super::world::{HelmFixture, one_helm};
+use super::world::HelmFixture;
 use crate::executor::policies::{enforce, use_repository};
 
 const REVIEWED_PODS: &str = r#"apiVersion: templates.gatekeeper.sh/v1

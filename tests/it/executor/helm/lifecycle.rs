@@ -1,9 +1,10 @@
 use plumbline_core::delivery::gates::{GateKind, GateMode, GateModes, Severity, Verdict};
 use plumbline_core::delivery::runs::has_changes;
 use plumbline_core::formats::protocol::PolicyText;
+use plumbline_test_support::executor::helm::world::{helms, one_helm};
 use serde_json::json;
 
-use super::world::{HelmFixture, Plan, helms, one_helm};
+use super::world::{HelmFixture, Plan};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_release_goes_from_its_first_plan_to_its_end() {

@@ -14,20 +14,22 @@ mod scans;
 mod secrets;
 mod sources;
 mod variables;
-pub(crate) mod world;
+mod world;
 
 #[tokio::test]
 async fn the_same_tests_pass_with_helm_4() {
     let filters = [
         "executor::helm::",
-        "emulator::charts::",
-        "emulator::reviews::a_definition_below_templates",
         "instances::stateful::",
         "instances::clusters::a_service_is_ordered",
         "--skip=with_helm_4",
         "--skip=cases::identities",
         "--skip=longer_than_a_token_lives",
     ];
-    let passed = crate::again::run_again(&filters, &[(world::MAJORS_VARIABLE, "4")]).await;
+    let passed = plumbline_test_support::again::run_again(
+        &filters,
+        &[(plumbline_test_support::executor::helm::world::MAJORS_VARIABLE, "4")],
+    )
+    .await;
     assert!(passed >= 45, "only {passed} tests ran");
 }

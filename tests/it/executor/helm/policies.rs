@@ -1,8 +1,9 @@
 //! Policies for Helm workspaces.
 
 use plumbline_core::delivery::gates::Verdict;
+use plumbline_test_support::executor::helm::world::one_helm;
 
-use super::world::{HelmFixture, one_helm};
+use super::world::HelmFixture;
 use crate::executor::gates::own;
 use crate::executor::policies::{enforce, use_repository};
 

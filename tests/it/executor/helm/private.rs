@@ -11,12 +11,13 @@ use axum::response::{IntoResponse as _, Redirect};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use plumbline_core::formats::protocol::ChartLogin;
+use plumbline_test_support::executor::fake_callback::FakeCallback;
+use plumbline_test_support::executor::fake_tool;
+use plumbline_test_support::executor::helm::world::helms;
+use plumbline_test_support::executor::world::{Finished, open_directory};
 
 use super::sources::{chart_files, registry};
-use super::world::{HelmFixture, helms};
-use crate::executor::fake_callback::FakeCallback;
-use crate::executor::fake_tool;
-use crate::executor::world::{Finished, open_directory};
+use super::world::HelmFixture;
 
 const PASSWORD: &str = "hunter2-of-charts";
 

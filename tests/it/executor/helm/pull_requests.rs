@@ -1,7 +1,9 @@
 //! The effect of a Helm plan.
 
-use super::world::{HelmFixture, one_helm};
-use crate::executor::pull_requests::{differences, effect_of};
+use plumbline_test_support::executor::helm::world::one_helm;
+
+use super::world::HelmFixture;
+use crate::executor::pull_requests::{PullRequestsExt as _, differences, effect_of};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_pull_request_has_the_effect_of_its_merge_commit_until_a_secret_changes() {

@@ -4,8 +4,9 @@ use std::path::Path;
 
 use plumbline_core::delivery::gates::{GateKind, GateMode, Verdict};
 use plumbline_core::formats::protocol::AcceptedFindings;
+use plumbline_test_support::executor::helm::world::{one_helm, tool_dirs};
 
-use super::world::{HelmFixture, one_helm, tool_dirs};
+use super::world::HelmFixture;
 use crate::executor::gates::told;
 
 /// Checkov silently skips the second hook, because of the name of its variable.

@@ -1,9 +1,10 @@
 //! Secret values in what `helm` prints when it fails.
 
+use plumbline_test_support::executor::helm::world::helms;
+use plumbline_test_support::executor::world::Finished;
 use serde_json::json;
 
-use super::world::{HelmFixture, SETTINGS, helms};
-use crate::executor::world::Finished;
+use super::world::{HelmFixture, SETTINGS};
 
 /// The API server quotes the name that it rejects. This one has a generated value, a short one, the same in base64,
 /// the value of the last revision and one that was only ever in the cluster. It is rendered once that value exists, so

@@ -7,11 +7,12 @@ use axum::http::{HeaderMap, StatusCode, Uri, header};
 use axum::response::IntoResponse as _;
 use plumbline_core::delivery::runs::has_changes;
 use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_test_support::executor::helm::world::{helms, one_helm};
+use plumbline_test_support::executor::tools::mirror;
+use plumbline_test_support::kubernetes::unique;
 use serde_json::json;
 
-use super::world::{HelmFixture, Plan, helms, one_helm};
-use crate::executor::tools::mirror;
-use crate::kubernetes::unique;
+use super::world::{HelmFixture, Plan};
 
 /// What a repository of charts with `sub`, version 0.1.0, has: its index, and that chart.
 pub(super) fn chart_files(helm: &Path) -> [(String, Vec<u8>); 2] {

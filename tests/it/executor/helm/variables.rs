@@ -6,10 +6,11 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use plumbline_core::formats::protocol::Variable;
 use plumbline_core::formats::releases::ReleaseName;
+use plumbline_test_support::executor::helm::world::{helms, one_helm};
+use plumbline_test_support::executor::world::Finished;
 
-use super::world::{HelmFixture, Plan, SETTINGS, helms, one_helm};
+use super::world::{HelmFixture, Plan, SETTINGS};
 use crate::executor::variables::variable;
-use crate::executor::world::Finished;
 
 const OBJECTS: &str = r#"
 apiVersion: v1

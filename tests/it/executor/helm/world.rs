@@ -6,10 +6,10 @@ use std::process::{Command, Output};
 use plumbline_core::delivery::runs::{PlanSummary, StepPhase, pipeline};
 use plumbline_core::formats::protocol::{ClusterAccess, RunCommand, StepSpec};
 use plumbline_core::targets::workspaces::WorkspaceKind;
+use plumbline_test_support::executor::helm::world::{kubectl, tool_dirs};
+use plumbline_test_support::executor::world::{ExecutorFixture, Finished, Running};
+use plumbline_test_support::kubernetes::{Cluster, unique};
 use serde_json::Value;
-
-use crate::executor::world::{ExecutorFixture, Finished, Running};
-use crate::kubernetes::{Cluster, unique};
 
 /// A chart whose Deployment is ready with these images alone.
 pub(super) const DEPLOYMENT: &str = r#"
@@ -44,34 +44,6 @@ pub(super) struct HelmFixture {
     pub(super) namespace: String,
     kubeconfig: PathBuf,
     helm: PathBuf,
-}
-
-/// Selects the Helm major versions under test, separated by commas. Default: 3.
-pub(super) const MAJORS_VARIABLE: &str = "PLUMBLINE_TEST_HELM_MAJORS";
-
-/// The Helm binaries under test.
-pub(crate) fn helms() -> Vec<PathBuf> {
-    helms_of(&std::env::var(MAJORS_VARIABLE).unwrap_or_else(|_| "3".into()))
-}
-
-pub(super) fn helms_of(majors: &str) -> Vec<PathBuf> {
-    let find = |major| {
-        let found = std::env::var_os(format!("PLUMBLINE_TEST_HELM{major}")).map(PathBuf::from);
-        if found.is_none() {
-            eprintln!("SKIP: PLUMBLINE_TEST_HELM{major} is not set");
-        }
-        found
-    };
-    majors.split(',').filter_map(find).collect()
-}
-
-/// For what does not depend on the version.
-pub(crate) fn one_helm() -> Option<PathBuf> {
-    std::env::var_os("PLUMBLINE_TEST_HELM").map(PathBuf::from).or_else(|| helms().into_iter().next())
-}
-
-pub(crate) fn kubectl() -> PathBuf {
-    std::env::var_os("PLUMBLINE_TEST_KUBECTL").map_or_else(|| "kubectl".into(), PathBuf::from)
 }
 
 impl HelmFixture {
@@ -221,12 +193,6 @@ fn version(helm: &Path) -> String {
     let output = Command::new(helm).args(["version", "--template={{.Version}}"]).output().unwrap();
     let version = String::from_utf8(output.stdout).unwrap();
     version.split('+').next().unwrap().to_owned()
-}
-
-/// Where an executor finds this `helm`, and `kubectl`.
-pub(crate) fn tool_dirs(helm: &Path) -> String {
-    let directories = [helm, &kubectl()].map(|program| program.parent().unwrap().to_owned());
-    std::env::join_paths(directories).unwrap().into_string().unwrap()
 }
 
 fn steps(phase: StepPhase) -> Vec<StepSpec> {

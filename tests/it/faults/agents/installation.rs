@@ -11,18 +11,18 @@ use plumbline_core::orchestration::leases;
 use plumbline_core::platform::adapters::LocalLauncher;
 use plumbline_core::platform::limits::Limits;
 use plumbline_runtime::Function;
+use plumbline_test_support::emulator::program::scratch;
+use plumbline_test_support::faults::gate::Hold;
+use plumbline_test_support::faults::stage::{RunFaultFixture, SLOW_STATE};
+use plumbline_test_support::plane::{TestPlane, databases};
+use plumbline_test_support::polling::{TIMEOUT, ensure, eventually, poll};
+use plumbline_test_support::store::state_client::{basic, lock_info};
 use plumbline_tests::agent::AgentProcess;
 use serde_json::{Value, json};
 use tower::ServiceExt as _;
 
 use super::link::{Cut, Link};
 use super::script::{Fault, Phase, Script};
-use crate::emulator::program::scratch;
-use crate::faults::gate::Hold;
-use crate::faults::stage::{RunFaultFixture, SLOW_STATE};
-use crate::plane::{TestPlane, databases};
-use crate::polling::{TIMEOUT, ensure, eventually, poll};
-use crate::store::state_client::{basic, lock_info};
 
 /// Shorter than what the lease sweep takes for an outage.
 const TICK: Duration = Duration::from_secs(45);

@@ -11,10 +11,9 @@ use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
 use http::{Method, StatusCode};
 use plumbline_runtime::Function;
+use plumbline_test_support::faults::gate;
+use plumbline_test_support::faults::stage::RunFaultFixture;
 use serde_json::{Value, json};
-
-use crate::faults::gate;
-use crate::faults::stage::RunFaultFixture;
 
 const SYNC: &str = "/agents/sync";
 

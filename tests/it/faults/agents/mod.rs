@@ -20,7 +20,7 @@ const KILLS_AND_CUTS: usize = 50;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn in_200_random_kills_and_cuts_no_apply_starts_twice_and_no_state_is_lost() {
-    let first = crate::soak::seed(0);
+    let first = plumbline_test_support::soak::seed(0);
     let played = join_all((first..first + INSTALLATIONS).map(|seed| Box::pin(play_seed(seed)))).await;
     let mut hits = BTreeMap::<Fault, usize>::new();
     for fault in played.concat() {

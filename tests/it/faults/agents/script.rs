@@ -1,9 +1,9 @@
 //! The faults of one run, and the result that they must have.
 
+use plumbline_test_support::faults::gate::{Side, Wanted};
 use rand::Rng as _;
 use rand::rngs::StdRng;
 
-use crate::faults::gate::{Side, Wanted};
 use crate::faults::points::SLOW_STATE_READ;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

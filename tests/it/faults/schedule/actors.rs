@@ -7,8 +7,7 @@ use async_trait::async_trait;
 use plumbline_core::formats::ids::TaskId;
 use plumbline_core::formats::protocol::RunPhase;
 use plumbline_core::platform::ports::{ExecutorFate, LaunchError, LaunchRequest, Launcher};
-
-use crate::executors::FakeExecutor;
+use plumbline_test_support::executors::FakeExecutor;
 
 /// What an executor does next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -12,10 +12,10 @@ mod world;
 
 use std::time::{Duration, Instant};
 
+use plumbline_test_support::plane::TestPlane;
+
 use operations::{Operation, schedule};
 use world::{FaultScheduleFixture, limits};
-
-use crate::plane::TestPlane;
 
 /// The suite's own seed.
 const SEED: u64 = 20_260_101;
@@ -34,8 +34,8 @@ fn the_same_seed_gives_the_same_schedule_and_another_one_another() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_schedule_breaks_an_invariant() {
     let _ = tracing_subscriber::fmt().with_max_level(tracing::Level::WARN).with_test_writer().try_init();
-    let first = crate::soak::seed(SEED);
-    let minutes = crate::soak::minutes().unwrap_or(0);
+    let first = plumbline_test_support::soak::seed(SEED);
+    let minutes = plumbline_test_support::soak::minutes().unwrap_or(0);
     let ends_at = Instant::now() + Duration::from_secs(60 * minutes);
     for seed in first.. {
         // Before anything can fail: `make soak` shows the last of these.

@@ -4,13 +4,13 @@ use http::{Method, StatusCode};
 use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::protocol::{Bundle, RunPhase};
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor, nonce, trade};
 use serde_json::{Value, json};
 
 use super::actors::{Actor, Next};
 use super::history::{Report, StateWrite};
 use super::operations::Answer;
 use super::world::FaultScheduleFixture;
-use crate::executors::{ADDS_ONE, FakeExecutor, nonce, trade};
 
 const COMMIT: &str = "c0ffee0000000000000000000000000000000000";
 

@@ -13,14 +13,14 @@ use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::limits::Limits;
 use plumbline_runtime::Function;
+use plumbline_test_support::faults::stage::NoShortTasks;
+use plumbline_test_support::plane::TestPlane;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::actors::{Actor, Next, SimLauncher};
 use super::history::History;
 use super::operations::{Answer, Operation};
-use crate::faults::stage::NoShortTasks;
-use crate::plane::TestPlane;
 
 /// Executors of one unit at once.
 pub const CAP: i32 = 2;

@@ -2,11 +2,11 @@
 
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::protocol::StateUploadAnswer;
+use plumbline_test_support::plane::slug;
 use serde_json::Value;
 
 use super::history::{Answer, Operation, Written};
 use super::servers::Reply;
-use crate::plane::slug;
 
 /// The answer to an operation.
 pub fn interpret(operation: &Operation, reply: &Reply) -> Answer {

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_test_support::store::state_client::{basic, md5_of};
 use serde_json::json;
 
 use super::answers::written;
@@ -12,7 +13,6 @@ use super::history::{Operation, Who, Written};
 use super::script::Step;
 use super::servers::{Draft, Reply};
 use super::world::{Asked, StateFaultFixture};
-use crate::store::state_client::{basic, md5_of};
 
 /// Lock ids of others, tried every now and then.
 const REMEMBERED: usize = 8;

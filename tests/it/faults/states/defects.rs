@@ -6,14 +6,14 @@ use std::sync::Mutex;
 
 use bytes::Bytes;
 use plumbline_core::platform::db::{Param, Query as _, Row};
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::store::state_client::md5_of;
 use serde_json::json;
 use uuid::Uuid;
 
 use super::history::{Operation, Who};
 use super::servers::{Draft, Reply, Server};
 use super::world::{Asked, StateFaultFixture};
-use crate::plane::TestPlane;
-use crate::store::state_client::md5_of;
 
 /// What is broken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

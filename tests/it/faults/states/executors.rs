@@ -9,6 +9,8 @@ use plumbline_core::formats::protocol::{Bundle, RunPhase, StateUploadBegin};
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::ports::LaunchRequest;
 use plumbline_runtime::Function;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor, nonce, prepare_on, record, trade};
+use plumbline_test_support::plane::{TestPlane, slug};
 use serde_json::json;
 use uuid::Uuid;
 
@@ -18,8 +20,6 @@ use super::history::{Operation, Who, Written};
 use super::platform::Platform;
 use super::script::{Act, Part, Script, Step};
 use super::world::StateFaultFixture;
-use crate::executors::{ADDS_ONE, FakeExecutor, nonce, prepare_on, record, trade};
-use crate::plane::{TestPlane, slug};
 
 /// Steps that one takes whose process has ended as far as the platform knows: calls that were on their way.
 const LATE_STEPS: u32 = 8;

@@ -57,8 +57,8 @@ fn the_same_seed_gives_the_same_script_and_another_one_another() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_history_breaks_a_promise_of_the_state_service() {
     let _ = tracing_subscriber::fmt().with_max_level(tracing::Level::ERROR).with_test_writer().try_init();
-    let first = crate::soak::seed(SEED);
-    let minutes = crate::soak::minutes().unwrap_or(0);
+    let first = plumbline_test_support::soak::seed(SEED);
+    let minutes = plumbline_test_support::soak::minutes().unwrap_or(0);
     let ends_at = Instant::now() + Duration::from_secs(60 * minutes);
     let mut unmet =
         vec!["restarts of Postgres", "kills of the program", "lost store answers", "lost answers", UPLOADS];

@@ -13,11 +13,11 @@ use bytes::Bytes;
 use http::StatusCode;
 use plumbline_core::platform::secrets::Domain;
 use plumbline_runtime::Function;
+use plumbline_test_support::plane::TestPlane;
 use serde_json::{Value, json};
 use tokio::sync::{Mutex, mpsc, oneshot};
 
 use super::servers::{Draft, Reply};
-use crate::plane::TestPlane;
 
 type Invocation = (Vec<u8>, oneshot::Sender<Bytes>);
 

@@ -13,12 +13,12 @@ use http_body_util::BodyExt as _;
 use plumbline_core::Deps;
 use plumbline_core::platform::adapters::DirectoryStore;
 use plumbline_runtime::Function;
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::plane::roles::pool_as;
 use tower::ServiceExt as _;
 
 use super::chronicle::Chronicle;
 use super::store::TroubledStore;
-use crate::plane::TestPlane;
-use crate::plane::roles::pool_as;
 
 /// A request that can be sent more than once.
 #[derive(Clone, Debug)]

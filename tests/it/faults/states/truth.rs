@@ -3,6 +3,7 @@
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::platform::db::{Query as _, Row};
 use plumbline_core::platform::ports::BlobStore as _;
+use plumbline_test_support::plane::TestPlane;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -11,7 +12,6 @@ use super::history::{Entry, History, Kept, Move, Operation, Version, Written};
 use super::script::{Act, Delivery, Step};
 use super::weather::event;
 use super::world::StateFaultFixture;
-use crate::plane::TestPlane;
 
 /// From now on each change of a head or a lock is written down with it, in the order of the commits.
 pub async fn keep_a_journal(plane: &TestPlane) {

@@ -9,6 +9,7 @@ use plumbline_core::orchestration::executors;
 use plumbline_core::orchestration::sweeps::{self, SweepReport};
 use plumbline_core::platform::db::Query as _;
 use plumbline_runtime::Function;
+use plumbline_test_support::polling::poll;
 use tokio::task::JoinHandle;
 
 use super::executors::Executors;
@@ -16,7 +17,6 @@ use super::history::{Answer, Event, Operation, Who, Window};
 use super::people::Person;
 use super::script::{Blow, Part, Script};
 use super::world::StateFaultFixture;
-use crate::polling::poll;
 
 const POLL: Duration = Duration::from_millis(5);
 const PATIENCE: Duration = Duration::from_secs(60);

@@ -10,6 +10,7 @@ use plumbline_core::platform::adapters::DirectoryStore;
 use plumbline_core::platform::db::PgMode;
 use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::secrets::Domain;
+use plumbline_test_support::plane::{TestPlane, cluster_url};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -22,7 +23,6 @@ use super::program::Program;
 use super::script::{Delivery, Step};
 use super::servers::{Draft, Reply, Server, cut};
 use crate::faults::cluster::PrivateCluster;
-use crate::plane::{TestPlane, cluster_url};
 
 /// After this a client gives up waiting.
 const PATIENCE: Duration = Duration::from_secs(20);

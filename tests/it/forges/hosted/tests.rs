@@ -1,12 +1,11 @@
 //! Tests of the fakes themselves: their Git server and their webhook deliveries.
 
 use plumbline_core::formats::forges::ForgeKind;
+use plumbline_test_support::forges::hosted::{Hosted, TOKEN};
+use plumbline_test_support::forges::{ALICE, BOB, Host as _, MAIN, MergeStyle, NewPull, Verdict, text};
+use plumbline_test_support::git::try_git;
 use ring::hmac;
 use serde_json::{Value, json};
-
-use super::{Hosted, TOKEN};
-use crate::forges::{ALICE, BOB, Host as _, MAIN, MergeStyle, NewPull, Verdict, text};
-use crate::git::try_git;
 
 /// Causes every kind of webhook event.
 pub async fn cause_every_event(fake: &Hosted) {

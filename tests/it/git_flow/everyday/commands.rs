@@ -1,10 +1,9 @@
 //! Selecting workspaces, replies, and approvals that are dropped.
 
 use plumbline_core::platform::access::Role;
-
+use plumbline_test_support::forges::{BOB, Host as _};
 use serde_json::json;
 
-use crate::forges::{BOB, Host as _};
 use crate::git_flow::harness::{Flow, assert_says};
 
 #[tokio::test]

@@ -2,10 +2,10 @@
 
 use plumbline_core::platform::access::Role;
 use plumbline_core::targets::forges::StatusState::{Pending, Success};
+use plumbline_test_support::forges::{ALICE, BOB, Host as _, MAIN, NewPull};
 use serde_json::json;
 
 use super::resource;
-use crate::forges::{ALICE, BOB, Host as _, MAIN, NewPull};
 use crate::git_flow::harness::{Flow, assert_says, sized};
 
 impl Flow {

@@ -2,9 +2,9 @@
 
 use plumbline_core::platform::access::Role;
 use plumbline_core::targets::forges::StatusState::{Failure, Success};
+use plumbline_test_support::forges::{ALICE, BOB, Host as _, MAIN, NewPull};
 use serde_json::json;
 
-use crate::forges::{ALICE, BOB, Host as _, MAIN, NewPull};
 use crate::git_flow::harness::{Flow, assert_says, run_path};
 use crate::git_flow::terraform::{BROKEN, NET_OUTPUTS};
 

@@ -5,9 +5,9 @@ use std::time::Duration;
 use plumbline_core::formats::forges::ForgeKind;
 use plumbline_core::platform::access::Role;
 use plumbline_core::targets::forges::StatusState::{Pending, Success};
+use plumbline_test_support::forges::{ALICE, BOB, Host as _, Verdict};
 use serde_json::json;
 
-use crate::forges::{ALICE, BOB, Host as _, Verdict};
 use crate::git_flow::harness::{Flow, approval_path, assert_says, run_path};
 
 /// A flow with a pull request from the branch `net` that is applied and holds `net`.

@@ -1,9 +1,9 @@
 //! Several pull requests with one head commit.
 
 use plumbline_core::targets::forges::StatusState::{Failure, Pending, Success};
+use plumbline_test_support::forges::{ALICE, Host as _, MergeStyle, NewPull};
 use serde_json::Value;
 
-use crate::forges::{ALICE, Host as _, MergeStyle, NewPull};
 use crate::git_flow::harness::{Flow, assert_says};
 use crate::git_flow::terraform::BROKEN;
 

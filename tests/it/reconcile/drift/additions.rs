@@ -7,12 +7,12 @@ use plumbline_core::platform::access::Role;
 use plumbline_core::platform::tasks::{self, TaskClass, TaskKind};
 use plumbline_core::state_backend::resources;
 use plumbline_runtime::Function;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
 use super::reports::{apply, report, start};
-use super::{CLEAN, is, subscribe};
-use crate::executors::{ADDS_ONE, FakeExecutor};
-use crate::world::WorkspaceFixture;
+use super::{CLEAN, DriftExt as _, is, subscribe};
 
 const SEPARATE_RULES: &str = r#"resource "aws_security_group" "db" {}"#;
 const IGNORED_RULES: &str =

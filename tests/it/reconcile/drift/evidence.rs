@@ -6,11 +6,12 @@ use plumbline_core::delivery::evidence;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::{Query as _, Tx};
 use plumbline_runtime::Function;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::json;
 
 use super::CLEAN;
+use super::DriftExt as _;
 use super::fleet::{fleet, summary};
-use crate::world::WorkspaceFixture;
 
 pub(super) async fn refresh(world: &WorkspaceFixture) -> usize {
     evidence::refresh(&world.plane.as_function(Function::Reconciler)).await.unwrap()

@@ -8,12 +8,12 @@ use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::tasks::{self, FinishedOutcome, TaskClass, TaskKind};
 use plumbline_runtime::Function;
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
-use super::{CLEAN, DRIFTED, execute, subscribe};
-use crate::executors::FakeExecutor;
-use crate::plane::TestPlane;
-use crate::world::WorkspaceFixture;
+use super::{CLEAN, DRIFTED, DriftExt as _, execute, subscribe};
 
 /// Workspaces with a state, beside `net`, which has none. `world.workspace` is the last one.
 pub(super) async fn fleet(unit_executors_max: i32, names: &[&str]) -> WorkspaceFixture {

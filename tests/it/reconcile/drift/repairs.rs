@@ -5,12 +5,13 @@ use std::time::Duration;
 use http::{Method, StatusCode};
 use plumbline_core::formats::plans::find_restoration;
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
+use plumbline_test_support::world::{WorkspaceFixture, post};
 use serde_json::{Value, json};
 
+use super::DriftExt as _;
 use super::reports::{apply, report, start};
 use super::{CLEAN, is, subscribe};
-use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
-use crate::world::{WorkspaceFixture, post};
 
 const RECORDED: &str = include_str!("../../../fixtures/plans/repairs/aws-6.json");
 /// The commit that a fake executor reports unless its run is pinned.

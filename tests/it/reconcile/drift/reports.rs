@@ -4,11 +4,11 @@ use http::{Method, StatusCode};
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::plans::summarise;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor, plan_file};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
-use super::{CLEAN, execute, is, subscribe};
-use crate::executors::{ADDS_ONE, FakeExecutor, plan_file};
-use crate::world::WorkspaceFixture;
+use super::{CLEAN, DriftExt as _, execute, is, subscribe};
 
 /// A plan that reverts outside changes, each an address with `update` or `delete`.
 fn drifted(changes: &[(&str, &str)]) -> String {

@@ -7,14 +7,15 @@ use plumbline_core::delivery::runs::notices;
 use plumbline_core::formats::ids::RunId;
 use plumbline_core::formats::notices::Notice;
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
+use super::DriftExt as _;
 use super::evidence::refresh;
 use super::fleet::{dispatch, fleet, scan, set_interval, summary, tick};
 use super::reports::{apply, report, start};
 use super::{CLEAN, DRIFTED, execute};
-use crate::executors::{ADDS_ONE, FakeExecutor};
-use crate::world::WorkspaceFixture;
 
 /// The verdict as one line. The summary must agree, before and after its stored evidence is refreshed.
 async fn verdict(world: &WorkspaceFixture) -> String {

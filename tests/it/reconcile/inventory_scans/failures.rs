@@ -5,12 +5,12 @@ use std::time::Duration;
 use futures::future::join_all;
 use plumbline_core::orchestration::leases;
 use plumbline_runtime::Function;
+use plumbline_test_support::api::cloud_accounts::{KINDS, MARK};
+use plumbline_test_support::fake_sts::REGION;
 use serde_json::json;
 
 use super::rig::{Rig, limits};
-use crate::api::cloud_accounts::{KINDS, MARK};
 use crate::fake_clouds::{ERROR_MESSAGE, Fault};
-use crate::fake_sts::REGION;
 
 const ALWAYS: usize = usize::MAX;
 /// Two pages.

@@ -3,11 +3,11 @@
 use plumbline_core::formats::assets::{ListedAsset, ListingPage, ListingSource, ListingTarget};
 use plumbline_core::formats::protocol::AwsKeys;
 use plumbline_listers::{Access, ListError, Lister};
+use plumbline_test_support::api::cloud_accounts::{ACCOUNT, PROJECT, SUBSCRIPTION};
+use plumbline_test_support::fake_sts::REGION;
 
 use super::rig::{EXPLORED, VIEW, disks, queues, topics};
-use crate::api::cloud_accounts::{ACCOUNT, PROJECT, SUBSCRIPTION};
 use crate::fake_clouds::{FakeClouds, Fault, PROJECT_NUMBER};
-use crate::fake_sts::REGION;
 
 fn lister(clouds: &FakeClouds, source: ListingSource) -> Lister {
     let keys =

@@ -11,15 +11,15 @@ use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::tasks::{self, ClaimedTask, TaskClass, TaskKind};
 use plumbline_core::state_backend::inventory::{InventoryScope, InventorySummary, classification};
 use plumbline_runtime::Function;
+use plumbline_test_support::api::cloud_accounts::{ACCOUNT, Desk, PROJECT, SUBSCRIPTION, aws, azure, gcp};
+use plumbline_test_support::fake_services::FakeServices;
+use plumbline_test_support::fake_sts::{FakeSts, REGION};
+use plumbline_test_support::git_flow::functions::OutboundFunction;
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::queue::fake_launcher::FakeLauncher;
 use serde_json::{Value, json};
 
-use crate::api::cloud_accounts::{ACCOUNT, Desk, PROJECT, SUBSCRIPTION, aws, azure, gcp};
 use crate::fake_clouds::FakeClouds;
-use crate::fake_services::FakeServices;
-use crate::fake_sts::{FakeSts, REGION};
-use crate::git_flow::functions::OutboundFunction;
-use crate::plane::TestPlane;
-use crate::queue::fake_launcher::FakeLauncher;
 
 /// The account that is listed with Resource Explorer.
 pub(super) const EXPLORED: &str = "210987654321";

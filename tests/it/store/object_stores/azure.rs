@@ -10,8 +10,8 @@ use object_store::client::HttpRequestBody;
 use plumbline_core::platform::ports::BlobStore;
 use plumbline_core::platform::secrets::SecretText;
 use plumbline_object_store::{AzureAccess, AzurePlace, AzureStore};
+use plumbline_test_support::store::object_stores::Store;
 
-use super::Store;
 use super::fake_azure::{ACCOUNT, FakeAzure, SECRET, TENANT};
 
 /// The account and key that azurite has unless it is told otherwise: published, and no secret.

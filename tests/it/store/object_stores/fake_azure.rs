@@ -12,9 +12,9 @@ use base64::engine::general_purpose::STANDARD;
 use bytes::{Bytes, BytesMut};
 use chrono::{DateTime, Utc};
 use http::{HeaderMap, Method, StatusCode, Uri};
+use plumbline_test_support::store::object_stores::BUCKET;
 use serde_json::json;
 
-use super::BUCKET;
 use super::shelf::{Shelf, asked, served};
 
 pub const ACCOUNT: &str = "plumblinestates";

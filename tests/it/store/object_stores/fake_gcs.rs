@@ -14,13 +14,13 @@ use chrono::{NaiveDateTime, TimeDelta, Utc};
 use http::{HeaderMap, Method, StatusCode, Uri};
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::platform::secrets::SecretText;
+use plumbline_test_support::certificates::rsa_key;
+use plumbline_test_support::store::object_stores::BUCKET;
 use rsa::pkcs8::{EncodePrivateKey as _, LineEnding};
 use rsa::{Pkcs1v15Sign, PrivateKey};
 use serde_json::{Value, json};
 
-use super::BUCKET;
 use super::shelf::{Shelf, asked, served};
-use crate::certificates::rsa_key;
 
 /// Whom it stands in for: the host that signatures name.
 const HOST: &str = "storage.googleapis.com";

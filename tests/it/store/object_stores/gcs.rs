@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use plumbline_core::platform::ports::BlobStore;
 use plumbline_object_store::{GcsAccess, GcsPlace, GcsStore};
+use plumbline_test_support::server_process::ServerProcess;
+use plumbline_test_support::store::object_stores::{BUCKET, Store};
 
 pub use super::fake_gcs::{FakeGcs, key_file};
-use super::{BUCKET, Store};
-use crate::server_process::ServerProcess;
 
 pub async fn fake() -> (Store, FakeGcs) {
     let gcs = FakeGcs::start().await;

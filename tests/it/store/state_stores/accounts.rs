@@ -5,12 +5,12 @@ use plumbline_core::orchestration::sweeps;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::state_backend::tfstates::service;
 use plumbline_runtime::Function;
+use plumbline_test_support::plane::slug;
+use plumbline_test_support::queue::fake_launcher::FakeLauncher;
+use plumbline_test_support::store::state_client::state;
 use serde_json::json;
 
-use super::super::state_client::state;
 use super::{ONE, StateStoreFixture};
-use crate::plane::slug;
-use crate::queue::fake_launcher::FakeLauncher;
 
 #[tokio::test]
 async fn an_account_is_not_deleted_while_a_state_lies_there_or_a_workspace_would_put_one_there() {

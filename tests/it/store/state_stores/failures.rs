@@ -1,11 +1,11 @@
 //! A place that cannot be used: the reason is told, and nothing is lost or taken for "no state".
 
 use http::StatusCode;
+use plumbline_test_support::plane::slug;
+use plumbline_test_support::store::state_client::state;
 use serde_json::json;
 
-use super::super::state_client::state;
 use super::{KEY, ONE, SECRET, StateStoreFixture, TWO, problem};
-use crate::plane::slug;
 
 #[tokio::test]
 async fn a_missing_bucket_is_424_and_never_no_state_and_once_it_is_there_everything_goes_on() {

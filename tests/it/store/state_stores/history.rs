@@ -4,9 +4,9 @@ use http::StatusCode;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
 use plumbline_runtime::Function;
+use plumbline_test_support::store::state_client::state;
 use serde_json::json;
 
-use super::super::state_client::state;
 use super::{ONE, StateStoreFixture};
 
 #[tokio::test]
@@ -29,7 +29,7 @@ async fn versions_in_two_places_are_compared_rolled_back_and_indexed() {
     assert_eq!((world.staged().len(), world.cloud.keys("states-one").len()), (1, 2));
     assert_eq!(world.body().await, state(3, "l", "platform"));
 
-    super::super::resources::bring_up_to_date(&world.backend).await;
+    plumbline_test_support::store::resources::bring_up_to_date(&world.backend).await;
     let (status, found) = world.api("GET", "resources?q=terraform_data", None).await;
     assert_eq!((status, found["items"].as_array().map(Vec::len)), (StatusCode::OK, Some(1)), "{found}");
 }

@@ -16,11 +16,10 @@ use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::platform::access::Role;
 use plumbline_core::targets::state_stores::OpenStores;
 use plumbline_runtime::{AccountStores, StoreEndpoints};
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::store::object_stores;
+use plumbline_test_support::store::state_client::{Answer, Backend};
 use serde_json::{Value, json};
-
-use super::object_stores;
-use super::state_client::{Answer, Backend};
-use crate::plane::TestPlane;
 
 /// The number of the first account.
 const ONE: &str = "111111111111";
@@ -41,7 +40,7 @@ impl Cloud {
     async fn start() -> Self {
         plumbline_http::install_tls_provider();
         let root = tempfile::tempdir().unwrap();
-        let url = object_stores::serve_s3s_to(root.path().to_owned(), KEY, SECRET).await;
+        let url = object_stores::s3::serve_s3s_to(root.path().to_owned(), KEY, SECRET).await;
         Self { root, url }
     }
 
@@ -93,7 +92,7 @@ struct StateStoreFixture {
 
 impl StateStoreFixture {
     async fn start() -> Self {
-        let (cloud, platform) = (Cloud::start().await, object_stores::s3s_fs().await);
+        let (cloud, platform) = (Cloud::start().await, object_stores::s3::s3s_fs().await);
         let mut plane = TestPlane::start().await;
         plane.deps.blobs = platform.blobs.clone();
         plane.deps.state_stores = stores_at(&cloud.url);
@@ -185,7 +184,12 @@ async fn workspace_in(
     number: &str,
 ) -> WorkspaceId {
     use plumbline_core::platform::db::Query as _;
-    let id = super::state_client::insert_workspace(&backend.plane, unit, "runs_and_people").await;
+    let id = plumbline_test_support::store::state_client::insert_workspace(
+        &backend.plane,
+        unit,
+        "runs_and_people",
+    )
+    .await;
     let conn = backend.plane.db().conn().await.unwrap();
     conn.execute("UPDATE workspaces SET aws_account_id = $2, name = $2 WHERE id = $1", &[&id, &number])
         .await

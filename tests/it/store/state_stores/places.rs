@@ -2,12 +2,13 @@
 
 use http::StatusCode;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::plane::slug;
+use plumbline_test_support::store::state_client::state;
+use plumbline_test_support::store::terraform_client::{self, APPLY};
 use serde_json::json;
 
-use super::super::state_client::state;
-use super::super::terraform_client::{self, APPLY, Terraform};
+use super::super::terraform_client::Terraform;
 use super::{ONE, StateStoreFixture, TWO, neighbour};
-use crate::plane::slug;
 
 #[tokio::test]
 async fn the_state_of_a_workspace_lies_in_the_bucket_of_its_account_and_in_no_other() {

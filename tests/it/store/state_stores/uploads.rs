@@ -15,10 +15,10 @@ use plumbline_core::platform::ports::BlobError;
 use plumbline_core::state_backend::tfstates::service::{self, StateActor};
 use plumbline_core::state_backend::tfstates::{LockInfo, StateError};
 use plumbline_runtime::Function;
+use plumbline_test_support::store::object_stores;
+use plumbline_test_support::store::state_client::{self, lock_info, send_signed, state};
 use serde_json::json;
 
-use super::super::object_stores;
-use super::super::state_client::{self, lock_info, send_signed, state};
 use super::super::state_memory::{Program, RESIDENT_KILOBYTES_MAX};
 use super::{KEY, ONE, SECRET, StateStoreFixture, TWO, problem};
 
@@ -125,7 +125,7 @@ async fn a_state_of_120_megabytes_is_copied_in_80_megabytes() {
     for bucket in ["plumbline", "states-one"] {
         std::fs::create_dir(scratch.path().join(bucket)).unwrap();
     }
-    let url = object_stores::serve_s3s_to(scratch.path().to_owned(), KEY, SECRET).await;
+    let url = object_stores::s3::serve_s3s_to(scratch.path().to_owned(), KEY, SECRET).await;
     let mut world = StateStoreFixture::start().await;
     world.backend.plane.deps.blobs = Arc::new(plumbline_s3::S3Store::with_keys(&plumbline_s3::Keys {
         endpoint: url.clone(),

@@ -9,13 +9,13 @@ use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::ports::{OpenError, OpenedStore, StateStores};
 use plumbline_core::targets::state_stores::{OpenStores, StateAccess, StatePlace};
 use plumbline_runtime::{AccountStores, StoreEndpoints};
+use plumbline_test_support::api::cloud_accounts::{PROJECT, SUBSCRIPTION, azure, gcp};
+use plumbline_test_support::fake_sts::FakeSts;
+use plumbline_test_support::plane::slug;
+use plumbline_test_support::store::state_client::state;
 use serde_json::json;
 
-use super::super::state_client::state;
 use super::{ONE, StateStoreFixture, problem, workspace_in};
-use crate::api::cloud_accounts::{PROJECT, SUBSCRIPTION, azure, gcp};
-use crate::fake_sts::FakeSts;
-use crate::plane::slug;
 
 const USER: &str = "arn:aws:iam::999999999999:user/plumbline";
 const ROLE: &str = "arn:aws:iam::111111111111:role/apply";

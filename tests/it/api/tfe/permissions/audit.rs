@@ -9,13 +9,13 @@ use md5::Digest as _;
 use plumbline_api::tfe::ROUTES;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::store::state_client::{Backend, state};
+use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
 use super::{Objects, Row};
 use crate::api::tfe::{Tfe, attributes};
-use crate::plane::TestPlane;
-use crate::store::state_client::{Backend, state};
-use crate::world::WorkspaceFixture;
 
 const ALL: &str = "/organizations/{org}/workspaces";
 const NAMED: &str = "/organizations/{org}/workspaces/{name}";

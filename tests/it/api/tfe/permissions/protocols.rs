@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 use plumbline_api::tfe::{PREFIX, ROUTES};
 use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::platform::access::Role;
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::world::WorkspaceFixture;
 
 use crate::api::terraform_logins::log_in;
 use crate::api::tfe::Tfe;
 use crate::api::{module_rows, shell};
-use crate::executors::FakeExecutor;
-use crate::plane::TestPlane;
-use crate::world::WorkspaceFixture;
 
 const REGISTRY: &str = "/api/registry/v1/modules/{namespace}/{name}/{provider}/";
 /// They accept no API key, session or run password. Those that take another proof have their own tests.

@@ -3,11 +3,11 @@
 use plumbline_core::orchestration::auto_approvals;
 use plumbline_core::platform::tasks::{self, TaskClass};
 use plumbline_runtime::Function;
+use plumbline_test_support::api::gates::approval_rule;
+use plumbline_test_support::plane::read;
+use plumbline_test_support::world::post;
 
 use super::*;
-use crate::api::gates::approval_rule;
-use crate::plane::read;
-use crate::world::post;
 
 /// Runs the queued vote with the worker's database role.
 async fn cast_vote(world: &WorkspaceFixture) {

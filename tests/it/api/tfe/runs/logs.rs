@@ -3,9 +3,9 @@
 use plumbline_core::delivery::runs::sweeps;
 use plumbline_core::formats::notices::Notice;
 use plumbline_runtime::Function;
+use plumbline_test_support::api::gates::fail_scan;
 
 use super::*;
-use crate::api::gates::fail_scan;
 
 #[tokio::test]
 async fn a_plan_log_only_grows_over_a_retry_and_ends_after_the_status() {

@@ -1,11 +1,11 @@
 //! Failures and approvals in workspaces that apply after the merge.
 
 use http::Method;
+use plumbline_test_support::forges::{ALICE, BOB};
 use serde_json::Value;
 
 use super::pull::{APPROVE, DECIDE, MERGE, RETRY};
 use super::{BOT, Day, UNLINKED, job};
-use crate::forges::{ALICE, BOB};
 
 pub(super) async fn failure_and_revert(day: &Day<'_>) {
     failure_and_repair(day, "revert", None).await;

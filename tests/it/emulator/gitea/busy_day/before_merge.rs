@@ -3,11 +3,11 @@
 //! A pull request that also changes `prod/late` is not merged automatically, so it keeps its hold.
 
 use plumbline_core::targets::forges::StatusState;
+use plumbline_test_support::forges::{ALICE, BOB, Host as _};
 use serde_json::json;
 
 use super::pull::{APPLY, APPROVE, DECIDE, MERGE, RETRY};
 use super::{CAROL, Day, job, resource};
-use crate::forges::{ALICE, BOB, Host as _};
 
 pub(super) async fn waiting_for_a_holder(day: &Day<'_>) {
     let pull = day.add(ALICE, &["prod/early"], "second").await;

@@ -1,8 +1,9 @@
 //! What the comment shows, and how large it is.
 
+use plumbline_test_support::forges::{ALICE, BOB};
+
 use super::pull::{APPROVE, MERGE};
 use super::{Day, resource};
-use crate::forges::{ALICE, BOB};
 
 /// The directory that no longer exists at the end of the day.
 pub(super) const REMOVED: &str = "dev/acl";

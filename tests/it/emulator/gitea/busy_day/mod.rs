@@ -16,10 +16,10 @@ use std::time::Instant;
 use futures::future::LocalBoxFuture;
 use futures::{FutureExt as _, StreamExt as _, stream};
 use plumbline_core::platform::db::Query as _;
+use plumbline_test_support::forges::gitea::{Gitea, GiteaRepository};
 use serde_json::json;
 
 use crate::emulator::terminal::Terminal;
-use crate::forges::gitea::{Gitea, GiteaRepository};
 
 /// In the team `sre`, like Bob.
 const CAROL: &str = "carol";

@@ -6,12 +6,12 @@ use std::time::{Duration, Instant};
 
 use http::Method;
 use plumbline_core::targets::forges::StatusState;
+use plumbline_test_support::forges::gitea::GiteaRepository;
+use plumbline_test_support::forges::{ALICE, BOB, Files, Host as _, MergeStyle, NewPull, PLUMBLINE, Verdict};
+use plumbline_test_support::polling::try_poll;
 use serde_json::Value;
 
 use super::{CAROL, Day, UNLINKED, resource};
-use crate::forges::gitea::GiteaRepository;
-use crate::forges::{ALICE, BOB, Files, Host as _, MergeStyle, NewPull, PLUMBLINE, Verdict};
-use crate::polling::try_poll;
 
 pub(super) const APPROVE: &str = "Approve these plans with a review";
 pub(super) const APPLY: &str = "to apply before merging";

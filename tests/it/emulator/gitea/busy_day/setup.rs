@@ -3,12 +3,12 @@
 use std::cell::Cell;
 use std::time::Duration;
 
+use plumbline_test_support::forges::gitea::{Gitea, GiteaRepository};
+use plumbline_test_support::forges::{ALICE, BOB, Host as _, MAIN, PLUMBLINE};
 use serde_json::json;
 
 use super::{BOT, CAROL, Day};
 use crate::emulator::terminal::Terminal;
-use crate::forges::gitea::{Gitea, GiteaRepository};
-use crate::forges::{ALICE, BOB, Host as _, MAIN, PLUMBLINE};
 
 const AFTER_MERGE: &str =
     "prod/web prod/revert prod/fix prod/retry prod/queue prod/reject prod/rebase prod/bot prod/late dev/acl";

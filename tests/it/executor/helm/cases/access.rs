@@ -1,11 +1,12 @@
 //! Limited credentials, and clusters that cannot be used.
 
+use plumbline_test_support::executor::helm::world::helms;
+use plumbline_test_support::kubernetes::Cluster;
+use plumbline_test_support::ports::reserved_port;
 use serde_json::Value;
 
 use super::assert_contains;
-use crate::executor::helm::world::{HelmFixture, helms};
-use crate::kubernetes::Cluster;
-use crate::ports::reserved_port;
+use crate::executor::helm::world::HelmFixture;
 
 /// The role `admin` can read quotas, but not write them.
 const QUOTA: &str =

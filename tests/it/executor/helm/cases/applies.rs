@@ -1,9 +1,10 @@
 //! The cluster changes between a plan and its apply.
 
+use plumbline_test_support::executor::helm::world::helms;
 use serde_json::json;
 
 use super::assert_contains;
-use crate::executor::helm::world::{HelmFixture, Plan, helms};
+use crate::executor::helm::world::{HelmFixture, Plan};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_object_edited_after_the_plan_is_reported_as_a_difference() {

@@ -1,9 +1,10 @@
 //! What the plan of an upgrade shows, and what it rejects.
 
+use plumbline_test_support::executor::helm::world::{helms, helms_of};
 use serde_json::{Value, json};
 
 use super::assert_contains;
-use crate::executor::helm::world::{HelmFixture, Plan, helms, helms_of};
+use crate::executor::helm::world::{HelmFixture, Plan};
 
 /// The case, installed, with its second values committed.
 fn before_upgrade(helm: std::path::PathBuf, case: &str) -> HelmFixture {

@@ -1,10 +1,11 @@
 //! CustomResourceDefinitions in `crds/` and `templates/`, and custom resources.
 
 use plumbline_core::formats::plans::RiskClass;
+use plumbline_test_support::executor::helm::world::helms;
 use serde_json::json;
 
 use super::assert_contains;
-use crate::executor::helm::world::{HelmFixture, Plan, helms};
+use crate::executor::helm::world::{HelmFixture, Plan};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_definition_that_exists_is_no_change_for_an_upgrade_or_a_reinstall() {

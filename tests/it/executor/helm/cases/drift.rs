@@ -2,9 +2,10 @@
 
 use plumbline_core::formats::plans::{DriftType, PlanDrift};
 use plumbline_core::formats::protocol::RunCommand;
+use plumbline_test_support::executor::helm::world::helms;
 use serde_json::json;
 
-use crate::executor::helm::world::{HelmFixture, Plan, helms};
+use crate::executor::helm::world::{HelmFixture, Plan};
 
 pub(super) async fn check_drift(shop: &mut HelmFixture) -> (Plan, PlanDrift) {
     shop.world.bundle.command = RunCommand::Drift;

@@ -1,10 +1,11 @@
 //! Hooks that delete objects with data.
 
 use plumbline_core::formats::plans::RiskClass;
+use plumbline_test_support::executor::helm::world::helms;
 
 use super::assert_contains;
 use super::drift::check_drift;
-use crate::executor::helm::world::{HelmFixture, Plan, helms};
+use crate::executor::helm::world::{HelmFixture, Plan};
 
 /// Helm replaces `kept` despite its resource policy, and leaves `once` alone.
 const MORE_HOOKS: &str = "

@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use futures::stream::{self, StreamExt as _};
+use plumbline_test_support::executor::helm::world::helms_of;
 use serde_json::Value;
 
 use super::FIXTURES;
-use crate::executor::helm::world::{HelmFixture, Plan, helms_of};
+use crate::executor::helm::world::{HelmFixture, Plan};
 
 /// Fixtures that are applied concurrently.
 const CONCURRENT_MAX: usize = 4;

@@ -1,10 +1,11 @@
 //! The checks that workspaces share with catalog instances.
 
 use plumbline_core::formats::plans::RiskClass;
+use plumbline_test_support::executor::helm::world::helms;
 use serde_json::json;
 
 use super::assert_contains;
-use crate::executor::helm::world::{HelmFixture, helms};
+use crate::executor::helm::world::HelmFixture;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_plan_names_the_claims_that_it_loses_and_a_failed_job_fails_the_apply() {

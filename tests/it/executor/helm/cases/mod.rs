@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 
 use super::world::HelmFixture;
 
-const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/fixtures/cases/helm");
+const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../fixtures/cases/helm");
 /// The API group of the fixtures' CRDs. Each test replaces it, because CRDs are cluster-scoped.
 const GROUP: &str = "cases.example.com";
 

@@ -1,10 +1,11 @@
 //! Hooks without a name, and list entries that share one.
 
+use plumbline_test_support::executor::helm::world::{helms, helms_of};
 use serde_json::Value;
 
 use super::assert_contains;
 use super::drift::check_drift;
-use crate::executor::helm::world::{HelmFixture, Plan, helms, helms_of};
+use crate::executor::helm::world::{HelmFixture, Plan};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_hook_with_a_generated_name_is_applied_unless_helm_would_have_to_delete_it() {

@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 
 use plumbline_core::formats::plans::RiskClass;
 use plumbline_core::formats::releases::ReleaseName;
+use plumbline_test_support::executor::fake_callback::FakeCallback;
+use plumbline_test_support::executor::helm::world::{helms, one_helm};
+use plumbline_test_support::executor::tools::mirror;
 
 use super::assert_contains;
-use crate::executor::fake_callback::FakeCallback;
-use crate::executor::helm::world::{HelmFixture, Plan, helms, one_helm};
-use crate::executor::tools::mirror;
+use crate::executor::helm::world::{HelmFixture, Plan};
 use crate::executor::variables::variable;
 
 #[tokio::test(flavor = "multi_thread")]

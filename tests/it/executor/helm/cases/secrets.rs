@@ -2,9 +2,10 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use plumbline_test_support::executor::helm::world::helms;
 
 use super::assert_contains;
-use crate::executor::helm::world::{HelmFixture, Plan, helms};
+use crate::executor::helm::world::{HelmFixture, Plan};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn passwords_in_a_charts_notes_are_not_logged() {

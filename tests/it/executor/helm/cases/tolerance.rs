@@ -2,11 +2,12 @@
 
 use plumbline_core::formats::plans::{DriftType, PlanDrift};
 use plumbline_core::formats::protocol::RunCommand;
+use plumbline_test_support::executor::helm::world::helms;
 use serde_json::json;
 
 use super::assert_contains;
 use super::drift::check_drift;
-use crate::executor::helm::world::{HelmFixture, Plan, helms};
+use crate::executor::helm::world::{HelmFixture, Plan};
 
 fn types(drift: &PlanDrift) -> Vec<DriftType> {
     drift.findings.iter().map(|finding| finding.drift_type).collect()

@@ -1,0 +1,18 @@
+//! The API of runs, gates and approvals, and the executor protocol.
+
+#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+mod callback;
+
+mod api {
+    mod auto_apply;
+    mod gates;
+    mod granted_runs;
+    mod pending_approvals;
+    mod pooled_runs;
+    mod promotions;
+    mod run_comments;
+    mod runs;
+    mod workspace_health;
+    mod workspace_locks;
+}

@@ -1,0 +1,3 @@
+//! Setup steps for runs.
+
+pub mod uploads;

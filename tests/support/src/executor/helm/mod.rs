@@ -1,0 +1,3 @@
+//! Fixtures for Helm workspaces.
+
+pub mod world;

@@ -1,0 +1,3 @@
+//! Fixtures for pushes and pull requests.
+
+pub mod functions;

@@ -1,0 +1,3 @@
+//! The conformance suite of launchers.
+
+pub mod conformance;
