@@ -1,7 +1,7 @@
 # Entry points for developers and CI. The scripts install the tools that they need; see infra/scripts/lib.sh.
 .DEFAULT_GOAL := help
 SHELL := /bin/bash
-.PHONY: demo up watch seed screenshot test test-e2e test-all test-deploy ci preflight deploy deploy-trial destroy-trial dist bench soak conformance clean help build fmt lint schema openapi
+.PHONY: demo up watch seed screenshot test test-e2e test-all test-deploy ci preflight deploy deploy-trial destroy-trial dist bench soak conformance clean help build fmt check lint schema openapi
 
 demo: ## Apply a Terraform change and run a service from order to expiry
 	@infra/scripts/demo.sh
@@ -52,7 +52,7 @@ dist: ## Build a release tarball and its SHA256SUMS in target/dist
 	@infra/scripts/dist.sh
 
 bench: ## Run the benchmarks and fail over budget; BENCH='queue state' selects groups
-	@infra/scripts/bench.sh $(BENCH)
+	@infra/scripts/bench.py $(BENCH)
 
 soak: ## Run seeded fault schedules and the simulation; set SEED, MINUTES, OPERATIONS or WHAT to adjust
 	@infra/scripts/soak.sh
@@ -66,7 +66,10 @@ build: ## Build all binaries
 fmt: ## Format the code
 	@. infra/scripts/lib.sh && need_cargo && cargo fmt --all && cargo fmt --manifest-path tests/provider/Cargo.toml
 
-lint: ## Run Clippy with warnings as errors
+check: ## Run Clippy on the libraries, and the tests that only read sources and documents
+	@. infra/scripts/lib.sh && need_cargo && cargo test -q --test sources && cargo clippy --lib -- -D warnings
+
+lint: ## Run Clippy on every target, with warnings as errors
 	@. infra/scripts/lib.sh && need_cargo && cargo clippy --workspace --all-targets -- -D warnings
 
 schema: ## Generate migrations/schema.sql from the migrations

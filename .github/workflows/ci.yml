@@ -43,7 +43,7 @@ jobs:
           E2E: all
           # Other runs choose a third of the extended suite by commit.
           EXTENDED: ${{ (github.event_name == 'schedule' || github.ref_type == 'tag') && 'all' || '' }}
-      # Only this part compiles the dependencies for both Clippy and the tests.
+      # Only this part writes the archive.
       - if: matrix.part == 'lint' && steps.dependencies.outputs.cache-hit != 'true'
         uses: actions/cache/save@v5
         with:

@@ -2,8 +2,8 @@
 # Everything that CI checks. A failed step does not stop the others; the table at the end has times and results.
 #   PARTS     any of 'lint test e2e extended', so that they can run on separate machines (default: the first three,
 #             and the fourth if EXTENDED is set)
-#   E2E       1 to 8 for an eighth of the end-to-end tests and the suites that the change touches, or all (default: the
-#             commit chooses an eighth)
+#   E2E       1 to 4 for a quarter of the end-to-end tests and the suites that the change touches, or all (default: the
+#             commit chooses a quarter)
 #   BASE      the commit before the change (default: see test.sh)
 #   EXTENDED  1 to 3 for a third of the extended suite, or all (default: the commit chooses a third)
 set -uo pipefail
@@ -14,14 +14,16 @@ need_cargo
 need_git
 
 # The user's shell must not change what CI checks.
-unset RUSTFLAGS RUSTDOCFLAGS CARGO_BUILD_TARGET TF_CLI_ARGS TF_LOG TF_DATA_DIR
+unset CLIPPY_ARGS CARGO_TERM_QUIET RUSTFLAGS RUSTDOCFLAGS CARGO_BUILD_TARGET TF_CLI_ARGS TF_LOG TF_DATA_DIR
 # Makes unexpected skips fail.
 export CI=true
+# Nothing is edited here, and the incremental cache slows a first build.
+export CARGO_INCREMENTAL=0
 export CARGO_TERM_COLOR=${CARGO_TERM_COLOR:-never}
 
 commit=$((0x$(git rev-parse --short=8 HEAD)))
-e2e=${E2E:-$((commit % 8 + 1))} extended=${EXTENDED:-$((commit % 3 + 1))}
-[[ "$e2e $extended" =~ ^([1-8]|all)\ ([1-3]|all)$ ]] || die "E2E must be 1 to 8 or all, and EXTENDED 1 to 3 or all"
+e2e=${E2E:-$((commit % 4 + 1))} extended=${EXTENDED:-$((commit % 3 + 1))}
+[[ "$e2e $extended" =~ ^([1-4]|all)\ ([1-3]|all)$ ]] || die "E2E must be 1 to 4 or all, and EXTENDED 1 to 3 or all"
 parts=${PARTS:-lint test e2e${EXTENDED:+ extended}}
 [[ "$parts " =~ ^((lint|test|e2e|extended)\ )+$ ]] || die "PARTS must be one or more of: lint test e2e extended"
 scratch=$(mktemp -d)
@@ -77,16 +79,27 @@ together() {
   return "$failed"
 }
 
+# The package for `cargo install` is first, so that the programs' own packages then replace its binaries.
+build_every_target() {
+  {
+    cargo build --locked --no-default-features --bins --package=plumbline "${WORKSPACE_FEATURES[@]}" &&
+      build_all --tests --bench budgets
+  } 2>&1 | tee "$scratch/build"
+}
+
+# Cargo also repeats the warnings of crates that were compiled earlier.
+no_warnings() { ! grep -E 'generated [0-9]+ warning' "$scratch/build"; }
+
 build() {
   check "format" format
-  check "build" build_all --tests
+  check "build" build_every_target
+  check "clippy" no_warnings
 }
 
 lint_console() { check "console lint and types" infra/scripts/ui.sh check; }
 
 lint_rust() {
   check "pure half of core compiles alone" cargo check -q --locked -p plumbline-core --no-default-features
-  check "clippy" cargo clippy -q --locked --workspace --all-targets -- -D warnings
   check "one TLS stack" no_second_tls_stack
   check "licences and sources" deny
   check "test provider" infra/scripts/provider.sh
@@ -96,6 +109,7 @@ install_test_tools() { use_demo_tools && use_test_tools; }
 
 lint_deployments() {
   check "static checks" infra/scripts/static.sh
+  check "benchmark driver" infra/scripts/bench_tests.py
   check "migrations" run_tool squawk --config .squawk.toml migrations/[0-9]*.sql
   check "alerts" run_tool promtool test rules infra/observability/alerts.test.yaml
 }
@@ -106,8 +120,9 @@ prepare_tests() { check "test tools" install_test_tools; }
 has_part() { [[ " $parts " == *" $1 "* ]]; }
 
 counts='not run' e2e_counts='not run' extended_counts='not run'
-infra/scripts/dependency_cache.sh restore
 if has_part lint; then
+  # Clippy compiles the workspace's crates, so they are not analyzed a second time for the lints (ADR 53).
+  export RUSTC_WORKSPACE_WRAPPER=clippy-driver
   # Most of these steps use one core or wait for downloads. Tools are installed by the emulator, so the build comes first.
   together build lint_console || failed=1
   together lint prepare_tests || failed=1
