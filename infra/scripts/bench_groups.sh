@@ -43,7 +43,6 @@ measure() {
   local graphile
   [ "$1" != lambda ] || exec infra/scripts/bench_lambda.py "${BIN%/*}/lambda"
   # The release emulator installs the tools, which saves a debug build.
-  BIN=$RELEASE
   export PLUMBLINE_BIN=$RELEASE
   use_postgres
   use_tool terraform

@@ -7,8 +7,7 @@ set -euo pipefail
 # shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
 if [ -n "${PLUMBLINE_BIN:-}" ]; then BIN=$PLUMBLINE_BIN; else build_programs; fi
-# Not `tool`, which would build if the binaries are older than the checkout.
-helm=$("$BIN/plumbline-emulator" tools install --cache "$CACHE" helm)
+use_tool helm
 
 scratch=$(mktemp -d "${TMPDIR:-/tmp}/plumbline-demo-XXXXXX")
 chmod 711 "$scratch"
@@ -134,8 +133,8 @@ terraform_demo() {
 
 # `release VERSION IMAGE_TAG` publishes a chart version and selects it in the catalog file.
 release() {
-  "$helm" package "$examples/services/web" --version "$1" --app-version "$2" -d "$examples/charts" >>"$log"
-  "$helm" repo index "$examples/charts"
+  helm package "$examples/services/web" --version "$1" --app-version "$2" -d "$examples/charts" >>"$log"
+  helm repo index "$examples/charts"
   sed -i "s/version: .*/version: $1/" "$catalog"
 }
 

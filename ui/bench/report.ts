@@ -8,17 +8,7 @@ export interface Figure {
   target?: { text: string; isMet: boolean };
 }
 
-const METHOD = `
-- Chromium and the emulator share the machine, so there is no network latency. Postgres runs with \`fsync\` off.
-- Each page load has an empty cache. Times run from the start of the navigation and are the median of five loads,
-  interleaved with the baseline's. They depend on the processor, so their targets are ratios to the baseline.
-- JavaScript is counted as transferred, until the network is idle. 1 KB is 1,000 bytes.
-- The plans are Terraform's, of \`terraform_data\` resources. The time includes pasting the last address into the
-  search field, and its result.
-- A hook prints the logs, within the default size limit. They are read from the object store.
-- The workspaces are created through the API, in 10 accounts with two regions each.`;
-
-/** Prints the figures as a section of tests/src/bench/README.md, and fails the run if one misses its target. */
+/** Prints the figures as a table for tests/src/bench/README.md, and fails the run if one misses its target. */
 export default class Report implements Reporter {
   private readonly figures: Figure[] = [];
 
@@ -41,12 +31,7 @@ export default class Report implements Reporter {
       const verdict = target && (target.isMet ? "met" : "**over**");
       return `| ${name} | ${measured} | ${baseline} | ${target?.text ?? "reported"} | ${verdict ?? "–"} |`;
     });
-    const heading = "\n## Web console\n\n`make bench BENCH=console` measures only this table.\n";
-    console.log(
-      [heading, "| case | measured | baseline | target | |", "|---|---|---|---|---|", ...rows, METHOD].join(
-        "\n",
-      ),
-    );
+    console.log(["", "| case | measured | baseline | target | |", "|---|---|---|---|---|", ...rows].join("\n"));
     return this.figures.some(({ target }) => target?.isMet === false) ? { status: "failed" } : undefined;
   }
 }
