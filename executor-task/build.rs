@@ -4,7 +4,8 @@
 //! thousands of times. Optimized builds keep address space randomization.
 
 fn main() {
-    println!("cargo::rerun-if-changed=../executor-task/build.rs");
+    // Without a condition, any change in the package reruns the script. A path would differ between the packages.
+    println!("cargo::rerun-if-env-changed=TARGET");
     let is = |name, value| std::env::var(name).as_deref() == Ok(value);
     if is("PROFILE", "debug") && is("TARGET", "x86_64-unknown-linux-gnu") {
         println!("cargo::rustc-link-arg=-no-pie");
