@@ -31,7 +31,9 @@ export default class Report implements Reporter {
       const verdict = target && (target.isMet ? "met" : "**over**");
       return `| ${name} | ${measured} | ${baseline} | ${target?.text ?? "reported"} | ${verdict ?? "–"} |`;
     });
-    console.log(["", "| case | measured | baseline | target | |", "|---|---|---|---|---|", ...rows].join("\n"));
+    console.log(
+      ["", "| case | measured | baseline | target | |", "|---|---|---|---|---|", ...rows].join("\n"),
+    );
     return this.figures.some(({ target }) => target?.isMet === false) ? { status: "failed" } : undefined;
   }
 }
