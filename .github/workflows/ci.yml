@@ -57,7 +57,6 @@ jobs:
       - *checkout
       - run: .github/prepare-runner.sh rust tools
       - *restore-dependencies
-      - run: infra/scripts/dependency_cache.sh restore
       - run: infra/scripts/static.sh secrets advisories npm
         env:
           # A new RustSec advisory fails the nightly run for a week before it blocks changes and releases.
@@ -71,7 +70,6 @@ jobs:
       - run: .github/prepare-runner.sh rust tools
       - run: rustup component add llvm-tools
       - *restore-dependencies
-      - run: infra/scripts/dependency_cache.sh restore
       - run: infra/scripts/coverage.sh
 
   macos:
@@ -95,7 +93,6 @@ jobs:
       - *checkout
       - run: .github/prepare-runner.sh rust tools docker
       - *restore-dependencies
-      - run: infra/scripts/dependency_cache.sh restore
       - run: make test-deploy ONLY=${{ matrix.test }}
         env:
           CARGO_INCREMENTAL: 0
