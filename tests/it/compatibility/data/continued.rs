@@ -5,6 +5,7 @@ use std::time::Duration;
 use plumbline_emulator::{Options, Wakes};
 use plumbline_test_support::cli::server::{Plumb, Ran};
 use plumbline_test_support::emulator::program::{programs, scratch};
+use plumbline_test_support::executor::helm::world::one_helm;
 use plumbline_test_support::polling::{TIMEOUT, poll};
 use serde_json::{Value, json};
 
@@ -46,7 +47,9 @@ async fn an_instance_of_release_0_4_0_stays_protected_and_can_be_changed_and_del
     std::fs::create_dir_all(home.join("kubernetes")).unwrap();
     let journal = fixture(RELEASE_0_4_0.version, "kubernetes-journal");
     std::fs::copy(journal, home.join("kubernetes/journal")).unwrap();
-    let estate = Estate::open(RELEASE_0_4_0, Options::scratch(home, programs())).await;
+    let mut options = Options::scratch(home, programs());
+    options.tool_dirs.push(one_helm().expect("`make test` installs Helm").with_file_name(""));
+    let estate = Estate::open(RELEASE_0_4_0, options).await;
     let plumb = sign_in(&estate).await;
     // The cluster has the released objects, but a new port and certificate.
     let kubeconfig = estate.emulator.facts.kubeconfig.to_str().unwrap();
