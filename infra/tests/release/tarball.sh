@@ -14,9 +14,9 @@ if [ -z "$tarball" ]; then
   PROFILE=dev infra/scripts/dist.sh
   tarball=${BIN%/*}/dist/$(grep -o 'plumbline-.*' "${BIN%/*}/dist/SHA256SUMS")
 fi
-# Without --touch, `tool` would find the emulator older than the checkout, and build.
-tar --extract --touch --file "$tarball" --directory "$scratch" --strip-components 1
+tar --extract --file "$tarball" --directory "$scratch" --strip-components 1
 BIN=$scratch/bin
+export PLUMBLINE_BIN=$BIN
 use_postgres
 use_tool terraform
 cd "$scratch"
