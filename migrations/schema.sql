@@ -2584,6 +2584,8 @@ CREATE TABLE runs (
     pool_id uuid,
     pool_name text,
     agent_name text,
+    log_awaited_phase text,
+    log_awaited_at timestamp with time zone,
     CONSTRAINT runs_break_glass CHECK (((break_glass_at IS NULL) = (break_glass_reason IS NULL))),
     CONSTRAINT runs_pkey PRIMARY KEY (id),
     CONSTRAINT runs_status_check CHECK ((status = ANY (ARRAY['pending'::text, 'running'::text, 'planning'::text, 'planned'::text, 'awaiting_approval'::text, 'applying'::text, 'applied'::text, 'failed'::text, 'cancelled'::text]))),

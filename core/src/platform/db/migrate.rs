@@ -155,6 +155,7 @@ migrations! {
     1181 "warm_executors";
     1182 "audit_filter_combinations";
     1183 "workspace_run_kinds";
+    1184 "log_readers";
 }
 
 const CREATE_TABLE: &str = "

@@ -37,8 +37,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 /// A plan or an apply. An apply counts its resources once it has finished.
-pub(super) fn resource(run: &Run, phase: RunPhase, log_url: Option<&str>) -> Resource {
-    let status = remote::phase_status(run, phase);
+pub(super) fn resource(run: &Run, phase: RunPhase, status: PhaseStatus, log_url: Option<&str>) -> Resource {
     let (kind, prefix, started_at, ended_at) = match phase {
         RunPhase::Plan => ("plans", ids::PLAN, run.started_at, run.planned_at.or(run.completed_at)),
         RunPhase::Apply => ("applies", ids::APPLY, run.approved_at, run.completed_at),
@@ -118,7 +117,8 @@ async fn get_phase(deps: &Deps, ctx: &Ctx, id: RunId, phase: RunPhase) -> Result
         Err(RunError::Access(_)) => None,
         Err(error) => return Err(error.into()),
     };
-    Ok(Document::one(resource(&run, phase, log_url.as_deref())))
+    let status = logs::followed_status(deps, &run, phase).await?;
+    Ok(Document::one(resource(&run, phase, status, log_url.as_deref())))
 }
 
 /// For `terraform show -json FILE`. Sensitive values are redacted, so it takes the same permission as a log.

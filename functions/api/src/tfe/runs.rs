@@ -188,7 +188,8 @@ async fn included(
     let mut uploads = Vec::new();
     for one in runs {
         for (name, phase) in [("plan", RunPhase::Plan), ("apply", RunPhase::Apply)] {
-            resources.extend(params.includes(name).then(|| phases::resource(&one.run, phase, None)));
+            let status = remote::phase_status(&one.run, phase);
+            resources.extend(params.includes(name).then(|| phases::resource(&one.run, phase, status, None)));
         }
         if params.includes("cost-estimate") && phases::has_cost_estimate(one) {
             resources.push(phases::cost_estimate(deps, ctx, one.run.id).await?);

@@ -95,6 +95,30 @@ pub(crate) async fn step_logs(
     Ok(query.query(STEP_LOGS, &[&id, &phase.as_str()]).await?.iter().map(step).collect())
 }
 
+// Clients poll at least every two seconds. Not every request needs a write.
+const AWAIT_LOG: &str = "
+    UPDATE runs SET log_awaited_phase = $2, log_awaited_at = plumbline_now()
+    WHERE id = $1 AND (log_awaited_phase = $2 AND log_awaited_at > plumbline_now() - interval '5 seconds') IS NOT TRUE";
+const STOP_AWAITING_LOG: &str =
+    "UPDATE runs SET log_awaited_phase = NULL WHERE id = $1 AND log_awaited_phase = $2";
+
+pub(crate) async fn set_log_awaited(
+    query: &impl Query,
+    id: RunId,
+    phase: StepPhase,
+    is_awaited: bool,
+) -> Result<(), DbError> {
+    query.execute(if is_awaited { AWAIT_LOG } else { STOP_AWAITING_LOG }, &[&id, &phase.as_str()]).await?;
+    Ok(())
+}
+
+const IS_LOG_AWAITED: &str = "
+    SELECT FROM runs WHERE id = $1 AND log_awaited_phase = $2 AND log_awaited_at > plumbline_now() - interval '15 seconds'";
+
+pub(crate) async fn is_log_awaited(query: &impl Query, id: RunId, phase: StepPhase) -> Result<bool, DbError> {
+    Ok(query.query_opt(IS_LOG_AWAITED, &[&id, &phase.as_str()]).await?.is_some())
+}
+
 const NOW: &str = "SELECT plumbline_now()";
 
 pub(crate) async fn now(query: &impl Query) -> Result<DateTime<Utc>, DbError> {

@@ -36,6 +36,32 @@ async fn a_plan_log_only_grows_over_a_retry_and_ends_after_the_status() {
 }
 
 #[tokio::test]
+async fn a_phase_that_ends_after_an_empty_read_is_running_until_its_reader_returns_or_is_gone() {
+    let world = WorkspaceFixture::new().await;
+    let terraform = Terraform::of(&world).await;
+    for returns in [true, false] {
+        let id = terraform.start(true, json!({})).await;
+        let status = async || {
+            terraform.api.get(&format!("/plans/plan-{id}")).await["data"]["attributes"]["status"].clone()
+        };
+        let path = terraform.log_path("plans/plan", &id).await;
+        let executor = FakeExecutor::start(&world.plane).await;
+        let offset = terraform.log(&path, 0).await.len();
+        assert_eq!(terraform.log(&path, offset).await, "");
+
+        finish_plan(&executor, ADDS_ONE).await;
+
+        assert_eq!(status().await, "running");
+        if returns {
+            assert!(terraform.log(&path, offset).await.contains("Risk: additive"));
+        } else {
+            world.plane.advance(Duration::from_secs(16)).await;
+        }
+        assert_eq!(status().await, "finished");
+    }
+}
+
+#[tokio::test]
 async fn a_failed_gate_is_printed_and_is_an_error() {
     let world = WorkspaceFixture::new().await;
     let terraform = Terraform::of(&world).await;

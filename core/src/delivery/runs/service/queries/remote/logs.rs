@@ -9,13 +9,13 @@ use crate::Deps;
 use crate::delivery::runs::decision::{Objection, findings};
 use crate::delivery::runs::remote::summaries::Summary;
 use crate::delivery::runs::remote::transcripts::{self, Part, StepLog};
-use crate::delivery::runs::remote::{self};
+use crate::delivery::runs::remote::{self, PhaseStatus};
 use crate::delivery::runs::service::decision::facts::{self, Moment};
 use crate::delivery::runs::service::queries::views;
 use crate::delivery::runs::service::records::leases::step_phase;
 use crate::delivery::runs::service::records::{access, doubts, expiry, logs, notices, reading};
 use crate::delivery::runs::store::{self, StoredRun};
-use crate::delivery::runs::{RunError, RunStatus};
+use crate::delivery::runs::{Run, RunError, RunStatus};
 use crate::formats::ids::RunId;
 use crate::formats::links;
 use crate::formats::protocol::RunPhase;
@@ -50,6 +50,17 @@ pub async fn token(deps: &Deps, ctx: &Ctx, id: RunId, phase: RunPhase) -> Result
     let reason = run.waiting.iter().flat_map(|waiting| waiting.reason.chars());
     let reason = reason.filter(|it| !it.is_control()).take(REASON_CHARS_MAX).collect();
     Ok(LogToken { run_id: id, phase, awaited, reason, created_at: ctx.now }.sign(&deps.keys)?)
+}
+
+/// The status of a phase for a client that may be following its log. After an empty read, Terraform asks for the status and
+/// stops reading if it is final. A phase that ends between those requests would lose its summary, so it counts as running
+/// until the next read.
+#[doc(hidden)]
+pub async fn followed_status(deps: &Deps, run: &Run, phase: RunPhase) -> Result<PhaseStatus, RunError> {
+    let status = remote::phase_status(run, phase);
+    let is_unread = status.has_ended()
+        && store::remote::is_log_awaited(&deps.db.conn().await?, run.id, step_phase(phase)).await?;
+    Ok(if is_unread { PhaseStatus::Running } else { status })
 }
 
 /// At most `limit` bytes from `offset`. Empty if there are none yet.
@@ -99,6 +110,10 @@ pub async fn read(
         if page.len() < end {
             break;
         }
+    }
+    if page.is_empty() || summary.is_some() {
+        store::remote::set_log_awaited(&deps.db.conn().await?, id, step_phase(phase), summary.is_none())
+            .await?;
     }
     Ok(page)
 }
