@@ -1654,6 +1654,7 @@ CREATE TABLE installation (
     created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     default_drift_interval_hours integer DEFAULT 24 NOT NULL,
     default_retention_enabled boolean DEFAULT true NOT NULL,
+    root_key_ids text[] DEFAULT '{}'::text[] NOT NULL,
     CONSTRAINT installation_id_check CHECK ((id = 1)),
     CONSTRAINT installation_pkey PRIMARY KEY (id)
 );

@@ -243,6 +243,22 @@ async fn an_apply_survives_a_redeploy_of_both_replicas_and_its_state_is_served_t
 }
 
 #[tokio::test]
+async fn a_server_starts_only_with_a_root_key_that_migrate_was_given() {
+    let scratch = tempfile::Builder::new().prefix("plumbline-test-").tempdir().unwrap();
+    let cluster = empty_database(scratch.path()).await;
+    let settings = Settings::new(scratch.path(), cluster.port, None);
+    let set = |name: &str, key: &str| std::fs::write(scratch.path().join("secrets").join(name), key).unwrap();
+    settings.migrate("").await;
+
+    set("CREDENTIAL_ENCRYPTION_KEY", &String::from_iter(ROOT_KEY.chars().rev()));
+    assert!(settings.refusal().await.contains("is not the root key of this database"));
+
+    set("CREDENTIAL_ENCRYPTION_KEY_PREVIOUS", ROOT_KEY);
+    terminate(settings.start(0).await).await;
+    cluster.stop().await.unwrap();
+}
+
+#[tokio::test]
 async fn an_empty_directory_is_refused_while_the_database_is_down() {
     let scratch = tempfile::tempdir().unwrap();
     let settings = Settings::new(scratch.path(), reserved_port(), None);
@@ -254,9 +270,15 @@ async fn a_missing_or_invalid_setting_stops_the_server_with_its_name() {
     let scratch = tempfile::tempdir().unwrap();
     let settings =
         Settings::new(scratch.path(), reserved_port(), Some(format!("http://127.0.0.1:{}", reserved_port())));
+    let crashing = scratch.path().join("crashing");
+    std::fs::write(&crashing, "#!/bin/sh\nkill -KILL $$\n").unwrap();
+    std::fs::set_permissions(&crashing, Permissions::from_mode(0o755)).unwrap();
     for (name, value) in [
         ("PGHOST", ""),
         ("PLUMBLINE_LAUNCHER", ""),
+        ("PLUMBLINE_EXECUTOR_PROGRAM", "/nonexistent"),
+        ("PLUMBLINE_EXECUTOR_PROGRAM", crashing.to_str().unwrap()),
+        ("PLUMBLINE_EXECUTOR_DIRECTORY", "/dev/null/executors"),
         ("PLUMBLINE_PUBLIC_URL", ""),
         ("PLUMBLINE_BLOBS_ACCESS_KEY_ID", ""),
         ("PLUMBLINE_BLOBS", "s3://hunter2/prefix"),

@@ -10,7 +10,7 @@ use crate::{ROOT_KEY_IDS, scram};
 
 const DATABASE_SECRET: &str = "PLUMBLINE_DATABASE_SECRET_ARN";
 const ROOT_KEY_SECRET: &str = "PLUMBLINE_ROOT_KEY_SECRET_ARN";
-const ROOT_KEY: &str = "CREDENTIAL_ENCRYPTION_KEY";
+pub(crate) const ROOT_KEY: &str = "CREDENTIAL_ENCRYPTION_KEY";
 const ROOT_KEY_ENTRIES: [&str; 3] = [ROOT_KEY, "CREDENTIAL_ENCRYPTION_KEY_PREVIOUS", ROOT_KEY_IDS];
 
 // Concurrent invocations would generate different keys.

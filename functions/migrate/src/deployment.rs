@@ -8,7 +8,9 @@ use plumbline_runtime::{Environment, database_from, root_keyring, secrets_manage
 use serde::Serialize;
 
 use crate::function_secrets::{FUNCTION_SECRETS, FunctionSecrets};
-use crate::{ROLES_PASSWORD, ROOT_KEY_IDS, Report, aws_secrets, check_roots, first_admin, handle, roles};
+use crate::{
+    ROLES_PASSWORD, ROOT_KEY_IDS, Report, aws_secrets, check_roots, deployed_keys, first_admin, handle, roles,
+};
 
 const PAUSE_REASON: &str = "PLUMBLINE_PAUSE_REASON";
 
@@ -42,8 +44,9 @@ pub async fn deploy(db: &Db, environment: &Environment) -> anyhow::Result<Deploy
         secrets.is_none() || shared_password.is_none(),
         "set only one of {FUNCTION_SECRETS} and {ROLES_PASSWORD}"
     );
-    let keys =
-        (secrets.is_some() || shared_password.is_some()).then(|| root_keyring(environment)).transpose()?;
+    let uses_keys =
+        secrets.is_some() || shared_password.is_some() || environment.find(aws_secrets::ROOT_KEY).is_some();
+    let keys = uses_keys.then(|| root_keyring(environment)).transpose()?;
     let report = handle(db).await?;
     if let Some(reason) = environment.find(PAUSE_REASON) {
         holds::pause_for_deployment(db, reason)
@@ -51,9 +54,10 @@ pub async fn deploy(db: &Db, environment: &Environment) -> anyhow::Result<Deploy
             .with_context(|| format!("cannot pause for {PAUSE_REASON}"))?;
     }
     // Before any secret is written: functions must not lose a key that still encrypts values.
-    let given = keys.iter().flat_map(Keyring::key_ids);
-    let key_ids: Vec<&str> = given.chain(environment.find(ROOT_KEY_IDS)).collect();
+    let given = Vec::from_iter(keys.iter().flat_map(Keyring::key_ids));
+    let key_ids: Vec<&str> = given.iter().copied().chain(environment.find(ROOT_KEY_IDS)).collect();
     check_roots(db, (!key_ids.is_empty()).then(|| key_ids.join(" ")).as_deref()).await?;
+    deployed_keys::record(db, &given).await?;
     let mut updated_functions = None;
     if let Some(secrets) = &secrets {
         ensure!(report.grants_applied, "{FUNCTION_SECRETS} requires a database user with CREATEROLE");

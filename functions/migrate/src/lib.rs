@@ -6,6 +6,7 @@
 //! `#[doc(hidden)]` items that were added after 0.2.0 are internal, and can change in any release.
 
 mod aws_secrets;
+mod deployed_keys;
 mod deployment;
 mod first_admin;
 mod function_secrets;
@@ -16,6 +17,8 @@ use plumbline_core::platform::db::{Db, DbError, Query as _, migrate};
 use plumbline_core::platform::rekeys;
 use serde::Serialize;
 
+#[doc(hidden)]
+pub use deployed_keys::has_other_root_keys;
 pub use deployment::{Deployment, deploy, deploy_from_environment};
 pub use roles::ROLES_PASSWORD;
 

@@ -91,7 +91,7 @@ impl Server {
 
     /// Serves until `stop` is cancelled, then lets requests and tasks finish. Executors keep running.
     ///
-    /// Fails before it serves if the object store lacks the objects of the database.
+    /// Fails before it serves if the object store or the root key does not belong to the database.
     pub async fn run(self, listener: TcpListener, stop: CancellationToken) -> anyhow::Result<()> {
         self.store_check.run().await?;
         let timers = tokio::spawn(self.timers.run(Arc::new(self.background), stop.clone()));

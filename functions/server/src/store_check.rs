@@ -1,4 +1,4 @@
-//! Keeps a server from starting on an object store that lacks the objects of its database.
+//! Keeps a server from starting with an object store or a root key that does not belong to its database.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -6,6 +6,7 @@ use std::time::Duration;
 use anyhow::{Context as _, bail, ensure};
 use plumbline_core::Deps;
 use plumbline_core::orchestration::stored_objects;
+use plumbline_migrate::has_other_root_keys;
 use plumbline_runtime::Environment;
 
 use crate::{copy, directory};
@@ -34,6 +35,25 @@ impl StoreCheck {
             !self.root.as_ref().is_some_and(|root| root.join(copy::UNFINISHED).exists()),
             "the copy into PLUMBLINE_BLOBS has not finished: run copy-objects again"
         );
+        tokio::try_join!(self.check_root_key(), self.check_objects()).map(drop)
+    }
+
+    async fn check_root_key(&self) -> anyhow::Result<()> {
+        let key_ids = Vec::from_iter(self.deps.keys.key_ids());
+        match tokio::time::timeout(TIMEOUT, has_other_root_keys(&self.deps.db, &key_ids)).await {
+            Ok(Ok(false)) => {}
+            Ok(Ok(true)) => bail!(
+                "CREDENTIAL_ENCRYPTION_KEY is not the root key of this database. Set the key that `migrate` was given, \
+                 or run `migrate` after a rotation"
+            ),
+            Ok(Err(_)) | Err(_) => {
+                tracing::warn!("could not check that the root key belongs to the database")
+            }
+        }
+        Ok(())
+    }
+
+    async fn check_objects(&self) -> anyhow::Result<()> {
         if self.is_empty_allowed {
             return Ok(());
         }

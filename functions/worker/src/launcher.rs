@@ -22,7 +22,9 @@ pub async fn from_environment() -> anyhow::Result<Box<dyn Launcher>> {
         Ok("kubernetes") => Ok(Box::new(KubernetesLauncher::from_environment()?)),
         #[cfg(not(feature = "aws"))]
         Ok("ecs") | Err(_) => {
-            anyhow::bail!("PLUMBLINE_LAUNCHER is `ecs`, which this build lacks: build with the feature `aws`")
+            anyhow::bail!(
+                "PLUMBLINE_LAUNCHER is `ecs`, which this build lacks: set `docker`, `kubernetes` or `local`"
+            )
         }
         #[cfg(feature = "aws")]
         Ok("ecs") | Err(_) => {
@@ -39,16 +41,12 @@ fn profiles() -> Result<Profiles, InvalidProfiles> {
 }
 
 fn local() -> anyhow::Result<LocalLauncher> {
-    let path = |name: &str| {
-        std::env::var(name)
-            .map(PathBuf::from)
-            .with_context(|| format!("PLUMBLINE_LAUNCHER=local requires {name}"))
-    };
+    const DIRECTORY: &str = "PLUMBLINE_EXECUTOR_DIRECTORY";
+    let program = LocalLauncher::find_program(std::env::var("PLUMBLINE_EXECUTOR_PROGRAM").ok().as_deref())?;
+    let directory = std::env::var(DIRECTORY).map(PathBuf::from);
+    let directory = directory.with_context(|| format!("PLUMBLINE_LAUNCHER=local requires {DIRECTORY}"))?;
+    std::fs::create_dir_all(&directory).with_context(|| format!("cannot create {DIRECTORY}"))?;
     let handed_on =
         HANDED_ON.iter().filter_map(|name| Some(((*name).to_owned(), std::env::var(name).ok()?))).collect();
-    Ok(LocalLauncher::new(
-        path("PLUMBLINE_EXECUTOR_PROGRAM")?,
-        path("PLUMBLINE_EXECUTOR_DIRECTORY")?,
-        handed_on,
-    ))
+    Ok(LocalLauncher::new(program, directory, handed_on))
 }

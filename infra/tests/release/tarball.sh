@@ -40,7 +40,7 @@ as_host=(env -i "PATH=$PATH" "TMPDIR=${TMPDIR:-/tmp}" PLUMBLINE_TOOL_DOWNLOADS=o
   AWS_EC2_METADATA_DISABLED=true AWS_ENDPOINT_URL=http://127.0.0.1:1)
 as_server=("${as_host[@]}" PGHOST=127.0.0.1 "PGPORT=$postgres_port" PGDATABASE=plumbline "PGSSLROOTCERT=$TEST_CA"
   "PLUMBLINE_SECRETS_DIR=$scratch/secrets/server" "PLUMBLINE_LISTEN=$address" "PLUMBLINE_PUBLIC_URL=$PLUMB_SERVER"
-  "PLUMBLINE_BLOBS=file://$scratch/blobs" PLUMBLINE_LAUNCHER=local "PLUMBLINE_EXECUTOR_PROGRAM=$BIN/executor-task"
+  "PLUMBLINE_BLOBS=file://$scratch/blobs" PLUMBLINE_LAUNCHER=local
   "PLUMBLINE_EXECUTOR_DIRECTORY=$scratch/executors")
 "${as_server[@]}" "PLUMBLINE_SECRETS_DIR=$scratch/secrets/migrate" PGUSER=owner PLUMBLINE_ADMIN_EMAIL=admin@example.com \
   bin/plumbline-server migrate >migrate.log

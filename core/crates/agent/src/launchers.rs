@@ -112,15 +112,8 @@ fn require_usable_host(isolates: bool) -> anyhow::Result<()> {
 
 /// Paths are absolute, because an executor starts in its own directory.
 fn local(settings: &Settings, directory: &Path, isolates: bool) -> anyhow::Result<LocalLauncher> {
-    let program = match settings.get("PLUMBLINE_EXECUTOR_PROGRAM") {
-        Some(path) => absolute(path)?,
-        None => std::env::current_exe()?.with_file_name("executor-task"),
-    };
-    ensure!(
-        program.metadata().is_ok_and(|file| file.is_file() && file.mode() & 0o111 != 0),
-        "{} is missing or not executable; set PLUMBLINE_EXECUTOR_PROGRAM, or another PLUMBLINE_LAUNCHER",
-        program.display()
-    );
+    let program =
+        LocalLauncher::find_program(settings.get("PLUMBLINE_EXECUTOR_PROGRAM").map(String::as_str))?;
     let mut environment = settings.clone();
     environment.retain(|name, _| PASSED_ON.contains(&name.as_str()));
     let cache = settings.get(HOST_CACHE).map_or_else(|| directory.join("cache"), PathBuf::from);

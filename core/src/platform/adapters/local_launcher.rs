@@ -115,6 +115,25 @@ impl LocalLauncher {
         Ok(Self { profiles: profiles.definitions()?, ..self })
     }
 
+    /// The absolute path of the `configured` executor, or of the one beside this program. Fails unless it starts.
+    #[doc(hidden)]
+    pub fn find_program(configured: Option<&str>) -> io::Result<PathBuf> {
+        let program = match configured {
+            Some(path) => std::path::absolute(path)?,
+            None => std::env::current_exe()?.with_file_name("executor-task"),
+        };
+        // Without its settings, an executor exits at once.
+        let fault = match std::process::Command::new(&program).env_clear().output() {
+            Ok(output) if output.status.code().is_some() => return Ok(program),
+            Ok(output) => output.status.to_string(),
+            Err(error) => error.to_string(),
+        };
+        Err(io::Error::other(format!(
+            "cannot run {}: {fault}; set PLUMBLINE_EXECUTOR_PROGRAM, or another PLUMBLINE_LAUNCHER",
+            program.display()
+        )))
+    }
+
     /// Another time from the request to stop until the kill.
     #[must_use]
     pub fn with_stop_grace(self, stop_grace: Duration) -> Self {

@@ -156,6 +156,7 @@ migrations! {
     1182 "audit_filter_combinations";
     1183 "workspace_run_kinds";
     1184 "log_readers";
+    1185 "deployed_root_keys";
 }
 
 const CREATE_TABLE: &str = "
