@@ -6,7 +6,7 @@ set -euo pipefail
 . "$(dirname "$0")/lib.sh"
 need_cargo
 
-FLOOR=${FLOOR:-80}
+FLOOR=${FLOOR:-90}
 
 [ "${1:-report}" = report ] || die "usage: coverage.sh [report [ARGUMENT...]]"
 [ -x "${LLVM_COV:-$(rustc --print target-libdir)/../bin/llvm-cov}" ] ||
