@@ -28,6 +28,7 @@ pub(super) const RESIDENT_KILOBYTES_MAX: u64 = 80 << 10;
 /// A function's program that is invoked with one event after the other. Killed when dropped.
 pub(super) struct Program {
     child: Child,
+    _directory: tempfile::TempDir,
     events: mpsc::Sender<Vec<u8>>,
     answers: mpsc::Receiver<Bytes>,
 }
@@ -60,6 +61,7 @@ impl Program {
             .with_state(Arc::new(Exchange { events: Mutex::new(inbox), answers: outbox }));
         tokio::spawn(async move { axum::serve(listener, router).await.unwrap() });
         let keys: &Keyring = &plane.deps.keys;
+        let directory = tempfile::tempdir().unwrap();
         let mut child = Command::new(plumbline_tests::bin(name));
         child.env_clear().env("PATH", std::env::var_os("PATH").unwrap_or_default());
         child.envs(function.keys(keys).export());
@@ -77,7 +79,7 @@ impl Program {
             ("PLUMBLINE_LAUNCHER", "local"),
             ("PLUMBLINE_OUTBOUND_FUNCTION", "outbound"),
             ("PLUMBLINE_EXECUTOR_PROGRAM", &plumbline_tests::bin("executor-task").display().to_string()),
-            ("PLUMBLINE_EXECUTOR_DIRECTORY", "/nowhere"),
+            ("PLUMBLINE_EXECUTOR_DIRECTORY", &directory.path().display().to_string()),
             ("AWS_ENDPOINT_URL_S3", store_url),
             ("PLUMBLINE_STATE_S3_ENDPOINT", store_url),
             ("AWS_ACCESS_KEY_ID", key),
@@ -88,7 +90,7 @@ impl Program {
             child.env(variable, value);
         }
         let child = child.stdin(Stdio::null()).stdout(Stdio::null()).spawn().unwrap();
-        Self { child, events, answers }
+        Self { child, events, answers, _directory: directory }
     }
 
     async fn invoke(&mut self, event: &Value) -> Value {

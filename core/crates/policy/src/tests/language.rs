@@ -139,6 +139,7 @@ fn an_unusable_input_is_an_error_about_all() {
         let errors = report(&engine(), input, policies).evaluation.errors;
         assert!(errors[0].policy.is_none() && errors[0].reason.starts_with(reason), "{errors:?}");
     }
-    let missing = Request { input: "/nowhere".as_ref(), facts: &json!({}), policies: &one };
+    let empty = tempfile::tempdir().unwrap();
+    let missing = Request { input: &empty.path().join("plan.json"), facts: &json!({}), policies: &one };
     assert!(crate::evaluate(&missing, &Limits::default()).errors[0].reason.contains("No such file"));
 }
