@@ -248,9 +248,26 @@ async fn a_server_starts_only_with_a_root_key_that_migrate_was_given() {
     let cluster = empty_database(scratch.path()).await;
     let settings = Settings::new(scratch.path(), cluster.port, None);
     let set = |name: &str, key: &str| std::fs::write(scratch.path().join("secrets").join(name), key).unwrap();
-    settings.migrate("").await;
+    let other_key = String::from_iter(ROOT_KEY.chars().rev());
 
-    set("CREDENTIAL_ENCRYPTION_KEY", &String::from_iter(ROOT_KEY.chars().rev()));
+    // Before the first `migrate`, the database refuses the server's login.
+    std::fs::write(scratch.path().join("blobs/object"), "").unwrap();
+    set("CREDENTIAL_ENCRYPTION_KEY", &other_key);
+    let early = settings.command("serve", 0).stdout(Stdio::piped()).spawn().unwrap();
+    poll(DEADLINE, Duration::from_millis(100), || async {
+        ensure(client().get(settings.url(0)).send().await.is_ok(), "the server does not answer")
+    })
+    .await;
+    set("CREDENTIAL_ENCRYPTION_KEY", ROOT_KEY);
+    settings.migrate("").await;
+    let stopped = tokio::time::timeout(DEADLINE, early.wait_with_output()).await.unwrap().unwrap();
+    assert!(String::from_utf8(stopped.stdout).unwrap().contains("is not the root key of this database"));
+
+    let mut without_key = settings.command("migrate", 0);
+    without_key.env_remove("PLUMBLINE_SECRETS_DIR");
+    without_key.envs([("PGUSER", "deployer"), ("PGPASSWORD", "for-tests-only")]);
+    assert!(without_key.status().await.unwrap().success());
+    set("CREDENTIAL_ENCRYPTION_KEY", &other_key);
     assert!(settings.refusal().await.contains("is not the root key of this database"));
 
     set("CREDENTIAL_ENCRYPTION_KEY_PREVIOUS", ROOT_KEY);
@@ -277,6 +294,7 @@ async fn a_missing_or_invalid_setting_stops_the_server_with_its_name() {
         ("PGHOST", ""),
         ("PLUMBLINE_LAUNCHER", ""),
         ("PLUMBLINE_EXECUTOR_PROGRAM", "/nonexistent"),
+        ("PLUMBLINE_EXECUTOR_PROGRAM", "/bin/false"),
         ("PLUMBLINE_EXECUTOR_PROGRAM", crashing.to_str().unwrap()),
         ("PLUMBLINE_EXECUTOR_DIRECTORY", "/dev/null/executors"),
         ("PLUMBLINE_PUBLIC_URL", ""),

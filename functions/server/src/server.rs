@@ -104,6 +104,7 @@ impl Server {
         };
         tokio::select! {
             served = serving => served?,
+            Err(error) = self.store_check.confirm_root_key() => return Err(error),
             () = overdue => tracing::warn!("requests were still in flight at shutdown"),
         }
         Ok(timers.await?)

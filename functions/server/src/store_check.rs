@@ -30,7 +30,7 @@ impl StoreCheck {
         Ok(Self { deps, root: directory::root(environment), is_empty_allowed })
     }
 
-    pub(crate) async fn run(self) -> anyhow::Result<()> {
+    pub(crate) async fn run(&self) -> anyhow::Result<()> {
         ensure!(
             !self.root.as_ref().is_some_and(|root| root.join(copy::UNFINISHED).exists()),
             "the copy into PLUMBLINE_BLOBS has not finished: run copy-objects again"
@@ -38,19 +38,25 @@ impl StoreCheck {
         tokio::try_join!(self.check_root_key(), self.check_objects()).map(drop)
     }
 
-    async fn check_root_key(&self) -> anyhow::Result<()> {
-        let key_ids = Vec::from_iter(self.deps.keys.key_ids());
-        match tokio::time::timeout(TIMEOUT, has_other_root_keys(&self.deps.db, &key_ids)).await {
-            Ok(Ok(false)) => {}
-            Ok(Ok(true)) => bail!(
-                "CREDENTIAL_ENCRYPTION_KEY is not the root key of this database. Set the key that `migrate` was given, \
-                 or run `migrate` after a rotation"
-            ),
-            Ok(Err(_)) | Err(_) => {
-                tracing::warn!("could not check that the root key belongs to the database")
-            }
+    /// Fails if a database that was down at startup turns out to have another root key.
+    pub(crate) async fn confirm_root_key(&self) -> anyhow::Result<()> {
+        while !self.check_root_key().await? {
+            tokio::time::sleep(Duration::from_secs(1)).await;
         }
         Ok(())
+    }
+
+    /// Returns whether the database answered.
+    async fn check_root_key(&self) -> anyhow::Result<bool> {
+        let key_ids = Vec::from_iter(self.deps.keys.key_ids());
+        let answer = tokio::time::timeout(TIMEOUT, has_other_root_keys(&self.deps.db, &key_ids)).await;
+        let Ok(Ok(has_others)) = answer else { return Ok(false) };
+        ensure!(
+            !has_others,
+            "CREDENTIAL_ENCRYPTION_KEY is not the root key of this database. Set the key that `migrate` was given, \
+             or run `migrate` after a rotation"
+        );
+        Ok(true)
     }
 
     async fn check_objects(&self) -> anyhow::Result<()> {

@@ -101,6 +101,24 @@ struct Profile {
     environment: BTreeMap<String, String>,
 }
 
+/// Runs `program` without settings, which makes an executor exit at once with code 2.
+fn try_executor(program: &Path) -> io::Result<()> {
+    let mut command = std::process::Command::new(program);
+    command.env_clear().envs(std::env::var_os("PATH").map(|path| ("PATH", path)));
+    let mut child = command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn()?;
+    let started = std::time::Instant::now();
+    while started.elapsed() < Duration::from_secs(30) {
+        match child.try_wait()? {
+            Some(status) if status.code() == Some(2) => return Ok(()),
+            Some(status) => return Err(io::Error::other(status.to_string())),
+            None => std::thread::sleep(Duration::from_millis(5)),
+        }
+    }
+    child.kill()?;
+    child.wait()?;
+    Err(io::ErrorKind::TimedOut.into())
+}
+
 impl LocalLauncher {
     /// `program` is `executor-task`; `run_directory` belongs to this launcher alone and outlives it; `environment`
     /// is added to what every executor gets.
@@ -122,12 +140,7 @@ impl LocalLauncher {
             Some(path) => std::path::absolute(path)?,
             None => std::env::current_exe()?.with_file_name("executor-task"),
         };
-        // Without its settings, an executor exits at once.
-        let fault = match std::process::Command::new(&program).env_clear().output() {
-            Ok(output) if output.status.code().is_some() => return Ok(program),
-            Ok(output) => output.status.to_string(),
-            Err(error) => error.to_string(),
-        };
+        let Err(fault) = try_executor(&program) else { return Ok(program) };
         Err(io::Error::other(format!(
             "cannot run {}: {fault}; set PLUMBLINE_EXECUTOR_PROGRAM, or another PLUMBLINE_LAUNCHER",
             program.display()
