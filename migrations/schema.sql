@@ -399,6 +399,17 @@ AS $function$
 $function$
 ;
 
+CREATE OR REPLACE FUNCTION public.last_successful_apply(workspace uuid)
+ RETURNS TABLE(run_id uuid, command text)
+ LANGUAGE sql
+ STABLE ROWS 1
+AS $function$
+    SELECT r.id, r.command FROM public.runs r
+    WHERE r.workspace_id = workspace AND r.status = 'applied' AND NOT r.options ? 'refresh_only'
+    ORDER BY r.completed_at DESC LIMIT 1
+$function$
+;
+
 CREATE OR REPLACE FUNCTION public.list_pull_request_runs(pulls uuid[])
  RETURNS void
  LANGUAGE plpgsql
@@ -860,6 +871,7 @@ CREATE TABLE api_keys (
     created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     is_terraform_login boolean DEFAULT false NOT NULL,
     manages_access boolean DEFAULT false NOT NULL,
+    reads_setup boolean DEFAULT false NOT NULL,
     CONSTRAINT api_keys_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
     CONSTRAINT api_keys_capability_check CHECK ((capability = ANY (ARRAY['read'::text, 'plan'::text, 'apply'::text, 'admin'::text]))),
     CONSTRAINT api_keys_created_by_fkey FOREIGN KEY (created_by) REFERENCES users(id) ON DELETE SET NULL,
@@ -914,6 +926,7 @@ CREATE TABLE approval_rules (
     created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     version integer DEFAULT 1 NOT NULL,
     selector jsonb,
+    early_votes boolean DEFAULT false NOT NULL,
     CONSTRAINT approval_rules_approvers_min_check CHECK (((approvers_min >= 1) AND (approvers_min <= 10))),
     CONSTRAINT approval_rules_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
     CONSTRAINT approval_rules_business_unit_id_workspace_id_fkey FOREIGN KEY (business_unit_id, workspace_id) REFERENCES workspaces(business_unit_id, id) ON DELETE CASCADE,
@@ -989,6 +1002,8 @@ CREATE TABLE auto_apply_rules (
     created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     updated_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     allow text[] DEFAULT '{}'::text[] NOT NULL,
+    limits text[] DEFAULT '{}'::text[] NOT NULL,
+    waivers text[] DEFAULT '{}'::text[] NOT NULL,
     CONSTRAINT auto_apply_rules_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
     CONSTRAINT auto_apply_rules_max_changes_check CHECK ((max_changes >= 0)),
     CONSTRAINT auto_apply_rules_max_cost_increase_check CHECK ((max_cost_increase >= 0)),
@@ -1180,6 +1195,7 @@ CREATE TABLE ci_trust_rules (
     created_by uuid,
     created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     manages_access boolean DEFAULT false NOT NULL,
+    reads_setup boolean DEFAULT false NOT NULL,
     CONSTRAINT ci_trust_rules_audience_check CHECK (((length(audience) >= 1) AND (length(audience) <= 255))),
     CONSTRAINT ci_trust_rules_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
     CONSTRAINT ci_trust_rules_capability_check CHECK ((capability = ANY (ARRAY['read'::text, 'plan'::text, 'apply'::text, 'admin'::text]))),
@@ -2587,6 +2603,10 @@ CREATE TABLE runs (
     agent_name text,
     log_awaited_phase text,
     log_awaited_at timestamp with time zone,
+    outside_change jsonb,
+    rules_at_approval jsonb,
+    window_reason text,
+    window_opens_at timestamp with time zone,
     CONSTRAINT runs_break_glass CHECK (((break_glass_at IS NULL) = (break_glass_reason IS NULL))),
     CONSTRAINT runs_pkey PRIMARY KEY (id),
     CONSTRAINT runs_status_check CHECK ((status = ANY (ARRAY['pending'::text, 'running'::text, 'planning'::text, 'planned'::text, 'awaiting_approval'::text, 'applying'::text, 'applied'::text, 'failed'::text, 'cancelled'::text]))),
@@ -2627,6 +2647,7 @@ CREATE TABLE schedules (
     grantee_id uuid,
     updated_by uuid,
     command_set_by uuid,
+    approved_command text,
     CONSTRAINT schedules_business_unit_id_workspace_id_fkey FOREIGN KEY (business_unit_id, workspace_id) REFERENCES workspaces(business_unit_id, id) ON DELETE CASCADE,
     CONSTRAINT schedules_last CHECK (((last_due_at IS NOT NULL) OR ((last_refusal IS NULL) AND (last_run_id IS NULL)))),
     CONSTRAINT schedules_name UNIQUE (workspace_id, name),
@@ -2684,6 +2705,23 @@ CREATE TABLE sessions (
     CONSTRAINT sessions_pkey PRIMARY KEY (id),
     CONSTRAINT sessions_user_agent_check CHECK ((length(user_agent) <= 255)),
     CONSTRAINT sessions_user_id_fkey FOREIGN KEY (user_id) REFERENCES users(id) ON DELETE CASCADE
+);
+
+CREATE TABLE setup_objects (
+    id uuid NOT NULL,
+    business_unit_id uuid NOT NULL,
+    address bytea NOT NULL,
+    file text NOT NULL,
+    section text NOT NULL,
+    parent_id text NOT NULL,
+    name text NOT NULL,
+    label text NOT NULL,
+    object_id text,
+    fields_sealed text NOT NULL,
+    applied_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    CONSTRAINT setup_objects_address UNIQUE (business_unit_id, address),
+    CONSTRAINT setup_objects_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
+    CONSTRAINT setup_objects_pkey PRIMARY KEY (id)
 );
 
 CREATE TABLE shared_reads (
@@ -3536,6 +3574,8 @@ CREATE INDEX runs_gated ON public.runs USING btree (workspace_id, id DESC) WHERE
 
 CREATE INDEX runs_held ON public.runs USING btree (business_unit_id) WHERE (waiting AND (hold_reason IS NOT NULL));
 
+CREATE INDEX runs_not_begun ON public.runs USING btree (plan_expires_at) WHERE ((status = 'applying'::text) AND (apply_begun_at IS NULL));
+
 CREATE INDEX runs_of_unit ON public.runs USING btree (business_unit_id, id DESC);
 
 CREATE INDEX runs_of_workspace ON public.runs USING btree (workspace_id, id DESC);
@@ -3561,6 +3601,8 @@ CREATE INDEX runs_with_values ON public.runs USING btree (completed_at) WHERE ((
 CREATE INDEX schedules_due ON public.schedules USING btree (next_due_at) WHERE (next_due_at IS NOT NULL);
 
 CREATE INDEX sessions_user ON public.sessions USING btree (user_id, id);
+
+CREATE INDEX setup_objects_by_object ON public.setup_objects USING btree (object_id);
 
 CREATE INDEX source_uploads_due ON public.source_uploads USING btree (check_at) WHERE (check_at IS NOT NULL);
 

@@ -433,7 +433,7 @@ GRANT SELECT (business_unit_id, api_credential_id) ON repositories TO plumbline_
 
 -- Auto-apply. callback decides when it stores a plan, and needs the approval rules and the last sync of the branch.
 GRANT SELECT, INSERT, UPDATE, DELETE ON auto_apply_rules TO plumbline_api;
-GRANT SELECT ON auto_apply_rules, approval_rules TO plumbline_callback;
+GRANT SELECT ON auto_apply_rules, approval_rules, schedules TO plumbline_callback;
 GRANT SELECT, INSERT, DELETE ON accepted_notices TO plumbline_api;
 GRANT SELECT ON accepted_notices TO plumbline_callback, plumbline_worker, plumbline_reconciler;
 -- Whether the user or API key that started a run can still apply.
@@ -476,7 +476,7 @@ GRANT SELECT, INSERT, UPDATE ON drift_reports TO plumbline_api, plumbline_callba
 GRANT SELECT ON drift_findings TO plumbline_worker, plumbline_reconciler;
 -- api clears a report when unlocking a workspace completes an apply without changes.
 GRANT SELECT, INSERT, UPDATE, DELETE ON drift_findings TO plumbline_api, plumbline_callback;
-GRANT SELECT (branch, completed_at) ON runs TO plumbline_drift;
+GRANT SELECT (branch, completed_at, options) ON runs TO plumbline_drift;
 GRANT SELECT, INSERT, UPDATE, DELETE ON drift_additions
     TO plumbline_api, plumbline_callback, plumbline_worker, plumbline_reconciler;
 GRANT SELECT ON run_additions, managed_members, drift_acceptances
@@ -592,3 +592,5 @@ GRANT SELECT, DELETE ON module_archives TO plumbline_reconciler;
 -- callback puts the aliases' hosts into a run's bundle.
 GRANT SELECT, INSERT, DELETE ON host_aliases TO plumbline_api;
 GRANT SELECT ON host_aliases TO plumbline_callback;
+GRANT SELECT, INSERT, UPDATE, DELETE ON setup_objects TO plumbline_api;
+GRANT SELECT (id, fields_sealed), UPDATE (fields_sealed) ON setup_objects TO plumbline_reconciler;

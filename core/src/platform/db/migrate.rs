@@ -157,6 +157,11 @@ migrations! {
     1183 "workspace_run_kinds";
     1184 "log_readers";
     1185 "deployed_root_keys";
+    1186 "outside_changes";
+    1187 "last_successful_apply";
+    1188 "approval_terms";
+    1189 "setup_objects";
+    1190 "setup_readers";
 }
 
 const CREATE_TABLE: &str = "
