@@ -91,9 +91,8 @@ pub struct InstalledRevision {
 const APPLIED: &str = "
     SELECT r.id, r.completed_at, r.command = 'destroy' AS is_destroy, r.commit_sha, r.commit_subject,
         coalesce(r.options -> 'targets' <> '[]', false) AS is_targeted, cost.summary AS cost
-    FROM runs r LEFT JOIN run_steps cost ON cost.run_id = r.id AND cost.name = $2
-    WHERE r.workspace_id = $1 AND r.status = 'applied' AND r.options ->> 'refresh_only' IS DISTINCT FROM 'true'
-    ORDER BY r.completed_at DESC LIMIT 1";
+    FROM last_successful_apply($1) a JOIN runs r ON r.id = a.run_id
+    LEFT JOIN run_steps cost ON cost.run_id = r.id AND cost.name = $2";
 const INCOMPLETE: &str = "
     SELECT id FROM runs
     WHERE workspace_id = $1 AND status IN ('failed', 'cancelled') AND apply_begun_at IS NOT NULL

@@ -46,8 +46,7 @@
     LEFT JOIN stored e ON e.workspace_id = w.id
     CROSS JOIN LATERAL (
         SELECT CASE WHEN e.drift IS NOT NULL THEN e.drift ->> 'last_applied'
-                    ELSE (SELECT x.command FROM runs x WHERE x.workspace_id = w.id AND x.status = 'applied'
-                          ORDER BY x.completed_at DESC LIMIT 1) END AS last_applied) a
+                    ELSE (SELECT command FROM last_successful_apply(w.id)) END AS last_applied) a
     -- With OR instead of CASE, a cached plan expects a few workspaces, and looks up each of thousands by index.
     WHERE CASE WHEN $1::uuid IS NULL THEN true ELSE w.business_unit_id = $1 END
       AND CASE WHEN $2::uuid[] IS NULL THEN true ELSE w.id = ANY ($2) END

@@ -5,8 +5,7 @@ SELECT w.id, x.id AS run_id, x.commit_sha, encode(x.upload_sha256, 'hex') AS upl
        x.created_at, x.completed_at, coalesce(x.command <> 'drift', false) AS is_apply, reads.upstreams,
        -- What drift/sql/facts.sql looks up without stored evidence.
        CASE WHEN w.kind = 'helm' OR w.repo_url = ''
-            THEN (SELECT a.command FROM runs a WHERE a.workspace_id = w.id AND a.status = 'applied'
-                  ORDER BY a.completed_at DESC LIMIT 1) END AS last_applied,
+            THEN (SELECT command FROM last_successful_apply(w.id)) END AS last_applied,
        CASE WHEN d.partly_checked IS NULL
             THEN (SELECT true FROM resources s
                   WHERE s.workspace_id = w.id AND s.mode = 'managed' AND s.type = ANY ($3) LIMIT 1)
