@@ -45,7 +45,8 @@ pub(super) async fn resume(query: &impl Query) -> Result<bool, DbError> {
     Ok(query.execute(RESUME, &[]).await? == 1)
 }
 
-// Both classes: the operations of a module's instance are short tasks. A trigger copies the kinds to the class `agent`.
+// Both classes: the operations of a module's instance are short tasks. The trigger `queue_units_freeze_pools` copies
+// the kinds to the class `agent`.
 const SET_HELD_KINDS: &str = "
     INSERT INTO queue_units (business_unit_id, class, held_kinds) VALUES ($1, 'executor', $2), ($1, 'short', $2)
     ON CONFLICT (business_unit_id, class) DO UPDATE SET held_kinds = excluded.held_kinds";

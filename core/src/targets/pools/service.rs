@@ -121,6 +121,8 @@ pub async fn revoke_token(deps: &Deps, ctx: &Ctx, id: PoolId, token: PoolTokenId
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     let pool = lock(&tx, ctx, id).await?;
+    // An agent claims under the pool's lock, so no ticket is missed.
+    store::void_tickets(&tx, id, token).await?;
     if !store::revoke_token(&tx, id, token).await? {
         return Err(PoolError::NotFound("pool token"));
     }

@@ -139,6 +139,16 @@ pub(super) async fn insert_token(
     Ok(tx.execute(INSERT_TOKEN, &[&id, &pool.business_unit_id, &pool.id, &digest, &valid_max]).await? == 1)
 }
 
+const VOID_TICKETS: &str = "
+    UPDATE tickets SET voided_at = plumbline_now()
+    WHERE traded_at IS NULL AND voided_at IS NULL AND executor_id = ANY (ARRAY(
+        SELECT x.id FROM agents a JOIN executors x ON x.agent_id = a.id AND x.status <> 'stopped'
+        WHERE a.pool_id = $1 AND a.token_id = $2))";
+
+pub(super) async fn void_tickets(tx: &Tx<'_>, pool: PoolId, token: PoolTokenId) -> Result<(), DbError> {
+    tx.execute(VOID_TICKETS, &[&pool, &token]).await.map(drop)
+}
+
 const REVOKE_TOKEN: &str = "UPDATE pool_tokens SET revoked_at = plumbline_now() WHERE pool_id = $1 AND id = $2 AND revoked_at IS NULL";
 
 pub(super) async fn revoke_token(tx: &Tx<'_>, pool: PoolId, id: PoolTokenId) -> Result<bool, DbError> {
