@@ -87,7 +87,7 @@ pub(crate) async fn run(session: &Session, left: &mut Left) -> Result<(), StepEr
 /// `None` if Helm does not answer, which must not fail a finished apply.
 async fn deployed_revision(client: &Client<'_>, release: &ReleaseName) -> Option<Revision> {
     let revisions = client.ask_quietly(client.options.history(release), Reach::Cluster).await.ok()?;
-    History::parse(&revisions).ok()?.base().cloned()
+    History::parse(&revisions).ok()?.last_of_ours().cloned()
 }
 
 fn shortened(mut differences: Vec<String>) -> Vec<String> {

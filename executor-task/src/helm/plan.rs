@@ -93,9 +93,9 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
         .step(names::HELM_DIFF, async |log, report| {
             let sources =
                 Sources { hooks: hooks::apply_commands(configuration.as_ref()), ..Sources::default() };
-            let (done, effects, rendered, counts) =
+            let (done, effects, rendered, summary) =
                 compare(&client, &settings, &package, effect.take(), sources, log).await?;
-            report.summary = Some(serde_json::json!(counts));
+            report.summary = Some(summary);
             Ok((done, effects, rendered))
         })
         .await?;
@@ -123,7 +123,7 @@ fn settings(session: &Session, configuration: Option<&Configuration>) -> Result<
         .map_err(|wrong| StepError::Permanent(format!("{}: {}", wrong.field, wrong.reason)))
 }
 
-/// Makes the plan, and returns it with the rendered objects. What is uploaded is what was rendered.
+/// Makes the plan, and returns it with the rendered objects and the step's summary. What is uploaded is what was rendered.
 async fn compare(
     client: &Client<'_>,
     settings: &ReleaseSettings,
@@ -131,7 +131,7 @@ async fn compare(
     effect: Option<EffectBuilder>,
     mut sources: Sources,
     log: &Log,
-) -> Result<(PlanDone, Effects, Option<Manifest>, SideEffects), StepError> {
+) -> Result<(PlanDone, Effects, Option<Manifest>, serde_json::Value), StepError> {
     let session = client.session;
     let (release, history) = managed_release(client, &settings.release, log).await?;
     ownership::require(session, release).await?;
@@ -192,8 +192,10 @@ async fn compare(
         add_objects(&mut effect, plan, rendered);
         done.effect = Some(effect::finish(effect, session));
     }
-    let counts = SideEffects::of(plan);
-    Ok((done, effects, compared.rendered, counts))
+    let mut summary = serde_json::json!(SideEffects::of(plan));
+    // The newest revision, because a failed upgrade from elsewhere can have changed objects too.
+    summary["base"] = serde_json::json!(reviewed.latest);
+    Ok((done, effects, compared.rendered, summary))
 }
 
 /// The release to plan, and its history. After a rename, only a destroy is possible until the earlier release is gone.

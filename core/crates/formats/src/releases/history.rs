@@ -7,6 +7,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::text::words;
 
+/// How the description of an executor's revision begins.
+const OURS: &str = "Applied by Plumbline";
+
 words! {
     /// Where a revision stands, in Helm's words.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -105,9 +108,14 @@ impl History {
             let restored: u32 = description.strip_prefix("Rollback to ")?.parse().ok()?;
             self.descriptions.get(&restored).map(String::as_str)
         });
-        described
-            .take(self.revisions.len())
-            .any(|description| description.starts_with("Applied by Plumbline"))
+        described.take(self.revisions.len()).any(|description| description.starts_with(OURS))
+    }
+
+    /// The newest revision that Plumbline deployed, even if a rollback or upgrade from elsewhere has followed it.
+    #[doc(hidden)]
+    pub fn last_of_ours(&self) -> Option<&Revision> {
+        let (number, _) = self.descriptions.iter().rfind(|(_, description)| description.starts_with(OURS))?;
+        self.revisions.iter().find(|one| one.revision == *number)
     }
 
     /// The newest revision. `None` if nothing is installed, also if Helm remembers what was.

@@ -79,6 +79,7 @@ fn a_rollback_has_the_origin_of_the_revision_that_it_restored() {
     };
     assert!(history("Applied by Plumbline, inputs 0123").is_base_ours());
     assert!(!history("Install complete").is_base_ours());
+    assert_eq!(history("Applied by Plumbline, inputs 0123").last_of_ours().unwrap().revision, 1);
 }
 
 #[test]
