@@ -5,6 +5,7 @@
 mod callback;
 
 mod api {
+    mod apply_times;
     mod auto_apply;
     mod gates;
     mod granted_runs;

@@ -3,6 +3,7 @@
 mod accepted_notices;
 mod allow;
 mod history;
+mod schedules;
 
 use http::StatusCode;
 use plumbline_core::delivery::runs::pipeline::names;

@@ -517,3 +517,28 @@ async fn a_workspace_whose_state_a_variable_selects_is_not_copied() {
 
     assert!(status == 422 && problem.to_string().contains("--each STAGE=VALUE"), "{problem}");
 }
+
+#[tokio::test]
+async fn a_promotion_does_not_undo_a_later_commit_of_its_target() {
+    let world = WorkspaceFixture::new().await;
+    let apply = async |workspace: &str, commit: &str| {
+        let (_, run) = world.post("runs", json!({ "workspace_id": workspace, "command": "apply" })).await;
+        let mut executor = FakeExecutor::start(&world.plane).await;
+        executor.bundle.source.commit = Some(commit.repeat(40));
+        executor.plan(ADDS_ONE).await;
+        world.post(&format!("approvals/{}/approve", text(&run["id"])), json!({})).await;
+        let executor = FakeExecutor::start(&world.plane).await;
+        executor.begin_apply().await;
+        assert_eq!(executor.apply_done().await.0, StatusCode::NO_CONTENT);
+    };
+    apply(&world.workspace, "a").await;
+    let first = world.promoted(&world.workspace, json!({})).await;
+    world.post(&format!("runs/{}/cancel", text(&first["run_id"])), json!({})).await;
+    apply(text(&first["workspace_id"]), "b").await;
+
+    let problem =
+        world.refused(&world.workspace, json!({}), StatusCode::UNPROCESSABLE_ENTITY, "invalid-field").await;
+    assert!(text(&problem["detail"]).contains("later commit bbbbbbb of main"), "{problem}");
+    apply(&world.workspace, "c").await;
+    assert_eq!(world.promoted(&world.workspace, json!({})).await["commit_sha"], "c".repeat(40));
+}

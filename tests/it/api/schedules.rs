@@ -72,7 +72,7 @@ async fn what_cannot_run_is_refused_by_the_name_of_its_field() {
     for (field, value) in [
         ("name", json!("")),
         ("name", json!("two\nlines")),
-        ("command", json!("apply")),
+        ("command", json!("refresh")),
         ("cron", json!("0 0 30 2 *")),
         ("cron", json!("* * * * *")),
         ("cron", json!("every night")),

@@ -95,7 +95,16 @@ async fn a_chart_goes_from_git_to_the_cluster_is_changed_and_removed() {
         "{changed}"
     );
     assert_eq!(replicas(&kubeconfig).as_deref(), Some("3"));
+    let undoes = async |run: &Value| {
+        session.get(&format!("runs/{}/review", run["id"].as_str().unwrap())).await["undoes"].take()
+    };
+    assert_eq!([undoes(&installed).await, undoes(&changed).await], [json!([]), json!([])]);
+    let mut rollback = Command::new(&helm);
+    rollback.env("HOME", scratch.path()).arg("--kubeconfig").arg(&kubeconfig);
+    assert!(rollback.args(["-n", "shop", "rollback", "web"]).status().unwrap().success());
     let removed = run(&session, &workspace, "destroy").await;
+    let found = undoes(&removed).await.to_string();
+    assert!(found.contains("left Helm revision 2") && found.contains("found Helm revision 3"), "{found}");
     assert_eq!(removed["plan_summary"]["destroy"], 1, "{removed}");
     assert_eq!(replicas(&kubeconfig), None);
 }

@@ -43,7 +43,7 @@ impl Demands {
             Some(from) if !is_admitted => {
                 Some(format!("approval rule \"{}\" requires an approver from {from}", view.rule.asked.name))
             }
-            _ => rules::refusal(&view.rule, who, author, *now, !is_admitted),
+            _ => rules::refusal(&view.rule, who, author, (!view.early_votes).then_some(*now), !is_admitted),
         })
     }
 

@@ -20,10 +20,11 @@ mod view;
 mod votes;
 #[cfg(feature = "store")]
 mod waiting;
+pub(crate) mod windows;
 
 pub use model::{ApprovalRule, NewApprovalRule, RuleState, Vote, Weekday, Window};
 #[expect(deprecated, reason = "a released path")]
 pub use rules::standing;
 pub use rules::{Moment, applies, turned_away};
 #[doc(hidden)]
-pub use view::{ApprovalRuleChange, ApprovalRuleView, RuleStanding};
+pub use view::{ApprovalRuleChange, ApprovalRuleView, RuleStanding, Settings};

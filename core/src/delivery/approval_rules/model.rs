@@ -113,7 +113,7 @@ pub struct NewApprovalRule {
     /// IDs of the users who can approve. If empty and the rule has no teams, any user with permission to approve counts.
     #[serde(default)]
     pub approvers: Vec<UserId>,
-    /// Time window in which approvals are accepted. If omitted, they are accepted at any time.
+    /// Time window in which approvals are accepted and applies begin. Default: any time.
     #[serde(default)]
     pub window: Option<Window>,
 }

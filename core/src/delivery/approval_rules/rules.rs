@@ -34,15 +34,15 @@ pub fn turned_away(
     author: Option<UserId>,
     now: Moment,
 ) -> Option<String> {
-    refusal(rule, who, author, now, true)
+    refusal(rule, who, author, Some(now), true)
 }
 
-/// [`turned_away`], which checks the rule's list of approvers only with `checks_list`.
+/// [`turned_away`], which checks the rule's list of approvers only with `checks_list`, and its window only with `now`.
 pub(super) fn refusal(
     rule: &ApprovalRule,
     who: Option<UserId>,
     author: Option<UserId>,
-    now: Moment,
+    now: Option<Moment>,
     checks_list: bool,
 ) -> Option<String> {
     let name = &rule.asked.name;
@@ -56,7 +56,7 @@ pub(super) fn refusal(
         return Some(format!("you are not a listed approver of approval rule \"{name}\""));
     }
     match &rule.asked.window {
-        Some(window) if !window.is_open(now) => {
+        Some(window) if now.is_some_and(|now| !window.is_open(now)) => {
             let days: Vec<&str> = window.days.iter().map(|day| day.as_str()).collect();
             Some(format!(
                 "approval rule \"{name}\" allows approvals only from {} to {} on {} ({})",
@@ -143,6 +143,9 @@ impl Settings {
     /// The first invalid field, and why.
     pub(super) fn check(&self, has_teams: bool) -> Result<(), (&'static str, String)> {
         self.rule.check(has_teams)?;
+        if self.early_votes && self.rule.window.is_none() {
+            return Err(("early_votes", "requires a time window".into()));
+        }
         let Some(selector) = &self.selector else { return Ok(()) };
         if self.rule.environment.is_some() && !selector.environments.is_empty() {
             let reason = "cannot be combined with selector.environments; set one of them to null";

@@ -10,9 +10,10 @@ pub(crate) use super::store::copy_votes;
 use super::view::Settings;
 pub use super::votes::{Approved, standing, vote};
 pub(crate) use super::votes::{
-    Tally, find_objection, start_if_still_met, tally, valid_votes, vote_in_advance,
+    Tally, find_objection, past_tally, start_if_still_met, tally, valid_votes, vote_in_advance,
 };
 pub(crate) use super::waiting::{WaitingPlan, waiting_for};
+use super::windows::Matching;
 use super::{ApprovalRule, ApprovalRuleChange, ApprovalRuleView, NewApprovalRule, store};
 use crate::Deps;
 use crate::delivery::gates::GateError;
@@ -23,7 +24,7 @@ use crate::platform::access::{Ctx, Permission, Scope};
 use crate::platform::audit::{self, Action, ActionName, Entry};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::page::{Page, PageRequest};
-use crate::platform::selectors::{self, Selector};
+use crate::platform::selectors;
 use crate::platform::teams::TeamError;
 use crate::platform::{business_units, teams};
 use crate::targets::workspaces;
@@ -51,7 +52,7 @@ pub async fn create(
     ctx: &Ctx,
     new: &NewApprovalRule,
 ) -> Result<ApprovalRule, GateError> {
-    Ok(create_view(tx, deps, ctx, new, None, &[]).await?.rule)
+    Ok(create_view(tx, deps, ctx, &new.clone().into(), &[]).await?.rule)
 }
 
 /// [`create`] for a rule that may have a selector and name teams.
@@ -61,8 +62,7 @@ pub async fn create_view(
     tx: &Tx<'_>,
     deps: &Deps,
     ctx: &Ctx,
-    new: &NewApprovalRule,
-    selector: Option<&Selector>,
+    new: &Settings,
     teams: &[String],
 ) -> Result<ApprovalRuleView, GateError> {
     ctx.require(Permission::AdministerGates)?;
@@ -70,14 +70,13 @@ pub async fn create_view(
     if !business_units::service::lock(tx, unit).await? {
         return Err(GateError::NotFound("business unit"));
     }
-    let new = Settings { rule: new.clone(), selector: selector.cloned() };
-    let teams = validate(tx, unit, &new, teams).await?;
+    let teams = validate(tx, unit, new, teams).await?;
     if store::count(tx, unit).await? >= RULES_MAX {
         let reason = format!("the limit of {RULES_MAX} approval rules is reached; delete one first");
         return Err(GateError::Invalid { field: "name", reason });
     }
     let id = deps.ids.mint();
-    store::insert(tx, id, unit, ctx.actor.user_id(), &new, &teams).await.map_err(duplicate)?;
+    store::insert(tx, id, unit, ctx.actor.user_id(), new, &teams).await.map_err(duplicate)?;
     let (_, made) = read(tx, Some(unit), id).await?;
     record(tx, deps, ctx, unit, &made, Action::ApprovalRuleCreate.into(), settings(&made)).await?;
     Ok(made)
@@ -172,15 +171,15 @@ pub(crate) async fn knows_zone(query: &impl Query, zone: &str) -> Result<bool, D
     store::knows_zone(query, zone).await
 }
 
-/// Names of the rules that apply to a plan of this risk in the workspace. It is one statement, which reads only
+/// The rules that apply to a plan of this risk in the workspace. It is one statement, which reads only
 /// `approval_rules` and `workspaces`.
 pub(crate) async fn matching(
     query: &impl Query,
     workspace: &Workspace,
     risk: RiskClass,
-) -> Result<Vec<String>, DbError> {
+) -> Result<Vec<Matching>, DbError> {
     let found = store::thresholds(query, workspace).await?;
-    Ok(found.into_iter().filter(|(_, risk_min)| risk >= *risk_min).map(|(name, _)| name).collect())
+    Ok(found.into_iter().filter(|(_, risk_min)| risk >= *risk_min).map(|(rule, _)| rule).collect())
 }
 
 /// A workspace-scoped API key must not learn the environments of other workspaces.

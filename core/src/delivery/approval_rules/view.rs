@@ -28,6 +28,8 @@ pub struct ApprovalRuleView {
     pub rule: ApprovalRule,
     /// Limits the rule to the matching workspaces, in addition to `workspace_id` and `environment`. Null for no such limit.
     pub selector: Option<Selector>,
+    /// Whether users can approve outside `window`. The apply then waits for it.
+    pub early_votes: bool,
     /// The three limits together.
     #[serde(skip)]
     pub(super) restriction: Restriction,
@@ -48,10 +50,20 @@ pub struct ApprovalRuleView {
 
 /// The settings of a rule, except for its teams.
 #[derive(Serialize)]
-pub(super) struct Settings {
+pub struct Settings {
+    /// The released fields.
     #[serde(flatten)]
-    pub(super) rule: NewApprovalRule,
-    pub(super) selector: Option<Selector>,
+    pub rule: NewApprovalRule,
+    /// As in [`ApprovalRuleView`].
+    pub selector: Option<Selector>,
+    /// As in [`ApprovalRuleView`].
+    pub early_votes: bool,
+}
+
+impl From<NewApprovalRule> for Settings {
+    fn from(rule: NewApprovalRule) -> Self {
+        Self { rule, selector: None, early_votes: false }
+    }
 }
 
 impl ApprovalRuleView {
@@ -75,6 +87,7 @@ impl ApprovalRuleView {
         Self {
             rule,
             selector,
+            early_votes: false,
             restriction,
             teams,
             users,
@@ -120,7 +133,7 @@ impl ApprovalRuleView {
     /// The settings as they were saved, without the teams' members.
     pub(super) fn settings(&self) -> Settings {
         let rule = NewApprovalRule { approvers: self.users.clone(), ..self.rule.asked.clone() };
-        Settings { rule, selector: self.selector.clone() }
+        Settings { rule, selector: self.selector.clone(), early_votes: self.early_votes }
     }
 
     /// Such as `team dba or sre`. `None` if the rule names no team.
@@ -166,15 +179,17 @@ pub struct ApprovalRuleChange {
     pub users: Option<Vec<UserId>>,
     /// Replaces the rule's teams, by name. Without teams and users, any user with permission to approve counts.
     pub teams: Option<Vec<String>>,
-    /// Time window in which approvals are accepted. `null` removes it.
+    /// Time window in which approvals are accepted and applies begin. `null` removes it.
     #[serde(deserialize_with = "present")]
     #[schema(value_type = Option<Window>)]
     pub window: Option<Option<Window>>,
+    /// Whether users can approve outside the window. Removing the window turns it off.
+    pub early_votes: Option<bool>,
 }
 
 impl ApprovalRuleChange {
     /// The settings after the edit, except for the teams. They are not yet validated.
-    pub(super) fn over(&self, Settings { rule: now, selector }: Settings) -> Settings {
+    pub(super) fn over(&self, Settings { rule: now, selector, early_votes }: Settings) -> Settings {
         let rule = NewApprovalRule {
             name: self.name.clone().unwrap_or(now.name),
             workspace_id: self.workspace_id.unwrap_or(now.workspace_id),
@@ -185,12 +200,13 @@ impl ApprovalRuleChange {
             approvers: self.users.clone().unwrap_or(now.approvers),
             window: self.window.clone().unwrap_or(now.window),
         };
-        Settings { rule, selector: self.selector.clone().unwrap_or(selector) }
+        let early_votes = self.early_votes.unwrap_or(early_votes && rule.window.is_some());
+        Settings { rule, selector: self.selector.clone().unwrap_or(selector), early_votes }
     }
 }
 
 /// A run's progress toward satisfying an approval rule.
-#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 #[schema(as = RuleState)]
 pub struct RuleStanding {
     /// The counts.

@@ -34,6 +34,7 @@ pub(crate) struct Tally {
     /// Each with the reason.
     pub(crate) uncounted: Vec<(Vote, String)>,
     pub(crate) rules: Vec<RuleStanding>,
+    pub(crate) are_rules_known: bool,
     /// The fewest approvals that would still be required after the reader's.
     pub(crate) missing_after_reader: i16,
 }
@@ -101,30 +102,38 @@ pub async fn standing(
     query: &impl Query,
     approved: &Approved<'_>,
 ) -> Result<(Vec<Vote>, Vec<RuleState>), DbError> {
-    let tally = tally(query, approved, true, None).await?;
+    let tally = tally(query, approved, None).await?;
     Ok((tally.counted, tally.rules.into_iter().map(|rule| rule.state).collect()))
 }
 
-/// Unless the plan `is_pending`, its votes are history, and all of them are listed as counted.
+/// The votes for a plan that can no longer be approved, with the rules that were recorded for it.
+pub(crate) async fn past_tally(
+    query: &impl Query,
+    approved: &Approved<'_>,
+    rules: Option<Vec<RuleStanding>>,
+) -> Result<Tally, DbError> {
+    let ballots = store::ballots(query, approved.run_id, approved.digest, None).await?;
+    let counted = ballots.into_iter().map(|ballot| ballot.vote).collect();
+    Ok(Tally {
+        counted,
+        are_rules_known: rules.is_some(),
+        rules: rules.unwrap_or_default(),
+        ..Tally::default()
+    })
+}
+
 pub(crate) async fn tally(
     query: &impl Query,
     approved: &Approved<'_>,
-    is_pending: bool,
     reader: Option<UserId>,
 ) -> Result<Tally, DbError> {
     let demands = demands(query, approved).await?;
-    let (votes, mut uncounted) = match is_pending {
-        true => ballots(query, approved, None).await?,
-        false => {
-            let all = store::ballots(query, approved.run_id, approved.digest, None).await?;
-            (all.into_iter().map(|ballot| ballot.vote).collect(), Vec::new())
-        }
-    };
+    let (votes, mut uncounted) = ballots(query, approved, None).await?;
     let (mut standings, mut missing_after_reader) = (Vec::new(), 0);
     let mut approvers = None;
     for ((view, _), state) in demands.rules.iter().zip(demands.states(&votes)) {
         let mut obstacle = None;
-        if is_pending && state.missing.is_some() {
+        if state.missing.is_some() {
             let approvers = match &mut approvers {
                 Some(loaded) => loaded,
                 None => approvers.insert(Approvers::load(query, approved.workspace.business_unit_id).await?),
@@ -146,12 +155,12 @@ pub(crate) async fn tally(
     }
     let mut counted = Vec::new();
     for vote in votes {
-        match demands.exclusion(vote.user_id).filter(|_| is_pending) {
+        match demands.exclusion(vote.user_id) {
             Some(reason) => uncounted.push((vote, reason)),
             None => counted.push(vote),
         }
     }
-    Ok(Tally { counted, uncounted, rules: standings, missing_after_reader })
+    Ok(Tally { counted, uncounted, rules: standings, are_rules_known: true, missing_after_reader })
 }
 
 /// The votes for a plan that are recent enough and count now.

@@ -1,4 +1,4 @@
-//! The `allow` entries of a rule, `TYPE[:ATTRIBUTE]`, matched as drift repair matches its types and attributes.
+//! The entries of a rule, `TYPE[:ATTRIBUTE]`, matched as drift repair matches its types and attributes.
 
 use crate::delivery::drift::repairs::paths::{AttributePath, is_type_pattern};
 use crate::formats::effects::{ChangedType, HELM_HOOK, PLUMBLINE_HOOK, PROVISIONER, TERRAGRUNT_HOOK};
@@ -9,14 +9,17 @@ use crate::formats::text::matches_wildcard;
 pub(crate) struct Allowances<'a>(Vec<(&'a str, Option<&'a str>)>);
 
 impl<'a> Allowances<'a> {
-    pub(crate) fn parse(entries: &'a [String]) -> Self {
-        Self(entries.iter().map(|entry| split(entry)).collect())
+    pub(crate) fn parse(entries: impl IntoIterator<Item = &'a String>) -> Self {
+        Self(entries.into_iter().map(|entry| split(entry)).collect())
     }
 
-    /// Whether an entry has exactly this type, and this attribute or one above it. Wildcards name nothing.
+    /// Whether an entry has exactly this type and attribute. The only wildcard that counts is `[*]`.
     pub(crate) fn names(&self, kind: &str, attribute: Option<&str>) -> bool {
         self.0.iter().filter(|(named, _)| *named == kind).any(|(_, named)| match (named, attribute) {
-            (Some(named), Some(path)) => includes(named, path),
+            (Some(named), Some(path)) => {
+                let paths = AttributePath::parse(named).zip(AttributePath::parse(path));
+                paths.is_some_and(|(named, path)| named.is(&path))
+            }
             (named, attribute) => named.is_none() && attribute.is_none(),
         })
     }
@@ -30,9 +33,6 @@ impl<'a> Allowances<'a> {
 
     /// A change that the entries exclude, as an entry that would allow it. Entries for commands exclude nothing.
     pub(crate) fn find_outside(&self, changed: &ChangedType) -> Option<String> {
-        let is_command = |(kind, attribute): &&(&str, Option<&str>)| {
-            [TERRAGRUNT_HOOK, HELM_HOOK, PLUMBLINE_HOOK].contains(kind) || *attribute == Some(PROVISIONER)
-        };
         let limiting = self.0.iter().filter(|entry| !is_command(entry));
         limiting.clone().next()?;
         let kind = &changed.resource_type;
@@ -52,7 +52,11 @@ pub(super) fn is_valid(entry: &str) -> bool {
     is_type_pattern(kind) && attribute.is_none_or(|path| AttributePath::parse(path).is_some())
 }
 
-fn split(entry: &str) -> (&str, Option<&str>) {
+pub(super) fn is_command((kind, attribute): &(&str, Option<&str>)) -> bool {
+    [TERRAGRUNT_HOOK, HELM_HOOK, PLUMBLINE_HOOK].contains(kind) || *attribute == Some(PROVISIONER)
+}
+
+pub(super) fn split(entry: &str) -> (&str, Option<&str>) {
     entry.split_once(':').map_or((entry, None), |(kind, attribute)| (kind, Some(attribute)))
 }
 
@@ -102,7 +106,11 @@ mod tests {
     #[test]
     fn only_an_exact_entry_names_a_command_or_a_caution() {
         let names = |allow, attribute| Allowances::parse(&entries(allow)).names("aws_route", attribute);
-        assert!(names("aws_route", None) && names("aws_route:rule", Some("rule[0].days")));
+        assert!(names("aws_route", None) && names("aws_route:rule[*].days", Some("rule[0].days")));
+        assert!(
+            !names("aws_route:rule", Some("rule[0].days"))
+                && !names("aws_route:rule[0]", Some("rule[0].days"))
+        );
         assert!(!names("aws_*", None) && !names("*:rule", Some("rule")));
         assert!(!names("aws_route", Some("rule")) && !names("aws_route:rule", None));
         let mentions = |allow| Allowances::parse(&entries(allow)).mentions("acme_widget");

@@ -29,7 +29,14 @@ pub struct NewAutoApplyRule {
     #[serde(default = "default_currency")]
     pub currency: String,
     /// Limits the rule to these resource types, each as `TYPE` or `TYPE:ATTRIBUTE`. `*` in a type matches any characters.
-    /// Commands, cautions and types of unknown providers are approved only if an entry names them. Default: any type.
+    /// It waives nothing. Default: any type.
+    #[serde(default)]
+    pub limits: Vec<String>,
+    /// The commands and cautions that need no user, each by its exact `TYPE` or `TYPE:ATTRIBUTE`, and such types of unknown
+    /// providers, which can contain `*`. It limits nothing.
+    #[serde(default)]
+    pub waivers: Vec<String>,
+    /// Entries that both limit and waive. Prefer `limits` and `waivers`.
     #[serde(default)]
     pub allow: Vec<String>,
 }
@@ -58,7 +65,13 @@ pub struct AutoApplyRule {
     /// Currency of `max_cost_increase`.
     pub currency: String,
     /// The resource types and attributes that the rule is limited to, each as `TYPE` or `TYPE:ATTRIBUTE`. Empty for any type.
+    pub limits: Vec<String>,
+    /// The commands, cautions and types of unknown providers that need no user.
+    pub waivers: Vec<String>,
+    /// Entries that both limit and waive.
     pub allow: Vec<String>,
+    /// Ways in which the rule may approve more than intended.
+    pub warnings: Vec<String>,
     /// Incremented by every update.
     pub version: i32,
     /// When the rule was created.
@@ -70,9 +83,18 @@ pub struct AutoApplyRule {
 impl From<AutoApplyRule> for NewAutoApplyRule {
     fn from(rule: AutoApplyRule) -> Self {
         let AutoApplyRule {
-            name, selector, max_risk, max_changes, max_cost_increase, currency, allow, ..
+            name,
+            selector,
+            max_risk,
+            max_changes,
+            max_cost_increase,
+            currency,
+            limits,
+            waivers,
+            allow,
+            ..
         } = rule;
-        Self { name, selector, max_risk, max_changes, max_cost_increase, currency, allow }
+        Self { name, selector, max_risk, max_changes, max_cost_increase, currency, limits, waivers, allow }
     }
 }
 
@@ -96,7 +118,11 @@ pub struct AutoApplyRuleChange {
     pub max_cost_increase: Option<Option<i32>>,
     /// New currency.
     pub currency: Option<String>,
-    /// Replaces the allowed types and attributes. An empty list removes them.
+    /// Replaces the limits. An empty list removes them.
+    pub limits: Option<Vec<String>>,
+    /// Replaces the waivers. An empty list removes them.
+    pub waivers: Option<Vec<String>>,
+    /// Replaces the entries that both limit and waive. An empty list removes them.
     pub allow: Option<Vec<String>>,
 }
 
@@ -110,6 +136,8 @@ impl AutoApplyRuleChange {
             max_changes: self.max_changes.unwrap_or(old.max_changes),
             max_cost_increase: self.max_cost_increase.unwrap_or(old.max_cost_increase),
             currency: self.currency.unwrap_or(old.currency),
+            limits: self.limits.unwrap_or(old.limits),
+            waivers: self.waivers.unwrap_or(old.waivers),
             allow: self.allow.unwrap_or(old.allow),
         }
     }
@@ -123,6 +151,8 @@ pub enum AutomaticKind {
     AutoApply,
     /// A drift repair rule.
     DriftRepair,
+    /// A schedule that approves its own runs.
+    Schedule,
 }
 
 /// The rule that approved a run.
@@ -137,10 +167,11 @@ pub struct AutomaticApproval {
 impl std::fmt::Display for AutomaticApproval {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let kind = match self.kind {
-            AutomaticKind::AutoApply => "auto-apply",
-            AutomaticKind::DriftRepair => "drift repair",
+            AutomaticKind::AutoApply => "auto-apply rule",
+            AutomaticKind::DriftRepair => "drift repair rule",
+            AutomaticKind::Schedule => "schedule",
         };
-        write!(f, "{kind} rule \"{}\"", self.rule)
+        write!(f, "{kind} \"{}\"", self.rule)
     }
 }
 
@@ -151,12 +182,18 @@ pub struct AutomaticRefusal {
     pub rule: String,
     /// Every reason, each as a clause for display.
     pub reasons: Vec<String>,
+    /// The codes of the objections, as in a run's review.
+    #[serde(default)]
+    pub codes: Vec<String>,
+    /// Whether `rule` names the schedule that started the run.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_schedule: bool,
 }
 
 /// What a rule would have done with recent runs.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct AutoApplyDryRun {
-    /// Reasons why the selector may not cover what was intended.
+    /// Reasons why the rule may not do what was intended.
     pub warnings: Vec<String>,
     /// The last 100 planned apply and destroy runs of the covered workspaces, newest first.
     pub runs: Vec<AutoApplyVerdict>,
@@ -181,6 +218,8 @@ pub struct AutoApplyVerdict {
     pub outcome: AutoApplyOutcome,
     /// Why a user decides or, for `unknown`, which facts are missing.
     pub reasons: Vec<String>,
+    /// The codes of the objections, as in a run's review.
+    pub codes: Vec<String>,
 }
 
 /// A rule's decision about a run.

@@ -1,6 +1,7 @@
 //! The settings of a rule, and the workspaces that it is meant for.
 
-use super::{NewAutoApplyRule, allowances};
+use super::NewAutoApplyRule;
+use super::allowances::{self, is_command, split};
 use crate::formats::fields::InvalidField;
 use crate::formats::text::is_line;
 use crate::platform::selectors::{Selector, Subject};
@@ -23,16 +24,39 @@ pub fn check(rule: &NewAutoApplyRule) -> Result<(), InvalidField> {
     if rule.currency.len() != 3 || !rule.currency.bytes().all(|byte| byte.is_ascii_uppercase()) {
         return Err(InvalidField::new("currency", "must be a three-letter code such as USD"));
     }
-    if rule.allow.len() > ENTRIES_MAX || !rule.allow.iter().all(|entry| is_line(entry, ENTRY_CHARS_MAX)) {
-        return Err(InvalidField::new("allow", "must have at most 100 entries of 1 to 200 characters"));
+    for (field, entries) in [("limits", &rule.limits), ("waivers", &rule.waivers), ("allow", &rule.allow)] {
+        if entries.len() > ENTRIES_MAX || !entries.iter().all(|entry| is_line(entry, ENTRY_CHARS_MAX)) {
+            return Err(InvalidField::new(field, "must have at most 100 entries of 1 to 200 characters"));
+        }
+        if let Some(entry) = entries.iter().find(|entry| !allowances::is_valid(entry)) {
+            let reason = format!(
+                "{entry} is not TYPE or TYPE:ATTRIBUTE, such as aws_sqs_* or aws_ecs_service:task_definition"
+            );
+            return Err(InvalidField::new(field, reason));
+        }
     }
-    if let Some(entry) = rule.allow.iter().find(|entry| !allowances::is_valid(entry)) {
-        let reason = format!(
-            "{entry} is not TYPE or TYPE:ATTRIBUTE, such as aws_sqs_* or aws_ecs_service:task_definition"
-        );
-        return Err(InvalidField::new("allow", reason));
+    if let Some(entry) = rule.limits.iter().find(|entry| is_command(&split(entry))) {
+        return Err(InvalidField::new("limits", format!("{entry} is a command, which only a waiver allows")));
+    }
+    let names_nothing = |entry: &&String| match split(entry) {
+        (kind, Some(_)) => kind.contains('*'),
+        (kind, None) => kind.trim_matches(['*', '_']).is_empty(),
+    };
+    if let Some(entry) = rule.waivers.iter().find(names_nothing) {
+        let reason = format!("{entry} waives nothing: name an exact type, or a provider as in snowflake_*");
+        return Err(InvalidField::new("waivers", reason));
     }
     rule.selector.check()
+}
+
+/// Warns of the `allow` entries that look like a limit, and also waive.
+pub fn warnings(allow: &[String]) -> Vec<String> {
+    let waives = |entry: &&str| !is_command(&split(entry)) && !split(entry).0.contains('*');
+    let entries = Vec::from_iter(allow.iter().map(String::as_str).filter(waives)).join(", ");
+    let warning = format!(
+        "`allow` also waives any caution about exactly {entries}; use `only` to limit the rule, and `waive` to waive a caution"
+    );
+    Vec::from_iter((!entries.is_empty()).then_some(warning))
 }
 
 /// Whether a selector is meant for a workspace. A guessed environment counts here, so that the run can say that the

@@ -118,7 +118,8 @@ pub async fn dry_run(
 
     let covered = subjects.into_keys().collect();
     let runs = automatic::dry_run(&conn, deps, unit, rule, covered, DRY_RUN_RUNS_MAX).await?;
-    let warnings = selectors::service::coverage(&conn, unit, &rule.selector).await?.warnings;
+    let mut warnings = selectors::service::coverage(&conn, unit, &rule.selector).await?.warnings;
+    warnings.extend(rules::warnings(&rule.allow));
     Ok(AutoApplyDryRun { warnings, runs })
 }
 

@@ -3,7 +3,7 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{AutoApplyRule, NewAutoApplyRule};
+use super::{AutoApplyRule, NewAutoApplyRule, rules};
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
 use crate::formats::plans::RiskClass;
 use crate::platform::db::{DbError, Param, Query, Row, word};
@@ -11,8 +11,8 @@ use crate::platform::page::PageRequest;
 
 macro_rules! columns {
     () => {
-        "id, business_unit_id, name, selector, max_risk, max_changes, max_cost_increase, currency, allow, version,
-         created_at, updated_at"
+        "id, business_unit_id, name, selector, max_risk, max_changes, max_cost_increase, currency, limits, waivers, allow,
+         version, created_at, updated_at"
     };
 }
 
@@ -33,6 +33,9 @@ fn rule(row: &Row) -> Result<AutoApplyRule, DbError> {
         max_changes: row.get("max_changes"),
         max_cost_increase: row.get("max_cost_increase"),
         currency: row.get("currency"),
+        limits: row.get("limits"),
+        waivers: row.get("waivers"),
+        warnings: rules::warnings(&row.get::<_, Vec<String>>("allow")),
         allow: row.get("allow"),
         version: row.get("version"),
         created_at: row.get("created_at"),
@@ -79,11 +82,11 @@ pub(super) async fn lock(
 
 const SAVE: &str = concat!(
     "INSERT INTO auto_apply_rules AS saved
-        (id, business_unit_id, name, selector, max_risk, max_changes, max_cost_increase, currency, allow)
-     VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)
+        (id, business_unit_id, name, selector, max_risk, max_changes, max_cost_increase, currency, allow, limits, waivers)
+     VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)
      ON CONFLICT (id) DO UPDATE
      SET name = $3, selector = $4, max_risk = $5, max_changes = $6, max_cost_increase = $7, currency = $8, allow = $9,
-         version = saved.version + 1, updated_at = plumbline_now()
+         limits = $10, waivers = $11, version = saved.version + 1, updated_at = plumbline_now()
      RETURNING ",
     columns!()
 );
@@ -95,7 +98,7 @@ pub(super) async fn save(
     unit: BusinessUnitId,
     new: &NewAutoApplyRule,
 ) -> Result<AutoApplyRule, DbError> {
-    let params: [&dyn Param; 9] = [
+    let params: [&dyn Param; 11] = [
         &id,
         &unit,
         &new.name,
@@ -105,6 +108,8 @@ pub(super) async fn save(
         &new.max_cost_increase,
         &new.currency,
         &new.allow,
+        &new.limits,
+        &new.waivers,
     ];
     rule(&query.query_one(SAVE, &params).await?)
 }

@@ -192,6 +192,16 @@ async fn plan(
     new: &NewPromotion,
     proven: Option<&Run>,
 ) -> Result<Run, PromotionError> {
+    if let Some(proven) = proven
+        && let Some(later) = runs::service::find_later_commit(tx, target.id, proven.id).await?
+    {
+        let reason = format!(
+            "{} has already applied the later commit {later:.7} of {}, which this promotion would undo; apply the source \
+             workspace first",
+            target.environment, proven.branch
+        );
+        return Err(InvalidField::new("commit", reason).into());
+    }
     let message = || format!("Promoted from {}", source.environment);
     let run = NewRun {
         workspace_id: target.id,

@@ -104,13 +104,17 @@ pub async fn update(
 
 /// What an admin should know about opted-in workspaces.
 pub(super) async fn warnings(query: &impl Query, ids: &[WorkspaceId]) -> Result<Vec<String>, DbError> {
-    let warning = |account| {
-        format!(
-            "AWS account {account} has no separate plan role, so anyone who can open a pull request from a branch can run code \
-             with its apply permissions"
-        )
-    };
-    Ok(tracked::accounts_without_plan_role(query, ids).await?.into_iter().map(warning).collect())
+    let accounts = tracked::accounts_without_plan_role(query, ids).await?;
+    Ok(accounts.iter().map(|account| plan_role_warning(account)).collect())
+}
+
+/// The warning for an opted-in workspace whose plans have the access of an apply.
+#[doc(hidden)]
+pub fn plan_role_warning(account: &str) -> String {
+    format!(
+        "AWS account {account} has no separate plan role, so anyone who can open a pull request from a branch can run code \
+         with its apply permissions"
+    )
 }
 
 async fn check_upstream(

@@ -66,7 +66,7 @@ words! {
         Cancelled => "cancelled",
         /// A user rejected the plan.
         Rejected => "rejected",
-        /// The plan expired before it was approved.
+        /// The plan expired before it was approved, or its approval before the apply began.
         Expired => "expired",
         /// The state changed after the plan was created.
         StalePlan => "stale_plan",

@@ -4,6 +4,7 @@
 use serde_json::json;
 
 use super::origin::Source;
+use super::service::decision::windows;
 pub(crate) use super::service::ending::failures::block_unless_begun;
 pub use super::service::ending::failures::dead_lettered;
 use super::service::planning::{comparisons, gates};
@@ -83,7 +84,7 @@ pub fn run_of(kind: TaskKind, subject: uuid::Uuid) -> Option<RunId> {
 }
 
 /// Begins an attempt: resets the phase's steps, moves a pending run to running, pins the state of a plan. Refuses a
-/// run that has ended or was cancelled.
+/// run that has ended or was cancelled. [`RunError::PlanExpired`] also stands for an apply that has missed its time window.
 pub async fn begin_attempt(
     tx: &Tx<'_>,
     deps: &Deps,
@@ -99,12 +100,18 @@ pub async fn begin_attempt(
         RunPhase::Apply => run.run.status == RunStatus::Applying && run.apply_begun_at.is_none(),
     };
     // One that waits again has lost its task to a lock of its workspace.
-    if !fits || run.run.cancel_requested || run.run.waiting.is_some() {
+    if !fits || run.run.cancel_requested || (phase == RunPhase::Plan && run.run.waiting.is_some()) {
         return Err(RunError::LeaseLost);
     }
     let workspace = workspaces::service::find(tx, Scope::All, run.run.workspace_id)
         .await?
         .ok_or(RunError::NotFound("workspace"))?;
+    // `apply/begin` decides, but an apply's first hooks run before that.
+    if phase == RunPhase::Apply
+        && (run.plan_expired || windows::rules_of(tx, &run.run, &workspace).await?.1.is_some())
+    {
+        return Err(RunError::PlanExpired);
+    }
     uploads::check_allowed(tx, &run, &workspace, phase).await?;
     let state = match phase {
         RunPhase::Plan => pin_state(tx, &run).await?,

@@ -7,9 +7,9 @@
 
 #[cfg(feature = "store")]
 mod error;
-mod model;
-#[cfg(feature = "store")]
-pub mod service;
+#[doc(hidden)]
+pub mod model;
+mod released;
 #[cfg(feature = "store")]
 mod store;
 #[cfg(feature = "store")]
@@ -19,8 +19,15 @@ mod sweeps_store;
 #[cfg(test)]
 mod tests;
 mod timing;
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod use_cases;
 
 #[cfg(feature = "store")]
 pub use error::ScheduleError;
-pub use model::{LastTime, NewSchedule, Schedule, ScheduleChange, ScheduledCommand};
+#[doc(inline)]
+pub use model::LastTime;
+pub use released::model::{NewSchedule, Schedule, ScheduleChange, ScheduledCommand};
+#[cfg(feature = "store")]
+pub use released::service;
 pub use timing::Timing;

@@ -14,7 +14,9 @@ words! {
         Plan => "plan",
         /// A drift check, which compares the real infrastructure with the state.
         Drift => "drift",
-        /// A destroy run, which waits for a user's approval.
+        /// An apply of the tracked branch. A plan with changes needs approval.
+        Apply => "apply",
+        /// A destroy run, which needs approval.
         Destroy => "destroy",
     }
 }
@@ -24,6 +26,7 @@ impl From<ScheduledCommand> for RunCommand {
         match command {
             ScheduledCommand::Plan => Self::Plan,
             ScheduledCommand::Drift => Self::Drift,
+            ScheduledCommand::Apply => Self::Apply,
             ScheduledCommand::Destroy => Self::Destroy,
         }
     }
@@ -48,6 +51,8 @@ pub struct Schedule {
     pub time_zone: String,
     /// `false` while the schedule is paused.
     pub enabled: bool,
+    /// Whether the schedule approves its own runs.
+    pub auto_approve: bool,
     /// The next three scheduled times. Empty while the schedule is paused.
     pub next_times: Vec<DateTime<Utc>>,
     /// Result of the most recent scheduled time.
@@ -90,26 +95,29 @@ pub struct NewSchedule {
     /// Set to `false` to create the schedule paused.
     #[serde(default = "yes")]
     pub enabled: bool,
+    /// Lets an `apply` or `destroy` schedule approve its own runs. Requires the admin role.
+    #[serde(default)]
+    pub auto_approve: bool,
 }
 
-fn utc() -> String {
+pub(super) fn utc() -> String {
     "UTC".into()
 }
 
-fn yes() -> bool {
+pub(super) fn yes() -> bool {
     true
 }
 
 /// Request to update a schedule. Omitted fields are unchanged.
 #[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields, default)]
-#[expect(missing_docs, reason = "the fields are those of NewSchedule")]
 pub struct ScheduleChange {
     pub name: Option<String>,
     pub command: Option<ScheduledCommand>,
     pub cron: Option<String>,
     pub time_zone: Option<String>,
     pub enabled: Option<bool>,
+    pub auto_approve: Option<bool>,
 }
 
 impl ScheduleChange {
@@ -121,6 +129,10 @@ impl ScheduleChange {
             cron: self.cron.unwrap_or_else(|| now.cron.clone()),
             time_zone: self.time_zone.unwrap_or_else(|| now.time_zone.clone()),
             enabled: self.enabled.unwrap_or(now.enabled),
+            // An approval of one command is none of another.
+            auto_approve: self
+                .auto_approve
+                .unwrap_or(now.auto_approve && self.command.is_none_or(|new| new == now.command)),
         }
     }
 }

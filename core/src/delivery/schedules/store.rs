@@ -2,7 +2,7 @@
 
 use chrono::{DateTime, Utc};
 
-use super::{LastTime, NewSchedule, Schedule, ScheduledCommand};
+use super::model::{LastTime, NewSchedule, Schedule, ScheduledCommand};
 use crate::formats::ids::{BusinessUnitId, RunId, ScheduleId, UserId, WorkspaceId};
 use crate::platform::access::Scope;
 use crate::platform::db::{DbError, Param, Query, Row, Tx};
@@ -11,7 +11,7 @@ use crate::platform::page::PageRequest;
 macro_rules! columns {
     () => {
         "id, business_unit_id, workspace_id, name, command, cron, time_zone, next_due_at, last_due_at, last_refusal,
-         last_run_id, version, created_by, created_at, updated_at"
+         last_run_id, version, created_by, created_at, updated_at, (approved_command = command) IS TRUE AS auto_approve"
     };
 }
 
@@ -31,6 +31,7 @@ fn schedule(row: &Row) -> Result<Schedule, DbError> {
         cron: row.get("cron"),
         time_zone: row.get("time_zone"),
         enabled: next_due_at.is_some(),
+        auto_approve: row.get("auto_approve"),
         next_times: next_due_at.into_iter().collect(),
         // The run of an earlier time is not that of one that was refused.
         last: due_at.map(|due_at| LastTime { due_at, run_id: run_id.filter(|_| refusal.is_none()), refusal }),
@@ -65,8 +66,8 @@ pub(super) struct Place {
 
 const INSERT: &str = concat!(
     "INSERT INTO schedules (id, business_unit_id, workspace_id, created_by, name, command, cron, time_zone, next_due_at,
-                            grantee_id)
-     VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10) RETURNING ",
+                            grantee_id, approved_command)
+     VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, CASE WHEN $11 THEN $6 END) RETURNING ",
     columns!()
 );
 
@@ -92,6 +93,7 @@ pub(super) async fn insert(
                 &new.time_zone,
                 &next_due_at,
                 &grantee,
+                &new.auto_approve,
             ],
         )
         .await?;
@@ -156,7 +158,7 @@ const UPDATE: &str = concat!(
     "UPDATE schedules
      SET name = $2, command = $3, cron = $4, time_zone = $5, next_due_at = $6, version = version + 1,
          grantee_id = $7, updated_at = plumbline_now(), updated_by = coalesce($8, updated_by),
-         command_set_by = CASE WHEN command = $3 THEN command_set_by ELSE $8 END
+         command_set_by = CASE WHEN command = $3 THEN command_set_by ELSE $8 END, approved_command = CASE WHEN $9 THEN $3 END
      WHERE id = $1 RETURNING ",
     columns!()
 );
@@ -170,8 +172,17 @@ pub(super) async fn update(
     grantee: Option<UserId>,
     editor: Option<UserId>,
 ) -> Result<Schedule, DbError> {
-    let params: [&dyn Param; 8] =
-        [&id, &new.name, &new.command.as_str(), &new.cron, &new.time_zone, &next_due_at, &grantee, &editor];
+    let params: [&dyn Param; 9] = [
+        &id,
+        &new.name,
+        &new.command.as_str(),
+        &new.cron,
+        &new.time_zone,
+        &next_due_at,
+        &grantee,
+        &editor,
+        &new.auto_approve,
+    ];
     schedule(&tx.query_one(UPDATE, &params).await?)
 }
 

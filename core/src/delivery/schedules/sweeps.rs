@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use chrono::{DateTime, Utc};
 
+use super::Timing;
+use super::model::ScheduledCommand;
 use super::sweeps_store::{self, Claimed, Due};
-use super::{ScheduledCommand, Timing};
 use crate::Deps;
 use crate::delivery::runs::scheduled::{self, Scheduled};
 use crate::delivery::runs::{self, RunError};
@@ -95,7 +96,7 @@ async fn start(deps: &Deps, due: &Due) -> Result<Outcome, RunError> {
             .ok_or_else(|| DbError::Row("schedules.command has an unknown value".into()))?;
         let asked =
             Scheduled { run_id, schedule_id: due.schedule, name: &claimed.name, command: command.into() };
-        scheduled::trigger(&tx, deps, &workspace, &asked).await?;
+        scheduled::start(&tx, deps, &workspace, &asked, claimed.auto_approve).await?;
         Outcome::Started
     };
     tx.commit().await?;

@@ -43,12 +43,14 @@ pub(super) struct Claimed {
     pub(super) last_run_id: Option<RunId>,
     /// The user whose grant the schedule depends on.
     pub(super) grantee: Option<UserId>,
+    pub(super) auto_approve: bool,
 }
 
 // Whoever has the row locked deals with this time, or edits the schedule: then the next tick looks again.
 const CLAIM: &str = "
-    SELECT business_unit_id, name, command, cron, time_zone, last_run_id, grantee_id FROM schedules
-    WHERE id = $1 AND next_due_at = $2 FOR NO KEY UPDATE SKIP LOCKED";
+    SELECT business_unit_id, name, command, cron, time_zone, last_run_id, grantee_id,
+        (approved_command = command) IS TRUE AS auto_approve
+    FROM schedules WHERE id = $1 AND next_due_at = $2 FOR NO KEY UPDATE SKIP LOCKED";
 
 /// Locks a schedule whose time nobody else has dealt with.
 pub(super) async fn claim(tx: &Tx<'_>, due: &Due) -> Result<Option<Claimed>, DbError> {
@@ -61,6 +63,7 @@ pub(super) async fn claim(tx: &Tx<'_>, due: &Due) -> Result<Option<Claimed>, DbE
         time_zone: row.get("time_zone"),
         last_run_id: row.get("last_run_id"),
         grantee: row.get("grantee_id"),
+        auto_approve: row.get("auto_approve"),
     }))
 }
 

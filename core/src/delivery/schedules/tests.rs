@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use chrono::{DateTime, Utc};
 
-use super::{NewSchedule, ScheduledCommand, Timing, timing};
+use super::model::{NewSchedule, ScheduledCommand};
+use super::{Timing, timing};
 
 fn at(text: &str) -> DateTime<Utc> {
     text.parse().unwrap()
@@ -68,6 +69,7 @@ fn refusal(cron: &str, time_zone: &str) -> Option<(&'static str, String)> {
         cron: cron.into(),
         time_zone: time_zone.into(),
         enabled: true,
+        auto_approve: false,
     };
     let checked = timing::check(&new, at("2027-01-01T00:00:00Z"), Duration::from_secs(300));
     checked.err().map(|error| (error.field, error.reason))

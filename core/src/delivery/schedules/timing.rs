@@ -7,7 +7,8 @@ use chrono_tz::Tz;
 use croner::Cron;
 use croner::parser::{CronParser, FixedTimeRule, Seconds, Year};
 
-use super::NewSchedule;
+use super::model::NewSchedule;
+use crate::formats::protocol::RunCommand;
 use crate::formats::text::{find_time_zone, is_line};
 use crate::targets::workspaces::InvalidField;
 
@@ -78,6 +79,9 @@ pub(super) fn check(
 ) -> Result<Timing, InvalidField> {
     if !is_line(&new.name, NAME_CHARS_MAX) {
         return Err(InvalidField::new("name", "must be one line of 1 to 100 characters"));
+    }
+    if new.auto_approve && !RunCommand::from(new.command).mutates() {
+        return Err(InvalidField::new("auto_approve", "requires the command apply or destroy"));
     }
     let timing = Timing::parse(&new.cron, &new.time_zone)?;
     if timing.next(now).is_none() {

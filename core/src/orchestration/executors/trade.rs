@@ -339,7 +339,7 @@ async fn fail_unless_begun(
     Ok(())
 }
 
-/// Why nobody will get anything for this task, now or later.
+/// Why an executor does not get its task.
 enum Unissued {
     /// Something is wrong.
     Impossible(String),
@@ -347,12 +347,15 @@ enum Unissued {
     Unsupported(String),
     /// It is not to be done any more.
     Outdated(String),
+    /// An apply has missed its time window, or its approval has expired.
+    Late,
 }
 
 impl Unissued {
     /// `None` if a later attempt may get it.
     fn of(error: &ExecutorError) -> Option<Self> {
         match error {
+            ExecutorError::Run(RunError::PlanExpired) => Some(Self::Late),
             ExecutorError::Run(error) if is_permanent(error) => Some(Self::Impossible(error.to_string())),
             ExecutorError::Instance(
                 InstanceError::Outdated { .. } | InstanceError::RolloutStopped | InstanceError::NotFound(_),
@@ -379,7 +382,7 @@ fn is_permanent(error: &RunError) -> bool {
     }
 }
 
-/// The task cannot be handed out, now or later: it ends at once.
+/// Ends an attempt that cannot be handed out. Only a late apply can get another.
 async fn end_unissued(
     tx: &Tx<'_>,
     deps: &Deps,
@@ -389,9 +392,12 @@ async fn end_unissued(
     let Some(task) = lock_attempt(tx, ticket).await? else { return Ok(()) };
     let agent = match &unissued {
         Unissued::Unsupported(_) => store::find_agent_names(tx, ticket.executor_id).await?,
-        Unissued::Impossible(_) | Unissued::Outdated(_) => None,
+        Unissued::Impossible(_) | Unissued::Outdated(_) | Unissued::Late => None,
     };
     match unissued {
+        Unissued::Late => {
+            runs::service::windows::turn_away(tx, deps, RunId(task.subject_id), task.lease, false).await?
+        }
         Unissued::Impossible(error) | Unissued::Unsupported(error) => {
             tracing::error!(executor.id = %ticket.executor_id, task.id = %ticket.task_id, error, "failed to assign a task to its executor");
             let why = match agent {

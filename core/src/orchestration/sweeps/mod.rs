@@ -115,6 +115,7 @@ fn all<'a>(deps: &'a Deps, launcher: &'a dyn Launcher) -> Vec<Sweep<'a>> {
         sweep("repositories.dependencies", repositories::dependencies::sweep(deps)),
         sweep("modules.due", modules::sweeps::enqueue_due(deps)),
         sweep("runs.plan_expiry", runs::sweeps::expire_plans(deps)),
+        sweep("runs.windows", runs::service::windows::reschedule_held(deps)),
         sweep("instances.expiry", instances::sweeps::expire(deps)),
         sweep("instances.expiry_warnings", instances::sweeps::warn_of_expiry(deps)),
         sweep("instances.removals", instances::sweeps::resume_removals(deps)),

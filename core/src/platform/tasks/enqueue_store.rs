@@ -51,3 +51,15 @@ pub(super) async fn insert_all(query: &impl Query, tasks: &[(TaskId, &NewTask, i
     query.execute(include_str!("sql/enqueue_all.sql"), &[&rows]).await?;
     Ok(())
 }
+
+const RESCHEDULE: &str = "
+    UPDATE tasks SET run_after = plumbline_now() + make_interval(secs => $2)
+    WHERE subject_id = $1 AND status = 'queued' AND class <> 'short'";
+
+pub(super) async fn reschedule(
+    query: &impl Query,
+    subject_id: uuid::Uuid,
+    delay_seconds: f64,
+) -> Result<(), DbError> {
+    query.execute(RESCHEDULE, &[&subject_id, &delay_seconds]).await.map(drop)
+}

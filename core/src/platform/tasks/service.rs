@@ -201,6 +201,11 @@ pub async fn hasten(tx: &Tx<'_>, subject_id: uuid::Uuid) -> Result<(), DbError> 
     store::hasten(tx, subject_id).await
 }
 
+/// Makes the subject's queued executor task due after `delay`.
+pub(crate) async fn reschedule(tx: &Tx<'_>, subject_id: uuid::Uuid, delay: Duration) -> Result<(), DbError> {
+    enqueue_store::reschedule(tx, subject_id, delay.as_secs_f64()).await
+}
+
 /// Makes the subjects' tasks at least as urgent as the work that waits for them.
 pub(crate) async fn expedite(tx: &Tx<'_>, subjects: &[uuid::Uuid], work: Work) -> Result<(), DbError> {
     store::expedite(tx, subjects, work).await
@@ -240,7 +245,8 @@ pub(crate) async fn find_job_result(
     store::find_recent_result(query, subject, (kind.as_str(), &payload), age_max).await
 }
 
-async fn requeue(
+/// Queues a held task again. An `unburned` attempt does not count.
+pub(crate) async fn requeue(
     tx: &Tx<'_>,
     lease: Lease,
     delay: Duration,

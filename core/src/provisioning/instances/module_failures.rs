@@ -57,6 +57,7 @@ pub(super) fn failure_of(run: &Run) -> Ended {
     let why = format!("{error}; contact a catalog operator about run {}", run.id);
     match reason {
         EndReason::Cancelled if run.status == RunStatus::Cancelled => Ended::Refused(why),
+        EndReason::Expired if run.approved_at.is_some() => Ended::retry(&why),
         EndReason::Rejected | EndReason::Expired | EndReason::GateClosed => Ended::Refused(why),
         EndReason::Cancelled | EndReason::Lost | EndReason::Superseded | EndReason::UnitArchived => {
             Ended::permanent(&why)

@@ -5,7 +5,9 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use plumbline_core::Deps;
-use plumbline_core::delivery::approval_rules::{self, ApprovalRuleChange, ApprovalRuleView, NewApprovalRule};
+use plumbline_core::delivery::approval_rules::{
+    self, ApprovalRuleChange, ApprovalRuleView, NewApprovalRule, Settings,
+};
 use plumbline_core::delivery::runs::views::{self, ApprovalStatus};
 use plumbline_core::formats::ids::{ApprovalRuleId, RunId, UserId};
 use plumbline_core::formats::text::similar_name;
@@ -44,6 +46,9 @@ struct NewRule {
     /// guessed environment matches, and so does any name that a pull request's author could have chosen.
     #[serde(default)]
     selector: Option<Selector>,
+    /// Whether users can approve outside `window`. The apply then waits for it.
+    #[serde(default)]
+    early_votes: bool,
     /// Names of teams whose members can approve, in addition to the listed users.
     #[serde(default)]
     teams: Vec<String>,
@@ -72,17 +77,10 @@ async fn create_approval_rule(
     Caller(ctx): Caller,
     once: Once<Box<RawValue>>,
 ) -> Result<Response, Problem> {
-    let new = decode_rule(once.body().get().as_bytes())?;
+    let NewRule { rule, selector, early_votes, teams, .. } = decode_rule(once.body().get().as_bytes())?;
+    let new = Settings { rule, selector, early_votes };
     once.answer(&deps, &ctx, async |tx, _| {
-        let made = approval_rules::service::create_view(
-            tx,
-            &deps,
-            &ctx,
-            &new.rule,
-            new.selector.as_ref(),
-            &new.teams,
-        )
-        .await?;
+        let made = approval_rules::service::create_view(tx, &deps, &ctx, &new, &teams).await?;
         Ok(Created::at(format!("/api/v1/approval-rules/{}", made.rule.id), made))
     })
     .await

@@ -5,7 +5,8 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use plumbline_core::Deps;
-use plumbline_core::delivery::schedules::{NewSchedule, Schedule, ScheduleChange, ScheduleError, service};
+use plumbline_core::delivery::schedules::model::{NewSchedule, Schedule, ScheduleChange};
+use plumbline_core::delivery::schedules::{ScheduleError, use_cases};
 use plumbline_core::formats::ids::{ScheduleId, WorkspaceId};
 use plumbline_core::platform::grants::Operation;
 use plumbline_core::platform::page::Page;
@@ -37,7 +38,7 @@ async fn list_schedules(
     Caller(ctx): Caller,
     Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<Schedule>>, Problem> {
-    Ok(Json(service::list(&deps, &ctx, None, query.page(&deps)).await?))
+    Ok(Json(use_cases::list(&deps, &ctx, None, query.page(&deps)).await?))
 }
 
 /// List a workspace's schedules, newest first.
@@ -49,7 +50,7 @@ async fn list_workspace_schedules(
     Path(id): Path<WorkspaceId>,
     Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<Schedule>>, Problem> {
-    Ok(Json(service::list(&deps, &ctx, Some(id), query.page(&deps)).await?))
+    Ok(Json(use_cases::list(&deps, &ctx, Some(id), query.page(&deps)).await?))
 }
 
 /// Create a schedule. Requires permission to start the same run manually.
@@ -66,7 +67,7 @@ async fn create_schedule(
     once: Once<NewSchedule>,
 ) -> Result<Response, Problem> {
     once.answer(&deps, &ctx, async |tx, new| {
-        let made = service::create(tx, &deps, &ctx, id, &new).await.map_err(naming_apply)?;
+        let made = use_cases::create(tx, &deps, &ctx, id, &new).await.map_err(naming_apply)?;
         Ok(Created::at(format!("/api/v1/schedules/{}", made.id), made))
     })
     .await
@@ -80,7 +81,7 @@ async fn get_schedule(
     Caller(ctx): Caller,
     Path(id): Path<ScheduleId>,
 ) -> Result<Response, Problem> {
-    answer(&service::get(&deps, &ctx, id).await?)
+    answer(&use_cases::get(&deps, &ctx, id).await?)
 }
 
 /// Update a schedule. Omitted fields are unchanged. Set `enabled` to pause or resume it.
@@ -93,7 +94,7 @@ async fn update_schedule(
     seen: IfMatch,
     Body(change): Body<ScheduleChange>,
 ) -> Result<Response, Problem> {
-    answer(&service::update(&deps, &ctx, id, seen.version, change).await.map_err(naming_apply)?)
+    answer(&use_cases::update(&deps, &ctx, id, seen.version, change).await.map_err(naming_apply)?)
 }
 
 /// Delete a schedule. Runs that it has already started continue.
@@ -104,11 +105,11 @@ async fn delete_schedule(
     Caller(ctx): Caller,
     Path(id): Path<ScheduleId>,
 ) -> Result<StatusCode, Problem> {
-    service::delete(&deps, &ctx, id).await.map_err(naming_apply)?;
+    use_cases::delete(&deps, &ctx, id).await.map_err(naming_apply)?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// The guard has required `plan`, so a refusal here concerns a destroy schedule.
+/// The guard has required `plan`, so a refusal here concerns an apply or destroy schedule.
 fn naming_apply(error: ScheduleError) -> Problem {
     naming_rights(error, &[Operation::Apply])
 }

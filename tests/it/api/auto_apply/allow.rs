@@ -101,3 +101,61 @@ async fn entries_are_kept_by_other_edits_audited_and_used_by_a_dry_run() {
         assert_eq!(result["runs"][0]["outcome"], expected, "{result}");
     }
 }
+
+/// The decision about a plan, given the type, actions and values before and after of each resource.
+async fn decide_plan(world: &WorkspaceFixture, changes: &[Value]) -> String {
+    let resource = |change: &Value| {
+        let kind = change[0].as_str().unwrap();
+        json!({ "address": format!("{kind}.a"), "mode": "managed", "type": kind, "name": "a",
+            "provider_name": format!("registry.terraform.io/hashicorp/{}", kind.split('_').next().unwrap()),
+            "change": { "actions": change[1], "before": change[2], "after": change[3], "after_sensitive": {} } })
+    };
+    let plan =
+        json!({ "format_version": "1.2", "resource_changes": Vec::from_iter(changes.iter().map(resource)) });
+    let executor = start(world, json!({})).await;
+    assert_eq!(executor.plan(&plan.to_string()).await.0, StatusCode::NO_CONTENT);
+    outcome(world, &executor).await
+}
+
+#[tokio::test]
+async fn a_limit_waives_no_caution_and_other_entries_only_their_exact_attribute() {
+    let (world, rule) = covered(json!({ "max_risk": "in_place" })).await;
+    let replicas = ["6", "0"].map(|count| json!({ "spec": [{ "replicas": count }] }));
+    let backups =
+        [true, false].map(|on| json!({ "settings": [{ "backup_configuration": [{ "enabled": on }] }] }));
+    for (kind, path, [before, after]) in [
+        ("kubernetes_deployment_v1", "spec[*].replicas", replicas),
+        ("google_sql_database_instance", "settings[*].backup_configuration[*].enabled", backups),
+        ("aws_ecs_service", "desired_count", [6, 0].map(|count| json!({ "desired_count": count }))),
+    ] {
+        let (plan, exact) = ([json!([kind, ["update"], before, after])], format!("{kind}:{path}"));
+        let top = exact.split('[').next().unwrap();
+        for (field, entry, is_approved) in
+            [("limits", exact.as_str(), false), ("allow", top, top == exact), ("waivers", &exact, true)]
+        {
+            let lists = with(json!({ "limits": [], "waivers": [], "allow": [] }), &json!({ field: [entry] }));
+            assert_eq!(send(&world, "PATCH", &rule, lists).await["warnings"] != json!([]), field == "allow");
+            let decided = decide_plan(&world, &plan).await;
+            assert_eq!(decided == "applying", is_approved, "{field} {entry}: {decided}");
+        }
+    }
+    for useless in
+        [json!({ "waivers": ["*"] }), json!({ "waivers": ["aws_*:a"] }), json!({ "limits": ["helm_hook"] })]
+    {
+        let (status, _) = world.post(RULES, with(auto_apply_rule("other"), &useless)).await;
+        assert_eq!(status, StatusCode::UNPROCESSABLE_ENTITY, "{useless}");
+    }
+}
+
+#[tokio::test]
+async fn the_rule_of_the_guide_approves_an_ecs_release() {
+    let limits = ["aws_ecs_task_definition", "aws_ecs_service:task_definition"];
+    let (world, _) = covered(json!({ "max_risk": "replace", "limits": limits })).await;
+    let [old, new] = ["web:1", "web:2"]
+        .map(|image| json!({ "container_definitions": json!([{ "image": image }]).to_string() }));
+    let release = [
+        json!(["aws_ecs_task_definition", ["delete", "create"], old, new]),
+        json!(["aws_ecs_service", ["update"], { "task_definition": "web:1" }, { "task_definition": "web:2" }]),
+    ];
+    assert_eq!(decide_plan(&world, &release).await, "applying");
+}

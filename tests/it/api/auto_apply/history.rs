@@ -2,23 +2,24 @@
 
 use http::StatusCode;
 use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
+use plumbline_test_support::store::state_client::state;
 use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
-use super::{covered, send, start};
+use super::{covered, send, start, with};
 
 fn one_off() -> Value {
     json!({ "variables": [{ "key": "size", "value": "77", "is_secret": false }] })
 }
 
 /// Ends the plan phase, and returns the run's ID.
-async fn finish(executor: FakeExecutor<'_>, plan: &str) -> String {
+pub(super) async fn finish(executor: FakeExecutor<'_>, plan: &str) -> String {
     let (status, answer) = executor.plan(plan).await;
     assert_eq!(status, StatusCode::NO_CONTENT, "{answer}");
     executor.bundle.run_id.to_string()
 }
 
-async fn planned(world: &WorkspaceFixture, fields: Value) -> String {
+pub(super) async fn planned(world: &WorkspaceFixture, fields: Value) -> String {
     finish(start(world, fields).await, ADDS_ONE).await
 }
 
@@ -26,13 +27,13 @@ async fn decide(world: &WorkspaceFixture, run: &str, verb: &str) {
     send(world, "POST", &format!("approvals/{run}/{verb}"), json!({})).await;
 }
 
-async fn apply(world: &WorkspaceFixture) {
+pub(super) async fn apply(world: &WorkspaceFixture) {
     let executor = FakeExecutor::start(&world.plane).await;
     assert_eq!(executor.begin_apply().await.0, StatusCode::NO_CONTENT);
     assert_eq!(executor.apply_done().await.0, StatusCode::NO_CONTENT);
 }
 
-async fn approve_and_apply(world: &WorkspaceFixture, run: &str) {
+pub(super) async fn approve_and_apply(world: &WorkspaceFixture, run: &str) {
     decide(world, run, "approve").await;
     apply(world).await;
 }
@@ -242,4 +243,52 @@ async fn the_review_lists_dependents_if_the_plan_removes_an_output() {
             "{action}"
         );
     }
+}
+
+/// Lets the rule apply a plan, and then writes the state as a laptop would. Returns the ID of that apply.
+async fn change_elsewhere(world: &WorkspaceFixture) -> String {
+    let applied = planned(world, json!({})).await;
+    apply(world).await;
+    world.run_sql("UPDATE workspaces SET state_writes = 'runs_and_people'; UPDATE users SET display_name = 'On call'").await;
+    let tfstate: Value = serde_json::from_str(&state(7, "laptop", "hotfix")).unwrap();
+    send(world, "POST", &format!("state/{}", world.workspace), tfstate).await;
+    applied
+}
+
+#[tokio::test]
+async fn a_rule_does_not_undo_a_state_that_a_user_wrote() {
+    let (world, _) = covered(json!({})).await;
+    let applied = change_elsewhere(&world).await;
+    assert_needs_one_approval(&world, &applied, "outside_change", "UTC by On call").await;
+}
+
+#[tokio::test]
+async fn a_partial_apply_or_an_empty_plan_of_other_inputs_does_not_settle_a_change_made_elsewhere() {
+    let (world, _) = covered(json!({})).await;
+    let applied = change_elsewhere(&world).await;
+    for options in [json!({ "targets": ["terraform_data.a"] }), json!({ "refresh_only": true })] {
+        approve_and_apply(&world, &planned(&world, json!({ "options": options })).await).await;
+    }
+    let skips = json!({ "auto_approve_if_no_changes": true, "auto_approve_skip_apply": true });
+    for inputs in [one_off(), json!({ "branch": "hotfix" })] {
+        let run = finish(start(&world, with(inputs, &skips)).await, NO_CHANGES).await;
+        assert_eq!(world.status(&run).await, "applied");
+    }
+    assert_needs_one_approval(&world, &applied, "outside_change", "found state serial 7").await;
+}
+
+#[tokio::test]
+async fn committing_a_change_made_elsewhere_settles_it() {
+    let (world, _) = covered(json!({})).await;
+    change_elsewhere(&world).await;
+    assert_automatic(&world, NO_CHANGES).await;
+    assert_automatic(&world, ADDS_ONE).await;
+}
+
+#[tokio::test]
+async fn the_first_change_to_an_existing_state_needs_a_user() {
+    let (world, _) = covered(json!({})).await;
+    world.move_state(3).await;
+    let reasons = super::decision(&world, &start(&world, json!({})).await).await;
+    assert!(reasons.ends_with("first apply, a plan found state serial 3"), "{reasons}");
 }

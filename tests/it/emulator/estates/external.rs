@@ -1,5 +1,6 @@
 //! Workspaces that keep an S3 backend, beside a laptop that uses the same state.
 
+use plumbline_test_support::emulator::session::Session;
 use serde_json::Value;
 
 use super::buckets::{ACCOUNT, Bucket};
@@ -115,5 +116,48 @@ async fn a_killed_apply_of_a_new_stack_blocks_the_workspace_and_explains_the_loc
     estate.apply("new").await;
     let tfstate = bucket.find("env:/prod/new").await.unwrap();
     assert_eq!(tfstate["resources"][0]["instances"][0]["attributes"]["input"]["value"], "prod");
+    estate.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn twenty_pushes_are_applied_automatically_and_a_laptops_apply_holds_the_next() {
+    let Some(bucket) = Bucket::start().await else { return };
+    let service = |size: u32| format!("resource \"terraform_data\" \"service\" {{ input = {size} }}\n");
+    let backend = bucket.backend("app");
+    let apply_on_laptop = async |size| {
+        let laptop = laptop(&[("main.tf", &service(size)), ("backend.tf", &backend)]);
+        bucket.locally(laptop.path(), "terraform init && terraform apply -auto-approve").await;
+    };
+    apply_on_laptop(0).await;
+    let estate = bucket.estate(&[("app/main.tf", &service(0)), ("app/backend.tf", &backend)]).await;
+    for arguments in [
+        &format!("workspace import {} --keep-backend", estate.repository.url),
+        &format!("workspace update app --environment dev {ACCOUNT}"),
+        "auto-apply create dev --environment dev --max-risk in_place",
+        &format!("repo connect {} --forge none", estate.repository.url),
+        "repo sync",
+        "run apply app",
+    ] {
+        estate.plumb(arguments, 0).await;
+    }
+    let session = Session::sign_in(&estate.terminal.emulator.facts).await;
+    let push = async |size, status: &str| {
+        let commit = estate.commit(&[("app/main.tf", &service(size))]);
+        estate.plumb("repo sync", 0).await;
+        let run = session.run(estate.newest().await["id"].as_str().unwrap(), status).await;
+        assert_eq!(run["commit_sha"], commit.trim());
+    };
+    for size in 1..=20 {
+        push(size, "applied").await;
+    }
+
+    apply_on_laptop(200).await;
+    push(21, "awaiting_approval").await;
+
+    estate.expect("run show RUN", 0, &["may undo a change that was made elsewhere"]).await;
+    let copies = estate.json("state list app").await["items"].take();
+    assert!(copies[0]["run_id"].is_null() && copies[1]["run_id"].is_string(), "{copies}");
+    estate.plumb("approve RUN --yes", 0).await;
+    push(22, "applied").await;
     estate.stop().await;
 }

@@ -11,6 +11,7 @@ pub(super) use self::votes::{
     Member, authors, ballots, end_savepoint, members, pull_requests_with_votes, savepoint, vote,
 };
 use super::view::{NOBODY, Settings};
+use super::windows::{self, Matching};
 use super::{ApprovalRule, ApprovalRuleView, Moment, NewApprovalRule, Weekday, Window};
 use crate::formats::ids::{ApprovalRuleId, BusinessUnitId, TeamId, UserId};
 use crate::formats::plans::RiskClass;
@@ -23,7 +24,7 @@ macro_rules! columns {
     () => {
         "id, business_unit_id, name, workspace_id, environment, selector, risk_min, approvers_min, not_author, approvers,
          window_days, to_char(window_from, 'HH24:MI') AS window_from, to_char(window_to, 'HH24:MI') AS window_to,
-         window_zone, created_by, created_at, version,
+         window_zone, early_votes, created_by, created_at, version,
          ARRAY(SELECT t.name FROM approval_rule_teams l JOIN teams t ON t.id = l.team_id
                WHERE l.rule_id = approval_rules.id ORDER BY 1) AS teams,
          ARRAY(SELECT DISTINCT m.user_id FROM team_members m
@@ -43,8 +44,8 @@ macro_rules! from_rules_of_workspace {
 
 const INSERT: &str = "
     INSERT INTO approval_rules (id, business_unit_id, name, workspace_id, environment, risk_min, approvers_min,
-        not_author, approvers, window_days, window_from, window_to, window_zone, selector, created_by)
-    VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11::text::time, $12::text::time, $13, $14, $15)";
+        not_author, approvers, window_days, window_from, window_to, window_zone, selector, early_votes, created_by)
+    VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11::text::time, $12::text::time, $13, $14, $15, $16)";
 
 pub(super) async fn insert(
     query: &impl Query,
@@ -61,7 +62,7 @@ const UPDATE: &str = "
     WITH unlinked AS (DELETE FROM approval_rule_teams WHERE rule_id = $1)
     UPDATE approval_rules SET name = $3, workspace_id = $4, environment = $5, risk_min = $6, approvers_min = $7,
         not_author = $8, approvers = $9, window_days = $10, window_from = $11::text::time, window_to = $12::text::time,
-        window_zone = $13, selector = $14, version = version + 1
+        window_zone = $13, selector = $14, early_votes = $15, version = version + 1
     WHERE id = $1 AND business_unit_id = $2";
 
 pub(super) async fn update(
@@ -82,7 +83,7 @@ async fn write(
     query: &impl Query,
     statement: &'static str,
     (id, unit): (ApprovalRuleId, BusinessUnitId),
-    Settings { rule, selector }: &Settings,
+    Settings { rule, selector, early_votes }: &Settings,
     teams: &[TeamId],
     creator: Option<Option<UserId>>,
 ) -> Result<(), DbError> {
@@ -109,6 +110,7 @@ async fn write(
         &to,
         &zone,
         &selector,
+        early_votes,
     ];
     if let Some(creator) = &creator {
         params.push(creator);
@@ -171,19 +173,13 @@ pub(super) async fn delete(query: &impl Query, id: ApprovalRuleId) -> Result<(),
     query.execute(DELETE, &[&id]).await.map(drop)
 }
 
-/// What `with_moment` reads.
-macro_rules! columns_with_moment {
+macro_rules! local_now {
     () => {
-        concat!(
-            columns!(),
-            ", extract(isodow FROM plumbline_now() AT TIME ZONE coalesce(window_zone, 'UTC'))::smallint AS local_day,
-               (extract(epoch FROM (plumbline_now() AT TIME ZONE coalesce(window_zone, 'UTC'))::time) / 60)::integer
-                   AS local_minute"
-        )
+        ", plumbline_now() AT TIME ZONE coalesce(window_zone, 'UTC') AS local_now"
     };
 }
 
-const OF_WORKSPACE: &str = concat!("SELECT ", columns_with_moment!(), from_rules_of_workspace!());
+const OF_WORKSPACE: &str = concat!("SELECT ", columns!(), local_now!(), from_rules_of_workspace!());
 
 /// The rules that cover a workspace, each with the time in its zone.
 pub(super) async fn of_workspace(
@@ -195,7 +191,8 @@ pub(super) async fn of_workspace(
 
 const OF_UNITS: &str = concat!(
     "SELECT ",
-    columns_with_moment!(),
+    columns!(),
+    local_now!(),
     " FROM approval_rules WHERE business_unit_id = ANY ($1) ORDER BY name"
 );
 
@@ -212,22 +209,27 @@ pub(super) async fn of_units(
 }
 
 fn with_moment(row: &Row) -> Result<(ApprovalRuleView, Moment), DbError> {
-    let day = Weekday::from_number(row.get("local_day"))
-        .ok_or_else(|| DbError::Row("invalid day of the week".into()))?;
-    let minute: i32 = row.get("local_minute");
-    Ok((view(row)?, Moment { day, minute: u16::try_from(minute).unwrap_or(0) }))
+    Ok((view(row)?, windows::moment(row.get("local_now"))))
 }
 
-const THRESHOLDS: &str =
-    concat!("SELECT name, risk_min, workspace_id, environment, selector", from_rules_of_workspace!());
+const THRESHOLDS: &str = concat!(
+    "SELECT name, risk_min, workspace_id, environment, selector, plumbline_now() AS now, window_days, window_zone,
+        to_char(window_from, 'HH24:MI') AS window_from, to_char(window_to, 'HH24:MI') AS window_to",
+    local_now!(),
+    from_rules_of_workspace!()
+);
 
-/// The name and lowest risk class of each rule that covers a workspace.
+/// Each rule that covers a workspace, with its lowest risk class.
 pub(super) async fn thresholds(
     query: &impl Query,
     workspace: &Workspace,
-) -> Result<Vec<(String, RiskClass)>, DbError> {
-    let rows = covering(query, THRESHOLDS, workspace).await?;
-    rows.iter().map(|row| Ok((row.get("name"), risk_min(row)?))).collect()
+) -> Result<Vec<(Matching, RiskClass)>, DbError> {
+    let rule = |row: &Row| Matching {
+        name: row.get("name"),
+        window: window(row),
+        now: (row.get("now"), row.get("local_now")),
+    };
+    covering(query, THRESHOLDS, workspace).await?.iter().map(|row| Ok((rule(row), risk_min(row)?))).collect()
 }
 
 /// The rows of a statement with `from_rules_of_workspace` whose rules cover the workspace.
@@ -264,14 +266,17 @@ fn risk_min(row: &Row) -> Result<RiskClass, DbError> {
     RiskClass::parse(risk).ok_or_else(|| DbError::Row(format!("unknown risk class {risk:?}")))
 }
 
-fn view(row: &Row) -> Result<ApprovalRuleView, DbError> {
+fn window(row: &Row) -> Option<Window> {
     let days: Option<Vec<i16>> = row.get("window_days");
-    let window = days.map(|days| Window {
+    days.map(|days| Window {
         days: days.into_iter().filter_map(Weekday::from_number).collect(),
         from: row.get("window_from"),
         to: row.get("window_to"),
         zone: row.get("window_zone"),
-    });
+    })
+}
+
+fn view(row: &Row) -> Result<ApprovalRuleView, DbError> {
     let users = |column: &str| Vec::from_iter(row.get::<_, Vec<uuid::Uuid>>(column).into_iter().map(UserId));
     let rule = ApprovalRule {
         id: row.get("id"),
@@ -283,12 +288,16 @@ fn view(row: &Row) -> Result<ApprovalRuleView, DbError> {
             approvers_min: row.get("approvers_min"),
             not_author: row.get("not_author"),
             approvers: users("approvers"),
-            window,
+            window: window(row),
         },
         created_by: row.get("created_by"),
         created_at: row.get("created_at"),
     };
     let selector = row.try_get::<_, Option<Json<Selector>>>("selector")?.map(|Json(selector)| selector);
     let view = ApprovalRuleView::new(rule, selector, row.get("teams"), &users("members"), row.get("version"));
-    Ok(ApprovalRuleView { workspace_name: row.get("workspace_name"), ..view })
+    Ok(ApprovalRuleView {
+        workspace_name: row.get("workspace_name"),
+        early_votes: row.get("early_votes"),
+        ..view
+    })
 }

@@ -38,6 +38,11 @@ impl<'a> AttributePath<'a> {
         };
         self.0.len() <= other.0.len() && self.0.iter().zip(&other.0).enumerate().all(matches)
     }
+
+    /// [`Self::includes`] without the paths below this one.
+    pub(crate) fn is(&self, other: &Self) -> bool {
+        self.0.len() == other.0.len() && self.includes(other)
+    }
 }
 
 /// Whether the text is a resource type, in which `*` stands for any characters.

@@ -114,8 +114,9 @@ impl Message {
             }
         }
         if let Some(refusal) = &decision.automatic_refusal {
+            let kind = if refusal.is_schedule { "Schedule" } else { "Rule" };
             let text =
-                format!("Rule \"{}\" did not approve it: {}.", refusal.rule, refusal.reasons.join("; "));
+                format!("{kind} \"{}\" did not approve it: {}.", refusal.rule, refusal.reasons.join("; "));
             self.note = Some(displayable(&super::rules::excerpt(&text)));
         }
     }
@@ -214,7 +215,7 @@ fn because(reason: EndReason) -> Option<&'static str> {
     match reason {
         EndReason::Cancelled | EndReason::Error | EndReason::NoChanges => None,
         EndReason::Rejected => Some("the plan was rejected"),
-        EndReason::Expired => Some("the plan expired before it was approved"),
+        EndReason::Expired => Some("the plan expired before it was applied"),
         EndReason::StalePlan => Some("the state changed after the plan was created"),
         EndReason::WorkspaceLocked => Some("the workspace was locked before the apply started"),
         EndReason::Lost => Some("the executor stopped responding"),

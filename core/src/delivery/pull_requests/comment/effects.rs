@@ -44,7 +44,7 @@ fn of_effects(detail: Detail, effects: &Effects) -> Vec<String> {
 }
 
 fn of_history(report: &Report, entry: &Entry<'_>, history: &History) -> Vec<String> {
-    let History { deviation, upstreams, rejection } = history;
+    let History { deviation, upstreams, rejection, outside_change } = history;
     let link = |text: &str, run| format!("[{text}]({})", links::run(&report.public_url, run));
     let why = |deviation: Deviation| {
         if entry.detail == Detail::Counts { String::new() } else { format!(", which {deviation}") }
@@ -78,7 +78,9 @@ fn of_history(report: &Report, entry: &Entry<'_>, history: &History) -> Vec<Stri
     let upstreams = (upstreams.iter())
         .filter(|(_, run, _)| !is_own(*run))
         .map(|(_, run, how)| format!("**builds on** an {}{}", link("upstream run", *run), why(*how)));
-    undone.into_iter().chain(contained).chain(rejected).chain(upstreams).collect()
+    let outside =
+        outside_change.iter().map(|_| "**may undo** a change that was made outside its runs".to_owned());
+    outside.chain(undone).chain(contained).chain(rejected).chain(upstreams).collect()
 }
 
 fn caution(Caution { address, summary, attribute, .. }: &Caution) -> String {

@@ -73,6 +73,7 @@ impl Stage {
             RunStatus::Pending => Self::Waiting,
             RunStatus::Running | RunStatus::Planning => Self::Planning,
             RunStatus::AwaitingApproval => Self::AwaitingApproval,
+            RunStatus::Applying if run.waiting.is_some() => Self::Waiting,
             RunStatus::Applying => Self::Applying,
             RunStatus::Planned | RunStatus::Applied if run.has_changes == Some(false) => Self::Unchanged,
             RunStatus::Planned => Self::Planned,

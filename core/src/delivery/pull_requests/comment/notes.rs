@@ -174,7 +174,7 @@ fn failure(detail: Detail, run: &Run) -> Option<String> {
         EndReason::Cancelled | EndReason::Rejected | EndReason::Superseded | EndReason::NoChanges => {
             return None;
         }
-        EndReason::Expired => "the plan expired before it was approved",
+        EndReason::Expired => "the plan expired before it was applied",
         EndReason::StalePlan => "the state changed after the plan was created",
         EndReason::WorkspaceLocked => "the workspace was locked",
         EndReason::Lost => "the executor did not start or stopped responding",

@@ -71,6 +71,7 @@ fn row(name: &str, plan: Option<Run>) -> ReportRow {
             deviation: None,
             upstreams: Vec::new(),
             rejection: None,
+            outside_change: None,
         }),
         ..ReportRow::new(workspace, plan, None)
     }

@@ -2,6 +2,8 @@
 
 use serde::Deserialize;
 
+use super::outside_changes::OutsideChange;
+use crate::delivery::approval_rules::windows::ClosedWindow;
 use crate::formats::costs::Decimal;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::effects::{ApplyCommand, Effects};
@@ -24,6 +26,8 @@ pub(crate) struct Facts {
     pub(crate) readiness: Option<Readiness>,
     /// Names of the approval rules that apply to the plan.
     pub(crate) approval_rules: Vec<String>,
+    /// Only for a plan that would be applied now.
+    pub(crate) closed_window: Option<ClosedWindow>,
     pub(crate) is_environment_guessed: bool,
 }
 
@@ -75,6 +79,8 @@ pub(crate) struct History {
     pub(crate) upstreams: Vec<(String, RunId, Deviation)>,
     /// A rejected run whose changes overlap with this plan's.
     pub(crate) rejection: Option<RunId>,
+    /// A change made elsewhere that no user has decided about.
+    pub(crate) outside_change: Option<OutsideChange>,
 }
 
 /// What prevents the apply now.
@@ -136,6 +142,7 @@ pub(crate) enum Deviation {
     Variables,
     EarlierCommit,
     Destroyed,
+    DestroyedOnSchedule,
     /// The workspace has had another repository, directory, var file, tool or account since.
     OtherSettings,
     /// Only of an upstream workspace: a step after its last apply failed.

@@ -17,8 +17,16 @@ const HARMLESS_CAVEATS: [&str; 6] = [
 ];
 
 pub(crate) fn findings(facts: &Facts) -> Vec<Objection> {
-    let Facts { digest: _, request, plan, history, readiness, approval_rules, is_environment_guessed } =
-        facts;
+    let Facts {
+        digest: _,
+        request,
+        plan,
+        history,
+        readiness,
+        approval_rules,
+        closed_window,
+        is_environment_guessed,
+    } = facts;
     let mut found = Vec::new();
     found.extend(plan.doubts.iter().any(|code| code == MOCK_OUTPUTS).then_some(Objection::MockOutputs));
     match readiness {
@@ -26,6 +34,7 @@ pub(crate) fn findings(facts: &Facts) -> Vec<Objection> {
         None => found.push(Objection::Unknown("whether the workspace was locked or changed during the plan")),
     }
     found.extend(approval_rules.iter().cloned().map(Objection::ApprovalRule));
+    found.extend(closed_window.clone().map(Objection::Window));
     of_plan(&mut found, plan, !request.options.targets.is_empty());
     // An empty plan undoes nothing.
     if plan.has_changes || !plan.commands.is_empty() {
@@ -112,7 +121,8 @@ fn of_plan(found: &mut Vec<Objection>, plan: &Plan, is_targeted: bool) {
 }
 
 fn of_history(found: &mut Vec<Objection>, history: &History) {
-    let History { deviation, upstreams, rejection } = history.clone();
+    let History { deviation, upstreams, rejection, outside_change } = history.clone();
+    found.extend(outside_change.map(|change| Objection::Undoes(Undoing::OutsideChange(change))));
     found.extend(deviation.map(|(run, deviation)| Objection::Undoes(Undoing::Deployment { run, deviation })));
     found.extend(rejection.map(|run| Objection::Undoes(Undoing::Rejection { run })));
     found.extend(upstreams.into_iter().map(|(workspace, run, deviation)| Objection::Upstream {

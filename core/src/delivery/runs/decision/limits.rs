@@ -11,6 +11,8 @@ use crate::formats::releases::SideEffects;
 
 pub(super) fn exceeded(facts: &Facts, approver: Approver<'_>) -> Vec<Objection> {
     let when = |holds: bool, objection| Vec::from_iter(holds.then_some(objection));
+    let loses_data = facts.plan.risk.is_none_or(|risk| risk == RiskClass::StatefulDestroy)
+        && facts.request.command != RunCommand::Destroy;
     match approver {
         Approver::User(ballot) => {
             let mut found = when(ballot.seen.is_some_and(|seen| seen != facts.digest), Objection::OtherPlan);
@@ -20,9 +22,11 @@ pub(super) fn exceeded(facts: &Facts, approver: Approver<'_>) -> Vec<Objection> 
         Approver::Rule(rule) => of_rule(rule, &facts.plan),
         Approver::CarryOver { counted, .. } => unmet(counted).collect(),
         Approver::Repair { beyond, .. } => beyond.iter().cloned().map(Objection::Limit).collect(),
-        Approver::Order => {
-            let destroys_data = facts.plan.risk.is_none_or(|risk| risk == RiskClass::StatefulDestroy);
-            when(destroys_data && facts.request.command != RunCommand::Destroy, Objection::LosesData)
+        Approver::Order => when(loses_data, Objection::LosesData),
+        Approver::Schedule { dependents, .. } => {
+            let deployed =
+                |name| Objection::Limit(format!("the dependent workspace {name} is still deployed"));
+            dependents.iter().map(deployed).chain(when(loses_data, Objection::LosesData)).collect()
         }
         Approver::NoChanges => when(facts.plan.has_changes, Objection::HasChanges),
         Approver::Stored { is_same_plan } => when(!is_same_plan, Objection::OtherPlan),
@@ -40,9 +44,10 @@ fn of_rule(rule: &NewAutoApplyRule, plan: &Plan) -> Vec<Objection> {
     if let (Some(summary), Some(risk)) = (&plan.summary, plan.risk) {
         check_size(&mut found, rule, summary, risk, plan.tooling);
     }
-    let allowed = Allowances::parse(&rule.allow);
+    // Each list narrows the rule by itself, so that adding a limit never widens it.
+    let lists = [&rule.limits, &rule.allow].map(Allowances::parse);
     let types = plan.effects.iter().flat_map(|effects| &effects.types);
-    let outside = types.filter_map(|changed| allowed.find_outside(changed));
+    let outside = types.filter_map(|changed| lists.iter().find_map(|list| list.find_outside(changed)));
     found.extend(outside.map(|what| Objection::Limit(format!("the rule does not allow {what}"))));
     if let Some(max) = rule.max_cost_increase {
         check_cost(&mut found, max, &rule.currency, plan.estimate.as_ref());

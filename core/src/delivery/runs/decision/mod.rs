@@ -7,6 +7,7 @@ mod facts;
 mod findings;
 mod limits;
 mod objections;
+pub(crate) mod outside_changes;
 #[cfg(test)]
 mod tests;
 
@@ -17,10 +18,12 @@ pub(crate) use findings::of_readiness;
 pub(crate) use objections::{Objection, Undoing};
 
 use crate::delivery::approval_rules::RuleState;
+use crate::delivery::approval_rules::windows::ClosedWindow;
 use crate::delivery::auto_apply::NewAutoApplyRule;
 use crate::delivery::auto_apply::allowances::Allowances;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::RunId;
+use crate::formats::protocol::RunCommand;
 use crate::platform::access::{Actor, TraceParent};
 
 /// Who or what approves a plan.
@@ -41,6 +44,11 @@ pub(crate) enum Approver<'a> {
         rule: &'a str,
         types: &'a [String],
         beyond: &'a [String],
+    },
+    /// The schedule that started the run, with the deployed dependents of a destroy.
+    Schedule {
+        name: &'a str,
+        dependents: &'a [String],
     },
     /// The catalog, for the run of an instance.
     Order,
@@ -71,6 +79,8 @@ pub(crate) struct Ballot<'a> {
 pub(crate) struct Permit<'a> {
     approver: Approver<'a>,
     digest: Sha256Digest,
+    hold: Option<ClosedWindow>,
+    has_approval_rules: bool,
 }
 
 impl<'a> Permit<'a> {
@@ -82,6 +92,15 @@ impl<'a> Permit<'a> {
     pub(crate) fn digest(&self) -> Sha256Digest {
         self.digest
     }
+
+    /// The window that the approved apply waits for.
+    pub(crate) fn hold(&self) -> Option<&ClosedWindow> {
+        self.hold.as_ref()
+    }
+
+    pub(crate) fn has_approval_rules(&self) -> bool {
+        self.has_approval_rules
+    }
 }
 
 /// A permit, or every objection that stops the approver. Those that nobody can overrule come first.
@@ -89,7 +108,12 @@ pub(crate) fn decide<'a>(facts: &Facts, approver: Approver<'a>) -> Result<Permit
     let mut found = findings(facts);
     found.extend(limits::exceeded(facts, approver));
     found.retain(|objection| stops(objection, facts, approver));
-    if found.is_empty() { Ok(Permit { approver, digest: facts.digest }) } else { Err(found) }
+    if !found.is_empty() {
+        return Err(found);
+    }
+    let breaks_glass = matches!(approver, Approver::User(Ballot { break_glass: Some(_), .. }));
+    let hold = facts.closed_window.clone().filter(|_| !breaks_glass);
+    Ok(Permit { approver, digest: facts.digest, hold, has_approval_rules: !facts.approval_rules.is_empty() })
 }
 
 /// Whether an objection stops an approver. A new objection needs a row, and a new approver a column.
@@ -99,55 +123,73 @@ pub(crate) fn stops(objection: &Objection, facts: &Facts, approver: Approver<'_>
     const NO: bool = false;
     let (column, counted, overrides, named) = match approver {
         Approver::User(ballot) => (0, ballot.counted, ballot.break_glass.is_some(), Allowances::default()),
-        Approver::Rule(rule) => (1, None, false, Allowances::parse(&rule.allow)),
+        Approver::Rule(rule) => (1, None, false, Allowances::parse(rule.waivers.iter().chain(&rule.allow))),
         Approver::CarryOver { counted, .. } => (2, counted, false, Allowances::default()),
         Approver::Repair { types, .. } => (3, None, false, Allowances::parse(types)),
         Approver::Order => (4, None, false, Allowances::default()),
         Approver::NoChanges => (5, None, false, Allowances::default()),
         Approver::Stored { .. } => (6, None, false, Allowances::default()),
+        Approver::Schedule { .. } => (7, None, false, Allowances::default()),
     };
     let overrides = overrides || facts.request.is_break_glass;
     let applies = !facts.request.skips_empty_apply;
-    // user, rule, carry-over, repair, order, no changes, stored
-    let row: [bool; 7] = match objection {
-        O::UploadsDisallowed(_) | O::MockOutputs | O::Locked(_) | O::Blocked(_) | O::OtherPlan => [YES; 7],
-        O::SavedPlan(_) | O::Limit(_) | O::HasChanges | O::LosesData => [YES; 7],
-        O::Expired => [YES, YES, YES, YES, YES, YES, NO],
+    let builds = facts.request.command != RunCommand::Destroy;
+    // A schedule may run any code to destroy or rebuild a workspace, but not to update what is running.
+    let updates = builds && !matches!(facts.history.deviation, Some((_, Deviation::DestroyedOnSchedule)));
+    // user, rule, carry-over, repair, order, no changes, stored, schedule
+    let row: [bool; 8] = match objection {
+        O::UploadsDisallowed(_) | O::MockOutputs | O::Locked(_) | O::Blocked(_) | O::OtherPlan => [YES; 8],
+        O::SavedPlan(_) | O::Limit(_) | O::HasChanges | O::LosesData | O::Expired => [YES; 8],
         // A destroy that was approved before the dependent's began is not undone by it.
-        O::DependentFirst(_) => [YES, YES, YES, YES, NO, YES, NO],
+        O::DependentFirst(_) => [YES, YES, YES, YES, NO, YES, NO, YES],
         // Nobody could approve such an order either. Its apply is refused, which ends the run, and the instance retries.
-        O::Stale { .. } => [YES, YES, YES, YES, NO, YES, YES],
+        O::Stale { .. } => [YES, YES, YES, YES, NO, YES, YES, YES],
         O::GateClosed { is_overridable, .. } => {
             let is_closed = !(overrides && *is_overridable);
-            [is_closed, YES, is_closed, YES, NO, NO, is_closed]
+            [is_closed, YES, is_closed, YES, NO, NO, is_closed, YES]
         }
-        O::ApprovalRule(_) => [counted.is_none() && !overrides, YES, counted.is_none(), YES, YES, NO, NO],
-        O::MissingApprovals { .. } => [!overrides, YES, YES, YES, YES, YES, YES],
-        O::Doubt(_) => [NO, YES, YES, YES, YES, YES, NO],
+        O::ApprovalRule(_) => {
+            [counted.is_none() && !overrides, YES, counted.is_none(), YES, YES, NO, NO, YES]
+        }
+        // An approval waits for the window, unless it would wait forever.
+        O::Window(ClosedWindow { opens_at: Some(_), .. }) => [NO, NO, NO, NO, NO, NO, YES, NO],
+        O::Window(_) | O::MissingApprovals { .. } => [!overrides, YES, YES, YES, YES, YES, YES, YES],
+        O::Doubt(_) => [NO, YES, YES, YES, YES, YES, NO, YES],
         O::Command(command) => {
             let is_unnamed = !named.names(&command.resource_type, command.attribute.as_deref());
-            [NO, is_unnamed, NO, is_unnamed, NO, applies, NO]
+            [NO, is_unnamed, NO, is_unnamed, NO, applies, NO, updates]
         }
         // A repair changes only the attributes that its rules name.
         O::Caution(one) => {
-            [NO, !named.names(&one.resource_type, one.attribute.as_deref()), NO, NO, NO, NO, NO]
+            [NO, !named.names(&one.resource_type, one.attribute.as_deref()), NO, NO, NO, NO, NO, updates]
         }
-        O::UnknownProvider(kind) => [NO, !named.mentions(kind), NO, NO, NO, NO, NO],
-        // A repair applies that earlier commit again.
+        O::UnknownProvider(kind) => [NO, !named.mentions(kind), NO, NO, NO, NO, NO, updates],
         O::Undoes(Undoing::Deployment { deviation, .. }) => {
-            [NO, YES, NO, *deviation != Deviation::EarlierCommit, NO, NO, NO]
+            // A repair applies that earlier commit again.
+            let unless = |expected| *deviation != expected;
+            [
+                NO,
+                YES,
+                NO,
+                unless(Deviation::EarlierCommit),
+                NO,
+                NO,
+                NO,
+                unless(Deviation::DestroyedOnSchedule),
+            ]
         }
         O::Undoes(Undoing::Rejection { run }) => {
             let is_after_votes =
                 matches!(approver, Approver::CarryOver { overrules, .. } if overrules != Some(*run));
-            [NO, YES, is_after_votes, YES, NO, NO, NO]
+            [NO, YES, is_after_votes, YES, NO, NO, NO, YES]
         }
-        O::StarterLostAccess => [NO, YES, NO, YES, NO, applies, NO],
-        O::Code(revision) => [NO, YES, NO, *revision == Revision::Uploaded, NO, NO, NO],
-        O::GateFindings(_) | O::Notice(_) | O::Unclassified(_) | O::GuessedEnvironment | O::Request(_) => {
-            [NO, YES, NO, YES, NO, NO, NO]
-        }
-        O::Upstream { .. } | O::Drift | O::Unknown(_) => [NO, YES, NO, NO, NO, NO, NO],
+        O::Undoes(Undoing::OutsideChange(_)) | O::GuessedEnvironment => [NO, YES, NO, YES, NO, NO, NO, YES],
+        O::GateFindings(_) | O::Notice(_) | O::Unclassified(_) => [NO, YES, NO, YES, NO, NO, NO, YES],
+        O::StarterLostAccess => [NO, YES, NO, YES, NO, applies, NO, YES],
+        // A schedule uses the branch's head at its time, or the deployed code to destroy.
+        O::Code(revision) => [NO, YES, NO, *revision == Revision::Uploaded, NO, NO, NO, NO],
+        O::Request(_) => [NO, YES, NO, YES, NO, NO, NO, NO],
+        O::Upstream { .. } | O::Drift | O::Unknown(_) => [NO, YES, NO, NO, NO, NO, NO, builds],
     };
     row[column]
 }

@@ -2,7 +2,9 @@
 
 use std::fmt;
 
+use super::outside_changes::OutsideChange;
 use super::{Deviation, Revision};
+use crate::delivery::approval_rules::windows::ClosedWindow;
 use crate::formats::effects::{ApplyCommand, Caution};
 use crate::formats::gates::{GateResult, Refused, Verdict};
 use crate::formats::ids::RunId;
@@ -30,6 +32,7 @@ pub(crate) enum Objection {
         is_overridable: bool,
     },
     ApprovalRule(String),
+    Window(ClosedWindow),
     MissingApprovals {
         rule: String,
         missing: String,
@@ -65,10 +68,11 @@ pub(crate) enum Objection {
 }
 
 /// A user's decision that the plan may reverse.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Undoing {
     Deployment { run: RunId, deviation: Deviation },
     Rejection { run: RunId },
+    OutsideChange(OutsideChange),
 }
 
 impl Objection {
@@ -86,6 +90,7 @@ impl Objection {
             Self::DependentFirst(_) => "dependent_first",
             Self::GateClosed { .. } => "gate_closed",
             Self::ApprovalRule(_) => "approval_rule",
+            Self::Window(_) => "window",
             Self::MissingApprovals { .. } => "missing_approvals",
             Self::GateFindings(_) => "gate_findings",
             Self::Doubt(_) => "doubt",
@@ -96,6 +101,7 @@ impl Objection {
             Self::UnknownProvider(_) => "unknown_provider",
             Self::Undoes(Undoing::Deployment { .. }) => "undoes_deployment",
             Self::Undoes(Undoing::Rejection { .. }) => "rejected_change",
+            Self::Undoes(Undoing::OutsideChange(_)) => "outside_change",
             Self::Upstream { .. } => "upstream",
             Self::Drift => "drift",
             Self::GuessedEnvironment => "guessed_environment",
@@ -111,11 +117,9 @@ impl Objection {
 
     /// What resolves it, other than a user's review.
     pub(crate) fn remedy(&self) -> Option<String> {
-        let allow = |kind: &str, attribute: Option<&str>| {
+        let waive = |kind: &str, attribute: Option<&str>| {
             let entry = attribute.map_or_else(|| kind.to_owned(), |path| format!("{kind}:{path}"));
-            format!(
-                "An auto-apply rule needs `--allow '{entry}'` for this, and `--allow '*'` to keep allowing other types."
-            )
+            format!("An auto-apply rule needs `--waive '{entry}'` for this.")
         };
         Some(match self {
             Self::Expired | Self::Stale { .. } | Self::GateClosed { .. } | Self::Doubt(_) => {
@@ -134,12 +138,12 @@ impl Objection {
                     "An admin can accept it for the workspace with `plumb auto-apply accept-notice RUN {code}`."
                 )
             }
-            Self::Command(command) => allow(&command.resource_type, command.attribute.as_deref()),
-            Self::Caution(caution) => allow(&caution.resource_type, caution.attribute.as_deref()),
-            Self::UnknownProvider(kind) => allow(kind, None),
+            Self::Command(command) => waive(&command.resource_type, command.attribute.as_deref()),
+            Self::Caution(caution) => waive(&caution.resource_type, caution.attribute.as_deref()),
+            Self::UnknownProvider(kind) => waive(kind, None),
             Self::GuessedEnvironment => "An admin can confirm the workspace's environment.".into(),
             // The clause names the remedy.
-            Self::UploadsDisallowed(_) | Self::SavedPlan(_) => return None,
+            Self::UploadsDisallowed(_) | Self::SavedPlan(_) | Self::Window(_) => return None,
             Self::GateFindings(_) | Self::Unclassified(_) | Self::Undoes(_) | Self::Upstream { .. } => {
                 return None;
             }
@@ -168,6 +172,7 @@ impl fmt::Display for Objection {
                 write!(f, "the {} gate changed after the plan started", refused.gate)
             }
             Self::ApprovalRule(name) => write!(f, "approval rule \"{name}\" applies"),
+            Self::Window(closed) => closed.fmt(f),
             Self::MissingApprovals { rule, missing } => write!(f, "approval rule \"{rule}\": {missing}"),
             Self::GateFindings(result) if result.verdict == Verdict::Broken => {
                 write!(f, "the {} gate did not complete its check", result.gate)
@@ -186,6 +191,9 @@ impl fmt::Display for Objection {
             }
             Self::Undoes(Undoing::Rejection { run }) => {
                 write!(f, "the plan may repeat a change of run {run}, which a user rejected")
+            }
+            Self::Undoes(Undoing::OutsideChange(change)) => {
+                write!(f, "the plan may undo a change that was made elsewhere: {change}")
             }
             Self::Upstream { workspace, deviation, .. } => {
                 write!(f, "a run in upstream workspace {workspace} {deviation}")
@@ -220,6 +228,7 @@ impl fmt::Display for Deviation {
             Self::Variables => "applied one-off variables",
             Self::EarlierCommit => "went back to an earlier commit",
             Self::Destroyed => "destroyed resources",
+            Self::DestroyedOnSchedule => "destroyed resources on a schedule",
             Self::OtherSettings => "was applied before the workspace's source or target changed",
             Self::FailedHook => "failed a check after its apply",
         })

@@ -45,52 +45,73 @@ const CHANGES: [Change; 14] = [
     (&["transmute"], "terraform_data", "input", "", NEVER, 1),
 ];
 
-const ALL: &str = "user admin rule carry-over repair order no-changes stored";
-const AUTOMATION: &str = "rule carry-over repair order no-changes";
+const ALL: &str = "user admin rule carry-over repair order no-changes stored schedule";
+const AUTOMATION: &str = "rule carry-over repair order no-changes schedule";
 
 /// A change to the facts, the code of its objection, and the approvers that it stops. `admin` uses break-glass.
 type Fault = (fn(&mut Facts), &'static str, &'static str);
 
-const FAULTS: [Fault; 48] = [
+const FAULTS: [Fault; 49] = [
     (
         |facts| ready(facts).destroyed_first = Some("db".into()),
         "dependent_first",
-        "user admin rule carry-over repair no-changes",
+        "user admin rule carry-over repair no-changes schedule",
     ),
     (|facts| ready(facts).upload_refusal = Some("off".into()), "uploads_disallowed", ALL),
     (|facts| facts.plan.doubts.push("mock_outputs".into()), "mock_outputs", ALL),
     (|facts| ready(facts).locked = Some(lock()), "locked", ALL),
     (|facts| ready(facts).blocked = Some("lost".into()), "blocked", ALL),
     (|facts| ready(facts).saved_plan_obstacle = Some("busy".into()), "saved_plan", ALL),
-    (|facts| ready(facts).is_expired = true, "expired", "user admin rule carry-over repair order no-changes"),
+    (|facts| ready(facts).is_expired = true, "expired", ALL),
     (
         |facts| ready(facts).stale = Some(("1".into(), "2".into())),
         "stale",
-        "user admin rule carry-over repair no-changes stored",
+        "user admin rule carry-over repair no-changes stored schedule",
     ),
-    (|facts| close_gate(facts, false), "gate_closed", "user admin rule carry-over repair stored"),
-    (|facts| close_gate(facts, true), "gate_closed", "user rule carry-over repair stored"),
-    (|facts| facts.approval_rules.push("two".into()), "approval_rule", "user rule carry-over repair order"),
+    (|facts| close_gate(facts, false), "gate_closed", "user admin rule carry-over repair stored schedule"),
+    (|facts| close_gate(facts, true), "gate_closed", "user rule carry-over repair stored schedule"),
+    (
+        |facts| facts.approval_rules.push("two".into()),
+        "approval_rule",
+        "user rule carry-over repair order schedule",
+    ),
     (|facts| facts.plan.doubts.push("variables_changed".into()), "doubt", AUTOMATION),
-    (|facts| facts.plan.commands.push(hook()), "command", "rule repair no-changes"),
-    (|facts| effects(facts).cautions.push(caution()), "caution", "rule"),
-    (|facts| effects(facts).types.push(changed("acme_widget", false)), "unknown_provider", "rule"),
-    (|facts| effects(facts).omitted = 1, "unclassified", "rule repair"),
-    (|facts| facts.plan.effects = None, "unknown", "rule"),
+    (|facts| facts.plan.commands.push(hook()), "command", "rule repair no-changes schedule"),
+    (|facts| effects(facts).cautions.push(caution()), "caution", "rule schedule"),
+    (|facts| effects(facts).types.push(changed("acme_widget", false)), "unknown_provider", "rule schedule"),
+    (|facts| effects(facts).omitted = 1, "unclassified", "rule repair schedule"),
+    (|facts| facts.plan.effects = None, "unknown", "rule schedule"),
     (
         |facts| facts.history.deviation = Some((run(1), Deviation::OtherBranch)),
         "undoes_deployment",
-        "rule repair",
+        "rule repair schedule",
     ),
-    (|facts| facts.history.deviation = Some((run(1), Deviation::EarlierCommit)), "undoes_deployment", "rule"),
-    (|facts| facts.history.rejection = Some(run(1)), "rejected_change", "rule repair"),
-    (|facts| facts.history.rejection = Some(run(3)), "rejected_change", "rule carry-over repair"),
+    (
+        |facts| facts.history.deviation = Some((run(1), Deviation::EarlierCommit)),
+        "undoes_deployment",
+        "rule schedule",
+    ),
+    (
+        |facts| {
+            let found = super::outside_changes::Snapshot::Absent;
+            facts.history.outside_change =
+                Some(super::outside_changes::OutsideChange { found, after: None, written: None });
+        },
+        "outside_change",
+        "rule repair schedule",
+    ),
+    (|facts| facts.history.rejection = Some(run(1)), "rejected_change", "rule repair schedule"),
+    (|facts| facts.history.rejection = Some(run(3)), "rejected_change", "rule carry-over repair schedule"),
     (
         |facts| facts.history.upstreams.push(("network".into(), run(1), Deviation::Variables)),
         "upstream",
-        "rule",
+        "rule schedule",
     ),
-    (|facts| facts.request.has_starter_lost_access = true, "starter_lost_access", "rule repair no-changes"),
+    (
+        |facts| facts.request.has_starter_lost_access = true,
+        "starter_lost_access",
+        "rule repair no-changes schedule",
+    ),
     (|facts| facts.request.command = RunCommand::Destroy, "request", "rule repair"),
     (|facts| facts.request.options.targets.push("a.b".into()), "request", "rule repair"),
     (|facts| facts.request.options.replace.push("a.b".into()), "request", "rule repair"),
@@ -106,19 +127,23 @@ const FAULTS: [Fault; 48] = [
     (|facts| facts.request.revision = Revision::Promotion, "code", "rule"),
     (|facts| facts.request.revision = Revision::Repeated, "code", "rule"),
     (|facts| facts.request.revision = Revision::Uploaded, "code", "rule repair"),
-    (|facts| facts.request.revision = Revision::Unknown, "unknown", "rule"),
-    (|facts| facts.plan.summary = None, "unclassified", "rule repair"),
+    (|facts| facts.request.revision = Revision::Unknown, "unknown", "rule schedule"),
+    (|facts| facts.plan.summary = None, "unclassified", "rule repair schedule"),
     (
         |facts| facts.plan.summary.iter_mut().for_each(|all| all.complete = false),
         "unclassified",
-        "rule repair",
+        "rule repair schedule",
     ),
-    (|facts| facts.plan.summary.iter_mut().for_each(|all| all.invoke = 1), "unclassified", "rule repair"),
-    (|facts| facts.plan.summary.iter_mut().for_each(|all| all.drift = 1), "drift", "rule"),
-    (|facts| facts.plan.gates.push(gate(Verdict::Violated)), "gate_findings", "rule repair"),
-    (|facts| facts.plan.gates.push(gate(Verdict::Broken)), "gate_findings", "rule repair"),
-    (|facts| facts.plan.caveats.push("a_code_of_a_later_release".into()), "notice", "rule repair"),
-    (|facts| facts.is_environment_guessed = true, "guessed_environment", "rule repair"),
+    (
+        |facts| facts.plan.summary.iter_mut().for_each(|all| all.invoke = 1),
+        "unclassified",
+        "rule repair schedule",
+    ),
+    (|facts| facts.plan.summary.iter_mut().for_each(|all| all.drift = 1), "drift", "rule schedule"),
+    (|facts| facts.plan.gates.push(gate(Verdict::Violated)), "gate_findings", "rule repair schedule"),
+    (|facts| facts.plan.gates.push(gate(Verdict::Broken)), "gate_findings", "rule repair schedule"),
+    (|facts| facts.plan.caveats.push("a_code_of_a_later_release".into()), "notice", "rule repair schedule"),
+    (|facts| facts.is_environment_guessed = true, "guessed_environment", "rule repair schedule"),
     (|facts| facts.plan.tooling = Tooling::Helm(None), "unknown", "rule"),
 ];
 
@@ -178,6 +203,8 @@ const BALLOT: Ballot<'static> = Ballot {
     break_glass: None,
     counted: None,
 };
+
+const SCHEDULE: Approver<'static> = Approver::Schedule { name: "nightly", dependents: &[] };
 
 /// The codes of the objections that stop an approver.
 fn codes(facts: &Facts, approver: Approver<'_>) -> Vec<&'static str> {
@@ -253,9 +280,10 @@ fn facts(changes: &[Change]) -> Facts {
             doubts: Vec::new(),
             caveats: vec!["unmanaged_additions".into()],
         },
-        history: History { deviation: None, upstreams: Vec::new(), rejection: None },
+        history: History { deviation: None, upstreams: Vec::new(), rejection: None, outside_change: None },
         readiness: Some(Readiness::READY),
         approval_rules: Vec::new(),
+        closed_window: None,
         is_environment_guessed: false,
     }
 }
@@ -268,6 +296,8 @@ fn rule(max_risk: &str) -> NewAutoApplyRule {
         max_changes: None,
         max_cost_increase: None,
         currency: "USD".into(),
+        limits: Vec::new(),
+        waivers: Vec::new(),
         allow: Vec::new(),
     }
 }
@@ -338,6 +368,7 @@ fn each_objection_alone_stops_exactly_its_approvers() {
         Approver::Order,
         Approver::NoChanges,
         Approver::Stored { is_same_plan: true },
+        SCHEDULE,
     ];
     for (name, approver) in ALL.split(' ').zip(approvers) {
         let mut healthy = facts(&CHANGES[..3]);
@@ -398,6 +429,27 @@ fn a_rule_approves_the_commands_cautions_and_providers_that_it_names() {
     assert_eq!(with("*"), ["command", "caution", "unknown_provider"]);
     assert_eq!(with("helm_hook acme_* aws_ecs_service:desired_count"), ["limit"]);
     assert_eq!(with("helm_hook acme_* aws_ecs_service:desired_count aws_*"), [""; 0]);
+    let apart = |lists: [&str; 3]| {
+        let [limits, waivers, allow] = lists.map(|list| list.split_whitespace().map(Into::into).collect());
+        codes(&facts, Approver::Rule(&NewAutoApplyRule { limits, waivers, allow, ..rule("in_place") }))
+    };
+    let waivers = "helm_hook acme_* aws_ecs_service:desired_count";
+    assert_eq!(apart(["acme_* aws_ecs_service:desired_count aws_*", "", ""]), with("*"));
+    assert_eq!(apart(["", waivers, ""]), [""; 0]);
+    assert_eq!(apart(["acme_*", waivers, "aws_*"]), ["limit", "limit"]);
+}
+
+#[test]
+fn a_schedule_runs_commands_only_to_destroy_or_to_rebuild_what_a_schedule_destroyed() {
+    let mut facts = facts(&CHANGES[12..13]);
+    facts.plan.commands.push(hook());
+    facts.history.deviation = Some((run(1), Deviation::Destroyed));
+    assert_eq!(codes(&facts, SCHEDULE), ["command", "undoes_deployment", "loses_data"]);
+    facts.history.deviation = Some((run(1), Deviation::DestroyedOnSchedule));
+    assert_eq!(codes(&facts, SCHEDULE), ["loses_data"]);
+    (facts.history.deviation, facts.request.command) = (None, RunCommand::Destroy);
+    assert_eq!(codes(&facts, SCHEDULE), [""; 0]);
+    assert_eq!(codes(&facts, Approver::Schedule { name: "evening", dependents: &["web".into()] }), ["limit"]);
 }
 
 #[test]

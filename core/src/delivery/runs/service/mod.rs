@@ -29,7 +29,7 @@ pub(crate) use self::creation::{bases, batches, ordered, repairs};
 pub use self::creation::{scheduled, trigger};
 pub(crate) use self::decision::facts::find_obstacle;
 pub use self::decision::locks;
-pub(crate) use self::decision::{automatic, carry_over};
+pub(crate) use self::decision::{automatic, carry_over, windows};
 pub use self::ending::cancellation::cancel;
 pub(crate) use self::ending::cancellation::{cancel_by, cancel_unless_ended};
 pub use self::ending::{retention, start_waiting, sweeps};
@@ -51,7 +51,7 @@ pub(crate) use self::records::{executor_stops, followers};
 #[doc(hidden)]
 pub use self::records::{expiry, external, notices, secrets};
 pub use super::released::{list, repeat, search};
-pub(crate) use super::store::deployments::has_failed_after_apply;
+pub(crate) use super::store::deployments::{find_later_commit, has_failed_after_apply};
 pub(crate) use super::store::facts::effects_and_histories;
 pub(crate) use super::store::progress::reports as resource_reports;
 

@@ -1,8 +1,12 @@
 -- The earlier decisions of users that bear on each run in `moment (run_id, at)`, as of that time.
 history AS (
-SELECT r.id AS run_id,
+SELECT r.id AS run_id, r.outside_change,
     -- A pull request's plan does not undo the pull request's own earlier apply.
-    (SELECT jsonb_build_array(d.run_id, d.deviation) FROM deployment_deviation(w.id, moment.at) d JOIN runs x ON x.id = d.run_id
+    (SELECT jsonb_build_array(d.run_id, CASE
+         WHEN d.deviation = 'destroyed' AND x.trigger_source = 'schedule'
+              AND (w.retargeted_at BETWEEN x.created_at AND moment.at) IS NOT TRUE THEN 'destroyed_on_schedule'
+         ELSE d.deviation END)
+     FROM deployment_deviation(w.id, moment.at) d JOIN runs x ON x.id = d.run_id
      WHERE (x.pull_request_id = r.pull_request_id) IS NOT TRUE) AS deviation,
     (SELECT coalesce(jsonb_agg(jsonb_build_array(u.name, d.run_id, d.deviation) ORDER BY u.name), '[]')
      FROM workspaces u CROSS JOIN LATERAL (

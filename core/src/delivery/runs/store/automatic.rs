@@ -45,6 +45,7 @@ pub(crate) async fn set(
     query.execute(SET, &[&id, &approval, &refusal]).await.map(drop)
 }
 
+// The trigger `runs_keep_agent_name` copies the name to the run, because retention removes executors.
 const DETAILS: &str = "
     SELECT executor_profile, pool_name, automatic_approval, automatic_refusal,
            coalesce((SELECT x.agent_name FROM executors x

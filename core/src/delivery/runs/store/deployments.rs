@@ -38,6 +38,20 @@ pub(crate) async fn has_failed_after_apply(
     Ok(query.query_opt(FAILED_AFTER_APPLY, &[&workspace]).await?.is_some())
 }
 
+const LATER_COMMIT: &str = "
+    SELECT d.commit_sha FROM deployment_of($1) d JOIN runs r ON r.id = $2
+    WHERE d.command = 'apply' AND d.branch = r.branch AND d.commit_sha <> r.commit_sha
+      AND coalesce(d.commit_seen_at, d.started_at) > coalesce(r.commit_seen_at, r.started_at)";
+
+/// The workspace's deployed commit, if it became the head of the run's branch after the run's commit.
+pub(crate) async fn find_later_commit(
+    query: &impl Query,
+    workspace: WorkspaceId,
+    run: RunId,
+) -> Result<Option<String>, DbError> {
+    Ok(query.query_opt(LATER_COMMIT, &[&workspace, &run]).await?.map(|row| row.get(0)))
+}
+
 const IS_UPLOAD_APPLIED: &str = "SELECT 1 FROM runs r WHERE upload_id = $1 AND has_applied(r) LIMIT 1";
 
 pub(crate) async fn is_upload_applied(query: &impl Query, upload: SourceUploadId) -> Result<bool, DbError> {

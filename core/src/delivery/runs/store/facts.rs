@@ -134,11 +134,12 @@ fn history(row: &Row) -> Result<History, DbError> {
         deviation: required(row, "deviation")?,
         upstreams: required(row, "deviating_upstreams")?,
         rejection: row.get("rejection"),
+        outside_change: required(row, "outside_change")?,
     })
 }
 
 /// Refuses a column of another format, which must not be mistaken for an absent objection.
-fn required<T: DeserializeOwned>(row: &Row, column: &str) -> Result<T, DbError> {
+pub(super) fn required<T: DeserializeOwned>(row: &Row, column: &str) -> Result<T, DbError> {
     let value = row.get::<_, Option<Value>>(column).unwrap_or_default();
     serde_json::from_value(value).map_err(|error| DbError::Row(format!("{column}: {error}")))
 }

@@ -1,5 +1,6 @@
 //! SQL of runs and their steps.
 
+pub(super) mod approvals;
 pub(super) mod artifacts;
 pub(super) mod automatic;
 pub(super) mod comments;
@@ -15,6 +16,7 @@ pub(super) mod insertion;
 pub(super) mod logs;
 pub(super) mod notices;
 pub(super) mod ordered;
+pub(super) mod outside_changes;
 pub(super) mod plans;
 pub(super) mod progress;
 pub(super) mod remote;
@@ -100,6 +102,8 @@ macro_rules! run_columns {
              AND w.waiting AND w.id < r.id) END AS waiting_position,
          r.backend, r.pull_request_id, r.base_sha, r.head_ref, r.effect_digest, r.carry_over, r.hold_reason, r.executor_profile,
          r.upload_id, r.upload_sha256, r.remote, r.pool_id,
+         CASE WHEN r.window_opens_at IS NULL OR coalesce(r.completed_at, r.apply_begun_at) IS NOT NULL THEN NULL
+             WHEN r.window_opens_at > plumbline_now() THEN r.window_reason END AS window_reason,
          held.active_run_id, held.blocked_run_id, held.blocked_reason, held.locked_who, held.locked_reason,
          CASE WHEN r.waiting THEN (SELECT t.lock_info FROM tfstates t
              WHERE t.workspace_id = r.workspace_id AND t.lock_user_id IS NOT NULL) END AS state_lock_info,
@@ -184,6 +188,14 @@ fn waiting_at(row: &Row, position: i64) -> Waiting {
     Waiting { position, reason: rules::waiting_reason(position, hold), blocking_run_id }
 }
 
+fn window_wait(row: &Row) -> Option<Waiting> {
+    Some(Waiting {
+        position: 0,
+        reason: row.get::<_, Option<String>>("window_reason")?,
+        blocking_run_id: None,
+    })
+}
+
 fn gate_results(row: &Row) -> Result<Vec<GateResult>, DbError> {
     let mut results: Vec<GateResult> = serde_json::from_value(row.get("gate_results"))
         .map_err(|_| DbError::Row("runs.gate_results has an invalid format".into()))?;
@@ -225,7 +237,7 @@ fn stored_run(row: &Row) -> Result<StoredRun, DbError> {
         carry_over: row
             .get::<_, Option<Value>>("carry_over")
             .and_then(|result| serde_json::from_value(result).ok()),
-        waiting: waiting_position.map(|position| waiting_at(row, position)),
+        waiting: waiting_position.map(|position| waiting_at(row, position)).or_else(|| window_wait(row)),
         plan_summary: summary.and_then(|summary| serde_json::from_value::<PlanSummary>(summary).ok()),
         gates: gate_results(row)?,
         break_glass: glass(row),
@@ -403,25 +415,6 @@ pub(super) async fn end(
 ) -> Result<bool, DbError> {
     let reason = reason.map(EndReason::as_str);
     Ok(query.execute(END, &[&id, &to.as_str(), &reason, &error, &to.sources()]).await? == 1)
-}
-
-const APPROVE: &str = "
-    UPDATE runs
-    SET status = 'applying', approved_by = $2, approved_at = plumbline_now(), approval_comment = $3,
-        approved_digest = $4
-    WHERE id = $1 AND status = ANY($5)";
-
-/// Stores the decision together with the digest of what was decided.
-pub(super) async fn approve(
-    query: &impl Query,
-    id: RunId,
-    by: Option<UserId>,
-    comment: Option<&str>,
-    approved: Sha256Digest,
-) -> Result<bool, DbError> {
-    let approved: &[u8] = &approved.0;
-    let from = RunStatus::Applying.sources();
-    Ok(query.execute(APPROVE, &[&id, &by, &comment, &approved, &from]).await? == 1)
 }
 
 const REQUEST_CANCEL: &str = "

@@ -21,14 +21,6 @@ pub(super) fn parse(list: Option<Value>, warnings: Option<Value>) -> Result<Noti
     Ok(texts.map(|text| Notice::warning(code(text), text)).collect())
 }
 
-const CODES_OF_STEPS: &str = "
-    SELECT DISTINCT notice ->> 'code' FROM run_steps, jsonb_array_elements(notices -> 'notices') notice WHERE run_id = $1";
-
-/// The codes of the notices that the executor reported.
-pub(crate) async fn codes_of_steps(query: &impl Query, run: RunId) -> Result<Vec<String>, DbError> {
-    Ok(query.query(CODES_OF_STEPS, &[&run]).await?.iter().map(|row| row.get(0)).collect())
-}
-
 const REPLACE: &str = "
     UPDATE runs SET notices = $3::jsonb || (
         SELECT coalesce(jsonb_agg(list ORDER BY number), '[]') FROM jsonb_array_elements(notices) WITH ORDINALITY AS added (list, number)

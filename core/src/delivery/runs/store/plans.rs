@@ -6,6 +6,7 @@ use serde_json::json;
 
 use super::StoredRun;
 use crate::delivery::runs::RunStatus;
+use crate::delivery::runs::decision::outside_changes::OutsideChange;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::effects::Effects;
 use crate::formats::ids::RunId;
@@ -18,12 +19,14 @@ pub(crate) struct Assessed<'a> {
     pub(crate) has_changes: bool,
     pub(crate) risk: Option<RiskClass>,
     pub(crate) effects: Option<&'a Effects>,
+    pub(crate) outside_change: Option<OutsideChange>,
 }
 
 const KEEP: &str = "
     UPDATE runs
     SET plan_sha256 = $2, plan_json_sha256 = $3, lock_file_sha256 = $4, plan_summary = $5, has_changes = $6, risk = $7,
-        working_directory_sha256 = $8, effects = $9, effect_digest = $10, effect_parts = $11, planned_at = plumbline_now()
+        working_directory_sha256 = $8, effects = $9, effect_digest = $10, effect_parts = $11, outside_change = $12,
+        planned_at = plumbline_now()
     WHERE id = $1";
 
 pub(crate) async fn keep(
@@ -33,7 +36,7 @@ pub(crate) async fn keep(
     plan: &Assessed<'_>,
 ) -> Result<(), DbError> {
     let bytes = |digest: Sha256Digest| digest.0.to_vec();
-    let params: [&dyn Param; 11] = [
+    let params: [&dyn Param; 12] = [
         &id,
         &bytes(done.plan_sha256),
         &bytes(done.plan_json_sha256),
@@ -45,6 +48,7 @@ pub(crate) async fn keep(
         &plan.effects.map(|effects| json!(effects)),
         &done.effect.as_ref().map(|effect| bytes(effect.digest)),
         &done.effect.as_ref().map(|effect| json!(effect.parts)),
+        &plan.outside_change.as_ref().map(|change| json!(change)),
     ];
     query.execute(KEEP, &params).await.map(drop)
 }

@@ -8,7 +8,8 @@ use crate::platform::db::{DbError, Query};
 
 const EXPIRED: &str = "
     SELECT id, workspace_id FROM runs
-    WHERE (status = 'awaiting_approval' OR (status = 'planned' AND completed_at IS NULL))
+    WHERE (status = 'awaiting_approval' OR (status = 'planned' AND completed_at IS NULL)
+           OR (status = 'applying' AND apply_begun_at IS NULL))
       AND plan_expires_at <= (SELECT plumbline_now())
     ORDER BY plan_expires_at LIMIT $1";
 

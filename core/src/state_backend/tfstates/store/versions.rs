@@ -91,6 +91,8 @@ macro_rules! select {
         concat!(
             "SELECT v.*, v.id = t.head_version_id AS is_current, s.region AS store_region, s.bucket AS store_bucket,
                     s.storage_account AS store_account, s.prefix AS store_prefix,
+                    -- A plan stores the copy of a kept state that it found, but did not write it.
+                    nullif(v.run_id, (SELECT r.id FROM runs r WHERE r.id = v.run_id AND r.base_state_version_id = v.id)) AS written_by,
                     ARRAY(SELECT r.name FROM redacted_outputs r
                           WHERE r.workspace_id = v.workspace_id AND v.sha256 <> ALL (r.plain_in)) AS redacted_outputs
              FROM state_versions v JOIN tfstates t ON t.workspace_id = v.workspace_id
@@ -243,7 +245,7 @@ fn read(row: &Row) -> Result<VersionRow, DbError> {
             size_bytes: row.get("size_bytes"),
             terraform_version: row.get("terraform_version"),
             opaque: row.get("opaque"),
-            run_id: row.get("run_id"),
+            run_id: row.get("written_by"),
             created_by: row.get("created_by"),
             resource_count: row.get("resource_count"),
             emptied: row.get("emptied"),

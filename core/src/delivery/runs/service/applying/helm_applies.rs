@@ -41,12 +41,12 @@ pub(super) fn without_objects(mut summary: Value) -> Value {
 }
 
 fn revision(summary: &Value, release: &ReleaseName) -> Option<Value> {
-    let Revision { revision, chart, .. } = Revision::deserialize(&summary["revision"]).ok()?;
+    let Revision { revision, chart, updated, .. } = Revision::deserialize(&summary["revision"]).ok()?;
     let names = summary["objects"].as_array()?.iter().filter_map(Value::as_str);
     let objects: Vec<String> = names.take(OBJECTS_MAX).map(one_line).collect();
     Some(json!({
         "release": release, "chart": one_line(&chart), "revision": revision, "objects": objects,
-        "object_count": summary["object_count"].as_u64()?,
+        "updated": updated, "object_count": summary["object_count"].as_u64()?,
     }))
 }
 

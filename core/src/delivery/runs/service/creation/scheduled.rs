@@ -5,7 +5,10 @@ use serde_json::json;
 use super::{Asker, Origin, create_in};
 use crate::Deps;
 use crate::delivery::runs::origin::{Source, author};
-use crate::delivery::runs::{NewRun, RunError, RunOptions, store};
+use crate::delivery::runs::service::decision::windows;
+use crate::delivery::runs::service::ending::cancellation;
+use crate::delivery::runs::store::{self, StoredRun};
+use crate::delivery::runs::{EndReason, NewRun, RunError, RunOptions, RunStatus};
 use crate::formats::ids::{BusinessUnitId, RunId, ScheduleId};
 use crate::formats::protocol::RunCommand;
 use crate::platform::access::Actor;
@@ -32,14 +35,26 @@ pub async fn trigger(
     workspace: &Workspace,
     scheduled: &Scheduled<'_>,
 ) -> Result<(), RunError> {
+    start(tx, deps, workspace, scheduled, false).await
+}
+
+/// [`trigger`] for a schedule that may approve its own runs.
+pub(crate) async fn start(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    workspace: &Workspace,
+    scheduled: &Scheduled<'_>,
+    approves: bool,
+) -> Result<(), RunError> {
+    let skips_empty = approves || scheduled.command == RunCommand::Apply;
     let new = NewRun {
         workspace_id: workspace.id,
         command: scheduled.command,
         branch: None,
         message: Some(format!("schedule {}", scheduled.name)),
         variables: Vec::new(),
-        auto_approve_if_no_changes: false,
-        auto_approve_skip_apply: false,
+        auto_approve_if_no_changes: skips_empty,
+        auto_approve_skip_apply: skips_empty,
         allow_destroy: scheduled.command == RunCommand::Destroy,
         break_glass: None,
         options: RunOptions::default(),
@@ -52,8 +67,22 @@ pub async fn trigger(
         authors: authors(tx, scheduled.schedule_id).await?,
     };
     let origin = Origin::new(Source::Schedule);
+    let replaced = if approves { lock_replaced(tx, workspace).await? } else { None };
     create_in(tx, deps, workspace, asker, &new, &origin).await?;
-    Ok(())
+    let Some(replaced) = replaced else { return Ok(()) };
+    let why = format!("replaced by run {} of schedule {}", scheduled.run_id, scheduled.name);
+    cancellation::cancel_in(tx, deps, &replaced, Actor::System, EndReason::Superseded, Some(&why)).await
+}
+
+/// A plan of the tracked branch that awaits approval, such as that of a push while the workspace was destroyed. It would keep
+/// the schedule's run waiting. Under an approval rule it stays, because the schedule could not approve its own run either.
+async fn lock_replaced(tx: &Tx<'_>, workspace: &Workspace) -> Result<Option<StoredRun>, DbError> {
+    let Some(active) = workspace.active_run_id else { return Ok(None) };
+    let is_waiting = |StoredRun { run, .. }: &StoredRun| {
+        run.status == RunStatus::AwaitingApproval && matches!(run.source(), Source::Push | Source::Dependency)
+    };
+    let Some(run) = store::lock(tx, None, active).await?.filter(is_waiting) else { return Ok(None) };
+    Ok(windows::rules_of(tx, &run.run, workspace).await?.0.is_empty().then_some(run))
 }
 
 /// Starts a background drift check as Plumbline itself. The caller has locked the workspace, whose unit is in use.

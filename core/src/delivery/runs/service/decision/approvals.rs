@@ -233,7 +233,12 @@ pub(crate) async fn tally_of(
     reader: Option<UserId>,
 ) -> Result<Tally, DbError> {
     let Some(digest) = run.approval_digest else { return Ok(Tally::default()) };
-    approval_rules::service::tally(query, &approved(run, workspace, digest), is_pending, reader).await
+    let approved = approved(run, workspace, digest);
+    if is_pending {
+        return approval_rules::service::tally(query, &approved, reader).await;
+    }
+    approval_rules::service::past_tally(query, &approved, store::approvals::find_rules(query, run.id).await?)
+        .await
 }
 
 /// Refuses the plan; the run is over.

@@ -1,4 +1,7 @@
-//! Approval without a user: of an empty plan, by a rule, or for the catalog.
+//! Approval without a user: of an empty plan, by a rule or a schedule, or for the catalog.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
 
 use super::facts::{self, Moment};
 use super::start_apply;
@@ -14,6 +17,7 @@ use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{Run, RunError, RunStatus};
 use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
 use crate::formats::notices::Notice;
+use crate::formats::protocol::RunCommand;
 use crate::platform::access::Scope;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::selectors;
@@ -21,6 +25,8 @@ use crate::targets::workspaces::{self, Workspace};
 
 /// The most reasons that a refusal keeps.
 const REASONS_MAX: usize = 20;
+/// How late a schedule may approve and begin its run. An evening's destroy must not happen on the next working day.
+const SCHEDULE_DELAY_MAX: Duration = Duration::from_secs(6 * 60 * 60);
 
 /// A permit for a plan that is empty, if its run asked to continue then. If a user must decide, a notice says why.
 pub(crate) async fn if_empty(
@@ -104,7 +110,21 @@ pub(crate) async fn ask_rules(
     let subject =
         selectors::store::subject(tx, workspace.id).await?.ok_or(RunError::NotFound("workspace"))?;
     let rules = auto_apply::service::concerning(tx, workspace.business_unit_id, &subject).await?;
-    let approvers = Vec::from_iter(rules.iter().map(|rule| (&rule.name, Approver::Rule(rule))));
+    let mut approvers = Vec::from_iter(rules.iter().map(|rule| (&rule.name, Approver::Rule(rule))));
+    if run.run.source() == Source::Schedule
+        && let Some(name) = store::approvals::limit_to_schedule(tx, id, SCHEDULE_DELAY_MAX).await?
+    {
+        let run = store::lock(tx, None, id).await?.ok_or(RunError::NotFound("run"))?;
+        let mut dependents = Vec::new();
+        if run.run.command == RunCommand::Destroy {
+            let deployed = store::deployments::deployed_dependents(tx, workspace.id).await?;
+            dependents.extend(deployed.into_iter().map(|(_, name, _)| name));
+            // No rule approves a destroy, so its reasons would only hide the schedule's.
+            approvers.clear();
+        }
+        approvers.insert(0, (&name, Approver::Schedule { name: &name, dependents: &dependents }));
+        return Ok(first_of(tx, deps, &run, workspace, &approvers).await?.is_none());
+    }
     Ok(!approvers.is_empty() && first_of(tx, deps, run, workspace, &approvers).await?.is_none())
 }
 
@@ -118,16 +138,25 @@ async fn first_of(
     rules: &[(&String, Approver<'_>)],
 ) -> Result<Option<AutomaticRefusal>, RunError> {
     let facts = facts::load(tx, deps, run, workspace, Moment::Now).await?;
-    let decided = rules.iter().map(|(name, approver)| (name, decide(&facts, *approver)));
+    let decided = rules.iter().map(|rule| (rule, decide(&facts, rule.1)));
     let best = decided.min_by_key(|(_, decision)| decision.as_ref().err().map(Vec::len));
     match best.ok_or(RunError::NotFound("rule"))? {
         (_, Ok(permit)) => start_apply(tx, deps, run, permit).await.map(|()| None),
-        (name, Err(objections)) => {
-            let refusal = AutomaticRefusal { rule: (*name).clone(), reasons: explain(&objections).1 };
+        ((name, approver), Err(objections)) => {
+            let refusal = AutomaticRefusal {
+                rule: (*name).clone(),
+                reasons: explain(&objections).1,
+                codes: codes(&objections),
+                is_schedule: matches!(approver, Approver::Schedule { .. }),
+            };
             store::automatic::set(tx, run.run.id, Err(&refusal)).await?;
             Ok(Some(refusal))
         }
     }
+}
+
+fn codes(objections: &[Objection]) -> Vec<String> {
+    BTreeSet::from_iter(objections.iter().map(Objection::code)).into_iter().map(str::to_owned).collect()
 }
 
 /// The known objections or, without any, the missing facts.
@@ -170,7 +199,8 @@ pub(crate) async fn dry_run(
         let moment =
             if status == RunStatus::AwaitingApproval { Moment::Now } else { Moment::Past { was_locked } };
         let facts = facts::load(query, deps, &stored, &workspace, moment).await.map_err(RunError::into_db)?;
-        let (outcome, reasons) = explain(&decide(&facts, Approver::Rule(rule)).err().unwrap_or_default());
+        let objections = decide(&facts, Approver::Rule(rule)).err().unwrap_or_default();
+        let (outcome, reasons) = explain(&objections);
         let workspace_name = workspace.name;
         verdicts.push(AutoApplyVerdict {
             run_id: id,
@@ -181,6 +211,7 @@ pub(crate) async fn dry_run(
             risk,
             outcome,
             reasons,
+            codes: codes(&objections),
         });
     }
     Ok(verdicts)

@@ -1,6 +1,6 @@
 //! The decision is made again when an executor is about to change something.
 
-use super::{end_reason, facts, refusal};
+use super::{end_reason, facts, refusal, windows};
 use crate::Deps;
 use crate::delivery::runs::RunError;
 use crate::delivery::runs::decision::{Approver, Objection, decide};
@@ -14,7 +14,7 @@ use crate::platform::db::Tx;
 use crate::platform::tasks::{self, FinishedOutcome};
 
 /// The executor asks to start changing things. A plan that was not approved so, or that could not be approved now, ends
-/// the run here.
+/// the run here. A closed time window only postpones it.
 #[plumbline_macros::boxed]
 pub async fn begin_apply(deps: &Deps, caller: &ExecutorCaller, begun: &ApplyBegun) -> Result<(), RunError> {
     let mut conn = deps.db.conn().await?;
@@ -28,7 +28,14 @@ pub async fn begin_apply(deps: &Deps, caller: &ExecutorCaller, begun: &ApplyBegu
     let is_same_plan = run.approved_digest == Some(facts.digest) && run.is_planned(begun);
     let checked = match decide(&facts, Approver::Stored { is_same_plan }) {
         Ok(_) => external::check_before_apply(&tx, &run).await,
+        Err(found) if found.iter().all(|one| matches!(one, Objection::Window(_) | Objection::Expired)) => {
+            tasks::service::lock_held(&tx, caller.lease).await?;
+            windows::turn_away(&tx, deps, caller.run_id, caller.lease, true).await?;
+            tx.commit().await?;
+            return Err(if run.plan_expired { RunError::PlanExpired } else { RunError::LeaseLost });
+        }
         Err(mut found) => {
+            found.retain(|one| !matches!(one, Objection::Window(_)));
             // A lock is the least of the causes: the plan could be applied after it.
             let first = found.iter().position(|one| !matches!(one, Objection::Locked(_))).unwrap_or(0);
             Err(refusal(&facts, found.swap_remove(first)))

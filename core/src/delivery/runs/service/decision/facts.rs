@@ -2,9 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use super::{gate_settings, saved_plans};
+use super::{gate_settings, saved_plans, windows};
 use crate::Deps;
-use crate::delivery::approval_rules;
 use crate::delivery::runs::decision::{
     Facts, Objection, Plan, Readiness, Request, Revision, Tooling, of_readiness,
 };
@@ -15,7 +14,6 @@ use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{Run, RunError};
 use crate::formats::effects::{self, ApplyCommand};
 use crate::formats::notices::{Notice, Notices, TERRAGRUNT_HOOK};
-use crate::formats::plans::RiskClass;
 use crate::formats::protocol::{RunCommand, RunPhase};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::grants::{self, Operation};
@@ -122,14 +120,15 @@ async fn collect(
     };
     let mut plan = plan(run, workspace, &mut seen, &notices);
     plan.caveats.extend(hides_codes.then(|| "too_many_notices".to_owned()));
-    let risk = run.risk.unwrap_or(RiskClass::StatefulDestroy);
+    let (rules, closed_window) = windows::rules_of(query, run, workspace).await?;
     let facts = Facts {
         digest,
         request,
         plan,
         history: seen.history,
         readiness,
-        approval_rules: approval_rules::service::matching(query, workspace, risk).await?,
+        approval_rules: rules.into_iter().map(|rule| rule.name).collect(),
+        closed_window: closed_window.filter(|_| moment == Moment::Now),
         is_environment_guessed: seen.is_environment_guessed,
     };
     Ok((facts, (changed != recorded).then_some(changed)))

@@ -9,25 +9,29 @@ pub(crate) mod facts;
 pub(crate) mod gate_settings;
 pub mod locks;
 mod saved_plans;
+pub(crate) mod windows;
 
 use serde_json::json;
 
 use crate::Deps;
+use crate::delivery::approval_rules::windows::ClosedWindow;
 use crate::delivery::auto_apply::{AutomaticApproval, AutomaticKind};
 use crate::delivery::notifications::{self, News};
 use crate::delivery::runs::decision::{Approver, Facts, Objection, Permit};
 use crate::delivery::runs::service::ending::{self, Ending};
 use crate::delivery::runs::service::records::{self, followers};
+use crate::delivery::runs::store::approvals::Given;
 use crate::delivery::runs::store::{self, StoredRun};
-use crate::delivery::runs::{EndReason, RunError, RunStatus};
+use crate::delivery::runs::{EndReason, Run, RunError, RunStatus};
 use crate::delivery::source_uploads::service::MODE_FIELD;
-use crate::formats::ids::RunId;
+use crate::formats::ids::{RunId, UserId};
 use crate::formats::protocol::StepStatus;
-use crate::platform::access::Actor;
+use crate::platform::access::{Actor, Scope};
 use crate::platform::audit::{self, Action};
 use crate::platform::db::Tx;
 use crate::platform::tasks::urgency::Work;
-use crate::platform::tasks::{self, TaskKind};
+use crate::platform::tasks::{self, NewTask, TaskKind};
+use crate::targets::workspaces;
 
 /// The only place that approves a run and queues its apply. Ends with the audit entry, which locks the chain.
 #[plumbline_macros::boxed]
@@ -54,6 +58,10 @@ pub(crate) async fn start_apply(
             rule = by_rule(AutomaticKind::DriftRepair, names);
             (Action::RunAutoApprove, None)
         }
+        Approver::Schedule { name, .. } => {
+            rule = by_rule(AutomaticKind::Schedule, name);
+            (Action::RunAutoApprove, None)
+        }
         Approver::CarryOver { plan, .. } => {
             (Action::RunCarryOver, Some(format!("approved in the equivalent plan of run {plan}")))
         }
@@ -73,7 +81,7 @@ pub(crate) async fn start_apply(
     if rule.is_some() || is_empty {
         notifications::service::announce(tx, deps.ids, run, News::AutoApproved).await?;
     }
-    if !store::approve(tx, run.id, actor.user_id(), comment.as_deref(), digest).await? {
+    if !store_approval(tx, deps, run, &permit, actor.user_id(), comment.as_deref()).await? {
         return Err(illegal());
     }
     store::steps::set_approval_step(tx, run.id, StepStatus::Succeeded).await?;
@@ -86,7 +94,8 @@ pub(crate) async fn start_apply(
         let trace = ballot.map_or(stored.traceparent.as_ref(), |user| user.traceparent).cloned();
         let work = if ballot.is_some() { Work::ApprovedApply } else { Work::AutomaticApply };
         let task = records::task(TaskKind::RunApply, run.business_unit_id, run.id, work.priority(), trace);
-        tasks::service::enqueue(tx, deps.ids, &task).await?;
+        let delay = permit.hold().map(ClosedWindow::delay).unwrap_or_default();
+        tasks::service::enqueue(tx, deps.ids, &NewTask { delay, ..task }).await?;
     }
     followers::progressed(tx, deps.ids, stored).await?;
     if let Some(reason) = ballot.and_then(|user| user.break_glass) {
@@ -95,6 +104,32 @@ pub(crate) async fn start_apply(
     let details = json!({"digest": digest, "comment": comment, "summary": run.plan_summary});
     audit::service::record(tx, &records::entry(run, actor, action, details)).await?;
     if is_skipped { skip_apply(tx, deps, run.id).await } else { Ok(()) }
+}
+
+/// Stores the approval with the rules that it met, and the time in which its apply must begin.
+async fn store_approval(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    run: &Run,
+    permit: &Permit<'_>,
+    by: Option<UserId>,
+    comment: Option<&str>,
+) -> Result<bool, RunError> {
+    let mut rules = Vec::new();
+    // Approval rules do not apply to an empty plan that approves itself.
+    if permit.has_approval_rules() && !matches!(permit.approver(), Approver::NoChanges) {
+        let workspace = workspaces::service::find(tx, Scope::All, run.workspace_id).await?;
+        let workspace = workspace.ok_or(RunError::NotFound("workspace"))?;
+        rules = Box::pin(approvals::tally_of(tx, run, &workspace, true, None)).await?.rules;
+    }
+    let mut lifetime = deps.limits.plan_age;
+    if let Some(closed) = permit.hold() {
+        lifetime += closed.delay();
+        store::approvals::set_hold(tx, run.id, Some(closed)).await?;
+    }
+    let lifetime = Some(lifetime).filter(|_| !matches!(permit.approver(), Approver::Schedule { .. }));
+    let given = Given { by, comment, digest: permit.digest(), rules: &rules, lifetime };
+    Ok(store::approvals::approve(tx, run.id, &given).await?)
 }
 
 /// The run passes through `applying` within one transaction, so nobody sees it there.

@@ -7,13 +7,14 @@ use crate::Deps;
 use crate::delivery::runs::service::ending;
 use crate::delivery::runs::service::records::logs;
 pub(crate) use crate::delivery::runs::store::secrets::count_copies;
-use crate::delivery::runs::store::{self, waiting};
-use crate::delivery::runs::{EndReason, RunError, RunStatus, remote};
+use crate::delivery::runs::store::{self, StoredRun, waiting};
+use crate::delivery::runs::{EndReason, RunError, RunStatus};
 use crate::formats::ids::{RunId, WorkspaceId};
 use crate::platform::access::{Actor, Scope};
 use crate::platform::audit::Action;
 use crate::platform::config;
-use crate::platform::sweep_failures;
+use crate::platform::db::Tx;
+use crate::platform::{sweep_failures, tasks};
 use crate::targets::workspaces;
 
 const BATCH: i64 = 200;
@@ -45,7 +46,7 @@ async fn start_next(deps: &Deps, workspace: WorkspaceId) -> Result<bool, RunErro
     Ok(is_started)
 }
 
-/// Cancels runs whose plan nobody approved in time.
+/// Ends runs whose plan nobody approved in time, or whose apply could not begin in time.
 pub async fn expire_plans(deps: &Deps) -> Result<usize, RunError> {
     let due = store::sweeps::expired_plans(&deps.db.conn().await?, sweep_failures::limit(BATCH)).await?;
     let mut expired = 0;
@@ -61,20 +62,25 @@ async fn expire_plan(deps: &Deps, id: RunId, workspace: WorkspaceId) -> Result<b
     let tx = conn.begin().await?;
     workspaces::service::lock(&tx, Scope::All, workspace).await?;
     let run = store::lock(&tx, None, id).await?;
-    // Approved or rejected meanwhile: then it is not ours any more.
-    let Some(run) = run.filter(|run| remote::is_confirmable(&run.run) && run.plan_expired) else {
-        return Ok(false);
-    };
-    let ending = Ending {
-        to: RunStatus::Cancelled,
-        reason: Some(EndReason::Expired),
-        error: Some("the plan expired before it was approved"),
-        actor: Actor::System,
-        action: Action::RunExpire,
-    };
-    ending::end(&tx, deps.ids, &run, &ending).await?;
+    // It may have been approved, begun or ended meanwhile.
+    let is_expired =
+        |run: &StoredRun| run.plan_expired && run.run.completed_at.is_none() && run.apply_begun_at.is_none();
+    let Some(run) = run.filter(is_expired) else { return Ok(false) };
+    expire(&tx, deps, &run).await?;
     tx.commit().await?;
     Ok(true)
+}
+
+/// Ends a run whose plan or approval has expired. The caller has locked the workspace and the run.
+pub(crate) async fn expire(tx: &Tx<'_>, deps: &Deps, run: &StoredRun) -> Result<(), RunError> {
+    let (to, error) = if run.run.status == RunStatus::Applying {
+        cancellation::finish_cancelled(tx, tasks::service::cancel_subject(tx, run.run.id.0).await?).await?;
+        (RunStatus::Failed, "the approval expired before the apply could begin; start a new run")
+    } else {
+        (RunStatus::Cancelled, "the plan expired before it was approved")
+    };
+    let ending = Ending { to, action: Action::RunExpire, ..Ending::failed(EndReason::Expired, error) };
+    ending::end(tx, deps.ids, run, &ending).await
 }
 
 /// Cancels what waits, plans or awaits approval in archived units. A begun apply is finished.

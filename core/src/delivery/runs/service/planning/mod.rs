@@ -151,7 +151,9 @@ async fn advance(
         _ if !is_decided => Next::Nobody,
         (Some(permit), _) => Next::Approved(permit),
         (None, Source::Instance) => Next::Orderer,
-        (None, source) if has_rules || source == Source::DriftRepair => Next::Rules,
+        (None, source) if has_rules || matches!(source, Source::DriftRepair | Source::Schedule) => {
+            Next::Rules
+        }
         (None, _) => Next::Users,
     })
 }

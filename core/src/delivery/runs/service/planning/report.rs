@@ -1,5 +1,6 @@
 //! Checks and stores an executor's report of a plan.
 
+use crate::delivery::runs::decision::outside_changes;
 use crate::delivery::runs::service::records::artifacts;
 use crate::delivery::runs::store::plans::Assessed;
 use crate::delivery::runs::store::{self, StoredRun};
@@ -19,7 +20,7 @@ pub(super) async fn keep(
     done: &PlanDone,
     effects: Option<&Effects>,
 ) -> Result<(), RunError> {
-    let codes = store::notices::codes_of_steps(tx, run.run.id).await?;
+    let (base, last_apply, codes) = store::outside_changes::load(tx, run.run.id).await?;
     let has_notice = |code: &str| codes.iter().any(|found| found == code);
     check_plan(tx, caller, run, done, has_notice(MOCK_OUTPUTS)).await?;
     // An empty plan from mock outputs does not show that the real one will be empty.
@@ -29,7 +30,8 @@ pub(super) async fn keep(
     // What a command does is not known, so approval rules must see it. Nothing follows an empty plan-only run.
     let may_be_applied = run.run.command.mutates() || (run.run.command == RunCommand::Plan && has_changes);
     let least = if has_commands && may_be_applied { RiskClass::InPlace } else { RiskClass::NoOp };
-    let plan = Assessed { has_changes, risk: done.risk.map(|risk| risk.max(least)), effects };
+    let outside_change = outside_changes::find(base, last_apply);
+    let plan = Assessed { has_changes, risk: done.risk.map(|risk| risk.max(least)), effects, outside_change };
     Ok(store::plans::keep(tx, run.run.id, done, &plan).await?)
 }
 

@@ -51,9 +51,9 @@ pub struct RunDependent {
 /// An apply that the plan may undo, a rejected plan that it may repeat, or an unusual upstream apply that it builds on.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct RunUndoing {
-    /// `undoes_deployment`, `rejected_change` or `upstream`.
+    /// `undoes_deployment`, `outside_change`, `rejected_change` or `upstream`.
     pub code: &'static str,
-    /// ID of the earlier run.
+    /// ID of the earlier run. For `outside_change`, the apply before the change, or this run if there was none.
     pub run_id: RunId,
     /// A clause for display.
     pub message: String,
@@ -133,11 +133,22 @@ async fn of(query: &impl Query, deps: &Deps, stored: &StoredRun) -> Result<RunRe
     };
     let facts = facts::load(query, deps, stored, &workspace, moment).await?;
     let found = findings(&facts);
+    let author = match facts.history.outside_change.as_ref().and_then(|change| change.written) {
+        Some((user, _)) => store::outside_changes::find_author_name(query, user).await?,
+        None => None,
+    };
     let undoes = found.iter().filter_map(|objection| match objection {
         Objection::Undoes(Undoing::Deployment { run, .. } | Undoing::Rejection { run })
         | Objection::Upstream { run, .. } => {
             Some(RunUndoing { code: objection.code(), run_id: *run, message: objection.to_string() })
         }
+        Objection::Undoes(Undoing::OutsideChange(change)) => Some(RunUndoing {
+            code: objection.code(),
+            run_id: change.after.as_ref().map_or(run.id, |(apply, _)| *apply),
+            message: author
+                .as_ref()
+                .map_or_else(|| objection.to_string(), |name| format!("{objection} by {name}")),
+        }),
         _ => None,
     });
     let is_pending = !matches!(moment, Moment::Past { .. });
@@ -172,6 +183,7 @@ fn overruler(objection: &Objection, facts: &Facts) -> Overruler {
         stops(objection, facts, Approver::User(ballot))
     };
     match (stops_user(None), stops_user(Some(""))) {
+        (false, _) if matches!(objection, Objection::Window(_)) => Overruler::Admin,
         (false, _) => Overruler::User,
         (true, false) => Overruler::Admin,
         (true, true) => Overruler::Nobody,

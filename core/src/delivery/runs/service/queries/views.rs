@@ -34,9 +34,11 @@ pub struct ApprovalStatus {
     pub approvals: Vec<VoteView>,
     /// Approvals that were given but no longer count.
     pub uncounted: Vec<UncountedVote>,
-    /// Approval rules that apply to the plan, as they and their teams are now. If empty, one approval from any user with
-    /// permission is enough.
+    /// Approval rules that apply to the plan. For an approved run, the rules and counts at its approval. If empty, one
+    /// approval from any user with permission is enough.
     pub rules: Vec<RuleStanding>,
+    /// `false` if the run has no plan to approve and was not approved, or if a release up to 0.4.0 approved it. `rules` is then empty.
+    pub are_rules_known: bool,
     /// The fewest approvals that the rules would still require after the caller's.
     pub missing_after_caller: i16,
 }
@@ -127,6 +129,7 @@ pub async fn approval_status(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Approv
         approvals: tally.counted.into_iter().map(named).collect(),
         uncounted: uncounted.collect(),
         rules: tally.rules,
+        are_rules_known: tally.are_rules_known,
         missing_after_caller: tally.missing_after_reader,
     })
 }

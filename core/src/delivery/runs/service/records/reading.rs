@@ -53,6 +53,7 @@ pub(crate) async fn explain_waits(
                 Some(Waiting { position: wait.position, reason: wait.reason, blocking_run_id: None });
             Some(wait.code)
         }
+        None if run.status == RunStatus::Applying => run.waiting.is_some().then_some("window"),
         None => run.waiting.is_some().then_some("workspace"),
     };
     Ok(runs.iter_mut().map(explain).collect())

@@ -37,7 +37,7 @@ pub async fn token(deps: &Deps, ctx: &Ctx, id: RunId, phase: RunPhase) -> Result
     reading::record(&conn, &run, ctx, json!({ "log": phase })).await?;
     let is_current = (phase == RunPhase::Apply) == (run.status == RunStatus::Applying);
     let awaited = match phase {
-        RunPhase::Plan if run.waiting.is_some() => Awaited::Clearance,
+        RunPhase::Plan if is_current && run.waiting.is_some() => Awaited::Clearance,
         RunPhase::Apply if remote::is_confirmable(&run) => Awaited::Clearance,
         RunPhase::Plan | RunPhase::Apply if is_current => {
             let mut codes =

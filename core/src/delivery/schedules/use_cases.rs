@@ -3,8 +3,9 @@
 use chrono::{DateTime, Utc};
 use serde_json::json;
 
+use super::model::{NewSchedule, Schedule, ScheduleChange, ScheduledCommand};
 use super::store::{self, Place};
-use super::{NewSchedule, Schedule, ScheduleChange, ScheduleError, ScheduledCommand, Timing, timing};
+use super::{ScheduleError, Timing, timing};
 use crate::Deps;
 use crate::delivery::runs::service::operation_for;
 use crate::formats::ids::{BusinessUnitId, ScheduleId, UserId, WorkspaceId};
@@ -34,6 +35,9 @@ pub async fn create(
     new: &NewSchedule,
 ) -> Result<Schedule, ScheduleError> {
     require(tx, ctx, workspace, new.command).await?;
+    if new.auto_approve {
+        ctx.require(Permission::AdministerGates)?;
+    }
     let workspace = workspaces::service::lock(tx, ctx.scope, workspace).await?;
     let workspace = workspace.ok_or(ScheduleError::NotFound("workspace"))?;
     let unit = workspace.business_unit_id;
@@ -104,6 +108,13 @@ pub async fn update(
             }
             let new = change.over(&before);
             require(tx, ctx, before.workspace_id, new.command).await?;
+            // An operator can still pause, resume and rename it.
+            let is_approved = before.auto_approve
+                && (before.command, &before.cron, &before.time_zone)
+                    == (new.command, &new.cron, &new.time_zone);
+            if new.auto_approve && !is_approved {
+                ctx.require(Permission::AdministerGates)?;
+            }
             let now = store::now(tx).await?;
             let timing = timing::check(&new, now, deps.limits.schedule_gap_min)?;
             let new = NewSchedule { time_zone: timing.zone_name().into(), ..new };
@@ -189,6 +200,7 @@ async fn record(tx: &Tx<'_>, ctx: &Ctx, schedule: &Schedule, action: Action) -> 
         "cron": schedule.cron,
         "time_zone": schedule.time_zone,
         "enabled": schedule.enabled,
+        "auto_approve": schedule.auto_approve,
     });
     let unit = Some(schedule.business_unit_id);
     let entry = Entry::new(unit, ctx.actor.clone(), action, "schedule", schedule.id, details)

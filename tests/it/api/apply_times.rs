@@ -1,0 +1,180 @@
+//! Time windows and expiry between a plan's approval and its apply, and the rules that the run shows afterwards.
+
+use std::time::Duration;
+
+use http::StatusCode;
+use plumbline_core::delivery::gates::GateMode;
+use plumbline_core::orchestration::sweeps;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::limits::Limits;
+use plumbline_runtime::Function;
+use plumbline_test_support::executors::{FakeExecutor, claim_and_prepare, nonce, trade};
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::queue::fake_launcher::FakeLauncher;
+use plumbline_test_support::world::WorkspaceFixture;
+use serde_json::{Value, json};
+
+const HOUR: Duration = Duration::from_secs(3600);
+
+async fn send(world: &WorkspaceFixture, method: &str, path: &str, body: Value) -> Value {
+    let (path, any) = (format!("/api/v1/{path}"), [("if-match", "*")]);
+    let (status, _, answer) = world.plane.call_with(method, &path, world.token.as_str(), body, &any).await;
+    assert!(status.is_success(), "{method} {path}: {status} {answer}");
+    answer
+}
+
+async fn at_noon_on_monday() -> WorkspaceFixture {
+    const SECONDS: &str = "
+        SELECT extract(epoch FROM date_trunc('week', plumbline_now(), 'UTC') + '180 hours' - plumbline_now())::float8";
+    let limits = Limits {
+        bcrypt_cost: 4,
+        scan_mode: GateMode::Off,
+        access_token_age: HOUR * 720,
+        refresh_token_age: HOUR * 720,
+        ..Limits::default()
+    };
+    let world = WorkspaceFixture::on(TestPlane::start_with(limits, 4).await).await;
+    let seconds: f64 = world.plane.db().conn().await.unwrap().query_one(SECONDS, &[]).await.unwrap().get(0);
+    world.plane.advance(Duration::from_secs_f64(seconds + 1.0)).await;
+    world
+}
+
+/// Returns the rule's path.
+async fn add_window(
+    world: &WorkspaceFixture,
+    days: &[&str],
+    [from, to]: [&str; 2],
+    early_votes: bool,
+) -> String {
+    let window = json!({ "days": days, "from": from, "to": to, "zone": "UTC" });
+    let rule = json!({ "name": from, "risk_min": "tag_only", "window": window, "early_votes": early_votes });
+    format!("approval-rules/{}", send(world, "POST", "approval-rules", rule).await["id"].as_str().unwrap())
+}
+
+async fn approved(world: &WorkspaceFixture, approval: Value) -> String {
+    let run = world.planned().await;
+    send(world, "POST", &format!("approvals/{run}/approve"), approval).await;
+    run
+}
+
+async fn sweep_after(world: &WorkspaceFixture, hours: u32) {
+    world.plane.advance(HOUR * hours).await;
+    let reconciler = world.plane.as_function(Function::Reconciler);
+    for report in Box::pin(sweeps::run_all(&reconciler, &FakeLauncher::default())).await {
+        assert!(report.outcome.is_ok(), "{report:?}");
+    }
+}
+
+async fn assert_held(world: &WorkspaceFixture, run: &str, until: &str) {
+    let run = world.run(run).await;
+    assert_eq!([&run["status"], &run["waiting_code"]], ["applying", "window"], "{run}");
+    assert!(run["waiting"]["reason"].as_str().unwrap().ends_with(&format!("{until} UTC")), "{run}");
+    assert!(claim_and_prepare(&world.plane).await.is_none());
+}
+
+async fn apply(world: &WorkspaceFixture) {
+    let executor = FakeExecutor::start(&world.plane).await;
+    assert_eq!(executor.begin_apply().await.0, StatusCode::NO_CONTENT);
+    assert_eq!(executor.apply_done().await.0, StatusCode::NO_CONTENT);
+}
+
+/// An executor starts before or after the delay, and must not apply.
+async fn arrive_late(world: &WorkspaceFixture, hours: u32, has_started: bool) {
+    if has_started {
+        let executor = FakeExecutor::start(&world.plane).await;
+        world.plane.advance(HOUR * hours).await;
+        assert!(executor.begin_apply().await.0.is_client_error());
+    } else {
+        world.plane.advance(HOUR * hours).await;
+        let (_, launch) = claim_and_prepare(&world.plane).await.unwrap();
+        assert!(trade(&world.plane, &launch.ticket, &nonce(1)).await.0.is_client_error());
+    }
+}
+
+#[tokio::test]
+async fn an_apply_that_misses_its_window_waits_for_the_next() {
+    for has_started in [false, true] {
+        let world = at_noon_on_monday().await;
+        add_window(&world, &["mon", "tue"], ["09:00", "13:00"], false).await;
+        let run = approved(&world, json!({})).await;
+        arrive_late(&world, 1, has_started).await;
+        assert_held(&world, &run, "09:00").await;
+        world.plane.advance(HOUR * 20).await;
+        apply(&world).await;
+    }
+}
+
+#[tokio::test]
+async fn an_early_vote_lasts_until_its_window() {
+    let world = at_noon_on_monday().await;
+    add_window(&world, &["thu"], ["22:00", "02:00"], true).await;
+    let run = approved(&world, json!({})).await;
+    sweep_after(&world, 3 * 24 + 9).await;
+    assert_held(&world, &run, "22:00").await;
+    sweep_after(&world, 1).await;
+    apply(&world).await;
+}
+
+#[tokio::test]
+async fn a_held_apply_follows_edits_of_its_rules() {
+    let world = at_noon_on_monday().await;
+    let rule = add_window(&world, &["mon"], ["20:00", "23:00"], true).await;
+    let run = approved(&world, json!({})).await;
+    let other = add_window(&world, &["mon"], ["22:00", "02:00"], true).await;
+    sweep_after(&world, 9).await;
+    assert_held(&world, &run, "22:00").await;
+    for rule in [rule, other] {
+        assert_eq!(send(&world, "PATCH", &rule, json!({ "window": null })).await["early_votes"], false);
+    }
+    sweep_after(&world, 0).await;
+    apply(&world).await;
+}
+
+#[tokio::test]
+async fn windows_that_never_overlap_refuse_a_vote_but_not_break_glass() {
+    let world = at_noon_on_monday().await;
+    add_window(&world, &["mon"], ["09:00", "17:00"], true).await;
+    add_window(&world, &["mon"], ["22:00", "23:00"], true).await;
+    let run = world.planned().await;
+    let path = format!("approvals/{run}/approve");
+    let (status, refusal) = world.post(&path, json!({})).await;
+    assert!(status.is_client_error() && refusal.to_string().contains("does not overlap"), "{refusal}");
+    send(&world, "POST", &path, json!({ "break_glass": "outage" })).await;
+    apply(&world).await;
+    assert_eq!(world.get(&format!("runs/{run}/approvals")).await.1["rules"][0]["counted"], 0);
+}
+
+#[tokio::test]
+async fn an_approval_expires_a_day_after_it_was_given() {
+    let world = at_noon_on_monday().await;
+    for executor_has_started in [None, Some(false), Some(true)] {
+        let run = world.planned().await;
+        world.plane.advance(HOUR * 23).await;
+        send(&world, "POST", &format!("approvals/{run}/approve"), json!({})).await;
+        sweep_after(&world, 23).await;
+        assert_eq!(world.status(&run).await, "applying");
+        match executor_has_started {
+            None => sweep_after(&world, 1).await,
+            Some(has_started) => arrive_late(&world, 1, has_started).await,
+        }
+        let run = world.run(&run).await;
+        assert_eq!([&run["status"], &run["status_reason"]], ["failed", "expired"], "{run}");
+        assert_eq!(world.live_tasks("run_apply").await, 0);
+    }
+}
+
+#[tokio::test]
+async fn a_finished_run_shows_the_rules_that_it_met() {
+    let world = at_noon_on_monday().await;
+    let rule = add_window(&world, &["mon"], ["09:00", "17:00"], false).await;
+    let path = format!("runs/{}/approvals", approved(&world, json!({})).await);
+    apply(&world).await;
+    send(&world, "PATCH", &rule, json!({ "name": "two", "approvers_min": 2 })).await;
+    let met =
+        json!([{ "name": "09:00", "counted": 1, "needed": 1, "teams": [], "users": [], "obstacle": null }]);
+    assert_eq!(world.get(&path).await.1["rules"], met);
+
+    world.run_sql("UPDATE runs SET rules_at_approval = NULL").await;
+    let (_, older) = world.get(&path).await;
+    assert_eq!(json!([older["rules"], older["are_rules_known"]]), json!([[], false]));
+}
