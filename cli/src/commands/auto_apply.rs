@@ -11,7 +11,7 @@ use super::accepted_notices::{self, NoticeCommand};
 use super::lookups::AUTO_APPLY_RULES;
 use super::require_changes;
 use super::selector::{Selector, SelectorArgs};
-use crate::api::{given, routes};
+use crate::api::{Page, given, routes};
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::failure::Usage;
@@ -36,7 +36,8 @@ pub(crate) enum AutoApplyCommand {
     #[command(after_help = "Examples:
   plumb auto-apply create dev --environment dev --max-risk additive --dry-run
   plumb auto-apply create web --workspace 'web-*' --max-risk in_place --max-changes 10 --max-cost-increase 50
-  plumb auto-apply create deploys --tag kind=service --max-risk in_place --allow aws_ecs_service:task_definition")]
+  plumb auto-apply create deploys --tag kind=service --max-risk replace \\
+    --only aws_ecs_task_definition --only aws_ecs_service:task_definition")]
     Create {
         /// Name of the rule.
         name: String,
@@ -85,8 +86,15 @@ pub(crate) struct Settings {
     #[arg(long, value_name = "CODE")]
     currency: Option<String>,
     /// Limit the rule to this resource type, or to updates of one of its attributes; * in the type matches any characters.
-    /// Commands, cautions and unknown providers need an entry that names them. Repeat it for more, or pass `none` to remove
-    /// all entries (the default). An update replaces the whole list.
+    /// Repeat it for more. An update replaces the whole list, and `none` empties it (the default).
+    #[arg(long, value_name = "TYPE[:ATTRIBUTE]")]
+    only: Vec<String>,
+    /// Approve this exact command or caution, or these types of an unknown provider, which otherwise need a user.
+    /// Repeat it for more. An update replaces the whole list, and `none` empties it (the default).
+    #[arg(long, value_name = "TYPE[:ATTRIBUTE]")]
+    waive: Vec<String>,
+    /// Both limit the rule and waive a command or caution; prefer --only and --waive.
+    /// Repeat it for more. An update replaces the whole list, and `none` empties it (the default).
     #[arg(long, value_name = "TYPE[:ATTRIBUTE]")]
     allow: Vec<String>,
     /// Show which of the last 100 runs the rule would have applied, and save nothing.
@@ -102,24 +110,31 @@ impl Settings {
         max_risk: Option<String>,
         selector: Option<Value>,
     ) -> anyhow::Result<Map<String, Value>> {
-        let allow: Option<&[String]> = match self.allow.as_slice() {
-            [] => None,
-            [only] if only == "none" => Some(&[]),
-            entries if entries.iter().any(|entry| entry == "none") => {
-                return Err(Usage::error("--allow none cannot be combined with other entries"));
-            }
-            entries => Some(entries),
-        };
         let currency = self.currency.as_deref().map(str::to_ascii_uppercase);
-        let mut fields = given(
-            json!({ "name": name, "max_risk": max_risk, "selector": selector, "currency": currency, "allow": allow }),
-        );
+        let mut fields = given(json!({
+            "name": name, "max_risk": max_risk, "selector": selector, "currency": currency,
+            "limits": entries("--only", &self.only)?,
+            "waivers": entries("--waive", &self.waive)?,
+            "allow": entries("--allow", &self.allow)?,
+        }));
         for (field, limit) in
             [("max_changes", &self.max_changes), ("max_cost_increase", &self.max_cost_increase)]
         {
             fields.extend(limit.clone().map(|limit| (field.to_owned(), limit)));
         }
         Ok(fields)
+    }
+}
+
+/// `None` if the option was not passed.
+fn entries<'a>(option: &str, values: &'a [String]) -> anyhow::Result<Option<&'a [String]>> {
+    match values {
+        [] => Ok(None),
+        [only] if only == "none" => Ok(Some(&[])),
+        _ if values.iter().any(|entry| entry == "none") => {
+            Err(Usage::error(format!("{option} none cannot be combined with other entries")))
+        }
+        _ => Ok(Some(values)),
     }
 }
 
@@ -146,21 +161,34 @@ struct Rule {
     max_changes: Option<i32>,
     max_cost_increase: Option<i32>,
     currency: String,
-    /// Older servers neither send nor accept it.
+    // Older servers neither send nor accept these lists.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     allow: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    limits: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    waivers: Vec<String>,
+    #[serde(default, skip_serializing)]
+    warnings: Vec<String>,
 }
 
 impl Rule {
     /// The limits on changes and cost.
-    fn limits(&self) -> [String; 2] {
+    fn maximums(&self) -> [String; 2] {
         let cost = self.max_cost_increase.map(|amount| format!("{amount} {}/month", self.currency));
         [self.max_changes.map(|count| count.to_string()), cost]
             .map(|limit| limit.unwrap_or_else(|| "none".into()))
     }
 
-    fn allowed(&self) -> Option<String> {
-        (!self.allow.is_empty()).then(|| self.allow.join(", "))
+    fn lists(&self) -> [Option<String>; 3] {
+        [&self.allow, &self.limits, &self.waivers].map(|list| (!list.is_empty()).then(|| list.join(", ")))
+    }
+
+    fn warn(&self, screen: &Screen) {
+        super::runs::warn(
+            screen,
+            self.warnings.iter().map(|text| format!("auto-apply rule {}: {text}.", self.name)),
+        );
     }
 }
 
@@ -184,13 +212,25 @@ pub(crate) async fn run(app: &App, command: AutoApplyCommand) -> anyhow::Result<
     match command {
         AutoApplyCommand::List { page } => {
             let rules = app.client.call(routes::LIST_AUTO_APPLY_RULES, []).page(&page).send().await?;
-            let table =
-                Table::new(&["NAME", "WORKSPACES", "MAX RISK", "MAX CHANGES", "MAX COST INCREASE", "ALLOW"]);
-            app.table(&rules, table, "No auto-apply rules.", |rule: Rule| {
-                let [changes, cost] = rule.limits();
-                let allowed = rule.allowed().unwrap_or_else(|| "-".into());
-                [rule.name, rule.selector.to_string(), rule.max_risk, changes, cost, allowed]
-            })
+            let table = Table::new(&[
+                "NAME",
+                "WORKSPACES",
+                "MAX RISK",
+                "MAX CHANGES",
+                "MAX COST INCREASE",
+                "ALLOW",
+                "ONLY",
+                "WAIVE",
+            ]);
+            let outcome = app.table(&rules, table, "No auto-apply rules.", |rule: Rule| {
+                let [changes, cost] = rule.maximums();
+                let [allow, only, waive] = rule.lists().map(|list| list.unwrap_or_else(|| "-".into()));
+                [rule.name, rule.selector.to_string(), rule.max_risk, changes, cost, allow, only, waive]
+            })?;
+            for rule in rules.read::<Page<Rule>>()?.items {
+                rule.warn(&app.screen);
+            }
+            Ok(outcome)
         }
         AutoApplyCommand::Show { rule } => {
             let id = AUTO_APPLY_RULES.id(app, &rule).await?;
@@ -227,7 +267,8 @@ pub(crate) async fn run(app: &App, command: AutoApplyCommand) -> anyhow::Result<
 }
 
 fn print_rule(screen: &Screen, rule: Rule) -> anyhow::Result<()> {
-    let ([changes, cost], allowed) = (rule.limits(), rule.allowed());
+    let ([changes, cost], [allow, only, waive]) = (rule.maximums(), rule.lists());
+    rule.warn(screen);
     screen.print(&facts(&[
         ("rule", Some(rule.name)),
         ("id", Some(rule.id)),
@@ -235,7 +276,9 @@ fn print_rule(screen: &Screen, rule: Rule) -> anyhow::Result<()> {
         ("max risk", Some(rule.max_risk)),
         ("max changes", Some(changes)),
         ("max cost increase", Some(cost)),
-        ("allow", allowed),
+        ("allow", allow),
+        ("only", only),
+        ("waive", waive),
     ]))
 }
 

@@ -5,6 +5,7 @@ mod approval_rules;
 mod approvals;
 mod audit;
 mod audit_files;
+mod auto_apply;
 mod catalog;
 mod cloud_accounts;
 mod config;

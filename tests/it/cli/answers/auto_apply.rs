@@ -37,7 +37,7 @@ pub(super) fn rows() -> Vec<Row> {
             "auto-apply list",
             "GET /auto-apply-rules",
             Get("GET /auto-apply-rules"),
-            "NAME WORKSPACES MAX RISK MAX CHANGES MAX COST INCREASE ALLOW\ndev environment dev additive 5 none -",
+            "NAME WORKSPACES MAX RISK MAX CHANGES MAX COST INCREASE ALLOW ONLY WAIVE\ndev environment dev additive 5 none - - -",
         ),
         ("auto-apply show dev", "GET /auto-apply-rules/L", Get("GET /auto-apply-rules/L"), RULE),
         (
@@ -73,6 +73,12 @@ pub(super) fn rows() -> Vec<Row> {
         (
             "auto-apply update dev --allow none",
             r#"PATCH /auto-apply-rules/L {"allow":[]}"#,
+            Get("PATCH /auto-apply-rules/L"),
+            RULE,
+        ),
+        (
+            "auto-apply update dev --only aws_sqs_* --waive none",
+            r#"PATCH /auto-apply-rules/L {"limits":["aws_sqs_*"],"waivers":[]}"#,
             Get("PATCH /auto-apply-rules/L"),
             RULE,
         ),
