@@ -27,7 +27,8 @@ pub enum ScheduleCommand {
     /// Schedule recurring runs for a workspace.
     #[command(after_help = "Examples:
   plumb schedule create web-prod nightly --run drift --cron '0 3 * * *' --zone Europe/Vienna
-  plumb schedule create demo teardown --run destroy --cron '0 19 * * fri'")]
+  plumb schedule create demo teardown --run destroy --cron '0 19 * * mon-fri' --auto-approve
+  plumb schedule create demo rebuild --run apply --cron '0 7 * * mon-fri' --auto-approve")]
     Create(CreateArgs),
     /// Update a schedule. Omitted options keep their values.
     #[command(name = "update", visible_alias = "edit")]
@@ -49,7 +50,7 @@ pub enum ScheduleCommand {
     },
 }
 
-/// What may begin by itself.
+/// The types of scheduled runs up to release 0.4.0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ValueEnum)]
 #[serde(rename_all = "snake_case")]
 pub enum Scheduled {
@@ -58,6 +59,20 @@ pub enum Scheduled {
     /// Check for changes made outside Terraform.
     Drift,
     /// Plan the destruction of all resources. Applying it requires approval.
+    Destroy,
+}
+
+/// Replaces [`Scheduled`], which is released and so cannot grow.
+#[derive(Clone, Copy, Debug, Serialize, ValueEnum)]
+#[serde(rename_all = "snake_case")]
+enum RunType {
+    /// Preview changes with a plan-only run.
+    Plan,
+    /// Check for changes made outside Terraform.
+    Drift,
+    /// Apply the tracked branch, after approval.
+    Apply,
+    /// Destroy all resources, after approval.
     Destroy,
 }
 
@@ -70,13 +85,16 @@ pub struct CreateArgs {
     name: String,
     /// Type of run to start.
     #[arg(long, value_enum)]
-    run: Scheduled,
+    run: RunType,
     /// Cron expression (minute, hour, day of month, month, day of week), or @hourly, @daily, @weekly or @monthly.
     #[arg(long, value_name = "EXPRESSION")]
     cron: String,
     /// IANA time zone, such as Europe/Vienna.
     #[arg(long, default_value = "UTC")]
     zone: String,
+    /// Let the schedule approve its own apply or destroy runs (admin only). Gates and approval rules still apply.
+    #[arg(long)]
+    auto_approve: bool,
 }
 
 /// What changes.
@@ -89,13 +107,19 @@ pub struct EditArgs {
     name: Option<String>,
     /// New type of run to start.
     #[arg(long, value_enum)]
-    run: Option<Scheduled>,
+    run: Option<RunType>,
     /// New cron expression, such as '0 3 * * *'.
     #[arg(long, value_name = "EXPRESSION")]
     cron: Option<String>,
     /// New IANA time zone, such as Europe/Vienna.
     #[arg(long)]
     zone: Option<String>,
+    /// Let the schedule approve its own apply or destroy runs (admin only). Pass it again when you change --run.
+    #[arg(long)]
+    auto_approve: bool,
+    /// Stop the schedule from approving its own runs.
+    #[arg(long, conflicts_with = "auto_approve")]
+    no_auto_approve: bool,
 }
 
 #[derive(Deserialize)]
@@ -106,6 +130,8 @@ struct Schedule {
     command: String,
     cron: String,
     time_zone: String,
+    #[serde(default)]
+    auto_approve: bool,
     next_times: Vec<DateTime<Utc>>,
     last: Option<Last>,
 }
@@ -139,14 +165,18 @@ pub async fn run(app: &App, command: ScheduleCommand) -> anyhow::Result<Outcome>
         ScheduleCommand::List { workspace, page } => list(app, workspace, page).await,
         ScheduleCommand::Create(args) => {
             let workspace = workspaces::find_id(app, &args.workspace).await?;
-            let body =
-                json!({ "name": args.name, "command": args.run, "cron": args.cron, "time_zone": args.zone });
-            let call = app.client.call(routes::CREATE_SCHEDULE, [&workspace]).body(body);
+            let body = json!({
+                "name": args.name, "command": args.run, "cron": args.cron, "time_zone": args.zone,
+                "auto_approve": args.auto_approve.then_some(true),
+            });
+            let call = app.client.call(routes::CREATE_SCHEDULE, [&workspace]).fields(body);
             tell(app, &call.creates(None).send().await?)
         }
         ScheduleCommand::Edit(args) => {
-            let body =
-                json!({ "name": args.name, "command": args.run, "cron": args.cron, "time_zone": args.zone });
+            let body = json!({
+                "name": args.name, "command": args.run, "cron": args.cron, "time_zone": args.zone,
+                "auto_approve": (args.auto_approve || args.no_auto_approve).then_some(args.auto_approve),
+            });
             edit(app, args.id, require_changes(given(body))?).await
         }
         ScheduleCommand::Pause { id } => edit(app, id, json!({ "enabled": false })).await,
@@ -172,7 +202,8 @@ async fn list(app: &App, workspace: Option<String>, page: PageArgs) -> anyhow::R
     app.table(&schedules, table, "No schedules.", |one: Schedule| {
         let (next, last) = (one.next(), one.last());
         let times = format!("{} {}", one.cron, one.time_zone);
-        [one.id, one.name, one.workspace_id, one.command, times, next, last]
+        let approval = if one.auto_approve { " (auto-approve)" } else { "" };
+        [one.id, one.name, one.workspace_id, one.command + approval, times, next, last]
     })
 }
 
@@ -189,6 +220,7 @@ fn tell(app: &App, document: &Document) -> anyhow::Result<Outcome> {
             schedule.next_times.iter().map(|time| time.format("%Y-%m-%d %H:%M UTC").to_string()).collect();
         let when =
             if times.is_empty() { "is paused".into() } else { format!("runs at {}", times.join(", ")) };
-        screen.print(&format!("The schedule {} {when}; id {}.", schedule.name, schedule.id))
+        let approval = if schedule.auto_approve { "\nIt approves its own runs." } else { "" };
+        screen.print(&format!("The schedule {} {when}; id {}.{approval}", schedule.name, schedule.id))
     })
 }

@@ -1,4 +1,4 @@
-//! What an auto-apply rule or a drift repair rule decided about a run.
+//! What an auto-apply rule, a drift repair rule or a schedule decided about a run.
 
 use serde::Deserialize;
 
@@ -19,16 +19,23 @@ struct Approval {
 struct Refusal {
     rule: String,
     reasons: Vec<String>,
+    #[serde(default)]
+    is_schedule: bool,
 }
 
 impl Automatic {
     /// The decision as a phrase; `None` if no rule covers the run.
     pub(super) fn describe(&self) -> Option<String> {
         if let Some(Approval { kind, rule }) = &self.automatic_approval {
-            let kind = if kind == "auto_apply" { "auto-apply".into() } else { kind.replace('_', " ") };
-            return Some(format!("given by {kind} rule \"{rule}\""));
+            let kind = match kind.as_str() {
+                "auto_apply" => "auto-apply rule".into(),
+                "drift_repair" => "drift repair rule".into(),
+                other => other.replace('_', " "),
+            };
+            return Some(format!("given by {kind} \"{rule}\""));
         }
-        let Refusal { rule, reasons } = self.automatic_refusal.as_ref()?;
-        Some(format!("not given by rule \"{rule}\": {}", reasons.join("; ")))
+        let Refusal { rule, reasons, is_schedule } = self.automatic_refusal.as_ref()?;
+        let kind = if *is_schedule { "schedule" } else { "rule" };
+        Some(format!("not given by {kind} \"{rule}\": {}", reasons.join("; ")))
     }
 }

@@ -48,6 +48,18 @@ pub(super) fn rows() -> Vec<Row> {
             Get("PATCH /schedules/L"),
             PAUSED,
         ),
+        (
+            "schedule create W nightly --run apply --cron @daily --auto-approve",
+            r#"POST /workspaces/W/schedules {"auto_approve":true,"command":"apply","cron":"@daily","name":"nightly","time_zone":"UTC"}"#,
+            Get("POST /workspaces/W/schedules"),
+            "The schedule nightly runs at 2027-01-31 00:00 UTC, 2027-02-01 00:00 UTC; id L.",
+        ),
+        (
+            "schedule update L --no-auto-approve",
+            r#"PATCH /schedules/L {"auto_approve":false}"#,
+            Get("PATCH /schedules/L"),
+            PAUSED,
+        ),
         ("schedule pause L", r#"PATCH /schedules/L {"enabled":false}"#, Get("PATCH /schedules/L"), PAUSED),
         ("schedule resume L", r#"PATCH /schedules/L {"enabled":true}"#, Get("PATCH /schedules/L"), PAUSED),
         ("schedule delete L", "DELETE /schedules/L", Nothing, "Deleted the schedule."),
