@@ -137,6 +137,16 @@ impl Run {
         }
     }
 
+    /// Whether it is approved, and its apply waits for a time window, the end of a freeze or an executor.
+    pub(crate) fn waits_to_apply(&self) -> bool {
+        self.status == "applying" && self.waiting.is_some()
+    }
+
+    /// The status for display.
+    pub(crate) fn status_label(&self) -> &str {
+        if self.waits_to_apply() { "waiting to apply" } else { &self.status }
+    }
+
     /// Whether it is the plan of a `terraform plan -out` that can still be approved.
     pub(crate) fn is_saved_plan(&self) -> bool {
         self.status == "planned" && self.completed_at.is_none() && self.plan_expires_at.is_some()

@@ -36,7 +36,8 @@ pub enum ApprovalRuleCommand {
   plumb approval-rule create data --risk stateful_destroy --team dba
   plumb approval-rule create payments --workspace 'pay-*' --tag tier=1 --approvers 2
   plumb approval-rule create prod --environment prod --not-author --days mon,tue,wed,thu \\
-    --from 09:00 --to 16:00 --zone Europe/Vienna")]
+    --from 09:00 --to 16:00 --zone Europe/Vienna
+  plumb approval-rule create nights --tag tier=1 --days sat --from 22:00 --to 04:00 --zone UTC --early-votes")]
     Create(Box<CreateArgs>),
     /// Delete an approval rule (admin only).
     Delete {
@@ -71,20 +72,23 @@ pub struct CreateArgs {
     limits: LimitArgs,
     #[command(flatten)]
     window: WindowArgs,
+    /// Accept approvals outside the time window too. The apply waits for the window.
+    #[arg(long, requires = "days")]
+    early_votes: bool,
 }
 
 #[derive(Debug, Args)]
 struct WindowArgs {
-    /// Allow approvals only on these days, comma-separated: mon, tue, wed, thu, fri, sat, sun.
+    /// Accept approvals and begin applies only on these days, comma-separated: mon, tue, wed, thu, fri, sat, sun.
     #[arg(long, value_delimiter = ',', requires_all = ["from", "to", "zone"])]
     days: Vec<String>,
-    /// Start of the approval window as HH:MM, such as 09:00.
+    /// Start of the time window as HH:MM, such as 09:00.
     #[arg(long, requires = "days")]
     from: Option<String>,
-    /// End of the approval window as HH:MM. A time before `--from` means the next day.
+    /// End of the time window as HH:MM. A time before `--from` means the next day.
     #[arg(long, requires = "days")]
     to: Option<String>,
-    /// IANA time zone of the approval window, such as Europe/Vienna.
+    /// IANA time zone of the window, such as Europe/Vienna.
     #[arg(long, requires = "days")]
     zone: Option<String>,
 }
@@ -114,6 +118,8 @@ struct ApprovalRule {
     workspace_name: Option<String>,
     selector: Option<Selector>,
     window: Option<Window>,
+    #[serde(default)]
+    early_votes: bool,
     obstacle: Option<String>,
     mismatch: Option<String>,
 }
@@ -141,9 +147,12 @@ impl ApprovalRule {
     }
 
     fn hours(&self) -> String {
+        let early = if self.early_votes { ", early votes" } else { "" };
         self.window.as_ref().map_or_else(
             || "always".into(),
-            |window| format!("{} {}–{} {}", window.days.join(","), window.from, window.to, window.zone),
+            |window| {
+                format!("{} {}–{} {}{early}", window.days.join(","), window.from, window.to, window.zone)
+            },
         )
     }
 
@@ -255,13 +264,15 @@ async fn create(app: &App, args: CreateArgs) -> anyhow::Result<Outcome> {
         "approvers": (!users.is_empty()).then_some(&users),
         "teams": (!args.teams.is_empty()).then_some(&args.teams),
         "window": args.window.to_json(),
+        "early_votes": args.early_votes.then_some(true),
     })));
     let made =
         app.client.call(routes::CREATE_APPROVAL_RULE, []).fields(body.into()).creates(None).send().await?;
     let rule: ApprovalRule = made.read()?;
-    // An older server ignores these fields. Its rule would accept any user, or cover other workspaces.
+    // An older server ignores these fields. Its rule would accept any user, refuse early votes or cover other workspaces.
     let ignored = [
         (rule.teams.is_empty() && !args.teams.is_empty(), "teams"),
+        (!rule.early_votes && args.early_votes, "early votes"),
         (rule.selector.is_none() && has_selector, "tags, globs or several workspaces or environments"),
     ];
     if let Some((_, what)) = ignored.into_iter().find(|(is_ignored, _)| *is_ignored) {

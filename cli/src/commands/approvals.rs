@@ -4,7 +4,7 @@ use clap::Args;
 use serde_json::json;
 use uuid::Uuid;
 
-use super::runs::{Follow, Logs, NAMED_FIELDS, Review, effects, finish, plans, standing, subject};
+use super::runs::{Follow, Logs, NAMED_FIELDS, Review, effects, finish, plans, refusal, standing, subject};
 use crate::api::routes;
 use crate::api::views::{Run, WorkspaceGit};
 use crate::app::App;
@@ -61,10 +61,11 @@ pub async fn approve(app: &App, args: &ApproveArgs) -> anyhow::Result<Outcome> {
     anyhow::ensure!(
         run.status == "awaiting_approval" || run.is_pull_request_plan() || run.is_saved_plan(),
         "run {short} is {}, not awaiting approval; see plumb run show {short}",
-        run.status
+        run.status_label()
     );
     let changes = plans::listed(app, &run, plans::Depth::Values).await?;
-    let mut plan = format!("{}\n\n{}", subject(&document)?, effects::above(app, &run, changes).await?);
+    let effects = effects::review(app, &run).await?;
+    let mut plan = format!("{}\n\n{}", subject(&document)?, effects.above(&app.screen, changes));
     if let Some(review) = document.read::<Review>()?.text(&app.screen) {
         plan = format!("{plan}\n\n{review}");
     }
@@ -77,6 +78,16 @@ pub async fn approve(app: &App, args: &ApproveArgs) -> anyhow::Result<Outcome> {
     if run.is_pull_request_plan() {
         app.screen.note(on_merge(app, &run).await?);
         question = "Approve this plan in advance?";
+    } else if let Some(window) = effects.window() {
+        // Repeated beside the question: above a long plan it has scrolled away.
+        if args.break_glass.is_some() {
+            app.screen.note("With --break-glass, the apply does not wait for the time window.");
+        } else if let Some(reason) = refusal(&document.read()?, "approve") {
+            app.screen.note(&format!("You cannot approve it now. {reason}"));
+        } else {
+            app.screen.note(&format!("Nothing is applied yet: {window}."));
+            question = "Approve this plan?";
+        }
     }
     if !args.yes && !confirm(question, "--yes").await? {
         app.screen.note("Nothing was approved.");
@@ -103,7 +114,7 @@ pub async fn approve(app: &App, args: &ApproveArgs) -> anyhow::Result<Outcome> {
     if args.no_wait {
         return app.show(&approved, |screen, run: Run| {
             if let Some(waiting) = &run.waiting {
-                screen.print(&format!("The apply is held because {}", waiting.reason))?;
+                screen.print(&format!("The apply is waiting: {}", waiting.reason))?;
             }
             screen.print(&format!("Approved run {id}. Follow it: plumb run logs {short} --follow"))
         });

@@ -133,7 +133,8 @@ fn runs(screen: &Screen, title: &str, sample: Sample<ListedRun>, all: &str) -> a
     columns.extend(has_waiting.then_some("WAITING"));
     section(screen, title, sample, all, &columns, |table, listed| {
         let (workspace, changes, risk) = (listed.workspace(), listed.changes(), listed.risk());
-        let (status, created) = (screen.status(&listed.run.status), ago(listed.run.created_at, Utc::now()));
+        let (status, created) =
+            (screen.status(listed.run.status_label()), ago(listed.run.created_at, Utc::now()));
         let waiting = has_waiting.then(|| listed.waiting());
         let cells = [listed.run.id, workspace, listed.run.command, status, changes, risk, created];
         table.row(cells.into_iter().chain(waiting));

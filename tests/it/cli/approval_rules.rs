@@ -1,4 +1,4 @@
-//! The options that limit an approval rule to some workspaces.
+//! The options that limit an approval rule to some workspaces and times.
 
 use plumbline_test_support::cli::server::{FakeServer, Plumb, Reply};
 use serde_json::{Value, json};
@@ -19,6 +19,8 @@ async fn each_option_of_an_update_replaces_only_its_own_limit() {
     let plumb = Plumb::signed_in(&server).await;
     for (options, expected) in [
         ("--environment prod", json!({ "environment": "prod" })),
+        ("--early-votes", json!({ "early_votes": true })),
+        ("--no-early-votes", json!({ "early_votes": false })),
         ("--tag Team=db", json!({ "selector": { "names": ["web-*"], "tags": { "team": "db" } } })),
         ("-w db-* --any-tag", json!({ "workspace_id": null, "selector": { "names": ["db-*"] } })),
         (
@@ -42,7 +44,7 @@ async fn each_option_of_an_update_replaces_only_its_own_limit() {
 }
 
 #[tokio::test]
-async fn a_rule_is_not_kept_if_an_older_server_ignored_its_selector() {
+async fn a_rule_is_not_kept_if_an_older_server_ignored_a_setting() {
     let (server, path) = (FakeServer::start().await, format!("/approval-rules/{RULE}"));
     server.on("POST", "/approval-rules", [Reply::status(201, &rule(&Value::Null))]);
     server.on("DELETE", &path, [Reply::empty(204)]);
@@ -50,8 +52,12 @@ async fn a_rule_is_not_kept_if_an_older_server_ignored_its_selector() {
 
     let plain = plumb.run(&["approval-rule", "create", "two", "--environment", "prod"]).await;
     let tagged = plumb.run(&["approval-rule", "create", "two", "--tag", "tier=1"]).await;
+    let early = "approval-rule create two --days sat --from 22:00 --to 04:00 --zone UTC --early-votes";
+    let early = plumb.run(&Vec::from_iter(early.split(' '))).await;
 
     assert_eq!(plain.code, 0, "{plain:?}");
     assert!(tagged.code == 1 && tagged.stderr.contains("upgrade the server"), "{tagged:?}");
-    assert_eq!(server.asked("DELETE", &path).len(), 1);
+    assert!(early.code == 1 && early.stderr.contains("does not support early votes"), "{early:?}");
+    assert_eq!(server.asked("POST", "/approval-rules").pop().unwrap().body["early_votes"], true);
+    assert_eq!(server.asked("DELETE", &path).len(), 2);
 }

@@ -7,6 +7,8 @@ use super::runs::{RUN, run, server_with};
 
 const WORKSPACE: &str = "0190f3c2-0000-7000-8000-0000000000b1";
 
+const HOLD: &str = "the time window of approval rule \"nights\" holds the apply until 2099-01-04 21:00 UTC";
+
 const EFFECTS: &str = "Cautions:
   aws_db_instance.main turns off a protection (deletion_protection)
 
@@ -142,4 +144,70 @@ async fn show_names_who_started_and_who_approved_a_run() {
     let ran = plumb.run(&["run", "show", RUN]).await;
 
     assert!(ran.stdout.contains("started by   Ann\napproved by  Ben\n"), "{ran:?}");
+}
+
+#[tokio::test]
+async fn an_approver_learns_before_confirming_that_the_apply_will_wait() {
+    let review = json!({ "is_examined": true, "objections": [{ "code": "window", "message": HOLD, "overruled_by": "admin" }] });
+    let (_server, plumb) = server_with_review(Reply::json(&review), json!({})).await;
+
+    let ran = plumb.run(&["approve", RUN]).await;
+    let urgent = plumb.run(&["approve", RUN, "--break-glass", "outage"]).await;
+
+    assert!(ran.stdout.contains(HOLD) && !ran.stdout.contains("To resolve"), "{ran:?}");
+    assert!(ran.stderr.contains(&format!("Nothing is applied yet: {HOLD}.")), "{ran:?}");
+    assert!(urgent.stderr.contains("does not wait") && !urgent.stderr.contains(HOLD), "{urgent:?}");
+
+    let fields = json!({ "actions": { "approve": { "allowed": false, "reason": "Only at night." } } });
+    let (_server, plumb) = server_with_review(Reply::json(&review), fields).await;
+    let refused = plumb.run(&["approve", RUN]).await;
+    assert!(refused.stderr.contains("Only at night.") && !refused.stderr.contains(HOLD), "{refused:?}");
+}
+
+#[tokio::test]
+async fn a_held_run_is_not_shown_as_applying_and_its_approval_expires() {
+    for (waiting, is_held) in [(json!({ "position": 0, "reason": HOLD }), true), (Value::Null, false)] {
+        let fields =
+            json!({ "status": "applying", "waiting": waiting, "plan_expires_at": "2099-01-05T21:00:00Z" });
+        let (_server, plumb) = server_with_review(Reply::json(&json!({})), fields).await;
+
+        let ran = plumb.run(&["run", "show", RUN]).await;
+
+        let shown =
+            ["waiting to apply", HOLD, "approval expires", "applying"].map(|text| ran.stdout.contains(text));
+        assert_eq!(shown, [is_held, is_held, is_held, !is_held], "{ran:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_schedule_is_not_called_a_rule() {
+    for fields in [
+        json!({ "automatic_approval": { "kind": "schedule", "rule": "teardown" } }),
+        json!({ "automatic_refusal": { "is_schedule": true, "rule": "teardown", "reasons": [] } }),
+    ] {
+        let (_server, plumb) = server_with_review(Reply::json(&json!({})), fields).await;
+
+        let ran = plumb.run(&["run", "show", RUN]).await;
+
+        assert!(ran.stdout.contains("given by schedule \"teardown\""), "{ran:?}");
+    }
+}
+
+#[tokio::test]
+async fn an_approved_run_shows_only_the_rules_that_were_recorded() {
+    let unmet = json!([{ "name": "two", "counted": 1, "needed": 2, "missing": "1 more approval required" }]);
+    for (mut standing, expected) in [
+        (json!({ "rules": [] }), "(1 required)"),
+        (json!({ "rules": [], "are_rules_known": false }), "no record of which approval rules applied"),
+        (json!({ "rules": unmet, "are_rules_known": true }), "at the approval. An admin overrode them"),
+    ] {
+        let fields = json!({ "status": "applied", "approved_at": "2020-01-31T12:00:00Z", "break_glass": { "reason": "outage" } });
+        let (server, plumb) = server_with_review(review(), fields).await;
+        standing["approvals"] = json!([]);
+        server.on("GET", &format!("/runs/{RUN}/approvals"), [Reply::json(&standing)]);
+
+        let ran = plumb.run(&["run", "approvals", RUN]).await;
+
+        assert!(ran.stdout.contains(expected), "{ran:?}");
+    }
 }

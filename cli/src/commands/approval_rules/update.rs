@@ -16,8 +16,8 @@ use crate::outcome::Outcome;
 pub(crate) enum UpdateCommand {
     /// Edit an approval rule (admin only). Omitted settings are unchanged.
     #[command(
-        after_help = "The edit also applies to plans that await approval. It starts no apply: if a plan now meets its
-rules, approve it again.
+        after_help = "The edit also applies to plans that await approval. If such a plan now meets its rules, approve it again.
+An approved apply that the time window holds follows the new window, and can begin at once.
 
 Examples:
   plumb approval-rule update data --add-team sre --approvers 2
@@ -67,9 +67,15 @@ pub(crate) struct UpdateArgs {
     removed_limits: RemovalArgs,
     #[command(flatten)]
     window: WindowArgs,
-    /// Remove the approval window.
+    /// Remove the time window.
     #[arg(long, conflicts_with = "days")]
     any_time: bool,
+    /// Accept approvals outside the time window too. The apply waits for the window.
+    #[arg(long, conflicts_with = "any_time")]
+    early_votes: bool,
+    /// Accept approvals only inside the time window.
+    #[arg(long, conflicts_with = "early_votes")]
+    no_early_votes: bool,
 }
 
 pub(super) async fn run(app: &App, UpdateCommand::Update(args): UpdateCommand) -> anyhow::Result<Outcome> {
@@ -103,6 +109,7 @@ pub(super) async fn run(app: &App, UpdateCommand::Update(args): UpdateCommand) -
         "teams": (args.add_team.len() + args.remove_team.len() > 0).then_some(teams),
         "users": (added.len() + removed.len() > 0).then_some(users),
         "window": args.window.to_json(),
+        "early_votes": (args.early_votes || args.no_early_votes).then_some(args.early_votes),
     }));
     body.extend(args.limits.fields(app, &args.removed_limits, rule.selector.as_ref()).await?);
     let cleared = [

@@ -12,7 +12,7 @@ use crate::output::{Screen, Tone, one_line};
 /// The response of `GET /runs/{id}/review`.
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct RunReview {
+pub(in crate::commands) struct RunReview {
     is_examined: bool,
     cautions: Vec<Caution>,
     commands: Vec<ApplyCommand>,
@@ -29,6 +29,7 @@ struct Undoing {
 
 #[derive(Deserialize)]
 struct Objection {
+    code: String,
     message: String,
     overruled_by: String,
     remedy: Option<String>,
@@ -36,18 +37,20 @@ struct Objection {
 
 /// The effects of the run's plan, followed by `plan`.
 pub(in crate::commands) async fn above(app: &App, run: &Run, plan: String) -> anyhow::Result<String> {
+    Ok(review(app, run).await?.above(&app.screen, plan))
+}
+
+pub(in crate::commands) async fn review(app: &App, run: &Run) -> anyhow::Result<RunReview> {
     let mut review: RunReview = match app.client.call(routes::GET_RUN_REVIEW, [&run.id]).send().await {
         Ok(document) => document.read()?,
         // The server is older. Any other failure must not look like a plan without effects.
-        Err(error) if is_not_found(&error) => return Ok(plan),
+        Err(error) if is_not_found(&error) => RunReview::default(),
         Err(error) => return Err(error),
     };
     for undoing in &mut review.undoes {
         undoing.message = app.named(&undoing.message).await;
     }
-    let mut parts = review.sections(&app.screen);
-    parts.push(plan);
-    Ok(parts.join("\n\n"))
+    Ok(review)
 }
 
 /// The IDs of the deployed workspaces that would lose the outputs of the run's workspace.
@@ -57,7 +60,12 @@ pub(super) async fn dependents(app: &App, run: &str) -> anyhow::Result<Vec<Strin
 }
 
 impl RunReview {
-    fn sections(&self, screen: &Screen) -> Vec<String> {
+    /// Which time window would hold the apply, and until when.
+    pub(in crate::commands) fn window(&self) -> Option<String> {
+        self.objections.iter().find(|one| one.code == "window").map(|one| one_line(&one.message))
+    }
+
+    pub(in crate::commands) fn above(&self, screen: &Screen, plan: String) -> String {
         let cautions = self.cautions.iter().map(|Caution { address, summary, attribute, .. }| {
             let attribute = attribute.as_ref().map(|path| format!(" ({path})")).unwrap_or_default();
             format!("{address} {summary}{attribute}")
@@ -69,25 +77,28 @@ impl RunReview {
         });
         let dependents = self.dependents.iter().map(|one| format!("{}@{}", one.name, one.environment));
         let undoes = self.undoes.iter().map(|one| one.message.clone());
-        let obstacles = self.objections.iter().filter(|one| one.overruled_by != "user").map(|one| {
+        let is_obstacle = |one: &&Objection| one.overruled_by != "user" && one.code != "window";
+        let obstacles = self.objections.iter().filter(is_obstacle).map(|one| {
             one.remedy
                 .as_ref()
                 .map_or_else(|| one.message.clone(), |remedy| format!("{}. {remedy}", one.message))
         });
-        let sections: [(&str, Vec<String>); 6] = [
+        let sections: [(&str, Vec<String>); 7] = [
             ("Cautions:", cautions.collect()),
             ("Commands that the apply runs:", commands.collect()),
             ("Effects that are not shown:", Vec::from_iter(self.gap())),
             ("Deployed workspaces that depend on this one:", dependents.collect()),
             ("Earlier decisions:", undoes.collect()),
             ("To resolve before the apply:", obstacles.collect()),
+            ("Time window:", Vec::from_iter(self.window())),
         ];
         let section = |(heading, lines): (&str, Vec<String>)| {
             lines
                 .iter()
                 .fold(screen.paint(Tone::Attention, heading), |text, line| text + "\n  " + &one_line(line))
         };
-        sections.into_iter().filter(|(_, lines)| !lines.is_empty()).map(section).collect()
+        let shown = sections.into_iter().filter(|(_, lines)| !lines.is_empty()).map(section);
+        Vec::from_iter(shown.chain([plan])).join("\n\n")
     }
 
     /// Why the lists may be incomplete. Only a plan that can be approved has objections.

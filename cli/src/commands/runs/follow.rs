@@ -172,6 +172,10 @@ impl<'a> Follow<'a> {
             if is_new && code.waiting_code.as_deref() != Some("executor_starting") {
                 self.progress.line(&text);
             }
+            if is_new && code.waiting_code.as_deref() == Some("window") {
+                self.progress
+                    .line("You can stop watching with Ctrl-C. To apply a hotfix first, cancel this run.");
+            }
         }
         self.waiting.clone_from(&run.waiting);
         self.progress.now(&text);

@@ -16,6 +16,8 @@ struct Standing {
     #[serde(default)]
     uncounted: Vec<Vote>,
     rules: Vec<Rule>,
+    /// Older servers send the current rules for every run.
+    are_rules_known: Option<bool>,
 }
 
 #[derive(Deserialize)]
@@ -79,15 +81,30 @@ pub(super) async fn show(app: &App, run: &str) -> anyhow::Result<Outcome> {
         let missing = rule.missing.clone().unwrap_or_else(|| "-".into());
         table.row([rule.name.clone(), format!("{} of {}", rule.counted, rule.needed), missing]);
     }
-    if found.rules.is_empty() {
+    if found.are_rules_known == Some(false) {
+        let count = found.approvals.len();
+        app.screen
+            .print(&format!("Approvals: {count}. There is no record of which approval rules applied."))?;
+    } else if found.rules.is_empty() {
         app.screen.print(&format!("Approvals: {} (1 required).", found.approvals.len()))?;
     } else {
         table.print(&app.screen, "", None)?;
+        if found.are_rules_known.is_some() {
+            remarks.extend(as_of_approval(app, run).await?);
+        }
     }
     for remark in remarks {
         app.screen.print(&remark)?;
     }
     Ok(Outcome::Done)
+}
+
+/// For an approved run, explains that the table is history, and why a rule in it can be unmet.
+async fn as_of_approval(app: &App, run: &str) -> anyhow::Result<Option<String>> {
+    let run: serde_json::Value = app.client.call(routes::GET_RUN, [run]).send().await?.read()?;
+    let overridden =
+        if run["break_glass"].is_null() { "" } else { " An admin overrode them with break-glass." };
+    Ok(run["approved_at"].is_string().then(|| format!("These were the rules at the approval.{overridden}")))
 }
 
 /// From whom a waiting run needs approval, and what prevents it. `None` if any approver will do, or if the request fails.

@@ -92,11 +92,12 @@ pub(super) fn table(screen: &Screen, page: Page<ListedRun>) -> anyhow::Result<()
     let now = Utc::now();
     for listed in page.items {
         let (workspace, changes, run) = (listed.workspace(), listed.changes(), listed.run);
+        let status = screen.status(run.status_label());
         table.row([
             run.id,
             workspace,
             run.command,
-            screen.status(&run.status),
+            status,
             changes,
             ago(run.created_at, now),
             run.branch.map(branch_label).unwrap_or_default(),
@@ -165,7 +166,7 @@ pub(super) fn describe(app: &App, run: &Run, names: &Names) -> String {
         ("run", Some(run.id.clone())),
         ("workspace", Some(names.workspace(run))),
         ("command", Some(run.command.clone())),
-        ("status", Some(screen.status(&run.status))),
+        ("status", Some(screen.status(run.status_label()))),
         ("reason", run.status_reason.clone()),
         ("error", error),
         ("waiting", run.waiting.as_ref().map(|one| screen.named(&waiting(one)))),
@@ -188,6 +189,7 @@ pub(super) fn describe(app: &App, run: &Run, names: &Names) -> String {
         ("started", run.started_at.and_then(at)),
         ("ended", run.completed_at.and_then(at)),
         ("plan expires", run.plan_expires_at.filter(|_| run.status == "awaiting_approval").and_then(at)),
+        ("approval expires", run.plan_expires_at.filter(|_| run.waits_to_apply()).and_then(at)),
         ("url", Some(app.server().run_link(&run.id))),
     ])
 }
@@ -257,7 +259,7 @@ pub(super) async fn mocked_ending(app: &App, run: &Run) -> anyhow::Result<String
 }
 
 /// Why the caller cannot perform an action on the run, as a sentence. Older servers do not report it.
-pub(super) fn refusal<'a>(run: &'a Value, action: &str) -> Option<&'a str> {
+pub(in crate::commands) fn refusal<'a>(run: &'a Value, action: &str) -> Option<&'a str> {
     run["actions"][action]["reason"].as_str()
 }
 
@@ -349,6 +351,9 @@ pub(in crate::commands) fn warn(screen: &Screen, warnings: impl Iterator<Item = 
 pub(super) fn cancelled(run: &Run) -> String {
     match run.status.as_str() {
         "cancelled" => format!("Run {} was cancelled.", run.id),
+        "failed" if run.status_reason.as_deref() == Some("cancelled") => {
+            format!("Run {} was cancelled after its approval, so its status is failed.", run.id)
+        }
         status => format!("Requested cancellation of run {}; its status is {status}.", run.id),
     }
 }
