@@ -47,6 +47,12 @@ test("a viewer in a team plans only where its grant applies", async ({ page, pag
     await inspect(page, "auto-apply-preview");
     await submit(page, "Create rule");
     await expect(row(page, "small-changes")).toContainText("environment dev");
+    await button(page, "Edit small-changes").click();
+    await field(page, "Only these types and attributes").fill("terraform_*");
+    await field(page, "Waived commands and cautions").fill("plumbline_hook");
+    await expect(field(page, "Allowed types and attributes")).toHaveCount(0);
+    await submit(page, "Save rule");
+    await expect(row(page, "small-changes")).toContainText(/Only terraform_\*.*Waives plumbline_hook/);
     await inspect(page, "auto-apply");
 
     await page.goto(unit.path("drift?tab=repair"));

@@ -142,7 +142,7 @@ test("an admin creates and removes a waiver and an approval rule", async ({ page
   await dialog.getByLabel(unit.admin.name).check();
   await dialog.getByLabel(unit.reviewer.name).check();
   await expect(dialog.getByLabel(unit.viewer.name)).toHaveCount(0);
-  await dialog.getByLabel("Accept approvals only at certain times").check();
+  await dialog.getByLabel("Approve and apply only at certain times").check();
   await dialog.getByLabel("Fri").uncheck();
   await dialog.getByLabel("Time zone").fill("Europe/Nowhere");
   await press("Create rule");
@@ -162,7 +162,9 @@ test("an admin creates and removes a waiver and an approval rule", async ({ page
   await press(`Edit ${MARKUP}`);
   await dialog.getByLabel("dba", { exact: true }).check();
   await dialog.getByLabel(unit.reviewer.name).uncheck();
+  await dialog.getByLabel("Accept early approvals").check();
   await press("Save rule");
+  await expect(rule).toContainText("Approvals are accepted at any time, and applies begin on Mon");
   await expect(rule).toContainText(/Only members of team dba and Example \w+ can approve/);
   await expect(rule).toContainText("cannot be met: it requires 2 approvals, but only 1 eligible user");
   await expect(rule).toContainText("on Mon, Tue, Wed, Thu from 09:00 to 17:00 (Europe/Vienna).");

@@ -354,6 +354,39 @@ test("destroying data needs the workspace's name, also with break-glass", async 
   await button(page, "Override and apply").click();
   await expect(region(page, "Verdict")).toContainText("Destroyed 1 resource that held data.");
   await expect(page.getByText("The shop is down")).toBeVisible();
+  await expect(region(page, "Decision")).toContainText("Not met at the approval, with 1 of 2");
+});
+
+test("an early approval waits for its time window", async ({ page, unit }) => {
+  // A day that is neither today nor tomorrow.
+  const day = new Date().getUTCDay() < 3 ? "fri" : "tue";
+  await data(
+    unit.admin.api.POST("/api/v1/approval-rules", {
+      body: {
+        name: "nights",
+        risk_min: "tag_only",
+        early_votes: true,
+        window: { days: [day], from: "22:00", to: "23:00", zone: "UTC" },
+      },
+    }),
+  );
+  const run = await unit.run(await unit.workspace(), "awaiting_approval");
+  const dialog = page.getByRole("dialog");
+
+  await signIn(page, unit.reviewer);
+  await page.goto(unit.path(`runs/${run.id}`));
+  await button(page, "Approve").click();
+  await expect(dialog).toContainText(/You can approve now.*holds the apply until \S+ 22:00 UTC/);
+  await button(dialog, "Approve").click();
+  await expect(region(page, "Verdict")).toContainText("The apply is waiting for its time window.");
+  await expect(page.getByText("Waiting to apply")).toBeVisible();
+  await expect(region(page, "Decision")).toContainText(/Met at the approval.*The approval expires/);
+  await inspect(page, "review-held");
+
+  await button(page, "Cancel run").click();
+  await expect(dialog).toContainText("Nothing is applied.");
+  await button(dialog, "Cancel run").click();
+  await expect(region(page, "Verdict")).toContainText("The run was cancelled.");
 });
 
 test("a long plan is paged, promoted and rejected; a queued run links to its blocker", async ({

@@ -326,6 +326,15 @@ test("an operator schedules a run, and locks and unlocks the workspace", async (
   await submit(page, "Unlock workspace");
   await expect(button(page, "Lock")).toBeVisible();
 
+  const admin = await pageAs(unit.admin);
+  await admin.goto(page.url());
+  await choose(admin, "yearly", "Edit");
+  await field(admin, "Run").selectOption("apply");
+  await field(admin, "Approve automatically").check();
+  await submit(admin, "Save schedule");
+  await page.reload();
+  await expect(row(page, "yearly")).toContainText("Approves automatically");
+
   await button(page, "Pause yearly").click();
   await expect(row(page, "yearly")).toContainText("Paused");
   await choose(page, "yearly", "Delete");

@@ -9,17 +9,23 @@ import { FormValues } from "@/components/formValues";
 import { SelectorFields } from "@/features/access/SelectorFields";
 import { readSelector } from "@/features/access/selectors";
 import { DryRun } from "./DryRun";
-import { MAX_RISKS, type Settings } from "./sentences";
+import { LISTS, MAX_RISKS, type Settings } from "./sentences";
 
-const read = (values: FormValues) => ({
-  name: values.text("name"),
-  selector: readSelector(values),
-  max_risk: values.text<Schema<"RiskClass">>("max_risk"),
-  allow: values.lines("allow"),
-  max_changes: values.number("max_changes") ?? null,
-  max_cost_increase: values.number("max_cost_increase") ?? null,
-  currency: values.text("currency").toUpperCase(),
-});
+function read(values: FormValues, rule?: Settings): Settings {
+  const settings: Settings = {
+    name: values.text("name"),
+    selector: readSelector(values),
+    max_risk: values.text<Schema<"RiskClass">>("max_risk"),
+    max_changes: values.number("max_changes") ?? null,
+    max_cost_increase: values.number("max_cost_increase") ?? null,
+    currency: values.text("currency").toUpperCase(),
+  };
+  // An older server refuses a list that it does not know, even an empty one.
+  for (const [list] of LISTS) {
+    if (values.text(list) || rule?.[list]?.length) settings[list] = values.lines(list);
+  }
+  return settings;
+}
 
 export function AutoApplyDialog({
   rule,
@@ -32,7 +38,7 @@ export function AutoApplyDialog({
   const [preview, setPreview] = useState<{ settings?: Settings; error?: unknown }>({});
 
   function save(values: FormValues): Promise<unknown> {
-    const body = read(values);
+    const body = read(values, rule);
     return rule
       ? api.patch("/api/v1/auto-apply-rules/{id}", { path: { id: rule.id }, body, version: values.version })
       : api.post("/api/v1/auto-apply-rules", { body });
@@ -69,12 +75,28 @@ export function AutoApplyDialog({
           options={Object.entries(MAX_RISKS)}
         />
         <TextArea
-          name="allow"
-          label="Allowed types and attributes"
-          hint="One per line, such as aws_sqs_* or aws_ecs_service:task_definition. Without entries, any type is allowed. Commands, cautions and unknown providers need an entry that names them."
-          defaultValue={rule?.allow.join("\n")}
+          name="limits"
+          label="Only these types and attributes"
+          hint="One per line, such as aws_sqs_* or aws_ecs_service:task_definition. Without entries, any type is allowed."
+          defaultValue={rule?.limits.join("\n")}
           mono
         />
+        <TextArea
+          name="waivers"
+          label="Waived commands and cautions"
+          hint="These need no user. One exact entry per line, such as helm_hook or aws_ecs_service:desired_count, or an unknown provider, such as snowflake_*."
+          defaultValue={rule?.waivers.join("\n")}
+          mono
+        />
+        {rule && rule.allow.length > 0 && (
+          <TextArea
+            name="allow"
+            label="Allowed types and attributes"
+            hint="Each entry both limits the rule and waives its exact attribute. Move the entries to the two lists above."
+            defaultValue={rule.allow.join("\n")}
+            mono
+          />
+        )}
         <TextField
           name="max_changes"
           label="Maximum changes"

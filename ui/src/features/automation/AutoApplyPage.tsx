@@ -4,13 +4,15 @@ import type { Schema } from "@/api/types";
 import { useUnit } from "@/app/user";
 import { Empty } from "@/components/Await";
 import { Dialog, DialogButton, FormDialog } from "@/components/Dialog";
+import { Message } from "@/components/Message";
 import { Page } from "@/components/Page";
+import { Notice } from "@/components/Status";
 import { PagedTable } from "@/components/Table";
 import { SelectorSummary } from "@/features/access/SelectorSummary";
 import { AcceptedNotices } from "./AcceptedNotices";
 import { AutoApplyDialog } from "./AutoApplyDialog";
 import { DryRun } from "./DryRun";
-import { describeLimits, MAX_RISKS, settingsOf } from "./sentences";
+import { describeLimits, LISTS, MAX_RISKS, settingsOf } from "./sentences";
 
 const EXAMPLE = "plumb auto-apply create dev --environment dev --max-risk additive --dry-run";
 
@@ -47,9 +49,16 @@ export default function AutoApplyPage(): ReactNode {
               <>
                 <div>{MAX_RISKS[rule.max_risk]}</div>
                 <div className="muted small">{describeLimits(settingsOf(rule))}</div>
-                {rule.allow.length > 0 && (
-                  <div className="muted small prose">Allows {rule.allow.join(", ")}</div>
-                )}
+                {LISTS.filter(([list]) => rule[list].length > 0).map(([list, label]) => (
+                  <div key={list} className="muted small prose">
+                    {label} {rule[list].join(", ")}
+                  </div>
+                ))}
+                {rule.warnings.map((warning) => (
+                  <Notice key={warning} tone="warning">
+                    <Message text={`${warning}.`} />
+                  </Notice>
+                ))}
               </>
             ),
           },

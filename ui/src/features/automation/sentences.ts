@@ -15,9 +15,16 @@ export const MAX_RISKS: Record<Schema<"RiskClass">, string> = {
   stateful_destroy: "Anything, including loss of data",
 };
 
+/** The label of each list of types and attributes. */
+export const LISTS = [
+  ["limits", "Only"],
+  ["waivers", "Waives"],
+  ["allow", "Allows"],
+] as const;
+
 export function settingsOf(rule: Schema<"AutoApplyRule">): Settings {
-  const { name, selector, max_risk, max_changes, max_cost_increase, currency, allow } = rule;
-  return { name, selector, max_risk, max_changes, max_cost_increase, currency, allow };
+  const { name, selector, max_risk, max_changes, max_cost_increase, currency, limits, waivers, allow } = rule;
+  return { name, selector, max_risk, max_changes, max_cost_increase, currency, limits, waivers, allow };
 }
 
 export function describeLimits({ max_changes, max_cost_increase, currency }: Settings): string {

@@ -83,6 +83,8 @@ export function ApprovalRuleDialog({ rule, onClose }: Props): ReactNode {
             zone: values.text("window.zone"),
           }
         : null,
+      // An older server refuses the field.
+      early_votes: values.flag("early_votes") || (rule?.early_votes ? false : undefined),
     };
     return rule
       ? api.patch("/api/v1/approval-rules/{id}", { path: { id: rule.id }, body, version: values.version })
@@ -99,7 +101,9 @@ export function ApprovalRuleDialog({ rule, onClose }: Props): ReactNode {
     >
       <p className="muted">
         The rule also applies to plans that already await approval.
-        {rule && " Saving starts no apply: a plan that then meets its rules must be approved again."}
+        {rule && " A plan that meets its rules after the edit must be approved again."}
+        {rule?.window &&
+          " An apply that the time window holds follows the new window, and can begin at once."}
       </p>
       <TextField name="name" label="Name" defaultValue={rule?.name} required />
       <SelectField
@@ -146,7 +150,7 @@ export function ApprovalRuleDialog({ rule, onClose }: Props): ReactNode {
       <ErrorNotice error={users.error ?? teams.error ?? grants.error} />
       <Checkbox
         name="has_window"
-        label="Accept approvals only at certain times"
+        label="Approve and apply only at certain times"
         checked={hasWindow}
         onChange={(event) => setHasWindow(event.target.checked)}
       />
@@ -182,6 +186,12 @@ export function ApprovalRuleDialog({ rule, onClose }: Props): ReactNode {
             required
           />
           <Suggestions id={`${listId}-zones`} values={Intl.supportedValuesOf("timeZone")} />
+          <Checkbox
+            name="early_votes"
+            label="Accept early approvals"
+            hint="Users can approve at any time, and the apply waits for the window."
+            defaultChecked={rule?.early_votes}
+          />
         </>
       )}
     </FormDialog>

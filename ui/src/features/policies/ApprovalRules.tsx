@@ -69,7 +69,12 @@ function Buttons({ rule }: { rule: Schema<"ApprovalRule"> }): ReactNode {
             onClose={close}
             onSubmit={() => api.delete("/api/v1/approval-rules/{id}", { path: { id } })}
           >
-            <p>The rule stops applying at once, also to plans that await approval. No apply is started.</p>
+            <p>
+              The rule stops applying at once, also to plans that await approval.{" "}
+              {rule.window
+                ? "Approved applies that only its time window holds begin now."
+                : "No apply is started."}
+            </p>
           </FormDialog>
         )}
       </DialogButton>
@@ -103,7 +108,7 @@ function Sentences({ rule }: { rule: Schema<"ApprovalRule"> }): ReactNode {
         {approvers.length > 0 && " can approve. "}
         {not_author && "The run's author cannot approve. "}
         {window &&
-          `Approvals are accepted ${days.length === DAYS.length ? "every day" : `on ${days.join(", ")}`} from ${window.from} to ${window.to}${window.to < window.from ? " the next day" : ""} (${window.zone}).`}
+          `Approvals are accepted ${rule.early_votes ? "at any time, " : ""}and applies begin ${days.length === DAYS.length ? "every day" : `on ${days.join(", ")}`} from ${window.from} to ${window.to}${window.to < window.from ? " the next day" : ""} (${window.zone}).`}
       </p>
       {rule.mismatch && <Notice tone="warning">This rule matches no workspace: {rule.mismatch}.</Notice>}
       {rule.obstacle && <Notice tone="warning">This rule cannot be met: {rule.obstacle}.</Notice>}

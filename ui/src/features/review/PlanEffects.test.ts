@@ -2,7 +2,7 @@ import { createElement } from "react";
 import { renderToStaticMarkup } from "react-dom/server";
 import { expect, test, vi } from "vitest";
 import type { Schema } from "@/api/types";
-import { PlanEffects } from "./PlanEffects";
+import { PlanEffects, windowOf } from "./PlanEffects";
 
 // The real link needs a router.
 vi.mock("@/components/Link", () => ({ Link: "a" }));
@@ -21,7 +21,11 @@ const NONE: Review = {
 
 const markup = (review: Partial<Review>) =>
   renderToStaticMarkup(
-    createElement(PlanEffects, { review: { ...NONE, ...review }, path: (page) => `/u/a/${page}` }),
+    createElement(PlanEffects, {
+      runId: "own",
+      review: { ...NONE, ...review },
+      path: (page) => `/u/a/${page}`,
+    }),
   );
 
 const command = (text: string | null) => ({ resource_type: "terraform_data", source: "a.seed", text });
@@ -60,4 +64,18 @@ test("lists that may be incomplete say so", () => {
 test("a command keeps its lines, and hides nothing", () => {
   const html = markup({ commands: [command("echo <b>\nrm \u202e")] });
   expect(html).toContain("echo &lt;b&gt;\nrm \\u{202e}");
+});
+
+test("a time window is announced, and is nothing to resolve", () => {
+  const objections: Review["objections"] = [{ code: "window", message: "it waits", overruled_by: "admin" }];
+  expect(markup({ objections })).toBe("");
+  expect(windowOf({ ...NONE, objections })).toBe("It waits.");
+});
+
+test("a change before the first apply has no run to link to", () => {
+  const html = markup({
+    undoes: [{ code: "outside_change", run_id: "own", message: "it may undo a change" }],
+  });
+  expect(html).toContain("It may undo a change.");
+  expect(html).not.toContain("runs/own");
 });

@@ -11,6 +11,7 @@ import styles from "./NoticeList.module.css";
 type Review = Schema<"RunReview">;
 
 interface Props {
+  runId: string;
   review?: Review;
   /** The address of a page of the business unit. */
   path(page: string): string;
@@ -20,13 +21,19 @@ interface Props {
 const SHOWN_MAX = 5;
 
 /** Objections that have a notice of their own, or a place in the decision panel. */
-const SHOWN_ELSEWHERE = ["approval_rule", "mock_outputs", "stale"];
+const SHOWN_ELSEWHERE = ["approval_rule", "mock_outputs", "stale", "window"];
 
 const obstacles = ({ objections }: Review) =>
   objections.filter(({ code, overruled_by: who }) => who !== "user" && !SHOWN_ELSEWHERE.includes(code));
 
 /** Only a plan that can be approved has objections. */
 const isUnexamined = (review: Review) => !review.is_examined && review.objections.length > 0;
+
+/** Which time window would hold the apply, and until when, as a sentence. */
+export function windowOf(review?: Review): string | undefined {
+  const found = review?.objections.find(({ code }) => code === "window");
+  return found && sentence(found.message);
+}
 
 export function hasEffects(review?: Review): boolean {
   if (!review) return false;
@@ -35,7 +42,7 @@ export function hasEffects(review?: Review): boolean {
 }
 
 /** What the apply does beyond its changes, cautions first, and what must be resolved before it. */
-export function PlanEffects({ review, path }: Props): ReactNode {
+export function PlanEffects({ runId, review, path }: Props): ReactNode {
   if (!review || !hasEffects(review)) return null;
   return (
     <ul className={styles.list} aria-label="Effects of the plan">
@@ -74,7 +81,7 @@ export function PlanEffects({ review, path }: Props): ReactNode {
       <Group title="Earlier decisions">
         {review.undoes.map(({ code, run_id: id, message }) => (
           <p key={code + id} className="prose">
-            {sentence(message)} <Link href={path(`runs/${id}`)}>Open that run</Link>
+            {sentence(message)} {id !== runId && <Link href={path(`runs/${id}`)}>Open that run</Link>}
           </p>
         ))}
       </Group>

@@ -72,7 +72,7 @@ function Review({ run, steps, approvals }: Progress): ReactNode {
   return (
     <RunPage run={run}>
       <Verdict {...{ run, steps, approvals, plan, leading }} apply={apply.data} />
-      <PlanEffects review={review} path={path} />
+      <PlanEffects runId={run.id} review={review} path={path} />
       <NoticeList run={run} />
       <RunNotices run={run} seen={seen} />
       <Recovery run={run} />

@@ -100,6 +100,7 @@ function Waiting({ run, waiting }: { run: Run; waiting: Schema<"Waiting"> }): Re
       }
     >
       {sentence(waiting.reason)}
+      {run.waiting_code === "window" && " To apply a hotfix first, cancel this run."}
       {waiting.position > 0 && ` ${count(waiting.position, "run")} ahead of this run.`}
     </Notice>
   );

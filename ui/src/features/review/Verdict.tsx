@@ -135,7 +135,8 @@ function outcomeOf(run: Run, steps: Schema<"Step">[], apply?: Apply | null): Sen
   }
   if (run.waiting && run.status !== "pending") {
     const phase = run.status === "applying" ? "apply" : "plan";
-    return { tone: "neutral", text: `The ${phase} is waiting for an executor.` };
+    const awaited = run.waiting_code === "window" ? "its time window" : "an executor";
+    return { tone: "neutral", text: `The ${phase} is waiting for ${awaited}.` };
   }
   if (run.status === "applying") return { tone: "info", text: "Applying the approved plan…" };
   if (hasPlan(run)) return undefined;

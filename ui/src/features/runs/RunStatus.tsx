@@ -2,10 +2,10 @@ import type { ReactNode } from "react";
 import type { Schema } from "@/api/types";
 import type { IconName } from "@/components/Icon";
 import { Status, type Tone } from "@/components/Status";
-import { isSavedPlan } from "./labels";
+import { isSavedPlan, waitsToApply } from "./labels";
 
 type Run = Pick<Schema<"Run">, "status" | "status_reason"> &
-  Partial<Pick<Schema<"Run">, "command" | "has_changes">>;
+  Partial<Pick<Schema<"Run">, "command" | "has_changes" | "waiting">>;
 type Look = [label: string, tone: Tone, icon?: IconName];
 
 export const STATUSES: Record<Schema<"RunStatus">, Look> = {
@@ -32,7 +32,8 @@ export const REASONS: Partial<Record<Schema<"EndReason">, Look>> = {
   timed_out: ["Timed out", "danger"],
 };
 
-function lookOf({ command, status, status_reason: reason, has_changes }: Run): Look {
+function lookOf({ command, status, status_reason: reason, has_changes, waiting }: Run): Look {
+  if (waitsToApply({ status, waiting })) return ["Waiting to apply", "neutral", "clock"];
   if (command && isSavedPlan({ command, status })) return ["Saved plan", "neutral", "clock"];
   if (command === "drift" && status === "planned" && typeof has_changes === "boolean") {
     // Only the workspace's verdict can rule drift out.

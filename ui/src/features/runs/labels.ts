@@ -21,6 +21,11 @@ export function isSavedPlan({ command, status }: Pick<Schema<"Run">, "command" |
   return status === "planned" && (command === "apply" || command === "destroy");
 }
 
+/** Approved, but waiting for a time window, the end of a freeze or an executor. */
+export function waitsToApply({ status, waiting }: Pick<Schema<"Run">, "status" | "waiting">): boolean {
+  return status === "applying" && Boolean(waiting);
+}
+
 export const COMMANDS: Record<Schema<"RunCommand">, string> = {
   plan: "Plan",
   apply: "Apply",

@@ -1,16 +1,17 @@
-import { type ReactNode, useId } from "react";
+import { type ReactNode, useId, useState } from "react";
 import { useApi } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useAccess } from "@/app/access";
 import { operationOf } from "@/app/operations";
+import { useUnit } from "@/app/user";
 import { FormDialog } from "@/components/Dialog";
-import { Options, SelectField, TextField } from "@/components/Fields";
+import { Checkbox, Options, SelectField, TextField } from "@/components/Fields";
 import type { FormValues } from "@/components/formValues";
 import { COMMANDS } from "@/features/runs/labels";
 
 type Command = Schema<"ScheduledCommand">;
 
-const SCHEDULED: Command[] = ["drift", "plan", "destroy"];
+const SCHEDULED: Command[] = ["drift", "plan", "apply", "destroy"];
 
 interface Props {
   workspace: Schema<"Workspace">;
@@ -23,12 +24,17 @@ export function ScheduleDialog({ workspace, schedule, onClose }: Props): ReactNo
   const { may } = useAccess(workspace);
   const commands = SCHEDULED.filter((command) => may(operationOf(command)));
   const zones = useId();
+  const isAdmin = useUnit().can("administer_gates");
+  const [chosen, setChosen] = useState(schedule?.command ?? "drift");
+  const wasApproving = schedule?.auto_approve && schedule.command === chosen;
   function save(values: FormValues): Promise<unknown> {
     const body = {
       name: values.text("name"),
       command: values.text<Command>("command"),
       cron: values.text("cron"),
       time_zone: values.text("time_zone"),
+      // An older server refuses the field.
+      auto_approve: values.flag("auto_approve") || (schedule?.auto_approve ? false : undefined),
     };
     return schedule
       ? api.patch("/api/v1/schedules/{id}", { path: { id: schedule.id }, body, version: values.version })
@@ -47,9 +53,19 @@ export function ScheduleDialog({ workspace, schedule, onClose }: Props): ReactNo
         name="command"
         label="Run"
         options={commands.map((command) => [command, COMMANDS[command]])}
-        defaultValue={schedule?.command}
-        hint="Drift checks replace the business unit's drift interval. A destroy waits for approval."
+        value={chosen}
+        onChange={(event) => setChosen(event.target.value as Command)}
+        hint="Drift checks replace the business unit's drift interval. An apply or destroy needs approval."
       />
+      {operationOf(chosen) === "apply" && (isAdmin || wasApproving) && (
+        <Checkbox
+          key={chosen}
+          name="auto_approve"
+          label="Approve automatically"
+          defaultChecked={wasApproving}
+          hint={`${chosen === "destroy" ? "All resources and their data are destroyed" : "The tracked branch is applied"} without a review. Gates and approval rules still apply. Only an admin can then change the times.`}
+        />
+      )}
       <TextField
         name="cron"
         label="Cron expression"

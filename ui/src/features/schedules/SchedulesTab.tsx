@@ -26,7 +26,7 @@ export function SchedulesTab({ workspace }: { workspace: Schema<"Workspace"> }):
   return (
     <Section
       title="Schedules"
-      description="Recurring plans, drift checks and destroy plans. A scheduled run is skipped while the previous one is active."
+      description="Recurring plans, drift checks, applies and destroys. A scheduled run is skipped while the previous one is active."
       actions={
         canEdit && (
           <DialogButton label="Add schedule" icon="plus">
@@ -42,7 +42,15 @@ export function SchedulesTab({ workspace }: { workspace: Schema<"Workspace"> }):
         empty={<Empty title="No schedules" command={command} />}
         columns={[
           { header: "Name", cell: (row) => row.name },
-          { header: "Run", cell: (row) => COMMANDS[row.command] },
+          {
+            header: "Run",
+            cell: (row) => (
+              <>
+                {COMMANDS[row.command]}
+                {row.auto_approve && <div className="muted small">Approves automatically</div>}
+              </>
+            ),
+          },
           {
             header: "When",
             secondary: true,

@@ -86,7 +86,7 @@ export function Freeze(): ReactNode {
               ["Not covered", "Terraform on a user's own machine. Lock the workspace to prevent that."],
               [
                 "Afterwards",
-                "Everything that was held starts. An apply fails as stale if its state has changed.",
+                "Everything that was held starts, unless its approval has expired or its time window is closed. An apply fails as stale if its state has changed.",
               ],
             ]}
           />

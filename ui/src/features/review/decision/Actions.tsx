@@ -5,6 +5,7 @@ import { operationOf } from "@/app/operations";
 import { type Appearance, Button } from "@/components/Button";
 import { Message } from "@/components/Message";
 import { AccessLink } from "@/features/access/AccessLink";
+import { windowOf } from "../PlanEffects";
 import { hasNotice } from "../queries";
 import { ApproveDialog, BreakGlassDialog, RejectDialog } from "./ApprovalDialogs";
 import { isDecidable } from "./Approvals";
@@ -81,7 +82,7 @@ export function Actions(decision: Decision): ReactNode {
   );
 }
 
-function useOffers({ run, approvals, seen }: Decision): Offer[] {
+function useOffers({ run, approvals, review, seen }: Decision): Offer[] {
   const { may } = useAccess(run);
   const { actions } = run;
   if (!actions) return [];
@@ -93,7 +94,8 @@ function useOffers({ run, approvals, seen }: Decision): Offer[] {
   const isOutdated = run.is_stale || (hasNotice(run, "variables_changed") && !run.pull_request);
   const needsNewPlan = isAwaiting && isOutdated;
   const isPromotable = run.command === "plan" && run.status === "planned" && !run.pull_request;
-  const isHeldByRules = !actions.approve.allowed || approvals?.rules.some(({ missing }) => missing);
+  const isHeldByRules =
+    !actions.approve.allowed || Boolean(windowOf(review)) || approvals?.rules.some(({ missing }) => missing);
   const offers: (Offer | false | null | undefined)[] = [
     decides && {
       label: "Approve",

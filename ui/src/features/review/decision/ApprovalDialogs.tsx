@@ -12,7 +12,7 @@ import { count } from "@/text/format";
 import { Dangers } from "../changes/Dangers";
 import { isUnchecked } from "../checks/gates";
 import { NoticeList } from "../NoticeList";
-import { hasEffects, PlanEffects } from "../PlanEffects";
+import { hasEffects, PlanEffects, windowOf } from "../PlanEffects";
 import { hasNotice, type Run } from "../queries";
 import { planSentence, violations } from "../sentences";
 import { targetText } from "../target";
@@ -28,10 +28,11 @@ export function ApproveDialog(props: DialogProps): ReactNode {
   const others = approvals && !run.break_glass ? approvals.missing_after_caller : 0;
   const atLeast = approvals && mayNeedMore(approvals) ? "at least " : "";
   const isInAdvance = run.status === "planned" && Boolean(run.pull_request);
+  const hold = windowOf(props.review);
   return (
     <FormDialog
       title={`Approve the plan for ${run.workspace_name}`}
-      submit={isInAdvance || others > 0 ? "Approve" : "Approve and apply"}
+      submit={isInAdvance || others > 0 || hold ? "Approve" : "Approve and apply"}
       confirmText={confirmTextOf(run)}
       onClose={onClose}
       actions={
@@ -46,7 +47,10 @@ export function ApproveDialog(props: DialogProps): ReactNode {
           ? "After the merge, your approval carries over to the apply if its plan is equivalent."
           : others > 0
             ? `The apply starts after ${atLeast}${count(others, "more approval")}.`
-            : "The apply starts immediately."}
+            : hold
+              ? "You can approve now."
+              : "The apply starts immediately."}
+        {hold && ` ${hold}`}
       </p>
       <TextArea name="comment" label="Comment" maxLength={TEXT_MAX} autoFocus={!hasWarnings(props)} />
     </FormDialog>
@@ -146,7 +150,7 @@ function Effect({ run, plan, leading, review, seen }: DialogProps): ReactNode {
         {isUnchecked(run) && <p>No gates ran</p>}
         {cost && <p>Monthly cost change: {costText(cost)}</p>}
       </Notice>
-      <PlanEffects review={review} path={path} />
+      <PlanEffects runId={run.id} review={review} path={path} />
       <UncommittedCode run={run} />
       <Conditions run={run} />
       <NoticeList run={run} />

@@ -16,7 +16,7 @@ export function isDecidable(run: Run): boolean {
   return Boolean(run.pull_request) || isSavedPlan(run);
 }
 
-/** Who has approved, and who still has to. */
+/** Who has approved, and who still has to. After the approval, the rules of that time. */
 export function Approvals({ run, approvals }: { run: Run; approvals: Schema<"Approvals"> }): ReactNode {
   const unmet = isDecidable(run) ? approvals.rules.filter(({ missing }) => missing) : [];
   const rules = useAll("/api/v1/approval-rules", {}, { enabled: unmet.length > 0 }).data;
@@ -58,11 +58,30 @@ export function Approvals({ run, approvals }: { run: Run; approvals: Schema<"App
           </div>
         </li>
       ))}
-      {isDecidable(run) && approvals.rules.length + approvals.approvals.length === 0 && (
-        <li data-tone="warning">
-          <Icon name="clock" /> Any user with permission to approve can decide
+      {run.approved_at &&
+        approvals.rules.map(({ name, counted, needed, missing }) => (
+          <li key={name} data-tone={missing ? "warning" : "good"}>
+            <Icon name={missing ? "warning" : "check"} />
+            <div>
+              Rule {name}
+              <div className="muted small">
+                {missing ? "Not met" : "Met"} at the approval, with {counted} of {needed}
+              </div>
+            </div>
+          </li>
+        ))}
+      {!approvals.are_rules_known && (
+        <li data-tone="neutral">
+          <Icon name="info" /> There is no record of which approval rules applied
         </li>
       )}
+      {isDecidable(run) &&
+        approvals.are_rules_known &&
+        approvals.rules.length + approvals.approvals.length === 0 && (
+          <li data-tone="warning">
+            <Icon name="clock" /> Any user with permission to approve can decide
+          </li>
+        )}
       {run.status === "awaiting_approval" && approvalsMissing(approvals) === 0 && (
         <li data-tone="warning">
           <Icon name="clock" /> The rules are met. Approve again to start the apply.
@@ -83,7 +102,8 @@ function Conditions({ rule, run }: { rule?: Schema<"ApprovalRule">; run: Run }):
         </Fragment>
       ))}
       {not_author && `, not the author${run.triggered_by_name ? ` (${run.triggered_by_name})` : ""}`}
-      {window && `, ${window.days.map(words).join(" ")} ${window.from}–${window.to} ${window.zone}`}
+      {window &&
+        `, ${rule?.early_votes ? "applies begin " : ""}${window.days.map(words).join(" ")} ${window.from}–${window.to} ${window.zone}`}
     </>
   );
 }

@@ -3,7 +3,9 @@ import type { Schema } from "@/api/types";
 import { useUnit } from "@/app/user";
 import { Link } from "@/components/Link";
 import { Time } from "@/components/Time";
+import { waitsToApply } from "@/features/runs/labels";
 import { GATES, GatesOff, GateStatus, inOrder, isUnchecked } from "../checks/gates";
+import { windowOf } from "../PlanEffects";
 import type { Run } from "../queries";
 import type { SeenPlan } from "../useSeenPlan";
 import { Actions } from "./Actions";
@@ -25,15 +27,18 @@ export function DecisionPanel(decision: Decision): ReactNode {
   const { path } = useUnit();
   const { run, approvals } = decision;
   const given = approvals?.approvals.length ?? 0;
+  const hold = isDecidable(run) && windowOf(decision.review);
   return (
     <section className={styles.panel} aria-label="Decision">
       {approvals && (isDecidable(run) || run.approved_at || given > 0) && (
         <div className={styles.part}>
           <h2>{isDecidable(run) ? progressText(approvals) : "Approvals"}</h2>
           <Approvals run={run} approvals={approvals} />
-          {isDecidable(run) && run.plan_expires_at && (
+          {hold && <p className="small prose">{hold}</p>}
+          {(isDecidable(run) || waitsToApply(run)) && run.plan_expires_at && (
             <p className="muted small">
-              The plan {Date.parse(run.plan_expires_at) > Date.now() ? "expires" : "expired"}{" "}
+              The {run.approved_at ? "approval" : "plan"}{" "}
+              {Date.parse(run.plan_expires_at) > Date.now() ? "expires" : "expired"}{" "}
               <Time at={run.plan_expires_at} />
             </p>
           )}

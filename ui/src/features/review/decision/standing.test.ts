@@ -18,3 +18,7 @@ test("rules for different teams give only a lower bound", () => {
   expect(progressText({ approvals: [], rules: [dba, rule(0, 1, ["sre"])] })).toBe("0 of at least 1 approval");
   expect(progressText({ approvals: [VOTE], rules: [dba, rule(1, 1, ["sre"])] })).toBe("1 of 2 approvals");
 });
+
+test("without a record of the rules, no required number is claimed", () => {
+  expect(progressText({ approvals: [VOTE], rules: [], are_rules_known: false })).toBe("1 approval");
+});
