@@ -117,14 +117,26 @@ async fn list(app: &App, mut list: ListArgs) -> anyhow::Result<Outcome> {
         .query("from", list.from.map(|at| at.to_rfc3339()))
         .query("to", list.to.map(|at| at.to_rfc3339()));
     let entries = call.page(&list.page).send().await?;
-    app.look_up(&entries, &["resource_id", "user_id"]).await;
+    app.look_up(&entries, &["resource_id", "user_id", "api_key_id"]).await;
     let now = Utc::now();
     let table = Table::new(&["SEQ", "WHEN", "ACTION", "RESOURCE", "BY"]);
-    app.table(&entries, table, "No entries.", |entry: AuditEntry| {
+    app.table(&entries, table, "No entries.", |DetailedEntry { entry, details }| {
         let resource = format!("{} {}", entry.resource_type, entry.resource_id.unwrap_or_default());
-        let by = entry.user_id.unwrap_or_else(|| "system".into());
+        let by = match (entry.user_id, details["api_key_id"].as_str()) {
+            (Some(user), Some(key)) => format!("{user} with API key {key}"),
+            (None, Some(key)) => format!("API key {key}"),
+            (user, None) => user.unwrap_or_else(|| "system".into()),
+        };
         [entry.sequence.to_string(), ago(entry.created_at, now), entry.action, resource, by]
     })
+}
+
+#[derive(serde::Deserialize)]
+struct DetailedEntry {
+    #[serde(flatten)]
+    entry: AuditEntry,
+    #[serde(default)]
+    details: serde_json::Value,
 }
 
 fn show(screen: &Screen, verdict: AuditVerdict, restores: &[AcknowledgedRestore]) -> anyhow::Result<()> {

@@ -8,8 +8,8 @@ use uuid::Uuid;
 pub struct ObjectName {
     /// The object's ID.
     pub id: Uuid,
-    /// `workspace`, `run`, `instance`, `user`, `team`, `repository`, `cluster`, `git_credential` or `business_unit`.
-    /// Later releases can add kinds.
+    /// `workspace`, `run`, `instance`, `user`, `team`, `repository`, `cluster`, `git_credential`, `api_key` or
+    /// `business_unit`. Later releases can add kinds.
     pub kind: String,
     /// For a workspace, `NAME`, or `NAME@ENVIRONMENT` if its name is ambiguous. For a run or instance, the last 8
     /// digits of its ID.

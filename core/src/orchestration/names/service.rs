@@ -28,6 +28,7 @@ fn visibility(ctx: &Ctx) -> Visibility {
     Visibility {
         unit: ctx.scope.unit(),
         workspaces: ctx.workspaces_param(),
+        has_api_keys: ctx.require(Permission::ReadAudit).is_ok(),
         has_users: ctx.require_session().is_ok(),
         has_git_credentials: ctx.require(Permission::ReadGitCredentials).is_ok(),
     }

@@ -12,6 +12,7 @@ pub(super) struct Visibility {
     pub(super) workspaces: Option<Vec<Uuid>>,
     pub(super) has_users: bool,
     pub(super) has_git_credentials: bool,
+    pub(super) has_api_keys: bool,
 }
 
 pub(super) async fn names(
@@ -19,11 +20,11 @@ pub(super) async fn names(
     visible: &Visibility,
     ids: &[Uuid],
 ) -> Result<Vec<ObjectName>, DbError> {
-    let Visibility { unit, workspaces, has_users, has_git_credentials } = visible;
+    let Visibility { unit, workspaces, has_users, has_git_credentials, has_api_keys } = visible;
     let rows = query
         .query(
             include_str!("sql/names.sql"),
-            &[unit, workspaces, &ids.to_vec(), has_users, has_git_credentials],
+            &[unit, workspaces, &ids.to_vec(), has_users, has_git_credentials, has_api_keys],
         )
         .await?;
     let name = |row: &Row| ObjectName { id: row.get("id"), kind: row.get("kind"), name: row.get("name") };

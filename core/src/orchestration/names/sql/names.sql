@@ -1,4 +1,5 @@
--- $1 business unit, $2 a scoped key's workspaces, $3 IDs, $4 whether users are visible, $5 whether Git credentials are.
+-- $1 business unit, $2 a scoped key's workspaces, $3 IDs, $4 whether users are visible, $5 whether Git credentials are,
+-- $6 whether API keys are.
 WITH units AS (SELECT id, slug FROM business_units WHERE $1::uuid IS NULL OR id = $1)
 -- Workspaces of instances and proposed workspaces cannot be found by name, so they get none.
 SELECT w.id, 'workspace' AS kind, CASE WHEN same.name = 1 THEN w.name ELSE w.name || '@' || w.environment END AS name
@@ -32,6 +33,7 @@ SELECT id, kind, name FROM (
     UNION ALL SELECT id, business_unit_id, 'repository', key FROM repositories
     UNION ALL SELECT id, business_unit_id, 'cluster', name FROM clusters
     UNION ALL SELECT id, business_unit_id, 'git_credential', name FROM git_credentials WHERE $5::boolean
+    UNION ALL SELECT id, business_unit_id, 'api_key', name FROM api_keys WHERE $6::boolean
 ) owned
 WHERE id = ANY ($3) AND ($1 IS NULL OR business_unit_id = $1) AND $2 IS NULL
 ORDER BY id
