@@ -101,6 +101,12 @@ impl<'c> Call<'c> {
             let server = self.client.server.to_string();
             return Err(ApiError::NotPlumbline { server, status: response.status().as_u16() }.into());
         }
+        if let Some(file) = response.headers().get("plumbline-setup-file").and_then(|name| name.to_str().ok())
+        {
+            eprintln!(
+                "Warning: the setup file `{file}` manages this object. Make the same change in the file."
+            );
+        }
         let etag = response.headers().get(reqwest::header::ETAG);
         let etag = etag.and_then(|value| value.to_str().ok()).map(str::to_owned);
         let text = response.text().await.map_err(|error| self.unreachable(&error))?;

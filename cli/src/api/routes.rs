@@ -209,6 +209,7 @@ routes! {
     ASSIGN_WORKSPACES: 0 = Post "/api/v1/workspaces/assign";
     EXPORT_SETUP: 0 = Get "/api/v1/setup";
     GET_SETUP_SCHEMA: 0 = Get "/api/v1/setup/schema";
+    LIST_SETUP_OBJECTS: 0 = Get "/api/v1/setup/objects";
     DIFF_SETUP: 0 = Post "/api/v1/setup/diff";
     APPLY_SETUP: 0 = Post "/api/v1/setup/apply";
     GET_OVERVIEW: 0 = Get "/api/v1/overview";

@@ -78,19 +78,33 @@ pub struct CreateArgs {
     /// Also allow the key to manage teams and grants. Requires --capability admin.
     #[arg(long, conflicts_with = "workspaces")]
     manage_access: bool,
+    /// Also allow the key to run `plumb setup diff` on every section, including teams and grants.
+    #[arg(long, conflicts_with = "workspaces")]
+    read_setup: bool,
 }
 
-/// A key or trust rule, with the field that servers up to 0.3.0 do not send.
+/// A key or trust rule, with the fields that older servers do not send.
 #[derive(Deserialize)]
 pub(super) struct WithAccess<T> {
     #[serde(flatten)]
     pub(super) record: T,
-    #[serde(default)]
-    pub(super) manages_access: bool,
+    #[serde(flatten)]
+    pub(super) rights: Rights,
 }
 
-pub(super) fn describe_access(capability: &str, manages_access: bool) -> String {
-    if manages_access { format!("{capability} (manages access)") } else { capability.to_owned() }
+#[derive(Clone, Copy, Default, Deserialize)]
+#[serde(default)]
+pub(super) struct Rights {
+    manages_access: bool,
+    reads_setup: bool,
+}
+
+pub(super) fn describe_access(capability: &str, rights: Rights) -> String {
+    match rights {
+        Rights { manages_access: true, .. } => format!("{capability} (manages access)"),
+        Rights { reads_setup: true, .. } => format!("{capability} (reads setup)"),
+        Rights { .. } => capability.to_owned(),
+    }
 }
 
 /// How far a key goes.
@@ -127,7 +141,7 @@ pub async fn run(app: &App, command: ApiKeyCommand) -> anyhow::Result<Outcome> {
                 Table::new(&["ID", "NAME", "TOKEN", "CAPABILITY", "LAST USED", "STATUS"]).shrinking("NAME");
             app.table(&keys, table, "No API keys.", |shown: WithAccess<ApiKey>| {
                 let key = shown.record;
-                let access = describe_access(&key.capability, shown.manages_access);
+                let access = describe_access(&key.capability, shown.rights);
                 let used = ago(key.last_used_at, Utc::now());
                 let status = status(&key);
                 [key.id, key.name, key.token_prefix + "…", access, used, status]
@@ -139,7 +153,7 @@ pub async fn run(app: &App, command: ApiKeyCommand) -> anyhow::Result<Outcome> {
             app.look_up(&key, &["workspace_ids"]).await;
             app.show(&key, |screen, shown: WithAccess<ApiKey>| {
                 let key = shown.record;
-                let access = describe_access(&key.capability, shown.manages_access);
+                let access = describe_access(&key.capability, shown.rights);
                 screen.print(&format!("{} {} ({}…)", key.id, key.name, key.token_prefix))?;
                 screen.print(&format!("capability {access}, {}", status(&key)))?;
                 match key.workspace_ids {
@@ -180,7 +194,7 @@ async fn create(app: &App, args: CreateArgs) -> anyhow::Result<Outcome> {
         "name": args.name, "capability": args.capability.word(),
         "workspace_ids": workspaces::find_ids(app, &args.workspaces).await?,
         "expires_at": args.expires_in_days.map(|days| Utc::now() + TimeDelta::days(days.into())),
-        "manages_access": args.manage_access.then_some(true),
+        "manages_access": args.manage_access.then_some(true), "reads_setup": args.read_setup.then_some(true),
     });
     let made = app.client.call(routes::CREATE_API_KEY, []).fields(body).send().await?;
     tell(app, &made)

@@ -71,6 +71,9 @@ pub struct CreateArgs {
     /// Also allow issued keys to manage teams and grants. Requires --capability admin.
     #[arg(long, conflicts_with = "workspaces")]
     manage_access: bool,
+    /// Also allow issued keys to run `plumb setup diff` on every section, including teams and grants.
+    #[arg(long, conflicts_with = "workspaces")]
+    read_setup: bool,
 }
 
 fn claim(text: &str) -> Result<(String, String), String> {
@@ -86,7 +89,7 @@ pub async fn run(app: &App, command: CiTrustCommand) -> anyhow::Result<Outcome> 
             let table = Table::new(&["ID", "NAME", "CAPABILITY", "SUBJECT"]).shrinking("SUBJECT");
             app.table(&rules, table, "No trust rules.", |shown: WithAccess<CiTrustRule>| {
                 let rule = shown.record;
-                [rule.id, rule.name, describe_access(&rule.capability, shown.manages_access), rule.subject]
+                [rule.id, rule.name, describe_access(&rule.capability, shown.rights), rule.subject]
             })
         }
         CiTrustCommand::Create(args) => create(app, args).await,
@@ -106,7 +109,7 @@ pub async fn run(app: &App, command: CiTrustCommand) -> anyhow::Result<Outcome> 
                     ("audience", Some(rule.audience)),
                     ("subject", Some(rule.subject)),
                     ("claims", Some(claims).filter(|claims| !claims.is_empty())),
-                    ("capability", Some(describe_access(&rule.capability, shown.manages_access))),
+                    ("capability", Some(describe_access(&rule.capability, shown.rights))),
                     ("workspaces", Some(workspaces)),
                     ("keys", Some(format!("valid for {} minutes", rule.key_minutes))),
                 ]))
@@ -127,7 +130,7 @@ async fn create(app: &App, args: CreateArgs) -> anyhow::Result<Outcome> {
         "name": args.name, "issuer": args.issuer, "audience": args.audience, "subject": args.subject,
         "claims": Value::from_iter(args.claims), "capability": args.capability.word(),
         "key_minutes": args.key_minutes, "workspace_ids": workspaces::find_ids(app, &args.workspaces).await?,
-        "manages_access": args.manage_access.then_some(true),
+        "manages_access": args.manage_access.then_some(true), "reads_setup": args.read_setup.then_some(true),
     });
     let rule = app.client.call(routes::CREATE_CI_TRUST_RULE, []).fields(body).creates(None).send().await?;
     app.show(&rule, |screen, rule: CiTrustRule| {

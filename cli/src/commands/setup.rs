@@ -4,16 +4,19 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Context as _;
+use chrono::Utc;
 use clap::{Args, Subcommand};
 use plumbline_core::formats::yaml::{self, Dialect, Node};
 use serde_json::{Value, json};
 
-use crate::api::{Document, routes};
+use crate::api::{Document, given, routes};
 use crate::app::App;
+use crate::args::PageArgs;
+use crate::commands::workspaces;
 use crate::failure::Usage;
 use crate::input::read_text;
 use crate::outcome::Outcome;
-use crate::output::{confirm, plain};
+use crate::output::{Table, ago, confirm, plain};
 
 const VALIDATION_POLLS_MAX: usize = 60;
 const VALIDATION_PAUSE: Duration = Duration::from_secs(2);
@@ -24,11 +27,11 @@ pub(crate) enum SetupCommand {
     #[command(after_help = "Example:\n  plumb setup export > setup.yaml")]
     Export,
     /// Show what applying a setup file would change, and who would gain access.
-    #[command(after_help = "Example:\n  plumb setup diff setup.yaml --prune --exit-code")]
+    #[command(after_help = "Example:\n  plumb setup diff setup.yaml --exit-code")]
     Diff {
         #[command(flatten)]
         source: Source,
-        /// Exit with code 4 if there are changes.
+        /// Exit with code 4 if the business unit differs from the file.
         #[arg(long)]
         exit_code: bool,
     },
@@ -41,6 +44,14 @@ pub(crate) enum SetupCommand {
         #[arg(long, short)]
         yes: bool,
     },
+    /// List the objects that setup files manage.
+    List {
+        /// List only this workspace (name or ID), with its variables and schedules.
+        #[arg(long, short)]
+        workspace: Option<String>,
+        #[command(flatten)]
+        page: PageArgs,
+    },
     /// Print the JSON schema of setup files.
     Schema,
 }
@@ -49,9 +60,12 @@ pub(crate) enum SetupCommand {
 pub(crate) struct Source {
     /// Setup file. Its secrets are read from the environment variables that it names.
     file: PathBuf,
-    /// Delete objects that are missing from the file's sections, except instances and workspaces with state.
+    /// For a version 1 file: delete objects that are missing from its sections, except instances and workspaces with state.
     #[arg(long)]
     prune: bool,
+    /// Overwrite or delete objects that were changed outside the file, and take over those of another setup file.
+    #[arg(long)]
+    overwrite: bool,
     /// Accept a file that names another business unit than the selected one.
     #[arg(long)]
     allow_other_unit: bool,
@@ -66,6 +80,16 @@ pub(crate) async fn run(app: &App, command: SetupCommand) -> anyhow::Result<Outc
                 screen.print_file(export["file"].as_str().context("the response has no file")?)
             })
         }
+        SetupCommand::List { workspace, page } => {
+            let within = workspaces::find_optional_id(app, workspace.as_deref()).await?;
+            let call = app.client.call(routes::LIST_SETUP_OBJECTS, []).query("within", within);
+            let (objects, table) =
+                (call.page(&page).send().await?, Table::new(&["OBJECT", "FILE", "APPLIED"]));
+            app.table(&objects, table, "No managed objects.", |one: Value| {
+                let applied = ago(text(&one["applied_at"]).parse().ok(), Utc::now());
+                [text(&one["object"]).to_owned(), text(&one["file"]).to_owned(), applied]
+            })
+        }
         SetupCommand::Schema => {
             let schema: Value = app.client.call(routes::GET_SETUP_SCHEMA, []).send().await?.read()?;
             app.screen.print_file(&format!("{schema:#}\n"))?;
@@ -74,8 +98,7 @@ pub(crate) async fn run(app: &App, command: SetupCommand) -> anyhow::Result<Outc
         SetupCommand::Diff { source, exit_code } => {
             let diff = compare_validated(app, &source.request()?).await?;
             show(app, &diff)?;
-            let has_changes = !items(&diff["changes"]).is_empty();
-            Ok(if exit_code && has_changes { Outcome::HasChanges } else { Outcome::Done })
+            Ok(if exit_code && differs(&diff) { Outcome::HasChanges } else { Outcome::Done })
         }
         SetupCommand::Apply { source, yes } => Box::pin(apply(app, &source, yes)).await,
     }
@@ -94,9 +117,10 @@ impl Source {
             .with_context(|| format!("cannot read {}", self.file.display()))?;
         let mut secrets = json!({});
         read_secrets(&root, &mut secrets)?;
-        Ok(
-            json!({ "file": file, "secrets": secrets, "prune": self.prune, "allow_other_unit": self.allow_other_unit }),
-        )
+        Ok(Value::Object(given(json!({
+            "file": file, "secrets": secrets, "prune": self.prune, "allow_other_unit": self.allow_other_unit,
+            "overwrite": self.overwrite.then_some(true),
+        }))))
     }
 }
 
@@ -160,7 +184,14 @@ async fn apply(app: &App, source: &Source, yes: bool) -> anyhow::Result<Outcome>
                 format!("the apply is incomplete; `{diff_command}` shows the remaining changes")
             })?
             .read()?;
-        warn(&batch["warnings"]);
+        // Most of them were shown with the diff.
+        warn(
+            &items(&batch["warnings"])
+                .iter()
+                .filter(|one| !items(&diff["warnings"]).contains(one))
+                .cloned()
+                .collect(),
+        );
         let before = pending.len();
         pending.retain(|id| !items(&batch["applied"]).contains(id));
         // The server postpones deletions until the file's policies are valid.
@@ -179,7 +210,16 @@ async fn apply(app: &App, source: &Source, yes: bool) -> anyhow::Result<Outcome>
         items(&diff["changes"]).is_empty(),
         "the business unit still differs from the file; see `{diff_command}`"
     );
+    if diff["is_record_outdated"] == true {
+        request["changes"] = json!([]);
+        app.client.call(routes::APPLY_SETUP, []).body(request).send().await?;
+        app.screen.note("Recorded the objects that the file manages.");
+    }
     Ok(Outcome::Done)
+}
+
+fn differs(diff: &Value) -> bool {
+    ["changes", "conflicts", "unresolved"].iter().any(|list| !items(&diff[list]).is_empty())
 }
 
 fn show(app: &App, diff: &Value) -> anyhow::Result<()> {
@@ -207,9 +247,12 @@ fn show(app: &App, diff: &Value) -> anyhow::Result<()> {
         }
     }
     lines.extend(items(&diff["access"]).iter().map(|gain| format!("Access: {}", text(gain))));
+    lines.extend(items(&diff["unresolved"]).iter().map(|object| format!("! {}", text(object))));
     let ([created, updated, deleted], unit) = (counts, text(&diff["business_unit"]));
-    lines.push(if changes.is_empty() {
+    lines.push(if !differs(diff) {
         format!("Business unit {unit}: no changes.")
+    } else if changes.is_empty() {
+        format!("Business unit {unit}: nothing to apply, but it differs from the file.")
     } else {
         format!("Business unit {unit}: {created} to create, {updated} to update, {deleted} to delete.")
     });

@@ -3,6 +3,7 @@
 use crate::Deps;
 use crate::formats::ids::WorkspaceId;
 use crate::platform::access::Ctx;
+use crate::platform::db::Tx;
 use crate::state_backend::tfstates;
 use crate::targets::workspaces::options::Options;
 use crate::targets::workspaces::writes::{self, Edit, WriteError, Written};
@@ -12,16 +13,35 @@ use crate::targets::workspaces::writes::{self, Edit, WriteError, Written};
 pub async fn edit(deps: &Deps, ctx: &Ctx, id: WorkspaceId, edit: Edit) -> Result<Written, WriteError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
-    let written = writes::update(&tx, deps, ctx, id, edit).await?;
-    if let Some(mode) = written.new_state_mode {
-        tfstates::service::follow_mode(&tx, id, mode).await?;
-    }
+    let written = edit_in(&tx, deps, ctx, id, edit).await?;
     written.record(&tx, ctx).await?;
     tx.commit().await?;
     Ok(written)
 }
 
+/// The warnings or the error that an [`edit`] would have. Nothing is stored.
+#[plumbline_macros::boxed]
+pub async fn dry_run(deps: &Deps, ctx: &Ctx, id: WorkspaceId, edit: Edit) -> Result<Vec<String>, WriteError> {
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    Ok(edit_in(&tx, deps, ctx, id, edit).await?.warnings)
+}
+
 /// An [`edit`] of only these settings, whatever the workspace's version.
 pub async fn set(deps: &Deps, ctx: &Ctx, id: WorkspaceId, options: Options) -> Result<Written, WriteError> {
     edit(deps, ctx, id, Edit { options, ..Edit::default() }).await
+}
+
+async fn edit_in(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    id: WorkspaceId,
+    edit: Edit,
+) -> Result<Written, WriteError> {
+    let written = writes::update(tx, deps, ctx, id, edit).await?;
+    if let Some(mode) = written.new_state_mode {
+        tfstates::service::follow_mode(tx, id, mode).await?;
+    }
+    Ok(written)
 }

@@ -32,7 +32,10 @@ use plumbline_core::Deps;
 /// # Panics
 /// If a route has no rule, or a rule no route: neither is ever deployed.
 pub fn router(deps: Deps) -> Router {
-    let guarded = ROUTES.clone().layer(from_fn_with_state(deps.clone(), guard::guard));
+    let guarded = ROUTES
+        .clone()
+        .layer(from_fn_with_state(deps.clone(), setup::announce_file))
+        .layer(from_fn_with_state(deps.clone(), guard::guard));
     // The guard applies only to `/api/v1`. These routes are public or do their own authentication.
     let others = routes::issuer_keys::documents()
         .merge(routes::metrics::route())

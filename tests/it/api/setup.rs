@@ -1,5 +1,10 @@
 //! Exporting, comparing and applying a business unit as one file.
 
+mod reading;
+mod seeded;
+mod three_way;
+mod warnings;
+
 use http::StatusCode;
 use plumbline_core::formats::yaml::{self, Dialect};
 use plumbline_core::platform::access::Role;
@@ -36,6 +41,31 @@ fn request(file: &str) -> Value {
 
 fn sections(text: &str) -> Value {
     request(&format!("business_unit: default\n{text}\nversion: 1\n"))
+}
+
+fn version_2(text: &str) -> Value {
+    request(&format!("business_unit: default\n{text}\nversion: 2\n"))
+}
+
+#[track_caller]
+fn assert_has(shown: &Value, parts: &[&str]) {
+    for part in parts {
+        assert!(shown.to_string().contains(part), "{part}: {shown:#}");
+    }
+}
+
+/// The path of the item of a list whose `field` has this value.
+async fn path_of(admin: &Admin<'_>, list: &str, field: &str, value: &str) -> String {
+    let page = admin.ok("GET", list, None).await;
+    let item = page["items"].as_array().unwrap().iter().find(|item| item[field] == value);
+    format!("{list}/{}", item.unwrap_or_else(|| panic!("{value}: {page}"))["id"].as_str().unwrap())
+}
+
+/// The details of the errors that a diff is refused with.
+async fn errors(admin: &Admin<'_>, request: &Value) -> Value {
+    let (status, problem) = admin.call("POST", "setup/diff", request.clone()).await;
+    assert_eq!(status, StatusCode::UNPROCESSABLE_ENTITY, "{problem}");
+    problem["detail"].as_str().unwrap().lines().collect()
 }
 
 fn with(mut request: Value, field: &str, value: impl Into<Value>) -> Value {

@@ -45,6 +45,7 @@ workspaces:
       - { key: db_password, secret: { from_env: SETUP_APP_PROD_DB_PASSWORD } }
     schedules:
       - { name: nightly, command: drift, cron: "@daily" }
+      - { name: morning, command: apply, cron: "0 6 * * *", auto_approve: true }
     git: { depends_on: [app@dev] }
   - name: app
     environment: dev
@@ -71,10 +72,11 @@ teams:
   - { name: web, members: [Ada@example.com], groups: [Web-Admins] }
 approval_rules:
   - { name: prod, workspace: chart, risk_min: replace, teams: [web], not_author: true }
+  - { name: night, risk_min: replace, early_votes: true, window: { days: [mon], from: "22:00", to: "04:00", zone: UTC } }
 grants:
   - { team: web, rights: [approve, apply], selector: { environments: [dev] } }
 auto_apply_rules:
-  - { name: dev, max_risk: additive, selector: { environments: [dev] } }
+  - { name: dev, max_risk: additive, limits: [aws_ecs_service], waivers: ["aws_ecs_service:desired_count"], selector: { environments: [dev] } }
 drift_repair_rules:
   - { name: tags, resource_types: [aws_instance], attributes: [tags], selector: { environments: [dev] } }
 inventory_ignore_rules:

@@ -39,6 +39,17 @@ impl<'a> Admin<'a> {
         answer
     }
 
+    /// Edits whichever version is stored. Returns the response headers.
+    pub(super) async fn edit(&self, method: &str, path: &str, body: Value) -> http::HeaderMap {
+        let (status, headers, answer) = self
+            .plane
+            .call_with(method, &format!("/api/v1/{path}"), self.token.as_str(), body, &[("if-match", "*")])
+            .await;
+
+        assert!(status.is_success(), "{method} {path}: {status} {answer}");
+        headers
+    }
+
     /// The path of a new team.
     pub(super) async fn create(&self, team: Value) -> String {
         format!("teams/{}", self.ok("POST", "teams", team).await["id"].as_str().unwrap())

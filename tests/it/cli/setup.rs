@@ -76,3 +76,21 @@ async fn a_diff_waits_for_the_validation_of_a_saved_policy() {
 
     assert_eq!(compared.code, 4, "{compared:?}");
 }
+
+#[tokio::test]
+async fn access_beyond_the_file_is_a_difference_and_an_apply_without_changes_is_recorded() {
+    let server = FakeServer::start().await;
+    let shown = json!({ "changes": [], "unresolved": ["grant to web is not in the file"], "is_record_outdated": true });
+    server.on("POST", "/setup/diff", [Reply::json(&shown), Reply::json(&shown)]);
+    server.on("POST", "/setup/apply", [Reply::json(&json!({ "applied": [] }))]);
+    let plumb = Plumb::signed_in(&server).await;
+    let path = plumb.config().join("setup.yaml");
+    std::fs::write(&path, "version: 2").unwrap();
+
+    let compared = plumb.run(&["setup", "diff", path.to_str().unwrap(), "--exit-code"]).await;
+    let applied = plumb.run(&["setup", "apply", path.to_str().unwrap(), "--overwrite", "--yes"]).await;
+
+    assert!(compared.code == 4 && !compared.stdout.contains("no changes"), "{compared:?}");
+    assert_eq!(server.asked("POST", "/setup/diff")[0].body.get("overwrite"), None, "older servers refuse it");
+    assert_eq!(server.asked("POST", "/setup/apply")[0].body["overwrite"], true, "{applied:?}");
+}

@@ -17,7 +17,7 @@ use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Tx};
 use crate::platform::page::{Page, PageRequest};
-use crate::platform::teams::managers;
+use crate::platform::teams::managers::{self, KeyRights};
 
 /// The caller behind a key's token, in one round trip to the database. A key acts in its own unit, whatever a request's
 /// header names.
@@ -66,21 +66,22 @@ pub async fn create_with_access(
     deps: &Deps,
     ctx: &Ctx,
     new: &NewApiKey,
-    manages_access: bool,
+    rights: KeyRights,
 ) -> Result<MintedKey, ApiKeyError> {
     ctx.require(Permission::AdministerKeys)?;
     let (unit, owner) = (ctx.unit()?, ctx.person()?);
     rules::check(new)?;
-    if manages_access && let Some(reason) = managers::refusal(new.capability, new.workspace_ids.is_some()) {
-        return Err(ApiKeyError::Invalid { field: "manages_access", reason });
+    if let Some((field, reason)) = rights.refusal(new.capability, new.workspace_ids.is_some()) {
+        return Err(ApiKeyError::Invalid { field, reason });
     }
     let (secret, token) = mint();
     deps.db
         .transaction(async |tx| {
-            let key = insert(deps, tx, unit, new, &secret, owner, manages_access).await?;
+            let key = insert(deps, tx, unit, new, &secret, owner, rights).await?;
             let details = json!({
                 "name": key.name, "token_prefix": key.token_prefix, "capability": key.capability,
-                "workspace_ids": key.workspace_ids, "expires_at": key.expires_at, "manages_access": manages_access,
+                "workspace_ids": key.workspace_ids, "expires_at": key.expires_at,
+                "manages_access": rights.manages_access, "reads_setup": rights.reads_setup,
             });
             audit::service::record(
                 tx,
@@ -148,13 +149,13 @@ pub async fn rotate(
                 workspace_ids: before.workspace_ids,
                 expires_at: rotation.expires_at.or(before.expires_at),
             };
-            let manages_access = managers::includes(tx, id.0).await?;
-            let key = insert(deps, tx, unit, &new, &secret, owner, manages_access).await?;
+            let rights = managers::rights(tx, id.0).await?;
+            let key = insert(deps, tx, unit, &new, &secret, owner, rights).await?;
             store::supersede(tx, unit, id, key.id, overlap_hours).await?;
             let details = json!({
                 "superseded_by_id": key.id, "overlap_hours": overlap_hours, "token_prefix": key.token_prefix,
                 "old_token_prefix": before.token_prefix, "owner_before": before.user_id,
-                "manages_access": manages_access,
+                "manages_access": rights.manages_access, "reads_setup": rights.reads_setup,
             });
             audit::service::record(tx, &entry(ctx.actor.clone(), Action::ApiKeyRotate, unit, id, details))
                 .await?;
@@ -285,10 +286,10 @@ async fn insert(
     new: &NewApiKey,
     secret: &Secret,
     owner: UserId,
-    manages_access: bool,
+    rights: KeyRights,
 ) -> Result<ApiKeyView, ApiKeyError> {
     let id: ApiKeyId = deps.ids.mint();
-    if !store::insert(tx, id, unit, new, secret, owner, manages_access).await? {
+    if !store::insert(tx, id, unit, new, secret, owner, rights).await? {
         return Err(ApiKeyError::Invalid { field: "expires_at", reason: "must be in the future" });
     }
     if let Some(listed) = &new.workspace_ids {

@@ -8,6 +8,7 @@ use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{ApiKeyId, BusinessUnitId, UserId, WorkspaceId};
 use crate::platform::access::{Capability, Role};
 use crate::platform::db::{DbError, Query, Row, Tx};
+use crate::platform::teams::managers::KeyRights;
 
 macro_rules! columns {
     () => {
@@ -101,8 +102,8 @@ pub(super) struct Secret {
 // No row if it would be void at once: only the database's clock can say.
 const INSERT: &str = "
     INSERT INTO api_keys (id, business_unit_id, name, token_prefix, token_hash, capability, confined, user_id,
-                          created_by, expires_at, manages_access, epoch)
-    SELECT $1, $2, $3, $4, $5, $6, $7, $8, $8, $9, $10, epoch FROM installation
+                          created_by, expires_at, manages_access, reads_setup, epoch)
+    SELECT $1, $2, $3, $4, $5, $6, $7, $8, $8, $9, $10, $11, epoch FROM installation
     WHERE $9::timestamptz IS NULL OR $9 > plumbline_now()";
 
 /// Makes a key of the owner. Whether it could be: it must not expire in the past.
@@ -113,7 +114,7 @@ pub(super) async fn insert(
     new: &NewApiKey,
     secret: &Secret,
     owner: UserId,
-    manages_access: bool,
+    rights: KeyRights,
 ) -> Result<bool, DbError> {
     let made = tx
         .execute(
@@ -128,7 +129,8 @@ pub(super) async fn insert(
                 &new.workspace_ids.is_some(),
                 &owner,
                 &new.expires_at,
-                &manages_access,
+                &rights.manages_access,
+                &rights.reads_setup,
             ],
         )
         .await?;

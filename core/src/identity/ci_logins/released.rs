@@ -5,6 +5,7 @@ use super::{CiLoginError, NewTrustRule, TrustRuleView};
 use crate::Deps;
 use crate::platform::access::Ctx;
 use crate::platform::db::Tx;
+use crate::platform::teams::managers::KeyRights;
 
 /// Creates a rule whose keys cannot manage teams or grants.
 pub async fn create(
@@ -13,5 +14,5 @@ pub async fn create(
     ctx: &Ctx,
     new: &NewTrustRule,
 ) -> Result<TrustRuleView, CiLoginError> {
-    create_with_access(tx, deps, ctx, new, false).await
+    create_with_access(tx, deps, ctx, new, KeyRights::default()).await
 }

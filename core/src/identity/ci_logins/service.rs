@@ -21,7 +21,7 @@ use crate::platform::business_units;
 use crate::platform::db::{DbError, Tx};
 use crate::platform::page::{Page, PageRequest};
 use crate::platform::tasks::{self, NewTask, TaskKind};
-use crate::platform::teams::managers;
+use crate::platform::teams::managers::KeyRights;
 
 /// The name of the unique constraint on names.
 const NAME_CONSTRAINT: &str = "ci_trust_rules_name";
@@ -38,19 +38,19 @@ pub async fn create_with_access(
     deps: &Deps,
     ctx: &Ctx,
     new: &NewTrustRule,
-    manages_access: bool,
+    rights: KeyRights,
 ) -> Result<TrustRuleView, CiLoginError> {
     ctx.require(Permission::AdministerKeys)?;
     let unit = ctx.unit()?;
     rules::check(new, deps.allow_private_addresses)?;
-    if manages_access && let Some(reason) = managers::refusal(new.capability, new.workspace_ids.is_some()) {
-        return Err(CiLoginError::Invalid { field: "manages_access", reason });
+    if let Some((field, reason)) = rights.refusal(new.capability, new.workspace_ids.is_some()) {
+        return Err(CiLoginError::Invalid { field, reason });
     }
     if store::count(tx, unit).await? >= RULES_MAX {
         return Err(CiLoginError::TooMany { max: RULES_MAX });
     }
     let id: TrustRuleId = deps.ids.mint();
-    store::insert(tx, id, unit, new, ctx.actor.user_id(), manages_access).await.map_err(duplicate)?;
+    store::insert(tx, id, unit, new, ctx.actor.user_id(), rights).await.map_err(duplicate)?;
     if let Some(listed) = &new.workspace_ids {
         let wanted = api_keys::distinct(listed);
         let count = wanted.len() as u64;
@@ -65,7 +65,8 @@ pub async fn create_with_access(
     // The first job need not wait for them.
     ask_for_keys(tx, deps, &made, ctx.traceparent.clone()).await?;
     let (actor, mut details) = (ctx.actor.clone(), json!(made));
-    details["manages_access"] = json!(manages_access);
+    details["manages_access"] = json!(rights.manages_access);
+    details["reads_setup"] = json!(rights.reads_setup);
     audit::service::record(tx, &entry(actor, Action::CiTrustRuleCreate, unit, id, details)).await?;
     Ok(made)
 }

@@ -10,6 +10,7 @@ use super::model::{NewTrustRule, TrustRuleView};
 use crate::formats::ids::{BusinessUnitId, TrustRuleId, UserId};
 use crate::platform::access::Capability;
 use crate::platform::db::{DbError, Query, Row, Tx};
+use crate::platform::teams::managers::KeyRights;
 
 macro_rules! select {
     () => {
@@ -45,8 +46,8 @@ fn view(row: &Row) -> Result<TrustRuleView, DbError> {
 
 const INSERT: &str = "
     INSERT INTO ci_trust_rules (id, business_unit_id, name, issuer, audience, subject, claims, capability, confined,
-                                key_minutes, created_by, manages_access)
-    VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12)";
+                                key_minutes, created_by, manages_access, reads_setup)
+    VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)";
 
 pub(super) async fn insert(
     tx: &Tx<'_>,
@@ -54,7 +55,7 @@ pub(super) async fn insert(
     unit: BusinessUnitId,
     new: &NewTrustRule,
     made_by: Option<UserId>,
-    manages_access: bool,
+    rights: KeyRights,
 ) -> Result<(), DbError> {
     let claims = serde_json::json!(new.claims);
     tx.execute(
@@ -71,7 +72,8 @@ pub(super) async fn insert(
             &new.workspace_ids.is_some(),
             &new.key_minutes,
             &made_by,
-            &manages_access,
+            &rights.manages_access,
+            &rights.reads_setup,
         ],
     )
     .await?;

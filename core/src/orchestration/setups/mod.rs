@@ -1,9 +1,13 @@
-//! What a setup file needs beyond the API's lists: the links of all workspaces in one statement, and whether a secret
-//! has changed. The API function compares and applies the file.
+//! What a setup file needs beyond the API's lists: the links of all workspaces in one statement, whether a secret has
+//! changed, and the record of what each file last applied. The API function compares and applies the file.
 
+mod model;
+pub mod records;
+mod records_store;
 mod secrets;
 mod service;
 mod store;
 
-pub use secrets::StoredSecrets;
-pub use service::{UnitFacts, load, validate_workspace};
+pub use model::{Editor, ManagedObject, Record};
+pub use secrets::{StoredSecrets, secret_digest};
+pub use service::{UnitFacts, is_reader, load, validate_workspace};

@@ -1,4 +1,6 @@
-//! Compares a supplied secret with the stored one, which never leaves this module.
+//! Digests that compare a supplied, a stored and a last applied secret. The stored secret never leaves this module.
+//!
+//! A digest can confirm a guess, so it is never shown or logged, and is stored only encrypted.
 
 use std::collections::HashMap;
 
@@ -17,26 +19,14 @@ use crate::targets::cloud_accounts::gcp::ServiceAccount;
 pub struct StoredSecrets(pub(super) HashMap<String, Ciphertext>);
 
 impl StoredSecrets {
-    /// Whether writing `given` to the request field `field` would change nothing. An unreadable secret matches nothing.
-    pub fn matches(&self, deps: &Deps, owner: &str, field: &str, given: &str) -> bool {
-        let Some((domain, stored)) = self.open(deps, owner) else { return false };
-        let (stored, text) = (stored.expose(), normalize(given));
-        match domain {
-            Domain::Variables => is_same(stored, given),
-            Domain::Aws => serde_json::from_str::<Value>(stored)
-                .is_ok_and(|pair| is_same(pair[field].as_str().unwrap_or_default(), trim_token(&text))),
-            Domain::Gcp => {
-                serde_json::from_str::<ServiceAccount>(&text).is_ok_and(|key| is_same(stored, &key.to_json()))
-            }
-            Domain::Kubernetes => {
-                Kubeconfig::parse(given, true).is_ok_and(|file| is_same(stored, &file.to_json()))
-            }
-            // A private key is stored with its lines wrapped again.
-            Domain::Git => {
-                is_same(&stored.replace(char::is_whitespace, ""), &text.replace(char::is_whitespace, ""))
-            }
-            _ => is_same(stored, trim_token(&text)),
-        }
+    /// The digest of the request field `field`, as [`secret_digest`] gives it. `None` if the secret is unreadable.
+    pub fn digest(&self, deps: &Deps, owner: &str, field: &str) -> Option<String> {
+        let (domain, stored) = self.open(deps, owner)?;
+        Some(match domain {
+            Domain::Aws => digest(stored.expose().parse::<Value>().ok()?[field].as_str()?),
+            Domain::Git => digest(&stored.expose().replace(char::is_whitespace, "")),
+            _ => digest(stored.expose()),
+        })
     }
 
     fn open(&self, deps: &Deps, owner: &str) -> Option<(Domain, SecretText)> {
@@ -47,7 +37,19 @@ impl StoredSecrets {
     }
 }
 
-/// Compares digests, so that the time taken does not reveal a common prefix.
-fn is_same(one: &str, other: &str) -> bool {
-    Sha256Digest::of(one.as_bytes()) == Sha256Digest::of(other.as_bytes())
+/// The digest of a secret of this section in the form in which it would be stored. `None` if the secret is invalid.
+pub fn secret_digest(section: &str, given: &str) -> Option<String> {
+    let text = normalize(given);
+    Some(match section {
+        "variables" => digest(given),
+        "gcp_projects" => digest(&serde_json::from_str::<ServiceAccount>(&text).ok()?.to_json()),
+        "clusters" => digest(&Kubeconfig::parse(given, true).ok()?.to_json()),
+        // A private key is stored with its lines wrapped again.
+        "git_credentials" => digest(&text.replace(char::is_whitespace, "")),
+        _ => digest(trim_token(&text)),
+    })
+}
+
+fn digest(text: &str) -> String {
+    Sha256Digest::of(text.as_bytes()).to_string()
 }

@@ -4,10 +4,11 @@ use std::collections::HashMap;
 
 use serde_json::Value;
 
-use super::{StoredSecrets, store};
+use super::{Record, StoredSecrets, records, store};
 use crate::Deps;
-use crate::platform::access::{AccessError, Ctx, Permission};
+use crate::platform::access::{AccessError, Ctx, Permission, Role};
 use crate::platform::business_units;
+use crate::platform::db::DbError;
 use crate::targets::workspaces::backends::{Backend, BackendChange};
 use crate::targets::workspaces::{InvalidField, NewWorkspace, Settings, WorkspaceError, descriptions};
 
@@ -21,7 +22,12 @@ pub struct UnitFacts {
     pub given_inputs: HashMap<String, Value>,
     /// The ID and email address of each member and approver.
     pub users: Vec<(String, String)>,
-    /// Empty unless the caller is an admin: a comparison would let others test guesses.
+    /// By email address: the role of each active member and superadmin.
+    pub roles: HashMap<String, Role>,
+    /// The email addresses of the users whose membership was revoked.
+    pub former_members: Vec<String>,
+    /// Of all setup files.
+    pub records: Vec<Record>,
     pub stored: StoredSecrets,
 }
 
@@ -34,14 +40,24 @@ pub async fn load(deps: &Deps, ctx: &Ctx) -> Result<UnitFacts, WorkspaceError> {
     }
     let unit = ctx.unit()?;
     let conn = deps.db.conn().await?;
-    let is_admin = ctx.require(Permission::AdministerVariables).is_ok();
     Ok(UnitFacts {
+        // Read before the objects, so that the writes of a concurrent apply look like conflicts.
+        records: records::load(deps, &conn, unit).await?,
         slug: business_units::service::find_slug(&conn, unit).await?.unwrap_or_default(),
         links: store::links(&conn, unit).await?,
         given_inputs: store::given_inputs(&conn, unit).await?,
         users: store::users(&conn, unit).await?,
-        stored: StoredSecrets(if is_admin { store::secrets(&conn, unit).await? } else { HashMap::new() }),
+        roles: store::roles(&conn, unit).await?,
+        former_members: store::former_members(&conn, unit).await?,
+        stored: StoredSecrets(store::secrets(&conn, unit).await?),
     })
+}
+
+/// Whether the caller is an API key with `reads_setup`. A key loses this right when its owner is no longer an admin.
+#[plumbline_macros::boxed]
+pub async fn is_reader(deps: &Deps, ctx: &Ctx) -> Result<bool, DbError> {
+    let Some(key) = ctx.actor.api_key_id() else { return Ok(false) };
+    store::is_reader(&deps.db.conn().await?, key).await
 }
 
 /// The settings, backend options and description as they would be stored.

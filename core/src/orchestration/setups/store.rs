@@ -5,8 +5,9 @@ use std::collections::HashMap;
 use serde_json::Value;
 use uuid::Uuid;
 
-use crate::formats::ids::BusinessUnitId;
-use crate::platform::db::{Conn, DbError, Query as _};
+use crate::formats::ids::{ApiKeyId, BusinessUnitId};
+use crate::platform::access::Role;
+use crate::platform::db::{Conn, DbError, Query as _, word};
 
 /// An encrypted value and its row.
 pub(super) struct Ciphertext {
@@ -37,6 +38,39 @@ const USERS: &str = "
 
 pub(super) async fn users(conn: &Conn, unit: BusinessUnitId) -> Result<Vec<(String, String)>, DbError> {
     Ok(conn.query(USERS, &[&unit]).await?.iter().map(|row| (row.get(0), row.get(1))).collect())
+}
+
+const ROLES: &str = "
+    SELECT lower(u.email), CASE WHEN u.is_superadmin THEN 'admin' ELSE m.role END AS role
+    FROM users u LEFT JOIN memberships m ON m.user_id = u.id AND m.business_unit_id = $1
+    WHERE u.disabled_at IS NULL AND (u.is_superadmin OR m.role IS NOT NULL)";
+
+pub(super) async fn roles(conn: &Conn, unit: BusinessUnitId) -> Result<HashMap<String, Role>, DbError> {
+    let rows = conn.query(ROLES, &[&unit]).await?;
+    rows.iter().map(|row| Ok((row.get(0), word(row, "role", Role::parse)?))).collect()
+}
+
+// The calls of `audit_key` select the index.
+const FORMER_MEMBERS: &str = "
+    SELECT lower(email) FROM users WHERE id IN (
+        SELECT resource_id::uuid FROM audit_entries
+        WHERE business_unit_id = $1 AND audit_key(chain_id, 'kind') = audit_key($1, 'kind')
+          AND audit_key(chain_id, action || ' ' || resource_type) = audit_key($1, 'membership.revoke membership')
+        EXCEPT SELECT user_id FROM memberships WHERE business_unit_id = $1)";
+
+pub(super) async fn former_members(conn: &Conn, unit: BusinessUnitId) -> Result<Vec<String>, DbError> {
+    Ok(conn.query(FORMER_MEMBERS, &[&unit]).await?.iter().map(|row| row.get(0)).collect())
+}
+
+const READER: &str = "
+    SELECT 1 FROM api_keys k
+    LEFT JOIN ci_trust_rules r ON r.id = k.trust_rule_id
+    LEFT JOIN users u ON u.id = k.user_id
+    LEFT JOIN memberships m ON m.user_id = k.user_id AND m.business_unit_id = k.business_unit_id
+    WHERE k.id = $1 AND NOT k.confined AND (r.reads_setup OR (k.reads_setup AND (u.is_superadmin OR m.role = 'admin')))";
+
+pub(super) async fn is_reader(conn: &Conn, key: ApiKeyId) -> Result<bool, DbError> {
+    Ok(conn.query_opt(READER, &[&key]).await?.is_some())
 }
 
 pub(super) async fn secrets(

@@ -202,7 +202,9 @@ async fn views(
     let with_uploads = Vec::from_iter(workspaces.iter().filter(|one| with_uploads.contains(&one.id)));
     let view = |grant: Grant| {
         let mut coverage = grant.selector.coverage(&workspaces);
-        coverage.warnings.extend(grantee_warning(&grant, grantees.remove(&grant.id).unwrap_or_default()));
+        coverage
+            .warnings
+            .extend(grantee_warning(grant.team.is_some(), grantees.remove(&grant.id).unwrap_or_default()));
         if with_uploads.iter().any(|one| grant.selector.matches(&one.subject)) {
             coverage.warnings.extend(cloud_block_warning(&grant.rights));
         }
@@ -212,7 +214,7 @@ async fn views(
 }
 
 /// `terraform init` downloads the state. Nothing less can be served instead, because a client would take it for the state.
-fn cloud_block_warning(rights: &[Right]) -> Option<String> {
+pub fn cloud_block_warning(rights: &[Right]) -> Option<String> {
     let needed = [
         (Right::Apply, "apply, because even `terraform plan` uploads code"),
         (Right::ReadState, "read_state, because `terraform init` downloads the state"),
@@ -224,8 +226,9 @@ fn cloud_block_warning(rights: &[Right]) -> Option<String> {
         .then(|| format!("To use Terraform's cloud block, a viewer also needs {}.", missing.join(", and ")))
 }
 
-fn grantee_warning(grant: &Grant, Grantees { users, operators, admins }: Grantees) -> Option<String> {
-    let problem = match (grant.team.is_some(), users) {
+/// Why a grant to a team or a user has no effect on some of its users.
+pub fn grantee_warning(is_team: bool, Grantees { users, operators, admins }: Grantees) -> Option<String> {
+    let problem = match (is_team, users) {
         (true, 0) => return Some("The team has no members.".into()),
         (false, 0) => return Some("The user is deactivated.".into()),
         (false, _) if operators + admins > 0 => "The user's role already gives".to_owned(),

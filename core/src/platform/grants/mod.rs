@@ -22,6 +22,6 @@ mod tests;
 
 #[cfg(feature = "store")]
 pub use error::GrantError;
-pub use model::{Grant, GrantChange, GrantView, NewGrant, Operation, Right};
+pub use model::{Grant, GrantChange, GrantView, Grantees, NewGrant, Operation, Right};
 pub use refusals::{ROLE_REFUSAL, missing_rights};
 pub use rules::{Held, HeldGrant, Source};

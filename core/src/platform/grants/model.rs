@@ -171,9 +171,9 @@ impl User {
 
 /// The active users that a grant reaches.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Grantees {
-    pub(super) users: i64,
-    pub(super) operators: i64,
+pub struct Grantees {
+    pub users: i64,
+    pub operators: i64,
     /// Admins and superadmins.
-    pub(super) admins: i64,
+    pub admins: i64,
 }

@@ -109,4 +109,6 @@ sealed_columns! {
       set "secrets_sealed = fresh.new", bound to "instances" "secrets_sealed" }
     { Variables "deployed_secrets" "value_sealed", id "id", row "id", value "value_sealed",
       set "value_sealed = fresh.new", bound to "deployed_secrets" "value_sealed" }
+    { Variables "setup_objects" "fields_sealed", id "id", row "id", value "fields_sealed",
+      set "fields_sealed = fresh.new", bound to "setup_objects" "fields_sealed" }
 }

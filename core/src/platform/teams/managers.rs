@@ -2,11 +2,36 @@
 //!
 //! The flag never changes. It gives no access to users, roles, keys or another business unit.
 
+use std::collections::HashMap;
+
 use uuid::Uuid;
 
 use super::store;
 use crate::platform::access::{AccessError, Capability, Ctx, Permission, Role};
 use crate::platform::db::{DbError, Query};
+
+/// What an admin has allowed an API key or CI trust rule beyond its capability.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct KeyRights {
+    pub manages_access: bool,
+    /// Whether the diff of a setup file can read teams, grants and the other sections that need an admin.
+    pub reads_setup: bool,
+}
+
+impl KeyRights {
+    /// The right that such a key cannot have, and why: a lesser key could grant more than it has.
+    pub(crate) fn refusal(
+        self,
+        capability: Capability,
+        is_workspace_scoped: bool,
+    ) -> Option<(&'static str, &'static str)> {
+        if self.manages_access && (capability != Capability::Admin || is_workspace_scoped) {
+            return Some(("manages_access", "requires the admin capability on the whole business unit"));
+        }
+        (self.reads_setup && is_workspace_scoped)
+            .then_some(("reads_setup", "requires a key for the whole business unit"))
+    }
+}
 
 /// Refuses a caller who cannot manage the teams and grants of the request's scope.
 pub async fn require<E>(query: &impl Query, ctx: &Ctx) -> Result<(), E>
@@ -16,25 +41,19 @@ where
     // A key loses the admin role when its owner does.
     if let Some(key) = ctx.actor.api_key_id()
         && ctx.role == Role::Admin
-        && includes(query, key.0).await?
+        && rights(query, key.0).await?.manages_access
     {
         return Ok(());
     }
     ctx.require(Permission::AdministerUsers).map_err(E::from)
 }
 
-/// Whether an API key or CI trust rule has `manages_access`.
-pub async fn includes(query: &impl Query, id: Uuid) -> Result<bool, DbError> {
-    Ok(!among(query, vec![id]).await?.is_empty())
+/// The rights of an API key or CI trust rule.
+pub async fn rights(query: &impl Query, id: Uuid) -> Result<KeyRights, DbError> {
+    Ok(rights_of_all(query, vec![id]).await?.remove(&id).unwrap_or_default())
 }
 
-/// Those of the API keys or CI trust rules that have `manages_access`.
-pub async fn among(query: &impl Query, ids: Vec<Uuid>) -> Result<Vec<Uuid>, DbError> {
-    store::managers(query, ids).await
-}
-
-/// Why a key cannot have `manages_access`: a lesser key could grant more than it has.
-pub(crate) fn refusal(capability: Capability, is_workspace_scoped: bool) -> Option<&'static str> {
-    (capability != Capability::Admin || is_workspace_scoped)
-        .then_some("requires the admin capability on the whole business unit")
+/// The rights of those of the API keys or CI trust rules that exist.
+pub async fn rights_of_all(query: &impl Query, ids: Vec<Uuid>) -> Result<HashMap<Uuid, KeyRights>, DbError> {
+    Ok(store::key_rights(query, ids).await?.into_iter().collect())
 }

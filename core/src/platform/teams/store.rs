@@ -1,5 +1,6 @@
 //! SQL of teams, their direct members and their groups.
 
+use super::managers::KeyRights;
 use super::{Team, TeamGroup};
 use crate::formats::ids::{BusinessUnitId, TeamId, UserId};
 use crate::platform::db::{DbError, Query, Row, Tx};
@@ -149,12 +150,19 @@ pub(super) async fn groups(query: &impl Query, id: TeamId) -> Result<Vec<TeamGro
     Ok(rows.iter().map(|row| TeamGroup { name: row.get(0), member_count: row.get(1) }).collect())
 }
 
-const MANAGERS: &str = "
-    SELECT k.id FROM api_keys k LEFT JOIN ci_trust_rules r ON r.id = k.trust_rule_id
-    WHERE k.id = ANY ($1) AND (k.manages_access OR r.manages_access)
+const KEY_RIGHTS: &str = "
+    SELECT k.id, coalesce(r.manages_access, k.manages_access), coalesce(r.reads_setup, k.reads_setup)
+    FROM api_keys k LEFT JOIN ci_trust_rules r ON r.id = k.trust_rule_id WHERE k.id = ANY ($1)
     UNION ALL
-    SELECT id FROM ci_trust_rules WHERE id = ANY ($1) AND manages_access";
+    SELECT id, manages_access, reads_setup FROM ci_trust_rules WHERE id = ANY ($1)";
 
-pub(super) async fn managers(query: &impl Query, ids: Vec<uuid::Uuid>) -> Result<Vec<uuid::Uuid>, DbError> {
-    Ok(query.query(MANAGERS, &[&ids]).await?.iter().map(|row| row.get(0)).collect())
+pub(super) async fn key_rights(
+    query: &impl Query,
+    ids: Vec<uuid::Uuid>,
+) -> Result<Vec<(uuid::Uuid, KeyRights)>, DbError> {
+    let rows = query.query(KEY_RIGHTS, &[&ids]).await?;
+    Ok(rows
+        .iter()
+        .map(|row| (row.get(0), KeyRights { manages_access: row.get(1), reads_setup: row.get(2) }))
+        .collect())
 }

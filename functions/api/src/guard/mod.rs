@@ -13,6 +13,7 @@ use axum::http::{Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::Response;
 use plumbline_core::Deps;
+use plumbline_core::orchestration::setups;
 use plumbline_core::platform::access::{AccessError, Ctx};
 use plumbline_core::platform::grants::ROLE_REFUSAL;
 use plumbline_core::platform::{rate_limits, teams};
@@ -76,6 +77,11 @@ async fn authorize(
             if matches!(rule.below.split('/').nth(1), Some("teams" | "grants")) =>
         {
             require_access_manager(&deps, &ctx).await?;
+            request
+        }
+        Err(AccessError::KeyForbidden { .. })
+            if rule.below == "/setup/diff" && setups::is_reader(&deps, &ctx).await? =>
+        {
             request
         }
         Err(refusal) => return Err(refusal.into()),

@@ -72,7 +72,7 @@ impl Rule {
     }
 
     /// Whether it is about this path, with its parameters in braces.
-    pub(super) fn is_of(&self, path: &str) -> bool {
+    pub(crate) fn is_of(&self, path: &str) -> bool {
         path.strip_prefix(PREFIX) == Some(self.below)
     }
 }
@@ -418,6 +418,7 @@ pub const RULES: &[Rule] = &[
     get   ("/setup",                                  May(ReadIntegrations),       Unit),
     post  ("/setup/apply",                            May(PlanRuns),               Unit),
     post  ("/setup/diff",                             May(ReadIntegrations),       Unit),
+    get   ("/setup/objects",                          May(Read),                   Unit),
     get   ("/setup/schema",                           May(Read),                   OwnUnit),
     get   ("/shared-modules",                                         May(Read),                      Unit),
     get   ("/short-ids",                                              May(Read),                      Listed),

@@ -10,7 +10,7 @@ use plumbline_core::formats::ids::{ApiKeyId, WorkspaceId};
 use plumbline_core::identity::api_keys::{self, ApiKeyView, MintedKey, NewApiKey, Rotation};
 use plumbline_core::platform::access::Capability;
 use plumbline_core::platform::page::Page;
-use plumbline_core::platform::teams::managers;
+use plumbline_core::platform::teams::managers::{self, KeyRights};
 use serde::{Deserialize, Serialize};
 
 use crate::body::{Body, PageQuery, Path, Query};
@@ -38,6 +38,9 @@ struct KeyRequest {
     /// `workspace_ids`.
     #[serde(default)]
     manages_access: bool,
+    /// Whether the key can compare every section of a setup file, with any capability. Requires no `workspace_ids`.
+    #[serde(default)]
+    reads_setup: bool,
 }
 
 /// An API key, without its token.
@@ -49,6 +52,14 @@ struct ShownKey {
     record: ApiKeyView,
     /// Whether the key can manage the business unit's teams and grants.
     manages_access: bool,
+    /// Whether the key can compare every section of a setup file.
+    reads_setup: bool,
+}
+
+impl ShownKey {
+    fn new(record: ApiKeyView, KeyRights { manages_access, reads_setup }: KeyRights) -> Self {
+        Self { record, manages_access, reads_setup }
+    }
 }
 
 /// An API key with its newly issued token.
@@ -63,8 +74,8 @@ struct IssuedKey {
 }
 
 impl IssuedKey {
-    fn new(MintedKey { key, token }: MintedKey, manages_access: bool) -> Self {
-        Self { key: ShownKey { record: key, manages_access }, token }
+    fn new(MintedKey { key, token }: MintedKey, rights: KeyRights) -> Self {
+        Self { key: ShownKey::new(key, rights), token }
     }
 }
 
@@ -84,8 +95,11 @@ async fn list_api_keys(
 ) -> Result<Json<Page<ShownKey>>, Problem> {
     let page = api_keys::service::list(&deps, &ctx, query.page(&deps)).await?;
     let ids = page.items.iter().map(|record| record.id.0).collect();
-    let managing = managers::among(&deps.db.conn().await?, ids).await?;
-    Ok(Json(page.map(|record| ShownKey { manages_access: managing.contains(&record.id.0), record })))
+    let all = managers::rights_of_all(&deps.db.conn().await?, ids).await?;
+    Ok(Json(page.map(|record| {
+        let rights = all.get(&record.id.0).copied().unwrap_or_default();
+        ShownKey::new(record, rights)
+    })))
 }
 
 /// Create an API key that acts as the caller. The token is returned only once; a retry creates another key.
@@ -96,10 +110,11 @@ async fn create_api_key(
     Caller(ctx): Caller,
     Body(request): Body<KeyRequest>,
 ) -> Result<Response, Problem> {
-    let KeyRequest { name, capability, workspace_ids, expires_at, manages_access } = request;
+    let KeyRequest { name, capability, workspace_ids, expires_at, manages_access, reads_setup } = request;
+    let rights = KeyRights { manages_access, reads_setup };
     let new = NewApiKey { name, capability, workspace_ids, expires_at };
-    let minted = api_keys::service::create_with_access(&deps, &ctx, &new, manages_access).await?;
-    Ok(created(IssuedKey::new(minted, manages_access)))
+    let minted = api_keys::service::create_with_access(&deps, &ctx, &new, rights).await?;
+    Ok(created(IssuedKey::new(minted, rights)))
 }
 
 /// Get an API key.
@@ -110,8 +125,8 @@ async fn get_api_key(
     Caller(ctx): Caller,
     Path(id): Path<ApiKeyId>,
 ) -> Result<Json<ShownKey>, Problem> {
-    let manages_access = managers::includes(&deps.db.conn().await?, id.0).await?;
-    Ok(Json(ShownKey { record: api_keys::service::get(&deps, &ctx, id).await?, manages_access }))
+    let rights = managers::rights(&deps.db.conn().await?, id.0).await?;
+    Ok(Json(ShownKey::new(api_keys::service::get(&deps, &ctx, id).await?, rights)))
 }
 
 /// Revoke an API key. Revoking a key that is already revoked succeeds.
@@ -122,8 +137,8 @@ async fn revoke_api_key(
     Caller(ctx): Caller,
     Path(id): Path<ApiKeyId>,
 ) -> Result<Json<ShownKey>, Problem> {
-    let manages_access = managers::includes(&deps.db.conn().await?, id.0).await?;
-    Ok(Json(ShownKey { record: api_keys::service::revoke(&deps, &ctx, id).await?, manages_access }))
+    let rights = managers::rights(&deps.db.conn().await?, id.0).await?;
+    Ok(Json(ShownKey::new(api_keys::service::revoke(&deps, &ctx, id).await?, rights)))
 }
 
 /// Regenerate an API key's token. The new token is returned only once; the old token stops working immediately.
@@ -136,8 +151,8 @@ async fn regenerate_api_key(
     Caller(ctx): Caller,
     Path(id): Path<ApiKeyId>,
 ) -> Result<Json<IssuedKey>, Problem> {
-    let manages_access = managers::includes(&deps.db.conn().await?, id.0).await?;
-    Ok(Json(IssuedKey::new(api_keys::service::regenerate(&deps, &ctx, id).await?, manages_access)))
+    let rights = managers::rights(&deps.db.conn().await?, id.0).await?;
+    Ok(Json(IssuedKey::new(api_keys::service::regenerate(&deps, &ctx, id).await?, rights)))
 }
 
 /// Rotate an API key. The new key's token is returned only once; the old key expires after an overlap period.
@@ -152,8 +167,8 @@ async fn rotate_api_key(
     Path(id): Path<ApiKeyId>,
     Body(rotation): Body<Rotation>,
 ) -> Result<Response, Problem> {
-    let manages_access = managers::includes(&deps.db.conn().await?, id.0).await?;
-    Ok(created(IssuedKey::new(api_keys::service::rotate(&deps, &ctx, id, &rotation).await?, manages_access)))
+    let rights = managers::rights(&deps.db.conn().await?, id.0).await?;
+    Ok(created(IssuedKey::new(api_keys::service::rotate(&deps, &ctx, id, &rotation).await?, rights)))
 }
 
 fn created(minted: IssuedKey) -> Response {

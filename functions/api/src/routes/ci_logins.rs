@@ -11,7 +11,7 @@ use plumbline_core::formats::ids::{TrustRuleId, WorkspaceId};
 use plumbline_core::identity::ci_logins::{self, CiKey, CiLogin, NewTrustRule, TrustRuleView};
 use plumbline_core::platform::access::Capability;
 use plumbline_core::platform::page::Page;
-use plumbline_core::platform::teams::managers;
+use plumbline_core::platform::teams::managers::{self, KeyRights};
 use serde::{Deserialize, Serialize};
 
 use crate::body::{Body, PageQuery, Path, Query};
@@ -50,6 +50,9 @@ struct RuleRequest {
     /// `workspace_ids`.
     #[serde(default)]
     manages_access: bool,
+    /// Whether issued keys can compare every section of a setup file, with any capability. Requires no `workspace_ids`.
+    #[serde(default)]
+    reads_setup: bool,
 }
 
 /// A trust rule, which lets CI jobs exchange an OIDC token for a short-lived API key.
@@ -61,6 +64,14 @@ struct ShownRule {
     record: TrustRuleView,
     /// Whether issued keys can manage the business unit's teams and grants.
     manages_access: bool,
+    /// Whether issued keys can compare every section of a setup file.
+    reads_setup: bool,
+}
+
+impl ShownRule {
+    fn new(record: TrustRuleView, KeyRights { manages_access, reads_setup }: KeyRights) -> Self {
+        Self { record, manages_access, reads_setup }
+    }
 }
 
 pub(super) fn routes() -> Vec<Endpoint> {
@@ -96,8 +107,11 @@ async fn list_trust_rules(
 ) -> Result<Json<Page<ShownRule>>, Problem> {
     let page = ci_logins::service::list(&deps, &ctx, query.page(&deps)).await?;
     let ids = page.items.iter().map(|record| record.id.0).collect();
-    let managing = managers::among(&deps.db.conn().await?, ids).await?;
-    Ok(Json(page.map(|record| ShownRule { manages_access: managing.contains(&record.id.0), record })))
+    let all = managers::rights_of_all(&deps.db.conn().await?, ids).await?;
+    Ok(Json(page.map(|record| {
+        let rights = all.get(&record.id.0).copied().unwrap_or_default();
+        ShownRule::new(record, rights)
+    })))
 }
 
 /// Create a CI trust rule. It defines which OIDC tokens are accepted and what access they grant.
@@ -123,11 +137,13 @@ async fn create_trust_rule(
             workspace_ids,
             key_minutes,
             manages_access,
+            reads_setup,
         } = request;
+        let rights = KeyRights { manages_access, reads_setup };
         let new =
             NewTrustRule { name, issuer, audience, subject, claims, capability, workspace_ids, key_minutes };
-        let record = ci_logins::service::create_with_access(tx, &deps, &ctx, &new, manages_access).await?;
-        Ok(Created::at(format!("/api/v1/ci-trust-rules/{}", record.id), ShownRule { record, manages_access }))
+        let record = ci_logins::service::create_with_access(tx, &deps, &ctx, &new, rights).await?;
+        Ok(Created::at(format!("/api/v1/ci-trust-rules/{}", record.id), ShownRule::new(record, rights)))
     })
     .await
 }
@@ -140,8 +156,8 @@ async fn get_trust_rule(
     Caller(ctx): Caller,
     Path(id): Path<TrustRuleId>,
 ) -> Result<Json<ShownRule>, Problem> {
-    let manages_access = managers::includes(&deps.db.conn().await?, id.0).await?;
-    Ok(Json(ShownRule { record: ci_logins::service::get(&deps, &ctx, id).await?, manages_access }))
+    let rights = managers::rights(&deps.db.conn().await?, id.0).await?;
+    Ok(Json(ShownRule::new(ci_logins::service::get(&deps, &ctx, id).await?, rights)))
 }
 
 /// Delete a CI trust rule and revoke the API keys issued through it.

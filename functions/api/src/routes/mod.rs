@@ -73,7 +73,7 @@ mod variable_imports;
 mod variable_sets;
 mod variables;
 mod workspace_overviews;
-mod workspaces;
+pub(crate) mod workspaces;
 
 use plumbline_core::Deps;
 use utoipa_axum::router::OpenApiRouter;

@@ -3,17 +3,20 @@
 use axum::Json;
 use axum::extract::State;
 use plumbline_core::Deps;
-use serde::Serialize;
+use plumbline_core::orchestration::setups::{ManagedObject, records};
+use plumbline_core::platform::page::{Page, PageRequest};
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use uuid::Uuid;
 
-use crate::body::Body;
+use crate::body::{Body, Query};
 use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
 use crate::problem::Problem;
 use crate::setup::{self, Input, Plan};
 
 pub(super) fn routes() -> Vec<Endpoint> {
-    endpoints![export_setup, get_setup_schema, diff_setup, apply_setup]
+    endpoints![export_setup, get_setup_schema, list_setup_objects, diff_setup, apply_setup]
 }
 
 /// A business unit as a setup file.
@@ -36,10 +39,16 @@ struct SetupDiff {
     changes: Vec<Value>,
     /// Who gains which rights on which workspaces, and which workspaces lose an approval rule.
     access: Vec<String>,
-    /// Objects that are kept, and secrets that were not compared.
+    /// Likely mistakes, objects that are kept, and secrets that were not compared.
     warnings: Vec<String>,
     /// Why the caller cannot apply the file, such as a missing secret or permission.
     obstacles: Vec<String>,
+    /// The obstacles that `overwrite` overrides: changes made outside the file, with their authors and times.
+    conflicts: Vec<String>,
+    /// Differences that an apply leaves, such as a grant that is not in the file.
+    unresolved: Vec<String>,
+    /// Whether the file must be applied even without changes, to record the objects that it manages.
+    is_record_outdated: bool,
     /// Whether a policy of the file is saved, but not validated yet.
     is_validating: bool,
 }
@@ -70,6 +79,33 @@ async fn get_setup_schema() -> Json<Value> {
     Json(setup::json_schema())
 }
 
+#[derive(Deserialize, utoipa::IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+struct ListObjects {
+    /// Only objects of this section and of those nested in it, such as `teams` or `workspaces.variables`.
+    section: Option<String>,
+    /// Only the object with this ID, and those nested in it.
+    within: Option<Uuid>,
+    /// Maximum number of items.
+    limit: Option<i64>,
+    /// The `next_cursor` of the previous page.
+    cursor: Option<Uuid>,
+}
+
+/// List the objects that setup files manage, the last applied first. The response to an edit of such an object has the
+/// file's name in its `Plumbline-Setup-File` header.
+#[utoipa::path(get, path = "/setup/objects", tag = "setup", params(ListObjects),
+    responses((status = 200, body = Page<ManagedObject>)))]
+async fn list_setup_objects(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Query(query): Query<ListObjects>,
+) -> Result<Json<Page<ManagedObject>>, Problem> {
+    let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
+    Ok(Json(records::list(&deps, &ctx, query.section.as_deref(), query.within, page).await?))
+}
+
 /// Validate a setup file and compare it with the business unit. Nothing is changed.
 #[utoipa::path(post, path = "/setup/diff", tag = "setup", request_body = Input, responses(
     (status = 200, body = SetupDiff),
@@ -80,13 +116,16 @@ async fn diff_setup(
     Caller(ctx): Caller,
     Body(input): Body<Input>,
 ) -> Result<Json<SetupDiff>, Problem> {
-    let plan = Box::pin(Plan::new(deps, ctx, input)).await?;
+    let plan = Box::pin(Plan::diff(deps, ctx, input)).await?;
     Ok(Json(SetupDiff {
         business_unit: plan.business_unit().to_owned(),
         changes: plan.changes(),
         access: plan.access(),
+        is_record_outdated: plan.is_record_outdated(),
         warnings: plan.warnings,
-        obstacles: plan.obstacles,
+        obstacles: [plan.obstacles, plan.conflicts.clone()].concat(),
+        conflicts: plan.conflicts,
+        unresolved: plan.unresolved,
         is_validating: plan.is_validating,
     }))
 }
@@ -94,7 +133,7 @@ async fn diff_setup(
 /// Apply up to 200 changes of a diff. Each needs the permission of its own route. After an error, earlier changes stay.
 #[utoipa::path(post, path = "/setup/apply", tag = "setup", request_body = Input, responses(
     (status = 200, body = SetupBatch),
-    (status = 409, description = "A change conflicts with an existing object or an active run."),
+    (status = 409, description = "A change conflicts with an existing object, an active run or an edit outside the file."),
     (status = 412, description = "A listed change is no longer part of the diff."),
 ))]
 async fn apply_setup(
@@ -102,7 +141,6 @@ async fn apply_setup(
     Caller(ctx): Caller,
     Body(input): Body<Input>,
 ) -> Result<Json<SetupBatch>, Problem> {
-    let plan = Box::pin(Plan::new(deps, ctx, input)).await?;
-    let (applied, warnings) = Box::pin(plan.apply()).await?;
+    let (applied, warnings) = Box::pin(Plan::apply(deps, ctx, input)).await?;
     Ok(Json(SetupBatch { applied, warnings }))
 }

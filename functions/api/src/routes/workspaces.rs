@@ -32,7 +32,7 @@ use uuid::Uuid;
 
 use self::creation::CreateWorkspace;
 use self::edits::UpdateWorkspace;
-use crate::body::{Body, Path, Query, invalid_field};
+use crate::body::{Body, Path, Query, decode, invalid_field};
 use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
 use crate::etag::{self, IfMatch};
@@ -213,6 +213,23 @@ async fn update_workspace(
         &HeaderMap::new(),
         &AssessedWorkspace { selectors, warnings, ..assess(&deps, &ctx, workspace).await? },
     )
+}
+
+/// The warnings or the error of a request that updates the workspace `id`, or else creates one. Nothing is stored.
+pub(crate) async fn dry_run(
+    deps: &Deps,
+    ctx: &Ctx,
+    id: Option<WorkspaceId>,
+    body: &[u8],
+) -> Result<Vec<String>, Problem> {
+    if let Some(id) = id {
+        let edit = decode::<UpdateWorkspace>(body)?.into_edit(None);
+        return Ok(workspace_edits::dry_run(deps, ctx, id, edit).await?);
+    }
+    let (new, options) = decode::<CreateWorkspace>(body)?.split();
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    Ok(writes::create(&tx, deps, ctx, new, options).await?.warnings)
 }
 
 /// Set the environment, account and region of workspaces by path. All selected workspaces change, or none.

@@ -12,6 +12,7 @@ use uuid::Uuid;
 use super::entry::{Entry, items, pairs, selector, text};
 use super::kinds::has;
 use super::plan::Plan;
+use super::schema::GUESSED;
 use super::writes::added;
 
 const NAMED_MAX: usize = 10;
@@ -20,7 +21,7 @@ const SECTIONS: &str = "workspaces teams approval_rules grants auto_apply_rules 
 /// The workspaces of each holder and right.
 type Rights<'a> = BTreeMap<(String, &'a str), BTreeSet<&'a str>>;
 /// By `NAME@ENVIRONMENT` after any rename. Their IDs are nil, because entries refer to each other by name.
-type Workspaces<'a> = BTreeMap<&'a str, Candidate>;
+pub(super) type Workspaces<'a> = BTreeMap<&'a str, Candidate>;
 
 pub(super) fn gains(plan: &Plan) -> Vec<String> {
     if !plan
@@ -31,15 +32,7 @@ pub(super) fn gains(plan: &Plan) -> Vec<String> {
         return Vec::new();
     }
     let (stored, outcome) = (Vec::from_iter(&plan.current.entries), plan.outcome());
-    let originals: HashMap<&str, &Entry> = plan
-        .current
-        .entries
-        .iter()
-        .filter(|entry| entry.kind.noun == "workspace")
-        .map(|entry| (entry.name.as_str(), entry))
-        .collect();
-    let (old_workspaces, new_workspaces) =
-        (candidates(&stored, &originals), candidates(&outcome, &originals));
+    let (old_workspaces, new_workspaces) = (candidates(plan, &stored), candidates(plan, &outcome));
     let (before, after) = (rights(&stored, &old_workspaces), rights(&outcome, &new_workspaces));
     let teams: BTreeMap<String, &Value> = outcome
         .iter()
@@ -88,7 +81,14 @@ pub(super) fn gains(plan: &Plan) -> Vec<String> {
     lines
 }
 
-fn candidates<'a>(entries: &[&'a Entry], originals: &HashMap<&str, &Entry>) -> Workspaces<'a> {
+pub(super) fn candidates<'a>(plan: &Plan, entries: &[&'a Entry]) -> Workspaces<'a> {
+    let originals: HashMap<&str, &Entry> = plan
+        .current
+        .entries
+        .iter()
+        .filter(|entry| entry.kind.noun == "workspace")
+        .map(|entry| (entry.name.as_str(), entry))
+        .collect();
     let mut workspaces = Workspaces::new();
     for &entry in entries.iter().filter(|entry| entry.kind.noun == "workspace") {
         // Changing the name or the environment confirms it.
@@ -99,7 +99,7 @@ fn candidates<'a>(entries: &[&'a Entry], originals: &HashMap<&str, &Entry>) -> W
             name: selector_name.unwrap_or(text(&entry.fields["name"])).to_owned(),
             environment: text(&entry.fields["environment"]).to_owned(),
             is_environment_guessed: unchanged("environment")
-                .is_some_and(|old| old.view["environment_guessed"] == true),
+                .is_some_and(|old| old.fields[GUESSED] == true && entry.fields[GUESSED] != false),
             tags: pairs(&entry.fields["tags"])
                 .map(|(key, tag)| (key.clone(), text(tag).to_owned()))
                 .collect(),
@@ -115,10 +115,18 @@ fn candidates<'a>(entries: &[&'a Entry], originals: &HashMap<&str, &Entry>) -> W
     workspaces
 }
 
+/// The limits of an approval rule, except for its `workspace`.
+pub(super) fn restriction(rule: &Entry) -> Restriction {
+    Restriction::new(
+        None,
+        rule.fields["environment"].as_str().map(str::to_owned),
+        selector(&rule.fields).ok(),
+    )
+}
+
 /// The workspaces that an approval rule covers.
-fn covered<'a>(rule: &Entry, workspaces: &Workspaces<'a>) -> BTreeSet<&'a str> {
-    let environment = rule.fields["environment"].as_str().map(str::to_owned);
-    let restriction = Restriction::new(None, environment, selector(&rule.fields).ok());
+pub(super) fn covered<'a>(rule: &Entry, workspaces: &Workspaces<'a>) -> BTreeSet<&'a str> {
+    let restriction = restriction(rule);
     let only = rule.fields["workspace"].as_str();
     let matched = workspaces.iter().filter(|(_, one)| restriction.covers(one)).map(|(name, _)| *name);
     matched.filter(|name| only.is_none_or(|only| only == *name)).collect()

@@ -8,8 +8,10 @@ use serde_json::{Value, json};
 
 use super::client::Client;
 use super::entry::{Entry, items, pairs, text};
-use super::kinds::{KINDS, Kind, has, path};
+use super::file::File;
+use super::kinds::{KINDS, Kind, children, has, path};
 use super::names::Names;
+use super::records::Unmatched;
 use super::schema;
 use crate::problem::Problem;
 
@@ -18,16 +20,18 @@ pub(super) struct Current {
     /// In the order of their addresses.
     pub(super) entries: Vec<Entry>,
     pub(super) names: Names,
+    pub(super) unmatched: Unmatched,
     /// The top-level sections that the caller cannot read.
     pub(super) hidden: BTreeSet<&'static str>,
     pub(super) warnings: Vec<String>,
 }
 
 impl Current {
-    /// An object that `wanted` renames is known by its new name, and keeps the old one in its fields.
-    pub(super) async fn read(client: &Client, wanted: &[Entry]) -> Result<Self, Problem> {
-        let facts = setups::load(&client.deps, &client.ctx).await?;
+    /// An object that is renamed, in the file or elsewhere, is known by its name in the file. Its fields have the stored name.
+    pub(super) async fn read(client: &Client, file: Option<&File>) -> Result<Self, Problem> {
+        let mut facts = setups::load(&client.deps, &client.ctx).await?;
         let mut current = Self {
+            unmatched: Unmatched::new(std::mem::take(&mut facts.records)),
             facts,
             entries: Vec::new(),
             names: Names::default(),
@@ -40,7 +44,7 @@ impl Current {
         for kind in KINDS.iter() {
             let views = current.views(client, kind).await;
             match views {
-                Ok(views) => current.add(kind, views, wanted)?,
+                Ok(views) => current.add(kind, views, file)?,
                 Err(problem) if problem.status == 403 => _ = current.hidden.insert(kind.root()),
                 Err(problem) => return Err(problem),
             }
@@ -51,6 +55,15 @@ impl Current {
         }
         current.entries.sort_by_cached_key(Entry::address);
         Ok(current)
+    }
+
+    /// The objects that are deleted with this one.
+    pub(super) fn nested<'a>(&'a self, parent: &'a Entry) -> impl Iterator<Item = &'a Entry> {
+        children(parent.kind.section).into_iter().flat_map(move |kind| {
+            let place = (kind.rank, &parent.name);
+            let first = self.entries.partition_point(|entry| (entry.kind.rank, &entry.parent) < place);
+            self.entries[first..].iter().take_while(move |entry| (entry.kind.rank, &entry.parent) == place)
+        })
     }
 
     /// Each object of a kind, with the name of its parent.
@@ -96,8 +109,9 @@ impl Current {
         &mut self,
         kind: &'static Kind,
         views: Vec<(String, Value)>,
-        wanted: &[Entry],
+        file: Option<&File>,
     ) -> Result<(), Problem> {
+        let wanted = file.map(|file| file.entries.as_slice()).unwrap_or_default();
         let (mut entries, mut taken, mut ambiguous) = (Vec::new(), HashSet::new(), BTreeSet::<String>::new());
         for (parent, view) in views {
             let Some(view) = self.adapt(kind, view) else { continue };
@@ -120,7 +134,12 @@ impl Current {
             }
             self.warnings.push(format!("Left out: {message}."));
         }
-        for mut entry in entries.into_iter().filter(|entry| !ambiguous.contains(&entry.name)) {
+        entries.retain(|entry| !ambiguous.contains(&entry.name));
+        self.unmatched.attach(kind, &self.names, &mut entries);
+        if let Some(file) = file.filter(|file| !file.is_version_1) {
+            self.follow_outside_renames(kind, file, &renames, &mut entries);
+        }
+        for mut entry in entries {
             if let Some(new) = renames.get(&entry.name) {
                 if taken.contains(&new.name) {
                     return Err(
@@ -136,6 +155,31 @@ impl Current {
             self.entries.push(entry);
         }
         Ok(())
+    }
+
+    /// Keeps an object that was renamed elsewhere paired with its entry, which would otherwise create a second object.
+    fn follow_outside_renames(
+        &mut self,
+        kind: &Kind,
+        file: &File,
+        renames: &HashMap<String, &Entry>,
+        entries: &mut [Entry],
+    ) {
+        let listed: HashSet<_> =
+            file.entries.iter().filter(|entry| entry.kind.rank == kind.rank).map(Entry::address).collect();
+        let stored: HashSet<_> = entries.iter().map(Entry::address).collect();
+        for entry in entries
+            .iter_mut()
+            .filter(|entry| !listed.contains(&entry.address()) && !renames.contains_key(&entry.name))
+        {
+            let Some(record) = &entry.record else { continue };
+            let name = renames.get(&record.name).map_or(&record.name, |new| &new.name).clone();
+            let address = (kind.rank, entry.parent.clone(), name.clone());
+            if listed.contains(&address) && !stored.contains(&address) {
+                self.names.alias(kind.section, &entry.name, &name);
+                entry.name = name;
+            }
+        }
     }
 
     /// Gives a response the fields of its request. `None` if the object does not belong in the file.
@@ -154,6 +198,7 @@ impl Current {
                 pairs(links).for_each(|(name, value)| view[name] = value.clone());
             }
             "team" => {
+                view["all_members"] = view["members"].clone();
                 let direct = items(&view["members"]).iter().filter(|member| member["is_direct"] == true);
                 view["members"] = Value::from_iter(direct.map(|member| member["email"].clone()));
                 view["groups"] =
@@ -186,13 +231,8 @@ fn renames<'a>(kind: &Kind, wanted: &'a [Entry]) -> Result<HashMap<String, &'a E
     let mut used: HashSet<String> = wanted.iter().map(|entry| entry.name.clone()).collect();
     let mut renames = HashMap::new();
     for entry in wanted {
-        let Some(old) = entry.node.as_ref().and_then(|node| node.get("renamed_from")?.text()) else {
+        let Some(old) = entry.renamed_from() else {
             continue;
-        };
-        let old = if kind.noun == "workspace" && !old.contains('@') {
-            format!("{old}@{}", text(&entry.fields["environment"]))
-        } else {
-            old.to_owned()
         };
         if !used.insert(old.clone()) {
             return Err(entry.invalid("renamed_from", &format!("the file still uses the name {old}")));

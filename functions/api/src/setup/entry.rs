@@ -1,10 +1,13 @@
 //! One object, in the terms of the file.
 
+use std::sync::Arc;
+
 use axum::http::StatusCode;
 use plumbline_core::formats::forges::repository_key;
 use plumbline_core::formats::repositories::{LocalRepos, RepoUrl, check_working_dir};
 use plumbline_core::formats::variables::files;
 use plumbline_core::formats::yaml::Node;
+use plumbline_core::orchestration::setups::Record;
 use plumbline_core::platform::secrets::SecretText;
 use plumbline_core::platform::selectors::Selector;
 use serde_json::Value;
@@ -13,6 +16,9 @@ use super::kinds::{Kind, has};
 use super::{names, schema};
 use crate::body::decode;
 use crate::problem::Problem;
+
+/// Errors or conflicts that one response explains.
+pub(super) const REPORTED_MAX: usize = 50;
 
 /// The rank of the kind, the parent's name and the entry's name.
 pub(super) type Address = (usize, String, String);
@@ -30,6 +36,10 @@ pub(super) struct Entry {
     pub(super) view: Value,
     /// Its source, for an entry of the file.
     pub(super) node: Option<Node>,
+    /// Whether its source has an error, so that it is not compared.
+    pub(super) is_invalid: bool,
+    /// What a file last applied, for a stored object.
+    pub(super) record: Option<Arc<Record>>,
 }
 
 impl Entry {
@@ -48,6 +58,8 @@ impl Entry {
             fields,
             view: Value::Null,
             node: None,
+            is_invalid: false,
+            record: None,
         }
     }
 
@@ -56,7 +68,7 @@ impl Entry {
     }
 
     pub(super) fn id(&self) -> &str {
-        text(&self.view["id"])
+        self.kind.integration.map_or(text(&self.view["id"]), |integration| integration.name)
     }
 
     /// Such as `variable size of app@prod`.
@@ -65,9 +77,18 @@ impl Entry {
         if self.parent.is_empty() { own } else { format!("{} of {}", own.trim_end(), self.parent) }
     }
 
+    /// The full name that its `renamed_from` means.
+    pub(super) fn renamed_from(&self) -> Option<String> {
+        let old = self.node.as_ref().filter(|_| self.kind.is_renamable())?.get("renamed_from")?.text()?;
+        let is_short = self.kind.noun == "workspace" && !old.contains('@');
+        Some(if is_short { format!("{old}@{}", text(&self.fields["environment"])) } else { old.to_owned() })
+    }
+
     /// The line of a field, or else of the entry.
     pub(super) fn line(&self, field: &str) -> Option<usize> {
-        self.node.as_ref().map(|node| node.get(field).unwrap_or(node).line())
+        self.node
+            .as_ref()
+            .map(|node| node.get(field).or(node.get(self.kind.word(field))).unwrap_or(node).line())
     }
 
     /// A sentence about one of its fields.
@@ -85,6 +106,10 @@ impl Entry {
         let field = field_of(&problem).to_owned();
         let detail =
             self.remark(&field, if problem.detail.is_empty() { &problem.title } else { &problem.detail });
+        let word = self.kind.word(&field);
+        let uses_word = self.node.as_ref().is_some_and(|node| node.get(word).is_some());
+        let detail =
+            if uses_word { detail.replacen(&format!("`{field}`"), &format!("`{word}`"), 1) } else { detail };
         let mut located = Problem { detail, ..problem };
         located.facts.extend(self.line(&field).map(|line| ("line".to_owned(), Value::from(line))));
         located
@@ -115,6 +140,17 @@ pub(super) fn invalid(line: Option<usize>, message: &str) -> Problem {
     problem
 }
 
+/// Fails with all the errors, one on each line. The status and the facts are those of the first in the file.
+pub(super) fn report(mut errors: Vec<Problem>) -> Result<(), Problem> {
+    errors.sort_by_key(|error| error.facts.get("line").and_then(Value::as_u64).unwrap_or(u64::MAX));
+    errors.dedup_by(|one, other| one.detail == other.detail);
+    let mut lines = Vec::from_iter(errors.iter().take(REPORTED_MAX).map(|error| error.detail.clone()));
+    lines.extend(
+        (errors.len() > REPORTED_MAX).then(|| format!("{} more are not shown.", errors.len() - REPORTED_MAX)),
+    );
+    errors.into_iter().next().map_or(Ok(()), |first| Err(Problem { detail: lines.join("\n"), ..first }))
+}
+
 /// The file's name for the top-level field that an error is about, or empty.
 pub(super) fn field_of(problem: &Problem) -> &str {
     let path = problem.facts.get("field").map(text).unwrap_or_default();
@@ -136,7 +172,7 @@ pub(super) fn canonicalize(fields: &mut Value) {
             }
         }
         match value {
-            Value::Array(set) if !has("var_files backend_config trigger_paths", name) => {
+            Value::Array(set) if !has("var_files backend_config trigger_paths value", name) => {
                 set.sort_by(|one, other| text(one).cmp(text(other)));
                 set.dedup();
             }

@@ -18,7 +18,7 @@ const FIRST_KEYS: [&str; 7] = ["name", "key", "url", "pattern", "team", "user", 
 
 /// The file, and what it leaves out.
 pub(crate) async fn export(deps: Deps, ctx: Ctx) -> Result<(String, Vec<String>), Problem> {
-    let mut current = Current::read(&Client::new(deps, ctx), &[]).await?;
+    let mut current = Current::read(&Client::new(deps, ctx), None).await?;
     current.entries.dedup_by_key(|entry| entry.address());
     let hidden = current.hidden.iter().map(|section| format!("`{section}` is left out: you cannot read it."));
     let mut warnings = Vec::from_iter(hidden.chain(current.warnings.iter().cloned()));
@@ -58,6 +58,7 @@ fn tree(entries: &[Entry]) -> Value {
         for (field, _) in entry.secrets() {
             fields[field]["from_env"] = variable_name(entry, field).into();
         }
+        let fields = Value::from_iter(pairs(&fields).map(|(name, value)| (kind.word(name), value.clone())));
         let owner = match positions.get(&(kind.parent, entry.parent.as_str())).copied() {
             Some(_) if fields == json!({}) => continue,
             Some(position) => &mut document[kind.parent][position],

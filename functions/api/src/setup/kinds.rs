@@ -51,6 +51,8 @@ pub(super) struct Kind {
     pub(super) initial: &'static str,
     /// Request fields that the file does not have.
     pub(super) without: &'static str,
+    /// `field=word` for each field that the CLI and version 2 call differently.
+    pub(super) words: &'static str,
     pub(super) integration: Option<&'static Integration>,
     pub(super) rank: usize,
     /// The method that updates. Without one, a changed entry is replaced.
@@ -69,6 +71,25 @@ impl Kind {
         if self.parent.is_empty() { self.section } else { self.parent }
     }
 
+    /// Identifies it in stored records, such as `workspaces.variables`.
+    pub(super) fn key(&self) -> String {
+        if self.parent.is_empty() {
+            self.section.to_owned()
+        } else {
+            format!("{}.{}", self.parent, self.section)
+        }
+    }
+
+    /// Whether its objects let a user or a rule act on workspaces.
+    pub(super) fn gives_access(&self) -> bool {
+        has("grants auto_apply_rules drift_repair_rules", self.section)
+    }
+
+    /// The key of a field in version 2.
+    pub(super) fn word<'a>(&'a self, field: &'a str) -> &'a str {
+        self.field(field)["x-word"].as_str().unwrap_or(field)
+    }
+
     pub(super) fn field(&self, name: &str) -> &Value {
         &self.schema["properties"][name]
     }
@@ -85,6 +106,12 @@ pub(super) fn has(list: &str, field: &str) -> bool {
 /// The kinds nested in a top-level section, or the top-level kinds for an empty name.
 pub(super) fn children(parent: &str) -> Vec<&'static Kind> {
     KINDS.iter().filter(|kind| kind.parent == parent).collect()
+}
+
+/// Whether the route updates or deletes an entry. Unlike [`KINDS`], this does not parse the OpenAPI document.
+pub(super) fn is_item(route: &str) -> bool {
+    route.starts_with("/integrations/")
+        || [credentials(), workspaces(), rules()].iter().flatten().any(|kind| kind.item == route)
 }
 
 /// Fills the parameters of a route from the right.
@@ -112,6 +139,7 @@ fn variables(parent: &'static str, collection: &'static str, item: &'static str)
         parent,
         defaults: r#"{"category": "terraform", "description": ""}"#,
         without: "is_secret",
+        words: "is_hcl=hcl",
         ..kind("variables", "variable", collection, item, "category key")
     }
 }
@@ -168,6 +196,7 @@ fn workspaces() -> Vec<Kind> {
                 "state_mode": "managed", "build_command": "", "terragrunt_version": "", "description": "",
                 "execution_mode": "remote", "executor_profile": "default", "pool": "none", "uploads": "off"}"#,
             without: "confirm_access",
+            words: "tf_working_dir=dir repo_ref=branch webhook_enabled=git_enabled executor_profile=profile",
             ..kind("workspaces", "workspace", "/workspaces", "/workspaces/{id}", "name environment")
         },
         variables("workspaces", "/workspaces/{id}/variables", "/workspaces/{id}/variables/{variable_id}"),
@@ -184,6 +213,7 @@ fn workspaces() -> Vec<Kind> {
         Kind {
             parent: "workspaces",
             defaults: r#"{"enabled": true, "time_zone": "UTC"}"#,
+            words: "command=run time_zone=zone",
             ..kind("schedules", "schedule", "/workspaces/{id}/schedules", "/schedules/{id}", "name")
         },
     ]
@@ -203,11 +233,13 @@ fn rules() -> Vec<Kind> {
         Kind {
             defaults: r#"{"approvers_min": 1}"#,
             without: "approvers",
+            words: "risk_min=risk approvers_min=approvers users=by",
             ..kind("approval_rules", "approval rule", "/approval-rules", "/approval-rules/{id}", "name")
         },
         kind("grants", "grant", "/grants", "/grants/{id}", "team user rights selector"),
         Kind {
             defaults: r#"{"currency": "USD"}"#,
+            words: "waivers=waive limits=only",
             ..kind(
                 "auto_apply_rules",
                 "auto-apply rule",
@@ -216,13 +248,16 @@ fn rules() -> Vec<Kind> {
                 "name",
             )
         },
-        kind(
-            "drift_repair_rules",
-            "drift repair rule",
-            "/drift-repair-rules",
-            "/drift-repair-rules/{id}",
-            "name",
-        ),
+        Kind {
+            words: "resource_types=types",
+            ..kind(
+                "drift_repair_rules",
+                "drift repair rule",
+                "/drift-repair-rules",
+                "/drift-repair-rules/{id}",
+                "name",
+            )
+        },
         kind(
             "inventory_ignore_rules",
             "ignore rule",

@@ -4,12 +4,19 @@
 //! read and written by in-process requests to the API's own routes, so each one passes its guard, validation and audit.
 //! The fields of an entry are those of the route's request schema.
 //!
+//! A record of the last apply tells what has left the file, and what was changed elsewhere. Version 2 deletes the former
+//! and stops at the latter. Version 1 only warns.
+//!
 //! Entries hold references to secrets, never values. An apply runs only steps whose IDs the caller sends back.
 
 mod access;
 mod checks;
 mod client;
+mod comparison;
+mod conflicts;
+mod coverage;
 mod current;
+mod edits;
 mod entry;
 mod export;
 mod file;
@@ -17,9 +24,14 @@ mod inputs;
 mod kinds;
 mod names;
 mod plan;
+mod records;
+mod removals;
 mod schema;
+mod validation;
+mod warnings;
 mod writes;
 
+pub(crate) use edits::announce_file;
 pub(crate) use export::export;
 pub(crate) use plan::{Input, Plan};
 pub(crate) use schema::document as json_schema;

@@ -47,6 +47,20 @@ impl Names {
         });
     }
 
+    /// Replaces names with IDs, which survive a rename.
+    pub(super) fn identify_all(&self, fields: &mut Value) {
+        visit(fields, &mut |_, section, reference| {
+            if let Some(id) = self.id(section, reference) {
+                id.clone_into(reference);
+            }
+        });
+    }
+
+    /// Empty at the top level, and if the parent does not exist yet.
+    pub(super) fn parent_id(&self, entry: &Entry) -> &str {
+        self.id(entry.kind.parent, &entry.parent).unwrap_or_default()
+    }
+
     /// The fields as the API takes them.
     pub(super) fn request(&self, mut fields: Value) -> Value {
         visit(&mut fields, &mut |field, section, reference| {

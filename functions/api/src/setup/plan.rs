@@ -1,21 +1,25 @@
 //! Compares the file with the business unit, and applies confirmed steps.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, HashSet};
 use std::time::{Duration, Instant};
 
 use axum::http::StatusCode;
 use plumbline_core::Deps;
 use plumbline_core::formats::digest::Sha256Digest;
-use plumbline_core::platform::access::Ctx;
+use plumbline_core::formats::ids::SessionId;
+use plumbline_core::orchestration::setups;
+use plumbline_core::platform::access::{Credential, Ctx, Permission, Role};
 use plumbline_core::platform::secrets::SecretText;
 use serde_json::{Value, json};
+use uuid::Uuid;
 
 use super::client::Client;
 use super::current::Current;
-use super::entry::{Address, Entry, invalid, pairs, text};
+use super::entry::{Entry, invalid, pairs, report, text};
 use super::file::File;
-use super::kinds::has;
-use super::{access, checks, inputs, schema, writes};
+use super::kinds::{Kind, has};
+use super::records::Updates;
+use super::{access, checks, conflicts, coverage, schema, validation, warnings, writes};
 use crate::problem::Problem;
 
 const BATCH_STEPS_MAX: usize = 200;
@@ -33,9 +37,12 @@ pub(crate) struct Input {
     #[serde(default)]
     #[schema(value_type = BTreeMap<String, String>)]
     pub(super) secrets: BTreeMap<String, SecretText>,
-    /// Delete objects that are missing from a section of the file.
+    /// For version 1: delete objects that are missing from a section of the file.
     #[serde(default)]
-    prune: bool,
+    pub(super) prune: bool,
+    /// For version 2: overwrite or delete objects that were changed outside the file, and take over those of another file.
+    #[serde(default)]
+    pub(super) overwrite: bool,
     /// Accept a file that names another business unit.
     #[serde(default)]
     allow_other_unit: bool,
@@ -64,7 +71,17 @@ pub(crate) struct Plan {
     pub(super) input: Input,
     pub(super) current: Current,
     pub(super) steps: Vec<Step>,
-    started: Instant,
+    pub(super) file: File,
+    pub(super) updates: Updates,
+    /// Whether the records under the file's name may be those of another file.
+    pub(super) may_be_second_file: bool,
+    /// Only for admins: a comparison would let others test guesses.
+    pub(super) compares_secrets: bool,
+    pub(super) started: Instant,
+    /// The changes made outside the file that stop the apply.
+    pub(crate) conflicts: Vec<String>,
+    /// Differences that an apply leaves.
+    pub(crate) unresolved: Vec<String>,
     pub(crate) warnings: Vec<String>,
     /// Why the caller cannot apply the plan.
     pub(crate) obstacles: Vec<String>,
@@ -73,42 +90,21 @@ pub(crate) struct Plan {
 }
 
 impl Plan {
-    pub(crate) async fn new(deps: Deps, ctx: Ctx, input: Input) -> Result<Self, Problem> {
-        let started = Instant::now();
-        let mut file = File::read(&input.file)?;
-        let client = Client::new(deps, ctx);
-        let current = Current::read(&client, &file.entries).await?;
-        let slug = current.facts.slug.as_str();
-        if let Some(unit) =
-            file.root.get("business_unit").filter(|unit| unit.text() != Some(slug) && !input.allow_other_unit)
-        {
-            let message = format!(
-                "the file is for another business unit than `{slug}`; select that one, or pass --allow-other-unit"
-            );
-            return Err(invalid(Some(unit.line()), &message));
+    /// Validates and compares a file. The result cannot be applied.
+    pub(crate) async fn diff(deps: Deps, mut ctx: Ctx, input: Input) -> Result<Self, Problem> {
+        let compares_secrets = ctx.require(Permission::AdministerVariables).is_ok();
+        // A diff commits nothing, so such a key can make it with the rights of an admin user.
+        if setups::is_reader(&deps, &ctx).await? {
+            ctx = Ctx { role: Role::Admin, credential: Credential::Session(SessionId(Uuid::nil())), ..ctx };
         }
-        if let Some(section) = current.hidden.iter().find(|section| file.manages(section)) {
-            let remedy = if has("teams grants", section) {
-                "an API key with --manage-access"
-            } else {
-                "an admin API key"
-            };
-            let detail = format!(
-                "You cannot read `{section}`. Remove that section, sign in as an admin, or use {remedy}."
-            );
-            return Err(Problem::new(StatusCode::FORBIDDEN, "forbidden", "Permission denied", detail));
-        }
-        checks::resolve(&mut file, &current, input.prune)?;
-        checks::order_dependencies(&mut file.entries)?;
-        let (steps, warnings, obstacles) = (Vec::new(), current.warnings.clone(), Vec::new());
-        let mut plan =
-            Self { client, input, current, steps, started, warnings, obstacles, is_validating: false };
-        plan.compare(file)?;
-        plan.obstacles.extend(checks::missing_rights(&plan.client.ctx, &plan.steps));
-        plan.warnings.extend(checks::offline_pools(&plan));
-        checks::check_deletions(&plan)?;
-        checks::check_locations(&plan)?;
-        Box::pin(checks::validate(&plan)).await?;
+        let (mut plan, mut errors) =
+            Box::pin(Self::new(Client::new(deps, ctx), input, compares_secrets)).await?;
+        Box::pin(validation::run(&mut plan, &mut errors)).await?;
+        // Too slow to repeat for each batch of an apply.
+        Box::pin(validation::try_workspaces(&mut plan, &mut errors)).await?;
+        report(errors)?;
+        let found = [coverage::warnings(&plan), Box::pin(warnings::of_steps(&plan)).await?];
+        plan.warnings.extend(found.concat());
         Ok(plan)
     }
 
@@ -117,11 +113,16 @@ impl Plan {
     }
 
     pub(crate) fn changes(&self) -> Vec<Value> {
-        self.steps.iter().map(Step::describe).collect()
+        self.steps.iter().map(|step| step.describe(self)).collect()
     }
 
     pub(crate) fn access(&self) -> Vec<String> {
         access::gains(self)
+    }
+
+    /// The creations and updates.
+    pub(super) fn writes(&self) -> impl Iterator<Item = &Step> {
+        self.steps.iter().filter(|step| !matches!(step.action, Action::Delete))
     }
 
     /// The entries as they will be after the apply.
@@ -130,24 +131,92 @@ impl Plan {
             self.steps.iter().filter_map(Step::stored).map(|old| (old.kind.rank, old.id())).collect();
         let kept =
             self.current.entries.iter().filter(|entry| !replaced.contains(&(entry.kind.rank, entry.id())));
-        let written = self.steps.iter().filter(|step| !matches!(step.action, Action::Delete));
-        kept.chain(written.map(|step| &step.entry)).filter(|entry| entry.kind.parent.is_empty()).collect()
+        kept.chain(self.writes().map(|step| &step.entry))
+            .filter(|entry| entry.kind.parent.is_empty())
+            .collect()
     }
 
     /// Runs one batch of the confirmed steps. Returns their IDs, and the warnings of their use cases.
-    pub(crate) async fn apply(mut self) -> Result<(Vec<String>, Vec<String>), Problem> {
-        if let Some(obstacle) = self.obstacles.first() {
-            return Err(invalid(None, obstacle.trim_end_matches('.')));
+    pub(crate) async fn apply(
+        deps: Deps,
+        ctx: Ctx,
+        input: Input,
+    ) -> Result<(Vec<String>, Vec<String>), Problem> {
+        let compares_secrets = ctx.require(Permission::AdministerVariables).is_ok();
+        let (mut plan, mut errors) =
+            Box::pin(Self::new(Client::new(deps, ctx), input, compares_secrets)).await?;
+        Box::pin(validation::run(&mut plan, &mut errors)).await?;
+        report(errors)?;
+        report(
+            plan.obstacles.iter().map(|obstacle| invalid(None, obstacle.trim_end_matches('.'))).collect(),
+        )?;
+        let conflict = |detail: &String| {
+            Problem::new(
+                StatusCode::CONFLICT,
+                "setup-conflict",
+                "An object was changed outside the setup file",
+                detail,
+            )
+        };
+        report(plan.conflicts.iter().map(conflict).collect())?;
+        plan.run_batch().await
+    }
+
+    /// The key of a field in the file's version.
+    pub(super) fn key<'a>(&self, kind: &'a Kind, field: &'a str) -> &'a str {
+        if self.file.is_version_1 { field } else { kind.word(field) }
+    }
+
+    /// Also returns the errors of single entries.
+    async fn new(
+        client: Client,
+        input: Input,
+        compares_secrets: bool,
+    ) -> Result<(Self, Vec<Problem>), Problem> {
+        let (started, mut errors) = (Instant::now(), Vec::new());
+        let file = File::read(&input.file, &mut errors)?;
+        let read = Current::read(&client, Some(&file)).await;
+        let current = match read.and_then(|current| check_scope(&file, &current, &input).map(|()| current)) {
+            Ok(current) => current,
+            Err(error) => return report([vec![error.clone()], errors].concat()).and(Err(error)),
+        };
+        let mut plan = Self {
+            warnings: current.warnings.clone(),
+            client,
+            input,
+            current,
+            file,
+            compares_secrets,
+            started,
+            steps: Vec::new(),
+            updates: Updates::default(),
+            may_be_second_file: false,
+            conflicts: Vec::new(),
+            unresolved: Vec::new(),
+            obstacles: Vec::new(),
+            is_validating: false,
+        };
+        plan.warnings.extend(checks::skip_former_members(&mut plan.file, &plan.current));
+        errors.extend(checks::resolve(&mut plan.file, &plan.current, plan.input.prune));
+        errors.extend(checks::order_dependencies(&mut plan.file.entries).err());
+        let found = plan.compare(&mut errors);
+        plan.obstacles.extend(checks::missing_rights(&plan.client.ctx, &plan.steps));
+        errors.extend(checks::check_deletions(&plan));
+        errors.extend(checks::check_locations(&plan));
+        for error in checks::check_spellings(&plan) {
+            if plan.file.is_version_1 { plan.warnings.push(error.detail) } else { errors.push(error) }
         }
+        conflicts::report(&mut plan, found).await?;
+        Ok((plan, errors))
+    }
+
+    async fn run_batch(mut self) -> Result<(Vec<String>, Vec<String>), Problem> {
         let mut confirmed: HashSet<String> = std::mem::take(&mut self.input.changes).into_iter().collect();
-        let awaits_validation = self.is_validating
-            || self
-                .steps
-                .iter()
-                .any(|step| step.entry.kind.noun == "policy" && !matches!(step.action, Action::Delete));
+        let awaits_validation =
+            self.is_validating || self.writes().any(|step| step.entry.kind.noun == "policy");
         let mut batch = Vec::new();
         for step in std::mem::take(&mut self.steps) {
-            if let Some(id) = confirmed.take(text(&step.describe()["id"])) {
+            if let Some(id) = confirmed.take(text(&step.describe(&self)["id"])) {
                 batch.push((id, step));
             }
         }
@@ -166,161 +235,18 @@ impl Plan {
         }
         batch.truncate(BATCH_STEPS_MAX);
         self.warnings.clear();
+        self.save_updates().await?;
         let mut applied = Vec::new();
         for (id, step) in batch {
-            if let Err(problem) = Box::pin(writes::run(&mut self, &step)).await {
-                return Err(step.entry.locate(problem));
-            }
+            let written = Box::pin(writes::run(&mut self, &step)).await;
+            let created = written.map_err(|problem| step.entry.locate(problem))?;
+            self.record_step(&step, created.as_ref()).await?;
             applied.push(id);
             if self.started.elapsed() > BATCH_TIME_MAX {
                 break;
             }
         }
         Ok((applied, self.warnings))
-    }
-
-    fn compare(&mut self, mut file: File) -> Result<(), Problem> {
-        let listed: HashSet<Address> = file.entries.iter().map(Entry::address).collect();
-        let parents: HashSet<(&str, String)> =
-            file.entries.iter().map(|entry| (entry.kind.section, entry.name.clone())).collect();
-        let (mut stored, mut unlisted, mut grants) = (HashMap::new(), Vec::new(), HashSet::new());
-        for entry in &self.current.entries {
-            let (kind, address) = (entry.kind, entry.address());
-            let is_managed = if kind.parent.is_empty() {
-                file.manages(kind.section)
-            } else {
-                parents.contains(&(kind.parent, entry.parent.clone()))
-            };
-            // Older installations can hold identical grants. Deleting one deletes them all.
-            if kind.noun == "grant" && !grants.insert(entry.address()) {
-                continue;
-            }
-            if listed.contains(&address) && !stored.contains_key(&address) {
-                stored.insert(address, entry.clone());
-            } else if is_managed {
-                unlisted.push(entry.clone());
-            }
-        }
-        for mut entry in std::mem::take(&mut file.entries) {
-            let old = stored.remove(&entry.address()).or_else(|| predecessor(&entry, &mut unlisted));
-            if old.is_none() {
-                self.warnings.extend(checks::unmatched_rename(&entry, &unlisted)?);
-            }
-            if old.as_ref().is_none_or(|old| old.fields != entry.fields) {
-                checks::normalize(&self.client.deps, &mut entry, old.as_ref())
-                    .map_err(|problem| entry.locate(problem))?;
-            }
-            self.add_write(entry, old)?;
-        }
-        unlisted.into_iter().rev().for_each(|entry| self.add_removal(entry));
-        Ok(())
-    }
-
-    fn add_write(&mut self, entry: Entry, old: Option<Entry>) -> Result<(), Problem> {
-        let unchanged = self.unchanged_secrets(&entry, old.as_ref());
-        let kind = entry.kind;
-        self.warnings.extend(checks::exposed_secret(&entry));
-        if kind.noun == "policy" {
-            self.check_rego(&entry, old.as_ref())?;
-        }
-        let Some(old) = old else {
-            self.steps.push(Step {
-                changed: schema::shorten(&kind.schema, &entry.fields),
-                entry,
-                action: Action::Create,
-            });
-            return Ok(());
-        };
-        let mut changed = json!({});
-        for (name, value) in pairs(&entry.fields) {
-            if *value == old.fields[name] || has(kind.initial, name) || unchanged.contains(name) {
-                continue;
-            }
-            if kind.update.is_some() && kind.field(name)["x-update"] == false && !has(writes::LINKS, name) {
-                return Err(
-                    entry.invalid(name, &format!("`{name}` is {}, and cannot be changed", old.fields[name]))
-                );
-            }
-            if name != "inputs" {
-                changed[name] = value.clone();
-            } else if let Some(patch) = inputs::patch(value, &old.view["given_inputs"], &old.fields[name]) {
-                changed[name] = patch;
-            }
-        }
-        if kind.noun == "variable" && changed["value"].is_string() && !old.fields["secret"].is_null() {
-            changed["secret"] = Value::Null;
-        }
-        if changed != json!({}) {
-            self.steps.push(Step { entry, action: Action::Update(Box::new(old)), changed });
-        } else if old.view["status"] == "failed" {
-            self.warnings.push(entry.remark("", "has failed; see `plumb instance show`."));
-        }
-        Ok(())
-    }
-
-    /// The API function runs no Rego. A task validates each saved version, so only stored text has a result.
-    fn check_rego(&mut self, entry: &Entry, old: Option<&Entry>) -> Result<(), Problem> {
-        let Some(old) = old.filter(|old| old.fields["rego"] == entry.fields["rego"]) else {
-            let message =
-                "its Rego is validated only after it is saved; try it first with `plumb policy test`.";
-            self.warnings.push(entry.remark("rego", message));
-            return Ok(());
-        };
-        let check = &old.view["check"];
-        if check["status"] == "refused" {
-            return Err(entry.invalid("rego", &format!("failed validation: {}", text(&check["reason"]))));
-        }
-        self.is_validating |= check["status"] == "waiting";
-        Ok(())
-    }
-
-    /// The secret fields that need no write.
-    fn unchanged_secrets(&mut self, entry: &Entry, old: Option<&Entry>) -> Vec<String> {
-        let mut unchanged = Vec::new();
-        for (field, variable) in entry.secrets() {
-            let remark = |state: &str| {
-                entry.remark(field, &format!("the environment variable {variable} is {state}."))
-            };
-            match (self.input.secrets.get(variable), old.filter(|old| !old.fields[field].is_null())) {
-                // CI systems substitute an empty string for a secret that they do not have.
-                (Some(given), _) if given.trim().is_empty() => self.obstacles.push(remark("empty")),
-                (Some(given), Some(old)) => {
-                    let setting = entry.kind.integration.and_then(|integration| integration.setting(field));
-                    let owner = setting.map_or(old.id(), |setting| setting.name);
-                    if self.current.facts.stored.matches(
-                        &self.client.deps,
-                        owner,
-                        field,
-                        &entry.stored_form(given),
-                    ) {
-                        unchanged.push(field.to_owned());
-                    }
-                }
-                (Some(_), None) => {}
-                (None, Some(_)) => {
-                    self.warnings.push(remark("not set, so the stored secret is kept"));
-                    unchanged.push(field.to_owned());
-                }
-                (None, None) => self.obstacles.push(remark("not set")),
-            }
-        }
-        unchanged
-    }
-
-    fn add_removal(&mut self, entry: Entry) {
-        let reason = match entry.kind.noun {
-            "instance" => "only `plumb instance delete` deletes an instance",
-            "repository" => "a repository cannot be disconnected",
-            "workspace" if entry.view["has_state"] != false => {
-                "it has state. To rename it, use `renamed_from`"
-            }
-            _ if !self.input.prune => "--prune deletes it",
-            _ => {
-                self.steps.push(Step { entry, action: Action::Delete, changed: json!({}) });
-                return;
-            }
-        };
-        self.warnings.push(format!("The {} is not in the file, and is kept: {reason}.", entry.label()));
     }
 }
 
@@ -335,7 +261,7 @@ impl Step {
     }
 
     /// The ID covers all that is shown and the stored object's ID, and nothing that an earlier step changes.
-    fn describe(&self) -> Value {
+    fn describe(&self, plan: &Plan) -> Value {
         let action = match self.action {
             Action::Create => "create",
             Action::Update(_) => "update",
@@ -345,7 +271,7 @@ impl Step {
             let field = self.entry.kind.field(name);
             let old = self.stored().map_or(Value::Null, |old| schema::shorten(field, &old.fields[name]));
             let old = if schema::is_secret(field) && !old.is_null() { json!("(secret)") } else { old };
-            json!({ "name": name, "from": old, "to": schema::shorten(field, new) })
+            json!({ "name": plan.key(self.entry.kind, name), "from": old, "to": schema::shorten(field, new) })
         }));
         let mut change = json!({ "action": action, "section": self.entry.kind.root(), "object": self.entry.label(), "fields": fields });
         let mut stored = self.stored().map(Entry::id).unwrap_or_default().to_owned();
@@ -359,18 +285,25 @@ impl Step {
     }
 }
 
-/// What an entry without a stored namesake updates: the default settings of a new workspace, or a grant with other rights.
-fn predecessor(entry: &Entry, unlisted: &mut Vec<Entry>) -> Option<Entry> {
-    let kind = entry.kind;
-    if kind.is_settings() {
-        return Some(Entry::new(kind, &entry.parent, schema::project(&kind.schema, &json!({}))));
+/// Refuses a file for another business unit, or with a section that the caller cannot read.
+fn check_scope(file: &File, current: &Current, input: &Input) -> Result<(), Problem> {
+    let slug = current.facts.slug.as_str();
+    if let Some(unit) =
+        file.root.get("business_unit").filter(|unit| unit.text() != Some(slug) && !input.allow_other_unit)
+    {
+        let message = format!(
+            "the file is for another business unit than `{slug}`; select that one, or pass --allow-other-unit"
+        );
+        return Err(invalid(Some(unit.line()), &message));
     }
-    if kind.noun != "grant" {
-        return None;
+    if let Some(section) = current.hidden.iter().find(|section| file.has_section(section)) {
+        let remedy =
+            if has("teams grants", section) { "an API key with --manage-access" } else { "an admin API key" };
+        let detail = format!(
+            "You cannot read `{section}`. Remove that section, sign in as an admin, or use {remedy}. For a diff, \
+             any key with --read-setup is enough."
+        );
+        return Err(Problem::new(StatusCode::FORBIDDEN, "forbidden", "Permission denied", detail));
     }
-    let position = unlisted.iter().position(|old| {
-        old.kind.rank == kind.rank
-            && ["team", "user", "selector"].into_iter().all(|name| old.fields[name] == entry.fields[name])
-    })?;
-    Some(unlisted.remove(position))
+    Ok(())
 }

@@ -1,6 +1,7 @@
 //! The file's JSON schema, derived from the request schemas of the API. It also drives reading and exporting.
 //!
 //! A property with a `default` takes it when omitted. `x-create` and `x-update` say which request has the property.
+//! `x-word` is its key in version 2.
 
 use plumbline_core::platform::limits::Limits;
 use serde_json::{Value, json};
@@ -9,7 +10,9 @@ use super::entry::{items, pairs, remove, text};
 use super::kinds::{Kind, children, has};
 use super::names;
 
-pub(super) const VERSION: i64 = 1;
+pub(super) const VERSION: i64 = 2;
+/// Marks a workspace whose environment no admin has confirmed. No request has this field.
+pub(super) const GUESSED: &str = "environment_guessed";
 
 /// The schema of the whole file.
 pub(crate) fn document() -> Value {
@@ -18,7 +21,10 @@ pub(crate) fn document() -> Value {
     root["title"] = json!("Plumbline setup");
     root["properties"]["business_unit"] =
         json!({ "type": "string", "description": "The slug of the business unit." });
-    root["properties"]["version"] = json!({ "const": VERSION });
+    root["properties"]["version"] = json!({ "enum": [1, VERSION] });
+    root["properties"]["name"] =
+        json!({ "type": "string", "description": "Tells the files of one business unit apart." });
+    root["patternProperties"] = json!({ "^x-": {} });
     root["properties"]["integrations"] = object(sections("integrations"), &[]);
     root
 }
@@ -44,16 +50,25 @@ pub(super) fn of_kind(api: &Value, kind: &Kind) -> Value {
         "variable" => {
             required = vec!["key"];
             fields["value"]["default"] = Value::Null;
+            fields["value"]["type"] = json!(["string", "array", "object"]);
             fields["secret"] = secret();
             fields["secret"]["x-create"] = json!(true);
             fields["secret"]["x-update"] = json!(true);
         }
         "workspace" => {
-            fields["variable_sets"] = json!({ "type": "array", "items": { "type": "string" }, "default": [] })
+            fields["variable_sets"] =
+                json!({ "type": "array", "items": { "type": "string" }, "default": [] });
+            let description = "Remove it to confirm the environment.";
+            fields[GUESSED] = json!({ "type": "boolean", "default": false, "description": description });
         }
         "state consumers" => fields["workspaces"]["default"] = json!([]),
         "instance" | "directory rule" => required.push(kind.identity),
         _ => {}
+    }
+    for (name, word) in kind.words.split_whitespace().filter_map(|pair| pair.split_once('=')) {
+        if let Some(field) = fields.get_mut(name) {
+            field["x-word"] = word.into();
+        }
     }
     let defaults: Value = serde_json::from_str(kind.defaults).expect("the defaults are JSON");
     for (name, default) in pairs(&defaults) {
@@ -120,6 +135,7 @@ fn sections(parent: &str) -> Value {
                 field["type"] = json!(["object", "null"]);
             }
         }
+        add_words(kind, &mut entry);
         for (name, nested) in pairs(&sections(kind.section)) {
             entry["properties"][name] = nested.clone();
         }
@@ -131,6 +147,23 @@ fn sections(parent: &str) -> Value {
             if kind.is_settings() { entry } else { json!({ "type": "array", "items": entry }) };
     }
     all
+}
+
+/// Lets a field have either of its keys.
+fn add_words(kind: &Kind, entry: &mut Value) {
+    let mut required = Vec::new();
+    for (name, field) in pairs(&kind.schema["properties"]).filter(|(name, _)| kind.word(name) != *name) {
+        entry["properties"][kind.word(name)] = field.clone();
+        entry["properties"][name]["deprecated"] = json!(true);
+        if is_required(entry, name) {
+            entry["required"] =
+                items(&entry["required"]).iter().filter(|one| *one != name).cloned().collect();
+            required.push(json!({ "oneOf": [{ "required": [kind.word(name)] }, { "required": [name] }] }));
+        }
+    }
+    if !required.is_empty() {
+        entry["allOf"] = required.into();
+    }
 }
 
 fn object(properties: Value, required: &[&str]) -> Value {

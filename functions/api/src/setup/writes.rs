@@ -5,24 +5,30 @@ use serde_json::{Value, json};
 use super::entry::{Entry, field_of, items, pairs, remove, text};
 use super::kinds::path;
 use super::plan::{Action, Plan, Step};
-use super::schema;
+use super::{schema, warnings};
 use crate::problem::Problem;
 
 /// Lists that change item by item.
 pub(super) const LINKS: &str = "members groups variable_sets";
 
-pub(super) async fn run(plan: &mut Plan, step: &Step) -> Result<(), Problem> {
+/// Returns the object that the step has created, if any.
+pub(super) async fn run(plan: &mut Plan, step: &Step) -> Result<Option<Entry>, Problem> {
     let (entry, kind) = (&step.entry, step.entry.kind);
-    let parent = plan.current.names.id(kind.parent, &entry.parent).unwrap_or_default().to_owned();
+    let parent = plan.current.names.parent_id(entry).to_owned();
     if kind.section == "directory_rules" {
         let body = match step.action {
             Action::Delete => json!({ "remove": [entry.name] }),
             _ => json!({ "set": [plan.current.names.request(schema::shorten(&kind.schema, &entry.fields))] }),
         };
         let route = path(kind.item, &[&parent]);
-        return plan.client.send("PATCH", &route, None, &body).await.map(drop);
+        if step.stored().is_none() {
+            plan.record_intent(step).await?;
+        }
+        let response = plan.client.send("PATCH", &route, None, &body).await?;
+        let rule = items(&response["rules"]).iter().find(|rule| rule["pattern"] == entry.name);
+        return Ok(rule.map(|rule| created(entry, rule)));
     }
-    let Some(old) = step.stored() else { return create(plan, entry, &parent).await };
+    let Some(old) = step.stored() else { return create(plan, step, &parent).await.map(Some) };
     let route =
         if kind.is_settings() { path(kind.item, &[&parent]) } else { path(kind.item, &[&parent, old.id()]) };
     match (&step.action, kind.update) {
@@ -30,13 +36,17 @@ pub(super) async fn run(plan: &mut Plan, step: &Step) -> Result<(), Problem> {
             let body = update_body(plan, step, old);
             if body != json!({}) {
                 let response = plan.client.send(method, &route, old.view["version"].as_i64(), &body).await?;
-                note(plan, entry, &response);
+                plan.warnings.extend(warnings::of_response(entry, &response));
             }
-            link(plan, entry, &old.fields, old.id()).await
+            link(plan, entry, &old.fields, old.id()).await.map(|()| None)
         }
         (action, _) => {
             plan.client.send("DELETE", &route, None, &Value::Null).await?;
-            if matches!(action, Action::Delete) { Ok(()) } else { create(plan, entry, &parent).await }
+            if matches!(action, Action::Delete) {
+                Ok(None)
+            } else {
+                create(plan, step, &parent).await.map(Some)
+            }
         }
     }
 }
@@ -61,6 +71,10 @@ pub(super) fn update_body(plan: &Plan, step: &Step, old: &Entry) -> Value {
     let entry = &step.entry;
     let fields = if entry.kind.section == "state_consumers" { &entry.fields } else { &step.changed };
     let mut body = body(plan, entry, fields, "x-update");
+    // Setting the environment confirms it.
+    if step.changed.get(schema::GUESSED).is_some() {
+        body["environment"] = entry.fields["environment"].clone();
+    }
     match entry.kind.noun {
         "team" => {
             body["add_members"] = json!(added(&old.fields, &entry.fields, "members"));
@@ -103,8 +117,9 @@ fn body(plan: &Plan, entry: &Entry, fields: &Value, request: &str) -> Value {
     body
 }
 
-async fn create(plan: &mut Plan, entry: &Entry, parent: &str) -> Result<(), Problem> {
-    let kind = entry.kind;
+async fn create(plan: &mut Plan, step: &Step, parent: &str) -> Result<Entry, Problem> {
+    let (entry, kind) = (&step.entry, step.entry.kind);
+    plan.record_intent(step).await?;
     let (route, mut request) = (path(kind.collection, &[parent]), create_body(plan, entry));
     let mut result = plan.client.send("POST", &route, None, &request).await;
     if result.as_ref().is_err_and(|problem| field_of(problem) == "poll_only") {
@@ -113,8 +128,9 @@ async fn create(plan: &mut Plan, entry: &Entry, parent: &str) -> Result<(), Prob
         result = plan.client.send("POST", &route, None, &request).await;
     }
     let response = result?;
-    note(plan, entry, &response);
-    let id = text(response.get("id").unwrap_or(&response["repository"]["id"]));
+    plan.warnings.extend(warnings::of_response(entry, &response));
+    let object = created(entry, if response["id"].is_null() { &response["repository"] } else { &response });
+    let id = object.id();
     if kind.parent.is_empty() {
         plan.current.names.insert(kind.section, &entry.name, id);
     }
@@ -126,7 +142,17 @@ async fn create(plan: &mut Plan, entry: &Entry, parent: &str) -> Result<(), Prob
         let (route, settings) = (path(kind.item, &[id]), body(plan, entry, &entry.fields, "x-update"));
         plan.client.send("PATCH", &route, None, &settings).await?;
     }
-    link(plan, entry, &Value::Null, id).await
+    link(plan, entry, &Value::Null, id).await?;
+    Ok(object)
+}
+
+fn created(entry: &Entry, view: &Value) -> Entry {
+    let mut fields = schema::project(&entry.kind.schema, view);
+    // As in the list of stored objects, only an SSH key has host keys.
+    if fields["kind"] != "ssh_key" {
+        remove(&mut fields, "host_keys");
+    }
+    Entry { view: view.clone(), ..Entry::new(entry.kind, &entry.parent, fields) }
 }
 
 async fn link(plan: &Plan, entry: &Entry, old: &Value, id: &str) -> Result<(), Problem> {
@@ -150,10 +176,4 @@ async fn link(plan: &Plan, entry: &Entry, old: &Value, id: &str) -> Result<(), P
 /// The items of a list field that `to` has and `from` lacks.
 pub(super) fn added<'a>(from: &Value, to: &'a Value, field: &str) -> Vec<&'a str> {
     items(&to[field]).iter().filter(|item| !items(&from[field]).contains(item)).map(text).collect()
-}
-
-fn note(plan: &mut Plan, entry: &Entry, response: &Value) {
-    for warning in items(&response["warnings"]) {
-        plan.warnings.push(entry.remark("", text(warning.get("message").unwrap_or(warning))));
-    }
 }

@@ -438,6 +438,7 @@ rows! {
     "GET /api/v1/setup"                                                nothing NAMES;
     "POST /api/v1/setup/apply"                                         nothing DELEGATES;
     "POST /api/v1/setup/diff"                                          nothing LOOKS;
+    "GET /api/v1/setup/objects"                                        nothing NAMES;
     "GET /api/v1/setup/schema"                                         nothing OPEN;
     "GET /api/v1/short-ids"                                            nothing NAMES;
     "GET /api/v1/state-versions/{id}"                                  nothing NAMES;

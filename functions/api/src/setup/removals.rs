@@ -1,0 +1,60 @@
+//! Decides what becomes of the objects that the file does not list.
+
+use serde_json::json;
+
+use super::entry::Entry;
+use super::kinds::KINDS;
+use super::plan::{Action, Plan, Step};
+use super::records::record_id;
+
+impl Plan {
+    /// `unlisted` is in the order of creation.
+    pub(super) fn add_removals(&mut self, unlisted: Vec<Entry>) {
+        let is_first_apply = !self.current.entries.iter().any(|entry| self.manages(entry));
+        for entry in unlisted.into_iter().rev() {
+            let Some(reason) = self.reason_to_keep(&entry) else {
+                self.steps.push(Step { entry, action: Action::Delete, changed: json!({}) });
+                continue;
+            };
+            let (gives_access, is_managed) = (entry.kind.gives_access(), self.manages(&entry));
+            if gives_access || is_managed || is_first_apply || self.file.is_version_1 {
+                self.warnings
+                    .push(format!("The {} is not in the file, and is kept: {reason}.", entry.label()));
+            }
+            if gives_access {
+                self.unresolved.push(format!("{} is not in the file", entry.label()));
+            } else if is_managed {
+                let ids = Vec::from_iter(self.current.nested(&entry).chain([&entry]).filter_map(record_id));
+                self.release(entry.kind, ids);
+            }
+        }
+        for kind in KINDS.iter() {
+            let ids = self.current.unmatched.ids(kind, &self.file.name);
+            let would_differ = self.keeps_records() && (kind.gives_access() || !self.file.is_version_1);
+            if !ids.is_empty() && would_differ && self.current.hidden.contains(kind.root()) {
+                self.unresolved.push(format!("`{}` has left the file, and you cannot read it", kind.root()));
+            }
+            self.release(kind, ids);
+        }
+    }
+
+    fn reason_to_keep(&self, entry: &Entry) -> Option<&'static str> {
+        Some(match entry.kind.noun {
+            "instance" => "only `plumb instance delete` deletes an instance",
+            "repository" => "a repository cannot be disconnected",
+            "integration" => "list it with `{}` to restore its defaults",
+            "workspace" if entry.view["has_state"] != false => {
+                "it has state. To rename it, use `renamed_from`"
+            }
+            _ if !self.file.is_version_1 && self.manages(entry) => return None,
+            _ if !self.file.is_version_1 => {
+                "the file has never managed it. List it, or delete it with its own command"
+            }
+            _ if !self.file.has_section(entry.kind.root()) => {
+                "--prune deletes it if the file has its section"
+            }
+            _ if !self.input.prune => "--prune deletes it",
+            _ => return None,
+        })
+    }
+}

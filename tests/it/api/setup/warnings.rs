@@ -1,0 +1,98 @@
+//! A diff has the warnings and errors of the single commands.
+
+use super::three_way::SHOP;
+use super::*;
+
+#[tokio::test]
+async fn a_diff_warns_of_what_the_file_would_create() {
+    let plane = TestPlane::start().await;
+    let admin = prepare(&plane).await;
+    let file = format!(
+        "{SHOP}
+approval_rules: [{{ name: two, risk_min: additive, approvers_min: 9, environment: production }}]
+variables: [{{ key: zones, value: '[1, 2]' }}, {{ key: AWS_REGION, value: eu-west-1 }}]
+policies: [{{ name: none, rego: package main }}]
+integrations: {{ opa: {{ mode: off }} }}"
+    );
+
+    for request in [sections(&file), version_2(&file)] {
+        assert_has(
+            &diff(&admin, &request).await["warnings"],
+            &[
+                "approval rule two: No workspace has the environment production. Environments in use: prod.",
+                "approval rule two: cannot be met",
+                "): No workspace has the environment dev",
+                "variable zones: looks like a list",
+                "variable AWS_REGION: This looks like an environment variable",
+                "policy none: The policy gate is off",
+            ],
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_diff_predicts_what_the_stored_rules_and_grants_report() {
+    let plane = TestPlane::start().await;
+    let admin = prepare(&plane).await;
+    let file = format!(
+        "{SHOP}
+approval_rules: [{{ name: web, risk: additive, approvers: 1, teams: [web] }}]
+auto_apply_rules: [{{ name: ecs, max_risk: in_place, allow: [], selector: {{ names: [app] }} }}]"
+    );
+
+    for (old, new, can_be_met) in [
+        ("description: The shop front", "uploads: plan", true),
+        ("allow: []", "allow: ['aws_ecs_service:desired_count']", true),
+        ("approvers: 1", "approvers: 2", false),
+        ("[dev, prod]", "[dev]", false),
+        ("[apply, approve]", "[apply]", false),
+        ("[ada@example.com]", "[]", false),
+        ("approvers: 1, teams: [web]", "approvers: 3", true),
+    ] {
+        let predicted = apply(&admin, &version_2(&file.replace(old, new))).await["warnings"].take();
+
+        let first = async |list| admin.ok("GET", list, None).await["items"][0].take();
+        assert_eq!(first("approval-rules").await["obstacle"].is_null(), can_be_met, "{new}");
+        assert_eq!(!predicted.to_string().contains("cannot be met"), can_be_met, "{new}: {predicted}");
+        for stored in [first("grants").await, first("auto-apply-rules").await] {
+            assert_has(
+                &predicted,
+                &Vec::from_iter(
+                    stored["warnings"].as_array().into_iter().flatten().filter_map(Value::as_str),
+                ),
+            );
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_former_member_is_skipped_with_a_warning() {
+    let plane = TestPlane::start().await;
+    let admin = prepare(&plane).await;
+    let file = version_2(&format!(
+        "{SHOP}\n  - {{ user: ada@example.com, rights: [plan], selector: {{ names: [app] }} }}"
+    ));
+    apply(&admin, &file).await;
+    let ada = path_of(&admin, "users", "email", "ada@example.com").await;
+    admin.edit("PATCH", &ada, json!({ "remove_memberships": [plane.unit("default").await] })).await;
+
+    let shown = apply(&admin, &file).await;
+
+    assert_eq!(shown["changes"], json!([]));
+    assert_has(&shown["warnings"], &["team web: ada@example.com is no longer a member"]);
+}
+
+#[tokio::test]
+async fn a_diff_refuses_a_state_mode_that_the_apply_would_refuse() {
+    const PIN: &str = r#"
+        INSERT INTO state_pins (workspace_id, business_unit_id, location)
+        SELECT id, business_unit_id, '{"kind": "s3", "settings": {}}' FROM workspaces"#;
+    let plane = TestPlane::start().await;
+    let admin = Admin::of(&plane, "default").await;
+    apply(&admin, &version_2(&one_workspace("name: app, environment: dev, state_mode: external"))).await;
+    plane.db().conn().await.unwrap().batch(PIN).await.unwrap();
+
+    let refused = errors(&admin, &version_2(&one_workspace("name: app, environment: dev"))).await;
+
+    assert_has(&refused, &["state_mode", "plumb workspace adopt"]);
+}
