@@ -72,6 +72,7 @@ test("a new unit's sections are empty, and each role sees only its own", async (
     Teams: "No teams",
     Grants: "No grants",
     "API keys": "No API keys",
+    "Setup files": "No managed objects",
     Tasks: "No tasks",
     Changelog: "No changelog entries",
   })) {
@@ -85,7 +86,15 @@ test("a new unit's sections are empty, and each role sees only its own", async (
   viewer.on("response", (response) => response.status() === 403 && refused.push(response.url()));
   await viewer.goto(unit.path("settings/api-keys"));
   await expect(viewer.getByText("Your role does not give access")).toBeVisible();
-  const visible = ["Cloud accounts", "Clusters", "Agent pools", "Variables", "Change freeze", "Changelog"];
+  const visible = [
+    "Cloud accounts",
+    "Clusters",
+    "Agent pools",
+    "Variables",
+    "Setup files",
+    "Change freeze",
+    "Changelog",
+  ];
   await expect(sections(viewer)).toHaveText(visible);
   for (const section of visible) {
     await open(viewer, section);

@@ -5,8 +5,10 @@ import { promisify } from "node:util";
 import type { Credentials } from "../seed/lib/api";
 import type { Installation } from "../seed/lib/installation";
 import { sourceFile } from "../seed/sources";
-import { apiAs, createUser, data, expect, test } from "./harness";
+import { apiAs, createUser, data, expect, signIn, test } from "./harness";
 import { binary } from "./harness/emulator";
+import { inspect } from "./inspect";
+import { button, dialog, row } from "./page";
 
 /** Each seeded business unit, with some of the objects that its export must have. */
 const UNITS = {
@@ -68,11 +70,40 @@ test("the seed's setup is copied exactly, and written only once", async ({ insta
     const beforeFirst = await auditOf(first.id);
     await asFirst(unit, "setup", "apply", file, "--yes");
     expect(await auditOf(first.id)).not.toEqual(beforeFirst);
-    expect((await asFirst(unit, "setup", "export")).stdout).toBe(exported.stdout);
+    // Creating a workspace confirms its environment.
+    const confirmed = exported.stdout.replaceAll("    environment_guessed: true\n", "");
+    expect((await asFirst(unit, "setup", "export")).stdout).toBe(confirmed);
 
     const beforeSecond = await auditOf(second.id);
     const again = await asSecond(unit, "setup", "apply", file, "--yes");
     expect(again.stdout).toContain(`Business unit ${unit}: no changes.`);
     expect(await auditOf(second.id)).toEqual(beforeSecond);
   }
+});
+
+test("the CLI and the console show that a file manages a variable", async ({ installation, page, unit }) => {
+  const plumb = await plumbAs(installation, installation.superadmin, test.info().outputPath());
+  const file = test.info().outputPath("setup.yaml");
+  writeFileSync(
+    file,
+    `business_unit: ${unit.slug}\nname: shop\nvariables: [{ key: size, value: m }]\nversion: 2`,
+  );
+  await plumb(unit.slug, "setup", "apply", file, "--yes");
+
+  expect((await plumb(unit.slug, "setup", "list")).stdout).toMatch(/variable size +shop/);
+  expect((await plumb(unit.slug, "var", "set", "size", "xl")).stderr).toContain("setup file `shop` manages");
+  await expect(plumb(unit.slug, "setup", "apply", file, "--yes")).rejects.toThrow(
+    installation.superadmin.email,
+  );
+
+  await signIn(page, unit.admin);
+  await page.goto(unit.path("settings/setup"));
+  await expect(row(page, "variable size")).toContainText("shop");
+  await inspect(page, "setup-files");
+  await page.goto(unit.path("settings/variables"));
+  await expect(row(page, "size")).toContainText("Setup file: shop");
+  await button(page, "Actions for size").click();
+  await page.getByRole("menuitem", { name: "Edit" }).click();
+  await expect(dialog(page)).toContainText("Make the same change in the file");
+  await inspect(page, "managed-variable");
 });

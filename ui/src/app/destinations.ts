@@ -34,6 +34,7 @@ const SECTIONS: Record<string, Entry[]> = {
     ["Teams", "settings/teams", "groups", "administer_users"],
     ["Grants", "settings/grants", "permissions, access, RBAC", "administer_users"],
     ["API keys", "settings/api-keys", "tokens, CI, trust rules, OIDC", "administer_keys"],
+    ["Setup files", "settings/setup", "YAML, managed objects"],
     ["Change freeze", "settings/freeze", "stop applies"],
     ["Tasks", "settings/tasks", "queue, jobs, dead letters", "read_tasks"],
     ["Changelog", "settings/changelog", "release notes"],

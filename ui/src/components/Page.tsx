@@ -4,6 +4,8 @@ import styles from "./Page.module.css";
 
 interface Heading {
   title: string;
+  /** Shown beside the title. */
+  status?: ReactNode;
   description?: ReactNode;
   actions?: ReactNode;
   children?: ReactNode;
@@ -12,8 +14,6 @@ interface Heading {
 interface PageProps extends Heading {
   /** The pages above this one, as labels and paths. */
   crumbs?: [label: string, href: string][];
-  /** Shown beside the title. */
-  status?: ReactNode;
 }
 
 export function Page({ title, crumbs, status, description, actions, children }: PageProps): ReactNode {
@@ -44,12 +44,15 @@ export function Page({ title, crumbs, status, description, actions, children }: 
   );
 }
 
-export function Section({ title, description, actions, children }: Heading): ReactNode {
+export function Section({ title, status, description, actions, children }: Heading): ReactNode {
   return (
     <section className={styles.section} aria-label={title}>
       <div className={styles.header}>
         <div className="stack tight">
-          <h2>{title}</h2>
+          <div className="row">
+            <h2>{title}</h2>
+            {status}
+          </div>
           {description && <p className={styles.description}>{description}</p>}
         </div>
         {actions && <div className="row">{actions}</div>}

@@ -3,6 +3,7 @@ import type { Pages } from "@/api/queries";
 import { number } from "@/text/format";
 import { Await } from "./Await";
 import { Button } from "./Button";
+import { type ManagedScope, ManagedTag } from "./Managed";
 import styles from "./Table.module.css";
 
 const ROWS_PER_PAGE = 50;
@@ -25,6 +26,8 @@ interface TableProps<Row> {
   empty?: ReactNode;
   /** On narrow screens, the first column gets a line of its own. For cells that need no header. */
   stacked?: boolean;
+  /** Marks the rows that a setup file manages. `rowKey` must return the ID. */
+  managed?: ManagedScope;
 }
 
 export function Table<Row>({
@@ -33,6 +36,7 @@ export function Table<Row>({
   rowKey,
   empty,
   stacked,
+  managed,
   rows,
 }: TableProps<Row> & { rows: Row[] }): ReactNode {
   if (rows.length === 0 && empty) return empty;
@@ -59,6 +63,11 @@ export function Table<Row>({
               {shown.map((column) => (
                 <td key={column.header} {...attributes(column)}>
                   {column.cell(row)}
+                  {managed && column === shown[0] && (
+                    <div>
+                      <ManagedTag id={String(rowKey(row, index))} scope={managed} />
+                    </div>
+                  )}
                 </td>
               ))}
             </tr>

@@ -35,6 +35,7 @@ export default function AutoApplyPage(): ReactNode {
         stacked
         query={usePages("/api/v1/auto-apply-rules", {})}
         rowKey={({ id }) => id}
+        managed={{ section: "auto_apply_rules" }}
         empty={
           <Empty title="No auto-apply rules" command={canEdit ? EXAMPLE : undefined}>
             Plans with changes wait for a user's approval.

@@ -32,6 +32,7 @@ export function RepairRules(): ReactNode {
         stacked
         query={usePages("/api/v1/drift-repair-rules", {})}
         rowKey={({ id }) => id}
+        managed={{ section: "drift_repair_rules" }}
         empty={
           <Empty title="No repair rules" command={canEdit ? EXAMPLE : undefined}>
             Every repair waits for approval.

@@ -38,6 +38,7 @@ export function IgnoreRules(): ReactNode {
         label="Ignore rules"
         query={query}
         rowKey={(rule) => rule.id}
+        managed={{ section: "inventory_ignore_rules" }}
         empty={
           <Empty title="No ignore rules" command="plumb inventory ignore add --tag team=sandbox">
             An admin can ignore assets that need no code, such as snapshots or a sandbox’s resources.

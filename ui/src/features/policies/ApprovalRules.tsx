@@ -33,6 +33,7 @@ export function ApprovalRules(): ReactNode {
         stacked
         query={usePages("/api/v1/approval-rules", {})}
         rowKey={({ id }) => id}
+        managed={{ section: "approval_rules" }}
         empty={
           <Empty
             title="No approval rules"

@@ -37,6 +37,7 @@ export function PolicyList(): ReactNode {
           label="Policies"
           query={policies}
           rowKey={({ id }) => id}
+          managed={{ section: "policies" }}
           empty={
             <Empty title="No policies" command={canEdit ? "plumb policy save NAME policy.rego" : undefined}>
               A policy can block a plan, or warn its reviewers.

@@ -5,6 +5,7 @@ import { useUnit } from "@/app/user";
 import { Await, Empty } from "@/components/Await";
 import { DialogButton } from "@/components/Dialog";
 import { Link } from "@/components/Link";
+import { ManagedTag } from "@/components/Managed";
 import { Menu } from "@/components/Menu";
 import { NameCell } from "@/components/NameCell";
 import { Facts, Page, Section } from "@/components/Page";
@@ -62,6 +63,7 @@ function Pool({ pool, isAdmin }: Props): ReactNode {
   return (
     <Section
       title={pool.name}
+      status={<ManagedTag id={pool.id} scope={{ section: "pools" }} />}
       actions={
         isAdmin && (
           <Menu

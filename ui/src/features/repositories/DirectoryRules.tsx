@@ -71,6 +71,7 @@ function Rules({ id, name }: { id: string; name: string }): ReactNode {
             label="Directory rules"
             rows={rules}
             rowKey={(rule) => rule.id}
+            managed={{ section: "repositories.directory_rules" }}
             empty={
               <Empty
                 title="No directory rules"

@@ -19,6 +19,7 @@ export function RepositoryTable(): ReactNode {
       label="Repositories"
       query={usePages("/api/v1/repositories", {})}
       rowKey={(repository) => repository.id}
+      managed={{ section: "repositories" }}
       empty={
         <Empty title="No repositories" command="plumb repo connect https://github.com/acme/infra.git">
           The repositories of your workspaces appear here. An admin connects them to Plumbline.

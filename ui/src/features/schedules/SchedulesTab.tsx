@@ -39,6 +39,7 @@ export function SchedulesTab({ workspace }: { workspace: Schema<"Workspace"> }):
         label="Schedules"
         query={query}
         rowKey={({ id }) => id}
+        managed={{ within: workspace.id }}
         empty={<Empty title="No schedules" command={command} />}
         columns={[
           { header: "Name", cell: (row) => row.name },

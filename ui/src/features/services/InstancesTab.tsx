@@ -80,6 +80,7 @@ function InstancesTable({
       label="Instances"
       query={query}
       rowKey={({ id }) => id}
+      managed={{ section: "instances" }}
       columns={[
         {
           header: "Instance",

@@ -4,6 +4,7 @@ import type { Schema } from "@/api/types";
 import { useUnit } from "@/app/user";
 import { Await, Empty } from "@/components/Await";
 import { Dialog, DialogButton, FormDialog } from "@/components/Dialog";
+import { ManagedTag } from "@/components/Managed";
 import { Menu } from "@/components/Menu";
 import { Facts, Section } from "@/components/Page";
 import { Status } from "@/components/Status";
@@ -101,7 +102,10 @@ function Settings({ name }: Props): ReactNode {
     </>
   );
   return (
-    <Section {...{ title, description, actions }}>
+    <Section
+      {...{ title, description, actions }}
+      status={<ManagedTag id={name} scope={{ section: "integrations" }} />}
+    >
       <Await query={query}>
         {({ data }) =>
           !state?.isUnset && (

@@ -20,6 +20,7 @@ import { GitCredentials } from "./git/GitCredentials";
 import { Integrations } from "./IntegrationsPage";
 import { ApiKeys } from "./keys/ApiKeys";
 import styles from "./Settings.module.css";
+import { SetupFiles } from "./SetupFiles";
 import { Tasks } from "./tasks/Tasks";
 
 interface SettingsSection {
@@ -45,6 +46,7 @@ const GROUPS: SettingsSection[][] = [
     { id: "api-keys", label: "API keys", needs: "administer_keys", Content: ApiKeys },
   ],
   [
+    { id: "setup", label: "Setup files", needs: "read", Content: SetupFiles },
     { id: "freeze", label: "Change freeze", needs: "read", Content: Freeze },
     { id: "tasks", label: "Tasks", needs: "read_tasks", Content: Tasks },
     { id: "changelog", label: "Changelog", needs: "read", Content: Changelog },

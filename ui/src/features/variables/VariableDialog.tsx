@@ -5,6 +5,7 @@ import type { Schema } from "@/api/types";
 import { DialogButton, FormDialog } from "@/components/Dialog";
 import { Checkbox, SelectField, TextArea, TextField } from "@/components/Fields";
 import type { FormValues } from "@/components/formValues";
+import { ManagedNotice } from "@/components/Managed";
 import { Notice } from "@/components/Status";
 import { checkVariables, useAdvice } from "./advice";
 import { CheckFailure } from "./CheckFailure";
@@ -131,6 +132,7 @@ export function VariableDialog({
       onSubmit={asFile ? saveFile : save}
       onClose={onClose}
     >
+      {variable && <ManagedNotice id={variable.id} />}
       {!initial && (
         <>
           <TextField

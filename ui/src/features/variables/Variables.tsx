@@ -62,6 +62,7 @@ function Overview(): ReactNode {
           label="Variable sets"
           query={sets}
           rowKey={({ id }) => id}
+          managed={{ section: "variable_sets" }}
           empty={<Empty title="No variable sets" command="plumb variable-set create NAME" />}
           columns={[
             {

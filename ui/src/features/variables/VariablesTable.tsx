@@ -36,6 +36,7 @@ export function VariablesTable({ scope, query, empty }: Props): ReactNode {
             (a, b) => b.category.localeCompare(a.category) || a.key.localeCompare(b.key),
           )}
           rowKey={({ id }) => id}
+          managed={scope.kind === "unit" ? { section: "variables" } : { within: scope.id }}
           empty={empty}
           columns={[
             { header: "Key", cell: (row) => <VariableKey variable={row} description={row.description} /> },

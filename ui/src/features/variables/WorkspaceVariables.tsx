@@ -3,6 +3,7 @@ import { useAll, useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useAccess } from "@/app/access";
 import { Await, Empty, ErrorNotice } from "@/components/Await";
+import { ManagedTag } from "@/components/Managed";
 import { Menu } from "@/components/Menu";
 import { Section } from "@/components/Page";
 import { Notice } from "@/components/Status";
@@ -95,7 +96,12 @@ function StoredVariables({ workspace }: { workspace: Schema<"Workspace"> }): Rea
               columns={[
                 {
                   header: "Key",
-                  cell: (row) => <VariableKey variable={row} description={ownOf(row)?.description} />,
+                  cell: (row) => (
+                    <>
+                      <VariableKey variable={row} description={ownOf(row)?.description} />
+                      <ManagedTag id={ownOf(row)?.id ?? ""} scope={{ within: workspace.id }} />
+                    </>
+                  ),
                 },
                 { header: "Value", cell: (row) => <VariableValue variable={ownOf(row) ?? row} /> },
                 {

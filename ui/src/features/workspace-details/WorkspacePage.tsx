@@ -7,6 +7,7 @@ import { useUnit } from "@/app/user";
 import { Await, Empty } from "@/components/Await";
 import { DialogButton } from "@/components/Dialog";
 import { Link } from "@/components/Link";
+import { ManagedTag } from "@/components/Managed";
 import { Page } from "@/components/Page";
 import { Tag } from "@/components/Status";
 import { Tabs } from "@/components/Tabs";
@@ -45,7 +46,14 @@ export default function WorkspacePage(): ReactNode {
     <Page
       title={workspace?.name ?? "Workspace"}
       crumbs={[["Workspaces", path("workspaces")]]}
-      status={workspace && <Tag>{workspace.environment}</Tag>}
+      status={
+        workspace && (
+          <>
+            <Tag>{workspace.environment}</Tag>
+            <ManagedTag id={workspace.id} />
+          </>
+        )
+      }
       description={workspace && <Description workspace={workspace} />}
       actions={workspace && <Actions workspace={workspace} />}
     >

@@ -28,6 +28,7 @@ export function GrantsPage(): ReactNode {
         stacked
         query={usePages("/api/v1/grants", {})}
         rowKey={({ id }) => id}
+        managed={{ section: "grants" }}
         empty={
           <Empty title="No grants" command="plumb grant create --team web --rights apply --environment dev">
             Every member has exactly their role, on all workspaces.

@@ -5,6 +5,7 @@ import { useUnit } from "@/app/user";
 import { Await, Empty } from "@/components/Await";
 import { Button } from "@/components/Button";
 import { DialogButton, FormDialog } from "@/components/Dialog";
+import { ManagedTag } from "@/components/Managed";
 import { Page, Section } from "@/components/Page";
 import { Notice, Status, Tag } from "@/components/Status";
 import { LongTable, Table } from "@/components/Table";
@@ -30,6 +31,7 @@ export function TeamPage({ id }: { id: string }): ReactNode {
     <Page
       title={team?.name ?? "Team"}
       crumbs={[["Teams", path("settings/teams")]]}
+      status={team && <ManagedTag id={team.id} />}
       description={team?.description}
       actions={
         team && (

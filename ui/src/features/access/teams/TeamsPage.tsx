@@ -34,6 +34,7 @@ function TeamList(): ReactNode {
         label="Teams"
         query={query}
         rowKey={(team) => team.id}
+        managed={{ section: "teams" }}
         empty={<Empty title="No teams" command="plumb team create dba --member ada@example.com" />}
         columns={[
           {

@@ -69,6 +69,7 @@ function AccountsTable({ kind }: { kind: Kind }): ReactNode {
         label={`Registered ${kind.noun}s`}
         query={accounts}
         rowKey={({ id }) => id}
+        managed={{ section: kind.route.replace("-", "_") }}
         empty={<Empty title={`No ${kind.noun}s`} command={canEdit ? kind.command : undefined} />}
         columns={[
           {

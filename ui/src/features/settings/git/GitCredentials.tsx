@@ -51,6 +51,7 @@ export function GitCredentials(): ReactNode {
         label="Git credentials"
         query={credentials}
         rowKey={({ id }) => id}
+        managed={{ section: "git_credentials" }}
         empty={
           <Empty
             title="No Git credentials"

@@ -12,7 +12,10 @@ import { count, words } from "@/text/format";
 import styles from "../Settings.module.css";
 
 type Capability = Schema<"Capability">;
-type Access = Pick<Schema<"ApiKeyView">, "capability" | "workspace_ids"> & { manages_access?: boolean };
+type Access = Pick<Schema<"ApiKeyView">, "capability" | "workspace_ids"> & {
+  manages_access?: boolean;
+  reads_setup?: boolean;
+};
 
 const MATCHES_MAX = 12;
 const NAMES_SHOWN_MAX = 3;
@@ -47,6 +50,13 @@ export function AccessFields({ capability }: { capability: Capability }): ReactN
         onChange={(event) => setScope(event.target.value)}
       />
       {scope === "selected" && <WorkspaceChoices />}
+      {scope === "all" && (
+        <Checkbox
+          name="reads_setup"
+          label="Compare setup files"
+          hint="The key can see teams, grants and all other settings in a diff, but no secrets."
+        />
+      )}
       {scope === "all" && level === "admin" && (
         <Checkbox
           name="manages_access"
@@ -60,7 +70,13 @@ export function AccessFields({ capability }: { capability: Capability }): ReactN
 
 export function accessOf(values: FormValues): Access {
   const capability = values.text<Capability>("capability");
-  if (values.text("scope") === "all") return { capability, manages_access: values.flag("manages_access") };
+  if (values.text("scope") === "all") {
+    return {
+      capability,
+      manages_access: values.flag("manages_access"),
+      reads_setup: values.flag("reads_setup"),
+    };
+  }
   const workspace_ids = values.all("workspace");
   if (workspace_ids.length === 0) throw invalidField("workspace_ids", "Select at least one workspace.");
   return { capability, workspace_ids };
@@ -109,7 +125,12 @@ function WorkspaceChoices(): ReactNode {
   );
 }
 
-export function AccessCell({ capability, workspace_ids: ids, manages_access }: Access): ReactNode {
+export function AccessCell({
+  capability,
+  workspace_ids: ids,
+  manages_access,
+  reads_setup,
+}: Access): ReactNode {
   const links = ids?.map((id) => (
     <div key={id}>
       <WorkspaceLink id={id} />
@@ -119,6 +140,7 @@ export function AccessCell({ capability, workspace_ids: ids, manages_access }: A
     <>
       {words(capability)}
       {manages_access && <div className="small nowrap">Manages teams and grants</div>}
+      {reads_setup && <div className="small nowrap">Compares setup files</div>}
       {!links ? (
         <div className="muted small nowrap">All workspaces</div>
       ) : links.length > NAMES_SHOWN_MAX ? (
