@@ -38,6 +38,11 @@ impl Plan {
                         .and_then(|record| Conflict::deleted(self, &entry, &record)),
                 );
             }
+            if old.is_none() && entry.kind.noun == "grant" {
+                let revoked =
+                    self.current.unmatched.find_revoked(&self.current.names, &entry, &self.file.name);
+                found.extend(revoked.and_then(|record| Conflict::deleted(self, &entry, record)));
+            }
             let checked = self.check(&mut entry, old.as_ref(), &unlisted);
             errors.extend(checked.and_then(|()| self.add_write(entry, old)).err());
         }
@@ -77,7 +82,7 @@ impl Plan {
                         && self.file.has_section(kind.section)
                         && self.other_file(entry).is_none())
             } else {
-                parents.contains(&(kind.parent, entry.parent.as_str()))
+                parents.contains(&(kind.parent, entry.parent.as_str())) || self.is_removed_alone(entry)
             };
             // Older installations can hold identical grants. Deleting one deletes them all.
             if kind.noun == "grant" && !grants.insert(entry.address()) {

@@ -26,8 +26,10 @@ pub(super) struct Conflict {
 impl Conflict {
     pub(super) fn deleted(plan: &Plan, entry: &Entry, record: &Record) -> Option<Self> {
         let id = record.object_id.as_ref().filter(|_| plan.keeps_records())?;
+        let earlier =
+            if record.name == entry.name { String::new() } else { format!(", as {}", record.label) };
         Some(Self {
-            what: entry.remark("", "was deleted outside the file"),
+            what: entry.remark("", &format!("was deleted outside the file{earlier}")),
             remedy: "Remove it from the file",
             edited: Some((audited_id(plan, entry, id), Some(record.id))),
         })

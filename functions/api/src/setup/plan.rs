@@ -238,6 +238,15 @@ impl Plan {
         self.save_updates().await?;
         let mut applied = Vec::new();
         for (id, step) in batch {
+            // These writes carry no version. The next batch compares again, and stops at an edit made in the meantime.
+            let is_unguarded =
+                |old: &&Entry| matches!(step.action, Action::Delete) || old.view["version"].is_null();
+            if !applied.is_empty()
+                && let Some(old) = step.stored().filter(is_unguarded)
+                && self.current.is_outdated(&self.client, old).await?
+            {
+                break;
+            }
             let written = Box::pin(writes::run(&mut self, &step)).await;
             let created = written.map_err(|problem| step.entry.locate(problem))?;
             self.record_step(&step, created.as_ref()).await?;

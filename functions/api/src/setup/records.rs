@@ -53,6 +53,17 @@ impl Unmatched {
         self.0.remove(&(entry.kind.key(), names.parent_id(entry).to_owned(), name.to_owned()))
     }
 
+    /// A revoked grant of this grant's team or user. Its name would not match after an edit of the rights or the selector.
+    pub(super) fn find_revoked(&self, names: &Names, grant: &Entry, file: &str) -> Option<&Record> {
+        let mut fields = grant.fields.clone();
+        names.identify_all(&mut fields);
+        let mut revoked = self
+            .0
+            .values()
+            .filter(|one| one.section == "grants" && one.file == file && one.object_id.is_some());
+        revoked.find(|one| ["team", "user"].iter().all(|name| one.fields[name] == fields[name]))
+    }
+
     pub(super) fn ids(&self, kind: &Kind, file: &str) -> Vec<Uuid> {
         let section = kind.key();
         self.0.values().filter(|one| one.section == section && one.file == file).map(|one| one.id).collect()

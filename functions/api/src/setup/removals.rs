@@ -16,7 +16,8 @@ impl Plan {
                 self.steps.push(Step { entry, action: Action::Delete, changed: json!({}) });
                 continue;
             };
-            let (gives_access, is_managed) = (entry.kind.gives_access(), self.manages(&entry));
+            let gives_access = entry.kind.gives_access() || entry.fields["auto_approve"] == true;
+            let is_managed = self.manages(&entry);
             if gives_access || is_managed || is_first_apply || self.file.is_version_1 {
                 self.warnings
                     .push(format!("The {} is not in the file, and is kept: {reason}.", entry.label()));
@@ -24,7 +25,8 @@ impl Plan {
             if gives_access {
                 self.unresolved.push(format!("{} is not in the file", entry.label()));
             } else if is_managed {
-                let ids = Vec::from_iter(self.current.nested(&entry).chain([&entry]).filter_map(record_id));
+                let kept = self.current.nested(&entry).filter(|nested| !self.is_removed_alone(nested));
+                let ids = Vec::from_iter(kept.chain([&entry]).filter_map(record_id));
                 self.release(entry.kind, ids);
             }
         }
@@ -36,6 +38,13 @@ impl Plan {
             }
             self.release(kind, ids);
         }
+    }
+
+    /// A workspace that is kept for its state still needs its variables, but the file's schedules must not go on starting runs.
+    pub(super) fn is_removed_alone(&self, nested: &Entry) -> bool {
+        nested.kind.section == "schedules"
+            && self.manages(nested)
+            && (!self.file.is_version_1 || nested.fields["auto_approve"] == true)
     }
 
     fn reason_to_keep(&self, entry: &Entry) -> Option<&'static str> {

@@ -262,3 +262,56 @@ async fn a_key_that_reads_the_setup_gets_the_whole_diff_and_nothing_else() {
     plane.db().conn().await.unwrap().batch("UPDATE memberships SET role = 'operator'").await.unwrap();
     assert_eq!(call("POST", "setup/diff", Some(edited)).await.0, StatusCode::FORBIDDEN);
 }
+
+#[tokio::test]
+async fn an_edit_of_a_revoked_grant_does_not_restore_it() {
+    let plane = TestPlane::start().await;
+    let admin = prepare(&plane).await;
+    apply(&admin, &version_2(SHOP)).await;
+    admin.ok("DELETE", &path_of(&admin, "grants", "team", "web").await, None).await;
+    let renamed =
+        SHOP.replace("name: web", "name: front, renamed_from: web").replace("team: web", "team: front");
+    for file in
+        [renamed, SHOP.replace("[apply, approve]", "[approve]"), SHOP.replace("[dev, prod]", "[prod]")]
+    {
+        assert_has(
+            &stops(&admin, &version_2(&file)).await,
+            &["was deleted outside the file, as grant to web"],
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_workspace_that_is_kept_for_its_state_loses_the_schedules_of_the_file() {
+    let plane = TestPlane::start().await;
+    let admin = prepare(&plane).await;
+    let schedule = "schedules: [{ name: evening, run: destroy, cron: '@daily', auto_approve: true }]";
+    let file = SHOP.replace("description: The shop front", &format!("state_mode: external\n    {schedule}"));
+    apply(&admin, &version_2(&file)).await;
+    let without = &SHOP[SHOP.find("teams:").unwrap()..];
+    assert_has(&diff(&admin, &sections(without)).await["unresolved"], &["schedule evening"]);
+    assert_eq!(column(&apply(&admin, &version_2(without)).await, "object"), ["schedule evening of app@prod"]);
+}
+
+#[tokio::test]
+async fn an_edit_during_an_apply_keeps_its_object_from_being_deleted() {
+    let plane = TestPlane::start().await;
+    let admin = Admin::of(&plane, "default").await;
+    apply(&admin, &version_2("variables: [{ key: first, value: s }, { key: size, value: m }]")).await;
+    let size = path_of(&admin, "variables", "key", "size").await;
+    let file = version_2("variables: [{ key: first, value: l }]");
+    let confirmed = with(file.clone(), "changes", column(&diff(&admin, &file).await, "id"));
+    let mut conn = plane.db().conn().await.unwrap();
+    let tx = conn.begin().await.unwrap();
+    // The apply waits for this lock when it records its first step.
+    tx.execute("SELECT 1 FROM setup_objects FOR UPDATE", &[]).await.unwrap();
+
+    let (batch, ()) = tokio::join!(admin.ok("POST", "setup/apply", confirmed), async {
+        plane.until_a_lock_is_waited_for().await;
+        admin.edit("PATCH", &size, json!({ "value": "xl" })).await;
+        tx.commit().await.unwrap();
+    });
+
+    assert_eq!(batch["applied"].as_array().unwrap().len(), 1);
+    assert_has(&stops(&admin, &file).await, &["variable size would be deleted"]);
+}
