@@ -420,8 +420,8 @@ GRANT SELECT (business_unit_id) ON variable_sets TO plumbline_outbound;
 GRANT SELECT ON approval_rules, run_approvals, run_steps, artifacts, shared_reads, pull_request_runs, apply_progress
     TO plumbline_outbound;
 GRANT SELECT (business_unit_id, account, user_id, login) ON forge_identities TO plumbline_outbound;
-GRANT SELECT (workspace_id, head_version_id, head_lineage, head_serial, lock_id, lock_user_id, lock_info) ON tfstates
-    TO plumbline_outbound;
+GRANT SELECT (workspace_id, head_version_id, head_lineage, head_serial, head_resource_count, lock_id, lock_user_id, lock_info)
+    ON tfstates TO plumbline_outbound;
 GRANT UPDATE (comment_id, published, reporting_task_id, reporting_sha, reported_at, report_error, progress_reports, is_status_rejected,
     shown_plans, merging_sha, merge_refusal, merge_attempts, merge_retry_at, announced_run_ids) ON pull_requests TO plumbline_outbound;
 GRANT UPDATE (is_acknowledged) ON pull_request_commands TO plumbline_outbound;
