@@ -71,7 +71,7 @@ pub enum Command {
     /// Start and inspect plan, apply, destroy and drift runs.
     #[command(subcommand)]
     Run(runs::RunCommand),
-    /// Schedule recurring plans, drift checks and destroy plans.
+    /// Schedule recurring plans, drift checks, applies and destroys.
     #[command(subcommand)]
     Schedule(schedules::ScheduleCommand),
     /// Check workspaces for drift and show the reports.

@@ -134,6 +134,7 @@ struct Schedule {
     auto_approve: bool,
     next_times: Vec<DateTime<Utc>>,
     last: Option<Last>,
+    last_run_status: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -152,7 +153,10 @@ impl Schedule {
         let Some(last) = &self.last else { return "-".into() };
         let what = match (&last.refusal, &last.run_id) {
             (Some(refusal), _) => format!("skipped: {refusal}"),
-            (None, Some(run)) => format!("run {run}"),
+            (None, Some(run)) => match &self.last_run_status {
+                Some(status) => format!("{}: run {run}", status.replace('_', " ")),
+                None => format!("run {run}"),
+            },
             (None, None) => "-".into(),
         };
         format!("{what} ({})", ago(Some(last.due_at), Utc::now()))
@@ -220,7 +224,8 @@ fn tell(app: &App, document: &Document) -> anyhow::Result<Outcome> {
             schedule.next_times.iter().map(|time| time.format("%Y-%m-%d %H:%M UTC").to_string()).collect();
         let when =
             if times.is_empty() { "is paused".into() } else { format!("runs at {}", times.join(", ")) };
-        let approval = if schedule.auto_approve { "\nIt approves its own runs." } else { "" };
+        let approval =
+            if schedule.auto_approve && !times.is_empty() { "\nIt approves its own runs." } else { "" };
         screen.print(&format!("The schedule {} {when}; id {}.{approval}", schedule.name, schedule.id))
     })
 }

@@ -6,7 +6,7 @@ use chrono::Utc;
 use plumbline_formats::protocol::{ApplyBegun, ApplyDone, ArtifactKind, PlanReference};
 use plumbline_formats::releases::storage::Pin;
 use plumbline_formats::releases::{
-    Helm, History, Manifest, Operation, Patience, ReleaseName, Revision, UpgradeOptions,
+    Helm, History, Manifest, Operation, Patience, ReleaseName, Revision, RevisionStatus, UpgradeOptions,
 };
 use plumbline_formats::runs::step_names as names;
 use reqwest::Method;
@@ -56,8 +56,15 @@ pub(crate) async fn run(session: &Session, left: &mut Left) -> Result<(), StepEr
     let configuration = configuration.as_ref();
     hooks::run(session, configuration, Point::PreApply, &directory, &[]).await?;
     let (differences, manifest) = session
-        .step(names::HELM_UPGRADE, async |log, _| {
-            apply(&client, &package, &reviewed, reference, log, left).await
+        .step(names::HELM_UPGRADE, async |log, report| {
+            let applied = apply(&client, &package, &reviewed, reference, log, left).await;
+            if applied.is_err()
+                && left.is_state_whole
+                && let Ok(history) = client.history(log, &reviewed.release).await
+            {
+                report.summary = Some(json!({ "left": left_by_failure(&history) }));
+            }
+            applied
         })
         .await?;
     unless_fenced(hooks::run(session, configuration, Point::PostApply, &directory, &[]).await)?;
@@ -88,6 +95,12 @@ pub(crate) async fn run(session: &Session, left: &mut Left) -> Result<(), StepEr
 async fn deployed_revision(client: &Client<'_>, release: &ReleaseName) -> Option<Revision> {
     let revisions = client.ask_quietly(client.options.history(release), Reach::Cluster).await.ok()?;
     History::parse(&revisions).ok()?.last_of_ours().cloned()
+}
+
+/// Helm describes neither a failed upgrade nor its rollback as Plumbline's, but it has just written them.
+fn left_by_failure(history: &History) -> Option<&Revision> {
+    let has_failed = history.recent().iter().any(|one| one.status == RevisionStatus::Failed);
+    if has_failed { history.latest() } else { history.last_of_ours() }
 }
 
 fn shortened(mut differences: Vec<String>) -> Vec<String> {

@@ -178,3 +178,17 @@ async fn a_finished_run_shows_the_rules_that_it_met() {
     let (_, older) = world.get(&path).await;
     assert_eq!(json!([older["rules"], older["are_rules_known"]]), json!([[], false]));
 }
+
+#[tokio::test]
+async fn a_run_that_would_wait_in_vain_ends_at_once() {
+    let world = at_noon_on_monday().await;
+    add_window(&world, &["mon"], ["09:00", "13:00"], true).await;
+    let late = approved(&world, json!({})).await;
+    arrive_late(&world, 1, false).await;
+    assert_eq!(world.run(&late).await["status_reason"], "expired");
+
+    let held = approved(&world, json!({})).await;
+    world.move_state(3).await;
+    sweep_after(&world, 0).await;
+    assert_eq!(world.run(&held).await["status_reason"], "stale_plan");
+}

@@ -539,6 +539,25 @@ async fn a_promotion_does_not_undo_a_later_commit_of_its_target() {
     let problem =
         world.refused(&world.workspace, json!({}), StatusCode::UNPROCESSABLE_ENTITY, "invalid-field").await;
     assert!(text(&problem["detail"]).contains("later commit bbbbbbb of main"), "{problem}");
+
+    // Going back on purpose stays possible, and its review says what it undoes.
+    let copy = world
+        .post(&format!("runs/{}/repeat", text(&first["run_id"])), json!({ "at_same_commit": true }))
+        .await
+        .1;
+    let executor = FakeExecutor::start(&world.plane).await;
+    let history = json!({ "commits": [], "total": 0, "missing": 1 });
+    executor
+        .call(
+            Method::PUT,
+            "code",
+            json!({ "applied_commit": "b".repeat(40), "history": history, "other_paths": [] }),
+        )
+        .await;
+    executor.plan(ADDS_ONE).await;
+    let (_, review) = world.get(&format!("runs/{}/review", text(&copy["id"]))).await;
+    assert!(review["undoes"][0]["message"].to_string().contains("which applied a later commit"), "{review}");
+
     apply(&world.workspace, "c").await;
     assert_eq!(world.promoted(&world.workspace, json!({})).await["commit_sha"], "c".repeat(40));
 }

@@ -15,22 +15,22 @@ const FILES: [(&str, &str); 5] = [
     ),
     ("prod.yaml", "replicas: 2\n"),
     ("chart/Chart.yaml", "apiVersion: v2\nname: web\nversion: 1.0.0\n"),
-    ("chart/values.yaml", "replicas: 1\n"),
+    ("chart/values.yaml", "replicas: 1\ntag: v1\n"),
     (
         "chart/templates/deployment.yaml",
         "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\nspec:\n  replicas: {{ .Values.replicas }}\n  \
          selector: {matchLabels: {app: web}}\n  template:\n    metadata: {labels: {app: web}}\n    \
-         spec: {containers: [{name: web, image: web}]}\n",
+         spec: {containers: [{name: web, image: 'web:{{ .Values.tag }}'}]}\n",
     ),
 ];
 
-async fn run(session: &Session, workspace: &str, command: &str) -> Value {
+async fn run(session: &Session, workspace: &str, command: &str, end: &str) -> Value {
     let body =
         json!({ "workspace_id": workspace, "command": command, "allow_destroy": command == "destroy" });
     let id = session.post("runs", body).await["id"].as_str().expect("an id").to_owned();
     let planned = session.run(&id, "awaiting_approval").await;
     session.post(&format!("approvals/{id}/approve"), json!({ "digest": planned["approval_digest"] })).await;
-    session.run(&id, "applied").await
+    session.run(&id, end).await
 }
 
 /// How many replicas the cluster was asked for; `None` if there is no such Deployment.
@@ -83,12 +83,16 @@ async fn a_chart_goes_from_git_to_the_cluster_is_changed_and_removed() {
                       "cluster_id": cluster["id"] });
     let workspace = session.post("workspaces", new).await["id"].as_str().expect("an id").to_owned();
 
-    let installed = run(&session, &workspace, "apply").await;
+    let installed = run(&session, &workspace, "apply", "applied").await;
     assert_eq!(installed["plan_summary"]["add"], 1, "{installed}");
     assert_eq!(replicas(&kubeconfig).as_deref(), Some("2"));
+    // Helm's own rollback after a failure is no change from elsewhere.
+    std::fs::write(work.join("prod.yaml"), "tag: never-ready\n").expect("written");
+    commit_and_push(&work).await;
+    run(&session, &workspace, "apply", "failed").await;
     std::fs::write(work.join("prod.yaml"), "replicas: 3\n").expect("written");
     commit_and_push(&work).await;
-    let changed = run(&session, &workspace, "apply").await;
+    let changed = run(&session, &workspace, "apply", "applied").await;
     assert_eq!(
         (&changed["plan_summary"]["add"], &changed["plan_summary"]["change"]),
         (&json!(0), &json!(1)),
@@ -102,9 +106,9 @@ async fn a_chart_goes_from_git_to_the_cluster_is_changed_and_removed() {
     let mut rollback = Command::new(&helm);
     rollback.env("HOME", scratch.path()).arg("--kubeconfig").arg(&kubeconfig);
     assert!(rollback.args(["-n", "shop", "rollback", "web"]).status().unwrap().success());
-    let removed = run(&session, &workspace, "destroy").await;
+    let removed = run(&session, &workspace, "destroy", "applied").await;
     let found = undoes(&removed).await.to_string();
-    assert!(found.contains("left Helm revision 2") && found.contains("found Helm revision 3"), "{found}");
+    assert!(found.contains("left Helm revision 4") && found.contains("found Helm revision 5"), "{found}");
     assert_eq!(removed["plan_summary"]["destroy"], 1, "{removed}");
     assert_eq!(replicas(&kubeconfig), None);
 }

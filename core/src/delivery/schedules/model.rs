@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::formats::ids::{BusinessUnitId, RunId, ScheduleId, UserId, WorkspaceId};
 use crate::formats::protocol::RunCommand;
+use crate::formats::runs::RunStatus;
 use crate::formats::text::words;
 
 words! {
@@ -57,6 +58,8 @@ pub struct Schedule {
     pub next_times: Vec<DateTime<Utc>>,
     /// Result of the most recent scheduled time.
     pub last: Option<LastTime>,
+    /// Status of the last run that the schedule started.
+    pub last_run_status: Option<RunStatus>,
     /// Incremented on every update. Used in `ETag` and `If-Match`.
     pub version: i32,
     /// ID of the user who created the schedule. It keeps running if that user is removed.

@@ -4,6 +4,7 @@ use chrono::{DateTime, Utc};
 
 use super::model::{LastTime, NewSchedule, Schedule, ScheduledCommand};
 use crate::formats::ids::{BusinessUnitId, RunId, ScheduleId, UserId, WorkspaceId};
+use crate::formats::runs::RunStatus;
 use crate::platform::access::Scope;
 use crate::platform::db::{DbError, Param, Query, Row, Tx};
 use crate::platform::page::PageRequest;
@@ -11,7 +12,8 @@ use crate::platform::page::PageRequest;
 macro_rules! columns {
     () => {
         "id, business_unit_id, workspace_id, name, command, cron, time_zone, next_due_at, last_due_at, last_refusal,
-         last_run_id, version, created_by, created_at, updated_at, (approved_command = command) IS TRUE AS auto_approve"
+         last_run_id, version, created_by, created_at, updated_at, (approved_command = command) IS TRUE AS auto_approve,
+         (SELECT r.status FROM runs r WHERE r.id = last_run_id) AS last_run_status"
     };
 }
 
@@ -35,6 +37,7 @@ fn schedule(row: &Row) -> Result<Schedule, DbError> {
         next_times: next_due_at.into_iter().collect(),
         // The run of an earlier time is not that of one that was refused.
         last: due_at.map(|due_at| LastTime { due_at, run_id: run_id.filter(|_| refusal.is_none()), refusal }),
+        last_run_status: row.get::<_, Option<&str>>("last_run_status").and_then(RunStatus::parse),
         version: row.get("version"),
         created_by: row.get("created_by"),
         created_at: row.get("created_at"),

@@ -102,6 +102,7 @@ struct Profile {
 }
 
 /// Runs `program` without settings, which makes an executor exit at once with code 2.
+#[expect(clippy::disallowed_methods, reason = "runs once at startup, before any request")]
 fn try_executor(program: &Path) -> io::Result<()> {
     let mut command = std::process::Command::new(program);
     command.env_clear().envs(std::env::var_os("PATH").map(|path| ("PATH", path)));

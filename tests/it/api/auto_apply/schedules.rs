@@ -87,6 +87,7 @@ async fn a_late_run_or_one_of_a_paused_schedule_is_not_approved() {
     fire(&world, "destroy").await;
     send(&world, "PATCH", &path, json!({ "enabled": false })).await;
     assert_held(&world, Value::Null).await;
+    assert_eq!(world.get(&path).await.1["last_run_status"], "cancelled");
 }
 
 #[tokio::test]

@@ -141,6 +141,8 @@ pub(crate) enum Deviation {
     Upload,
     Variables,
     EarlierCommit,
+    /// Only for the plan of a promoted or repeated commit.
+    LaterCommit,
     Destroyed,
     DestroyedOnSchedule,
     /// The workspace has had another repository, directory, var file, tool or account since.

@@ -227,6 +227,7 @@ impl fmt::Display for Deviation {
             Self::Upload => "applied uploaded code",
             Self::Variables => "applied one-off variables",
             Self::EarlierCommit => "went back to an earlier commit",
+            Self::LaterCommit => "applied a later commit",
             Self::Destroyed => "destroyed resources",
             Self::DestroyedOnSchedule => "destroyed resources on a schedule",
             Self::OtherSettings => "was applied before the workspace's source or target changed",

@@ -2,12 +2,18 @@
 history AS (
 SELECT r.id AS run_id, r.outside_change,
     -- A pull request's plan does not undo the pull request's own earlier apply.
-    (SELECT jsonb_build_array(d.run_id, CASE
+    coalesce((SELECT jsonb_build_array(d.run_id, CASE
          WHEN d.deviation = 'destroyed' AND x.trigger_source = 'schedule'
               AND (w.retargeted_at BETWEEN x.created_at AND moment.at) IS NOT TRUE THEN 'destroyed_on_schedule'
          ELSE d.deviation END)
      FROM deployment_deviation(w.id, moment.at) d JOIN runs x ON x.id = d.run_id
-     WHERE (x.pull_request_id = r.pull_request_id) IS NOT TRUE) AS deviation,
+     WHERE (x.pull_request_id = r.pull_request_id) IS NOT TRUE),
+     -- Git has shown that a promoted or repeated commit is an ancestor of the applied one.
+     CASE WHEN r.trigger_source IN ('promotion', 'repetition')
+               AND r.code #> '{history,total}' = '0' AND r.code #> '{history,missing}' <> '0' THEN (
+         SELECT jsonb_build_array(x.id, 'later_commit') FROM applies_of(w.id) a JOIN runs x ON x.id = a.run_id
+         WHERE x.commit_sha = r.code ->> 'applied_commit' AND a.completed_at <= moment.at
+         ORDER BY a.completed_at DESC LIMIT 1) END) AS deviation,
     (SELECT coalesce(jsonb_agg(jsonb_build_array(u.name, d.run_id, d.deviation) ORDER BY u.name), '[]')
      FROM workspaces u CROSS JOIN LATERAL (
          -- The plan may have read outputs that the upstream workspace has replaced since.

@@ -1,4 +1,5 @@
--- What the plan of run $1 started from, and what the workspace's last apply found and wrote. $2 names the Helm plan step.
+-- What the plan of run $1 started from, and what the workspace's last apply found and wrote. $2 and $3 name
+-- Helm's plan and apply steps.
 SELECT w.kind = 'helm' AS is_helm, r.base_lineage, r.base_serial,
     ARRAY(SELECT notice ->> 'code' FROM run_steps s, jsonb_array_elements(s.notices -> 'notices') notice WHERE s.run_id = r.id)
         AS notice_codes,
@@ -9,7 +10,8 @@ SELECT w.kind = 'helm' AS is_helm, r.base_lineage, r.base_serial,
     (a.completed_at <= r.started_at) IS NOT TRUE AS is_overlapping,
     x.outside_change, x.has_changes IS NOT FALSE AS has_changes, x.command = 'destroy' AND a.is_whole AS has_destroyed,
     coalesce(written.lineage, x.base_lineage) AS left_lineage, coalesce(written.serial, x.base_serial) AS left_serial,
-    x.helm_installed - 'objects' AS installed_release,
+    coalesce(x.helm_installed - 'objects', (SELECT summary -> 'left' FROM run_steps WHERE run_id = x.id AND name = $3))
+        AS installed_release,
     (SELECT summary -> 'base' FROM run_steps WHERE run_id = x.id AND name = $2) AS planned_release
 FROM runs r
 JOIN workspaces w ON w.id = r.workspace_id

@@ -12,7 +12,9 @@ pub(crate) async fn load(
     query: &impl Query,
     id: RunId,
 ) -> Result<(Base, Option<LastApply>, Vec<String>), DbError> {
-    let row = &query.query_one(include_str!("../sql/snapshots.sql"), &[&id, &names::HELM_DIFF]).await?;
+    let row = &query
+        .query_one(include_str!("../sql/snapshots.sql"), &[&id, &names::HELM_DIFF, &names::HELM_UPGRADE])
+        .await?;
     let (is_helm, codes) = (row.get("is_helm"), row.get("notice_codes"));
     let base = Base {
         snapshot: if is_helm {

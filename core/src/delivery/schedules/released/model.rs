@@ -32,6 +32,7 @@ impl From<ScheduledCommand> for RunCommand {
 
 /// A cron schedule that starts runs in a workspace.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[schema(as = ScheduleRecord)]
 pub struct Schedule {
     /// Schedule ID.
     pub id: ScheduleId,
@@ -66,6 +67,7 @@ pub struct Schedule {
 /// Request to create a schedule.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
+#[schema(as = NewScheduleRecord)]
 pub struct NewSchedule {
     /// Schedule name, unique in the workspace.
     pub name: String,
@@ -85,6 +87,7 @@ pub struct NewSchedule {
 #[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields, default)]
 #[expect(missing_docs, reason = "the fields are those of NewSchedule")]
+#[schema(as = ScheduleChangeRecord)]
 pub struct ScheduleChange {
     pub name: Option<String>,
     pub command: Option<ScheduledCommand>,

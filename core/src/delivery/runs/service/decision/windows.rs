@@ -5,10 +5,10 @@ use std::time::Duration;
 use crate::Deps;
 use crate::delivery::approval_rules;
 use crate::delivery::approval_rules::windows::{ClosedWindow, Matching};
-use crate::delivery::runs::service::ending::sweeps;
-use crate::delivery::runs::service::records::{followers, leases};
+use crate::delivery::runs::service::ending::{self, Ending, cancellation, sweeps};
+use crate::delivery::runs::service::records::{followers, leases, staleness};
 use crate::delivery::runs::store::{self, StoredRun};
-use crate::delivery::runs::{Run, RunError, RunStatus};
+use crate::delivery::runs::{EndReason, Run, RunError, RunStatus};
 use crate::formats::ids::RunId;
 use crate::formats::plans::RiskClass;
 use crate::platform::access::Scope;
@@ -43,8 +43,8 @@ pub(crate) async fn turn_away(
     has_started: bool,
 ) -> Result<(), RunError> {
     let Some((run, closed)) = load(tx, id).await? else { return Ok(()) };
-    if run.plan_expired {
-        return sweeps::expire(tx, deps, &run).await;
+    if end_if_futile(tx, deps, &run, closed.as_ref()).await? {
+        return Ok(());
     }
     store::approvals::set_hold(tx, id, closed.as_ref()).await?;
     let delay = closed.as_ref().map_or(Duration::ZERO, ClosedWindow::delay);
@@ -52,7 +52,7 @@ pub(crate) async fn turn_away(
     Ok(followers::progressed(tx, deps.ids, &run).await?)
 }
 
-/// Moves the held applies whose rules have changed, or no longer match their workspace.
+/// Moves the held applies whose rules have changed, and ends those that wait in vain.
 pub(crate) async fn reschedule_held(deps: &Deps) -> Result<usize, RunError> {
     let held = store::approvals::held(&deps.db.conn().await?, sweep_failures::limit(BATCH)).await?;
     let mut moved = 0;
@@ -72,6 +72,10 @@ async fn reschedule(deps: &Deps, id: RunId) -> Result<bool, RunError> {
     let tx = conn.begin().await?;
     leases::lock_subject(&tx, id).await?;
     let Some((run, closed)) = load(&tx, id).await? else { return Ok(false) };
+    if end_if_futile(&tx, deps, &run, closed.as_ref()).await? {
+        tx.commit().await?;
+        return Ok(true);
+    }
     if !store::approvals::set_hold(&tx, id, closed.as_ref()).await? {
         return Ok(false);
     }
@@ -80,6 +84,31 @@ async fn reschedule(deps: &Deps, id: RunId) -> Result<bool, RunError> {
     followers::progressed(&tx, deps.ids, &run).await?;
     tx.commit().await?;
     Ok(true)
+}
+
+/// Ends a run that could not be applied when its window opens, while its users still have time to plan again.
+async fn end_if_futile(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    run: &StoredRun,
+    closed: Option<&ClosedWindow>,
+) -> Result<bool, RunError> {
+    if run.plan_expired {
+        return sweeps::expire(tx, deps, run).await.map(|()| true);
+    }
+    let Some(closed) = closed else { return Ok(false) };
+    let (reason, why) = if run.run.plan_expires_at.is_some_and(|at| at <= closed.until()) {
+        (EndReason::Expired, format!("the approval would expire first: {closed}; start a new run"))
+    } else if staleness::is_stale(tx, run).await? {
+        (
+            EndReason::StalePlan,
+            "the state changed while the apply waited for its time window; start a new run".into(),
+        )
+    } else {
+        return Ok(false);
+    };
+    cancellation::finish_cancelled(tx, tasks::service::cancel_subject(tx, run.run.id.0).await?).await?;
+    ending::end(tx, deps.ids, run, &Ending::failed(reason, &why)).await.map(|()| true)
 }
 
 /// `None` unless the run is approved and has not begun.
