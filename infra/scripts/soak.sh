@@ -2,7 +2,7 @@
 # Runs fault schedules of the queue, then histories of the state service, seed after seed, each until MINUTES are over or
 # one breaks an invariant; the failing seed is the last line. SEED is where to begin: the same seed gives the same
 # schedule. Then services: MINUTES of random kills with that seed, and bad versions on a fleet of 200 real releases.
-# Then the simulation of users, rules and runs: OPERATIONS (default 100,000) from that seed, on two cores.
+# Then the simulation (random sequences and pairs of disturbances): OPERATIONS (default 100,000) from that seed, on two cores.
 # Then OPERATIONS (default 300) generated configurations by hand and through Plumbline, and a thirtieth as many through Checkov.
 # Then seeded catalog operations: 8,000 with scripted executors, and OPERATIONS (default 200) with Helm on a real API server.
 # WHAT=schedule, states, services, fleet, simulation, catalog or differential runs only one of them.

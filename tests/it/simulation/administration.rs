@@ -3,19 +3,19 @@
 use serde_json::{Value, json};
 
 use super::operations::{Operation, Outcome, User};
-use super::policies::{Allow, Grantee, Kind, Policy, Right, Selector, Terms};
+use super::policies::{Allow, Grantee, Kind, Policy, Right, Selector, Terms, Window};
 use super::world::{World, id_of};
 
 /// Policies of one kind.
 const POLICIES_MAX: usize = 2;
 
 impl World<'_> {
-    pub async fn add_policy(&mut self, operation: Operation, policy: Policy) -> Outcome {
+    pub async fn add_policy(&mut self, operation: Operation, mut policy: Policy) -> Outcome {
         let kind = policy.terms.kind();
         if self.model.policies.ids(kind).len() == POLICIES_MAX {
             return Outcome::Skipped;
         }
-        let mut new = settings(policy.terms);
+        let mut new = self.settings(&mut policy.terms);
         match (kind, policy.selector) {
             (Kind::ApprovalRule, Selector::All) => {}
             (Kind::ApprovalRule, Selector::Environment(name)) => new["environment"] = json!(name),
@@ -28,9 +28,6 @@ impl World<'_> {
             Terms::Grant { to: Grantee::Team, .. } => new["team"] = json!("web"),
             Terms::Grant { to: Grantee::User(user), .. } => new["user"] = json!(self.accounts[&user].email),
             _ => new["name"] = json!(format!("rule-{}", self.next_version())),
-        }
-        if new["allow"] == json!([]) {
-            new.as_object_mut().unwrap().remove("allow");
         }
         let Ok(created) = self.call(operation.post(Right::Administer, collection(kind)), new).await else {
             return Outcome::Refused;
@@ -49,7 +46,8 @@ impl World<'_> {
             (*to, method) = (kept, "PUT");
         }
         let path = format!("{}/{id}", collection(terms.kind()));
-        let result = self.call(operation.request(Right::Administer, method, &path), settings(terms)).await;
+        let change = self.settings(&mut terms);
+        let result = self.call(operation.request(Right::Administer, method, &path), change).await;
         if result.is_ok() {
             self.model.policies.all.get_mut(&id).unwrap().terms = terms;
         }
@@ -70,6 +68,41 @@ impl World<'_> {
         self.as_admin(if joins { "PUT" } else { "DELETE" }, &path, None).await;
         Outcome::Done
     }
+
+    /// The fields that creating and editing have in common. Converts the hour of a window for the model.
+    fn settings(&self, terms: &mut Terms) -> Value {
+        const PROTECTION: &str = "aws_db_instance:deletion_protection";
+        match terms {
+            Terms::Grant { rights, .. } => json!({ "rights": rights }),
+            Terms::ApprovalRule(demand) => {
+                let window = demand.window.as_mut().map(|window| {
+                    window.opening_hour += self.model.hours;
+                    let [from, to] = [0, Window::HOURS]
+                        .map(|hours| self.time_of(window.opening_hour + hours).format("%H:%M").to_string());
+                    let days = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
+                    json!({ "days": days, "from": from, "to": to, "zone": "UTC" })
+                });
+                json!({
+                    "risk_min": demand.risk_min, "approvers_min": demand.approvers, "not_author": demand.not_author,
+                    "teams": demand.needs_team.then_some("web").as_slice(), "window": window,
+                    "early_votes": demand.window.is_some_and(|window| window.early_votes),
+                })
+            }
+            Terms::AutoApplyRule { max_risk, allow } => {
+                let mut rule = json!({ "max_risk": max_risk, "allow": [], "limits": [], "waivers": [] });
+                match allow {
+                    Allow::Ordinary => {}
+                    Allow::Hooks => rule["allow"] = json!(["*", "terragrunt_hook"]),
+                    Allow::Inputs => rule["allow"] = json!(["terraform_data:input"]),
+                    Allow::Cautions => rule["allow"] = json!(["*", "acme_widget", PROTECTION]),
+                    Allow::Limits => rule["limits"] = json!(["terraform_data:input", PROTECTION]),
+                    Allow::Waivers => rule["waivers"] = json!(["terragrunt_hook", "acme_widget", PROTECTION]),
+                }
+                rule
+            }
+            Terms::RepairRule => json!({ "resource_types": ["terraform_data"], "attributes": ["input"] }),
+        }
+    }
 }
 
 fn collection(kind: Kind) -> &'static str {
@@ -78,25 +111,5 @@ fn collection(kind: Kind) -> &'static str {
         Kind::ApprovalRule => "approval-rules",
         Kind::AutoApplyRule => "auto-apply-rules",
         Kind::RepairRule => "drift-repair-rules",
-    }
-}
-
-/// The fields that creating and editing have in common.
-fn settings(terms: Terms) -> Value {
-    match terms {
-        Terms::Grant { rights, .. } => json!({ "rights": rights }),
-        Terms::ApprovalRule { risk_min, approvers, not_author } => {
-            json!({ "risk_min": risk_min, "approvers_min": approvers, "not_author": not_author })
-        }
-        Terms::AutoApplyRule { max_risk, allow } => {
-            let entries: &[&str] = match allow {
-                Allow::Ordinary => &[],
-                Allow::Hooks => &["*", "terragrunt_hook"],
-                Allow::Inputs => &["terraform_data:input"],
-                Allow::Cautions => &["*", "acme_widget", "aws_db_instance:deletion_protection"],
-            };
-            json!({ "max_risk": max_risk, "allow": entries })
-        }
-        Terms::RepairRule => json!({ "resource_types": ["terraform_data"], "attributes": ["input"] }),
     }
 }

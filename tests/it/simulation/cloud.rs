@@ -1,6 +1,6 @@
 //! What is deployed in a workspace, the plans that change it, and the documents that describe them to the server.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value as Json, json};
 
@@ -38,6 +38,10 @@ pub struct Inputs {
     /// [`Code::revision`] of each stack.
     pub revisions: [u32; STACKS.len()],
     pub is_tracked_branch: bool,
+    /// Orders the commits of the tracked branch. A pull request comes directly after its base. `None` for other code.
+    pub position: Option<(usize, bool)>,
+    /// The digest of the uploaded code.
+    pub upload: Option<String>,
     pub is_destroy: bool,
     pub target: Option<Item>,
 }
@@ -59,6 +63,19 @@ pub struct Plan {
     pub output: Option<&'static str>,
     /// Of the state that was planned on.
     pub serial: i64,
+    pub flaw: Option<Flaw>,
+}
+
+/// What is unusual about an executor's report.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Flaw {
+    /// A blocking finding of the scan.
+    Finding,
+    MockOutputs,
+    /// Terraform has deferred a change.
+    Deferral,
+    /// An older executor reports no effects.
+    NoEffects,
 }
 
 impl Cloud {
@@ -79,6 +96,12 @@ impl Cloud {
         let is_intact = self.value(Item::Service).content.is_some() && self.tampered.is_none();
         self.tampered = self.tampered.or(is_intact.then_some(content));
         is_intact
+    }
+
+    pub fn hotfix(&mut self, version: u32) {
+        self.values.insert(Item::Service, Value::unique(version));
+        self.tampered = None;
+        self.serial += 1;
     }
 
     pub fn plan(&self, mut inputs: Inputs) -> Plan {
@@ -104,7 +127,7 @@ impl Cloud {
                 stored != wanted.content && [Item::Service, Item::Setting, Item::Upstream].contains(&item);
         }
         let output = changes_output.then(|| action(service, inputs.values[&Item::Service].content));
-        Plan { inputs, changes, drift, output, serial: self.serial }
+        Plan { inputs, changes, drift, output, serial: self.serial, flaw: None }
     }
 
     /// `version` becomes the output if that changes.
@@ -165,6 +188,18 @@ impl Plan {
         self.inputs.values[&item].content.is_some()
     }
 
+    /// Only a complete plan can show that nothing changes.
+    pub fn has_changes(&self) -> bool {
+        !self.changes.is_empty()
+            || self.inputs.target.is_some()
+            || matches!(self.flaw, Some(Flaw::MockOutputs | Flaw::Deferral))
+    }
+
+    pub fn addresses(&self) -> BTreeSet<String> {
+        let resources = self.changes.iter().map(|change| change.item.address());
+        resources.chain(self.output.map(|_| "output.id".to_owned())).collect()
+    }
+
     /// The values that its changes write.
     pub fn writes(&self) -> impl Iterator<Item = (Item, Value)> {
         self.changes.iter().map(|change| (change.item, self.inputs.values[&change.item]))
@@ -179,7 +214,7 @@ impl Plan {
     pub fn risk(&self) -> Risk {
         let of_change = |change: &Change| match (change.before, change.after) {
             (None, _) => Risk::Additive,
-            (_, None) if change.item == Item::Database => Risk::StatefulDestroy,
+            (_, None) if matches!(change.item, Item::Database | Item::Bucket) => Risk::StatefulDestroy,
             (_, None) => Risk::Destroy,
             _ => Risk::InPlace,
         };
@@ -218,12 +253,11 @@ impl Plan {
                 changed["attributes"] = Json::Null;
             }
         }
-        let addresses = self.changes.iter().map(|change| change.item.address());
         json!({
             "commands": Vec::from_iter(self.hook().map(command)),
             "cautions": Vec::from_iter(self.changes.iter().filter(|change| change.is_caution()).map(caution)),
             "types": Vec::from_iter(types.into_values()),
-            "addresses": Vec::from_iter(addresses.chain(self.output.map(|_| "output.id".to_owned()))),
+            "addresses": self.addresses(),
         })
     }
 }

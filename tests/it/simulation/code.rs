@@ -15,6 +15,8 @@ pub enum Item {
     Database,
     /// A resource of an unknown provider, which comes and goes.
     Widget,
+    /// A resource that holds data, and comes and goes.
+    Bucket,
     /// A resource whose input is the variable `size`.
     Setting,
     /// A resource whose input is the output of the upstream workspace.
@@ -32,6 +34,7 @@ impl Item {
         match self {
             Self::Service | Self::Cache | Self::Setting | Self::Upstream => Some("terraform_data"),
             Self::Database => Some("aws_db_instance"),
+            Self::Bucket => Some("aws_s3_bucket"),
             Self::Widget => Some("acme_widget"),
             Self::Hook | Self::Notice | Self::Comment => None,
         }
@@ -85,9 +88,9 @@ pub type Tree = [Code; STACKS.len()];
 
 impl Code {
     pub fn initial() -> Self {
-        use Item::{Cache, Comment, Database, Hook, Notice, Service, Widget};
+        use Item::{Bucket, Cache, Comment, Database, Hook, Notice, Service, Widget};
         let present = [Service, Database].map(|item| (item, Value::unique(1)));
-        let absent = [Cache, Widget, Hook, Notice, Comment].map(|item| (item, Value::default()));
+        let absent = [Cache, Bucket, Widget, Hook, Notice, Comment].map(|item| (item, Value::default()));
         Self { values: present.into_iter().chain(absent).collect(), revision: 0, author: None }
     }
 
@@ -95,7 +98,9 @@ impl Code {
         let old = self.values[&item].content;
         let content = match item {
             Item::Service | Item::Setting | Item::Upstream | Item::Comment => Some(version),
-            Item::Cache | Item::Widget | Item::Hook | Item::Notice => old.is_none().then_some(version),
+            Item::Cache | Item::Bucket | Item::Widget | Item::Hook | Item::Notice => {
+                old.is_none().then_some(version)
+            }
             Item::Database => old.map(|is_protected| 1 - is_protected),
         };
         self.values.insert(item, Value::new(content, version));

@@ -5,9 +5,11 @@ use std::collections::BTreeSet;
 use plumbline_test_support::forges::{BOB, Host as _, Verdict};
 use uuid::Uuid;
 
+use super::coverage::Event;
+use super::executor::Stage;
 use super::operations::{Action, Operation, Outcome, Selection, User, Word, Workspace};
 use super::policies::{Right, Terms};
-use super::pulls::{Event, Posted, PullStatus};
+use super::pulls::{Posted, PullStatus};
 use super::world::World;
 
 /// How the comment labels the runs that are not the pull request's own.
@@ -98,13 +100,15 @@ impl World<'_> {
 
     async fn post_offered(&mut self, operation: Operation, number: i64, word: Word, text: &str) -> Outcome {
         let (Operation { user, workspace, .. }, pull) = (operation, &self.model.pulls[&number]);
-        let (before, is_overtaken) = (pull.comment.clone(), pull.is_overtaken);
+        // A state write makes plans stale at once, but comments are updated when the apply ends.
+        let is_writing = self.executors.iter().any(|one| matches!(one.stage, Stage::Complete(_)));
+        let (before, is_overtaken) = (pull.comment.clone(), pull.is_overtaken || is_writing);
         let outcome = self.post(user, number, word, text).await;
         let (policies, after) = (&self.model.policies, self.model.pulls[&number].comment.clone());
         let has_rights =
             |one| policies.may(user, one, Right::Apply) && policies.may(user, one, Right::Approve);
         // The model knows only some of a plan's authors.
-        let excludes_authors = |terms| matches!(terms, Terms::ApprovalRule { not_author: true, .. });
+        let excludes_authors = |terms| matches!(terms, Terms::ApprovalRule(demand) if demand.not_author);
         let reply = between(&after, &format!("> Reply to `{}`", user.login()), "\n").unwrap_or_default();
         let is_excluded =
             policies.all.values().any(|one| excludes_authors(one.terms)) && reply.contains("your own run");

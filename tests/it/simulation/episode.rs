@@ -7,29 +7,36 @@ use plumbline_test_support::plane::TestPlane;
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 
-use super::generator::Generator;
+use super::generator::{Generator, Theme};
 use super::model::Violation;
-use super::operations::{Action, Operation, Outcome, PoolAction, User, Workspace};
+use super::operations::{Action, Operation, Outcome, PoolAction, Switch, User, Workspace};
 use super::policies::Kind;
 use super::world::World;
 
 /// Generated operations of one seed. The operations that end its runs follow them.
-const OPERATIONS: usize = 450;
+const OPERATIONS: usize = 300;
 const CLOSING_OPERATIONS_MAX: usize = 1_000;
 
 pub struct Episode<'p> {
     pub world: World<'p>,
     /// Without those that were skipped.
     pub performed: Vec<(Operation, Outcome)>,
+    /// If set, violations of other checks are ignored.
+    sought: Option<&'static str>,
 }
 
 impl<'p> Episode<'p> {
-    pub async fn start(plane: &'p TestPlane) -> Self {
-        Self { world: Box::pin(World::start(plane)).await, performed: Vec::new() }
+    pub async fn start(plane: &'p TestPlane, sought: Option<&'static str>) -> Self {
+        Self { world: Box::pin(World::start(plane)).await, performed: Vec::new(), sought }
     }
 
     /// Plays a seed up to its first violation. Without pool actions, the installation has no pools.
-    pub async fn play(&mut self, seed: u64, pool_actions: &[(u32, PoolAction)]) -> Result<(), Violation> {
+    pub async fn play(
+        &mut self,
+        seed: u64,
+        theme: Theme,
+        pool_actions: &[(u32, PoolAction)],
+    ) -> Result<(), Violation> {
         if !pool_actions.is_empty() {
             let workspace = Workspace::all().next().unwrap();
             self.perform(Operation::by_admin(workspace, Action::Pool(PoolAction::CreatePools))).await?;
@@ -37,7 +44,7 @@ impl<'p> Episode<'p> {
         let mut pools = StdRng::seed_from_u64(!seed);
         // Drawn apart from the operations, because refreshes must be frequent and must not displace them.
         let mut refreshes = StdRng::seed_from_u64(seed);
-        for operation in Generator::new(seed) {
+        for operation in Generator::new(seed, theme) {
             if self.perform(operation).await? == Outcome::Skipped {
                 continue;
             }
@@ -86,29 +93,38 @@ impl<'p> Episode<'p> {
         if outcome != Outcome::Skipped {
             self.performed.push((operation, outcome));
         }
-        self.world.model.violations.drain(..).next().map_or(Ok(outcome), Err)
+        let mut violations = self.world.model.violations.drain(..);
+        violations.find(|one| self.sought.is_none_or(|check| check == one.check)).map_or(Ok(outcome), Err)
+    }
+
+    /// The admin performs the first of these actions that has something to act on, in any workspace.
+    pub async fn perform_first(&mut self, actions: &[Action]) -> Result<Outcome, Violation> {
+        for action in actions {
+            for workspace in Workspace::all() {
+                if self.perform(Operation::by_admin(workspace, *action)).await? != Outcome::Skipped {
+                    return Ok(Outcome::Done);
+                }
+            }
+        }
+        Ok(Outcome::Skipped)
     }
 
     /// The admin removes each cause of waiting and follows the offered actions, which must end every run (property 7).
-    async fn close(&mut self) -> Result<(), Violation> {
+    pub async fn close(&mut self) -> Result<(), Violation> {
         use Action::{
             CheckPulls, CompareRecords, Delete, Execute, Follow, FollowComment, Launch, Unblock, Unlock, Work,
         };
-        let mut actions = vec![Work, Execute, Action::Pool(PoolAction::RepairPools), Launch, Unlock, Unblock];
+        let mut actions = vec![Work, Execute, Action::Set(Switch::Freeze, false), Action::AwaitWindow];
+        actions.extend([Action::Pool(PoolAction::RepairPools), Launch, Unlock, Unblock]);
         if !self.world.model.pulls.is_empty() {
             // A comment keeps asking for the approvals that the admin alone cannot give.
             actions.extend([Delete(Kind::ApprovalRule), FollowComment, CheckPulls]);
         }
         actions.extend([Follow, CompareRecords]);
-        let everywhere =
-            |action| Workspace::all().map(move |workspace| Operation::by_admin(workspace, action));
-        'next: for _ in 0..CLOSING_OPERATIONS_MAX {
-            for operation in actions.iter().copied().flat_map(everywhere) {
-                if self.perform(operation).await? != Outcome::Skipped {
-                    continue 'next;
-                }
+        for _ in 0..CLOSING_OPERATIONS_MAX {
+            if self.perform_first(&actions).await? == Outcome::Skipped {
+                break;
             }
-            break;
         }
         let Some(run) = self.world.model.runs.values().find(|run| !run.progress.is_finished) else {
             return Ok(());

@@ -1,112 +1,114 @@
 //! Turns a seed into an endless sequence of operations. It does not see the world, which skips what has nothing to act on.
 //!
-//! Uniform choices would rarely bring the same few features together, so each seed has a theme and a favourite stack.
+//! Uniform choices would rarely bring the same few features together, so each seed has a favourite stack, and
+//! omits a random part of the changes and faults.
 
 use rand::rngs::StdRng;
+use rand::seq::IndexedRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 
+use super::cloud::Flaw;
 use super::code::Item;
+use super::disturbances::rule;
 use super::operations::{
-    Action, Command, Extent, Extra, Moment, Operation, POOLS, PoolAction, STACKS, Selection, Source, User,
-    Verb, View, Word, Workspace,
+    Action, Command, Extent, Extra, Moment, Operation, POOLS, PoolAction, STACKS, Selection, Source, Switch,
+    User, Verb, View, Word, Workspace,
 };
-use super::policies::{Allow, Grantee, Kind, Policy, Right, Risk, Selector, Terms};
+use super::policies::{Allow, Demand, Grantee, Kind, Policy, Right, Risk, Selector, Terms, Window};
 
-/// A seed's theme is its remainder by this number.
-pub const THEMES: usize = 7;
-pub const AUTOMATION: usize = 0;
-pub const APPROVALS: usize = 1;
-/// Pull requests that are applied after the merge.
-pub const AFTER_MERGE: usize = 2;
-pub const DEPENDENCIES: usize = 3;
-pub const ADMINISTRATION: usize = 4;
-pub const DRIFT: usize = 5;
-pub const BEFORE_MERGE: usize = 6;
-/// Policies that exist before anything else happens.
-const FIRST_POLICIES: usize = 2;
 const NAMES: [&str; 2] = ["shop", "core"];
 
-/// A weight for each theme, and how to draw the action.
-type Row = ([u32; THEMES], fn(&mut Generator) -> Action);
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Theme {
+    Runs,
+    /// Pull requests that are applied after the merge.
+    AfterMerge,
+    BeforeMerge,
+}
 
-#[rustfmt::skip]
-const POLICIES: [Row; 4] = [
-    ([0, 1, 1, 3, 8, 0, 1], |g| { let terms = g.grant(); g.add(terms) }),
-    ([0, 6, 1, 0, 1, 0, 0], |g| { let terms = g.approval_rule(); g.add(terms) }),
-    ([8, 0, 0, 1, 3, 0, 1], |g| { let terms = g.auto_apply_rule(); g.add(terms) }),
-    ([0, 0, 0, 0, 1, 8, 0], |g| g.add(Terms::RepairRule)),
+type Draw = fn(&mut Generator) -> Action;
+
+/// Actions that are nearly always possible must be rare, or no run would reach its apply.
+const RARE: u32 = 1;
+const OCCASIONAL: u32 = 5;
+const FREQUENT: u32 = 40;
+const CONSTANT: u32 = 300;
+
+const PROGRESS: &[Draw] = &[|_| Action::Launch, |_| Action::Execute, |_| Action::Work];
+
+const CHANGES: &[Draw] = &[
+    |g| Action::PushBranch(g.item(2), g.extent()),
+    |g| g.pick(&[Action::OpenPull, Action::MergePull, Action::ClosePull]),
+    |g| g.pick(&[Action::Tamper, Action::Start(Command::Drift, Source::Tracked, Extra::Plain)]),
+    |_| Action::ApplyOnLaptop,
+    |g| Action::Start(Command::Apply, Source::Tracked, g.extra()),
+    |g| Action::Start(Command::Apply, Source::Branch, g.extra()),
+    |g| Action::Start(Command::Apply, Source::Upload(g.item(2)), g.extra()),
+    |g| Action::Start(Command::Plan, g.pick(&[Source::Tracked, Source::Branch]), g.extra()),
+    |g| g.pick(&[Action::DestroyGroup, Action::Start(Command::Destroy, Source::Tracked, Extra::Plain)]),
+    |g| Action::Decide(Verb::Repeat { back: g.pick(&[0, 1, 2]), at_same_commit: !g.one_in(3) }),
+    |g| g.pick(&[Action::SetVariable, Action::SetSecret]),
+    |g| Action::PromoteWorkspace { confirms_access: g.one_in(2) },
 ];
 
-/// These happen mostly in the favourite stack.
-#[rustfmt::skip]
-const CHANGES: [Row; 23] = [
-    ([4, 1, 2, 9, 1, 1, 1], |g| Action::Push(g.item(5), g.extent())),
-    ([2, 6, 7, 5, 1, 1, 6], |g| Action::PushBranch(g.item(2), g.extent())),
-    ([1, 0, 120, 0, 0, 0, 120], |_| Action::OpenPull),
-    ([1, 1, 3, 0, 0, 0, 1], |_| Action::MergePull),
-    ([5, 5, 12, 0, 0, 0, 0], |_| Action::MergeApproved),
-    ([1, 1, 1, 0, 0, 0, 2], |_| Action::ClosePull),
-    ([1, 0, 0, 0, 0, 80, 0], |_| Action::Tamper),
-    ([10, 1, 1, 1, 4, 3, 0], |_| Action::Start(Command::Apply, Source::Tracked, Extra::Plain)),
-    ([8, 14, 0, 12, 1, 1, 0], |g| Action::Start(Command::Apply, Source::Branch, g.extra())),
-    ([9, 3, 0, 2, 2, 1, 0], |g| Action::Start(Command::Apply, Source::Tracked, g.extra())),
-    ([2, 2, 0, 1, 1, 1, 0], |g| Action::Start(Command::Apply, Source::Upload(g.item(2)), g.extra())),
-    ([1, 2, 0, 1, 0, 0, 0], |g| Action::Start(Command::Plan, g.pick(&[Source::Tracked, Source::Branch]), g.extra())),
-    ([1, 1, 0, 5, 1, 0, 0], |_| Action::Start(Command::Destroy, Source::Tracked, Extra::Plain)),
-    ([0, 0, 0, 4, 0, 0, 0], |_| Action::DestroyGroup),
-    ([0, 0, 0, 0, 0, 24, 0], |_| Action::Start(Command::Drift, Source::Tracked, Extra::Plain)),
-    ([3, 2, 0, 4, 1, 1, 0], |g| Action::Decide(Verb::Repeat { back: g.pick(&[0, 1, 2]), at_same_commit: !g.one_in(3) })),
-    ([4, 40, 2, 2, 4, 4, 2], |g| Action::Decide(Verb::Retry { at_same_commit: g.one_in(4) })),
-    ([4, 1, 0, 0, 2, 1, 0], |_| Action::SetVariable),
-    ([1, 0, 0, 0, 2, 0, 0], |_| Action::SetSecret),
-    ([1, 1, 1, 0, 1, 0, 1], |_| Action::Lock),
-    ([1, 0, 0, 0, 5, 0, 0], |g| Action::Rename(g.name())),
-    ([0, 0, 0, 0, 4, 0, 0], |_| Action::ToggleTag),
-    ([1, 1, 0, 0, 6, 0, 0], |g| Action::PromoteWorkspace { confirms_access: g.one_in(2) }),
+const ADMINISTRATION: &[Draw] = &[
+    |g| g.add(Generator::grant),
+    |g| g.add(Generator::approval_rule),
+    |g| g.add(Generator::auto_apply_rule),
+    |g| g.add(|_| Terms::RepairRule),
+    |g| Action::Edit(g.pick(&[Generator::grant, Generator::approval_rule, Generator::auto_apply_rule])(g)),
+    |g| Action::Delete(g.pick(&Kind::ALL)),
+    |g| Action::ToggleMember(g.pick(&[User::Ben, User::Cat, User::Dan])),
+    |g| Action::Rename(g.name()),
+    |_| Action::ToggleTag,
+    |_| Action::Lock,
+    |g| Action::Set(g.pick(&[Switch::Freeze, Switch::ScanWarnings]), g.one_in(2)),
+    |g| Action::Wait { hours: g.pick(&[4, 9, 25, 8 * 24, 40 * 24]) },
 ];
 
-/// These are drawn for every workspace alike, so their weights are shared by six workspaces.
-#[rustfmt::skip]
-const REACTIONS: [Row; 24] = [
-    ([240, 100, 10, 120, 240, 240, 10], |_| Action::Decide(Verb::Approve)),
-    ([0, 600, 0, 0, 60, 0, 0], |_| Action::Decide(Verb::ApproveOwn)),
-    ([50, 120, 5, 130, 20, 10, 5], |_| Action::Decide(Verb::Reject)),
-    ([30, 30, 120, 30, 0, 0, 10], |_| Action::Decide(Verb::ApprovePull)),
-    ([10, 10, 10, 10, 0, 0, 2], |_| Action::Decide(Verb::RejectPull)),
-    ([4, 10, 1, 6, 6, 2, 1], |_| Action::Decide(Verb::Cancel)),
-    ([20, 20, 2, 3, 20, 20, 2], |_| Action::Decide(Verb::Release)),
-    ([10, 30, 0, 10, 0, 0, 0], |_| Action::Decide(Verb::PromotePlan)),
-    ([2, 2, 0, 2, 40, 2, 0], |g| Action::Read(g.view())),
-    ([2, 2, 0, 2, 12, 2, 0], |_| Action::Record),
-    ([60, 60, 120, 60, 60, 60, 120], |_| Action::Unlock),
-    ([60, 60, 120, 60, 60, 60, 120], |_| Action::Unblock),
-    ([20, 0, 0, 0, 10, 0, 0], |_| Action::AcceptNotice),
-    ([0, 1, 0, 0, 3, 0, 0], |g| Action::Edit(g.grant())),
-    ([1, 2, 0, 0, 1, 0, 0], |g| { let terms = [g.approval_rule(), g.auto_apply_rule()]; Action::Edit(g.pick(&terms)) }),
-    ([1, 3, 24, 12, 4, 0, 4], |g| Action::Delete(g.pick(&Kind::ALL))),
-    ([0, 1, 0, 0, 3, 0, 0], |g| Action::ToggleMember(g.pick(&[User::Cat, User::Dan]))),
-    ([3, 4, 35, 32, 12, 3, 19], |_| Action::FailExecutor),
-    ([3, 2, 10, 8, 6, 1, 6], |_| Action::FailScan),
-    ([6, 6, 4, 6, 18, 4, 4], |_| Action::KillExecutor),
-    ([0, 0, 0, 0, 1, 0, 0], |g| Action::Wait { hours: g.pick(&[25, 8 * 24, 40 * 24]) }),
-    ([400; THEMES], |_| Action::Launch),
-    ([2400; THEMES], |_| Action::Execute),
-    ([100, 100, 300, 200, 100, 100, 300], |_| Action::Work),
+const FAULTS: &[Draw] = &[
+    |_| Action::FailExecutor,
+    |_| Action::KillExecutor,
+    |g| Action::Report(g.pick(&[Flaw::Finding, Flaw::Deferral, Flaw::NoEffects])),
+    |_| Action::Decide(Verb::Cancel),
 ];
 
-/// These are drawn for every workspace too.
-#[rustfmt::skip]
-const COMMENTS: [Row; 10] = [
-    ([0, 0, 300, 0, 0, 0, 400], |_| Action::FollowComment),
-    ([0, 0, 500, 0, 0, 0, 30], |_| Action::Rebase),
-    ([0, 0, 1, 0, 0, 0, 0], |_| Action::Sweep),
-    ([0, 0, 10, 0, 0, 0, 8], |g| g.comment(Word::Plan)),
-    ([0, 0, 150, 0, 0, 0, 30], |g| g.comment(Word::Approve)),
-    ([0, 0, 10, 0, 0, 0, 60], |g| g.comment(Word::Apply)),
-    ([0, 0, 20, 0, 0, 0, 20], |g| g.comment(Word::Reject)),
-    ([0, 0, 30, 0, 0, 0, 30], |g| g.comment(Word::Retry)),
-    ([0, 0, 12, 0, 0, 0, 8], |g| g.comment(Word::Cancel)),
-    ([0, 0, 0, 0, 0, 0, 240], |g| g.comment(Word::Unlock)),
+const SIDE_STEPS: &[Draw] = &[
+    |g| Action::Push(g.item(5), g.extent()),
+    |g| Action::Decide(Verb::Retry { at_same_commit: g.one_in(4) }),
+    |_| Action::Decide(Verb::Reject),
+    |_| Action::Decide(Verb::Release),
+    |_| Action::Decide(Verb::BreakGlass),
+    |g| Action::Decide(g.pick(&[Verb::ApprovePull, Verb::RejectPull])),
+    |g| Action::Read(g.view()),
+    |_| Action::Record,
+    |_| Action::AcceptNotice,
+    |_| Action::Set(Switch::Freeze, false),
+];
+
+const REACTIONS: &[Draw] = &[
+    |_| Action::Decide(Verb::Approve),
+    |_| Action::Decide(Verb::ApproveOwn),
+    |_| Action::Decide(Verb::PromotePlan),
+    |_| Action::Unlock,
+    |_| Action::Unblock,
+];
+
+const PULL_REQUESTS: &[(u32, Draw)] = &[
+    (RARE, |g| Action::Push(g.item(5), g.extent())),
+    (RARE, |g| g.pick(&[Action::MergePull, Action::ClosePull, Action::Lock, Action::Sweep])),
+    (RARE, |g| Action::Decide(g.pick(&[Verb::Approve, Verb::Reject, Verb::RejectPull, Verb::Release]))),
+    (RARE, |g| g.add(Generator::approval_rule)),
+    (OCCASIONAL, |g| Action::Delete(g.pick(&Kind::ALL))),
+    (OCCASIONAL, |g| Action::PushBranch(g.item(2), g.extent())),
+    (OCCASIONAL, |_| Action::MergeApproved),
+    (OCCASIONAL, |_| Action::Decide(Verb::ApprovePull)),
+    (FREQUENT, |_| Action::Rebase),
+    (FREQUENT, |_| Action::OpenPull),
+    (FREQUENT, |_| Action::FollowComment),
+    (FREQUENT, |g| g.comment(&Word::ALL)),
+    (FREQUENT, |g| g.comment(&[Word::Approve, Word::Unlock])),
+    (FREQUENT, |g| g.pick(&[Action::Unlock, Action::Unblock])),
 ];
 
 /// The chance of each action after any other operation, in percent. Short moments need high chances.
@@ -121,101 +123,97 @@ pub const POOL_ACTIONS: [(u32, PoolAction); 13] = [
     (8, PoolAction::KillHost(Moment::Unredeemed)),
     (20, PoolAction::KillHost(Moment::Applying)),
     (8, PoolAction::RevokeToken(Moment::Unredeemed)),
-    (25, PoolAction::RevokeToken(Moment::Applying)),
+    (40, PoolAction::RevokeToken(Moment::Applying)),
     (30, PoolAction::ConfirmStopped),
     (30, PoolAction::RepairHost),
 ];
 
-pub fn theme_of(seed: u64) -> usize {
-    usize::try_from(seed).unwrap() % THEMES
-}
-
 pub struct Generator {
     random: StdRng,
-    theme: usize,
+    theme: Theme,
     favourite: usize,
-    drawn: usize,
+    /// The actions that precede the random ones.
+    opening: Vec<Action>,
+    weighted: Vec<(u32, Draw)>,
 }
 
 impl Iterator for Generator {
     type Item = Operation;
 
     fn next(&mut self) -> Option<Operation> {
-        self.drawn += 1;
-        let tables: &[&[Row]] = if self.drawn <= FIRST_POLICIES {
-            &[&POLICIES]
-        } else {
-            &[&POLICIES, &CHANGES, &REACTIONS, &COMMENTS]
-        };
-        let (table, draw) = self.row(tables);
-        let action =
-            if (self.theme, self.drawn) == (BEFORE_MERGE, 1) { Action::ApplyBeforeMerge } else { draw(self) };
-        let workspace = if table == 1 { self.likely_workspace() } else { self.any_workspace() };
-        Some(Operation { user: self.user(action), workspace, action })
+        let (_, draw) = *self.weighted.choose_weighted(&mut self.random, |row| row.0).unwrap();
+        let action = self.opening.pop().unwrap_or_else(|| draw(self));
+        Some(Operation { user: self.user(action), workspace: self.workspace(action), action })
     }
 }
 
 impl Generator {
-    pub fn new(seed: u64) -> Self {
+    pub fn new(seed: u64, theme: Theme) -> Self {
         let mut random = StdRng::seed_from_u64(seed);
-        let theme = theme_of(seed);
-        Self { favourite: random.random_range(0..STACKS.len()), random, theme, drawn: 0 }
+        let rows = |weight: u32, draws: &'static [Draw]| draws.iter().map(move |draw| (weight, *draw));
+        let mut weighted = Vec::from_iter(rows(CONSTANT, PROGRESS));
+        if theme == Theme::Runs {
+            let optional = rows(OCCASIONAL, CHANGES).chain(rows(OCCASIONAL, FAULTS));
+            weighted.extend(optional.filter(|_| random.random_ratio(2, 3)));
+            weighted.extend(
+                rows(RARE, ADMINISTRATION)
+                    .chain(rows(OCCASIONAL, SIDE_STEPS))
+                    .chain(rows(FREQUENT, REACTIONS)),
+            );
+        } else {
+            weighted.extend(rows(OCCASIONAL, FAULTS).chain(PULL_REQUESTS.iter().copied()));
+        }
+        let favourite = if theme == Theme::Runs { random.random_range(0..STACKS.len()) } else { 1 };
+        let mut new = Self { random, theme, favourite, opening: Vec::new(), weighted };
+        new.opening = match theme {
+            Theme::Runs => vec![
+                new.add(Self::grant),
+                Action::Add(Policy { selector: Selector::All, terms: rule(Allow::Ordinary) }),
+            ],
+            Theme::AfterMerge => vec![new.add(Self::grant)],
+            Theme::BeforeMerge => vec![new.add(Self::auto_apply_rule), Action::ApplyBeforeMerge],
+        };
+        new
     }
 
-    /// A row, and the index of its table.
-    fn row(&mut self, tables: &[&[Row]]) -> (usize, fn(&mut Self) -> Action) {
-        let theme = self.theme;
-        let mut left =
-            self.random.random_range(0..tables.concat().iter().map(|row| row.0[theme]).sum::<u32>());
-        for (table, rows) in tables.iter().enumerate() {
-            for (weights, draw) in *rows {
-                match left.checked_sub(weights[theme]) {
-                    Some(rest) => left = rest,
-                    None => return (table, *draw),
-                }
-            }
+    /// Mostly the favourite stack or its dependent.
+    fn workspace(&mut self, action: Action) -> Workspace {
+        if self.one_in(if action.is_progress() { 2 } else { 8 }) {
+            return Workspace { is_prod: self.one_in(2), stack: self.random.random_range(0..STACKS.len()) };
         }
-        unreachable!("the number is below the sum of the weights")
-    }
-
-    fn any_workspace(&mut self) -> Workspace {
-        Workspace { is_prod: self.one_in(2), stack: self.random.random_range(0..STACKS.len()) }
-    }
-
-    fn likely_workspace(&mut self) -> Workspace {
-        if self.one_in(12) {
-            return self.any_workspace();
-        }
-        match self.theme {
-            AFTER_MERGE | BEFORE_MERGE => Workspace { is_prod: false, stack: self.pick(&[1, 2]) },
-            DEPENDENCIES => Workspace { is_prod: false, stack: self.pick(&[0, 0, 1]) + self.favourite % 2 },
-            theme => Workspace { is_prod: theme == ADMINISTRATION && self.one_in(3), stack: self.favourite },
-        }
+        let favourite = Workspace { is_prod: false, stack: self.favourite };
+        favourite.dependent().filter(|_| self.one_in(3)).unwrap_or(favourite)
     }
 
     fn user(&mut self, action: Action) -> User {
-        use Action::{AcceptNotice, PromoteWorkspace, Read, Rename, ToggleTag, Unblock};
-        let is_for_admins =
-            matches!(action, Rename(_) | ToggleTag | PromoteWorkspace { .. } | Unblock | AcceptNotice);
+        use Action::{AcceptNotice, Decide, PromoteWorkspace, Read, Rename, ToggleTag, Unblock};
+        let is_for_admins = matches!(
+            action,
+            Rename(_)
+                | ToggleTag
+                | PromoteWorkspace { .. }
+                | Unblock
+                | AcceptNotice
+                | Decide(Verb::BreakGlass)
+        );
         if action.is_global() || (is_for_admins && !self.one_in(10)) {
             User::Admin
-        } else if matches!(action, Read(_)) || self.one_in(if self.theme == ADMINISTRATION { 2 } else { 6 }) {
+        } else if matches!(action, Read(_)) || self.one_in(5) {
             self.pick(&[User::Admin, User::Cat, User::Cat, User::Dan])
         } else {
             self.pick(&[User::Ann, User::Ben])
         }
     }
 
-    fn add(&mut self, terms: Terms) -> Action {
-        let narrow = [Selector::Name(self.name()), Selector::Name(STACKS[self.favourite]), Selector::Tag];
-        let wide = [Selector::All, Selector::All, Selector::Environment("dev")];
-        let is_narrow = self.one_in(5) != (self.theme == ADMINISTRATION);
-        Action::Add(Policy { selector: self.pick(if is_narrow { &narrow } else { &wide }), terms })
+    fn add(&mut self, terms: fn(&mut Self) -> Terms) -> Action {
+        use Selector::{All, Environment, Name, Tag};
+        let selectors = [All, All, Environment("dev"), Name(self.name()), Name(STACKS[self.favourite]), Tag];
+        Action::Add(Policy { selector: self.pick(&selectors), terms: terms(self) })
     }
 
-    fn comment(&mut self, word: Word) -> Action {
+    fn comment(&mut self, words: &[Word]) -> Action {
         use Selection::{All, Glob, List, Name};
-        Action::Comment(word, self.pick(&[All, All, Name, List, Glob]))
+        Action::Comment(self.pick(words), self.pick(&[All, All, Name, List, Glob]))
     }
 
     fn grant(&mut self) -> Terms {
@@ -227,18 +225,23 @@ impl Generator {
     }
 
     fn approval_rule(&mut self) -> Terms {
-        let (approvers, not_author) =
-            self.pick(&[(1, true), (1, true), (1, true), (1, true), (2, false), (2, true)]);
-        let risk_min =
-            self.pick(&[Risk::NoOp, Risk::Additive, Risk::Additive, Risk::Additive, Risk::InPlace]);
-        Terms::ApprovalRule { risk_min, approvers, not_author }
+        // The model expects that any operator can follow a pull request's comment at any time.
+        let may_restrict = self.theme == Theme::Runs;
+        let window = Window { opening_hour: self.pick(&[0, 4]), early_votes: self.one_in(2) };
+        Terms::ApprovalRule(Demand {
+            risk_min: self.pick(&[Risk::NoOp, Risk::Additive, Risk::InPlace, Risk::Destroy]),
+            approvers: self.pick(&[1, 1, 2]),
+            not_author: self.one_in(2),
+            needs_team: may_restrict && self.one_in(4),
+            window: (may_restrict && self.one_in(3)).then_some(window),
+        })
     }
 
     fn auto_apply_rule(&mut self) -> Terms {
         let max_risk =
             self.pick(&[Risk::Additive, Risk::InPlace, Risk::InPlace, Risk::Destroy, Risk::Destroy]);
-        let named = self.pick(&[Allow::Hooks, Allow::Inputs, Allow::Cautions]);
-        let allow = if self.one_in(3) { named } else { Allow::Ordinary };
+        let named = self.pick(&[Allow::Hooks, Allow::Inputs, Allow::Cautions, Allow::Limits, Allow::Waivers]);
+        let allow = if self.one_in(2) { named } else { Allow::Ordinary };
         Terms::AutoApplyRule { max_risk, allow }
     }
 
@@ -253,9 +256,7 @@ impl Generator {
     }
 
     fn extent(&mut self) -> Extent {
-        let rarity = if matches!(self.theme, AFTER_MERGE | BEFORE_MERGE) { 3 } else { 5 };
-        let is_wide = self.one_in(rarity) != (self.theme == DEPENDENCIES);
-        if is_wide { Extent::WithDependent } else { Extent::Alone }
+        if self.one_in(3) { Extent::WithDependent } else { Extent::Alone }
     }
 
     fn extra(&mut self) -> Extra {

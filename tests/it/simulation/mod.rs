@@ -10,136 +10,160 @@
 //! 7. Every waiting run names a cause, and following the offered actions ends it.
 //! 8. A health or drift verdict is never stale, whenever the stored evidence is refreshed.
 //! 9. A run executes only in the pool that it was created with, or in none, and a revoked pool token gets nothing.
+//! 10. A plan has exactly the objections that the model predicts: in its review, and for each approver.
+//!
+//! Operations come from two sources. `generator` draws random sequences. `rounds` starts from a plan that a rule would
+//! approve, and adds one or two `disturbances`. Every kind of objection must be the only one in some round, because
+//! a second objection would hide its absence.
 //!
 //! # Not checked yet
 //!
 //! - Forge reviews as approvals, automatic merges, forks and drafts. `git_flow` has examples of them.
-//! - Property 6 for the approval rules of a finished run, which are the current ones.
+//! - A carry-over that is withheld needlessly, and a vote that a rule which excludes authors refuses needlessly.
+//! - Helm, kept backends, shared outputs, cost limits, the policy and budget gates, and changes of a workspace's source.
 //! - Catalog orders as approvers. `instances::simulation` drives the operations on instances.
 //!
 //! Webhooks arrive once and in order, and workers do not die: `git_flow::schedules` and `faults::schedule` cover those faults.
 //!
 //! # Adding an operation
 //!
-//! Add an `Action`, its weights in `generator`, and its arm in `World::perform`. Tell the model what the request did.
+//! Add an `Action`, its arm in `World::perform`, and a row in `generator` or `disturbances`. Tell the model what the
+//! request did. A new objection needs a row in `objections`, a condition in `findings`, and a disturbance.
 
 mod administration;
 mod checks;
 mod cloud;
 mod code;
 mod comments;
+mod comparisons;
 mod coverage;
+mod deployments;
+mod disturbances;
 mod episode;
 mod executor;
 mod expiry;
+mod findings;
 mod generator;
 mod hosts;
 mod model;
+mod objections;
 mod observation;
 mod operations;
+mod planted_faults;
 mod policies;
 mod pools;
 mod pull_records;
 mod pulls;
+mod reports;
 mod repository;
+mod rounds;
+mod run_records;
 mod runs;
+mod settings;
 mod setup;
 mod shrinking;
+mod triggers;
 mod verdicts;
 mod views;
+mod votes;
 mod workers;
 mod workspaces;
 mod world;
 
-use coverage::Coverage;
+use coverage::{Coverage, Event};
+use disturbances::DISTURBANCES;
 use episode::Episode;
-use generator::{
-    ADMINISTRATION, AFTER_MERGE, APPROVALS, AUTOMATION, BEFORE_MERGE, DEPENDENCIES, DRIFT, POOL_ACTIONS,
-    THEMES, theme_of,
-};
-use model::Approver::{self, CarryOver, NoChanges, Repair, Rule, User};
-use operations::{PoolAction, Word};
-use pulls::Event;
+use generator::{POOL_ACTIONS, Theme};
+use model::Approver::{CarryOver, NoChanges, Repair, Rule, Schedule, User};
+use model::Violation;
+use operations::Word;
+use plumbline_test_support::soak;
 use shrinking::Failure;
 
-/// The suite's own first seed, and the operations of all tests together.
+/// The suite's own first seed, and the operations that the seeded tests share equally.
 const SEED: u64 = 0;
-const OPERATIONS: usize = 3_150;
-/// Seeds within which every pool event must occur.
-const POOL_SEEDS_MAX: usize = 10;
+const OPERATIONS: usize = 2_800;
+const SEEDED_TESTS: usize = 4;
+/// Seeds within which a test's events must occur.
+const SEEDS_MAX: usize = 12;
 
 #[tokio::test]
-async fn no_automation_or_administration_seed_breaks_a_property() {
-    Box::pin(simulate(&[AUTOMATION, ADMINISTRATION], &[User, Rule, NoChanges], &[])).await;
+async fn every_kind_of_objection_occurs_as_the_only_one() {
+    let mut coverage = Coverage::default();
+    for rounds in DISTURBANCES.chunks(rounds::ROUNDS) {
+        let command = "make test TEST=simulation::every_kind";
+        play(&mut coverage, command, async |episode| episode.play_rounds(rounds).await).await;
+    }
+    println!("{coverage}");
+    assert!(coverage.never_alone().is_empty(), "never the only objection: {:?}", coverage.never_alone());
+    assert_eq!(
+        coverage.missing(&[User, CarryOver, Rule, Repair, Schedule, NoChanges].map(Event::Applied)),
+        []
+    );
+    assert_eq!(coverage.missing(&[Event::AutomaticPlan, Event::AnnouncedFailure]), []);
 }
 
 #[tokio::test]
-async fn no_approval_dependency_or_drift_seed_breaks_a_property() {
-    Box::pin(simulate(&[APPROVALS, DEPENDENCIES, DRIFT], &[User, Repair], &[])).await;
+async fn no_disturbance_seed_breaks_a_property() {
+    simulate(&[User, Rule].map(Event::Applied), async |episode, seed| episode.play_pairs(seed).await).await;
+}
+
+#[tokio::test]
+async fn no_run_or_administration_seed_breaks_a_property() {
+    let events = [Event::Applied(User), Event::Applied(Rule), Event::StoredVerdict];
+    simulate(&events, async |episode, seed| episode.play(seed, Theme::Runs, &[]).await).await;
 }
 
 #[tokio::test]
 async fn no_pull_request_seed_breaks_a_property() {
     let mut events = Word::ALL.map(Event::Accepted).to_vec();
-    events.extend([Event::AcceptedWithOptions, Event::AcceptedAsOffered, Event::AutomaticPlan]);
-    events.extend([Event::KeptVote, Event::ApplyBeforeMerge, Event::AnnouncedFailure]);
-    Box::pin(simulate(&[AFTER_MERGE, BEFORE_MERGE], &[User, CarryOver], &events)).await;
+    events.extend([Event::AcceptedWithOptions, Event::AcceptedAsOffered]);
+    events.extend([Event::KeptVote, Event::ApplyBeforeMerge, Event::Applied(CarryOver)]);
+    let theme = |seed: u64| if seed.is_multiple_of(2) { Theme::AfterMerge } else { Theme::BeforeMerge };
+    simulate(&events, async |episode, seed| episode.play(seed, theme(seed), &[]).await).await;
 }
 
-/// Plays seeds again with pools and warm executors, until every event has occurred.
 #[tokio::test]
 async fn no_pool_seed_breaks_a_property() {
     let mut events = POOL_ACTIONS.map(|(_, action)| Event::Pool(action)).to_vec();
     events.extend([Event::PoolApply, Event::LaunchAfterReassignment, Event::WarmLaunch]);
-    let operations = plumbline_test_support::soak::operations().unwrap_or(OPERATIONS);
-    let themes = [AUTOMATION, DEPENDENCIES, ADMINISTRATION];
-    let mut coverage = Coverage::default();
-    for (played, seed) in (1..)
-        .zip((plumbline_test_support::soak::seed(SEED)..).filter(|seed| themes.contains(&theme_of(*seed))))
-    {
-        Box::pin(play(seed, &POOL_ACTIONS, &mut coverage)).await;
-        let missing = coverage.missing(&events);
-        assert!(missing.is_empty() || POOL_SEEDS_MAX > played, "no seed led to {missing:?}");
-        if coverage.operations * THEMES >= operations && (missing.is_empty() || operations < OPERATIONS) {
-            break;
-        }
-    }
-    println!("{coverage}");
+    // The inverted seed gives other sequences than the test without pools has.
+    simulate(&events, async |episode, seed| episode.play(!seed, Theme::Runs, &POOL_ACTIONS).await).await;
 }
 
-/// Plays the seeds of these themes, until their share of the operations is done. They must reach these approvers and events.
+/// Plays seeds until the test's share of the operations is done, and every event has occurred.
 #[expect(clippy::print_stdout, reason = "`make soak` shows the counts")]
-async fn simulate(themes: &[usize], approvers: &[Approver], events: &[Event]) {
-    let operations = plumbline_test_support::soak::operations().unwrap_or(OPERATIONS);
-    let mut coverage = Coverage::default();
-    for seed in (plumbline_test_support::soak::seed(SEED)..).filter(|seed| themes.contains(&theme_of(*seed)))
-    {
-        Box::pin(play(seed, &[], &mut coverage)).await;
-        // Any change of the product shifts a sequence, so a rare event gets a second share in which to occur.
-        let shares = if operations >= OPERATIONS && !coverage.missing(events).is_empty() { 2 } else { 1 };
-        if coverage.operations * THEMES >= operations * themes.len() * shares {
-            break;
+async fn simulate(events: &[Event], script: impl AsyncFn(&mut Episode<'_>, u64) -> Result<(), Violation>) {
+    let (operations, mut coverage) = (soak::operations().unwrap_or(OPERATIONS), Coverage::default());
+    for (played, seed) in (1..).zip(soak::seed(SEED)..) {
+        let command = format!("make soak WHAT=simulation SEED={seed} OPERATIONS=1");
+        play(&mut coverage, &command, async |episode| script(episode, seed).await).await;
+        let missing = coverage.missing(events);
+        if coverage.operations * SEEDED_TESTS >= operations {
+            if missing.is_empty() || operations < OPERATIONS {
+                break;
+            }
+            assert!(SEEDS_MAX > played, "no seed led to {missing:?}");
         }
     }
     println!("{coverage}");
-    if operations >= OPERATIONS {
-        coverage.assert_sufficient(approvers, events);
-    }
 }
 
 #[expect(clippy::print_stdout, reason = "shortening takes a while")]
-async fn play(seed: u64, pool_actions: &[(u32, PoolAction)], coverage: &mut Coverage) {
-    let plane = setup::plane().await;
-    let mut episode = Episode::start(&plane).await;
-    if let Err(violation) = episode.play(seed, pool_actions).await {
+async fn play(
+    coverage: &mut Coverage,
+    command: &str,
+    script: impl AsyncFnOnce(&mut Episode<'_>) -> Result<(), Violation>,
+) {
+    let plane = Box::pin(setup::plane()).await;
+    let mut episode = Episode::start(&plane, None).await;
+    if let Err(violation) = Box::pin(script(&mut episode)).await {
         let found = episode.performed.len();
-        println!("seed {seed} fails after {found} operations; shortening the sequence: {}", violation.check);
+        println!("`{command}` fails after {found} operations; shortening the sequence: {}", violation.check);
+        println!("{}", violation.details);
         let mut failure = Failure { violation, performed: episode.performed };
-        failure.shorten(shrinking::BUDGET).await;
-        panic!(
-            "{}\nReproduce it with: make soak WHAT=simulation SEED={seed} OPERATIONS=1",
-            failure.describe()
-        );
+        Box::pin(failure.shorten(shrinking::BUDGET)).await;
+        panic!("{}\nReproduce it with: {command}", failure.describe());
     }
     coverage.add(&episode);
 }

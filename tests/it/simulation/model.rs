@@ -6,9 +6,15 @@ use uuid::Uuid;
 
 use super::cloud::{Cloud, Plan};
 use super::code::Item;
-use super::operations::{User, Workspace};
+use super::coverage::Event;
+use super::objections::Codes;
+use super::operations::{Switch, User, Workspace};
 use super::policies::Policies;
-use super::pulls::{Event, Posted, Pull};
+use super::pulls::{Posted, Pull};
+pub use super::run_records::{Approver, Origin, Progress, Run};
+
+/// A logical time, which orders events.
+pub type Tick = u32;
 
 /// A broken property.
 #[derive(Clone, Debug)]
@@ -25,16 +31,20 @@ pub struct Model {
     pub histories: BTreeMap<Workspace, History>,
     /// By ID, and so oldest first.
     pub runs: BTreeMap<Uuid, Run>,
-    /// By run: the pool that its workspace had when it was created.
-    pub pools: BTreeMap<Uuid, Option<&'static str>>,
-    /// The runs whose apply has begun.
-    pub begun: BTreeSet<Uuid>,
+    /// Those that are on, each with its [`Switch::scope`].
+    pub switches: BTreeSet<(Switch, Option<Workspace>)>,
     /// By number.
     pub pulls: BTreeMap<i64, Pull>,
     pub posted: Option<Posted>,
     pub events: Vec<Event>,
     /// Virtual time that has passed.
     pub hours: u32,
+    pub now: Tick,
+    /// When the worker last read the repository, and the head of the tracked branch then.
+    pub synced_at: Tick,
+    pub synced_commit: Option<String>,
+    /// The predicted objections that were compared with a decision of the product.
+    pub decisions: Vec<(Approver, Codes)>,
     pub violations: Vec<Violation>,
 }
 
@@ -61,124 +71,17 @@ pub struct History {
     pub choosers: Option<BTreeSet<User>>,
     /// The stored variable `size`.
     pub size: Option<u32>,
-    /// Whether an apply has succeeded since its last destroy.
-    pub is_deployed: bool,
+    pub size_in_file: Option<u32>,
+    pub secret_set_at: Option<Tick>,
+    /// The last edit of its settings.
+    pub edited_at: Tick,
+    /// The last write of its state.
+    pub written_at: Tick,
+    pub laptop_writes: Vec<Tick>,
     pub has_accepted_notice: bool,
     pub locked_by: Option<User>,
     pub is_blocked: bool,
     pub pool: Option<&'static str>,
-}
-
-/// How a run came about.
-#[derive(Clone, Default)]
-pub struct Origin {
-    pub starter: Option<User>,
-    /// Users who chose its code, variables or options. Copies inherit them.
-    pub choosers: BTreeSet<User>,
-    /// Whether it uses the commit of an earlier run.
-    pub is_pinned: bool,
-    pub has_variables: bool,
-    /// Whether it may be approved if it has no changes.
-    pub approves_no_changes: bool,
-}
-
-/// The columns of a run that tell where it stands.
-#[derive(Clone, Debug, Default)]
-pub struct Progress {
-    pub command: String,
-    pub source: String,
-    pub status: String,
-    pub reason: Option<String>,
-    pub commit: Option<String>,
-    /// The number of the pull request that it plans, or applies before the merge.
-    pub pull: Option<i64>,
-    pub is_cancel_requested: bool,
-    pub is_waiting: bool,
-    pub is_held: bool,
-    pub is_finished: bool,
-    pub has_task: bool,
-}
-
-impl Progress {
-    /// By a user.
-    pub fn is_cancelled(&self) -> bool {
-        self.status == "cancelled" && self.reason.as_deref() != Some("superseded")
-    }
-
-    pub fn has_failed(&self) -> bool {
-        self.status == "failed" && self.reason.as_deref() != Some("superseded") && !self.is_cancel_requested
-    }
-}
-
-pub struct Run {
-    pub workspace: Workspace,
-    pub origin: Origin,
-    pub progress: Progress,
-    pub plan: Option<Plan>,
-    /// The hour of each user's last accepted approval.
-    pub votes: BTreeMap<User, u32>,
-    /// Users whose vote in the product is accounted for.
-    pub stored_voters: BTreeSet<User>,
-    pub approver: Option<Approver>,
-    pub is_released: bool,
-    pub is_rejected: bool,
-    pub is_announced: bool,
-    /// Users whose approval was refused, and who do not try again.
-    pub refused: BTreeSet<User>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Approver {
-    User,
-    CarryOver,
-    Rule,
-    Repair,
-    NoChanges,
-}
-
-impl Approver {
-    fn is_reviewed(self) -> bool {
-        match self {
-            Self::User | Self::CarryOver => true,
-            Self::Rule | Self::Repair | Self::NoChanges => false,
-        }
-    }
-}
-
-impl Run {
-    pub fn new(workspace: Workspace, origin: Origin) -> Self {
-        let (progress, votes, stored_voters, refused) = Default::default();
-        Self {
-            workspace,
-            origin,
-            progress,
-            plan: None,
-            votes,
-            stored_voters,
-            approver: None,
-            is_released: false,
-            is_rejected: false,
-            is_announced: false,
-            refused,
-        }
-    }
-
-    pub fn authors(&self) -> BTreeSet<User> {
-        self.origin.choosers.iter().copied().chain(self.origin.starter).collect()
-    }
-
-    /// Whether a push or an upstream workspace started it.
-    pub fn follows_branch(&self) -> bool {
-        ["push", "dependency"].contains(&self.progress.source.as_str())
-    }
-
-    pub fn mutates(&self) -> bool {
-        ["apply", "destroy"].contains(&self.progress.command.as_str())
-    }
-
-    fn deviates(&self, plan: &Plan) -> bool {
-        !plan.inputs.is_tracked_branch || plan.inputs.is_destroy || self.origin.has_variables
-    }
 }
 
 impl Model {
@@ -191,6 +94,26 @@ impl Model {
     ) {
         if !holds {
             self.violations.push(Violation { check, workspace, details: details() });
+        }
+    }
+
+    pub fn tick(&mut self) -> Tick {
+        self.now += 1;
+        self.now
+    }
+
+    pub fn created(&mut self, id: Uuid, workspace: Workspace, origin: Origin) {
+        let (created_at, pool) = (self.tick(), self.history(workspace).pool);
+        self.runs.insert(id, Run { workspace, origin, created_at, pool, ..Run::default() });
+    }
+
+    /// An executor has redeemed its ticket for the run's plan. Every attempt reads the state, but only the first the variables.
+    pub fn attempted(&mut self, id: Uuid) {
+        let (now, size) = (self.tick(), self.histories[&self.runs[&id].workspace].size);
+        let run = self.run(id);
+        run.attempted_at = now;
+        if run.started_at.is_none() {
+            (run.started_at, run.size) = (Some(now), size);
         }
     }
 
@@ -212,6 +135,7 @@ impl Model {
         let run = self.runs.get_mut(&id).expect("the run has been seen");
         run.votes.insert(user, self.hours);
         run.stored_voters.insert(user);
+        run.origin.is_saved = false;
         for (item, value) in run.plan.iter().flat_map(Plan::writes) {
             self.histories.entry(run.workspace).or_default().rejected.remove(&(item, value.edit));
         }
@@ -219,6 +143,7 @@ impl Model {
 
     /// A user has rejected the run's plan, which also discards its approvals and those of the plans that it replaced.
     pub fn rejected(&mut self, id: Uuid) {
+        self.run(id).rejected_at = Some(self.tick());
         if !self.runs[&id].mutates() {
             for earlier in self.earlier_plans(id) {
                 self.run(earlier).votes.clear();
@@ -226,15 +151,15 @@ impl Model {
         }
         let run = self.runs.get_mut(&id).expect("the run has been seen");
         run.votes.clear();
-        run.is_rejected = true;
         let changes = run.plan.iter().flat_map(Plan::writes).map(|(item, value)| (item, value.edit));
         self.histories.entry(run.workspace).or_default().rejected.extend(changes);
     }
 
     /// The run's apply is about to change the cloud, and to give a changed output this version.
     pub fn writes(&mut self, id: Uuid, cloud: &Cloud, version: u32) {
+        self.history(self.runs[&id].workspace).written_at = self.tick();
         let run = &self.runs[&id];
-        let (history, plan) = (self.histories.entry(run.workspace).or_default(), run.plan.as_ref().unwrap());
+        let (history, plan) = (self.histories.entry(run.workspace).or_default(), run.plan());
         if plan.output.is_some() && run.deviates(plan) {
             history.deviating_output = Some(version);
         }
@@ -250,13 +175,13 @@ impl Model {
     /// The run has ended as applied.
     pub fn applied(&mut self, id: Uuid) {
         let run = &self.runs[&id];
-        let (history, plan) = (self.histories.entry(run.workspace).or_default(), run.plan.as_ref().unwrap());
+        let (history, plan) = (self.histories.entry(run.workspace).or_default(), run.plan());
         if plan.output.is_some() {
             history.output_authors = run.authors();
         }
         self.events.extend(run.progress.pull.map(|_| Event::ApplyBeforeMerge));
-        self.events.extend(self.pools[&id].map(|_| Event::PoolApply));
-        history.is_deployed = !plan.inputs.is_destroy;
+        self.events.extend(run.pool.map(|_| Event::PoolApply));
+        self.events.extend(run.approver.map(Event::Applied));
         if plan.inputs.target.is_some() {
             return;
         }

@@ -2,17 +2,22 @@
 //! cost more than the operations themselves.
 
 use plumbline_core::platform::db::{Query as _, Row};
+use plumbline_test_support::forges::MAIN;
 use uuid::Uuid;
 
-use super::model::{Approver, Origin, Progress, Run};
-use super::operations::Workspace;
+use super::model::{Approver, Origin, Progress};
+use super::operations::{User, Workspace};
+use super::pulls::PullStatus;
 use super::world::World;
 
+/// How long after it was due a scheduled run expires.
+const SCHEDULE_HOURS: u32 = 6;
 const RUNS: &str = "
     SELECT id, workspace_id, command, trigger_source, status, commit_sha, waiting, hold_reason IS NOT NULL AS is_held,
            completed_at IS NOT NULL AS is_finished, approved_at IS NOT NULL AS is_approved,
            approved_by IS NOT NULL AS is_approved_by_user, id IN (SELECT subject_id FROM tasks) AS has_task,
            status_reason, cancel_requested_at IS NOT NULL AS cancel_requested,
+           id IN (SELECT subject_id FROM tasks WHERE kind = 'run_apply' AND run_after > plumbline_now()) AS is_delayed,
            (SELECT number FROM pull_requests p WHERE p.id = pull_request_id) AS pull
     FROM runs
     -- The plan of a pull request can be rejected after it has finished.
@@ -24,8 +29,10 @@ const DECISIONS: &str = "
 const QUEUE: &str = "
     SELECT coalesce(bool_or(class = 'executor'), false), coalesce(bool_or(class = 'short'), false),
            coalesce(array_agg(subject_id) FILTER (WHERE class = 'agent'), '{}'),
-           ARRAY(SELECT concat(a.name, ' ', t.subject_id) FROM tasks t JOIN agents a USING (pool_id) WHERE yields_retry(a.id, t.id))
-    FROM tasks WHERE status = 'queued' AND run_after <= plumbline_now()";
+           ARRAY(SELECT concat(a.name, ' ', t.subject_id) FROM tasks t JOIN agents a USING (pool_id) WHERE yields_retry(a.id, t.id)),
+           (SELECT synced_at::text FROM repositories)
+    FROM tasks WHERE status = 'queued' AND run_after <= plumbline_now()
+      AND NOT EXISTS (SELECT FROM queue_units WHERE kind = ANY (held_kinds))";
 const FAILED_TASKS: &str = "
     SELECT concat(kind, ': ', last_error) FROM finished_tasks WHERE class = 'short' AND outcome = 'dead'";
 
@@ -37,6 +44,8 @@ pub struct Queue {
     pub pooled_runs: Vec<Uuid>,
     /// `HOST RUN` for each retry that a host leaves to another.
     pub yielded: Vec<String>,
+    /// Changes whenever the worker reads the repository.
+    last_sync: Option<String>,
 }
 
 impl World<'_> {
@@ -53,11 +62,17 @@ impl World<'_> {
                 conn.query_one(QUEUE, &[]).await.unwrap()
             },);
         drop(conn);
+        let last_sync = queue.get(4);
+        if self.queue.last_sync != last_sync {
+            self.model.synced_at = self.model.tick();
+            self.model.synced_commit = self.repository.tips.get(MAIN).cloned();
+        }
         self.queue = Queue {
             has_executor_task: queue.get(0),
             has_short_task: queue.get(1),
             pooled_runs: queue.get(2),
             yielded: queue.get(3),
+            last_sync,
         };
         for row in rows {
             self.observe_run(&row).await;
@@ -68,8 +83,12 @@ impl World<'_> {
         }
     }
 
-    /// Only the worker executes commands and moves votes.
+    /// Only the worker reads pull requests, executes commands and moves votes.
     pub async fn observe_decisions(&mut self) {
+        let now = self.model.tick();
+        for pull in self.model.pulls.values_mut().filter(|pull| pull.status != PullStatus::Open) {
+            pull.synced_end.get_or_insert(now);
+        }
         let rows = self.plane.db().conn().await.unwrap().query(DECISIONS, &[]).await.unwrap();
         for row in rows {
             let voter = row.get::<_, Option<Uuid>>(1).map(|id| id.to_string());
@@ -93,10 +112,10 @@ impl World<'_> {
             let workspace =
                 *self.workspaces.iter().find(|(_, id)| **id == row.get::<_, Uuid>("workspace_id")).unwrap().0;
             let origin = self.origin(workspace, row.get("trigger_source"), row.get("commit_sha"));
-            self.model.runs.insert(id, Run::new(workspace, origin));
+            self.model.created(id, workspace, origin);
+            let is_scheduled = row.get::<_, &str>("trigger_source") == "schedule";
+            self.model.run(id).expiry_hour = is_scheduled.then_some(self.model.hours + SCHEDULE_HOURS);
         }
-        let pool = self.model.histories[&self.model.runs[&id].workspace].pool;
-        self.model.pools.entry(id).or_insert(pool);
         let run = self.model.run(id);
         run.progress = Progress {
             command: row.get("command"),
@@ -110,6 +129,7 @@ impl World<'_> {
             is_held: row.get("is_held"),
             is_finished: row.get("is_finished"),
             has_task: row.get("has_task"),
+            is_delayed: row.get("is_delayed"),
         };
         if is_new && pull.is_some() && !run.mutates() {
             self.model.found_plan(id);
@@ -121,9 +141,15 @@ impl World<'_> {
             let approver = if row.get("is_approved_by_user") {
                 Approver::User
             } else {
-                self.automatic_approver(id).await
+                Approver::of_automatic(&self.show(id).await)
             };
             self.model.approved(id, approver);
+        }
+        if row.get("is_finished") {
+            self.model.run(id).ended_at = Some(self.model.tick());
+            let run = &self.model.runs[&id];
+            let holds = run.progress.reason.as_deref() != Some("expired") || self.model.is_expired(run);
+            self.model.note(id, vec![(holds, "10: no run expires early")]);
         }
         if row.get::<_, &str>("status") == "applied" {
             self.model.applied(id);
@@ -145,20 +171,17 @@ impl World<'_> {
             "dependency" => {
                 self.model.histories[&workspace.upstreams().next().unwrap()].output_authors.clone()
             }
+            "schedule" => [User::Admin].into(),
             "drift_repair" | "drift_scan" => Default::default(),
             other => panic!("no operation starts a run with the source {other}"),
         };
-        Origin { choosers, approves_no_changes: true, ..Origin::default() }
-    }
-
-    async fn automatic_approver(&self, id: Uuid) -> Approver {
-        let run = self.as_admin("GET", &format!("runs/{id}"), None).await;
-        match run["automatic_approval"]["kind"].as_str() {
-            Some("auto_apply") => Approver::Rule,
-            Some("drift_repair") => Approver::Repair,
-            Some(other) => panic!("the model does not know the automatic approver {other}"),
-            None if run["carry_over"]["is_approved"] == true => Approver::CarryOver,
-            None => Approver::NoChanges,
+        let is_pinned = commit.is_some() && ["drift_repair", "schedule"].contains(&source);
+        Origin {
+            choosers,
+            is_pinned,
+            approves_no_changes: true,
+            skips_empty_apply: true,
+            ..Origin::default()
         }
     }
 }

@@ -2,6 +2,9 @@
 
 use std::fmt;
 
+use serde::Serialize;
+
+use super::cloud::Flaw;
 use super::code::Item;
 use super::policies::{Kind, Policy, Terms};
 
@@ -30,7 +33,7 @@ pub const STACKS: [&str; 3] = ["net", "db", "app"];
 pub const POOLS: [&str; 2] = ["east", "west"];
 
 /// A stack in an environment.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Workspace {
     pub is_prod: bool,
     /// An index of [`STACKS`].
@@ -93,6 +96,8 @@ pub enum Action {
     ApplyBeforeMerge,
     /// Changes a resource outside of Terraform.
     Tamper,
+    /// Changes the service with Terraform, outside a run.
+    ApplyOnLaptop,
 
     Start(Command, Source, Extra),
     /// Starts the destroy of a workspace and of its dependent.
@@ -126,6 +131,14 @@ pub enum Action {
     /// Deletes the oldest policy of this kind.
     Delete(Kind),
     ToggleMember(User),
+    Set(Switch, bool),
+    /// Creates a schedule that approves its own run, and waits until it is due.
+    RunSchedule(Command),
+    /// Writes the workspace's current variable to the setup file.
+    WriteSetup,
+    ApplySetup {
+        version: u8,
+    },
 
     Pool(PoolAction),
 
@@ -139,14 +152,40 @@ pub enum Action {
     Sweep,
     /// The reconciler runs only the sweep that stores the evidence of verdicts.
     RefreshEvidence,
-    /// The workspace's oldest executor reports its plan with a blocking scan finding.
-    FailScan,
+    /// The workspace's oldest executor reports its plan with this flaw.
+    Report(Flaw),
     FailExecutor,
     KillExecutor,
     /// Running executors die, and then the reconciler runs every sweep.
     Wait {
         hours: u32,
     },
+    /// Time passes while no executor runs and the reconciler is down.
+    Pass {
+        hours: u32,
+    },
+    /// Waits while a window holds an apply.
+    AwaitWindow,
+}
+
+/// A setting that is off at first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Switch {
+    Freeze,
+    /// The scan only warns.
+    ScanWarnings,
+    PlanOnlyUploads,
+    GuessedEnvironment,
+}
+
+impl Switch {
+    pub const ALL: [Self; 4] =
+        [Self::Freeze, Self::ScanWarnings, Self::PlanOnlyUploads, Self::GuessedEnvironment];
+
+    /// `None` for a setting of the business unit.
+    pub fn scope(self, workspace: Workspace) -> Option<Workspace> {
+        matches!(self, Self::PlanOnlyUploads | Self::GuessedEnvironment).then_some(workspace)
+    }
 }
 
 /// A fault is skipped unless it hits a host that has work.
@@ -184,7 +223,8 @@ pub enum Extent {
     WithDependent,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
 pub enum Command {
     Plan,
     Apply,
@@ -207,6 +247,9 @@ pub enum Extra {
     Target(Item),
     ApproveIfNoChanges,
     SkipIfNoChanges,
+    BreakGlass,
+    /// As `terraform plan -out` starts it.
+    Saved,
 }
 
 /// What a user does with a run.
@@ -215,6 +258,9 @@ pub enum Verb {
     Approve,
     /// Approves only a run whose code, variables or options the user chose.
     ApproveOwn,
+    /// Approves with the digest of another plan.
+    ApproveOtherPlan,
+    BreakGlass,
     Reject,
     ApprovePull,
     RejectPull,
@@ -299,23 +345,11 @@ impl Action {
         use Action::{Add, Delete, Edit, Launch, ToggleMember, Wait, Work};
         matches!(self, Add(_) | Edit(_) | Delete(_) | ToggleMember(_) | Launch | Work | Wait { .. })
             || matches!(self, Self::Sweep | Self::CheckPulls | Self::ApplyBeforeMerge | Self::RefreshEvidence)
+            || matches!(
+                self,
+                Self::Pass { .. } | Self::AwaitWindow | Self::Set(Switch::Freeze | Switch::ScanWarnings, _)
+            )
             || matches!(self, Self::Pool(action) if !matches!(action, PoolAction::AssignPool(_)))
-    }
-
-    /// Its name in the coverage counts.
-    pub fn kind(self) -> String {
-        let name = match self {
-            Self::Start(Command::Apply, Source::Tracked, extra) => format!("Apply{extra:?}"),
-            Self::Start(Command::Apply, source, _) => format!("Apply{source:?}"),
-            Self::Start(command, ..) => format!("{command:?}"),
-            Self::Comment(word, _) => format!("Comment{word:?}"),
-            Self::Decide(verb) => format!("{verb:?}"),
-            Self::Add(Policy { terms, .. }) | Self::Edit(terms) => format!("{:?}", terms.kind()),
-            Self::Delete(kind) => format!("{kind:?}"),
-            Self::Pool(action) => format!("{action:?}"),
-            other => format!("{other:?}"),
-        };
-        name.chars().take_while(char::is_ascii_alphabetic).collect()
     }
 }
 

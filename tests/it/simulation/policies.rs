@@ -44,7 +44,7 @@ pub enum Grantee {
     User(User),
 }
 
-/// The `--allow` entries of an auto-apply rule.
+/// The entries of an auto-apply rule: in `allow`, unless the name says otherwise.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Allow {
     /// No entry.
@@ -55,6 +55,41 @@ pub enum Allow {
     Inputs,
     /// Any type, the unknown provider, and turning off the database's protection.
     Cautions,
+    /// Only updates of `terraform_data` and of the database's protection.
+    Limits,
+    /// Hooks, the unknown provider, and turning off the database's protection.
+    Waivers,
+}
+
+/// The terms of an approval rule.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Demand {
+    pub risk_min: Risk,
+    pub approvers: usize,
+    pub not_author: bool,
+    pub needs_team: bool,
+    pub window: Option<Window>,
+}
+
+impl Demand {
+    pub const ONE: Self =
+        Self { risk_min: Risk::Additive, approvers: 1, not_author: false, needs_team: false, window: None };
+}
+
+/// A daily time window.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Window {
+    /// An operation counts it from now, and the model from the start of the episode.
+    pub opening_hour: u32,
+    pub early_votes: bool,
+}
+
+impl Window {
+    pub const HOURS: u32 = 8;
+
+    pub fn is_open(self, hour: u32) -> bool {
+        (hour + 24 - self.opening_hour % 24) % 24 < Self::HOURS
+    }
 }
 
 /// A grant or a rule.
@@ -70,11 +105,7 @@ pub enum Terms {
         to: Grantee,
         rights: &'static [Right],
     },
-    ApprovalRule {
-        risk_min: Risk,
-        approvers: usize,
-        not_author: bool,
-    },
+    ApprovalRule(Demand),
     AutoApplyRule {
         max_risk: Risk,
         allow: Allow,
@@ -99,7 +130,7 @@ impl Terms {
     pub fn kind(self) -> Kind {
         match self {
             Self::Grant { .. } => Kind::Grant,
-            Self::ApprovalRule { .. } => Kind::ApprovalRule,
+            Self::ApprovalRule(_) => Kind::ApprovalRule,
             Self::AutoApplyRule { .. } => Kind::AutoApplyRule,
             Self::RepairRule => Kind::RepairRule,
         }
@@ -160,7 +191,7 @@ impl Policies {
                     to == Grantee::User(user) || (to == Grantee::Team && self.team.contains(&user));
                 is_grantee && rights.iter().any(gives)
             }
-            Terms::ApprovalRule { .. } | Terms::AutoApplyRule { .. } | Terms::RepairRule => false,
+            Terms::ApprovalRule(_) | Terms::AutoApplyRule { .. } | Terms::RepairRule => false,
         };
         match user {
             User::Admin => true,

@@ -9,12 +9,12 @@ use plumbline_test_support::executors::{nonce, trade};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use super::coverage::Event;
 use super::executor::{Executor, Stage, accepted};
 use super::hosts::{Delivery, Host, SLOTS};
 use super::model::Progress;
 use super::operations::{Moment, Operation, Outcome, POOLS, PoolAction, Workspace};
 use super::policies::Right;
-use super::pulls::Event;
 use super::world::{World, id_of};
 
 /// An agent that has not synced for this long is offline.
@@ -50,7 +50,7 @@ impl World<'_> {
     pub async fn check_placement(&mut self, executor: Uuid, pool: Option<&'static str>) -> Uuid {
         let row = self.plane.db().conn().await.unwrap().query_one(EXECUTOR, &[&executor]).await.unwrap();
         let (run, is_warm): (Uuid, bool) = (row.get(0), row.get(1));
-        let (workspace, pinned) = (self.model.runs[&run].workspace, self.model.pools[&run]);
+        let (workspace, pinned) = (self.model.runs[&run].workspace, self.model.runs[&run].pool);
         let check = "9: a run executes only in the pool that it was created with";
         self.model
             .require(pool == pinned, check, workspace, || format!("a run of {pinned:?} went to {pool:?}"));
@@ -119,10 +119,7 @@ impl World<'_> {
             PoolAction::RepairPools => {
                 let needs_agent =
                     |run: &Progress| !run.is_finished && !run.is_waiting && run.status != "awaiting_approval";
-                self.model
-                    .pools
-                    .iter()
-                    .find(|(id, pool)| pool.is_some() && needs_agent(&self.model.runs[*id].progress))?;
+                self.model.runs.values().find(|run| run.pool.is_some() && needs_agent(&run.progress))?;
                 self.plane.advance(SILENCE).await;
                 for at in 0..self.hosts.len() {
                     self.repair_host(at).await;
@@ -208,7 +205,7 @@ impl World<'_> {
         (0..self.hosts.len()).find(|at| {
             let host = &self.hosts[*at];
             let has_work = self.queue.pooled_runs.iter().any(|run| {
-                self.model.pools.get(run) == Some(&Some(host.pool))
+                self.model.runs.get(run).is_some_and(|run| run.pool == Some(host.pool))
                     && !self.queue.yielded.contains(&format!("{} {run}", host.config.name))
             });
             has_work && host.is_up() && self.executors_on(*at).len() < SLOTS

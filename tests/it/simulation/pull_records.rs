@@ -7,9 +7,10 @@ use plumbline_test_support::forges::{Host as _, PLUMBLINE};
 use uuid::Uuid;
 
 use super::cloud::secret_of;
+use super::coverage::Event;
 use super::operations::{Outcome, User, Workspace};
 use super::policies::Kind;
-use super::pulls::{Event, PullStatus};
+use super::pulls::PullStatus;
 use super::world::{World, id_of};
 
 const SUMMARY_MARKER: &str = "<!-- plumbline:default -->";

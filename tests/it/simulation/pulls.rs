@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 
 use uuid::Uuid;
 
-use super::model::{Model, Run};
-use super::operations::{PoolAction, User, Word, Workspace};
+use super::coverage::Event;
+use super::model::{Model, Run, Tick};
+use super::operations::{User, Word, Workspace};
 use super::policies::Right;
 
 const CARRY_OVER_HOURS_MAX: u32 = 7 * 24;
@@ -14,6 +15,8 @@ pub struct Pull {
     pub stack: usize,
     pub author: User,
     pub status: PullStatus,
+    /// When the worker learned that it was merged or closed.
+    pub synced_end: Option<Tick>,
     /// Plumbline's summary comment and the list of runs with their roles, as they were last read.
     pub comment: String,
     pub listed: BTreeSet<(Uuid, String)>,
@@ -41,26 +44,19 @@ pub struct Posted {
     pub runs: BTreeSet<Uuid>,
 }
 
-/// Something that a pull request or a pool should lead to, for the coverage counts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Event {
-    Accepted(Word),
-    AcceptedWithOptions,
-    AcceptedAsOffered,
-    AutomaticPlan,
-    KeptVote,
-    ApplyBeforeMerge,
-    AnnouncedFailure,
-    Pool(PoolAction),
-    PoolApply,
-    LaunchAfterReassignment,
-    WarmLaunch,
-}
-
 impl Pull {
     pub fn new(stack: usize, author: User) -> Self {
         let (comment, listed, followed) = Default::default();
-        Self { stack, author, status: PullStatus::Open, comment, listed, is_overtaken: false, followed }
+        Self {
+            stack,
+            author,
+            status: PullStatus::Open,
+            synced_end: None,
+            comment,
+            listed,
+            is_overtaken: false,
+            followed,
+        }
     }
 }
 
@@ -108,7 +104,7 @@ impl Model {
 
     /// The product has the run as rejected.
     pub fn found_rejection(&mut self, id: Uuid) {
-        if !self.runs[&id].is_rejected {
+        if self.runs[&id].rejected_at.is_none() {
             let holds = self.deciding_user(id, &[Word::Reject]).is_some();
             self.note(id, vec![(holds, "3: a command rejects only the plans that it names")]);
             self.rejected(id);

@@ -24,6 +24,8 @@ pub struct Commit {
     /// The tree of the tracked branch when the commit's branch started.
     fork: Tree,
     pub author: Option<User>,
+    /// Later commits have higher numbers.
+    pub number: usize,
 }
 
 /// Only its owner pushes to it and opens its pull request.
@@ -42,7 +44,9 @@ impl Repository {
         let tree = STACKS.map(|_| code.clone());
         let mut repository =
             Self { forge, commits: BTreeMap::new(), tips: BTreeMap::new(), features: BTreeMap::new() };
-        repository.commit(ALICE, MAIN, &files, Commit { fork: tree.clone(), tree, author: None }).await;
+        repository
+            .commit(ALICE, MAIN, &files, Commit { fork: tree.clone(), tree, author: None, number: 0 })
+            .await;
         repository
     }
 
@@ -82,7 +86,7 @@ impl Repository {
             self.tip(&name).clone()
         } else {
             let tree = self.tip(MAIN).tree.clone();
-            Commit { fork: tree.clone(), tree, author: Some(owner) }
+            Commit { fork: tree.clone(), tree, author: Some(owner), number: 0 }
         };
         let files = edit(&mut commit.tree, stack, change, version);
         self.commit(&owner.login(), &name, &files, commit).await;
@@ -141,7 +145,7 @@ impl Repository {
 
     fn store(&mut self, branch: &str, id: String, commit: Commit) {
         self.tips.insert(branch.to_owned(), id.clone());
-        self.commits.insert(id, commit);
+        self.commits.insert(id, Commit { number: self.commits.len(), ..commit });
     }
 }
 

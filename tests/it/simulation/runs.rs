@@ -1,83 +1,16 @@
 //! What users do with runs. Before they act on a run, they look at the actions that it offers (property 7).
 
 use plumbline_core::formats::digest::Sha256Digest;
-use plumbline_test_support::api::runs::uploads::{archive, send as send_upload};
-use plumbline_test_support::forges::MAIN;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::code::Item;
 use super::model::{Origin, Run};
-use super::operations::{Command, Extra, Operation, Outcome, Source, Verb, Workspace};
+use super::operations::{Operation, Outcome, Verb, Workspace};
 use super::policies::Right;
+use super::triggers::EMERGENCY;
 use super::world::{World, id_of};
 
-/// Users start no run in a workspace that has this many unfinished ones.
-const UNFINISHED_MAX: usize = 2;
-
 impl World<'_> {
-    pub async fn start_run(
-        &mut self,
-        operation: Operation,
-        command: Command,
-        source: Source,
-        extra: Extra,
-    ) -> Outcome {
-        let Operation { user, workspace, .. } = operation;
-        if self.is_busy(workspace) {
-            return Outcome::Skipped;
-        }
-        let mutates = matches!(command, Command::Apply | Command::Destroy);
-        let mut new = json!({ "workspace_id": self.workspaces[&workspace], "command": format!("{command:?}").to_lowercase() });
-        match source {
-            Source::Tracked => {}
-            Source::Branch => match self.repository.feature(workspace.stack) {
-                Some(branch) => new["branch"] = json!(branch),
-                None => return Outcome::Skipped,
-            },
-            Source::Upload(item) => match self.upload(operation, item).await {
-                Ok(id) => new["upload_id"] = id,
-                Err(_) => return Outcome::Refused,
-            },
-        }
-        let approves_no_changes =
-            mutates && matches!(extra, Extra::ApproveIfNoChanges | Extra::SkipIfNoChanges);
-        new["auto_approve_if_no_changes"] = json!(approves_no_changes);
-        new["auto_approve_skip_apply"] = json!(mutates && extra == Extra::SkipIfNoChanges);
-        match extra {
-            Extra::Variable => {
-                new["variables"] = json!([{ "key": "size", "value": self.next_version().to_string() }])
-            }
-            Extra::Target(item) => new["options"] = json!({ "targets": [item.address()] }),
-            Extra::Plain | Extra::ApproveIfNoChanges | Extra::SkipIfNoChanges => {}
-        }
-        let needs = if mutates { Right::Apply } else { Right::Plan };
-        let Ok(run) = self.call(operation.post(needs, "runs"), new).await else { return Outcome::Refused };
-        let has_chosen = source != Source::Tracked || matches!(extra, Extra::Variable | Extra::Target(_));
-        let origin = Origin {
-            starter: Some(user),
-            choosers: has_chosen.then_some(user).into_iter().collect(),
-            is_pinned: false,
-            has_variables: extra == Extra::Variable,
-            approves_no_changes: approves_no_changes
-                && self.model.policies.may(user, workspace, Right::Approve),
-        };
-        self.model.runs.insert(id_of(&run["id"]), Run::new(workspace, origin));
-        Outcome::Done
-    }
-
-    pub async fn destroy_group(&mut self, operation: Operation) -> Outcome {
-        let Some(workspace) = operation.workspace.dependent() else { return Outcome::Skipped };
-        let mut destroy = async |operation| {
-            self.start_run(operation, Command::Destroy, Source::Tracked, Extra::Plain).await
-        };
-        let outcome = destroy(operation).await;
-        if outcome == Outcome::Done {
-            destroy(Operation { workspace, ..operation }).await;
-        }
-        outcome
-    }
-
     pub async fn decide(&mut self, operation: Operation, verb: Verb) -> Outcome {
         let Some(id) = self.subject(operation.workspace, verb) else { return Outcome::Skipped };
         let (run, approves) = (&self.model.runs[&id], name(verb) == "approve");
@@ -112,7 +45,9 @@ impl World<'_> {
         let is_empty = |run: &Run| run.plan.as_ref().is_some_and(|plan| plan.changes.is_empty());
         let runs = self.model.runs_of(workspace).map(|(id, run)| (id, run, &run.progress));
         let mut matching = runs.filter(|(_, run, progress)| match verb {
-            Verb::Approve | Verb::ApproveOwn | Verb::Reject => progress.status == "awaiting_approval",
+            Verb::Approve | Verb::ApproveOwn | Verb::Reject | Verb::ApproveOtherPlan | Verb::BreakGlass => {
+                progress.awaits_approval()
+            }
             Verb::ApprovePull | Verb::RejectPull => progress.source == "pull_request" && !run.mutates(),
             Verb::Cancel => !progress.is_finished,
             Verb::Release => progress.is_waiting && progress.is_held && !progress.is_finished,
@@ -121,7 +56,13 @@ impl World<'_> {
             Verb::PromotePlan => progress.command == "plan" && run.origin.starter.is_some(),
         });
         let found = match verb {
-            Verb::Approve | Verb::ApproveOwn | Verb::Reject | Verb::Cancel | Verb::Release => matching.next(),
+            Verb::Approve
+            | Verb::ApproveOwn
+            | Verb::ApproveOtherPlan
+            | Verb::BreakGlass
+            | Verb::Reject
+            | Verb::Cancel
+            | Verb::Release => matching.next(),
             Verb::ApprovePull | Verb::RejectPull => matching.next_back().filter(|(_, run, progress)| {
                 progress.status == "planned"
                     && self.repository.pull(workspace.stack).is_some()
@@ -158,6 +99,10 @@ impl World<'_> {
             Verb::Approve | Verb::ApproveOwn | Verb::ApprovePull => {
                 (Right::Approve, "approvals", json!({ "digest": shown["approval_digest"] }))
             }
+            Verb::ApproveOtherPlan => {
+                (Right::Approve, "approvals", json!({ "digest": Sha256Digest::of(b"") }))
+            }
+            Verb::BreakGlass => (Right::Administer, "approvals", json!({ "break_glass": EMERGENCY })),
             Verb::Reject | Verb::RejectPull => (Right::Approve, "approvals", json!({})),
             Verb::Cancel => (to_start, "runs", json!({})),
             Verb::Release | Verb::PromotePlan => (Right::Apply, "runs", json!({})),
@@ -171,55 +116,50 @@ impl World<'_> {
         let result = self.call(operation.post(needs, &path), body).await;
         let details = || format!("{user:?}: POST {path}: {result:?}");
         self.model.require(
-            result.is_ok() || !is_offered(shown, verb),
+            result.is_ok()
+                || !is_offered(shown, verb)
+                || matches!(verb, Verb::ApproveOtherPlan | Verb::BreakGlass),
             "7: an offered action succeeds",
             workspace,
             details,
         );
+        if name(verb) == "approve" {
+            self.compare_vote(id, user, verb, &result);
+        }
         let Ok(answer) = result else { return Outcome::Refused };
         match verb {
-            Verb::Approve | Verb::ApproveOwn | Verb::ApprovePull => self.model.voted(id, user),
+            Verb::Approve
+            | Verb::ApproveOwn
+            | Verb::ApprovePull
+            | Verb::ApproveOtherPlan
+            | Verb::BreakGlass
+            | Verb::Cancel => {}
             Verb::Reject | Verb::RejectPull => self.model.rejected(id),
-            Verb::Cancel => {}
             Verb::Release => self.model.run(id).is_released = true,
             Verb::Retry { .. } | Verb::Repeat { .. } | Verb::PromotePlan => {
                 let mut origin = Origin { starter: Some(user), ..self.model.runs[&id].origin.clone() };
+                (origin.breaks_glass, origin.is_saved) = (false, false);
                 origin.is_pinned = is_pinned || verb == Verb::PromotePlan;
                 origin.choosers.extend(origin.is_pinned.then_some(user));
                 origin.approves_no_changes &= self.model.policies.may(user, workspace, Right::Approve);
-                self.model.runs.insert(id_of(&answer["id"]), Run::new(workspace, origin));
+                self.model.created(id_of(&answer["id"]), workspace, origin);
             }
         }
         Outcome::Done
-    }
-
-    /// Returns the upload's ID.
-    async fn upload(&mut self, operation: Operation, item: Item) -> Result<Value, Value> {
-        let (version, mut tree) = (self.next_version(), self.repository.tip(MAIN).tree.clone());
-        tree[operation.workspace.stack].edit(item, version);
-        let bytes = archive(&format!("{version}.tf"));
-        self.uploads.insert(Sha256Digest::of(&bytes).to_string(), tree);
-        let path = self.path(operation.workspace, "/uploads");
-        let created = self.call(operation.post(Right::Apply, &path), json!({})).await?;
-        send_upload(self.plane, &created, bytes).await;
-        let finish = format!("{path}/{}/finish", id_of(&created["id"]));
-        Ok(self.call(operation.post(Right::Apply, &finish), json!({})).await.unwrap()["id"].take())
     }
 
     pub fn has_approved_pull(&self, workspace: Workspace) -> bool {
         let newest = self.model.runs_of(workspace).rfind(|(_, run)| run.progress.source == "pull_request");
         newest.is_some_and(|(_, run)| !run.votes.is_empty())
     }
-
-    pub fn is_busy(&self, workspace: Workspace) -> bool {
-        self.model.runs_of(workspace).filter(|(_, run)| !run.progress.is_finished).count() >= UNFINISHED_MAX
-    }
 }
 
 /// In the run's `actions`, and in the path of the request.
 fn name(verb: Verb) -> &'static str {
     match verb {
-        Verb::Approve | Verb::ApproveOwn | Verb::ApprovePull => "approve",
+        Verb::Approve | Verb::ApproveOwn | Verb::ApprovePull | Verb::ApproveOtherPlan | Verb::BreakGlass => {
+            "approve"
+        }
         Verb::Reject | Verb::RejectPull => "reject",
         Verb::Cancel => "cancel",
         Verb::Release => "release",

@@ -44,6 +44,7 @@ impl<'p> World<'p> {
     pub async fn start(plane: &'p TestPlane) -> Self {
         let repository = Repository::start().await;
         repository.forge.deliveries(WEBHOOK_SECRET);
+        let now = plane.db().conn().await.unwrap().query_one("SELECT plumbline_now()", &[]).await.unwrap();
         let mut world = Self {
             plane,
             accounts: accounts(plane, &repository).await,
@@ -59,7 +60,8 @@ impl<'p> World<'p> {
             records: BTreeMap::new(),
             model: Model::default(),
             version: 1,
-            stored_verdicts: 0,
+            reviews: BTreeMap::new(),
+            started_at: now.get(0),
         };
         Box::pin(world.configure()).await;
         world.observe().await;
@@ -107,6 +109,7 @@ impl<'p> World<'p> {
         let new = json!({ "name": name, "environment": workspace.environment(), "repo_url": url, "tf_working_dir": name });
         self.workspaces.insert(workspace, id_of(&self.as_admin("POST", "workspaces", new).await["id"]));
         self.as_admin("PUT", &self.path(workspace, "/upload-mode"), json!({ "uploads": "apply" })).await;
+        self.as_admin("PUT", &self.path(workspace, ""), json!({ "state_writes": "runs_and_people" })).await;
         self.clouds.insert(workspace, Cloud::deployed(workspace));
         self.model.policies.labels.insert(workspace, Labels { name, is_tagged: false });
     }

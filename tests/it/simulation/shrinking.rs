@@ -112,10 +112,10 @@ impl Failure {
             return false;
         }
         let plane = setup::plane().await;
-        let mut episode = Episode::start(&plane).await;
+        let mut episode = Episode::start(&plane, Some(self.violation.check)).await;
         let mut found = None;
         for operation in kept {
-            found = episode.perform(operation).await.err().filter(|one| one.check == self.violation.check);
+            found = episode.perform(operation).await.err();
             if found.is_some() {
                 break;
             }

@@ -7,6 +7,7 @@ use plumbline_core::platform::db::Query as _;
 use plumbline_runtime::Function;
 use serde_json::json;
 
+use super::coverage::Event;
 use super::operations::{Outcome, Workspace};
 use super::world::World;
 
@@ -24,16 +25,19 @@ impl World<'_> {
     }
 
     pub async fn check_verdicts(&mut self) {
+        let row = self.plane.db().conn().await.unwrap().query_one(CURRENT, &[]).await.unwrap();
+        let (current, correct): (i64, i64) = (row.get(0), row.get(1));
+        assert_eq!(current, correct, "a stored last run is stale");
+        if current == 0 {
+            return;
+        }
+        self.model.events.push(Event::StoredVerdict);
         // A verdict states its age, which can pass a full minute between two reads. A stale verdict differs twice.
         if self.stale_verdict().await.is_some()
             && let Some((workspace, details)) = self.stale_verdict().await
         {
             self.model.require(false, "8: a verdict is never stale", workspace, || details.clone());
         }
-        let row = self.plane.db().conn().await.unwrap().query_one(CURRENT, &[]).await.unwrap();
-        let (current, correct): (i64, i64) = (row.get(0), row.get(1));
-        assert_eq!(current, correct, "a stored last run is stale");
-        self.stored_verdicts += usize::try_from(current).unwrap();
     }
 
     async fn stale_verdict(&self) -> Option<(Workspace, String)> {

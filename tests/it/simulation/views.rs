@@ -10,8 +10,7 @@ use super::world::World;
 /// The views that make up a run's record, below the run's path.
 const RECORD: [&str; 4] = ["", "/approvals", "/variables", "/plan"];
 /// Fields of these views that describe the present, and the `detail` of a notice, which expires with its log.
-const CURRENT: [&str; 6] =
-    ["detail", "actions", "workspace_name", "is_stale", "rules", "missing_after_caller"];
+const CURRENT: [&str; 4] = ["detail", "actions", "workspace_name", "is_stale"];
 
 impl World<'_> {
     /// [`World::call`] checks the response.

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use plumbline_core::Deps;
+use plumbline_core::delivery::gates::GateMode;
 use plumbline_core::formats::ids::TaskId;
 use plumbline_core::orchestration::executors::liveness;
 use plumbline_core::orchestration::{leases, sweeps};
@@ -17,8 +18,9 @@ use plumbline_test_support::git_flow::functions::OutboundFunction;
 use plumbline_test_support::queue::warm::prepare_warm;
 use serde_json::json;
 
+use super::cloud::Flaw;
 use super::executor::{Executor, Stage, accepted};
-use super::operations::{Action, Operation, Outcome, Workspace};
+use super::operations::{Action, Operation, Outcome, Switch, Workspace};
 use super::policies::Right;
 use super::world::World;
 
@@ -67,6 +69,9 @@ impl<'p> World<'p> {
         let handle = launch.executor_id.to_string();
         record(self.plane, &launch, &handle).await;
         let (workspace, stage) = (self.model.runs[&run].workspace, Stage::Trade(Box::new(launch)));
+        let is_frozen =
+            self.model.is_on(Switch::Freeze, workspace) && self.model.runs[&run].approver.is_some();
+        self.model.note(run, vec![(!is_frozen, "1: no apply gets an executor during a freeze")]);
         self.executors.push(Executor { run, workspace, handle, stage });
         Outcome::Done
     }
@@ -109,18 +114,25 @@ impl<'p> World<'p> {
         Outcome::Done
     }
 
-    /// The model does not learn the plan, so any later approval of it is a violation too. An executor that has no such
-    /// plan to report fails instead.
-    pub async fn fail_scan(&mut self, workspace: Workspace) -> Outcome {
+    /// The model does not learn a plan that the scan blocks, so any later approval of it is a violation too.
+    pub async fn report_flaw(&mut self, workspace: Workspace, flaw: Flaw) -> Outcome {
         let Some(at) = self.executor_of(workspace) else { return Outcome::Skipped };
-        if self.executors[at].stage.report_blocked_plan().await.is_none() {
-            return self.fail_executor(workspace).await;
+        let Stage::Report(session, report) = &mut self.executors[at].stage else { return Outcome::Skipped };
+        if !report.add_flaw(session, flaw) {
+            return Outcome::Skipped;
         }
+        if flaw != Flaw::Finding || session.bundle.gates.modes.scan != GateMode::Enforce {
+            return Outcome::Done;
+        }
+        let is_reported = report.upload(session).await.is_some() && report.finish(session).await.is_some();
         let run = self.executors.remove(at).run;
+        if !is_reported {
+            return Outcome::Refused;
+        }
         let (admin, path) =
-            (Operation::by_admin(workspace, Action::FailScan), format!("approvals/{run}/approve"));
+            (Operation::by_admin(workspace, Action::Report(flaw)), format!("approvals/{run}/approve"));
         let approval = self.call(admin.post(Right::Approve, &path), json!({})).await;
-        let shown = self.as_admin("GET", &format!("runs/{run}"), None).await;
+        let shown = self.show(run).await;
         let holds =
             approval.is_err() && shown["completed_at"].is_string() && shown["plan_summary"].is_object();
         self.model
@@ -141,16 +153,27 @@ impl<'p> World<'p> {
         while !self.executors.is_empty() {
             self.kill(0);
         }
-        self.model.hours += hours;
-        self.plane.advance(Duration::from_hours(hours.into())).await;
+        self.pass(hours).await;
         self.sweep().await
     }
 
-    pub async fn sweep(&self) -> Outcome {
+    pub async fn pass(&mut self, hours: u32) -> Outcome {
+        if !self.executors.is_empty() {
+            return Outcome::Skipped;
+        }
+        self.model.hours += hours;
+        self.model.pulls.values_mut().for_each(|pull| pull.is_overtaken = true);
+        self.plane.advance(Duration::from_hours(hours.into())).await;
+        Outcome::Done
+    }
+
+    pub async fn sweep(&mut self) -> Outcome {
         let reconciler = self.plane.as_function(Function::Reconciler);
         for report in Box::pin(sweeps::run_all(&reconciler, &self.platform())).await {
             assert!(report.outcome.is_ok(), "{report:?}");
         }
+        Box::pin(self.observe()).await;
+        self.model.check_swept();
         Outcome::Done
     }
 

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::cloud::Cloud;
 use super::code::Item;
 use super::model::{Origin, Run};
-use super::operations::{Operation, Outcome, User, Workspace};
+use super::operations::{Action, Operation, Outcome, User, Workspace};
 use super::policies::{Kind, Labels, Policy, Right, Selector};
 use super::world::{World, id_of};
 
@@ -32,6 +32,44 @@ impl World<'_> {
         let new = json!({ "key": key, "value": value, "is_secret": key == "password" });
         let Ok(created) = self.call(operation.post(needs, &path), new).await else { return Outcome::Refused };
         self.variables.insert((workspace, key), format!("{path}/{}", id_of(&created["id"])));
+        if key == "password" {
+            self.model.history(workspace).secret_set_at = Some(self.model.tick());
+        }
+        Outcome::Done
+    }
+
+    pub fn tamper(&mut self, workspace: Workspace) -> Outcome {
+        let content = self.next_version();
+        if self.clouds.get_mut(&workspace).unwrap().tamper(content) {
+            Outcome::Done
+        } else {
+            Outcome::Skipped
+        }
+    }
+
+    pub async fn apply_on_laptop(&mut self, workspace: Workspace) -> Outcome {
+        let (version, cloud) = (self.next_version(), &self.clouds[&workspace]);
+        let (old, mut tfstate) = (cloud.value(Item::Service), cloud.next_tfstate(workspace));
+        // Terraform's own lock would stop the laptop.
+        let is_applying =
+            self.model.runs_of(workspace).any(|(_, run)| run.begun_at.is_some() && run.ended_at.is_none());
+        if is_applying || cloud.serial == 0 || old.content.is_none() {
+            return Outcome::Skipped;
+        }
+        // No executor checks this state's outputs for secrets.
+        tfstate["outputs"]["url"]["sensitive"] = true.into();
+        let (admin, path) = (
+            Operation::by_admin(workspace, Action::ApplyOnLaptop),
+            format!("state/{}", self.workspaces[&workspace]),
+        );
+        if self.call(admin.post(Right::Administer, &path), tfstate).await.is_err() {
+            return Outcome::Refused;
+        }
+        self.clouds.get_mut(&workspace).unwrap().hotfix(version);
+        let (now, history) = (self.model.tick(), self.model.history(workspace));
+        history.replaced.insert((Item::Service, old.version));
+        history.laptop_writes.push(now);
+        history.written_at = now;
         Outcome::Done
     }
 
@@ -119,7 +157,6 @@ impl World<'_> {
             return Outcome::Refused;
         };
         let origin = Origin { starter: Some(User::Admin), choosers, is_pinned: true, ..Origin::default() };
-        self.model.runs.insert(id_of(&answer["run_id"]), Run::new(target, origin));
         let known = self.workspaces.insert(target, id_of(&answer["workspace_id"]));
         assert!(known.is_none_or(|id| id == self.workspaces[&target]), "{target} has a second workspace");
         if known.is_none() {
@@ -134,6 +171,10 @@ impl World<'_> {
             self.model.require(is_confirmed, check, target, || answer.to_string());
             self.check_gains(target, &BTreeMap::new(), &answer, "workspace.promote").await;
         }
+        let id = id_of(&answer["run_id"]);
+        self.model.created(id, target, origin);
+        let proven = self.model.applies(source).into_iter().rfind(|run| run.is_whole());
+        self.model.run(id).lacks_promoted_variables = proven.is_some_and(|run| run.origin.has_variables);
         Outcome::Done
     }
 

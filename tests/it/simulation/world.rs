@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use axum::body::Body;
+use chrono::{DateTime, Utc};
 use http::{Request, StatusCode};
 use plumbline_test_support::forges::Host as _;
 use plumbline_test_support::plane::{TestPlane, read};
@@ -13,10 +14,11 @@ use super::cloud::{Cloud, FOR_LOG_READERS, secret_of};
 use super::code::Tree;
 use super::executor::Executor;
 use super::hosts::Host;
-use super::model::Model;
+use super::model::{Model, Tick};
+use super::objections::Codes;
 use super::observation::Queue;
 use super::operations::{Action, Operation, Outcome, User, Workspace};
-use super::policies::Right;
+use super::policies::{Right, Window};
 use super::pulls::{Pull, PullStatus};
 use super::repository::Repository;
 
@@ -42,8 +44,9 @@ pub struct World<'p> {
     pub records: BTreeMap<Uuid, Vec<Value>>,
     pub model: Model,
     pub version: u32,
-    /// How many of the checked verdicts came from stored evidence.
-    pub stored_verdicts: usize,
+    /// By run: the prediction that its review was last compared with, and when.
+    pub reviews: BTreeMap<Uuid, (Codes, Tick)>,
+    pub started_at: DateTime<Utc>,
 }
 
 pub struct Account {
@@ -87,15 +90,20 @@ impl World<'_> {
             return Outcome::Skipped;
         }
         let outcome = Box::pin(self.perform(operation)).await;
-        if matches!(operation.action, Action::Lock | Action::Wait { .. }) {
+        if outcome == Outcome::Skipped {
+            return outcome;
+        }
+        if operation.action == Action::Lock {
             self.model.pulls.values_mut().for_each(|pull| pull.is_overtaken = true);
         }
-        if outcome != Outcome::Skipped {
-            if operation.action != Action::RefreshEvidence {
-                self.observe().await;
-            }
-            Box::pin(self.check_verdicts()).await;
+        if !operation.action.is_progress() {
+            self.model.tick();
         }
+        if operation.action != Action::RefreshEvidence {
+            self.observe().await;
+            self.compare_reviews().await;
+        }
+        Box::pin(self.check_verdicts()).await;
         outcome
     }
 
@@ -159,14 +167,8 @@ impl World<'_> {
             Action::FollowComment => Box::pin(self.follow_comment(operation)).await,
             Action::CheckPulls => self.check_pulls().await,
             Action::ApplyBeforeMerge => self.apply_before_merge().await,
-            Action::Tamper => {
-                let content = self.next_version();
-                if self.clouds.get_mut(&workspace).unwrap().tamper(content) {
-                    Outcome::Done
-                } else {
-                    Outcome::Skipped
-                }
-            }
+            Action::Tamper => self.tamper(workspace),
+            Action::ApplyOnLaptop => self.apply_on_laptop(workspace).await,
             Action::Start(command, source, extra) => self.start_run(operation, command, source, extra).await,
             Action::DestroyGroup => self.destroy_group(operation).await,
             Action::Decide(verb) => self.decide(operation, verb).await,
@@ -188,16 +190,25 @@ impl World<'_> {
             Action::Edit(terms) => self.edit_policy(operation, terms).await,
             Action::Delete(kind) => self.delete_policy(kind).await,
             Action::ToggleMember(member) => self.toggle_member(member).await,
+            Action::Set(switch, is_on) => self.set_switch(workspace, switch, is_on).await,
+            Action::RunSchedule(command) => self.run_schedule(workspace, command).await,
+            Action::WriteSetup => self.write_setup(workspace),
+            Action::ApplySetup { version } => self.apply_setup(operation, version).await,
             Action::Pool(action) => Box::pin(self.use_pools(operation, action)).await,
             Action::Launch => Box::pin(self.launch()).await,
             Action::Execute => self.execute(workspace).await,
             Action::Work => self.work().await,
             Action::Sweep => self.sweep().await,
             Action::RefreshEvidence => self.refresh_evidence().await,
-            Action::FailScan => Box::pin(self.fail_scan(workspace)).await,
+            Action::Report(flaw) => Box::pin(self.report_flaw(workspace, flaw)).await,
             Action::FailExecutor => self.fail_executor(workspace).await,
             Action::KillExecutor => self.kill_executor(workspace).await,
             Action::Wait { hours } => self.wait(hours).await,
+            Action::Pass { hours } => self.pass(hours).await,
+            Action::AwaitWindow if self.model.runs.values().any(|run| run.progress.is_delayed) => {
+                self.wait(Window::HOURS).await
+            }
+            Action::AwaitWindow => Outcome::Skipped,
         }
     }
 

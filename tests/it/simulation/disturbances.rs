@@ -1,0 +1,138 @@
+//! What can happen to a plan that a rule would approve. The rows state no expected result: the model predicts it.
+
+use super::cloud::Flaw;
+use super::code::Item::{self, Bucket, Comment, Database, Hook, Notice, Service, Widget};
+use super::operations::Action::{
+    Add, ApplyOnLaptop, ApplySetup, ClosePull, Decide, Delete, DestroyGroup, Edit, Execute, FailExecutor,
+    KillExecutor, Launch, Lock, MergePull, OpenPull, Pass, Push, PushBranch, Report, RunSchedule, Set,
+    SetVariable, Start, Sweep, Tamper, Wait, WriteSetup,
+};
+use super::operations::Command::{Apply, Destroy, Drift};
+use super::operations::Source::{Branch, Tracked, Upload};
+use super::operations::Switch::{Freeze, GuessedEnvironment, PlanOnlyUploads, ScanWarnings};
+use super::operations::User::{Ann, Cat};
+use super::operations::{Action, Extent, Extra, Verb};
+use super::policies::{Allow, Demand, Grantee, Kind, Policy, Right, Risk, Selector, Terms, Window};
+use super::rounds::Phase::{self, After, Before, Begin, Planning, Queued, Trigger, Vote};
+use super::rounds::Step::{self, As, Do, Settle, Upstream};
+
+pub type Disturbance = [(Phase, &'static [Step])];
+
+pub const LAPTOP_HOTFIX: &Disturbance = &[(Before, &[Do(ApplyOnLaptop)]), (Trigger, &[push(Comment)])];
+pub const MISSED_WINDOW: &Disturbance = &[(Before, &[window(0, false)]), (Queued, &[Do(Wait { hours: 9 })])];
+/// A setup file's variable is deployed, and then a user applies another value.
+#[rustfmt::skip]
+pub const VARIABLE_HOTFIX: &[Step] = &[
+    Do(SetVariable), Do(WriteSetup), Do(ApplySetup { version: 2 }), REDEPLOY, Settle,
+    NO_RULE, Do(SetVariable), REDEPLOY, Settle, APPROVE, Settle, add(rule(Allow::Ordinary)),
+];
+
+#[rustfmt::skip]
+pub const DISTURBANCES: &[&Disturbance] = &[
+    // The plan's content, and the rule's terms.
+    &[(Before, &[push(Hook)]), (After, &[push(Hook)])],
+    &[(Before, &[push(Notice)]), (After, &[push(Notice)])],
+    &[(Before, &[push(Widget)])],
+    &[(Before, &[Do(Edit(rule(Allow::Limits))), push(Database)]), (After, &[push(Database)])],
+    &[(Before, &[Do(Edit(rule(Allow::Waivers))), push(Database), push(Widget)]), (After, &[push(Database)])],
+    &[(Planning, &[Do(Edit(Terms::AutoApplyRule { max_risk: Risk::Additive, allow: Allow::Ordinary }))])],
+    &[(Planning, &[Do(Report(Flaw::Deferral))])],
+    &[(Planning, &[Do(Report(Flaw::NoEffects))])],
+    &[(Before, &[Do(Set(ScanWarnings, true))]), (Planning, &[Do(Report(Flaw::Finding))]),
+      (Begin, &[Do(Set(ScanWarnings, false))])],
+    &[(Trigger, &[push(Comment)])],
+
+    // How the run starts.
+    &[(Trigger, &[Do(apply(Extra::Target(Service)))])],
+    &[(Trigger, &[FEATURE, Do(Start(Apply, Branch, Extra::Plain))]), (After, &[REDEPLOY])],
+    &[(Trigger, &[Do(Start(Apply, Upload(Service), Extra::Plain))]), (Vote, &[Do(Set(PlanOnlyUploads, true))])],
+    &[(Before, &[GRANT]), (Trigger, &[As(Cat, apply(Extra::Plain))]), (Planning, &[Do(Delete(Kind::Grant))])],
+    &[(Trigger, &[Do(SetVariable), Do(apply(Extra::Saved))]), (Vote, &[REDEPLOY])],
+    &[(Before, &[Do(SetVariable), Do(apply(Extra::Saved)), Settle]),
+      (Vote, &[Do(Launch), Do(Execute), Do(Execute), Do(KillExecutor)])],
+
+    // Earlier decisions and changes made elsewhere.
+    LAPTOP_HOTFIX,
+    &[(Before, VARIABLE_HOTFIX), (Before, &[Do(ApplySetup { version: 2 })])],
+    &[(Before, &[Do(ApplyOnLaptop), Do(apply(Extra::Target(Item::Cache))), Settle, APPROVE, Settle])],
+    &[(Before, &[Do(apply(Extra::Variable)), Settle, APPROVE, Settle])],
+    &[(Before, &[Do(apply(Extra::Variable)), Settle, Do(Decide(Verb::Reject))])],
+    &[(Before, &[Upstream(apply(Extra::Variable)), Settle, Upstream(Decide(Verb::Approve)), Settle]),
+      (After, &[Upstream(apply(Extra::Plain))])],
+    &[(Before, &[Do(Tamper)])],
+    &[(Before, &[add(Terms::RepairRule), Do(Tamper)]),
+      (Trigger, &[Do(Start(Drift, Tracked, Extra::Plain)), Do(Launch), Do(Execute), Do(Execute), Do(Execute), Do(Execute)])],
+
+    // The workspace changes during the run.
+    &[(Planning, &[Do(SetVariable)])],
+    &[(Planning, &[Do(Set(GuessedEnvironment, true))])],
+    &[(Planning, &[Do(Lock)])],
+    &[(Begin, &[Do(Lock)])],
+    &[(Begin, &[Do(ApplyOnLaptop)]), (After, &[REDEPLOY])],
+    &[(Trigger, &[Upstream(DestroyGroup), Settle, Upstream(Decide(Verb::Approve)),
+      Upstream(Decide(Verb::Cancel)), Do(Decide(Verb::Cancel))])],
+
+    // Votes.
+    &[(Before, &[NO_RULE]), (Vote, &[Do(Decide(Verb::ApproveOtherPlan))])],
+    &[(Planning, &[demand(Demand { approvers: 2, ..Demand::ONE })])],
+    &[(Before, &[GRANT, demand(Demand { needs_team: true, ..Demand::ONE })]),
+      (Queued, &[As(Cat, Decide(Verb::Approve))])],
+    &[(Before, &[demand(Demand { not_author: true, ..Demand::ONE })]), (Vote, &[As(Ann, Decide(Verb::Approve))])],
+    &[(Before, &[window(4, false)]), (Queued, &[Do(Decide(Verb::BreakGlass))])],
+    &[(Before, &[window(4, false), Do(SetVariable)]), (Trigger, &[Do(apply(Extra::BreakGlass))])],
+
+    // Time.
+    MISSED_WINDOW,
+    &[(Before, &[window(12, true)]), (Queued, &[Do(Wait { hours: 11 }), Do(Wait { hours: 24 })])],
+    &[(Begin, &[window(4, false)]), (After, &[Do(Delete(Kind::ApprovalRule)), Do(Sweep)])],
+    &[(Before, &[NO_RULE]), (Vote, &[Do(Pass { hours: 24 })])],
+    &[(Queued, &[Do(Pass { hours: 24 })])],
+    &[(Before, &[Do(Set(Freeze, true))]), (Begin, &[Do(Wait { hours: 23 }), Do(Wait { hours: 1 })])],
+
+    // Schedules.
+    &[(Before, &[Do(RunSchedule(Destroy)), Settle, push(Service), Settle]), (Trigger, &[Do(RunSchedule(Apply))])],
+    &[(Before, &[push(Bucket), Settle, NO_RULE, push(Bucket), Settle]), (Trigger, &[Do(RunSchedule(Apply))])],
+    &[(Trigger, &[Do(RunSchedule(Destroy))]), (Queued, &[Do(Pass { hours: 6 })])],
+    &[(Trigger, &[Upstream(RunSchedule(Destroy)), Settle, Upstream(Decide(Verb::Cancel))])],
+
+    // Pull requests.
+    &[(Trigger, &[FEATURE, Do(OpenPull)]), (Planning, &[Do(Report(Flaw::MockOutputs))]),
+      (Vote, &[Do(Decide(Verb::ApprovePull))]), (After, &[Do(ClosePull)])],
+    &[(Before, PULL), (Before, &[NO_RULE, Do(Decide(Verb::ApprovePull))]), (Trigger, &[Do(MergePull)])],
+    &[(Before, PULL), (Before, &[Do(Decide(Verb::RejectPull))]), (Trigger, &[Do(MergePull)])],
+    &[(Before, PULL), (Trigger, &[Do(MergePull)]), (Begin, &[Do(FailExecutor)])],
+    &[(Before, PULL), (Trigger, &[push(Item::Cache)]), (After, &[Do(Sweep)])],
+    &[(Before, PULL), (Trigger, &[Do(Start(Destroy, Tracked, Extra::Plain)), Settle, Do(MergePull)]),
+      (Vote, &[Do(Decide(Verb::Cancel))])],
+];
+
+const APPROVE: Step = Do(Decide(Verb::Approve));
+const REDEPLOY: Step = Do(apply(Extra::Plain));
+const NO_RULE: Step = Do(Delete(Kind::AutoApplyRule));
+const FEATURE: Step = As(Ann, PushBranch(Service, Extent::Alone));
+const PULL: &[Step] = &[FEATURE, Do(OpenPull), Settle];
+const GRANT: Step = add(Terms::Grant { to: Grantee::Team, rights: &[Right::Apply, Right::Approve] });
+
+pub const fn push(item: Item) -> Step {
+    As(Ann, Push(item, Extent::Alone))
+}
+
+pub const fn rule(allow: Allow) -> Terms {
+    Terms::AutoApplyRule { max_risk: Risk::Destroy, allow }
+}
+
+const fn apply(extra: Extra) -> Action {
+    Start(Apply, Tracked, extra)
+}
+
+const fn add(terms: Terms) -> Step {
+    Do(Add(Policy { selector: Selector::All, terms }))
+}
+
+const fn demand(demand: Demand) -> Step {
+    add(Terms::ApprovalRule(demand))
+}
+
+const fn window(opening_hour: u32, early_votes: bool) -> Step {
+    demand(Demand { window: Some(Window { opening_hour, early_votes }), ..Demand::ONE })
+}
