@@ -166,7 +166,12 @@ impl World<'_> {
                 .model
                 .runs_of(run.workspace)
                 .rfind(|(_, one)| one.progress.pull == Some(number) && !one.mutates());
-            self.model.pulls[&number].status == PullStatus::Open && newest.is_some_and(|(one, _)| one == id)
+            let pull = &self.model.pulls[&number];
+            // A new head ends the plans of the old one, even if conflicts prevent new plans.
+            let head = self.repository.feature(pull.stack).map(|branch| &self.repository.tips[branch]);
+            pull.status == PullStatus::Open
+                && head == run.progress.commit.as_ref()
+                && newest.is_some_and(|(one, _)| one == id)
         };
         run.progress.awaits_approval()
             || (run.progress.status == "planned" && run.progress.pull.is_some_and(is_current))
