@@ -11,7 +11,7 @@ use super::operations::Command::{Apply, Destroy, Drift};
 use super::operations::Source::{Branch, Tracked, Upload};
 use super::operations::Switch::{Freeze, GuessedEnvironment, PlanOnlyUploads, ScanWarnings};
 use super::operations::User::{Ann, Cat};
-use super::operations::{Action, Extent, Extra, Verb};
+use super::operations::{Action, Extent, Extra, Selection, Verb, Word};
 use super::policies::{Allow, Demand, Grantee, Kind, Policy, Right, Risk, Selector, Terms, Window};
 use super::rounds::Phase::{self, After, Before, Begin, Planning, Queued, Trigger, Vote};
 use super::rounds::Step::{self, As, Do, Settle, Upstream};
@@ -20,6 +20,13 @@ pub type Disturbance = [(Phase, &'static [Step])];
 
 pub const LAPTOP_HOTFIX: &Disturbance = &[(Before, &[Do(ApplyOnLaptop)]), (Trigger, &[push(Comment)])];
 pub const MISSED_WINDOW: &Disturbance = &[(Before, &[window(0, false)]), (Queued, &[Do(Wait { hours: 9 })])];
+/// Not among [`DISTURBANCES`], because the workspaces keep applying before the merge.
+pub const UNLOCKED_PULL: &Disturbance = &[
+    (Before, &[Do(Action::ApplyBeforeMerge)]),
+    (Trigger, PULL),
+    (Vote, &[Do(Action::FollowComment), Settle, Do(Action::Comment(Word::Apply, Selection::All)), Settle]),
+    (After, &[Do(Action::Comment(Word::Unlock, Selection::All))]),
+];
 /// A setup file's variable is deployed, and then a user applies another value.
 #[rustfmt::skip]
 pub const VARIABLE_HOTFIX: &[Step] = &[

@@ -116,11 +116,28 @@ async fn no_run_or_administration_seed_breaks_a_property() {
 
 #[tokio::test]
 async fn no_pull_request_seed_breaks_a_property() {
-    let mut events = Word::ALL.map(Event::Accepted).to_vec();
+    let mut events =
+        [Word::Plan, Word::Approve, Word::Reject, Word::Retry, Word::Cancel].map(Event::Accepted).to_vec();
     events.extend([Event::AcceptedWithOptions, Event::AcceptedAsOffered]);
-    events.extend([Event::KeptVote, Event::ApplyBeforeMerge, Event::Applied(CarryOver)]);
+    events.extend([Event::KeptVote, Event::Applied(CarryOver)]);
     let theme = |seed: u64| if seed.is_multiple_of(2) { Theme::AfterMerge } else { Theme::BeforeMerge };
     simulate(&events, async |episode, seed| episode.play(seed, theme(seed), &[]).await).await;
+}
+
+/// Random sequences seldom get this far.
+#[tokio::test]
+async fn unlocking_an_applied_pull_request_breaks_no_property() {
+    let (mut coverage, command) = (Coverage::default(), "make test TEST=simulation::unlocking");
+    play(&mut coverage, command, async |episode| episode.play_rounds(&[disturbances::UNLOCKED_PULL]).await)
+        .await;
+    assert_eq!(
+        coverage.missing(&[
+            Event::Accepted(Word::Apply),
+            Event::ApplyBeforeMerge,
+            Event::Accepted(Word::Unlock)
+        ]),
+        []
+    );
 }
 
 #[tokio::test]
