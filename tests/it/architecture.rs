@@ -65,6 +65,7 @@ fn named_tests(document: &str) -> BTreeSet<String> {
         "reconcile",
         "secret_scan",
         "server",
+        "simulation",
         "store",
         "tf",
         "architecture",
