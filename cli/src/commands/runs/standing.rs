@@ -85,6 +85,10 @@ pub(super) async fn show(app: &App, run: &str) -> anyhow::Result<Outcome> {
         let count = found.approvals.len();
         app.screen
             .print(&format!("Approvals: {count}. There is no record of which approval rules applied."))?;
+        if !found.rules.is_empty() {
+            app.screen.print("These rules are unchanged since the approval:")?;
+            table.print(&app.screen, "", None)?;
+        }
     } else if found.rules.is_empty() {
         app.screen.print(&format!("Approvals: {} (1 required).", found.approvals.len()))?;
     } else {

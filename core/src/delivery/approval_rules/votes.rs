@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use chrono::{DateTime, Utc};
+
 use super::approvers::Approvers;
 use super::demands::Demands;
 use super::{RuleStanding, RuleState, Vote, rules, store};
@@ -106,20 +108,31 @@ pub async fn standing(
     Ok((tally.counted, tally.rules.into_iter().map(|rule| rule.state).collect()))
 }
 
-/// The votes for a plan that can no longer be approved, with the rules that were recorded for it.
+/// The votes for a plan that can no longer be approved, with the rules that were recorded at its approval.
 pub(crate) async fn past_tally(
     query: &impl Query,
     approved: &Approved<'_>,
-    rules: Option<Vec<RuleStanding>>,
+    recorded: Option<Vec<RuleStanding>>,
+    approved_at: Option<DateTime<Utc>>,
 ) -> Result<Tally, DbError> {
     let ballots = store::ballots(query, approved.run_id, approved.digest, None).await?;
-    let counted = ballots.into_iter().map(|ballot| ballot.vote).collect();
-    Ok(Tally {
-        counted,
-        are_rules_known: rules.is_some(),
-        rules: rules.unwrap_or_default(),
-        ..Tally::default()
-    })
+    let counted = Vec::from_iter(ballots.into_iter().map(|ballot| ballot.vote));
+    let (are_rules_known, mut rules) = (recorded.is_some(), recorded.unwrap_or_default());
+    // Releases up to 0.4.0 recorded none. A rule that existed then and was never edited still shows what the run met.
+    if let Some(at) = approved_at.filter(|_| !are_rules_known) {
+        let demands = demands(query, approved).await?;
+        for (view, state) in demands.views().zip(demands.states(&counted)) {
+            if view.version == 1 && view.rule.created_at <= at && state.missing.is_none() {
+                rules.push(RuleStanding {
+                    state,
+                    teams: view.teams.clone(),
+                    users: view.users.clone(),
+                    obstacle: None,
+                });
+            }
+        }
+    }
+    Ok(Tally { counted, rules, are_rules_known, ..Tally::default() })
 }
 
 pub(crate) async fn tally(

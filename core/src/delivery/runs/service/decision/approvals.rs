@@ -237,8 +237,8 @@ pub(crate) async fn tally_of(
     if is_pending {
         return approval_rules::service::tally(query, &approved, reader).await;
     }
-    approval_rules::service::past_tally(query, &approved, store::approvals::find_rules(query, run.id).await?)
-        .await
+    let recorded = store::approvals::find_rules(query, run.id).await?;
+    approval_rules::service::past_tally(query, &approved, recorded, run.approved_at).await
 }
 
 /// Refuses the plan; the run is over.
