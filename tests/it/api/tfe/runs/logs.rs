@@ -192,3 +192,19 @@ async fn a_plan_log_says_that_its_effects_are_unknown() {
 
     assert!(log.contains("Warning: the plan was not examined for commands and cautions\n"), "{log}");
 }
+
+#[tokio::test]
+async fn a_log_is_read_while_its_run_stays_locked() {
+    use plumbline_core::platform::db::Query as _;
+
+    let world = WorkspaceFixture::new().await;
+    let terraform = Terraform::of(&world).await;
+    let path = terraform.log_path("plans/plan", &terraform.start(true, json!({})).await).await;
+    let mut conn = world.plane.db().conn().await.unwrap();
+    let tx = conn.begin().await.unwrap();
+    tx.execute("SELECT FROM runs FOR NO KEY UPDATE", &[]).await.unwrap();
+
+    let offset = terraform.log(&path, 0).await.len();
+    assert_eq!(terraform.log(&path, offset).await, "");
+    tx.commit().await.unwrap();
+}

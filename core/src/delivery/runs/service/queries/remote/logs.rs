@@ -112,8 +112,12 @@ pub async fn read(
         }
     }
     if page.is_empty() || summary.is_some() {
-        store::remote::set_log_awaited(&deps.db.conn().await?, id, step_phase(phase), summary.is_none())
-            .await?;
+        let conn = deps.db.conn().await?;
+        // On a busy server, the run's row can stay locked past the lock timeout. Terraform exits if a read fails.
+        match store::remote::set_log_awaited(&conn, id, step_phase(phase), summary.is_none()).await {
+            Err(error) if error.is_transient() => tracing::warn!(%error, "failed to record a log's reader"),
+            recorded => recorded?,
+        }
     }
     Ok(page)
 }
