@@ -18,7 +18,7 @@ pub struct Record {
     /// Identifies the object within its section and parent.
     pub name: String,
     pub label: String,
-    /// `None` while the object is being created. Empty for settings that are part of their parent.
+    /// `None` between the creation and its response. Empty for settings that are part of their parent.
     pub object_id: Option<String>,
     /// With IDs in place of names. Null if they cannot be decrypted.
     pub fields: Value,

@@ -20,8 +20,7 @@ const EDITORS_MAX: i64 = 3;
 #[plumbline_macros::boxed]
 pub async fn save(deps: &Deps, ctx: &Ctx, deleted: &[Uuid], written: &[Record]) -> Result<(), VariableError> {
     let unit = ctx.unit()?;
-    let seal = |record: &Record| deps.keys.seal(Domain::Variables, place(record), &record.fields.to_string());
-    let sealed = written.iter().map(seal).collect::<Result<Vec<_>, _>>()?;
+    let sealed = seal(deps, written)?;
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     store::delete(&tx, unit, deleted).await?;
@@ -74,6 +73,11 @@ pub(super) async fn load(deps: &Deps, conn: &Conn, unit: BusinessUnitId) -> Resu
         Record { fields: text.and_then(|text| text.expose().parse().ok()).unwrap_or_default(), ..record }
     };
     Ok(store::of_unit(conn, unit).await?.into_iter().map(open).collect())
+}
+
+pub(super) fn seal(deps: &Deps, records: &[Record]) -> Result<Vec<String>, VariableError> {
+    let seal = |record: &Record| deps.keys.seal(Domain::Variables, place(record), &record.fields.to_string());
+    Ok(records.iter().map(seal).collect::<Result<_, _>>()?)
 }
 
 fn place(record: &Record) -> Place {

@@ -114,3 +114,24 @@ pub(super) async fn editors(
     let rows = conn.query(include_str!("sql/editors.sql"), &[&unit, &object_id, &record, &limit]).await?;
     Ok(rows.iter().map(|row| Editor { name: row.get(0), edited_at: row.get(1) }).collect())
 }
+
+const AUDIT_SEQUENCE: &str = "SELECT coalesce(max(sequence), 0) FROM audit_heads WHERE chain_id = $1";
+
+pub(super) async fn audit_sequence(conn: &Conn, unit: BusinessUnitId) -> Result<i64, DbError> {
+    Ok(conn.query_one(AUDIT_SEQUENCE, &[&unit]).await?.get(0))
+}
+
+const EDITS: &str = "
+    SELECT max(sequence), coalesce(array_agg(concat_ws(' ', resource_id, workspace_id, details))
+        FILTER (WHERE NOT is_own AND run_id IS NULL AND (user_id IS NOT NULL OR details ? 'api_key_id')), '{}')
+    FROM (SELECT *, xmin = pg_current_xact_id()::xid AS is_own FROM audit_entries WHERE chain_id = $1 AND sequence > $2) e
+    HAVING bool_or(is_own)";
+
+/// The sequence of this transaction's last audit entry, and the entries of users and keys before it. `None` if it has no entry.
+pub(super) async fn edits_before_own(
+    tx: &Tx<'_>,
+    unit: BusinessUnitId,
+    after: i64,
+) -> Result<Option<(i64, Vec<String>)>, DbError> {
+    Ok(tx.query_opt(EDITS, &[&unit, &after]).await?.map(|row| (row.get(0), row.get(1))))
+}

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use serde_json::Value;
 
-use super::{Record, StoredSecrets, records, store};
+use super::{Journal, Record, StoredSecrets, records, store};
 use crate::Deps;
 use crate::platform::access::{AccessError, Ctx, Permission, Role};
 use crate::platform::business_units;
@@ -28,6 +28,7 @@ pub struct UnitFacts {
     pub former_members: Vec<String>,
     /// Of all setup files.
     pub records: Vec<Record>,
+    pub journal: Journal,
     pub stored: StoredSecrets,
 }
 
@@ -41,6 +42,7 @@ pub async fn load(deps: &Deps, ctx: &Ctx) -> Result<UnitFacts, WorkspaceError> {
     let unit = ctx.unit()?;
     let conn = deps.db.conn().await?;
     Ok(UnitFacts {
+        journal: Journal::start(&conn, unit).await?,
         // Read before the objects, so that the writes of a concurrent apply look like conflicts.
         records: records::load(deps, &conn, unit).await?,
         slug: business_units::service::find_slug(&conn, unit).await?.unwrap_or_default(),

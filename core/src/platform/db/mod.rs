@@ -4,6 +4,7 @@
 //! [`PgMode::Direct`] statements are prepared once per connection; in [`PgMode::Pooled`] only unnamed statements are
 //! used, so a transaction pooler may stand between. There is no trait over the database: tests use a real one.
 
+pub(crate) mod commit_hooks;
 mod connect;
 mod error;
 mod migrate;

@@ -94,7 +94,10 @@ impl Tx<'_> {
 }
 
 fn commit_boxed(tx: Tx<'_>) -> Boxed<'_, ()> {
-    Box::pin(async move { Ok(tx.tx.commit().await?) })
+    Box::pin(async move {
+        super::commit_hooks::run(&tx).await?;
+        Ok(tx.tx.commit().await?)
+    })
 }
 
 fn no_rows() -> DbError {

@@ -25,7 +25,7 @@ pub(super) struct Conflict {
 
 impl Conflict {
     pub(super) fn deleted(plan: &Plan, entry: &Entry, record: &Record) -> Option<Self> {
-        let id = record.object_id.as_ref().filter(|_| plan.keeps_records())?;
+        let id = plan.keeps_records().then(|| record.object_id.as_deref().unwrap_or_default())?;
         let earlier =
             if record.name == entry.name { String::new() } else { format!(", as {}", record.label) };
         Some(Self {
@@ -175,7 +175,7 @@ fn subject(plan: &Plan, stored: &Entry, fields: &[&str]) -> String {
 }
 
 /// Edits of nested settings and of directory rules are audited as edits of their parent.
-fn audited_id(plan: &Plan, entry: &Entry, id: &str) -> String {
+pub(super) fn audited_id(plan: &Plan, entry: &Entry, id: &str) -> String {
     let is_part = id.is_empty() || entry.kind.section == "directory_rules";
     if is_part { plan.current.names.parent_id(entry) } else { id }.to_owned()
 }

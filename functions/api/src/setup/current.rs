@@ -66,33 +66,6 @@ impl Current {
         })
     }
 
-    /// Whether an object, or one that is nested in it, has been edited or created since it was read.
-    pub(super) async fn is_outdated(&self, client: &Client, stored: &Entry) -> Result<bool, Problem> {
-        let is_edited = |old: &Entry, view: &Value| {
-            ["version", "name", "description", "selector", "rights"]
-                .iter()
-                .any(|field| old.view[field] != view[field])
-        };
-        if stored.kind.is_settings() || stored.kind.section == "directory_rules" {
-            return Ok(false);
-        }
-        // Not every kind has a route that reads one object.
-        let siblings = client.list(&path(stored.kind.collection, &[self.names.parent_id(stored)])).await?;
-        let mut is_outdated =
-            siblings.iter().any(|view| view["id"] == stored.id() && is_edited(stored, view));
-        for kind in
-            children(stored.kind.section).into_iter().filter(|kind| has("variables schedules", kind.section))
-        {
-            for view in client.list(&path(kind.collection, &[stored.id()])).await? {
-                is_outdated |= self
-                    .nested(stored)
-                    .find(|old| view["id"] == old.id())
-                    .is_none_or(|old| is_edited(old, &view));
-            }
-        }
-        Ok(is_outdated)
-    }
-
     /// Each object of a kind, with the name of its parent.
     async fn views(&self, client: &Client, kind: &Kind) -> Result<Vec<(String, Value)>, Problem> {
         if kind.integration.is_some() {

@@ -221,13 +221,7 @@ impl Plan {
             }
         }
         if !confirmed.is_empty() {
-            let detail = "The business unit or the file has changed since the diff. Review a new diff, and apply again.";
-            return Err(Problem::new(
-                StatusCode::PRECONDITION_FAILED,
-                "changed-meanwhile",
-                "The resource was modified concurrently",
-                detail,
-            ));
+            return Err(outdated());
         }
         // A working policy must stay until its replacement is known to be valid.
         if awaits_validation {
@@ -238,17 +232,11 @@ impl Plan {
         self.save_updates().await?;
         let mut applied = Vec::new();
         for (id, step) in batch {
-            // These writes carry no version. The next batch compares again, and stops at an edit made in the meantime.
-            let is_unguarded =
-                |old: &&Entry| matches!(step.action, Action::Delete) || old.view["version"].is_null();
-            if !applied.is_empty()
-                && let Some(old) = step.stored().filter(is_unguarded)
-                && self.current.is_outdated(&self.client, old).await?
-            {
-                break;
-            }
-            let written = Box::pin(writes::run(&mut self, &step)).await;
-            let created = written.map_err(|problem| step.entry.locate(problem))?;
+            let created = match Box::pin(writes::run(&mut self, &step)).await {
+                // The next batch compares again, and names the edit.
+                Err(problem) if problem.status == 412 && !applied.is_empty() => break,
+                written => written.map_err(|problem| step.entry.locate(problem))?,
+            };
             self.record_step(&step, created.as_ref()).await?;
             applied.push(id);
             if self.started.elapsed() > BATCH_TIME_MAX {
@@ -292,6 +280,17 @@ impl Step {
         change["id"] = Value::from(&digest[..20]);
         change
     }
+}
+
+pub(super) fn outdated() -> Problem {
+    let detail =
+        "The business unit or the file has changed since the diff. Review a new diff, and apply again.";
+    Problem::new(
+        StatusCode::PRECONDITION_FAILED,
+        "changed-meanwhile",
+        "The resource was modified concurrently",
+        detail,
+    )
 }
 
 /// Refuses a file for another business unit, or with a section that the caller cannot read.

@@ -1,21 +1,18 @@
 //! Keeps the record of what the file last applied to each of its objects.
-//!
-//! A record follows its write, so an apply that dies between the two leaves at worst a conflict. A creation is also recorded
-//! beforehand, so that the file never creates an object without managing it.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
-use plumbline_core::orchestration::setups::{self, Record, records};
+use plumbline_core::orchestration::setups::{self, Record, Write, records};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::checks;
 use super::entry::{Entry, pairs, remove};
 use super::kinds::{Kind, has};
 use super::names::Names;
 use super::plan::{Action, Plan, Step};
 use super::schema;
+use super::{checks, conflicts};
 use crate::problem::Problem;
 
 /// The records without a stored object, by section, parent ID and name.
@@ -57,10 +54,7 @@ impl Unmatched {
     pub(super) fn find_revoked(&self, names: &Names, grant: &Entry, file: &str) -> Option<&Record> {
         let mut fields = grant.fields.clone();
         names.identify_all(&mut fields);
-        let mut revoked = self
-            .0
-            .values()
-            .filter(|one| one.section == "grants" && one.file == file && one.object_id.is_some());
+        let mut revoked = self.0.values().filter(|one| one.section == "grants" && one.file == file);
         revoked.find(|one| ["team", "user"].iter().all(|name| one.fields[name] == fields[name]))
     }
 
@@ -118,33 +112,25 @@ impl Plan {
         self.save(&self.updates.deleted, &self.updates.written).await
     }
 
-    /// Records what the first request of a creation sets.
-    pub(super) async fn record_intent(&self, step: &Step) -> Result<(), Problem> {
-        let entry = &step.entry;
-        if !self.may_record(entry.kind, step.stored()) {
-            return Ok(());
+    /// For a request that gives the object the fields of `reached`, or deletes it. `stored` is `None` for a creation.
+    pub(super) fn write(&self, stored: Option<&Entry>, reached: Option<&Entry>) -> Write {
+        let nested =
+            stored.filter(|_| reached.is_none()).into_iter().flat_map(|old| self.current.nested(old));
+        let replaced = Vec::from_iter(stored.into_iter().chain(nested));
+        let ids = replaced.iter().map(|old| conflicts::audited_id(self, old, old.id()));
+        let mut write = Write { unedited: ids.filter(|id| !id.is_empty()).collect(), ..Write::default() };
+        if reached.or(stored).is_some_and(|entry| self.may_record(entry.kind, stored)) {
+            write.deleted.extend(replaced.into_iter().filter_map(record_id));
+            write.written.extend(reached.map(|entry| self.record(entry, stored, stored.map(Entry::id))));
         }
-        let mut record = self.record(entry, None, None);
-        for (name, _) in pairs(&entry.fields) {
-            if entry.kind.section != "directory_rules" && entry.kind.field(name)["x-create"] != true {
-                remove(&mut record.fields, name);
-            }
-        }
-        self.save(&[], &[record]).await
+        write
     }
 
-    /// `created` is the object that the step has created, if any.
+    /// Completes the record with the ID of the object that the step has `created`, and with fields that needed no request.
     pub(super) async fn record_step(&self, step: &Step, created: Option<&Entry>) -> Result<(), Problem> {
-        let (entry, mut deleted) = (&step.entry, Vec::from_iter(step.stored().and_then(record_id)));
-        if !self.may_record(entry.kind, step.stored()) {
-            return Ok(());
-        }
-        if matches!(step.action, Action::Delete) {
-            deleted.extend(self.current.nested(entry).filter_map(record_id));
-            return self.save(&deleted, &[]).await;
-        }
-        let stored = created.or(step.stored());
-        self.save(&deleted, &[self.record(entry, stored, stored.map(Entry::id))]).await
+        let reached = (!matches!(step.action, Action::Delete)).then_some(&step.entry);
+        let write = self.write(created.or(step.stored()), reached);
+        self.save(&write.deleted, &write.written).await
     }
 
     pub(super) fn stored_digest(&self, stored: &Entry, field: &str) -> Option<String> {

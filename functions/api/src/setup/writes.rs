@@ -1,10 +1,11 @@
 //! Turns a step into requests. If a step of several requests is interrupted, the next diff shows the rest.
 
+use plumbline_core::orchestration::setups::Write;
 use serde_json::{Value, json};
 
 use super::entry::{Entry, field_of, items, pairs, remove, text};
 use super::kinds::path;
-use super::plan::{Action, Plan, Step};
+use super::plan::{Action, Plan, Step, outdated};
 use super::{schema, warnings};
 use crate::problem::Problem;
 
@@ -21,10 +22,8 @@ pub(super) async fn run(plan: &mut Plan, step: &Step) -> Result<Option<Entry>, P
             _ => json!({ "set": [plan.current.names.request(schema::shorten(&kind.schema, &entry.fields))] }),
         };
         let route = path(kind.item, &[&parent]);
-        if step.stored().is_none() {
-            plan.record_intent(step).await?;
-        }
-        let response = plan.client.send("PATCH", &route, None, &body).await?;
+        let write = plan.write(step.stored(), (!matches!(step.action, Action::Delete)).then_some(entry));
+        let response = send(plan, write, "PATCH", &route, None, &body).await?;
         let rule = items(&response["rules"]).iter().find(|rule| rule["pattern"] == entry.name);
         return Ok(rule.map(|rule| created(entry, rule)));
     }
@@ -34,14 +33,16 @@ pub(super) async fn run(plan: &mut Plan, step: &Step) -> Result<Option<Entry>, P
     match (&step.action, kind.update) {
         (Action::Update(_), Some(method)) => {
             let body = update_body(plan, step, old);
+            let reached = before_links(entry, &old.fields);
             if body != json!({}) {
-                let response = plan.client.send(method, &route, old.view["version"].as_i64(), &body).await?;
+                let write = plan.write(Some(old), Some(&reached));
+                let response = send(plan, write, method, &route, old.view["version"].as_i64(), &body).await?;
                 plan.warnings.extend(warnings::of_response(entry, &response));
             }
-            link(plan, entry, &old.fields, old.id()).await.map(|()| None)
+            link(plan, entry, reached, old).await.map(|()| None)
         }
         (action, _) => {
-            plan.client.send("DELETE", &route, None, &Value::Null).await?;
+            send(plan, plan.write(Some(old), None), "DELETE", &route, None, &Value::Null).await?;
             if matches!(action, Action::Delete) {
                 Ok(None)
             } else {
@@ -119,13 +120,16 @@ fn body(plan: &Plan, entry: &Entry, fields: &Value, request: &str) -> Value {
 
 async fn create(plan: &mut Plan, step: &Step, parent: &str) -> Result<Entry, Problem> {
     let (entry, kind) = (&step.entry, step.entry.kind);
-    plan.record_intent(step).await?;
+    let mut first = entry.clone();
+    for (name, _) in pairs(&entry.fields).filter(|(name, _)| kind.field(name)["x-create"] != true) {
+        remove(&mut first.fields, name);
+    }
     let (route, mut request) = (path(kind.collection, &[parent]), create_body(plan, entry));
-    let mut result = plan.client.send("POST", &route, None, &request).await;
+    let mut result = send(plan, plan.write(None, Some(&first)), "POST", &route, None, &request).await;
     if result.as_ref().is_err_and(|problem| field_of(problem) == "poll_only") {
         plan.warnings.push(entry.remark("", "is polled, because the webhook integration has no secret."));
         request["poll_only"] = json!(true);
-        result = plan.client.send("POST", &route, None, &request).await;
+        result = send(plan, plan.write(None, Some(&first)), "POST", &route, None, &request).await;
     }
     let response = result?;
     plan.warnings.extend(warnings::of_response(entry, &response));
@@ -140,9 +144,9 @@ async fn create(plan: &mut Plan, step: &Step, parent: &str) -> Result<Entry, Pro
     }
     if kind.noun == "repository" {
         let (route, settings) = (path(kind.item, &[id]), body(plan, entry, &entry.fields, "x-update"));
-        plan.client.send("PATCH", &route, None, &settings).await?;
+        send(plan, plan.write(Some(&object), Some(entry)), "PATCH", &route, None, &settings).await?;
     }
-    link(plan, entry, &Value::Null, id).await?;
+    link(plan, entry, before_links(entry, &Value::Null), &object).await?;
     Ok(object)
 }
 
@@ -155,22 +159,49 @@ fn created(entry: &Entry, view: &Value) -> Entry {
     Entry { view: view.clone(), ..Entry::new(entry.kind, &entry.parent, fields) }
 }
 
-async fn link(plan: &Plan, entry: &Entry, old: &Value, id: &str) -> Result<(), Problem> {
-    let (names, mut requests) = (&plan.current.names, Vec::new());
+/// The entry without the changes that [`link`] makes.
+fn before_links(entry: &Entry, old: &Value) -> Entry {
+    let mut reached = entry.clone();
+    if let Some(sets) = reached.fields.get_mut("variable_sets") {
+        *sets = items(&old["variable_sets"]).into();
+    }
+    if let Some(members) = reached.fields.get_mut("members").and_then(Value::as_array_mut) {
+        members.extend(added(&entry.fields, old, "members").into_iter().map(Value::from));
+    }
+    reached
+}
+
+async fn link(plan: &Plan, entry: &Entry, mut reached: Entry, object: &Entry) -> Result<(), Problem> {
+    let (names, id, old, mut requests) =
+        (&plan.current.names, object.id(), &reached.fields.clone(), Vec::new());
     for (method, from, to) in [("DELETE", &entry.fields, old), ("PUT", old, &entry.fields)] {
-        for set in added(from, to, "variable_sets") {
-            let set = names.id("variable_sets", set).ok_or_else(|| Problem::not_found("variable set"))?;
-            requests.push((method, format!("/variable-sets/{set}/workspaces/{id}")));
+        for name in added(from, to, "variable_sets") {
+            let set = names.id("variable_sets", name).ok_or_else(|| Problem::not_found("variable set"))?;
+            requests.push((method, format!("/variable-sets/{set}/workspaces/{id}"), "variable_sets", name));
         }
     }
     for member in added(&entry.fields, old, "members") {
         let user = names.id("users", member).ok_or_else(|| Problem::not_found("user"))?;
-        requests.push(("DELETE", format!("/teams/{id}/members/{user}")));
+        requests.push(("DELETE", format!("/teams/{id}/members/{user}"), "members", member));
     }
-    for (method, route) in requests {
-        plan.client.send(method, &route, None, &Value::Null).await?;
+    for (method, route, field, item) in requests {
+        let others = items(&reached.fields[field]).iter().map(text).filter(|other| *other != item);
+        reached.fields[field] = others.chain((method == "PUT").then_some(item)).collect();
+        send(plan, plan.write(Some(object), Some(&reached)), method, &route, None, &Value::Null).await?;
     }
     Ok(())
+}
+
+async fn send(
+    plan: &Plan,
+    write: Write,
+    method: &str,
+    route: &str,
+    version: Option<i64>,
+    body: &Value,
+) -> Result<Value, Problem> {
+    let request = Box::pin(plan.client.send(method, route, version, body));
+    plan.current.facts.journal.commit(&plan.client.deps, write, request).await?.ok_or_else(outdated)?
 }
 
 /// The items of a list field that `to` has and `from` lacks.

@@ -1,6 +1,6 @@
 //! Mixes edits of the file, edits outside it and interrupted applies, and compares the API with a model.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use plumbline_core::platform::secrets::{Domain, Place};
 use rand::rngs::StdRng;
@@ -10,7 +10,7 @@ use super::*;
 
 const SEEDS: u64 = 2;
 const ROUNDS: usize = 50;
-/// Makes an apply fail between the write of an object and that of its record.
+/// Makes an apply fail when it records an update, or just after a creation.
 const FAULT: &str = "ALTER TABLE setup_objects ADD CONSTRAINT fault CHECK (object_id IS NULL) NOT VALID";
 const REPAIR: &str = "ALTER TABLE setup_objects DROP CONSTRAINT fault";
 /// Two variables of a workspace, its description, a team's member and a grant. The last two are only present or absent.
@@ -24,8 +24,6 @@ struct World<'a> {
     rng: StdRng,
     file: Values,
     applied: Values,
-    /// Slots that were written but perhaps not recorded. They may cause a needless conflict.
-    unrecorded: BTreeSet<&'static str>,
     events: Vec<&'static str>,
 }
 
@@ -40,7 +38,6 @@ async fn no_outside_edit_is_lost_and_no_changes_means_that_the_file_is_applied()
             rng: StdRng::seed_from_u64(seed),
             file: Values::new(),
             applied: Values::new(),
-            unrecorded: BTreeSet::new(),
             events: Vec::new(),
         };
         apply(&world.admin, &world.request()).await;
@@ -108,10 +105,7 @@ impl World<'_> {
             let accepts_live = self.rng.random_bool(0.2);
             return set(&mut self.file, slot, if accepts_live { live.get(slot) } else { value.as_ref() });
         }
-        // The exact reversal of a write that was not recorded cannot be told from a write that never happened.
-        if !self.unrecorded.contains(slot) || (!is_flag && value.is_some()) {
-            self.edit_outside(slot, exists, value).await;
-        }
+        self.edit_outside(slot, exists, value).await;
     }
 
     async fn edit_outside(&self, slot: &str, exists: bool, value: Option<String>) {
@@ -165,9 +159,7 @@ impl World<'_> {
         assert_eq!(ids.len(), differing.len(), "{context}");
         self.events.extend(ids.is_empty().then_some("no changes"));
         if shown["conflicts"] != json!([]) {
-            let is_justified =
-                !conflicts.is_empty() || differing.iter().any(|slot| self.unrecorded.contains(slot));
-            assert!(is_justified && !overwrites, "{context}");
+            assert!(!conflicts.is_empty() && !overwrites, "{context}");
             let (status, _) = self.admin.call("POST", "setup/apply", with(request, "changes", ids)).await;
             assert_eq!((status, self.live().await), (StatusCode::CONFLICT, before), "{context}");
             return self.events.extend(conflicts);
@@ -185,14 +177,12 @@ impl World<'_> {
             self.events.extend((!self.is_managed(slot) && after.contains_key(slot)).then_some("left alone"));
             if after.get(slot) == self.file.get(slot) {
                 set(&mut self.applied, slot, after.get(slot));
-                self.unrecorded.remove(slot);
             }
         }
         for slot in written {
             assert!(differing.contains(&slot) && after.get(slot) == self.file.get(slot), "{slot}: {context}");
             self.events.extend(conflicts.contains(&slot).then_some("overwritten"));
             self.events.extend((!after.contains_key(slot)).then_some("deleted"));
-            self.unrecorded.extend(has_failed.then_some(slot));
         }
     }
 

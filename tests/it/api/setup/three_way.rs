@@ -294,24 +294,29 @@ async fn a_workspace_that_is_kept_for_its_state_loses_the_schedules_of_the_file(
 }
 
 #[tokio::test]
-async fn an_edit_during_an_apply_keeps_its_object_from_being_deleted() {
-    let plane = TestPlane::start().await;
-    let admin = Admin::of(&plane, "default").await;
-    apply(&admin, &version_2("variables: [{ key: first, value: s }, { key: size, value: m }]")).await;
-    let size = path_of(&admin, "variables", "key", "size").await;
-    let file = version_2("variables: [{ key: first, value: l }]");
-    let confirmed = with(file.clone(), "changes", column(&diff(&admin, &file).await, "id"));
-    let mut conn = plane.db().conn().await.unwrap();
-    let tx = conn.begin().await.unwrap();
-    // The apply waits for this lock when it records its first step.
-    tx.execute("SELECT 1 FROM setup_objects FOR UPDATE", &[]).await.unwrap();
+async fn an_edit_during_an_apply_is_neither_deleted_nor_overwritten() {
+    let size = ("variables", "key", "size", json!({ "value": "xl" }), "variable size would be deleted");
+    let team = ("teams", "name", "web", json!({ "description": "ours" }), "`description` was changed");
+    for (section, field, name, edit, conflict) in [size, team] {
+        let plane = TestPlane::start().await;
+        let admin = Admin::of(&plane, "default").await;
+        let before = "variables: [{ key: first, value: s }, { key: size, value: m }]\nteams: [{ name: web }]";
+        apply(&admin, &version_2(before)).await;
+        let edited = path_of(&admin, section, field, name).await;
+        let file =
+            version_2("variables: [{ key: first, value: l }]\nteams: [{ name: web, description: new }]");
+        let confirmed = with(file.clone(), "changes", column(&diff(&admin, &file).await, "id"));
+        let mut conn = plane.db().conn().await.unwrap();
+        let tx = conn.begin().await.unwrap();
+        // The apply waits for this lock after it has read everything.
+        tx.batch("LOCK setup_objects IN SHARE MODE").await.unwrap();
 
-    let (batch, ()) = tokio::join!(admin.ok("POST", "setup/apply", confirmed), async {
-        plane.until_a_lock_is_waited_for().await;
-        admin.edit("PATCH", &size, json!({ "value": "xl" })).await;
-        tx.commit().await.unwrap();
-    });
+        tokio::join!(admin.ok("POST", "setup/apply", confirmed), async {
+            plane.until_a_lock_is_waited_for().await;
+            admin.edit("PATCH", &edited, edit).await;
+            tx.commit().await.unwrap();
+        });
 
-    assert_eq!(batch["applied"].as_array().unwrap().len(), 1);
-    assert_has(&stops(&admin, &file).await, &["variable size would be deleted"]);
+        assert_has(&stops(&admin, &file).await, &[conflict]);
+    }
 }
