@@ -191,7 +191,7 @@ async fn apply(
     let delivered = proxy.close().await;
     let is_in_place = match session.extras.external {
         Some(_) => {
-            Box::pin(external::copy_applied(session, terraform, proxy, &tracked.outputs, log)).await
+            Box::pin(external::copy_applied(session, terraform, proxy, &tracked.outputs, &reader, log)).await
                 && (left.touched.is_empty() || external::pulled_state(session).exists())
         }
         None => proxy.was_locked(),

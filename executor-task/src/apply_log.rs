@@ -1,6 +1,6 @@
 //! Turns the JSON lines of `terraform apply -json` into a log for people, and remembers what was touched.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use plumbline_formats::protocol::TouchedResource;
@@ -23,6 +23,7 @@ pub(crate) struct ApplyLog {
     line: Vec<u8>,
     is_too_long: bool,
     touched: BTreeMap<String, TouchedResource>,
+    named: BTreeSet<String>,
     progress: Tracker,
     diagnostics: Vec<Diagnostic>,
     news: Option<UnboundedSender<Event>>,
@@ -76,6 +77,11 @@ impl ApplyLog {
         (self.touched.values().cloned().collect(), self.summary.clone())
     }
 
+    /// The keys of the resource instances that the apply may have changed. `None` if Terraform did not start it.
+    pub(crate) fn named_instances(&self) -> Option<&BTreeSet<String>> {
+        (self.summary.is_some() || !self.named.is_empty()).then_some(&self.named)
+    }
+
     /// Whether [`Self::show_outputs`] would show a value.
     pub(crate) fn has_output_values(&self) -> bool {
         let outputs = self.outputs.as_ref().and_then(|message| message["outputs"].as_object());
@@ -122,6 +128,8 @@ impl ApplyLog {
 
     fn remember(&mut self, message: &Value) {
         let text = |pointer: &str| message.pointer(pointer).and_then(Value::as_str);
+        let resource = message.pointer("/hook/resource").or(message.pointer("/change/resource"));
+        self.named.extend(resource.map(crate::external::instance_key));
         match text("/type") {
             Some("diagnostic") => self.diagnostics.push(Diagnostic::from_json(&message["diagnostic"])),
             Some("change_summary") => self.summary = message.get("changes").cloned(),

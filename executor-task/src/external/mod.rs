@@ -4,6 +4,7 @@
 //! credentials instead. The server decides whether the state that a run finds is the workspace's.
 
 mod backend;
+mod contents;
 mod tfstate;
 
 use std::ffi::OsString;
@@ -14,6 +15,7 @@ use plumbline_formats::variables::environment::HTTP_LOGIN;
 use plumbline_state_proxy::StateProxy;
 
 pub(crate) use self::backend::{check_declared, init_arguments};
+pub(crate) use self::contents::instance_key;
 pub(crate) use self::tfstate::{bind_plan, copy_applied, inspect, pulled_state};
 use crate::error::StepError;
 use crate::session::{Session, StopSignal, Timer};

@@ -1,22 +1,24 @@
 //! Pulls the external state, reports it, and sends the server a copy when it asks for one.
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::BufReader;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 use plumbline_formats::notices::Notice;
-use plumbline_formats::protocol::external::{ExternalReport, ExternalVerdict};
+use plumbline_formats::protocol::external::{ExternalReport, ExternalVerdict, StateContent};
 use plumbline_formats::protocol::{PlanDone, StateUploadAnswer, StateUploadBegin};
 use plumbline_state_proxy::{StateProxy, digests, transfers};
 use reqwest::Method;
-use serde::Deserialize;
-use serde::de::IgnoredAny;
 
 use super::backend;
+use super::contents::Contents;
+use crate::apply_log::ApplyLog;
 use crate::child::Output;
 use crate::error::StepError;
 use crate::logs::Log;
+use crate::plan::PLAN_NAME;
 use crate::redacted_outputs::OutputReporter;
 use crate::redaction_set;
 use crate::session::Session;
@@ -28,23 +30,6 @@ const UPLOAD_TRIES: usize = 3;
 
 /// Lineage and serial of the state that [`inspect`] found.
 static INSPECTED: OnceLock<Option<(String, i64)>> = OnceLock::new();
-
-/// A backend without a state yields this document with an empty lineage, or nothing.
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Facts {
-    lineage: String,
-    serial: i64,
-    terraform_version: Option<String>,
-    resources: Vec<IgnoredAny>,
-    outputs: std::collections::BTreeMap<String, IgnoredAny>,
-}
-
-impl Facts {
-    fn version(&self) -> Option<(String, i64)> {
-        (!self.lineage.is_empty()).then(|| (self.lineage.clone(), self.serial))
-    }
-}
 
 /// Where the latest pull is stored, if it found a state. The child cannot read it.
 pub(crate) fn pulled_state(session: &Session) -> PathBuf {
@@ -61,7 +46,7 @@ pub(crate) async fn inspect(
     if session.extras.external.is_none() {
         return Ok(());
     }
-    let report = pull(session, terraform, proxy, log).await?;
+    let report = pull(session, terraform, proxy, None, log).await?;
     if report.tfstate.is_some() {
         let state = redaction_set::add_own(session, Some(&pulled_state(session)))?;
         Box::pin(redaction_set::add_shared(session, terraform, state)).await?;
@@ -98,13 +83,14 @@ pub(crate) async fn copy_applied(
     terraform: &Terraform<'_>,
     proxy: &StateProxy,
     outputs: &OutputReporter,
+    apply: &ApplyLog,
     log: &Log,
 ) -> bool {
     if session.stop.is_fenced() {
         return false;
     }
     let copied = async {
-        let report = pull(session, terraform, proxy, log).await?;
+        let report = pull(session, terraform, proxy, Some(apply), log).await?;
         if let Some(tfstate) = &report.tfstate {
             outputs.clone().report_file(pulled_state(session), tfstate.sha256).await;
         }
@@ -125,6 +111,7 @@ async fn pull(
     session: &Session,
     terraform: &Terraform<'_>,
     proxy: &StateProxy,
+    apply: Option<&ApplyLog>,
     log: &Log,
 ) -> Result<ExternalReport, StepError> {
     let location = backend::location(session, terraform)?;
@@ -137,10 +124,16 @@ async fn pull(
     // The cause could quote the state.
     let unreadable = || StepError::Permanent("terraform state pull did not print a state".into());
     let (facts, document) = parse(&printed).ok_or_else(unreadable)?;
-    let is_empty = facts.resources.is_empty() && facts.outputs.is_empty();
+    let is_empty = facts.is_empty();
+    let content =
+        session.extras.external.as_ref().filter(|external| external.compares_content).map(|_| StateContent {
+            sha256: facts.digest_without(&BTreeSet::new()),
+            is_overtaken: apply
+                .is_some_and(|apply| is_overtaken(&facts, apply, &session.layout.given.join(PLAN_NAME))),
+        });
     let Some((lineage, serial)) = facts.version() else {
         log.line(&format!("No state in {location}"));
-        return Ok(ExternalReport { location, tfstate: None, is_empty });
+        return Ok(ExternalReport { location, tfstate: None, is_empty, content });
     };
     log.line(&format!("State in {location}: serial {serial} of lineage {lineage}"));
     let found = std::fs::write(&path, document).and_then(|()| digests(&path)).map_err(failed())?;
@@ -153,19 +146,27 @@ async fn pull(
         sha256: found.sha256,
         terraform_version: facts.terraform_version,
     };
-    Ok(ExternalReport { location, tfstate: Some(tfstate), is_empty })
+    Ok(ExternalReport { location, tfstate: Some(tfstate), is_empty, content })
+}
+
+/// Whether the state has changes that the apply did not make. Others can write it before Terraform locks it, and after it unlocks.
+fn is_overtaken(pulled: &Contents, apply: &ApplyLog, plan: &Path) -> bool {
+    let differs = |named| {
+        planned_facts(plan).is_some_and(|prior| prior.digest_without(named) != pulled.digest_without(named))
+    };
+    INSPECTED.get() != Some(&pulled.version()) && apply.named_instances().is_none_or(differs)
 }
 
 /// Skips the warnings that a tool may print before and after the document.
-fn parse(printed: &[u8]) -> Option<(Facts, &[u8])> {
+fn parse(printed: &[u8]) -> Option<(Contents, &[u8])> {
     let before = printed.split_inclusive(|byte| *byte == b'\n').take_while(|line| !line.starts_with(b"{"));
     let rest = &printed[before.map(<[u8]>::len).sum::<usize>()..];
-    let mut documents = serde_json::Deserializer::from_slice(rest).into_iter::<Facts>();
+    let mut documents = serde_json::Deserializer::from_slice(rest).into_iter::<Contents>();
     let facts = documents.next().transpose().ok()?.unwrap_or_default();
     Some((facts, &rest[..documents.byte_offset()]))
 }
 
-fn planned_facts(plan: &Path) -> Option<Facts> {
+fn planned_facts(plan: &Path) -> Option<Contents> {
     let mut archive = zip::ZipArchive::new(File::open(plan).ok()?).ok()?;
     let entry = archive.by_name("tfstate").ok()?;
     serde_json::from_reader(BufReader::new(entry)).ok()

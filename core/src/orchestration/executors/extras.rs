@@ -53,7 +53,9 @@ pub(super) async fn load(tx: &Tx<'_>, deps: &Deps, bundle: &Bundle) -> Result<Ru
             }),
             None => None,
         },
-        external: backend.is_external().then_some(ExternalState { backend_config: backend.backend_config }),
+        external: backend
+            .is_external()
+            .then_some(ExternalState { backend_config: backend.backend_config, compares_content: true }),
     })
 }
 

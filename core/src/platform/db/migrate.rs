@@ -162,6 +162,7 @@ migrations! {
     1188 "approval_terms";
     1189 "setup_objects";
     1190 "setup_readers";
+    1191 "applied_states";
 }
 
 const CREATE_TABLE: &str = "

@@ -5,6 +5,7 @@
 use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
 
+use crate::formats::protocol::external::StateContent;
 use crate::formats::states::locations::BackendLocation;
 
 /// The external state that a workspace's runs must find.
@@ -25,6 +26,7 @@ pub(crate) struct Found {
     /// Lineage and serial. `None` if the backend has no state.
     pub(crate) version: Option<(String, i64)>,
     pub(crate) is_empty: bool,
+    pub(crate) content: Option<StateContent>,
 }
 
 impl Found {
@@ -38,7 +40,9 @@ impl Found {
     }
 
     pub(crate) fn is_same(&self, other: &Self) -> bool {
-        self.location.is_same(&other.location) && self.version == other.version
+        self.location.is_same(&other.location)
+            && self.version == other.version
+            && self.content.zip(other.content).is_none_or(|(one, other)| one.sha256 == other.sha256)
     }
 }
 
@@ -107,7 +111,12 @@ mod tests {
             (&pinned, "a", Some("created by init"), true, Some("has disappeared")),
             (&pinned, "a", Some("two"), false, Some("was replaced")),
         ] {
-            let found = Found { location: s3(key), version: lineage.map(|name| (name.into(), 1)), is_empty };
+            let found = Found {
+                location: s3(key),
+                version: lineage.map(|name| (name.into(), 1)),
+                is_empty,
+                content: None,
+            };
             match (mismatch(pin.as_ref(), &found), expected) {
                 (None, None) => {}
                 (Some(why), Some(words)) => assert!(why.contains(words), "{why}"),

@@ -161,3 +161,38 @@ async fn twenty_pushes_are_applied_automatically_and_a_laptops_apply_holds_the_n
     push(22, "applied").await;
     estate.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_write_under_the_same_serial_or_just_after_an_apply_is_a_change_made_elsewhere() {
+    let Some(bucket) = Bucket::start().await else { return };
+    let service = |size: u32| {
+        format!("{OTHER}resource \"terraform_data\" \"service\" {{\ncount = 1\ninput = {size}\n}}\n")
+    };
+    let (main, backend) = (service(0), bucket.backend("app"));
+    let laptop = laptop(&[("main.tf", &main), ("backend.tf", &backend)]);
+    bucket.locally(laptop.path(), "terraform init && terraform apply -auto-approve").await;
+    let unit = "terraform_binary = \"terraform\"\n";
+    let estate = bucket
+        .estate(&[("app/main.tf", &main), ("app/backend.tf", &backend), ("app/terragrunt.hcl", unit)])
+        .await;
+    estate.create("app", &format!("--keep-backend --terragrunt {ACCOUNT}")).await;
+    let finds_change = async |size| {
+        estate.commit(&[("app/main.tf", &service(size))]);
+        estate.plumb("run apply app", 3).await;
+        let shown = estate.expect("run show RUN", 0, &[]).await;
+        estate.plumb("approve RUN --yes", 0).await;
+        shown.contains("made elsewhere")
+    };
+    assert_eq!([finds_change(1).await, finds_change(2).await], [true, false]);
+
+    let mut edited = bucket.find("app").await.unwrap();
+    edited["resources"][0]["instances"][0]["attributes"]["id"] = "edited".into();
+    bucket.put("app", &edited).await;
+    // The hook writes between Terraform's exit and Plumbline's read.
+    let hook = "terraform {\nafter_hook \"laptop\" {\ncommands = [\"apply\"]\n\
+                execute = [\"terraform\", \"taint\", \"terraform_data.other\"]\n}\n}\n";
+    estate.commit(&[("app/terragrunt.hcl", &format!("{unit}{hook}"))]);
+    assert!(finds_change(3).await, "the edit");
+    assert!(finds_change(4).await, "the taint");
+    estate.stop().await;
+}

@@ -4,6 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{StateUploadAnswer, StateUploadBegin};
+use crate::digest::Sha256Digest;
 use crate::notices::Notice;
 use crate::states::locations::BackendLocation;
 
@@ -13,6 +14,8 @@ use crate::states::locations::BackendLocation;
 pub struct ExternalState {
     /// The values of `-backend-config`, in order.
     pub backend_config: Vec<String>,
+    /// Whether the server accepts [`ExternalReport::content`].
+    pub compares_content: bool,
 }
 
 /// What `init` and `state pull` found.
@@ -25,6 +28,18 @@ pub struct ExternalReport {
     pub tfstate: Option<StateUploadBegin>,
     /// Whether there are neither resources nor outputs. Some backends create such a state during `init`.
     pub is_empty: bool,
+    /// `None` from older executors.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub content: Option<StateContent>,
+}
+
+/// What lineage and serial do not show of a state that others can write.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct StateContent {
+    /// Of the managed resources.
+    pub sha256: Sha256Digest,
+    /// After an apply: the state has changes that the apply did not make.
+    pub is_overtaken: bool,
 }
 
 /// The response to an [`ExternalReport`].

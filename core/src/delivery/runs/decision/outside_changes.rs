@@ -5,18 +5,21 @@ use std::fmt;
 use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
 
+use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{RunId, UserId};
 
 /// A state or a Helm release at one moment.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub(crate) enum Snapshot {
-    /// No executor has reported it.
+    /// No executor has reported it, or another write replaced it first.
     Unknown,
     Absent,
     State {
         lineage: String,
         serial: i64,
+        /// For a kept state, which can be edited without a new serial.
+        content: Option<Sha256Digest>,
     },
     /// A reinstalled release counts from 1 again, so the time is part of its identity. Older applies did not store it.
     Release {
@@ -85,6 +88,12 @@ impl Snapshot {
             (Self::Release { revision, .. }, Self::Release { revision: ours, updated: None }) => {
                 revision == ours
             }
+            (
+                Self::State { lineage, serial, content },
+                Self::State { lineage: ours, serial: last, content: kept },
+            ) => {
+                (lineage, serial) == (ours, last) && content.zip(*kept).is_none_or(|(now, kept)| now == kept)
+            }
             _ => self == left,
         }
     }
@@ -93,7 +102,7 @@ impl Snapshot {
 impl fmt::Display for Snapshot {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Unknown => f.write_str("a revision that its executor did not report"),
+            Self::Unknown => f.write_str("a version that its executor could not confirm"),
             Self::Absent => f.write_str("nothing deployed"),
             Self::State { serial, .. } => write!(f, "state serial {serial}"),
             Self::Release { revision, updated: None } => write!(f, "Helm revision {revision}"),
@@ -107,6 +116,9 @@ impl fmt::Display for Snapshot {
 impl fmt::Display for OutsideChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.after {
+            Some((run, left @ Snapshot::State { .. })) if left.to_string() == self.found.to_string() => {
+                write!(f, "run {run} left {left}, but a later plan found other contents under that serial")
+            }
             Some((run, left)) => write!(f, "run {run} left {left}, but a later plan found {}", self.found),
             None => write!(f, "before the workspace's first apply, a plan found {}", self.found),
         }?;
@@ -119,7 +131,7 @@ mod tests {
     use super::*;
 
     fn state(lineage: &str, serial: i64) -> Snapshot {
-        Snapshot::State { lineage: lineage.into(), serial }
+        Snapshot::State { lineage: lineage.into(), serial, content: None }
     }
 
     fn release(revision: u32, seconds: Option<i64>) -> Snapshot {

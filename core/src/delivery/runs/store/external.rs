@@ -25,6 +25,16 @@ pub(in crate::delivery::runs) async fn set_found(
     query.execute(statement, &[&id, &json!(found)]).await.map(drop)
 }
 
+const SET_APPLIED: &str = "UPDATE runs SET applied_tfstate = $2 WHERE id = $1";
+
+pub(in crate::delivery::runs) async fn set_applied(
+    query: &impl Query,
+    id: RunId,
+    found: &Found,
+) -> Result<(), DbError> {
+    query.execute(SET_APPLIED, &[&id, &json!(found)]).await.map(drop)
+}
+
 const FOUND: &str = "SELECT planned_tfstate, prepared_tfstate FROM runs WHERE id = $1";
 
 /// What the plan read, or what the apply found before it began.

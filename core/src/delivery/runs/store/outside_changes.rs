@@ -4,8 +4,10 @@ use serde_json::Value;
 
 use crate::delivery::runs::decision::outside_changes::{Base, LastApply, Snapshot};
 use crate::delivery::runs::pipeline::names;
-use crate::formats::ids::{RunId, UserId};
+use crate::formats::ids::RunId;
+use crate::formats::protocol::external::StateContent;
 use crate::platform::db::{DbError, Query, Row};
+use crate::state_backend::tfstates::external::read;
 
 /// Also returns the codes of the notices that the executor reported, which saves each plan a statement.
 pub(crate) async fn load(
@@ -20,14 +22,14 @@ pub(crate) async fn load(
         snapshot: if is_helm {
             release(row, "base_release")
         } else {
-            state(row, "base_lineage", "base_serial")
+            state(row, ["base_lineage", "base_serial", "base_content"])?
         },
         is_empty: row.get("is_empty"),
         written: Option::zip(row.get("created_by"), row.get("created_at")),
     };
     let Some(run) = row.get("run_id") else { return Ok((base, None, codes)) };
     let left = match is_helm {
-        false => state(row, "left_lineage", "left_serial"),
+        false => state(row, ["left_lineage", "left_serial", "left_content"])?,
         true if row.get("is_skipped") => release(row, "planned_release"),
         true if row.get("has_destroyed") => Snapshot::Absent,
         true => release(row, "installed_release"),
@@ -44,15 +46,14 @@ pub(crate) async fn load(
     Ok((base, Some(last), codes))
 }
 
-const AUTHOR_NAME: &str = "SELECT coalesce(nullif(display_name, ''), email) FROM users WHERE id = $1";
-
-pub(crate) async fn find_author_name(query: &impl Query, id: UserId) -> Result<Option<String>, DbError> {
-    Ok(query.query_opt(AUTHOR_NAME, &[&id]).await?.map(|row| row.get(0)))
-}
-
-fn state(row: &Row, lineage: &str, serial: &str) -> Snapshot {
-    let version = Option::zip(row.get(lineage), row.get(serial));
-    version.map_or(Snapshot::Absent, |(lineage, serial)| Snapshot::State { lineage, serial })
+fn state(row: &Row, [lineage, serial, content]: [&str; 3]) -> Result<Snapshot, DbError> {
+    Ok(match (Option::zip(row.get(lineage), row.get(serial)), read::<StateContent>(row, content)?) {
+        (_, Some(StateContent { is_overtaken: true, .. })) => Snapshot::Unknown,
+        (Some((lineage, serial)), content) => {
+            Snapshot::State { lineage, serial, content: content.map(|one| one.sha256) }
+        }
+        (None, _) => Snapshot::Absent,
+    })
 }
 
 /// An executor reports null if the release is not installed.

@@ -134,7 +134,7 @@ async fn of(query: &impl Query, deps: &Deps, stored: &StoredRun) -> Result<RunRe
     let facts = facts::load(query, deps, stored, &workspace, moment).await?;
     let found = findings(&facts);
     let author = match facts.history.outside_change.as_ref().and_then(|change| change.written) {
-        Some((user, _)) => store::outside_changes::find_author_name(query, user).await?,
+        Some((user, _)) => store::views::user_names(query, vec![user]).await?.remove(&user),
         None => None,
     };
     let undoes = found.iter().filter_map(|objection| match objection {

@@ -34,7 +34,9 @@ pub async fn report(
     let tx = conn.begin().await?;
     let (run, workspace) = lock(&tx, caller).await?;
     let (id, has_applied) = (run.run.id, run.apply_begun_at.is_some());
-    if !has_applied {
+    if has_applied {
+        store::external::set_applied(&tx, id, &found).await?;
+    } else {
         store::external::set_found(&tx, id, caller.phase, &found).await?;
     }
     if caller.phase == RunPhase::Apply && !has_applied {
@@ -123,6 +125,7 @@ fn found_in(report: &ExternalReport) -> Result<Found, RunError> {
         location: BackendLocation::new(kind, settings, workspace.as_deref()),
         version: report.tfstate.as_ref().map(|tfstate| (tfstate.lineage.clone(), tfstate.serial)),
         is_empty: report.is_empty || report.tfstate.is_none(),
+        content: report.content,
     })
 }
 
