@@ -63,7 +63,7 @@ RUN file="terraform_${TERRAFORM_VERSION}_linux_$(dpkg --print-architecture).zip"
     && /fetch/fetch.sh "$TERRAFORM_MIRROR/$TERRAFORM_VERSION/$file" "$file" \
     && unzip -q "$file" terraform \
     && rm "$file"
-ARG TERRAGRUNT_VERSION=1.1.6
+ARG TERRAGRUNT_VERSION=1.0.6
 ARG TERRAGRUNT_MIRROR=https://github.com/gruntwork-io/terragrunt/releases/download
 RUN architecture=$(dpkg --print-architecture) \
     && file="terragrunt_${TERRAGRUNT_VERSION}_linux_$architecture" \

@@ -25,11 +25,11 @@ terragrunt:
   accept: "*"
   sources:
     - from: download
-      version: 1.1.6
+      version: 1.0.6
       package: https://github.com/gruntwork-io/terragrunt/releases/download/v{version}/terragrunt_linux_{arch}
       sha256:
-        amd64: d75a80bb264758ba00dabcb17f4b507fcdab4ca90d9e41f96750df036bf69b04
-        arm64: 44b43df99bae7a309fdb831180bd9efb84fb145cf38a80c139e490395581649d
+        amd64: 896dfcd22a1110ea7ccb4b767b01dc9452853d1c246d4c8ec4395da2febb2ba1
+        arm64: e4445f7ed916698d286025d786937ab469fb2e07fa5589cb9a9052efcebb0f11
     - from: conda
       package: terragrunt=1.0.6=ha8f183a_0
       sha256: { amd64: bed28a0fdffa2fe633ca62e6219b281c96d24d0df6c4187a02bb34e8ed5318e3 }

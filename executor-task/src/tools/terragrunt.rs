@@ -1,4 +1,4 @@
-//! Chooses Terragrunt: the workspace's version, that in `.terragrunt-version`, or else the first that is installed.
+//! Chooses Terragrunt: the workspace's version, that in a version file, or else the first that is installed.
 //!
 //! Some distributions build it without a version. Such a build is used only if the repository names no version.
 
@@ -15,7 +15,7 @@ use crate::session::Session;
 
 pub(super) const NAME: &str = "terragrunt";
 /// Downloaded if none is installed: the vendor has no version index.
-const DEFAULT: Version = Version::new(1, 1, 6);
+const DEFAULT: Version = Version::new(1, 0, 6);
 /// What a build without a version takes itself for.
 const UNKNOWN: Version = Version::new(0, 0, 0);
 
@@ -27,7 +27,7 @@ pub(crate) async fn provide_terragrunt(
 ) -> Result<PathBuf, StepError> {
     let specified = match session.extras.terragrunt.as_ref().and_then(|settings| settings.version.clone()) {
         Some(version) => Some(("The workspace".to_owned(), version)),
-        None => find_version_file(".terragrunt-version", directory, &session.layout.repo)?,
+        None => find_version_file(NAME, directory, &session.layout.repo)?,
     };
     let wanted = match specified {
         Some((file, text)) => {
@@ -64,6 +64,7 @@ fn parse_wanted(text: &str) -> Result<Option<Version>, String> {
         Ok(version) if version >= OLDEST => Ok(Some(version)),
         Ok(version) => Err(format!("specifies {version}, but runs need Terragrunt {OLDEST} or newer")),
         Err(_) if text == "latest" => Ok(None),
+        Err(_) if DEFAULT.to_string().starts_with(&format!("{text}.")) => Ok(Some(DEFAULT)),
         Err(_) => Err(format!("must contain an exact version, such as {DEFAULT}")),
     }
 }

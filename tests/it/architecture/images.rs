@@ -25,12 +25,13 @@ fn images_have_the_versions_that_the_rest_of_the_tree_names() {
     let (dockerfile, manifest) = (read("infra/images/Dockerfile"), read("Cargo.toml"));
     let tables = read("core/crates/tools/tools.yaml") + &read("infra/tools.yaml");
     let image = |name: &str| value(&dockerfile, &format!("ARG {name}"));
+    // Runs depend on the details of how Terragrunt calls Terraform.
+    for tested in tables.split(" terragrunt=").skip(1) {
+        assert_eq!(version_numbers(image("TERRAGRUNT_VERSION")), version_numbers(tested));
+    }
     // Security updates take the image's tools ahead of the tested ones.
-    for (package, name) in [
-        (" terraform=", "TERRAFORM_VERSION"),
-        (" terragrunt=", "TERRAGRUNT_VERSION"),
-        (" kubernetes-client=", "KUBECTL_VERSION"),
-    ] {
+    for (package, name) in [(" terraform=", "TERRAFORM_VERSION"), (" kubernetes-client=", "KUBECTL_VERSION")]
+    {
         let tested = tables.split(package).skip(1).map(version_numbers).max().expect("a tested version");
         assert!(version_numbers(image(name)) >= tested, "{name} is older than the tested {tested:?}");
     }
