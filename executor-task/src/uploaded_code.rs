@@ -44,7 +44,7 @@ pub(crate) async fn check_out(
         log.line(&format!("Ignoring {dropped} files of .git, .terraform, .terragrunt-cache or a state"));
     }
     let wanted = &session.bundle.source.working_dir;
-    let directory = git::working_dir(&session.layout.repo, wanted).map_err(|error| {
+    let directory = crate::terragrunt::working_dir(session).map_err(|error| {
         error.reworded(|cause| {
             format!("{}; upload the code from its root", cause.replace("the repository", "the upload"))
         })

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use plumbline_formats::notices::Notice;
 use plumbline_formats::protocol::RunCommand;
-use plumbline_formats::terragrunt::UNIT_FILE;
+use plumbline_formats::terragrunt::{Origin, UNIT_FILE};
 
 use super::history::in_scratch;
 use crate::error::StepError;
@@ -29,8 +29,12 @@ pub(super) async fn compare(session: &Session, log: &Log, commit: &str) -> Resul
     let summary = match Box::pin(changed).await? {
         None => format!("{branch} cannot be read, so it is not known whether it has added prevent_destroy"),
         Some(changed) => {
+            let mut own = vec![source.working_dir.clone()];
+            if let Origin::Generated { template, .. } = crate::terragrunt::origin(session) {
+                own.extend(template);
+            }
             let files = Vec::from_iter(
-                changed.split_terminator('\0').filter(|file| !is_other_unit(file, &source.working_dir)),
+                changed.split_terminator('\0').filter(|file| own.iter().any(|own| !is_other_unit(file, own))),
             );
             if files.is_empty() {
                 return Ok(());

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use plumbline_formats::variables::environment::{INPUT_PREFIX, check_name};
 
-/// Set by whatever starts a program.
-const INCIDENTAL: &[&str] = &["PWD", "OLDPWD", "SHLVL", "_", "TRACEPARENT"];
+/// Set by whatever starts a program, or without an effect on the result.
+const INCIDENTAL: &[&str] = &["PWD", "OLDPWD", "SHLVL", "_", "TRACEPARENT", "TF_PLUGIN_CACHE_DIR"];
 /// The session of `iam_role`, which belongs to the plan.
 const ROLE_KEYS: &[&str] =
     &["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_SECURITY_TOKEN"];
@@ -123,8 +123,13 @@ mod tests {
             pairs.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect()
         };
         let given = map(&[("HOME", "/h"), ("AWS_ACCESS_KEY_ID", "own")]);
-        let recorded =
-            map(&[("HOME", "/h"), ("PWD", "/p"), ("AWS_ACCESS_KEY_ID", "role"), ("TF_VAR_a", "1")]);
+        let recorded = map(&[
+            ("HOME", "/h"),
+            ("PWD", "/p"),
+            ("TF_PLUGIN_CACHE_DIR", "/c"),
+            ("AWS_ACCESS_KEY_ID", "role"),
+            ("TF_VAR_a", "1"),
+        ]);
         assert_eq!(added_variables(&given, recorded, true), Ok(map(&[("TF_VAR_a", "1")])));
         for reserved in ["HOME", "TF_CLI_ARGS_plan", "LD_PRELOAD", "TF_HTTP_ADDRESS"] {
             assert!(added_variables(&given, map(&[(reserved, "x")]), false).is_err(), "{reserved}");

@@ -17,6 +17,14 @@ use crate::terraform::Terraform;
 
 const CALL_BYTES_MAX: u64 = 64 << 20;
 
+/// What replies to the calls.
+pub(super) enum Responder<'a> {
+    /// The tool in the directory of the unit that is prepared, and that unit's upstreams.
+    Unit(&'a Terraform<'a>, &'a mut Upstreams),
+    /// For commands that read no state. They request Terraform's version without using it.
+    VersionOnly,
+}
+
 /// The calls of one run of Terragrunt.
 #[derive(Default)]
 pub(super) struct Calls {
@@ -37,17 +45,16 @@ pub(super) struct Planned {
 }
 
 impl Calls {
-    /// Replies until the future is dropped. The directory of `terraform` is the unit's.
+    /// Replies until the future is dropped.
     pub(super) async fn serve(
         &mut self,
         listener: UnixListener,
         session: &Session,
-        terraform: &Terraform<'_>,
-        upstreams: &mut Upstreams,
+        mut responder: Responder<'_>,
     ) -> Infallible {
         while let Ok((mut stream, _)) = listener.accept().await {
             let Some(call) = receive(&mut stream).await else { continue };
-            let reply = self.reply(call, session, terraform, upstreams).await.unwrap_or_else(|error| {
+            let reply = self.reply(call, session, &mut responder).await.unwrap_or_else(|error| {
                 self.refusal.get_or_insert(error);
                 Reply::Fail
             });
@@ -62,11 +69,22 @@ impl Calls {
         &mut self,
         call: Call,
         session: &Session,
-        terraform: &Terraform<'_>,
-        upstreams: &mut Upstreams,
+        responder: &mut Responder<'_>,
     ) -> Result<Reply, StepError> {
         let Some((command, args)) = call.args.split_first() else { return Ok(Reply::Fail) };
-        if matches!(command.as_str(), "-version" | "--version") {
+        let is_version = matches!(command.as_str(), "-version" | "--version");
+        let (terraform, upstreams) = match responder {
+            Responder::Unit(terraform, upstreams) => (terraform, upstreams),
+            Responder::VersionOnly if is_version => return Ok(Reply::Print("Terraform v1.0.0".into())),
+            Responder::VersionOnly => {
+                return Err(StepError::Permanent(format!(
+                    "the outputs of {} are not available while Terragrunt generates a stack or evaluates a backend; read \
+                     them with a dependency block in the unit",
+                    links::shown(unit_of(&call.directory), &session.layout.repo)
+                )));
+            }
+        };
+        if is_version {
             let product = if terraform.tool_name() == "tofu" { "OpenTofu" } else { "Terraform" };
             return Ok(Reply::Print(format!("{product} v{}", terraform.version())));
         }

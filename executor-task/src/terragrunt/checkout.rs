@@ -57,16 +57,23 @@ pub(super) fn adapt(root: &Path, allows_mocks: bool, log: &Log) -> Result<Origin
                 UNREADABLE.to_owned()
             }
         };
-        overwrite(&path, text.as_bytes()).map_err(failed())?;
-        originals.contents.push((path, bytes));
+        originals.replace(path, &text).map_err(failed())?;
     }
     Ok(originals)
 }
 
 impl Originals {
+    /// Replaces the text of a file until [`Self::restore`]. `path` has no symlink in it.
+    pub(super) fn replace(&mut self, path: PathBuf, text: &str) -> io::Result<()> {
+        let original = read_left_by_child(&path, FILE_BYTES_MAX)?.ok_or(io::ErrorKind::NotFound)?;
+        overwrite(&path, text.as_bytes())?;
+        self.contents.push((path, original));
+        Ok(())
+    }
+
     /// Writes the files back. No process of the child may be running.
     pub(super) fn restore(self) -> Result<(), StepError> {
-        self.contents.iter().try_for_each(|(path, bytes)| match overwrite(path, bytes) {
+        self.contents.iter().rev().try_for_each(|(path, bytes)| match overwrite(path, bytes) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => {
                 Err(StepError::Permanent(format!("{} cannot be restored: {error}", path.display())))
             }

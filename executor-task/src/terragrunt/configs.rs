@@ -24,30 +24,50 @@ impl Configs {
             text.contains("mock_outputs")
                 && (has_empty_upstream || text.contains("skip_outputs") || text.contains("_with_state"))
         };
-        let directory = links::shown(unit, root);
-        let (mut parsed, mut with_mocks) = (BTreeMap::new(), BTreeSet::new());
-        // Every pass loads at least one more file.
-        let evaluated = loop {
-            let mut files = Checkout { root, parsed: &parsed, missing: BTreeSet::new() };
-            let evaluated = Unit::evaluate(&mut files, &directory);
-            let missing = files.missing;
-            if missing.is_empty() {
-                break evaluated;
-            }
-            for path in missing {
-                let bytes = read(root, &path);
-                if bytes.as_ref().is_some_and(|bytes| uses_mocks(&String::from_utf8_lossy(bytes))) {
-                    with_mocks.insert(path.clone());
-                }
-                parsed.insert(path, bytes.and_then(|bytes| File::parse(&bytes).ok()));
-            }
-        };
+        let (directory, mut repository) = (links::shown(unit, root), Repository::new(root));
+        let evaluated = repository.evaluate(|files| Unit::evaluate_in_place(files, &directory));
         let mut references =
             if evaluated.problems.is_empty() { References::default() } else { References::everything() };
-        parsed.values().flatten().for_each(|file| references.add(file));
-        let read = evaluated.reads.iter().filter_map(|path| path.known());
-        let read_with_mocks = read.filter(|path| with_mocks.contains(*path)).map(|path| root.join(path));
+        repository.files().for_each(|(_, file)| references.add(file));
+        let has_mocks = |path: &&str| {
+            repository.parsed.contains_key(*path)
+                && read(root, path).is_some_and(|bytes| uses_mocks(&String::from_utf8_lossy(&bytes)))
+        };
+        let paths = evaluated.reads.iter().filter_map(|path| path.known());
+        let read_with_mocks = paths.filter(has_mocks).map(|path| root.join(path));
         Self { references, read_with_mocks: read_with_mocks.collect() }
+    }
+}
+
+/// The checkout's configuration files, each parsed when it is first needed.
+pub(super) struct Repository<'r> {
+    root: &'r Path,
+    parsed: BTreeMap<String, Option<File>>,
+}
+
+impl<'r> Repository<'r> {
+    pub(super) fn new(root: &'r Path) -> Self {
+        Self { root, parsed: BTreeMap::new() }
+    }
+
+    /// Repeats `evaluate` until it has every file that it reads. Each pass loads at least one more.
+    pub(super) fn evaluate<T>(&mut self, evaluate: impl Fn(&mut dyn Files<'_>) -> T) -> T {
+        loop {
+            let mut files = Checkout { root: self.root, parsed: &self.parsed, missing: BTreeSet::new() };
+            let (result, missing) = (evaluate(&mut files), files.missing);
+            if missing.is_empty() {
+                return result;
+            }
+            for path in missing {
+                let file = read(self.root, &path).and_then(|bytes| File::parse(&bytes).ok());
+                self.parsed.insert(path, file);
+            }
+        }
+    }
+
+    /// The files that have been read, by their paths from the root.
+    pub(super) fn files(&self) -> impl Iterator<Item = (&String, &File)> {
+        self.parsed.iter().filter_map(|(path, file)| Some((path, file.as_ref()?)))
     }
 }
 

@@ -4,13 +4,16 @@
 pub(super) fn find(output: &str) -> Option<&str> {
     let logged = || output.lines().filter_map(|line| Some(line.split_once(" ERROR ")?.1.trim()));
     let listed = output.lines().filter_map(|line| line.strip_prefix("* "));
+    let is_missing_output = |error: &&str| {
+        error.contains("no variable named \"dependency\"") || error.ends_with("Unknown variable")
+    };
     // Diagnostics quote the file, and are followed by `FILE:POSITION: SUMMARY; DETAIL` of the first.
     let located =
-        logged().chain(listed.clone()).find(|error| error.contains(".hcl:") && error.contains("; "));
-    let error = located.or_else(|| logged().chain(listed).find(|error| !error.ends_with(" occurred:")))?;
-    // Terragrunt reports missing outputs in this way.
-    (!error.contains("no variable named \"dependency\"") && !error.ends_with("Unknown variable"))
-        .then(|| error.trim_end_matches(['.', ':']))
+        logged().chain(listed.clone()).filter(|error| error.contains(".hcl:") && error.contains("; "));
+    let error = located
+        .min_by_key(is_missing_output)
+        .or_else(|| logged().chain(listed).find(|error| !error.ends_with(" occurred:")))?;
+    (!is_missing_output(&error)).then(|| error.trim_end_matches(['.', ':']))
 }
 
 #[cfg(test)]
@@ -25,6 +28,9 @@ mod tests {
             find(diagnostic),
             Some("/r/terragrunt.hcl:1,16-21: Unsupported attribute; It has no \"nope\"")
         );
+        let missing = "* /r/a.hcl:2,1-9: Unknown variable; There is no variable named \"dependency\".\n";
+        assert_eq!(find(missing), None);
+        assert_eq!(find(&[missing, diagnostic].concat()), find(diagnostic));
         assert_eq!(find("10:00 ERROR  Hook \"a\" exited with 1:\nno\n"), Some("Hook \"a\" exited with 1"));
         assert_eq!(find("10:00 ERROR  2 errors occurred:\n"), None);
     }

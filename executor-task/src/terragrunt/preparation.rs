@@ -1,9 +1,7 @@
 //! Runs Terragrunt until it asks for the plan: with mocks off, and then with mocks if only they are missing in a plan-only
 //! run.
 
-mod process;
-
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use nix::sys::signal::Signal;
@@ -12,21 +10,22 @@ use plumbline_formats::protocol::RunCommand;
 use plumbline_formats::terragrunt::References;
 use plumbline_formats::variables::environment::INPUT_PREFIX;
 
-use self::process::Ran;
+use super::calls::Responder;
 use super::commands::{self, OneSided};
 use super::configs::Configs;
+use super::process::{Ran, Terragrunt};
 use super::record::Record;
 use super::rendered::{Dependency, Rendered};
 use super::sources::Source;
 use super::upstreams::Upstreams;
-use super::{CACHE, UNIT_FILE, arguments, checkout, edges, errors, hooks, settings};
+use super::{CACHE, UNIT_FILE, arguments, checkout, edges, hooks, settings};
 use crate::child::{Ended, Output};
 use crate::error::StepError;
 use crate::links;
 use crate::logs::Log;
 use crate::session::{SECRET_WORDS, Session};
 use crate::terraform::Terraform;
-use crate::tools::{self, Wish};
+use crate::tools::Wish;
 
 /// A record, the notices for its approvers, and the configuration as it is rendered for the plan.
 type Prepared = (Record, Vec<Notice>, Rendered);
@@ -38,13 +37,13 @@ pub(super) struct Preparation<'a, 'b> {
     /// In the unit's directory.
     terraform: Terraform<'a>,
     wish: &'b mut Wish,
-    program: PathBuf,
+    terragrunt: Terragrunt<'b>,
     upstreams: Upstreams,
     /// The upstream units whose outputs were incomplete when Terragrunt last failed.
     lacking: BTreeSet<PathBuf>,
 }
 
-impl<'a, 'b> Preparation<'a, 'b> {
+impl<'a: 'b, 'b> Preparation<'a, 'b> {
     pub(super) async fn new(
         session: &'a Session,
         log: &'b Log,
@@ -56,13 +55,13 @@ impl<'a, 'b> Preparation<'a, 'b> {
                 "this is a Terragrunt workspace, but its directory has no {UNIT_FILE}"
             )));
         }
-        let program = Box::pin(tools::provide_terragrunt(session, log, terraform.directory())).await?;
+        let terragrunt = Terragrunt::new(session, log, terraform.directory(), BTreeMap::new()).await?;
         Ok(Self {
             session,
             log,
             terraform,
             wish,
-            program,
+            terragrunt,
             upstreams: Upstreams::default(),
             lacking: BTreeSet::new(),
         })
@@ -91,7 +90,6 @@ impl<'a, 'b> Preparation<'a, 'b> {
     pub(super) async fn record(&mut self) -> Result<Record, StepError> {
         let (session, log) = (self.session, self.log);
         let root = &session.layout.repo;
-        Box::pin(self.check_environment()).await?;
         let (mut prepared, has_mocks) = Box::pin(self.attempt_adapted()).await?;
         if has_mocks && let Ok((.., rendered)) = &prepared {
             self.lacking = Box::pin(self.find_mocked(rendered)).await?;
@@ -215,7 +213,8 @@ impl<'a, 'b> Preparation<'a, 'b> {
         }
         self.require_versions(vec![rendered.terraform_version_constraint.clone()]).await?;
         let args = Vec::from_iter(["run", "--"].into_iter().chain(plan.split(' ')));
-        let ran = Box::pin(self.run(plan, &args, Output::Log)).await?;
+        let responder = Responder::Unit(&self.terraform, &mut self.upstreams);
+        let ran = Box::pin(self.terragrunt.run(plan, &args, Output::Log, responder)).await?;
         if ran.calls.plan.is_none() || ran.ended.signal != Some(Signal::SIGKILL) {
             return Err(self.failure(&ran.ended, &rendered));
         }
@@ -301,14 +300,18 @@ impl<'a, 'b> Preparation<'a, 'b> {
                 self.lacking.insert(unit);
             }
         }
-        match errors::find(ended.last_lines()).filter(|_| ended.cause.is_none()) {
-            Some(error) => {
-                let error = self.session.secrets.redact_text(error).unwrap_or_else(|| error.to_owned());
-                let error = error.replace(&format!("{}/", self.session.layout.repo.display()), "");
-                StepError::Permanent(format!("terragrunt failed: {error}"))
-            }
-            None => StepError::Permanent(format!("terragrunt {}", ended.describe())),
-        }
+        self.terragrunt.failure(ended)
+    }
+
+    async fn render_json(&mut self, command: &str, options: &[&str]) -> Result<Rendered, StepError> {
+        Rendered::parse(&self.render(command, &[&["--json"], options].concat()).await?)
+            .map_err(StepError::Permanent)
+    }
+
+    async fn render(&mut self, command: &str, options: &[&str]) -> Result<String, StepError> {
+        let responder = Responder::Unit(&self.terraform, &mut self.upstreams);
+        let rendered = self.terragrunt.render(command, options, responder).await?;
+        rendered.map_err(|ended| self.failure(&ended, &Rendered::default()))
     }
 
     /// The record without its hooks. Everything in `ran.calls` was sent by the child.

@@ -24,8 +24,12 @@ use crate::{effect, links};
 const FILE_NAME: &str = ".plumbline-terragrunt.json";
 const FILE_BYTES_MAX: u64 = 256 << 20;
 /// Terragrunt's bookkeeping, which differs between runs.
-const VOLATILE: [&str; 3] =
-    [".terragrunt-source-version", ".terragrunt-source-manifest", ".terragrunt-module-manifest"];
+const VOLATILE: [&str; 4] = [
+    ".terragrunt-stack-manifest",
+    ".terragrunt-source-version",
+    ".terragrunt-source-manifest",
+    ".terragrunt-module-manifest",
+];
 
 /// How to run Terraform for a unit.
 #[derive(Serialize, Deserialize)]

@@ -5,7 +5,7 @@ use std::path::{Component, Path, PathBuf};
 
 use anyhow::{Context as _, bail, ensure};
 use plumbline_core::formats::configurations::{Module, is_configuration_file, is_workspace_file};
-use plumbline_core::formats::terragrunt::UNIT_FILE;
+use plumbline_core::formats::terragrunt::{STACK_FILE, UNIT_FILE};
 use serde::Deserialize;
 
 use super::files::{self, Files};
@@ -56,10 +56,20 @@ impl Target {
     /// Whether a file of this name shows that its directory is code of this kind of workspace.
     fn is_code(&self, name: &str) -> bool {
         match (self.kind.as_str(), &self.wrapper) {
-            ("helm", _) => is_workspace_file(name) && !is_configuration_file(name) && name != UNIT_FILE,
-            (_, Some(_)) => name == UNIT_FILE,
+            ("helm", _) => {
+                is_workspace_file(name)
+                    && !is_configuration_file(name)
+                    && ![UNIT_FILE, STACK_FILE].contains(&name)
+            }
+            (_, Some(_)) => [UNIT_FILE, STACK_FILE].contains(&name),
             (_, None) => is_configuration_file(name),
         }
+    }
+
+    /// The directory of the outermost stack file above a unit, from which the run may generate it.
+    fn find_stack<'w>(&self, root: &Path, working: &'w Path) -> Option<&'w Path> {
+        self.wrapper.as_ref()?;
+        working.ancestors().skip(1).filter(|above| root.join(above).join(STACK_FILE).is_file()).last()
     }
 
     fn expected(&self) -> &'static str {
@@ -83,7 +93,8 @@ pub(super) fn select(given: &Path, target: &Target) -> anyhow::Result<Selection>
         rules.read(&root, base)?;
     }
     let files = files::list(&root, &rules)?;
-    let real = root.join(&working).canonicalize()?;
+    let stack = target.find_stack(&root, &working).filter(|_| !files.contains_key(&working.join(UNIT_FILE)));
+    let real = root.join(stack.unwrap_or(&working)).canonicalize()?;
     let inside =
         real.strip_prefix(&root).context("the working directory links to a path outside the root")?;
     ensure!(
@@ -118,7 +129,10 @@ fn omitted(root: &Path, working: &Path, files: &Files) -> Vec<String> {
 }
 
 fn find_root(given: &Path, working: &Path, target: &Target) -> anyhow::Result<PathBuf> {
-    let has_code = |root: &&Path| names(&root.join(working)).iter().any(|name| target.is_code(name));
+    let has_code = |root: &&Path| {
+        names(&root.join(working)).iter().any(|name| target.is_code(name))
+            || target.find_stack(root, working).is_some()
+    };
     let above = given.ancestors().nth(working.components().count()).filter(|_| given.ends_with(working));
     let Some(root) = [Some(given), above].into_iter().flatten().find(has_code) else {
         bail!(

@@ -5,9 +5,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::UncoveredKind;
+use super::stacks::Stacks;
 use crate::formats::configurations::{Module, is_configuration_file};
 use crate::formats::inputs::{InputSpec, Reach, Tree};
-use crate::formats::terragrunt::UNIT_FILE;
+use crate::formats::terragrunt::{UNIT_FILE, is_in_stack_directory};
 use crate::formats::workspaces::WorkspaceKind;
 use crate::targets::discovery::{
     Found, MODULE_DIRECTORIES, SAMPLE_DIRECTORIES, SETTINGS_FILES, TOOL_DIRECTORIES, ancestors, discover,
@@ -19,6 +20,9 @@ use crate::targets::discovery::{
 pub(super) struct Directory {
     /// The number of files that a survey reads.
     pub files: usize,
+    /// The directory from which a stack generates it.
+    pub template: Option<String>,
+    is_template: bool,
     has_configuration: bool,
     has_chart: bool,
     has_terragrunt: bool,
@@ -34,8 +38,8 @@ pub(super) struct Usage<'r> {
     /// For each called module, whether a caller is not an example or test.
     modules: BTreeMap<&'r str, bool>,
     charts: BTreeSet<&'r str>,
-    /// Configuration files that are linked from another directory.
-    linked: BTreeSet<&'r str>,
+    /// Configuration files that are linked from another directory, and whether one such link is in a subdirectory.
+    linked: BTreeMap<&'r str, bool>,
     /// Directories whose `terragrunt.hcl` is included by a unit.
     included: BTreeSet<&'r str>,
     /// Modules that are the source of a unit, which has their state.
@@ -79,6 +83,19 @@ impl<'t> Directories<'t> {
         Self(all)
     }
 
+    /// Includes the units that stacks generate, in place of their committed copies.
+    pub(super) fn with_stacks(tree: &'t Tree, stacks: &'t Stacks) -> Self {
+        let Self(mut all) = Self::of(tree);
+        all.retain(|path, _| !is_in_stack_directory(path));
+        all.iter_mut().for_each(|(path, directory)| directory.is_template = stacks.templates.contains(*path));
+        for (path, template) in &stacks.units {
+            let directory = all.entry(path).or_default();
+            (directory.has_terragrunt, directory.template) = (true, template.clone());
+            directory.files += 1;
+        }
+        Self(all)
+    }
+
     /// The nearest directory with code that contains a file.
     pub(super) fn owner(&self, file: &str) -> Option<&'t str> {
         ancestors(split(file).0).find_map(|path| self.0.get_key_value(path)).map(|(path, _)| *path)
@@ -104,6 +121,7 @@ impl<'t> Directories<'t> {
     pub(super) fn is_root(&self, path: &str, reach: &Reach<'_>, module: &Module, usage: &Usage<'_>) -> bool {
         let directory = &self.0[path];
         match directory.kind() {
+            _ if directory.is_template => false,
             UncoveredKind::Helm if directory.has_chart => reach.has_release || !usage.charts.contains(path),
             UncoveredKind::Helm => reach.has_release || reach.is_opaque,
             UncoveredKind::Terragrunt => !usage.included.contains(path) && !reach.is_skipped,
@@ -114,13 +132,13 @@ impl<'t> Directories<'t> {
                 let is_called = usage.modules.get(path).is_some_and(|is_real| *is_real || !looks_like_root);
                 let is_module = (is_called && !has_state)
                     || (module.backend.is_none() && is_below(path, &MODULE_DIRECTORIES));
-                let is_linked = |file: &str| usage.linked.contains(file);
+                let is_linked = |file: &str| usage.linked.contains_key(file);
                 let is_shared = !reach.files.is_empty()
                     && reach
                         .files
                         .iter()
                         .all(|(_, file)| split(&file.path).0 == path && is_linked(&file.path))
-                    && !names_environment(path);
+                    && (usage.linked[reach.files[0].1.path.as_str()] || !names_environment(path));
                 !is_module && !is_shared && !self.holds_var_files(path, module)
             }
         }
@@ -153,7 +171,9 @@ impl<'r> Usage<'r> {
                 .included
                 .extend(includes.filter(|(_, name)| *name == UNIT_FILE).map(|(directory, _)| directory));
             let files = reach.files.iter().map(|(_, file)| file.path.as_str());
-            usage.linked.extend(files.filter(|file| split(file).0 != path));
+            for file in files.filter(|file| split(file).0 != path) {
+                *usage.linked.entry(file).or_default() |= ancestors(path).any(|above| above == split(file).0);
+            }
         }
         usage
     }

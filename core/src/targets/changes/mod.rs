@@ -4,6 +4,7 @@ mod directories;
 mod environments;
 mod merges;
 mod moves;
+mod stacks;
 mod uncovered;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -172,7 +173,7 @@ async fn resolve<'t>(
     })
 }
 
-/// `None` if it takes more than [`BATCHES_MAX`] batches.
+/// `None` if it takes more than [`BATCHES_MAX`] batches, or needs files that the clone lacks.
 pub(crate) async fn finish<'t>(
     clone: &BareClone<'_>,
     resolver: &mut Resolver<'t, '_>,
@@ -185,6 +186,9 @@ pub(crate) async fn finish<'t>(
         };
         let ids: Vec<&str> = requests.iter().map(|request| request.entry.id.as_str()).collect();
         let blobs = clone.read(&ids).await?;
+        if blobs.iter().all(|blob| matches!(blob, Blob::Omitted)) {
+            break;
+        }
         for (request, blob) in requests.iter().zip(blobs) {
             match blob {
                 Blob::Content(bytes) => contents.insert(request, Some(bytes.as_slice())),

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::directories::{Directories, Usage, is_sample};
 use super::finish;
 use super::moves::{self, Signature};
+use super::stacks::Stacks;
 use crate::formats::configurations::{Module, is_configuration_file};
 use crate::formats::inputs::{Contents, Entry, Resolver, Tree};
 use crate::platform::adapters::{BareClone, Blob, GitError};
@@ -67,7 +68,8 @@ impl<'a> Change<'a> {
         if changed.is_empty() {
             return Ok(Vec::new());
         }
-        let directories = Directories::of(self.merged);
+        let stacks = Stacks::read(self.clone, self.merged, contents).await?.unwrap_or_default();
+        let directories = Directories::with_stacks(self.merged, &stacks);
         let roots = self.changed_roots(&directories, &changed, contents).await?.unwrap_or_else(|| {
             // Too much to read: any changed directory may be a root module, or be called by one.
             let owners: BTreeSet<&str> = changed.iter().filter_map(|path| directories.owner(path)).collect();
@@ -76,7 +78,10 @@ impl<'a> Change<'a> {
         if roots.is_empty() {
             return Ok(Vec::new());
         }
-        self.describe(&directories, &roots).await
+        let before = Stacks::read(self.clone, self.base, contents).await?;
+        // Without the earlier stack files, a move cannot be ruled out, so no generated unit counts as new.
+        let before = Directories::with_stacks(self.base, before.as_ref().unwrap_or(&stacks));
+        self.describe(&before, &directories, &roots).await
     }
 
     fn is_reportable(&self, path: &str) -> bool {
@@ -86,12 +91,12 @@ impl<'a> Change<'a> {
     /// The reportable root modules with a changed input. `None` if that exceeds a limit.
     ///
     /// Every directory is examined, because any of them may read the files of a workspace.
-    async fn changed_roots(
+    async fn changed_roots<'d>(
         &self,
-        directories: &Directories<'a>,
+        directories: &Directories<'d>,
         changed: &[String],
         contents: &mut Contents,
-    ) -> Result<Option<Vec<&'a str>>, GitError> {
+    ) -> Result<Option<Vec<&'d str>>, GitError> {
         let paths: Vec<&str> = directories.0.keys().copied().collect();
         if !paths.iter().any(|path| self.is_reportable(path)) {
             return Ok(Some(Vec::new()));
@@ -132,17 +137,19 @@ impl<'a> Change<'a> {
 
     async fn describe(
         &self,
-        directories: &Directories<'a>,
-        roots: &[&'a str],
+        before: &Directories<'_>,
+        directories: &Directories<'_>,
+        roots: &[&str],
     ) -> Result<Vec<Uncovered>, GitError> {
-        let before = Directories::of(self.base);
         let added: Vec<&str> = roots.iter().copied().filter(|path| !before.0.contains_key(*path)).collect();
         let is_removed = |path: &&str| before.0.contains_key(*path) && !directories.0.contains_key(*path);
         let removed: Vec<&str> = self.tracked.iter().copied().filter(is_removed).collect();
         let mut origins = Vec::new();
         if [&added, &removed].iter().all(|paths| (1..=MOVES_MAX).contains(&paths.len())) {
-            let (new, old) =
-                (self.signatures(self.merged, &added).await?, self.signatures(self.base, &removed).await?);
+            let (new, old) = (
+                self.signatures(self.merged, directories, &added).await?,
+                self.signatures(self.base, before, &removed).await?,
+            );
             origins = moves::pair(&new, &old);
         }
         let describe = |path: &&str| {
@@ -158,7 +165,14 @@ impl<'a> Change<'a> {
         Ok(roots.iter().map(describe).collect())
     }
 
-    async fn signatures(&self, tree: &'a Tree, paths: &[&str]) -> Result<Vec<Signature<'a>>, GitError> {
+    async fn signatures(
+        &self,
+        tree: &'a Tree,
+        directories: &Directories<'_>,
+        paths: &[&str],
+    ) -> Result<Vec<Signature<'a>>, GitError> {
+        let paths =
+            Vec::from_iter(paths.iter().map(|path| directories.0[*path].template.as_deref().unwrap_or(path)));
         let configuration = |path: &&str| {
             let files = tree.entries_below(path).iter().filter_map(|entry| {
                 let (directory, name) = split(&entry.path);

@@ -7,9 +7,11 @@ use super::selectors::Selectors;
 use super::tree::{Tree, ancestors, shown, split};
 use super::units::{self, Units};
 use super::{environments, var_files};
-use crate::formats::configurations::{Module, Unreadable, is_configuration_file, parse_literals};
+use crate::formats::configurations::{
+    Module, Unreadable, is_configuration_file, parse_literals, tool_versions,
+};
 use crate::formats::releases::ChartSource;
-use crate::formats::terragrunt::UNIT_FILE;
+use crate::formats::terragrunt::{STACK_FILE, UNIT_FILE};
 use crate::targets::workspaces::{Tool, WorkspaceKind};
 
 /// Directories of other tools. Their files are not read.
@@ -18,9 +20,8 @@ pub(crate) const TOOL_DIRECTORIES: [&str; 7] =
 pub(crate) const MODULE_DIRECTORIES: [&str; 2] = ["modules", "_modules"];
 pub(crate) const SAMPLE_DIRECTORIES: [&str; 5] = ["examples", "example", "tests", "fixtures", "testdata"];
 /// File name endings of tools that wrap Terraform, and why their directories are skipped.
-const WRAPPERS: [(&str, &str); 5] = [
+const WRAPPERS: [(&str, &str); 4] = [
     ("terragrunt.hcl.json", "Terragrunt's JSON configuration is not supported; convert it to terragrunt.hcl"),
-    ("terragrunt.stack.hcl", "Terragrunt stack; run `terragrunt stack generate` and commit its units"),
     ("cdktf.json", "CDK for Terraform is not supported"),
     (".tfcomponent.hcl", "Terraform Stacks is not supported"),
     (".tfstack.hcl", "Terraform Stacks is not supported"),
@@ -47,8 +48,9 @@ pub(super) struct Directory<'t> {
     has_state_file: bool,
     /// Whether it only holds files that Terragrunt units copy.
     is_snippets: bool,
-    /// Whether it has a `terragrunt.hcl`.
+    /// Whether it has a `terragrunt.hcl`, or a stack generates one.
     pub is_unit: bool,
+    has_stack_file: bool,
     /// Why the tool that deploys it cannot be run.
     wrapper: Option<&'static str>,
     /// The directories whose modules it calls.
@@ -99,7 +101,7 @@ pub(super) struct Directories<'t> {
     pub units: Units<'t>,
     /// The directories that call each module.
     callers: BTreeMap<String, Vec<&'t str>>,
-    /// For each file that is linked from another directory, one such link.
+    /// For each file that is linked from another directory, one such link, preferably in a subdirectory.
     linked: BTreeMap<String, &'t str>,
     /// For each local chart, one directory whose `helm` block installs it.
     installers: BTreeMap<String, &'t str>,
@@ -117,6 +119,7 @@ pub(super) fn is_read(path: &str) -> bool {
     (is_configuration_file(name)
         || is_settings
         || is_template
+        || tool_versions::is_file(path)
         || crate::formats::configurations::is_backend_file(path)
         || var_files::stem(name).is_some())
         && below(directory, &TOOL_DIRECTORIES).is_none()
@@ -134,6 +137,8 @@ impl<'t> Directories<'t> {
                 all.entry(directory).or_default().files.push(path);
             } else if name == UNIT_FILE {
                 all.entry(directory).or_default().is_unit = true;
+            } else if name == STACK_FILE {
+                all.entry(directory).or_default().has_stack_file = true;
             } else if name == "Chart.yaml" {
                 all.entry(directory).or_default().has_chart = true;
             } else if SETTINGS_FILES.contains(&name) {
@@ -151,6 +156,7 @@ impl<'t> Directories<'t> {
             }
         }
         let units = Units::evaluate(tree, repository, given);
+        units.all.keys().for_each(|path| all.entry(path).or_default().is_unit = true);
         let reads = units.reads();
         let mut callers: BTreeMap<String, Vec<&str>> = BTreeMap::new();
         for (path, directory) in &mut all {
@@ -168,7 +174,9 @@ impl<'t> Directories<'t> {
             }
         }
         let targets = tree.links.keys().filter_map(|link| Some((tree.resolve(link)?, link.as_str())));
-        let linked = targets.filter(|(target, link)| split(target).0 != split(link).0).collect();
+        let mut links = Vec::from_iter(targets.filter(|(target, link)| split(target).0 != split(link).0));
+        links.sort_by_key(|(target, link)| ancestors(link).any(|above| above == split(target).0));
+        let linked = links.into_iter().collect();
         let mut installers = BTreeMap::new();
         // An example that installs a chart does not hide it.
         for (path, directory) in all.iter().filter(|(path, _)| below(path, &SAMPLE_DIRECTORIES).is_none()) {
@@ -194,12 +202,9 @@ impl<'t> Directories<'t> {
             return Some(format!("example or test code (inside {part})"));
         }
         if directory.is_unit {
-            return self
-                .units
-                .all
-                .get(path)?
-                .is_skipped_by_atlantis
-                .then(|| "the unit sets `atlantis_skip`".to_owned());
+            let unit = self.units.all.get(path)?;
+            let skipped = unit.is_skipped_by_atlantis.then(|| "the unit sets `atlantis_skip`".to_owned());
+            return self.units.generated.unit_reason(path, unit).or(skipped);
         }
         if directory.kind() == Some(WorkspaceKind::Helm) {
             if directory.release.is_some() {
@@ -239,7 +244,8 @@ impl<'t> Directories<'t> {
         // `dev/main.tf` may link to `prod/main.tf`, which is still deployed.
         let link = directory.files.first().and_then(|file| self.linked.get(*file))?;
         let is_shared = directory.files.iter().all(|file| self.linked.contains_key(*file))
-            && environments::find(path.split('/')).is_none_or(|found| found.name == "shared");
+            && (ancestors(link).any(|above| above == path)
+                || environments::find(path.split('/')).is_none_or(|found| found.name == "shared"));
         is_shared.then(|| format!("its files are shared through symlinks, such as {link}"))
     }
 
@@ -248,6 +254,7 @@ impl<'t> Directories<'t> {
         let directory = self.all.get(path)?;
         match directory.is_unit {
             true => self.units.include_reason(path),
+            false if directory.has_stack_file => Some(self.units.generated.stack_reason(path)),
             false => directory.wrapper.map(str::to_owned),
         }
     }
@@ -323,11 +330,10 @@ fn is_snippets(tree: &Tree, directory: &Directory<'_>, reads: &BTreeSet<&str>) -
 }
 
 fn pins_tofu(tree: &Tree, directory: &str) -> bool {
-    let mut found = ancestors(directory).map(|above| {
-        [".opentofu-version", ".terraform-version"]
-            .map(|name| tree.paths.contains(format!("{above}/{name}").trim_start_matches('/')))
-    });
-    found.find(|files| files.contains(&true)) == Some([true, false])
+    let content =
+        |path: &str| tree.contents.get(path).and_then(|read| read.as_deref().ok()).unwrap_or_default();
+    tool_versions::pinned_tool(directory, |path| tree.paths.contains(path).then(|| content(path)))
+        == Some("tofu")
 }
 
 fn has_encryption(tree: &Tree, files: &[&str]) -> bool {

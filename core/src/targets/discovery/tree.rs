@@ -1,6 +1,9 @@
 //! The files of one commit, in memory, with symlinks resolved as in a checkout.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::OnceLock;
+
+use crate::formats::terragrunt::{GeneratedStack, Stack};
 
 /// Symlinks followed while one path is resolved; Linux has the same limit.
 const LINKS_MAX: usize = 40;
@@ -15,6 +18,10 @@ pub(super) struct Tree {
     pub submodules: Vec<String>,
     /// The files that were requested, each with its content or the reason why it could not be read.
     pub contents: BTreeMap<String, Result<Vec<u8>, &'static str>>,
+    /// The units that a state check generated, by the directory of their stack file.
+    pub stacks: BTreeMap<String, GeneratedStack>,
+    /// The stack files by directory, parsed by the first survey. They own the paths of generated units.
+    pub stack_files: OnceLock<BTreeMap<String, Stack>>,
 }
 
 impl Tree {

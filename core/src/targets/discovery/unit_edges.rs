@@ -10,21 +10,14 @@ use super::{CandidateDetail, UpdatedDependencies};
 use crate::formats::ids::WorkspaceId;
 use crate::formats::inputs::check_trigger_paths;
 use crate::formats::workspaces::backends::{StateMode, Wrapper};
+use crate::targets::workspaces::stages::Relation;
+pub(super) use crate::targets::workspaces::stages::Stage;
 use crate::targets::workspaces::variants::Variant;
 
 /// The workspace names of each working directory.
 pub(super) type Names = BTreeMap<String, Vec<(String, Stage)>>;
 /// By the working directory and variant of each unit. The empty variant stands for any other.
 pub(super) type Graph = BTreeMap<(String, Variant), Upstream>;
-
-/// What tells the workspaces of one directory apart.
-#[derive(Clone, Default)]
-pub(super) struct Stage {
-    pub variant: Variant,
-    pub terraform_workspace: Option<String>,
-    /// Environment, AWS account and region.
-    pub place: [String; 3],
-}
 
 impl Stage {
     pub(super) fn of(CandidateDetail { candidate, settings, .. }: &CandidateDetail) -> Self {
@@ -33,29 +26,6 @@ impl Stage {
             terraform_workspace: candidate.terraform_workspace.clone(),
             place: [&candidate.environment, &candidate.aws_account_id, &candidate.region].map(String::clone),
         }
-    }
-
-    /// Those workspaces of an upstream directory that resemble this one most. One with another value of the same variable
-    /// never does, because Terragrunt evaluates a dependency with the reader's variables.
-    fn peers<'a, T>(&self, others: &'a [(T, Self)]) -> Vec<&'a T> {
-        let likeness = |other: &Self| {
-            let shared = self
-                .variant
-                .variables
-                .iter()
-                .filter_map(|(name, value)| Some(other.variant.variables.get(name)? == value));
-            let shared = Vec::from_iter(shared);
-            let [own, theirs] =
-                [self, other].map(|stage| stage.terraform_workspace.as_deref().unwrap_or("default"));
-            (!shared.contains(&false))
-                .then(|| (shared.len(), own == theirs, [0, 1, 2].map(|at| self.place[at] == other.place[at])))
-        };
-        let best = others.iter().filter_map(|(_, stage)| likeness(stage)).max();
-        others
-            .iter()
-            .filter(|(_, stage)| best.is_some() && likeness(stage) == best)
-            .map(|(one, _)| one)
-            .collect()
     }
 }
 
@@ -132,7 +102,10 @@ pub(super) fn link(survey: &Survey<'_>, names: &Names, stage: &Stage, detail: &m
             candidate.warnings.push(format!("the dependency on {path} is left out: {why}"));
             continue;
         };
-        let peers = stage.peers(upstream);
+        let peers = stage.peers(upstream, |name| Relation {
+            is_upstream: settings.depends_on.contains(name),
+            ..Relation::default()
+        });
         if peers.is_empty() {
             candidate.warnings.push(format!(
                 "the dependency on {path} is left out: it has no workspace in this environment"
@@ -170,7 +143,7 @@ pub(super) fn graph(survey: &Survey<'_>, listed: &[CandidateDetail]) -> Graph {
             }
         }
         let before = unit.dependencies.keys().map(|path| shown(path).to_owned()).collect();
-        let is_complete = unit.problems.is_empty() && unit.unresolved.is_empty();
+        let is_complete = unit.has_all_dependencies();
         graph.insert((shown(path).to_owned(), variant.clone()), Upstream { before, outputs, is_complete });
     }
     let paths = BTreeMap::from_iter(listed.iter().map(|one| (&one.listed_name, &one.candidate.path)));
@@ -192,12 +165,11 @@ pub(super) fn reconcile(graph: &Graph, nodes: &[Node], created: &BTreeSet<Worksp
     }
     let ids = |paths: &BTreeSet<String>, own: WorkspaceId| {
         let ids = paths.iter().filter_map(|path| by_directory.get(path.as_str())).flat_map(|all| {
-            let (node, mut peers) = (by_id[&own], by_id[&own].stage.peers(all));
-            // A user has chosen among equally close workspaces.
-            if peers.iter().any(|id| node.depends_on.contains(id)) {
-                peers.retain(|id| node.depends_on.contains(id));
-            }
-            peers
+            let node = by_id[&own];
+            node.stage.peers(all, |id| Relation {
+                is_upstream: node.depends_on.contains(id),
+                ..Relation::default()
+            })
         });
         Vec::from_iter(ids.copied().filter(|id| *id != own))
     };

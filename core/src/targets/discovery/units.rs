@@ -6,9 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::directories::{SAMPLE_DIRECTORIES, TOOL_DIRECTORIES, below, target};
 use super::environments::{suiting, words};
 use super::selectors::{self, Selectors};
-use super::tree::{Tree, shown, split};
+use super::tree::{Tree, ancestors, shown, split};
+use super::unit_stacks::Stacks;
 use crate::formats::configurations::is_configuration_file;
-use crate::formats::terragrunt::{Expectations, File, Files, PathPattern, UNIT_FILE, Unit};
+use crate::formats::terragrunt::{Expectations, File, Files, Origin, PathPattern, Stack, UNIT_FILE, Unit};
 use crate::targets::workspaces::variants::Variant;
 
 /// Every `terragrunt.hcl`, and how they refer to other directories.
@@ -18,6 +19,7 @@ pub(super) struct Units<'t> {
     pub all: BTreeMap<&'t str, Unit>,
     /// The units whose state an environment variable selects, evaluated for each of its values.
     pub variants: BTreeMap<&'t str, BTreeMap<Variant, Unit>>,
+    pub generated: Stacks<'t>,
     /// The environment variables in the location of each unit's state.
     locating: BTreeMap<&'t str, Vec<String>>,
     /// For each directory whose `terragrunt.hcl` is included, one unit that includes it.
@@ -44,15 +46,19 @@ impl<'t> Units<'t> {
     /// `repository` is the repository's name, to recognize Git sources that point back to it.
     pub(super) fn evaluate(tree: &'t Tree, repository: &str, given: &Selectors) -> Self {
         let shared = shared_files(tree);
-        let (mut units, mut expected) = (Self::default(), Expectations::default());
-        for path in &tree.paths {
-            let (directory, name) = split(path);
-            if name != UNIT_FILE || below(directory, &TOOL_DIRECTORIES).is_some() {
-                continue;
-            }
+        let generated = Stacks::new(tree, repository, |path| {
+            Stack::read(&mut Reader { tree, own: (path, &parse(tree, path)), shared: &shared }, split(path).0)
+        });
+        let committed = tree.paths.iter().map(|path| split(path)).filter(|(_, name)| *name == UNIT_FILE);
+        let all = BTreeSet::from_iter(committed.map(|(path, _)| path).chain(generated.units.keys().copied()));
+        let (mut units, mut expected) = (Self { generated, ..Self::default() }, Expectations::default());
+        for directory in all.into_iter().filter(|path| below(path, &TOOL_DIRECTORIES).is_none()) {
+            let path = format!("{directory}/{UNIT_FILE}");
+            let path = path.trim_start_matches('/');
             let own = parse(tree, path);
             let mut reader = Reader { tree, own: (path, &own), shared: &shared };
-            let unit = Unit::evaluate(&mut reader, directory);
+            let mut unit = Unit::evaluate(&mut reader, directory);
+            units.generated.complete(directory, &mut unit);
             if !unit.variables.is_empty() && below(directory, &SAMPLE_DIRECTORIES).is_none() {
                 units.locating.insert(directory, expected.add(&mut reader, directory));
             }
@@ -70,8 +76,12 @@ impl<'t> Units<'t> {
             let path = path.trim_start_matches('/');
             let own = parse(tree, path);
             let mut reader = Reader { tree, own: (path, &own), shared: &shared };
-            let found =
+            let mut found =
                 selectors.iter().find_map(|selector| reader.variants(&units.all[directory], selector));
+            found
+                .iter_mut()
+                .flat_map(BTreeMap::values_mut)
+                .for_each(|unit| units.generated.complete(directory, unit));
             units.variants.extend(found.map(|found| (*directory, found)));
         }
         for (path, unit) in &units.all {
@@ -82,7 +92,9 @@ impl<'t> Units<'t> {
             for module in modules(tree, unit, repository) {
                 units.users.entry(module).or_insert(*path);
             }
-            for pattern in unit.modules.iter().filter(|pattern| pattern.known().is_none()) {
+            // Without its values, the source of a template could match any root module.
+            let is_deployed = units.generated.template_reason(path, unit).is_none();
+            for pattern in unit.modules.iter().filter(|pattern| is_deployed && pattern.known().is_none()) {
                 units.computed.entry(pattern.clone()).or_insert(*path);
             }
         }
@@ -109,6 +121,19 @@ impl<'t> Units<'t> {
                     &variant.variables,
                 )
             });
+        }
+    }
+
+    /// The directories of the stacks that a state check generates.
+    pub(super) fn stacks(&self) -> impl Iterator<Item = &'t str> {
+        self.generated.deployed.keys().copied()
+    }
+
+    /// Whether a stack that was not generated may have a unit in this directory, such as in a remote nested stack.
+    pub(super) fn may_generate(&self, tree: &Tree, path: &str) -> bool {
+        ancestors(path).any(|above| self.generated.deployed.get(above) == Some(&false)) && {
+            let mut reader = Reader { tree, own: ("", &Err(String::new())), shared: &shared_files(tree) };
+            matches!(Origin::of(&mut reader, path), Origin::Generated { .. })
         }
     }
 
@@ -170,7 +195,12 @@ fn warnings(unit: &Unit) -> Vec<String> {
     });
     let mut warnings = Vec::from_iter(problems.chain(unresolved));
     let paths = || unit.modules.iter().chain(&unit.reads).filter(|path| path.known().is_none());
-    if paths().any(PathPattern::is_unknown) {
+    if unit.has_unknown_template() && unit.problems.is_empty() {
+        warnings.push(
+            "its remote template can read any file, so any change except to other stack files starts a run"
+                .into(),
+        );
+    } else if paths().any(PathPattern::is_unknown) {
         warnings.push(
             "its source or a file path is wholly computed, so any change in the repository starts a run"
                 .into(),
@@ -214,7 +244,7 @@ impl Reader<'_> {
             _ => suiting(directory, Vec::from_iter(values), |value| words(value)),
         };
         for value in wanted {
-            let variant = Variant { variables: [(name.clone(), value.clone())].into(), backend_file: None };
+            let variant = Variant { variables: [(name.clone(), value.clone())].into(), ..Variant::default() };
             let unit = Unit::evaluate_with(self, directory, &variant.variables);
             if unit.is_excluded || (unit.has_null_source && !has_code) {
                 continue;

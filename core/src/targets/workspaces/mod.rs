@@ -10,6 +10,7 @@ mod inputs;
 mod model;
 pub(crate) mod patterns;
 mod rules;
+pub(crate) mod stages;
 
 #[cfg(feature = "store")]
 #[doc(hidden)]

@@ -10,7 +10,7 @@ use super::{Estate, installed};
 
 pub(super) const MANAGED: &str = "--terragrunt --state-mode managed";
 const PASSWORD: &str = "correct-horse-battery";
-const MODULE: &str = r#"
+pub(super) const MODULE: &str = r#"
 variable "name" {}
 variable "upstream" { default = "none" }
 variable "note" { default = "default" }
@@ -18,7 +18,7 @@ resource "terraform_data" "it" { input = [var.name, var.upstream, var.note] }
 output "id" { value = "${var.name}-of-${var.upstream}" }
 "#;
 const LOCAL_SOURCE: &str = "terraform {\n  source = \"../modules//node\"\n}\n";
-const INCLUDE: &str = "include \"root\" {\n  path = find_in_parent_folders(\"root.hcl\")\n}\n";
+pub(super) const INCLUDE: &str = "include \"root\" {\n  path = find_in_parent_folders(\"root.hcl\")\n}\n";
 
 pub(crate) fn terragrunt() -> Option<PathBuf> {
     installed("PLUMBLINE_TEST_TERRAGRUNT")

@@ -193,3 +193,28 @@ async fn a_move_is_recognized_only_if_it_is_the_single_best_match() {
     let copied = repository.examine(&["cache"], &[], &[("redis/main.tf", &cache)]).await;
     assert_eq!(copied.uncovered[0].moved_from, None);
 }
+
+#[tokio::test]
+async fn new_and_moved_units_of_a_stack_are_named_and_templates_are_not() {
+    let unit = |path: &str, template: &str| {
+        format!("unit \"{path}\" {{\n  source = \"../catalog/{template}\"\n  path = \"{path}\"\n}}\n")
+    };
+    let (file, old) = ("live/terragrunt.stack.hcl", "live/.terragrunt-stack/net");
+    let repository =
+        Repository::with_files(&[(file, &unit("net", "net")), ("catalog/net/terragrunt.hcl", "# net")]).await;
+    let stack = unit("vpc", "net") + &unit("db", "db");
+    let written = [
+        (file, stack.as_str()),
+        ("catalog/db/terragrunt.hcl", ""),
+        ("catalog/unused/terragrunt.hcl", "inputs = values"),
+    ];
+
+    let examined = repository.examine(&[old], &[], &written).await;
+
+    assert_eq!(named(&examined), ["live/.terragrunt-stack/db", "live/.terragrunt-stack/vpc"]);
+    assert_eq!(
+        Vec::from_iter(examined.uncovered.iter().map(|one| one.moved_from.as_deref())),
+        [None, Some(old)]
+    );
+    assert!(examined.comparison.impacts[0].is_some_and(|impact| impact.is_removed));
+}

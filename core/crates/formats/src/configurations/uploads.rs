@@ -4,13 +4,20 @@ use std::ffi::OsStr;
 use std::path::Path;
 
 use super::is_configuration_file;
-use crate::terragrunt::UNIT_FILE;
+use crate::terragrunt::{STACK_FILE, UNIT_FILE};
 
 /// They hold settings, hooks and programs of the uploader's machine, which Git and the tools would trust.
 const DROPPED_DIRECTORIES: [&str; 3] = [".git", ".terraform", ".terragrunt-cache"];
 const STATE_ENDINGS: [&str; 2] = [".tfstate", ".tfstate.backup"];
-const WORKSPACE_FILES: [&str; 6] =
-    [UNIT_FILE, "Chart.yaml", "plumbline.yaml", "plumbline.yml", "terraducktel.yaml", "terraducktel.yml"];
+const WORKSPACE_FILES: [&str; 7] = [
+    UNIT_FILE,
+    STACK_FILE,
+    "Chart.yaml",
+    "plumbline.yaml",
+    "plumbline.yml",
+    "terraducktel.yaml",
+    "terraducktel.yml",
+];
 
 /// Internal. Whether a run never sees this path of an upload: Git's data, the tools' caches and state files.
 pub fn is_dropped_from_upload(path: &Path) -> bool {

@@ -6,6 +6,7 @@ use serde::Deserialize;
 
 use super::sources::Code;
 use super::tree::{Entry, escape};
+use crate::configurations::tool_versions;
 use crate::releases::HelmBlock;
 use crate::yaml::{self, Dialect};
 use crate::{terragrunt, text_files};
@@ -40,6 +41,8 @@ pub(super) enum Format {
     Settings,
     /// Such as `.terraform-version`.
     Version,
+    /// A file of mise or asdf, with its name.
+    SharedVersions(&'static str),
     Terragrunt,
     /// A file that a unit reads with `file` or `templatefile`.
     Text,
@@ -109,6 +112,10 @@ fn parse(format: Format, bytes: &[u8]) -> Option<Parsed> {
             let settings: Settings = yaml::from_slice(bytes, Dialect::Strict).ok()?;
             settings.helm.map_or(Parsed::Nothing, Parsed::Release)
         }
+        Format::SharedVersions(name) => match tool_versions::parse(name, bytes) {
+            Ok(versions) if versions.is_empty() => Parsed::Nothing,
+            Ok(_) | Err(_) => Parsed::Version,
+        },
         Format::Version => {
             let text = text_files::decode(text).ok()?;
             let has_version =

@@ -10,9 +10,9 @@ use super::contents::{Contents, Format, Parsed, Request};
 use super::reads::{Base, Read, reads};
 use super::tree::{NameIndex, Tree, join, join_lexically, parent, relative};
 use super::{InputSpec, globs};
-use crate::configurations::{is_backend_file, is_configuration_file, is_var_file};
+use crate::configurations::{is_backend_file, is_configuration_file, is_var_file, tool_versions};
 use crate::releases::ChartSource;
-use crate::terragrunt::{PathPattern, UNIT_FILE};
+use crate::terragrunt::{Origin, PathPattern, STACK_FILE, Stack, UNIT_FILE, Unit};
 use crate::workspaces::WorkspaceKind;
 
 /// Symlinks that Linux follows in one path.
@@ -31,6 +31,12 @@ pub(super) enum Node {
     Chart(String),
     /// The directory of a Terragrunt unit.
     Unit(String),
+    /// The directory of a unit that a stack generates.
+    GeneratedUnit(String),
+    /// The files that a unit from a remote catalog may read.
+    RemoteTemplate,
+    /// The files of mise and asdf in this directory and above it.
+    SharedVersions(String),
     /// The local `source` of a unit.
     Source(PathPattern),
     /// A file, or a directory with everything below it.
@@ -59,8 +65,10 @@ pub(super) struct Facts {
     pub files: Vec<(String, usize)>,
     /// The real path of a workspace's working directory, if it exists.
     pub directory: Option<String>,
+    /// What its stack file declares. Only a survey records it.
+    pub stack: Option<Box<Stack>>,
     pub has_release: bool,
-    /// Whether it is a unit with `atlantis_skip`.
+    /// Whether it is a unit with `atlantis_skip`, or a template that needs `values`.
     pub is_skipped: bool,
     /// Whether it may refer to any file of the repository.
     pub is_opaque: bool,
@@ -72,7 +80,7 @@ pub(super) struct References<'a, 'c> {
     pub nodes: Vec<Node>,
     pub requests: Vec<Request<'a>>,
     pub tree: &'a Tree,
-    is_survey: bool,
+    pub is_survey: bool,
     contents: &'c Contents,
 }
 
@@ -100,7 +108,10 @@ impl<'a, 'c> References<'a, 'c> {
                 let tree = self.tree;
                 self.add_ending(read, names.get_or_init(|| tree.index_names()));
             }
-            Node::Unit(directory) => self.add_unit(directory),
+            Node::Unit(directory) => self.add_unit(directory, Unit::evaluate_in_place),
+            Node::GeneratedUnit(directory) => self.add_unit(directory, Unit::evaluate),
+            Node::RemoteTemplate => self.add_remote_template(),
+            Node::SharedVersions(directory) => self.add_shared_versions(directory),
             Node::Source(source) => self.add_source(source),
             Node::Path(path) => drop(self.add_path(path)),
             Node::Module(path) => {
@@ -119,7 +130,7 @@ impl<'a, 'c> References<'a, 'c> {
     }
 
     fn add_workspace(&mut self, spec: &InputSpec) {
-        let Location::Directory(directory) = self.locate("", &spec.working_dir) else { return };
+        let Some((directory, origin)) = self.locate_working_dir(spec) else { return };
         let own = if spec.working_dir == "." { "" } else { spec.working_dir.as_str() };
         let nested = spec.nested.iter().filter_map(|nested| relative(own, nested));
         let gap = |path: String| {
@@ -148,7 +159,10 @@ impl<'a, 'c> References<'a, 'c> {
                 for name in VERSION_FILES {
                     self.add_version_file(&directory, name);
                 }
-                if self.tree.contains(&join(&directory, UNIT_FILE)) {
+                self.add_shared_versions(&directory);
+                if origin != Origin::Committed {
+                    self.nodes.push(Node::GeneratedUnit(directory.clone()));
+                } else if self.tree.contains(&join(&directory, UNIT_FILE)) {
                     self.nodes.push(Node::Unit(directory.clone()));
                 }
             }
@@ -156,8 +170,28 @@ impl<'a, 'c> References<'a, 'c> {
         }
         if self.is_survey {
             self.add_chart_dependencies(&directory);
+            let has_stack = self.tree.contains(&join(&directory, STACK_FILE));
+            self.facts.stack = has_stack.then(|| Box::new(self.peek(|files| Stack::read(files, &directory))));
         }
         self.facts.directory = Some(directory);
+    }
+
+    /// The real path of a working directory that is committed or generated.
+    fn locate_working_dir(&mut self, spec: &InputSpec) -> Option<(String, Origin)> {
+        let (directory, is_committed) = match self.locate("", &spec.working_dir) {
+            Location::Directory(directory) => (directory, true),
+            Location::Nowhere => (join_lexically("", &spec.working_dir)?, false),
+            Location::File(_) => return None,
+        };
+        match self.peek(|files| Origin::of(files, &directory)) {
+            Origin::Removed => None,
+            origin @ Origin::Generated { .. } if spec.kind == WorkspaceKind::Terraform => {
+                Some((directory, origin))
+            }
+            Origin::Committed | Origin::Generated { .. } => {
+                is_committed.then_some((directory, Origin::Committed))
+            }
+        }
     }
 
     /// Reads both `x.tf` and `x.tofu`, and files that an override replaces, so the result holds for either tool.
@@ -223,6 +257,18 @@ impl<'a, 'c> References<'a, 'c> {
         }
     }
 
+    /// A file that pins only other tools is not an input.
+    fn add_shared_versions(&mut self, directory: &str) {
+        for name in tool_versions::SHARED_FILES {
+            let parsed = self.peek(|files| files.read(directory, name, Format::SharedVersions(name)));
+            if matches!(parsed, Some(Parsed::Version)) {
+                self.locate(directory, name);
+            }
+        }
+        self.nodes
+            .extend((!directory.is_empty()).then(|| Node::SharedVersions(parent(directory).to_owned())));
+    }
+
     fn add_release(&mut self, directory: &str, working_dir: &str) {
         for name in SETTINGS_FILES {
             let Some(Parsed::Release(block)) = self.read(directory, name, Format::Settings) else { continue };
@@ -265,7 +311,7 @@ impl<'a, 'c> References<'a, 'c> {
             // Matches inside a submodule or a linked directory have no entries under this name, so all of it counts.
             let may_hide_matches = (entry.is_submodule() || entry.is_symlink())
                 && (*parents).as_ref().is_none_or(|parents| parents.is_match(name))
-                && self.is_directory(&entry.path);
+                && matches!(self.peek(|files| files.locate("", &entry.path)), Location::Directory(_));
             if may_hide_matches || matcher.is_match(name) {
                 self.add_range(at..at + 1);
             }
@@ -293,13 +339,13 @@ impl<'a, 'c> References<'a, 'c> {
         self.facts.is_opaque = true;
     }
 
-    /// Adds nothing.
-    fn is_directory(&mut self, path: &str) -> bool {
+    /// Reads files without making them inputs.
+    fn peek<T>(&mut self, read: impl FnOnce(&mut Self) -> T) -> T {
         let (count, was_opaque) = (self.facts.ranges.len(), self.facts.is_opaque);
-        let location = self.locate("", path);
+        let result = read(self);
         self.facts.ranges.truncate(count);
         self.facts.is_opaque = was_opaque;
-        matches!(location, Location::Directory(_))
+        result
     }
 
     /// Follows a path as the operating system would, and adds every file, symlink and submodule on the way.

@@ -7,6 +7,7 @@ use super::contents::{Contents, Format, Request};
 use super::references::{Facts, Node, References};
 use super::tree::NameIndex;
 use super::{Entry, InputSpec, Inputs, Tree};
+use crate::terragrunt::Stack;
 use crate::workspaces::WorkspaceKind;
 
 /// Finds the inputs of workspaces in one tree.
@@ -43,9 +44,11 @@ pub struct Reach<'a> {
     pub sources: Vec<String>,
     /// The files that its `terragrunt.hcl` includes.
     pub includes: Vec<String>,
+    /// What its stack file declares.
+    pub stack: Option<Stack>,
     /// Whether it has a `helm` block.
     pub has_release: bool,
-    /// Whether it is a unit with `atlantis_skip`.
+    /// Whether it is a unit with `atlantis_skip`, or a template that needs `values`.
     pub is_skipped: bool,
     /// Whether it may have further inputs, because a file is unreadable or a module source is computed.
     pub is_opaque: bool,
@@ -92,6 +95,7 @@ impl<'a, 's> Resolver<'a, 's> {
             files: own.files.iter().map(|(name, at)| (name.clone(), &tree.entries[*at])).collect(),
             sources: reached.iter().flat_map(|facts| facts.roots.iter().cloned()).collect(),
             includes: reached.iter().flat_map(|facts| facts.includes.iter().cloned()).collect(),
+            stack: own.stack.as_deref().cloned(),
             has_release: own.has_release,
             is_skipped: reached.iter().any(|facts| facts.is_skipped),
             is_opaque: reached.iter().any(|facts| facts.is_opaque),

@@ -1,4 +1,5 @@
 mod reads;
+mod stacks;
 mod units;
 
 use super::*;
@@ -258,5 +259,14 @@ fn the_var_file_of_another_workspace_is_an_input_only_if_it_is_read() {
             ("api/env/unused.tfvars", ""),
         ],
         &[("api/env/qa.tfvars", ""), ("api/qa.tfbackend", "")],
+    );
+}
+
+#[test]
+fn a_file_of_mise_or_asdf_is_an_input_if_it_pins_a_tool_of_runs() {
+    assert_inputs(
+        &spec("live/app"),
+        &[("live/app/main.tf", ""), (".config/mise.toml", "[tools]\nopentofu = \"1.11.5\"\n")],
+        &[("live/.tool-versions", "nodejs 22\n"), ("other/.tool-versions", "terraform 1.11.4\n")],
     );
 }

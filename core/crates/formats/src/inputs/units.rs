@@ -7,12 +7,15 @@ use super::reads::{ANYTHING, Base, Read};
 use super::references::{Location, Node, References};
 use super::tree::parent;
 use crate::configurations::is_configuration_file;
-use crate::terragrunt::{File, Files, PathPattern, Unit};
+use crate::terragrunt::{File, Files, Origin, PathPattern, STACK_FILE, Unit};
 
 impl References<'_, '_> {
     /// The evaluation adds each file that it finds or parses.
-    pub(super) fn add_unit(&mut self, directory: &str) {
-        let unit = Unit::evaluate(self, directory);
+    pub(super) fn add_unit(&mut self, directory: &str, evaluate: fn(&mut dyn Files<'_>, &str) -> Unit) {
+        let unit = evaluate(self, directory);
+        if let Origin::Generated { template, .. } = &unit.origin {
+            self.nodes.push(template.clone().map_or(Node::RemoteTemplate, Node::Module));
+        }
         self.add_version_file(directory, ".terragrunt-version");
         if !unit.problems.is_empty() || unit.reads.iter().chain(&unit.modules).any(PathPattern::is_unknown) {
             self.add_everything();
@@ -33,8 +36,21 @@ impl References<'_, '_> {
             self.nodes.push(Node::Source(module));
         }
         self.facts.includes.extend(unit.includes);
-        self.facts.is_skipped = unit.is_skipped_by_atlantis;
+        self.facts.is_skipped =
+            unit.is_skipped_by_atlantis || (unit.lacks_values && unit.origin == Origin::Committed);
         self.nodes.extend(unit.trigger_paths.into_iter().map(Node::Glob));
+    }
+
+    /// Adds everything but the stack files. Each unit adds those that generate it.
+    pub(super) fn add_remote_template(&mut self) {
+        if self.is_survey {
+            return self.add_everything();
+        }
+        let mut start = 0;
+        for between in self.tree.entries.split(|entry| entry.path.rsplit('/').next() == Some(STACK_FILE)) {
+            self.facts.ranges.push(start..start + between.len());
+            start += between.len() + 1;
+        }
     }
 
     /// Adds every module that a unit's `source` can be.

@@ -11,10 +11,14 @@ use super::{IdentityProof, TradeRequest};
 pub const INSTANCE_GATES: &str = "instance_gates";
 /// Runs the self-test of `plumb doctor --deep`.
 pub const SELF_TEST: &str = "self_test";
+/// Lists the backends of discovered stacks.
+pub const STATE_CHECK: &str = "state_check";
 /// Plans and applies with the configuration's own backend.
 pub const EXTERNAL_STATE: &str = "external_state";
 /// Prepares the working directory with Terragrunt.
 pub const TERRAGRUNT: &str = "terragrunt";
+/// Generates the units of Terragrunt stacks.
+pub const TERRAGRUNT_STACKS: &str = "terragrunt_stacks";
 /// Gives a run several AWS accounts as named profiles.
 pub const AWS_PROFILES: &str = "aws_profiles";
 /// Writes the variables that are files, and passes their paths.
@@ -25,18 +29,23 @@ pub const BUILD_SETTINGS: &str = "build_settings";
 pub const UPLOADED_SOURCE: &str = "uploaded_source";
 /// Follows the `InstanceExtras` of an attempt.
 pub const INSTANCE_EXTRAS: &str = "instance_extras";
+/// Plans with `-exclude` and `-invoke`.
+pub const RUN_SELECTION: &str = "run_selection";
 
 /// The capabilities of this version's executor.
 pub const ALL: &[&str] = &[
     INSTANCE_GATES,
     SELF_TEST,
+    STATE_CHECK,
     EXTERNAL_STATE,
     TERRAGRUNT,
+    TERRAGRUNT_STACKS,
     AWS_PROFILES,
     SECRET_FILES,
     BUILD_SETTINGS,
     UPLOADED_SOURCE,
     INSTANCE_EXTRAS,
+    RUN_SELECTION,
 ];
 
 /// The body of `POST trade`. Older servers ignore the list, and older executors send none.

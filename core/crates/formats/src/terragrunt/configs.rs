@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, HashMap};
 use hcl_edit::structure::{Block, Body};
 
 use super::environments::Environment;
-use super::paths::{PathPattern, parent};
+use super::paths::{PathPattern, join, parent};
 use super::scopes::Scope;
-use super::{Files, Unit};
+use super::{Files, Unit, VALUES_FILE};
 use crate::evaluation::{Members, Progress, Value};
 
 /// Expressions that are evaluated for one unit.
@@ -22,6 +22,10 @@ pub(super) struct Evaluator<'f, 'r> {
     pub unit: Unit,
     pub progress: Progress,
     pub environment: Environment<'r>,
+    /// `values`, if a stack or a values file sets it.
+    pub values: Option<Value>,
+    /// The local source of each generated directory.
+    pub templates: BTreeMap<String, String>,
     /// The results of `read_terragrunt_config`, by path.
     configs: HashMap<String, Value>,
 }
@@ -38,6 +42,8 @@ impl<'f, 'r> Evaluator<'f, 'r> {
             unit: Unit::default(),
             progress: Progress::limited(STEPS_MAX, TEXT_BYTES_MAX),
             environment,
+            values: None,
+            templates: BTreeMap::new(),
             configs: HashMap::new(),
         }
     }
@@ -52,13 +58,8 @@ impl<'f, 'r> Evaluator<'f, 'r> {
             let is_merged = settings.get("merge_strategy").and_then(Value::known) != Some("no_merge");
             let mut options = Vec::new();
             for path in self.include_paths(&scope, settings.get("path")) {
-                let own = (label(block).to_owned(), parent(&path).to_owned());
-                scope.parents.push(own.clone());
-                if let Some(body) = self.body(&path) {
-                    let mut included = Scope::new(body, &path, &scope.directory);
-                    included.parents.push(own);
-                    options.push(Value::map(self.contents(&mut included, body), true));
-                }
+                scope.parents.push((label(block).to_owned(), parent(&path).to_owned()));
+                options.extend(self.load_included(&path, &scope.directory, label(block)));
                 if scope.directory == self.directory {
                     self.unit.includes.insert(path);
                 }
@@ -90,7 +91,7 @@ impl<'f, 'r> Evaluator<'f, 'r> {
         if let Some(value) = self.configs.get(path) {
             return value.clone();
         }
-        if !self.files.exists(path) {
+        if !self.exists(path) {
             return Value::Error;
         }
         self.unit.reads.insert(pattern.clone());
@@ -114,7 +115,28 @@ impl<'f, 'r> Evaluator<'f, 'r> {
         self.unit.problems.insert(reason);
     }
 
-    fn body(&mut self, file: &str) -> Option<&'f Body> {
+    /// The contents of a file that the configuration in `directory` includes.
+    pub(super) fn load_included(&mut self, file: &str, directory: &str, label: &str) -> Option<Value> {
+        let body = self.body(file)?;
+        let mut scope = Scope::new(body, file, directory);
+        scope.parents.push((label.to_owned(), parent(file).to_owned()));
+        Some(Value::map(self.contents(&mut scope, body), true))
+    }
+
+    /// The values file of the directory, if it has one.
+    pub(super) fn load_values(&mut self) -> Option<Value> {
+        let file = join(self.directory, VALUES_FILE);
+        let body = self.exists(&file).then(|| self.body(&file))??;
+        Some(Value::map(self.contents(&mut Scope::new(body, &file, self.directory), body), false))
+    }
+
+    pub(super) fn exists(&mut self, path: &str) -> bool {
+        let path = self.source_of(path);
+        self.files.exists(&path)
+    }
+
+    pub(super) fn body(&mut self, file: &str) -> Option<&'f Body> {
+        let file = &self.source_of(file);
         match self.files.read(file) {
             Ok(parsed) => Some(&parsed.0),
             Err(reason) => {
@@ -136,7 +158,7 @@ impl<'f, 'r> Evaluator<'f, 'r> {
     }
 
     /// Attributes and blocks by name. A block with a label is a member of the map for its type.
-    fn contents(&mut self, scope: &mut Scope<'f>, body: &'f Body) -> Members {
+    pub(super) fn contents(&mut self, scope: &mut Scope<'f>, body: &'f Body) -> Members {
         let mut members = Members::new();
         for attribute in body.attributes() {
             members.insert(attribute.key.as_str().to_owned(), self.evaluate(scope, &attribute.value));

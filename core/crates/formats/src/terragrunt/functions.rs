@@ -59,6 +59,12 @@ impl<'f> Evaluator<'f, '_> {
                 }
                 Value::unknown()
             }
+            ("mark_glob_as_read", [.., glob]) => {
+                for start in glob.texts().filter_map(|glob| glob.split(['*', '?', '[', '{']).next()) {
+                    self.add_read(here, &format!("{start}{UNKNOWN}"));
+                }
+                Value::unknown()
+            }
             ("sops_decrypt_file" | "read_tfvars_file" | "mark_as_read", [path]) => {
                 path.texts().for_each(|path| self.add_read(here, path));
                 if name == "mark_as_read" { path.clone() } else { Value::unknown() }
@@ -67,7 +73,8 @@ impl<'f> Evaluator<'f, '_> {
             (_, [path, rest @ ..]) if name.starts_with("file") || name == "templatefile" => {
                 path.texts().for_each(|path| self.add_read(parent(&scope.file), path));
                 let path = path.known().and_then(|path| PathPattern::new(parent(&scope.file), path));
-                let mut text = || self.files.text(path.as_ref()?.known()?);
+                let path = path.as_ref().and_then(PathPattern::known).map(|path| self.source_of(path));
+                let mut text = || self.files.text(path.as_ref()?);
                 let content = match (name, rest) {
                     ("file", []) => text().map(Value::text),
                     ("templatefile", [variables]) => text().and_then(|text| render(&text, variables)),
@@ -102,9 +109,7 @@ impl<'f> Evaluator<'f, '_> {
         while !directory.is_empty() {
             directory = parent(directory);
             let path = PathPattern::new(directory, name);
-            if let Some(path) =
-                path.as_ref().and_then(PathPattern::known).filter(|path| self.files.exists(path))
-            {
+            if let Some(path) = path.as_ref().and_then(PathPattern::known).filter(|path| self.exists(path)) {
                 return Value::text(absolute(path));
             }
         }

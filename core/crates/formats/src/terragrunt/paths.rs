@@ -74,6 +74,15 @@ pub(super) fn parent(path: &str) -> &str {
     path.rsplit_once('/').map_or("", |(directory, _)| directory)
 }
 
+pub(super) fn join(directory: &str, name: &str) -> String {
+    if directory.is_empty() { name.to_owned() } else { format!("{directory}/{name}") }
+}
+
+/// The path itself, then each parent up to the root.
+pub(super) fn ancestors(path: &str) -> impl Iterator<Item = &str> {
+    std::iter::successors(Some(path), |path| (!path.is_empty()).then(|| parent(path)))
+}
+
 /// The path that leads from one directory of the repository to another.
 pub(super) fn relative(from: &str, to: &str) -> String {
     let [from, to] = [from, to].map(|path| Vec::from_iter(path.split('/').filter(|name| !name.is_empty())));

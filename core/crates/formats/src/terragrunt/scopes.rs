@@ -6,6 +6,7 @@ use hcl_edit::expr::Expression;
 use hcl_edit::structure::Body;
 
 use super::configs::Evaluator;
+use super::paths::parent;
 use crate::evaluation::{Context, Members, Progress, Value, evaluate};
 
 /// One file, as it is evaluated for one unit.
@@ -66,6 +67,12 @@ impl Context for InFile<'_, '_, '_> {
             ("local", Some(name)) => self.evaluator.local(self.scope, name),
             ("include", Some(name)) => self.scope.exposed.index(&Value::text(name)),
             ("include", None) => self.scope.exposed.clone(),
+            ("values", _) => {
+                let Evaluator { values, unit, directory, .. } = &mut *self.evaluator;
+                unit.lacks_values |= values.is_none() && parent(&self.scope.file) == *directory;
+                let values = values.clone().unwrap_or_else(Value::unknown);
+                name.map(|name| values.index(&Value::text(name))).unwrap_or(values)
+            }
             _ => Value::unknown(),
         }
     }

@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hcl_edit::structure::Body;
+use hcl_edit::Ident;
+use hcl_edit::structure::{Attribute, Body, Structure};
 
-use super::UNIT_FILE;
 use super::configs::Evaluator;
 use super::environments::{Environment, location};
-use super::paths::PathPattern;
+use super::paths::{PathPattern, ancestors, join};
+use super::{Origin, UNIT_FILE, is_in_stack_directory};
 use crate::configurations::parse_native;
 use crate::evaluation::Value;
 
@@ -30,6 +31,10 @@ pub trait Files<'f> {
 /// What is known about a unit without running Terragrunt. Where a value has alternatives, it has all of them.
 #[derive(Default)]
 pub struct Unit {
+    /// Whether a stack generates it.
+    pub origin: Origin,
+    /// Whether its own file reads `values`, and nothing sets them.
+    pub lacks_values: bool,
     /// The files that it includes.
     pub includes: BTreeSet<String>,
     /// The directories of its local `source`.
@@ -77,6 +82,30 @@ impl File {
         let text = String::from_utf8_lossy(bytes).replace("\r\n", "\n");
         parse_native(text.trim_start_matches('\u{feff}')).map(Self)
     }
+
+    /// Whether its backend or role refers to the outputs of a dependency.
+    pub fn has_dependent_backend(&self) -> bool {
+        let text = |part: &Structure| Body::from_iter([part.clone()]).to_string();
+        self.0.iter().any(|part| {
+            let name = match part {
+                Structure::Attribute(attribute) => attribute.key.as_str(),
+                Structure::Block(block) => block.ident.as_str(),
+            };
+            let is_backend = matches!(name, "remote_state" | "iam_role")
+                || (name == "generate" && text(part).contains("backend"));
+            is_backend && text(part).contains(".outputs")
+        })
+    }
+
+    /// Its text with `skip_outputs` in every `dependency` block. `None` if it has no such block.
+    pub fn without_outputs(&self) -> Option<String> {
+        let mut body = self.0.has_blocks("dependency").then(|| self.0.clone())?;
+        for block in body.get_blocks_mut("dependency") {
+            block.body.remove_attribute("skip_outputs");
+            block.body.push(Attribute::new(Ident::new("skip_outputs"), true));
+        }
+        Some(body.to_string())
+    }
 }
 
 impl Unit {
@@ -93,12 +122,51 @@ impl Unit {
     ) -> Self {
         Evaluator::new(files, directory, Environment::Given(variables)).run()
     }
+
+    /// Ignores stack files, for a directory that is committed or has been generated.
+    pub fn evaluate_in_place(files: &mut dyn Files<'_>, directory: &str) -> Self {
+        Evaluator::new(files, directory, Environment::Given(&BTreeMap::new())).merge(None)
+    }
+
+    /// Whether it is generated from a remote or computed source, so that its configuration is not known.
+    pub fn has_unknown_template(&self) -> bool {
+        matches!(self.origin, Origin::Generated { template: None, .. })
+    }
+
+    /// Whether `dependencies` has every upstream unit.
+    pub fn has_all_dependencies(&self) -> bool {
+        self.problems.is_empty() && self.unresolved.is_empty() && !self.has_unknown_template()
+    }
 }
 
 impl Evaluator<'_, '_> {
     pub(super) fn run(&mut self) -> Unit {
-        let directory = self.directory;
-        let layers = self.load(format!("{directory}/{UNIT_FILE}").trim_start_matches('/'));
+        let autoinclude = self.follow_stacks();
+        let mut unit = self.merge(autoinclude);
+        let Origin::Generated { template, .. } = &unit.origin else { return unit };
+        for paths in [&mut unit.modules, &mut unit.reads, &mut unit.mentions, &mut unit.calls] {
+            *paths = paths.iter().map(|path| PathPattern(self.source_of(&path.0))).collect();
+        }
+        if unit.modules.is_empty() && unit.remote_sources.is_empty() {
+            unit.modules.extend(template.clone().map(PathPattern));
+        }
+        unit
+    }
+
+    /// An unknown template most likely includes the nearest `root.hcl`, which shows the accounts that the unit needs.
+    fn layers(&mut self) -> Vec<Value> {
+        let (directory, file) = (self.directory, join(self.directory, UNIT_FILE));
+        self.values = self.values.take().or_else(|| self.load_values());
+        if !self.unit.has_unknown_template() || (!is_in_stack_directory(directory) && self.exists(&file)) {
+            return self.load(&file);
+        }
+        let root = ancestors(directory).map(|above| join(above, "root.hcl")).find(|file| self.exists(file));
+        Vec::from_iter(root.and_then(|root| self.load_included(&root, directory, "root")))
+    }
+
+    fn merge(&mut self, autoinclude: Option<Value>) -> Unit {
+        let (directory, mut layers) = (self.directory, self.layers());
+        layers.extend(autoinclude);
         if let Some(source) = last(&layers, &["terraform", "source"]) {
             self.add_source(source);
         }
@@ -188,9 +256,7 @@ impl Evaluator<'_, '_> {
         for source in source.texts().filter(|source| !source.is_empty()) {
             let (address, query) = source.split_once('?').unwrap_or((source, ""));
             let path = address.trim_start_matches("git::").trim_start_matches("file://");
-            let start = path.split('/').next().unwrap_or_default();
-            // Such as `https:`, `git@host:` or `github.com`.
-            if start.contains(':') || (start.contains('.') && !start.starts_with('.')) {
+            if is_remote(path) {
                 self.unit.remote_sources.insert(address.to_owned());
             } else if query.is_empty() {
                 self.unit.modules.extend(PathPattern::new(self.directory, path));
@@ -221,6 +287,12 @@ impl Evaluator<'_, '_> {
             }
         }
     }
+}
+
+/// Whether a source starts with something like `https:`, `git@host:` or `github.com`.
+pub(super) fn is_remote(source: &str) -> bool {
+    let start = source.split('/').next().unwrap_or_default();
+    start.contains(':') || (start.contains('.') && !start.starts_with('.'))
 }
 
 fn find<'v>(layer: &'v Value, keys: &[&str]) -> Option<&'v Value> {

@@ -17,7 +17,10 @@ pub async fn upstream_unit(
 ) -> Result<UpstreamUnit, StateError> {
     // The database cannot compare a text with a NUL, and no directory has one.
     let directory = request.directory.replace('\0', "/");
-    let found = store::list_units(&deps.db.conn().await?, caller.workspace_id, &directory).await?;
+    let (own, units) = store::list_units(&deps.db.conn().await?, caller.workspace_id, &directory).await?;
+    let found = own.peers(&units, |unit| unit.relation);
+    let has_same_name =
+        |id| units.iter().any(|(unit, stage)| unit.id == id && own.has_same_terraform_workspace(stage));
     let lineages = found.iter().map(|unit| unit.lineage.clone()).collect::<Option<_>>().unwrap_or_default();
     let workspace = found.first().map(|unit| unit.name.clone());
     let outputs = match found.as_slice() {
@@ -31,7 +34,7 @@ pub async fn upstream_unit(
             }
             UnitOutputs::InBackend
         }
-        [unit] if !unit.has_same_name => UnitOutputs::Refused(format!(
+        [unit] if !has_same_name(unit.id) => UnitOutputs::Refused(format!(
             "the upstream workspace {} has another Terraform workspace name, so Terragrunt would not read its outputs; \
              give both the same name with `plumb workspace update --terraform-workspace`",
             unit.name

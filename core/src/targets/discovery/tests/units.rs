@@ -55,7 +55,7 @@ fn units_are_candidates_and_their_includes_and_modules_are_not() {
             "app: module called by prod/app",
             "parts/net: may be the module of the Terragrunt unit prod/vpc, whose source is parts/*",
             "prod: Terragrunt configuration included by prod/app",
-            "stack: Terragrunt stack; run `terragrunt stack generate` and commit its units",
+            "stack: Terragrunt stack; pass --check to generate and list its units",
         ]
     );
 }
@@ -137,4 +137,25 @@ fn a_dependency_stays_within_its_environment() {
     );
     assert_eq!(changes.shared, [(id(0), id(2)), (id(1), id(3))]);
     assert_eq!(changes.unshared, [(id(0), id(3))]);
+}
+
+#[test]
+fn only_a_state_check_proposes_the_units_of_a_stack() {
+    let stack =
+        "unit \"app\" {\n source = \"../catalog/app\"\n path = \"app\"\n values = { part = \"web\" }\n}\n";
+    let mut tree = tree(&[
+        ("catalog/app/terragrunt.hcl", "terraform { source = \"${get_repo_root()}/${values.part}\" }\n"),
+        ("catalog/unused/terragrunt.hcl", "inputs = values\n"),
+        ("plain/main.tf", ""),
+        ("prod/.terragrunt-stack/old/terragrunt.hcl", ""),
+        ("prod/terragrunt.stack.hcl", stack),
+        ("web/main.tf", ""),
+    ]);
+    let paths =
+        |survey: Survey<'_>| Vec::from_iter(survey.found().candidates.into_iter().map(|one| one.path));
+    assert_eq!(paths(Survey::new(&tree, "infra")), ["plain"]);
+
+    let unit = "prod/.terragrunt-stack/app";
+    tree.stacks.entry("prod".into()).or_default().units.entry(unit.into()).or_default();
+    assert_eq!(paths(Survey::new(&tree, "infra")), ["plain", unit]);
 }
