@@ -199,6 +199,8 @@ routes! {
     LIST_WORKSPACES: 0 = Get "/api/v1/workspaces";
     CREATE_WORKSPACE: 0 = Post "/api/v1/workspaces";
     DISCOVER_WORKSPACES: 0 = Post "/api/v1/workspaces/discover";
+    START_STATE_CHECK: 0 = Post "/api/v1/state-checks";
+    GET_STATE_CHECK: 1 = Get "/api/v1/state-checks/{id}";
     IMPORT_WORKSPACES: 0 = Post "/api/v1/workspaces/import";
     GET_WORKSPACE: 1 = Get "/api/v1/workspaces/{id}";
     UPDATE_WORKSPACE: 1 = Put "/api/v1/workspaces/{id}";
@@ -227,6 +229,7 @@ routes! {
     SET_WORKSPACE_DESCRIPTION: 1 = Put "/api/v1/workspaces/{id}/description";
     SET_WORKSPACE_EXECUTION_MODE: 1 = Put "/api/v1/workspaces/{id}/execution-mode";
     GET_WORKSPACE_DEPLOYMENT: 1 = Get "/api/v1/workspaces/{id}/deployment";
+    GET_WORKSPACE_VERDICT: 1 = Get "/api/v1/workspaces/{id}/verdict";
     LIST_STATE_CONSUMERS: 1 = Get "/api/v1/workspaces/{id}/state-consumers";
     SHARE_STATE: 1 = Put "/api/v1/workspaces/{id}/state-consumers";
     LOCK_WORKSPACE: 1 = Post "/api/v1/workspaces/{id}/lock";
@@ -239,6 +242,8 @@ routes! {
     GET_AWS_ACCOUNT: 1 = Get "/api/v1/aws-accounts/{id}";
     UPDATE_AWS_ACCOUNT: 1 = Put "/api/v1/aws-accounts/{id}";
     DELETE_AWS_ACCOUNT: 1 = Delete "/api/v1/aws-accounts/{id}";
+    LIST_AWS_LOGINS: 0 = Get "/api/v1/aws-logins";
+    SAVE_AWS_LOGIN: 0 = Put "/api/v1/aws-logins";
     LIST_AZURE_SUBSCRIPTIONS: 0 = Get "/api/v1/azure-subscriptions";
     CREATE_AZURE_SUBSCRIPTION: 0 = Post "/api/v1/azure-subscriptions";
     GET_AZURE_SUBSCRIPTION: 1 = Get "/api/v1/azure-subscriptions/{id}";
@@ -262,6 +267,7 @@ routes! {
     CREATE_WAIVER: 0 = Post "/api/v1/gate-waivers";
     END_WAIVER: 1 = Delete "/api/v1/gate-waivers/{id}";
     LIST_BASELINE: 1 = Get "/api/v1/workspaces/{id}/baseline";
+    PLAN_BASELINE: 1 = Post "/api/v1/workspaces/{id}/baseline/plan";
     ACCEPT_BASELINE: 1 = Post "/api/v1/workspaces/{id}/baseline";
     CLEAR_BASELINE: 1 = Delete "/api/v1/workspaces/{id}/baseline";
     LIST_GRANTS: 0 = Get "/api/v1/grants";

@@ -1,50 +1,74 @@
-//! `plumb init`: from a checkout to a first plan.
+//! `plumb init`: from a checkout to a verdict for each stack.
 //!
-//! Invariants: it starts only plans, and only where the server lists no need. Nothing is imported until every question is
-//! answered. It keeps no progress of its own, so running it again resumes it.
+//! Invariants: it starts only plans. Files and logins leave this machine only after a typed yes or their own flag. Nothing is
+//! imported until the questions about the stacks are answered. It keeps no progress, so running it again resumes it.
 
 mod accounts;
 mod answers;
+mod aws_logins;
 mod connection;
+mod findings;
+mod local_states;
+mod plans;
 mod questions;
 mod scan;
+mod selection;
 mod source;
 mod stacks;
+mod state_check;
+mod uploads;
+mod var_files;
+mod writes;
 
 use clap::Args;
-use plumbline_core::formats::text::shell_word;
 use serde_json::{Value, json};
 
+use self::accounts::Accounts;
 use self::answers::Answers;
 use self::questions::Questions;
 use self::source::Source;
 use self::stacks::Stack;
 use super::repositories::Forge;
-use super::runs::{self, Follow, Logs};
-use super::workspaces::{needs, pair};
-use crate::api::views::Run;
+use super::workspaces::{needs, pair, verdicts};
 use crate::api::{Document, routes};
 use crate::app::App;
-use crate::checkout::{Checkout, Remote};
+use crate::checkout::Checkout;
 use crate::outcome::Outcome;
-
-/// Stacks that one invocation asks about, and plans.
-const PLANS_MAX: usize = 3;
 
 /// `plumb init`
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Imports the stacks at or below the current directory, and plans up to 3. It applies nothing, and can be repeated.
-Exit codes: 0 success, 1 a plan failed or no stack is ready, 2 answers are missing and there is no terminal.
+    after_help = "Imports and plans the stacks at or below the current directory, and shows whether each matches its state.
+It applies nothing, and can be repeated.
+Exit codes: 0 success, 1 a plan failed, findings block or no stack is ready, 2 answers are missing and there is no terminal.
 
 Examples:
   plumb init
+  plumb init --yes --use-aws-login --upload-files --accept-findings
   plumb init --yes --aws-account-id 123456789012 --var size=s --secret-var db_password"
 )]
 pub(crate) struct InitArgs {
-    /// Accept every default: keep backends, use the accounts that the code names, and relax an unconfigured scan.
+    /// Import every stack, check and keep backends, and relax an unconfigured scan. Uploads nothing, and accepts no findings.
     #[arg(long, short)]
     yes: bool,
+    /// Leave out the stack with this name, or those at or below this path; repeat for more.
+    #[arg(long, value_name = "NAME|PATH")]
+    skip: Vec<String>,
+    /// Upload your current AWS login, or renew it. Runs use it until it expires, for at most 12 hours.
+    #[arg(long)]
+    use_aws_login: bool,
+    /// Upload the checkout's local states, and its var files and backend settings that are not in Git.
+    #[arg(long)]
+    upload_files: bool,
+    /// Accept the scan findings of the first plans as the baseline.
+    #[arg(long, conflicts_with = "no_plan")]
+    accept_findings: bool,
+    /// Also import the stacks whose backend has no state, beside those that are deployed.
+    #[arg(long)]
+    include_new: bool,
+    /// Do not ask the backends which states exist.
+    #[arg(long)]
+    no_check: bool,
     /// Git repository URL (default: the remote `origin`).
     #[arg(long, value_name = "URL")]
     repo_url: Option<String>,
@@ -72,7 +96,7 @@ pub(crate) struct InitArgs {
     /// Like --var for a secret, read from the environment variable of the same name.
     #[arg(long = "secret-var", value_name = "KEY")]
     exported_names: Vec<String>,
-    /// Registered AWS account for the stacks that lack one, unless their code names another.
+    /// Registered AWS account for the stacks and profiles that lack one, unless their code names another.
     #[arg(long, value_name = "ID")]
     aws_account_id: Option<String>,
     /// Register that account with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY from the environment.
@@ -95,103 +119,80 @@ pub(crate) struct InitArgs {
     no_plan: bool,
 }
 
-pub(crate) async fn run(app: &App, args: InitArgs) -> anyhow::Result<Outcome> {
-    let (source, stacks) = Box::pin(set_up(app, &args)).await?;
-    let ready = Vec::from_iter(stacks.iter().filter(|stack| stack.is_ready()));
-    let connected = Box::pin(connection::ensure(app, &args, &source, &ready)).await;
-    let planned = &ready[..if args.no_plan { 0 } else { ready.len().min(PLANS_MAX) }];
-    let Some(plans) = Box::pin(plan(app, planned)).await? else { return Ok(Outcome::Interrupted) };
+impl InitArgs {
+    fn uses_existing_states(&self) -> bool {
+        self.state.as_deref().is_none_or(|choice| choice == "keep")
+    }
+}
 
-    let candidates = Vec::from_iter(stacks.iter().map(|stack| stack.candidate.clone()));
+pub(crate) async fn run(app: &App, args: InitArgs) -> anyhow::Result<Outcome> {
+    let mut questions = Questions::new(&args);
+    // Read first: it requires one business unit, while a superadmin's lists would span all of them.
+    let scan_settings = app.client.call(routes::GET_CHECKOV, []).send().await?;
+    let (source, stacks) = Box::pin(set_up(app, &args, &mut questions, &scan_settings)).await?;
+    let planned = Vec::from_iter(stacks.iter().filter(|stack| !args.no_plan && stack.can_plan()));
+    let Some(plans) = Box::pin(plans::run(app, planned)).await? else { return Ok(Outcome::Interrupted) };
+    let is_enforced = scan_settings.read::<Value>()?["mode"] == "enforce";
+    let passes_scan = !is_enforced || Box::pin(findings::offer(app, &args, &questions, &plans)).await?;
+    let verdicts = if args.no_plan { Vec::new() } else { plans::verdicts(app, &stacks).await? };
+    let connected = Box::pin(connection::ensure(app, &args, &source, &stacks, &verdicts)).await;
+
+    let candidates = Vec::from_iter(
+        stacks.iter().filter(|stack| stack.omission.is_none()).map(|stack| stack.candidate.clone()),
+    );
     needs::note_only(&app.screen, &candidates, |_, need| need["is_undetermined"] != true);
-    if !args.no_plan && planned.len() < stacks.len() {
-        app.screen.note(&format!(
-            "Planned {} of {} stacks. For another, supply what it needs and run `plumb init` in its directory. To plan a \
-             Helm chart, or to ignore a need: plumb plan NAME",
-            planned.len(),
-            stacks.len()
-        ));
-    }
     if app.screen.json {
-        let result = json!({ "repo_url": source.url.as_str(), "stacks": candidates, "runs": plans });
+        let result = json!({ "repo_url": source.url.as_str(), "stacks": candidates, "runs": plans, "verdicts": verdicts });
         app.screen.document(&Document::of(&result))?;
+    } else if !verdicts.is_empty() {
+        verdicts::print(&app.screen, &verdicts)?;
     }
-    // A webhook that cannot be registered does not prevent the plans.
-    let mut steps = connected?;
-    let is_planned = |run: &Value| run["status"] == "planned";
-    if let Some((stack, _)) = planned.iter().zip(&plans).find(|(_, run)| is_planned(run)) {
-        steps.insert(0, format!("plumb apply {}", shell_word(&stack.name)));
-    }
+    // A webhook that cannot be registered does not hide the verdicts.
+    let steps = [plans::next_steps(&verdicts), connected?].concat();
     if !steps.is_empty() {
         let lines =
             Vec::from_iter(steps.iter().enumerate().map(|(at, step)| format!("  {}. {step}", at + 1)));
         app.screen.note(&format!("Next steps:\n{}", lines.join("\n")));
     }
-    Ok(Outcome::of(args.no_plan || (!plans.is_empty() && plans.iter().all(is_planned))))
+    let are_planned = !plans.is_empty() && plans.iter().all(|run| run["status"] == "planned");
+    Ok(Outcome::of(args.no_plan || (are_planned && passes_scan)))
 }
 
 /// Imports the stacks and stores the answers. Returns the stacks with the needs that remain.
-async fn set_up(app: &App, args: &InitArgs) -> anyhow::Result<(Source, Vec<Stack>)> {
-    let mut answers = Answers::new(app, args)?;
-    let mut questions = Questions::new(args.yes);
-    // Read first: it requires one business unit, while a superadmin's lists would span all of them.
-    let scan_settings = app.client.call(routes::GET_CHECKOV, []).send().await?;
+async fn set_up(
+    app: &App,
+    args: &InitArgs,
+    questions: &mut Questions,
+    scan_settings: &Document,
+) -> anyhow::Result<(Source, Vec<Stack>)> {
+    let answers = Answers::new(args)?;
     let checkout = Checkout::current().await;
-    let directory = checkout.as_ref().map_or(".", |checkout| checkout.directory.as_str());
-    let mut source = Source::find(app, args, checkout.as_ref().and_then(origin)).await?;
-    let found = Box::pin(source.open(app, args, &questions)).await?;
-    if let Some(checkout) = &checkout
-        && let Some(remote) = origin(checkout)
-    {
-        let reference = found["ref"].as_str().unwrap_or_default();
-        let warning = |difference: String| {
-            format!("Plumbline reads {reference} from the remote, but this checkout {difference}.")
-        };
-        runs::warn(&app.screen, checkout.differences(remote, reference).await.into_iter().map(warning));
-    }
-    let mut stacks = stacks::select(&found, &source, directory)?;
-    let read = found["ref"].as_str().unwrap_or_default();
-    runs::warn(&app.screen, stacks.iter().filter_map(|stack| stack.branch_warning(&source.existing, read)));
+    let mut source = Source::find(app, args, checkout).await?;
+    let found = Box::pin(source.open(app, args, questions)).await?;
+    let mut stacks = selection::list(&found, &source)?;
+    source.warn_of_differences(app, &found, &stacks).await;
+    let dropped = selection::ask(app, args, questions, &mut stacks)?;
+    Box::pin(uploads::find(app, &source, &mut stacks)).await?;
 
-    Box::pin(answers.collect(&mut questions, &stacks)).await?;
-    let scan = scan::ask(app, args, scan_settings, &mut questions)?;
+    let mut accounts = Accounts::new(app, args);
+    Box::pin(accounts.link(questions, &source, &mut stacks)).await?;
+    if found["can_check_states"] == true && state_check::ask(args, questions, &stacks)? {
+        accounts.register().await?;
+        let checked =
+            Box::pin(state_check::run(app, &mut source, &stacks, accounts.sole_aws_account())).await?;
+        stacks = selection::list(&checked, &source)?;
+        stacks.retain(|stack| !dropped.contains(stack));
+        Box::pin(uploads::find(app, &source, &mut stacks)).await?;
+        state_check::conclude(app, args, &checked, &mut stacks);
+        Box::pin(accounts.link(questions, &source, &mut stacks)).await?;
+    }
+    anyhow::ensure!(!stacks.is_empty(), "no stack is selected, so nothing was imported");
+    uploads::ask(app, args, questions, &mut stacks)?;
+    answers.collect(app, questions, &mut stacks)?;
     questions.finish()?;
 
-    if let Some(change) = scan {
-        change.store(app).await?;
-    }
-    let has_imported = stacks::import(app, &found, &mut stacks).await?;
-    let has_supplied = Box::pin(answers.store(&stacks)).await?;
-    if has_imported || has_supplied {
-        stacks = stacks::select(&source.discover(app).await?, &source, directory)?;
-    }
+    scan::configure(app, args, scan_settings).await?;
+    accounts.register().await?;
+    Box::pin(writes::store(app, &source, &found, &mut stacks)).await?;
     Ok((source, stacks))
-}
-
-/// `origin`, or else the only remote. The last URL of a remote is the expanded one.
-fn origin(Checkout { remotes, .. }: &Checkout) -> Option<&Remote> {
-    remotes.iter().rfind(|one| one.name == "origin" || remotes.iter().all(|other| other.name == one.name))
-}
-
-/// Plans the stacks concurrently, and returns their runs. `None` if the user pressed Ctrl-C.
-async fn plan(app: &App, stacks: &[&Stack]) -> anyhow::Result<Option<Vec<Value>>> {
-    let mut ids = Vec::new();
-    for stack in stacks {
-        let body = json!({ "workspace_id": stack.workspace_id, "command": "plan" });
-        let run: Run =
-            app.client.call(routes::TRIGGER_RUN, []).body(body).creates(None).send().await?.read()?;
-        ids.push(run.id);
-    }
-    let mut plans = Vec::new();
-    for (stack, id) in stacks.iter().zip(&ids) {
-        app.screen.note(&format!("Planning {}", stack.name));
-        let follow = Follow::from_beginning(app, id, Logs::Hidden);
-        let Some(run) = Box::pin(runs::until_settled(app, follow)).await? else { return Ok(None) };
-        if !app.screen.json {
-            let ending = Box::pin(runs::ending(app, &run)).await?;
-            app.screen.print(&format!("{ending}\n{}: {}", stack.name, app.server().run_link(id)))?;
-        }
-        plans.push(run.read()?);
-    }
-    Ok(Some(plans))
 }

@@ -16,7 +16,9 @@ pub(crate) mod overview;
 pub(crate) mod profiles;
 mod promote;
 mod share;
+pub(crate) mod state_checks;
 pub(crate) mod unblock;
+pub(crate) mod verdicts;
 mod view;
 pub(super) mod writes;
 
@@ -31,6 +33,7 @@ use crate::app::App;
 use crate::args::PageArgs;
 use crate::outcome::Outcome;
 
+pub(crate) use find::here_and_below;
 pub use find::{find_id, get};
 pub(super) use find::{find_ids, find_optional_id, of_checkout};
 pub(super) use view::Health;

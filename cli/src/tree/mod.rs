@@ -90,6 +90,8 @@ enum Workspace {
     #[command(flatten)]
     Backend(backends::BackendCommand),
     Unblock(workspaces::unblock::UnblockArgs),
+    /// Show whether each workspace matches its state, differs from it, or is new.
+    Verdict(workspaces::verdicts::VerdictArgs),
     /// List the executor profiles that this business unit's workspaces can use.
     Profiles,
 }
@@ -166,6 +168,7 @@ impl Command {
             Self::Setup(command) => Box::pin(setup::run(app, command)).await,
             Self::Workspace(Released(command)) => workspaces::run(app, command).await,
             Self::Workspace(Added(Workspace::Assign(command))) => assign::run(app, command).await,
+            Self::Workspace(Added(Workspace::Verdict(args))) => workspaces::verdicts::run(app, args).await,
             Self::Workspace(Added(Workspace::AwsProfiles(command))) => aws_profiles::run(app, command).await,
             Self::Workspace(Added(Workspace::Overview(command))) => overview::run(app, command).await,
             Self::Workspace(Added(Workspace::Backend(command))) => backends::run(app, command).await,

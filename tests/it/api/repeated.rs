@@ -33,6 +33,7 @@ struct Desk {
     cluster: String,
     variable_set: String,
     policy: String,
+    state_check: Value,
     repository: String,
 }
 
@@ -72,6 +73,7 @@ impl Desk {
         let drifted = world.add_workspace(json!({ "name": "drifted" })).await;
         add_drift(&world.plane, drifted.parse().unwrap()).await;
         let unit = world.plane.unit("default").await;
+        let state_check = super::state_check_rows::request(&world.plane, unit).await;
         seeds::offer(&world.plane).await;
         for n in 1..=5 {
             seeds::insert(&world.plane, unit, &failed_instance(n), "failed").await;
@@ -90,6 +92,7 @@ impl Desk {
             cluster,
             variable_set,
             policy,
+            state_check,
             repository,
         }
     }
@@ -139,6 +142,7 @@ impl Desk {
             }
             "/api/v1/workspaces/discover" | "/api/v1/workspaces/import" => ("", Some(repository)),
             "/api/v1/workspaces/{id}/branches"
+            | "/api/v1/workspaces/{id}/baseline/plan"
             | "/api/v1/workspaces/{id}/declarations"
             | "/api/v1/drift/{id}/scan" => (&*self.world.workspace, None),
             "/api/v1/aws-accounts" => {
@@ -159,6 +163,7 @@ impl Desk {
                 ("", serde_json::from_str(&new).ok())
             }
             "/api/v1/clusters" => ("", Some(with(cloud_accounts::cluster(), "name", format!("cluster-{n}")))),
+            "/api/v1/state-checks" => ("", Some(self.state_check.clone())),
             "/api/v1/teams" => ("", Some(json!({ "name": format!("team-{n}") }))),
             "/api/v1/variable-sets" => ("", Some(json!({ "name": format!("set-{n}") }))),
             "/api/v1/variables" => ("", Some(variable)),

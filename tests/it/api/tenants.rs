@@ -128,6 +128,7 @@ impl Foreign {
         ids.insert("grants", GRANT.to_owned());
         ids.extend(["modules", "host-aliases"].map(|name| (name, super::module_rows::ID.to_string())));
         ids.insert("pools", super::pool_rows::ID.to_string());
+        ids.insert("state-checks", super::state_check_rows::insert(&backend.plane, backend.unit).await);
         ids.extend(accounts);
         ids.extend(variables);
         ids.extend(GATES.into_iter().chain(git_rows::IDS).map(|(name, id)| (name, id.to_owned())));
@@ -364,6 +365,7 @@ pub(super) fn body_for(route: &Route) -> Option<Value> {
         ("POST", pattern) if pattern.ends_with("/comments") => json!({ "text": "why now?" }),
         (_, pattern) if pattern.ends_with("/variables/import") => json!({ "content": "imported = 1" }),
         ("POST", pattern) if pattern.ends_with("/variables") => json!({ "key": "k", "value": "v" }),
+        ("PUT", "/api/v1/aws-logins") => super::aws_logins::login(),
         ("PUT", "/api/v1/runtime-config/{key}") => json!({ "value": 60 }),
         ("PUT", pattern) if pattern.ends_with("/aws-profiles") => json!({ "aws_profiles": {} }),
         ("PUT", pattern) if pattern.ends_with("/description") => json!({ "description": "theirs" }),

@@ -87,7 +87,7 @@ async fn the_quick_start_applies_a_repository_without_a_failed_run() {
         run = printed.word_after("plumb approve ").unwrap_or(run);
     }
     let scan = terminal.json("plumb integration show checkov").await;
-    assert_eq!(json!([scan["block_on"], scan["order"]]), json!(["serious", "beside_plan"]));
+    assert_eq!(json!([scan["block_on"], scan["order"]]), json!(["all", "before_plan"]));
 
     let again = terminal.ok("cd git/demo && plumb init --no-plan < /dev/null").await;
     assert!(

@@ -100,6 +100,9 @@ pub async fn accounts(stage: &SecretScanFixture) -> Value {
         secrets.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
         secrets
     };
+    let token = stage.plant_plain("NewAwsLogin.session_token", "AWS");
+    let login = json!({ "account_id": "555555555555", "region": "eu-west-1", "session_token": token });
+    stage.put("aws-logins", with(aws("NewAwsLogin"), login)).await;
     let kinds = [
         (
             "aws-accounts",

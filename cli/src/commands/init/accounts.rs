@@ -1,102 +1,324 @@
-//! Selects the cloud account of a stack, and registers an AWS account with access keys.
+//! Selects the cloud accounts of the stacks, each once, and registers AWS accounts with a login or with access keys.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use plumbline_core::targets::discovery::NeededAccount;
+use plumbline_core::targets::discovery::{NeedInput, NeededAccount};
 use serde_json::{Value, json};
 
 use super::InitArgs;
+use super::aws_logins::{Login, exported_keys};
 use super::questions::Questions;
+use super::source::Source;
+use super::stacks::Stack;
 use crate::api::routes;
 use crate::app::App;
-use crate::commands::workspaces::import::text;
-use crate::failure::Usage;
-use crate::input::token_from_environment;
+use crate::commands::runs;
+use crate::commands::variables::checks::is_unsupported;
+use crate::commands::workspaces::import::{rows, text};
+use crate::failure::{Usage, sentence};
 
-#[derive(Default)]
-pub(super) struct Accounts {
-    /// The IDs of each cloud's accounts, including those in `new`.
-    registered: BTreeMap<String, Vec<String>>,
-    /// Requests that register AWS accounts.
-    new: Vec<Value>,
+pub(super) struct Accounts<'a> {
+    app: &'a App,
+    args: &'a InitArgs,
+    /// The IDs of each cloud's accounts, including those that are about to be registered.
+    registered: BTreeMap<String, BTreeSet<String>>,
+    /// The account of each AWS profile that was looked up on this machine. The key `None` is the current login.
+    local: BTreeMap<Option<String>, Option<String>>,
+    /// The accounts whose login the user agreed to upload.
+    agreed: BTreeSet<String>,
+    chosen: BTreeMap<NeededAccount, Option<String>>,
+    new_logins: Vec<Login>,
+    new_accounts: Vec<Value>,
 }
 
-impl Accounts {
-    /// The workspace setting that links the chosen account.
-    pub(super) async fn ask(
-        &mut self,
-        (app, args): (&App, &InitArgs),
-        questions: &mut Questions,
-        stack: &str,
-        NeededAccount { cloud, account_id }: &NeededAccount,
-    ) -> anyhow::Result<Option<Value>> {
-        let (noun, list, known_by, given) = match cloud.as_str() {
-            "aws" => ("AWS account", routes::LIST_AWS_ACCOUNTS, "account_id", &args.aws_account_id),
-            "gcp" => ("GCP project", routes::LIST_GCP_PROJECTS, "project_id", &args.gcp_project_id),
-            "azure" => (
-                "Azure subscription",
-                routes::LIST_AZURE_SUBSCRIPTIONS,
-                "subscription_id",
-                &args.azure_subscription_id,
-            ),
-            _ => return Ok(None),
-        };
-        if !self.registered.contains_key(cloud) {
-            let all: Vec<Value> = app.client.call(list, []).all().await?;
-            self.registered.insert(cloud.clone(), all.iter().map(|one| text(one, known_by)).collect());
-        }
-        let registered = self.registered.entry(cloud.clone()).or_default();
-        let (field, named) = (format!("{cloud}_{known_by}"), account_id.as_deref());
-        let register = format!(
-            "`plumb account {cloud} create`{}",
-            if cloud == "aws" { " or --store-aws-keys" } else { "" }
-        );
-        let given = given.as_deref().map(str::to_lowercase);
-        let mut chosen = given.clone().filter(|id| named.is_none_or(|named| named == id.as_str()));
-        if chosen.is_none() {
-            let known = if registered.is_empty() { "none".to_owned() } else { registered.join(", ") };
-            let flag = format!(
-                "--{} {} (register it with {register})",
-                field.replace('_', "-"),
-                named.unwrap_or("ID")
-            );
-            chosen =
-                questions.text(&format!("{stack}: ID of its {noun} (registered: {known})"), &flag, named)?;
-        }
-        let Some(id) = chosen else { return Ok(None) };
-        if !registered.contains(&id) {
-            let problem = format!("{stack}: the {noun} {id} is not registered.");
-            let keys = if cloud == "aws" && args.store_aws_keys && given.as_ref() == Some(&id) {
-                Some(exported_keys()?)
-            } else if !questions.can_ask(&problem, &register) {
-                None
-            } else if cloud == "aws" {
-                entered_keys(questions, &problem)?
-            } else {
-                app.screen.note(&format!("{problem} Use {register}, then run this again."));
-                None
-            };
-            let Some((key, secret)) = keys else { return Ok(None) };
-            self.new.push(json!({ "account_id": id, "name": id, "access_key_id": key.trim(), "secret_access_key": secret.trim() }));
-            registered.push(id.clone());
-        }
-        Ok(Some(Value::from_iter([(field, id)])))
+impl<'a> Accounts<'a> {
+    pub(super) fn new(app: &'a App, args: &'a InitArgs) -> Self {
+        let (registered, local, agreed, chosen, new_logins, new_accounts) = Default::default();
+        Self { app, args, registered, local, agreed, chosen, new_logins, new_accounts }
     }
 
-    pub(super) async fn register(self, app: &App) -> anyhow::Result<()> {
-        for body in self.new {
-            let id = text(&body, "account_id");
-            app.client.call(routes::CREATE_AWS_ACCOUNT, []).body(body).creates(None).send().await?;
-            app.screen.note(&format!("Registered the AWS account {id}."));
+    /// Adds the accounts to the stacks' settings. A second call asks only about new needs.
+    pub(super) async fn link(
+        &mut self,
+        questions: &mut Questions,
+        source: &Source,
+        stacks: &mut [Stack],
+    ) -> anyhow::Result<()> {
+        let mut users = BTreeMap::<NeededAccount, Vec<usize>>::new();
+        for (at, stack) in stacks.iter().enumerate().filter(|(_, stack)| stack.is_answerable()) {
+            needs(self.args, stack).into_iter().for_each(|need| users.entry(need).or_default().push(at));
+        }
+        let mut wanted = Vec::from_iter(users.keys().filter(|need| need.cloud == "aws").cloned());
+        // The units of Terragrunt stacks are not known before the state check.
+        wanted.extend(stacks.is_empty().then(|| aws(None, None)));
+        for workspace in stacks.iter().filter_map(|stack| source.workspace_of(stack)) {
+            let (own, profiles) = (&workspace.aws_account_id, &workspace.aws_profiles);
+            wanted.extend(profiles.iter().map(|(name, id)| aws(Some(name), Some(id))));
+            wanted.extend((own != "global").then(|| aws(None, Some(own))));
+        }
+        self.offer_logins(questions, &wanted).await?;
+        for (need, users) in users {
+            if !self.chosen.contains_key(&need) {
+                let names = Vec::from_iter(users.iter().map(|at| stacks[*at].name.as_str())).join(", ");
+                let id = self.choose(questions, &names, &need).await?;
+                self.chosen.insert(need.clone(), id);
+            }
+            for at in users {
+                assign(&mut stacks[at], &need, self.chosen[&need].as_deref());
+            }
         }
         Ok(())
     }
+
+    /// The AWS account, if the user has named exactly one.
+    pub(super) fn sole_aws_account(&self) -> Option<&str> {
+        let chosen =
+            self.chosen.iter().filter(|(need, _)| need.cloud == "aws").filter_map(|(_, id)| id.as_ref());
+        let all = BTreeSet::from_iter(chosen.chain(&self.agreed).chain(&self.args.aws_account_id));
+        all.first().filter(|_| all.len() == 1).map(|id| id.as_str())
+    }
+
+    pub(super) async fn register(&mut self) -> anyhow::Result<()> {
+        let App { client, screen, .. } = self.app;
+        for login in self.new_logins.drain(..) {
+            let saved: Value =
+                client.call(routes::SAVE_AWS_LOGIN, []).fields(login.request()).send().await?.read()?;
+            let until = text(&saved, "expires_at")
+                .parse::<chrono::DateTime<chrono::Utc>>()?
+                .format("%Y-%m-%d %H:%M UTC");
+            screen.note(&format!(
+                "The AWS account {} uses your login until {until}. `plumb init` renews it.",
+                login.account_id
+            ));
+        }
+        for body in self.new_accounts.drain(..) {
+            let id = text(&body, "account_id");
+            client.call(routes::CREATE_AWS_ACCOUNT, []).body(body).creates(None).send().await?;
+            screen.note(&format!("Registered the AWS account {id}."));
+        }
+        Ok(())
+    }
+
+    /// One question for the logins of all accounts that have no lasting credentials.
+    async fn offer_logins(&mut self, questions: &Questions, wanted: &[NeededAccount]) -> anyhow::Result<()> {
+        let (app, args) = (self.app, self.args);
+        let is_temporary = exported_keys().is_some_and(|keys| keys.session_token.is_some());
+        let is_given = args.use_aws_login || (args.store_aws_keys && is_temporary);
+        if wanted.is_empty() || !(is_given || (questions.is_interactive() && !args.store_aws_keys)) {
+            return Ok(());
+        }
+        let renewable: Value = match app.client.call(routes::LIST_AWS_LOGINS, []).send().await {
+            Err(error) if is_unsupported(&error) && !is_given => return Ok(()),
+            result => result?.read()?,
+        };
+        let mut lasting = self.registered("aws").await?.clone();
+        lasting.retain(|id| rows(&renewable, &["items"]).iter().all(|login| login["account_id"] != *id));
+        let mut offered = BTreeMap::new();
+        for need in wanted {
+            let named = need.account_id.as_ref().or(args.aws_account_id.as_ref());
+            if named.is_some_and(|id| lasting.contains(id) || offered.contains_key(id)) {
+                continue;
+            }
+            // `--store-aws-keys` covers only the exported keys, and only for the given account.
+            let is_limited = is_given && !args.use_aws_login;
+            let profile = need.profile.clone().filter(|_| !is_limited);
+            let mut login = self.look_up(profile.clone()).await;
+            if self.local[&profile].is_none() {
+                login = self.look_up(None).await;
+            }
+            let is_wanted = |id: &String| {
+                let is_named = |one: &NeededAccount| {
+                    one.account_id.as_ref().or(args.aws_account_id.as_ref()).is_none_or(|named| named == id)
+                };
+                !lasting.contains(id)
+                    && wanted.iter().any(is_named)
+                    && (!is_limited || args.aws_account_id.as_ref() == Some(id))
+            };
+            if let Some(login) = login.filter(|login| is_wanted(&login.account_id)) {
+                offered.entry(login.account_id.clone()).or_insert(login);
+            }
+        }
+        let list = String::from_iter(offered.values().map(|login| format!("\n  {}", login.describe())));
+        let subject = format!(
+            "Your AWS login:{list}\nAll runs in that account, including those of pushes and pull requests, would act as you until \
+             it expires (12 hours at most)."
+        );
+        if !offered.is_empty()
+            && questions.consent(&subject, "Upload the login?", ("--use-aws-login", is_given))?
+        {
+            self.registered("aws").await?.extend(offered.keys().cloned());
+            self.agreed.extend(offered.keys().cloned());
+            self.new_logins.extend(offered.into_values());
+        }
+        Ok(())
+    }
+
+    /// Returns each login only once.
+    async fn look_up(&mut self, profile: Option<String>) -> Option<Login> {
+        if self.local.contains_key(&profile) {
+            return None;
+        }
+        let found = Box::pin(Login::find(profile.as_deref())).await;
+        let problem = match &found {
+            Ok(Some(_)) => None,
+            Ok(None) => {
+                Some("none was found; export keys, or sign in with version 2 of the AWS CLI".to_owned())
+            }
+            Err(error) => Some(sentence(error)),
+        };
+        let owner = profile.as_ref().map(|name| format!(" of the profile {name}")).unwrap_or_default();
+        runs::warn(
+            &self.app.screen,
+            problem.iter().map(|problem| format!("Cannot use your AWS login{owner}: {problem}")),
+        );
+        let login = found.ok().flatten();
+        self.local.insert(profile, login.as_ref().map(|login| login.account_id.clone()));
+        login
+    }
+
+    async fn choose(
+        &mut self,
+        questions: &mut Questions,
+        stacks: &str,
+        need: &NeededAccount,
+    ) -> anyhow::Result<Option<String>> {
+        let (args, NeededAccount { cloud, account_id: named, profile }) = (self.args, need);
+        let (noun, given, register) = match cloud.as_str() {
+            "aws" => (
+                "AWS account",
+                &args.aws_account_id,
+                "`plumb account aws create`, --use-aws-login or --store-aws-keys",
+            ),
+            "gcp" => ("GCP project", &args.gcp_project_id, "`plumb account gcp create`"),
+            "azure" => ("Azure subscription", &args.azure_subscription_id, "`plumb account azure create`"),
+            _ => return Ok(None),
+        };
+        let registered = self.registered(cloud).await?.clone();
+        let given = given.as_deref().map(str::to_lowercase);
+        let local = |profile: &Option<String>| {
+            self.local.get(profile).cloned().flatten().filter(|id| cloud == "aws" && registered.contains(id))
+        };
+        let settled = given
+            .iter()
+            .cloned()
+            .chain(local(profile).filter(|id| args.use_aws_login || self.agreed.contains(id)));
+        let mut chosen = settled.into_iter().find(|id| named.as_ref().is_none_or(|named| named == id));
+        if chosen.is_none() {
+            let known = if registered.is_empty() {
+                "none".to_owned()
+            } else {
+                Vec::from_iter(registered.clone()).join(", ")
+            };
+            let purpose = profile.as_ref().map(|name| format!(" for the profile {name}")).unwrap_or_default();
+            let option = format!("--{cloud}-{}", key_of(cloud).replace('_', "-"));
+            let flag = format!("{option} {} (register it with {register})", named.as_deref().unwrap_or("ID"));
+            let default =
+                named.clone().or(local(profile)).or(local(&None).filter(|_| questions.is_interactive()));
+            chosen = questions.text(
+                &format!("{stacks}: ID of the {noun}{purpose} (registered: {known})"),
+                &flag,
+                default.as_deref(),
+            )?;
+        }
+        let Some(id) = chosen.clone().filter(|id| !registered.contains(id)) else { return Ok(chosen) };
+        let problem = format!("{stacks}: the {noun} {id} is not registered.");
+        let keys = if cloud == "aws" && args.store_aws_keys && given.as_ref() == Some(&id) {
+            let keys = exported_keys().ok_or_else(|| {
+                Usage::error("--store-aws-keys requires AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
+            })?;
+            anyhow::ensure!(
+                keys.session_token.is_none(),
+                "the exported keys are not a valid login of the AWS account {id}"
+            );
+            Some((keys.access_key_id, keys.secret_access_key))
+        } else if !questions.can_ask(&problem, register) {
+            None
+        } else if cloud == "aws" {
+            entered_keys(questions, &problem)?
+        } else {
+            self.app.screen.note(&format!("{problem} Use {register}, then run this again."));
+            None
+        };
+        let Some((key, secret)) = keys else { return Ok(None) };
+        self.new_accounts.push(json!({ "account_id": id, "name": id, "access_key_id": key.trim(), "secret_access_key": secret.trim() }));
+        self.registered(cloud).await?.insert(id);
+        Ok(chosen)
+    }
+
+    async fn registered(&mut self, cloud: &str) -> anyhow::Result<&mut BTreeSet<String>> {
+        if !self.registered.contains_key(cloud) {
+            let list = match cloud {
+                "gcp" => routes::LIST_GCP_PROJECTS,
+                "azure" => routes::LIST_AZURE_SUBSCRIPTIONS,
+                _ => routes::LIST_AWS_ACCOUNTS,
+            };
+            let all: Vec<Value> = self.app.client.call(list, []).all().await?;
+            self.registered
+                .insert(cloud.to_owned(), all.iter().map(|one| text(one, key_of(cloud))).collect());
+        }
+        Ok(self.registered.entry(cloud.to_owned()).or_default())
+    }
 }
 
-fn exported_keys() -> anyhow::Result<(String, String)> {
-    let [key, secret] = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"].map(token_from_environment);
-    key.zip(secret)
-        .ok_or_else(|| Usage::error("--store-aws-keys requires AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"))
+/// Includes the accounts of a backend that may be kept.
+fn needs(args: &InitArgs, stack: &Stack) -> BTreeSet<NeededAccount> {
+    let mut needs = BTreeSet::new();
+    for input in stack.inputs() {
+        match input {
+            NeedInput::Account(account) | NeedInput::AwsProfile(account) => needs.extend([account]),
+            NeedInput::State(state) if args.uses_existing_states() => {
+                needs.extend([state.accounts, state.profiles].concat())
+            }
+            NeedInput::State(_) | NeedInput::Variable(_) | NeedInput::Upstreams { .. } => {}
+        }
+    }
+    let uses_accounts =
+        !needs.is_empty() || rows(&stack.candidate, &["needs"]).iter().any(|need| need["kind"] == "account");
+    if uses_accounts && needs.iter().all(|need| need.cloud == "aws") {
+        needs.extend(stack.uploads.profile().map(|name| aws(Some(name), None)));
+    }
+    needs
+}
+
+fn assign(stack: &mut Stack, need: &NeededAccount, id: Option<&str>) {
+    let Some(id) = id else {
+        stack.lacks_account = true;
+        return;
+    };
+    let field = format!("{}_{}", need.cloud, key_of(&need.cloud));
+    if let Some(profile) = &need.profile {
+        stack.profiles.insert(profile.clone(), id.to_owned());
+        stack.resolve(&NeedInput::AwsProfile(need.clone()));
+        // Rules, the default region and the endpoints follow the workspace's own account.
+        let needs_own =
+            stack.lacks_account || stack.inputs().iter().any(|input| matches!(input, NeedInput::Account(_)));
+        if stack.candidate[&field] == "global"
+            && !needs_own
+            && (profile == "default" || !stack.settings.contains_key(&field))
+        {
+            stack.settings.insert(field, json!(id));
+        }
+    } else {
+        stack.settings.insert(field, json!(id));
+        stack.resolve(&NeedInput::Account(need.clone()));
+    }
+}
+
+fn aws(profile: Option<&str>, account_id: Option<&str>) -> NeededAccount {
+    NeededAccount {
+        cloud: "aws".into(),
+        account_id: account_id.map(str::to_owned),
+        profile: profile.map(str::to_owned),
+    }
+}
+
+/// The field that has an account's ID.
+fn key_of(cloud: &str) -> &'static str {
+    match cloud {
+        "gcp" => "project_id",
+        "azure" => "subscription_id",
+        _ => "account_id",
+    }
 }
 
 fn entered_keys(questions: &Questions, problem: &str) -> anyhow::Result<Option<(String, String)>> {

@@ -3,7 +3,7 @@
 //! Neither starts an apply: the first sync after an opt-in only records the branch.
 
 use plumbline_core::formats::forges::{ForgeKind, host_of_key, repository_key};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::InitArgs;
 use super::source::Source;
@@ -19,19 +19,24 @@ pub(super) async fn ensure(
     app: &App,
     args: &InitArgs,
     source: &Source,
-    ready: &[&Stack],
+    stacks: &[Stack],
+    verdicts: &[Value],
 ) -> anyhow::Result<Vec<String>> {
     if args.no_connect {
         return Ok(Vec::new());
     }
     // A workspace that is in use may be opted out on purpose.
-    let is_unused = |stack: &Stack| {
-        !source
-            .existing
-            .iter()
-            .any(|one| stack.workspace_id.as_ref() == Some(&one.id) && one.last_run.is_some())
-    };
-    let unused = Vec::from_iter(ready.iter().filter(|stack| is_unused(stack)).map(|stack| {
+    let is_unused = |stack: &&Stack| source.workspace_of(stack).is_none_or(|one| one.last_run.is_none());
+    let ready = stacks.iter().filter(|stack| stack.can_plan() && stack.needs().next().is_none());
+    let (differing, unused): (Vec<_>, Vec<_>) = ready.filter(is_unused).partition(|stack| {
+        verdicts.iter().any(|one| one["name"] == stack.name && one["status"] == "differs")
+    });
+    for Stack { name, .. } in differing {
+        app.screen.note(&format!(
+            "Pushes stay off for {name}, which differs. To turn them on: plumb workspace git {name} --enable"
+        ));
+    }
+    let unused = Vec::from_iter(unused.iter().map(|stack| {
         json!({ "id": stack.workspace_id, "name": stack.name, "autoplan_disabled": stack.candidate["autoplan_disabled"] })
     }));
     opt_in::run(app, &unused).await?;

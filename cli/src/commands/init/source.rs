@@ -1,6 +1,7 @@
 //! The repository as the server reads it: its URL, its branch and its Git credential.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
 use anyhow::Context as _;
 use plumbline_core::formats::forges::{host_of_key, repository_key};
@@ -11,12 +12,13 @@ use serde_json::{Value, json};
 
 use super::InitArgs;
 use super::questions::Questions;
+use super::stacks::Stack;
 use crate::api::routes;
 use crate::api::views::GitCredential;
 use crate::app::App;
-use crate::checkout::{Remote, is_same_repository};
+use crate::checkout::{Checkout, Remote, is_same_repository};
 use crate::commands::repositories::parse_url;
-use crate::commands::tasks;
+use crate::commands::{runs, tasks};
 use crate::failure::{Usage, sentence};
 use crate::output::read_token_line;
 
@@ -24,13 +26,25 @@ pub(super) struct Source {
     pub(super) url: RepoUrl,
     /// The repository's workspaces before the import.
     pub(super) existing: Vec<Existing>,
+    /// Set once the backends have been checked.
+    pub(super) state_check_id: Option<String>,
+    checkout: Option<Checkout>,
     reference: Option<String>,
     stored: Vec<GitCredential>,
 }
 
-#[derive(Deserialize)]
+#[derive(Default, Deserialize)]
+#[serde(default)]
 pub(super) struct Existing {
     pub(super) id: String,
+    pub(super) name: String,
+    pub(super) kind: String,
+    pub(super) environment: String,
+    pub(super) terraform_workspace: Option<String>,
+    pub(super) var_files: Vec<String>,
+    pub(super) state_mode: Option<String>,
+    pub(super) aws_account_id: String,
+    pub(super) aws_profiles: BTreeMap<String, String>,
     pub(super) repo_url: String,
     pub(super) repo_ref: String,
     pub(super) tf_working_dir: String,
@@ -38,8 +52,8 @@ pub(super) struct Existing {
 }
 
 impl Source {
-    pub(super) async fn find(app: &App, args: &InitArgs, remote: Option<&Remote>) -> anyhow::Result<Self> {
-        let mut url = match (&args.repo_url, remote) {
+    pub(super) async fn find(app: &App, args: &InitArgs, checkout: Option<Checkout>) -> anyhow::Result<Self> {
+        let mut url = match (&args.repo_url, checkout.as_ref().and_then(origin)) {
             (Some(url), _) => parse_url(url)?,
             (None, Some(remote)) => {
                 parse_remote(&remote.url).context("cannot use the remote; pass --repo-url")?
@@ -62,7 +76,46 @@ impl Source {
         }
         let mut tracked = BTreeSet::from_iter(existing.iter().map(|one| one.repo_ref.clone()));
         let shared = tracked.pop_first().filter(|_| tracked.is_empty());
-        Ok(Self { url, existing, reference: args.reference.clone().or(shared), stored })
+        Ok(Self {
+            url,
+            existing,
+            state_check_id: None,
+            checkout,
+            reference: args.reference.clone().or(shared),
+            stored,
+        })
+    }
+
+    /// The current directory, relative to the repository root.
+    pub(super) fn directory(&self) -> &str {
+        self.checkout.as_ref().map_or(".", |checkout| &checkout.directory)
+    }
+
+    /// The root of the checkout, unless its remotes show that it is another repository.
+    pub(super) fn root(&self) -> Option<&Path> {
+        let checkout = self.checkout.as_ref()?;
+        let is_same = checkout.remotes.is_empty()
+            || checkout.remote_of(self.url.as_str()).is_some()
+            || is_same_repository(&checkout.root.to_string_lossy(), self.url.as_str());
+        is_same.then_some(&checkout.root)
+    }
+
+    pub(super) fn workspace_of(&self, stack: &Stack) -> Option<&Existing> {
+        self.existing.iter().find(|one| Some(&one.id) == stack.workspace_id.as_ref())
+    }
+
+    /// Warns if runs will not use the code in the checkout.
+    pub(super) async fn warn_of_differences(&self, app: &App, found: &Value, stacks: &[Stack]) {
+        let read = found["ref"].as_str().unwrap_or_default();
+        if let Some(checkout) = &self.checkout
+            && let Some(remote) = origin(checkout)
+        {
+            let warning = |difference| {
+                format!("Plumbline reads {read} from the remote, but this checkout {difference}.")
+            };
+            runs::warn(&app.screen, checkout.differences(remote, read).await.into_iter().map(warning));
+        }
+        runs::warn(&app.screen, stacks.iter().filter_map(|stack| stack.branch_warning(&self.existing, read)));
     }
 
     /// Whether a stored credential can call the Git provider's API.
@@ -100,11 +153,16 @@ impl Source {
     }
 
     pub(super) async fn discover(&self, app: &App) -> anyhow::Result<Value> {
-        let body = json!({ "repo_url": self.url.as_str(), "ref": self.reference });
+        Ok(self.discover_with(app, json!({ "state_check_id": self.state_check_id })).await?.1)
+    }
+
+    /// The ID and the result of a discovery with further fields.
+    pub(super) async fn discover_with(&self, app: &App, mut body: Value) -> anyhow::Result<(String, Value)> {
+        (body["repo_url"], body["ref"]) = (json!(self.url.as_str()), json!(self.reference));
         let started =
             app.client.call(routes::DISCOVER_WORKSPACES, []).fields(body).creates(None).send().await?;
         let (_, task) = tasks::wait_for_first_attempt(app, &started, "discovery").await?;
-        Ok(task.result.unwrap_or_default())
+        Ok((task.id, task.result.unwrap_or_default()))
     }
 
     /// Replaces only the token of an earlier `plumb init`.
@@ -130,6 +188,11 @@ impl Source {
         app.screen.note(&format!("Stored the Git credential {name}."));
         Ok(())
     }
+}
+
+/// `origin`, or else the only remote. The last URL of a remote is the expanded one.
+fn origin(Checkout { remotes, .. }: &Checkout) -> Option<&Remote> {
+    remotes.iter().rfind(|one| one.name == "origin" || remotes.iter().all(|other| other.name == one.name))
 }
 
 /// A login in the URL is the user's own, and is not sent to the server.

@@ -1,32 +1,130 @@
-//! The discovered stacks at or below the current directory, and their import.
+//! A stack, with the answers that have not been stored yet.
 
-use std::path::Path;
+use std::collections::BTreeMap;
 
-use plumbline_core::targets::discovery::NeedInput;
-use serde_json::{Value, json};
+use plumbline_core::targets::discovery::{NeedInput, NeededState};
+use serde::Deserialize as _;
+use serde_json::{Map, Value, json};
 
-use super::source::{Existing, Source};
-use crate::api::routes;
-use crate::app::App;
-use crate::commands::tasks;
-use crate::commands::workspaces::candidates;
+use super::source::Existing;
+use super::uploads::Uploads;
 use crate::commands::workspaces::import::{rows, text};
 
+#[derive(Default)]
 pub(super) struct Stack {
     pub(super) name: String,
+    pub(super) path: String,
     /// `None` before the import.
     pub(super) workspace_id: Option<String>,
-    /// The input of each need that an answer can supply.
-    pub(super) inputs: Vec<NeedInput>,
-    /// Whether those answers suffice. The server does not assess Helm charts, and does not import a moved directory.
-    pub(super) is_answerable: bool,
-    /// As discovery reports it.
+    /// As discovery reports it, without the needs that have been answered.
     pub(super) candidate: Value,
+    pub(super) omission: Option<Omission>,
+    pub(super) uploads: Uploads,
+    /// Workspace settings to change.
+    pub(super) settings: Map<String, Value>,
+    /// AWS accounts to link, by profile name.
+    pub(super) profiles: BTreeMap<String, String>,
+    /// Requests that create variables.
+    pub(super) variables: Vec<Value>,
+    pub(super) starts_empty: bool,
+    /// No account was chosen for a need, possibly that of its backend.
+    pub(super) lacks_account: bool,
+}
+
+/// Why a stack is neither imported nor planned.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Omission {
+    /// Its backend has no state.
+    Absent,
+    /// Without its local state, an apply would create everything again.
+    StateWithheld,
+    /// A local state could belong to several stacks.
+    StateAmbiguous,
 }
 
 impl Stack {
-    pub(super) fn is_ready(&self) -> bool {
-        self.workspace_id.is_some() && self.is_answerable && self.inputs.is_empty()
+    pub(super) fn new(candidate: &Value) -> Self {
+        Self {
+            name: text(candidate, "name"),
+            path: text(candidate, "path"),
+            workspace_id: candidate["workspace_id"].as_str().map(str::to_owned),
+            candidate: candidate.clone(),
+            ..Self::default()
+        }
+    }
+
+    pub(super) fn is_imported(&self) -> bool {
+        self.candidate["already_imported"] == true
+    }
+
+    /// Whether answers can lead to a plan. The server does not assess Helm charts, and does not import a moved directory.
+    pub(super) fn is_answerable(&self) -> bool {
+        self.omission.is_none()
+            && self.candidate["kind"] == "terraform"
+            && self.candidate["moved_from"].is_null()
+    }
+
+    /// A missing dependency affects only the order of later runs.
+    pub(super) fn is_complete(&self) -> bool {
+        self.is_answerable() && self.needs().all(|need| need["kind"] == "dependency")
+    }
+
+    pub(super) fn can_plan(&self) -> bool {
+        self.workspace_id.is_some() && self.is_complete()
+    }
+
+    pub(super) fn needs(&self) -> impl Iterator<Item = &Value> {
+        rows(&self.candidate, &["needs"]).iter().filter(|need| need["is_undetermined"] != true)
+    }
+
+    pub(super) fn inputs(&self) -> Vec<NeedInput> {
+        self.needs().filter_map(|need| NeedInput::deserialize(&need["input"]).ok()).collect()
+    }
+
+    pub(super) fn needed_state(&self) -> Option<NeededState> {
+        self.inputs()
+            .into_iter()
+            .find_map(|input| if let NeedInput::State(state) = input { Some(state) } else { None })
+    }
+
+    /// Whether its code reads the outputs of the stack with this name.
+    pub(super) fn reads(&self, upstream: &str) -> bool {
+        let missing = self.needs().flat_map(|need| rows(&need["input"], &["names"]));
+        missing.chain(rows(&self.candidate, &["depends_on"])).any(|name| name == upstream)
+    }
+
+    /// Removes the need that has this input.
+    pub(super) fn resolve(&mut self, input: &NeedInput) {
+        if let Some(needs) = self.candidate["needs"].as_array_mut() {
+            needs.retain(|need| NeedInput::deserialize(&need["input"]).ok().as_ref() != Some(input));
+        }
+    }
+
+    /// `None` for the default workspace.
+    pub(super) fn terraform_workspace(&self) -> Option<&str> {
+        self.candidate["terraform_workspace"].as_str().filter(|name| *name != "default")
+    }
+
+    pub(super) fn var_files(&self) -> impl Iterator<Item = &str> {
+        rows(&self.candidate, &["var_files"]).iter().filter_map(Value::as_str)
+    }
+
+    /// The result of the state check, if there was one.
+    pub(super) fn checked(&self) -> Option<&str> {
+        self.candidate["state_check"]["status"].as_str()
+    }
+
+    /// The stack as an entry of a discovery or an import.
+    pub(super) fn entry(&self) -> Value {
+        let mut entry = self.candidate.clone();
+        // The server ignores them, and they are most of the request's size.
+        entry["needs"] = json!([]);
+        // The state check also looks beside the states of imported stacks.
+        entry["already_imported"] = json!(false);
+        for (field, value) in self.settings.iter().filter(|(field, _)| *field != "backend_config") {
+            entry[field] = value.clone();
+        }
+        entry
     }
 
     /// An imported stack is planned on its workspace's branch, whichever branch discovery has read.
@@ -39,87 +137,6 @@ impl Stack {
             )
         })
     }
-
-    fn new(candidate: &Value) -> Self {
-        let needs =
-            Vec::from_iter(rows(candidate, &["needs"]).iter().filter(|need| need["is_undetermined"] != true));
-        let inputs = Vec::from_iter(
-            needs.iter().filter_map(|need| serde_json::from_value::<NeedInput>(need["input"].clone()).ok()),
-        );
-        Self {
-            name: text(candidate, "name"),
-            workspace_id: candidate["workspace_id"].as_str().map(str::to_owned),
-            is_answerable: inputs.len() == needs.len()
-                && candidate["kind"] == "terraform"
-                && candidate["moved_from"].is_null(),
-            inputs,
-            candidate: candidate.clone(),
-        }
-    }
-}
-
-/// Those that are closest to a plan come first.
-pub(super) fn select(found: &Value, source: &Source, directory: &str) -> anyhow::Result<Vec<Stack>> {
-    let is_here = |row: &&Value| directory == "." || Path::new(&text(row, "path")).starts_with(directory);
-    let mut stacks = Vec::new();
-    for candidate in rows(found, &["candidates"]).iter().filter(is_here) {
-        let (path, stack) = (text(candidate, "path"), Stack::new(candidate));
-        if candidate["already_imported"] == true {
-            anyhow::ensure!(
-                stack.workspace_id.is_some() || candidate["kind"] != "terraform",
-                "this server is too old for `plumb init`; continue with `plumb run plan {}`",
-                stack.name
-            );
-        } else if let Some(other) = source
-            .existing
-            .iter()
-            .find(|one| one.tf_working_dir == path && one.repo_url != source.url.as_str())
-        {
-            anyhow::bail!(
-                "{path} is imported from another URL of this repository, and would get a second workspace. Use one URL: \
-                 plumb workspace update {} --repo-url {}",
-                other.id,
-                source.url.as_str()
-            );
-        }
-        stacks.push(stack);
-    }
-    anyhow::ensure!(
-        !stacks.is_empty(),
-        "{} has no stack at or below `{directory}`; to see what was skipped: plumb workspace discover {}",
-        text(found, "ref"),
-        source.url.as_str()
-    );
-    stacks.sort_by_key(|stack| (rows(&stack.candidate, &["depends_on"]).len(), stack.inputs.len()));
-    Ok(stacks)
-}
-
-/// Creates the missing workspaces, and sets their IDs. Returns whether any were missing.
-pub(super) async fn import(app: &App, found: &Value, stacks: &mut [Stack]) -> anyhow::Result<bool> {
-    let mut new =
-        Vec::from_iter(stacks.iter_mut().filter(|stack| stack.candidate["already_imported"] != true));
-    if new.is_empty() {
-        return Ok(false);
-    }
-    let mut entries = Vec::from_iter(new.iter().map(|stack| stack.candidate.clone()));
-    for entry in &mut entries {
-        // The server ignores them, and they are most of the request's size.
-        entry["needs"] = json!([]);
-    }
-    let body = json!({ "repo_url": found["repo_url"], "ref": found["ref"], "entries": entries });
-    let started = app.client.call(routes::IMPORT_WORKSPACES, []).body(body).creates(None).send().await?;
-    let result = tasks::wait(app, &started, "importing workspaces").await?.1.result.unwrap_or_default();
-    let created = rows(&result, &["created"]);
-    for stack in &mut new {
-        stack.workspace_id = created.iter().find(|row| row["name"] == stack.name).map(|row| text(row, "id"));
-    }
-    if !created.is_empty() {
-        let names = Vec::from_iter(created.iter().map(|row| text(row, "name")));
-        app.screen.note(&format!("Imported: {}", names.join(", ")));
-    }
-    candidates::note_skipped(&app.screen, rows(found, &["errors"]).iter());
-    candidates::note_imported(&app.screen, &result);
-    Ok(true)
 }
 
 #[cfg(test)]

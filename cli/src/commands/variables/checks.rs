@@ -68,6 +68,6 @@ async fn read_code(app: &App, id: &str) -> anyhow::Result<()> {
     }
 }
 
-fn is_unsupported(error: &anyhow::Error) -> bool {
+pub(crate) fn is_unsupported(error: &anyhow::Error) -> bool {
     matches!(error.downcast_ref::<ApiError>(), Some(ApiError::Problem(problem)) if [404, 405].contains(&problem.status))
 }

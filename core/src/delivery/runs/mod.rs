@@ -16,6 +16,8 @@ pub mod progress;
 #[doc(hidden)]
 pub mod remote;
 mod rules;
+#[doc(hidden)]
+pub mod verdicts;
 mod view;
 
 #[cfg(feature = "store")]

@@ -163,6 +163,11 @@ migrations! {
     1189 "setup_objects";
     1190 "setup_readers";
     1191 "applied_states";
+    1192 "run_selections";
+    1193 "aws_logins";
+    1194 "verdicts";
+    1195 "state_checks";
+    1196 "shared_locations";
 }
 
 const CREATE_TABLE: &str = "

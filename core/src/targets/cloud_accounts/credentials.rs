@@ -51,7 +51,7 @@ pub struct Granted {
     pub aws: Option<AwsCredentials>,
     /// For a cluster.
     pub cluster: Option<ClusterAccess>,
-    /// For Azure and GCP, as their providers read it.
+    /// For Azure and GCP, as their providers read it, and the endpoints of an AWS login.
     pub environment: BTreeMap<String, String>,
     /// Tokens instead of secrets, for those two.
     pub token_files: Vec<TokenFile>,
@@ -62,6 +62,16 @@ pub struct Granted {
 }
 
 impl Granted {
+    /// Lets variables override the endpoints of an AWS login and the client ID of a keyless Azure subscription.
+    pub(crate) fn apply_overrides(&mut self, environment_variables: &mut Vec<Variable>) {
+        for variable in
+            environment_variables.iter().filter(|one| one.key.starts_with(aws::logins::ENDPOINT_PREFIX))
+        {
+            self.environment.remove(&variable.key);
+        }
+        self.take_azure_client_id(environment_variables);
+    }
+
     /// Moves the run's `ARM_CLIENT_ID` variable into the credentials of a keyless Azure subscription, because one
     /// identity can trust only 20 subjects. This grants nothing: the identity must trust the workspace's own subject.
     /// With a client secret the variable stays, and the executor reports it as a conflict.
@@ -171,6 +181,7 @@ async fn grant_aws(
     let role_arn = credentials.role.as_ref().map(|role| role.role_arn.clone());
     granted.used.push(used(asked, Cloud::Aws, number, role_arn, None));
     granted.aws = Some(credentials);
+    granted.environment.extend(account.access.login.into_iter().flat_map(|login| login.endpoints));
     Ok(())
 }
 
@@ -213,6 +224,7 @@ pub(super) fn open_aws(
 ) -> Result<AwsCredentials, CredentialsError> {
     /// The shortest session that STS takes.
     const SECONDS_MIN: i32 = 900;
+    account.access.check_expiry().map_err(|why| unusable::<Aws>(&account.key, why))?;
     let keys = open(deps, account)?;
     let fields = &account.fields;
     if fields.oidc_audience.is_some() {

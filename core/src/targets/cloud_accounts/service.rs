@@ -154,7 +154,13 @@ async fn lock<K: Kind>(tx: &Tx<'_>, ctx: &Ctx, id: Uuid) -> Outcome<Stored<K>> {
 }
 
 /// An audit entry with the account's key, the kind's own details and the detail `name`.
-fn entry<K: Kind>(ctx: &Ctx, account: &Stored<K>, action: Action, name: &str, value: Value) -> Entry {
+pub(super) fn entry<K: Kind>(
+    ctx: &Ctx,
+    account: &Stored<K>,
+    action: Action,
+    name: &str,
+    value: Value,
+) -> Entry {
     let mut details = K::details(account, action);
     details[K::SQL.key] = json!(account.key);
     details[name] = value;

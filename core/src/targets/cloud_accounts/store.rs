@@ -1,6 +1,7 @@
 //! SQL of all kinds of accounts. Rows travel as JSON objects keyed by column name, so one set of functions serves
 //! every table.
 
+use chrono::{DateTime, Utc};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -32,9 +33,10 @@ macro_rules! statements {
     ($table:literal, key: $key:literal, fixed: [$($fixed:literal),*], editable: $editable:literal, used_if: $used:literal) => {
         Statements {
             key: $key,
-            find: concat!("SELECT to_jsonb(a) FROM ", $table, " a
+            find: concat!("SELECT to_jsonb(a) || jsonb_build_object('read_at', plumbline_now()) FROM ", $table, " a
                 WHERE id = $1 AND ($2::uuid IS NULL OR business_unit_id = $2)"),
-            find_by_key: concat!("SELECT to_jsonb(a) FROM ", $table, " a WHERE business_unit_id = $1 AND ", $key, " = $2"),
+            find_by_key: concat!("SELECT to_jsonb(a) || jsonb_build_object('read_at', plumbline_now()) FROM ", $table, " a
+                WHERE business_unit_id = $1 AND ", $key, " = $2"),
             // FOR UPDATE: a row that is about to reference the account waits.
             lock: concat!("SELECT to_jsonb(a) FROM ", $table, " a
                 WHERE id = $1 AND ($2::uuid IS NULL OR business_unit_id = $2) FOR UPDATE"),
@@ -58,7 +60,7 @@ pub(super) const AWS_ACCOUNTS: Statements = statements!(
     "aws_accounts", key: "account_id", fixed: ["account_id", "external_id"],
     editable: "keys_sealed, name, description, default_region, state_bucket, state_bucket_region, aws_profile_name,
                plan_role_arn, apply_role_arn, session_duration_seconds, session_policy, oidc_audience,
-               resource_explorer_view_arn",
+               resource_explorer_view_arn, login",
     used_if: "(coalesce(w.state_aws_account_id, w.aws_account_id) = a.account_id
                OR a.account_id IN (SELECT value FROM jsonb_each_text(w.aws_profiles)))"
 );
@@ -136,6 +138,30 @@ const CLUSTERS_USING: &str = "
 /// Names of the clusters whose exec plugins use an AWS account.
 pub(super) async fn clusters_using(tx: &Tx<'_>, aws_account: Uuid) -> Result<Vec<String>, DbError> {
     Ok(tx.query(CLUSTERS_USING, &[&aws_account, &NAMES_MAX]).await?.iter().map(|row| row.get(0)).collect())
+}
+
+const AWS_LOGINS: &str = "
+    SELECT account_id, expires_at, expires_at <= plumbline_now()
+    FROM aws_accounts, jsonb_to_record(login) AS terms (expires_at timestamptz)
+    WHERE ($1::uuid IS NULL OR business_unit_id = $1) AND login IS NOT NULL ORDER BY account_id";
+
+/// The account ID and expiry of each login, and whether it has expired.
+pub(super) async fn aws_logins(
+    query: &impl Query,
+    scope: Scope,
+) -> Result<Vec<(String, DateTime<Utc>, bool)>, DbError> {
+    Ok(query
+        .query(AWS_LOGINS, &[&scope.unit()])
+        .await?
+        .iter()
+        .map(|row| (row.get(0), row.get(1), row.get(2)))
+        .collect())
+}
+
+const NOW: &str = "SELECT plumbline_now()";
+
+pub(super) async fn now(query: &impl Query) -> Result<DateTime<Utc>, DbError> {
+    Ok(query.query_one(NOW, &[]).await?.get(0))
 }
 
 fn stored<K: Kind>(row: Row) -> Result<Stored<K>, DbError> {

@@ -56,7 +56,7 @@ async fn aws_trial(
     task: &ClaimedTask,
     account: Stored<Aws>,
 ) -> Result<Result<AwsTrial, String>, FailedAttempt> {
-    let keys = match opened(deps, &account)? {
+    let keys = match account.access.check_expiry().and(opened(deps, &account)?) {
         Ok(keys) => keys,
         Err(why) => return Ok(Err(why)),
     };

@@ -11,8 +11,15 @@ pub enum NeedInput {
     Variable(NeededVariable),
     /// A registered cloud account to link.
     Account(NeededAccount),
+    /// A registered AWS account to link under a profile name.
+    AwsProfile(NeededAccount),
     /// A decision about an existing state.
     State(NeededState),
+    /// Dependencies on the workspaces whose states the stack reads.
+    Upstreams {
+        /// Workspace names.
+        names: Vec<String>,
+    },
 }
 
 /// A required variable without a value.
@@ -29,12 +36,15 @@ pub struct NeededVariable {
 }
 
 /// A cloud account for which a stack has no credentials.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
 pub struct NeededAccount {
     /// `aws`, `gcp` or `azure`.
     pub cloud: String,
     /// The account, project or subscription that the workspace or its code names.
     pub account_id: Option<String>,
+    /// The name of an AWS profile.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub profile: Option<String>,
 }
 
 /// What keeping a state in its own backend requires.
@@ -46,4 +56,7 @@ pub struct NeededState {
     pub backend_file: Option<String>,
     /// The accounts that the stack lacks if it keeps the backend.
     pub accounts: Vec<NeededAccount>,
+    /// The AWS profiles that it lacks then.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub profiles: Vec<NeededAccount>,
 }

@@ -5,6 +5,8 @@
 //! credential that comes with a request is encrypted into its task and never reaches a log, URL or command line.
 
 #[cfg(feature = "store")]
+mod analysis;
+#[cfg(feature = "store")]
 mod atlantis;
 mod backend_files;
 #[cfg(feature = "store")]
@@ -23,12 +25,18 @@ mod inputs;
 mod kept_backends;
 #[cfg(feature = "store")]
 mod listing;
+#[cfg(feature = "store")]
+mod matching;
 mod model;
 #[cfg(feature = "store")]
 mod moves;
 mod names;
 #[cfg(feature = "store")]
 mod needs;
+#[cfg(feature = "store")]
+mod observations;
+#[cfg(feature = "store")]
+mod partial_backends;
 mod pipelines;
 mod places;
 mod released;
@@ -50,7 +58,9 @@ mod tree;
 mod unit_edges;
 #[cfg(feature = "store")]
 mod unit_imports;
+mod unit_stacks;
 mod units;
+mod var_file_owners;
 mod var_files;
 
 #[cfg(feature = "store")]
@@ -64,6 +74,8 @@ pub(crate) use environments::contradicts;
 pub(crate) use environments::{names_environment, without_environments};
 #[doc(hidden)]
 pub use inputs::{NeedInput, NeededAccount, NeededState, NeededVariable};
+#[doc(hidden)]
+pub use names::environment_named;
 pub use model::{
     Candidate, DeclaredBackend, DiscoverRequest, Discovered, ImportEntry, ImportRequest, ImportResult,
     ImportedWorkspace, Oddity, SkippedEntry,
@@ -71,6 +83,11 @@ pub use model::{
 #[cfg(feature = "store")]
 #[doc(hidden)]
 pub use needs::{Declarations, DeclaredVariable, Need, ProposedSettings, Readiness};
+#[cfg(feature = "store")]
+pub(crate) use observations::CheckGroup;
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub use observations::{CheckedState, StatePresence};
 #[allow(deprecated)]
 pub use released::candidate_at;
 #[cfg(feature = "store")]

@@ -9,7 +9,8 @@ use crate::formats::text::truncate;
 /// Leaves room for a number within the 255 characters of a name.
 const NAME_CHARS_MAX: usize = 245;
 /// Directory names that do not identify anything.
-const GENERIC: [&str; 18] = [
+const GENERIC: [&str; 19] = [
+    ".terragrunt-stack",
     "terraform",
     "tofu",
     "opentofu",
@@ -85,10 +86,51 @@ pub(super) fn unique(choices: &[Vec<String>], taken: &BTreeSet<String>) -> Vec<S
     current.into_iter().map(numbered).collect()
 }
 
+/// Starts all names with the repository's if another repository has one of them.
+pub(super) fn add_prefix<'a>(
+    repository: &str,
+    names: Vec<&mut String>,
+    foreign: impl Iterator<Item = &'a String>,
+) {
+    let foreign = BTreeSet::from_iter(foreign);
+    if names.iter().any(|name| foreign.contains(&**name)) {
+        let prefix = sanitize(repository) + "-";
+        for name in names.into_iter().filter(|name| !format!("{name}-").starts_with(&prefix)) {
+            *name = sanitize(&format!("{prefix}{name}"));
+        }
+    }
+}
+
+/// The environment that a file or a Terraform workspace is named after.
+pub fn environment_named(name: &str) -> Option<&'static str> {
+    environments::find([name]).filter(|found| !found.is_guess).map(|found| found.name)
+}
+
 /// Replaces `_` and the characters that a name cannot have with dashes.
 pub(super) fn sanitize(text: &str) -> String {
     let words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '.').filter(|word| !word.is_empty());
     let name = truncate(&words.collect::<Vec<_>>().join("-"), NAME_CHARS_MAX);
     let name = name.trim_matches(['-', '.']);
     if name.is_empty() { "root".into() } else { name.to_owned() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{add_prefix, choices};
+
+    #[test]
+    fn one_collision_gives_all_names_of_a_repository_its_prefix() {
+        for (foreign, expected) in
+            [("dev", ["site-dev", "site-staging", "site"]), ("db", ["dev", "staging", "site"])]
+        {
+            let mut names = ["dev", "staging", "site"].map(String::from);
+            add_prefix("site", names.iter_mut().collect(), [foreign.to_owned()].iter());
+            assert_eq!(names, expected);
+        }
+    }
+
+    #[test]
+    fn the_directory_of_generated_units_is_not_part_of_a_name() {
+        assert_eq!(choices("prod/.terragrunt-stack/net", &[], "site"), ["net", "prod-net", "site-prod-net"]);
+    }
 }

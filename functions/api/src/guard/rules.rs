@@ -164,6 +164,8 @@ pub const RULES: &[Rule] = &[
     put   ("/aws-accounts/{id}",                                      May(AdministerCloudAccounts),   Unit),
     delete("/aws-accounts/{id}",                                      May(AdministerCloudAccounts),   Unit),
     post  ("/aws-accounts/{id}/test",                                 May(AdministerCloudAccounts),   Unit),
+    get   ("/aws-logins",                                             May(Read),                      Unit),
+    put   ("/aws-logins",                                             May(AdministerCloudAccounts),   Unit),
     get   ("/azure-subscriptions",                                    May(Read),                      Unit),
     post  ("/azure-subscriptions",                                    May(AdministerCloudAccounts),   Unit),
     get   ("/azure-subscriptions/{id}",                               May(Read),                      Unit),
@@ -480,6 +482,8 @@ pub const RULES: &[Rule] = &[
     post  ("/workspaces",                                             May(AdministerWorkspaces),      Unit),
     post  ("/workspaces/assign",                                      May(AdministerWorkspaces),      Unit),
     post  ("/workspaces/discover",                                    May(AdministerWorkspaces),      Unit),
+    post  ("/state-checks",                                           May(AdministerWorkspaces),      Unit),
+    get   ("/state-checks/{id}",                                      May(AdministerWorkspaces),      Unit),
     get   ("/workspaces/facets",                                      May(Read),                      Listed),
     post  ("/workspaces/import",                                      May(AdministerWorkspaces),      Unit),
     get   ("/workspaces/{id}",                                        May(Read),                      Workspace),
@@ -495,6 +499,7 @@ pub const RULES: &[Rule] = &[
     get   ("/workspaces/{id}/baseline",                               May(Read),                      Workspace),
     post  ("/workspaces/{id}/baseline",                               May(AdministerGates),           Unit),
     delete("/workspaces/{id}/baseline",                               May(AdministerGates),           Unit),
+    post  ("/workspaces/{id}/baseline/plan",                          May(AdministerGates),           Unit),
     // Its result is a task of the unit.
     post  ("/workspaces/{id}/branches",                               May(Read),                      Unit),
     get   ("/workspaces/{id}/deployment",                     May(Read),                      Workspace),
@@ -528,4 +533,5 @@ pub const RULES: &[Rule] = &[
     get   ("/workspaces/{id}/variables/{variable_id}",                May(Read),                      Workspace),
     patch ("/workspaces/{id}/variables/{variable_id}",                May(WriteWorkspaceVariables),   Workspace),
     delete("/workspaces/{id}/variables/{variable_id}",                May(WriteWorkspaceVariables),   Workspace),
+    get   ("/workspaces/{id}/verdict",                                May(Read),                      Workspace),
 ];

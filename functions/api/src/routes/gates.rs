@@ -10,8 +10,8 @@ use plumbline_core::Deps;
 use plumbline_core::delivery::gates::baselines::{self, BaselineEntry};
 use plumbline_core::delivery::gates::waivers::{self, NewWaiver};
 use plumbline_core::delivery::gates::{BaselineChange, GateReport, Waiver};
-use plumbline_core::delivery::runs;
 use plumbline_core::delivery::runs::baselines::BaselineRequest;
+use plumbline_core::delivery::runs::{self, RunView};
 use plumbline_core::formats::ids::{GateWaiverId, RunId, WorkspaceId};
 use plumbline_core::platform::page::Page;
 
@@ -19,7 +19,7 @@ use super::runs::Items;
 use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
-use crate::idempotency::{Created, Once};
+use crate::idempotency::{Created, Once, OnceByPath};
 use crate::problem::Problem;
 
 /// This feature's routes.
@@ -30,6 +30,7 @@ pub(super) fn routes() -> Vec<Endpoint> {
         create_waiver,
         revoke_waiver,
         list_baseline,
+        plan_baseline,
         accept_baseline,
         clear_baseline
     ]
@@ -110,6 +111,23 @@ async fn list_baseline(
     Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<BaselineEntry>>, Problem> {
     Ok(Json(baselines::list(&deps, &ctx, id, query.page(&deps)).await?))
+}
+
+/// Start a plan that collects the findings for a first baseline. Its scan only warns, unless the workspace has a baseline
+/// or has been applied. The plan cannot be applied.
+#[utoipa::path(post, path = "/workspaces/{id}/baseline/plan", tag = "gates",
+    params(("id" = Uuid, Path), ("Idempotency-Key" = Option<String>, Header)), responses((status = 201, body = RunView)))]
+async fn plan_baseline(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Path(id): Path<WorkspaceId>,
+    OnceByPath(once): OnceByPath,
+) -> Result<Response, Problem> {
+    once.answer_and_wake(&deps, &ctx, async |tx, ()| {
+        let run = runs::baselines::plan(tx, &deps, &ctx, id).await?;
+        Ok(Created::at(format!("/api/v1/runs/{}", run.id), runs::views::of(tx, run).await?))
+    })
+    .await
 }
 
 /// Add a run's blocking scan findings to a workspace's baseline. They stop blocking, starting with the next plan.

@@ -7,6 +7,7 @@ mod approvals;
 mod audit;
 mod auth;
 mod auto_apply;
+mod aws_logins;
 mod aws_profiles;
 mod backends;
 mod business_units;
@@ -57,6 +58,7 @@ mod run_statuses;
 pub(crate) mod runs;
 mod schedules;
 mod self_tests;
+mod state_checks;
 mod sessions;
 mod setup;
 mod source_uploads;
@@ -106,6 +108,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         estate::routes(),
         execution_modes::routes(),
         executor_profiles::routes(),
+        aws_logins::routes(),
         aws_profiles::routes(),
         forge_identities::routes(),
         gates::routes(),
@@ -139,6 +142,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         runs::routes(),
         schedules::routes(),
         self_tests::routes(),
+        state_checks::routes(),
         sessions::routes(),
         setup::routes(),
         source_uploads::routes(),

@@ -1,9 +1,10 @@
-//! A workspace's description, and what it has deployed.
+//! A workspace's description, its verdict, and what it has deployed.
 
 use axum::Json;
 use axum::extract::State;
 use axum::response::Response;
 use plumbline_core::Deps;
+use plumbline_core::delivery::runs::service::verdicts::{self, WorkspaceVerdict};
 use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::orchestration::deployments::{self, WorkspaceDeployment};
 use plumbline_core::orchestration::overviews::AssessedWorkspace;
@@ -18,7 +19,7 @@ use crate::problem::Problem;
 
 /// This feature's routes.
 pub(super) fn routes() -> Vec<Endpoint> {
-    endpoints![get_workspace_deployment, set_workspace_description]
+    endpoints![get_workspace_deployment, get_workspace_verdict, set_workspace_description]
 }
 
 /// Get what a workspace has deployed: the commit, monthly cost and Helm release of its last successful apply.
@@ -30,6 +31,17 @@ async fn get_workspace_deployment(
     Path(id): Path<WorkspaceId>,
 ) -> Result<Json<WorkspaceDeployment>, Problem> {
     Ok(Json(deployments::get(&deps, &ctx, id).await?))
+}
+
+/// Get whether a workspace's code matches its state. Uses the latest full plan of its branch, and starts no run.
+#[utoipa::path(get, path = "/workspaces/{id}/verdict", tag = "workspaces", params(("id" = Uuid, Path)),
+    responses((status = 200, body = WorkspaceVerdict)))]
+async fn get_workspace_verdict(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Path(id): Path<WorkspaceId>,
+) -> Result<Json<WorkspaceVerdict>, Problem> {
+    Ok(Json(verdicts::get(&deps, &ctx, id).await?))
 }
 
 /// Request to set a workspace's description.

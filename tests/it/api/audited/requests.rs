@@ -72,6 +72,9 @@ pub(super) async fn request(stage: &AuditFixture, route: &Route) -> Request {
         "teams" => super::teams::request(stage, unit, &route.method, path).await,
         "modules" | "host-aliases" => registry(stage, unit, &route.method, path).await,
         "pools" => pools(stage, unit, &route.method, path).await,
+        "aws-logins" => Request::of(&stage.admin, unit, "PUT", path).with(crate::api::aws_logins::login()),
+        "state-checks" => Request::of(&stage.admin, unit, "POST", path)
+            .with(crate::api::state_check_rows::request(stage.plane(), unit.id).await),
         "users" => people(stage, unit, &route.method, path).await,
         "aws-accounts" | "azure-subscriptions" | "gcp-projects" | "clusters" => {
             let kind = KINDS.iter().find(|kind| kind.path == feature).unwrap();

@@ -185,6 +185,8 @@ rows! {
     "PUT /api/v1/aws-accounts/{id}"                                    unit AwsAccountUpdate;
     "DELETE /api/v1/aws-accounts/{id}"                                 unit AwsAccountDelete;
     "POST /api/v1/aws-accounts/{id}/test"                              unit AwsAccountTest;
+    "GET /api/v1/aws-logins"                                           nothing NAMES;
+    "PUT /api/v1/aws-logins"                                           unit AwsAccountCreate;
     "GET /api/v1/azure-subscriptions"                                  nothing NAMES;
     "POST /api/v1/azure-subscriptions"                                 unit AzureSubscriptionCreate;
     "GET /api/v1/azure-subscriptions/{id}"                             nothing NAMES;
@@ -441,6 +443,8 @@ rows! {
     "GET /api/v1/setup/objects"                                        nothing NAMES;
     "GET /api/v1/setup/schema"                                         nothing OPEN;
     "GET /api/v1/short-ids"                                            nothing NAMES;
+    "POST /api/v1/state-checks"                                        unit RunTrigger;
+    "GET /api/v1/state-checks/{id}"                                    nothing RUNS;
     "GET /api/v1/state-versions/{id}"                                  nothing NAMES;
     "GET /api/v1/state-versions/{id}/diff"                             unit StateRead;
     "GET /api/v1/state-versions/{id}/download"                         unit StateRead;
@@ -512,6 +516,7 @@ rows! {
     "GET /api/v1/workspaces/{id}/baseline"                             nothing NAMES;
     "POST /api/v1/workspaces/{id}/baseline"                            unit RunRead GateBaselineAccept;
     "DELETE /api/v1/workspaces/{id}/baseline"                          unit GateBaselineClear;
+    "POST /api/v1/workspaces/{id}/baseline/plan"                       unit RunTrigger;
     "POST /api/v1/workspaces/{id}/branches"                            nothing ASKS_A_FORGE;
     "GET /api/v1/workspaces/{id}/deployment"                           nothing NAMES;
     "PUT /api/v1/workspaces/{id}/description"                          unit WorkspaceUpdate;
@@ -543,6 +548,7 @@ rows! {
     "GET /api/v1/workspaces/{id}/variables/{variable_id}"              nothing NAMES;
     "PATCH /api/v1/workspaces/{id}/variables/{variable_id}"            unit WorkspaceVariableUpdate;
     "DELETE /api/v1/workspaces/{id}/variables/{variable_id}"           unit WorkspaceVariableDelete;
+    "GET /api/v1/workspaces/{id}/verdict"                              nothing NAMES;
 
     "GET /api/v1/state/{workspace_id}"                                 unit StateRead;
     "HEAD /api/v1/state/{workspace_id}"                                unit StateRead;
@@ -580,6 +586,7 @@ rows! {
     "POST /executor/v1/adopted-outputs"                                nothing OF_THE_RUN;
     "POST /executor/v1/adopted-upstreams"                              nothing OF_THE_RUN;
     "POST /executor/v1/upstream-unit"                                  nothing OF_THE_RUN;
+    "POST /executor/v1/state-check"                                    nothing PROGRESS;
     "POST /executor/v1/external-state"                                 nothing PROGRESS;
     "POST /executor/v1/external-state/copies/{id}/commit"              system StateWrite;
     "PUT /executor/v1/code"                                            nothing PROGRESS;

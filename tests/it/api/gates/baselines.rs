@@ -64,3 +64,24 @@ async fn accepted_findings_stop_blocking_in_their_workspace_until_the_baseline_i
     assert_eq!(cleared.0, StatusCode::NO_CONTENT);
     assert_eq!(status_with_finding(&world, &world.workspace).await, "failed");
 }
+
+#[tokio::test]
+async fn only_the_plan_for_a_first_baseline_passes_with_findings() {
+    let world = WorkspaceFixture::new().await;
+    world.set_gate(GateKind::Scan, GateMode::Enforce).await;
+    let path = format!("workspaces/{}/baseline", world.workspace);
+    let first_plan = async |found: Finding| {
+        let (_, run) = world.post(&format!("{path}/plan"), json!({})).await;
+        plan(&FakeExecutor::start(&world.plane).await, GateKind::Scan, Ok(vec![found])).await;
+        world.run(run["id"].as_str().unwrap()).await
+    };
+
+    let run = first_plan(finding(Severity::Block)).await;
+    assert_eq!(run["status"], "planned");
+    assert_eq!(status_with_finding(&world, &world.workspace).await, "failed");
+
+    world.post(&path, json!({ "reason": "legacy", "run_id": run["id"] })).await;
+    assert_eq!(status_with_finding(&world, &world.workspace).await, "planned");
+    let later = Finding { rule: "CKV_NEW".into(), ..finding(Severity::Block) };
+    assert_eq!(first_plan(later).await["status"], "failed");
+}

@@ -33,7 +33,7 @@ fn no_command_is_without_its_row() {
     assert!(all.remove("doctor"));
     // They read a checkout or a file, or combine several responses, and have their own tests.
     all.retain(|words| !["init", "plan", "apply", "integration list"].contains(&words.as_str()));
-    all.retain(|words| !words.starts_with("setup "));
+    all.retain(|words| !words.starts_with("setup ") && words != "workspace verdict");
     for row in rows() {
         // A row can use an alias.
         let path = row.0.split(' ').scan(&plumb, |command, word| {

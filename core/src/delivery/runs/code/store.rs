@@ -30,7 +30,9 @@ macro_rules! target {
 }
 
 const SAVE: &str = concat!(
-    "UPDATE runs r SET code = $2, target = ",
+    "UPDATE runs r SET code = $2, settings_md5 = ",
+    include_str!("../sql/settings.sql"),
+    ", target = ",
     target!(),
     " FROM workspaces w, tasks t
       WHERE r.id = $1 AND w.id = r.workspace_id AND t.id = $3 AND t.lease_token = $4 AND t.status = 'running'"

@@ -22,10 +22,8 @@ pub(crate) use self::creation::checks::check_releasable;
 pub use self::creation::copies::repeat_with;
 pub use self::creation::copies::{promote, trigger_proven};
 #[doc(hidden)]
-pub use self::creation::trigger_bulk;
-#[doc(hidden)]
-pub use self::creation::uploaded;
-pub(crate) use self::creation::{bases, batches, ordered, repairs};
+pub use self::creation::{StartOptions, start};
+pub(crate) use self::creation::{bases, batches, ordered, repairs, state_checks};
 pub use self::creation::{scheduled, trigger};
 pub(crate) use self::decision::facts::find_obstacle;
 pub use self::decision::locks;
@@ -35,13 +33,13 @@ pub(crate) use self::ending::cancellation::{cancel_by, cancel_unless_ended};
 pub use self::ending::{retention, start_waiting, sweeps};
 pub(crate) use self::planning::policy_facts;
 pub use self::planning::{chart_logins, module_credentials, scan_results};
-#[doc(hidden)]
-pub use self::queries::review;
 pub use self::queries::{
     baselines, costs, downloads, find_branch, find_last_applied, find_workspace_of, find_workspace_of_task,
     plans, search, steps, views,
 };
 pub(crate) use self::queries::{find_all, find_extras, get_placement};
+#[doc(hidden)]
+pub use self::queries::{review, verdicts};
 #[doc(hidden)]
 pub use self::records::access::operation_for;
 pub use self::records::access::permission_for;

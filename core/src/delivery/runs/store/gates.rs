@@ -84,3 +84,19 @@ const IS_FORK: &str = "SELECT is_fork FROM pull_requests WHERE id = $1";
 pub(crate) async fn is_fork(query: &impl Query, id: PullRequestId) -> Result<bool, DbError> {
     Ok(query.query_opt(IS_FORK, &[&id]).await?.is_none_or(|row| row.get("is_fork")))
 }
+
+const SET_FOR_BASELINE: &str = "
+    UPDATE runs r SET is_for_baseline = true
+    WHERE id = $1 AND NOT EXISTS (SELECT 1 FROM applies_of(r.workspace_id))
+      AND NOT EXISTS (SELECT 1 FROM gate_baseline_entries b WHERE b.workspace_id = r.workspace_id)";
+
+/// Has no effect once the workspace has a baseline or an apply: its findings are then new.
+pub(crate) async fn set_for_baseline(query: &impl Query, run: RunId) -> Result<(), DbError> {
+    query.execute(SET_FOR_BASELINE, &[&run]).await.map(drop)
+}
+
+const IS_FOR_BASELINE: &str = "SELECT is_for_baseline FROM runs WHERE id = $1";
+
+pub(crate) async fn is_for_baseline(query: &impl Query, run: RunId) -> Result<bool, DbError> {
+    Ok(query.query_one(IS_FOR_BASELINE, &[&run]).await?.get(0))
+}

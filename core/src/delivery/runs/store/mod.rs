@@ -15,6 +15,7 @@ pub(super) mod helm;
 pub(super) mod insertion;
 pub(super) mod logs;
 pub(super) mod notices;
+mod options;
 pub(super) mod ordered;
 pub(super) mod outside_changes;
 pub(super) mod plans;
@@ -28,6 +29,7 @@ pub(super) mod steps;
 pub(super) mod sweeps;
 pub(super) mod touched;
 pub(super) mod variables;
+pub(super) mod verdicts;
 pub(super) mod views;
 pub(super) mod waiting;
 
@@ -44,6 +46,7 @@ use crate::formats::ids::{
 };
 use crate::formats::plans::RiskClass;
 use crate::formats::protocol::{ApplyBegun, RunCommand};
+use crate::formats::runs::RunSelection;
 use crate::formats::scans::ScanOptions;
 use crate::platform::access::TraceParent;
 use crate::platform::db::{DbError, Query, Row, word};
@@ -68,6 +71,7 @@ pub(crate) struct StoredRun {
     /// Whether it is unfinished while runs wait for its workspace.
     pub(super) has_queue: bool,
     pub(super) allow_destroy: bool,
+    pub(super) selection: RunSelection,
     pub(super) head_ref: Option<String>,
     /// Set if the run uses uploaded code. It then has no commit.
     pub(super) upload_id: Option<SourceUploadId>,
@@ -215,6 +219,7 @@ fn stored_run(row: &Row) -> Result<StoredRun, DbError> {
     let reason: Option<String> = row.get("status_reason");
     let summary: Option<Value> = row.get("plan_summary");
     let waiting_position: Option<i64> = row.get("waiting_position");
+    let (options, selection) = options::read(row)?;
     let run = Run {
         id: row.get("id"),
         business_unit_id: row.get("business_unit_id"),
@@ -241,8 +246,7 @@ fn stored_run(row: &Row) -> Result<StoredRun, DbError> {
         plan_summary: summary.and_then(|summary| serde_json::from_value::<PlanSummary>(summary).ok()),
         gates: gate_results(row)?,
         break_glass: glass(row),
-        options: serde_json::from_value(row.get("options"))
-            .map_err(|_| DbError::Row("runs.options has an invalid format".into()))?,
+        options,
         // A class that only a newer program knows is the worst, as is none.
         risk: row.get::<_, Option<&str>>("risk").and_then(RiskClass::parse),
         has_changes: row.get("has_changes"),
@@ -273,6 +277,7 @@ fn stored_run(row: &Row) -> Result<StoredRun, DbError> {
         plan_expired: row.get("plan_expired"),
         has_queue: row.get("has_queue"),
         allow_destroy: row.get("allow_destroy"),
+        selection,
         head_ref: row.get("head_ref"),
         upload_id: row.get("upload_id"),
         upload_sha256: digest(row, "upload_sha256"),
@@ -293,6 +298,11 @@ fn stored_run(row: &Row) -> Result<StoredRun, DbError> {
 }
 
 impl StoredRun {
+    /// Whether the run covers every resource and the configuration. The SQL function `is_whole_run` agrees.
+    pub(super) fn is_whole(&self) -> bool {
+        !self.selection.is_partial(&self.run.options) && !self.run.options.refresh_only
+    }
+
     /// `None` until the plan is there.
     fn approval_digest(&self, gates_sha256: Option<Sha256Digest>) -> Option<Sha256Digest> {
         // The prefix keeps it apart from the SHA-256 name of a commit.

@@ -1,5 +1,8 @@
 //! AWS accounts: static keys, or roles that are assumed with an external id of ours, one for plans and one for applies.
 
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod logins;
 mod model;
 mod rules;
 #[cfg(feature = "store")]

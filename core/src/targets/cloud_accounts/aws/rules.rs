@@ -118,7 +118,7 @@ pub(super) fn check_keys(wished: WishedKeys) -> Result<Option<AwsKeys>, InvalidF
     if access_key_id.starts_with("ASIA") {
         return refuse(
             "access_key_id",
-            "is a temporary credential; use an IAM user's access key or IAM roles",
+            "is a temporary credential; use an IAM user's access key or IAM roles, or `plumb init --use-aws-login`",
         );
     }
     Ok(Some(AwsKeys { access_key_id, secret_access_key, session_token: None }))

@@ -1,10 +1,11 @@
 //! Use cases of AWS accounts.
 
+use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::model::WishedKeys;
+use super::logins::Terms;
 use super::rules::{check_account_id, check_keys};
 use super::{AwsAccount, AwsAccountChange, AwsFields, AwsSettings, NewAwsAccount};
 use crate::Deps;
@@ -19,6 +20,7 @@ use crate::targets::cloud_accounts::service::{masked, require_issuer};
 use crate::targets::cloud_accounts::store::{self, Statements};
 use crate::targets::cloud_accounts::{CloudAccountError, MaskedSecret};
 use crate::targets::state_stores::StoreAccount;
+use crate::targets::workspaces::InvalidField;
 
 use_cases!(Aws: AwsAccountId, NewAwsAccount, AwsAccountChange, AwsAccount);
 
@@ -26,7 +28,11 @@ use_cases!(Aws: AwsAccountId, NewAwsAccount, AwsAccountChange, AwsAccount);
 pub(in crate::targets::cloud_accounts) struct Aws {
     account_id: String,
     pub external_id: String,
-    keys_sealed: Option<String>,
+    pub(super) keys_sealed: Option<String>,
+    /// Set if the keys are a user's login.
+    pub login: Option<Terms>,
+    /// The database's time, if the row was read in order to use it.
+    read_at: Option<DateTime<Utc>>,
 }
 
 impl Kind for Aws {
@@ -50,9 +56,7 @@ impl Kind for Aws {
     fn create(deps: &Deps, id: Uuid, new: NewAwsAccount) -> Outcome<(AwsFields, Self)> {
         let (account_id, fields, keys) = new.split();
         check_account_id(&account_id)?;
-        // Random, so that one account's external ID reveals nothing about another's.
-        let external_id = format!("plumbline-{}", hex::encode(rand::random::<[u8; 16]>()));
-        let access = Self { account_id, external_id, keys_sealed: seal(deps, id, keys)? };
+        let access = Self::new(account_id, seal(deps, id, check_keys(keys)?)?, None);
         Ok((access.validate(deps, fields)?, access))
     }
 
@@ -60,7 +64,8 @@ impl Kind for Aws {
         let (fields, keys) = change.over(account.fields.clone());
         let replaced = keys.is_some().then_some("access_key_id");
         if let Some(keys) = keys {
-            account.access.keys_sealed = seal(deps, account.id, keys)?;
+            account.access.keys_sealed = seal(deps, account.id, check_keys(keys)?)?;
+            account.access.login = None;
         }
         account.fields = account.access.validate(deps, fields)?;
         Ok(replaced)
@@ -108,7 +113,29 @@ impl Kind for Aws {
 }
 
 impl Aws {
-    fn validate(&self, deps: &Deps, fields: AwsFields) -> Outcome<AwsFields> {
+    pub(super) fn new(account_id: String, keys_sealed: Option<String>, login: Option<Terms>) -> Self {
+        // Random, so that one account's external ID reveals nothing about another's.
+        let external_id = format!("plumbline-{}", hex::encode(rand::random::<[u8; 16]>()));
+        Self { account_id, external_id, keys_sealed, login, read_at: None }
+    }
+
+    /// Refuses a login that has expired.
+    pub(in crate::targets::cloud_accounts) fn check_expiry(&self) -> Result<(), String> {
+        match &self.login {
+            Some(login) if self.read_at.is_none_or(|now| login.expires_at <= now) => Err(format!(
+                "its login expired at {}. Sign in to AWS and run `plumb init` again, or give the account roles or access \
+                 keys with `plumb account aws update`",
+                login.expires_at.format("%Y-%m-%d %H:%M UTC")
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    pub(super) fn validate(&self, deps: &Deps, fields: AwsFields) -> Outcome<AwsFields> {
+        if self.login.is_some() && fields.state_bucket.is_some() {
+            let reason = "needs credentials that do not expire; replace the account's login first";
+            return Err(InvalidField::new("state_bucket", reason).into());
+        }
         let settings = AwsSettings::validate(&self.account_id, fields, self.keys_sealed.is_some())?;
         require_issuer(deps, "oidc_audience", settings.fields().oidc_audience.as_deref())?;
         Ok(settings.fields().clone())
@@ -121,8 +148,8 @@ pub(crate) fn open_sealed(deps: &Deps, id: AwsAccountId, sealed: &str) -> Result
     serde_json::from_str(&text).map_err(|_| SealError::Unreadable("it is not an access key pair"))
 }
 
-fn seal(deps: &Deps, id: Uuid, keys: WishedKeys) -> Outcome<Option<String>> {
-    let text = check_keys(keys)?.map(|keys| serde_json::to_string(&keys).expect("plain strings are JSON"));
+pub(super) fn seal(deps: &Deps, id: Uuid, keys: Option<AwsKeys>) -> Outcome<Option<String>> {
+    let text = keys.map(|keys| serde_json::to_string(&keys).expect("plain strings are JSON"));
     Ok(text.map(|text| deps.keys.seal(Domain::Aws, place(id), &text)).transpose()?)
 }
 

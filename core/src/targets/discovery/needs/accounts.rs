@@ -99,7 +99,7 @@ pub(super) fn needs(
         // Only an AWS account can be linked before it is registered.
         let is_linked = cloud == Cloud::Aws && linked.is_some();
         let command = if is_linked { register.trim_end_matches(" && ").to_owned() } else { register + &link };
-        let input = NeededAccount { cloud: terms.register.0.to_owned(), account_id: account };
+        let input = NeededAccount { cloud: terms.register.0.to_owned(), account_id: account, profile: None };
         needs.push(Need::new("account", summary, command).with_input(NeedInput::Account(input)));
     }
     needs.extend(profile_needs(stack, has, supplies, name));
@@ -117,8 +117,8 @@ pub(super) fn with_kept_backend(
 ) -> Vec<NeededAccount> {
     let keeping = Supplied { keeps_backend: true, ..has.clone() };
     let account = |need: Need| match need.input? {
-        NeedInput::Account(account) => Some(account),
-        NeedInput::Variable(_) | NeedInput::State(_) => None,
+        NeedInput::Account(account) | NeedInput::AwsProfile(account) => Some(account),
+        NeedInput::Variable(_) | NeedInput::State(_) | NeedInput::Upstreams { .. } => None,
     };
     needs(stack, (&keeping, variables), supplies, "").into_iter().filter_map(account).collect()
 }
@@ -161,7 +161,9 @@ fn profile_needs(stack: &Stack, has: &Supplied, supplies: &Supplies, name: &str)
         let link = format!("{}={}", shell_word(profile), account.as_deref().unwrap_or("ID"));
         let register = registering(Cloud::Aws, account.as_deref(), supplies);
         let command = format!("{register}plumb workspace aws-profiles {name} {link}");
+        let input = NeededAccount { cloud: "aws".into(), account_id: account, profile: Some(profile.into()) };
         Need::new("account", format!("an AWS account for the profile {profile}"), command)
+            .with_input(NeedInput::AwsProfile(input))
     };
     let open = open.into_iter().map(|summary| Need::undetermined("account", summary));
     missing.into_iter().take(LISTED_MAX).map(need).chain(open).collect()

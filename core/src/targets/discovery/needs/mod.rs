@@ -327,9 +327,11 @@ fn state_input(
     let (path, workspace) = (&candidate.path, candidate.terraform_workspace.as_deref());
     // With a partial configuration, `terraform init` would fail.
     let is_complete = upstreams::state(survey, tree, path, var_files, workspace, &settings.variant).is_some();
+    let (profiles, accounts) = accounts.into_iter().partition(|account| account.profile.is_some());
     NeedInput::State(NeededState {
         can_keep: is_complete && candidate.backend.as_ref().is_some_and(|backend| can_keep(&backend.kind)),
         backend_file: survey.backend_file(path, var_files, &settings.variant),
         accounts,
+ profiles,
     })
 }

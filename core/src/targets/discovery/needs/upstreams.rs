@@ -7,10 +7,10 @@ use serde_json::{Value, json};
 use super::{LISTED_MAX, Need, Supplies};
 use crate::formats::configurations::{StateIdentity, parse_literals};
 use crate::formats::text::shell_word;
-use crate::targets::discovery::CandidateDetail;
 use crate::targets::discovery::listing::Known;
 use crate::targets::discovery::rules::{Survey, key};
 use crate::targets::discovery::tree::Tree;
+use crate::targets::discovery::{CandidateDetail, NeedInput};
 use crate::targets::workspaces::variants::Variant;
 
 const KIND: &str = "dependency";
@@ -67,10 +67,12 @@ pub(super) fn add_needs(
             // The command replaces the list.
             let all = has.iter().map(String::as_str).chain(missing.iter().copied());
             let options = String::from_iter(all.map(|name| format!(" --depends-on {}", shell_word(name))));
-            let summary =
-                format!("a dependency on {}, whose state it reads", Vec::from_iter(missing).join(", "));
+            let names = Vec::from_iter(missing.into_iter().map(str::to_owned));
+            let summary = format!("a dependency on {}, whose state it reads", names.join(", "));
             let command = format!("plumb workspace git {}{options}", shell_word(&candidate.name));
-            readiness.needs.push(Need::new(KIND, summary, command));
+            readiness
+                .needs
+                .push(Need::new(KIND, summary, command).with_input(NeedInput::Upstreams { names }));
         }
         readiness.needs.extend(in_code.into_iter().map(|name| Need {
             is_undetermined: false,
@@ -151,7 +153,12 @@ pub(super) fn state(
         parse_literals(&file, tree.contents.get(&file)?.as_ref().ok()?).ok()
     });
     // The later settings win.
-    StateIdentity::of_backend(&backend.kind, &json!([backend.settings, file]), workspace, directory)
+    StateIdentity::of_backend(
+        &backend.kind,
+        &json!([backend.settings, file, variant.backend_config]),
+        workspace,
+        directory,
+    )
 }
 
 fn reaches(graph: &Graph, from: &str, to: &str) -> bool {

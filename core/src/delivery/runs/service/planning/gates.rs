@@ -41,13 +41,19 @@ pub(crate) async fn for_attempt(
     let modes = gate_settings::applicable(settings.modes, run.planned_command());
     settings.modes =
         gates::charts::modes_of_workspace(tx, workspace.business_unit_id, workspace.id, modes).await?;
+    if settings.modes.scan == GateMode::Enforce
+        && run.run.command == RunCommand::Plan
+        && store::gates::is_for_baseline(tx, run.run.id).await?
+    {
+        settings.modes.scan = GateMode::Warn;
+    }
     let mut scan = ScanOptions::default();
     if settings.modes.scan != GateMode::Off {
         scan = scan_options(tx, run).await?;
         settings.scan_results = Some(scan_results::reusable(tx, run, workspace).await?);
     }
     if settings.modes.policy != GateMode::Off {
-        settings.policies.facts["context"] = policy_facts::context(tx, &run.run, workspace).await?;
+        settings.policies.facts["context"] = policy_facts::context(tx, run, workspace).await?;
         // The context is built from the stored command, which is `plan` for a plan-only destroy.
         let is_destroy = run.planned_command() == RunCommand::Destroy;
         settings.policies.facts["context"]["run"]["is_destroy"] = json!(is_destroy);

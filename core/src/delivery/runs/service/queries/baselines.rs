@@ -9,13 +9,15 @@ use crate::delivery::gates::waivers::REASON_CHARS_MAX;
 use crate::delivery::gates::{
     Acceptable, BaselineChange, GateKind, GateReport, Verdict, exempt, is_blocking,
 };
+use crate::delivery::runs::service::creation;
 use crate::delivery::runs::service::records::{access, expiry};
-use crate::delivery::runs::{Run, RunError, store};
+use crate::delivery::runs::{NewRun, Run, RunError, store};
 use crate::formats::ids::{RunId, WorkspaceId};
-use crate::formats::protocol::GateSettings;
+use crate::formats::protocol::{GateSettings, RunCommand};
 use crate::formats::text::is_line;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::business_units;
+use crate::platform::db::Tx;
 use crate::platform::grants::Operation;
 use crate::targets::workspaces;
 
@@ -32,6 +34,18 @@ pub struct BaselineRequest {
     /// Return the findings without accepting them.
     #[serde(default)]
     pub dry_run: bool,
+}
+
+/// Starts a plan of the tracked branch whose scan only warns. Like a drift check, it runs providers whatever the scan
+/// finds, and cannot be applied.
+#[doc(hidden)]
+#[plumbline_macros::boxed]
+pub async fn plan(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, workspace_id: WorkspaceId) -> Result<Run, RunError> {
+    ctx.require(Permission::AdministerGates)?;
+    let new = NewRun { command: RunCommand::Plan, ..NewRun::drift_check(workspace_id) };
+    let run = creation::trigger(tx, deps, ctx, &new).await?;
+    store::gates::set_for_baseline(tx, run.id).await?;
+    Ok(run)
 }
 
 /// Adds a run's blocking scan findings to the baseline of its workspace.

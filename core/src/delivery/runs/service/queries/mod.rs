@@ -11,6 +11,8 @@ pub(crate) mod remote;
 pub mod review;
 #[doc(hidden)]
 pub mod search;
+#[doc(hidden)]
+pub mod verdicts;
 pub mod views;
 
 use crate::Deps;
@@ -18,6 +20,7 @@ use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::store;
 use crate::delivery::runs::{Run, RunError, Step};
 use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
+use crate::formats::runs::RunSelection;
 use crate::formats::scans::ScanOptions;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::db::{DbError, Query};
@@ -52,14 +55,14 @@ pub(crate) async fn get_placement(query: &impl Query, id: RunId) -> Result<Place
     store::get_placement(query, id).await
 }
 
-/// The backend settings and scan options that a run pinned, what started it, and whether it has an agent pool.
+/// The backend settings, scan options and selection that a run pinned, what started it, and whether it has an agent pool.
 pub(crate) async fn find_extras(
     query: &impl Query,
     id: RunId,
-) -> Result<Option<(Backend, ScanOptions, Source, bool)>, DbError> {
-    Ok(store::find(query, None, id)
-        .await?
-        .map(|stored| (stored.backend, stored.scan_options, stored.run.source(), stored.pool_id.is_some())))
+) -> Result<Option<(Backend, ScanOptions, RunSelection, Source, bool)>, DbError> {
+    Ok(store::find(query, None, id).await?.map(|stored| {
+        (stored.backend, stored.scan_options, stored.selection, stored.run.source(), stored.pool_id.is_some())
+    }))
 }
 
 /// The newest run that brought a workspace to a commit as a whole.

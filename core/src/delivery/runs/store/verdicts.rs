@@ -1,0 +1,32 @@
+//! SQL that selects the run of a workspace's verdict.
+
+use crate::formats::ids::{RunId, WorkspaceId};
+use crate::platform::db::{DbError, Query};
+
+pub(crate) struct Latest {
+    pub(crate) id: RunId,
+    /// The plan found no state, or an empty one.
+    pub(crate) is_empty: bool,
+    /// The workspace has had a state in its own backend.
+    pub(crate) is_pinned: bool,
+    pub(crate) has_other_settings: bool,
+}
+
+const LATEST: &str = concat!(
+    "WITH settings AS (SELECT ",
+    include_str!("../sql/settings.sql"),
+    " FROM workspaces w WHERE w.id = $1)\n",
+    include_str!("../sql/verdict.sql")
+);
+
+pub(crate) async fn find_latest(
+    query: &impl Query,
+    workspace: WorkspaceId,
+) -> Result<Option<Latest>, DbError> {
+    Ok(query.query_opt(LATEST, &[&workspace]).await?.map(|row| Latest {
+        id: row.get("id"),
+        is_empty: row.get("is_empty"),
+        is_pinned: row.get("is_pinned"),
+        has_other_settings: row.get("has_other_settings"),
+    }))
+}

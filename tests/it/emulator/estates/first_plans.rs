@@ -1,0 +1,92 @@
+//! `plumb init` in a checkout that was deployed with real Terraform.
+
+use plumbline_test_support::git::git;
+use serde_json::{Value, json};
+
+use super::Estate;
+
+const APP: &str = r#"variable "nodes" { default = 1 }
+variable "size" { default = "s" }
+variable "word" { sensitive = true }
+resource "terraform_data" "node" {
+  count = var.nodes
+  input = [terraform.workspace, var.size, var.word]
+}
+"#;
+const SECRET: &str = "hush-hush-1234";
+
+#[tokio::test]
+async fn ignored_states_and_var_files_are_uploaded_only_with_consent_and_then_match() {
+    let estate = Estate::with(&[
+        (".gitignore", "*.tfstate*\nterraform.tfvars\nprod.tfvars\n.terraform\n"),
+        ("app/main.tf", APP),
+        ("app/size.auto.tfvars", "size = \"m\"\n"),
+        ("scratch/main.tf", super::PLAIN),
+    ])
+    .await;
+    let (terminal, app) = (&estate.terminal, estate.work_tree().join("app"));
+    std::fs::write(
+        app.join("terraform.tfvars"),
+        format!("nodes = 2\nsize = \"overridden\"\nword = \"{SECRET}\"\n"),
+    )
+    .unwrap();
+    std::fs::write(app.join("prod.tfvars"), "nodes = 3\n").unwrap();
+    let commands = "cd app && terraform workspace new dev && terraform apply -auto-approve && \
+                    terraform workspace new prod && terraform apply -auto-approve -var-file prod.tfvars";
+    deploy(&estate, commands).await;
+
+    let withheld = terminal.run("cd git/demo/app && plumb init --yes").await;
+    assert!(withheld.code == Some(1) && withheld.stdout.contains("--upload-files"), "{withheld:?}");
+    assert_eq!(estate.json("workspace list").await["items"], json!([]));
+
+    let printed = terminal.run_typing("cd git/demo && plumb init --json", "scratch\ny\n").await;
+    assert!(printed.code == Some(0) && !format!("{printed:?}").contains(SECRET), "{printed:?}");
+    let result: Value = serde_json::from_str(&printed.stdout).unwrap();
+    let verdicts =
+        result["verdicts"].as_array().unwrap().iter().map(|one| json!([one["name"], one["status"]]));
+    assert_eq!(
+        Value::from_iter(verdicts),
+        json!([["app-dev", "matches"], ["app-prod", "matches"]]),
+        "{printed:?}"
+    );
+    assert_eq!(estate.json("workspace show app-prod").await["environment"], "prod");
+    assert!(!estate.plumb("var list --workspace app-prod", 0).await.contains(SECRET));
+    estate.plumb("workspace verdict", 0).await;
+
+    estate.plumb("var set nodes 1 --workspace app-prod", 0).await;
+    let again = terminal.ok("cd git/demo/app && plumb init --no-plan --upload-files").await;
+    assert!(!again.stderr.contains("Imported"), "{again:?}");
+    estate.expect("workspace verdict --plan app-prod", 4, &["differs", "2 to destroy"]).await;
+    estate.plumb("workspace update app-dev --terraform-workspace other", 0).await;
+    estate.expect("workspace verdict app-dev", 1, &["settings changed"]).await;
+    estate.stop().await;
+}
+
+#[tokio::test]
+async fn a_stack_that_reads_a_local_state_gets_the_uploaded_outputs() {
+    const READER: &str = r#"data "terraform_remote_state" "base" {
+  backend = "local"
+  config  = { path = "../base/terraform.tfstate" }
+}
+resource "terraform_data" "it" { input = data.terraform_remote_state.base.outputs.id }
+"#;
+    let base = format!("{}output \"id\" {{ value = terraform_data.it.id }}\n", super::PLAIN);
+    let estate = Estate::with(&[("base/main.tf", base.as_str()), ("app/main.tf", READER)]).await;
+    deploy(&estate, "terraform -chdir=base apply -auto-approve && terraform -chdir=app apply -auto-approve")
+        .await;
+
+    let printed = estate.terminal.ok("cd git/demo && plumb init --yes --upload-files").await;
+
+    assert_eq!(printed.stdout.matches(" matches ").count(), 2, "{printed:?}");
+    estate.stop().await;
+}
+
+/// Makes the work tree a user's checkout, and runs Terraform in it.
+async fn deploy(estate: &Estate, commands: &str) {
+    git(&estate.work_tree(), &["remote", "add", "origin", &estate.repository.url]);
+    let path = std::env::var("PATH").unwrap();
+    estate
+        .terminal
+        .ok(&format!("export PATH='{path}' CHECKPOINT_DISABLE=1; cd git/demo && {commands}"))
+        .await;
+}
