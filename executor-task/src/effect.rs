@@ -34,6 +34,9 @@ pub(crate) async fn begin(session: &Session, log: &Log) -> Result<Option<EffectB
     // A plan-only run and an apply run create the same plan.
     let is_destroy = bundle.command == RunCommand::Destroy;
     effect.add("options", json!([is_destroy, bundle.options, bundle.source.working_dir]).to_string());
+    for argument in session.extras.selection.plan_arguments() {
+        effect.add("options", argument);
+    }
     Ok(Some(effect))
 }
 

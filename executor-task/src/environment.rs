@@ -1,7 +1,8 @@
 //! Decides which programs of a run get the environment variables that users set.
 //!
 //! `plan` and `apply` get all of them. `init` holds the Git login, so it gets only names that Terraform itself reads. Hooks
-//! get those that are not secret. Git, scanners, `show`, `output` and Helm runs get none. A reserved name, or one that
+//! get those that are not secret. `show` and `output` get `TF_VAR_` variables that are not secret.
+//! Git, scanners and Helm runs get none. A reserved name, or one that
 //! conflicts with a linked cloud account, fails the run: no variable is dropped or overridden silently.
 
 use std::ffi::OsString;

@@ -25,7 +25,7 @@ use crate::isolation::Isolation;
 use crate::logs::Log;
 use crate::session::Session;
 use crate::terraform::{self, LOCK_FILE, Terraform, read_lock_file};
-use crate::tools::{self, Wish};
+use crate::tools::{self, ProviderAddresses, Wish};
 use crate::uploads::upload;
 use crate::{
     additions, adopted_outputs, apply_commands, archive, checkout_changes, checkout_path, cli_config, effect,
@@ -80,6 +80,7 @@ async fn run_steps(session: &Session, gates: &mut Gates<'_>) -> Result<(), StepE
             });
             // A failed or canceled clone does not wait for the state.
             let ((directory, effect), ()) = tokio::try_join!(checkout, state)?;
+            let directory = Box::pin(crate::terragrunt::generate_stacks(session, log, directory)).await?;
             Ok((occupied, directory, effect))
         })
         .await?;
@@ -95,8 +96,11 @@ async fn run_steps(session: &Session, gates: &mut Gates<'_>) -> Result<(), StepE
     };
     // Without an effect, no approval can carry over from a plan with mock outputs.
     effect.take_if(|_| terraform.record().is_some_and(|record| record.uses_mocks));
-    let init =
-        async || session.step(names::INIT, async |log, _| initialize(session, &terraform, log).await).await;
+    let init = async || {
+        session
+            .step(names::INIT, async |log, _| initialize(session, &terraform, configuration, log).await)
+            .await
+    };
     // `init` runs no provider, so it can download them while Checkov runs.
     let (started, scanning) = oneshot::channel();
     let early = async {
@@ -198,9 +202,12 @@ struct Initialized {
 async fn initialize(
     session: &Session,
     terraform: &Terraform<'_>,
+    configuration: Option<&Configuration>,
     log: &Log,
 ) -> Result<Initialized, StepError> {
+    terraform.check_selection()?;
     let (proxy, searched) = serve_state(session, terraform, log).await?;
+    let committed = ProviderAddresses::of_lock_file(read_lock_file(terraform.directory())?.as_deref());
     let prepare = || Box::pin(modules::prepare(session, terraform, log));
     let mut prepared = None;
     // The sources of nested modules may depend on the workspace name, which `init` cannot select.
@@ -216,6 +223,18 @@ async fn initialize(
     Box::pin(redaction_set::add_decrypted(session, terraform, &proxy, log)).await?;
     Box::pin(external::inspect(session, terraform, &proxy, log)).await?;
     let lock_file = read_lock_file(terraform.directory())?;
+    if lock_file.is_some() && configuration.is_none_or(|found| found.tool.is_none()) {
+        let path = match session.extras.external {
+            Some(_) => Some(external::pulled_state(session)),
+            None => Box::pin(download_pinned_state(session)).await?,
+        };
+        let tfstate =
+            ProviderAddresses::of_tfstate(path.and_then(|path| std::fs::read(path).ok()).as_deref());
+        let installed = ProviderAddresses::of_lock_file(lock_file.as_deref());
+        if let Some(notice) = installed.check_switch(terraform.tool_name(), &committed, &tfstate)? {
+            log.warning(notice);
+        }
+    }
     let modules = match prepared {
         Some(modules) => modules,
         None => prepare().await?,
@@ -260,7 +279,7 @@ fn configure(
     prior_state::check(session, directory, &module, log)?;
     terraform::tidy(session, directory, log)?;
     if configuration.as_ref().is_none_or(|found| found.tool.is_none()) {
-        wish.check_tofu_files(directory, log)?;
+        wish.check_tofu_files(directory, root, log)?;
     }
     wish.follow_version_file(directory, root, log)?;
     wish.constraints.extend(module.required_versions);
@@ -353,7 +372,7 @@ async fn plan(
         RunCommand::Plan | RunCommand::Apply | RunCommand::Drift => {}
         RunCommand::Destroy => args.push("-destroy"),
     }
-    let more = session.bundle.options.plan_arguments();
+    let more = [session.bundle.options.plan_arguments(), session.extras.selection.plan_arguments()].concat();
     args.extend(more.iter().map(String::as_str));
     // So that a read-only role can plan.
     args.extend(session.extras.external.is_some().then_some("-lock=false"));
@@ -418,18 +437,18 @@ async fn derive(
     Ok((done, effects, sensitive))
 }
 
-/// Fails if a requested replacement is not planned: an apply would pass for the rotation of a key that is still in use.
+/// Fails if a requested replacement or action is not planned: an apply would pass for the rotation of a key that is still in use.
 fn check_requests(session: &Session, json: &[u8], log: &Log) -> Result<(), StepError> {
-    let unmet = unmet_requests(json, &session.bundle.options)
+    let unmet = unmet_requests(json, &session.bundle.options, &session.extras.selection)
         .map_err(|error| StepError::Permanent(format!("terraform show -json: {error}")))?;
-    for notice in unmet.targets {
+    for notice in unmet.warnings {
         log.warning(notice);
     }
-    let Some(first) = unmet.replacements.first() else { return Ok(()) };
-    for reason in &unmet.replacements[1..] {
+    let Some(first) = unmet.failures.first() else { return Ok(()) };
+    for reason in &unmet.failures[1..] {
         log.line(reason);
     }
-    let more = match unmet.replacements.len() - 1 {
+    let more = match unmet.failures.len() - 1 {
         0 => String::new(),
         count => format!(" ({count} more in the log)"),
     };

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use plumbline_formats::progress::{
-    AppliedOutput, AppliedOutputs, ApplyResult, RESOURCES_MAX, ResourceReport,
+    AppliedOutput, AppliedOutputs, ApplyResult, Operations, RESOURCES_MAX, ResourceReport,
 };
 use plumbline_formats::protocol::TouchedResource;
 use plumbline_formats::text::truncate;
@@ -42,13 +42,21 @@ impl Tracker {
                 let resource = self.resource(redact(text("/hook/resource/addr")?))?;
                 let operations = if action == "delete" { &mut resource.delete } else { &mut resource.write };
                 operations.id = shown("/hook/id_value").or(operations.id.take());
-                let count = match kind {
-                    "apply_start" => &mut operations.started,
-                    "apply_complete" => &mut operations.completed,
-                    _ => &mut operations.failed,
-                };
-                *count = count.saturating_add(1);
+                count(operations, kind);
                 resource
+            }
+            kind @ ("action_start" | "action_complete" | "action_errored") => {
+                // The diagnostic of a failed action has no address.
+                let error = shown("/hook/error");
+                self.errors += usize::from(error.is_some());
+                let has_room = self.errors <= ERRORS_MAX;
+                let action = self.resource(redact(text("/hook/action/addr")?))?;
+                count(&mut action.write, kind);
+                if error.is_some() {
+                    action.error = Some("The action failed".into());
+                    action.error_detail = error.filter(|_| has_room);
+                }
+                action
             }
             "diagnostic" if text("/diagnostic/severity") == Some("error") => {
                 let address = redact(text("/diagnostic/address")?);
@@ -90,6 +98,15 @@ impl Tracker {
     }
 }
 
+fn count(operations: &mut Operations, message_type: &str) {
+    let count = match message_type {
+        "apply_start" | "action_start" => &mut operations.started,
+        "apply_complete" | "action_complete" => &mut operations.completed,
+        _ => &mut operations.failed,
+    };
+    *count = count.saturating_add(1);
+}
+
 fn outputs(all: &Value, redact: &dyn Fn(&str) -> String) -> AppliedOutputs {
     let (mut outputs, mut bytes) = (AppliedOutputs::default(), 0);
     for (name, output) in all.as_object().into_iter().flatten() {
@@ -115,7 +132,6 @@ fn cut(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use plumbline_formats::progress::Operations;
     use serde_json::json;
 
     use super::*;

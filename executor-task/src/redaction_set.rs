@@ -132,7 +132,7 @@ impl Tracked {
         let Some(state) = download_state(session).await? else { return Ok(()) };
         // A resource that was not refreshed may hold a value that a failed apply deployed and did not record.
         let options = &session.bundle.options;
-        let is_refreshed = options.targets.is_empty() && options.refresh != Some(false);
+        let is_refreshed = !session.extras.selection.is_partial(options) && options.refresh != Some(false);
         report(session, &self.values, &state, is_refreshed && secrets_in_state(&state).is_some()).await
     }
 }

@@ -1,5 +1,7 @@
 //! Calls terraform or tofu in the prepared working directory.
 
+mod inputs;
+
 use std::ffi::OsString;
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -82,16 +84,13 @@ pub(crate) async fn clone(session: &Session, log: &Log) -> Result<(PathBuf, Opti
     let commit = git::clone(session, log).await?;
     log.line(&format!("At commit {commit}"));
     crate::hcp_environment::record_commit(&commit);
-    let directory =
-        git::working_dir(&session.layout.repo, &session.bundle.source.working_dir).map_err(|error| {
-            let hint = match session.bundle.command {
-                RunCommand::Destroy => {
-                    "; a destroy uses the last applied commit unless --branch names another"
-                }
-                _ => "",
-            };
-            error.reworded(|cause| format!("{cause} at commit {commit:.12}{hint}"))
-        })?;
+    let directory = crate::terragrunt::working_dir(session).map_err(|error| {
+        let hint = match session.bundle.command {
+            RunCommand::Destroy => "; a destroy uses the last applied commit unless --branch names another",
+            _ => "",
+        };
+        error.reworded(|cause| format!("{cause} at commit {commit:.12}{hint}"))
+    })?;
     Ok((directory, Some(commit)))
 }
 
@@ -287,7 +286,7 @@ impl<'a> Terraform<'a> {
         let downloads = Downloads::open(self.session, may_use_buckets).await?;
         let environment = [environment::complete(self.session, more), downloads.environment()].concat();
         let diagnostics = Diagnostics::new(self.session, log, args[0]);
-        let command = self.run_with_keys(&diagnostics, Output::Log, args, environment, true);
+        let command = self.run_without_credentials(&diagnostics, Output::Log, args, environment, true);
         let mut ended = downloads.serve(log, command).await?;
         self.has_modules.store(ended.code == Some(0), Ordering::Relaxed);
         if let Some(why) = downloads.explain(&ended) {
@@ -351,42 +350,23 @@ impl<'a> Terraform<'a> {
         Err(StepError::Permanent(error))
     }
 
-    /// Terragrunt's `-var` and `-var-file` arguments, and then the var files of the workspace.
-    fn var_file_arguments(&self) -> Result<Vec<String>, StepError> {
-        let argument = |file: &String| match links::resolve(
-            &self.workspace_directory().join(file),
-            &self.session.layout.repo,
-        )? {
-            Some(path) if self.record.is_some() => Ok(format!("-var-file={}", path.display())),
-            Some(_) => Ok(format!("-var-file={file}")),
-            None => Err(StepError::Permanent(format!(
-                "the var file {file} does not exist in the working directory; correct it with `plumb workspace update \
-                 --var-file`"
-            ))),
+    /// Fails if the tool lacks an option that the run uses.
+    pub(crate) fn check_selection(&self) -> Result<(), StepError> {
+        let selection = &self.session.extras.selection;
+        let required = if !selection.exclude.is_empty() && !self.is_at_least("tofu", 9) {
+            "--exclude requires OpenTofu 1.9"
+        } else if selection.invoke.is_some() && !self.is_at_least("terraform", 14) {
+            "--invoke requires Terraform 1.14"
+        } else {
+            return Ok(());
         };
-        // OpenTofu's `init` takes them too, and precedes a hook that writes one. The plan requires all of them.
-        let exists = |argument: &&String| {
-            argument.strip_prefix("-var-file=").is_none_or(|file| self.directory.join(file).exists())
-        };
-        let recorded = self.record().into_iter().flat_map(|record| &record.variables).filter(exists);
-        recorded
-            .cloned()
-            .map(Ok)
-            .chain(self.session.bundle.terraform.var_files.iter().map(argument))
-            .collect()
+        let Tool { name, version, .. } = &self.tool;
+        Err(StepError::Permanent(format!("{required} or newer, but the run uses {name} {version}")))
     }
 
-    /// Older versions refuse variables together with a saved plan. Newer ones need ephemeral values again.
-    fn takes_variables(&self, command: &str) -> bool {
-        let is_tofu = self.tool.name == "tofu";
-        let since = if is_tofu { (1, 8) } else { (1, 10) };
-        let is_recent = (self.tool.version.major, self.tool.version.minor) >= since;
-        match command {
-            "plan" => true,
-            "apply" => is_recent,
-            // OpenTofu evaluates variables in the backend.
-            _ => is_tofu && is_recent,
-        }
+    /// Whether this is the named tool, in version 1.`minor` or newer.
+    fn is_at_least(&self, name: &str, minor: u64) -> bool {
+        self.tool.name == name && (self.tool.version.major, self.tool.version.minor) >= (1, minor)
     }
 
     /// The `type` and `config` of the backend that `init` has configured, credentials included. Null without one.
@@ -437,20 +417,8 @@ impl<'a> Terraform<'a> {
         environment.extend(self.session.credentials());
         environment.extend(cloud.environment());
         environment.extend(external::state_environment(self.session, proxy)?);
-        // Later files win, so Plumbline's variables come last. The apply needs the same files: it compares what it
-        // is given with the plan, and a `TF_VAR_` value that a file overrode would differ.
-        let files = if self.takes_variables(args[0]) {
-            [self.var_file_arguments()?, given.args()].concat()
-        } else {
-            Vec::new()
-        };
-        let limits =
-            self.record().filter(|_| matches!(args[0], "plan" | "apply")).map(|record| record.limits.clone());
-        let files = [limits.unwrap_or_default(), files].concat();
-        // After the command's name: a plan file must stay the last argument.
-        let (name, rest) = args.split_at(if args[0] == "state" { 2 } else { 1 });
-        let args = [name, &Vec::from_iter(files.iter().map(String::as_str)), rest].concat();
-        self.run_in(diagnostics, output, &args, environment::complete(self.session, environment), true).await
+        let args = self.arguments(args, Some(&given))?;
+        self.run_in(diagnostics, output, args, environment::complete(self.session, environment), true).await
     }
 
     /// A call that reads the state. It gets credentials only for the workspace's own backend.
@@ -479,7 +447,8 @@ impl<'a> Terraform<'a> {
             environment.push(("TF_CLI_CONFIG_FILE".into(), config.into()));
         }
         let diagnostics = Diagnostics::new(self.session, log, args[0]);
-        let ended = self.run_with_keys(&diagnostics, Output::File(file), args, environment, false).await?;
+        let ended =
+            self.run_without_credentials(&diagnostics, Output::File(file), args, environment, false).await?;
         ended.require_success(&format!("terraform {}", args[0]))
     }
 
@@ -491,11 +460,18 @@ impl<'a> Terraform<'a> {
         more: Vec<(OsString, OsString)>,
     ) -> Result<Ended, StepError> {
         let diagnostics = Diagnostics::new(self.session, log, args[0]);
-        self.run_with_keys(&diagnostics, output, args, environment::complete(self.session, more), true).await
+        self.run_without_credentials(
+            &diagnostics,
+            output,
+            args,
+            environment::complete(self.session, more),
+            true,
+        )
+        .await
     }
 
-    /// [`Self::run_in`] for a command without variables or credentials, which gets those that encryption needs.
-    async fn run_with_keys(
+    /// Runs a command that gets no secrets or credentials, except those that encryption needs.
+    async fn run_without_credentials(
         &self,
         diagnostics: &Diagnostics<'_>,
         output: Output<'_>,
@@ -504,35 +480,31 @@ impl<'a> Terraform<'a> {
         has_network: bool,
     ) -> Result<Ended, StepError> {
         let Some(encryption) = self.encryption().filter(|_| args[0] != "get") else {
+            let given = self
+                .takes_variables(args[0])
+                .then(|| Given::write_public(self.session, &self.tool.name, &self.directory))
+                .transpose()?;
+            environment.extend(given.iter().flat_map(|given| given.environment.clone()));
+            let args = self.arguments(args, given.as_ref())?;
             return Box::pin(self.run_in(diagnostics, output, args, environment, has_network)).await;
         };
         let keys = Box::pin(Keys::open(self.session, self, encryption)).await?;
         environment.extend(keys.environment.iter().cloned());
-        // Before 1.8, an `encryption` block cannot refer to variables, and these commands take none.
-        let files = if (self.tool.version.major, self.tool.version.minor) >= (1, 8) {
-            [self.var_file_arguments()?, keys.given.args()].concat()
-        } else {
-            Vec::new()
-        };
-        let (name, rest) = args.split_at(if matches!(args[0], "state" | "workspace") { 2 } else { 1 });
-        let args = [name, &Vec::from_iter(files.iter().map(String::as_str)), rest].concat();
+        let args = self.arguments(args, Some(&keys.given))?;
         let has_network = has_network || encryption == Encryption::KeyService;
-        Box::pin(self.run_in(diagnostics, output, &args, environment, has_network)).await
+        Box::pin(self.run_in(diagnostics, output, args, environment, has_network)).await
     }
 
     async fn run_in(
         &self,
         diagnostics: &Diagnostics<'_>,
         output: Output<'_>,
-        args: &[&str],
+        args: Vec<String>,
         environment: Vec<(OsString, OsString)>,
         has_network: bool,
     ) -> Result<Ended, StepError> {
-        // `show` gets Terragrunt's variables only if it must decrypt the plan.
-        let record = self.record().filter(|_| args[0] != "show" || self.encryption().is_some());
-        let defaults = environment::for_small_plan(self.session, args[0]);
-        let environment =
-            [defaults, environment, record.map(Record::environment).unwrap_or_default()].concat();
+        let defaults = environment::for_small_plan(self.session, &args[0]);
+        let environment = [defaults, environment, self.recorded_environment(&args[0])].concat();
         let program = Program {
             path: self.tool.path.clone(),
             args: args.iter().map(OsString::from).collect(),
@@ -542,7 +514,7 @@ impl<'a> Terraform<'a> {
             has_network,
         };
         let observe = |bytes: &[u8]| diagnostics.read(bytes);
-        let own = external::own_stop_signal(self.session, args[0]);
+        let own = external::own_stop_signal(self.session, &args[0]);
         let stop = own.as_ref().map_or(&self.session.stop, |(signal, _)| signal);
         let mut ended = program.run_observed(diagnostics.log, output, stop, &observe).await?;
         diagnostics.conclude(&mut ended);

@@ -3,6 +3,7 @@
 mod checks;
 mod releases;
 mod sources;
+mod switches;
 mod terragrunt;
 mod wish;
 
@@ -17,6 +18,7 @@ use plumbline_formats::notices::Notice;
 pub(crate) use releases::checksum_file;
 use semver::Version;
 pub(crate) use sources::Sources;
+pub(crate) use switches::ProviderAddresses;
 pub(crate) use terragrunt::provide_terragrunt;
 pub(crate) use wish::{Wish, helm_wish, wish};
 

@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use plumbline_formats::notices::Notice;
 use plumbline_formats::protocol::{Bundle, RunPhase, Variable};
@@ -46,6 +47,20 @@ impl Given {
         Self::prepare(session, tool, directory, None)
     }
 
+    /// The values that are not secret, for a command that only loads the code. Such commands can run concurrently.
+    pub(crate) fn write_public(session: &Session, tool: &str, directory: &Path) -> Result<Self, StepError> {
+        static COUNT: AtomicUsize = AtomicUsize::new(0);
+        let inputs = environment::inputs(&session.bundle).filter(|(_, one)| !one.is_secret);
+        let environment = inputs.map(|(_, one)| (one.key.clone().into(), one.value.clone().into())).collect();
+        let mut used = Vec::from_iter(session.bundle.variables.iter().filter(|one| !one.is_secret));
+        if !used.is_empty()
+            && let Some(names) = declared(session, tool, directory)
+        {
+            used.retain(|one| names.contains(&one.key));
+        }
+        Self::new(session, &format!("{}.", COUNT.fetch_add(1, Ordering::Relaxed)), used, environment)
+    }
+
     fn prepare(
         session: &Session,
         tool: &str,
@@ -67,11 +82,20 @@ impl Given {
             .map(|one| (format!("TF_VAR_{}", one.key).into(), one.value.clone().into()))
             .chain(environment::for_providers(bundle)?)
             .collect();
+        Self::new(session, "", used, environment)
+    }
+
+    fn new(
+        session: &Session,
+        file_prefix: &str,
+        used: Vec<&Variable>,
+        environment: Vec<(OsString, OsString)>,
+    ) -> Result<Self, StepError> {
         let mut given = Self { files: Vec::new(), environment };
         let (expressions, texts): (Vec<&Variable>, Vec<&Variable>) =
             used.into_iter().partition(|one| one.is_hcl);
-        given.add(session, TEXTS_NAME, &texts, texts_file)?;
-        given.add(session, EXPRESSIONS_NAME, &expressions, expressions_file)?;
+        given.add(session, &format!("{file_prefix}{TEXTS_NAME}"), &texts, texts_file)?;
+        given.add(session, &format!("{file_prefix}{EXPRESSIONS_NAME}"), &expressions, expressions_file)?;
         Ok(given)
     }
 

@@ -90,7 +90,7 @@ pub struct InstalledRevision {
 
 const APPLIED: &str = "
     SELECT r.id, r.completed_at, r.command = 'destroy' AS is_destroy, r.commit_sha, r.commit_subject,
-        coalesce(r.options -> 'targets' <> '[]', false) AS is_targeted, cost.summary AS cost
+        coalesce(NOT is_whole_run(r.options), false) AS is_targeted, cost.summary AS cost
     FROM last_successful_apply($1) a JOIN runs r ON r.id = a.run_id
     LEFT JOIN run_steps cost ON cost.run_id = r.id AND cost.name = $2";
 const INCOMPLETE: &str = "

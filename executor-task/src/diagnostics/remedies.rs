@@ -46,6 +46,11 @@ pub(super) fn for_error(Diagnostic { summary, detail, .. }: &Diagnostic) -> Opti
 pub(super) fn for_variable(workspace: &Workspace<'_>, name: &str, diagnostic: &Diagnostic) -> Option<String> {
     let id = &workspace.id;
     if diagnostic.summary == "No value for required variable" {
+        if workspace.variables.iter().any(|variable| variable.key == name && variable.is_secret) {
+            return Some(format!(
+                "A `const` variable cannot be secret. Delete {name}, and set it again without `--secret`."
+            ));
+        }
         let value = if looks_secret(name, None, false) { "--secret --value-stdin" } else { "VALUE" };
         return Some(format!(
             "Set the variable: `plumb var set {name} {value} --workspace {id}`. Add `--hcl` for a list, map or object."

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use plumbline_formats::configurations::{VersionConstraint, is_configuration_file, tf_name};
+use plumbline_formats::configurations::{VersionConstraint, is_configuration_file, tf_name, tool_versions};
 use plumbline_formats::notices::{Notice, UNUSED_SETTING};
-use plumbline_formats::{protocol, text_files};
+use plumbline_formats::protocol;
 use semver::Version;
 
 use crate::configuration::Configuration;
@@ -14,7 +14,7 @@ use crate::files::read_left_by_child;
 use crate::links;
 use crate::logs::Log;
 
-const VERSION_FILE_BYTES_MAX: u64 = 4 << 10;
+const VERSION_FILE_BYTES_MAX: u64 = 1 << 20;
 
 /// What is wanted.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,24 +38,17 @@ impl Wish {
         if self.version.is_some() || !self.constraints.is_empty() {
             return Ok(());
         }
-        let name = if self.name == "tofu" { ".opentofu-version" } else { ".terraform-version" };
-        let Some((file, text)) = find_version_file(name, directory, root)? else {
-            if self.name != "tofu" && find_version_file(".opentofu-version", directory, root)?.is_some() {
-                let summary = "the repository has .opentofu-version, but the run uses terraform; set `tool: tofu` in plumbline.yaml";
-                log.warning(Notice::warning("ignored_setting", summary));
-            }
-            return Ok(());
-        };
+        let Some((file, text)) = find_version_file(&self.name, directory, root)? else { return Ok(()) };
         log.line(&format!("{file} specifies {text}"));
         let numbers = text.trim_start_matches('v');
         match Version::parse(numbers) {
             Ok(version) => self.version = Some(version),
-            Err(_) if Version::parse(&format!("{numbers}.0")).is_ok() => {
+            Err(_) if numbers.splitn(2, '.').all(|part| part.parse::<u64>().is_ok()) => {
                 self.constraints.push(format!("~> {numbers}.0"))
             }
             Err(_) if VersionConstraint::parse(&text).is_some() => self.constraints.push(text),
             Err(_) if matches!(text.as_str(), "latest" | "latest-allowed" | "latest-stable") => {}
-            Err(_) if text == "min-required" || text.starts_with("latest:") => {
+            Err(_) if text == "min-required" || text.contains([':', '{']) => {
                 log.warning(Notice::warning(UNUSED_SETTING, format!(
                     "{file}: {text} is not supported; using the newest version that required_version allows"
                 )));
@@ -68,9 +61,19 @@ impl Wish {
     }
 
     /// Terraform ignores `.tofu` files, and would destroy their resources. Code for both tools has a `.tf` file for each.
-    pub(crate) fn check_tofu_files(&self, directory: &Path, log: &Log) -> Result<(), StepError> {
+    pub(crate) fn check_tofu_files(&self, directory: &Path, root: &Path, log: &Log) -> Result<(), StepError> {
         if self.name == "tofu" {
             return Ok(());
+        }
+        if self.version.is_none()
+            && self.constraints.is_empty()
+            && find_version_file(&self.name, directory, root)?.is_none()
+            && let Some((file, _)) = find_version_file("tofu", directory, root)?
+        {
+            let summary = format!(
+                "{file} pins OpenTofu, but the run uses Terraform; run `plumb workspace update --tool tofu`"
+            );
+            log.warning(Notice::warning("ignored_setting", summary));
         }
         let entries = std::fs::read_dir(directory)
             .map_err(StepError::machine("failed to list the working directory"))?;
@@ -98,23 +101,28 @@ impl Wish {
     }
 }
 
-/// The file's path and its first line that is not a comment.
+/// The path of the nearest file that pins the tool, and its version as written.
 pub(super) fn find_version_file(
-    name: &str,
+    tool: &str,
     directory: &Path,
     root: &Path,
 ) -> Result<Option<(String, String)>, StepError> {
     for directory in directory.ancestors().take_while(|directory| directory.starts_with(root)) {
-        let path = directory.join(name);
-        let Some(real) = links::resolve(&path, root)? else { continue };
-        let file = links::shown(&path, root);
-        let bytes = read_left_by_child(&real, VERSION_FILE_BYTES_MAX)
-            .map_err(|error| StepError::Permanent(format!("{file} cannot be read: {error}")))?;
-        let text = text_files::decode(bytes.as_deref().unwrap_or_default())
-            .map_err(|error| StepError::Permanent(format!("{file} cannot be read: {error}")))?;
-        let mut lines = text.lines().filter_map(|line| line.split('#').next());
-        if let Some(line) = lines.find(|line| !line.trim().is_empty()) {
-            return Ok(Some((file, line.trim().to_owned())));
+        for name in tool_versions::files_of(tool) {
+            let path = directory.join(name);
+            // `mise` and `.config` can also be files.
+            if !path.is_file() {
+                continue;
+            }
+            let Some(real) = links::resolve(&path, root)? else { continue };
+            let file = links::shown(&path, root);
+            let mut versions = read_left_by_child(&real, VERSION_FILE_BYTES_MAX)
+                .map_err(|error| error.to_string())
+                .and_then(|bytes| tool_versions::parse(name, &bytes.unwrap_or_default()))
+                .map_err(|error| StepError::Permanent(format!("{file} cannot be read: {error}")))?;
+            if let Some(version) = versions.remove(tool) {
+                return Ok(Some((file, version)));
+            }
         }
     }
     Ok(None)
@@ -186,7 +194,7 @@ mod tests {
         let root = directory.path().canonicalize().unwrap();
         let bytes = Vec::from_iter("\u{feff}# pinned\r\n1.9.8\r\n".encode_utf16().flat_map(u16::to_le_bytes));
         std::fs::write(root.join(".terraform-version"), bytes).unwrap();
-        let (_, version) = find_version_file(".terraform-version", &root, &root).unwrap().unwrap();
+        let (_, version) = find_version_file("terraform", &root, &root).unwrap().unwrap();
         assert_eq!(version, "1.9.8");
     }
 }

@@ -273,6 +273,8 @@ async fn the_code_asks_for_a_version_by_constraint_or_version_file() {
         (".terraform-version", "# pinned\nv1.97.0\n", "1.97.0"),
         (".terraform-version", "\u{feff}1.97\r\n", "1.97.2"),
         (".terraform-version", "latest-allowed", "1.98.1"),
+        (".tool-versions", "nodejs 22\nterraform 1.97.0\n", "1.97.0"),
+        ("mise.toml", "[tools]\nterraform = \"1.97\"\n", "1.97.2"),
         (".opentofu-version", "1.97.0", "1.98.1"),
         ("stack/plumbline.yaml", "tool_version: \"1.97.0\"\n", "1.97.0"),
     ] {

@@ -43,7 +43,25 @@ pub struct Inputs {
     /// The digest of the uploaded code.
     pub upload: Option<String>,
     pub is_destroy: bool,
-    pub target: Option<Item>,
+    pub part: Option<Part>,
+}
+
+/// The option that makes a run partial.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Part {
+    Target(Item),
+    Exclude(Item),
+    Invoke,
+}
+
+impl Part {
+    fn covers(self, item: Item) -> bool {
+        match self {
+            Self::Target(only) => item == only,
+            Self::Exclude(other) => item != other,
+            Self::Invoke => false,
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -110,7 +128,7 @@ impl Cloud {
             resources.for_each(|(_, value)| *value = Value::new(None, u32::MAX));
         }
         let is_planned =
-            |item: Item| item.resource_type().is_some() && inputs.target.is_none_or(|only| only == item);
+            |item: Item| item.resource_type().is_some() && inputs.part.is_none_or(|part| part.covers(item));
         let service = self.value(Item::Service).content;
         let drift = self.tampered.filter(|_| is_planned(Item::Service));
         let drift = drift.map(|after| Change { item: Item::Service, before: service, after: Some(after) });
@@ -188,10 +206,14 @@ impl Plan {
         self.inputs.values[&item].content.is_some()
     }
 
+    pub fn invokes(&self) -> bool {
+        self.inputs.part == Some(Part::Invoke)
+    }
+
     /// Only a complete plan can show that nothing changes.
     pub fn has_changes(&self) -> bool {
         !self.changes.is_empty()
-            || self.inputs.target.is_some()
+            || matches!(self.inputs.part, Some(Part::Target(_) | Part::Invoke))
             || matches!(self.flaw, Some(Flaw::MockOutputs | Flaw::Deferral))
     }
 
@@ -220,7 +242,13 @@ impl Plan {
         };
         let of_output =
             self.output.map(|action| if action == "create" { Risk::Additive } else { Risk::InPlace });
-        self.changes.iter().map(of_change).chain(of_output).max().unwrap_or(Risk::NoOp)
+        self.changes
+            .iter()
+            .map(of_change)
+            .chain(of_output)
+            .chain(self.invokes().then_some(Risk::InPlace))
+            .max()
+            .unwrap_or(Risk::NoOp)
     }
 
     /// As `terraform show -json` prints it, without sensitive values.
@@ -228,7 +256,8 @@ impl Plan {
         let output =
             |action| json!({ "actions": [action], "before": null, "after_unknown": action != "delete" });
         json!({
-            "format_version": "1.2", "complete": self.inputs.target.is_none(), "errored": false,
+            "format_version": "1.2", "complete": !matches!(self.inputs.part, Some(Part::Target(_))), "errored": false,
+            "action_invocations": Vec::from_iter(self.invokes().then(|| json!({ "address": "action.a.b" }))),
             "resource_changes": Vec::from_iter(self.changes.iter().map(|change| change.json())),
             "resource_drift": Vec::from_iter(self.drift.map(Change::json)),
             "output_changes": BTreeMap::from_iter(self.output.map(|action| ("id", output(action)))),

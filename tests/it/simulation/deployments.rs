@@ -41,7 +41,8 @@ impl Model {
 
     /// Whether an apply has ended since the last successful destroy.
     pub fn is_deployed(&self, workspace: Workspace) -> bool {
-        let ended = self.applies(workspace).into_iter().filter(|run| run.ended_at.is_some());
+        let ended =
+            self.applies(workspace).into_iter().filter(|run| run.ended_at.is_some() && !run.plan().invokes());
         let mut decisive = ended.filter(|run| run.is_whole() || !run.plan().inputs.is_destroy);
         decisive.next_back().is_some_and(|run| !run.plan().inputs.is_destroy)
     }

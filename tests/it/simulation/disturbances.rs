@@ -1,6 +1,6 @@
 //! What can happen to a plan that a rule would approve. The rows state no expected result: the model predicts it.
 
-use super::cloud::Flaw;
+use super::cloud::{Flaw, Part};
 use super::code::Item::{self, Bucket, Comment, Database, Hook, Notice, Service, Widget};
 use super::operations::Action::{
     Add, ApplyOnLaptop, ApplySetup, ClosePull, Decide, Delete, DestroyGroup, Edit, Execute, FailExecutor,
@@ -50,7 +50,7 @@ pub const DISTURBANCES: &[&Disturbance] = &[
     &[(Trigger, &[push(Comment)])],
 
     // How the run starts.
-    &[(Trigger, &[Do(apply(Extra::Target(Service)))])],
+    &[(Trigger, &[Do(apply(Extra::Partial(Part::Target(Service))))])],
     &[(Trigger, &[FEATURE, Do(Start(Apply, Branch, Extra::Plain))]), (After, &[REDEPLOY])],
     &[(Trigger, &[Do(Start(Apply, Upload(Service), Extra::Plain))]), (Vote, &[Do(Set(PlanOnlyUploads, true))])],
     &[(Before, &[GRANT]), (Trigger, &[As(Cat, apply(Extra::Plain))]), (Planning, &[Do(Delete(Kind::Grant))])],
@@ -61,7 +61,7 @@ pub const DISTURBANCES: &[&Disturbance] = &[
     // Earlier decisions and changes made elsewhere.
     LAPTOP_HOTFIX,
     &[(Before, VARIABLE_HOTFIX), (Before, &[Do(ApplySetup { version: 2 })])],
-    &[(Before, &[Do(ApplyOnLaptop), Do(apply(Extra::Target(Item::Cache))), Settle, APPROVE, Settle])],
+    &[(Before, &[Do(ApplyOnLaptop), Do(apply(Extra::Partial(Part::Target(Item::Cache)))), Settle, APPROVE, Settle])],
     &[(Before, &[Do(apply(Extra::Variable)), Settle, APPROVE, Settle])],
     &[(Before, &[Do(apply(Extra::Variable)), Settle, Do(Decide(Verb::Reject))])],
     &[(Before, &[Upstream(apply(Extra::Variable)), Settle, Upstream(Decide(Verb::Approve)), Settle]),

@@ -12,7 +12,7 @@ use plumbline_test_support::store::state_client::lock_info;
 use serde_json::{Value as Json, json};
 use uuid::Uuid;
 
-use super::cloud::{DEFAULT_SIZE, Inputs};
+use super::cloud::{DEFAULT_SIZE, Inputs, Part};
 use super::code::{Item, Value};
 use super::model::Approver;
 use super::operations::Workspace;
@@ -147,9 +147,7 @@ impl<'p> World<'p> {
             position: base.map(|id| (self.repository.commits[id].number, bundle.merge.is_some())),
             upload: upload.map(str::to_owned),
             is_destroy: bundle.command == RunCommand::Destroy,
-            target: [Item::Service, Item::Cache]
-                .into_iter()
-                .find(|item| bundle.options.targets.contains(&item.address())),
+            part: part(&bundle.options.targets, &extras["selection"]),
         });
 
         let pinned = json!({ "status": "succeeded", "commit": commit, "tool_version": "1.11.4" });
@@ -192,4 +190,12 @@ pub fn accepted((status, answer): (StatusCode, Json)) -> Option<Json> {
     let is_over = [StatusCode::UNAUTHORIZED, StatusCode::CONFLICT, StatusCode::GONE].contains(&status);
     assert!(status.is_success() || is_over, "an executor's request failed: {status} {answer}");
     status.is_success().then_some(answer)
+}
+
+fn part(targets: &[String], selection: &serde_json::Value) -> Option<Part> {
+    let item =
+        |address: &str| [Item::Service, Item::Cache].into_iter().find(|item| item.address() == address);
+    let target = targets.first().and_then(|address| item(address)).map(Part::Target);
+    let excluded = selection["exclude"][0].as_str().and_then(item).map(Part::Exclude);
+    target.or(excluded).or(selection["invoke"].is_string().then_some(Part::Invoke))
 }

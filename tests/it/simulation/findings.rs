@@ -56,7 +56,7 @@ impl Model {
             ("mock_outputs", has(Flaw::MockOutputs)),
             ("gate_findings", has(Flaw::Finding)),
             ("gate_closed", has(Flaw::Finding) && !self.is_on(Switch::ScanWarnings, run.workspace)),
-            ("unclassified", has(Flaw::Deferral)),
+            ("unclassified", has(Flaw::Deferral) || plan.invokes()),
             ("unknown", has(Flaw::NoEffects)),
             ("doubt", has_old_variables || run.pool != history.pool || run.undoes_pull),
             (
@@ -76,7 +76,7 @@ impl Model {
         let may_apply = |user| self.policies.may(user, run.workspace, Right::Apply);
         holding([
             ("code", !inputs.is_tracked_branch || origin.is_pinned || self.is_overtaken(run)),
-            ("request", run.progress.command != "apply" || inputs.target.is_some()),
+            ("request", run.progress.command != "apply" || inputs.part.is_some()),
             ("request", origin.has_variables || origin.breaks_glass || run.is_released),
             ("starter_lost_access", !origin.starter.is_none_or(may_apply)),
         ])

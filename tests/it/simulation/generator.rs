@@ -7,7 +7,7 @@ use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 
-use super::cloud::Flaw;
+use super::cloud::{Flaw, Part};
 use super::code::Item;
 use super::disturbances::rule;
 use super::operations::{
@@ -260,9 +260,14 @@ impl Generator {
     }
 
     fn extra(&mut self) -> Extra {
-        use Extra::{ApproveIfNoChanges, Plain, SkipIfNoChanges, Target, Variable};
-        let target = Target(self.pick(&[Item::Service, Item::Service, Item::Cache]));
-        self.pick(&[Plain, Plain, Plain, Variable, Variable, target, ApproveIfNoChanges, SkipIfNoChanges])
+        use Extra::{ApproveIfNoChanges, Partial, Plain, SkipIfNoChanges, Variable};
+        let partial = Partial(self.pick(&[
+            Part::Target(Item::Service),
+            Part::Exclude(Item::Cache),
+            Part::Invoke,
+            Part::Target(Item::Cache),
+        ]));
+        self.pick(&[Plain, Plain, Plain, Variable, Variable, partial, ApproveIfNoChanges, SkipIfNoChanges])
     }
 
     fn view(&mut self) -> View {

@@ -182,7 +182,7 @@ impl Model {
         self.events.extend(run.progress.pull.map(|_| Event::ApplyBeforeMerge));
         self.events.extend(run.pool.map(|_| Event::PoolApply));
         self.events.extend(run.approver.map(Event::Applied));
-        if plan.inputs.target.is_some() {
+        if plan.inputs.part.is_some() {
             return;
         }
         if run.progress.source != "drift_repair" {

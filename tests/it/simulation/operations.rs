@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::Serialize;
 
-use super::cloud::Flaw;
+use super::cloud::{Flaw, Part};
 use super::code::Item;
 use super::policies::{Kind, Policy, Terms};
 
@@ -244,7 +244,7 @@ pub enum Source {
 pub enum Extra {
     Plain,
     Variable,
-    Target(Item),
+    Partial(Part),
     ApproveIfNoChanges,
     SkipIfNoChanges,
     BreakGlass,

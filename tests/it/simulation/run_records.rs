@@ -145,9 +145,9 @@ impl Run {
         self.begun_at.is_some() || self.progress.status == "applied"
     }
 
-    /// Whether it was applied successfully and without targets.
+    /// Whether it was applied successfully and as a whole.
     pub fn is_whole(&self) -> bool {
-        self.progress.status == "applied" && self.plan().inputs.target.is_none()
+        self.progress.status == "applied" && self.plan().inputs.part.is_none()
     }
 
     pub fn authors(&self) -> BTreeSet<User> {

@@ -5,6 +5,7 @@ use plumbline_test_support::api::runs::uploads::{archive, send as send_upload};
 use plumbline_test_support::forges::MAIN;
 use serde_json::{Value, json};
 
+use super::cloud::Part;
 use super::code::Item;
 use super::model::Origin;
 use super::operations::{Command, Extra, Operation, Outcome, Source, Workspace};
@@ -48,14 +49,17 @@ impl World<'_> {
             Extra::Variable => {
                 new["variables"] = json!([{ "key": "size", "value": self.next_version().to_string() }])
             }
-            Extra::Target(item) => new["options"] = json!({ "targets": [item.address()] }),
+            Extra::Partial(Part::Exclude(item)) => new["selection"] = json!({ "exclude": [item.address()] }),
+            Extra::Partial(Part::Invoke) if command == Command::Destroy => return Outcome::Skipped,
+            Extra::Partial(Part::Invoke) => new["selection"] = json!({ "invoke": "action.a.b" }),
+            Extra::Partial(Part::Target(item)) => new["options"] = json!({ "targets": [item.address()] }),
             Extra::BreakGlass => new["break_glass"] = json!(EMERGENCY),
             Extra::Saved => return self.save_plan(operation).await,
             Extra::Plain | Extra::ApproveIfNoChanges | Extra::SkipIfNoChanges => {}
         }
         let needs = if mutates { Right::Apply } else { Right::Plan };
         let Ok(run) = self.call(operation.post(needs, "runs"), new).await else { return Outcome::Refused };
-        let has_chosen = source != Source::Tracked || matches!(extra, Extra::Variable | Extra::Target(_));
+        let has_chosen = source != Source::Tracked || matches!(extra, Extra::Variable | Extra::Partial(_));
         let origin = Origin {
             starter: Some(user),
             choosers: has_chosen.then_some(user).into_iter().collect(),

@@ -51,6 +51,8 @@ fn kinds() -> Vec<(Value, &'static str, &'static str, &'static str)> {
         (json!({ "options": { "replace": ["a.b"] } }), ALL, "", ""),
         (json!({ "ended": 32 }), "applied whole includes", "", HOTFIX),
         (json!({ "options": { "targets": ["a.b"] } }), "applied", "", HOTFIX),
+        (json!({ "options": { "exclude": ["a.b"] } }), "applied", "", HOTFIX),
+        (json!({ "options": { "invoke": "action.a.b" } }), "applied", "", HOTFIX),
         (json!({ "options": { "refresh_only": true } }), "applied", "", HOTFIX),
         (json!({ "status": "failed" }), "applied", "", HOTFIX),
         (json!({ "status": "failed", "unbegun": true, "variables": "run" }), "", "", HOTFIX),

@@ -1,7 +1,7 @@
 //! What a reviewer must know beside a plan: the run's errors and warnings, its options, and whether it was checked.
 
 use plumbline_core::formats::notices::{MOCK_OUTPUTS, Notice};
-use plumbline_core::formats::runs::RunOptions;
+use plumbline_core::formats::runs::{RunOptions, RunSelection};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -22,6 +22,7 @@ pub(in crate::commands) struct Review {
     notices_omitted: u32,
     one_off_variables: Vec<String>,
     options: Value,
+    selection: Value,
     code: Value,
     #[serde(flatten)]
     upload: RunUpload,
@@ -61,9 +62,12 @@ impl Review {
 
     fn conditions(&self) -> Vec<String> {
         let options = RunOptions::deserialize(&self.options).unwrap_or_default();
+        let selection = RunSelection::deserialize(&self.selection).unwrap_or_default();
         let lists = [
             ("One-off variables", &self.one_off_variables),
             ("Only these targets were planned", &options.targets),
+            ("Excluded from the plan, with their dependents", &selection.exclude),
+            ("Only this action was planned", &Vec::from_iter(selection.invoke)),
             ("Forced replacements", &options.replace),
         ];
         let lists = lists.into_iter().filter(|(_, names)| !names.is_empty());

@@ -183,7 +183,8 @@ pub(super) fn dangers(change: &PlanChange) -> Vec<String> {
 
 pub(super) fn headline(screen: &Screen, change: &PlanChange, notes: &[String]) -> String {
     let notes = if notes.is_empty() { String::new() } else { format!("  ({})", notes.join(", ")) };
-    let (mark, tone) = mark(&change.action);
+    let (mark, tone) =
+        if change.kind == "invocation" { ("!", Tone::Attention) } else { mark(&change.action) };
     let text = one_line(&format!("{}{notes}", change.address));
     format!("  {} {text}", screen.paint(tone, &format!("{mark:>3}")))
 }
@@ -208,6 +209,7 @@ fn described(screen: &Screen, change: &PlanChange, outside_change: &str) -> Stri
     notes.extend(match change.kind.as_str() {
         "drift" => Some(outside_change.to_owned()),
         "deferred" => Some("deferred".to_owned()),
+        "invocation" => Some("invoked".to_owned()),
         _ => None,
     });
     notes.extend(change.import_id.as_ref().map(|id| format!("imported from {id}")));

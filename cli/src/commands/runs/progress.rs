@@ -68,6 +68,7 @@ fn action(change: &ChangeProgress) -> String {
     match change.action {
         PlanAction::NoOp if change.is_import => "import".into(),
         PlanAction::NoOp => "move".into(),
+        PlanAction::Unknown if change.address.split('.').any(|part| part == "action") => "invoke".into(),
         other => other.as_str().replace('_', " "),
     }
 }

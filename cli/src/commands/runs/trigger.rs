@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use plumbline_core::delivery::runs::RunOptions;
+use plumbline_core::formats::runs::RunSelection;
 use serde_json::{Value, json};
 
 use super::NAMED_FIELDS;
@@ -52,6 +53,12 @@ pub struct TriggerArgs {
     /// Limit the plan to this resource address and its dependencies; repeat for more.
     #[arg(long = "target", value_name = "ADDRESS")]
     targets: Vec<String>,
+    /// Leave this resource address and its dependents out of the plan; repeat for more (OpenTofu 1.9 or newer).
+    #[arg(long, value_name = "ADDRESS", conflicts_with_all = ["targets", "with_dependents"])]
+    exclude: Vec<String>,
+    /// Only invoke the action at this address (Terraform 1.14 or newer).
+    #[arg(long, value_name = "ADDRESS", conflicts_with_all = ["targets", "exclude", "replace", "refresh_only"])]
+    invoke: Option<String>,
     /// Force replacement of the resource at this address; repeat for more.
     #[arg(long, value_name = "ADDRESS")]
     replace: Vec<String>,
@@ -109,6 +116,7 @@ pub(super) async fn trigger(app: &App, command: &str, args: &TriggerArgs) -> any
         parallelism: args.parallelism,
         lock_timeout_seconds: args.lock_timeout,
     };
+    let selection = RunSelection { exclude: args.exclude.clone(), invoke: args.invoke.clone() };
     let mut body = json!({
         "workspace_id": workspace_id, "command": command, "variables": variables(args)?,
         "branch": args.branch, "message": args.message, "break_glass": args.break_glass,
@@ -116,6 +124,7 @@ pub(super) async fn trigger(app: &App, command: &str, args: &TriggerArgs) -> any
         "auto_approve_skip_apply": args.skip_apply,
         "allow_destroy": args.allow_destroy || command == "destroy",
         "options": (options != RunOptions::default()).then_some(options),
+        "selection": (!selection.is_empty()).then_some(selection),
     });
     if let Some(directory) = &args.local_dir {
         let upload = Box::pin(source_uploads::send_directory(app, &workspace_id, command, directory));

@@ -16,7 +16,7 @@ pub(crate) fn facts() -> Value {
     let run = json!({
         "id": id, "created_at": time, "message": "", "source": "api", "is_destroy": false, "is_speculative": false,
         "refresh": true, "refresh_only": false, "targets": [], "replaces": [], "variables": {}, "pull_request": null,
-        "created_by": {"email": "sample@example.com", "name": "Sample User"},
+        "excludes": [], "invokes": [], "created_by": {"email": "sample@example.com", "name": "Sample User"},
     });
     let commit = json!({
         "sha": "0".repeat(40), "message": "Sample", "author_name": "Sample User",

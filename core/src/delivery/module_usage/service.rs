@@ -26,11 +26,8 @@ pub async fn report(deps: &Deps, caller: &ExecutorCaller, report: UsageReport) -
     if store::save(&conn, caller, &report).await? { Ok(()) } else { Err(RunError::LeaseLost) }
 }
 
-/// Makes the report of an applied run, or of a drift check of the tracked code, current. The caller has locked the workspace.
+/// Makes the report of a whole apply, or of a drift check of the tracked code, current. The caller has locked the workspace.
 pub(crate) async fn make_current(tx: &Tx<'_>, run: &Run) -> Result<(), DbError> {
-    if run.options.refresh_only || !run.options.targets.is_empty() {
-        return record_partial_apply(tx, run).await;
-    }
     store::set_current(tx, run.id).await
 }
 

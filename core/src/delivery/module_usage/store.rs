@@ -18,7 +18,7 @@ const UNKNOWN_WORKSPACES_MAX: i64 = 1000;
 // A destroyed workspace uses nothing, whatever its code calls.
 const SAVE: &str = "
     UPDATE runs r
-    SET module_usage = CASE WHEN r.command = 'destroy' AND NOT r.options ? 'targets' THEN '[]' ELSE $2::jsonb END
+    SET module_usage = CASE WHEN r.command = 'destroy' AND is_whole_run(r.options) THEN '[]' ELSE $2::jsonb END
     FROM tasks t
     WHERE r.id = $1 AND t.id = $3 AND t.lease_token = $4 AND t.status = 'running'";
 

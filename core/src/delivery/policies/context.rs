@@ -10,12 +10,14 @@ use crate::delivery::runs::origin::Source;
 use crate::formats::ids::BusinessUnitId;
 use crate::formats::protocol::RunCommand;
 use crate::formats::repositories::{LocalRepos, RepoUrl};
+use crate::formats::runs::RunSelection;
 use crate::targets::variables::Pin;
 use crate::targets::workspaces::Workspace;
 
 /// The records that a run's context is built from.
 pub(crate) struct RunContext<'a> {
     pub(crate) run: &'a Run,
+    pub(crate) selection: &'a RunSelection,
     pub(crate) workspace: &'a Workspace,
     pub(crate) unit_slug: &'a str,
     pub(crate) variables: &'a [Pin],
@@ -46,6 +48,8 @@ impl RunContext<'_> {
                 "refresh_only": run.options.refresh_only,
                 "targets": run.options.targets,
                 "replaces": run.options.replace,
+                "excludes": self.selection.exclude,
+                "invokes": self.selection.invoke.as_slice(),
                 "variables": variables(self.variables),
                 "created_by": created_by
                     .map(|(email, name)| json!({ "email": email, "name": name.as_ref().unwrap_or(email) })),
@@ -67,6 +71,7 @@ pub(super) fn sample(now: DateTime<Utc>, unit: BusinessUnitId, unit_slug: &str) 
         "run": {
             "id": Uuid::nil(), "created_at": time(now), "message": "", "source": "api", "is_destroy": false,
             "is_speculative": false, "refresh": true, "refresh_only": false, "targets": [], "replaces": [], "variables": {},
+            "excludes": [], "invokes": [],
             "created_by": { "email": "sample@example.com", "name": "Sample User" }, "pull_request": null,
         },
     })
@@ -105,7 +110,8 @@ fn source(run: &Run) -> &'static str {
         | Source::PullRequest
         | Source::Dependency
         | Source::DriftScan
-        | Source::DriftRepair => "api",
+        | Source::DriftRepair
+        | Source::StateCheck => "api",
     }
 }
 

@@ -5,7 +5,7 @@ use crate::Deps;
 use crate::delivery::repositories::dependencies;
 use crate::delivery::runs;
 use crate::delivery::runs::origin::Source;
-use crate::delivery::source_uploads;
+use crate::delivery::{source_uploads, state_checks};
 use crate::formats::protocol::AwsCredentials;
 use crate::formats::protocol::Bundle;
 use crate::formats::protocol::batches::BatchTerms;
@@ -24,14 +24,19 @@ use crate::targets::workspaces::{self, Workspace, WorkspaceKind};
 
 /// Runs in the trade's transaction, which is undone if the executor lacks a required capability.
 pub(super) async fn load(tx: &Tx<'_>, deps: &Deps, bundle: &Bundle) -> Result<RunExtras, ExecutorError> {
-    let (backend, scan, source, is_in_pool) =
+    let (backend, scan, selection, source, is_in_pool) =
         runs::service::find_extras(tx, bundle.run_id).await?.ok_or(ExecutorError::TicketVoid)?;
     let workspace = workspaces::service::find(tx, Scope::All, bundle.workspace_id).await?;
     let workspace = workspace.ok_or(ExecutorError::TicketVoid)?;
     let mut variables = bundle.variables.iter().chain(&bundle.environment_variables);
     Ok(RunExtras {
         scan,
+        selection,
         is_in_pool,
+        state_check: match source {
+            Source::StateCheck => Some(state_checks::service::get_request(tx, bundle.run_id).await?),
+            _ => None,
+        },
         is_drift_repair: source == Source::DriftRepair,
         build_command: backend.build_command.clone(),
         // Signed after the commit, because signing can call the network.
@@ -62,6 +67,8 @@ pub(super) async fn load(tx: &Tx<'_>, deps: &Deps, bundle: &Bundle) -> Result<Ru
 /// The capabilities without which an executor would do the run incorrectly.
 pub(super) fn required_capabilities(run: &ExtendedBundle) -> Vec<&'static str> {
     let mut required = run.extras.required_capabilities();
+    let is_generated = crate::formats::terragrunt::is_in_stack_directory(&run.bundle.source.working_dir);
+    required.extend(is_generated.then_some(capabilities::TERRAGRUNT_STACKS));
     required.extend((run.bundle.source.branch == uploads::BRANCH).then_some(capabilities::UPLOADED_SOURCE));
     required
 }

@@ -10,6 +10,7 @@ use plumbline_core::delivery::runs::code::{self, RunCode, RunTarget};
 use plumbline_core::delivery::runs::costs::{self, RunCosts};
 use plumbline_core::delivery::runs::downloads::Download;
 use plumbline_core::delivery::runs::notices::{self, RunNotices};
+use plumbline_core::delivery::runs::service::StartOptions;
 use plumbline_core::delivery::runs::service::expiry::{self, ExpiredDetails};
 use plumbline_core::delivery::runs::service::review::{self, RunReview};
 use plumbline_core::delivery::runs::service::search::RunQuery;
@@ -21,6 +22,7 @@ use plumbline_core::delivery::runs::{
 use plumbline_core::delivery::source_uploads::{self, SourceUpload};
 use plumbline_core::formats::ids::{RunId, SourceUploadId, UserId, WorkspaceId};
 use plumbline_core::formats::protocol::RunCommand;
+use plumbline_core::formats::runs::RunSelection;
 use plumbline_core::platform::access::Ctx;
 use plumbline_core::platform::grants::Operation;
 use plumbline_core::platform::page::{Page, PageRequest};
@@ -97,6 +99,9 @@ struct CreateRun {
     /// Additional Terraform options.
     #[serde(default)]
     options: RunOptions,
+    /// Resources to exclude, or an action to invoke.
+    #[serde(default, skip_serializing_if = "RunSelection::is_empty")]
+    selection: RunSelection,
     /// Justification for an emergency override of policies, budget and approval rules. Admins only.
     #[serde(default)]
     break_glass: Option<String>,
@@ -131,11 +136,9 @@ async fn create_run(
         let mut needs =
             vec![if upload.is_some() { Operation::Apply } else { runs::service::operation_for(new.command) }];
         needs.extend((new.command.mutates() && new.auto_approve_if_no_changes).then_some(Operation::Approve));
-        let run = match upload {
-            Some(upload) => runs::service::uploaded::trigger(tx, &deps, &ctx, &new, upload).await,
-            None if request.bulk == Some(true) => runs::service::trigger_bulk(tx, &deps, &ctx, &new).await,
-            None => runs::service::trigger(tx, &deps, &ctx, &new).await,
-        };
+        let options =
+            StartOptions { selection: request.selection, upload, is_bulk: request.bulk == Some(true) };
+        let run = runs::service::start(tx, &deps, &ctx, &new, options).await;
         let run = run.map_err(|error| naming_rights(error, &needs))?;
         Ok(Created::at(format!("/api/v1/runs/{}", run.id), runs::views::of(tx, run).await?))
     })
@@ -210,6 +213,9 @@ pub(crate) struct RunDetail {
     target: Option<RunTarget>,
     /// The uploaded code that the run uses instead of a commit.
     upload: Option<SourceUpload>,
+    /// The excluded resources or the invoked action. Absent if the run has neither.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    selection: Option<RunSelection>,
     /// The details that retention has removed. Absent if it has removed none.
     #[serde(skip_serializing_if = "Option::is_none")]
     expired: Option<ExpiredDetails>,
@@ -228,7 +234,7 @@ async fn get_run(
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
 ) -> Result<Json<RunDetail>, Problem> {
-    let (run, waiting_code) = runs::views::get_with_waiting_code(&deps, &ctx, id).await?;
+    let (run, waiting_code, selection) = runs::views::get_detailed(&deps, &ctx, id).await?;
     let notices = notices::show(&deps, &ctx, &run.run).await?;
     let (code, target) = code::service::show(&deps, &ctx, id, &notices.notices).await?;
     let upload = if run.run.branch == plumbline_core::formats::uploads::BRANCH {
@@ -237,7 +243,8 @@ async fn get_run(
         None
     };
     let expired = expiry::show(&deps, &run.run).await?;
-    Ok(Json(RunDetail { run, expired, waiting_code, notices, code, target, upload }))
+    let selection = Some(selection).filter(|selection| !selection.is_empty());
+    Ok(Json(RunDetail { run, expired, waiting_code, notices, code, target, upload, selection }))
 }
 
 /// Request to cancel a run.

@@ -55,3 +55,35 @@ async fn options_that_cannot_be_are_refused_by_the_field() {
         );
     }
 }
+
+#[tokio::test]
+async fn a_repetition_and_a_promotion_keep_the_selection() {
+    let world = WorkspaceFixture::new().await;
+    let selection = json!({ "exclude": ["a.b"] });
+    let (_, run) = world
+        .post("runs", json!({ "workspace_id": world.workspace, "command": "plan", "selection": selection }))
+        .await;
+    assert_eq!(FakeExecutor::start(&world.plane).await.plan(ADDS_ONE).await.0, StatusCode::NO_CONTENT);
+    for verb in ["repeat", "promote"] {
+        let (_, copy) = world.post(&format!("runs/{}/{verb}", run["id"].as_str().unwrap()), json!({})).await;
+        assert_eq!(
+            world.get(&format!("runs/{}", copy["id"].as_str().unwrap())).await.1["selection"],
+            selection,
+            "{verb}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_selection_that_the_tools_would_reject_is_refused() {
+    let world = WorkspaceFixture::new().await;
+    for (command, options, selection, field) in [
+        ("plan", json!({}), json!({ "exclude": [""] }), "selection.exclude"),
+        ("plan", json!({ "targets": ["a"] }), json!({ "exclude": ["b"] }), "selection"),
+        ("drift", json!({}), json!({ "exclude": ["b"] }), "selection"),
+        ("destroy", json!({}), json!({ "invoke": "b" }), "selection.invoke"),
+    ] {
+        let body = json!({ "workspace_id": world.workspace, "command": command, "options": options, "selection": selection });
+        assert_eq!(world.post("runs", body).await.1["field"], field);
+    }
+}

@@ -21,6 +21,8 @@ mod syntax;
 mod templates;
 #[cfg(test)]
 mod tests;
+#[doc(hidden)]
+pub mod tool_versions;
 mod uploads;
 mod upstreams;
 mod variables;

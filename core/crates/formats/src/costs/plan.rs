@@ -177,7 +177,7 @@ pub(super) fn read_resources(json: &[u8]) -> Result<Vec<Planned>, CostError> {
     let changes = plan.resource_changes.into_iter().map(|resource| (resource, false));
     let mut resources: Vec<Planned> = changes
         .chain(deferred)
-        .filter(|(resource, _)| resource.mode != "data")
+        .filter(|(resource, _)| !matches!(&*resource.mode, "data" | "ephemeral"))
         .map(|(resource, is_deferred)| {
             let region = region_of(&resource.address, &resource.provider_name);
             Planned::changed(resource, is_deferred, region)
@@ -204,7 +204,9 @@ pub(super) fn read_resources(json: &[u8]) -> Result<Vec<Planned>, CostError> {
 
 /// Depth is bounded: the parser refuses JSON that is nested deeper than 128 levels.
 fn collect(module: ModuleJson, into: &mut Vec<StateResourceJson>) {
-    into.extend(module.resources.into_iter().filter(|resource| resource.mode != "data"));
+    into.extend(
+        module.resources.into_iter().filter(|resource| !matches!(&*resource.mode, "data" | "ephemeral")),
+    );
     for child in module.child_modules {
         collect(child, into);
     }

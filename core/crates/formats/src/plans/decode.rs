@@ -83,7 +83,13 @@ pub(crate) fn decode(bytes: &[u8]) -> Result<Cow<'_, str>, PlanUnreadable> {
 /// The one plan in these bytes, parsed so that long numbers that differ do not compare as equal.
 pub(super) fn parse(bytes: &[u8]) -> Result<Value, PlanUnreadable> {
     let text = decode(bytes)?;
-    serde_json::from_str(&quote_ambiguous(&text)).map_err(|error| PlanUnreadable::unfit(&error))
+    let mut plan: Value =
+        serde_json::from_str(&quote_ambiguous(&text)).map_err(|error| PlanUnreadable::unfit(&error))?;
+    // OpenTofu 1.11 lists each ephemeral resource that it opens, although that changes nothing.
+    if let Some(Value::Array(changes)) = plan.get_mut("resource_changes") {
+        changes.retain(|resource| resource["mode"] != "ephemeral");
+    }
+    Ok(plan)
 }
 
 fn not_a_plan(why: impl Into<String>) -> PlanUnreadable {

@@ -1,31 +1,39 @@
-//! Compares a run's `-replace` and `-target` addresses with its plan. Terraform silently ignores those that match nothing.
+//! Compares a run's requested addresses with its plan. The tools silently ignore those that match nothing.
 
+use std::collections::BTreeMap;
 use std::iter;
 
 use serde::Deserialize;
 
 use super::decode::{PlanUnreadable, decode};
 use crate::notices::{Notice, UNMATCHED_TARGET};
-use crate::runs::RunOptions;
+use crate::runs::{RunOptions, RunSelection};
 
 /// What a run asked for and its plan does not do.
 #[derive(Debug, Default)]
 pub struct UnmetRequests {
-    /// For each address that is neither replaced nor created, a sentence that says why.
-    pub replacements: Vec<String>,
-    /// A warning for each target that matches no resource.
-    pub targets: Vec<Notice>,
+    /// For each address that is not replaced, created or invoked as requested, a sentence that says why.
+    pub failures: Vec<String>,
+    /// A warning for each target or exclusion that matches no resource.
+    pub warnings: Vec<Notice>,
 }
 
 /// Terraform must have accepted the addresses of `options`: their syntax is not checked.
-pub fn unmet_requests(json: &[u8], options: &RunOptions) -> Result<UnmetRequests, PlanUnreadable> {
-    if options.replace.is_empty() && options.targets.is_empty() {
+pub fn unmet_requests(
+    json: &[u8],
+    options: &RunOptions,
+    selection: &RunSelection,
+) -> Result<UnmetRequests, PlanUnreadable> {
+    if options.replace.is_empty() && !selection.is_partial(options) {
         return Ok(UnmetRequests::default());
     }
     let plan: Plan = serde_json::from_str(&decode(json)?).map_err(|error| PlanUnreadable::unfit(&error))?;
     let changes = named(plan.resource_changes.iter());
     let replacements =
         options.replace.iter().filter_map(|address| why_not_replaced(address, &changes, &options.targets));
+    let uninvoked = selection.invoke.iter().filter(|_| plan.action_invocations.is_empty());
+    let uninvoked =
+        uninvoked.map(|address| format!("cannot invoke {address}: the action has no such instance"));
 
     // Data sources, and the resources of a refresh-only plan, are only in the prior state.
     let mut resources = Vec::from_iter(plan.resource_changes.iter().chain(&plan.resource_drift));
@@ -35,15 +43,24 @@ pub fn unmet_requests(json: &[u8], options: &RunOptions) -> Result<UnmetRequests
         modules.extend(&module.child_modules);
     }
     let known = named(resources.into_iter());
-    let unmatched = options.targets.iter().filter(|target| {
-        let target = parts(target);
-        !known.iter().any(|(name, _)| name.starts_with(&target))
-    });
-    let targets = unmatched.map(|target| {
-        Notice::warning(UNMATCHED_TARGET, format!("The target {target} matches no resource"))
+    let is_unknown = |address: &&String| {
+        let address = parts(address);
+        !known.iter().any(|(name, _)| name.starts_with(&address))
+    };
+    let targets = options.targets.iter().filter(is_unknown).map(|address| ("target", address));
+    // An excluded resource that does not exist yet is only in the configuration.
+    let is_undeclared = |address: &&String| !plan.configuration.root_module.declares(&parts(address));
+    let excluded = selection
+        .exclude
+        .iter()
+        .filter(is_unknown)
+        .filter(is_undeclared)
+        .map(|address| ("exclusion", address));
+    let warnings = targets.chain(excluded).map(|(kind, address)| {
+        Notice::warning(UNMATCHED_TARGET, format!("The {kind} {address} matches no resource"))
             .remedy("Check the address and its instance key, then start a new run")
     });
-    Ok(UnmetRequests { replacements: replacements.collect(), targets: targets.collect() })
+    Ok(UnmetRequests { failures: replacements.chain(uninvoked).collect(), warnings: warnings.collect() })
 }
 
 #[derive(Default, Deserialize)]
@@ -52,6 +69,8 @@ struct Plan {
     resource_changes: Vec<Resource>,
     resource_drift: Vec<Resource>,
     prior_state: PriorState,
+    configuration: Values,
+    action_invocations: Vec<Resource>,
 }
 
 #[derive(Default, Deserialize)]
@@ -71,6 +90,27 @@ struct Values {
 struct Module {
     resources: Vec<Resource>,
     child_modules: Vec<Module>,
+    module_calls: BTreeMap<String, ModuleCall>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct ModuleCall {
+    module: Module,
+}
+
+impl Module {
+    /// Whether the configuration has the block of an address. It does not list instance keys.
+    fn declares(&self, address: &[String]) -> bool {
+        match address {
+            [] => true,
+            [key, rest @ ..] if key.starts_with('[') => self.declares(rest),
+            [word, name, rest @ ..] if word == "module" => {
+                self.module_calls.get(name).is_some_and(|call| call.module.declares(rest))
+            }
+            _ => self.resources.iter().any(|resource| address.starts_with(&parts(&resource.address))),
+        }
+    }
 }
 
 #[derive(Default, Deserialize)]

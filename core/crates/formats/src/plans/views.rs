@@ -1,6 +1,6 @@
 //! Everything that people see of a plan, made once and written as one book.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::book::{Entry, Facts as BookFacts, PlanBook};
 use super::changes::{ChangeKind, PlanChange};
@@ -70,8 +70,7 @@ fn write(
         entries.add_output(name, change);
     }
     for invocation in list(plan, "action_invocations") {
-        // What a provider's action does is its own business.
-        entries.add(view(address(invocation), ChangeKind::Invocation, PlanAction::Unknown, risk::unknown()));
+        entries.add_invocation(invocation);
     }
     let classes = entries.0.iter().flat_map(|entry| entry.classes.iter().copied());
     let risk = if summary.errored { PlanRisk::unknown() } else { PlanRisk::of(classes) };
@@ -166,6 +165,18 @@ impl Entries {
             attributes: found.attributes,
             attributes_left_out: found.left_out,
             ..view(address(resource), kind, action, risk)
+        });
+    }
+
+    /// An action has the risk of a provisioner. Its arguments are shown as new attributes.
+    fn add_invocation(&mut self, invocation: &Value) {
+        let change =
+            json!({ "after": invocation["config_values"], "after_unknown": invocation["config_unknown"] });
+        let found = differences(&change);
+        self.add(PlanChange {
+            attributes: found.attributes,
+            attributes_left_out: found.left_out,
+            ..view(address(invocation), ChangeKind::Invocation, PlanAction::Unknown, vec![RiskClass::InPlace])
         });
     }
 

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::external::ExternalState;
 use super::{Bundle, GateSettings, Presigned, capabilities};
 use crate::digest::Sha256Digest;
+use crate::runs::RunSelection;
 use crate::scans::ScanOptions;
 
 /// The response to the trade of a run.
@@ -26,10 +27,14 @@ pub struct ExtendedBundle {
 pub struct RunExtras {
     /// Set if the state stays in the configuration's own backend.
     pub external: Option<ExternalState>,
+    /// Set if the run lists backends instead of planning.
+    pub state_check: Option<super::state_checks::StateCheck>,
     /// Set if Terragrunt prepares the working directory.
     pub terragrunt: Option<TerragruntSettings>,
     /// The workspace's shell command that runs before each plan.
     pub build_command: Option<String>,
+    /// The resources to exclude, or the action to invoke.
+    pub selection: RunSelection,
     /// The workspace's further AWS accounts. Each has a profile name.
     pub aws_profiles: Vec<super::AwsCredentials>,
     /// Whether one of the bundle's variables is a secret file that the run uses.
@@ -54,12 +59,14 @@ impl RunExtras {
     /// The capabilities without which an executor would do this run incorrectly.
     pub fn required_capabilities(&self) -> Vec<&'static str> {
         let mut required = Vec::new();
+        required.extend(self.state_check.is_some().then_some(capabilities::STATE_CHECK));
         required.extend(self.external.is_some().then_some(capabilities::EXTERNAL_STATE));
         required.extend(self.terragrunt.is_some().then_some(capabilities::TERRAGRUNT));
         required.extend((!self.aws_profiles.is_empty()).then_some(capabilities::AWS_PROFILES));
         let has_version = self.terragrunt.as_ref().is_some_and(|settings| settings.version.is_some());
         required
             .extend((has_version || self.build_command.is_some()).then_some(capabilities::BUILD_SETTINGS));
+        required.extend((!self.selection.is_empty()).then_some(capabilities::RUN_SELECTION));
         required.extend(self.has_secret_files.then_some(capabilities::SECRET_FILES));
         required
     }

@@ -41,14 +41,8 @@ impl RunOptions {
     #[doc(hidden)]
     pub fn check(&self, command: RunCommand) -> Result<(), (&'static str, &'static str)> {
         let invalid = |field, reason| Err((field, reason));
-        for (field, addresses) in [("options.targets", &self.targets), ("options.replace", &self.replace)] {
-            if addresses.len() > ADDRESSES_MAX {
-                return invalid(field, "must list at most 100 addresses");
-            }
-            if !addresses.iter().all(|address| is_line(address, ADDRESS_CHARS_MAX)) {
-                return invalid(field, "each address must be a single line of 1 to 500 characters");
-            }
-        }
+        check_addresses("options.targets", &self.targets)?;
+        check_addresses("options.replace", &self.replace)?;
         if command == RunCommand::Drift && !(self.targets.is_empty() && self.replace.is_empty()) {
             return invalid("options", "a drift check cannot target or replace resources");
         }
@@ -87,4 +81,17 @@ impl RunOptions {
         let lock = self.lock_timeout_seconds.map(|seconds| format!("-lock-timeout={seconds}s"));
         parallelism.into_iter().chain(lock).collect()
     }
+}
+
+pub(super) fn check_addresses(
+    field: &'static str,
+    addresses: &[String],
+) -> Result<(), (&'static str, &'static str)> {
+    if addresses.len() > ADDRESSES_MAX {
+        return Err((field, "must list at most 100 addresses"));
+    }
+    if !addresses.iter().all(|address| is_line(address, ADDRESS_CHARS_MAX)) {
+        return Err((field, "each address must be a single line of 1 to 500 characters"));
+    }
+    Ok(())
 }

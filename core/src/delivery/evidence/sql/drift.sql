@@ -37,7 +37,7 @@ SELECT w.id, x.id AS run_id, x.commit_sha, encode(x.upload_sha256, 'hex') AS upl
        (SELECT p.has_changes FROM runs p
         WHERE p.workspace_id = w.id AND p.id > x.id AND p.started_at > x.completed_at AND p.has_changes
           AND p.command IN ('plan', 'apply') AND p.branch = x.branch AND p.pull_request_id IS NULL
-          AND p.upload_sha256 IS NOT DISTINCT FROM x.upload_sha256 AND NOT p.options ?| '{replace,refresh_only}'
+          AND p.upload_sha256 IS NOT DISTINCT FROM x.upload_sha256 AND NOT p.options ?| '{replace,refresh_only,invoke}'
           AND NOT coalesce(p.remote @> '{"plans_destroy": true}', false)
           AND NOT coalesce(p.pinned_variables @> '[{"source": {"scope": "run"}}]', false)
         ORDER BY p.id DESC LIMIT 1) AS has_new_plan

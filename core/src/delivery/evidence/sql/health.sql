@@ -57,7 +57,7 @@ LEFT JOIN LATERAL (
     WHERE workspace_id = w.id AND pull_request_id IS NULL
       AND (branch = w.repo_ref OR (w.repo_url = '' AND (command = 'drift' OR approved_at IS NOT NULL))) AND planned_at IS NOT NULL
       AND (command <> 'destroy' OR phase = 'apply')
-      AND NOT options ?| '{targets,refresh_only}' AND NOT options @> '{"refresh": false}'
+      AND is_whole_run(options) AND NOT options @> '{"refresh": false}'
       -- The run variables of an applied upload describe what is deployed. So do those of the check that reused them.
       AND (NOT coalesce(pinned_variables @> '[{"source": {"scope": "run"}}]', false)
            OR (w.repo_url = '' AND (command <> 'drift'
@@ -71,7 +71,7 @@ LEFT JOIN LATERAL (
           ORDER BY id DESC LIMIT 1) f
     WHERE (SELECT x.id FROM runs x
            WHERE x.workspace_id = w.id AND x.id > f.id AND x.started_at >= f.completed_at
-             AND NOT x.options ?| '{targets,refresh_only}'
+             AND is_whole_run(x.options)
              AND CASE WHEN x.status = 'applied' AND x.apply_begun_at IS NOT NULL
                  -- An apply of another branch or a pull request resolves only its own failure.
                  THEN (x.branch = w.repo_ref AND x.pull_request_id IS NULL)

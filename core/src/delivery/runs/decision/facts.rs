@@ -12,7 +12,7 @@ use crate::formats::ids::RunId;
 use crate::formats::plans::{PlanSummary, RiskClass};
 use crate::formats::protocol::RunCommand;
 use crate::formats::releases::SideEffects;
-use crate::formats::runs::RunOptions;
+use crate::formats::runs::{RunOptions, RunSelection};
 use crate::targets::workspaces::Locked;
 
 #[derive(Clone, Debug)]
@@ -37,6 +37,7 @@ pub(crate) struct Request {
     pub(crate) command: RunCommand,
     pub(crate) revision: Revision,
     pub(crate) options: RunOptions,
+    pub(crate) selection: RunSelection,
     pub(crate) has_one_off_variables: bool,
     /// A user started it ahead of an upstream workspace.
     pub(crate) was_released: bool,

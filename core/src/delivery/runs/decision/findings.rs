@@ -35,7 +35,7 @@ pub(crate) fn findings(facts: &Facts) -> Vec<Objection> {
     }
     found.extend(approval_rules.iter().cloned().map(Objection::ApprovalRule));
     found.extend(closed_window.clone().map(Objection::Window));
-    of_plan(&mut found, plan, !request.options.targets.is_empty());
+    of_plan(&mut found, plan, request.selection.is_partial(&request.options));
     // An empty plan undoes nothing.
     if plan.has_changes || !plan.commands.is_empty() {
         of_history(&mut found, history);
@@ -137,6 +137,7 @@ fn of_request(found: &mut Vec<Objection>, request: &Request) {
         command,
         revision,
         options,
+        selection,
         has_one_off_variables,
         was_released,
         allows_destroy,
@@ -163,6 +164,8 @@ fn of_request(found: &mut Vec<Objection>, request: &Request) {
         (*is_break_glass, "uses break-glass"),
         (*allows_destroy && *command != RunCommand::Destroy, "uses --allow-destroy"),
         (!options.targets.is_empty(), "uses --target"),
+        (!selection.exclude.is_empty(), "uses --exclude"),
+        (selection.invoke.is_some(), "uses --invoke"),
         (!options.replace.is_empty(), "uses --replace"),
         (options.refresh_only, "uses --refresh-only"),
         (options.refresh == Some(false), "skips the refresh"),

@@ -15,7 +15,7 @@ use crate::formats::ids::{RunId, UserId};
 use crate::formats::plans::{Known, RiskClass, read_plan};
 use crate::formats::protocol::RunCommand;
 use crate::formats::releases::SideEffects;
-use crate::formats::runs::RunOptions;
+use crate::formats::runs::{RunOptions, RunSelection};
 use crate::platform::access::Actor;
 use crate::platform::selectors::Selector;
 use crate::targets::workspaces::Locked;
@@ -51,7 +51,7 @@ const AUTOMATION: &str = "rule carry-over repair order no-changes schedule";
 /// A change to the facts, the code of its objection, and the approvers that it stops. `admin` uses break-glass.
 type Fault = (fn(&mut Facts), &'static str, &'static str);
 
-const FAULTS: [Fault; 49] = [
+const FAULTS: [Fault; 51] = [
     (
         |facts| ready(facts).destroyed_first = Some("db".into()),
         "dependent_first",
@@ -114,6 +114,8 @@ const FAULTS: [Fault; 49] = [
     ),
     (|facts| facts.request.command = RunCommand::Destroy, "request", "rule repair"),
     (|facts| facts.request.options.targets.push("a.b".into()), "request", "rule repair"),
+    (|facts| facts.request.selection.exclude.push("a.b".into()), "request", "rule repair"),
+    (|facts| facts.request.selection.invoke = Some("action.a.b".into()), "request", "rule repair"),
     (|facts| facts.request.options.replace.push("a.b".into()), "request", "rule repair"),
     (|facts| facts.request.options.refresh_only = true, "request", "rule repair"),
     (|facts| facts.request.options.refresh = Some(false), "request", "rule repair"),
@@ -261,6 +263,7 @@ fn facts(changes: &[Change]) -> Facts {
             command: RunCommand::Apply,
             revision: Revision::Head,
             options: RunOptions { parallelism: Some(2), ..RunOptions::default() },
+            selection: RunSelection::default(),
             has_one_off_variables: false,
             was_released: false,
             allows_destroy: false,

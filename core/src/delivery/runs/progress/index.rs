@@ -11,7 +11,6 @@ use crate::delivery::runs::RunError;
 use crate::delivery::runs::service::plans;
 use crate::delivery::runs::store::progress::reports;
 use crate::formats::ids::RunId;
-use crate::formats::plans::ChangeKind;
 use crate::platform::db::{DbError, Tx};
 
 /// A plan that fits the default page is not worth its rows.
@@ -103,6 +102,6 @@ async fn refresh(
 }
 
 fn initial_entries(planned: Vec<PlannedChange>) -> Vec<Entry> {
-    let resources = planned.into_iter().filter(|change| change.kind == ChangeKind::Resource);
+    let resources = planned.into_iter().filter(rules::is_tracked);
     resources.zip(0..).map(|(planned, position)| Entry { position, planned, progress: None }).collect()
 }

@@ -31,7 +31,7 @@ pub(super) enum Evidence {
     Never,
 }
 
-/// The resource changes of a plan with their statuses, in the given order.
+/// The resource changes and provider actions of a plan with their statuses, in the given order.
 ///
 /// Unless the evidence is complete, addresses are independent: `planned` can be just the changes at some of them.
 pub(super) fn derive(
@@ -39,12 +39,12 @@ pub(super) fn derive(
     reports: &[ResourceReport],
     mut apply: Apply,
 ) -> Vec<ChangeProgress> {
-    let planned = || planned.iter().filter(|change| change.kind == ChangeKind::Resource);
+    let planned = || planned.iter().filter(|change| is_tracked(change));
     // Several changes share an address if it has deposed objects, or if a secret in its key is redacted.
     let mut expected = BTreeMap::<&str, [usize; 2]>::new();
     for change in planned() {
         let [writes, deletes] = expected.entry(&change.address).or_default();
-        let [write, delete] = operations(change.action);
+        let [write, delete] = operations(change);
         *writes += usize::from(write);
         *deletes += usize::from(delete);
     }
@@ -69,9 +69,14 @@ pub(super) fn derive(
         .collect()
 }
 
-/// Whether the action creates, updates or reads, and whether it deletes.
-fn operations(action: PlanAction) -> [bool; 2] {
-    match action {
+pub(super) fn is_tracked(change: &PlannedChange) -> bool {
+    matches!(change.kind, ChangeKind::Resource | ChangeKind::Invocation)
+}
+
+/// Whether the change creates, updates, reads or invokes, and whether it deletes.
+fn operations(change: &PlannedChange) -> [bool; 2] {
+    match change.action {
+        _ if change.kind == ChangeKind::Invocation => [true, false],
         PlanAction::Create | PlanAction::Update | PlanAction::Read | PlanAction::CreateAndForget => {
             [true, false]
         }
@@ -88,7 +93,7 @@ fn progress(
     apply: Apply,
 ) -> ChangeProgress {
     use ChangeStatus::{Done, Failed, NotStarted, Pending, Running, Unknown};
-    let [has_write, has_delete] = operations(change.action);
+    let [has_write, has_delete] = operations(change);
     let write = has_write.then(|| apply.status_of(&report.write, writes));
     let delete = has_delete.then(|| apply.status_of(&report.delete, deletes));
     let mut status = match (write, delete) {
@@ -102,6 +107,10 @@ fn progress(
     let has_failed_operation = report.write.failed > 0 || report.delete.failed > 0;
     if report.error.is_some() && !has_failed_operation && change.deposed.is_none() && writes <= 1 {
         status = Failed;
+    }
+    // Executors up to 0.4.0 do not report actions, so a missing report proves nothing.
+    if change.kind == ChangeKind::Invocation && status == NotStarted && apply.has_started {
+        status = Unknown;
     }
     let note = match (write, delete) {
         (Some(Failed | NotStarted | Unknown), Some(Done)) => Some(ONLY_DESTROYED),

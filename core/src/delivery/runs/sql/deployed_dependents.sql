@@ -6,7 +6,7 @@ LEFT JOIN LATERAL deployment_of(w.id) d ON true
 WHERE own.id = $1 AND (
     (SELECT true FROM runs r
      WHERE r.workspace_id = w.id AND has_applied(r) AND r.completed_at >= coalesce(d.completed_at, '-infinity')
-       AND r.command = 'apply' AND NOT r.options ? 'refresh_only'
+       AND r.command = 'apply' AND NOT r.options ?| '{refresh_only,invoke}'
        AND (own.id = ANY (w.depends_on) OR (SELECT true FROM shared_reads s WHERE s.run_id = r.id AND s.workspace_id = own.id))
      LIMIT 1)
     -- A state can be migrated or pushed without a run. The resources of an encrypted one cannot be counted.

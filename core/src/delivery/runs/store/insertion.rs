@@ -1,11 +1,10 @@
 //! The row of a new run, with all of its steps.
 
-use serde_json::json;
-
 use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::{RunOptions, pipeline};
 use crate::formats::ids::{ApiKeyId, BusinessUnitId, RunId, ScheduleId, SourceUploadId, UserId, WorkspaceId};
 use crate::formats::protocol::RunCommand;
+use crate::formats::runs::RunSelection;
 use crate::platform::db::{DbError, Query};
 use crate::targets::workspaces::WorkspaceKind;
 
@@ -32,6 +31,7 @@ pub(crate) struct InsertRun<'a> {
     pub(crate) traceparent: Option<&'a str>,
     pub(crate) break_glass: Option<&'a str>,
     pub(crate) options: &'a RunOptions,
+    pub(crate) selection: &'a RunSelection,
     /// Known from the beginning only if an earlier run was at it.
     pub(crate) commit: Option<&'a str>,
     pub(crate) upload: Option<SourceUploadId>,
@@ -69,7 +69,7 @@ pub(crate) async fn insert(query: &impl Query, new: &InsertRun<'_>) -> Result<()
                 &phases,
                 &names,
                 &new.break_glass,
-                &json!(new.options),
+                &super::options::write(new.options, new.selection),
                 &new.commit,
                 &new.authors,
                 &new.triggered_by_key,

@@ -8,12 +8,13 @@ use crate::plans::PlanAction;
 use crate::plans::drift::list;
 use crate::plans::drift::paths::has_mark;
 
-/// Data sources that run a program or a function, and the attribute that names it.
-const RUNNING_DATA_SOURCES: [(&str, &str); 4] = [
-    ("local_command", "command"),
-    ("external", "program"),
-    ("aws_lambda_invocation", "function_name"),
-    ("shell_script", "lifecycle_commands"),
+/// Data sources and actions that run a program or a function, and the attributes that name it.
+const PROGRAMS: [(&str, &[&str]); 5] = [
+    ("local_command", &["command", "arguments"]),
+    ("external", &["program"]),
+    ("aws_lambda_invocation", &["function_name"]),
+    ("aws_lambda_invoke", &["function_name"]),
+    ("shell_script", &["lifecycle_commands"]),
 ];
 
 /// The provisioners that an action runs. `block` is the resource's address without instance keys, and `declaration` its
@@ -55,17 +56,13 @@ pub(super) fn of_resource(
 
 /// The program of a data source that is read during the apply, if it runs one.
 pub(super) fn of_data_source(resource: &Value) -> Option<ApplyCommand> {
-    let (kind, name) = RUNNING_DATA_SOURCES.into_iter().find(|(kind, _)| resource["type"] == *kind)?;
-    let change = &resource["change"];
-    let program = &change["after"][name];
-    let words = program.as_array().map_or(std::slice::from_ref(program), Vec::as_slice);
-    let words: Option<Vec<&str>> = words.iter().map(Value::as_str).collect();
-    let is_shown = change["after_sensitive"] != true && !has_mark(&change["after_sensitive"][name]);
+    let (kind, names) = PROGRAMS.into_iter().find(|(kind, _)| resource["type"] == *kind)?;
+    let parts = ["after", "after_sensitive", "after_unknown"].map(|part| &resource["change"][part]);
     Some(ApplyCommand {
         resource_type: kind.to_owned(),
         attribute: None,
         source: format!("{} (read during the apply)", resource["address"].as_str().unwrap_or(kind)),
-        text: words.filter(|_| is_shown).map(|words| words.join(" ")),
+        text: program(names, parts),
     })
 }
 
@@ -73,5 +70,21 @@ pub(super) fn of_data_source(resource: &Value) -> Option<ApplyCommand> {
 pub(super) fn of_action(invocation: &Value) -> ApplyCommand {
     let [resource_type, source] =
         ["type", "address"].map(|name| invocation[name].as_str().unwrap_or_default().to_owned());
-    ApplyCommand { resource_type, attribute: None, source, text: None }
+    let parts = ["config_values", "config_sensitive", "config_unknown"].map(|part| &invocation[part]);
+    let known = PROGRAMS.into_iter().find(|(kind, _)| resource_type == *kind);
+    ApplyCommand {
+        resource_type,
+        attribute: None,
+        source,
+        text: known.and_then(|(_, names)| program(names, parts)),
+    }
+}
+
+/// The words of the named attributes. `None` if one of them is sensitive or unknown.
+fn program(names: &[&str], [values, sensitive, unknown]: [&Value; 3]) -> Option<String> {
+    let is_hidden = |marks: &Value| *marks == true || names.iter().any(|name| has_mark(&marks[name]));
+    let set = names.iter().map(|name| &values[name]).filter(|value| !value.is_null());
+    let words = set.flat_map(|value| value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice));
+    let words: Vec<&str> = words.map(Value::as_str).collect::<Option<_>>()?;
+    (!words.is_empty() && !is_hidden(sensitive) && !is_hidden(unknown)).then(|| words.join(" "))
 }

@@ -164,3 +164,24 @@ fn the_effects_of_a_large_plan_are_bounded_and_count_what_they_omit() {
         assert!(json!(effects).to_string().len() < 200 << 10);
     }
 }
+
+#[test]
+fn an_action_shows_its_command_unless_a_part_is_sensitive_or_unknown() {
+    for (marks, text) in [("unmarked", "sh x"), ("config_sensitive", "?"), ("config_unknown", "?")] {
+        let action = json!({
+            "address": "action.local_command.a", "type": "local_command",
+            "config_values": { "command": "sh", "arguments": ["x"] }, marks: { "arguments": [true] },
+        });
+        let (_, effects) = examine(&json!({ "format_version": "1.2", "action_invocations": [action] }), &[]);
+        assert_eq!(commands(&effects), [format!("action.local_command.a: {text}")]);
+    }
+}
+
+#[test]
+fn an_opened_ephemeral_resource_is_no_change_and_no_drift() {
+    let opened = json!({ "address": "ephemeral.a.b", "mode": "ephemeral", "type": "a", "change": { "actions": ["open"] } });
+    let plan = json!({ "format_version": "1.2", "resource_changes": [opened] });
+    assert_eq!(examine(&plan, &[]).1, Effects::default());
+    assert!(!crate::plans::summarise(plan.to_string().as_bytes()).unwrap().has_changes());
+    assert!(!crate::plans::find_drift(plan.to_string().as_bytes(), &|_| None).unwrap().has_drift());
+}

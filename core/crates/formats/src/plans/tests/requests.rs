@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use crate::plans::{UnmetRequests, unmet_requests};
-use crate::runs::RunOptions;
+use crate::runs::{RunOptions, RunSelection};
 
 fn unmet(address: &str) -> UnmetRequests {
     unmet_with_target(address, address)
@@ -29,7 +29,7 @@ fn unmet_with_target(address: &str, target: &str) -> UnmetRequests {
     });
     let options =
         RunOptions { replace: vec![address.into()], targets: vec![target.into()], ..RunOptions::default() };
-    unmet_requests(plan.to_string().as_bytes(), &options).unwrap()
+    unmet_requests(plan.to_string().as_bytes(), &options, &RunSelection::default()).unwrap()
 }
 
 #[test]
@@ -41,7 +41,7 @@ fn an_address_that_is_replaced_or_created_is_met_in_any_spelling() {
         "resource.a.fresh",
     ] {
         let unmet = unmet(address);
-        assert!(unmet.replacements.is_empty() && unmet.targets.is_empty(), "{unmet:?}");
+        assert!(unmet.failures.is_empty() && unmet.warnings.is_empty(), "{unmet:?}");
     }
 }
 
@@ -54,7 +54,7 @@ fn an_address_that_is_not_replaced_has_a_reason() {
         ("a.old", "it has moved to a.new"),
         ("a.gone", "the plan does not create it again"),
     ] {
-        assert_eq!(unmet(address).replacements, [format!("cannot replace {address}: {reason}")]);
+        assert_eq!(unmet(address).failures, [format!("cannot replace {address}: {reason}")]);
     }
 }
 
@@ -63,7 +63,7 @@ fn a_replacement_outside_the_targets_is_not_called_a_wrong_address() {
     for (address, target, reason) in
         [("a.other", "a.fresh", "targets exclude it"), ("a.each[7]", "a.each", "no resource instance")]
     {
-        let found = unmet_with_target(address, target).replacements;
+        let found = unmet_with_target(address, target).failures;
         assert!(found[0].contains(reason), "{found:?}");
     }
 }
@@ -71,9 +71,26 @@ fn a_replacement_outside_the_targets_is_not_called_a_wrong_address() {
 #[test]
 fn a_target_that_contains_no_resource_puts_the_plan_in_doubt() {
     for target in ["a.each", "a.old", "a.gone", "module.m", r#"module.m["k"]"#, "module.n.data.a.read"] {
-        assert!(unmet(target).targets.is_empty(), "{target}");
+        assert!(unmet(target).warnings.is_empty(), "{target}");
     }
     for target in ["a.eac", "a.each[1]", r#"module.m["x"]"#, "module.m.a.counted"] {
-        assert!(unmet(target).targets[0].doubts_plan(), "{target}");
+        assert!(unmet(target).warnings[0].doubts_plan(), "{target}");
     }
+}
+
+#[test]
+fn an_exclusion_must_be_declared_and_an_action_must_be_invoked() {
+    let calls = json!({ "m": { "module": { "resources": [{ "address": "a.b" }] } } });
+    let plan =
+        json!({ "format_version": "1.2", "configuration": { "root_module": { "module_calls": calls } } });
+    let unmet =
+        |selection| unmet_requests(plan.to_string().as_bytes(), &RunOptions::default(), &selection).unwrap();
+    for (address, warnings) in [("module.m", 0), ("module.m[0].a.b[1]", 0), ("module.m.a.c", 1), ("a.b", 1)] {
+        let selection = RunSelection { exclude: vec![address.into()], invoke: None };
+        assert_eq!(unmet(selection).warnings.len(), warnings, "{address}");
+    }
+    assert_eq!(
+        unmet(RunSelection { exclude: Vec::new(), invoke: Some("action.a.b".into()) }).failures.len(),
+        1
+    );
 }

@@ -55,8 +55,13 @@ pub async fn promote(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: RunId) -> Result<R
         ..as_asked(tx, deps, &from).await?
     };
     let commit = from.run.commit_sha.as_deref();
-    let origin =
-        Origin { from: Some(id), commit, upload: uploaded::reused(&from), ..Origin::new(Source::Promotion) };
+    let origin = Origin {
+        from: Some(id),
+        commit,
+        upload: uploaded::reused(&from),
+        selection: from.selection.clone(),
+        ..Origin::new(Source::Promotion)
+    };
     create(tx, deps, ctx, &new, &origin).await
 }
 
@@ -90,8 +95,13 @@ pub async fn repeat_with(
         let reason = "the original run ended before it resolved a commit".into();
         return Err(RunError::Invalid { field: "at_same_commit".into(), reason });
     }
-    let origin =
-        Origin { from: Some(id), commit, upload: uploaded::reused(&from), ..Origin::new(Source::Repetition) };
+    let origin = Origin {
+        from: Some(id),
+        commit,
+        upload: uploaded::reused(&from),
+        selection: from.selection.clone(),
+        ..Origin::new(Source::Repetition)
+    };
     create(tx, deps, ctx, &new, &origin).await
 }
 

@@ -9,8 +9,8 @@ pub(crate) mod remote;
 pub(crate) mod repairs;
 mod revisions;
 pub mod scheduled;
-#[doc(hidden)]
-pub mod uploaded;
+pub(crate) mod state_checks;
+pub(crate) mod uploaded;
 
 use serde_json::{Value, json};
 
@@ -24,31 +24,55 @@ use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{NewRun, Run, RunError};
 use crate::formats::ids::{RunId, SourceUploadId};
 use crate::formats::protocol::RunCommand;
+use crate::formats::runs::RunSelection;
 use crate::platform::access::{Actor, Ctx, Permission, TraceParent};
 use crate::platform::audit::{self, Action};
 use crate::platform::business_units;
 use crate::platform::db::Tx;
 use crate::platform::grants::{self, Operation};
 use crate::platform::tasks::{self, TaskKind};
-use crate::targets::workspaces::{self, Workspace};
+use crate::targets::workspaces::{self, Workspace, WorkspaceKind};
 
 /// Asks for a run: run, steps, task and audit entry in the caller's transaction. A run that can change its workspace
 /// waits while another holds it or a person has locked it. Wake the worker after the commit.
 #[plumbline_macros::boxed]
 pub async fn trigger(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: &NewRun) -> Result<Run, RunError> {
-    authorize_trigger(tx, ctx, new).await?;
-    validate(new)?;
-    let origin = Origin::new(Source::User);
-    create(tx, deps, ctx, new, &origin).await
+    start(tx, deps, ctx, new, StartOptions::default()).await
 }
 
-/// [`trigger`] for one run of a bulk action.
+/// The parts of a request that the released [`NewRun`] has no fields for.
+#[doc(hidden)]
+#[derive(Debug, Default)]
+pub struct StartOptions {
+    /// The resources to exclude, or the action to invoke.
+    pub selection: RunSelection,
+    /// Uploaded code to use instead of a branch.
+    pub upload: Option<SourceUploadId>,
+    /// Whether the run is one of a bulk action. Ignored with an upload.
+    pub is_bulk: bool,
+}
+
+/// [`trigger`] with all options.
 #[doc(hidden)]
 #[plumbline_macros::boxed]
-pub async fn trigger_bulk(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: &NewRun) -> Result<Run, RunError> {
+pub async fn start(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    new: &NewRun,
+    options: StartOptions,
+) -> Result<Run, RunError> {
+    let StartOptions { selection, upload, is_bulk } = options;
     authorize_trigger(tx, ctx, new).await?;
+    if upload.is_some() {
+        uploaded::validate(new)?;
+    }
     validate(new)?;
-    let origin = Origin { is_bulk: true, ..Origin::new(Source::User) };
+    selection
+        .check(new.command, &new.options)
+        .map_err(|(field, reason)| RunError::Invalid { field: field.into(), reason: reason.into() })?;
+    let origin =
+        Origin { selection, upload, is_bulk: is_bulk && upload.is_none(), ..Origin::new(Source::User) };
     create(tx, deps, ctx, new, &origin).await
 }
 
@@ -64,20 +88,28 @@ async fn authorize_trigger(tx: &Tx<'_>, ctx: &Ctx, new: &NewRun) -> Result<(), R
     Ok(())
 }
 
-/// Where a run comes from.
+/// Where a run comes from, and which code it plans.
 struct Origin<'a> {
     source: Source,
     from: Option<RunId>,
     commit: Option<&'a str>,
     /// Replaces the branch and the commit.
     upload: Option<SourceUploadId>,
+    selection: RunSelection,
     /// See [`Source::work`].
     is_bulk: bool,
 }
 
 impl Origin<'_> {
     fn new(source: Source) -> Self {
-        Self { source, from: None, commit: None, upload: None, is_bulk: false }
+        Self {
+            source,
+            from: None,
+            commit: None,
+            upload: None,
+            selection: RunSelection::default(),
+            is_bulk: false,
+        }
     }
 }
 
@@ -105,6 +137,10 @@ async fn create(
         .await?
         .ok_or(RunError::NotFound("workspace"))?;
     business_units::service::require_in_use::<RunError>(tx, ctx, workspace.business_unit_id).await?;
+    if workspace.kind == WorkspaceKind::Helm && !origin.selection.is_empty() {
+        let reason = "a Helm workspace cannot exclude resources or invoke actions".into();
+        return Err(RunError::Invalid { field: "selection".into(), reason });
+    }
     let authors = match origin.upload {
         Some(upload) => uploaded::admit(tx, ctx, &workspace, upload, new.command).await?,
         None => Vec::new(),
@@ -172,6 +208,7 @@ async fn insert_run(
         traceparent: asker.traceparent.as_ref().map(TraceParent::as_str),
         break_glass: new.break_glass.as_deref(),
         options: &new.options,
+        selection: &origin.selection,
         commit: commit.as_deref(),
         upload,
         authors: asker.authors,

@@ -1,29 +1,19 @@
 //! Runs of uploaded code.
 
-use super::{Origin, authorize_trigger, create, validate};
-use crate::Deps;
-use crate::delivery::runs::origin::{Source, author};
+use crate::delivery::runs::origin::author;
 use crate::delivery::runs::store::StoredRun;
-use crate::delivery::runs::{NewRun, Run, RunError};
+use crate::delivery::runs::{NewRun, RunError};
 use crate::delivery::source_uploads;
 use crate::formats::ids::SourceUploadId;
 use crate::formats::protocol::RunCommand;
 use crate::formats::uploads::UploadMode;
 use crate::platform::access::Ctx;
-use crate::platform::db::{Query, Tx};
+use crate::platform::db::Query;
 use crate::platform::grants::{self, Operation};
 use crate::targets::workspaces::Workspace;
 
-/// [`super::trigger`] with an upload instead of a branch.
-#[plumbline_macros::boxed]
-pub async fn trigger(
-    tx: &Tx<'_>,
-    deps: &Deps,
-    ctx: &Ctx,
-    new: &NewRun,
-    upload: SourceUploadId,
-) -> Result<Run, RunError> {
-    authorize_trigger(tx, ctx, new).await?;
+/// Refuses a request that cannot use an upload.
+pub(super) fn validate(new: &NewRun) -> Result<(), RunError> {
     let invalid = |reason: &str| RunError::Invalid { field: "upload_id".into(), reason: reason.into() };
     if new.branch.is_some() {
         return Err(invalid("cannot be combined with branch"));
@@ -31,9 +21,7 @@ pub async fn trigger(
     if new.command == RunCommand::Drift {
         return Err(invalid("cannot be used for a drift check; start a plan"));
     }
-    validate(new)?;
-    let origin = Origin { upload: Some(upload), ..Origin::new(Source::User) };
-    create(tx, deps, ctx, new, &origin).await
+    Ok(())
 }
 
 /// Refuses unless the caller may start a run of the upload. Returns the uploader as an author of that run.

@@ -110,6 +110,7 @@ async fn collect(
         command: run.command,
         revision: revision(run, workspace, &seen, moment),
         options: run.options.clone(),
+        selection: stored.selection.clone(),
         has_one_off_variables: (seen.variables.as_ref())
             .is_none_or(|all| all.pins.iter().any(|pin| pin.source == Origin::Run)),
         was_released: seen.was_released,

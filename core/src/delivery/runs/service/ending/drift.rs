@@ -90,7 +90,7 @@ pub(super) async fn ended(
     } else if to == RunStatus::Applied || stored.apply_begun_at.is_some() {
         let workspace = workspace_of(tx, run).await?;
         let is_full = to == RunStatus::Applied
-            && is_full_apply(run, &workspace)
+            && is_full_apply(stored, &workspace)
             && plans_tracked_code(tx, stored, &workspace).await?;
         if is_full {
             match doubt_in(tx, run).await? {
@@ -165,10 +165,11 @@ async fn doubt_in(query: &impl Query, run: &Run) -> Result<Option<Notice>, RunEr
 }
 
 /// Whether the run refreshed every resource, and planned to remove all differences.
-fn is_full_apply(run: &Run, workspace: &Workspace) -> bool {
+fn is_full_apply(stored: &StoredRun, workspace: &Workspace) -> bool {
+    let run = &stored.run;
     workspace.kind == WorkspaceKind::Terraform
         && run.command == RunCommand::Apply
-        && run.options.targets.is_empty()
+        && stored.is_whole()
         && run.options.refresh != Some(false)
         && run.plan_summary.as_ref().is_some_and(rules::is_complete)
 }

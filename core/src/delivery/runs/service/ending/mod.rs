@@ -11,6 +11,7 @@ use serde_json::json;
 use crate::Deps;
 use crate::delivery::module_usage;
 use crate::delivery::notifications::{self, News};
+use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::service::records::{self, followers};
 use crate::delivery::runs::store::{self, StoredRun, waiting};
 use crate::delivery::runs::{EndReason, RunError, RunStatus, remote};
@@ -68,9 +69,9 @@ pub(crate) async fn end(
     release_workspace(tx, ids, run.run.workspace_id, id).await?;
     followers::tell_orderer(tx, &run.run).await?;
     let notifies = Box::pin(drift::ended(tx, ids, run, ending.to)).await?;
-    if ending.to == RunStatus::Applied {
+    if ending.to == RunStatus::Applied && run.is_whole() {
         module_usage::service::make_current(tx, &run.run).await?;
-    } else if run.apply_begun_at.is_some() {
+    } else if ending.to == RunStatus::Applied || run.apply_begun_at.is_some() {
         module_usage::service::record_partial_apply(tx, &run.run).await?;
     }
     // A failed or cancelled apply can have changed the state too. Without this task, the index waits for a sweep.
@@ -80,7 +81,7 @@ pub(crate) async fn end(
     }
     followers::ended(tx, ids, run, ending.to).await?;
     // Most saved plans expire, and nobody was asked to approve them.
-    if notifies && !remote::is_unconfirmed(&run.run) {
+    if notifies && run.run.source() != Source::StateCheck && !remote::is_unconfirmed(&run.run) {
         let news = News::Ended { to: ending.to, reason: ending.reason, error: ending.error };
         notifications::service::announce(tx, ids, &run.run, news).await?;
     }

@@ -3,18 +3,18 @@
 use crate::delivery::gates::{GateKind, GateResult, Verdict};
 use crate::delivery::policies;
 use crate::delivery::runs::service::records::notices;
+use crate::delivery::runs::store::StoredRun;
 use crate::delivery::runs::{Run, store};
 use crate::formats::notices::{Notice, OUTDATED_BASE_CODE};
 use crate::formats::plans::PlanSummary;
 use crate::formats::protocol::{PlanDone, PolicyText};
-use crate::formats::runs::RunOptions;
 use crate::platform::db::{DbError, Query};
 
 /// Adds the notices of a plan that its gates let through.
-pub(super) async fn add(query: &impl Query, run: &Run, done: &PlanDone) -> Result<(), DbError> {
-    let mut found = done.summary.as_ref().map_or_else(Vec::new, |summary| of_plan(&run.options, summary));
+pub(super) async fn add(query: &impl Query, stored: &StoredRun, done: &PlanDone) -> Result<(), DbError> {
+    let mut found = done.summary.as_ref().map_or_else(Vec::new, |summary| of_plan(stored, summary));
     found.extend(done.gates.iter().filter_map(|result| of_gate(&result.clone().corrected())));
-    notices::add(query, run.id, &found).await
+    notices::add(query, stored.run.id, &found).await
 }
 
 /// Adds a notice for each policy without a valid version, whatever the verdict of the policy gate.
@@ -37,11 +37,11 @@ pub(super) async fn add_invalid_policies(
     notices::add(query, run.id, &Vec::from_iter(found)).await
 }
 
-fn of_plan(options: &RunOptions, summary: &PlanSummary) -> Vec<Notice> {
+fn of_plan(stored: &StoredRun, summary: &PlanSummary) -> Vec<Notice> {
     let mut found = Vec::new();
     // Only an empty plan can be mistaken for "everything matches". Terraform calls every targeted plan incomplete.
     let is_empty = !PlanSummary { complete: true, ..summary.clone() }.has_changes();
-    if let Some(unexamined) = unexamined(options).filter(|_| is_empty) {
+    if let Some(unexamined) = unexamined(stored).filter(|_| is_empty) {
         found.push(
             Notice::warning("partial_plan", unexamined)
                 .remedy("Start a run without this option to compare everything"),
@@ -62,8 +62,11 @@ fn of_plan(options: &RunOptions, summary: &PlanSummary) -> Vec<Notice> {
     found
 }
 
-fn unexamined(options: &RunOptions) -> Option<&'static str> {
-    if !options.targets.is_empty() {
+fn unexamined(stored: &StoredRun) -> Option<&'static str> {
+    let options = &stored.run.options;
+    if !stored.selection.exclude.is_empty() {
+        Some("The excluded resources and their dependents were not planned, and may have changes")
+    } else if !options.targets.is_empty() {
         Some("Only the targeted resources were planned; others may have changes")
     } else if options.refresh_only {
         Some("This refresh-only plan did not compare the configuration, which may have changes")

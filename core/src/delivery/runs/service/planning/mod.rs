@@ -70,7 +70,7 @@ pub async fn plan_result(
     match gates::keep(&tx, caller, &run, &done.gates, done.gates_sha256).await? {
         Some(refused) => gates::close(&tx, deps, caller, &run, &refused).await?,
         None => {
-            caveats::add(&tx, &run.run, done).await?;
+            caveats::add(&tx, &run, done).await?;
             external::note_copies_read(&tx, run.run.id).await?;
             Box::pin(conclude(&tx, deps, caller, &workspace, done)).await?;
         }

@@ -4,7 +4,6 @@ use serde_json::{Value, json};
 
 use crate::delivery::gates::service::{Facts, policy_facts};
 use crate::delivery::policies::context::RunContext;
-use crate::delivery::runs::Run;
 use crate::delivery::runs::service::records::variables::pinned_variables;
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::source_uploads;
@@ -21,7 +20,12 @@ pub(super) fn of_run(run: &StoredRun) -> Facts<'_> {
 }
 
 /// `input.plumbline.context`. The run's variables must be pinned first.
-pub(super) async fn context(query: &impl Query, run: &Run, workspace: &Workspace) -> Result<Value, DbError> {
+pub(super) async fn context(
+    query: &impl Query,
+    stored: &StoredRun,
+    workspace: &Workspace,
+) -> Result<Value, DbError> {
+    let StoredRun { run, selection, .. } = stored;
     let slug = business_units::service::find_slug(query, run.business_unit_id).await?.unwrap_or_default();
     let pins = pinned_variables(query, run.id).await?.map(|pinned| pinned.pins).unwrap_or_default();
     let created_by = store::gates::find_starter(query, run.id).await?;
@@ -29,7 +33,15 @@ pub(super) async fn context(query: &impl Query, run: &Run, workspace: &Workspace
         Some(id) => store::gates::find_pull_request(query, id).await?,
         None => None,
     };
-    let context = RunContext { run, workspace, unit_slug: &slug, variables: &pins, created_by, pull_request };
+    let context = RunContext {
+        run,
+        selection,
+        workspace,
+        unit_slug: &slug,
+        variables: &pins,
+        created_by,
+        pull_request,
+    };
     let mut context = context.to_json();
     if run.branch == uploads::BRANCH
         && let Some(upload) = source_uploads::service::find_of_run(query, run.id).await?
@@ -51,6 +63,6 @@ pub(crate) async fn find(
     let Some(workspace) = workspace else { return Ok(None) };
     let accounts = workspaces::aws_profiles::all_accounts(query, &workspace).await?;
     let mut facts = policy_facts(&workspace, &accounts, &of_run(&run), required_tags);
-    facts["context"] = context(query, &run.run, &workspace).await?;
+    facts["context"] = context(query, &run, &workspace).await?;
     Ok(Some(facts))
 }

@@ -11,6 +11,7 @@ use crate::delivery::runs::service::decision::approvals;
 use crate::delivery::runs::service::records::reading;
 use crate::delivery::runs::{Run, RunError, RunView, store};
 use crate::formats::ids::{RunId, UserId};
+use crate::formats::runs::RunSelection;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::db::Query;
 
@@ -88,17 +89,17 @@ pub async fn of(query: &impl Query, run: Run) -> Result<RunView, RunError> {
 /// One run, with its staleness and what the caller can do with it.
 #[plumbline_macros::boxed]
 pub async fn get(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<RunView, RunError> {
-    Ok(get_with_waiting_code(deps, ctx, id).await?.0)
+    Ok(get_detailed(deps, ctx, id).await?.0)
 }
 
-/// [`get`], and the code of the run's `waiting`.
+/// [`get`], the code of the run's `waiting`, and its selection.
 #[doc(hidden)]
 #[plumbline_macros::boxed]
-pub async fn get_with_waiting_code(
+pub async fn get_detailed(
     deps: &Deps,
     ctx: &Ctx,
     id: RunId,
-) -> Result<(RunView, Option<String>), RunError> {
+) -> Result<(RunView, Option<String>, RunSelection), RunError> {
     ctx.require(Permission::Read)?;
     let conn = deps.db.conn().await?;
     let mut stored = store::find(&conn, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
@@ -107,7 +108,7 @@ pub async fn get_with_waiting_code(
     let is_stale = actions::is_stale(&conn, &stored).await?;
     let actions = Some(actions::available(&conn, deps, ctx, &stored).await?);
     let view = RunView { is_stale, actions, ..of(&conn, stored.run).await? };
-    Ok((view, codes.pop().flatten().map(str::to_owned)))
+    Ok((view, codes.pop().flatten().map(str::to_owned), stored.selection))
 }
 
 /// Who has approved a run's plan, by name, which votes no longer count, and what its rules still require.
