@@ -40,6 +40,16 @@ terraform-1.15:
       package: terraform=1.15.5=h76a2195_0
       sha256: { amd64: d44ba975db5801a2e841c0aebfc1d6743c7010450ab38d196a259102e9cb7c1e }
 
+# A provider mirror directory. The provider has an action and an ephemeral resource.
+local-provider:
+  program: plugins
+  shared: true
+  sources:
+    - from: conda
+      package: terraform-provider-local=2.9.0=h520bb56_0
+      sha256: { amd64: d06723ca6a61c5fc4259156af0c9788b5c5ca09bce9a343d9700f35114826c92 }
+      bin: .
+
 # A provider mirror directory, not a program.
 archive-provider:
   program: plugins

@@ -43,6 +43,7 @@ compare() {
   local count=${OPERATIONS:-300} run=("$BIN/plumbline-emulator" with-postgres -- cargo test -q --no-default-features "${tests[@]}" --)
   use_test_tools
   export_tool PLUMBLINE_TEST_AWS_PROVIDER aws-provider
+  export GOGC=${GOGC:-400}
   say "differential: $count configurations from seed $PLUMBLINE_TEST_SEED"
   PLUMBLINE_TEST_OPERATIONS=$count "${run[@]}" differential::runs:: --nocapture
   PLUMBLINE_TEST_OPERATIONS=$(((count + 29) / 30)) "${run[@]}" differential::scans:: --nocapture

@@ -4,6 +4,8 @@ use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 
+use super::releases;
+
 /// Every command prints one word with this prefix, by way of `trace.sh`.
 pub const TRACE: &str = "ran:";
 /// Stands for the settings of the backend, which differ between the two sides.
@@ -35,13 +37,29 @@ pub struct Configuration {
     pub selected_workspace: Option<&'static str>,
     /// Listed differences: the run of a command stops with an error that has this text.
     pub stops: Vec<(&'static str, &'static str)>,
-    module: Vec<(&'static str, &'static str)>,
-    unit: String,
+    /// Terraform variables of the workspace.
+    pub variables: Vec<(&'static str, &'static str)>,
+    /// An option of the apply, as the tool spells it.
+    pub option: &'static str,
+    pub stack: Option<Stack>,
+    pub module: Vec<(&'static str, &'static str)>,
+    /// Added to `main.tf`.
+    pub code: String,
+    pub unit: String,
     terraform_block: String,
-    inputs: String,
+    pub inputs: String,
 }
 
-type Feature = (&'static str, fn(&mut Configuration));
+/// A Terragrunt stack file generates the unit.
+#[derive(Clone, Copy)]
+pub struct Stack {
+    /// Whether the unit is generated below `.terragrunt-stack`.
+    pub is_hidden: bool,
+    /// Whether a copy of the unit with earlier values is committed.
+    pub has_stale_copy: bool,
+}
+
+pub type Feature = (&'static str, fn(&mut Configuration));
 
 const OF_ANY: &[Feature] = &[
     ("TF_VAR", |it| it.environment.push(("TF_VAR_w", "environment"))),
@@ -160,7 +178,13 @@ const OF_UNITS: &[Feature] = &[
 ];
 
 impl Configuration {
-    pub fn generate(seed: u64) -> Self {
+    /// The first configuration that has this feature, without its other features.
+    pub fn with_only(feature: &str) -> Self {
+        let mut all = (0..1_000).map(|seed| Self::generate(seed, |name| name == feature));
+        all.find(|it| !it.features.is_empty()).expect("the name of a feature")
+    }
+
+    pub fn generate(seed: u64, is_wanted: impl Fn(&str) -> bool) -> Self {
         let random = &mut StdRng::seed_from_u64(seed);
         let (is_unit, has_dependency, has_source) =
             (random.random_bool(0.75), random.random_bool(0.3), random.random());
@@ -174,25 +198,50 @@ impl Configuration {
         };
         let mut features = Vec::from_iter(OF_ANY.choose_multiple(random, 3));
         features.extend(if is_unit { OF_UNITS } else { OF_ROOTS }.choose_multiple(random, 3));
-        for (name, add) in features {
-            it.features.push(name);
-            add(&mut it);
+        let add = |it: &mut Self, features: Vec<&Feature>| {
+            for (name, add) in features.into_iter().filter(|(name, _)| is_wanted(name)) {
+                it.features.push(name);
+                add(it);
+            }
+        };
+        add(&mut it, features);
+        // An earlier feature can change the tool.
+        let is_tofu = it.tool == "tofu";
+        let mut recent = Vec::from_iter(releases::OF_BOTH.choose_multiple(random, 3));
+        recent.extend(
+            if is_tofu { releases::OF_TOFU } else { releases::OF_TERRAFORM }.choose_multiple(random, 2),
+        );
+        if is_unit {
+            recent.extend(releases::OF_TERRAGRUNT.choose_multiple(random, 2));
+        } else if !is_tofu && random.random_bool(0.25) {
+            recent.push(&releases::INVOKE);
         }
-        if is_unit && has_dependency {
+        add(&mut it, recent);
+        if is_unit && has_dependency && is_wanted("dependency") {
             it.features.push("dependency");
             it.unit +=
-                "dependency \"net\" {\nconfig_path = \"../../net\"\nmock_outputs = { vpc = \"mock\" }\n}\n";
+                "dependency \"net\" {\nconfig_path = \"TOP/../net\"\nmock_outputs = { vpc = \"mock\" }\n}\n";
             it.inputs += "up = dependency.net.outputs.vpc\n";
         }
         it.write(is_unit && has_source);
         it
     }
 
+    /// The working directory, below the configuration's directory.
+    pub fn directory(&self) -> &'static str {
+        if self.stack.is_some_and(|stack| stack.is_hidden) { ".terragrunt-stack/app" } else { "app" }
+    }
+
     fn write(&mut self, has_source: bool) {
+        if self.stack.is_some() {
+            releases::input(self, "stacked", "values.age");
+        }
+        let (main, top) =
+            (format!("{MODULE}{}", self.code), if self.directory() == "app" { ".." } else { "../.." });
         let directory = if has_source { "module" } else { "app" };
         let trace = format!("echo {TRACE}$TG_CTX_HOOK_NAME:$TG_CTX_COMMAND:$1\n");
         let fixed = [
-            ("main.tf", MODULE),
+            ("main.tf", main.as_str()),
             ("inner/main.tf", "resource \"terraform_data\" \"it\" {}\n"),
             ("trace.sh", &trace),
         ];
@@ -203,15 +252,36 @@ impl Configuration {
                 .map(|(name, text)| (format!("{directory}/{name}"), (*text).to_owned())),
         );
         let Self { unit, terraform_block, inputs, .. } = &self;
-        let source = if has_source { "source = \"../module\"" } else { "" };
+        let source = if has_source { "source = \"TOP/module\"" } else { "" };
         self.files.push(if self.is_unit {
             let text = format!(
                 "{unit}terraform {{\n{source}\n{terraform_block}}}\ninputs = {{\nv = \"input\"\n{inputs}}}\n"
             );
-            ("app/terragrunt.hcl".into(), text.replace("TOOL", self.tool) + &remote_state(BACKEND))
+            (
+                "app/terragrunt.hcl".into(),
+                text.replace("TOOL", self.tool).replace("TOP", top) + &remote_state(BACKEND),
+            )
         } else {
             ("app/backend.tf".into(), format!("terraform {{\nbackend \"s3\" {{\n{BACKEND}}}\n}}\n"))
         });
+        if let Some(stack) = self.stack {
+            self.move_to_stack(stack);
+        }
+    }
+
+    fn move_to_stack(&mut self, Stack { is_hidden, has_stale_copy }: Stack) {
+        let directory = self.directory();
+        let mut copy = vec![(format!("{directory}/terragrunt.values.hcl"), "age = \"old\"\n".to_owned())];
+        for (path, text) in self.files.iter_mut().filter(|(path, _)| path.starts_with("app/")) {
+            copy.push((path.replacen("app", directory, 1), text.clone()));
+            *path = path.replacen("app", "catalog", 1);
+        }
+        self.files.extend(copy.into_iter().filter(|_| has_stale_copy));
+        let text = format!(
+            "unit \"app\" {{\nsource = \"./catalog\"\npath = \"app\"\nno_dot_terragrunt_stack = {}\nvalues = {{ age = \"new\" }}\n}}\n",
+            !is_hidden
+        );
+        self.files.push(("terragrunt.stack.hcl".into(), text));
     }
 
     fn hook(&mut self, kind: &str, name: &str, commands: &[&str], script: &str, more: &str) {
@@ -220,7 +290,7 @@ impl Configuration {
         );
     }
 
-    fn arguments(&mut self, name: &str, commands: &str, arguments: &str) {
+    pub fn arguments(&mut self, name: &str, commands: &str, arguments: &str) {
         self.terraform_block +=
             &format!("extra_arguments \"{name}\" {{\ncommands = {commands}\narguments = {arguments}\n}}\n");
     }

@@ -2,5 +2,6 @@
 //! differences that the manual lists. `make soak WHAT=differential` tries more seeds.
 
 mod features;
+mod releases;
 mod runs;
 mod scans;

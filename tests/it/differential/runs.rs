@@ -1,9 +1,11 @@
-//! Compares success, the commands that ran and the state. By hand, a user runs `plan`, and then `apply` or `destroy`.
+//! Compares success, the commands that ran, the state and a second plan.
+//!
+//! By hand, a user runs `plan`, and then `apply` or `destroy`.
 
 use std::path::Path;
 
 use futures::StreamExt as _;
-use plumbline_test_support::executor::providers::image_terraform_directory;
+use plumbline_test_support::executor::providers::{image_terraform_directory, local_provider_mirror};
 use serde_json::{Value, json};
 
 use super::features::{BACKEND, Configuration, TRACE, remote_state};
@@ -12,7 +14,7 @@ use crate::emulator::estates::terragrunt::{terragrunt, with};
 use crate::emulator::estates::{Estate, installed};
 
 /// Chosen so that few configurations have most features.
-const SEEDS: [u64; 9] = [1, 2, 4, 5, 7, 15, 20, 51, 56];
+const SEEDS: [u64; 14] = [1, 2, 4, 5, 7, 15, 20, 23, 45, 49, 51, 56, 218, 251];
 const NET: &str = "output \"vpc\" { value = \"vpc-of-${terraform.workspace}\" }\n";
 
 #[derive(Debug, PartialEq)]
@@ -27,6 +29,7 @@ struct Sides {
     estate: Estate,
     /// The user's checkout, with the tools in `bin`.
     laptop: tempfile::TempDir,
+    _mirror: tempfile::TempDir,
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -34,8 +37,11 @@ async fn a_run_has_the_result_of_the_users_own_command() {
     let Some(sides) = Sides::start().await else { return };
     let seeds = plumbline_test_support::soak::operations()
         .map_or(SEEDS.to_vec(), |count| (plumbline_test_support::soak::seed(0)..).take(count).collect());
-    let compare = async |seed| {
-        let it = Configuration::generate(seed);
+    let configurations: Vec<(u64, Configuration)> = match std::env::var("PLUMBLINE_TEST_FEATURES") {
+        Ok(names) => (0..).zip(names.split(',').map(Configuration::with_only)).collect(),
+        Err(_) => seeds.into_iter().map(|seed| (seed, Configuration::generate(seed, |_| true))).collect(),
+    };
+    let compare = async |(seed, it): (u64, Configuration)| {
         let compared = sides.compare(seed, &it).await;
         let (Ok(result) | Err(result)) = &compared;
         println!(
@@ -44,8 +50,11 @@ async fn a_run_has_the_result_of_the_users_own_command() {
         );
         compared.is_err().then_some(seed)
     };
-    let results: Vec<Option<u64>> =
-        futures::stream::iter(seeds).map(|seed| Box::pin(compare(seed))).buffer_unordered(3).collect().await;
+    let results: Vec<Option<u64>> = futures::stream::iter(configurations)
+        .map(|one| Box::pin(compare(one)))
+        .buffer_unordered(3)
+        .collect()
+        .await;
     let failed = Vec::from_iter(results.into_iter().flatten());
     assert!(
         failed.is_empty(),
@@ -59,10 +68,17 @@ impl Sides {
     async fn start() -> Option<Self> {
         let (terragrunt, tofu) = (terragrunt()?, installed("PLUMBLINE_TEST_TOFU")?);
         let (bucket, laptop) = (Bucket::start().await?, tempfile::tempdir().unwrap());
+        let mirror = local_provider_mirror()?;
+        let installation = format!(
+            "provider_installation {{\nfilesystem_mirror {{ path = {} }}\n}}\n",
+            json!(mirror.path())
+        );
+        write(&laptop.path().join("cli.tfrc"), &installation);
         let unit = remote_state(&bucket.settings("net"));
         let files = [("net/main.tf", NET), ("net/terragrunt.hcl", unit.as_str())];
         let adjust = |options: &mut plumbline_emulator::Options| {
             with(&terragrunt)(options);
+            options.provider_mirror = Some(mirror.path().to_owned());
             options.tool_dirs.push(tofu.with_file_name(""));
         };
         let estate = bucket.adjusted(&files, adjust).await;
@@ -76,7 +92,7 @@ impl Sides {
             )
             .unwrap();
         }
-        let sides = Self { bucket, estate, laptop };
+        let sides = Self { bucket, estate, laptop, _mirror: mirror };
         let apply = "TG_TF_PATH=terraform terragrunt apply -auto-approve";
         sides.shell("net", &format!("{apply} && TF_WORKSPACE=prod {apply} && rm -r .terragrunt-cache")).await;
         Some(sides)
@@ -117,9 +133,23 @@ impl Sides {
                     Err(format!("{error}\n{printed}"))
                 };
             }
+            if *command == "apply" {
+                self.compare_second_plan(&name, it).await?;
+            }
             before = found.tfstate;
         }
         Ok(format!("{} equal", it.commands.join(" and ")))
+    }
+
+    async fn compare_second_plan(&self, name: &str, it: &Configuration) -> Result<(), String> {
+        let program = if it.is_unit { "terragrunt run --no-auto-init --" } else { it.tool };
+        let printed = self.script(name, it, &format!("{program} plan -detailed-exitcode -lock=false")).await;
+        let run = self.estate.json(&format!("run plan {name}")).await;
+        let code = if run["has_changes"] == true { " 2\n" } else { " 0\n" };
+        if run["status"] == "planned" && printed.ends_with(code) {
+            return Ok(());
+        }
+        Err(format!("the second plan DIFFERS\nthe run: {} {}\n{printed}", run["plan_summary"], run["error"]))
     }
 
     async fn prepare(&self, name: &str, it: &Configuration) {
@@ -132,6 +162,9 @@ impl Sides {
             )
         };
         files("hand").iter().for_each(|(path, text)| write(&self.laptop.path().join(path), text));
+        if it.stack.is_some() {
+            self.shell(name, &format!("TG_TF_PATH={} terragrunt stack generate", it.tool)).await;
+        }
         let committed = files("run");
         self.estate
             .commit(&Vec::from_iter(committed.iter().map(|(path, text)| (path.as_str(), text.as_str()))));
@@ -141,8 +174,11 @@ impl Sides {
         options.extend(it.is_unit.then(|| "--terragrunt".to_owned()));
         options.extend(it.terraform_workspace.map(|name| format!("--terraform-workspace {name}")));
         options.extend(it.var_files.iter().map(|file| format!("--var-file {file}")));
-        self.estate.create_in(name, &format!("{name}/app"), &options.join(" ")).await;
+        self.estate.create_in(name, &format!("{name}/{}", it.directory()), &options.join(" ")).await;
         self.estate.plumb(&format!("workspace {start} {name} --start-empty"), 0).await;
+        for (key, value) in &it.variables {
+            self.estate.plumb(&format!("var set {key} {value} --workspace {name}"), 0).await;
+        }
         for (key, value) in &it.environment {
             self.estate.plumb(&format!("var set {key} {value} --env --workspace {name}"), 0).await;
         }
@@ -150,29 +186,38 @@ impl Sides {
 
     /// Also returns the output.
     async fn by_hand(&self, name: &str, it: &Configuration, command: &str) -> (Outcome, String) {
-        let (tool, mode) = (it.tool, if command == "destroy" { "-destroy" } else { "" });
-        let named = it.terraform_workspace.map(|name| ("TF_WORKSPACE", name));
-        let exports =
-            Vec::from_iter(it.environment.iter().chain(&named).map(|(key, value)| format!("{key}={value}")))
-                .join(" ");
-        let files = Vec::from_iter(it.var_files.iter().map(|file| format!("-var-file={file}"))).join(" ");
+        let (tool, (mode, option)) =
+            (it.tool, if command == "destroy" { ("-destroy", "") } else { ("", it.option) });
         let script = if it.is_unit {
             // Without a provider, Terragrunt would initialize before every command.
             format!(
-                "terragrunt run -- plan {mode} && terragrunt run --no-auto-init -- {command} -auto-approve"
+                "terragrunt run -- plan {mode} {option} && terragrunt run --no-auto-init -- {command} -auto-approve {option}"
             )
         } else {
-            format!("{tool} init && {tool} {command} -auto-approve -no-color {files}")
+            format!("{tool} init {} && {tool} {command} -auto-approve {option}", variable_arguments(it))
         };
-        let script = format!("export TG_TF_PATH={tool} {exports}; {{ {script}; }} 2>&1; echo \" $?\"");
-        let printed = self.shell(&format!("{name}/app"), &script).await;
+        let printed = self.script(name, it, &script).await;
         let tfstate = self.stored(&format!("hand-{name}"), it).await;
         (Outcome::new(printed.ends_with(" 0\n"), &printed, &tfstate), printed)
     }
 
+    /// Runs commands in the working directory, the last with the variables. The output ends with the exit code.
+    async fn script(&self, name: &str, it: &Configuration, commands: &str) -> String {
+        let named = it.terraform_workspace.map(|name| ("TF_WORKSPACE", name));
+        let exports =
+            Vec::from_iter(it.environment.iter().chain(&named).map(|(key, value)| format!("{key}={value}")))
+                .join(" ");
+        let (tool, variables) = (it.tool, variable_arguments(it));
+        let script = format!(
+            "export TG_TF_PATH={tool} {exports}; {{ {commands} -no-color {variables}; }} 2>&1; echo \" $?\""
+        );
+        self.shell(&format!("{name}/{}", it.directory()), &script).await
+    }
+
     /// Also returns the run's error.
     async fn by_run(&self, name: &str, it: &Configuration, command: &str) -> (Outcome, String) {
-        let mut run = self.estate.json(&format!("run {command} {name}")).await;
+        let option = if command == "apply" { it.option.replacen('-', "--", 1) } else { String::new() };
+        let mut run = self.estate.json(&format!("run {command} {name} {option}")).await;
         let id = run["id"].as_str().expect("the run starts").to_owned();
         if run["status"] == "awaiting_approval" {
             run = self.estate.json(&format!("approve {id} --yes")).await;
@@ -196,7 +241,7 @@ impl Sides {
     async fn shell(&self, directory: &str, script: &str) -> String {
         let home = self.laptop.path();
         let settings = format!(
-            "HOME='{0}' PATH='{0}/bin':\"$PATH\" TG_NO_COLOR=true TG_NON_INTERACTIVE=true",
+            "HOME='{0}' TF_CLI_CONFIG_FILE='{0}/cli.tfrc' PATH='{0}/bin':\"$PATH\" TG_NO_COLOR=true TG_NON_INTERACTIVE=true",
             home.display()
         );
         self.bucket.locally(&home.join(directory), &format!("export {settings}; {script}")).await
@@ -215,6 +260,12 @@ impl Outcome {
         let outputs = tfstate["outputs"].as_object().into_iter().flatten().map(|output| json!(output));
         Self { is_success, commands, tfstate: resources.chain(outputs).collect() }
     }
+}
+
+fn variable_arguments(it: &Configuration) -> String {
+    let files = it.var_files.iter().map(|file| format!("-var-file={file}"));
+    Vec::from_iter(files.chain(it.variables.iter().map(|(key, value)| format!("-var={key}={value}"))))
+        .join(" ")
 }
 
 fn write(path: &Path, text: &str) {

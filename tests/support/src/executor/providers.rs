@@ -1,5 +1,6 @@
 //! A provider that is published in a signed registry.
 
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::PathBuf;
 
 use plumbline_core::formats::digest::Sha256Digest;
@@ -24,6 +25,21 @@ module "stack" {
 pub fn image_terraform_directory() -> PathBuf {
     let program = std::env::var_os("PLUMBLINE_TEST_IMAGE_TERRAFORM");
     PathBuf::from(program.expect("`make test-e2e` sets PLUMBLINE_TEST_IMAGE_TERRAFORM")).with_file_name("")
+}
+
+/// A mirror with `hashicorp/local` under the default registries of both tools. `None` if the provider is not installed.
+pub fn local_provider_mirror() -> Option<tempfile::TempDir> {
+    let Some(installed) = std::env::var_os("PLUMBLINE_TEST_LOCAL_PROVIDER").map(PathBuf::from) else {
+        eprintln!("SKIP: PLUMBLINE_TEST_LOCAL_PROVIDER is not set; `make test-e2e` sets it");
+        return None;
+    };
+    let mirror =
+        tempfile::Builder::new().permissions(std::fs::Permissions::from_mode(0o755)).tempdir().unwrap();
+    for host in ["registry.terraform.io", "registry.opentofu.org"] {
+        let paths = [installed.join("registry.terraform.io"), mirror.path().join(host)];
+        assert!(std::process::Command::new("cp").arg("-RL").args(paths).status().unwrap().success());
+    }
+    Some(mirror)
 }
 
 /// Requires that a run used the executor image's minor version of Terraform.
