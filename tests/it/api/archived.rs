@@ -140,6 +140,7 @@ async fn nobody_but_a_superadmin_gets_into_an_archived_unit_and_nobody_changes_a
         ),
         ("POST", "workspaces/discover".to_owned(), Some(repository.clone()), false),
         ("POST", "workspaces/import".to_owned(), Some(repository), false),
+        ("POST", "state-checks".to_owned(), Some(json!({ "discovery_task_id": dead })), false),
         ("POST", "repositories".to_owned(), Some(connection("infra")), false),
         ("POST", "forge-identities".to_owned(), Some(link()), false),
         ("POST", "changelog".to_owned(), Some(json!({ "title": "Archived" })), false),

@@ -6,6 +6,7 @@ mod declarations;
 mod imports;
 mod reach;
 mod settings;
+mod state_checks;
 
 use std::sync::{Arc, Mutex};
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use http::StatusCode;
+use plumbline_core::formats::protocol::state_checks::StateReport;
 use plumbline_core::platform::adapters::InProcessWaker;
 use plumbline_core::platform::ports::Waker;
 use plumbline_core::platform::tasks::{self, FailedAttempt, TaskClass};
@@ -109,6 +110,18 @@ async fn an_approval_by_nobody_and_an_unblocking_wake_the_worker() {
     let unblock = format!("workspaces/{}/unblock", world.workspace);
     assert_eq!(world.post(&unblock, json!({ "note": "looked at it" })).await.0, StatusCode::OK);
     bell.rang("an unblocking");
+}
+
+#[tokio::test]
+async fn a_state_check_and_its_report_wake_the_worker() {
+    let (world, bell) = with_bell().await;
+    let request = super::state_check_rows::request(&world.plane, world.plane.unit("default").await).await;
+    assert_eq!(world.post("state-checks", request).await.0, StatusCode::ACCEPTED);
+    bell.rang("a state check");
+    let executor = FakeExecutor::start(&world.plane).await;
+    bell.0.store(0, Ordering::SeqCst);
+    executor.call(http::Method::POST, "state-check", json!(StateReport::default())).await;
+    bell.rang("the report of a state check");
 }
 
 #[tokio::test]

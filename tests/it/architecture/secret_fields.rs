@@ -53,7 +53,7 @@ const HARMLESS_ENDS: [&str; 8] = ["_prefix", "_hash", "_age", "_sealed", "_id", 
 const PLAIN: [&str; 5] = ["String", "str", "u8", "Bytes", "Value"];
 
 /// Fields that are called so and hold none, and why.
-const NO_SECRETS: [(&str, &str); 38] = [
+const NO_SECRETS: [(&str, &str); 39] = [
     ("core/crates/formats/src/plans/drift/additions/model.rs Unexplained", "a redacted rule or policy"),
     ("core/src/delivery/drift/additions/model.rs UnmanagedAddition", "a redacted rule or policy"),
     ("core/src/delivery/drift/additions/model.rs DriftAcceptance", "a pattern, or a redacted rule or policy"),
@@ -82,6 +82,7 @@ const NO_SECRETS: [(&str, &str); 38] = [
     ("core/src/platform/config/views.rs SettingView", "its value is absent for secrets"),
     ("core/crates/formats/src/configurations/model.rs Module", "names of variables"),
     ("core/src/targets/workspaces/variants.rs Variant", "names of environments"),
+    ("core/crates/formats/src/protocol/state_checks.rs Probe", "names of environments"),
     ("core/src/targets/issuer_keys/model.rs Discovery", "published: names of algorithms"),
     ("core/src/delivery/promotions/model.rs Promotion", "names of variables"),
     ("core/src/delivery/pull_requests/model.rs ForgeIdentity", "the public name of a forge account"),

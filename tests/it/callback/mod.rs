@@ -63,6 +63,7 @@ const ROUTES: &[Route] = &[
     route("POST", "/external-state", json_with(&["tfstate"], &[])),
     route("POST", "/external-state/copies/{id}/commit", Takes::Nothing),
     route("POST", "/upstream-unit", json_with(&[], &[])),
+    route("POST", "/state-check", json_with(&[], &[])),
     route("POST", "/reports", json_with(&[], &[])),
     route("PUT", "/code", json_with(&[], &[])),
     route(
@@ -136,6 +137,7 @@ impl Route {
             "/external-state" => plumbline_test_support::executors::external_report("app", Some(1)),
             "/steps/{position}" => json!({ "status": "running", "summary": {}, "commit": "c0".repeat(20),
                                            "tool": "terraform", "tool_version": "1.11.4" }),
+            "/state-check" => json!(plumbline_core::formats::protocol::state_checks::StateReport::default()),
             "/reports" => json!({ "reports": [] }),
             "/code" => json!({ "other_paths": [] }),
             "/steps/{position}/notices" => json!({ "notices": [], "notices_omitted": 0 }),

@@ -12,7 +12,7 @@ use super::stage::SecretScanFixture;
 const HANDS_OUT: [&str; 2] = ["/download", "/artifacts/{kind}"];
 
 /// Everything that can be read, and the audit log as it is exported.
-pub async fn every_answer(stage: &SecretScanFixture) {
+pub async fn every_answer(stage: &SecretScanFixture, state_check: &Value) {
     let policy = json!({ "name": "looked-at", "rego": "package main\ndeny contains 1 if false" });
     let (status, made) = stage.call(Method::POST, "policies", &stage.admin, policy.into()).await;
     assert_eq!(status, 201, "{made}");
@@ -45,7 +45,8 @@ pub async fn every_answer(stage: &SecretScanFixture) {
     // Lists come before what they name.
     routes.sort_by_key(|path| path.matches('/').count());
     let mut known: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    // No list names previews.
+    // No list names state checks or previews.
+    remember(&mut known, "state-checks", &json!({ "items": [state_check] }));
     let preview = stage.post("catalog/previews", json!({ "catalog": "services: {}" })).await;
     remember(&mut known, "previews", &json!({ "items": [preview] }));
     // A module's versions are not a page of items.

@@ -106,12 +106,13 @@ async fn a_secret_in_every_field_is_found_nowhere_after_everything_was_done_with
     repositories::keys(&stage, scratch.path()).await;
     let workspace = runs::applied(&stage, &forge, links).await;
     runs::failed(&stage, &forge, scratch.path()).await;
+    let state_check = repositories::state_check(&stage, &forge).await;
     people::keys(&stage, &workspace).await;
     people::ci_logins(&stage).await;
     repositories::waiting_task(&stage).await;
     policies::submitted_plans(&stage).await;
     rekey(&mut stage).await;
-    crawl::every_answer(&stage).await;
+    crawl::every_answer(&stage, &state_check).await;
 
     let sightings = watched.finish();
     // The executor wipes its own once it has read it.

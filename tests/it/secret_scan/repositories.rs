@@ -103,6 +103,26 @@ pub async fn tasks(stage: &SecretScanFixture, scratch: &Path) {
     assert_eq!(done["status"], "done", "{done}");
 }
 
+/// A state check with the AWS account's keys. The forge is also the S3 endpoint, and refuses the listing.
+pub async fn state_check(stage: &SecretScanFixture, forge: &Forge) -> Value {
+    let code = format!(
+        "terraform {{\nbackend \"s3\" {{\nbucket = \"states\"\nkey = \"app\"\nregion = \"eu-central-1\"\n\
+         endpoints = {{ s3 = \"http://{}\" }}\n}}\n}}\n",
+        forge.host
+    );
+    forge.add("checked", &code);
+    let assignment = json!({ "pattern": ".", "aws_account_id": "123456789012" });
+    let mut discovery = json!({ "repo_url": forge.url("checked"), "assignments": [assignment] });
+    let task = stage.tried(&stage.post("workspaces/discover", discovery.clone()).await).await;
+    let check = stage.post("state-checks", json!({ "discovery_task_id": task["id"] })).await;
+    stage.until(&format!("state-checks/{}", id(&check)), |check| check["is_finished"] == true).await;
+    discovery["state_check_id"] = check["id"].clone();
+    let task = stage.tried(&stage.post("workspaces/discover", discovery).await).await;
+    let reason = task["result"]["candidates"][0]["state_check"]["reason"].to_string();
+    assert!(reason.contains("could not be listed"), "{task}");
+    check
+}
+
 /// A task that waits for a host that is away, with its login.
 pub async fn waiting_task(stage: &SecretScanFixture) {
     // Tried again tomorrow, so that it is still there when it is looked for.

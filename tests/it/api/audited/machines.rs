@@ -4,6 +4,7 @@ use md5::Digest as _;
 use plumbline_core::delivery::gates::{GateKind, GateMode, conclude};
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::ids::WorkspaceId;
+use plumbline_core::formats::protocol::state_checks::StateReport;
 use plumbline_core::formats::protocol::{ArtifactKind, VERSION};
 use plumbline_test_support::api::cloud_accounts;
 use plumbline_test_support::executors::{
@@ -174,6 +175,9 @@ pub(super) async fn executor_request(stage: &AuditFixture, method: &str, path: &
         let (method, path) = (method.into(), path.into());
         return Request { method, path, unit: unit.clone(), user: None, token, body: None };
     }
+    if below == "state-check" {
+        return state_check(stage, unit).await;
+    }
     if below == "self-test/report" {
         return self_test(stage, unit).await;
     }
@@ -312,6 +316,13 @@ async fn next_token(stage: &AuditFixture, unit: &Unit) -> String {
             return text(&bundle["token"]);
         }
     }
+}
+
+async fn state_check(stage: &AuditFixture, unit: &Unit) -> Request {
+    let request = crate::api::state_check_rows::request(stage.plane(), unit.id).await;
+    stage.made(unit, "POST", "state-checks", request).await;
+    let run = text(&stage.made(unit, "GET", "runs", None).await["items"][0]["id"]);
+    of(&stage.executor(&run).await, unit, "POST", "state-check").with(json!(StateReport::default()))
 }
 
 async fn self_test(stage: &AuditFixture, unit: &Unit) -> Request {
