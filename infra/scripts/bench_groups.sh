@@ -53,6 +53,7 @@ measure() {
     policy) use_tool conftest ;;
     scan) use_tool checkov ;;
     services) use_helm ;;
+    state-check) export_tool PLUMBLINE_TEST_MOTO moto ;;
     terragrunt) export_tool PLUMBLINE_TEST_TERRAGRUNT terragrunt-1.0 ;;
     providers)
       export_tool PLUMBLINE_TEST_AWS_PROVIDER aws-provider

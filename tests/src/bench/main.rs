@@ -82,6 +82,7 @@ async fn measure(group: &str, report: &mut Report) -> anyhow::Result<()> {
         "emulator" => emulator::run(report).await,
         "git" => git::run(report).await,
         "discovery" => git::discovery::run(report).await,
+        "state-check" => git::state_checks::run(report).await,
         "inventory" => inventory::run(report).await,
         "grants" => grants::run(report).await,
         "setup" => setup::run(report).await,

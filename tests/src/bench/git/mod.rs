@@ -4,6 +4,7 @@ pub(crate) mod discovery;
 pub(crate) mod plans;
 mod pushes;
 mod repository;
+pub(crate) mod state_checks;
 mod webhooks;
 
 use pushes::{Installation, PushCost};
