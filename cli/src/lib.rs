@@ -12,6 +12,7 @@ pub mod args;
 mod checkout;
 pub mod commands;
 pub mod config;
+mod directory;
 pub mod failure;
 mod help;
 mod input;
@@ -23,13 +24,16 @@ pub mod session;
 mod short_ids;
 mod tree;
 
+use std::ffi::OsString;
 use std::process::ExitCode;
 
+use clap::error::ErrorKind;
 use clap::{ArgMatches, FromArgMatches as _};
 
 use crate::api::ApiError;
 use crate::app::App;
 use crate::args::GlobalArgs;
+use crate::directory::Omitted;
 use crate::outcome::Outcome;
 use crate::short_ids::ShortIds;
 use crate::tree::Plumb;
@@ -39,13 +43,13 @@ pub use crate::tree::{command, parse};
 /// The whole program: parses the arguments, runs one command, says how it went.
 pub fn main() -> ExitCode {
     let short_ids = ShortIds::default();
-    let matches = read_arguments(&short_ids);
-    let global = GlobalArgs::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    let words = Vec::from_iter(std::env::args_os());
+    let (parsed, global) = read_arguments(&short_ids, &words).unwrap_or_else(|error| error.exit());
     let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => return failure::report(&error.into(), global.no_color),
     };
-    let result = runtime.block_on(Box::pin(run(matches, &short_ids, &global)));
+    let result = runtime.block_on(Box::pin(run(parsed, words, &short_ids, &global)));
     // A prompt or a blocked read of stdin must not keep a finished command alive.
     runtime.shutdown_background();
     match result {
@@ -54,15 +58,48 @@ pub fn main() -> ExitCode {
     }
 }
 
-fn read_arguments(short_ids: &ShortIds) -> ArgMatches {
-    let words = Vec::from_iter(std::env::args_os());
-    parse(|| short_ids.accept(command()), &words).unwrap_or_else(|error| error.exit())
+enum Parsed {
+    Complete(ArgMatches),
+    /// The error is reported unless the current directory supplies the argument.
+    Incomplete(Omitted, clap::Error),
 }
 
-async fn run(mut matches: ArgMatches, short_ids: &ShortIds, global: &GlobalArgs) -> anyhow::Result<Outcome> {
+fn read_arguments(short_ids: &ShortIds, words: &[OsString]) -> Result<(Parsed, GlobalArgs), clap::Error> {
+    let definition = || short_ids.accept(command());
+    let error = match parse(definition, words) {
+        Ok(matches) => {
+            return GlobalArgs::from_arg_matches(&matches).map(|global| (Parsed::Complete(matches), global));
+        }
+        Err(error) => error,
+    };
+    if error.kind() == ErrorKind::MissingRequiredArgument
+        && output::is_interactive()
+        && let Some((omitted, global)) = Omitted::find(definition, words)
+    {
+        return Ok((Parsed::Incomplete(omitted, error), global));
+    }
+    Err(error)
+}
+
+async fn run(
+    parsed: Parsed,
+    mut words: Vec<OsString>,
+    short_ids: &ShortIds,
+    global: &GlobalArgs,
+) -> anyhow::Result<Outcome> {
+    let parse_again = |words: &[OsString]| {
+        parse(|| short_ids.accept(command()), words).unwrap_or_else(|error| error.exit())
+    };
+    let mut matches = match parsed {
+        Parsed::Complete(matches) => matches,
+        Parsed::Incomplete(omitted, error) => {
+            words = omitted.ask(&App::new(global)?, &words).await?.unwrap_or_else(|| error.exit());
+            parse_again(&words)
+        }
+    };
     if !short_ids.is_empty() {
         short_ids.resolve(&App::new(global)?).await?;
-        matches = read_arguments(short_ids);
+        matches = parse_again(&words);
     }
     let plumb = Plumb::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let mut result = Box::pin(plumb.run()).await;

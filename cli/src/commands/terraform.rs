@@ -31,6 +31,7 @@ use super::workspaces;
 use crate::api::views::Workspace;
 use crate::api::{Page, StateUpstream, routes};
 use crate::app::App;
+use crate::directory::choose_workspace;
 use crate::failure::Usage;
 use crate::outcome::Outcome;
 use crate::output::plain;
@@ -70,7 +71,11 @@ pub struct TerraformArgs {
 
 /// Runs it.
 pub async fn run(app: &App, args: TerraformArgs) -> anyhow::Result<Outcome> {
-    let name = args.workspace.as_deref().ok_or_else(|| {
+    let name = match args.workspace {
+        None => choose_workspace(app, None).await?,
+        given => given,
+    };
+    let name = name.as_deref().ok_or_else(|| {
         Usage::error("specify a workspace: plumb tf WORKSPACE -- …, or set PLUMB_WORKSPACE")
     })?;
     let document = workspaces::get(app, name).await?;

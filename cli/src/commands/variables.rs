@@ -20,6 +20,7 @@ use crate::api::views::{Effective, Variable};
 use crate::api::{Call, Document, Page, given};
 use crate::app::App;
 use crate::args::PageArgs;
+use crate::directory::choose_workspace;
 use crate::failure::Usage;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, ago};
@@ -85,6 +86,9 @@ pub struct OwnerArgs {
     /// Use the variables of this variable set (name or ID) instead of the business unit's.
     #[arg(long, visible_alias = "set", value_name = "SET")]
     variable_set: Option<String>,
+    /// Use the business unit's variables. This is the default, but a terminal in a workspace's directory prompts.
+    #[arg(long, conflicts_with_all = ["workspace", "variable_set"])]
+    all_workspaces: bool,
 }
 
 /// What to set.
@@ -134,7 +138,7 @@ impl SetArgs {
 pub async fn run(app: &App, command: VariableCommand) -> anyhow::Result<Outcome> {
     match command {
         VariableCommand::List { owner, page } => {
-            let owner = Owner::find(app, &owner).await?;
+            let owner = Owner::find(app, &owner, false).await?;
             let document = owner.list(app).page(&page).send().await?;
             app.show(&document, table)
         }
@@ -173,11 +177,16 @@ pub(crate) enum Owner {
 }
 
 impl Owner {
-    async fn find(app: &App, args: &OwnerArgs) -> anyhow::Result<Self> {
+    /// Does not prompt if `yes` is set.
+    async fn find(app: &App, args: &OwnerArgs, yes: bool) -> anyhow::Result<Self> {
         match (&args.workspace, &args.variable_set) {
             (Some(workspace), _) => Ok(Self::Workspace(workspaces::find_id(app, workspace).await?)),
             (None, Some(set)) => Ok(Self::Set(variable_sets::find(app, set).await?.id)),
-            (None, None) => Ok(Self::Unit),
+            (None, None) if args.all_workspaces || yes || app.screen.json => Ok(Self::Unit),
+            (None, None) => {
+                let unit = "None: the variables of the whole business unit (--all-workspaces)";
+                Ok(choose_workspace(app, Some(unit)).await?.map_or(Self::Unit, Self::Workspace))
+            }
         }
     }
 
@@ -223,7 +232,7 @@ async fn set(app: &App, args: &SetArgs) -> anyhow::Result<Outcome> {
     if args.is_secret() && args.value.is_some() {
         return Err(refuse());
     }
-    let owner = Owner::find(app, &args.owner).await?;
+    let owner = Owner::find(app, &args.owner, false).await?;
     let existing = owner.find_name(app, Name { key: &args.key, is_env: args.env }).await?;
     let stored = existing.as_ref();
     let is_secret = args.is_secret() || !args.no_secret && stored.is_some_and(|one| one.is_secret);
@@ -367,7 +376,7 @@ fn file_value(app: &App, content: &[u8]) -> anyhow::Result<String> {
 }
 
 async fn delete(app: &App, name: Name<'_>, args: &OwnerArgs, yes: bool) -> anyhow::Result<Outcome> {
-    let owner = Owner::find(app, args).await?;
+    let owner = Owner::find(app, args, yes).await?;
     let (key, noun) = (name.key, noun(name.is_env));
     let hint = if name.is_env { "" } else { ", and add --env for an environment variable" };
     let found = owner.find_name(app, name).await?;

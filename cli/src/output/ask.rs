@@ -2,7 +2,7 @@
 
 use std::io::{IsTerminal as _, Write as _};
 
-use super::plain;
+use super::{one_line, plain};
 use crate::failure::Usage;
 use crate::input::read_stdin_line;
 
@@ -22,6 +22,31 @@ pub async fn confirm(question: &str, flag: &str) -> anyhow::Result<bool> {
         read_stdin_line()
     });
     Ok(answer.await??.trim().eq_ignore_ascii_case("yes"))
+}
+
+/// Whether a user can answer an optional question. Some CI systems give their jobs a terminal.
+pub(crate) fn is_interactive() -> bool {
+    std::io::stdin().is_terminal()
+        && std::io::stdout().is_terminal()
+        && std::io::stderr().is_terminal()
+        && std::env::var_os("CI").is_none()
+}
+
+/// Asks for one of the options, and returns its index. Enter accepts an only option.
+pub(crate) fn choose(question: &str, options: &[String]) -> anyhow::Result<usize> {
+    eprintln!("{question}");
+    for (index, option) in options.iter().enumerate() {
+        eprintln!("  {}  {}", index + 1, plain(&one_line(option)));
+    }
+    let has_default = options.len() == 1;
+    eprint!("Number{}: ", if has_default { " [1]" } else { "" });
+    let mut line = String::new();
+    // Ctrl-D must not accept the default.
+    if std::io::stdin().read_line(&mut line)? > 0 && has_default && line.trim().is_empty() {
+        return Ok(0);
+    }
+    let number = line.trim().parse::<usize>().ok().filter(|number| (1..=options.len()).contains(number));
+    Ok(number.ok_or_else(|| Usage::error("nothing was done; enter one of the listed numbers"))? - 1)
 }
 
 /// A password from stdin: the next line, with nothing removed but its line ending.

@@ -8,7 +8,7 @@ mod screen;
 mod table;
 mod time;
 
-pub(crate) use ask::read_token_line;
+pub(crate) use ask::{choose, is_interactive, read_token_line};
 pub use ask::{confirm, read_secret_line};
 pub use clean::clean;
 pub(crate) use clean::{one_line, plain};

@@ -1,4 +1,6 @@
-//! `plumb plan` and `plumb apply` in a Git checkout.
+//! Commands without a workspace in a Git checkout.
+
+use std::io::Write as _;
 
 use plumbline_test_support::cli::server::{FakeServer, Plumb, Ran, Reply, ran};
 use plumbline_test_support::git::git;
@@ -43,12 +45,63 @@ impl Scene {
         git(self.checkout.path(), &Vec::from_iter(line.split(' ')));
     }
 
-    async fn run(&self, directory: &str, line: &str) -> Ran {
+    fn command(&self, directory: &str, line: &str) -> tokio::process::Command {
         let directory = self.checkout.path().join(directory);
         std::fs::create_dir_all(&directory).expect("a directory");
-        let mut command = self.plumb.command(&Vec::from_iter(line.split(' ').chain(["--no-wait"])));
+        let mut command = self.plumb.command(&Vec::from_iter(line.split(' ')));
         command.current_dir(directory).env("PATH", std::env::var_os("PATH").unwrap_or_default());
-        ran(command.output().await.expect("plumb ends"))
+        command
+    }
+
+    async fn run(&self, directory: &str, line: &str) -> Ran {
+        ran(self.command(directory, &format!("{line} --no-wait")).output().await.expect("plumb ends"))
+    }
+}
+
+/// The exit code of a command at a terminal, on which the user types this text.
+async fn at_terminal(command: &mut tokio::process::Command, typed: &str) -> i32 {
+    let terminal = nix::pty::openpty(None, None).expect("a terminal");
+    let mut keyboard = std::fs::File::from(terminal.master);
+    keyboard.write_all(typed.as_bytes()).expect("an open terminal");
+    let stream = || terminal.slave.try_clone().expect("a descriptor");
+    let status = command.stdin(stream()).stdout(stream()).stderr(stream()).status().await;
+    status.expect("plumb ends").code().expect("no signal")
+}
+
+#[tokio::test]
+async fn only_a_terminal_is_offered_the_workspaces_of_the_directory() {
+    let scene = Scene::start().await;
+    let destroy = |directory| scene.command(directory, "run destroy --no-wait");
+    assert_eq!(scene.run("dev", "run destroy").await.code, 2);
+    assert_eq!(at_terminal(destroy("dev").env("CI", "true"), "\n").await, 2);
+    for (directory, typed) in [("dev", "\x04"), ("dev", "no\n"), ("prod", "\n"), ("prod", "3\n"), ("", "\n")]
+    {
+        assert_eq!(at_terminal(&mut destroy(directory), typed).await, 2, "{directory} {typed:?}");
+    }
+    assert!(scene.server.asked("POST", "/runs").is_empty());
+
+    assert_eq!(at_terminal(&mut scene.command("dev", "run plan --no-wait"), "\n").await, 0);
+    assert_eq!(scene.server.asked("POST", "/runs")[0].body["workspace_id"], DEV);
+}
+
+#[tokio::test]
+async fn a_terminal_chooses_between_the_variables_of_the_directory_and_of_the_business_unit() {
+    let scene = Scene::start().await;
+    let paths = [format!("/workspaces/{DEV}/variables"), "/variables".to_owned()];
+    for path in &paths {
+        scene.server.on("GET", path, [Reply::json(&json!({ "items": [] }))]);
+    }
+    for (line, typed, requests) in [
+        ("var list", "1\n", [1, 0]),
+        ("var list", "2\n", [1, 1]),
+        ("var list --all-workspaces", "1\n", [1, 2]),
+    ] {
+        assert_eq!(at_terminal(&mut scene.command("dev", line), typed).await, 0);
+        assert_eq!(
+            paths.each_ref().map(|path| scene.server.asked("GET", path).len()),
+            requests,
+            "{line} {typed}"
+        );
     }
 }
 

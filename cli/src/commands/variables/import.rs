@@ -76,7 +76,7 @@ pub(crate) async fn run(app: &App, command: ImportCommand) -> anyhow::Result<Out
     let ImportCommand::Import { file, owner, format, secret, dry_run, yes } = command;
     let content = files::encode(&read(&file)?);
     let file_name = file.file_name().map(|name| name.to_string_lossy());
-    let call = match Owner::find(app, &owner).await? {
+    let call = match Owner::find(app, &owner, yes).await? {
         Owner::Unit => app.client.call(routes::IMPORT_VARIABLES, []),
         Owner::Set(id) => app.client.call(routes::IMPORT_SET_VARIABLES, [&id]),
         Owner::Workspace(id) => {

@@ -7,6 +7,7 @@ use crate::api::{Document, Page, routes};
 use crate::app::App;
 use crate::checkout::Checkout;
 use crate::commands::export::PAGE_ITEMS;
+use crate::directory::choose_workspace;
 use crate::failure::Usage;
 
 /// Pages read when looking for a name; a search narrows them, so this many means that it did not.
@@ -65,14 +66,27 @@ pub async fn get(app: &App, text: &str) -> anyhow::Result<Document> {
     app.client.call(routes::GET_WORKSPACE, [&id]).send().await
 }
 
-/// The only workspace of the checkout's repository and current directory.
-pub(crate) async fn of_checkout(app: &App, checkout: &Checkout) -> anyhow::Result<Workspace> {
+/// The workspaces of the checkout's repository: those of the current directory, and those below it.
+pub(crate) async fn here_and_below(
+    app: &App,
+    checkout: &Checkout,
+) -> anyhow::Result<(Vec<Workspace>, Vec<Workspace>)> {
     let directory = checkout.directory.as_str();
     let call = app.client.call(routes::LIST_WORKSPACES, []).query("folder", Some(directory));
     let mut found: Vec<Workspace> = call.query("limit", Some(PAGE_ITEMS)).all().await?;
     found.retain(|workspace| checkout.remote_of(&workspace.repo_url).is_some());
-    let (mut here, below): (Vec<Workspace>, Vec<Workspace>) =
-        found.into_iter().partition(|workspace| workspace.tf_working_dir == directory);
+    Ok(found.into_iter().partition(|workspace| workspace.tf_working_dir == directory))
+}
+
+/// The only workspace of the checkout's repository and current directory, or the user's choice among several.
+pub(crate) async fn of_checkout(app: &App, checkout: &Checkout) -> anyhow::Result<Workspace> {
+    let directory = checkout.directory.as_str();
+    let (mut here, below) = here_and_below(app, checkout).await?;
+    if here.len() > 1
+        && let Some(id) = choose_workspace(app, None).await?
+    {
+        here.retain(|workspace| workspace.id == id);
+    }
     let none = format!("no workspace uses the directory `{directory}` of this checkout's remotes");
     let problem = match here.len() {
         1 => return Ok(here.remove(0)),
