@@ -126,6 +126,20 @@ async fn a_failed_gate_needs_attention_also_after_a_drift_check() {
 }
 
 #[tokio::test]
+async fn an_unaccepted_backend_does_not_hide_a_failed_gate() {
+    let world = WorkspaceFixture::new().await;
+    world.run_sql("UPDATE workspaces SET state_mode = 'external'").await;
+    world.set_gate(GateKind::Scan, GateMode::Enforce).await;
+    let (_, executor) = start(&world, json!({ "command": "plan" })).await;
+    let report = plumbline_test_support::executors::external_report("app", None);
+    assert_eq!(executor.call(Method::POST, "external-state", report).await.0, StatusCode::OK);
+
+    fail_scan(&executor).await;
+
+    assert_eq!(codes(&world).await, "attention unaccepted_backend run_failed");
+}
+
+#[tokio::test]
 async fn a_failed_check_block_needs_attention_until_a_later_full_run_passes() {
     let world = WorkspaceFixture::new().await;
     let failing = async |command: &str, plan: &str| {

@@ -85,11 +85,13 @@ pub(super) fn evaluate(evidence: &Evidence, drift: &DriftVerdict) -> Health {
         evidence.unadopted_in,
         evidence.unaccepted_in,
     ];
+    // A plan only warns about its state, so the same run can also fail a gate.
+    let gated = evidence.failed_gate.as_ref().map(|failure| failure.run_id);
     if let Some(Failure { run_id, error }) = &evidence.failed_latest
-        && !explained.contains(&Some(*run_id))
+        && (gated == Some(*run_id) || !explained.contains(&Some(*run_id)))
     {
         let statement = "The latest run failed";
-        let summary = if evidence.failed_gate.as_ref().is_some_and(|gated| gated.run_id == *run_id) {
+        let summary = if gated == Some(*run_id) {
             gate_summary(statement, error.as_deref(), evidence)
         } else if evidence.has_failed_unadopted {
             format!("{statement} because the state was not adopted. That is resolved; plan again.")

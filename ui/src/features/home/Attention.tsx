@@ -11,6 +11,7 @@ import { ACTIVE_STATUSES } from "@/features/runs/activity";
 import { costText, DANGEROUS_RISKS, RISKS } from "@/features/runs/labels";
 import { RUN_COLUMNS } from "@/features/runs/RunsTable";
 import { InstanceAttention } from "@/features/services/InstanceAttention";
+import { AcceptBackendButton } from "@/features/state/KeptBackend";
 import { HealthStatus } from "@/features/workspaces/HealthStatus";
 import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
 import { firstSentence, number } from "@/text/format";
@@ -78,7 +79,7 @@ export function Attention({ overview }: { overview: Overview }): ReactNode {
         title="Workspaces that need attention"
         sample={overview.attention}
         more={["All that need attention", path("workspaces", { health: "attention" })]}
-        columns={[name, environment, { header: "Problem", cell: (row) => <Problem workspace={row} /> }]}
+        columns={[name, environment, { header: "Problem", cell: (row) => <Problems workspace={row} /> }]}
       />
       <Group
         title="Awaiting approval"
@@ -96,23 +97,28 @@ export function Attention({ overview }: { overview: Overview }): ReactNode {
   );
 }
 
-function Problem({ workspace: { id, health } }: { workspace: Workspace }): ReactNode {
+function Problems({ workspace }: { workspace: Workspace }): ReactNode {
   const { path } = useUnit();
-  const [first] = health.reasons;
+  const { id, health } = workspace;
   return (
-    <>
-      <div className="row">
-        <HealthStatus health={health} />
-        {first?.code === "drifted" ? (
-          <Link href={path(`workspaces/${id}`, { tab: "drift" })}>View the differences</Link>
-        ) : (
-          first?.run_id && <Link href={path(`runs/${first.run_id}`)}>View the run</Link>
-        )}
-      </div>
-      <div className={`muted small ${styles.reason}`}>
-        <Message text={firstSentence(health.summary)} />
-      </div>
-    </>
+    <div className="stack tight">
+      {health.reasons.map((reason) => (
+        <div key={reason.code}>
+          <div className="row">
+            <HealthStatus health={{ ...health, reasons: [reason] }} />
+            {reason.code === "drifted" ? (
+              <Link href={path(`workspaces/${id}`, { tab: "drift" })}>View the differences</Link>
+            ) : (
+              reason.run_id && <Link href={path(`runs/${reason.run_id}`)}>View the run</Link>
+            )}
+            {reason.code === "unaccepted_backend" && <AcceptBackendButton workspace={workspace} />}
+          </div>
+          <div className={`muted small ${styles.reason}`}>
+            <Message text={firstSentence(reason.summary)} />
+          </div>
+        </div>
+      ))}
+    </div>
   );
 }
 

@@ -3,10 +3,14 @@ import { useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useUnit } from "@/app/user";
 import { LinkButton } from "@/components/Button";
+import { Message } from "@/components/Message";
 import { Status } from "@/components/Status";
 import { AdoptStateButton } from "@/features/state/AdoptStateButton";
+import { AcceptBackendButton } from "@/features/state/KeptBackend";
 import { ConfirmEnvironmentButton } from "@/features/workspaces/ConfirmEnvironmentButton";
 import { SelectorChanges } from "@/features/workspaces/SelectorChanges";
+import { sentence } from "@/text/format";
+import type { Run } from "./queries";
 
 export const isAboutState = ({ code }: Schema<"Notice">): boolean => code === "unadopted_state";
 
@@ -27,6 +31,33 @@ export function NoticeAction({ notice, id }: { notice: Schema<"Notice">; id: str
     <LinkButton small href={path(`workspaces/${id}`, { tab: "variables" })}>
       Open variables
     </LinkButton>
+  );
+}
+
+/** A notice's remedy, with a button in place of the command if this run's backend is the one to accept. */
+export function Remedy({ notice: { code, remedy }, run }: { notice: Schema<"Notice">; run: Run }): ReactNode {
+  const enabled = code === "unaccepted_backend";
+  const { data: workspace, isLoading } = useRead(
+    "/api/v1/workspaces/{id}",
+    { path: { id: run.workspace_id } },
+    { enabled },
+  );
+  if (!remedy || (enabled && isLoading)) return null;
+  if (!enabled || workspace?.external_state?.unaccepted?.run_id !== run.id) {
+    return (
+      <p>
+        <Message text={sentence(remedy)} />
+      </p>
+    );
+  }
+  return (
+    <div className="row">
+      <p>
+        If this is intended, an admin can accept it. Otherwise, correct the backend configuration or move the
+        state.
+      </p>
+      <AcceptBackendButton workspace={workspace} />
+    </div>
   );
 }
 

@@ -5,8 +5,8 @@ import { Message } from "@/components/Message";
 import { Notice } from "@/components/Status";
 import { LongText } from "@/components/Value";
 import { revealHidden } from "@/text/diff";
-import { capitalize, count, number, sentence } from "@/text/format";
-import { hasAction, isAboutState, NoticeAction } from "./NoticeAction";
+import { capitalize, count, number } from "@/text/format";
+import { hasAction, isAboutState, NoticeAction, Remedy } from "./NoticeAction";
 import styles from "./NoticeList.module.css";
 import type { Run } from "./queries";
 
@@ -74,11 +74,7 @@ function Entry({ notice, run, isFolded }: EntryProps): ReactNode {
             ) : (
               <LongText text={detail} />
             ))}
-          {remedy && !isAboutState(notice) && (
-            <p>
-              <Message text={sentence(remedy)} />
-            </p>
-          )}
+          {remedy && !isAboutState(notice) && <Remedy notice={notice} run={run} />}
         </div>
       )}
     </Notice>

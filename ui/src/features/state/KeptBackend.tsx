@@ -1,15 +1,18 @@
 import { type ReactNode, useState } from "react";
-import { useApi } from "@/api/queries";
+import { useApi, useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useUnit } from "@/app/user";
+import { Await } from "@/components/Await";
 import { LinkButton } from "@/components/Button";
 import { DialogButton, FormDialog } from "@/components/Dialog";
 import { Checkbox, SelectField } from "@/components/Fields";
 import type { FormValues } from "@/components/formValues";
+import { Message } from "@/components/Message";
 import { Facts, Section } from "@/components/Page";
 import { Notice } from "@/components/Status";
 import { Time } from "@/components/Time";
 import { loadedCode, useDeclarations } from "@/features/variables/useDeclarations";
+import { sentence } from "@/text/format";
 import { BackendConfigField, checkBackendConfig } from "./BackendConfigField";
 import { missingSettings } from "./backendNeeds";
 
@@ -139,10 +142,9 @@ export function KeptBackend({ state }: { state: Schema<"ExternalStateView"> }): 
 }
 
 /** The tracked branch found another state than the pinned one, or none. */
-export function UnacceptedBackend({ workspace: { id, external_state } }: Props): ReactNode {
-  const api = useApi();
-  const { can, path } = useUnit();
-  const found = external_state?.unaccepted;
+export function UnacceptedBackend({ workspace }: Props): ReactNode {
+  const { path } = useUnit();
+  const found = workspace.external_state?.unaccepted;
   if (!found) return null;
   return (
     <Notice
@@ -153,41 +155,69 @@ export function UnacceptedBackend({ workspace: { id, external_state } }: Props):
           <LinkButton small href={path(`runs/${found.run_id}`)}>
             Open the run
           </LinkButton>
-          {can("administer_state") && (
-            <DialogButton label="Accept" small>
-              {(close) => (
-                <FormDialog
-                  title={found.is_empty ? "Start from an empty state?" : "Accept this state?"}
-                  submit="Accept backend"
-                  danger
-                  onSubmit={() =>
-                    api.post("/api/v1/workspaces/{id}/backend/accept", {
-                      path: { id },
-                      body: { run_id: found.run_id },
-                    })
-                  }
-                  onClose={close}
-                >
-                  <Facts
-                    items={[
-                      ["Pinned", code(external_state.location)],
-                      ["Found", code(found.location)],
-                    ]}
-                  />
-                  <p>
-                    {found.is_empty
-                      ? "The next apply creates every resource. Accept this only for a new stack."
-                      : "Runs will plan and apply against this state."}
-                  </p>
-                </FormDialog>
-              )}
-            </DialogButton>
-          )}
+          <AcceptBackendButton workspace={workspace} />
         </>
       }
     >
       Nothing is applied to {code(found.location)} until an admin accepts it, or the backend configuration is
       corrected.
     </Notice>
+  );
+}
+
+export function AcceptBackendButton({ workspace: { id, name, external_state } }: Props): ReactNode {
+  const api = useApi();
+  const { can } = useUnit();
+  const found = external_state?.unaccepted;
+  if (!found || !can("administer_state")) return null;
+  return (
+    <DialogButton label="Accept backend" aria-label={`Accept backend of ${name}`} small>
+      {(close) => (
+        <FormDialog
+          title={found.is_empty ? "Start from an empty state?" : "Accept this state?"}
+          submit="Accept backend"
+          danger
+          onSubmit={() =>
+            api.post("/api/v1/workspaces/{id}/backend/accept", {
+              path: { id },
+              body: { run_id: found.run_id },
+            })
+          }
+          onClose={close}
+        >
+          <Facts
+            items={[
+              ["Workspace", name],
+              ["Pinned", code(external_state.location)],
+              ["Found", code(found.location)],
+            ]}
+          />
+          <Objection runId={found.run_id} />
+          <p>
+            {found.is_empty
+              ? "The next apply creates every resource. Accept this only for a new stack."
+              : "Runs will plan and apply against this state."}
+          </p>
+        </FormDialog>
+      )}
+    </DialogButton>
+  );
+}
+
+/** Why the run did not accept the backend. Only its notice says that another workspace has the same state. */
+function Objection({ runId }: { runId: string }): ReactNode {
+  const query = useRead("/api/v1/runs/{id}", { path: { id: runId } });
+  return (
+    <Await query={query}>
+      {({ notices = [] }) =>
+        notices
+          .filter(({ code }) => code === "unaccepted_backend")
+          .map(({ summary }) => (
+            <Notice key={summary} tone="warning">
+              <Message text={sentence(summary)} />
+            </Notice>
+          ))
+      }
+    </Await>
   );
 }
