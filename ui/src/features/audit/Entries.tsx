@@ -1,4 +1,5 @@
 import { type ReactNode, use, useState } from "react";
+import { useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { UnitContext, useUnit } from "@/app/user";
 import { LinkButton } from "@/components/Button";
@@ -20,9 +21,15 @@ type Entry = Schema<"EntryView">;
 /** The pages of the resource types that have no column. */
 const PAGES: Partial<Record<string, string>> = { policy: "policies", instance: "services/instances" };
 
+const NAMED_KEYS_MAX = 100;
+
 export function Entries({ entries }: { entries: Entry[] }): ReactNode {
   // The installation's log is outside any business unit, and has no workspaces or runs.
   const unit = use(UnitContext);
+  const ids = [...new Set(entries.flatMap((entry) => apiKeyOf(entry) ?? []))]
+    .slice(0, NAMED_KEYS_MAX)
+    .join(",");
+  const keys = useRead("/api/v1/names", { query: { ids } }, { enabled: Boolean(unit && ids) }).data?.items;
   return (
     <table className={`${tableStyles.table} ${styles.log}`} aria-label="Audit log" data-stacked>
       <thead>
@@ -46,14 +53,23 @@ export function Entries({ entries }: { entries: Entry[] }): ReactNode {
       </thead>
       <tbody>
         {entries.map((entry) => (
-          <Row key={entry.sequence} entry={entry} />
+          <Row
+            key={entry.sequence}
+            entry={entry}
+            keyName={keys?.find(({ id }) => id === apiKeyOf(entry))?.name}
+          />
         ))}
       </tbody>
     </table>
   );
 }
 
-function Row({ entry }: { entry: Entry }): ReactNode {
+function apiKeyOf({ details }: Entry): string | undefined {
+  return isRecord(details) && typeof details.api_key_id === "string" ? details.api_key_id : undefined;
+}
+
+function Row({ entry, keyName }: { entry: Entry; keyName?: string }): ReactNode {
+  const apiKey = apiKeyOf(entry);
   const unit = use(UnitContext);
   const [isOpen, setOpen] = useState(false);
   return (
@@ -77,6 +93,7 @@ function Row({ entry }: { entry: Entry }): ReactNode {
             id={entry.user_id}
             fallback={!entry.user_id && entry.action.endsWith(".login_failed") ? "Not signed in" : undefined}
           />
+          {apiKey && <div className="muted small">with API key {keyName ?? `…${apiKey.slice(-8)}`}</div>}
         </td>
         {unit && (
           <>
