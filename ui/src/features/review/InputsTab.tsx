@@ -10,8 +10,7 @@ import { isUploaded, UNCOMMITTED } from "@/features/runs/labels";
 import { revealHidden } from "@/text/diff";
 import { capitalize, count, duration, words } from "@/text/format";
 import { Artifacts } from "./Artifacts";
-
-type Run = Schema<"Run">;
+import type { Run } from "./queries";
 
 const TOOLS: Partial<Record<string, string>> = { terraform: "Terraform", tofu: "OpenTofu", helm: "Helm" };
 const CLOUDS: Record<Schema<"Cloud">, string> = {
@@ -43,6 +42,7 @@ export default function InputsTab({ run }: { run: Run }): ReactNode {
 
 function Options({ run }: { run: Run }): ReactNode {
   const { targets, replace, refresh, refresh_only, parallelism, lock_timeout_seconds } = run.options;
+  const { exclude = [], invoke } = run.selection ?? {};
   const code = (lines?: (string | null | undefined)[]) =>
     lines?.[0] && <code className="prose">{lines.join("\n")}</code>;
   return (
@@ -59,6 +59,8 @@ function Options({ run }: { run: Run }): ReactNode {
         ["Executor profile", run.executor_profile],
         ["Based on state", typeof run.base_serial === "number" && `Serial ${run.base_serial}`],
         ["Targets", code(targets)],
+        ["Excluded", code(exclude)],
+        ["Invoked action", code([invoke])],
         ["Forced replacements", code(replace)],
         ["Refresh", refresh_only ? "Refresh only" : refresh === false && "Skipped"],
         ["Parallelism", parallelism],

@@ -217,11 +217,14 @@ function NoticeCounts({ run }: { run: Run }): ReactNode {
 /** How the run differs from an ordinary one. */
 function Conditions({ run }: { run: Run }): ReactNode {
   const { targets = [], refresh, refresh_only: isRefreshOnly } = run.options;
+  const { exclude = [], invoke } = run.selection ?? {};
   const variables = run.one_off_variables.length;
   return (
     <>
       {variables > 0 && <Tag tone="warning">{count(variables, "one-off variable")}</Tag>}
       {targets.length > 0 && <Tag tone="warning">limited to {count(targets.length, "target")}</Tag>}
+      {exclude.length > 0 && <Tag tone="warning">{count(exclude.length, "exclusion")}</Tag>}
+      {invoke && <Tag tone="warning">limited to 1 action</Tag>}
       {refresh === false && <Tag tone="warning">planned without refresh</Tag>}
       {isRefreshOnly && <Tag>refresh only</Tag>}
     </>

@@ -26,6 +26,7 @@ test("losses come first, and a replacement counts once", () => {
 
 test("a plan that is not understood never sounds harmless", () => {
   expect(text({ add: 1, invoke: 1 }, 1)).toBe("Invokes 1 provider action.");
+  expect(text({ destroy: 1, invoke: 1 }, 1)).toContain("Destroys 1 resource that holds data.");
   expect(text({ errored: true })).toContain("incomplete");
   expect(text({})).toContain("not empty");
   expect(planSentence({ command: "apply", status: "planned", workspace_kind: "helm" }).tone).toBe("danger");

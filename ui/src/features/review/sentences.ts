@@ -57,8 +57,11 @@ function effectOf(run: Facts, plan: Plan | undefined, leading: Schema<"PlanChang
   const clause = (stem: string, amount: number, noun: string) =>
     amount > 0 ? [`${verb(stem)} ${count(amount, noun)}`] : [];
 
-  // A change that cannot be classified has every risk class.
-  const unclassified = summary.unknown + (summary.invoke ?? 0);
+  // A change that cannot be classified has every risk class. So has a provider action in a plan of 0.4.0 or earlier.
+  const oldActions = leading.filter(
+    ({ kind, risk }) => kind === "invocation" && risk.includes("stateful_destroy"),
+  );
+  const unclassified = summary.unknown + oldActions.length;
   const highest = (risk: string) => plan?.changes.find((entry) => entry.risk === risk)?.changes ?? 0;
   const stateful = Math.min(highest("stateful_destroy") - unclassified, summary.destroy);
   const widens =

@@ -29,6 +29,22 @@ export function RunOptions({ command, isTerraform, mayApprove, replace }: Props)
             rows={2}
             mono
           />
+          <TextArea
+            name="exclude"
+            label="Exclude"
+            hint="OpenTofu only. Skips these resources and their dependents. One address per line."
+            rows={2}
+            mono
+          />
+          {canCreate && (
+            <TextField
+              name="invoke"
+              label="Invoke action"
+              hint="Terraform only. Runs this action instead of changing resources."
+              placeholder="action.TYPE.NAME"
+              mono
+            />
+          )}
           {canCreate && (
             <TextArea
               name="replace"
@@ -100,6 +116,7 @@ export function runOptions(values: FormValues): Partial<Schema<"CreateRun">> {
     allow_destroy: values.flag("allow_destroy"),
     auto_approve_if_no_changes: withoutChanges !== "",
     auto_approve_skip_apply: withoutChanges === "skip",
+    selection: { exclude: values.lines("exclude"), invoke: values.optional("invoke") },
     options: {
       targets: values.lines("targets"),
       replace: values.lines("replace"),

@@ -80,7 +80,9 @@ export function ChangeList({ run, changes, items, results, startsOpen }: Props):
                   key={keyOf(change)}
                   runId={run.id}
                   price={priceOf(change)}
-                  progress={change.kind === "resource" ? progress.get(keyOf(change)) : undefined}
+                  progress={
+                    ["resource", "invocation"].includes(change.kind) ? progress.get(keyOf(change)) : undefined
+                  }
                   isApplied={run.status === "applied" && change.kind !== "deferred"}
                   findings={findings.size > 0 ? findings : undefined}
                   {...{ change, showsValues, startsOpen }}

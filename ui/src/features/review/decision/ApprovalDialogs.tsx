@@ -161,6 +161,7 @@ function Effect({ run, plan, leading, review, seen }: DialogProps): ReactNode {
 /** How the run differs from an ordinary one. */
 function Conditions({ run }: { run: Run }): ReactNode {
   const { targets = [], replace = [], refresh, refresh_only: isRefreshOnly } = run.options;
+  const { exclude = [], invoke } = run.selection ?? {};
   const named = (label: string, names: string[]) =>
     names.length > 0 && (
       <>
@@ -170,6 +171,8 @@ function Conditions({ run }: { run: Run }): ReactNode {
   const conditions = [
     named("One-off variables", run.one_off_variables),
     named("Only these targets were planned", targets),
+    named("Excluded, with their dependents", exclude),
+    named("Only this action is invoked", invoke ? [invoke] : []),
     named("Forced replacements", replace),
     refresh === false && "No refresh: the plan ignores changes made outside Terraform.",
     isRefreshOnly && "Refresh only: the apply updates the state and changes no resources.",
