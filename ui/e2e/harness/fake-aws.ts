@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { createServer } from "node:http";
+import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 
@@ -32,7 +32,26 @@ export async function startFakeAws(account: string, listings: Listings) {
       response.writeHead(status).end(body);
     });
   });
+  return { ...(await listen(server)), deniedRegions };
+}
+
+/** Lists the keys of these S3 buckets on loopback, and denies access to other buckets. No object can be read. */
+export function startFakeS3(buckets: Record<string, string[]>) {
+  return listen(
+    createServer((request, response) => {
+      const { pathname, searchParams } = new URL(request.url ?? "", "http://127.0.0.1");
+      const [, bucket = "", object] = pathname.split("/");
+      const keys = buckets[bucket]?.filter((key) => key.startsWith(searchParams.get("prefix") ?? ""));
+      if (!keys) return response.writeHead(403).end("<Error><Code>AccessDenied</Code></Error>");
+      if (object) return response.writeHead(404).end("<Error><Code>NoSuchKey</Code></Error>");
+      const contents = keys.map((key) => `<Contents><Key>${key}</Key></Contents>`).join("");
+      return response.end(`<ListBucketResult>${contents}<IsTruncated>false</IsTruncated></ListBucketResult>`);
+    }),
+  );
+}
+
+async function listen(server: Server) {
   await once(server.listen(0, "127.0.0.1"), "listening");
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  return { url, deniedRegions, stop: () => server.close().closeAllConnections() };
+  return { url, stop: () => server.close().closeAllConnections() };
 }

@@ -4,6 +4,7 @@ type Agent = Schema<"PoolAgent">;
 
 /** The value of a workspace's `pool` that clears it. */
 export const NO_POOL = "none";
+export const NO_POOL_LABEL = "None: the installation's executors";
 
 export function onlineWith(agents: Pick<Agent, "token_id" | "status">[], tokenId: string): number {
   return agents.filter(({ token_id, status }) => token_id === tokenId && status === "online").length;

@@ -8,10 +8,8 @@ import type { FormValues } from "@/components/formValues";
 import { Link } from "@/components/Link";
 import { Facts, Section } from "@/components/Page";
 import { Notice } from "@/components/Status";
-import { NO_POOL } from "@/features/pools/pools";
+import { NO_POOL, NO_POOL_LABEL } from "@/features/pools/pools";
 import { sentence } from "@/text/format";
-
-const NO_POOL_LABEL = "None: the installation's executors";
 
 export function AgentPool({
   workspace: { id, version, pool },

@@ -7,8 +7,14 @@ import { type Option, SelectField, TextField } from "@/components/Fields";
 export const NO_AWS_ACCOUNT = "global";
 const UNREGISTERED = "unregistered";
 
-/** Without a `defaultValue`, the field can stay empty, which means unchanged. */
-export function AwsAccountField({ defaultValue }: { defaultValue?: string }): ReactNode {
+/** An optional field can stay empty, which means unchanged. */
+export function AwsAccountField({
+  defaultValue,
+  optional = !defaultValue,
+}: {
+  defaultValue?: string;
+  optional?: boolean;
+}): ReactNode {
   const { data: accounts = [], error } = useAll("/api/v1/aws-accounts", {});
   const [choice, setChoice] = useState(defaultValue ?? "");
   const isUnregistered = choice === UNREGISTERED;
@@ -22,7 +28,7 @@ export function AwsAccountField({ defaultValue }: { defaultValue?: string }): Re
       <SelectField
         name={isUnregistered ? "aws_account_choice" : "aws_account_id"}
         label="AWS account"
-        options={defaultValue ? options : [["", "Unchanged"], ...options]}
+        options={optional ? [["", "Unchanged"], ...options] : options}
         value={choice}
         onChange={({ target }) => setChoice(target.value)}
       />

@@ -10,10 +10,9 @@ import { KINDS, TOOLS } from "../WorkspaceFields";
 import { EditDialog } from "./EditDialog";
 import styles from "./Import.module.css";
 import { Needs } from "./Needs";
-import { Directory, Environment, hasNotes, Notes } from "./parts";
-
-export type Row = Schema<"CandidateDetail"> & { key: number; isSelected: boolean };
-export type Change = (rows: Row[], changes: Partial<Row>) => void;
+import { Directory, Environment, Notes } from "./parts";
+import type { Change, Row } from "./rows";
+import { StateFinding } from "./StateCheck";
 
 export function lacksCluster({ kind, cluster_id }: Row): boolean {
   return kind === "helm" && !cluster_id;
@@ -71,7 +70,8 @@ export function CandidatesTable({ rows, onChange }: { rows: Row[]; onChange: Cha
             ) : (
               <div className="stack tight">
                 {row.moved_from && <Move from={row.moved_from} />}
-                {(!row.moved_from || hasNotes(row)) && <Notes root={withClusterWarning(row)} />}
+                {row.state_check && <StateFinding finding={row.state_check} />}
+                <Notes root={withClusterWarning(row)} quiet={Boolean(row.moved_from ?? row.state_check)} />
               </div>
             ),
         },

@@ -1,6 +1,5 @@
-import { type ReactNode, useState } from "react";
+import type { ReactNode } from "react";
 import { taskResult, useAction } from "@/api/actions";
-import { ApiError } from "@/api/errors";
 import { useApi } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useSearch } from "@/app/location";
@@ -12,10 +11,22 @@ import { SearchFilter, SelectFilter } from "@/components/Filters";
 import { Folded } from "@/components/Folded";
 import { Link } from "@/components/Link";
 import { count, number, shortSha } from "@/text/format";
-import { CandidatesTable, type Change, lacksCluster, proposalOf, type Row } from "./CandidatesTable";
+import { CandidatesTable, lacksCluster, proposalOf } from "./CandidatesTable";
 import { EditDialog } from "./EditDialog";
 import styles from "./Import.module.css";
 import { AtlantisNotice, hasNotes, SkippedTable } from "./parts";
+import {
+  type Change,
+  detectedRows,
+  edited,
+  type Edits,
+  entryOf,
+  isSuggested,
+  type Row,
+  withChanges,
+  withPath,
+} from "./rows";
+import { StateCheck } from "./StateCheck";
 import type { Login } from "./types";
 
 const SUBSETS: Record<string, [label: string, test: (row: Row) => boolean]> = {
@@ -23,7 +34,11 @@ const SUBSETS: Record<string, [label: string, test: (row: Row) => boolean]> = {
     "To review",
     (row) =>
       !row.already_imported &&
-      (row.environment_guessed || hasNotes(row) || lacksCluster(row) || Boolean(row.moved_from)),
+      (row.environment_guessed ||
+        hasNotes(row) ||
+        lacksCluster(row) ||
+        Boolean(row.moved_from) ||
+        (row.state_check?.status ?? "confirmed") !== "confirmed"),
   ],
   selected: ["Selected", (row) => row.isSelected],
   imported: ["Already imported", (row) => row.already_imported],
@@ -32,18 +47,21 @@ const SUBSETS: Record<string, [label: string, test: (row: Row) => boolean]> = {
 interface Props {
   found: Schema<"DiscoveryOutcome">;
   login: Login;
+  edits: Edits;
+  onEdit(update: (edits: Edits) => Edits): void;
 }
 
-export function ChooseStep({ found, login }: Props): ReactNode {
+export function ChooseStep({ found, login, edits, onEdit }: Props): ReactNode {
   const [api, { path }, [search, setSearch]] = [useApi(), useUnit(), useSearch()];
-  const { repo_url, ref, candidates, errors, skipped, atlantis } = found;
-  const [rows, setRows] = useState<Row[]>(() =>
-    candidates.map((candidate, key) => ({ ...candidate, key, isSelected: isNew(candidate) })),
-  );
-  const change: Change = (targets, changes) => {
-    const keys = new Set(targets.map(({ key }) => key));
-    setRows((all) => all.map((row) => (keys.has(row.key) ? { ...row, ...changes } : row)));
-  };
+  const { repo_url, ref, errors, skipped, atlantis } = found;
+  const source = { repo_url, ref, ...login, ignore_atlantis: !atlantis };
+  const detected = detectedRows(found);
+  const rows = detected.map((row) => edited(row, edits));
+  const changeEach = (targets: Row[], changesOf: (row: Row) => Partial<Row>) =>
+    onEdit((current) =>
+      withChanges(current, detected, new Map(targets.map((row) => [row.key, changesOf(row)]))),
+    );
+  const change: Change = (targets, changes) => changeEach(targets, () => changes);
 
   const text = search.q?.trim().toLowerCase() ?? "";
   const [, isInSubset] = SUBSETS[search.show ?? ""] ?? [];
@@ -51,18 +69,16 @@ export function ChooseStep({ found, login }: Props): ReactNode {
     (row) => `${row.name}\n${row.path}`.toLowerCase().includes(text) && (isInSubset?.(row) ?? true),
   );
   const selected = rows.filter((row) => row.isSelected);
-  const available = matching.filter(isNew);
+  const available = matching.filter(isSuggested);
   const editable = matching.filter((row) => row.isSelected);
   const proposing = editable.filter((row) => Object.keys(proposalOf(row)).length > 0);
-  const acceptProposed = () =>
-    setRows((all) => all.map((row) => (proposing.includes(row) ? { ...row, ...proposalOf(row) } : row)));
   const hidden = selected.length - editable.length;
 
   const start = useAction(async () => {
     const page = location.pathname;
     const task = await api
       .post("/api/v1/workspaces/import", {
-        body: { repo_url, ref, ...login, ignore_atlantis: !atlantis, entries: selected.map(entryOf) },
+        body: { ...source, state_check_id: search.check, entries: selected.map(entryOf) },
       })
       .catch((error: unknown) => Promise.reject(withPath(error, selected)));
     await taskResult(api, task);
@@ -78,6 +94,7 @@ export function ChooseStep({ found, login }: Props): ReactNode {
         <Link href={path("workspaces/import", { repo_url, ref })}>Change repository</Link>
       </p>
       {atlantis && <AtlantisNotice file={atlantis} />}
+      <StateCheck found={found} source={source} rows={rows} isEdited={Object.keys(edits).length > 0} />
       {errors.length > 0 && (
         <Folded title={`${count(errors.length, "problem")} in the repository`} open={errors.length <= 5}>
           <SkippedTable label="Problems" rows={errors} />
@@ -110,7 +127,7 @@ export function ChooseStep({ found, login }: Props): ReactNode {
                 Deselect all
               </Button>
               {proposing.length > 0 && (
-                <Button variant="quiet" onPress={acceptProposed}>
+                <Button variant="quiet" onPress={() => changeEach(proposing, proposalOf)}>
                   Accept {count(proposing.length, "proposed location")}
                 </Button>
               )}
@@ -128,7 +145,7 @@ export function ChooseStep({ found, login }: Props): ReactNode {
             <div className="row">
               <Button
                 variant="primary"
-                isDisabled={selected.length === 0}
+                isDisabled={selected.length === 0 || Boolean(search.checking)}
                 isPending={start.isPending}
                 onPress={() => start.run()}
               >
@@ -150,35 +167,4 @@ export function ChooseStep({ found, login }: Props): ReactNode {
       )}
     </>
   );
-}
-
-/** A possible move must be selected individually. */
-function isNew({ already_imported, moved_from }: Schema<"CandidateDetail">): boolean {
-  return !already_imported && !moved_from;
-}
-
-function entryOf(row: Row): Schema<"ImportEntry"> {
-  const { path, name, environment, environment_guessed, aws_account_id, region, kind, var_files } = row;
-  return {
-    ...{ path, name, environment, environment_guessed, aws_account_id, region, kind, var_files },
-    atlantis_project: row.atlantis_project,
-    ignore_move: Boolean(row.moved_from),
-    ...(kind === "helm" && { cluster_id: row.cluster_id }),
-    ...(kind === "terraform" && {
-      tool: row.tool,
-      terraform_workspace: row.terraform_workspace,
-      gcp_project_id: row.gcp_project_id,
-      azure_subscription_id: row.azure_subscription_id,
-      state_mode: row.state_mode,
-      variant: row.variant,
-    }),
-  };
-}
-
-/** The API refers to an invalid entry by its position, which the user cannot see. */
-function withPath(error: unknown, sent: Row[]): unknown {
-  if (!(error instanceof ApiError) || error.field !== "entries") return error;
-  const [, position, reason] = /(\d+)\.(\w+: .*)/s.exec(error.message) ?? [];
-  const row = sent[Number(position)];
-  return row ? new Error(`Nothing was imported. Correct ${row.name} (${row.path}), ${reason}`) : error;
 }

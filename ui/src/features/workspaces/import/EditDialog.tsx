@@ -7,7 +7,7 @@ import type { FormValues } from "@/components/formValues";
 import { count } from "@/text/format";
 import { AwsAccountField } from "../AwsAccountField";
 import { ClusterField, EnvironmentField, NAME_HINT, TOOLS, VarFilesField } from "../WorkspaceFields";
-import type { Change, Row } from "./CandidatesTable";
+import type { Change, Row } from "./rows";
 
 const LINKS = ["gcp_project_id", "azure_subscription_id"] as const;
 const TEXT_FIELDS = ["name", "environment", "aws_account_id", "region", ...LINKS] as const;

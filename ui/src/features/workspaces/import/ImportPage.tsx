@@ -8,6 +8,7 @@ import { AddWorkspacesPage } from "../AddWorkspacesPage";
 import { ChooseStep } from "./ChooseStep";
 import styles from "./Import.module.css";
 import { ResultStep } from "./ResultStep";
+import type { Edits } from "./rows";
 import { SourceStep } from "./SourceStep";
 import type { Login } from "./types";
 
@@ -17,6 +18,11 @@ const STEPS = ["Repository", "Choose", "Result"];
 export default function ImportPage(): ReactNode {
   const [{ discovery, result }] = useSearch();
   const [login, setLogin] = useState<Login>({});
+  const [edits, setEdits] = useState<Edits>({});
+  function startOver(entered: Login): void {
+    setLogin(entered);
+    setEdits({});
+  }
   const step = result ? 2 : discovery ? 1 : 0;
   return (
     <AddWorkspacesPage
@@ -34,10 +40,12 @@ export default function ImportPage(): ReactNode {
         <Task<Schema<"ImportOutcome">> id={result}>{(imported) => <ResultStep imported={imported} />}</Task>
       ) : discovery ? (
         <Task<Schema<"DiscoveryOutcome">> id={discovery}>
-          {(found) => <ChooseStep key={discovery} found={found} login={login} />}
+          {(found) => (
+            <ChooseStep key={discovery} found={found} login={login} edits={edits} onEdit={setEdits} />
+          )}
         </Task>
       ) : (
-        <SourceStep onLogin={setLogin} />
+        <SourceStep onLogin={startOver} />
       )}
     </AddWorkspacesPage>
   );

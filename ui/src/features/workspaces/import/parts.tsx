@@ -44,6 +44,9 @@ export function Directory({ root }: { root: Root }): ReactNode {
       {var_files.length > 0 && ` with ${var_files.join(", ")}`}
       {root.terraform_workspace && <div>Terraform workspace {root.terraform_workspace}</div>}
       {root.variant?.backend_file && <div>Backend file {root.variant.backend_file}</div>}
+      {Object.entries(root.variant?.backend_config ?? {}).map(([name, value]) => (
+        <div key={name}>{`Backend ${name}=${value}`}</div>
+      ))}
       {Object.entries(root.variant?.variables ?? {}).map(([name, value]) => (
         <div key={name}>{`${name}=${value}`}</div>
       ))}
@@ -67,8 +70,11 @@ export function hasNotes(root: Root): boolean {
   return mustAdopt(root) || Boolean(root.warnings?.length) || hasNeeds(root);
 }
 
-export function Notes({ root }: { root: Root }): ReactNode {
-  if (!hasNotes(root) && !root.needs?.length && root.state_mode !== "external") return <None />;
+/** With `quiet`, a root without notes has no placeholder. */
+export function Notes({ root, quiet }: { root: Root; quiet?: boolean }): ReactNode {
+  // A checked candidate already shows its exact location.
+  const isLocated = !("id" in root) && Boolean(root.state_check?.location);
+  if (!hasNotes(root) && !root.needs?.length && root.state_mode !== "external") return !quiet && <None />;
   return (
     <div className={`stack tight ${styles.notes}`}>
       {root.state_mode === "external" ? (
@@ -77,7 +83,8 @@ export function Notes({ root }: { root: Root }): ReactNode {
         </div>
       ) : (
         root.backend &&
-        mustAdopt(root) && (
+        mustAdopt(root) &&
+        !isLocated && (
           <div>
             <Status tone="warning">{"id" in root ? "State not adopted" : "Existing state"}</Status>{" "}
             {root.backend.location}
