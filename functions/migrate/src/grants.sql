@@ -594,3 +594,10 @@ GRANT SELECT, INSERT, DELETE ON host_aliases TO plumbline_api;
 GRANT SELECT ON host_aliases TO plumbline_callback;
 GRANT SELECT, INSERT, UPDATE, DELETE ON setup_objects TO plumbline_api;
 GRANT SELECT (id, fields_sealed), UPDATE (fields_sealed) ON setup_objects TO plumbline_reconciler;
+
+GRANT SELECT, INSERT ON state_checks TO plumbline_api;
+GRANT SELECT, UPDATE (report) ON state_checks TO plumbline_callback;
+GRANT SELECT ON state_checks TO plumbline_outbound;
+GRANT SELECT, UPDATE (error), DELETE ON state_checks TO plumbline_reconciler;
+REVOKE EXECUTE ON FUNCTION delete_check_workspace(uuid) FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION delete_check_workspace(uuid) TO plumbline_reconciler;
