@@ -75,6 +75,41 @@ pub(crate) async fn find_owner(
     Ok(owner.map(|holder| holder.name))
 }
 
+/// The name of another workspace that has, or may have, this state, unless an admin has chosen the workspace `id` for it.
+pub(crate) async fn find_rival(
+    query: &impl Query,
+    id: WorkspaceId,
+    found: &Found,
+) -> Result<Option<String>, DbError> {
+    let key = found.location.settings.get("key").and_then(Value::as_str);
+    for row in query.query(include_str!("sql/claims.sql"), &[&id, &key]).await? {
+        if read(&row, "location")?.is_none_or(|location| found.is_at(&location, row.get("lineage"))) {
+            return Ok(Some(row.get("name")));
+        }
+    }
+    Ok(None)
+}
+
+const CHOOSE: &str = "UPDATE state_pins SET is_chosen = (workspace_id = $1) WHERE workspace_id = $1 OR workspace_id = ANY ($2)";
+
+/// Makes the workspace the only one that can apply to its pinned location.
+pub(crate) async fn choose(
+    tx: &Tx<'_>,
+    unit: BusinessUnitId,
+    id: WorkspaceId,
+    location: &BackendLocation,
+) -> Result<(), DbError> {
+    let others = list_locations(tx, unit, id).await?.into_iter().filter(|(_, other)| other.is_same(location));
+    tx.execute(CHOOSE, &[&id, &Vec::from_iter(others.map(|(other, _)| other))]).await.map(drop)
+}
+
+const LOCK_CHOICES: &str = "SELECT pg_advisory_xact_lock(hashtextextended('state choice:' || $1::text, 0))";
+
+/// Keeps two admins from choosing different workspaces at once. Call it before writing a pin.
+pub(crate) async fn lock_choices(tx: &Tx<'_>, unit: BusinessUnitId) -> Result<(), DbError> {
+    tx.execute(LOCK_CHOICES, &[&unit]).await.map(drop)
+}
+
 const LOCATIONS: &str =
     "SELECT workspace_id, location FROM state_pins WHERE business_unit_id = $1 AND workspace_id <> $2";
 

@@ -39,6 +39,12 @@ impl Found {
         self.base().filter(|_| !self.is_empty).map(|(lineage, _)| lineage)
     }
 
+    /// Whether another workspace with this location and lineage has the same state. Two servers can have buckets of one name.
+    pub(crate) fn is_at(&self, location: &BackendLocation, lineage: Option<&str>) -> bool {
+        self.location.is_same(location)
+            && self.base().zip(lineage).map_or(location.is_absolute(), |((own, _), other)| own == other)
+    }
+
     pub(crate) fn is_same(&self, other: &Self) -> bool {
         self.location.is_same(&other.location)
             && self.version == other.version

@@ -146,6 +146,36 @@ async fn only_the_tracked_branch_or_an_admin_sets_the_pin() {
 }
 
 #[tokio::test]
+async fn of_two_workspaces_with_one_location_only_the_one_that_an_admin_chose_applies() {
+    let world = external().await;
+    let repository = workspace(&world).await["repo_url"].take();
+    let twin = world.add_workspace(json!({ "repo_url": repository, "var_files": ["prod.tfvars"] })).await;
+    world.run_sql("UPDATE workspaces SET tf_working_dir = '.', state_mode = 'external'").await;
+    let apply = async |id: &str| {
+        plan(&world, json!({ "command": "apply", "workspace_id": id }), "app", Some(1)).await
+    };
+    let choose = async |id: &str, run| {
+        world.post(&format!("workspaces/{id}/backend/accept"), json!({ "run_id": run })).await.0
+    };
+
+    let (first, problem) = apply(&world.workspace).await;
+    assert!(problem["summary"].as_str().unwrap().contains("only one can manage it"), "{problem}");
+    let (second, problem) = apply(&twin).await;
+    assert_eq!(problem["severity"], "error");
+
+    assert_eq!(choose(&twin, second).await, StatusCode::OK);
+    assert_eq!(apply(&world.workspace).await.1["severity"], "error");
+    let (run, problem) = apply(&twin).await;
+    assert_eq!(problem, Value::Null);
+
+    let executor = approved(&world, &run).await;
+    report(&world, &executor, "app", Some(1)).await;
+    assert_eq!(choose(&world.workspace, first).await, StatusCode::OK);
+    let begin = json!({ "plan_sha256": executor.bundle.plan.as_ref().unwrap().sha256 });
+    assert_eq!(slug(&executor.call(Method::POST, "apply/begin", begin).await.1), "stale-plan");
+}
+
+#[tokio::test]
 async fn a_state_that_another_workspace_stores_is_pinned_only_once_an_admin_accepts_it() {
     let world = external().await;
     plan(&world, json!({ "command": "plan" }), "app", Some(1)).await;

@@ -93,6 +93,11 @@ impl BackendLocation {
             && self.identifying().eq(other.identifying())
     }
 
+    /// Whether its settings name the server or bucket. For `pg` and `kubernetes`, credentials do.
+    pub fn is_absolute(&self) -> bool {
+        ["bucket", "storage_account_name", "address"].iter().any(|name| self.settings.contains_key(*name))
+    }
+
     fn identifying(&self) -> impl Iterator<Item = (&'static str, &str)> {
         IDENTIFYING.iter().filter_map(|name| Some((*name, self.settings.get(*name)?.as_str()?)))
     }

@@ -46,6 +46,7 @@ pub async fn accept(
     if !backends::find(&tx, id).await?.is_external() {
         return Err(invalid("id", "Plumbline stores this workspace's state; see `plumb workspace adopt`"));
     }
+    external::lock_choices(&tx, workspace.business_unit_id).await?;
     let before = external::find_pin(&tx, id).await?;
     let pinned = before.as_ref().and_then(|pin| pin.location.as_ref());
     let found = match (acceptance.run_id, acceptance.start_empty) {
@@ -66,6 +67,9 @@ pub async fn accept(
             found.as_ref().map(|found| (&found.location, found.lineage_to_pin())).unzip();
         external::set_pin(&tx, id, location, lineage.flatten()).await?;
         external::set_confirmed(&tx, id, false).await?;
+    }
+    if let Some(found) = &found {
+        external::choose(&tx, workspace.business_unit_id, id, &found.location).await?;
     }
     external::set_unaccepted(&tx, id, None).await?;
     let details = json!({

@@ -49,6 +49,8 @@ pub(crate) async fn check_before_apply(query: &impl Query, run: &StoredRun) -> R
         prepared.to_string()
     } else if pin.is_none() || pins::mismatch(pin.as_ref(), &planned).is_some() {
         "not the state that is pinned for the workspace".to_owned()
+    } else if let Some(rival) = external::find_rival(query, run.run.workspace_id, &planned).await? {
+        format!("also the state of the workspace {rival}")
     } else {
         return Ok(());
     };

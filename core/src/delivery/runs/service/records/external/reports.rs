@@ -162,11 +162,17 @@ async fn find_problem(
     let is_unpinned = pin.is_none_or(|pin| pin.location.is_none());
     let pinned = pin.and_then(|pin| pin.lineage.as_deref());
     let is_new = is_unpinned || found.lineage_to_pin().is_some_and(|lineage| Some(lineage) != pinned);
+    let before = summary.as_ref().map(|summary| format!("{summary}; ")).unwrap_or_default();
     if (is_new || summary.is_some())
         && let Some(owner) = external::find_owner(tx, workspace, found).await?
     {
-        let before = summary.map(|summary| summary + "; ").unwrap_or_default();
         summary = Some(format!("{before}the state in {at} belongs to the workspace {owner}"));
+    } else if run.apply_begun_at.is_none()
+        && let Some(rival) = external::find_rival(tx, workspace, found).await?
+    {
+        summary = Some(format!(
+            "{before}the workspace {rival} is configured for the same state in {at}, and only one can manage it"
+        ));
     }
     if summary.is_none() && is_unpinned && !is_trusted && run.run.command.mutates() {
         summary = Some(format!(
