@@ -40,7 +40,8 @@ struct Shared {
     current: Mutex<Option<(String, Instant)>>,
 }
 
-enum Grant {
+/// How the workspace's cloud account gets an access token.
+pub(crate) enum Grant {
     GoogleKey { url: String, key: String },
     GoogleFederation { exchange_url: String, audience: String, impersonation_url: String },
     Azure { url: String, client_id: String, secret: Option<String>, scope: String },
@@ -68,7 +69,7 @@ impl ClusterTokens {
         // Clients do not run the plugin of a user that has a token.
         let grant = match user["exec"]["command"].as_str().filter(|_| user["token"].is_null())? {
             "gke-gcloud-auth-plugin" | "gcloud" => Grant::google(&settings.token_endpoints, bundle)?,
-            "kubelogin" => Grant::azure(&settings.token_endpoints, bundle, &user["exec"]["args"])?,
+            "kubelogin" => Grant::kubelogin(&settings.token_endpoints, bundle, &user["exec"]["args"])?,
             _ => return None,
         };
         let (callback, interval) = (callback.clone(), settings.eks_token_pause);
@@ -105,7 +106,7 @@ impl ClusterTokens {
 }
 
 impl Grant {
-    fn google(endpoints: &TokenEndpoints, bundle: &Bundle) -> Option<Self> {
+    pub(crate) fn google(endpoints: &TokenEndpoints, bundle: &Bundle) -> Option<Self> {
         if let Some(key) = bundle.environment.get("GOOGLE_CREDENTIALS") {
             let oauth = endpoints.google_oauth.as_deref().unwrap_or("https://oauth2.googleapis.com");
             return Some(Self::GoogleKey { url: format!("{oauth}/token"), key: key.clone() });
@@ -125,13 +126,22 @@ impl Grant {
     }
 
     /// The login mode, client and tenant in the arguments describe whoever exported the kubeconfig, and are ignored.
-    fn azure(endpoints: &TokenEndpoints, bundle: &Bundle, args: &Value) -> Option<Self> {
+    fn kubelogin(endpoints: &TokenEndpoints, bundle: &Bundle, args: &Value) -> Option<Self> {
         let args = Vec::from_iter(
             args.as_array()?.iter().filter_map(Value::as_str).flat_map(|arg| arg.splitn(2, '=')),
         );
         let option = |name: &str| args.windows(2).find(|pair| pair[0] == name).map(|pair| pair[1]);
         let cloud = option("--environment").unwrap_or_default().to_ascii_lowercase();
-        let login = endpoints.azure_login.as_deref().unwrap_or(match cloud.as_str() {
+        Self::azure(endpoints, bundle, &cloud, option("--server-id")?)
+    }
+
+    pub(crate) fn azure(
+        endpoints: &TokenEndpoints,
+        bundle: &Bundle,
+        cloud: &str,
+        resource: &str,
+    ) -> Option<Self> {
+        let login = endpoints.azure_login.as_deref().unwrap_or(match cloud {
             "azureusgovernment" | "azureusgovernmentcloud" => "https://login.microsoftonline.us",
             "azurechinacloud" => "https://login.chinacloudapi.cn",
             _ => "https://login.microsoftonline.com",
@@ -141,11 +151,11 @@ impl Grant {
             url: format!("{login}/{}/oauth2/v2.0/token", variable("ARM_TENANT_ID")?),
             client_id: variable("ARM_CLIENT_ID")?,
             secret: variable("ARM_CLIENT_SECRET"),
-            scope: format!("{}/.default", option("--server-id")?),
+            scope: format!("{resource}/.default"),
         })
     }
 
-    async fn request(&self, callback: &Callback) -> Result<String, StepError> {
+    pub(crate) async fn request(&self, callback: &Callback) -> Result<String, StepError> {
         match self {
             Self::GoogleKey { url, key } => federation::google_with_key(url, key, &GKE_SCOPES).await,
             Self::GoogleFederation { exchange_url, audience, impersonation_url } => {

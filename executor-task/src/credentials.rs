@@ -130,6 +130,13 @@ impl Cloud {
             .collect()
     }
 
+    /// The keys of a named profile, or else those of the workspace's AWS account.
+    pub(crate) fn aws_keys(&self, profile: Option<&str>) -> Option<AwsKeys> {
+        let named =
+            self.profiles.iter().find(|one| Some(one.name.as_str()) == profile).map(|one| &one.sessions);
+        named.or(self.aws.as_ref().map(|aws| &aws.sessions)).map(AwsSessions::keys)
+    }
+
     /// Whether a cloud account's tokens replace the kubeconfig's exec plugin.
     pub(crate) fn has_cluster_tokens(&self) -> bool {
         self.cluster.as_ref().is_some_and(|cluster| cluster.tokens.is_some())

@@ -85,6 +85,7 @@ mod self_test;
 mod session;
 mod settings;
 mod spool;
+mod state_check;
 mod supervisor;
 mod terraform;
 mod terragrunt;

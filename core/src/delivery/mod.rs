@@ -38,4 +38,7 @@ pub mod pull_requests;
 #[doc(hidden)]
 pub mod source_uploads;
 #[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod state_checks;
+#[cfg(feature = "store")]
 pub mod workspace_locks;

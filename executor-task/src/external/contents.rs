@@ -62,6 +62,18 @@ impl Contents {
     }
 }
 
+/// The resources and module calls of a state's root module. `None` if it is not a readable state.
+pub(crate) fn root_names(state: &[u8]) -> Option<BTreeSet<String>> {
+    let contents = serde_json::from_slice::<Contents>(state)
+        .ok()
+        .filter(|contents| contents.terraform_version.is_some())?;
+    let name = |one: &Resource| match one.module.split(['.', '[']).nth(1) {
+        Some(call) => format!("module.{call}"),
+        None => format!("{}.{}", one.r#type, one.name),
+    };
+    Some(contents.resources.iter().filter(|one| one.mode == "managed").map(name).collect())
+}
+
 /// Identifies the `resource` of a message of `apply -json`.
 pub(crate) fn instance_key(resource: &Value) -> String {
     json!(["module", "resource_type", "resource_name", "resource_key"].map(|part| &resource[part]))

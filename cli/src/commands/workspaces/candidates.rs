@@ -11,6 +11,7 @@ use crate::output::{Screen, Table};
 /// A header and the cell of a row.
 type Column = (&'static str, fn(&Value) -> String);
 
+const OTHER_STATES_MAX: usize = 20;
 const PATH: Column = ("PATH", |row| text(row, "path"));
 const NAME: Column = ("NAME", |row| text(row, "name"));
 const ENVIRONMENT: Column = ("ENVIRONMENT", |row| {
@@ -18,7 +19,10 @@ const ENVIRONMENT: Column = ("ENVIRONMENT", |row| {
     format!("{}{flag}", text(row, "environment"))
 });
 const VAR_FILES: Column = ("VAR FILES", |row| texts(row, "var_files").collect::<Vec<_>>().join(","));
-const BACKEND: Column = ("BACKEND", |row| text(&row["backend"], "location"));
+const BACKEND: Column = ("BACKEND", |row| {
+    row["state_check"]["location"].as_str().map_or_else(|| text(&row["backend"], "location"), str::to_owned)
+});
+const STATE: Column = ("STATE", |row| text(&row["state_check"], "status"));
 const WORKSPACE: Column = ("TF WORKSPACE", |row| text(row, "terraform_workspace"));
 const VARIANT: Column = ("SELECTED BY", |row| variant(&row["variant"]));
 const NEEDS: Column = ("NEEDS", needs::cell);
@@ -40,6 +44,7 @@ pub(super) fn print_discovered(screen: &Screen, result: &Value) -> anyhow::Resul
         VERSION,
         VAR_FILES,
         VARIANT,
+        STATE,
         BACKEND,
         NEEDS,
     ];
@@ -52,6 +57,15 @@ pub(super) fn print_discovered(screen: &Screen, result: &Value) -> anyhow::Resul
     note_settings(screen, result, candidates);
     note_warnings(screen, candidates);
     needs::note(screen, candidates);
+    let others = Vec::from_iter(texts(result, "other_states"));
+    if !others.is_empty() {
+        let listed = others[..others.len().min(OTHER_STATES_MAX)].join("\n  ");
+        screen
+            .note(&format!("States that no candidate has ({}; --json lists all):\n  {listed}", others.len()));
+    }
+    if result["can_check_states"] == true && candidates.iter().all(|row| row["state_check"].is_null()) {
+        screen.note("To ask the backends which of these are deployed, add --check.");
+    }
     if candidates.iter().any(|row| row["proposed"].is_object() && row["already_imported"] != true) {
         screen.note("The import uses a proposed account or region only with --accept-proposed.");
     }
@@ -85,6 +99,7 @@ pub(super) fn print_imported(screen: &Screen, result: &Value) -> anyhow::Result<
         VERSION,
         VAR_FILES,
         VARIANT,
+        STATE,
         BACKEND,
         NEEDS,
     ];
@@ -147,9 +162,17 @@ pub(crate) fn note_imported(screen: &Screen, result: &Value) {
 
 /// The backend file and the environment variables that select a workspace's state.
 pub(super) fn variant(variant: &Value) -> String {
-    let variables = variant["variables"].as_object().into_iter().flatten();
-    let variables = variables.map(|(name, value)| format!("{name}={}", value.as_str().unwrap_or_default()));
-    Vec::from_iter(variant["backend_file"].as_str().map(str::to_owned).into_iter().chain(variables)).join(",")
+    let settings = assignments(&variant["backend_config"]).chain(assignments(&variant["variables"]));
+    Vec::from_iter(variant["backend_file"].as_str().map(str::to_owned).into_iter().chain(settings)).join(",")
+}
+
+/// Each member of an object as `NAME=VALUE`.
+pub(super) fn assignments(object: &Value) -> impl Iterator<Item = String> {
+    object
+        .as_object()
+        .into_iter()
+        .flatten()
+        .map(|(name, value)| format!("{name}={}", value.as_str().unwrap_or_default()))
 }
 
 /// Leaves out the columns that are empty in every row.
@@ -207,7 +230,7 @@ fn note_settings(screen: &Screen, result: &Value, items: &[Value]) {
 fn note_warnings(screen: &Screen, items: &[Value]) {
     let mut names: BTreeMap<&str, Vec<String>> = BTreeMap::new();
     for row in items {
-        for warning in texts(row, "warnings") {
+        for warning in texts(row, "warnings").chain(row["state_check"]["reason"].as_str()) {
             names.entry(warning).or_default().push(text(row, "name"));
         }
     }

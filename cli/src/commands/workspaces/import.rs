@@ -47,6 +47,15 @@ pub(super) struct Repository {
     /// CI files). TF_WORKSPACE lists Terraform workspaces.
     #[arg(long, value_name = "NAME=VALUE,...", value_parser = parse_each)]
     each: Vec<(String, String)>,
+    /// Ask the backends which states exist. An executor lists them with plan credentials, and runs Terragrunt code.
+    #[arg(long, conflicts_with = "no_wait")]
+    check: bool,
+    /// Setting for the backend blocks that lack it, such as bucket=states; repeat for more.
+    #[arg(long, value_name = "NAME=VALUE", value_parser = super::pair, requires = "check")]
+    backend_config: Vec<(String, String)>,
+    /// Agent pool of the check and of the new workspaces.
+    #[arg(long, value_name = "NAME", requires = "check")]
+    pool: Option<String>,
     /// Print the task ID and exit without waiting for the result.
     #[arg(long)]
     no_wait: bool,
@@ -87,7 +96,8 @@ pub struct ImportArgs {
 
 /// Lists what could be imported.
 pub(super) async fn discover(app: &App, args: &DiscoverArgs) -> anyhow::Result<Outcome> {
-    let call = app.client.call(routes::DISCOVER_WORKSPACES, []).body(body(&args.repository)?.into());
+    let body = with_check(app, &args.repository, body(&args.repository)?).await?;
+    let call = app.client.call(routes::DISCOVER_WORKSPACES, []).body(body.into());
     let started = call.creates(None).send().await?;
     finish(app, started, args.repository.no_wait, "scanning the repository", print_discovered).await
 }
@@ -95,12 +105,6 @@ pub(super) async fn discover(app: &App, args: &DiscoverArgs) -> anyhow::Result<O
 /// Imports it.
 pub(super) async fn import(app: &App, args: &ImportArgs) -> anyhow::Result<Outcome> {
     let mut body = body(&args.repository)?;
-    if args.keep_backend {
-        body.insert("keep_backend".into(), true.into());
-    }
-    if let Some(cluster) = &args.cluster {
-        body.insert("cluster_id".into(), find_cluster_id(app, cluster).await?.into());
-    }
     if let Some(path) = &args.entries {
         let (entries, reference) = read_entries(path)?;
         body.insert("entries".into(), entries);
@@ -108,12 +112,26 @@ pub(super) async fn import(app: &App, args: &ImportArgs) -> anyhow::Result<Outco
             body.entry("ref").or_insert(reference);
         }
     }
+    let mut body = with_check(app, &args.repository, body).await?;
+    if args.keep_backend {
+        body.insert("keep_backend".into(), true.into());
+    }
+    if let Some(cluster) = &args.cluster {
+        body.insert("cluster_id".into(), find_cluster_id(app, cluster).await?.into());
+    }
     let call = app.client.call(routes::IMPORT_WORKSPACES, []).body(body.into()).creates(None);
     let started = call.send().await?;
     if args.repository.no_wait {
         return tasks::show_started(app, &started);
     }
     let result = wait(app, &started, "importing workspaces", print_imported).await?;
+    if let Some(pool) = &args.repository.pool {
+        for id in rows(&result, &["created"]).iter().map(|row| text(row, "id")) {
+            let call =
+                app.client.call(routes::UPDATE_WORKSPACE, [&id]).if_match(&super::get(app, &id).await?);
+            super::writes::report(app, call.body(json!({ "pool": pool })).send().await?)?;
+        }
+    }
     if args.opt_in {
         opt_in::run(app, rows(&result, &["created"])).await?;
     } else if !app.screen.json {
@@ -127,6 +145,33 @@ pub(super) async fn branches(app: &App, workspace: &str, no_wait: bool) -> anyho
     let id = find_id(app, workspace).await?;
     let started = app.client.call(routes::LIST_BRANCHES, [&id]).creates(None).send().await?;
     finish(app, started, no_wait, "listing branches", print_branches).await
+}
+
+/// For `--check`: discovers the stacks, checks their states, and adds that check to the request.
+async fn with_check(
+    app: &App,
+    args: &Repository,
+    mut body: Map<String, Value>,
+) -> anyhow::Result<Map<String, Value>> {
+    if !args.check {
+        return Ok(body);
+    }
+    let started = app
+        .client
+        .call(routes::DISCOVER_WORKSPACES, [])
+        .body(body.clone().into())
+        .creates(None)
+        .send()
+        .await?;
+    let (_, task) = tasks::wait(app, &started, "scanning the repository").await?;
+    if task.result.unwrap_or_default()["state_probes"].is_array() {
+        let more =
+            json!({ "pool": args.pool, "backend_config": BTreeMap::from_iter(args.backend_config.clone()) });
+        body.insert("state_check_id".into(), super::state_checks::run(app, &task.id, more).await?.into());
+    } else {
+        app.screen.note("No state was checked: the server found no backend that it can list.");
+    }
+    Ok(body)
 }
 
 /// The entries in a file, and the ref that they were discovered at if the file has it.

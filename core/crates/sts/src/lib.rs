@@ -29,3 +29,5 @@ pub use credentials::{Credentials, CredentialsError, SECRET_VARIABLES, TaskRole,
 pub use eks::eks_token;
 pub use sessions::{Caller, RoleSession, Sts, StsError};
 pub use transport::EndpointError;
+#[doc(hidden)]
+pub use xml::texts as xml_texts;

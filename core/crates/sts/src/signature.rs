@@ -3,7 +3,10 @@
 use std::time::Duration;
 
 use aws_credential_types::Credentials;
-use aws_sigv4::http_request::{SignableBody, SignableRequest, SignatureLocation, SigningSettings, sign};
+use aws_sigv4::http_request::{
+    PayloadChecksumKind, PercentEncodingMode, SignableBody, SignableRequest, SignatureLocation,
+    SigningSettings, sign,
+};
 use aws_sigv4::sign::v4::SigningParams;
 use chrono::{DateTime, Utc};
 use plumbline_formats::protocol::AwsKeys;
@@ -15,6 +18,8 @@ use crate::transport::host;
 pub(crate) enum Request<'a> {
     /// A POST, signed in its headers.
     Post { url: &'a str, body: &'a str },
+    /// A GET of S3, signed in its headers.
+    Get(&'a str),
     /// A presigned `GetCallerIdentity` URL with this lifetime, signed in its query.
     Presigned(Duration),
 }
@@ -31,6 +36,11 @@ pub(crate) fn signature(
     let mut settings = SigningSettings::default();
     let (method, url, body) = match request {
         Request::Post { url, body } => ("POST", url.to_owned(), body),
+        Request::Get(url) => {
+            settings.payload_checksum_kind = PayloadChecksumKind::XAmzSha256;
+            settings.percent_encoding_mode = PercentEncodingMode::Single;
+            ("GET", url.to_owned(), "")
+        }
         Request::Presigned(lifetime) => {
             settings.signature_location = SignatureLocation::QueryParams;
             settings.expires_in = Some(lifetime);

@@ -115,12 +115,21 @@ impl AwsEndpoint {
         for (name, value) in headers {
             request = request.header(*name, *value);
         }
-        for (name, value) in signed {
-            let mut value = HeaderValue::from_str(&value).ok()?;
-            value.set_sensitive(true);
-            request = request.header(name, value);
-        }
-        Some(request.body(body))
+        with_signature(request.body(body), signed)
+    }
+
+    /// Internal. A signed GET request to S3. It signs the URL that it is sent to.
+    #[doc(hidden)]
+    pub fn signed_get(
+        &self,
+        keys: &AwsKeys,
+        at: DateTime<Utc>,
+        path: &str,
+        query: &[(&str, &str)],
+    ) -> Option<RequestBuilder> {
+        let url = self.endpoint.url(path, query);
+        let signed = signature(keys, self.service, &self.region, at, &[], Request::Get(url.as_str()))?;
+        with_signature(self.endpoint.http.get(url), signed)
     }
 
     /// An unsigned POST request.
@@ -132,6 +141,14 @@ impl AwsEndpoint {
             request
         }
     }
+}
+
+fn with_signature(request: RequestBuilder, headers: Vec<(&str, String)>) -> Option<RequestBuilder> {
+    headers.into_iter().try_fold(request, |request, (name, value)| {
+        let mut value = HeaderValue::from_str(&value).ok()?;
+        value.set_sensitive(true);
+        Some(request.header(name, value))
+    })
 }
 
 /// Reads a response body. `None` if it is longer than `bytes_max`.

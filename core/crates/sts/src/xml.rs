@@ -5,14 +5,24 @@ use quick_xml::events::Event;
 
 /// The raw content of the element with this name; `None` unless there is exactly one.
 pub(crate) fn element<'a>(xml: &'a str, name: &str) -> Option<&'a str> {
+    let mut found = elements(xml, name)?;
+    found.pop().filter(|_| found.is_empty()).map(str::trim)
+}
+
+/// Internal. The text of every element with this name. Empty if the document is malformed.
+pub fn texts(xml: &str, name: &str) -> Vec<String> {
+    elements(xml.trim_start_matches('\u{feff}'), name).into_iter().flatten().map(unescape).collect()
+}
+
+fn elements<'a>(xml: &'a str, name: &str) -> Option<Vec<&'a str>> {
     let (mut reader, mut found) = (Reader::from_str(xml), Vec::new());
     loop {
         match reader.read_event().ok()? {
             Event::Start(tag) if tag.name().as_ref() == name.as_bytes() => {
                 let span = reader.read_to_end(tag.name()).ok()?;
-                found.push(xml.get(span.start as usize..span.end as usize)?.trim());
+                found.push(xml.get(span.start as usize..span.end as usize)?);
             }
-            Event::Eof => return found.pop().filter(|_| found.is_empty()),
+            Event::Eof => return Some(found),
             _ => {}
         }
     }

@@ -25,10 +25,12 @@ pub(crate) enum Source {
     /// A background drift check.
     DriftScan,
     DriftRepair,
+    /// Lists the backends of discovered stacks, in a hidden workspace.
+    StateCheck,
 }
 
 impl Source {
-    pub(crate) const ALL: [Self; 10] = [
+    pub(crate) const ALL: [Self; 11] = [
         Self::User,
         Self::Promotion,
         Self::Repetition,
@@ -39,6 +41,7 @@ impl Source {
         Self::Dependency,
         Self::DriftScan,
         Self::DriftRepair,
+        Self::StateCheck,
     ];
 
     pub(crate) const fn as_str(self) -> &'static str {
@@ -53,6 +56,7 @@ impl Source {
             Self::Dependency => "dependency",
             Self::DriftScan => "drift_scan",
             Self::DriftRepair => "drift_repair",
+            Self::StateCheck => "state_check",
         }
     }
 
@@ -68,7 +72,8 @@ impl Source {
             | Self::Instance
             | Self::Push
             | Self::PullRequest
-            | Self::DriftRepair => Work::Interactive,
+            | Self::DriftRepair
+            | Self::StateCheck => Work::Interactive,
         }
     }
 

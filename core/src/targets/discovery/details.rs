@@ -5,7 +5,7 @@ use std::fmt;
 use serde::Serialize;
 
 use super::var_files::Deployment;
-use super::{Candidate, ImportedWorkspace, Oddity, Readiness, SkippedEntry};
+use super::{Candidate, CheckGroup, CheckedState, ImportedWorkspace, Oddity, Readiness, SkippedEntry};
 use crate::formats::ids::WorkspaceId;
 use crate::formats::workspaces::backends::{StateMode, Wrapper};
 use crate::targets::workspaces::selections::Selection;
@@ -31,6 +31,16 @@ pub struct DiscoveryOutcome {
     pub errors: Vec<Oddity>,
     /// Modules, examples, unused var files and unreadable files, by path.
     pub skipped: Vec<SkippedEntry>,
+    /// Whether the code declares a backend or a Terragrunt stack that `POST /state-checks` can check.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub can_check_states: bool,
+    /// What a check does; without it, there is nothing to check. Its format can change in any release.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<Object>)]
+    pub(crate) state_probes: Vec<CheckGroup>,
+    /// With `state_check_id`: the possible states in the same buckets that no candidate has.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub other_states: Vec<String>,
     /// The Atlantis configuration that was used, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub atlantis: Option<AtlantisFile>,
@@ -94,6 +104,17 @@ pub struct CandidateDetail {
 }
 
 impl CandidateDetail {
+    /// The same for two candidates with one backend. `None` if other files complete the block.
+    pub(super) fn state_location(&self) -> Option<&str> {
+        let declared =
+            self.candidate.backend.as_ref().filter(|backend| {
+                backend.location != backend.kind && self.settings.backend_config.is_empty()
+            });
+        declared
+            .map(|backend| backend.location.as_str())
+            .or_else(|| self.settings.state_check.as_ref()?.location.as_deref())
+    }
+
     pub(super) fn new((candidate, deployment): (Candidate, Deployment)) -> Self {
         let settings = ProjectSettings { variant: deployment.variant.clone(), ..ProjectSettings::default() };
         Self { settings, deployment, ..candidate.into() }
@@ -183,6 +204,9 @@ pub struct ProjectSettings {
     /// For an external state, the `-backend-config` file that matches the var file.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub backend_config: Vec<String>,
+    /// With `state_check_id`: whether its backend has its state.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub state_check: Option<CheckedState>,
     /// What selects its state among those of its directory.
     #[serde(default, skip_serializing_if = "Variant::is_empty")]
     pub variant: Variant,

@@ -54,7 +54,7 @@ pub(super) struct Directory<'t> {
     /// Why the tool that deploys it cannot be run.
     wrapper: Option<&'static str>,
     /// The directories whose modules it calls.
-    calls: BTreeSet<String>,
+    pub calls: BTreeSet<String>,
 }
 
 impl Directory<'_> {

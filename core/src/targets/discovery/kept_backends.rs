@@ -25,6 +25,7 @@ pub(super) fn apply(survey: &Survey<'_>, keep_backend: bool, candidates: &mut [C
         if settings.state_mode == Some(StateMode::External) {
             settings.backend_config =
                 Vec::from_iter(survey.backend_file(&candidate.path, &candidate.var_files, &settings.variant));
+            settings.backend_config.extend(settings.variant.backend_settings());
         }
     }
 }

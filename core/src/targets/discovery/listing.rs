@@ -44,6 +44,10 @@ pub(super) fn list(
     if let Some(file) = file {
         atlantis::apply(survey, tree, file, branch, &mut listing);
     }
+    let derived = listing.candidates.iter_mut().filter(|one| one.settings.atlantis_project.is_none());
+    let foreign =
+        existing.iter().filter(|one| !one.workspace.is_of_repository).map(|one| &one.workspace.name);
+    names::add_prefix(survey.repository, derived.map(|one| &mut one.candidate.name).collect(), foreign);
     mark_imported(&mut listing.candidates, existing);
     // Only colliding names change, so that a partial import does not rename the remaining candidates. Projects come first.
     let mut taken: BTreeSet<String> = existing.iter().map(|known| known.workspace.name.clone()).collect();
@@ -211,8 +215,10 @@ fn variant_likeness(
     has_siblings: bool,
 ) -> Option<Likeness> {
     if let Some(name) = &deployment.workspace {
-        return (workspace.terraform_workspace.as_deref().unwrap_or("default") == name)
-            .then_some(Likeness::SameInputs);
+        let is_same = workspace.terraform_workspace.as_deref().unwrap_or("default") == name;
+        if !is_same || deployment.variant.is_empty() || workspace.variant.is_empty() {
+            return is_same.then_some(Likeness::SameInputs);
+        }
     }
     let file = deployment.variant.backend_file.as_ref();
     if workspace.variant == deployment.variant

@@ -74,12 +74,12 @@ pub(crate) use environments::contradicts;
 pub(crate) use environments::{names_environment, without_environments};
 #[doc(hidden)]
 pub use inputs::{NeedInput, NeededAccount, NeededState, NeededVariable};
-#[doc(hidden)]
-pub use names::environment_named;
 pub use model::{
     Candidate, DeclaredBackend, DiscoverRequest, Discovered, ImportEntry, ImportRequest, ImportResult,
     ImportedWorkspace, Oddity, SkippedEntry,
 };
+#[doc(hidden)]
+pub use names::environment_named;
 #[cfg(feature = "store")]
 #[doc(hidden)]
 pub use needs::{Declarations, DeclaredVariable, Need, ProposedSettings, Readiness};

@@ -15,7 +15,10 @@ use crate::targets::workspaces::imports::Existing;
 pub(super) fn mark(survey: &Survey<'_>, tree: &Tree, existing: &[Known], listing: &mut Listing) {
     let has_code = |known: &&Known| {
         let path = tree.resolve(key(&known.workspace.tf_working_dir));
-        path.is_some_and(|path| survey.directories.all.contains_key(path.as_str()))
+        path.is_some_and(|path| {
+            survey.directories.all.contains_key(path.as_str())
+                || survey.directories.units.may_generate(tree, &path)
+        })
     };
     for known in existing.iter().filter(|known| known.kind_on_branch.is_some() && !has_code(known)) {
         let Existing { name, tf_working_dir: path, .. } = &known.workspace;

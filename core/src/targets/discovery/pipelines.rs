@@ -4,7 +4,6 @@
 
 use std::collections::BTreeSet;
 
-use super::selectors::WORKSPACE;
 use super::tree::{Tree, split};
 use crate::targets::workspaces::variants::check_value;
 
@@ -57,9 +56,6 @@ fn is_whole_reference(text: &str) -> bool {
 /// The texts that start with a value that the first line gives `name`.
 fn assigned<'t>(lines: &[&'t str], name: &str) -> Vec<&'t str> {
     let line = lines[0];
-    if let Some((_, rest)) = line.split_once(" workspace select ").filter(|_| name == WORKSPACE) {
-        return vec![rest.trim_start_matches("-or-create").trim_start_matches("=true")];
-    }
     let Some((before, after)) = line.split_once(name) else { return Vec::new() };
     let is_key = before.trim_matches([' ', '-']).is_empty() && after.starts_with(':');
     let is_word = before.is_empty() || before.ends_with([' ', '\t', '"']);

@@ -31,6 +31,9 @@ pub struct DiscoverBody {
     #[serde(default)]
     #[schema(value_type = Option<String>, format = Password)]
     pub token: Option<SecretText>,
+    /// Previews the import of these entries. Default: all candidates.
+    #[serde(default)]
+    pub entries: Option<Vec<EntryBody>>,
     /// Ignores `atlantis.yaml`, such as when it is malformed.
     #[serde(default)]
     pub ignore_atlantis: bool,
@@ -44,6 +47,10 @@ pub struct DiscoverBody {
     /// gets its own workspaces. `TF_WORKSPACE` lists Terraform workspaces.
     #[serde(default)]
     pub each: BTreeMap<String, BTreeSet<String>>,
+    /// A finished state check of the same commit. Candidates get the states that it found, and an import without entries skips
+    /// those whose state is absent.
+    #[serde(default)]
+    pub state_check_id: Option<uuid::Uuid>,
 }
 
 /// Request to import workspaces from a repository.
@@ -86,6 +93,10 @@ pub struct ImportBody {
     /// gets its own workspaces. `TF_WORKSPACE` lists Terraform workspaces.
     #[serde(default)]
     pub each: BTreeMap<String, BTreeSet<String>>,
+    /// A finished state check of the same commit. Candidates get the states that it found, and an import without entries skips
+    /// those whose state is absent.
+    #[serde(default)]
+    pub state_check_id: Option<uuid::Uuid>,
 }
 
 /// One directory to import. Absent fields get the values that discovery suggests. Every candidate is a valid entry.
@@ -162,6 +173,12 @@ pub struct EntryBody {
     pub needs: Vec<super::Need>,
     /// Ignored.
     #[serde(default, skip_serializing)]
+    pub state_check: Option<super::CheckedState>,
+    /// Ignored.
+    #[serde(default, skip_serializing)]
+    pub backend_config: Vec<String>,
+    /// Ignored.
+    #[serde(default, skip_serializing)]
     pub workspace_id: Option<WorkspaceId>,
     /// Ignored.
     #[serde(default, skip_serializing)]
@@ -181,9 +198,11 @@ impl From<DiscoverRequest> for DiscoverBody {
             reference,
             username,
             token,
+            entries: None,
             assignments: Vec::new(),
             accept_proposed: false,
             each: BTreeMap::new(),
+            state_check_id: None,
             ignore_atlantis: false,
         }
     }
@@ -204,6 +223,7 @@ impl From<ImportRequest> for ImportBody {
             assignments: Vec::new(),
             accept_proposed: false,
             each: BTreeMap::new(),
+            state_check_id: None,
             ignore_atlantis: false,
         }
     }

@@ -18,8 +18,8 @@ use crate::targets::workspaces::{WorkspaceKind, check_working_dir};
 pub const CANDIDATES_MAX: usize = 1000;
 /// Errors, and skipped paths, that one discovery returns at most.
 const REPORTED_MAX: usize = 2000;
-pub(super) const SHARED_BACKEND: &str = "several workspaces share this backend block; each needs its own Terraform \
-                                         workspace or backend settings to adopt the right state";
+pub(super) const SHARED_BACKEND: &str = "several workspaces share this backend block, and none can apply until an admin has chosen \
+                                         one; --check finds their Terraform workspaces";
 
 /// What is in a repository.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -48,8 +48,8 @@ pub(super) struct Survey<'t> {
     pub repository: &'t str,
     pub directories: Directories<'t>,
     /// The directories that are candidates.
-    roots: BTreeSet<&'t str>,
-    deployments: BTreeMap<&'t str, Vec<Deployment>>,
+    pub roots: BTreeSet<&'t str>,
+    pub deployments: BTreeMap<&'t str, Vec<Deployment>>,
     backend_files: Vec<&'t str>,
     oddities: Vec<Oddity>,
     skipped: Vec<SkippedEntry>,
@@ -167,8 +167,11 @@ impl<'t> Survey<'t> {
         };
         let cloud_name = directory.module.backend.as_ref().and_then(Backend::cloud_workspace);
         let uses_name = cloud_name.is_none() && self.directories.uses_workspace_name(key(path));
-        let guessed_name = (uses_name && !deployment.label.is_empty() && !deployment.is_split)
-            .then(|| workspace_name(deployment));
+        let guessed_name = (uses_name
+            && !deployment.label.is_empty()
+            && !deployment.is_split
+            && deployment.workspace.is_none())
+        .then(|| workspace_name(deployment));
         let warnings = self.warnings(path, directory, deployment, uses_name, guessed_name.as_deref());
         Some(Candidate {
             path: path.to_owned(),
@@ -247,13 +250,13 @@ impl<'t> Survey<'t> {
             warnings
                 .push(format!("the code uses terraform.workspace; `{name}` is a guess from the var file"));
         } else if uses_name && deployment.workspace.is_none() {
-            warnings.push(
-                "the code uses terraform.workspace; set --terraform-workspace unless it is `default`".into(),
-            );
+            warnings.push("the code uses terraform.workspace; --check finds its Terraform workspaces".into());
         } else if has_siblings
             && directory.module.backend.is_some()
             && backend_file.is_none()
             && !deployment.is_split
+            && deployment.workspace.is_none()
+            && deployment.variant.is_empty()
         {
             warnings.push(SHARED_BACKEND.into());
         }
@@ -266,7 +269,7 @@ impl<'t> Survey<'t> {
 }
 
 /// The name of the file or directory that has the deployment's label, in its original spelling.
-fn workspace_name(deployment: &Deployment) -> String {
+pub(super) fn workspace_name(deployment: &Deployment) -> String {
     let segments = deployment.files.iter().flat_map(|file| file.split(['/', '.']));
     let mut named = segments.filter(|segment| environments::words(segment) == deployment.label);
     named.next().map_or_else(|| deployment.label.join("-"), str::to_owned)

@@ -88,7 +88,6 @@ pub(super) fn split_roots<'t>(
     given: &Selectors,
     deployments: &mut BTreeMap<&'t str, Vec<Deployment>>,
 ) {
-    let in_pipelines = pipelines::values(tree, WORKSPACE);
     for root in roots {
         let base = deployments.get(root).and_then(|all| all.first()).cloned().unwrap_or_default();
         let directory = &directories.all[root];
@@ -106,7 +105,7 @@ pub(super) fn split_roots<'t>(
             }));
         } else if base.label.is_empty() && !is_named && directories.uses_workspace_name(root) {
             let names = given.get(WORKSPACE).cloned().unwrap_or_else(|| {
-                let mut names = &workspace_names(tree, directories, root) | &in_pipelines;
+                let mut names = workspace_names(tree, directories, root);
                 names.retain(|name| check_value(name).is_ok());
                 if (2..=VALUES_MAX).contains(&names.len()) { names } else { BTreeSet::new() }
             });

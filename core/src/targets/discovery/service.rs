@@ -37,7 +37,7 @@ const TOKEN_BYTES_MAX: usize = 4096;
 const DEFAULT_USERNAME: &str = "x-access-token";
 
 /// What the task needs. The login is sealed, bound to the task's subject.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Payload {
     pub repo_url: String,
     #[serde(rename = "ref")]
@@ -60,6 +60,8 @@ pub(super) struct Payload {
     pub accept_proposed: bool,
     #[serde(default, skip_serializing_if = "Selectors::is_empty")]
     pub each: Selectors,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub state_check_id: Option<Uuid>,
     /// Who asked, for the audit entries of what the task makes.
     pub actor: Actor,
 }
@@ -89,13 +91,16 @@ pub async fn start_discovery(
         accept_proposed,
         each,
         ignore_atlantis,
+        entries,
+        state_check_id,
     } = request;
     let asked = ImportBody {
         repo_url,
         reference,
         username,
         token,
-        entries: None,
+        entries,
+        state_check_id,
         cluster_id: None,
         keep_backend: false,
         assignments,
@@ -115,14 +120,11 @@ pub async fn start_import(
     ctx: &Ctx,
     request: ImportBody,
 ) -> Result<TaskId, WorkspaceError> {
-    if let Some(entries) = &request.entries {
-        check_entries(entries, &request.repo_url, deps)?;
-    }
     enqueue(tx, deps, ctx, TaskKind::WorkspaceImport, request).await
 }
 
 /// The settings that an entry or a candidate asks for, before they are checked.
-pub(super) fn settings_for(entry: EntryBody, repo_url: &str, repo_ref: &str) -> NewWorkspace {
+pub(crate) fn settings_for(entry: EntryBody, repo_url: &str, repo_ref: &str) -> NewWorkspace {
     let global = || "global".to_owned();
     // Taken only if they are registered, when the workspace is stored.
     let (azure_subscription_id, gcp_project_id) = clouds_of(&entry.path);
@@ -180,6 +182,9 @@ async fn enqueue(
     if let Some(reference) = &asked.reference {
         check_branch(reference).map_err(|reason| InvalidField::new("ref", reason))?;
     }
+    if let Some(entries) = &asked.entries {
+        check_entries(entries, &asked.repo_url, deps)?;
+    }
     assignments::check(&mut asked.assignments)?;
     for variant in asked.entries.iter().flatten().filter_map(|entry| entry.variant.clone()) {
         for (name, value) in variant.variables {
@@ -210,6 +215,7 @@ async fn enqueue(
         assignments: asked.assignments,
         accept_proposed: asked.accept_proposed,
         each: asked.each,
+        state_check_id: asked.state_check_id,
         actor: ctx.actor.clone(),
     };
     let mut task = NewTask::new(kind, unit, subject, format!("{}:{subject}", kind.as_str()));

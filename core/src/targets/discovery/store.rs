@@ -6,6 +6,7 @@ use serde::Serialize;
 use serde_json::json;
 use tokio_postgres::types::Json;
 
+use super::observations::Observed;
 use super::unit_edges::{Node, Stage};
 use crate::formats::ids::{BusinessUnitId, UserId, WorkspaceId};
 use crate::platform::db::{DbError, Query, Tx};
@@ -46,6 +47,38 @@ pub(super) async fn set_declares_state(
     declares_state: bool,
 ) -> Result<(), DbError> {
     query.execute(SET_DECLARES_STATE, &[&ids, &declares_state]).await.map(drop)
+}
+
+const SET_LOCATIONS: &str = "
+    UPDATE workspaces w SET imported_location = new.location FROM unnest($1::uuid[], $2::text[]) AS new (id, location) WHERE w.id = new.id";
+
+pub(super) async fn set_locations(
+    query: &impl Query,
+    (ids, locations): (Vec<WorkspaceId>, Vec<&str>),
+) -> Result<(), DbError> {
+    query.execute(SET_LOCATIONS, &[&ids, &locations]).await.map(drop)
+}
+
+const OBSERVED: &str = "
+    SELECT c.request, c.report, coalesce(c.error, r.error, 'its executor has not reported')
+    FROM state_checks c LEFT JOIN runs r ON r.id = c.run_id
+    WHERE (c.business_unit_id, c.check_id, c.repo_url, c.commit_sha) = ($1, $2, $3, $4) ORDER BY c.run_id";
+
+/// `None` if there is no such state check of this commit.
+pub(super) async fn find_observed(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    check: uuid::Uuid,
+    repo_url: &str,
+    commit: &str,
+) -> Result<Option<Observed>, DbError> {
+    let mut observed = None::<Observed>;
+    for row in query.query(OBSERVED, &[&unit, &check, &repo_url, &commit]).await? {
+        let report =
+            row.try_get::<_, Option<Json<_>>>(1)?.map(|Json(report)| report).ok_or_else(|| row.get(2));
+        observed.get_or_insert_default().add(row.try_get::<_, Json<_>>(0)?.0, report);
+    }
+    Ok(observed)
 }
 
 const IS_UNIT: &str = "SELECT EXISTS (SELECT 1 FROM workspaces WHERE id = $1 AND wrapper IS NOT NULL)";

@@ -5,14 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 
 use super::details::ImportGain;
-use super::listing::{self, Known};
-use super::needs::{self, Choices, Supplies};
+use super::listing::Known;
+use super::needs::Supplies;
 use super::service::{Payload, settings_for};
 use super::tree::Tree;
 use super::{
-    Candidate, CandidateDetail, DiscoveryOutcome, EntryBody, ImportEntry, ImportOutcome, ImportedWorkspace,
-    ImportedWorkspaceDetail, SkippedEntry, atlantis, dependencies, directories, entries, repository_name,
-    store, unit_edges, unit_imports,
+    Candidate, CandidateDetail, CheckedState, DiscoveryOutcome, EntryBody, ImportEntry, ImportOutcome,
+    ImportedWorkspace, ImportedWorkspaceDetail, SkippedEntry, StatePresence, analysis, atlantis,
+    dependencies, directories, entries, store, unit_edges, unit_imports,
 };
 use crate::Deps;
 use crate::formats::forges::repository_key;
@@ -53,6 +53,7 @@ pub async fn import(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtte
     let skipped: Vec<SkippedEntry> = errors.chain(found.skipped).collect();
     let is_failure = |entry: &&SkippedEntry| {
         [entries::NO_CODE, entries::NO_PROJECT].contains(&entry.reason.as_str())
+            || entry.reason.starts_with(analysis::NOT_GENERATED)
             || atlantis::is_failure(&entry.reason)
     };
     let failed = skipped.iter().filter(is_failure).count();
@@ -124,6 +125,9 @@ async fn store_batch(
     let with_state = batch.workspaces.iter().zip(details).filter(|(_, one)| one.readiness.needs_state());
     let with_state = Vec::from_iter(with_state.map(|((id, _), _)| *id));
     store::set_declares_state(tx, with_state, true).await?;
+    let locations =
+        batch.workspaces.iter().zip(details).filter_map(|((id, _), one)| Some((*id, one.state_location()?)));
+    store::set_locations(tx, locations.unzip()).await?;
     Ok(made)
 }
 
@@ -156,6 +160,12 @@ fn validate(
             Settings::validate(settings_for(entry, &payload.repo_url, reference), deps.local_repos());
         let reason = match (settings, &detail.moved_from) {
             _ if candidate.already_imported => format!("already imported as {}", candidate.name),
+            _ if payload.entries.is_none()
+                && let Some(CheckedState { status: StatePresence::Absent, location: Some(at), .. }) =
+                    &detail.settings.state_check =>
+            {
+                format!("{} has no state in {at}", candidate.name)
+            }
             (_, Some(moved)) => moved.to_string(),
             (Ok(settings), None) => {
                 let new = Existing { variant: detail.settings.variant.clone(), ..Existing::from(&settings) };
@@ -243,6 +253,14 @@ async fn discover(
     let existing = imports::existing(&conn, unit, &payload.repo_url).await.map_err(database)?;
     let kinds = store::kinds_on_branch(&conn, unit, &payload.repo_url, &reference).await.map_err(database)?;
     let supplies = Supplies::load(&conn, unit, &payload.repo_url).await.map_err(database)?;
+    let mut observed = None;
+    if let Some(id) = payload.state_check_id {
+        let found =
+            store::find_observed(&conn, unit, id, &payload.repo_url, &commit_sha).await.map_err(database)?;
+        let why =
+            "the state check has expired, or is of another commit or repository; check the states again";
+        observed = Some(found.ok_or_else(|| FailedAttempt::Permanent(why.into()))?);
+    }
     drop(conn);
     // What an earlier attempt of this task stored must not change the names or the result of this one.
     let existing: Vec<Known> = existing
@@ -259,33 +277,12 @@ async fn discover(
             }
         })
         .collect();
-    let (repo_url, requested) = (payload.repo_url.clone(), payload.entries.clone());
-    let ignore_atlantis = payload.ignore_atlantis;
-    let (keep_backend, each) = (payload.keep_backend, payload.each.clone());
-    let choices =
-        Choices { assignments: payload.assignments.clone(), accept_proposed: payload.accept_proposed };
+    let payload = payload.clone();
     // Parsing a large repository takes seconds, in which the runtime must keep serving.
     let parsing = tokio::task::spawn_blocking(move || {
-        let file = if ignore_atlantis { None } else { atlantis::read(&tree)? };
-        let survey = listing::survey(&tree, repository_name(&repo_url), &each, &existing);
-        let mut listed = listing::list(&survey, &tree, file.as_ref(), &reference, &existing);
-        let graph = unit_edges::graph(&survey, &listed.candidates);
-        if let Some(requested) = requested {
-            (listed.errors, listed.skipped) = (Vec::new(), Vec::new());
-            listed.candidates =
-                entries::complete(&survey, &requested, &listed.candidates, &existing, &mut listed.skipped);
-        }
-        super::kept_backends::apply(&survey, keep_backend, &mut listed.candidates);
-        needs::assess((&survey, &tree), (&existing, &supplies), &choices, &mut listed.candidates);
-        listed.errors.extend(choices.unmatched(&listed.candidates));
-        listed.errors.extend(listing::unused_selectors(&each, &listed.candidates));
-        let listing::Listing { candidates, errors, skipped } = listed;
-        let atlantis = file.map(|file| file.summary);
-        Ok((
-            DiscoveryOutcome { repo_url, reference, commit_sha, candidates, errors, skipped, atlantis },
-            existing,
-            graph,
-        ))
+        let (outcome, graph) =
+            analysis::run(payload, (reference, commit_sha, tree), (&existing, &supplies), observed.as_ref())?;
+        Ok((outcome, existing, graph))
     });
     let parsed = parsing.await.unwrap_or_else(|_| Err("the repository could not be parsed".to_owned()));
     parsed.map_err(FailedAttempt::Permanent)

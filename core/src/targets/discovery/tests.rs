@@ -4,6 +4,8 @@ mod layouts;
 #[cfg(feature = "store")]
 mod listings;
 #[cfg(feature = "store")]
+mod states;
+#[cfg(feature = "store")]
 mod units;
 #[cfg(feature = "store")]
 mod variants;

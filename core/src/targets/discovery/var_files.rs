@@ -8,12 +8,13 @@ use super::SkippedEntry;
 use super::directories::Directories;
 use super::environments::{self, words};
 use super::places::is_region;
-use super::tree::{Tree, ancestors, shown, split};
+use super::tree::{Tree, split};
+use super::var_file_owners::Owners;
 use crate::formats::configurations;
 use crate::targets::workspaces::variants::Variant;
 
 /// Words of a path that mean "var files are here".
-const CONTAINER_WORDS: [&str; 20] = [
+pub(super) const CONTAINER_WORDS: [&str; 20] = [
     "env",
     "envs",
     "environment",
@@ -56,6 +57,12 @@ pub(super) struct Deployment {
     pub is_split: bool,
     /// Whether a workspace that lacks the variables of its variant has the same state.
     pub is_default: bool,
+    /// The URL of the bucket and the key that a state check matched with a partial backend.
+    #[cfg(feature = "store")]
+    pub place: Option<(String, String)>,
+    /// Why a state check cannot conclude that it has no state.
+    #[cfg(feature = "store")]
+    pub doubt: Option<String>,
 }
 
 impl Deployment {
@@ -85,20 +92,29 @@ pub(super) fn assign<'t>(
         .filter(|link| is_automatic(link, directories))
         .filter_map(|link| tree.resolve(link))
         .collect();
-    let mut assigned: BTreeMap<&str, Vec<VarFile<'_>>> = BTreeMap::new();
+    let mut files = Vec::new();
     for path in tree.paths.iter().filter(|path| stem(split(path).1).is_some()) {
-        if is_automatic(path, directories) || linked.contains(path) || backend_files.contains(path.as_str()) {
-            continue;
-        }
-        let found =
-            VarFile::read(tree, path).and_then(|file| Ok((file.roots(tree, directories, roots)?, file)));
-        match found {
-            Ok((owners, file)) => {
-                for root in owners {
-                    assigned.entry(root).or_default().push(file.clone());
-                }
+        if !is_automatic(path, directories)
+            && !linked.contains(path)
+            && !backend_files.contains(path.as_str())
+        {
+            match VarFile::read(tree, path) {
+                Ok(file) => files.push(file),
+                Err(reason) => skipped.push(SkippedEntry { path: path.clone(), reason }),
             }
-            Err(reason) => skipped.push(SkippedEntry { path: path.clone(), reason }),
+        }
+    }
+    let owners = Owners::new(tree, directories, roots, &files);
+    let mut assigned: BTreeMap<&str, Vec<VarFile<'_>>> = BTreeMap::new();
+    for file in &files {
+        match owners.of(file) {
+            Ok(roots) => {
+                roots.into_iter().for_each(|root| assigned.entry(root).or_default().push(file.clone()))
+            }
+            Err(why) => skipped.push(SkippedEntry {
+                path: file.path.into(),
+                reason: format!("var file not assigned to a workspace: {why}"),
+            }),
         }
     }
     assigned.into_iter().map(|(root, files)| (root, group(root, files))).collect()
@@ -139,14 +155,14 @@ pub(super) fn region(label: &[String]) -> Option<String> {
 }
 
 #[derive(Clone)]
-struct VarFile<'t> {
-    path: &'t str,
+pub(super) struct VarFile<'t> {
+    pub path: &'t str,
     /// The variables that it sets; empty if it is empty or was not read.
-    keys: BTreeSet<String>,
+    pub keys: BTreeSet<String>,
 }
 
 impl<'t> VarFile<'t> {
-    fn read(tree: &Tree, path: &'t str) -> Result<Self, String> {
+    pub(super) fn read(tree: &Tree, path: &'t str) -> Result<Self, String> {
         let name = split(path).1;
         if has_word(name, &SAMPLE_WORDS) {
             return Err("example var file".into());
@@ -157,114 +173,6 @@ impl<'t> VarFile<'t> {
         let keys = values.iter().filter_map(|values| values.as_object()).flat_map(|values| values.keys());
         Ok(Self { path, keys: keys.cloned().collect() })
     }
-
-    /// The root modules that use the file: the one above it, or those near it that declare its variables.
-    fn roots(
-        &self,
-        tree: &Tree,
-        directories: &Directories<'t>,
-        roots: &BTreeSet<&'t str>,
-    ) -> Result<Vec<&'t str>, String> {
-        let declared = |root: &str| {
-            let Some(module) = directories.all.get(root).map(|directory| &directory.module) else { return 0 };
-            self.keys
-                .iter()
-                .filter(|key| module.variables.contains(*key) || !module.unreadable.is_empty())
-                .count()
-        };
-        let is_backend = has_word(
-            self.path.rsplit('/').take(2).collect::<Vec<_>>().join("/").as_str(),
-            &["backend", "backends"],
-        );
-        let may_use = |root: &str| declared(root) > 0 || (self.keys.is_empty() && !is_backend);
-        let directory = split(self.path).0;
-        // A directory of var files may also hold declarations that root modules link to.
-        let above = ancestors(directory).find(|above| {
-            directories.all.get(*above).is_some_and(|it| it.kind().is_some())
-                && (roots.contains(above) || !is_container(above))
-        });
-        let unassigned = |why: &str| format!("var file not assigned to a workspace: {why}");
-        if let Some(root) = above.filter(|above| roots.contains(above)) {
-            let relative = relative(root, self.path);
-            let label = label(&relative, root);
-            let is_deployment = label.is_empty()
-                || has_word(stem(&relative).unwrap_or_default(), &CONTAINER_WORDS)
-                || environments::find(label.iter().map(String::as_str)).is_some()
-                || region(&label).is_some();
-            if !may_use(root) {
-                return Err(unassigned(&format!("it sets no variable that {} declares", shown(root))));
-            }
-            let is_used = is_deployment && !has_word(&relative, &SAMPLE_WORDS);
-            return is_used.then(|| vec![root]).ok_or_else(|| unassigned("its path names no environment"));
-        }
-        // A directory of shared declarations can hold the var files of the root modules below it.
-        let has_roots = |above: &str| roots.iter().any(|root| ancestors(root).any(|parent| parent == above));
-        if above.is_some_and(|above| !above.is_empty() && !has_roots(above)) {
-            return Err(unassigned("its directory is skipped"));
-        }
-        let near = nearest(directory, roots);
-        let segments: Vec<Vec<String>> =
-            self.path.split('/').map(|segment| words(stem(segment).unwrap_or(segment))).collect();
-        let is_named = |root: &&str| {
-            segments.contains(&words(split(root).1)) && !ancestors(directory).any(|above| above == *root)
-        };
-        let named: Vec<&str> = near.iter().copied().filter(is_named).collect();
-        let mut found = if named.is_empty() { near.clone() } else { named.clone() };
-        // Among several root modules, a shared variable such as `region` proves nothing.
-        let is_certain = near.len() == 1 || !named.is_empty();
-        let is_common = has_word(split(self.path).1, &COMMON_WORDS);
-        found.retain(|root| {
-            let is_match = is_certain
-                || (!self.keys.is_empty()
-                    && (is_common
-                        || declared(root) == self.keys.len()
-                        || self.supplies(tree, directories, root)));
-            is_match && may_use(root) && self.suits_environment_of(tree, root)
-        });
-        if found.is_empty() {
-            Err(unassigned("no root module matches its name or variables"))
-        } else {
-            Ok(found)
-        }
-    }
-
-    /// Whether it sets most variables of a root module that has no var files of its own.
-    fn supplies(&self, tree: &Tree, directories: &Directories<'_>, root: &str) -> bool {
-        let variables = &directories.all[root].module.variables;
-        let shared = self.keys.intersection(variables).count();
-        shared > 1 && shared * 2 > variables.len() && var_files_below(tree, root).next().is_none()
-    }
-
-    /// Whether it sets variables that a file beside it sets for an environment.
-    fn is_among_environments(&self, tree: &Tree) -> bool {
-        let directory = split(self.path).0;
-        var_files_below(tree, directory).any(|path| {
-            split(path).0 == directory
-                && environments::find(stem(split(path).1)).is_some()
-                && VarFile::read(tree, path)
-                    .is_ok_and(|other| other.keys.intersection(&self.keys).count() * 2 > other.keys.len())
-        })
-    }
-
-    /// Whether a file outside a root module names an environment, and not a different one than the module's path does.
-    fn suits_environment_of(&self, tree: &Tree, root: &str) -> bool {
-        let of_file = environments::find(words(&relative(root, self.path)).iter().map(String::as_str));
-        let of_root = environments::find(root.split('/')).filter(|found| !found.is_guess);
-        match (of_file, of_root) {
-            (Some(of_file), Some(of_root)) => of_file.name == of_root.name,
-            (Some(_), None) => true,
-            (None, None) if is_container(split(self.path).0) && self.is_among_environments(tree) => true,
-            (None, _) => label(&relative(root, self.path), root).is_empty(),
-        }
-    }
-}
-
-fn var_files_below<'t>(tree: &'t Tree, directory: &str) -> impl Iterator<Item = &'t String> + use<'t> {
-    let prefix = format!("{directory}/");
-    tree.paths
-        .range(prefix.clone()..)
-        .take_while(move |path| path.starts_with(&prefix))
-        .filter(|path| stem(path).is_some())
 }
 
 pub(super) fn is_automatic(path: &str, directories: &Directories<'_>) -> bool {
@@ -274,14 +182,6 @@ pub(super) fn is_automatic(path: &str, directories: &Directories<'_>) -> bool {
 
 pub(super) fn has_word(text: &str, wanted: &[&str]) -> bool {
     words(text).iter().any(|word| wanted.contains(&word.as_str()))
-}
-
-/// The root modules below the nearest parent directory that has any.
-fn nearest<'t>(directory: &str, roots: &BTreeSet<&'t str>) -> Vec<&'t str> {
-    let below = |parent: &str| -> Vec<&'t str> {
-        roots.iter().copied().filter(|root| ancestors(root).any(|above| above == parent)).collect()
-    };
-    ancestors(directory).map(below).find(|found| !found.is_empty()).unwrap_or_default()
 }
 
 /// The path of a file relative to a directory.
@@ -310,7 +210,11 @@ fn group(root: &str, mut files: Vec<VarFile<'_>>) -> Vec<Deployment> {
                 && !other.keys.is_disjoint(&file.keys)
         };
         let own = label(&path, root);
-        let is_part = environments::find(of_directory.iter().map(String::as_str)).is_some()
+        let is_labeled = |label: &[String]| environments::find(label.iter().map(String::as_str)).is_some();
+        let has_namesake =
+            |other: &VarFile<'_>| other.path != file.path && split(other.path).1 == split(file.path).1;
+        let is_part = (is_labeled(&of_directory)
+            || (!is_labeled(&own) && !of_directory.is_empty() && files.iter().any(has_namesake)))
             && region(&own) == region(&of_directory)
             && !files.iter().any(is_alternative);
         groups.entry(if is_part { of_directory } else { own }).or_default().push(file);

@@ -129,7 +129,9 @@ impl Options {
                 && after.backend.backend_config.is_empty()
             {
                 let variant = super::imports::variants(tx, &[workspace.id]).await?.remove(&workspace.id);
-                after.backend.backend_config.extend(variant.and_then(|variant| variant.backend_file));
+                let variant = variant.unwrap_or_default();
+                after.backend.backend_config =
+                    variant.backend_file.iter().cloned().chain(variant.backend_settings()).collect();
             }
             audit("backend", json!({ "from": before.backend, "to": after.backend }));
         }

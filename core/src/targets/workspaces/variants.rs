@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::formats::states::locations::is_public_setting;
 use crate::formats::variables::environment::check_name;
 
 const VALUE_BYTES_MAX: usize = 64;
@@ -20,6 +21,9 @@ pub struct Variant {
     /// The `-backend-config` file with which the state is kept or adopted, relative to the working directory.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backend_file: Option<String>,
+    /// The backend settings that the code and that file lack, such as `key`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub backend_config: BTreeMap<String, String>,
     /// Environment variables of every run. They are not secret. A workspace variable of the same name overrides them.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub variables: BTreeMap<String, String>,
@@ -28,7 +32,12 @@ pub struct Variant {
 impl Variant {
     /// Whether it selects nothing.
     pub fn is_empty(&self) -> bool {
-        self.backend_file.is_none() && self.variables.is_empty()
+        *self == Self::default()
+    }
+
+    /// `backend_config` as values of `-backend-config`.
+    pub(crate) fn backend_settings(&self) -> Vec<String> {
+        self.backend_config.iter().map(|(name, value)| format!("{name}={value}")).collect()
     }
 
     /// The error is the reason.
@@ -36,6 +45,11 @@ impl Variant {
         super::check_var_files(self.backend_file.as_slice(), working_dir).map_err(|wrong| wrong.reason)?;
         if self.backend_file.as_ref().is_some_and(|file| file.contains('=')) {
             return Err("backend_file must not contain =".into());
+        }
+        if let Some((name, _)) =
+            self.backend_config.iter().find(|(name, value)| !is_public_setting(name, value))
+        {
+            return Err(format!("{name} may be a credential; set it as a secret environment variable"));
         }
         if self.variables.len() > VARIABLES_MAX {
             return Err(format!("must have at most {VARIABLES_MAX} variables"));

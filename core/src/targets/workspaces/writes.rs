@@ -14,7 +14,7 @@ use super::{
     service, store,
 };
 use crate::Deps;
-use crate::formats::ids::{BusinessUnitId, WorkspaceId};
+use crate::formats::ids::{BusinessUnitId, InstanceId, WorkspaceId};
 use crate::platform::access::{AccessError, Ctx, Permission};
 use crate::platform::audit::{self, Action};
 use crate::platform::business_units;
@@ -207,6 +207,22 @@ pub(super) async fn insert(
     let workspace = get(tx, ctx, id).await?;
     let applied = options.apply(tx, deps, &workspace).await?;
     Ok(created(tx, workspace, applied).await?)
+}
+
+/// Stores a temporary workspace. Lists omit it like that of a catalog instance, because it is its own `instance_id`.
+pub(crate) async fn insert_hidden(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    new: NewWorkspace,
+    options: Options,
+) -> Result<Workspace, WorkspaceError> {
+    options.authorize(ctx)?;
+    let (id, settings): (WorkspaceId, _) = (deps.ids.mint(), Settings::validate(new, deps.local_repos())?);
+    store::insert(tx, id, ctx.unit()?, ctx.actor.user_id(), Some(InstanceId(id.0)), &settings).await?;
+    let workspace = get(tx, ctx, id).await?;
+    options.apply(tx, deps, &workspace).await?;
+    Ok(workspace)
 }
 
 /// The result of creating a workspace that is stored.

@@ -17,6 +17,7 @@ mod restorations;
 mod scan_results;
 mod secrets;
 mod self_tests;
+mod state_checks;
 mod steps;
 mod tfstate;
 mod trade;
@@ -71,6 +72,7 @@ fn table() -> Vec<Route> {
         post_at("/adopted-outputs", tfstate::adopted_outputs),
         post_at("/adopted-upstreams", tfstate::adopted_upstreams),
         post_at("/upstream-unit", tfstate::upstream_unit),
+        post_at("/state-check", state_checks::report),
         post_at("/external-state", external::report),
         post_at("/external-state/copies/{id}/commit", external::commit_copy),
         post_at("/reports", steps::report_batch),

@@ -4,7 +4,7 @@ use plumbline_test_support::emulator::session::Session;
 use serde_json::Value;
 
 use super::buckets::{ACCOUNT, Bucket};
-use super::{Estate, PLAIN};
+use super::{Estate, PLAIN, terragrunt};
 
 const STACK: &str = r#"
 variable "token" {
@@ -27,7 +27,7 @@ resource "terraform_data" "it" {
 }
 "#;
 
-fn laptop(files: &[(&str, &str)]) -> tempfile::TempDir {
+pub(super) fn laptop(files: &[(&str, &str)]) -> tempfile::TempDir {
     let directory = tempfile::tempdir().unwrap();
     for (name, content) in files {
         std::fs::write(directory.path().join(name), content).unwrap();
@@ -165,6 +165,7 @@ async fn twenty_pushes_are_applied_automatically_and_a_laptops_apply_holds_the_n
 #[tokio::test(flavor = "multi_thread")]
 async fn a_write_under_the_same_serial_or_just_after_an_apply_is_a_change_made_elsewhere() {
     let Some(bucket) = Bucket::start().await else { return };
+    let Some(program) = terragrunt::terragrunt() else { return };
     let service = |size: u32| {
         format!("{OTHER}resource \"terraform_data\" \"service\" {{\ncount = 1\ninput = {size}\n}}\n")
     };
@@ -173,7 +174,10 @@ async fn a_write_under_the_same_serial_or_just_after_an_apply_is_a_change_made_e
     bucket.locally(laptop.path(), "terraform init && terraform apply -auto-approve").await;
     let unit = "terraform_binary = \"terraform\"\n";
     let estate = bucket
-        .estate(&[("app/main.tf", &main), ("app/backend.tf", &backend), ("app/terragrunt.hcl", unit)])
+        .adjusted(
+            &[("app/main.tf", &main), ("app/backend.tf", &backend), ("app/terragrunt.hcl", unit)],
+            terragrunt::with(&program),
+        )
         .await;
     estate.create("app", &format!("--keep-backend --terragrunt {ACCOUNT}")).await;
     let finds_change = async |size| {

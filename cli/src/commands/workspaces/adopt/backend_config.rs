@@ -8,6 +8,7 @@ use super::AdoptArgs;
 use super::checkouts::Code;
 use super::old_state::normalize;
 use super::workspace::Workspace;
+use crate::commands::workspaces::candidates;
 
 /// The workspace's own values, or else the file of its variant or var file, followed by those of the command line.
 pub(super) fn of(workspace: &Workspace, code: &Code, args: &AdoptArgs) -> Vec<String> {
@@ -18,6 +19,7 @@ pub(super) fn of(workspace: &Workspace, code: &Code, args: &AdoptArgs) -> Vec<St
         let mut roots = std::iter::once(&code.fetched).chain(&code.checkout);
         let imported = workspace.variant["backend_file"].as_str().map(str::to_owned);
         values.extend(imported.or_else(|| roots.find_map(|root| matching_file(workspace, root))));
+        values.extend(candidates::assignments(&workspace.variant["backend_config"]));
     }
     values.extend(args.backend_config.iter().cloned());
     values

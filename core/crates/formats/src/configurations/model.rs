@@ -137,7 +137,9 @@ impl ModuleCall {
 }
 
 impl Backend {
-    pub(super) fn new(kind: &str, body: &Value) -> Self {
+    /// Keeps the literal settings of a body in the JSON syntax.
+    #[doc(hidden)]
+    pub fn new(kind: &str, body: &Value) -> Self {
         let mut settings = BTreeMap::new();
         syntax::literals("", body, &mut settings);
         Self { kind: kind.to_owned(), settings }

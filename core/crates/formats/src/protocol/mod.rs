@@ -40,6 +40,8 @@ mod secrets;
 #[doc(hidden)]
 pub mod self_tests;
 #[doc(hidden)]
+pub mod state_checks;
+#[doc(hidden)]
 pub mod units;
 mod upstreams;
 #[doc(hidden)]

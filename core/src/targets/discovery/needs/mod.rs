@@ -332,6 +332,6 @@ fn state_input(
         can_keep: is_complete && candidate.backend.as_ref().is_some_and(|backend| can_keep(&backend.kind)),
         backend_file: survey.backend_file(path, var_files, &settings.variant),
         accounts,
- profiles,
+        profiles,
     })
 }

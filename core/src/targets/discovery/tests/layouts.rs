@@ -88,6 +88,23 @@ fn each_deployment_gets_its_own_var_files() {
         ],
         &["app-prod@prod ../variables/prod/app.tfvars"],
     );
+    check(
+        &[("app/projects/oak.tfvars", SIZE), ("app/projects/elm.tfvars", SIZE)],
+        &["app-projects-elm@dev? projects/elm.tfvars", "app-projects-oak@dev? projects/oak.tfvars"],
+    );
+    check(
+        &[
+            ("db/main.tf", ROOT),
+            ("env/prod/prod.tfvars", SIZE),
+            ("env/sbox/sbox.tfvars", "size = 1\nunused = 2\n"),
+        ],
+        &[
+            "app-prod@prod ../env/prod/prod.tfvars",
+            "app-sbox@dev? ../env/sbox/sbox.tfvars",
+            "db-prod@prod ../env/prod/prod.tfvars",
+            "db-sbox@dev? ../env/sbox/sbox.tfvars",
+        ],
+    );
     check(&[("env/prod.tfvars", SIZE)], &["app-prod@prod ../env/prod.tfvars"]);
     check(
         &[
@@ -109,12 +126,13 @@ fn var_files_that_select_no_deployment_are_listed() {
         ("main.tf", ROOT),
         ("env/prod.backend.tfvars", "bucket = \"states\"\n"),
         ("mine.tfvars", SIZE),
+        ("terraform.tfvars", SIZE),
         ("prod.example.tfvars", SIZE),
     ]);
     assert_eq!(workspaces(&found), ["infra@dev?"]);
     let expected = [
         "env/prod.backend.tfvars: var file not assigned to a workspace: it sets no variable that . declares",
-        "mine.tfvars: var file not assigned to a workspace: its path names no environment",
+        "mine.tfvars: var file not assigned to a workspace: it is optional, and has no counterpart",
         "prod.example.tfvars: example var file",
     ];
     assert_eq!(skipped(&found), expected);

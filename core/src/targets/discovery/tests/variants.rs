@@ -98,11 +98,10 @@ fn a_unit_gets_a_workspace_for_each_state_that_it_deploys() {
 }
 
 #[test]
-fn each_terraform_workspace_that_the_code_or_ci_names_is_a_workspace() {
+fn each_terraform_workspace_that_the_code_names_is_a_workspace() {
     let files = [
-        "app/main.tf=locals {\n sizes = { prod = 2 }\n size = lookup(local.sizes, terraform.workspace, 1)\n}\n",
+        "app/main.tf=locals {\n sizes = { prod = 2, qa = 1 }\n size = lookup(local.sizes, terraform.workspace, 1)\n}\n",
         "dns/main.tf",
-        ".gitlab-ci.yml=script:\n- terraform workspace select -or-create qa\n",
     ];
     assert_eq!(
         found(&files, &["name", "terraform_workspace"]),

@@ -1,0 +1,50 @@
+//! The runs of a state check, which end without a plan.
+
+use std::time::Duration;
+
+use super::{Origin, create};
+use crate::Deps;
+use crate::delivery::runs::origin::Source;
+use crate::delivery::runs::service::records::leases;
+use crate::delivery::runs::{NewRun, Run, RunError, RunOptions, RunStatus, StepPhase, store};
+use crate::formats::protocol::RunCommand;
+use crate::platform::access::Ctx;
+use crate::platform::attempts::ExecutorCaller;
+use crate::platform::db::Tx;
+use crate::platform::tasks::{self, FinishedOutcome};
+use crate::targets::workspaces::Workspace;
+
+pub(crate) async fn trigger(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    workspace: &Workspace,
+    commit: &str,
+) -> Result<Run, RunError> {
+    let new = NewRun {
+        workspace_id: workspace.id,
+        command: RunCommand::Plan,
+        branch: None,
+        message: Some("List the states in the repository's backends".into()),
+        variables: Vec::new(),
+        auto_approve_if_no_changes: false,
+        auto_approve_skip_apply: false,
+        allow_destroy: false,
+        break_glass: None,
+        options: RunOptions::default(),
+    };
+    create(tx, deps, ctx, &new, &Origin { commit: Some(commit), ..Origin::new(Source::StateCheck) }).await
+}
+
+pub(crate) async fn finish(tx: &Tx<'_>, caller: &ExecutorCaller) -> Result<(), RunError> {
+    let mut run = leases::lock(tx, caller).await?;
+    if run.run.source() != Source::StateCheck {
+        return Err(RunError::NotFound("state check"));
+    }
+    let (from, to) = (run.run.status, RunStatus::Planned);
+    store::plans::finish(tx, &mut run, to, Duration::ZERO)
+        .await?
+        .ok_or(RunError::IllegalMove { from, to })?;
+    store::steps::close_phase(tx, run.run.id, StepPhase::Plan).await?;
+    Ok(tasks::service::finish(tx, caller.lease, FinishedOutcome::Done, None, None).await?)
+}

@@ -1,0 +1,253 @@
+//! Compares the candidates with the states that a check found in their backends. Pure.
+//!
+//! Invariants: a state confirms at most one candidate. Only a complete listing shows that a state is absent.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::listing::Known;
+use super::rules::{Survey, key};
+use super::var_files::Deployment;
+use super::{CandidateDetail, DeclaredBackend, places};
+use crate::formats::protocol::state_checks::{DEFAULT_WORKSPACE, Located, Probe, StateCheck, StateReport};
+use crate::formats::states::locations::can_keep;
+use crate::formats::terragrunt::GeneratedStack;
+use crate::formats::workspaces::backends::StateMode;
+use crate::targets::workspaces::variants::Variant;
+use crate::targets::workspaces::{Tool, WorkspaceKind};
+
+const MATCHED: &str = "its code does not locate its state, which was matched by name; check its first plan";
+const GENERATED: &str = "its code has no backend block, so its runs fail until you commit one or generate it with --build-command";
+
+/// Whether a candidate has a state in its backend.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum StatePresence {
+    Confirmed,
+    Absent,
+    Unchecked,
+}
+
+/// The result of a state check for one candidate.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct CheckedState {
+    pub status: StatePresence,
+    /// The object that holds, or would hold, the state.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub location: Option<String>,
+    /// Why it is unchecked, or what a confirmation assumes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+}
+
+/// What one executor checks, and the cloud accounts that those stacks would get.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct CheckGroup {
+    pub(crate) workspace: super::EntryBody,
+    pub(crate) check: StateCheck,
+}
+
+/// The reports of a check's executors.
+#[derive(Default)]
+pub(super) struct Observed {
+    backends: BTreeMap<Probe, Result<Located, String>>,
+    pub(super) objects: BTreeMap<String, BTreeSet<String>>,
+    pub(super) searched: BTreeSet<String>,
+    pub(super) samples: BTreeMap<String, BTreeSet<String>>,
+    pub(super) stacks: BTreeMap<String, Result<GeneratedStack, String>>,
+}
+
+impl Observed {
+    /// The error is why the executor did not report.
+    pub(super) fn add(&mut self, check: StateCheck, report: Result<StateReport, String>) {
+        let report = report.unwrap_or_else(|why| StateReport {
+            backends: check.probes.into_iter().map(|probe| (probe, Err(why.clone()))).collect(),
+            stacks: check.stacks.into_iter().map(|stack| (stack, Err(why.clone()))).collect(),
+            ..StateReport::default()
+        });
+        for (probe, found) in report.backends {
+            // The deployments of one backend can have different accounts.
+            if self.find(&probe).is_none_or(|known| known.gap.is_some() && found.is_ok()) {
+                self.backends.insert(probe, found);
+            }
+        }
+        for (bucket, objects) in report.objects {
+            self.objects.entry(bucket).or_default().extend(objects);
+        }
+        self.searched.extend(report.searched);
+        self.samples.extend(report.samples);
+        self.stacks.extend(report.stacks);
+    }
+
+    pub(super) fn find(&self, probe: &Probe) -> Option<&Located> {
+        self.backends.get(probe)?.as_ref().ok()
+    }
+
+    pub(super) fn objects(&self, bucket: &str) -> &BTreeSet<String> {
+        static NONE: BTreeSet<String> = BTreeSet::new();
+        self.objects.get(bucket).unwrap_or(&NONE)
+    }
+
+    /// Gives each Terraform candidate its result. Returns the states that no candidate has.
+    pub(super) fn assess(
+        &self,
+        survey: &Survey<'_>,
+        existing: &[Known],
+        candidates: &mut [CandidateDetail],
+    ) -> Vec<String> {
+        let mut claims = BTreeMap::<String, Vec<&mut CandidateDetail>>::new();
+        for detail in candidates.iter_mut().filter(|one| one.candidate.kind == WorkspaceKind::Terraform) {
+            let checked = self.check(survey, existing, detail);
+            let location = checked.location.clone().filter(|_| checked.status == StatePresence::Confirmed);
+            detail.settings.state_check = Some(checked);
+            if let Some(location) = location {
+                // With a state of its own, it would create every resource again.
+                if detail.candidate.backend.is_none() && detail.settings.wrapper.is_none() {
+                    detail.candidate.backend = Some(DeclaredBackend {
+                        kind: "s3".into(),
+                        location: location.clone(),
+                        is_foreign: true,
+                    });
+                    detail.candidate.warnings.push(GENERATED.into());
+                    detail.settings.state_mode.get_or_insert(StateMode::External);
+                }
+                claims.entry(location).or_default().push(detail);
+            }
+        }
+        for rivals in claims.values_mut().filter(|rivals| rivals.len() > 1) {
+            let reason =
+                format!("{} candidates have this state; import only the one that is deployed", rivals.len());
+            for checked in rivals.iter_mut().filter_map(|one| one.settings.state_check.as_mut()) {
+                (checked.status, checked.reason) = (StatePresence::Unchecked, Some(reason.clone()));
+            }
+        }
+        let all = self
+            .objects
+            .iter()
+            .flat_map(|(bucket, objects)| objects.iter().map(move |object| format!("{bucket}/{object}")));
+        all.filter(|location| !claims.contains_key(location)).collect()
+    }
+
+    fn check(&self, survey: &Survey<'_>, existing: &[Known], detail: &CandidateDetail) -> CheckedState {
+        let unchecked = |reason: &str| CheckedState {
+            status: StatePresence::Unchecked,
+            location: None,
+            reason: Some(reason.into()),
+        };
+        let located = match probe_of(survey, detail).map(|probe| self.backends.get(&probe)) {
+            None => return unchecked("it has no backend that can be listed"),
+            Some(None) => return unchecked("it was not part of the check"),
+            Some(Some(Err(why))) => return unchecked(why),
+            Some(Some(Ok(located))) => located,
+        };
+        let Some((bucket, key)) = place(located, &detail.deployment) else {
+            let reason = "its backend is partial, and no state matches both its name and its resources";
+            return unchecked(located.gap.as_deref().unwrap_or(reason));
+        };
+        let workspace = imported(existing, detail)
+            .map_or(&detail.candidate.terraform_workspace, |known| &known.workspace.terraform_workspace);
+        let object = located.layout.object(&key, workspace.as_deref().unwrap_or(DEFAULT_WORKSPACE));
+        let (status, reason) = match located.gap.as_ref().or(detail.deployment.doubt.as_ref()) {
+            _ if self.objects(&bucket).contains(&object) => {
+                (StatePresence::Confirmed, located.is_partial().then(|| MATCHED.to_owned()))
+            }
+            Some(gap) => (StatePresence::Unchecked, Some(gap.clone())),
+            None => (StatePresence::Absent, None),
+        };
+        CheckedState { status, location: Some(format!("{bucket}/{object}")), reason }
+    }
+}
+
+/// The URL of the bucket and the key, if both are known.
+pub(super) fn place(located: &Located, deployment: &Deployment) -> Option<(String, String)> {
+    deployment.place.clone().or_else(|| located.bucket.clone().zip(located.key.clone()))
+}
+
+/// One group for each combination of cloud accounts. `stacks` are entries for the directories of Terragrunt stack files.
+pub(super) fn groups(
+    survey: &Survey<'_>,
+    existing: &[Known],
+    candidates: &[CandidateDetail],
+    stacks: Vec<super::EntryBody>,
+) -> Vec<CheckGroup> {
+    let entry = |detail: &CandidateDetail| {
+        let CandidateDetail { candidate, settings, .. } = detail;
+        let account = imported(existing, detail)
+            .map_or(&candidate.aws_account_id, |known| &known.workspace.aws_account_id);
+        super::EntryBody {
+            aws_account_id: Some(account.clone()),
+            gcp_project_id: settings.gcp_project_id.clone(),
+            azure_subscription_id: settings.azure_subscription_id.clone(),
+            ..super::ImportEntry::from(candidate.clone()).into()
+        }
+    };
+    let probes =
+        candidates.iter().filter_map(|detail| Some((entry(detail), Some(probe_of(survey, detail)?))));
+    let mut groups = BTreeMap::new();
+    for (workspace, probe) in probes.chain(stacks.into_iter().map(|stack| (stack, None))) {
+        let (path, super::EntryBody { aws_account_id, gcp_project_id, azure_subscription_id, .. }) =
+            (workspace.path.clone(), workspace.clone());
+        let accounts = (aws_account_id, gcp_project_id, azure_subscription_id, places::clouds_of(&path));
+        let check = &mut groups
+            .entry(accounts)
+            .or_insert(CheckGroup { workspace, check: StateCheck::default() })
+            .check;
+        match probe {
+            Some(probe) => _ = check.probes.insert(probe),
+            None => check.stacks.push(path),
+        }
+    }
+    groups.into_values().collect()
+}
+
+/// `None` if the directory has a backend that no workspace could keep.
+pub(super) fn probe(
+    survey: &Survey<'_>,
+    path: &str,
+    var_files: &[String],
+    variant: &Variant,
+) -> Option<Probe> {
+    let directory =
+        survey.directories.all.get(key(path)).filter(|one| one.kind() == Some(WorkspaceKind::Terraform))?;
+    let probe = Probe {
+        directory: path.to_owned(),
+        is_unit: directory.is_unit,
+        variables: variant.variables.clone(),
+        ..Probe::default()
+    };
+    if probe.is_unit {
+        return Some(probe);
+    }
+    if directory
+        .module
+        .backend
+        .as_ref()
+        .is_some_and(|backend| !backend.is_foreign() || !can_keep(&backend.kind))
+    {
+        return None;
+    }
+    Some(Probe {
+        is_tofu: directory.tool() == Tool::Tofu,
+        backend_file: survey.backend_file(path, var_files, variant),
+        ..probe
+    })
+}
+
+fn probe_of(
+    survey: &Survey<'_>,
+    CandidateDetail { candidate, settings, .. }: &CandidateDetail,
+) -> Option<Probe> {
+    probe(survey, &candidate.path, &candidate.var_files, &settings.variant)
+}
+
+fn imported<'k>(
+    existing: &'k [Known],
+    CandidateDetail { candidate, .. }: &CandidateDetail,
+) -> Option<&'k Known> {
+    let is_same = |known: &&Known| {
+        known.workspace.name == candidate.name && known.workspace.tf_working_dir == candidate.path
+    };
+    candidate.already_imported.then(|| existing.iter().find(is_same)).flatten()
+}
