@@ -74,7 +74,12 @@ impl References<'_, '_> {
 
 impl<'c> Files<'c> for References<'_, 'c> {
     fn exists(&mut self, path: &str) -> bool {
-        !matches!(self.locate("", path), Location::Nowhere)
+        match self.locate("", path) {
+            Location::File(_) => true,
+            // Any path in a submodule is taken for a directory.
+            Location::Directory(_) => !path.ends_with(STACK_FILE),
+            Location::Nowhere => false,
+        }
     }
 
     /// No reason is shown: any failure makes the whole repository the input.
