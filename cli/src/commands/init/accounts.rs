@@ -138,6 +138,8 @@ impl<'a> Accounts<'a> {
                 offered.entry(login.account_id.clone()).or_insert(login);
             }
         }
+        let has_none = !self.local.is_empty() && self.local.values().all(Option::is_none);
+        anyhow::ensure!(!(is_given && has_none), "there is no usable AWS login; sign in, and run this again");
         let list = String::from_iter(offered.values().map(|login| format!("\n  {}", login.describe())));
         let subject = format!(
             "Your AWS login:{list}\nAll runs in that account, including those of pushes and pull requests, would act as you until \

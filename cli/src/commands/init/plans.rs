@@ -63,7 +63,9 @@ pub(super) async fn verdicts(app: &App, stacks: &[Stack]) -> anyhow::Result<Vec<
 /// Suggests an apply only for a new stack.
 pub(super) fn next_steps(verdicts: &[Value]) -> Vec<String> {
     let first = |field: &str, value: &str| {
-        let found = verdicts.iter().find(|one| one[field] == value && one["workspace_id"].is_string());
+        let found = verdicts.iter().find(|one| {
+            one[field] == value && one["workspace_id"].is_string() && one["cause"] != "nothing_to_add"
+        });
         found.map(|one| shell_word(&text(one, "name")).to_string())
     };
     let steps = [

@@ -29,6 +29,7 @@ pub struct StateVerdict {
     pub status: VerdictStatus,
     /// For `differs`, the likely cause: `drift`, `inputs`, `unapplied_code` or the code of a notice. For `unknown`:
     /// `not_planned`, `planning`, `failed`, `outdated`, `partial_plan`, `not_terraform` or the code of a notice.
+    /// For `new`: `nothing_to_add`, or null.
     pub cause: Option<String>,
     /// The reason as text.
     pub summary: String,
@@ -69,7 +70,7 @@ impl StateVerdict {
         if is_empty {
             return Self {
                 status: VerdictStatus::New,
-                cause: None,
+                cause: (plan.add == 0 && plan.import == 0).then(|| "nothing_to_add".into()),
                 summary: format!("No resources in its state; {}", counts(plan)),
             };
         }
@@ -91,10 +92,10 @@ fn likely_cause<'a>(plan: &PlanSummary, notices: &'a [Notice]) -> (&'a str, &'a 
     match notices.iter().find(|notice| notice.code == CHECKOUT_CHANGED) {
         Some(notice) => (&notice.code, &notice.summary),
         // Drift does not remove a resource from the configuration.
-        None if plan.drift > 0 && plan.destroy == 0 => {
+        None if plan.drift > 0 && plan.destroy == plan.replace => {
             ("drift", "changes outside Terraform, or another account or region")
         }
-        None if plan.change > 0 || plan.replace > 0 || plan.destroy > 0 => {
+        None if plan.change > 0 || plan.destroy > 0 => {
             ("inputs", "it was applied with other variables or other code")
         }
         None => ("unapplied_code", "code that has not been applied yet"),
@@ -102,11 +103,12 @@ fn likely_cause<'a>(plan: &PlanSummary, notices: &'a [Notice]) -> (&'a str, &'a 
 }
 
 fn counts(plan: &PlanSummary) -> String {
+    // `add` and `destroy` include the replacements.
     let counts = [
-        (plan.add, "add"),
+        (plan.add.saturating_sub(plan.replace), "add"),
         (plan.change, "change"),
         (plan.replace, "replace"),
-        (plan.destroy, "destroy"),
+        (plan.destroy.saturating_sub(plan.replace), "destroy"),
         (plan.import, "import"),
         (plan.moved, "move"),
         (plan.forget, "forget"),
@@ -133,10 +135,18 @@ mod tests {
         let same = || PlanSummary { complete: true, ..PlanSummary::default() };
         for (plan, code, is_empty, is_pinned, expected) in [
             (same(), "terraform_warning", false, true, (Matches, None)),
-            (same(), "", true, false, (New, None)),
-            (same(), UNACCEPTED_BACKEND, true, false, (New, None)),
+            (same(), "", true, false, (New, Some("nothing_to_add"))),
+            (same(), UNACCEPTED_BACKEND, true, false, (New, Some("nothing_to_add"))),
             (same(), UNACCEPTED_BACKEND, true, true, (Differs, Some(UNACCEPTED_BACKEND))),
             (same(), UNACCEPTED_BACKEND, false, false, (Differs, Some(UNACCEPTED_BACKEND))),
+            (PlanSummary { add: 1, ..same() }, "", true, false, (New, None)),
+            (
+                PlanSummary { add: 1, destroy: 1, replace: 1, drift: 1, ..same() },
+                "",
+                false,
+                true,
+                (Differs, Some("drift")),
+            ),
             (same(), UNADOPTED_STATE, true, false, (Differs, Some(UNADOPTED_STATE))),
             (same(), MOCK_OUTPUTS, false, true, (Unknown, Some(MOCK_OUTPUTS))),
             (PlanSummary { complete: false, ..same() }, "", false, true, (Unknown, Some("partial_plan"))),
