@@ -215,6 +215,16 @@ AS $function$
 $function$
 ;
 
+CREATE OR REPLACE FUNCTION public.delete_check_workspace(workspace uuid)
+ RETURNS void
+ LANGUAGE sql
+ SECURITY DEFINER
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+    DELETE FROM workspaces WHERE id = workspace AND instance_id = id
+$function$
+;
+
 CREATE OR REPLACE FUNCTION public.delete_proposed_workspace(workspace uuid)
  RETURNS void
  LANGUAGE sql
@@ -368,7 +378,16 @@ CREATE OR REPLACE FUNCTION public.is_whole_apply(r runs)
  LANGUAGE sql
  IMMUTABLE PARALLEL SAFE
 AS $function$
-    SELECT r.status = 'applied' AND NOT r.options ?| '{targets,refresh_only}'
+    SELECT r.status = 'applied' AND public.is_whole_run(r.options)
+$function$
+;
+
+CREATE OR REPLACE FUNCTION public.is_whole_run(options jsonb)
+ RETURNS boolean
+ LANGUAGE sql
+ IMMUTABLE PARALLEL SAFE
+AS $function$
+    SELECT NOT options ?| '{targets,exclude,invoke,refresh_only}'
 $function$
 ;
 
@@ -405,7 +424,7 @@ CREATE OR REPLACE FUNCTION public.last_successful_apply(workspace uuid)
  STABLE ROWS 1
 AS $function$
     SELECT r.id, r.command FROM public.runs r
-    WHERE r.workspace_id = workspace AND r.status = 'applied' AND NOT r.options ? 'refresh_only'
+    WHERE r.workspace_id = workspace AND r.status = 'applied' AND NOT r.options ?| '{refresh_only,invoke}'
     ORDER BY r.completed_at DESC LIMIT 1
 $function$
 ;
@@ -1034,6 +1053,7 @@ CREATE TABLE aws_accounts (
     oidc_audience text,
     resource_explorer_view_arn text,
     has_keys boolean GENERATED ALWAYS AS ((keys_sealed IS NOT NULL)) STORED,
+    login jsonb,
     CONSTRAINT aws_accounts_account UNIQUE (business_unit_id, account_id),
     CONSTRAINT aws_accounts_account_id_check CHECK ((account_id ~ '^[0-9]{12}$'::text)),
     CONSTRAINT aws_accounts_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
@@ -2607,6 +2627,9 @@ CREATE TABLE runs (
     rules_at_approval jsonb,
     window_reason text,
     window_opens_at timestamp with time zone,
+    applied_tfstate jsonb,
+    is_for_baseline boolean DEFAULT false NOT NULL,
+    settings_md5 text,
     CONSTRAINT runs_break_glass CHECK (((break_glass_at IS NULL) = (break_glass_reason IS NULL))),
     CONSTRAINT runs_pkey PRIMARY KEY (id),
     CONSTRAINT runs_status_check CHECK ((status = ANY (ARRAY['pending'::text, 'running'::text, 'planning'::text, 'planned'::text, 'awaiting_approval'::text, 'applying'::text, 'applied'::text, 'failed'::text, 'cancelled'::text]))),
@@ -2775,6 +2798,20 @@ CREATE TABLE staged_states (
     CONSTRAINT staged_states_pkey PRIMARY KEY (id)
 );
 
+CREATE TABLE state_checks (
+    run_id uuid NOT NULL,
+    check_id uuid NOT NULL,
+    business_unit_id uuid NOT NULL,
+    repo_url text NOT NULL,
+    commit_sha text NOT NULL,
+    request jsonb NOT NULL,
+    report jsonb,
+    error text,
+    created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    CONSTRAINT state_checks_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
+    CONSTRAINT state_checks_pkey PRIMARY KEY (run_id)
+);
+
 CREATE TABLE state_consumers (
     business_unit_id uuid NOT NULL,
     workspace_id uuid NOT NULL,
@@ -2819,6 +2856,7 @@ CREATE TABLE state_pins (
     location jsonb,
     lineage text,
     confirmed_at timestamp with time zone,
+    is_chosen boolean DEFAULT false NOT NULL,
     CONSTRAINT state_pins_pkey PRIMARY KEY (workspace_id),
     CONSTRAINT state_pins_workspace FOREIGN KEY (business_unit_id, workspace_id) REFERENCES workspaces(business_unit_id, id) ON DELETE CASCADE
 );
@@ -3334,6 +3372,7 @@ CREATE TABLE workspaces (
     terragrunt_version text,
     newer_state_key text,
     pool_id uuid,
+    imported_location text,
     CONSTRAINT workspaces_active_run FOREIGN KEY (business_unit_id, active_run_id) REFERENCES runs(business_unit_id, id) DEFERRABLE INITIALLY DEFERRED,
     CONSTRAINT workspaces_azure_subscription FOREIGN KEY (business_unit_id, azure_subscription_id) REFERENCES azure_subscriptions(business_unit_id, subscription_id),
     CONSTRAINT workspaces_blocked CHECK (((blocked_at IS NULL) = (blocked_reason IS NULL))),
@@ -3607,6 +3646,8 @@ CREATE INDEX setup_objects_by_object ON public.setup_objects USING btree (object
 CREATE INDEX source_uploads_due ON public.source_uploads USING btree (check_at) WHERE (check_at IS NOT NULL);
 
 CREATE INDEX staged_states_workspace ON public.staged_states USING btree (workspace_id);
+
+CREATE INDEX state_checks_of_unit ON public.state_checks USING btree (business_unit_id, check_id);
 
 CREATE INDEX state_consumers_consumer ON public.state_consumers USING btree (business_unit_id, consumer_id);
 
