@@ -172,10 +172,6 @@ impl<'a: 'b, 'b> Preparation<'a, 'b> {
     async fn attempt_adapted(&mut self) -> Result<(Result<Prepared, StepError>, bool), StepError> {
         let root = &self.session.layout.repo;
         let originals = checkout::adapt(root, self.upstreams.allows_mocks, self.log)?;
-        // Git, which `get_repo_root` runs, refuses a checkout whose top belongs to another user.
-        if !self.upstreams.allows_mocks {
-            self.session.isolation.give(root).map_err(StepError::machine("failed to chown the checkout"))?;
-        }
         let (prepared, has_mocks) =
             (Box::pin(self.attempt(originals.reads_command)).await, originals.has_mocks);
         originals.restore()?;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use plumbline_formats::terragrunt::commands;
@@ -47,13 +48,18 @@ pub(super) struct Terragrunt<'a> {
 }
 
 impl<'a> Terragrunt<'a> {
-    /// Chooses the version. `variables` are added to the workspace's environment variables.
+    /// Gives the checkout to the child, and chooses the version. `variables` are added to the workspace's environment variables.
     pub(super) async fn new(
         session: &'a Session,
         log: &'a Log,
         directory: &Path,
         variables: BTreeMap<String, String>,
     ) -> Result<Self, StepError> {
+        // Git, which `get_repo_root` runs, refuses a checkout whose top belongs to another user.
+        let root = &session.layout.repo;
+        if root.metadata().ok().map(|found| found.uid()) != session.isolation.uid() {
+            session.isolation.give(root).map_err(StepError::machine("failed to chown the checkout"))?;
+        }
         let path = Box::pin(tools::provide_terragrunt(session, log, directory)).await?;
         let terragrunt = Self { session, log, path, directory: directory.to_owned(), variables };
         Box::pin(terragrunt.check_environment()).await?;

@@ -56,8 +56,6 @@ pub(crate) async fn generate_stacks(
     {
         return Ok(cloned);
     }
-    // Git, which `get_repo_root` runs, refuses a checkout whose top belongs to another user.
-    session.isolation.give(root).map_err(StepError::machine("failed to chown the checkout"))?;
     let (mut repository, own) = (Repository::new(root), own_directory(session));
     let (mut pending, mut seen, mut generated) = (vec![own.clone()], BTreeSet::new(), BTreeSet::new());
     while let Some(path) = pending.pop() {

@@ -35,7 +35,7 @@ pub(crate) struct UnitBackend {
     pub(crate) role: Option<Role>,
 }
 
-/// Generates a stack in the checkout, which must belong to the child.
+/// Generates a stack in the checkout.
 pub(crate) async fn generate(
     session: &Session,
     log: &Log,
