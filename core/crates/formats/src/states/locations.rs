@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::protocol::state_checks::{DEFAULT_WORKSPACE, Layout};
 use crate::text::truncate;
 
 /// Settings that select the state, in display order.
@@ -89,6 +90,9 @@ impl BackendLocation {
 
     /// Whether both select the same state, however they authenticate or lock.
     pub fn is_same(&self, other: &Self) -> bool {
+        if let Some((one, other)) = self.object().zip(other.object()).filter(|_| self.kind == other.kind) {
+            return one == other;
+        }
         (&self.kind, &self.workspace) == (&other.kind, &other.workspace)
             && self.identifying().eq(other.identifying())
     }
@@ -96,6 +100,20 @@ impl BackendLocation {
     /// Whether its settings name the server or bucket. For `pg` and `kubernetes`, credentials do.
     pub fn is_absolute(&self) -> bool {
         ["bucket", "storage_account_name", "address"].iter().any(|name| self.settings.contains_key(*name))
+    }
+
+    /// The bucket and the object's key, to which different keys and Terraform workspaces can lead.
+    fn object(&self) -> Option<([Option<&str>; 3], String)> {
+        let get = |name: &str| self.settings.get(name)?.as_str();
+        let layout = match self.kind.as_str() {
+            "s3" => Layout::S3 { workspace_prefix: get("workspace_key_prefix").unwrap_or("env:").into() },
+            "gcs" => Layout::Gcs,
+            "azurerm" => Layout::Azure,
+            _ => return None,
+        };
+        let key =
+            layout.object(get(layout.key_setting())?, self.workspace.as_deref().unwrap_or(DEFAULT_WORKSPACE));
+        Some((["bucket", "storage_account_name", "container_name"].map(get), key))
     }
 
     fn identifying(&self) -> impl Iterator<Item = (&'static str, &str)> {
@@ -192,6 +210,7 @@ mod tests {
         assert!(s3("k", "a", "default").is_same(&s3("k", "b", "default")));
         assert!(!s3("k", "a", "default").is_same(&s3("other", "a", "default")));
         assert!(!s3("k", "a", "default").is_same(&s3("k", "a", "prod")));
+        assert!(s3("env:/prod/k", "a", "default").is_same(&s3("k", "a", "prod")));
         assert_eq!(s3("k", "a", "prod").to_string(), "s3 (bucket=b, key=k), Terraform workspace prod");
     }
 }

@@ -9,7 +9,9 @@ CROSS JOIN LATERAL (
            CASE WHEN p.location IS NULL THEN r.planned_tfstate #>> '{version,0}' ELSE p.lineage END AS lineage
 ) claim
 WHERE w.id = $1 AND NOT EXISTS (SELECT FROM state_pins WHERE workspace_id = $1 AND is_chosen)
-  AND CASE WHEN claim.location IS NOT NULL THEN claim.location #>> '{settings,key}' IS NOT DISTINCT FROM $2
+  AND CASE WHEN claim.location IS NOT NULL
+      -- A key can spell out the Terraform workspace that the other backend adds.
+      THEN coalesce(strpos(claim.location #>> '{settings,key}', $2) + strpos($2, claim.location #>> '{settings,key}') > 0, $2 IS NULL)
       -- Until its first plan, only its settings show where its state is. That does not stop a workspace that is in use.
       ELSE (coalesce(o.terraform_workspace, 'default'), o.backend_config) = (coalesce(w.terraform_workspace, 'default'), w.backend_config)
           AND (o.imported_location = w.imported_location
