@@ -49,7 +49,7 @@ resource "terraform_data" "db" { input = var.name }
     await inspect(page, "state-check-offer");
     await submit(page, "Start check");
 
-    await expect(page.getByText(/^States:/)).toHaveText("States: 2 confirmed, 1 absent, 1 unchecked");
+    await expect(page.getByText(/^States:/)).toHaveText("States: 1 confirmed, 1 absent, 2 unchecked");
     await expect(candidate("sandbox")).toContainText("State confirmed s3://states/env:/dev/app.tfstate");
     await expect(candidate("queue")).toContainText("State absent s3://states/queue.tfstate");
     await expect(candidate("vault")).toContainText(/State unchecked.*AccessDenied/);

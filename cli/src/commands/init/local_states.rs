@@ -67,6 +67,21 @@ pub(super) fn backend_config(root: &Path, stack: &Stack) -> Vec<String> {
     backend["config"].as_object().into_iter().flatten().filter_map(setting).collect()
 }
 
+/// A warning if the last `terraform init` used another bucket or key than the stack would.
+pub(super) fn other_backend(root: &Path, stack: &Stack) -> Option<String> {
+    let (backend, location) =
+        (initialized_backend(&root.join(&stack.path)), stack.candidate["state_check"]["location"].as_str()?);
+    let mut used = ["bucket", "container_name", "key", "prefix"]
+        .into_iter()
+        .filter_map(|name| Some((name, backend["config"][name].as_str()?)));
+    let (name, value) = used.find(|(_, value)| !location.contains(value))?;
+    Some(format!(
+        "{0} would use {location}, but your checkout was initialized with {name}={value}. If that is its state: \
+         plumb workspace update {0} --backend-config {name}={value}",
+        stack.name
+    ))
+}
+
 fn in_workspace(base: &Stack, workspace: &str, shares_files: bool) -> Stack {
     let is_label = |word: &str| {
         Some(word) == base.terraform_workspace() || base.var_files().any(|file| is_named_after(file, word))

@@ -107,9 +107,9 @@ pub(super) fn describe(stacks: &[Stack]) -> String {
         facts.extend(stack.terraform_workspace().map(|name| format!("Terraform workspace {name}")));
         let accounts = stack.needs().filter_map(|need| need["input"]["account_id"].as_str());
         facts.extend(accounts.map(|id| format!("account {id}")));
-        facts.extend(
-            stack.checked().filter(|status| *status != "unchecked").map(|status| format!("state {status}")),
-        );
+        facts.extend(stack.checked().filter(|status| *status != "unchecked").map(|status| {
+            format!("state {status} in {}", text(&stack.candidate["state_check"], "location"))
+        }));
         facts.extend(stack.is_imported().then(|| "imported".to_owned()));
         format!("\n{number:>3}  {:width$}  {}", stack.name, facts.join(", "))
     });

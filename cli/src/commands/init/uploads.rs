@@ -68,6 +68,9 @@ pub(super) async fn find(app: &App, source: &Source, stacks: &mut [Stack]) -> an
             found.backend_config = local_states::backend_config(root, stack);
         }
         let is_alone = places.iter().filter(|(path, _)| *path == stack.path).count() == 1;
+        found
+            .warnings
+            .extend(local_states::other_backend(root, stack).filter(|_| is_alone && !stack.is_imported()));
         let files = var_files::of_stack(root, &untracked, stack, is_alone);
         unused.retain(|file| !files.contains(file));
         match var_files::values(&files, &untracked) {

@@ -230,7 +230,10 @@ fn note_settings(screen: &Screen, result: &Value, items: &[Value]) {
 fn note_warnings(screen: &Screen, items: &[Value]) {
     let mut names: BTreeMap<&str, Vec<String>> = BTreeMap::new();
     for row in items {
-        for warning in texts(row, "warnings").chain(row["state_check"]["reason"].as_str()) {
+        let has_backend = !row["backend"].is_null() || !row["wrapper"].is_null();
+        for warning in
+            texts(row, "warnings").chain(row["state_check"]["reason"].as_str().filter(|_| has_backend))
+        {
             names.entry(warning).or_default().push(text(row, "name"));
         }
     }

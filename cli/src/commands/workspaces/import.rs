@@ -89,6 +89,9 @@ pub struct ImportArgs {
     /// Leave each state in its own backend, so that nothing must be adopted. Terragrunt units do so by default.
     #[arg(long)]
     keep_backend: bool,
+    /// Also import the stacks whose state is absent.
+    #[arg(long, requires = "check")]
+    include_new: bool,
     /// Let pushes and pull requests start runs in the new workspaces.
     #[arg(long, conflicts_with = "no_wait")]
     opt_in: bool,
@@ -113,6 +116,7 @@ pub(super) async fn import(app: &App, args: &ImportArgs) -> anyhow::Result<Outco
         }
     }
     let mut body = with_check(app, &args.repository, body).await?;
+    body.extend(args.include_new.then(|| ("include_new".into(), true.into())));
     if args.keep_backend {
         body.insert("keep_backend".into(), true.into());
     }

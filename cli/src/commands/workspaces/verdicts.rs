@@ -18,7 +18,7 @@ pub(crate) struct VerdictArgs {
     /// Workspace names or IDs (default: all Terraform workspaces with a repository).
     #[arg(value_name = "WORKSPACE")]
     workspaces: Vec<String>,
-    /// Plan them first, instead of using their latest plans.
+    /// Plan them first, instead of using their latest plans. Without a connected repository, only this notices new commits.
     #[arg(long)]
     plan: bool,
 }

@@ -5,7 +5,7 @@ use super::needs::{self, Choices, Supplies};
 use super::observations::{self, Observed};
 use super::places::{GLOBAL, account_and_region};
 use super::service::Payload;
-use super::tree::{Tree, shown};
+use super::tree::{Tree, ancestors, shown};
 use super::{
     CandidateDetail, DiscoveryOutcome, EntryBody, Oddity, atlantis, entries, kept_backends, matching,
     repository_name, unit_edges,
@@ -54,8 +54,12 @@ pub(super) fn run(
     let other_states =
         observed.map(|observed| observed.assess(&survey, existing, &mut candidates)).unwrap_or_default();
     kept_backends::apply(&survey, keep_backend, &mut candidates);
-    let stacks =
-        survey.directories.units.stacks().map(|path| stack_entry(shown(path), &assignments)).collect();
+    let stacks = survey
+        .directories
+        .units
+        .stacks()
+        .map(|path| stack_entry(shown(path), &assignments, existing))
+        .collect();
     let choices = Choices { assignments, accept_proposed };
     needs::assess((&survey, &tree), (existing, supplies), &choices, &mut candidates);
     errors.extend(choices.unmatched(&candidates));
@@ -88,11 +92,14 @@ fn has_backend(CandidateDetail { candidate, settings, .. }: &CandidateDetail) ->
 }
 
 /// The accounts that the units of a Terragrunt stack would get.
-fn stack_entry(path: &str, assignments: &[PathAssignment]) -> EntryBody {
+fn stack_entry(path: &str, assignments: &[PathAssignment], existing: &[Known]) -> EntryBody {
     let PathAssignment { environment, aws_account_id, region, gcp_project_id, azure_subscription_id, .. } =
         assignments::combined(assignments, path, &[]);
     let in_path = account_and_region(&Vec::from_iter(path.split('/'))).map_or(GLOBAL, |(account, _)| account);
-    let aws_account_id = aws_account_id.or(Some(in_path.into()));
+    let mut units = existing.iter().filter(|known| known.is_unit).map(|known| &known.workspace);
+    let imported = units.find(|unit| ancestors(&unit.tf_working_dir).any(|above| shown(above) == path));
+    let aws_account_id =
+        aws_account_id.or(Some(imported.map_or(in_path, |unit| &unit.aws_account_id).into()));
     EntryBody {
         path: path.into(),
         environment,

@@ -99,7 +99,7 @@ impl<'a, 't> BackendFiles<'a, 't> {
         unused.into_iter().map(|path| SkippedEntry { path: path.to_owned(), reason: reason.into() }).collect()
     }
 
-    /// A root module's own files, or else the nearest that complete its block. Those inside another root module can only
+    /// A root module's own files, or else the nearest that complete its block. Those inside an unrelated root module can only
     /// complete a deployment that var files define.
     fn usable(&self, root: &str, is_split: bool) -> Vec<&File<'t>> {
         let own = Vec::from_iter(self.files.iter().filter(|file| file.owner == Some(root)));
@@ -118,7 +118,7 @@ impl<'a, 't> BackendFiles<'a, 't> {
                     || words(&relative(top, file.path)).windows(name.len().max(1)).any(|found| found == name);
                 is_below(file.path, top)
                     && match file.owner {
-                        Some(_) => is_split && !names_state,
+                        Some(owner) => (is_split || is_below(root, owner)) && !names_state,
                         None => !names_state || is_alone || names_root(),
                     }
             };

@@ -75,7 +75,10 @@ fn assign_workspaces(deployments: &mut Vec<Deployment>, mut names: BTreeSet<&str
     let listed = Vec::from_iter(names.iter().copied());
     let labels = Vec::from_iter(deployments.iter().map(|one| Words::from_iter(one.label.clone())));
     let found = Vec::from_iter(listed.iter().map(|name| Words::from_iter(words(name))));
-    for (one, name) in pair(labels.len(), found.len(), |one, name| likeness(&labels[one], &found[name])) {
+    let shared = partial_backends::common(found.iter().cloned());
+    for (one, name) in
+        pair(labels.len(), found.len(), |one, name| likeness(&labels[one], &found[name], &shared))
+    {
         deployments[one].workspace = names.take(listed[name]).map(str::to_owned);
     }
     let has_siblings = deployments.len() > 1;
@@ -86,15 +89,17 @@ fn assign_workspaces(deployments: &mut Vec<Deployment>, mut names: BTreeSet<&str
         one.doubt.clone_from(&doubt);
         if has_default && (doubt.is_none() || !has_siblings) {
             one.workspace = Some(DEFAULT_WORKSPACE.into());
+            one.doubt = (!listed.is_empty())
+                .then(|| "only a plan can show whether the state of `default` is its own".into());
         } else if has_siblings {
             one.workspace = Some(workspace_name(one));
         }
     }
 }
 
-/// Lower is closer.
-fn likeness(label: &Words, name: &Words) -> Option<usize> {
-    let is_part = !name.is_empty() && (label.is_subset(name) || name.is_subset(label));
+/// Lower is closer. A name can add only the words that all names share: `prod-old` is not `prod`.
+fn likeness(label: &Words, name: &Words, shared: &Words) -> Option<usize> {
+    let is_part = !name.is_empty() && (*name == label | shared || name.is_subset(label));
     [label == name, spelled(label) == spelled(name), is_part].iter().position(|fits| *fits)
 }
 

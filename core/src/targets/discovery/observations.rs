@@ -97,10 +97,15 @@ impl Observed {
         existing: &[Known],
         candidates: &mut [CandidateDetail],
     ) -> Vec<String> {
+        let all = self
+            .objects
+            .iter()
+            .flat_map(|(bucket, objects)| objects.iter().map(move |object| format!("{bucket}/{object}")));
+        let listed = BTreeSet::from_iter(all);
         let mut claims = BTreeMap::<String, Vec<&mut CandidateDetail>>::new();
         for detail in candidates.iter_mut().filter(|one| one.candidate.kind == WorkspaceKind::Terraform) {
             let checked = self.check(survey, existing, detail);
-            let location = checked.location.clone().filter(|_| checked.status == StatePresence::Confirmed);
+            let location = checked.location.clone().filter(|location| listed.contains(location));
             detail.settings.state_check = Some(checked);
             if let Some(location) = location {
                 // With a state of its own, it would create every resource again.
@@ -123,11 +128,7 @@ impl Observed {
                 (checked.status, checked.reason) = (StatePresence::Unchecked, Some(reason.clone()));
             }
         }
-        let all = self
-            .objects
-            .iter()
-            .flat_map(|(bucket, objects)| objects.iter().map(move |object| format!("{bucket}/{object}")));
-        all.filter(|location| !claims.contains_key(location)).collect()
+        listed.into_iter().filter(|location| !claims.contains_key(location)).collect()
     }
 
     fn check(&self, survey: &Survey<'_>, existing: &[Known], detail: &CandidateDetail) -> CheckedState {
@@ -150,7 +151,7 @@ impl Observed {
             .map_or(&detail.candidate.terraform_workspace, |known| &known.workspace.terraform_workspace);
         let object = located.layout.object(&key, workspace.as_deref().unwrap_or(DEFAULT_WORKSPACE));
         let (status, reason) = match located.gap.as_ref().or(detail.deployment.doubt.as_ref()) {
-            _ if self.objects(&bucket).contains(&object) => {
+            _ if self.objects(&bucket).contains(&object) && detail.deployment.doubt.is_none() => {
                 (StatePresence::Confirmed, located.is_partial().then(|| MATCHED.to_owned()))
             }
             Some(gap) => (StatePresence::Unchecked, Some(gap.clone())),

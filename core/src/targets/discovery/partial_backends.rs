@@ -36,6 +36,7 @@ struct Root {
     is_unit: bool,
     name: Words,
     path: Words,
+    region: Option<String>,
     /// The words of its path, its deployments and the repository's name.
     known: Words,
     resources: Words,
@@ -105,11 +106,10 @@ fn assign((path, root): (&str, &Root), deployments: &mut Vec<(Deployment, &Locat
         let is_contradicted = others.iter().any(|word| usual_name(word).is_some_and(|name| name != "shared"));
         let is_only = places.iter().filter(|other| other.completes(located)).count() == 1;
         let is_named = label.is_subset(&place.words);
-        (place.completes(located) && (is_named || (is_only && !is_contradicted))).then_some(if is_named {
-            others.len()
-        } else {
-            usize::MAX
-        })
+        (place.completes(located)
+            && (is_named
+                || (is_only && !is_contradicted && !place.is_outside(region(&deployment.label).as_deref()))))
+        .then_some(if is_named { others.len() } else { usize::MAX })
     };
     let is_split =
         !root.is_unit && places.len() > 1 && matches!(&deployments[..], [(only, _)] if only.label.is_empty());
@@ -145,6 +145,11 @@ impl Place<'_> {
         located.is_partial()
             && located.bucket.as_ref().map_or(self.is_searched, |own| own == self.bucket)
             && located.key.as_ref().is_none_or(|own| own == self.key)
+    }
+
+    /// Whether its key names another region. A bucket's name only has the bucket's own.
+    fn is_outside(&self, own: Option<&str>) -> bool {
+        own.zip(region(&words(self.key))).is_some_and(|(own, found)| own != found)
     }
 
     fn give(&self, mut deployment: Deployment, located: &Located) -> Deployment {
@@ -187,6 +192,7 @@ impl Root {
             is_unit: directory.is_unit,
             name,
             path: significant(path),
+            region: region(&words(path)),
             known: significant(&format!("{}/{path}/{labels}", survey.repository)),
             resources,
         }
@@ -207,7 +213,8 @@ impl Root {
                 .intersection(&place.words)
                 .any(|word| usual_name(word).is_none_or(|name| name == "shared"));
         let has_key = located.key.is_some() && (is_related || !significant(place.key).is_empty());
-        let is_contradicted = !own.is_empty() && !found.is_empty() && own.is_disjoint(&found);
+        let is_contradicted = (!own.is_empty() && !found.is_empty() && own.is_disjoint(&found))
+            || place.is_outside(self.region.as_deref());
         let is_match = (is_declared || place.resources.is_empty())
             && (has_key || (is_explained && is_related && (is_named || is_declared)));
         (is_match && !is_contradicted).then(|| {
@@ -230,7 +237,7 @@ fn significant(text: &str) -> Words {
 }
 
 /// The words that each of several sets has.
-fn common(sets: impl ExactSizeIterator<Item = Words>) -> Words {
+pub(super) fn common(sets: impl ExactSizeIterator<Item = Words>) -> Words {
     let is_several = sets.len() > 1;
     sets.reduce(|all, next| &all & &next).filter(|_| is_several).unwrap_or_default()
 }

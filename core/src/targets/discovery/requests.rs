@@ -83,6 +83,9 @@ pub struct ImportBody {
     /// Leaves each root module's state in its own backend, if that can be kept and its entry sets no `state_mode`.
     #[serde(default)]
     pub keep_backend: bool,
+    /// With `state_check_id`, also imports the candidates whose state is absent.
+    #[serde(default)]
+    pub include_new: bool,
     /// Settings by path for the new workspaces. They override entries and proposals, and later ones win.
     #[serde(default)]
     pub assignments: Vec<PathAssignment>,
@@ -220,6 +223,7 @@ impl From<ImportRequest> for ImportBody {
             entries,
             cluster_id,
             keep_backend: false,
+            include_new: false,
             assignments: Vec::new(),
             accept_proposed: false,
             each: BTreeMap::new(),

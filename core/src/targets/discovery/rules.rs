@@ -19,7 +19,7 @@ pub const CANDIDATES_MAX: usize = 1000;
 /// Errors, and skipped paths, that one discovery returns at most.
 const REPORTED_MAX: usize = 2000;
 pub(super) const SHARED_BACKEND: &str = "several workspaces share this backend block, and none can apply until an admin has chosen \
-                                         one; --check finds their Terraform workspaces";
+                                         one; a state check finds their Terraform workspaces";
 
 /// What is in a repository.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -250,7 +250,9 @@ impl<'t> Survey<'t> {
             warnings
                 .push(format!("the code uses terraform.workspace; `{name}` is a guess from the var file"));
         } else if uses_name && deployment.workspace.is_none() {
-            warnings.push("the code uses terraform.workspace; --check finds its Terraform workspaces".into());
+            warnings.push(
+                "the code uses terraform.workspace; a state check finds its Terraform workspaces".into(),
+            );
         } else if has_siblings
             && directory.module.backend.is_some()
             && backend_file.is_none()

@@ -51,6 +51,8 @@ pub(super) struct Payload {
     pub ignore_atlantis: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keep_backend: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub include_new: bool,
     /// For the Helm workspaces whose entries specify no cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster_id: Option<ClusterId>,
@@ -103,6 +105,7 @@ pub async fn start_discovery(
         state_check_id,
         cluster_id: None,
         keep_backend: false,
+        include_new: false,
         assignments,
         accept_proposed,
         each,
@@ -211,6 +214,7 @@ async fn enqueue(
         entries: asked.entries,
         ignore_atlantis: asked.ignore_atlantis,
         keep_backend: asked.keep_backend,
+        include_new: asked.include_new,
         cluster_id: asked.cluster_id,
         assignments: asked.assignments,
         accept_proposed: asked.accept_proposed,

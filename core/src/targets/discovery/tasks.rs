@@ -160,9 +160,12 @@ fn validate(
             Settings::validate(settings_for(entry, &payload.repo_url, reference), deps.local_repos());
         let reason = match (settings, &detail.moved_from) {
             _ if candidate.already_imported => format!("already imported as {}", candidate.name),
-            _ if payload.entries.is_none()
-                && let Some(CheckedState { status: StatePresence::Absent, location: Some(at), .. }) =
-                    &detail.settings.state_check =>
+            (_, None)
+                if payload.entries.is_none()
+                    && !payload.include_new
+                    && let Some(CheckedState {
+                        status: StatePresence::Absent, location: Some(at), ..
+                    }) = &detail.settings.state_check =>
             {
                 format!("{} has no state in {at}", candidate.name)
             }

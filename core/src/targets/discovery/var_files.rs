@@ -60,7 +60,7 @@ pub(super) struct Deployment {
     /// The URL of the bucket and the key that a state check matched with a partial backend.
     #[cfg(feature = "store")]
     pub place: Option<(String, String)>,
-    /// Why a state check cannot conclude that it has no state.
+    /// Why its Terraform workspace is a guess after a state check.
     #[cfg(feature = "store")]
     pub doubt: Option<String>,
 }

@@ -54,7 +54,7 @@ async fn each_environment_gets_its_own_state_and_a_denied_listing_is_unchecked()
         ]))),
         json!([
             ["app-dev", "confirmed", "s3://states/env:/dev/app"],
-            ["app-prod", "confirmed", "s3://states/app"],
+            ["app-prod", "unchecked", "s3://states/app"],
             ["dns", "confirmed", "s3://states/dns/terraform.tfstate"],
             ["vault", "unchecked", "s3://closed/app"],
         ]),
@@ -67,5 +67,6 @@ async fn each_environment_gets_its_own_state_and_a_denied_listing_is_unchecked()
         estate.expect(&format!("run plan {name}"), 0, &["No changes"]).await;
     }
     estate.expect(&format!("workspace import {url} --check {ASSIGN}"), 0, &["Nothing was imported"]).await;
+    estate.expect(&format!("workspace import {url} --check --include-new {ASSIGN}"), 0, &["absent"]).await;
     estate.stop().await;
 }

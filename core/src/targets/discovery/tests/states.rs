@@ -67,7 +67,7 @@ fn check(backend: &str, paths: &str, objects: &str, gap: Option<&str>) -> Vec<St
 #[test]
 fn a_terraform_workspace_goes_to_the_only_var_file_that_it_fits() {
     for (objects, expected) in [
-        ("b/app b/env:/dev/app", "app-dev Confirmed b/env:/dev/app, app-prod Confirmed b/app"),
+        ("b/app b/env:/dev/app", "app-dev Confirmed b/env:/dev/app, app-prod Unchecked b/app"),
         ("b/env:/production/app", "app-dev Absent b/env:/dev/app, app-prod Confirmed b/env:/production/app"),
         ("b/app", "app-dev Unchecked b/app, app-prod Unchecked b/app"),
         (
@@ -75,8 +75,8 @@ fn a_terraform_workspace_goes_to_the_only_var_file_that_it_fits() {
             "app-dev Confirmed b/env:/dev/app, app-prod Unchecked b/env:/prod/app, b/app, b/env:/live/app",
         ),
         (
-            "b/env:/dev/app b/env:/non-prod/app",
-            "app-dev Confirmed b/env:/dev/app, app-prod Unchecked b/env:/prod/app, b/env:/non-prod/app",
+            "b/env:/dev/app b/env:/prod-old/app",
+            "app-dev Confirmed b/env:/dev/app, app-prod Unchecked b/env:/prod/app, b/env:/prod-old/app",
         ),
     ] {
         assert_eq!(
@@ -114,6 +114,7 @@ fn a_partial_backend_gets_the_state_with_its_name_and_its_resources() {
             "x-prd/app x-qa/app",
             "app-dev Unchecked, app-prod Confirmed x-prd/app, app-qa Confirmed x-qa/app",
         ),
+        ("eu-west-1/cdn/main.tf", "x/us-east-1/cdn", "cdn Unchecked, x/us-east-1/cdn"),
         ("app/dev/main.tf", "x-prod/app", "app-dev Unchecked, x-prod/app"),
         ("app/main.tf app/dev.tfvars", "b/prod/app", "app-dev Unchecked, app-prod Confirmed b/prod/app"),
         (
