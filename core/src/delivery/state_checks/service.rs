@@ -53,7 +53,7 @@ pub async fn start(
     for group in &discovery.state_probes {
         let mut settings = settings_for(group.workspace.clone(), &discovery.repo_url, &discovery.reference);
         (settings.name, settings.tf_working_dir, settings.var_files) =
-            ("state-check".into(), ".".into(), Vec::new());
+            (runs::WORKSPACE_NAME.into(), ".".into(), Vec::new());
         store::drop_unregistered(tx, ctx.unit()?, &mut settings).await?;
         let check = StateCheck { backend_defaults: new.backend_config.clone(), ..group.check.clone() };
         groups.push((writes::insert_hidden(tx, deps, ctx, settings, options.clone()).await?, check));

@@ -118,7 +118,9 @@ async fn each_account_gets_one_executor_and_the_last_report_finishes_the_check()
         let ExtendedBundle { bundle, extras } = serde_json::from_value(bundle).unwrap();
         let probes = extras.state_check.unwrap().probes.into_iter();
         assert_eq!(Vec::from_iter(probes.map(|probe| probe.directory)), directories);
+        let promote = format!("runs/{}/promote", bundle.run_id);
         assert_eq!(report(&FakeExecutor::traded(plane, launch, bundle)).await, StatusCode::NO_CONTENT);
+        assert_eq!(discovered.world.post(&promote, json!({})).await.1["field"], "workspace_id");
     }
 
     assert!(discovered.is_finished(&check).await);

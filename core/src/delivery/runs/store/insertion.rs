@@ -91,3 +91,9 @@ pub(crate) async fn schedule_editors(
     let row = query.query_opt(SCHEDULE_EDITORS, &[&id]).await?;
     Ok(row.map_or([None; 3], |row| [row.get(0), row.get(1), row.get(2)]))
 }
+
+const IS_CHECK_WORKSPACE: &str = "SELECT 1 FROM workspaces WHERE id = $1 AND instance_id = id";
+
+pub(crate) async fn is_check_workspace(query: &impl Query, id: WorkspaceId) -> Result<bool, DbError> {
+    Ok(query.query_opt(IS_CHECK_WORKSPACE, &[&id]).await?.is_some())
+}

@@ -179,6 +179,7 @@ async fn insert_run(
 ) -> Result<Run, RunError> {
     let mutates = new.command.mutates() && !is_saved;
     let admitted = if is_saved { RunCommand::Plan } else { new.command };
+    state_checks::refuse_other_runs(tx, workspace, origin.source).await?;
     let waiting = checks::admit(tx, deps, workspace, admitted).await?;
     let unit = workspace.business_unit_id;
     crate::targets::variables::effective::measure(tx, unit, workspace.id, &new.variables).await?;

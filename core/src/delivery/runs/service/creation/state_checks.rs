@@ -14,6 +14,8 @@ use crate::platform::db::Tx;
 use crate::platform::tasks::{self, FinishedOutcome};
 use crate::targets::workspaces::Workspace;
 
+pub(crate) const WORKSPACE_NAME: &str = "state-check";
+
 pub(crate) async fn trigger(
     tx: &Tx<'_>,
     deps: &Deps,
@@ -47,4 +49,18 @@ pub(crate) async fn finish(tx: &Tx<'_>, caller: &ExecutorCaller) -> Result<(), R
         .ok_or(RunError::IllegalMove { from, to })?;
     store::steps::close_phase(tx, run.run.id, StepPhase::Plan).await?;
     Ok(tasks::service::finish(tx, caller.lease, FinishedOutcome::Done, None, None).await?)
+}
+
+/// The workspace of a check has no state, and is about to be deleted.
+pub(super) async fn refuse_other_runs(
+    tx: &Tx<'_>,
+    workspace: &Workspace,
+    source: Source,
+) -> Result<(), RunError> {
+    let may_be_other = source != Source::StateCheck && workspace.name == WORKSPACE_NAME;
+    if may_be_other && store::insertion::is_check_workspace(tx, workspace.id).await? {
+        let reason = "belongs to a state check; import the stacks to run them".into();
+        return Err(RunError::Invalid { field: "workspace_id".into(), reason });
+    }
+    Ok(())
 }
