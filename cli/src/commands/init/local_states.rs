@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use plumbline_core::formats::configurations::{Module, parse_literals};
+use plumbline_core::formats::protocol::state_checks::DEFAULT_WORKSPACE;
 use plumbline_core::formats::states::locations::{can_keep, is_public_setting};
 use plumbline_core::targets::discovery::environment_named;
 use serde_json::{Value, json};
@@ -13,13 +14,12 @@ use super::var_files::is_named_after;
 use crate::commands::workspaces::import::text;
 
 const FILE: &str = "terraform.tfstate";
-const DEFAULT: &str = "default";
 /// Directory levels of a Terragrunt cache: two digests, and the module's path in its source.
 const CACHE_DEPTH_MAX: usize = 8;
 
 /// The local state of the stack's Terraform workspace.
 pub(super) fn find(root: &Path, stack: &Stack) -> Option<PathBuf> {
-    all(root, stack).remove(stack.terraform_workspace().unwrap_or(DEFAULT))
+    all(root, stack).remove(stack.terraform_workspace().unwrap_or(DEFAULT_WORKSPACE))
 }
 
 /// Gives each local Terraform workspace to the stack whose var file is named after it, or to a new stack.
@@ -32,7 +32,7 @@ pub(super) fn add_workspaces(root: &Path, stacks: &mut Vec<Stack>) {
             !stack.is_imported() && stack.terraform_workspace().is_none_or(|own| !states.contains_key(own))
         };
         for name in states.keys() {
-            if here.iter().any(|stack| stack.terraform_workspace().unwrap_or(DEFAULT) == name) {
+            if here.iter().any(|stack| stack.terraform_workspace().unwrap_or(DEFAULT_WORKSPACE) == name) {
                 continue;
             }
             let is_named = |stack: &Stack| stack.var_files().any(|file| is_named_after(file, name));
@@ -109,7 +109,10 @@ fn all(root: &Path, stack: &Stack) -> BTreeMap<String, PathBuf> {
     let path = |name: &str, default| directory.join(settings[name].as_str().unwrap_or(default));
     let named = subdirectories(&path("workspace_dir", "terraform.tfstate.d"));
     let named = named.iter().filter_map(|one| Some((one.file_name()?.to_str()?.to_owned(), one.join(FILE))));
-    named.chain([(DEFAULT.to_owned(), path("path", FILE))]).filter(|(_, file)| has_content(file)).collect()
+    named
+        .chain([(DEFAULT_WORKSPACE.to_owned(), path("path", FILE))])
+        .filter(|(_, file)| has_content(file))
+        .collect()
 }
 
 /// The directory in which Terraform ran, and the settings of its backend. `None` if the state is not local.

@@ -13,6 +13,7 @@ use crate::api::routes;
 use crate::app::App;
 use crate::commands::runs;
 use crate::commands::tfstates::find_current;
+use crate::commands::workspaces::import::rows;
 use crate::failure::sentence;
 
 /// What the checkout has and the stack's workspace lacks. Paths are absolute.
@@ -144,9 +145,7 @@ async fn remove_stored(app: &App, id: &str, found: &mut Uploads) -> anyhow::Resu
     }
     if !found.values.is_empty() {
         let stored: Value = app.client.call(routes::GET_EFFECTIVE_VARIABLES, [id]).send().await?.read()?;
-        found
-            .values
-            .retain(|key, _| stored["items"].as_array().into_iter().flatten().all(|one| one["key"] != *key));
+        found.values.retain(|key, _| rows(&stored, &["items"]).iter().all(|one| one["key"] != *key));
     }
     Ok(())
 }
