@@ -11,6 +11,7 @@ import { SearchFilter, SelectFilter } from "@/components/Filters";
 import { Folded } from "@/components/Folded";
 import { Link } from "@/components/Link";
 import { count, number, shortSha } from "@/text/format";
+import { profileLines, setBackendAccess } from "./backendAccess";
 import { CandidatesTable, lacksCluster, proposalOf } from "./CandidatesTable";
 import { EditDialog } from "./EditDialog";
 import styles from "./Import.module.css";
@@ -49,14 +50,18 @@ interface Props {
   login: Login;
   edits: Edits;
   onEdit(update: (edits: Edits) => Edits): void;
+  /** The accounts that the finished state check used. */
+  accounts?: Edits;
+  onCheck(id: string, accounts: Edits): void;
+  onImport(failures: string[]): void;
 }
 
-export function ChooseStep({ found, login, edits, onEdit }: Props): ReactNode {
+export function ChooseStep({ found, login, edits, onEdit, accounts, onCheck, onImport }: Props): ReactNode {
   const [api, { path }, [search, setSearch]] = [useApi(), useUnit(), useSearch()];
   const { repo_url, ref, errors, skipped, atlantis } = found;
   const source = { repo_url, ref, ...login, ignore_atlantis: !atlantis };
   const detected = detectedRows(found);
-  const rows = detected.map((row) => edited(row, edits));
+  const rows = detected.map((row) => edited(row, edits, accounts));
   const changeEach = (targets: Row[], changesOf: (row: Row) => Partial<Row>) =>
     onEdit((current) =>
       withChanges(current, detected, new Map(targets.map((row) => [row.key, changesOf(row)]))),
@@ -81,7 +86,8 @@ export function ChooseStep({ found, login, edits, onEdit }: Props): ReactNode {
         body: { ...source, state_check_id: search.check, entries: selected.map(entryOf) },
       })
       .catch((error: unknown) => Promise.reject(withPath(error, selected)));
-    await taskResult(api, task);
+    const { created } = await taskResult<Schema<"ImportOutcome">>(api, task);
+    onImport(await setBackendAccess(api, created, search));
     // The user may have left the page in the meantime.
     if (location.pathname === page) await setSearch({ result: task.task_id }, { clear: true });
   });
@@ -94,7 +100,13 @@ export function ChooseStep({ found, login, edits, onEdit }: Props): ReactNode {
         <Link href={path("workspaces/import", { repo_url, ref })}>Change repository</Link>
       </p>
       {atlantis && <AtlantisNotice file={atlantis} />}
-      <StateCheck found={found} source={source} rows={rows} isEdited={Object.keys(edits).length > 0} />
+      <StateCheck
+        found={found}
+        source={source}
+        rows={rows}
+        isEdited={Object.keys(edits).length > 0}
+        onCheck={onCheck}
+      />
       {errors.length > 0 && (
         <Folded title={`${count(errors.length, "problem")} in the repository`} open={errors.length <= 5}>
           <SkippedTable label="Problems" rows={errors} />
@@ -142,6 +154,8 @@ export function ChooseStep({ found, login, edits, onEdit }: Props): ReactNode {
           <CandidatesTable rows={matching} onChange={change} />
           <div className={`stack ${styles.footer}`}>
             <ErrorNotice error={start.error} />
+            {search.pool && <p>Agent pool of the new workspaces: {search.pool}</p>}
+            {search.profiles && <p>AWS profiles of the new workspaces: {profileLines(search).join(", ")}</p>}
             <div className="row">
               <Button
                 variant="primary"

@@ -16,9 +16,11 @@ const STEPS = ["Repository", "Choose", "Result"];
 
 /** The URL names the task of the current step, so that a reload does not start over. */
 export default function ImportPage(): ReactNode {
-  const [{ discovery, result }] = useSearch();
+  const [{ discovery, result, check = "" }] = useSearch();
   const [login, setLogin] = useState<Login>({});
   const [edits, setEdits] = useState<Edits>({});
+  const [accountsByCheck, setAccountsByCheck] = useState<Record<string, Edits>>({});
+  const [accessFailures, setAccessFailures] = useState<string[]>([]);
   function startOver(entered: Login): void {
     setLogin(entered);
     setEdits({});
@@ -37,11 +39,22 @@ export default function ImportPage(): ReactNode {
         ))}
       </ol>
       {result ? (
-        <Task<Schema<"ImportOutcome">> id={result}>{(imported) => <ResultStep imported={imported} />}</Task>
+        <Task<Schema<"ImportOutcome">> id={result}>
+          {(imported) => <ResultStep imported={imported} accessFailures={accessFailures} />}
+        </Task>
       ) : discovery ? (
         <Task<Schema<"DiscoveryOutcome">> id={discovery}>
           {(found) => (
-            <ChooseStep key={discovery} found={found} login={login} edits={edits} onEdit={setEdits} />
+            <ChooseStep
+              key={discovery}
+              found={found}
+              login={login}
+              edits={edits}
+              onEdit={setEdits}
+              accounts={accountsByCheck[check]}
+              onCheck={(id, accounts) => setAccountsByCheck((all) => ({ ...all, [id]: accounts }))}
+              onImport={setAccessFailures}
+            />
           )}
         </Task>
       ) : (

@@ -19,8 +19,10 @@ const NAMES_IN_COMMAND_MAX = 10;
 
 export function ResultStep({
   imported: { created: initial, updated, gained, skipped, failed, is_connected, atlantis },
+  accessFailures,
 }: {
   imported: Schema<"ImportOutcome">;
+  accessFailures: string[];
 }): ReactNode {
   const { path, slug } = useUnit();
   const [created, setCreated] = useState(initial);
@@ -49,6 +51,14 @@ export function ResultStep({
           </p>
         )}
       </Notice>
+      {accessFailures.length > 0 && (
+        <Notice role="alert" tone="danger" title="The check’s agent pool or AWS profiles could not be set">
+          <p>Set them in the settings of these workspaces, so that their runs can reach the backend.</p>
+          {accessFailures.map((failure) => (
+            <p key={failure}>{failure}</p>
+          ))}
+        </Notice>
+      )}
       {created.length > 0 && is_connected && <OptIn created={created} />}
       {created.length > 0 && <ScanOffer />}
       {gained && (

@@ -15,8 +15,9 @@ import { LongTable } from "@/components/Table";
 import { NO_POOL_LABEL } from "@/features/pools/pools";
 import { count, number } from "@/text/format";
 import { AwsAccountField } from "../AwsAccountField";
+import { profileLines } from "./backendAccess";
 import styles from "./Import.module.css";
-import { entryOf, type Row, withPath } from "./rows";
+import { ACCOUNTS, checkedAccounts, type Edits, entryOf, type Row, withPath } from "./rows";
 
 type Finding = NonNullable<Row["state_check"]>;
 
@@ -29,13 +30,12 @@ const STATUSES: Record<Finding["status"], [label: string, tone: Tone]> = {
 const RUNS_CODE =
   "The check runs this repository’s code with plan credentials and the business unit’s variables.";
 
-const ACCOUNTS = ["aws_account_id", "gcp_project_id", "azure_subscription_id"];
-
 interface Props {
   /** The request that scans the same repository again. */
   source: Schema<"DiscoverRequest">;
   rows: Row[];
   isEdited: boolean;
+  onCheck(id: string, accounts: Edits): void;
 }
 
 /** Offers to ask the backends which states exist. The URL has the running check as `checking`, and the finished one as `check`. */
@@ -44,13 +44,16 @@ export function StateCheck({
   source,
   rows,
   isEdited,
+  onCheck,
 }: Props & { found: Schema<"DiscoveryOutcome"> }): ReactNode {
   const [{ check, checking }] = useSearch();
   if (checking) return <Progress id={checking} source={source} />;
   if (!check && !found.can_check_states) return null;
   const button = (
     <DialogButton label={check ? "Check again" : "Check states"}>
-      {(close) => <CheckDialog source={source} rows={rows} isEdited={isEdited} onClose={close} />}
+      {(close) => (
+        <CheckDialog source={source} rows={rows} isEdited={isEdited} onCheck={onCheck} onClose={close} />
+      )}
     </DialogButton>
   );
   if (!check) {
@@ -107,7 +110,7 @@ export function StateFinding({ finding: { status, location, reason } }: { findin
   );
 }
 
-function CheckDialog({ source, rows, isEdited, onClose }: Props & { onClose(): void }): ReactNode {
+function CheckDialog({ source, rows, isEdited, onCheck, onClose }: Props & { onClose(): void }): ReactNode {
   const [api, [search, setSearch]] = [useApi(), useSearch()];
   const pools = useAll("/api/v1/pools", {}).data ?? [];
   async function start(values: FormValues): Promise<void> {
@@ -129,8 +132,14 @@ function CheckDialog({ source, rows, isEdited, onClose }: Props & { onClose(): v
     const { id } = await api.post("/api/v1/state-checks", {
       body: { discovery_task_id: task.task_id, ...options },
     });
+    onCheck(id, checkedAccounts(rows, accounts));
+    // These replace `pool` and `profiles` only when the check has a result.
+    const next = {
+      next_pool: options.pool,
+      next_profiles: new URLSearchParams(options.aws_profiles).toString(),
+    };
     // The user may have left the page in the meantime.
-    if (location.href === page) await setSearch({ checking: id, ...accounts });
+    if (location.href === page) await setSearch({ checking: id, ...accounts, ...next });
   }
   return (
     <FormDialog title="Check states" submit="Start check" onSubmit={start} onClose={onClose}>
@@ -154,18 +163,20 @@ function CheckDialog({ source, rows, isEdited, onClose }: Props & { onClose(): v
           defaultValue={search.azure_subscription_id}
         />
       </FieldRow>
-      <Folded title="More options">
+      <Folded title="More options" open={Boolean(search.pool ?? search.profiles)}>
         {pools.length > 0 && (
           <SelectField
             name="pool"
             label="Agent pool"
-            hint="For backends in a private network."
+            hint="For backends in a private network. The new workspaces also run in this pool."
+            defaultValue={search.pool}
             options={[["", NO_POOL_LABEL], ...pools.map(({ name }) => name)]}
           />
         )}
         <TextArea
           name="aws_profiles"
           label="AWS profiles"
+          defaultValue={profileLines(search).join("\n")}
           rows={2}
           mono
           hint="For backends that name a profile. One name and registered account ID per line, such as state=222222222222."
@@ -201,9 +212,10 @@ function Progress({ id, source }: Pick<Props, "source"> & { id: string }): React
     },
     { enabled: check.data?.is_finished === true, immutable: true },
   );
+  const { next_pool: pool, next_profiles: profiles } = search;
   useEffect(() => {
-    if (discovery) void setSearch({ discovery, check: id, checking: undefined });
-  }, [discovery, id, setSearch]);
+    if (discovery) void setSearch({ discovery, check: id, checking: undefined, pool, profiles });
+  }, [discovery, id, pool, profiles, setSearch]);
   const failure = check.error ?? error;
   return (
     <>

@@ -4,11 +4,13 @@ import { ApiError } from "@/api/errors";
 import type { Schema } from "@/api/types";
 
 type Candidate = Schema<"CandidateDetail">;
-export type Row = Candidate & { key: string; isSelected: boolean };
+export type Row = Candidate & { key: string; sourceKey: string; isSelected: boolean };
 export type Change = (rows: Row[], changes: Partial<Row>) => void;
 
 /** By row key. Only values that differ from the scan's, so that a state check can correct the others. */
 export type Edits = Partial<Record<string, Partial<Row>>>;
+
+export const ACCOUNTS = ["aws_account_id", "gcp_project_id", "azure_subscription_id"] as const;
 
 /** The rows before any edit. */
 export function detectedRows({
@@ -34,7 +36,7 @@ export function detectedRows({
       counts.get(source) === 1
         ? source
         : source + JSON.stringify([candidate.terraform_workspace, candidate.variant?.backend_config]);
-    return { ...candidate, key, isSelected: isSuggested(candidate) };
+    return { ...candidate, key, sourceKey: source, isSelected: isSuggested(candidate) };
   });
 }
 
@@ -43,27 +45,31 @@ export function withChanges(edits: Edits, detected: Row[], changes: Map<string, 
   const changed = detected
     .filter(({ key }) => changes.has(key))
     .map((row): [string, Partial<Row>] => {
-      const differs = ([name, value]: [string, unknown]) => {
-        const unset = name === "terraform_workspace" ? "default" : name === "var_files" ? [] : null;
-        return JSON.stringify(value ?? unset) !== JSON.stringify(row[name as keyof Row] ?? unset);
-      };
-      const values = Object.entries({ ...edits[row.key], ...changes.get(row.key) });
-      return [row.key, Object.fromEntries(values.filter(differs))];
+      const values = Object.entries({ ...editsOf(row, edits), ...changes.get(row.key) });
+      return [row.key, Object.fromEntries(values.filter(([name, value]) => differs(row, name, value)))];
     });
   return { ...edits, ...Object.fromEntries(changed) };
 }
 
-export function edited(row: Row, edits: Edits): Row {
+/** The accounts that a state check uses for each row. `assigned` overrides the rows' own. */
+export function checkedAccounts(rows: Row[], assigned: Partial<Row>): Edits {
+  const accountsOf = (row: Row) =>
+    Object.fromEntries(ACCOUNTS.map((name) => [name, assigned[name] ?? row[name]]));
+  return Object.fromEntries(rows.map((row) => [row.key, accountsOf(row)]));
+}
+
+/** `accounts` are those of the state check, which the scan that follows it does not report. */
+export function edited(row: Row, edits: Edits, accounts: Edits = {}): Row {
   if (row.already_imported) return row;
-  const result = { ...row, ...edits[row.key] };
-  if (
-    row.state_check &&
-    (result.terraform_workspace ?? "default") !== (row.terraform_workspace ?? "default")
-  ) {
-    result.state_check = {
-      status: "unchecked",
-      reason: "you chose another Terraform workspace than the check",
-    };
+  const result = { ...row, ...editsOf(row, edits) };
+  const checked = { ...row, ...editsOf(row, accounts) };
+  const isChanged = (name: keyof Row) => differs(checked, name, result[name]);
+  const choice =
+    (isChanged("terraform_workspace") && "another Terraform workspace") ||
+    (isChanged("var_files") && "other var files") ||
+    (ACCOUNTS.some(isChanged) && "another cloud account");
+  if (row.state_check && choice) {
+    result.state_check = { status: "unchecked", reason: `you chose ${choice} than the check` };
   }
   return result;
 }
@@ -97,4 +103,17 @@ export function withPath(error: unknown, sent: Row[]): unknown {
   const [, position, reason] = /(\d+)\.(\w+: .*)/s.exec(error.message) ?? [];
   const row = sent[Number(position)];
   return row ? new Error(`Nothing was imported. Correct ${row.name} (${row.path}), ${reason}`) : error;
+}
+
+/** A row that a check split off inherits the edits of its source, except those that identify a single state. */
+function editsOf(row: Row, edits: Edits): Partial<Row> {
+  const own = ["name", "terraform_workspace", "environment_guessed"];
+  if (!row.environment_guessed) own.push("environment");
+  const inherited = Object.entries(edits[row.sourceKey] ?? {}).filter(([name]) => !own.includes(name));
+  return edits[row.key] ?? Object.fromEntries(inherited);
+}
+
+function differs(row: Row, name: string, value: unknown): boolean {
+  const unset = name === "terraform_workspace" ? "default" : name === "var_files" ? [] : null;
+  return JSON.stringify(value ?? unset) !== JSON.stringify(row[name as keyof Row] ?? unset);
 }
