@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use plumbline_formats::protocol::TouchedResource;
 use serde_json::Value;
@@ -29,6 +30,9 @@ pub(crate) struct ApplyLog {
     news: Option<UnboundedSender<Event>>,
     secrets: Option<Arc<Secrets>>,
     summary: Option<Value>,
+    started: Option<Instant>,
+    /// How long the apply took, if it succeeded.
+    pub(crate) duration: Option<Duration>,
     /// The message with the outputs. It is held back, because it may repeat values that only the new state marks.
     outputs: Option<Value>,
 }
@@ -36,7 +40,7 @@ pub(crate) struct ApplyLog {
 impl ApplyLog {
     /// One that tells at once what it reads about resources.
     pub(crate) fn telling(news: UnboundedSender<Event>, secrets: Arc<Secrets>) -> Self {
-        Self { news: Some(news), secrets: Some(secrets), ..Self::default() }
+        Self { news: Some(news), secrets: Some(secrets), started: Some(Instant::now()), ..Self::default() }
     }
 
     /// Takes a piece of output and gives what to show.
@@ -132,7 +136,13 @@ impl ApplyLog {
         self.named.extend(resource.map(crate::external::instance_key));
         match text("/type") {
             Some("diagnostic") => self.diagnostics.push(Diagnostic::from_json(&message["diagnostic"])),
-            Some("change_summary") => self.summary = message.get("changes").cloned(),
+            Some("change_summary") => {
+                self.summary = message.get("changes").cloned();
+                self.duration = self
+                    .started
+                    .filter(|_| text("/changes/operation") != Some("plan"))
+                    .map(|at| at.elapsed());
+            }
             Some(kind @ ("apply_start" | "apply_complete" | "apply_errored")) => {
                 let (Some(address), Some(action)) = (text("/hook/resource/addr"), text("/hook/action"))
                 else {

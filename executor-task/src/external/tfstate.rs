@@ -27,6 +27,8 @@ use crate::terraform::Terraform;
 const ROUTE: &str = "external-state";
 /// Each needs a fresh presigned URL.
 const UPLOAD_TRIES: usize = 3;
+/// Terraform and OpenTofu write a remote state at the end of an apply, and at most once in each such interval before.
+const PERSIST_SECONDS: u64 = 20;
 
 /// Lineage and serial of the state that [`inspect`] found.
 static INSPECTED: OnceLock<Option<(String, i64)>> = OnceLock::new();
@@ -154,7 +156,12 @@ fn is_overtaken(pulled: &Contents, apply: &ApplyLog, plan: &Path) -> bool {
     let differs = |named| {
         planned_facts(plan).is_some_and(|prior| prior.digest_without(named) != pulled.digest_without(named))
     };
-    INSPECTED.get() != Some(&pulled.version()) && apply.named_instances().is_none_or(differs)
+    let (before, after) = (INSPECTED.get().cloned().flatten(), pulled.version());
+    let writes = before.as_ref().zip(after.as_ref()).map(|((_, before), (_, after))| after.abs_diff(*before));
+    let has_extra_write = writes
+        .zip(apply.duration)
+        .is_some_and(|(writes, took)| writes > 1 + took.as_secs() / PERSIST_SECONDS);
+    before != after && (has_extra_write || apply.named_instances().is_none_or(differs))
 }
 
 /// Skips the warnings that a tool may print before and after the document.

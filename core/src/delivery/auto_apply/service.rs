@@ -45,7 +45,8 @@ pub async fn create(
         let reason = format!("the limit of {RULES_MAX} auto-apply rules is reached; delete one first");
         return Err(InvalidField::new("name", reason).into());
     }
-    let rule = store::save(tx, deps.ids.mint(), unit, new).await?;
+    let mut rule = store::save(tx, deps.ids.mint(), unit, new).await?;
+    rule.warnings.extend(kept_state_warning(tx, unit, new).await?);
     record(tx, ctx, &rule, CREATE, json!(new)).await?;
     Ok(rule)
 }
@@ -83,7 +84,8 @@ pub async fn update(
     let previous = NewAutoApplyRule::from(stored);
     let new = change.over(previous.clone());
     rules::check(&new)?;
-    let rule = store::save(&tx, id, unit, &new).await?;
+    let mut rule = store::save(&tx, id, unit, &new).await?;
+    rule.warnings.extend(kept_state_warning(&tx, unit, &new).await?);
     let mut details = json!(new);
     details["previous"] = json!(previous);
     record(&tx, ctx, &rule, UPDATE, details).await?;
@@ -120,7 +122,20 @@ pub async fn dry_run(
     let runs = automatic::dry_run(&conn, deps, unit, rule, covered, DRY_RUN_RUNS_MAX).await?;
     let mut warnings = selectors::service::coverage(&conn, unit, &rule.selector).await?.warnings;
     warnings.extend(rules::warnings(&rule.allow));
+    warnings.extend(kept_state_warning(&conn, unit, rule).await?);
     Ok(AutoApplyDryRun { warnings, runs })
+}
+
+/// Terraform unlocks a kept state before the executor can read what the apply left.
+async fn kept_state_warning(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    rule: &NewAutoApplyRule,
+) -> Result<Option<String>, DbError> {
+    let kept = selectors::store::subjects(query, &store::with_kept_state(query, unit).await?).await?;
+    let warning = "in a kept backend, another user's write just after an apply can be mistaken for part of that apply, and \
+                   this rule could revert it; a managed state has no such gap";
+    Ok(kept.values().any(|subject| rules::concerns(&rule.selector, subject)).then(|| warning.into()))
 }
 
 /// The rules that are meant for a workspace, by name.

@@ -129,3 +129,13 @@ pub(super) async fn workspaces(
 ) -> Result<Vec<WorkspaceId>, DbError> {
     Ok(query.query(WORKSPACES, &[&unit]).await?.iter().map(|row| row.get(0)).collect())
 }
+
+const WITH_KEPT_STATE: &str =
+    "SELECT id FROM workspaces WHERE business_unit_id = $1 AND state_mode = 'external'";
+
+pub(super) async fn with_kept_state(
+    query: &impl Query,
+    unit: BusinessUnitId,
+) -> Result<Vec<WorkspaceId>, DbError> {
+    Ok(query.query(WITH_KEPT_STATE, &[&unit]).await?.iter().map(|row| row.get(0)).collect())
+}

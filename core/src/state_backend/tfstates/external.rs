@@ -61,18 +61,31 @@ pub(crate) async fn set_unaccepted(
     query.execute(SET_UNACCEPTED, &[&id, &run]).await.map(drop)
 }
 
-/// The name of another workspace of the business unit that has pinned this state at this location, or that stores its
-/// lineage in Plumbline. No other workspace can pin or adopt the lineage until the transaction ends.
+/// Another workspace of the business unit with the lineage of a state.
+pub(crate) enum Owner {
+    /// It has pinned the state at this location, or stores it in Plumbline.
+    Here(String),
+    /// It has pinned another location, so one of the states began as a copy.
+    Elsewhere(String),
+}
+
+/// No other workspace can pin or adopt the lineage until the transaction ends.
 pub(crate) async fn find_owner(
     tx: &Tx<'_>,
     id: WorkspaceId,
     found: &Found,
-) -> Result<Option<String>, DbError> {
+) -> Result<Option<Owner>, DbError> {
     let Some((lineage, _)) = found.base() else { return Ok(None) };
-    let owner = store::lock_holders(tx, id, lineage).await?.into_iter().find(|holder| {
+    let holders = store::lock_holders(tx, id, lineage).await?;
+    let here = holders.iter().find(|holder| {
         !holder.is_external || holder.location.as_ref().is_some_and(|pinned| pinned.is_same(&found.location))
     });
-    Ok(owner.map(|holder| holder.name))
+    Ok(match here {
+        Some(holder) => Some(Owner::Here(holder.name.clone())),
+        None => {
+            holders.first().filter(|_| !found.is_empty).map(|holder| Owner::Elsewhere(holder.name.clone()))
+        }
+    })
 }
 
 /// The name of another workspace that has, or may have, this state, unless an admin has chosen the workspace `id` for it.

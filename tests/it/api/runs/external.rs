@@ -193,6 +193,36 @@ async fn a_state_that_another_workspace_stores_is_pinned_only_once_an_admin_acce
 }
 
 #[tokio::test]
+async fn a_copy_under_another_key_is_applied_only_once_an_admin_accepts_it() {
+    let world = external().await;
+    plan(&world, json!({ "command": "plan" }), "app", Some(2)).await;
+    let twin = world.add_workspace(json!({})).await;
+    change(&world, &twin, json!({ "state_mode": "external" })).await;
+    let request = json!({ "command": "apply", "workspace_id": twin });
+
+    let (run, problem) = plan(&world, request.clone(), "copy", Some(1)).await;
+    assert!(problem["summary"].as_str().unwrap().contains("lineage of the workspace net"), "{problem}");
+    assert_eq!(world.status(&run).await, "failed");
+
+    world.post(&format!("workspaces/{twin}/backend/accept"), json!({ "run_id": run })).await;
+    assert_eq!(plan(&world, request, "copy", Some(1)).await.1, Value::Null);
+    assert_eq!(plan(&world, json!({ "command": "plan" }), "app", Some(2)).await.1, Value::Null);
+}
+
+#[tokio::test]
+async fn an_auto_apply_rule_warns_if_it_covers_a_kept_state() {
+    let world = external().await;
+    for (name, warns) in [("net", true), ("other", false)] {
+        let rule = json!({ "name": name, "selector": { "names": [name] }, "max_risk": "in_place" });
+        let (status, rule) = world.post("auto-apply-rules", rule).await;
+        assert_eq!(
+            (status, rule["warnings"].to_string().contains("kept backend")),
+            (StatusCode::CREATED, warns)
+        );
+    }
+}
+
+#[tokio::test]
 async fn an_apply_begins_only_on_the_planned_serial_and_leaves_a_copy() {
     let world = external().await;
     plan(&world, json!({ "command": "plan" }), "app", Some(1)).await;

@@ -198,5 +198,6 @@ async fn a_write_under_the_same_serial_or_just_after_an_apply_is_a_change_made_e
     estate.commit(&[("app/terragrunt.hcl", &format!("{unit}{hook}"))]);
     assert!(finds_change(3).await, "the edit");
     assert!(finds_change(4).await, "the taint");
+    assert!(finds_change(5).await, "the taint of a resource that the apply replaced");
     estate.stop().await;
 }

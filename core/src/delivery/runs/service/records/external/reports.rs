@@ -166,7 +166,14 @@ async fn find_problem(
     if (is_new || summary.is_some())
         && let Some(owner) = external::find_owner(tx, workspace, found).await?
     {
-        summary = Some(format!("{before}the state in {at} belongs to the workspace {owner}"));
+        summary = Some(match owner {
+            external::Owner::Here(name) => {
+                format!("{before}the state in {at} belongs to the workspace {name}")
+            }
+            external::Owner::Elsewhere(name) => format!(
+                "{before}the state in {at} has the lineage of the workspace {name}, so both may manage the same resources"
+            ),
+        });
     } else if run.apply_begun_at.is_none()
         && let Some(rival) = external::find_rival(tx, workspace, found).await?
     {
