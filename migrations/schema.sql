@@ -1057,7 +1057,7 @@ CREATE TABLE aws_accounts (
     CONSTRAINT aws_accounts_account UNIQUE (business_unit_id, account_id),
     CONSTRAINT aws_accounts_account_id_check CHECK ((account_id ~ '^[0-9]{12}$'::text)),
     CONSTRAINT aws_accounts_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
-    CONSTRAINT aws_accounts_credentials CHECK (((keys_sealed IS NOT NULL) OR (plan_role_arn IS NOT NULL))),
+    CONSTRAINT aws_accounts_credentials CHECK (((keys_sealed IS NOT NULL) OR (plan_role_arn IS NOT NULL) OR (login IS NOT NULL))) NOT VALID,
     CONSTRAINT aws_accounts_external_id UNIQUE (external_id),
     CONSTRAINT aws_accounts_name_check CHECK (((length(name) >= 1) AND (length(name) <= 120))),
     CONSTRAINT aws_accounts_pkey PRIMARY KEY (id),

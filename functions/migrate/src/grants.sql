@@ -601,3 +601,5 @@ GRANT SELECT ON state_checks TO plumbline_outbound;
 GRANT SELECT, UPDATE (error), DELETE ON state_checks TO plumbline_reconciler;
 REVOKE EXECUTE ON FUNCTION delete_check_workspace(uuid) FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION delete_check_workspace(uuid) TO plumbline_reconciler;
+GRANT SELECT (workspace_id, location) ON state_pins TO plumbline_outbound;
+GRANT SELECT (login) ON aws_accounts TO plumbline_reconciler;

@@ -3,8 +3,12 @@
 use std::time::Duration;
 
 use http::StatusCode;
+use plumbline_core::orchestration::sweeps;
+use plumbline_core::platform::db::Query as _;
+use plumbline_runtime::Function;
 use plumbline_test_support::api::cloud_accounts::{ACCOUNT, Desk, MARK, aws};
 use plumbline_test_support::executors::{FakeExecutor, NO_CHANGES, claim_and_prepare, nonce, trade};
+use plumbline_test_support::queue::fake_launcher::FakeLauncher;
 use serde_json::{Value, json};
 
 const OWN: &str = "555555555555";
@@ -17,7 +21,7 @@ pub(crate) fn login() -> Value {
 }
 
 #[tokio::test]
-async fn an_expired_login_fails_runs_until_it_is_renewed() {
+async fn an_expired_login_loses_its_keys_and_fails_runs_until_it_is_renewed() {
     let desk = Desk::new().await;
     let mut short = login();
     short["expires_at"] = json!(chrono::Utc::now() + Duration::from_secs(120));
@@ -25,7 +29,14 @@ async fn an_expired_login_fails_runs_until_it_is_renewed() {
     let workspace = desk.workspace("net", json!({ "aws_account_id": OWN })).await.2;
     let plan = json!({ "workspace_id": workspace["id"], "command": "plan" });
 
-    desk.plane.advance(Duration::from_secs(180)).await;
+    for (seconds, has_keys) in [(0, true), (180, false)] {
+        desk.plane.advance(Duration::from_secs(seconds)).await;
+        Box::pin(sweeps::run_all(&desk.plane.as_function(Function::Reconciler), &FakeLauncher::default()))
+            .await;
+        let row =
+            desk.plane.db().conn().await.unwrap().query_one("SELECT has_keys FROM aws_accounts", &[]).await;
+        assert_eq!(row.unwrap().get::<_, bool>(0), has_keys);
+    }
     assert_eq!(desk.call("GET", "aws-logins", None).await.2["items"][0]["is_expired"], true);
     let run = desk.call("POST", "runs", plan.clone()).await.2;
     let (_, launch) = claim_and_prepare(&desk.plane).await.unwrap();

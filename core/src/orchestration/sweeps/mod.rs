@@ -26,6 +26,7 @@ use crate::platform::sweep_failures::describe;
 use crate::platform::{audit, downloads, idempotency, rate_limits, rekeys, tasks};
 use crate::provisioning::instances;
 use crate::state_backend::{resources, tfstates};
+use crate::targets::cloud_accounts::aws;
 use crate::targets::{issuer_keys, objects};
 
 /// What became of one sweep.
@@ -128,6 +129,7 @@ fn all<'a>(deps: &'a Deps, launcher: &'a dyn Launcher) -> Vec<Sweep<'a>> {
         sweep("audit.checkpoint", async { audit::service::checkpoint(deps).await.map(usize::from) }),
         retention("sessions.retention", async { sessions::service::forget(deps).await.map(rows) }),
         retention("oidc_logins.retention", async { oidc_logins::service::forget(deps).await.map(rows) }),
+        retention("aws_logins.retention", async { aws::logins::delete_expired_keys(deps).await.map(rows) }),
         retention("issuer_keys.retention", async { issuer_keys::service::forget(deps).await.map(rows) }),
         retention("presence.retention", async { presence::service::forget(deps).await.map(rows) }),
         retention("rate_limits.retention", async { rate_limits::service::forget(deps).await.map(rows) }),

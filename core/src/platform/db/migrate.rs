@@ -168,6 +168,7 @@ migrations! {
     1194 "verdicts";
     1195 "state_checks";
     1196 "shared_locations";
+    1197 "expired_logins";
 }
 
 const CREATE_TABLE: &str = "

@@ -158,6 +158,14 @@ pub(super) async fn aws_logins(
         .collect())
 }
 
+const DELETE_EXPIRED_KEYS: &str = "
+    UPDATE aws_accounts SET keys_sealed = NULL
+    WHERE keys_sealed IS NOT NULL AND (login ->> 'expires_at')::timestamptz <= plumbline_now()";
+
+pub(super) async fn delete_expired_keys(query: &impl Query) -> Result<u64, DbError> {
+    query.execute(DELETE_EXPIRED_KEYS, &[]).await
+}
+
 const NOW: &str = "SELECT plumbline_now()";
 
 pub(super) async fn now(query: &impl Query) -> Result<DateTime<Utc>, DbError> {

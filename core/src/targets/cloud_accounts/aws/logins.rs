@@ -17,6 +17,7 @@ use crate::formats::protocol::AwsKeys;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::audit::{self, Action};
 use crate::platform::business_units::service::require_in_use;
+use crate::platform::db::DbError;
 use crate::platform::secrets::SecretText;
 use crate::targets::cloud_accounts::rules::{check_secret_word, refuse};
 use crate::targets::cloud_accounts::{CloudAccountError, service, store};
@@ -108,6 +109,11 @@ pub async fn save(deps: &Deps, ctx: &Ctx, new: NewAwsLogin) -> Result<AwsLogin, 
         .await?;
     tx.commit().await?;
     Ok(AwsLogin { account_id: account.key, expires_at, is_expired: false })
+}
+
+/// A login can consist of long-term access keys, which stay valid at AWS.
+pub(crate) async fn delete_expired_keys(deps: &Deps) -> Result<u64, DbError> {
+    store::delete_expired_keys(&deps.db.conn().await?).await
 }
 
 impl NewAwsLogin {

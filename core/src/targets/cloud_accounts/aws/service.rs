@@ -65,6 +65,11 @@ impl Kind for Aws {
         let replaced = keys.is_some().then_some("access_key_id");
         if let Some(keys) = keys {
             account.access.keys_sealed = seal(deps, account.id, check_keys(keys)?)?;
+        }
+        // A role replaces a login whose keys have been deleted.
+        if replaced.is_some()
+            || (account.access.keys_sealed.is_none() && fields.plan_role_arn != account.fields.plan_role_arn)
+        {
             account.access.login = None;
         }
         account.fields = account.access.validate(deps, fields)?;
@@ -136,7 +141,11 @@ impl Aws {
             let reason = "needs credentials that do not expire; replace the account's login first";
             return Err(InvalidField::new("state_bucket", reason).into());
         }
-        let settings = AwsSettings::validate(&self.account_id, fields, self.keys_sealed.is_some())?;
+        let settings = AwsSettings::validate(
+            &self.account_id,
+            fields,
+            self.keys_sealed.is_some() || self.login.is_some(),
+        )?;
         require_issuer(deps, "oidc_audience", settings.fields().oidc_audience.as_deref())?;
         Ok(settings.fields().clone())
     }
