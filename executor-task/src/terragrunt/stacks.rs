@@ -93,7 +93,32 @@ pub(super) async fn generate(session: &Session, log: &Log, stack: &str) -> Resul
     log.line(&format!("Generating the units of {file}"));
     remove_output(&directory, root)?;
     let generated = run(session, log, &directory, &["stack", "generate"], Output::Log).await;
-    generated.map_err(|error| error.reworded(|cause| format!("{file} cannot be generated: {cause}")))
+    generated.map_err(|error| error.reworded(|cause| format!("{file} cannot be generated: {cause}")))?;
+    check_autoincludes(&directory, root)
+}
+
+/// Versions before 1.1 ignore `autoinclude` blocks without a warning, and would apply the values of the templates.
+fn check_autoincludes(directory: &Path, root: &Path) -> Result<(), StepError> {
+    let has_block = |file: &Path| {
+        let text = read_left_by_child(file, OUTPUT_BYTES_MAX as u64).ok().flatten().unwrap_or_default();
+        String::from_utf8_lossy(&text)
+            .lines()
+            .any(|line| line.split('{').next().map(str::trim) == Some("autoinclude"))
+    };
+    let files = links::walk(directory, &[root.join(".git")])?;
+    match files.iter().find(|(path, _)| path.ends_with(STACK_FILE) && has_block(path)) {
+        Some((path, _)) if !files.iter().any(|(path, _)| is_autoinclude(path)) => {
+            Err(StepError::Permanent(format!(
+                "this version of Terragrunt ignores the autoinclude block in {}; select 1.1 or newer in .terragrunt-version",
+                links::shown(path, root)
+            )))
+        }
+        _ => Ok(()),
+    }
+}
+
+fn is_autoinclude(file: &Path) -> bool {
+    file.file_name().is_some_and(|name| name.to_string_lossy().starts_with("terragrunt.autoinclude."))
 }
 
 /// The units at or below a directory, according to `terragrunt find`.
@@ -146,14 +171,14 @@ fn remove_output(directory: &Path, root: &Path) -> Result<(), StepError> {
     let mut is_generated_values = |file: &Path| {
         let unit = links::shown(file.parent().unwrap_or(root), root);
         let text = read_left_by_child(file, OUTPUT_BYTES_MAX as u64).ok().flatten().unwrap_or_default();
-        text.starts_with(b"# Auto-generated")
+        (is_autoinclude(file) || text.starts_with(b"# Auto-generated"))
             && repository.evaluate(|files| Origin::of(files, &unit)) != Origin::Committed
     };
     for (path, metadata) in links::walk(directory, &[root.join(".git")])? {
         let mut above = path.ancestors().take_while(|above| *above != directory);
         let is_output = above
             .any(|above| above.ends_with(STACK_DIRECTORY) && above.with_file_name(STACK_FILE).exists())
-            || (path.ends_with(VALUES_FILE) && is_generated_values(&path));
+            || ((path.ends_with(VALUES_FILE) || is_autoinclude(&path)) && is_generated_values(&path));
         if is_output && !metadata.is_dir() && !KEPT.iter().any(|name| path.ends_with(name)) {
             std::fs::remove_file(&path)
                 .map_err(StepError::machine("failed to remove the committed output of a stack"))?;

@@ -4,6 +4,7 @@
 
 use std::path::{Path, PathBuf};
 
+use plumbline_formats::notices::{Notice, UNUSED_SETTING};
 use plumbline_formats::workspaces::backends::OLDEST_TERRAGRUNT as OLDEST;
 use semver::Version;
 
@@ -32,7 +33,14 @@ pub(crate) async fn provide_terragrunt(
     let wanted = match specified {
         Some((file, text)) => {
             log.line(&format!("{file} specifies {text}"));
-            parse_wanted(&text).map_err(|reason| StepError::Permanent(format!("{file} {reason}")))?
+            let mut wanted =
+                parse_wanted(&text).map_err(|reason| StepError::Permanent(format!("{file} {reason}")))?;
+            // Terragrunt's version does not affect the format of a state, so laptops can keep the old one.
+            if let Some(old) = wanted.take_if(|version| *version < OLDEST) {
+                let summary = format!("{file} specifies Terragrunt {old}, but runs use {OLDEST} or newer");
+                log.warning(Notice::warning(UNUSED_SETTING, summary));
+            }
+            wanted
         }
         None => None,
     };
@@ -61,8 +69,7 @@ pub(super) fn printed_version(output: &[u8]) -> Option<String> {
 
 fn parse_wanted(text: &str) -> Result<Option<Version>, String> {
     match Version::parse(text.trim_start_matches('v')) {
-        Ok(version) if version >= OLDEST => Ok(Some(version)),
-        Ok(version) => Err(format!("specifies {version}, but runs need Terragrunt {OLDEST} or newer")),
+        Ok(version) => Ok(Some(version)),
         Err(_) if text == "latest" => Ok(None),
         Err(_) if DEFAULT.to_string().starts_with(&format!("{text}.")) => Ok(Some(DEFAULT)),
         Err(_) => Err(format!("must contain an exact version, such as {DEFAULT}")),
@@ -80,7 +87,7 @@ mod tests {
         assert_eq!(printed_version(b"tgenv: not installed"), None);
         assert_eq!(parse_wanted("v0.99.1"), Ok(Some(Version::new(0, 99, 1))));
         assert_eq!(parse_wanted("latest"), Ok(None));
-        for refused in ["0.0.0", "0.54.0", "latest:^0.9"] {
+        for refused in ["0.54", "latest:^0.9"] {
             assert!(parse_wanted(refused).is_err(), "{refused}");
         }
     }

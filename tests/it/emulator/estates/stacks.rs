@@ -118,6 +118,10 @@ async fn every_run_generates_its_unit_instead_of_using_a_committed_copy() {
     estate.commit(&[(STACK_FILE, &stack("second"))]);
     estate.expect("run plan net", 0, &["1 to change"]).await;
 
+    let overridden = block("unit", "net", "../../catalog/net", "autoinclude {\ninputs = { name = 3 }\n}");
+    estate.commit(&[(STACK_FILE, &overridden)]);
+    estate.expect("run plan net", 1, &["ignores the autoinclude block"]).await;
+
     estate.commit(&[(STACK_FILE, "")]);
     estate.expect("run plan net", 1, &["no unit block"]).await;
     estate.expect("run destroy net", 3, &["1 to destroy"]).await;

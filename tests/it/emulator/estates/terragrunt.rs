@@ -286,8 +286,11 @@ async fn a_group_is_destroyed_in_reverse_order_and_approvers_learn_of_a_newer_pr
 #[tokio::test(flavor = "multi_thread")]
 async fn an_admin_sets_the_build_command_and_the_version_without_a_commit() {
     let Some(terragrunt) = terragrunt() else { return };
-    let files =
-        [("app/main.tf", MODULE), ("app/terragrunt.hcl", "inputs = { name = trimspace(file(\"built\")) }\n")];
+    let files = [
+        ("app/main.tf", MODULE),
+        ("app/terragrunt.hcl", "inputs = { name = trimspace(file(\"built\")) }\n"),
+        (".tool-versions", "terragrunt 0.77.20\n"),
+    ];
     let estate = Estate::adjusted(&files, with(&terragrunt)).await;
     estate.create("app", &format!("{MANAGED} --build-command 'echo $TOKEN; echo ${{#TOKEN}} >built'")).await;
     estate
@@ -296,7 +299,7 @@ async fn an_admin_sets_the_build_command_and_the_version_without_a_commit() {
         .await;
 
     let planned = estate.expect("run plan app", 0, &[&format!("{}-of-none", PASSWORD.len())]).await;
-    assert!(!planned.contains(PASSWORD), "{planned}");
+    assert!(!planned.contains(PASSWORD) && planned.contains("0.77.20, but runs use"), "{planned}");
 
     estate.expect("workspace update app --terragrunt-version 0.50.0", 1, &["0.78.0 or newer"]).await;
     estate.plumb("workspace update app --terragrunt-version 0.85.1", 0).await;

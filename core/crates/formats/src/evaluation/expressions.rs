@@ -98,12 +98,14 @@ impl<'f> Evaluation<'f, '_> {
     }
 
     fn call(&mut self, call: &'f FuncCall) -> Value {
+        let (name, was_guarded) = (call.name.name.as_str(), self.context.progress().is_guarded);
+        self.context.progress().is_guarded |= matches!(name, "try" | "can");
         let mut arguments = Vec::from_iter(call.args.iter().map(|one| self.evaluate(one)));
+        self.context.progress().is_guarded = was_guarded;
         if call.args.expand_final() {
             let Some(Value::List(items)) = arguments.pop() else { return Value::unknown() };
             arguments.extend(items.iter().cloned());
         }
-        let name = call.name.name.as_str();
         if let ("lookup" | "contains", [collection, key, ..]) = (name, &arguments[..]) {
             self.context.progress().expect(key, collection);
         }

@@ -44,6 +44,8 @@ pub(crate) struct Progress {
     pub keeps_alternatives: bool,
     /// Whether an expression was skipped because of a limit.
     pub is_exhausted: bool,
+    /// Whether the current expression is inside `try` or `can`.
+    pub is_guarded: bool,
     /// For each [symbol](Value::symbol), the texts that it is compared with and the keys of the maps that it indexes.
     pub expected: BTreeMap<String, BTreeSet<String>>,
 }
@@ -74,6 +76,7 @@ impl Default for Progress {
             text_bytes_max: usize::MAX,
             keeps_alternatives: true,
             is_exhausted: false,
+            is_guarded: false,
             expected: BTreeMap::new(),
         }
     }

@@ -68,8 +68,9 @@ impl Context for InFile<'_, '_, '_> {
             ("include", Some(name)) => self.scope.exposed.index(&Value::text(name)),
             ("include", None) => self.scope.exposed.clone(),
             ("values", _) => {
-                let Evaluator { values, unit, directory, .. } = &mut *self.evaluator;
-                unit.lacks_values |= values.is_none() && parent(&self.scope.file) == *directory;
+                let Evaluator { values, unit, directory, progress, .. } = &mut *self.evaluator;
+                unit.lacks_values |=
+                    values.is_none() && !progress.is_guarded && parent(&self.scope.file) == *directory;
                 let values = values.clone().unwrap_or_else(Value::unknown);
                 name.map(|name| values.index(&Value::text(name))).unwrap_or(values)
             }

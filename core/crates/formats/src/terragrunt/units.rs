@@ -33,7 +33,7 @@ pub trait Files<'f> {
 pub struct Unit {
     /// Whether a stack generates it.
     pub origin: Origin,
-    /// Whether its own file reads `values`, and nothing sets them.
+    /// Whether its own file requires `values`, and nothing sets them.
     pub lacks_values: bool,
     /// The files that it includes.
     pub includes: BTreeSet<String>,
