@@ -44,6 +44,10 @@ async fn an_invoked_action_shows_its_arguments_and_its_failure() {
     let id = estate.newest().await["id"].take();
     let shown = estate.terminal.run(&format!("plumb run show {id}")).await.stdout;
     assert!(shown.contains("Only this action was planned") && shown.contains("The action failed"), "{shown}");
+
+    let tip = estate.commit(&[("README", "")]);
+    estate.terminal.run("plumb run destroy app").await;
+    assert_eq!(estate.newest().await["commit_sha"], tip, "an action deploys no code");
     estate.stop().await;
 }
 

@@ -100,15 +100,14 @@ struct ModuleCall {
 }
 
 impl Module {
-    /// Whether the configuration has the block of an address. It does not list instance keys.
+    /// Whether the configuration has the block of an address. It does not list instance keys, so it confirms none.
     fn declares(&self, address: &[String]) -> bool {
         match address {
             [] => true,
-            [key, rest @ ..] if key.starts_with('[') => self.declares(rest),
             [word, name, rest @ ..] if word == "module" => {
                 self.module_calls.get(name).is_some_and(|call| call.module.declares(rest))
             }
-            _ => self.resources.iter().any(|resource| address.starts_with(&parts(&resource.address))),
+            _ => self.resources.iter().any(|resource| address == parts(&resource.address)),
         }
     }
 }

@@ -13,10 +13,10 @@ pub(crate) struct Code {
     pub(crate) upload: Option<SourceUploadId>,
 }
 
-// A drift repair only repeats earlier code.
+// A drift repair only repeats earlier code, and an action deploys none.
 const LAST_CODE: &str = "
     SELECT branch, commit_sha, upload_id FROM applies_of($1) a JOIN runs r ON r.id = a.run_id
-    WHERE trigger_source <> 'drift_repair' AND (commit_sha IS NOT NULL OR upload_id IS NOT NULL)
+    WHERE trigger_source <> 'drift_repair' AND NOT r.options ? 'invoke' AND (commit_sha IS NOT NULL OR upload_id IS NOT NULL)
     ORDER BY a.completed_at DESC LIMIT 1";
 
 /// The code that wrote the state last, even in a failed or targeted apply.

@@ -85,7 +85,14 @@ fn an_exclusion_must_be_declared_and_an_action_must_be_invoked() {
         json!({ "format_version": "1.2", "configuration": { "root_module": { "module_calls": calls } } });
     let unmet =
         |selection| unmet_requests(plan.to_string().as_bytes(), &RunOptions::default(), &selection).unwrap();
-    for (address, warnings) in [("module.m", 0), ("module.m[0].a.b[1]", 0), ("module.m.a.c", 1), ("a.b", 1)] {
+    for (address, warnings) in [
+        ("module.m", 0),
+        ("module.m.a.b", 0),
+        ("module.m.a.b[1]", 1),
+        ("module.m[0]", 1),
+        ("module.m.a.c", 1),
+        ("a.b", 1),
+    ] {
         let selection = RunSelection { exclude: vec![address.into()], invoke: None };
         assert_eq!(unmet(selection).warnings.len(), warnings, "{address}");
     }
