@@ -88,7 +88,8 @@ async fn of_unit(session: &Session, probe: &Probe, log: &Log) -> Result<Connecti
 fn of_module(session: &Session, probe: &Probe) -> Result<Connection, StepError> {
     let root = &session.layout.repo;
     let directory = git::working_dir(root, &probe.directory)?;
-    let module = modules::read(if probe.is_tofu { "tofu" } else { "terraform" }, &directory, root)?;
+    let tool = if probe.is_tofu { "tofu" } else { "terraform" };
+    let module = modules::read(tool, &directory, root)?;
     let Backend { kind, mut settings } =
         module.backend.ok_or_else(|| StepError::Permanent("its code has no backend".into()))?;
     if let Some(name) = &probe.backend_file {
@@ -100,7 +101,7 @@ fn of_module(session: &Session, probe: &Probe) -> Result<Connection, StepError> 
         settings.extend(Backend::new(&kind, &parsed).settings);
     }
     if let Some(name) =
-        computed_settings(&directory, root, &kind).into_iter().find(|name| !settings.contains_key(name))
+        computed_settings(tool, &directory, root, &kind).into_iter().find(|name| !settings.contains_key(name))
     {
         return Err(StepError::Permanent(format!(
             "the backend's `{name}` is an expression, which only a plan evaluates"
@@ -110,8 +111,8 @@ fn of_module(session: &Session, probe: &Probe) -> Result<Connection, StepError> 
 }
 
 /// OpenTofu accepts variables in a `backend` block.
-fn computed_settings(directory: &Path, root: &Path, kind: &str) -> Vec<String> {
-    let (files, _) = read_files("tofu", directory, root).unwrap_or_default();
+fn computed_settings(tool: &str, directory: &Path, root: &Path, kind: &str) -> Vec<String> {
+    let (files, _) = read_files(tool, directory, root).unwrap_or_default();
     let parsed = Vec::from_iter(files.iter().filter_map(|(name, bytes)| parse_literals(name, bytes).ok()));
     let blocks = Vec::from_iter(
         parsed

@@ -1,11 +1,12 @@
 //! Finds out which states the backends of a repository's stacks have.
 //!
-//! It lists buckets, and reads states only for partial backends. It does not run `init`, which creates a state in some backends.
+//! It lists buckets, and reads the states that the stacks may have. It does not run `init`, which creates a state in some backends.
 //! Invariant: a listing that failed or was cut leaves a gap, so that the server never concludes that a state is absent.
 
 mod backends;
 mod buckets;
 mod logins;
+mod samples;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,11 +20,9 @@ use crate::error::StepError;
 use crate::logs::Log;
 use crate::session::Session;
 use crate::terragrunt::survey;
-use crate::{checkout_path, cli_config, external, git, terraform};
+use crate::{checkout_path, cli_config, git, terraform};
 
 const REASON_CHARS_MAX: usize = 400;
-const SAMPLED_STATES_MAX: usize = 500;
-const SAMPLED_NAMES_MAX: usize = 8;
 /// Keeps the report within the limit of a request.
 const OTHER_KEY_BYTES_MAX: usize = 200 << 10;
 
@@ -61,7 +60,7 @@ async fn survey_all(session: &Session, check: &StateCheck, log: &Log) -> Result<
             Err(reason) => report.backends.push((probe, Err(reason))),
         }
     }
-    let mut room = OTHER_KEY_BYTES_MAX;
+    let (mut room, mut sampler) = (OTHER_KEY_BYTES_MAX, samples::Sampler::default());
     for (connection, mut backends) in by_bucket {
         match or_reason(session, Service::open(session, &connection).await)? {
             Ok(service) => {
@@ -75,7 +74,7 @@ async fn survey_all(session: &Session, check: &StateCheck, log: &Log) -> Result<
                     let mut bucket = service.bucket(&url);
                     let found = report.objects.entry(url.clone()).or_default();
                     list(session, &mut bucket, &mut backends, found, &mut room).await?;
-                    sample(session, (&url, &bucket), &backends, &mut report).await?;
+                    sampler.read(session, (&url, &bucket), &backends, &mut report).await?;
                 }
             }
             Err(reason) => {
@@ -119,30 +118,6 @@ async fn list(
         .iter_mut()
         .filter(|(_, one)| one.key.is_none() && one.gap.is_none())
         .for_each(|(_, one)| one.gap.clone_from(&gap));
-    Ok(())
-}
-
-/// The name of a state does not prove that it belongs to a stack, so the server also compares its resources with the code.
-async fn sample(
-    session: &Session,
-    (url, bucket): (&str, &Bucket<'_>),
-    backends: &[(Probe, Located)],
-    report: &mut StateReport,
-) -> Result<(), StepError> {
-    for object in &report.objects[url] {
-        session.stop.check()?;
-        let location = format!("{url}/{object}");
-        let may_have = |one: &Located| {
-            one.is_partial() && one.key.as_ref().is_none_or(|key| key == one.layout.key_of(object))
-        };
-        if report.samples.len() < SAMPLED_STATES_MAX
-            && !report.samples.contains_key(&location)
-            && backends.iter().any(|(_, one)| may_have(one))
-            && let Some(names) = bucket.read(object).await.and_then(|state| external::root_names(&state))
-        {
-            report.samples.insert(location, names.into_iter().take(SAMPLED_NAMES_MAX).collect());
-        }
-    }
     Ok(())
 }
 

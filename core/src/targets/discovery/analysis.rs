@@ -51,8 +51,9 @@ pub(super) fn run(
         (errors, skipped) = (Vec::new(), Vec::new());
         candidates = entries::complete(&survey, &requested, &candidates, existing, &mut skipped);
     }
-    let other_states =
-        observed.map(|observed| observed.assess(&survey, existing, &mut candidates)).unwrap_or_default();
+    let other_states = observed
+        .map(|observed| observed.assess((&survey, &tree), existing, &mut candidates))
+        .unwrap_or_default();
     kept_backends::apply(&survey, keep_backend, &mut candidates);
     let stacks = survey
         .directories

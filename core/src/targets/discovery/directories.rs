@@ -1,5 +1,6 @@
 //! Classifies the directories with code: which are root modules or Helm releases, and why the others are skipped.
 
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::releases::{self, SETTINGS_FILES};
@@ -55,6 +56,8 @@ pub(super) struct Directory<'t> {
     wrapper: Option<&'static str>,
     /// The directories whose modules it calls.
     pub calls: BTreeSet<String>,
+    /// Only a state check needs them.
+    pub resources: OnceCell<BTreeSet<String>>,
 }
 
 impl Directory<'_> {

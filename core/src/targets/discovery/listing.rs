@@ -23,6 +23,16 @@ pub(super) struct Known {
     pub is_unit: bool,
     /// The names of its stored environment variables.
     pub variables: BTreeSet<String>,
+    pub locations: Locations,
+}
+
+/// Where the state of a workspace is.
+#[derive(Default)]
+pub(super) struct Locations {
+    /// The backend that its code declared at the import.
+    pub declared: Option<String>,
+    /// The URL of its kept state.
+    pub pinned: Option<String>,
 }
 
 pub(super) struct Listing {

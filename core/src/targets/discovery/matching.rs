@@ -6,10 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::environments::words;
 use super::observations::{Observed, place, probe};
-use super::partial_backends;
 use super::rules::{Survey, workspace_name};
 use super::tree::{Tree, shown};
 use super::var_files::Deployment;
+use super::{partial_backends, resources};
 use crate::formats::protocol::state_checks::{DEFAULT_WORKSPACE, Located};
 
 pub(super) type Words = BTreeSet<String>;
@@ -42,7 +42,13 @@ pub(super) fn settle(survey: &mut Survey<'_>, tree: &Tree, observed: &Observed) 
         }
         for ((place, layout), mut deployments) in by_backend {
             if let Some((bucket, key)) = place {
-                assign_workspaces(&mut deployments, layout.workspaces(&key, observed.objects(&bucket)));
+                let mut names = layout.workspaces(&key, observed.objects(&bucket));
+                // Another stack's key can look like a Terraform workspace of this one.
+                names.retain(|name| {
+                    let sample = observed.samples.get(&format!("{bucket}/{}", layout.object(&key, name)));
+                    sample.is_none_or(|sample| !resources::has_none(survey, tree, root, sample))
+                });
+                assign_workspaces(&mut deployments, names);
             }
             settled.entry(root).or_default().extend(deployments);
         }
@@ -130,6 +136,7 @@ pub(super) fn spelled(words: &Words) -> Words {
         "devel" | "develop" | "development" => "dev".into(),
         "stage" | "stg" => "staging".into(),
         "prd" | "production" => "prod".into(),
+        "nonprd" | "nonproduction" => "nonprod".into(),
         _ => word.clone(),
     };
     words.iter().map(usual).collect()

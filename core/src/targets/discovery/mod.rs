@@ -43,6 +43,7 @@ mod released;
 mod releases;
 #[cfg(feature = "store")]
 mod requests;
+mod resources;
 mod rules;
 mod selectors;
 #[cfg(feature = "store")]

@@ -1,6 +1,6 @@
 //! Recognizes candidates that may be the new location of an existing workspace. Pure.
 //!
-//! Discovery reads one commit, so the evidence is in names. Equally likely candidates are all flagged: a wrong flag costs a
+//! Discovery reads one commit, so the evidence is in backends and names. Equally likely candidates are all flagged: a wrong flag costs a
 //! confirmation, and a missed move duplicates resources.
 
 use std::collections::BTreeSet;
@@ -29,6 +29,12 @@ pub(super) fn mark(survey: &Survey<'_>, tree: &Tree, existing: &[Known], listing
                 && (!known.is_unit || survey.directories.units.all.contains_key(key(&one.candidate.path)))
         };
         let mut likely = Vec::from_iter(listing.candidates.iter_mut().filter(is_new));
+        let has_backend = |one: &&mut CandidateDetail| {
+            known.locations.declared.as_deref().is_some_and(|own| one.state_location() == Some(own))
+        };
+        if likely.iter().any(has_backend) {
+            likely.retain(has_backend);
+        }
         let has_one_directory = BTreeSet::from_iter(likely.iter().map(|one| &one.candidate.path)).len() == 1;
         let best = likely.iter().map(|one| evidence(&known.workspace, one)).max().unwrap_or_default();
         let is_plausible = has_one_directory || best.0 != <_>::default();

@@ -9,8 +9,9 @@ use utoipa::ToSchema;
 
 use super::listing::Known;
 use super::rules::{Survey, key};
+use super::tree::Tree;
 use super::var_files::Deployment;
-use super::{CandidateDetail, DeclaredBackend, places};
+use super::{CandidateDetail, DeclaredBackend, places, resources};
 use crate::formats::protocol::state_checks::{DEFAULT_WORKSPACE, Located, Probe, StateCheck, StateReport};
 use crate::formats::states::locations::can_keep;
 use crate::formats::terragrunt::GeneratedStack;
@@ -18,7 +19,9 @@ use crate::formats::workspaces::backends::StateMode;
 use crate::targets::workspaces::variants::Variant;
 use crate::targets::workspaces::{Tool, WorkspaceKind};
 
-const MATCHED: &str = "its code does not locate its state, which was matched by name; check its first plan";
+const MATCHED: &str = "its state was matched by name, so check its first plan";
+const UNREAD: &str = "its state could not be read, and was not compared with the code; check its first plan";
+const FOREIGN: &str = "its backend has a state of other resources than its code declares";
 const GENERATED: &str = "its code has no backend block, so its runs fail until you commit one or generate it with --build-command";
 
 /// Whether a candidate has a state in its backend.
@@ -90,10 +93,10 @@ impl Observed {
         self.objects.get(bucket).unwrap_or(&NONE)
     }
 
-    /// Gives each Terraform candidate its result. Returns the states that no candidate has.
+    /// Gives each Terraform candidate its result. Returns the states that no candidate or workspace has.
     pub(super) fn assess(
         &self,
-        survey: &Survey<'_>,
+        (survey, tree): (&Survey<'_>, &Tree),
         existing: &[Known],
         candidates: &mut [CandidateDetail],
     ) -> Vec<String> {
@@ -101,10 +104,10 @@ impl Observed {
             .objects
             .iter()
             .flat_map(|(bucket, objects)| objects.iter().map(move |object| format!("{bucket}/{object}")));
-        let listed = BTreeSet::from_iter(all);
+        let mut listed = BTreeSet::from_iter(all);
         let mut claims = BTreeMap::<String, Vec<&mut CandidateDetail>>::new();
         for detail in candidates.iter_mut().filter(|one| one.candidate.kind == WorkspaceKind::Terraform) {
-            let checked = self.check(survey, existing, detail);
+            let checked = self.check((survey, tree), existing, detail);
             let location = checked.location.clone().filter(|location| listed.contains(location));
             detail.settings.state_check = Some(checked);
             if let Some(location) = location {
@@ -128,15 +131,46 @@ impl Observed {
                 (checked.status, checked.reason) = (StatePresence::Unchecked, Some(reason.clone()));
             }
         }
-        listed.into_iter().filter(|location| !claims.contains_key(location)).collect()
+        listed.retain(|location| !claims.contains_key(location) && owner(existing, location).is_none());
+        let deployed =
+            BTreeSet::from_iter(claims.into_values().flatten().map(|one| one.candidate.path.clone()));
+        for detail in candidates.iter_mut().filter(|one| !deployed.contains(&one.candidate.path)) {
+            self.doubt_absence((survey, tree), &listed, detail);
+        }
+        listed.into_iter().collect()
     }
 
-    fn check(&self, survey: &Survey<'_>, existing: &[Known], detail: &CandidateDetail) -> CheckedState {
+    /// A script can replace the key in the code, and a renamed directory can change it.
+    fn doubt_absence(
+        &self,
+        (survey, tree): (&Survey<'_>, &Tree),
+        unclaimed: &BTreeSet<String>,
+        detail: &mut CandidateDetail,
+    ) {
+        let absent = detail.settings.state_check.as_mut().filter(|one| one.status == StatePresence::Absent);
+        let Some(checked) = absent else { return };
+        let declared = resources::declared(survey, tree, key(&detail.candidate.path));
+        let is_similar =
+            |at: &&String| self.samples.get(*at).is_some_and(|sample| resources::has_most(declared, sample));
+        if let Some(other) = unclaimed.iter().find(is_similar) {
+            checked.status = StatePresence::Unchecked;
+            checked.reason =
+                Some(format!("its key has no state, but {other} has resources that its code declares"));
+        }
+    }
+
+    fn check(
+        &self,
+        (survey, tree): (&Survey<'_>, &Tree),
+        existing: &[Known],
+        detail: &CandidateDetail,
+    ) -> CheckedState {
         let unchecked = |reason: &str| CheckedState {
             status: StatePresence::Unchecked,
             location: None,
             reason: Some(reason.into()),
         };
+        let path = key(&detail.candidate.path);
         let located = match probe_of(survey, detail).map(|probe| self.backends.get(&probe)) {
             None => return unchecked("it has no backend that can be listed"),
             Some(None) => return unchecked("it was not part of the check"),
@@ -150,15 +184,32 @@ impl Observed {
         let workspace = imported(existing, detail)
             .map_or(&detail.candidate.terraform_workspace, |known| &known.workspace.terraform_workspace);
         let object = located.layout.object(&key, workspace.as_deref().unwrap_or(DEFAULT_WORKSPACE));
-        let (status, reason) = match located.gap.as_ref().or(detail.deployment.doubt.as_ref()) {
-            _ if self.objects(&bucket).contains(&object) && detail.deployment.doubt.is_none() => {
-                (StatePresence::Confirmed, located.is_partial().then(|| MATCHED.to_owned()))
+        let location = format!("{bucket}/{object}");
+        let (exists, sample) = (self.objects(&bucket).contains(&object), self.samples.get(&location));
+        let owner = owner(existing, &location).filter(|_| !detail.candidate.already_imported);
+        let doubts = [
+            located.gap.clone().filter(|_| !exists),
+            detail.deployment.doubt.clone(),
+            owner.map(|name| format!("the workspace {name} has this state")),
+            sample.filter(|sample| resources::has_none(survey, tree, path, sample)).map(|_| FOREIGN.into()),
+        ];
+        let (status, reason) = match doubts.into_iter().flatten().next() {
+            Some(doubt) => (StatePresence::Unchecked, Some(doubt)),
+            None if !exists => (StatePresence::Absent, None),
+            None if sample.is_none() => (StatePresence::Confirmed, Some(UNREAD.into())),
+            None => {
+                let why = located.gap.as_deref().unwrap_or("its backend is partial");
+                (StatePresence::Confirmed, located.is_partial().then(|| format!("{MATCHED}: {why}")))
             }
-            Some(gap) => (StatePresence::Unchecked, Some(gap.clone())),
-            None => (StatePresence::Absent, None),
         };
-        CheckedState { status, location: Some(format!("{bucket}/{object}")), reason }
+        CheckedState { status, location: Some(location), reason }
     }
+}
+
+/// The name of the workspace that has pinned a state.
+fn owner<'k>(existing: &'k [Known], location: &str) -> Option<&'k str> {
+    let known = existing.iter().find(|known| known.locations.pinned.as_deref() == Some(location))?;
+    Some(&known.workspace.name)
 }
 
 /// The URL of the bucket and the key, if both are known.

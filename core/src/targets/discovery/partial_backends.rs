@@ -7,10 +7,10 @@ use std::collections::BTreeMap;
 use super::environments::{find, usual_name, words};
 use super::matching::{Proposals, Words, best, pair, spelled};
 use super::observations::Observed;
+use super::resources;
 use super::rules::Survey;
 use super::tree::{Tree, split};
 use super::var_files::{self, Deployment, region};
-use crate::formats::configurations::parse_literals;
 use crate::formats::protocol::state_checks::Located;
 
 /// Words of a key or path that do not tell one state from another.
@@ -50,11 +50,16 @@ pub(super) fn complete(
 ) {
     let partial = proposals.iter().filter(|(_, all)| all.iter().any(|(_, located)| located.is_partial()));
     let roots = BTreeMap::from_iter(partial.map(|(path, all)| (*path, Root::new(survey, tree, path, all))));
+    // The roots that were left out of the check still own their states.
+    let unchecked = survey.roots.iter().filter(|path| !roots.is_empty() && !proposals.contains_key(*path));
+    let unchecked = Vec::from_iter(unchecked.map(|path| Root::new(survey, tree, path, &[])));
     let mut owned = BTreeMap::<_, Vec<_>>::new();
     for place in places(observed, proposals) {
         let ranked = roots.iter().filter_map(|(path, root)| {
             let (_, located) = proposals[path].iter().find(|(_, located)| place.completes(located))?;
-            Some((root.rank(&place, located)?, *path))
+            let rank = root.rank(&place, located)?;
+            let mut rivals = unchecked.iter().filter_map(|other| other.rank(&place, located));
+            rivals.all(|other| other > rank).then_some((rank, *path))
         });
         if let Some(path) = best(ranked) {
             owned.entry(path).or_default().push(place);
@@ -165,27 +170,6 @@ impl Place<'_> {
 impl Root {
     fn new(survey: &Survey<'_>, tree: &Tree, path: &str, deployments: &[(Deployment, &Located)]) -> Self {
         let directory = &survey.directories.all[path];
-        let sources = directory
-            .calls
-            .iter()
-            .filter(|_| directory.is_unit)
-            .filter_map(|source| survey.directories.all.get(source.as_str()));
-        let code = Vec::from_iter(sources.chain([directory]));
-        let mut resources = Words::from_iter(
-            code.iter().flat_map(|one| &one.module.calls).map(|call| format!("module.{}", call.name)),
-        );
-        let files = code.iter().flat_map(|one| &one.files);
-        for file in
-            files.filter_map(|file| parse_literals(file, tree.contents.get(*file)?.as_ref().ok()?).ok())
-        {
-            let blocks =
-                file["resource"].as_array().map_or(std::slice::from_ref(&file["resource"]), Vec::as_slice);
-            for (kind, named) in blocks.iter().filter_map(|block| block.as_object()).flatten() {
-                resources.extend(
-                    named.as_object().into_iter().flatten().map(|(name, _)| format!("{kind}.{name}")),
-                );
-            }
-        }
         let labels = Vec::from_iter(deployments.iter().map(|(one, _)| one.label.join("/"))).join("/");
         let name = path.rsplit('/').map(significant).find(|name| !name.is_empty()).unwrap_or_default();
         Self {
@@ -194,13 +178,13 @@ impl Root {
             path: significant(path),
             region: region(&words(path)),
             known: significant(&format!("{}/{path}/{labels}", survey.repository)),
-            resources,
+            resources: resources::declared(survey, tree, path).clone(),
         }
     }
 
     /// `None` if the state is not its own. Lower is closer.
     fn rank(&self, place: &Place<'_>, located: &Located) -> Option<(bool, usize, usize)> {
-        let is_declared = place.resources.intersection(&self.resources).count() * 2 > place.resources.len();
+        let is_declared = resources::has_most(&self.resources, &place.resources);
         let in_region = words(&region(&words(place.key)).unwrap_or_default());
         let mut unknown = place.name.difference(&self.known);
         let is_explained = unknown.all(|word| usual_name(word).is_some() || in_region.contains(word));
@@ -214,6 +198,8 @@ impl Root {
                 .any(|word| usual_name(word).is_none_or(|name| name == "shared"));
         let has_key = located.key.is_some() && (is_related || !significant(place.key).is_empty());
         let is_contradicted = (!own.is_empty() && !found.is_empty() && own.is_disjoint(&found))
+            || negates(&self.path, &place.words)
+            || negates(&place.words, &self.path)
             || place.is_outside(self.region.as_deref());
         let is_match = (is_declared || place.resources.is_empty())
             && (has_key || (is_explained && is_related && (is_named || is_declared)));
@@ -230,6 +216,11 @@ fn environments(words: &Words) -> Words {
         .filter(|word| find([word.as_str()]).is_some_and(|found| !found.is_guess && found.name != "shared"))
         .cloned()
         .collect()
+}
+
+/// `nonprod` fits every environment but production.
+fn negates(one: &Words, other: &Words) -> bool {
+    one.contains("nonprod") && !one.contains("prod") && other.contains("prod")
 }
 
 fn significant(text: &str) -> Words {

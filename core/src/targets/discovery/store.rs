@@ -6,9 +6,11 @@ use serde::Serialize;
 use serde_json::json;
 use tokio_postgres::types::Json;
 
+use super::listing::Locations;
 use super::observations::Observed;
 use super::unit_edges::{Node, Stage};
 use crate::formats::ids::{BusinessUnitId, UserId, WorkspaceId};
+use crate::formats::states::locations::BackendLocation;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::targets::workspaces::WorkspaceKind;
 
@@ -57,6 +59,22 @@ pub(super) async fn set_locations(
     (ids, locations): (Vec<WorkspaceId>, Vec<&str>),
 ) -> Result<(), DbError> {
     query.execute(SET_LOCATIONS, &[&ids, &locations]).await.map(drop)
+}
+
+const LOCATIONS: &str = "
+    SELECT w.id, w.imported_location, p.location FROM workspaces w LEFT JOIN state_pins p ON p.workspace_id = w.id
+    WHERE w.business_unit_id = $1";
+
+pub(super) async fn list_locations(
+    query: &impl Query,
+    unit: BusinessUnitId,
+) -> Result<BTreeMap<WorkspaceId, Locations>, DbError> {
+    let mut all = BTreeMap::new();
+    for row in query.query(LOCATIONS, &[&unit]).await? {
+        let pinned = row.try_get::<_, Option<Json<BackendLocation>>>(2)?.and_then(|Json(pin)| pin.url());
+        all.insert(row.get(0), Locations { declared: row.get(1), pinned });
+    }
+    Ok(all)
 }
 
 const OBSERVED: &str = "

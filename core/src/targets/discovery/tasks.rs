@@ -256,6 +256,7 @@ async fn discover(
     let existing = imports::existing(&conn, unit, &payload.repo_url).await.map_err(database)?;
     let kinds = store::kinds_on_branch(&conn, unit, &payload.repo_url, &reference).await.map_err(database)?;
     let supplies = Supplies::load(&conn, unit, &payload.repo_url).await.map_err(database)?;
+    let mut locations = store::list_locations(&conn, unit).await.map_err(database)?;
     let mut observed = None;
     if let Some(id) = payload.state_check_id {
         let found =
@@ -277,6 +278,7 @@ async fn discover(
                 kind_on_branch,
                 is_unit: is_unit == Some(true),
                 variables: supplies.environment_of(id),
+                locations: locations.remove(&id).unwrap_or_default(),
             }
         })
         .collect();

@@ -586,7 +586,7 @@ rows! {
     "POST /executor/v1/adopted-outputs"                                nothing OF_THE_RUN;
     "POST /executor/v1/adopted-upstreams"                              nothing OF_THE_RUN;
     "POST /executor/v1/upstream-unit"                                  nothing OF_THE_RUN;
-    "POST /executor/v1/state-check"                                    nothing PROGRESS;
+    "POST /executor/v1/state-check"                                    system RunPlanned;
     "POST /executor/v1/external-state"                                 nothing PROGRESS;
     "POST /executor/v1/external-state/copies/{id}/commit"              system StateWrite;
     "PUT /executor/v1/code"                                            nothing PROGRESS;

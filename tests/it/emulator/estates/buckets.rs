@@ -97,7 +97,7 @@ impl Bucket {
         self.send(Method::PUT, key, content.to_string()).await.error_for_status().expect(key);
     }
 
-    async fn send(&self, method: Method, key: &str, body: String) -> Response {
+    pub(crate) async fn send(&self, method: Method, key: &str, body: String) -> Response {
         // moto reads the service and region from this header and does not verify the signature.
         let authorization = "AWS4-HMAC-SHA256 Credential=test/20260101/us-east-1/s3/aws4_request, SignedHeaders=host, Signature=0";
         let url = format!("{}/states/{key}", self.url);

@@ -1,6 +1,6 @@
 //! Imports that ask an S3 backend which states it has.
 
-use axum::http::StatusCode;
+use axum::http::{Method, StatusCode};
 use serde_json::{Value, json};
 
 use super::buckets::Bucket;
@@ -20,6 +20,7 @@ async fn each_environment_gets_its_own_state_and_a_denied_listing_is_unchecked()
                   terraform init -reconfigure -backend-config=bucket=states -backend-config=key=app && \
                   terraform apply -auto-approve -var name=prod && terraform workspace new dev && terraform apply -auto-approve -var name=dev";
     bucket.locally(laptop(&[("main.tf", STACK), ("backend.tf", &partial)]).path(), deploy).await;
+    bucket.send(Method::PUT, "new", String::new()).await.error_for_status().expect("an empty object");
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let denied = backend
         .replace(&bucket.url, &format!("http://{}", listener.local_addr().unwrap()))

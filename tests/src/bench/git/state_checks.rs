@@ -104,17 +104,19 @@ async fn count_executors(server: &Server) -> anyhow::Result<i64> {
     Ok(server.db.conn().await?.query_one("SELECT count(*) FROM executors", &[]).await?.get(0))
 }
 
-/// A repository, and a bucket with an object for each of its stacks. The check only lists them, so they are empty.
+/// A repository, and a bucket with a state for each of its stacks.
 async fn deploy(server: &Server, aws: &str, stacks: usize) -> anyhow::Result<Repository> {
-    let put = async |path: &str| {
+    let put = async |path: &str, body: String| {
         let request = server.http.put(format!("{aws}/{path}")).header("Authorization", AUTHORIZATION);
-        request.header("Content-Length", "0").send().await?.error_for_status()
+        request.header("Content-Length", body.len()).body(body).send().await?.error_for_status()
     };
     let (bucket, mut files) = (format!("states-{stacks}"), String::new());
-    put(&bucket).await?;
+    let resource = json!({ "mode": "managed", "type": "terraform_data", "name": "it", "instances": [{}] });
+    let state = json!({ "version": 4, "terraform_version": "1.5.7", "resources": [resource] });
+    put(&bucket, String::new()).await?;
     for n in 0..stacks {
         let key = format!("stack-{n}/terraform.tfstate");
-        put(&format!("{bucket}/{key}")).await?;
+        put(&format!("{bucket}/{key}"), state.to_string()).await?;
         let code = format!(
             "terraform {{\nbackend \"s3\" {{\nbucket = \"{bucket}\"\nkey = \"{key}\"\nregion = \"us-east-1\"\n\
              endpoints = {{ s3 = \"{aws}\" }}\n}}\n}}\nresource \"terraform_data\" \"it\" {{}}\n"

@@ -40,7 +40,7 @@ pub struct StateReport {
     pub objects: BTreeMap<String, BTreeSet<String>>,
     /// The buckets that were searched for the backends without one.
     pub searched: BTreeSet<String>,
-    /// For the states that a partial backend may have, by URL: some resources and module calls of their root modules.
+    /// For the states that were read, by URL: some resources and module calls of their root modules.
     pub samples: BTreeMap<String, BTreeSet<String>>,
     pub stacks: BTreeMap<String, Result<GeneratedStack, String>>,
 }

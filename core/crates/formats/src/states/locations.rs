@@ -102,6 +102,14 @@ impl BackendLocation {
         ["bucket", "storage_account_name", "address"].iter().any(|name| self.settings.contains_key(*name))
     }
 
+    /// The state's object, as a state check names it.
+    #[doc(hidden)]
+    pub fn url(&self) -> Option<String> {
+        let (bucket, key) = self.object()?;
+        let scheme = if self.kind == "gcs" { "gs" } else { &self.kind };
+        Some(format!("{scheme}://{}/{key}", Vec::from_iter(bucket.into_iter().flatten()).join("/")))
+    }
+
     /// The bucket and the object's key, to which different keys and Terraform workspaces can lead.
     fn object(&self) -> Option<([Option<&str>; 3], String)> {
         let get = |name: &str| self.settings.get(name)?.as_str();

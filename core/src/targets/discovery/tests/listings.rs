@@ -43,6 +43,7 @@ pub(super) fn known(name: &str, path: &str, terraform_workspace: Option<&str>) -
     };
     Known {
         variables: Default::default(),
+        locations: Default::default(),
         id: WorkspaceId(Uuid::max()),
         workspace,
         kind_on_branch: Some(WorkspaceKind::Terraform),
@@ -176,6 +177,29 @@ fn the_likeliest_new_directories_are_flagged_as_a_move() {
     }
     let unclear = listed("", &["a/x/main.tf", "b/y/main.tf"], &existing, Value::Null);
     assert!(unclear.errors[0].reason.contains("plumb workspace update cache --dir NEW"));
+}
+
+#[test]
+fn a_workspace_moves_to_the_directory_that_has_its_backend() {
+    let mut web = known("web", "web", None);
+    web.locations.declared = Some("s3 (key=web)".into());
+    let site = "site/main.tf=terraform {\nbackend \"s3\" {\nkey = \"web\"\n}\n}\n";
+
+    let found = listed("", &["dns/main.tf", site], &[web], Value::Null);
+
+    assert_eq!(Vec::from_iter(found.candidates.iter().map(|one| one.moved_from.is_some())), [false, true]);
+}
+
+#[test]
+fn only_a_unit_that_requires_values_is_a_template() {
+    let files = [
+        "app/terragrunt.hcl=inputs = { n = try(values.n, 1) }",
+        "app/main.tf",
+        "db/terragrunt.hcl=inputs = { n = values.n }",
+        "db/main.tf",
+    ];
+
+    assert_eq!(fields(&listed("", &files, &[], Value::Null), &["path"]), json!([["app"]]));
 }
 
 #[test]

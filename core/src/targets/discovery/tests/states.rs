@@ -5,9 +5,11 @@ use std::collections::BTreeSet;
 use serde_json::json;
 
 use super::layouts::tree;
+use super::listings::known;
 use crate::formats::configurations::Module;
 use crate::formats::protocol::state_checks::{Layout, Located, StateReport};
 use crate::platform::access::Actor;
+use crate::targets::discovery::listing::Known;
 use crate::targets::discovery::needs::Supplies;
 use crate::targets::discovery::observations::Observed;
 use crate::targets::discovery::{CandidateDetail, analysis};
@@ -15,7 +17,18 @@ use crate::targets::discovery::{CandidateDetail, analysis};
 const WHOLE: &str = "bucket = \"b\"\nkey = \"app\"";
 
 /// `paths` are var files, and roots with this backend. An object is `BUCKET/KEY`, or `BUCKET/KEY=RESOURCE`.
+/// The check leaves out the roots below `skipped`.
 fn check(backend: &str, paths: &str, objects: &str, gap: Option<&str>) -> Vec<String> {
+    check_beside(&[], backend, paths, objects, gap)
+}
+
+fn check_beside(
+    existing: &[Known],
+    backend: &str,
+    paths: &str,
+    objects: &str,
+    gap: Option<&str>,
+) -> Vec<String> {
     let code = format!(
         "terraform {{\nbackend \"s3\" {{\n{backend}\n}}\n}}\nvariable \"size\" {{}}\nresource \"a\" \"own\" {{}}\n"
     );
@@ -30,7 +43,7 @@ fn check(backend: &str, paths: &str, objects: &str, gap: Option<&str>) -> Vec<St
         analysis::run(
             payload,
             ("main".into(), String::new(), tree(&files)),
-            (&[], &Supplies::default()),
+            (existing, &Supplies::default()),
             observed,
         )
         .unwrap()
@@ -44,7 +57,8 @@ fn check(backend: &str, paths: &str, objects: &str, gap: Option<&str>) -> Vec<St
         defaults: [].into(),
         gap: gap.map(str::to_owned),
     };
-    let (request, mut report) = (discover(None).state_probes.remove(0).check, StateReport::default());
+    let (mut request, mut report) = (discover(None).state_probes.remove(0).check, StateReport::default());
+    request.probes.retain(|probe| !probe.directory.starts_with("skipped/"));
     report.backends.extend(request.probes.iter().map(|probe| (probe.clone(), Ok(located.clone()))));
     for object in objects.split_whitespace() {
         let (object, resource) = object.split_once('=').unwrap_or((object, "a.own"));
@@ -116,6 +130,12 @@ fn a_partial_backend_gets_the_state_with_its_name_and_its_resources() {
         ),
         ("eu-west-1/cdn/main.tf", "x/us-east-1/cdn", "cdn Unchecked, x/us-east-1/cdn"),
         ("app/dev/main.tf", "x-prod/app", "app-dev Unchecked, x-prod/app"),
+        ("app/prod/main.tf", "x-non-prod/app", "app-prod Unchecked, x-non-prod/app"),
+        (
+            "oak/app/main.tf skipped/app/main.tf",
+            "x-skipped/app",
+            "oak-app Unchecked, skipped-app Unchecked, x-skipped/app",
+        ),
         ("app/main.tf app/dev.tfvars", "b/prod/app", "app-dev Unchecked, app-prod Confirmed b/prod/app"),
         (
             "app/main.tf",
@@ -124,5 +144,26 @@ fn a_partial_backend_gets_the_state_with_its_name_and_its_resources() {
         ),
     ] {
         assert_eq!(check("", paths, objects, None).join(", "), expected);
+    }
+}
+
+#[test]
+fn the_resources_of_a_state_can_contradict_its_key() {
+    for (objects, expected) in [
+        ("b/app=a.other", "app Unchecked b/app"),
+        ("b/app b/env:/db/app=a.other", "app Confirmed b/app, b/env:/db/app"),
+        ("b/live", "app Unchecked b/app, b/live"),
+        ("b/live=a.other", "app Absent b/app, b/live"),
+    ] {
+        assert_eq!(check(WHOLE, "app/main.tf", objects, None).join(", "), expected);
+    }
+}
+
+#[test]
+fn the_state_of_an_existing_workspace_is_neither_offered_nor_unexplained() {
+    for (object, expected) in [("b/app", "app Unchecked b/app"), ("b/live", "app Absent b/app")] {
+        let mut other = Known { kind_on_branch: None, ..known("shop", "shop", None) };
+        other.locations.pinned = Some(format!("s3://{object}"));
+        assert_eq!(check_beside(&[other], WHOLE, "app/main.tf", object, None), [expected]);
     }
 }

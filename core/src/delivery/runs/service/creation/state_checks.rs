@@ -2,14 +2,17 @@
 
 use std::time::Duration;
 
+use serde_json::json;
+
 use super::{Origin, create};
 use crate::Deps;
 use crate::delivery::runs::origin::Source;
-use crate::delivery::runs::service::records::leases;
+use crate::delivery::runs::service::records::{self, leases};
 use crate::delivery::runs::{NewRun, Run, RunError, RunOptions, RunStatus, StepPhase, store};
 use crate::formats::protocol::RunCommand;
-use crate::platform::access::Ctx;
+use crate::platform::access::{Actor, Ctx};
 use crate::platform::attempts::ExecutorCaller;
+use crate::platform::audit::{self, Action};
 use crate::platform::db::Tx;
 use crate::platform::tasks::{self, FinishedOutcome};
 use crate::targets::workspaces::Workspace;
@@ -48,7 +51,10 @@ pub(crate) async fn finish(tx: &Tx<'_>, caller: &ExecutorCaller) -> Result<(), R
         .await?
         .ok_or(RunError::IllegalMove { from, to })?;
     store::steps::close_phase(tx, run.run.id, StepPhase::Plan).await?;
-    Ok(tasks::service::finish(tx, caller.lease, FinishedOutcome::Done, None, None).await?)
+    tasks::service::finish(tx, caller.lease, FinishedOutcome::Done, None, None).await?;
+    let details = json!({ "status": to, "commit": run.run.commit_sha });
+    audit::service::record(tx, &records::entry(&run.run, Actor::System, Action::RunPlanned, details)).await?;
+    Ok(())
 }
 
 /// The workspace of a check has no state, and is about to be deleted.
