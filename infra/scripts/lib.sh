@@ -158,6 +158,7 @@ use_test_tools() {
 
 # Large downloads that only the extended suite needs.
 use_extended_test_tools() {
+  export_tool PLUMBLINE_TEST_AWS_CLI aws-cli
   export_tool PLUMBLINE_TEST_AWS_PROVIDER aws-provider
   export_tool PLUMBLINE_TEST_AZURITE azurite
   export_tool PLUMBLINE_TEST_GITHUB_OPENAPI github-openapi

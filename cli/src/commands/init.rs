@@ -57,6 +57,9 @@ pub(crate) struct InitArgs {
     /// Upload your current AWS login, or renew it. Runs use it until it expires, for at most 12 hours.
     #[arg(long)]
     use_aws_login: bool,
+    /// Use the login of an AWS profile for the stack with this name, or those at or below this path; repeat for more accounts.
+    #[arg(long = "aws-profile", value_name = "NAME|PATH=PROFILE", value_parser = pair, conflicts_with = "aws_account_id")]
+    aws_profiles: Vec<(String, String)>,
     /// Upload the checkout's local states, and its var files and backend settings that are not in Git.
     #[arg(long)]
     upload_files: bool,
@@ -120,6 +123,14 @@ pub(crate) struct InitArgs {
 }
 
 impl InitArgs {
+    /// The most specific `--aws-profile` that selects the stack.
+    fn aws_profile(&self, stack: &Stack) -> Option<&str> {
+        let matching = self.aws_profiles.iter().filter(|(word, _)| selection::selects(word, stack));
+        matching
+            .max_by_key(|(word, _)| (*word == stack.name, word.len()))
+            .map(|(_, profile)| profile.as_str())
+    }
+
     fn uses_existing_states(&self) -> bool {
         self.state.as_deref().is_none_or(|choice| choice == "keep")
     }
@@ -171,6 +182,10 @@ async fn set_up(
     let found = Box::pin(source.open(app, args, questions)).await?;
     let mut stacks = selection::list(&found, &source)?;
     source.warn_of_differences(app, &found, &stacks).await;
+    for (word, _) in &args.aws_profiles {
+        let is_used = stacks.iter().any(|stack| selection::selects(word, stack));
+        anyhow::ensure!(is_used, "--aws-profile {word} matches no stack; paths start at the repository root");
+    }
     let dropped = selection::ask(app, args, questions, &mut stacks)?;
     Box::pin(uploads::find(app, &source, &mut stacks)).await?;
 

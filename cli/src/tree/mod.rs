@@ -90,7 +90,7 @@ enum Workspace {
     #[command(flatten)]
     Backend(backends::BackendCommand),
     Unblock(workspaces::unblock::UnblockArgs),
-    /// Show whether each workspace matches its state, differs from it, or is new.
+    /// Plan workspaces, and show whether each matches its state, differs, or is new.
     Verdict(workspaces::verdicts::VerdictArgs),
     /// List the executor profiles that this business unit's workspaces can use.
     Profiles,

@@ -44,27 +44,33 @@ impl<'a> Accounts<'a> {
         source: &Source,
         stacks: &mut [Stack],
     ) -> anyhow::Result<()> {
-        let mut users = BTreeMap::<NeededAccount, Vec<usize>>::new();
+        // The stacks and their needs, by the account to look for.
+        let mut users = BTreeMap::<NeededAccount, Vec<(usize, NeededAccount)>>::new();
         for (at, stack) in stacks.iter().enumerate().filter(|(_, stack)| stack.is_answerable()) {
-            needs(self.args, stack).into_iter().for_each(|need| users.entry(need).or_default().push(at));
+            for need in needs(self.args, stack) {
+                let given = self.args.aws_profile(stack).filter(|_| need.cloud == "aws").map(str::to_owned);
+                let wanted = NeededAccount { profile: need.profile.clone().or(given), ..need.clone() };
+                users.entry(wanted).or_default().push((at, need));
+            }
         }
         let mut wanted = Vec::from_iter(users.keys().filter(|need| need.cloud == "aws").cloned());
         // The units of Terragrunt stacks are not known before the state check.
         wanted.extend(stacks.is_empty().then(|| aws(None, None)));
-        for workspace in stacks.iter().filter_map(|stack| source.workspace_of(stack)) {
+        for (stack, workspace) in stacks.iter().filter_map(|stack| Some((stack, source.workspace_of(stack)?)))
+        {
             let (own, profiles) = (&workspace.aws_account_id, &workspace.aws_profiles);
             wanted.extend(profiles.iter().map(|(name, id)| aws(Some(name), Some(id))));
-            wanted.extend((own != "global").then(|| aws(None, Some(own))));
+            wanted.extend((own != "global").then(|| aws(self.args.aws_profile(stack), Some(own))));
         }
         self.offer_logins(questions, &wanted).await?;
         for (need, users) in users {
             if !self.chosen.contains_key(&need) {
-                let names = Vec::from_iter(users.iter().map(|at| stacks[*at].name.as_str())).join(", ");
+                let names = Vec::from_iter(users.iter().map(|(at, _)| stacks[*at].name.as_str())).join(", ");
                 let id = self.choose(questions, &names, &need).await?;
                 self.chosen.insert(need.clone(), id);
             }
-            for at in users {
-                assign(&mut stacks[at], &need, self.chosen[&need].as_deref());
+            for (at, own) in users {
+                assign(&mut stacks[at], &own, self.chosen[&need].as_deref());
             }
         }
         Ok(())
@@ -124,6 +130,11 @@ impl<'a> Accounts<'a> {
             let profile = need.profile.clone().filter(|_| !is_limited);
             let mut login = self.look_up(profile.clone()).await;
             if self.local[&profile].is_none() {
+                if let Some((_, name)) =
+                    args.aws_profiles.iter().find(|(_, name)| profile.as_ref() == Some(name))
+                {
+                    anyhow::bail!("the AWS profile {name} has no usable login; sign in, and run this again");
+                }
                 login = self.look_up(None).await;
             }
             let is_wanted = |id: &String| {

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use plumbline_core::formats::configurations::{Module, parse_literals};
 use plumbline_core::formats::protocol::state_checks::DEFAULT_WORKSPACE;
-use plumbline_core::formats::states::locations::{can_keep, is_public_setting};
+use plumbline_core::formats::states::locations::{BackendLocation, can_keep, is_public_setting};
 use plumbline_core::targets::discovery::environment_named;
 use serde_json::{Value, json};
 
@@ -71,13 +71,12 @@ pub(super) fn backend_config(root: &Path, stack: &Stack) -> Vec<String> {
 pub(super) fn other_backend(root: &Path, stack: &Stack) -> Option<String> {
     let (backend, location) =
         (initialized_backend(&root.join(&stack.path)), stack.candidate["state_check"]["location"].as_str()?);
-    let mut used = ["bucket", "container_name", "key", "prefix"]
-        .into_iter()
-        .filter_map(|name| Some((name, backend["config"][name].as_str()?)));
-    let (name, value) = used.find(|(_, value)| !location.contains(value))?;
+    let workspace = stack.terraform_workspace();
+    let used = BackendLocation::new(backend["type"].as_str()?, backend["config"].as_object()?, workspace);
+    let used = used.url().filter(|used| used != location)?;
     Some(format!(
-        "{0} would use {location}, but your checkout was initialized with {name}={value}. If that is its state: \
-         plumb workspace update {0} --backend-config {name}={value}",
+        "{0} would use {location}, but your checkout was initialized with {used}. If that is its state, set its bucket and \
+         key: plumb workspace update {0} --backend-config NAME=VALUE",
         stack.name
     ))
 }

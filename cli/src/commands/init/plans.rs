@@ -71,10 +71,10 @@ pub(super) fn next_steps(verdicts: &[Value]) -> Vec<String> {
     let steps = [
         first("status", "new").map(|name| format!("plumb apply {name}   # only if it is not deployed yet")),
         first("status", "differs").map(|name| {
-            format!(
-                "Read the plan of {name}, and correct its inputs. Then: plumb workspace verdict --plan {name}"
-            )
+            format!("Read the plan of {name}, and correct its inputs. Then: plumb workspace verdict {name}")
         }),
+        first("cause", "failed")
+            .map(|name| format!("Fix the error of {name}. Then: plumb workspace verdict {name}")),
         first("cause", "not_planned").map(|name| {
             format!(
                 "Supply what {name} needs, and run `plumb init` again. To ignore a need: plumb plan {name}"

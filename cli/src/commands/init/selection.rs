@@ -129,7 +129,7 @@ fn read_words(stacks: &[Stack]) -> anyhow::Result<Vec<String>> {
     }
 }
 
-fn selects(word: &str, stack: &Stack) -> bool {
+pub(super) fn selects(word: &str, stack: &Stack) -> bool {
     stack.name == word || Path::new(&stack.path).starts_with(word)
 }
 

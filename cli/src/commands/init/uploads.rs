@@ -11,10 +11,13 @@ use super::stacks::{Omission, Stack};
 use super::{InitArgs, local_states, var_files};
 use crate::api::routes;
 use crate::app::App;
+use crate::checkout::git;
 use crate::commands::runs;
 use crate::commands::tfstates::find_current;
 use crate::commands::workspaces::import::rows;
 use crate::failure::sentence;
+
+const LOCK_FILE: &str = ".terraform.lock.hcl";
 
 /// What the checkout has and the stack's workspace lacks. Paths are absolute.
 #[derive(Default)]
@@ -52,7 +55,9 @@ impl Uploads {
 /// Reads the checkout. Sends nothing of it.
 pub(super) async fn find(app: &App, source: &Source, stacks: &mut [Stack]) -> anyhow::Result<()> {
     let Some(root) = source.root() else { return Ok(()) };
-    let untracked = var_files::untracked(root).await?;
+    let mut untracked = list_untracked(root).await?;
+    let lock_files =
+        Vec::from_iter(untracked.extract_if(.., |file| file.extension() == Some("hcl".as_ref())));
     let mut unused =
         BTreeSet::from_iter(untracked.iter().filter(|file| file.starts_with(root.join(source.directory()))));
     let places = Vec::from_iter(
@@ -72,6 +77,12 @@ pub(super) async fn find(app: &App, source: &Source, stacks: &mut [Stack]) -> an
         found
             .warnings
             .extend(local_states::other_backend(root, stack).filter(|_| is_alone && !stack.is_imported()));
+        if lock_files.contains(&root.join(&stack.path).join(LOCK_FILE)) {
+            found.warnings.push(format!(
+                "The {LOCK_FILE} of {} is not in Git, so runs can select other provider versions than yours. Commit it.",
+                stack.name
+            ));
+        }
         let files = var_files::of_stack(root, &untracked, stack, is_alone);
         unused.retain(|file| !files.contains(file));
         match var_files::values(&files, &untracked) {
@@ -102,6 +113,15 @@ pub(super) async fn find(app: &App, source: &Source, stacks: &mut [Stack]) -> an
         }
     }
     Ok(())
+}
+
+/// Var files and lock files, including ignored ones.
+async fn list_untracked(root: &Path) -> anyhow::Result<Vec<PathBuf>> {
+    let arguments = format!(
+        "ls-files -z --others -x .terraform -x .terragrunt-cache -x .terragrunt-stack -- *.tfvars *.tfvars.json *{LOCK_FILE}"
+    );
+    let listed = git(root, &Vec::from_iter(arguments.split(' '))).await?;
+    Ok(listed.split_terminator('\0').map(|path| root.join(path)).filter(|path| path.is_file()).collect())
 }
 
 /// Asks once for all stacks. Without consent, their uploads are cleared.
@@ -145,7 +165,9 @@ async fn remove_stored(app: &App, id: &str, found: &mut Uploads) -> anyhow::Resu
     }
     if !found.values.is_empty() {
         let stored: Value = app.client.call(routes::GET_EFFECTIVE_VARIABLES, [id]).send().await?.read()?;
-        found.values.retain(|key, _| rows(&stored, &["items"]).iter().all(|one| one["key"] != *key));
+        found.values.retain(|key, _| {
+            rows(&stored, &["items"]).iter().all(|one| one["key"] != *key || one["category"] != "terraform")
+        });
     }
     Ok(())
 }

@@ -9,16 +9,9 @@ use plumbline_core::formats::variables::imports::{self, Assignment};
 use plumbline_core::targets::discovery::environment_named;
 
 use super::stacks::Stack;
-use crate::checkout::git;
 
 /// Each variable's file and value.
 pub(super) type Values = BTreeMap<String, (PathBuf, Assignment)>;
-
-pub(super) async fn untracked(root: &Path) -> anyhow::Result<Vec<PathBuf>> {
-    let arguments = "ls-files -z --others -x .terraform -x .terragrunt-cache -x .terragrunt-stack -- *.tfvars *.tfvars.json";
-    let listed = git(root, &Vec::from_iter(arguments.split(' '))).await?;
-    Ok(listed.split_terminator('\0').map(|path| root.join(path)).filter(|path| path.is_file()).collect())
-}
 
 /// Whether a part of the path is this name, or another name of the same environment.
 pub(super) fn is_named_after(file: &str, name: &str) -> bool {

@@ -8,7 +8,7 @@ use crate::api::{Document, routes};
 use crate::app::App;
 use crate::commands::runs::{self, Follow, Logs};
 use crate::outcome::Outcome;
-use crate::output::{Screen, Table};
+use crate::output::{Screen, Table, ago};
 
 #[derive(Debug, Args)]
 #[command(
@@ -18,9 +18,9 @@ pub(crate) struct VerdictArgs {
     /// Workspace names or IDs (default: all Terraform workspaces with a repository).
     #[arg(value_name = "WORKSPACE")]
     workspaces: Vec<String>,
-    /// Plan them first, instead of using their latest plans. Without a connected repository, only this notices new commits.
+    /// Use their latest plans. These miss later changes in the cloud, and new commits unless the repository is connected.
     #[arg(long)]
-    plan: bool,
+    no_plan: bool,
 }
 
 pub(crate) async fn run(app: &App, args: VerdictArgs) -> anyhow::Result<Outcome> {
@@ -34,7 +34,7 @@ pub(crate) async fn run(app: &App, args: VerdictArgs) -> anyhow::Result<Outcome>
         ids.extend(stacks.map(|one| text(one, "id")));
     }
     let mut started = Vec::new();
-    for id in ids.iter().filter(|_| args.plan) {
+    for id in ids.iter().filter(|_| !args.no_plan) {
         let body = json!({ "workspace_id": id, "command": "plan", "bulk": ids.len() > 1 });
         started.push(app.client.call(routes::TRIGGER_RUN, []).body(body).creates(None).send().await?.read()?);
     }
@@ -48,7 +48,7 @@ pub(crate) async fn run(app: &App, args: VerdictArgs) -> anyhow::Result<Outcome>
     app.show(&Document::of(&json!({ "items": verdicts })), |screen, _: Value| print(screen, &verdicts))?;
     let has = |status: &str| verdicts.iter().any(|one| one["status"] == status);
     if has("unknown") {
-        app.screen.note("To plan again: plumb workspace verdict --plan NAME");
+        app.screen.note("To plan again: plumb workspace verdict NAME");
         return Ok(Outcome::Failed);
     }
     Ok(if has("differs") { Outcome::HasChanges } else { Outcome::Done })
@@ -65,10 +65,11 @@ pub(crate) async fn load(app: &App, ids: &[String]) -> anyhow::Result<Vec<Value>
 }
 
 pub(crate) fn print(screen: &Screen, verdicts: &[Value]) -> anyhow::Result<()> {
-    let mut table = Table::new(&["NAME", "VERDICT", "COMMIT", "DETAIL"]);
+    let mut table = Table::new(&["NAME", "VERDICT", "COMMIT", "PLANNED", "DETAIL"]);
     for one in verdicts {
         let commit = one["commit_sha"].as_str().and_then(|sha| sha.get(..8)).unwrap_or("-");
-        table.row([text(one, "name"), text(one, "status"), commit.to_owned(), text(one, "summary")]);
+        let planned = ago(text(one, "planned_at").parse().ok(), chrono::Utc::now());
+        table.row([text(one, "name"), text(one, "status"), commit.to_owned(), planned, text(one, "summary")]);
     }
     table.print(screen, "No Terraform workspaces.", None)
 }

@@ -3,7 +3,8 @@
 use plumbline_test_support::git::git;
 use serde_json::{Value, json};
 
-use super::Estate;
+use super::buckets::Bucket;
+use super::{Estate, installed};
 
 const APP: &str = r#"variable "nodes" { default = 1 }
 variable "size" { default = "s" }
@@ -51,14 +52,14 @@ async fn ignored_states_and_var_files_are_uploaded_only_with_consent_and_then_ma
     );
     assert_eq!(estate.json("workspace show app-prod").await["environment"], "prod");
     assert!(!estate.plumb("var list --workspace app-prod", 0).await.contains(SECRET));
-    estate.plumb("workspace verdict", 0).await;
+    estate.plumb("workspace verdict --no-plan", 0).await;
 
     estate.plumb("var set nodes 1 --workspace app-prod", 0).await;
     let again = terminal.ok("cd git/demo/app && plumb init --no-plan --upload-files").await;
     assert!(!again.stderr.contains("Imported"), "{again:?}");
-    estate.expect("workspace verdict --plan app-prod", 4, &["differs", "2 to destroy"]).await;
+    estate.expect("workspace verdict app-prod", 4, &["differs", "2 to destroy"]).await;
     estate.plumb("workspace update app-dev --terraform-workspace other", 0).await;
-    estate.expect("workspace verdict app-dev", 1, &["settings changed"]).await;
+    estate.expect("workspace verdict --no-plan app-dev", 1, &["settings changed"]).await;
     estate.stop().await;
 }
 
@@ -74,10 +75,53 @@ resource "terraform_data" "it" { input = data.terraform_remote_state.base.output
     let estate = Estate::with(&[("base/main.tf", base.as_str()), ("app/main.tf", READER)]).await;
     deploy(&estate, "terraform -chdir=base apply -auto-approve && terraform -chdir=app apply -auto-approve")
         .await;
+    std::fs::write(estate.work_tree().join("app/.terraform.lock.hcl"), "").unwrap();
 
     let printed = estate.terminal.ok("cd git/demo && plumb init --yes --upload-files").await;
 
+    assert!(printed.stderr.contains(".terraform.lock.hcl of app is not in Git"), "{printed:?}");
     assert_eq!(printed.stdout.matches(" matches ").count(), 2, "{printed:?}");
+    estate.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_stack_gets_the_login_of_its_profile() {
+    let (Some(aws), Some(bucket)) = (installed("PLUMBLINE_TEST_AWS_CLI"), Bucket::start().await) else {
+        return;
+    };
+    let [dev, prod] = ["dev", "prod"].map(|key| format!("{}{}", super::PLAIN, bucket.backend(key)));
+    let files = [("dev/main.tf", dev.as_str()), ("prod/main.tf", &prod)];
+    let estate = Estate::adjusted(&files, |options| {
+        options.sts_endpoint = Some(bucket.url.clone());
+        options.aws_inventory_endpoint = Some(bucket.url.clone());
+    })
+    .await;
+    let login = format!(
+        "export PATH=\"$PATH:{}\" AWS_ENDPOINT_URL={} AWS_REGION=eu-west-1 AWS_ACCESS_KEY_ID=AKIA0123456789ABCDEF \
+         AWS_SECRET_ACCESS_KEY=not-a-secret-access-key AWS_SHARED_CREDENTIALS_FILE=../credentials",
+        std::path::Path::new(&aws).parent().unwrap().display(),
+        bucket.url
+    );
+    let commands = "for stack in dev prod; do terraform -chdir=$stack init && terraform -chdir=$stack apply -auto-approve; done && \
+        printf '[live]\\naws_access_key_id=%s\\naws_secret_access_key=%s\\naws_session_token=%s\\n' >../credentials \
+        $(aws --endpoint-url $AWS_ENDPOINT_URL sts assume-role --role-arn arn:aws:iam::210987654321:role/admin \
+        --role-session-name test --query 'Credentials.[AccessKeyId,SecretAccessKey,SessionToken]' --output text)";
+    deploy(&estate, &format!("{login} && {commands}")).await;
+
+    for (option, code, text) in [
+        ("prd=live", 1, "matches no stack"),
+        ("prod=typo", 1, "no usable login"),
+        ("prod=live", 0, "matches"),
+    ] {
+        let init =
+            format!("cd git/demo && {login} && plumb init --yes --use-aws-login --aws-profile {option}");
+        let printed = estate.terminal.run(&init).await;
+        assert!(printed.code == Some(code) && format!("{printed:?}").contains(text), "{printed:?}");
+    }
+
+    for (name, account) in [("dev", "123456789012"), ("prod", "210987654321")] {
+        assert_eq!(estate.json(&format!("workspace show {name}")).await["aws_account_id"], account);
+    }
     estate.stop().await;
 }
 
