@@ -7,7 +7,27 @@ WITH run AS (
         r.authors || unapplied_authors(CASE WHEN r.pull_request_id IS NOT NULL AND (w.push_run_id < r.id OR EXISTS (
             SELECT 1 FROM pull_request_workspaces l
             WHERE l.pull_request_id = r.pull_request_id AND l.workspace_id = w.id AND l.base_fingerprint = w.fingerprint
-        )) THEN w.push_run_id END) AS authors
+        )) THEN w.push_run_id END) || ARRAY(
+            -- Any plan of the branch contains its earlier unapplied changes. `r.authors` lacks them if Git did not start the
+            -- run, or if their apply failed after the run was created.
+            SELECT DISTINCT unnest(unapplied_authors(change.id)) FROM runs change
+            WHERE r.command <> 'destroy' AND r.upload_id IS NULL AND change.workspace_id = r.workspace_id
+              AND change.branch = r.branch AND change.command = 'apply'
+              AND CASE change.trigger_source
+                  -- An executor can check out a commit before the worker has seen its push.
+                  WHEN 'push' THEN change.created_at <= coalesce(r.commit_seen_at, r.started_at) OR change.commit_sha = r.commit_sha
+                      OR (SELECT min(created_at) FROM deliveries
+                          WHERE repository_id = w.repository_id AND branch = r.branch AND commit_sha = change.commit_sha)
+                       < (SELECT min(created_at) FROM deliveries
+                          WHERE repository_id = w.repository_id AND branch = r.branch AND commit_sha = r.commit_sha)
+                  WHEN 'dependency' THEN change.id < r.id AND r.is_commit_pinned IS NOT TRUE END
+              -- This only bounds the scan: a whole apply of the branch's tip includes every earlier change.
+              AND change.id > coalesce((
+                  SELECT tip.id FROM runs tip
+                  WHERE tip.workspace_id = r.workspace_id AND tip.branch = r.branch AND tip.is_commit_pinned IS NOT TRUE
+                    AND includes_change(tip, tip)
+                  ORDER BY tip.id DESC LIMIT 1), '00000000-0000-0000-0000-000000000000')
+        ) AS authors
     FROM runs r JOIN workspaces w ON w.id = r.workspace_id WHERE r.id = wanted.id
 ), named AS (
     -- A merge belongs to the author of its pull request, and any other commit to its pushers.
