@@ -39,9 +39,9 @@ pub async fn locate(query: &impl Query, id: WorkspaceId) -> Result<Option<Candid
 const OF_UNIT: &str = "
     SELECT id, business_unit_id, name AS shown_name, coalesce(selector_name, name) AS name, environment,
         environment_guessed, tags
-    FROM workspaces WHERE business_unit_id = $1 ORDER BY shown_name, id";
+    FROM workspaces WHERE business_unit_id = $1 AND instance_id IS DISTINCT FROM id ORDER BY shown_name, id";
 
-/// Every workspace of a business unit, sorted by name.
+/// Every workspace of a business unit, sorted by name. Omits those of state checks, which are their own `instance_id`.
 pub async fn of_unit(query: &impl Query, unit: BusinessUnitId) -> Result<Vec<Candidate>, DbError> {
     query.query(OF_UNIT, &[&unit]).await?.iter().map(read).collect()
 }
