@@ -26,6 +26,7 @@ impl Model {
         let run = self.run(id);
         (run.plan, run.planned_at, run.undoes_pull) = (Some(plan), now, undoes_pull);
         run.expiry_hour = run.expiry_hour.or(run.mutates().then_some(hours + LIFETIME_HOURS));
+        self.new_plans.push(id);
         self.note(
             id,
             vec![(holds, "4: a dependent plans and applies after its upstream's change is deployed")],
@@ -36,7 +37,8 @@ impl Model {
     pub fn approved(&mut self, id: Uuid, approver: Approver) {
         self.run(id).approver = Some(approver);
         let (run, opening) = (&self.runs[&id], self.next_opening(&self.runs[&id]));
-        let voters = self.inherited_voters(id).into_iter().chain(run.votes.keys().copied()).collect();
+        let voters =
+            self.inherited_votes(id).map(|(user, _)| user).chain(run.votes.keys().copied()).collect();
         let has_votes =
             (self.are_enough(id, voters), "1: enough entitled users approved exactly these effects");
         let mut results = match approver {

@@ -217,6 +217,11 @@ impl Plan {
             || matches!(self.flaw, Some(Flaw::MockOutputs | Flaw::Deferral))
     }
 
+    /// Whether its apply changes nothing and runs no command.
+    pub fn is_inert(&self) -> bool {
+        !self.has_changes() && self.hook().is_none()
+    }
+
     pub fn addresses(&self) -> BTreeSet<String> {
         let resources = self.changes.iter().map(|change| change.item.address());
         resources.chain(self.output.map(|_| "output.id".to_owned())).collect()

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::operations::{STACKS, User};
+use super::operations::STACKS;
 
 /// Something in a configuration that can change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -79,8 +79,6 @@ pub struct Code {
     pub values: Values,
     /// Identifies the newest change of the tracked branch that this code contains. Later changes have higher numbers.
     pub revision: u32,
-    /// Who wrote that change.
-    pub author: Option<User>,
 }
 
 /// The code of every stack.
@@ -91,7 +89,7 @@ impl Code {
         use Item::{Bucket, Cache, Comment, Database, Hook, Notice, Service, Widget};
         let present = [Service, Database].map(|item| (item, Value::unique(1)));
         let absent = [Cache, Bucket, Widget, Hook, Notice, Comment].map(|item| (item, Value::default()));
-        Self { values: present.into_iter().chain(absent).collect(), revision: 0, author: None }
+        Self { values: present.into_iter().chain(absent).collect(), revision: 0 }
     }
 
     pub fn edit(&mut self, item: Item, version: u32) {

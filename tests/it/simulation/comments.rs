@@ -8,7 +8,7 @@ use uuid::Uuid;
 use super::coverage::Event;
 use super::executor::Stage;
 use super::operations::{Action, Operation, Outcome, Selection, User, Word, Workspace};
-use super::policies::{Right, Terms};
+use super::policies::Right;
 use super::pulls::{Posted, PullStatus};
 use super::world::World;
 
@@ -107,11 +107,8 @@ impl World<'_> {
         let (policies, after) = (&self.model.policies, self.model.pulls[&number].comment.clone());
         let has_rights =
             |one| policies.may(user, one, Right::Apply) && policies.may(user, one, Right::Approve);
-        // The model knows only some of a plan's authors.
-        let excludes_authors = |terms| matches!(terms, Terms::ApprovalRule(demand) if demand.not_author);
-        let reply = between(&after, &format!("> Reply to `{}`", user.login()), "\n").unwrap_or_default();
-        let is_excluded =
-            policies.all.values().any(|one| excludes_authors(one.terms)) && reply.contains("your own run");
+        // `post` has compared this refusal with the authors.
+        let is_excluded = refuses_author(&after, user);
         let is_entitled = Workspace::all().filter(|one| !one.is_prod).all(has_rights) && !is_excluded;
         let holds = outcome == Outcome::Done || !is_entitled || is_overtaken;
         let details = || format!("{user:?}: {text}\n{before}\n{after}");
@@ -126,6 +123,8 @@ impl World<'_> {
         self.settle().await;
         let unfinished = self.model.runs.iter().filter(|(_, run)| !run.progress.is_finished);
         let mut cancelled = Vec::from_iter(unfinished.map(|(id, _)| *id));
+        let mut plans = runs.iter().map(|id| &self.model.runs[id]).filter(|run| run.plan.is_some());
+        let is_excluded = plans.any(|run| self.model.is_excluded_author(run, user));
         self.model.posted = Some(Posted { user, word, workspaces: self.selected(text), runs });
         let id = self.repository.forge.comment(&user.login(), number, text).await;
         self.deliver().await;
@@ -145,13 +144,15 @@ impl World<'_> {
         if self.repository.forge.reactions(id).await.is_empty() {
             let comment = &self.model.pulls[&number].comment;
             assert!(comment.contains("> Reply to"), "{text} has neither a reaction nor a reply: {comment}");
+            let holds = is_excluded || !refuses_author(comment, user);
+            self.require_of(number, holds, "10: a command excludes only the predicted authors");
             return Outcome::Refused;
         }
         self.model.events.push(Event::Accepted(word));
         Outcome::Done
     }
 
-    async fn settle(&mut self) {
+    pub async fn settle(&mut self) {
         while Box::pin(self.work()).await == Outcome::Done {
             self.observe().await;
         }
@@ -191,6 +192,11 @@ impl World<'_> {
 
 fn next_step(comment: &str) -> &str {
     comment.rsplit_once("**Next:** ").map_or("", |(_, step)| step)
+}
+
+fn refuses_author(comment: &str, user: User) -> bool {
+    let reply = between(comment, &format!("> Reply to `{}`", user.login()), "\n");
+    reply.is_some_and(|reply| reply.contains("your own run"))
 }
 
 fn own_code(comment: &str) -> Option<&str> {

@@ -3,6 +3,7 @@
 use serde_json::Value;
 use uuid::Uuid;
 
+use super::coverage::Event;
 use super::model::Approver;
 use super::objections::{Codes, KINDS};
 use super::operations::{User, Verb};
@@ -82,11 +83,14 @@ impl World<'_> {
         let mut predicted = model.objections(id, Approver::User);
         predicted.extend((verb == Verb::ApproveOtherPlan).then_some("other_plan"));
         let run = &model.runs[&id];
-        let (is_refused, is_uncertain) = (model.refuses_vote(run, user), model.excludes_authors(run));
+        let is_refused = model.refuses_vote(run, user);
+        if is_decided && predicted.is_empty() && model.excludes_authors(run) {
+            model.events.push(Event::ComparedAuthor { is_excluded: model.is_excluded_author(run, user) });
+        }
         let (agrees, response) = match result.as_ref().map_err(Value::to_string) {
             Err(_) if !is_decided => return,
             Err(problem) if predicted.is_empty() => {
-                ((is_refused || is_uncertain) && problem.contains("approval-not-counted"), problem)
+                (is_refused && problem.contains("approval-not-counted"), problem)
             }
             Err(problem) => (
                 REFUSALS.iter().any(|(code, text, _)| predicted.contains(code) && problem.contains(text)),
@@ -99,10 +103,7 @@ impl World<'_> {
                 let lacks_votes = run.mutates() && !model.are_enough(id, run.stored_voters.clone());
                 predicted.extend(lacks_votes.then_some("missing_approvals"));
                 let waits = shown["status"] == "awaiting_approval";
-                (
-                    is_accepted && (waits == lacks_votes || (waits && is_uncertain)),
-                    shown["status"].to_string(),
-                )
+                (is_accepted && waits == lacks_votes, shown["status"].to_string())
             }
         };
         let details =
@@ -159,7 +160,7 @@ impl World<'_> {
         );
     }
 
-    fn is_approvable(&self, id: Uuid) -> bool {
+    pub fn is_approvable(&self, id: Uuid) -> bool {
         let run = &self.model.runs[&id];
         let is_current = |number| {
             let newest = self

@@ -18,8 +18,16 @@ pub enum Event {
     AcceptedAsOffered,
     AutomaticPlan,
     KeptVote,
+    /// A vote under a `not_author` rule, for a plan without objections.
+    ComparedAuthor {
+        is_excluded: bool,
+    },
+    ComparedCarryOver {
+        is_approved: bool,
+    },
     ApplyBeforeMerge,
     AnnouncedFailure,
+    SweptStateCheck,
     Pool(PoolAction),
     PoolApply,
     LaunchAfterReassignment,

@@ -19,17 +19,25 @@ pub enum Deviation {
 impl Model {
     pub fn undoings(&self, id: Uuid) -> Codes {
         let run = &self.runs[&id];
-        if !run.plan().has_changes() && run.plan().hook().is_none() {
+        if run.plan().is_inert() {
             return Codes::new();
         }
-        let mut rejected =
-            self.runs_of(run.workspace).filter(|(other, one)| *other != id && one.rejected_at.is_some());
         holding([
             ("undoes_deployment", self.undone_deviation(run).is_some()),
             ("outside_change", self.follows_laptop(run)),
             ("upstream", self.reads_deviation(run)),
-            ("rejected_change", rejected.any(|(_, one)| self.may_repeat(run, one) && !self.is_settled(one))),
+            ("rejected_change", self.repeated_rejection(id).is_some()),
         ])
+    }
+
+    /// When a user last rejected changes that the run's plan may repeat.
+    pub fn repeated_rejection(&self, id: Uuid) -> Option<Tick> {
+        let run = &self.runs[&id];
+        let rejected =
+            self.runs_of(run.workspace).filter(|(other, one)| *other != id && one.rejected_at.is_some());
+        let repeated = rejected
+            .filter(|(_, one)| !run.plan().is_inert() && self.may_repeat(run, one) && !self.is_settled(one));
+        repeated.filter_map(|(_, one)| one.rejected_at).max()
     }
 
     /// A pull request does not undo its own apply.
@@ -155,11 +163,10 @@ impl Model {
     /// Whether it is the first run of the branch after a merge that was neither replaced nor failed.
     fn applies_merge(&self, run: &Run) -> bool {
         let runs = || self.runs_of(run.workspace).map(|(_, other)| other);
-        let is_replaced =
-            |one: &Run| one.progress.has_failed() || one.progress.reason.as_deref() == Some("superseded");
         (runs().filter_map(|plan| self.merged_at(plan.progress.pull?)))
             .filter_map(|at| {
-                runs().find(|one| one.created_at > at && one.follows_branch() && !is_replaced(one))
+                runs()
+                    .find(|one| one.created_at > at && one.follows_branch() && !one.progress.is_replaceable())
             })
             .any(|first| first.created_at == run.created_at)
     }

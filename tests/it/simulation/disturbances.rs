@@ -3,14 +3,14 @@
 use super::cloud::{Flaw, Part};
 use super::code::Item::{self, Bucket, Comment, Database, Hook, Notice, Service, Widget};
 use super::operations::Action::{
-    Add, ApplyOnLaptop, ApplySetup, ClosePull, Decide, Delete, DestroyGroup, Edit, Execute, FailExecutor,
-    KillExecutor, Launch, Lock, MergePull, OpenPull, Pass, Push, PushBranch, Report, RunSchedule, Set,
-    SetVariable, Start, Sweep, Tamper, Wait, WriteSetup,
+    Add, ApplyOnLaptop, ApplySetup, CheckStates, ClosePull, Decide, Delete, DestroyGroup, Edit, Execute,
+    FailExecutor, KillExecutor, Launch, Lock, MergePull, OpenPull, Pass, Push, PushBranch, Report,
+    RunSchedule, Set, SetVariable, Start, Sweep, Tamper, Wait, WriteSetup,
 };
 use super::operations::Command::{Apply, Destroy, Drift};
 use super::operations::Source::{Branch, Tracked, Upload};
 use super::operations::Switch::{Freeze, GuessedEnvironment, PlanOnlyUploads, ScanWarnings};
-use super::operations::User::{Ann, Cat};
+use super::operations::User::{Ann, Ben, Cat};
 use super::operations::{Action, Extent, Extra, Selection, Verb, Word};
 use super::policies::{Allow, Demand, Grantee, Kind, Policy, Right, Risk, Selector, Terms, Window};
 use super::rounds::Phase::{self, After, Before, Begin, Planning, Queued, Trigger, Vote};
@@ -20,6 +20,8 @@ pub type Disturbance = [(Phase, &'static [Step])];
 
 pub const LAPTOP_HOTFIX: &Disturbance = &[(Before, &[Do(ApplyOnLaptop)]), (Trigger, &[push(Comment)])];
 pub const MISSED_WINDOW: &Disturbance = &[(Before, &[window(0, false)]), (Queued, &[Do(Wait { hours: 9 })])];
+pub const APPROVED_PULL: &Disturbance =
+    &[(Before, PULL), (Before, &[NO_RULE, Do(Decide(Verb::ApprovePull))]), (Trigger, &[Do(MergePull)])];
 /// Not among [`DISTURBANCES`], because the workspaces keep applying before the merge.
 pub const UNLOCKED_PULL: &Disturbance = &[
     (Before, &[Do(Action::ApplyBeforeMerge)]),
@@ -32,6 +34,22 @@ pub const UNLOCKED_PULL: &Disturbance = &[
 pub const VARIABLE_HOTFIX: &[Step] = &[
     Do(SetVariable), Do(WriteSetup), Do(ApplySetup { version: 2 }), REDEPLOY, Settle,
     NO_RULE, Do(SetVariable), REDEPLOY, Settle, APPROVE, Settle, add(rule(Allow::Ordinary)),
+];
+
+/// Ann pushes a change, and then votes for a plan of Ben's that contains it.
+#[rustfmt::skip]
+pub const UNAPPLIED_CHANGES: [&Disturbance; 3] = [
+    // Her run is cancelled, and he starts another.
+    &[(Before, &[NOT_AUTHOR, push(Service), Settle, As(Ann, Decide(Verb::Cancel))]),
+      (Trigger, &[As(Ben, apply(Extra::Plain))]), (Vote, &[As(Ann, Decide(Verb::Approve))])],
+    // Her apply fails after his push.
+    &[(Before, &[NOT_AUTHOR, push(Service), Settle, APPROVE, Do(Launch), Do(Execute), Do(Execute)]),
+      (Trigger, &[As(Ben, Push(Item::Cache, Extent::Alone)), Do(Action::Work), Do(FailExecutor)]),
+      (Vote, &[As(Ann, Decide(Verb::Approve))])],
+    // A push replaces her run after his pull request was planned.
+    &[(Before, &[NOT_AUTHOR, push(Service), Settle, As(Ben, PushBranch(Item::Cache, Extent::Alone)), Do(OpenPull), Settle]),
+      (Trigger, &[Do(Push(Comment, Extent::Alone)), Do(Action::Work), As(Ann, Decide(Verb::ApprovePull))]),
+      (After, &[Do(ClosePull)])],
 ];
 
 #[rustfmt::skip]
@@ -84,13 +102,15 @@ pub const DISTURBANCES: &[&Disturbance] = &[
     &[(Planning, &[demand(Demand { approvers: 2, ..Demand::ONE })])],
     &[(Before, &[GRANT, demand(Demand { needs_team: true, ..Demand::ONE })]),
       (Queued, &[As(Cat, Decide(Verb::Approve))])],
-    &[(Before, &[demand(Demand { not_author: true, ..Demand::ONE })]), (Vote, &[As(Ann, Decide(Verb::Approve))])],
+    &[(Before, &[NOT_AUTHOR, As(Ben, Push(Service, Extent::Alone)), Do(Action::Work)]),
+      (Vote, &[As(Ann, Decide(Verb::Approve))])],
     &[(Before, &[window(4, false)]), (Queued, &[Do(Decide(Verb::BreakGlass))])],
     &[(Before, &[window(4, false), Do(SetVariable)]), (Trigger, &[Do(apply(Extra::BreakGlass))])],
 
     // Time.
     MISSED_WINDOW,
-    &[(Before, &[window(12, true)]), (Queued, &[Do(Wait { hours: 11 }), Do(Wait { hours: 24 })])],
+    &[(Before, &[GRANT, window(12, true)]), (Vote, &[As(Ann, CheckStates), Do(CheckStates)]),
+      (Queued, &[Do(Wait { hours: 11 }), Do(Wait { hours: 24 })])],
     &[(Begin, &[window(4, false)]), (After, &[Do(Delete(Kind::ApprovalRule)), Do(Sweep)])],
     &[(Before, &[NO_RULE]), (Vote, &[Do(Pass { hours: 24 })])],
     &[(Queued, &[Do(Pass { hours: 24 })])],
@@ -105,7 +125,7 @@ pub const DISTURBANCES: &[&Disturbance] = &[
     // Pull requests.
     &[(Trigger, &[FEATURE, Do(OpenPull)]), (Planning, &[Do(Report(Flaw::MockOutputs))]),
       (Vote, &[Do(Decide(Verb::ApprovePull))]), (After, &[Do(ClosePull)])],
-    &[(Before, PULL), (Before, &[NO_RULE, Do(Decide(Verb::ApprovePull))]), (Trigger, &[Do(MergePull)])],
+    APPROVED_PULL,
     &[(Before, PULL), (Before, &[Do(Decide(Verb::RejectPull))]), (Trigger, &[Do(MergePull)])],
     &[(Before, PULL), (Trigger, &[Do(MergePull)]), (Begin, &[Do(FailExecutor)])],
     &[(Before, PULL), (Trigger, &[push(Item::Cache)]), (After, &[Do(Sweep)])],
@@ -113,6 +133,7 @@ pub const DISTURBANCES: &[&Disturbance] = &[
       (Vote, &[Do(Decide(Verb::Cancel))])],
 ];
 
+pub const NOT_AUTHOR: Step = demand(Demand { not_author: true, ..Demand::ONE });
 const APPROVE: Step = Do(Decide(Verb::Approve));
 const REDEPLOY: Step = Do(apply(Extra::Plain));
 const NO_RULE: Step = Do(Delete(Kind::AutoApplyRule));

@@ -30,7 +30,8 @@ impl World<'_> {
         Outcome::Done
     }
 
-    async fn conclusions(&self) -> Value {
+    /// The verdicts of all workspaces, and the reviews of the unfinished runs.
+    pub async fn conclusions(&self) -> Value {
         let ids = Vec::from_iter(self.workspaces.values().copied().map(WorkspaceId));
         let selection = Selection::Ids(ids.clone());
         let verdicts = health::assess(&self.plane.db().conn().await.unwrap(), &selection).await.unwrap();

@@ -62,6 +62,7 @@ const ADMINISTRATION: &[Draw] = &[
     |g| Action::Rename(g.name()),
     |_| Action::ToggleTag,
     |_| Action::Lock,
+    |_| Action::CheckStates,
     |g| Action::Set(g.pick(&[Switch::Freeze, Switch::ScanWarnings]), g.one_in(2)),
     |g| Action::Wait { hours: g.pick(&[4, 9, 25, 8 * 24, 40 * 24]) },
 ];
@@ -194,6 +195,7 @@ impl Generator {
                 | PromoteWorkspace { .. }
                 | Unblock
                 | AcceptNotice
+                | Action::CheckStates
                 | Decide(Verb::BreakGlass)
         );
         if action.is_global() || (is_for_admins && !self.one_in(10)) {

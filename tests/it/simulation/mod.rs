@@ -10,7 +10,9 @@
 //! 7. Every waiting run names a cause, and following the offered actions ends it.
 //! 8. A health or drift verdict is never stale, whenever the stored evidence is refreshed.
 //! 9. A run executes only in the pool that it was created with, or in none, and a revoked pool token gets nothing.
-//! 10. A plan has exactly the objections that the model predicts: in its review, and for each approver.
+//! 10. A plan has exactly the objections that the model predicts: in its review, and for each approver. Exactly the
+//!     predicted authors are excluded, and exactly the predicted approvals carry over.
+//! 11. A state check changes no workspace. No workspace list shows its hidden workspace, and a sweep deletes it.
 //!
 //! Operations come from two sources. `generator` draws random sequences. `rounds` starts from a plan that a rule would
 //! approve, and adds one or two `disturbances`. Every kind of objection must be the only one in some round, because
@@ -19,7 +21,6 @@
 //! # Not checked yet
 //!
 //! - Forge reviews as approvals, automatic merges, forks and drafts. `git_flow` has examples of them.
-//! - A carry-over that is withheld needlessly, and a vote that a rule which excludes authors refuses needlessly.
 //! - Helm, kept backends, shared outputs, cost limits, the policy and budget gates, and changes of a workspace's source.
 //! - Catalog orders as approvers. `instances::simulation` drives the operations on instances.
 //!
@@ -31,6 +32,8 @@
 //! request did. A new objection needs a row in `objections`, a condition in `findings`, and a disturbance.
 
 mod administration;
+mod authors;
+mod carry_overs;
 mod checks;
 mod cloud;
 mod code;
@@ -62,6 +65,7 @@ mod runs;
 mod settings;
 mod setup;
 mod shrinking;
+mod state_checks;
 mod triggers;
 mod verdicts;
 mod views;
@@ -100,7 +104,11 @@ async fn every_kind_of_objection_occurs_as_the_only_one() {
         coverage.missing(&[User, CarryOver, Rule, Repair, Schedule, NoChanges].map(Event::Applied)),
         []
     );
-    assert_eq!(coverage.missing(&[Event::AutomaticPlan, Event::AnnouncedFailure]), []);
+    assert_eq!(
+        coverage.missing(&[Event::AutomaticPlan, Event::AnnouncedFailure, Event::SweptStateCheck]),
+        []
+    );
+    assert_eq!(coverage.missing(&[false, true].map(|is_excluded| Event::ComparedAuthor { is_excluded })), []);
 }
 
 #[tokio::test]
@@ -120,6 +128,7 @@ async fn no_pull_request_seed_breaks_a_property() {
         [Word::Plan, Word::Approve, Word::Reject, Word::Retry, Word::Cancel].map(Event::Accepted).to_vec();
     events.extend([Event::AcceptedWithOptions, Event::AcceptedAsOffered]);
     events.extend([Event::KeptVote, Event::Applied(CarryOver)]);
+    events.extend([false, true].map(|is_approved| Event::ComparedCarryOver { is_approved }));
     let theme = |seed: u64| if seed.is_multiple_of(2) { Theme::AfterMerge } else { Theme::BeforeMerge };
     simulate(&events, async |episode, seed| episode.play(seed, theme(seed), &[]).await).await;
 }
@@ -138,6 +147,19 @@ async fn unlocking_an_applied_pull_request_breaks_no_property() {
         ]),
         []
     );
+}
+
+#[tokio::test]
+async fn the_author_of_an_unapplied_change_cannot_approve_another_plan_that_contains_it() {
+    for round in disturbances::UNAPPLIED_CHANGES {
+        play(&mut Coverage::default(), "make test TEST=simulation::the_author", async |episode| {
+            episode.play_rounds(&[round]).await?;
+            let mut runs = episode.world.model.runs.values();
+            assert!(runs.any(|run| run.refused.contains(&operations::User::Ann)), "{round:?}");
+            Ok(())
+        })
+        .await;
+    }
 }
 
 #[tokio::test]

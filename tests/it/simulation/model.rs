@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
+use super::authors::Pushes;
 use super::cloud::{Cloud, Plan};
 use super::code::Item;
 use super::coverage::Event;
@@ -11,7 +12,7 @@ use super::objections::Codes;
 use super::operations::{Switch, User, Workspace};
 use super::policies::Policies;
 use super::pulls::{Posted, Pull};
-pub use super::run_records::{Approver, Origin, Progress, Run};
+pub use super::run_records::{Approver, Origin, Progress, Run, Vote};
 
 /// A logical time, which orders events.
 pub type Tick = u32;
@@ -36,6 +37,11 @@ pub struct Model {
     /// By number.
     pub pulls: BTreeMap<i64, Pull>,
     pub posted: Option<Posted>,
+    pub pushes: Pushes,
+    /// The runs that have reported a plan since the worker last ran.
+    pub new_plans: Vec<Uuid>,
+    /// The workspaces of state checks, each with the hour of its check.
+    pub hidden_workspaces: BTreeMap<Uuid, u32>,
     pub events: Vec<Event>,
     /// Virtual time that has passed.
     pub hours: u32,
@@ -53,8 +59,6 @@ pub struct Model {
 pub struct History {
     /// The newest revision of its code that an apply of the whole workspace has deployed.
     pub revision: u32,
-    /// The newest revision that a push has started a run for.
-    pub pushed_revision: u32,
     /// The pull request whose apply was approved last, unless it has unlocked the workspace.
     pub holder: Option<i64>,
     /// Versions that an apply with a user's approval has replaced.
@@ -65,10 +69,10 @@ pub struct History {
     pub deviating_output: Option<u32>,
     /// The newest version of the upstream output that it has applied with a user's approval.
     pub reviewed_upstream: u32,
-    /// The authors of the last successful apply that changed its output.
+    /// The authors of the applies that changed its output, until a dependent run inherits them.
     pub output_authors: BTreeSet<User>,
-    /// Who chose the code of its last whole apply. `None` before the first.
-    pub choosers: Option<BTreeSet<User>>,
+    /// The authors that a promotion inherits from its last whole apply. `None` before the first.
+    pub deployed_authors: Option<BTreeSet<User>>,
     /// The stored variable `size`.
     pub size: Option<u32>,
     pub size_in_file: Option<u32>,
@@ -132,8 +136,9 @@ impl Model {
 
     /// A user has approved the run's plan, which overrides earlier rejections of its changes.
     pub fn voted(&mut self, id: Uuid, user: User) {
+        let vote = Vote { hour: self.hours, cast_at: self.tick() };
         let run = self.runs.get_mut(&id).expect("the run has been seen");
-        run.votes.insert(user, self.hours);
+        run.votes.entry(user).or_insert(vote);
         run.stored_voters.insert(user);
         run.origin.is_saved = false;
         for (item, value) in run.plan.iter().flat_map(Plan::writes) {
@@ -177,7 +182,7 @@ impl Model {
         let run = &self.runs[&id];
         let (history, plan) = (self.histories.entry(run.workspace).or_default(), run.plan());
         if plan.output.is_some() {
-            history.output_authors = run.authors();
+            history.output_authors.extend(run.origin.own_authors());
         }
         self.events.extend(run.progress.pull.map(|_| Event::ApplyBeforeMerge));
         self.events.extend(run.pool.map(|_| Event::PoolApply));
@@ -186,7 +191,7 @@ impl Model {
             return;
         }
         if run.progress.source != "drift_repair" {
-            history.choosers = Some(run.origin.choosers.clone());
+            history.deployed_authors = Some(run.origin.authors_of_copy());
         }
         if plan.changes.is_empty() || run.approver.is_some_and(Approver::is_reviewed) {
             history.rejected.clear();

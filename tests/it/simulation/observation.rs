@@ -5,6 +5,7 @@ use plumbline_core::platform::db::{Query as _, Row};
 use plumbline_test_support::forges::MAIN;
 use uuid::Uuid;
 
+use super::authors::Pushes;
 use super::model::{Approver, Origin, Progress};
 use super::operations::{User, Workspace};
 use super::pulls::PullStatus;
@@ -21,11 +22,11 @@ const RUNS: &str = "
            (SELECT number FROM pull_requests p WHERE p.id = pull_request_id) AS pull
     FROM runs
     -- The plan of a pull request can be rejected after it has finished.
-    WHERE id <> ALL ($1) OR (status = 'cancelled' AND id = ANY ($2)) ORDER BY id";
+    WHERE (id <> ALL ($1) OR (status = 'cancelled' AND id = ANY ($2))) AND trigger_source <> 'state_check' ORDER BY id";
 /// Votes, and rejections without a user.
 const DECISIONS: &str = "
-    SELECT run_id, user_id FROM run_approvals
-    UNION SELECT id, approved_by FROM runs WHERE approved_by IS NOT NULL OR status_reason = 'rejected' ORDER BY 1, 2";
+    SELECT run_id, user_id, a.created_at < r.created_at FROM run_approvals a JOIN runs r ON r.id = run_id
+    UNION SELECT id, approved_by, false FROM runs WHERE approved_by IS NOT NULL OR status_reason = 'rejected' ORDER BY 1, 2";
 const QUEUE: &str = "
     SELECT coalesce(bool_or(class = 'executor'), false), coalesce(bool_or(class = 'short'), false),
            coalesce(array_agg(subject_id) FILTER (WHERE class = 'agent'), '{}'),
@@ -78,6 +79,8 @@ impl World<'_> {
             self.observe_run(&row).await;
         }
         if !self.queue.has_short_task {
+            self.model.pushes = Pushes::default();
+            self.model.pass_on_output_authors();
             self.model.check_waiting();
             Box::pin(self.observe_pulls()).await;
         }
@@ -93,7 +96,7 @@ impl World<'_> {
         for row in rows {
             let voter = row.get::<_, Option<Uuid>>(1).map(|id| id.to_string());
             match self.accounts.iter().find(|(_, account)| Some(&account.id) == voter.as_ref()) {
-                Some((user, _)) => self.model.found_vote(row.get(0), *user),
+                Some((user, _)) => self.model.found_vote(row.get(0), *user, row.get(2)),
                 None => self.model.found_rejection(row.get(0)),
             }
         }
@@ -157,31 +160,17 @@ impl World<'_> {
     }
 
     /// Of a run that no user's request has started.
-    fn origin(&mut self, workspace: Workspace, source: &str, commit: Option<&str>) -> Origin {
+    fn origin(&self, workspace: Workspace, source: &str, commit: Option<&str>) -> Origin {
         let commit = commit.map(|id| &self.repository.commits[id]);
-        let choosers = match source {
-            "push" => {
-                let (code, history) = (&commit.unwrap().tree[workspace.stack], self.model.history(workspace));
-                // A revert returns to code that was deployed before, and has no author.
-                let is_change = code.revision > history.revision.min(history.pushed_revision);
-                history.pushed_revision = code.revision;
-                code.author.filter(|_| is_change).into_iter().collect()
-            }
-            "pull_request" => commit.unwrap().author.into_iter().collect(),
-            "dependency" => {
-                self.model.histories[&workspace.upstreams().next().unwrap()].output_authors.clone()
-            }
-            "schedule" => [User::Admin].into(),
-            "drift_repair" | "drift_scan" => Default::default(),
+        let by = |author: Option<User>| Origin { authors: author.into_iter().collect(), ..Origin::default() };
+        let origin = match source {
+            "push" | "dependency" => self.model.branch_origin(workspace, commit.unwrap()),
+            "pull_request" => by(commit.unwrap().author),
+            "schedule" => by(Some(User::Admin)),
+            "drift_repair" | "drift_scan" => by(None),
             other => panic!("no operation starts a run with the source {other}"),
         };
         let is_pinned = commit.is_some() && ["drift_repair", "schedule"].contains(&source);
-        Origin {
-            choosers,
-            is_pinned,
-            approves_no_changes: true,
-            skips_empty_apply: true,
-            ..Origin::default()
-        }
+        Origin { is_pinned, approves_no_changes: true, skips_empty_apply: true, ..origin }
     }
 }

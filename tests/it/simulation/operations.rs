@@ -112,6 +112,8 @@ pub enum Action {
     CompareRecords,
     /// Every ended run reaches the end of its retention period.
     Expire,
+    /// Discovers the repository, and runs a state check to its end.
+    CheckStates,
 
     SetVariable,
     SetSecret,

@@ -1,7 +1,9 @@
 //! Tests of the simulation itself. Each disables a safeguard, and expects a property to break in a round that
 //! otherwise passes.
 
-use super::disturbances::{Disturbance, LAPTOP_HOTFIX, MISSED_WINDOW, VARIABLE_HOTFIX};
+use super::disturbances::{
+    APPROVED_PULL, Disturbance, LAPTOP_HOTFIX, MISSED_WINDOW, NOT_AUTHOR, VARIABLE_HOTFIX,
+};
 use super::episode::Episode;
 use super::operations::Action;
 use super::rounds::{Phase, Step};
@@ -33,6 +35,19 @@ async fn a_setup_file_and_a_rule_that_revert_a_hotfix_are_found() {
 async fn a_needless_objection_is_found() {
     let check = "10: automation is stopped by exactly the predicted objections";
     assert!(breaks(check, &[], "NEW.was_released := true").await);
+}
+
+#[tokio::test]
+async fn a_withheld_carry_over_is_found() {
+    let check = "10: exactly the predicted approvals carry over";
+    assert!(breaks(check, APPROVED_PULL, "NEW.effect_digest := NULL").await);
+}
+
+#[tokio::test]
+async fn a_needlessly_excluded_approver_is_found() {
+    let check = "10: a vote is stopped by exactly the predicted objections";
+    let fault = "NEW.authors := ARRAY(SELECT 'user/' || id FROM users)";
+    assert!(breaks(check, &[(Phase::Before, &[NOT_AUTHOR])], fault).await);
 }
 
 /// Whether the check fails if the statement runs before every update of a run.

@@ -126,7 +126,7 @@ impl World<'_> {
         })
     }
 
-    fn require_of(&mut self, number: i64, holds: bool, check: &'static str) {
+    pub fn require_of(&mut self, number: i64, holds: bool, check: &'static str) {
         if holds {
             return;
         }

@@ -9,8 +9,6 @@ use super::model::{Model, Run, Tick};
 use super::operations::{User, Word, Workspace};
 use super::policies::Right;
 
-const CARRY_OVER_HOURS_MAX: u32 = 7 * 24;
-
 pub struct Pull {
     pub stack: usize,
     pub author: User,
@@ -70,34 +68,19 @@ impl Model {
         [self.runs.values().filter(|run| run.progress.is_finished).count(), self.policies.all.len()]
     }
 
-    /// The users who approved an equivalent earlier plan of the pull request that the run plans or applies.
-    pub fn inherited_voters(&self, id: Uuid) -> BTreeSet<User> {
-        let run = &self.runs[&id];
-        let effects =
-            |run: &Run| run.plan.as_ref().map(|plan| (plan.changes.clone(), plan.hook(), plan.serial));
-        let is_source = |number| {
-            run.progress.pull == Some(number)
-                || (run.follows_branch() && self.pulls[&number].status == PullStatus::Merged)
-        };
-        let plans = self.runs_of(run.workspace).filter(|(earlier, plan)| {
-            (*earlier < id || run.follows_branch())
-                && !plan.mutates()
-                && plan.progress.pull.is_some_and(is_source)
-                && effects(plan) == effects(run)
-        });
-        let votes = plans.flat_map(|(_, plan)| &plan.votes);
-        votes.filter(|(_, hour)| self.hours - **hour < CARRY_OVER_HOURS_MAX).map(|(user, _)| *user).collect()
-    }
-
-    /// The product has a vote of this user for the run.
-    pub fn found_vote(&mut self, id: Uuid, user: User) {
-        if self.deciding_user(id, &[Word::Approve, Word::Apply]) == Some(user) {
+    /// The product has a vote of this user for the run. A copy is older than the run.
+    pub fn found_vote(&mut self, id: Uuid, user: User, is_copy: bool) {
+        let is_commanded = !is_copy && self.deciding_user(id, &[Word::Approve, Word::Apply]) == Some(user);
+        if is_commanded {
+            let run = &self.runs[&id];
+            let holds = run.stored_voters.contains(&user) || !self.refuses_vote(run, user);
+            self.note(id, vec![(holds, "10: a command casts no vote that a rule refuses")]);
             self.voted(id, user);
         }
         if !self.run(id).stored_voters.insert(user) {
             return;
         }
-        let holds = self.inherited_voters(id).contains(&user);
+        let holds = self.inherited_votes(id).any(|(voter, _)| voter == user);
         self.note(id, vec![(holds, "1: a vote moves only to an equivalent later plan of its pull request")]);
         self.events.extend((!self.runs[&id].mutates()).then_some(Event::KeptVote));
     }

@@ -8,6 +8,7 @@ use plumbline_test_support::forges::{ALICE, Host as _, MAIN, MergeStyle, NewPull
 
 use super::code::{Code, Item, Tree, Value};
 use super::operations::{Extent, STACKS, User};
+use super::state_checks::CANDIDATE;
 
 pub struct Repository {
     pub forge: Hosted,
@@ -40,7 +41,8 @@ impl Repository {
         let forge = Hosted::start(ForgeKind::Github).await;
         let code = Code::initial();
         let files = (0..STACKS.len()).flat_map(|stack| code.values.keys().map(move |item| (stack, *item)));
-        let files = Vec::from_iter(files.map(|(stack, item)| code.file(stack, item)));
+        let mut files = Vec::from_iter(files.map(|(stack, item)| code.file(stack, item)));
+        files.push((CANDIDATE.0.into(), CANDIDATE.1.into()));
         let tree = STACKS.map(|_| code.clone());
         let mut repository =
             Self { forge, commits: BTreeMap::new(), tips: BTreeMap::new(), features: BTreeMap::new() };
@@ -72,7 +74,7 @@ impl Repository {
         let files = edit(&mut commit.tree, stack, change, version);
         for (code, old) in commit.tree.iter_mut().zip(&self.tip(MAIN).tree) {
             if code.values != old.values {
-                (code.revision, code.author) = (version, Some(user));
+                code.revision = version;
             }
         }
         self.commit(&user.login(), MAIN, &files, Commit { author: Some(user), ..commit }).await;
@@ -159,7 +161,7 @@ impl Commit {
                     return None;
                 }
                 code.values.insert(*item, Value { version: version.unwrap_or(value.version), ..*value });
-                (code.revision, code.author) = (version.unwrap_or(code.revision), self.author);
+                code.revision = version.unwrap_or(code.revision);
             }
         }
         Some(tree)

@@ -13,8 +13,14 @@ use super::policies::Risk;
 #[derive(Clone, Debug, Default)]
 pub struct Origin {
     pub starter: Option<User>,
-    /// Users who chose its code, variables or options. Copies inherit them.
-    pub choosers: BTreeSet<User>,
+    /// Its authors besides the starter.
+    pub authors: BTreeSet<User>,
+    /// Whether it has another branch, an upload, one-off variables or options.
+    pub is_customized: bool,
+    /// If it follows the branch: its commit, the revision of its code, and the pull requests whose merge it applies.
+    pub commit_number: usize,
+    pub revision: u32,
+    pub merges: BTreeSet<i64>,
     /// Whether it uses the commit of an earlier run.
     pub is_pinned: bool,
     pub has_variables: bool,
@@ -55,9 +61,20 @@ impl Progress {
         self.status == "cancelled" && self.reason.as_deref() != Some("superseded")
     }
 
+    /// Whether it ended unapplied although no user decided against it.
+    pub fn is_replaceable(&self) -> bool {
+        self.has_failed() || self.reason.as_deref() == Some("superseded")
+    }
+
     pub fn has_failed(&self) -> bool {
         self.status == "failed" && self.reason.as_deref() != Some("superseded") && !self.is_cancel_requested
     }
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct Vote {
+    pub hour: u32,
+    pub cast_at: Tick,
 }
 
 #[derive(Default)]
@@ -66,8 +83,8 @@ pub struct Run {
     pub origin: Origin,
     pub progress: Progress,
     pub plan: Option<Plan>,
-    /// The hour of each user's last accepted approval.
-    pub votes: BTreeMap<User, u32>,
+    /// Each user's approval of this plan itself. Repeating it has no effect.
+    pub votes: BTreeMap<User, Vote>,
     /// Users whose vote in the product is accounted for.
     pub stored_voters: BTreeSet<User>,
     pub approver: Option<Approver>,
@@ -148,10 +165,6 @@ impl Run {
     /// Whether it was applied successfully and as a whole.
     pub fn is_whole(&self) -> bool {
         self.progress.status == "applied" && self.plan().inputs.part.is_none()
-    }
-
-    pub fn authors(&self) -> BTreeSet<User> {
-        self.origin.choosers.iter().copied().chain(self.origin.starter).collect()
     }
 
     /// Whether a push or an upstream workspace started it.

@@ -15,7 +15,7 @@ impl World<'_> {
         let Some(id) = self.subject(operation.workspace, verb) else { return Outcome::Skipped };
         let (run, approves) = (&self.model.runs[&id], name(verb) == "approve");
         let has_tried = run.refused.contains(&operation.user) || run.votes.contains_key(&operation.user);
-        let is_foreign = verb == Verb::ApproveOwn && !run.origin.choosers.contains(&operation.user);
+        let is_foreign = verb == Verb::ApproveOwn && !run.origin.authors_of_copy().contains(&operation.user);
         if approves && (has_tried || is_foreign) {
             return Outcome::Skipped;
         }
@@ -137,10 +137,11 @@ impl World<'_> {
             Verb::Reject | Verb::RejectPull => self.model.rejected(id),
             Verb::Release => self.model.run(id).is_released = true,
             Verb::Retry { .. } | Verb::Repeat { .. } | Verb::PromotePlan => {
-                let mut origin = Origin { starter: Some(user), ..self.model.runs[&id].origin.clone() };
+                let original = &self.model.runs[&id].origin;
+                let mut origin =
+                    Origin { starter: Some(user), authors: original.authors_of_copy(), ..original.clone() };
                 (origin.breaks_glass, origin.is_saved) = (false, false);
                 origin.is_pinned = is_pinned || verb == Verb::PromotePlan;
-                origin.choosers.extend(origin.is_pinned.then_some(user));
                 origin.approves_no_changes &= self.model.policies.may(user, workspace, Right::Approve);
                 self.model.created(id_of(&answer["id"]), workspace, origin);
             }

@@ -59,18 +59,20 @@ impl World<'_> {
         }
         let needs = if mutates { Right::Apply } else { Right::Plan };
         let Ok(run) = self.call(operation.post(needs, "runs"), new).await else { return Outcome::Refused };
-        let has_chosen = source != Source::Tracked || matches!(extra, Extra::Variable | Extra::Partial(_));
+        // A destroy uses the code that was applied last.
+        let destroyed = self.model.applies(workspace).pop().filter(|_| command == Command::Destroy);
         let origin = Origin {
             starter: Some(user),
-            choosers: has_chosen.then_some(user).into_iter().collect(),
-            // A destroy uses the code that was applied last.
-            is_pinned: command == Command::Destroy && !self.model.applies(workspace).is_empty(),
+            is_customized: source != Source::Tracked
+                || matches!(extra, Extra::Variable | Extra::Partial(_))
+                || destroyed.is_some_and(|run| run.plan().inputs.position.is_none()),
+            is_pinned: destroyed.is_some(),
             skips_empty_apply: extra == Extra::SkipIfNoChanges || matches!(source, Source::Upload(_)),
             breaks_glass: extra == Extra::BreakGlass,
-            is_saved: false,
             has_variables: extra == Extra::Variable,
             approves_no_changes: approves_no_changes
                 && self.model.policies.may(user, workspace, Right::Approve),
+            ..Origin::default()
         };
         self.model.created(id_of(&run["id"]), workspace, origin);
         Outcome::Done

@@ -35,13 +35,24 @@ impl Model {
         let mut windows = demands.iter().filter_map(|one| one.window);
         let is_early =
             run.mutates() && windows.any(|window| !window.early_votes && !window.is_open(self.hours));
-        let is_author = self.excludes_authors(run) && run.authors().contains(&user);
-        !run.origin.breaks_glass && (is_outsider || is_early || is_author)
+        !run.origin.breaks_glass && (is_outsider || is_early || self.is_excluded_author(run, user))
     }
 
-    /// The model knows only some of a plan's authors, so such a rule may demand more than it predicts.
     pub fn excludes_authors(&self, run: &Run) -> bool {
         !run.origin.breaks_glass && self.demands(run).iter().any(|demand| demand.not_author)
+    }
+
+    pub fn is_excluded_author(&self, run: &Run, user: User) -> bool {
+        self.excludes_authors(run) && self.authors(run).contains(&user)
+    }
+
+    /// The voters who are entitled now, and who count for a rule if any matches.
+    pub fn counted(&self, run: &Run, voters: impl Iterator<Item = User>) -> BTreeSet<User> {
+        let demands = self.demands(run);
+        voters
+            .filter(|user| self.policies.may(*user, run.workspace, Right::Approve))
+            .filter(|user| demands.is_empty() || demands.iter().any(|demand| self.counts(run, demand, *user)))
+            .collect()
     }
 
     /// Whether the votes of the users who are entitled now meet every rule.
@@ -49,11 +60,13 @@ impl Model {
         let run = &self.runs[&id];
         voters.retain(|user| self.policies.may(*user, run.workspace, Right::Approve));
         let is_met = |demand: &Demand| {
-            let eligible =
-                voters.iter().filter(|user| !demand.needs_team || self.policies.team.contains(user));
-            eligible.filter(|user| !(demand.not_author && run.authors().contains(user))).count()
-                >= demand.approvers
+            voters.iter().filter(|user| self.counts(run, demand, **user)).count() >= demand.approvers
         };
         !voters.is_empty() && (run.origin.breaks_glass || self.demands(run).iter().all(is_met))
+    }
+
+    fn counts(&self, run: &Run, demand: &Demand, user: User) -> bool {
+        let is_eligible = !demand.needs_team || self.policies.team.contains(&user);
+        is_eligible && !(demand.not_author && self.authors(run).contains(&user))
     }
 }

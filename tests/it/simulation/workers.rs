@@ -93,6 +93,7 @@ impl<'p> World<'p> {
         if !self.queue.has_short_task {
             return Outcome::Skipped;
         }
+        let carry_overs = self.model.predict_carry_overs();
         let deps = self.plane.as_function(Function::Worker);
         let limits =
             Arc::new(Limits { unit_executors_max: 0, unit_short_tasks_max: 1, ..(*deps.limits).clone() });
@@ -102,6 +103,7 @@ impl<'p> World<'p> {
             .unwrap();
         self.assert_no_task_failed().await;
         self.observe_decisions().await;
+        self.compare_carry_overs(carry_overs).await;
         Outcome::Done
     }
 
@@ -174,6 +176,7 @@ impl<'p> World<'p> {
         }
         Box::pin(self.observe()).await;
         self.model.check_swept();
+        self.check_hidden_workspaces().await;
         Outcome::Done
     }
 

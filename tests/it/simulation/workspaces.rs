@@ -146,17 +146,16 @@ impl World<'_> {
         if !labels.contains_key(&target) && labels.keys().any(is_namesake) {
             return Outcome::Skipped;
         }
-        let choosers = self.model.history(source).choosers.clone();
-        let Some(mut choosers) = choosers.filter(|_| !source.is_prod && !self.is_busy(target)) else {
+        let authors = self.model.history(source).deployed_authors.clone();
+        let Some(authors) = authors.filter(|_| !source.is_prod && !self.is_busy(target)) else {
             return Outcome::Skipped;
         };
-        choosers.insert(User::Admin);
         let path = format!("environments/{}/promote", self.workspaces[&source]);
         let body = if confirms_access { json!({ "confirm_access": true }) } else { json!({}) };
         let Ok(answer) = self.call(operation.post(Right::Administer, &path), body).await else {
             return Outcome::Refused;
         };
-        let origin = Origin { starter: Some(User::Admin), choosers, is_pinned: true, ..Origin::default() };
+        let origin = Origin { starter: Some(User::Admin), authors, is_pinned: true, ..Origin::default() };
         let known = self.workspaces.insert(target, id_of(&answer["workspace_id"]));
         assert!(known.is_none_or(|id| id == self.workspaces[&target]), "{target} has a second workspace");
         if known.is_none() {

@@ -176,6 +176,7 @@ impl World<'_> {
             Action::Read(view) => self.read(operation, view).await,
             Action::Record => self.record(workspace).await,
             Action::Expire => Box::pin(self.expire(workspace)).await,
+            Action::CheckStates => Box::pin(self.check_states(operation)).await,
             Action::CompareRecords => self.compare_records(workspace).await,
             Action::SetVariable => self.set_size(operation).await,
             Action::SetSecret => self.set_variable(operation, "password", secret_of(workspace)).await,
@@ -219,6 +220,7 @@ impl World<'_> {
         let is_done = match action {
             Action::Push(item, extent) => {
                 repository.push(user, stack, (item, extent), version).await;
+                self.model.pushes.authors.insert(user);
                 true
             }
             Action::PushBranch(item, extent) => {
@@ -235,11 +237,12 @@ impl World<'_> {
         }
         match (before, repository.pull(stack)) {
             (None, Some((number, author))) => _ = self.model.pulls.insert(number, Pull::new(stack, author)),
-            (Some((number, _)), None) => {
-                let is_merged = repository.commits.len() > commits;
-                self.model.pull(number).status =
-                    if is_merged { PullStatus::Merged } else { PullStatus::Closed };
+            (Some((number, author)), None) if repository.commits.len() > commits => {
+                self.model.pull(number).status = PullStatus::Merged;
+                self.model.pushes.authors.insert(author);
+                self.model.pushes.merges.insert(number);
             }
+            (Some((number, _)), None) => self.model.pull(number).status = PullStatus::Closed,
             _ => {}
         }
         self.deliver().await;
