@@ -189,9 +189,10 @@ impl Sides {
         let (tool, (mode, option)) =
             (it.tool, if command == "destroy" { ("-destroy", "") } else { ("", it.option) });
         let script = if it.is_unit {
-            // Without a provider, Terragrunt would initialize before every command.
+            // A run initializes exactly once. Terragrunt would skip that with a cache, and repeat it without a provider.
             format!(
-                "terragrunt run -- plan {mode} {option} && terragrunt run --no-auto-init -- {command} -auto-approve {option}"
+                "rm -rf .terragrunt-cache && terragrunt run -- plan {mode} {option} && \
+                 terragrunt run --no-auto-init -- {command} -auto-approve {option}"
             )
         } else {
             format!("{tool} init {} && {tool} {command} -auto-approve {option}", variable_arguments(it))
