@@ -43,6 +43,7 @@ mod released;
 mod releases;
 #[cfg(feature = "store")]
 mod requests;
+#[cfg(feature = "store")]
 mod resources;
 mod rules;
 mod selectors;
