@@ -106,6 +106,9 @@ async fn the_quick_start_applies_a_repository_without_a_failed_run() {
     assert_eq!(column(&result["stacks"], "path"), ["dev/queue"]);
 
     let runs = terminal.json("plumb run list").await;
-    assert_eq!(column(&runs["items"], "status"), ["applied", "planned", "planned", "planned"]);
+    assert_eq!(
+        column(&runs["items"], "status"),
+        ["applied", "planned", "planned", "planned", "planned", "planned"]
+    );
     terminal.emulator.stop().await.expect("it stops");
 }

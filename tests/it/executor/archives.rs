@@ -106,7 +106,7 @@ async fn overlapping_runs_have_one_path_and_their_own_files() {
     let is_root = nix::unistd::geteuid().is_root();
     let may_mount = |user: &str| {
         let command =
-            format!("{user} unshare --user --map-current-user --mount --keep-caps mount --bind /tmp /tmp");
+            format!("{user} unshare --user --map-current-user --mount --keep-caps mount --rbind /tmp /tmp");
         std::process::Command::new("sh").args(["-c", &command]).output().unwrap().status.success()
     };
     assert_eq!(overlap(|_| {}).await.contains("Waiting for"), !may_mount(""));

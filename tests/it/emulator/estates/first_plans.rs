@@ -97,7 +97,7 @@ async fn each_stack_gets_the_login_of_its_profile() {
     })
     .await;
     let login = format!(
-        "export PATH=\"$PATH:{}\" AWS_ENDPOINT_URL={} AWS_REGION=eu-west-1 AWS_ACCESS_KEY_ID=AKIA0123456789ABCDEF \
+        "export PATH=\"$PATH:{}\" AWS_ENDPOINT_URL={} AWS_DEFAULT_REGION=eu-west-1 AWS_ACCESS_KEY_ID=AKIA0123456789ABCDEF \
          AWS_SECRET_ACCESS_KEY=not-a-secret-access-key AWS_SHARED_CREDENTIALS_FILE=../credentials",
         std::path::Path::new(&aws).parent().unwrap().display(),
         bucket.url
