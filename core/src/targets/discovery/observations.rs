@@ -196,7 +196,7 @@ impl Observed {
         let (status, reason) = match doubts.into_iter().flatten().next() {
             Some(doubt) => (StatePresence::Unchecked, Some(doubt)),
             None if !exists => (StatePresence::Absent, None),
-            None if sample.is_none() => (StatePresence::Confirmed, Some(UNREAD.into())),
+            None if sample.is_none() => (StatePresence::Unchecked, Some(UNREAD.into())),
             None => {
                 let why = located.gap.as_deref().unwrap_or("its backend is partial");
                 (StatePresence::Confirmed, located.is_partial().then(|| format!("{MATCHED}: {why}")))

@@ -65,7 +65,9 @@ fn check_beside(
         let (bucket, key) = object.split_once('/').unwrap();
         report.objects.entry(format!("s3://{bucket}")).or_default().insert(key.into());
         report.searched.insert(format!("s3://{bucket}"));
-        report.samples.insert(format!("s3://{object}"), BTreeSet::from([resource.into()]));
+        if resource != "unreadable" {
+            report.samples.insert(format!("s3://{object}"), BTreeSet::from([resource.into()]));
+        }
     }
     let mut observed = Observed::default();
     observed.add(request, Ok(report));
@@ -157,6 +159,11 @@ fn the_resources_of_a_state_can_contradict_its_key() {
     ] {
         assert_eq!(check(WHOLE, "app/main.tf", objects, None).join(", "), expected);
     }
+}
+
+#[test]
+fn an_unreadable_state_is_unchecked() {
+    assert_eq!(check(WHOLE, "app/main.tf", "b/app=unreadable", None), ["app Unchecked b/app"]);
 }
 
 #[test]
