@@ -78,6 +78,9 @@ pub(super) struct Changes {
     pub(super) requested: Vec<(WorkspaceId, Impact)>,
     #[serde(default)]
     pub(super) unplanned: Vec<UnplannedDirectory>,
+    /// The workspaces whose working directory a Terragrunt stack would generate after the merge.
+    #[serde(default)]
+    pub(super) generated: Vec<WorkspaceId>,
 }
 
 impl Changes {
@@ -298,6 +301,7 @@ async fn compare(
     let named = std::collections::BTreeMap::from_iter(named.iter().map(|one| (one.id, one)));
     let synced_sha = workspaces.first().and_then(|one| one.tip.clone());
     let mut changes = Changes { base_sha: examined.comparison.base_sha, synced_sha, ..Changes::default() };
+    changes.generated = examined.generated.iter().map(|at| workspaces[*at].id).collect();
     let results = examined.comparison.impacts.into_iter().zip(examined.base_fingerprints);
     let mut tracking = Vec::new();
     for (one, (impact, base_fingerprint)) in workspaces.iter().zip(results) {

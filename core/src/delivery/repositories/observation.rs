@@ -70,6 +70,9 @@ impl Branches {
 pub(super) struct ReadBranch {
     pub(super) seen: SeenBranch,
     pub(super) fingerprints: BTreeMap<WorkspaceId, Option<Sha256Digest>>,
+    /// The workspaces whose working directory a Terragrunt stack generates.
+    #[serde(default)]
+    pub(super) generated: Vec<WorkspaceId>,
 }
 
 /// Reads the repository of a `repository_sync` task. The result is for [`super::sync::complete`].
@@ -171,11 +174,12 @@ async fn read_git(access: Access<'_>, stored: &Stored, workspaces: &[Tracked]) -
             continue;
         }
         let specs = Vec::from_iter(members.iter().map(|one| one.spec.clone()));
-        match remote.read_tip(name, &specs).await {
-            Ok(tip) => {
+        match remote.examine_tip(name, &specs).await {
+            Ok((tip, generated)) => {
+                let generated = generated.into_iter().map(|at| members[at].id).collect();
                 let fingerprints = members.iter().map(|one| one.id).zip(tip.fingerprints).collect();
                 let seen = SeenBranch { commit: tip.commit_sha, settings };
-                branches.read.insert(name.to_owned(), ReadBranch { seen, fingerprints });
+                branches.read.insert(name.to_owned(), ReadBranch { seen, fingerprints, generated });
             }
             Err(error) => drop(branches.failed.insert(name.to_owned(), format!("branch {name:?}: {error}"))),
         }

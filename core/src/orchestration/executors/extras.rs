@@ -2,7 +2,7 @@
 
 use super::ExecutorError;
 use crate::Deps;
-use crate::delivery::repositories::dependencies;
+use crate::delivery::repositories::{dependencies, tracked};
 use crate::delivery::runs;
 use crate::delivery::runs::origin::Source;
 use crate::delivery::{source_uploads, state_checks};
@@ -65,12 +65,13 @@ pub(super) async fn load(tx: &Tx<'_>, deps: &Deps, bundle: &Bundle) -> Result<Ru
 }
 
 /// The capabilities without which an executor would do the run incorrectly.
-pub(super) fn required_capabilities(run: &ExtendedBundle) -> Vec<&'static str> {
+pub(super) async fn required_capabilities(tx: &Tx<'_>, run: &ExtendedBundle) -> Result<Vec<&'static str>, ExecutorError> {
     let mut required = run.extras.required_capabilities();
-    let is_generated = crate::formats::terragrunt::is_in_stack_directory(&run.bundle.source.working_dir);
+    let is_generated = crate::formats::terragrunt::is_in_stack_directory(&run.bundle.source.working_dir)
+        || (run.extras.terragrunt.is_some() && tracked::was_generated(tx, run.bundle.workspace_id).await?);
     required.extend(is_generated.then_some(capabilities::TERRAGRUNT_STACKS));
     required.extend((run.bundle.source.branch == uploads::BRANCH).then_some(capabilities::UPLOADED_SOURCE));
-    required
+    Ok(required)
 }
 
 /// Adds the run's uploaded code, after the trade has committed.

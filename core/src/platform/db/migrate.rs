@@ -169,6 +169,7 @@ migrations! {
     1195 "state_checks";
     1196 "shared_locations";
     1197 "expired_logins";
+    1198 "generated_units";
 }
 
 const CREATE_TABLE: &str = "

@@ -67,6 +67,8 @@ pub struct Examined {
     pub uncovered: Vec<Uncovered>,
     /// Sorted by path.
     pub unused_files: Vec<UnusedFile>,
+    /// The positions of the specs whose working directory a Terragrunt stack would generate after the merge.
+    pub generated: Vec<usize>,
 }
 
 /// How a pull request affects one workspace.
@@ -86,11 +88,17 @@ impl Remote<'_> {
 
     /// The fingerprints of workspaces at the tip of a branch.
     pub async fn read_tip(&self, branch: &str, specs: &[InputSpec]) -> Result<Tip, GitError> {
+        Ok(self.examine_tip(branch, specs).await?.0)
+    }
+
+    /// [`Self::read_tip`], and the positions of the specs whose working directory a Terragrunt stack generates.
+    pub(crate) async fn examine_tip(&self, branch: &str, specs: &[InputSpec]) -> Result<(Tip, Vec<usize>), GitError> {
         let git = Git::new(self.deps);
         let clone = BareClone::open_branch(&git, self.url, branch, self.login).await?;
         let tree = read_tree(&clone, &clone.commit_sha).await?;
         let inputs = resolve(&clone, &tree, specs, &mut Contents::default()).await?;
-        Ok(Tip { commit_sha: clone.commit_sha.clone(), fingerprints: inputs.fingerprints() })
+        let tip = Tip { commit_sha: clone.commit_sha.clone(), fingerprints: inputs.fingerprints() };
+        Ok((tip, inputs.generated().to_vec()))
     }
 
     /// Matches the paths that changed between the merge base and `head_sha` against the inputs of each workspace.
@@ -153,7 +161,8 @@ impl Remote<'_> {
         let change = uncovered::Change { clone: &clone, base: &base, merged: &merged, tracked, known };
         let uncovered = Box::pin(change.uncovered(&changed, &mut contents)).await?;
         let unused_files = environments::unused_files((&base, &merged), &changed, specs, known_dirs);
-        Ok(Examined { comparison, base_fingerprints, uncovered, unused_files })
+        let generated = after_merge.generated().to_vec();
+        Ok(Examined { comparison, base_fingerprints, uncovered, unused_files, generated })
     }
 }
 

@@ -15,15 +15,23 @@ pub struct Inputs<'a> {
     /// Sorted and disjoint; `None` where the working directory does not exist.
     workspaces: Vec<Option<Ranges>>,
     directories: Vec<String>,
+    generated: Vec<usize>,
 }
 
 impl<'a> Inputs<'a> {
-    pub(super) fn new(tree: &'a Tree, workspaces: Vec<Option<Ranges>>, directories: Vec<String>) -> Self {
+    pub(super) fn new(tree: &'a Tree, workspaces: Vec<Option<Ranges>>, directories: Vec<String>, generated: Vec<usize>) -> Self {
         Self {
             tree,
             workspaces: workspaces.into_iter().map(|ranges| ranges.map(merge)).collect(),
             directories,
+            generated,
         }
+    }
+
+    /// The positions of the specs whose working directory a Terragrunt stack generates.
+    #[doc(hidden)]
+    pub fn generated(&self) -> &[usize] {
+        &self.generated
     }
 
     /// The working directories that exist, with symlinks resolved. The root is the empty string.

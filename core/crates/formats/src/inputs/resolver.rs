@@ -183,7 +183,8 @@ impl<'a, 's> Resolver<'a, 's> {
             own.directory.is_some().then_some(ranges)
         });
         let directories = self.vertices.iter().filter_map(|vertex| vertex.facts.directory.clone());
-        Inputs::new(self.tree, workspaces, directories.collect())
+        let generated = (0..self.specs.len()).filter(|at| self.vertices[*at].facts.is_generated);
+        Inputs::new(self.tree, workspaces, directories.collect(), generated.collect())
     }
 
     /// Calls `map` with each workspace and everything that it reaches, including itself.

@@ -53,6 +53,9 @@ impl Session<'_, '_> {
         if runs.is_empty() {
             return Ok(0);
         }
+        let generated = self.seen.changes.iter().flat_map(|changes| changes.generated.iter().copied());
+        let generated = generated.filter(|id| runs.iter().any(|run| run.workspace_id == *id)).collect();
+        tracked::mark_generated(self.tx, generated).await?;
         self.batch.supersede(self.tx, older, "the pull request was planned again").await?;
         self.batch.create_with(self.tx, actor, &runs, why == Planning::Outdated).await?;
         store::set_plans(self.tx, self.id, &plans, why == Planning::Outdated).await?;
