@@ -709,6 +709,16 @@ AS $function$
 $function$
 ;
 
+CREATE OR REPLACE FUNCTION public.reverting_runs(workspace uuid, hold_ended_at timestamp with time zone)
+ RETURNS TABLE(run_id uuid, pull_request_id uuid)
+ LANGUAGE sql
+ STABLE
+AS $function$
+    SELECT r.id, r.pull_request_id FROM public.workspaces w JOIN public.runs r ON r.workspace_id = w.id AND r.branch = w.repo_ref
+    WHERE w.id = workspace AND r.created_at >= hold_ended_at AND public.is_whole_apply(r)
+$function$
+;
+
 CREATE OR REPLACE FUNCTION public.revoke_agent_tickets()
  RETURNS trigger
  LANGUAGE plpgsql

@@ -170,6 +170,7 @@ migrations! {
     1196 "shared_locations";
     1197 "expired_logins";
     1198 "generated_units";
+    1199 "reverting_runs";
 }
 
 const CREATE_TABLE: &str = "
