@@ -5,7 +5,10 @@ mod domains;
 mod images;
 mod landmarks;
 mod layers;
+mod pull_requests;
 mod runs;
+mod stages;
+mod stores;
 mod targets;
 
 use std::collections::BTreeSet;

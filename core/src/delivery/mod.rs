@@ -35,6 +35,8 @@ pub mod modules;
 #[cfg(feature = "store")]
 pub mod pull_requests;
 #[cfg(feature = "store")]
+mod repository_syncs;
+#[cfg(feature = "store")]
 #[doc(hidden)]
 pub mod source_uploads;
 #[cfg(feature = "store")]

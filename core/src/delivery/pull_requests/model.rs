@@ -1,8 +1,10 @@
 //! Pull requests, linked forge accounts, comment commands and reports, as plain data.
 
+mod observation;
 mod report;
 
 use chrono::{DateTime, Utc};
+pub(crate) use observation::*;
 pub(crate) use report::*;
 use serde::{Deserialize, Serialize};
 

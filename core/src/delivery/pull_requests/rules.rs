@@ -1,15 +1,25 @@
 //! Decisions about pull requests.
 
-use super::PullRequestWorkspace;
+use std::time::Duration;
+
+use chrono::{DateTime, Utc};
+
+use super::model::{PullRequest, PullRequestWorkspace};
+use crate::delivery::repositories::tracked::Tracked;
 use crate::delivery::repositories::{ApplyMode, Repository};
 use crate::delivery::runs::{Run, RunStatus};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::forges::PullRequestStatus;
+use crate::formats::ids::RunId;
 use crate::targets::forges::ForgePullRequest;
 
 /// Most workspaces that a pull request plans without being asked.
 const AUTOMATIC_PLANS_MAX: usize = 50;
 const CODE_CHARS: usize = 12;
+/// The gap between reports grows by its own length after this many reports of mere progress.
+const PROGRESS_REPORTS_PER_STEP: u32 = 3;
+/// The longest gap, as a multiple of the shortest.
+const GAP_FACTOR_MAX: u32 = 6;
 
 /// Why a pull request is not planned automatically. A plan runs its code with credentials.
 pub(super) fn notice(repository: &Repository, pull: &ForgePullRequest, affected: usize) -> Option<String> {
@@ -82,4 +92,37 @@ pub(super) fn code<'r>(plans: impl Iterator<Item = &'r Run>) -> Option<String> {
     plans.sort();
     (!plans.is_empty())
         .then(|| Sha256Digest::of(plans.join("\n").as_bytes()).to_string()[..CODE_CHARS].to_owned())
+}
+
+pub(super) fn run_ids(rows: &[PullRequestWorkspace]) -> Vec<RunId> {
+    rows.iter().flat_map(|row| [row.plan_run_id, row.apply_run_id]).flatten().collect()
+}
+
+/// Whether the stored workspaces and plans are about the pull request as it is now.
+pub(super) fn has_same_code(known: &PullRequest, now: &ForgePullRequest) -> bool {
+    known.status == PullRequestStatus::Open
+        && known.head_sha == now.head_sha
+        && known.base_branch == now.base_branch
+}
+
+/// A proposed workspace has no repository yet, and does not count.
+pub(super) fn is_opted_out(workspace: &Tracked) -> bool {
+    !workspace.is_opted_in && workspace.repository_id.is_some()
+}
+
+/// Names a finished plan under one opt-in, so that what was shown before that opt-in does not count.
+pub(super) fn shown_plan_key(plan: &Run, opted_in_at: DateTime<Utc>) -> Option<String> {
+    let digest = plan.approval_digest.filter(|_| plan.status == RunStatus::Planned)?;
+    Some(format!("{} {digest} {}", plan.id, opted_in_at.timestamp_micros()))
+}
+
+/// The key of a status in `published`. A null value means that the commit may have that status, in any state.
+pub(super) fn status_key(context: &str, commit_sha: &str) -> String {
+    format!("{context} {commit_sha}")
+}
+
+/// How long to wait after `streak` reports of mere progress. Never more than `gap`, so that a final result is noticed soon.
+pub(super) fn report_delay(gap: Duration, age: Duration, streak: u32) -> Option<Duration> {
+    let factor = (1 + streak / PROGRESS_REPORTS_PER_STEP).min(GAP_FACTOR_MAX);
+    gap.saturating_mul(factor).checked_sub(age).filter(|rest| !rest.is_zero()).map(|rest| rest.min(gap))
 }

@@ -27,8 +27,8 @@ pub(crate) struct Access<'a> {
 /// A forge's API and the credential that it is called with.
 pub(crate) struct Client {
     pub(crate) forge: Box<dyn Forge>,
-    pub(super) credential: GitCredentialId,
-    pub(super) is_app: bool,
+    pub(crate) credential: GitCredentialId,
+    pub(crate) is_app: bool,
 }
 
 impl Access<'_> {
@@ -60,7 +60,7 @@ impl Access<'_> {
     }
 
     /// The credential for the forge's API, and the repository's HTTP(S) URL at its host.
-    pub(super) async fn api_credential(&self) -> Result<(Opened, RepoUrl), ForgeError> {
+    pub(crate) async fn api_credential(&self) -> Result<(Opened, RepoUrl), ForgeError> {
         let Repository { business_unit_id: unit, api_credential_id: named, .. } = *self.repository;
         let url = self.url().map_err(ForgeError::Refused)?;
         let found = async {
@@ -84,7 +84,7 @@ impl Access<'_> {
         }
     }
 
-    pub(super) async fn connect(&self, credential: &Opened, url: &RepoUrl) -> Result<Client, ForgeError> {
+    pub(crate) async fn connect(&self, credential: &Opened, url: &RepoUrl) -> Result<Client, ForgeError> {
         let connected = forges::connect(self.deps, self.repository.forge, url, &credential.secret).await;
         let forge = pause_if_limited(self.deps, credential.shown.id, connected).await?;
         let is_app = matches!(credential.secret, GitSecret::GithubApp(_));

@@ -87,7 +87,7 @@ const PUSHED: &str = "
     LIMIT 100";
 
 /// The commits of the pushes to a branch that no sync has handled.
-pub(super) async fn pushed(
+pub(crate) async fn pushed(
     query: &impl Query,
     repository: RepositoryId,
     branch: &str,

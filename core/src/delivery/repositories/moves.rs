@@ -51,7 +51,7 @@ impl Displacement {
 
 /// Where a repository is now.
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) struct Move {
+pub(crate) struct Move {
     key: String,
     /// The new form of the repository's URL and of each URL of its workspaces.
     urls: BTreeMap<String, String>,
@@ -59,12 +59,12 @@ pub(super) struct Move {
 }
 
 /// Requests the repository's ID and current path. `None` if that fails; the sync's own error then stands.
-pub(super) async fn identify(access: Access<'_>, client: &Client) -> Option<Identity> {
+pub(crate) async fn identify(access: Access<'_>, client: &Client) -> Option<Identity> {
     let identity = client.forge.identify().await;
     client.settle(access.deps, identity).await.ok()?
 }
 
-pub(super) fn replaced_error(repository: &Repository) -> String {
+pub(crate) fn replaced_error(repository: &Repository) -> String {
     let Repository { key, url, .. } = repository;
     format!(
         "{REPLACED} {key}, so its pushes and pull requests are ignored; if the original was renamed, run \
@@ -74,7 +74,7 @@ pub(super) fn replaced_error(repository: &Repository) -> String {
 }
 
 /// The move to `path`. `None` if it changes nothing or cannot be checked.
-pub(super) async fn find(access: Access<'_>, path: &str) -> Option<Move> {
+pub(crate) async fn find(access: Access<'_>, path: &str) -> Option<Move> {
     check(access, path).await.unwrap_or_else(|error| {
         tracing::warn!(repository.id = %access.repository.id, %error, "failed to check a moved repository");
         None
@@ -82,7 +82,7 @@ pub(super) async fn find(access: Access<'_>, path: &str) -> Option<Move> {
 }
 
 /// Moves a locked repository. Returns the audit entry to record, or the error to show on the repository.
-pub(super) async fn follow(
+pub(crate) async fn follow(
     tx: &Tx<'_>,
     repository: &Repository,
     moved: &Move,

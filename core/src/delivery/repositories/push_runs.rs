@@ -60,7 +60,7 @@ pub(crate) async fn queue_as(
 }
 
 /// Ends the runs of workspaces whose directory is gone.
-pub(super) async fn withdraw(tx: &Tx<'_>, batch: &mut Batch, workspaces: &[&Tracked]) -> Result<(), DbError> {
+pub(crate) async fn withdraw(tx: &Tx<'_>, batch: &mut Batch, workspaces: &[&Tracked]) -> Result<(), DbError> {
     if workspaces.is_empty() {
         return Ok(());
     }

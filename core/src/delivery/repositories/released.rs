@@ -1,8 +1,9 @@
-//! Released functions that forward to their successors. Nothing else in this workspace calls them.
+//! Released paths of moved modules, and released functions that only forward to their successors.
 
 use super::service::edit;
 use super::{Repository, RepositoryChange, RepositoryError};
 use crate::Deps;
+pub use crate::delivery::repository_syncs::{observation, sync};
 use crate::formats::ids::RepositoryId;
 use crate::platform::access::Ctx;
 

@@ -1,9 +1,9 @@
-//! Queues repository syncs, and links workspaces to their repositories.
+//! Queues the syncs of repositories and their pull requests, and links workspaces to their repositories.
 
 use super::{store, tracked};
 use crate::Deps;
 use crate::formats::forges::repository_key;
-use crate::formats::ids::{BusinessUnitId, IdSource, RepositoryId, WorkspaceId};
+use crate::formats::ids::{BusinessUnitId, IdSource, PullRequestId, RepositoryId, WorkspaceId};
 use crate::formats::repositories::{LocalRepos, RepoUrl};
 use crate::platform::db::{DbError, Tx};
 use crate::platform::sweep_failures;
@@ -54,4 +54,23 @@ pub(super) async fn link(
         Err(_) => None,
     };
     tracked::link(tx, workspaces, url, repository).await
+}
+
+pub(crate) fn pull_sync_task(unit: BusinessUnitId, id: PullRequestId) -> NewTask {
+    NewTask::new(TaskKind::PullRequestSync, unit, id, format!("pull_request_sync:{id}"))
+}
+
+/// Queues a sync of each open pull request that affects a workspace.
+pub(super) async fn sync_affecting(
+    tx: &Tx<'_>,
+    ids: IdSource,
+    unit: BusinessUnitId,
+    workspace: WorkspaceId,
+) -> Result<(), DbError> {
+    let open = store::open_pull_requests(tx, workspace).await?;
+    if open.is_empty() {
+        return Ok(());
+    }
+    let syncs = Vec::from_iter(open.iter().map(|id| pull_sync_task(unit, *id)));
+    tasks::service::enqueue_all(tx, ids, &syncs).await
 }

@@ -7,8 +7,8 @@ use serde_json::json;
 use super::tracked::{self, Tracked};
 use super::{RepositoryError, WorkspaceGit, WorkspaceGitChange, dependencies, requests};
 use crate::Deps;
+use crate::delivery::runs;
 use crate::delivery::runs::batches::Batch;
-use crate::delivery::{pull_requests, runs};
 use crate::formats::fields::InvalidField;
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
 use crate::formats::inputs::check_trigger_paths;
@@ -84,7 +84,7 @@ pub async fn update(
         requests::sync(&tx, deps.ids, unit, repository).await?;
     }
     if webhook_enabled == Some(false) {
-        pull_requests::requests::sync_affecting(&tx, deps.ids, unit, id).await?;
+        requests::sync_affecting(&tx, deps.ids, unit, id).await?;
     }
     let shown = view(&tx, unit, new).await?;
     batch.finish(&tx).await?;

@@ -10,7 +10,7 @@ use super::Repository;
 use super::moves::Displacement;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::forges::ForgeKind;
-use crate::formats::ids::{BusinessUnitId, RepositoryId};
+use crate::formats::ids::{BusinessUnitId, PullRequestId, RepositoryId, WorkspaceId};
 use crate::platform::db::{DbError, Query, Row, Tx};
 use crate::platform::page::PageRequest;
 
@@ -20,13 +20,13 @@ pub(crate) struct Stored {
     pub(crate) shown: Repository,
     pub(crate) branches: BTreeMap<String, SeenBranch>,
     pub(crate) pull_requests_since: Option<DateTime<Utc>>,
-    pub(super) pull_requests_etag: Option<String>,
+    pub(crate) pull_requests_etag: Option<String>,
     /// The forge's ID of the repository, once a sync has read it.
-    pub(super) forge_id: Option<i64>,
+    pub(crate) forge_id: Option<i64>,
     /// Set if that is why the last sync failed.
-    pub(super) displacement: Option<Displacement>,
+    pub(crate) displacement: Option<Displacement>,
     /// `show_diffs` is yet to be set from the repository's visibility.
-    pub(super) awaits_visibility: bool,
+    pub(crate) awaits_visibility: bool,
     pub(crate) sync_version: i64,
     /// When the last sync started, whether or not it succeeded.
     pub(crate) attempted_at: Option<DateTime<Utc>>,
@@ -106,7 +106,7 @@ pub(crate) async fn find(
 
 const LOCK: &str = select!("AND id = $2 FOR NO KEY UPDATE");
 
-pub(super) async fn lock(
+pub(crate) async fn lock(
     tx: &Tx<'_>,
     unit: Option<BusinessUnitId>,
     id: RepositoryId,
@@ -185,22 +185,22 @@ const DEFAULT_DIFFS: &str = "
     WHERE id = $1";
 
 /// Sets `show_diffs` of a newly connected repository.
-pub(super) async fn default_diffs(tx: &Tx<'_>, id: RepositoryId, is_private: bool) -> Result<(), DbError> {
+pub(crate) async fn default_diffs(tx: &Tx<'_>, id: RepositoryId, is_private: bool) -> Result<(), DbError> {
     tx.execute(DEFAULT_DIFFS, &[&id, &is_private]).await.map(drop)
 }
 
 /// What a sync found.
-pub(super) struct Progress<'a> {
-    pub(super) started_at: DateTime<Utc>,
-    pub(super) has_read_git: bool,
-    pub(super) has_listed_pulls: bool,
+pub(crate) struct Progress<'a> {
+    pub(crate) started_at: DateTime<Utc>,
+    pub(crate) has_read_git: bool,
+    pub(crate) has_listed_pulls: bool,
     /// The new tips of branches that were read before.
-    pub(super) new_tips: Vec<&'a str>,
-    pub(super) error: Option<&'a str>,
+    pub(crate) new_tips: Vec<&'a str>,
+    pub(crate) error: Option<&'a str>,
 }
 
 /// Stores the progress of a sync, after its listing was noted.
-pub(super) async fn synced(tx: &Tx<'_>, repository: &Stored, progress: &Progress<'_>) -> Result<(), DbError> {
+pub(crate) async fn synced(tx: &Tx<'_>, repository: &Stored, progress: &Progress<'_>) -> Result<(), DbError> {
     tx.execute(
         include_str!("sql/synced.sql"),
         &[
@@ -228,4 +228,16 @@ pub(super) async fn claim_due(
 ) -> Result<Vec<(BusinessUnitId, RepositoryId)>, DbError> {
     let rows = tx.query(include_str!("sql/claim_due.sql"), &[&limit]).await?;
     Ok(rows.iter().map(|row| (row.get(0), row.get(1))).collect())
+}
+
+const AFFECTING: &str = "
+    SELECT p.id FROM pull_request_workspaces l JOIN pull_requests p ON p.id = l.pull_request_id
+    WHERE l.workspace_id = $1 AND p.status = 'open' ORDER BY p.id";
+
+/// The open pull requests that affect a workspace.
+pub(super) async fn open_pull_requests(
+    query: &impl Query,
+    workspace: WorkspaceId,
+) -> Result<Vec<PullRequestId>, DbError> {
+    Ok(query.query(AFFECTING, &[&workspace]).await?.iter().map(|row| row.get(0)).collect())
 }

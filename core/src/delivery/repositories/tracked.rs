@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::ApplyMode;
-use super::observation::ReadBranch;
+use super::store::SeenBranch;
+use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{BusinessUnitId, PullRequestId, RepositoryId, RunId, WorkspaceId};
 use crate::formats::inputs::InputSpec;
 use crate::platform::db::{DbError, Query, Row, Tx};
@@ -119,14 +120,15 @@ const SET_SEEN: &str = "
     FROM unnest($1, $2, $3) AS seen (id, fingerprint, status) WHERE w.id = seen.id";
 
 /// Stores `fingerprint` and `path_status`.
-pub(super) async fn set_seen(tx: &Tx<'_>, all: &[&Tracked]) -> Result<(), DbError> {
+pub(crate) async fn set_seen(tx: &Tx<'_>, all: &[&Tracked]) -> Result<(), DbError> {
     let ids = Vec::from_iter(all.iter().map(|one| one.id));
     let fingerprints = Vec::from_iter(all.iter().map(|one| one.fingerprint.clone()));
     let statuses = Vec::from_iter(all.iter().map(|one| one.path_status.as_str()));
     tx.execute(SET_SEEN, &[&ids, &fingerprints, &statuses]).await.map(drop)
 }
 
-const MARK_GENERATED: &str = "UPDATE workspaces SET was_generated = true WHERE id = ANY ($1) AND NOT was_generated";
+const MARK_GENERATED: &str =
+    "UPDATE workspaces SET was_generated = true WHERE id = ANY ($1) AND NOT was_generated";
 const WAS_GENERATED: &str = "SELECT 1 FROM workspaces WHERE id = $1 AND was_generated";
 
 /// Records that a Terragrunt stack generates the directories of locked workspaces. It stays set, because a run can use any commit.
@@ -154,11 +156,14 @@ const NOTE_INPUTS: &str = "
     FROM seen WHERE w.id = seen.id";
 
 /// For workspaces that do not follow pushes, records whether a commit has the inputs of their latest drift result.
-pub(super) async fn note_inputs(query: &impl Query, branch: &ReadBranch) -> Result<(), DbError> {
-    let ids = Vec::from_iter(branch.fingerprints.keys().copied());
-    let fingerprints =
-        Vec::from_iter(branch.fingerprints.values().map(|seen| seen.map(|digest| digest.0.to_vec())));
-    query.execute(NOTE_INPUTS, &[&ids, &fingerprints, &branch.seen.commit]).await.map(drop)
+pub(crate) async fn note_inputs(
+    query: &impl Query,
+    branch: &SeenBranch,
+    fingerprints: &BTreeMap<WorkspaceId, Option<Sha256Digest>>,
+) -> Result<(), DbError> {
+    let ids = Vec::from_iter(fingerprints.keys().copied());
+    let fingerprints = Vec::from_iter(fingerprints.values().map(|seen| seen.map(|digest| digest.0.to_vec())));
+    query.execute(NOTE_INPUTS, &[&ids, &fingerprints, &branch.commit]).await.map(drop)
 }
 
 // A merged pull request follows its change into the next run, unless it was applied or somebody decided against it.

@@ -1,5 +1,5 @@
 SELECT l.pull_request_id, l.workspace_id, w.name, w.environment, w.apply_mode, l.plan_run_id, l.is_removed,
-       coalesce(merged.id, l.apply_run_id) AS apply_run_id, coalesce(fresh.is_outdated, false) AS is_outdated,
+       coalesce(merged.id, l.apply_run_id) AS apply_run_id,
        p.status = 'open' AND w.depends_on <> '{}' AND EXISTS (
            WITH RECURSIVE upstream (id) AS (
                SELECT unnest(w.depends_on) UNION SELECT unnest(u.depends_on) FROM upstream JOIN workspaces u USING (id))
@@ -24,3 +24,4 @@ LEFT JOIN LATERAL (
     WHERE e.pull_request_id = p.id AND e.workspace_id = w.id AND e.role = 'merge'
     ORDER BY e.run_id DESC LIMIT 1
 ) merged ON true
+WHERE l.pull_request_id = ANY ($1) AND l.is_affected

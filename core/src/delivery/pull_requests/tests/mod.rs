@@ -4,6 +4,7 @@ mod commands;
 mod comment;
 mod deferrals;
 mod diffs;
+mod freshness;
 mod statuses;
 
 use serde_json::json;

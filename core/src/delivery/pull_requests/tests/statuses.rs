@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use super::{HEAD, empty_plan, ended, landed, open, row, run};
 use crate::delivery::pull_requests::model::Report;
+use crate::delivery::pull_requests::rules::report_delay;
 use crate::delivery::pull_requests::statuses::{combine, decide};
-use crate::delivery::pull_requests::turns::delay;
 use crate::delivery::repositories::ApplyMode;
 use crate::delivery::runs::{EndReason, Run, RunStatus};
 use crate::formats::forges::PullRequestStatus;
@@ -129,7 +129,7 @@ fn a_shared_head_has_the_worst_status_of_its_open_pull_requests() {
 #[test]
 fn reports_of_progress_back_off_but_look_for_a_result_after_every_gap() {
     let wait = |age, streak| {
-        delay(Duration::from_secs(10), Duration::from_secs(age), streak).map(|rest| rest.as_secs())
+        report_delay(Duration::from_secs(10), Duration::from_secs(age), streak).map(|rest| rest.as_secs())
     };
     assert_eq!([wait(4, 0), wait(10, 2), wait(14, 3)], [Some(6), None, Some(6)]);
     assert_eq!([wait(0, 1_000), wait(59, 1_000), wait(60, 1_000)], [Some(10), Some(1), None]);

@@ -5,8 +5,7 @@ SELECT p.id FROM pull_request_workspaces l JOIN pull_requests p ON p.id = l.pull
 WHERE l.workspace_id = ANY ($1) AND (l.plan_run_id = ANY ($2) OR l.apply_run_id = ANY ($2) OR ($3 AND p.status = 'open')
     -- It shows the run that reverts it, until an earlier run has done so.
     OR (l.released_at IS NOT NULL AND NOT EXISTS (
-        SELECT 1 FROM workspaces w JOIN runs r ON r.workspace_id = w.id AND r.branch = w.repo_ref
-        WHERE w.id = l.workspace_id AND r.created_at >= l.released_at AND r.id <> ALL ($2) AND is_whole_apply(r))))
+        SELECT 1 FROM reverting_runs(l.workspace_id, l.released_at) r WHERE r.run_id <> ALL ($2))))
 UNION
 -- A listed run waits in one of the workspaces, or may get a successor.
 SELECT e.pull_request_id FROM runs r JOIN pull_request_runs e ON e.workspace_id = r.workspace_id AND e.run_id = r.id

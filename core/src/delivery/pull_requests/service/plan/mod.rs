@@ -1,0 +1,77 @@
+//! Plans a pull request.
+
+pub(crate) mod proposals;
+pub(crate) mod replans;
+
+use super::shared::session::Session;
+use crate::delivery::pull_requests::freshness;
+use crate::delivery::pull_requests::model::{Changes, PullRequestWorkspace};
+use crate::delivery::pull_requests::rules::run_ids;
+use crate::delivery::pull_requests::store::{self, replies};
+use crate::delivery::repositories::tracked;
+use crate::formats::protocol::RunCommand;
+use crate::platform::access::Actor;
+use crate::platform::db::DbError;
+
+/// Why a plan is started. A repeated plan keeps `--allow-destroy`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Planning {
+    New { allow_destroy: bool },
+    Retried,
+    Outdated,
+}
+
+impl Session<'_, '_> {
+    /// Plans workspaces again or for the first time. Returns how many.
+    pub(crate) async fn plan(
+        &mut self,
+        actor: &Actor,
+        rows: &[PullRequestWorkspace],
+        why: Planning,
+    ) -> Result<usize, DbError> {
+        let (mut runs, mut plans, mut older) = (Vec::new(), Vec::new(), Vec::new());
+        for (id, impact) in self.seen.changes.iter().flat_map(Changes::plannable) {
+            let Some(row) = rows.iter().find(|row| row.workspace_id == *id && !impact.is_removed) else {
+                continue;
+            };
+            let allow_destroy = match why {
+                Planning::New { allow_destroy } => allow_destroy,
+                Planning::Retried | Planning::Outdated => {
+                    row.plan_run_id.is_some_and(|plan| self.destroying.contains(&plan))
+                }
+            };
+            let run = self.new_run(*id, RunCommand::Plan, allow_destroy);
+            plans.push((*id, run.id, *impact));
+            runs.push(run);
+            older.extend(run_ids(std::slice::from_ref(row)));
+        }
+        if runs.is_empty() {
+            return Ok(0);
+        }
+        let generated = self.seen.changes.iter().flat_map(|changes| changes.generated.iter().copied());
+        let generated = generated.filter(|id| runs.iter().any(|run| run.workspace_id == *id)).collect();
+        tracked::mark_generated(self.tx, generated).await?;
+        self.batch.supersede(self.tx, older, "the pull request was planned again").await?;
+        self.batch.create_with(self.tx, actor, &runs, why == Planning::Outdated).await?;
+        store::set_plans(self.tx, self.id, &plans, why == Planning::Outdated).await?;
+        store::reviews::retire_replies(self.tx, self.id).await?;
+        if why == Planning::Outdated {
+            replies::retire(self.tx, self.id, None).await?;
+        }
+        Ok(runs.len())
+    }
+
+    /// Starts the plans that the sweep has requested, if this sync has read Git.
+    pub(crate) async fn replan(&mut self) -> Result<(), DbError> {
+        if self.seen.changes.is_none() {
+            return Ok(());
+        }
+        let due = freshness::replanned(&store::replans::take(self.tx, self.id).await?);
+        if due.is_empty() {
+            return Ok(());
+        }
+        let mut rows = store::workspaces_of(self.tx, self.id).await?;
+        rows.retain(|row| due.contains(&row.workspace_id));
+        self.plan(&Actor::System, &rows, Planning::Outdated).await.map(drop)
+    }
+}

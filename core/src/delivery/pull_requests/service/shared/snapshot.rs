@@ -1,0 +1,108 @@
+//! Which of a pull request's runs can be approved, rejected or retried now. The comment offers what the commands accept,
+//! because both ask here.
+
+use crate::delivery::pull_requests::model::{
+    Listed, PullRequestRunRole as Role, PullRequestWorkspace, Revert,
+};
+use crate::delivery::pull_requests::rules::{self, run_ids};
+use crate::delivery::pull_requests::store::{self, reverts, run_list};
+use crate::delivery::runs::decision::Objection;
+use crate::delivery::runs::{self, Run, RunStatus};
+use crate::formats::ids::{PullRequestId, RunId, WorkspaceId};
+use crate::platform::db::{DbError, Query};
+
+/// A pull request's workspaces and its list of runs.
+pub(crate) struct Snapshot {
+    pub(crate) rows: Vec<PullRequestWorkspace>,
+    pub(crate) listed: Vec<Listed>,
+    pub(crate) runs: Vec<Run>,
+    pub(crate) reverts: Vec<(WorkspaceId, Revert)>,
+    id: PullRequestId,
+    takes_votes: bool,
+}
+
+/// Plans that one code names. Each role has its own, so that approving a change never approves its revert or another's run.
+pub(crate) struct Group<'a> {
+    /// `None` for the pull request's own change.
+    pub(crate) role: Option<Role>,
+    pub(crate) code: String,
+    /// Each with the name of its workspace.
+    pub(crate) plans: Vec<(&'a str, &'a Run)>,
+}
+
+impl Snapshot {
+    pub(crate) async fn load(
+        query: &impl Query,
+        id: PullRequestId,
+        takes_votes: bool,
+    ) -> Result<Self, DbError> {
+        let rows = store::workspaces_of(query, id).await?;
+        let listed = run_list::of(query, id).await?;
+        let ids = run_ids(&rows).into_iter().chain(listed.iter().map(|one| one.run_id));
+        let runs = runs::service::find_all(query, ids.collect()).await?;
+        Ok(Self { rows, listed, runs, reverts: reverts::of(query, id).await?, id, takes_votes })
+    }
+
+    pub(crate) fn run(&self, id: impl Into<Option<RunId>>) -> Option<&Run> {
+        let id = id.into();
+        self.runs.iter().find(|run| Some(run.id) == id)
+    }
+
+    pub(crate) fn row(&self, id: WorkspaceId) -> Option<&PullRequestWorkspace> {
+        self.rows.iter().find(|row| row.workspace_id == id)
+    }
+
+    /// The listed runs that still matter and have not succeeded, apart from those of the rows.
+    pub(crate) fn related(&self) -> Vec<(&Listed, &Run)> {
+        let own = run_ids(&self.rows);
+        let matters = |one: &&Listed| match one.role {
+            _ if own.contains(&one.run_id) => false,
+            _ if one.is_awaited => true,
+            Role::Plan | Role::Apply | Role::Merge | Role::Blocker => false,
+            Role::Later => one.is_last,
+            // Until the merge, the pull request's own plan of that workspace reads the new outputs.
+            Role::Dependent => one.is_last && !(self.takes_votes && self.row(one.workspace_id).is_some()),
+            Role::Revert => self.reverts.contains(&(one.workspace_id, Revert::Outstanding(Some(one.run_id)))),
+        };
+        let found = self.listed.iter().filter(matters).filter_map(|one| Some((one, self.run(one.run_id)?)));
+        let mut found = Vec::from_iter(
+            found.filter(|(_, run)| !matches!(run.status, RunStatus::Applied | RunStatus::Planned)),
+        );
+        found.dedup_by_key(|(one, _)| one.run_id);
+        found
+    }
+
+    pub(crate) fn groups(&self) -> Vec<Group<'_>> {
+        let own = self.rows.iter().filter_map(|row| {
+            Some((row.name.as_str(), rules::approvable(row, &self.runs, self.takes_votes)?))
+        });
+        let mut plans = std::collections::BTreeMap::from([(None, Vec::from_iter(own))]);
+        for (one, run) in self.related() {
+            // The apply of another pull request is subject to that one's reviews.
+            if run.status == RunStatus::AwaitingApproval && run.pull_request_id.is_none() {
+                plans.entry(Some(one.role)).or_default().push((&one.name, run));
+            }
+        }
+        let groups = plans.into_iter().filter_map(|(role, plans)| {
+            Some(Group { role, code: rules::code(plans.iter().map(|(_, run)| *run))?, plans })
+        });
+        groups.collect()
+    }
+
+    /// The runs that the comment shows: the latest one of each row, and the related ones.
+    pub(crate) fn current(&self) -> Vec<&Run> {
+        let own = self.rows.iter().filter_map(|row| self.run(row.apply_run_id.or(row.plan_run_id)));
+        own.chain(self.related().into_iter().map(|(_, run)| run)).collect()
+    }
+
+    /// Whether `plumb retry` replaces a current run. `obstacle` is what the apply decision has against its approval.
+    pub(crate) fn is_retryable(&self, run: &Run, obstacle: Option<&Objection>) -> bool {
+        let needs_new_plan = matches!(run.status, RunStatus::Failed | RunStatus::Cancelled)
+            || matches!(
+                obstacle,
+                Some(Objection::Stale { .. } | Objection::Expired | Objection::GateClosed { .. })
+            );
+        let is_own = self.takes_votes && run.pull_request_id == Some(self.id);
+        needs_new_plan && (is_own || self.listed.iter().any(|one| one.run_id == run.id && one.is_tip))
+    }
+}

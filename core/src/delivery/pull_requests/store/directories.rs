@@ -1,0 +1,71 @@
+//! SQL of the changed directories that no opted-in workspace plans.
+
+use serde_json::{Value, json};
+
+use crate::delivery::directory_rules::DirectoryRule;
+use crate::delivery::pull_requests::model::UnplannedDirectory;
+use crate::formats::ids::{PullRequestId, RepositoryId};
+use crate::platform::db::{DbError, Query, Tx};
+
+const SET: &str =
+    "UPDATE pull_requests SET unplanned_directories = $2, directory_rule_ids = $3 WHERE id = $1";
+
+/// Stores the directories, including those with a proposed workspace, and the rules that were applied to them.
+pub(crate) async fn set(
+    tx: &Tx<'_>,
+    id: PullRequestId,
+    all: &[UnplannedDirectory],
+    rules: &[DirectoryRule],
+) -> Result<(), DbError> {
+    let mut rules = Vec::from_iter(rules.iter().map(|rule| rule.id));
+    rules.sort();
+    tx.execute(SET, &[&id, &json!(all), &rules]).await.map(drop)
+}
+
+const STORED: &str = "SELECT unplanned_directories FROM pull_requests WHERE id = $1";
+
+/// What [`set`] has stored.
+pub(crate) async fn stored(
+    query: &impl Query,
+    id: PullRequestId,
+) -> Result<Vec<UnplannedDirectory>, DbError> {
+    parse(query.query_one(STORED, &[&id]).await?.get(0))
+}
+
+// A directory whose proposed workspace was deleted is unplanned again.
+const OF_ALL: &str = "
+    SELECT p.id, found.entry
+    FROM pull_requests p, jsonb_array_elements(p.unplanned_directories) WITH ORDINALITY AS found (entry, number)
+    WHERE p.id = ANY ($1) AND (found.entry ->> 'workspace_id' IS NOT NULL OR NOT EXISTS (
+        SELECT 1 FROM pull_request_workspaces l JOIN workspaces w ON w.id = l.workspace_id
+        WHERE l.pull_request_id = p.id AND w.tf_working_dir = found.entry ->> 'directory'))
+    ORDER BY p.id, found.number";
+
+/// The directories of pull requests for which no rule has created a workspace.
+pub(crate) async fn of_all(
+    query: &impl Query,
+    ids: Vec<PullRequestId>,
+) -> Result<Vec<(PullRequestId, UnplannedDirectory)>, DbError> {
+    query.query(OF_ALL, &[&ids]).await?.iter().map(|row| Ok((row.get(0), parse(row.get(1))?))).collect()
+}
+
+const OUTDATED: &str = "
+    SELECT p.id FROM pull_requests p
+    WHERE p.repository_id = $1 AND ($2::uuid IS NULL OR p.id = $2) AND p.status = 'open' AND p.unplanned_directories <> '[]'
+      AND (p.directory_rule_ids <> ARRAY(SELECT r.id FROM directory_rules r WHERE r.repository_id = $1 ORDER BY r.id)
+           OR EXISTS (SELECT 1 FROM workspaces w JOIN workspaces other USING (tf_working_dir)
+                      WHERE w.proposed_by = p.id AND other.repository_id = $1))
+    ORDER BY p.id";
+
+/// The open pull requests that were examined under other rules, or that propose a directory that now has a workspace.
+pub(crate) async fn outdated(
+    query: &impl Query,
+    repository: RepositoryId,
+    only: Option<PullRequestId>,
+) -> Result<Vec<PullRequestId>, DbError> {
+    Ok(query.query(OUTDATED, &[&repository, &only]).await?.iter().map(|row| row.get(0)).collect())
+}
+
+fn parse<T: serde::de::DeserializeOwned>(stored: Value) -> Result<T, DbError> {
+    serde_json::from_value(stored).map_err(|error| DbError::Row(format!("unplanned_directories: {error}")))
+}

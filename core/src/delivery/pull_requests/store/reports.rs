@@ -1,0 +1,64 @@
+//! SQL of the facts that only reports show, and of what they have published.
+
+use std::collections::HashMap;
+
+use serde_json::Value;
+
+use crate::delivery::pull_requests::model::Attribution;
+use crate::delivery::runs::pipeline::names;
+use crate::formats::ids::{PullRequestId, RepositoryId, RunId};
+use crate::platform::db::{DbError, Query, Row};
+
+const HAS_BEFORE_MERGE: &str = "SELECT 1 FROM workspaces WHERE repository_id = $1 AND webhook_enabled AND apply_mode = 'before_merge' LIMIT 1";
+
+pub(crate) async fn has_before_merge(query: &impl Query, repository: RepositoryId) -> Result<bool, DbError> {
+    Ok(query.query_opt(HAS_BEFORE_MERGE, &[&repository]).await?.is_some())
+}
+
+const COSTS: &str =
+    "SELECT run_id, summary FROM run_steps WHERE run_id = ANY ($1) AND name = $2 AND summary IS NOT NULL";
+
+pub(crate) async fn costs(query: &impl Query, runs: Vec<RunId>) -> Result<HashMap<RunId, Value>, DbError> {
+    Ok(query.query(COSTS, &[&runs, &names::COST]).await?.iter().map(|row| (row.get(0), row.get(1))).collect())
+}
+
+pub(crate) async fn attributions(
+    query: &impl Query,
+    id: PullRequestId,
+    runs: Vec<RunId>,
+) -> Result<HashMap<RunId, Attribution>, DbError> {
+    let parse = |row: &Row| {
+        serde_json::from_value(row.get(1)).map_err(|error| DbError::Row(format!("attribution: {error}")))
+    };
+    let rows = query.query(include_str!("../sql/attribution.sql"), &[&id, &runs]).await?;
+    rows.iter().map(|row| Ok((row.get(0), parse(row)?))).collect()
+}
+
+const ANNOUNCED: &str = "SELECT announced_run_ids FROM pull_requests WHERE id = $1";
+
+/// The failed runs that have had a comment of their own.
+pub(crate) async fn announced(query: &impl Query, id: PullRequestId) -> Result<Vec<RunId>, DbError> {
+    Ok(query.query_one(ANNOUNCED, &[&id]).await?.get(0))
+}
+
+const ADD_ANNOUNCED: &str =
+    "UPDATE pull_requests SET announced_run_ids = announced_run_ids || $2 WHERE id = $1";
+
+pub(crate) async fn add_announced(
+    query: &impl Query,
+    id: PullRequestId,
+    runs: Vec<RunId>,
+) -> Result<(), DbError> {
+    query.execute(ADD_ANNOUNCED, &[&id, &runs]).await.map(drop)
+}
+
+// Until a write is known to have succeeded, the forge may show anything.
+const FORGET: &str = "UPDATE pull_requests SET published = published - $2 WHERE id = $1";
+
+pub(crate) async fn forget_published(
+    query: &impl Query,
+    id: PullRequestId,
+    key: &str,
+) -> Result<(), DbError> {
+    query.execute(FORGET, &[&id, &key]).await.map(drop)
+}

@@ -1,0 +1,78 @@
+//! In core, only stores contain SQL or read rows.
+
+use super::stages::{files, imports, is_store};
+
+/// Files whose SQL has yet to move into a store. Never add one.
+const EXCEPTIONS: &[&str] = &[
+    "delivery/gates/baselines.rs",
+    "delivery/gates/charts.rs",
+    "delivery/gates/service.rs",
+    "delivery/gates/waivers.rs",
+    "delivery/repositories/automation.rs",
+    "delivery/repositories/deliveries.rs",
+    "delivery/repositories/dependencies.rs",
+    "delivery/repositories/moves.rs",
+    "delivery/repositories/tracked.rs",
+    "delivery/repository_syncs/activity.rs",
+    "delivery/repository_syncs/quotas.rs",
+    "delivery/source_uploads/configuration_versions.rs",
+    "identity/oidc_logins/settings.rs",
+    "identity/oidc_logins/setup.rs",
+    "orchestration/deployments.rs",
+    "orchestration/executors/profiles.rs",
+    "orchestration/executors/startup.rs",
+    "orchestration/remote_requests.rs",
+    "orchestration/stored_objects.rs",
+    "platform/rekeys/columns.rs",
+    "platform/tasks/background.rs",
+    "platform/tasks/pools.rs",
+    "provisioning/instances/gates.rs",
+    "state_backend/tfstates/external.rs",
+    "targets/discovery/needs/supplies.rs",
+    "targets/git_credentials/allowances.rs",
+    "targets/workspaces/aws_profiles.rs",
+    "targets/workspaces/backends.rs",
+    "targets/workspaces/descriptions.rs",
+    "targets/workspaces/drift.rs",
+    "targets/workspaces/guesses.rs",
+    "targets/workspaces/lookups.rs",
+    "targets/workspaces/modes.rs",
+    "targets/workspaces/placement.rs",
+    "targets/workspaces/profiles.rs",
+    "targets/workspaces/proposals.rs",
+    "targets/workspaces/releases.rs",
+    "targets/workspaces/upload_modes.rs",
+];
+const SQL_MARKERS: [&str; 10] = [
+    "SELECT ",
+    "INSERT INTO",
+    "UPDATE ",
+    "DELETE FROM",
+    ".sql\"",
+    ".execute(",
+    ".query(",
+    ".query_opt(",
+    ".query_one(",
+    "row.get",
+];
+
+#[test]
+fn only_stores_contain_sql_or_read_rows() {
+    let (mut found, mut unneeded) = (Vec::new(), EXCEPTIONS.to_vec());
+    for (file, code) in files("core/src") {
+        let name = file.trim_start_matches("core/src/");
+        if is_store(&file) || name.starts_with("platform/db/") {
+            continue;
+        }
+        let row = imports(&file, &code).iter().any(|path| path == "platform::db::Row").then_some("Row");
+        // Without arguments, it is the query of a URL.
+        let code = code.replace(".query()", "");
+        match SQL_MARKERS.into_iter().find(|marker| code.contains(marker)).or(row) {
+            Some(_) if EXCEPTIONS.contains(&name) => unneeded.retain(|listed| *listed != name),
+            Some(marker) => found.push(format!("{file}: {marker}")),
+            None => {}
+        }
+    }
+    assert!(found.is_empty(), "move this into a store: {found:#?}");
+    assert!(unneeded.is_empty(), "remove these from EXCEPTIONS: {unneeded:#?}");
+}
