@@ -2,11 +2,11 @@
 
 use plumbline_core::formats::forges::{ForgeKind, PullRequestStatus};
 use plumbline_core::formats::git_secrets::GitSecret;
-use plumbline_core::targets::forges::{ForgeError, ForgePullRequest};
+use plumbline_core::targets::forges::ForgePullRequest;
 use plumbline_test_support::forges::gitea::Gitea;
 use plumbline_test_support::forges::hosted::Hosted;
 use plumbline_test_support::forges::{ALICE, BOB, Host, NewPull, POLL_INTERVAL, Verdict, WAIT_MAX};
-use plumbline_test_support::polling::{ensure, poll, try_poll};
+use plumbline_test_support::polling::poll;
 
 use super::conformance::{MARKER, assert_obstacles, connect, plane};
 
@@ -46,19 +46,11 @@ async fn review_and_merge(host: &dyn Host, secret: &GitSecret) {
     assert_obstacles(forge.as_ref(), number, &[]).await;
     forge.merge(&ForgePullRequest { head_sha: older, ..pull.clone() }).await.unwrap_err();
     let (forge, pull) = (forge.as_ref(), &pull);
-    poll(WAIT_MAX, POLL_INTERVAL, || async move {
-        match forge.merge(pull).await {
-            // On a busy machine, Gitea can finish a merge after the request has timed out.
-            Err(ForgeError::Unavailable(why)) if why.ends_with("timed out") => {
-                let merged = || async {
-                    let now = forge.pull_request(number).await.map_err(|error| error.to_string())?;
-                    ensure(now.status == PullRequestStatus::Merged, &why)
-                };
-                try_poll(WAIT_MAX, POLL_INTERVAL, merged).await
-            }
-            outcome => outcome.map_err(|error| error.to_string()),
-        }
-    })
+    poll(
+        WAIT_MAX,
+        POLL_INTERVAL,
+        || async move { forge.merge(pull).await.map_err(|error| error.to_string()) },
+    )
     .await;
     assert_eq!(forge.pull_request(number).await.unwrap().status, PullRequestStatus::Merged);
 }

@@ -51,15 +51,15 @@ async fn asynchronous_merges_match_the_description_of_github_com() {
     let description = Description::load("PLUMBLINE_TEST_GITHUB_OPENAPI", "api.github.com.json");
     let Some(mut description) = description else { return };
     let (plane, fake) = (plane().await, Hosted::start(ForgeKind::Github).await);
-    let forge = connect(&plane, &fake, &fake.install_app()).await;
+    let forge = connect(&plane, &fake, &fake.secret().await).await;
     open(&fake, "a").await;
+    fake.stack(&[1]);
     let pull = forge.pull_request(1).await.unwrap();
 
     fake.queue(|queue| queue.is_enabled = true);
     assert_eq!(forge.request_merge(&pull).await, Ok(MergeProgress::Queued));
     // An earlier request is still pending, and then fails because of its method.
     fake.queue(|queue| (queue.is_enabled, queue.request) = (false, Some(json!({}))));
-    fake.stack(&[1]);
     fake.forbid_merge_commits();
     assert_eq!(forge.request_merge(&pull).await, Ok(MergeProgress::Merged));
     open(&fake, "b").await;

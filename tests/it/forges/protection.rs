@@ -3,7 +3,7 @@
 use http::Method;
 use plumbline_core::formats::forges::ForgeKind::{self, Github, Gitlab};
 use plumbline_core::targets::forges::Forge;
-use plumbline_core::targets::forges::StatusState::{Failure, Success};
+use plumbline_core::targets::forges::StatusState::{Failure, Pending, Success};
 use plumbline_test_support::forges::gitea::{Gitea, GiteaRepository};
 use plumbline_test_support::forges::hosted::Hosted;
 use plumbline_test_support::forges::{ALICE, BOB, Host, MAIN, MergeStyle, NewPull, PLUMBLINE, Verdict};
@@ -26,6 +26,13 @@ async fn approved(host: &dyn Host) -> Box<dyn Forge> {
 async fn fake(kind: ForgeKind) -> (Hosted, Box<dyn Forge>) {
     let fake = Hosted::start(kind).await;
     let forge = approved(&fake).await;
+    (fake, forge)
+}
+
+/// Like [`fake`], with the status that is pending until the apply.
+async fn unapplied(kind: ForgeKind) -> (Hosted, Box<dyn Forge>) {
+    let (fake, forge) = fake(kind).await;
+    fake.set_check(&fake.tip(BRANCH).await, "plumbline/default/apply", Pending).await;
     (fake, forge)
 }
 
@@ -164,4 +171,56 @@ async fn gitlab_requires_resolved_threads_and_all_jobs_or_none() {
     fake.change_rules(|rules| (rules.checks, rules.has_open_thread) = (vec!["pipeline"], true));
     assert_eq!(blocking_checks(forge.as_ref()).await, "test");
     assert_obstacles(forge.as_ref(), 1, &["unresolved", "test"]).await;
+}
+
+#[tokio::test]
+async fn gitlab_requires_the_jobs_that_its_group_requires() {
+    let (fake, forge) = unapplied(Gitlab).await;
+    fake.change_rules(|rules| rules.group_requires_pipeline = true);
+    assert_obstacles(forge.as_ref(), 1, &[]).await;
+
+    fake.set_check_run(&fake.tip(BRANCH).await, "test", Failure);
+    assert_eq!(blocking_checks(forge.as_ref()).await, "test");
+}
+
+#[tokio::test]
+async fn every_merge_check_of_gitlab_blocks_while_our_status_is_pending() {
+    let (fake, forge) = unapplied(Gitlab).await;
+    fake.change_rules(|rules| rules.checks = vec!["pipeline"]);
+    for check in ["locked_paths", "merge_time", "jira_association_missing", "title_regex", "a_future_check"] {
+        fake.change_rules(|rules| rules.unmet = Some(check));
+        assert_obstacles(forge.as_ref(), 1, &[check.replace('_', " ").as_str()]).await;
+    }
+}
+
+#[tokio::test]
+async fn a_pipeline_policy_requires_the_other_jobs_and_hides_no_rule() {
+    let (fake, forge) = unapplied(Gitlab).await;
+    fake.change_rules(|rules| rules.policy_requires_pipeline = true);
+    assert_obstacles(forge.as_ref(), 1, &[]).await;
+
+    fake.set_check_run(&fake.tip(BRANCH).await, "scan", Failure);
+    assert_eq!(blocking_checks(forge.as_ref()).await, "scan");
+    fake.change_rules(|rules| rules.unmet = Some("need_rebase"));
+    assert_obstacles(forge.as_ref(), 1, &["must be updated", "scan"]).await;
+}
+
+#[tokio::test]
+async fn a_strict_ruleset_requires_an_updated_branch_while_github_reports_blocked() {
+    let (fake, forge) = unapplied(Github).await;
+    let rule = |is_strict: bool| {
+        json!({ "type": "required_status_checks", "parameters": {
+            "required_status_checks": [{ "context": "plumbline/default/apply" }],
+            "strict_required_status_checks_policy": is_strict,
+        } })
+    };
+    fake.change_rules(|rules| rules.rulesets = vec![rule(true)]);
+    assert_obstacles(forge.as_ref(), 1, &[]).await;
+    fake.commit(ALICE, MAIN, &[("envs/dev/main.tf", Some("# other\n"))]).await;
+    assert_obstacles(forge.as_ref(), 1, &["must be updated"]).await;
+
+    for rulesets in [vec![rule(false)], vec![rule(true), json!({ "type": "merge_queue" })]] {
+        fake.change_rules(|rules| rules.rulesets = rulesets);
+        assert_obstacles(forge.as_ref(), 1, &[]).await;
+    }
 }

@@ -1,13 +1,16 @@
 //! Behaviour of GitHub or GitLab that the adapters must handle.
 
+use std::time::Duration;
+
 use chrono::TimeDelta;
 use plumbline_core::formats::forges::ForgeKind::{self, Github, Gitlab};
 use plumbline_core::formats::git_secrets::GitSecret;
 use plumbline_core::formats::repositories::PrivateNetworks;
 use plumbline_core::targets::forges::StatusState::{Failure, Pending, Success};
-use plumbline_core::targets::forges::{CommitStatus, Forge, StatusState};
+use plumbline_core::targets::forges::{CommitStatus, Forge, MergeProgress, StatusState};
 use plumbline_core::targets::git_credentials::AppKey;
 use plumbline_core::targets::git_credentials::app_tokens::{self, AppTokenError};
+use plumbline_test_support::forges::hosted::model::PipelineKind::{Branch, MergeRequest, MergedResults};
 use plumbline_test_support::forges::hosted::{Fault, Hosted};
 use plumbline_test_support::forges::{ALICE, BOB, Host as _, NewPull, NewReview, Verdict};
 
@@ -63,13 +66,15 @@ async fn a_failed_check_is_replaced_only_by_a_run_of_the_same_workflow() {
 
 #[tokio::test]
 async fn a_new_token_and_uncomputed_mergeability_are_waited_for() {
-    let (fake, forge) = start(Github).await;
-    fake.review(BOB, 1, Verdict::Approve).await;
-    fake.reject_app_tokens(1);
-    let pull = forge.pull_request(1).await.unwrap();
+    for kind in [Github, Gitlab] {
+        let (fake, forge) = start(kind).await;
+        fake.review(BOB, 1, Verdict::Approve).await;
+        fake.reject_app_tokens(1);
+        let pull = forge.pull_request(1).await.unwrap();
 
-    fake.delay_mergeability(1);
-    assert_eq!(forge.obstacles(&pull, OWN_PREFIX).await, Ok(Vec::new()));
+        fake.delay_mergeability(1);
+        assert_eq!(forge.obstacles(&pull, OWN_PREFIX).await, Ok(Vec::new()), "{kind}");
+    }
 }
 
 #[tokio::test]
@@ -138,11 +143,11 @@ async fn a_reaction_on_gitlab_is_not_an_edit() {
 
 #[tokio::test]
 async fn a_status_goes_to_the_deciding_pipeline_and_is_no_obstacle_there() {
-    for is_merged_results in [false, true] {
+    for kind in [Branch, MergeRequest, MergedResults] {
         let (fake, forge) = start(Gitlab).await;
         let head = fake.tip("a").await;
         fake.review(BOB, 1, Verdict::Approve).await;
-        fake.start_pipeline(1, is_merged_results);
+        fake.start_pipeline(1, kind);
 
         forge.set_pull_status(1, &status(&head, Some("a"), Failure)).await.unwrap();
         assert_eq!(fake.pipeline_state(1), Some(Failure));
@@ -164,4 +169,41 @@ async fn a_fork_gets_a_pending_status_whose_description_stays_true() {
 
     forge.set_pull_status(number, &status(&head, None, Pending)).await.unwrap();
     assert!(fake.statuses(&head).await[0].description.starts_with("Not finished."));
+}
+
+#[tokio::test]
+async fn a_merge_may_take_longer_than_other_requests() {
+    let merge = |kind: ForgeKind| {
+        Box::pin(async move {
+            let (fake, forge) = start(kind).await;
+            fake.slow_down_merges(Duration::from_secs(16));
+            let pull = forge.pull_request(1).await.unwrap();
+            assert_eq!(forge.request_merge(&pull).await, Ok(MergeProgress::Merged), "{kind}");
+        })
+    };
+    tokio::join!(merge(Github), merge(Gitlab));
+}
+
+#[tokio::test]
+async fn an_app_adds_a_pull_request_to_the_merge_queue() {
+    let (fake, forge) = start(Github).await;
+    fake.queue(|queue| queue.is_enabled = true);
+    let pull = forge.pull_request(1).await.unwrap();
+    assert_eq!(forge.request_merge(&pull).await, Ok(MergeProgress::Queued));
+    assert_eq!(forge.is_queued(1).await, Ok(true));
+}
+
+#[tokio::test]
+async fn a_new_head_joins_the_merge_train_that_dropped_the_previous_head() {
+    let (fake, forge) = start(Gitlab).await;
+    fake.queue(|queue| queue.is_enabled = true);
+    let previous = forge.pull_request(1).await.unwrap();
+    fake.dequeue(1, "the pipeline did not succeed");
+    fake.next_second().await;
+    fake.commit(ALICE, "a", &[("a", Some("# newer\n"))]).await;
+    fake.dequeue(1, "the source branch was updated");
+
+    forge.request_merge(&previous).await.unwrap_err();
+    let pull = forge.pull_request(1).await.unwrap();
+    assert_eq!(forge.request_merge(&pull).await, Ok(MergeProgress::Queued));
 }

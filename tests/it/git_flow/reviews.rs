@@ -142,6 +142,16 @@ async fn a_request_for_changes_or_a_dismissal_removes_the_approval() {
 }
 
 #[tokio::test]
+async fn a_request_for_changes_on_gitlab_removes_the_approval_without_a_poll() {
+    let flow = opted_in(ForgeKind::Gitlab, "count_reviews").await;
+    let number = planned(&flow).await;
+    for (verdict, expected) in [(Verdict::Approve, 1), (Verdict::RequestChanges, 0)] {
+        review(&flow, BOB, number, verdict).await;
+        assert_eq!(votes(&flow).await, expected, "{verdict:?}");
+    }
+}
+
+#[tokio::test]
 async fn a_withdrawn_review_stops_an_approved_apply_that_has_not_begun() {
     let flow = opted_in(ForgeKind::Github, "count_reviews").await;
     let number = planned(&flow).await;

@@ -3,6 +3,7 @@
 use plumbline_core::formats::forges::ForgeKind;
 use plumbline_core::platform::access::Role;
 use plumbline_core::targets::forges::StatusState::Pending;
+use plumbline_test_support::forges::hosted::model::PipelineKind::{Branch, MergeRequest, MergedResults};
 use plumbline_test_support::forges::{BOB, Host as _, NewPull, NewReview, Verdict};
 use serde_json::json;
 
@@ -31,11 +32,18 @@ async fn a_new_pipeline_on_the_same_commit_gets_the_status_again() {
     let number = flow.forge.open(NewPull { is_draft: true, ..NewPull::of("draft") }).await;
     flow.settle().await;
 
-    for is_merged_results in [false, false, true] {
-        flow.forge.start_pipeline(number, is_merged_results);
+    for kind in [Branch, MergeRequest, MergeRequest, MergedResults] {
+        flow.forge.start_pipeline(number, kind);
         flow.settle().await;
-        assert_eq!(flow.forge.pipeline_state(number), Some(Pending));
+        assert_eq!(flow.forge.pipeline_state(number), Some(Pending), "{kind:?}");
     }
+
+    flow.forge.close(number).await;
+    flow.settle().await;
+    let stored = flow.count("SELECT count(*) FROM deliveries").await;
+    flow.forge.start_pipeline(number, Branch);
+    flow.settle().await;
+    assert_eq!(flow.count("SELECT count(*) FROM deliveries").await, stored);
 }
 
 #[tokio::test]

@@ -28,9 +28,9 @@ const PULL_REQUEST_ACTIONS: [&str; 9] = [
     "closed",
     "stacked",
 ];
-/// GitLab reports every edit as `update`. Changes to these attributes alone need no sync.
-const GITLAB_METADATA: [&str; 6] =
-    ["labels", "assignees", "reviewers", "milestone_id", "updated_at", "updated_by_id"];
+/// GitLab reports every edit as `update`. Changes to these attributes alone need no sync. `reviewers` is not among
+/// them, because it carries a request for changes.
+const GITLAB_METADATA: [&str; 5] = ["labels", "assignees", "milestone_id", "updated_at", "updated_by_id"];
 
 const UNKNOWN_EVENT: &str =
     "Only push, pull request, comment, review, pipeline, merge queue and rename events are used.";
@@ -42,14 +42,23 @@ const UNRELATED_PIPELINE: &str = "The event does not announce a CI pipeline of a
 /// How Plumbline's comment starts, in every business unit.
 const MARKER_PREFIX: &str = "<!-- plumbline:";
 
+/// What identifies the subject of a delivery when its URLs and numbers do not.
+#[cfg_attr(not(feature = "store"), expect(dead_code, reason = "only the service looks them up"))]
+pub(super) struct Identifiers {
+    /// The forge's ID of the repository.
+    pub forge_id: Option<i64>,
+    /// The commit of a GitLab pipeline that names no merge request, such as a branch pipeline.
+    pub pipeline_sha: Option<String>,
+}
+
 /// Whether the delivery is left out of the delivery log, because Plumbline's own writes cause such events.
 #[cfg(feature = "store")]
 pub(super) fn is_noise(hint: &Hint) -> bool {
     matches!(hint, Hint::Irrelevant { reason, .. } if [OWN_COMMENT, UNRELATED_PIPELINE].contains(reason))
 }
 
-/// Reads a delivery whose signature has been verified. Also returns the forge's ID of the repository.
-pub(super) fn read_with_id(delivery: &RawDelivery<'_>) -> Result<(Payload, Option<i64>), MalformedPayload> {
+/// Reads a delivery whose signature has been verified.
+pub(super) fn read_with_id(delivery: &RawDelivery<'_>) -> Result<(Payload, Identifiers), MalformedPayload> {
     let (event_headers, id_headers): (&[&str], &[&str]) = match delivery.forge {
         ForgeKind::Github | ForgeKind::None => (&["x-github-event"], &["x-github-delivery"]),
         ForgeKind::Forgejo => {
@@ -78,7 +87,12 @@ pub(super) fn read_with_id(delivery: &RawDelivery<'_>) -> Result<(Payload, Optio
     }
     let delivery_key =
         header_text(delivery, id_headers).unwrap_or_else(|| hex::encode(Sha256::digest(delivery.body)));
-    Ok((Payload { delivery_key, event, repository_keys, hint }, forge_id))
+    let pipeline_sha = if is_ci_pipeline(&event, &body) && hint.pull_request_number().is_none() {
+        body.find::<String>("object_attributes.sha").filter(|sha| is_commit_id(sha))
+    } else {
+        None
+    };
+    Ok((Payload { delivery_key, event, repository_keys, hint }, Identifiers { forge_id, pipeline_sha }))
 }
 
 fn header_text(delivery: &RawDelivery<'_>, names: &[&str]) -> Option<String> {
@@ -179,11 +193,9 @@ fn gitlab_hint(event: &str, body: &Object<'_>) -> Result<Hint, MalformedPayload>
             };
             pull_request(body.number("object_attributes.iid")?, is_relevant)
         }
-        // A new pipeline lacks our statuses. An external one consists of statuses, such as ours.
+        // A new pipeline lacks our statuses.
         "Pipeline Hook" => match body.number("merge_request.iid") {
-            Ok(number) if body.find::<String>("object_attributes.source").as_deref() != Some("external") => {
-                Hint::PullRequest(number)
-            }
+            Ok(number) if is_ci_pipeline(event, body) => Hint::PullRequest(number),
             _ => irrelevant(UNRELATED_PIPELINE, None),
         },
         "Note Hook" => {
@@ -197,6 +209,11 @@ fn gitlab_hint(event: &str, body: &Object<'_>) -> Result<Hint, MalformedPayload>
         }
         _ => irrelevant(UNKNOWN_EVENT, None),
     })
+}
+
+/// An external pipeline consists of statuses, such as ours.
+fn is_ci_pipeline(event: &str, body: &Object<'_>) -> bool {
+    event == "Pipeline Hook" && body.find::<String>("object_attributes.source").as_deref() != Some("external")
 }
 
 fn changes_only_metadata(body: &Object<'_>) -> bool {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::rules::{self, Decision};
 use super::store::{self, NewDelivery};
-use super::{RawDelivery, Receipt, WebhookError, payloads, signatures};
+use super::{Hint, RawDelivery, Receipt, WebhookError, payloads, signatures};
 use crate::Deps;
 use crate::delivery::repositories::DeliveryVerdict;
 use crate::delivery::{modules, pull_requests, repositories};
@@ -21,8 +21,13 @@ pub async fn receive(deps: &Deps, slug: &str, delivery: &RawDelivery<'_>) -> Res
     check_slug(slug).map_err(|_| WebhookError::Unverified)?;
     let mut conn = deps.db.conn().await?;
     let (unit, github_org) = authenticate(&conn, deps, slug, delivery).await?;
-    let (payload, forge_id) = payloads::read_with_id(delivery)?;
-    let mut target = store::find_target(&conn, unit, &payload, forge_id).await?;
+    let (mut payload, identifiers) = payloads::read_with_id(delivery)?;
+    let mut target = store::find_target(&conn, unit, &payload, identifiers.forge_id).await?;
+    if let (Some(target), Some(sha)) = (&target, &identifiers.pipeline_sha)
+        && let Some(number) = store::find_open_pull_request(&conn, target.id, sha).await?
+    {
+        payload.hint = Hint::PullRequest(number);
+    }
     let decision = rules::decide(delivery.forge, &payload, github_org.as_deref(), target.as_ref());
     let mut receipt = receipt(&decision);
     if payloads::is_noise(&payload.hint) {

@@ -5,7 +5,7 @@ use chrono::{DateTime, Utc};
 use super::rules::Target;
 use super::{Payload, Receipt};
 use crate::formats::forges::{ForgeKind, account_key, host_of_key};
-use crate::formats::ids::{BusinessUnitId, DeliveryId};
+use crate::formats::ids::{BusinessUnitId, DeliveryId, RepositoryId};
 use crate::platform::db::{DbError, Query, Tx};
 
 const FIND_UNIT: &str =
@@ -52,6 +52,19 @@ pub(super) async fn find_target(
         is_opted_in: row.get("is_opted_in"),
         is_branch_tracked: row.get("is_branch_tracked"),
     }))
+}
+
+// One is enough: its report sets the statuses of every open pull request with that head.
+const FIND_OPEN_PULL_REQUEST: &str =
+    "SELECT min(number) FROM pull_requests WHERE repository_id = $1 AND head_sha = $2 AND status = 'open'";
+
+/// The number of an open pull request with this head commit.
+pub(super) async fn find_open_pull_request(
+    query: &impl Query,
+    repository: RepositoryId,
+    head_sha: &str,
+) -> Result<Option<i64>, DbError> {
+    Ok(query.query_one(FIND_OPEN_PULL_REQUEST, &[&repository, &head_sha]).await?.get(0))
 }
 
 /// A row of `deliveries`.

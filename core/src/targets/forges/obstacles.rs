@@ -1,6 +1,7 @@
 //! Decides what keeps a pull request from being applied, from facts that each adapter collects.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use chrono::{DateTime, Utc};
 
@@ -13,6 +14,9 @@ pub(super) const NOT_COMPUTED: &str = "the forge has not finished checking wheth
 pub(super) const BEHIND: &str = "it must be updated with the latest commits of its target branch";
 pub(super) const UNRESOLVED: &str = "it has unresolved conversations";
 const NOT_APPROVED: &str = "it has no approval of its current head";
+/// Reading a pull request starts the computation of its mergeability, which usually takes a second or two.
+pub(super) const MERGEABLE_PAUSES: [Duration; 3] =
+    [Duration::from_millis(250), Duration::from_secs(1), Duration::from_secs(2)];
 const NAMES_MAX: usize = 5;
 const NAME_CHARS_MAX: usize = 100;
 

@@ -131,7 +131,8 @@ impl Forge for Forgejo {
         let style =
             style.ok_or_else(|| ForgeError::Refused("the repository allows no merge style".into()))?;
         let path = format!("{}/pulls/{}/merge", self.repository, pull.number);
-        self.http.write(Method::POST, &path, json!({ "Do": style, "head_commit_id": pull.head_sha })).await
+        let body = json!({ "Do": style, "head_commit_id": pull.head_sha });
+        self.http.for_merge().write(Method::POST, &path, body).await
     }
 
     async fn ensure_webhook(&self, url: &str, secret: &str) -> Result<(), ForgeError> {

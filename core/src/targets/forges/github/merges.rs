@@ -62,7 +62,7 @@ impl Github {
         }
         let queue = self.queue(pull.number).await?;
         if queue.is_merge_queue_enabled {
-            self.enqueue(pull, &queue).await
+            self.enqueue(pull, &queue, current.is_stacked()).await
         } else {
             self.merge_directly(pull, current.is_stacked()).await
         }
@@ -81,7 +81,7 @@ impl Github {
             result = if is_stacked {
                 self.merge_async(&http, pull.number, body).await
             } else {
-                http.write(Method::PUT, &path, body).await.map(|()| MergeProgress::Merged)
+                http.for_merge().write(Method::PUT, &path, body).await.map(|()| MergeProgress::Merged)
             };
             // The rules of a branch can exclude a method that the repository allows.
             let excludes_method =
@@ -93,7 +93,12 @@ impl Github {
         result
     }
 
-    async fn enqueue(&self, pull: &ForgePullRequest, queue: &Queue) -> Result<MergeProgress, ForgeError> {
+    async fn enqueue(
+        &self,
+        pull: &ForgePullRequest,
+        queue: &Queue,
+        is_stacked: bool,
+    ) -> Result<MergeProgress, ForgeError> {
         // Adding the same commit again would repeat the failure, or overrule the user who removed it.
         let last = &queue.timeline_items["nodes"][0];
         if last["__typename"] == "RemovedFromMergeQueueEvent" {
@@ -103,15 +108,13 @@ impl Github {
             )));
         }
         let http = self.http_with(app::MERGING).await?;
-        let body = json!({ "sha": pull.head_sha, "merge_action": "merge_queue" });
-        match self.merge_async(&http, pull.number, body).await {
-            // GitHub Enterprise Server has merge queues, but not that endpoint.
-            Err(ForgeError::NotFound(_)) => {
-                let variables = json!({ "id": queue.id, "sha": pull.head_sha });
-                http.graphql::<IgnoredAny>(ENQUEUE, variables, "").await.map(|_| MergeProgress::Queued)
-            }
-            other => other,
+        // Only a stack needs the asynchronous endpoint, which can refuse an App and which Enterprise Server lacks.
+        if is_stacked {
+            let body = json!({ "sha": pull.head_sha, "merge_action": "merge_queue" });
+            return self.merge_async(&http, pull.number, body).await;
         }
+        let variables = json!({ "id": queue.id, "sha": pull.head_sha });
+        http.graphql::<IgnoredAny>(ENQUEUE, variables, "").await.map(|_| MergeProgress::Queued)
     }
 
     async fn merge_async(&self, http: &Http, number: i64, body: Value) -> Result<MergeProgress, ForgeError> {

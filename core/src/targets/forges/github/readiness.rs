@@ -1,7 +1,5 @@
 //! What keeps a pull request on GitHub from being applied: its stack, conflicts, reviews and checks.
 
-use std::time::Duration;
-
 use super::responses::{self, CheckRun, CheckRuns, Permission, Pull, Statuses, WorkflowRun, WorkflowRuns};
 use super::rulesets::Rule;
 use super::{Github, app};
@@ -9,9 +7,6 @@ use crate::formats::text::percent_encode;
 use crate::targets::forges::obstacles::{self, Check, Review, Verdict};
 use crate::targets::forges::{ForgeError, ForgePullRequest, wire};
 
-/// Reading a pull request starts the computation of `mergeable`, which usually takes a second or two.
-const MERGEABLE_PAUSES: [Duration; 3] =
-    [Duration::from_millis(250), Duration::from_secs(1), Duration::from_secs(2)];
 pub(super) const STACKED: &str =
     "it is not at the bottom of its stack; merge the pull requests below it first";
 const CHECKS_UNREADABLE: &str =
@@ -35,13 +30,13 @@ impl Github {
             None => vec![obstacles::NOT_COMPUTED.into()],
         };
         found.extend(current.is_above_others().then(|| STACKED.to_owned()));
-        // The state `blocked` is of no use here: it includes our own statuses.
-        if current.mergeable_state.as_deref() == Some("behind") {
-            found.push(obstacles::BEHIND.into());
-        }
         let rules = obstacles::known(self.rules(&pull.base_branch).await, &mut found)?;
         let drops_others = required_checks_only && rules.is_some();
         let rules = rules.unwrap_or_default();
+        if obstacles::known(self.needs_update(pull.number, &current, &rules).await, &mut found)? == Some(true)
+        {
+            found.push(obstacles::BEHIND.into());
+        }
         found.extend(self.review_obstacles(pull, &sha, &rules).await?);
         let path = format!("{}/commits/{sha}/status", self.repository);
         let mut checks = self.http().await?.all_in::<Statuses, Check>(&path).await?;
@@ -56,7 +51,7 @@ impl Github {
     }
 
     async fn computed_pull(&self, number: i64) -> Result<Pull, ForgeError> {
-        for pause in MERGEABLE_PAUSES {
+        for pause in obstacles::MERGEABLE_PAUSES {
             let pull = self.pull(number).await?;
             if pull.mergeable.is_some() {
                 return Ok(pull);

@@ -3,6 +3,7 @@
 use serde::Deserialize;
 use serde_json::Value;
 
+use super::responses::Pull;
 use super::{Github, app};
 use crate::formats::text::percent_encode;
 use crate::targets::forges::ForgeError;
@@ -17,6 +18,11 @@ const THREADS: &str = "query($owner: String!, $name: String!, $number: Int!, $af
     repository(owner: $owner, name: $name) { pullRequest(number: $number) {
         baseRef { refUpdateRule { requiresConversationResolution } }
         reviewThreads(first: 100, after: $after) { nodes { isResolved } pageInfo { hasNextPage endCursor } }
+    } }
+}";
+const BEHIND_BY: &str = "query($owner: String!, $name: String!, $number: Int!, $head: String!) {
+    repository(owner: $owner, name: $name) { pullRequest(number: $number) {
+        baseRef { compare(headRef: $head) { behindBy } }
     } }
 }";
 const THREAD_PAGES_MAX: usize = 10;
@@ -39,6 +45,7 @@ struct Parameters {
     required_reviewers: Vec<Reviewers>,
     required_review_thread_resolution: bool,
     required_status_checks: Vec<RequiredCheck>,
+    strict_required_status_checks_policy: bool,
 }
 
 #[derive(Deserialize)]
@@ -68,6 +75,12 @@ struct Contexts {
 }
 
 impl Rule {
+    /// The setting has no effect without a required check.
+    fn is_strict(&self) -> bool {
+        self.parameters.strict_required_status_checks_policy
+            && !self.parameters.required_status_checks.is_empty()
+    }
+
     fn restricts_reviewers(&self) -> bool {
         self.parameters.require_code_owner_review
             || self.parameters.require_last_push_approval
@@ -100,6 +113,27 @@ impl Github {
             return Ok(Some(REVIEWS_REQUIRED.into()));
         }
         Ok((decision.is_none() && rules.iter().any(Rule::restricts_reviewers)).then(|| UNDECIDED.to_owned()))
+    }
+
+    /// Whether the head lacks commits of a branch that forbids that. The state `blocked` can hide `behind`.
+    pub(super) async fn needs_update(
+        &self,
+        number: i64,
+        pull: &Pull,
+        rules: &[Rule],
+    ) -> Result<bool, ForgeError> {
+        // A merge queue adds the missing commits itself.
+        let is_required =
+            rules.iter().any(Rule::is_strict) && !rules.iter().any(|rule| rule.kind == "merge_queue");
+        match pull.mergeable_state.as_deref() {
+            Some("blocked") if is_required => {
+                let (http, mut variables) = (self.http_with(app::RULES).await?, self.pull_variables(number));
+                variables["head"] = pull.head.sha.as_str().into();
+                let field = "/repository/pullRequest/baseRef/compare/behindBy";
+                Ok(http.graphql::<u64>(BEHIND_BY, variables, field).await? > 0)
+            }
+            state => Ok(state == Some("behind")),
+        }
     }
 
     /// Whether a conversation is unresolved although the branch forbids that.

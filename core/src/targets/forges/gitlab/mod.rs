@@ -1,5 +1,6 @@
 //! The adapter for GitLab.com and self-managed GitLab.
 
+mod merges;
 mod pipelines;
 mod readiness;
 mod responses;
@@ -10,12 +11,14 @@ use reqwest::Method;
 use serde_json::json;
 
 use self::pipelines::Head;
-use self::readiness::{Approvals, Job, Mergeability, Reviewer, Version};
+use self::readiness::{Approvals, Job, MergeCheck, Mergeability, Reviewer, Version};
 use self::responses::{MergeRequest, Note, NoteEdit, Project, ProjectHook};
 use super::http::{Dialect, Http, Pages};
 use super::obstacles::{self, Review};
 use super::wire::{self, Identified};
-use super::{Comment, CommitStatus, Forge, ForgeError, ForgePullRequest, ForgeReview, Identity, address};
+use super::{
+    Comment, CommitStatus, Forge, ForgeError, ForgePullRequest, ForgeReview, Identity, MergeProgress, address,
+};
 use crate::Deps;
 use crate::formats::forges::may_be_command;
 use crate::formats::repositories::RepoUrl;
@@ -25,6 +28,9 @@ const DIALECT: Dialect =
     Dialect { headers: &[("accept", "application/json")], size_parameter: "per_page", page_size: 100 };
 const NOTE_EDITS: &str = "query($path: ID!, $iid: String!) {
     project(fullPath: $path) { mergeRequest(iid: $iid) { notes(last: 100) { nodes { id lastEditedBy { id } } } } }
+}";
+const MERGE_CHECKS: &str = "query($path: ID!, $iid: String!) {
+    project(fullPath: $path) { mergeRequest(iid: $iid) { mergeabilityChecks { identifier status } } }
 }";
 
 /// One project on GitLab.
@@ -69,6 +75,29 @@ impl Gitlab {
             }
             notes => Ok(notes?.iter().filter_map(NoteEdit::unedited_id).collect()),
         }
+    }
+
+    async fn mergeability(&self, number: i64) -> Result<Mergeability, ForgeError> {
+        let path = self.path(number, "");
+        for pause in obstacles::MERGEABLE_PAUSES {
+            let current: Mergeability = self.http.get(&path).await?;
+            if current.is_computed() {
+                return Ok(current);
+            }
+            tokio::time::sleep(pause).await;
+        }
+        self.http.get(&path).await
+    }
+
+    /// The merge status names the first failed check. CI comes last, but a pipeline policy can hide later checks.
+    async fn unmet_rule(&self, number: i64, current: &Mergeability) -> Result<Option<String>, ForgeError> {
+        if current.detail() != readiness::PIPELINE_POLICY {
+            return Ok(readiness::unmet_rule(current.detail()));
+        }
+        let variables = json!({ "path": self.full_path, "iid": number.to_string() });
+        let checks: Vec<MergeCheck> =
+            self.http.graphql(MERGE_CHECKS, variables, "/project/mergeRequest/mergeabilityChecks").await?;
+        Ok(checks.iter().find_map(MergeCheck::unmet_rule))
     }
 
     async fn jobs(&self, sha: &str) -> Result<Vec<Job>, ForgeError> {
@@ -185,13 +214,13 @@ impl Forge for Gitlab {
         required_checks_only: bool,
     ) -> Result<Vec<String>, ForgeError> {
         let sha = wire::commit_id(&pull.head_sha)?;
-        let mut current: Mergeability = self.http.get(&self.path(pull.number, "")).await?;
+        let mut current = self.mergeability(pull.number).await?;
         if current.sha.as_ref() != Some(&sha) {
             return Ok(vec![obstacles::HEAD_CHANGED.into()]);
         }
         // The status of the head pipeline includes our own statuses, so the jobs are read one by one.
         let mut jobs = self.jobs(&sha).await?;
-        if required_checks_only {
+        if required_checks_only && !current.awaits_pipeline() {
             let project: Project = self.http.get(&self.project).await?;
             if project.only_allow_merge_if_pipeline_succeeds == Some(false) {
                 jobs.clear();
@@ -213,7 +242,8 @@ impl Forge for Gitlab {
         let reviews = self.reviews(pull.number, &sha, approvals).await?;
         found.extend(obstacles::of_reviews(&reviews, &pull.author));
         if found.is_empty() {
-            found.extend(current.unmet_rule());
+            let unmet = obstacles::known(self.unmet_rule(pull.number, &current).await, &mut found)?;
+            found.extend(unmet.flatten());
         }
         found.extend(obstacles::of_checks(&readiness::checks(jobs), own_prefix));
         Ok(found)
@@ -229,12 +259,23 @@ impl Forge for Gitlab {
     }
 
     async fn merge(&self, pull: &ForgePullRequest) -> Result<(), ForgeError> {
-        let current: Mergeability = self.http.get(&self.path(pull.number, "")).await?;
-        let mut body = json!({ "sha": pull.head_sha });
-        if let Some(squashes) = current.squash_on_merge {
-            body["squash"] = squashes.into();
+        let options = self.merge_options(pull).await?;
+        self.http.for_merge().write(Method::PUT, &self.path(pull.number, "/merge"), options).await
+    }
+
+    async fn request_merge(&self, pull: &ForgePullRequest) -> Result<MergeProgress, ForgeError> {
+        match self.train_path(pull.number).await? {
+            Some(path) => self.enqueue(pull, &path).await.map(|()| MergeProgress::Queued),
+            None => self.merge(pull).await.map(|()| MergeProgress::Merged),
         }
-        self.http.write(Method::PUT, &self.path(pull.number, "/merge"), body).await
+    }
+
+    async fn is_queued(&self, number: i64) -> Result<bool, ForgeError> {
+        let Some(path) = self.train_path(number).await? else { return Ok(false) };
+        match self.http.send(Method::GET, &path, None).await {
+            Err(ForgeError::NotFound(_)) => Ok(false),
+            found => found.map(|_| true),
+        }
     }
 
     async fn ensure_webhook(&self, url: &str, secret: &str) -> Result<(), ForgeError> {

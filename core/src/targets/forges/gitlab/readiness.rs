@@ -6,10 +6,14 @@ use chrono::{DateTime, Utc};
 use serde::Deserialize;
 
 use super::responses::{Note, User, account};
+use crate::targets::forges::failures;
 use crate::targets::forges::obstacles::{self, Check, Review, Verdict};
 
 /// The system note that records an approval.
 const APPROVAL_NOTE: &str = "approved this merge request";
+pub(super) const PIPELINE_POLICY: &str = "security_policy_pipeline_check";
+/// Our own pending statuses fail these merge checks, so the other jobs decide instead.
+const PIPELINE_CHECKS: [&str; 3] = ["ci_must_pass", "ci_still_running", PIPELINE_POLICY];
 
 /// The fields of a merge request that say whether it can be merged.
 #[derive(Deserialize)]
@@ -28,6 +32,13 @@ pub(super) struct Mergeability {
 #[derive(Deserialize)]
 pub(super) struct Pipeline {
     sha: Option<String>,
+    status: String,
+}
+
+/// A merge check in the GraphQL API.
+#[derive(Deserialize)]
+pub(super) struct MergeCheck {
+    identifier: String,
     status: String,
 }
 
@@ -75,16 +86,28 @@ impl Mergeability {
         self.head_pipeline.as_ref().is_some_and(|run| run.sha.is_some() && run.sha != self.sha)
     }
 
-    /// `detailed_merge_status` names only the first problem, which can be our own status, so it cannot prove readiness.
+    /// Empty before GitLab 15.6.
+    pub(super) fn detail(&self) -> &str {
+        self.detailed_merge_status.as_deref().unwrap_or_default()
+    }
+
+    /// Whether the pipeline blocks the merge, by a setting of the project, its group or a policy.
+    pub(super) fn awaits_pipeline(&self) -> bool {
+        PIPELINE_CHECKS.contains(&self.detail())
+    }
+
+    pub(super) fn is_computed(&self) -> bool {
+        let is_final = |status: &str| status == "can_be_merged" || self.has_conflicts == Some(true);
+        self.has_conflicts.is_some()
+            && self.merge_status.as_deref().map_or(!self.detail().is_empty(), is_final)
+            && !matches!(self.detail(), "unchecked" | "checking" | "preparing" | "approvals_syncing")
+    }
+
     pub(super) fn obstacles(&self) -> Vec<String> {
-        let detail = self.detailed_merge_status.as_deref().unwrap_or_default();
-        let is_computed = self.has_conflicts.is_some()
-            && self.merge_status.as_deref().map_or(!detail.is_empty(), |status| status == "can_be_merged")
-            && !matches!(detail, "unchecked" | "checking" | "preparing" | "approvals_syncing");
         let mut found: Vec<String> = Vec::new();
-        if self.has_conflicts == Some(true) || detail == "conflict" {
+        if self.has_conflicts == Some(true) || self.detail() == "conflict" {
             found.push(obstacles::CONFLICTS.into());
-        } else if !is_computed {
+        } else if !self.is_computed() {
             found.push(obstacles::NOT_COMPUTED.into());
         }
         if self.has_pipeline_elsewhere()
@@ -97,19 +120,13 @@ impl Mergeability {
         }
         found
     }
+}
 
-    /// The rule that GitLab itself names as blocking the merge, unless our own statuses can be the cause.
+impl MergeCheck {
     pub(super) fn unmet_rule(&self) -> Option<String> {
-        match self.detailed_merge_status.as_deref()? {
-            "need_rebase" => Some(obstacles::BEHIND.into()),
-            rule @ ("not_approved"
-            | "requested_changes"
-            | "merge_request_blocked"
-            | "status_checks_must_pass"
-            | "security_policy_violations"
-            | "locked_paths"
-            | "locked_lfs_files") => Some(format!("GitLab blocks its merge: {}", rule.replace('_', " "))),
-            _ => None,
+        match self.status.as_str() {
+            "SUCCESS" | "INACTIVE" | "WARNING" => None,
+            _ => unmet_rule(&self.identifier.to_ascii_lowercase()),
         }
     }
 }
@@ -147,6 +164,17 @@ impl Reviewer {
             is_at_head: true,
             can_write: true,
         })
+    }
+}
+
+/// The obstacle for a merge status. GitLab keeps adding checks, so an unknown status blocks.
+pub(super) fn unmet_rule(status: &str) -> Option<String> {
+    match status {
+        // Callers refuse a draft themselves.
+        "" | "mergeable" | "draft_status" => None,
+        _ if PIPELINE_CHECKS.contains(&status) => None,
+        "need_rebase" => Some(obstacles::BEHIND.into()),
+        _ => Some(format!("GitLab blocks its merge: {}", failures::line(status).replace('_', " "))),
     }
 }
 
@@ -214,11 +242,8 @@ mod tests {
 
     #[test]
     fn a_rule_that_gitlab_names_is_unmet_unless_it_is_the_pipeline() {
-        let unmet = |status: &str| {
-            from_value::<Mergeability>(json!({ "detailed_merge_status": status })).unwrap().unmet_rule()
-        };
-        assert_eq!(unmet("locked_paths").unwrap(), "GitLab blocks its merge: locked paths");
-        assert_eq!(unmet("ci_must_pass"), None);
+        assert_eq!(unmet_rule("locked_paths").unwrap(), "GitLab blocks its merge: locked paths");
+        assert_eq!(unmet_rule("ci_must_pass"), None);
     }
 
     #[test]

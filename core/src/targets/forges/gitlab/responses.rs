@@ -14,7 +14,9 @@ pub(super) struct Project {
     pub id: i64,
     pub visibility: String,
     pub path_with_namespace: String,
+    /// The project's own setting. Its group can require the pipeline even if this is false.
     pub only_allow_merge_if_pipeline_succeeds: Option<bool>,
+    pub merge_trains_enabled: Option<bool>,
 }
 
 #[derive(Deserialize)]

@@ -22,6 +22,8 @@ use crate::platform::secrets::SecretText;
 use crate::targets::git_credentials::app_tokens::cache::Cached;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
+/// A forge merges within the request, and can abandon the merge if the client disconnects.
+const MERGE_TIMEOUT: Duration = Duration::from_secs(120);
 /// A page can hold 100 texts of 65,536 characters.
 const RESPONSE_BYTES_MAX: usize = 16 << 20;
 const REDIRECTS_MAX: usize = 3;
@@ -46,6 +48,7 @@ pub(super) struct Http {
     base: String,
     host: String,
     dialect: Dialect,
+    timeout: Duration,
     token: SecretText,
     /// Set if the token is a GitHub App's installation token.
     minted: Option<Cached>,
@@ -79,7 +82,15 @@ impl Http {
             .resolve_to_addrs(&host, &addresses)
             .build()
             .map_err(|_| ForgeError::Unavailable("failed to create an HTTP client".into()))?;
-        Ok(Self { client, base: base.to_owned(), host, dialect, token: SecretText::new(token), minted: None })
+        Ok(Self {
+            client,
+            base: base.to_owned(),
+            host,
+            dialect,
+            timeout: REQUEST_TIMEOUT,
+            token: SecretText::new(token),
+            minted: None,
+        })
     }
 
     /// The same API and connections with another token.
@@ -90,6 +101,11 @@ impl Http {
     /// The same API and connections with an installation token.
     pub(super) fn with_minted(&self, minted: Cached) -> Self {
         Self { token: minted.token.clone().into_text().into(), minted: Some(minted), ..self.clone() }
+    }
+
+    /// The same client with the timeout of a merge.
+    pub(super) fn for_merge(&self) -> Self {
+        Self { timeout: MERGE_TIMEOUT, ..self.clone() }
     }
 
     /// Reads one JSON document.
@@ -212,7 +228,8 @@ impl Http {
             .map_err(|_| ForgeError::Refused("the token contains invalid characters; replace it".into()))?;
         bearer.set_sensitive(true);
         let url = format!("{}{path}", self.base);
-        let mut request = self.client.request(method.clone(), url).header("authorization", bearer);
+        let mut request =
+            self.client.request(method.clone(), url).timeout(self.timeout).header("authorization", bearer);
         for &(key, value) in self.dialect.headers {
             request = request.header(key, value);
         }

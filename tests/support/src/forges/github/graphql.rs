@@ -13,8 +13,7 @@ pub(super) fn answer(model: &mut Model, caller: &Account, request: &Value) -> Re
     let data = if query.contains("addReaction") {
         add_reaction(model, caller, &text(&variables["id"]))
     } else if query.contains("enqueuePullRequest") {
-        model.queue.added.push(text(&variables["sha"]));
-        Some(json!({ "enqueuePullRequest": { "clientMutationId": null } }))
+        enqueue(model, variables)
     } else {
         let is_named = model.path == format!("{}/{}", text(&variables["owner"]), text(&variables["name"]));
         let pull = model.pulls.iter().find(|pull| is_named && variables["number"] == pull.number);
@@ -22,6 +21,13 @@ pub(super) fn answer(model: &mut Model, caller: &Account, request: &Value) -> Re
     };
     let missing = json!({ "data": null, "errors": [{ "type": "NOT_FOUND", "message": "Could not resolve to a node" }] });
     Reply::new(200, data.map_or(missing, |data| json!({ "data": data })))
+}
+
+/// A stack can be enqueued only with an asynchronous merge.
+fn enqueue(model: &mut Model, variables: &Value) -> Option<Value> {
+    let pull = model.pulls.iter().find(|pull| variables["sha"] == pull.head_sha && pull.stack.is_none())?;
+    model.queue.added.push(pull.head_sha.clone());
+    Some(json!({ "enqueuePullRequest": { "clientMutationId": null } }))
 }
 
 fn add_reaction(model: &mut Model, caller: &Account, id: &str) -> Option<Value> {
@@ -35,6 +41,10 @@ fn pull_request(model: &Model, pull: &Pull, query: &str) -> Value {
     if query.contains("reviewDecision") {
         return json!({ "reviewDecision": decision(model, pull) });
     }
+    if query.contains("behindBy") {
+        let missing = model.git.log(&pull.head_sha, &pull.base_sha).len();
+        return json!({ "baseRef": { "compare": { "behindBy": missing } } });
+    }
     if query.contains("reviewThreads") {
         let nodes = json!([{ "isResolved": !model.rules.has_open_thread }]);
         let threads = json!({ "nodes": nodes, "pageInfo": { "hasNextPage": false, "endCursor": "1" } });
@@ -47,10 +57,9 @@ fn pull_request(model: &Model, pull: &Pull, query: &str) -> Value {
         } else {
             json!({ "__typename": "PullRequestCommit" })
         };
-        let is_queued = !is_removed && model.queue.added.contains(&pull.head_sha);
         return json!({
             "id": format!("pull{}", pull.number), "isMergeQueueEnabled": model.queue.is_enabled,
-            "isInMergeQueue": is_queued, "timelineItems": { "nodes": [last] },
+            "isInMergeQueue": model.queue.has(pull), "timelineItems": { "nodes": [last] },
         });
     }
     let reviews = model.written_reviews.iter().filter(|review| review.summary.number == pull.number);

@@ -21,7 +21,6 @@ pub(super) fn answer(
     Some(match (call.method.as_str(), path) {
         ("PUT", ["merge"]) if model.queue.is_enabled || pull.stack.is_some() => error(405, "Not supported"),
         ("PUT", ["merge"]) => merge(model, caller, pull, &call.body),
-        _ if model.queue.lacks_async_merges => return None,
         ("PUT", ["merge-async"]) if !pull.is_open() => result(400, "failed", json!({ "message": "Closed" })),
         ("PUT", ["merge-async"]) => {
             let code = if model.queue.request.is_some() { 409 } else { 202 };
@@ -35,6 +34,14 @@ pub(super) fn answer(
         }
         ("GET", ["merge-async", UUID]) => {
             let request = model.queue.request.take()?;
+            // Reported for an App's token in github/gh-stack issue 497.
+            if model.queue.is_enabled && caller.is_bot {
+                return Some(result(
+                    200,
+                    "failed",
+                    json!({ "message": "Enqueuer is not authorized to merge" }),
+                ));
+            }
             if model.queue.is_enabled && request["sha"] == pull.head_sha {
                 model.queue.added.push(pull.head_sha.clone());
                 return Some(result(200, "enqueued", json!({ "message": "Queued" })));

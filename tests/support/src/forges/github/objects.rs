@@ -138,7 +138,7 @@ pub(super) fn listed_pull(model: &Model, pull: &Pull) -> Value {
 
 /// A pull request whose target branch requires an approval and all checks.
 pub(super) fn pull(model: &Model, pull: &Pull) -> Value {
-    let is_computed = pull.is_open() && !model.is_computing && model.uncomputed_reads == 0;
+    let is_computed = pull.is_open() && model.is_computed();
     let mergeable = is_computed.then_some(pull.merged_tree.is_some());
     let is_passing = model.latest_checks(&pull.head_sha).iter().all(|check| check.state == "success");
     let is_approved = pull.has_verdict(Verdict::Approve) && !pull.has_verdict(Verdict::RequestChanges);

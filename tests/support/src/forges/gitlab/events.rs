@@ -5,7 +5,9 @@ use serde_json::{Value, json};
 
 use super::objects::{self, PROJECT_ID, time};
 use crate::forges::Verdict;
-use crate::forges::hosted::model::{Event, Model, NO_COMMIT, NoteChange, Pipeline, Pull, PullChange};
+use crate::forges::hosted::model::{
+    Event, Model, NO_COMMIT, NoteChange, Pipeline, PipelineKind, Pull, PullChange,
+};
 use crate::forges::hosted::repository::Pushed;
 use crate::forges::hosted::server::join;
 
@@ -60,10 +62,16 @@ pub(crate) fn delivery(model: &Model, actor: &Account, event: &Event<'_>) -> Opt
             ("Push Hook", payload)
         }
         Event::Pull(pull, change) => changed(pull, action(change)),
-        Event::Review(pull, review) => changed(
-            pull,
-            json!({ "action": if review.verdict == Verdict::Approve { "approved" } else { "update" } }),
-        ),
+        Event::Review(pull, review) if review.verdict == Verdict::Approve => {
+            changed(pull, json!({ "action": "approved" }))
+        }
+        Event::Review(pull, _) => {
+            let (name, payload) = changed(pull, json!({ "action": "update" }));
+            let in_state = |state: &str| [join([user.clone(), json!({ "state": state })])];
+            let reviewers =
+                json!({ "previous": in_state("unreviewed"), "current": in_state("requested_changes") });
+            (name, join([payload, json!({ "changes": { "reviewers": reviewers } })]))
+        }
         Event::Note(_, NoteChange::Deleted) => return None,
         Event::Note(note, change) => {
             let attributes = json!({
@@ -82,9 +90,10 @@ pub(crate) fn delivery(model: &Model, actor: &Account, event: &Event<'_>) -> Opt
 }
 
 pub(crate) fn of_pipeline(model: &Model, pipeline: &Pipeline) -> (&'static str, Value) {
-    let attributes = json!({ "id": pipeline.id, "sha": pipeline.sha, "source": "merge_request_event" });
+    let attributes = json!({ "id": pipeline.id, "sha": pipeline.sha, "source": pipeline.source() });
+    let merge_request = (pipeline.kind != PipelineKind::Branch).then(|| json!({ "iid": pipeline.number }));
     let payload = json!({
-        "object_kind": "pipeline", "object_attributes": attributes, "merge_request": { "iid": pipeline.number },
+        "object_kind": "pipeline", "object_attributes": attributes, "merge_request": merge_request,
     });
     ("Pipeline Hook", in_project(model, payload))
 }

@@ -1,4 +1,4 @@
-//! The REST API of the fake GitLab, after its documentation. It has not been compared with a real GitLab.
+//! The REST API of the fake GitLab, after its documentation and source. It has not been compared with a real GitLab.
 
 pub(super) mod events;
 mod objects;
@@ -23,7 +23,7 @@ pub(super) fn answer(model: &mut Model, call: &Call) -> Reply {
     let caller = model.account(PLUMBLINE);
     let reply = match (call.method.as_str(), &call.segments()[..]) {
         ("GET", ["user"]) => Some(Reply::new(200, objects::profile(&caller))),
-        ("POST", ["graphql"]) => Some(note_edits(model, &call.body["variables"])),
+        ("POST", ["graphql"]) => Some(graphql(model, &call.body)),
         (_, ["projects", id, rest @ ..]) if *id == "7" || id.replace("%2F", "/") == model.path => {
             project(model, call, &caller, rest)
         }
@@ -56,15 +56,24 @@ fn error(status: u16, message: &str) -> Reply {
     Reply::new(status, json!({ "message": message }))
 }
 
-/// The only GraphQL query that the fake knows.
-fn note_edits(model: &Model, variables: &Value) -> Reply {
-    let number = text(&variables["iid"]).parse();
+/// Knows only the merge checks and the notes of a merge request.
+fn graphql(model: &Model, request: &Value) -> Reply {
+    let variables = &request["variables"];
+    let number: i64 = text(&variables["iid"]).parse().unwrap();
     let node = |note: &Note| {
         let editor = note.is_edited.then(|| json!({ "id": format!("gid://gitlab/User/{}", note.author.id) }));
         json!({ "id": format!("gid://gitlab/Note/{}", note.id), "lastEditedBy": editor })
     };
-    let nodes = Vec::from_iter(model.notes.iter().filter(|note| number == Ok(note.number)).map(node));
-    let project = json!({ "mergeRequest": { "notes": { "nodes": nodes } } });
+    let fields = if text(&request["query"]).contains("mergeabilityChecks") {
+        let failed = |check: &str| json!({ "identifier": check.to_uppercase(), "status": "FAILED" });
+        let mut checks = vec![json!({ "identifier": "COMMITS_STATUS", "status": "SUCCESS" })];
+        checks.extend(objects::failed_checks(model, model.pull(number)).into_iter().map(failed));
+        json!({ "mergeabilityChecks": checks })
+    } else {
+        let nodes = Vec::from_iter(model.notes.iter().filter(|note| note.number == number).map(node));
+        json!({ "notes": { "nodes": nodes } })
+    };
+    let project = json!({ "mergeRequest": fields });
     Reply::new(200, json!({ "data": { "project": (variables["path"] == model.path).then_some(project) } }))
 }
 
@@ -76,6 +85,10 @@ fn project(model: &mut Model, call: &Call, caller: &Account, path: &[&str]) -> O
         (_, ["merge_requests", number, rest @ ..]) => {
             let pull = model.pulls.iter().find(|pull| number.parse() == Ok(pull.number))?.clone();
             merge_request(model, call, caller, &pull, rest)?
+        }
+        (_, ["merge_trains", "merge_requests", number]) => {
+            let pull = model.pulls.iter().find(|pull| number.parse() == Ok(pull.number))?.clone();
+            merge_train(model, call, &pull)?
         }
         ("POST", ["statuses", sha]) => create_status(model, &call.body, sha),
         ("GET", ["repository", "commits", sha]) => {
@@ -113,6 +126,7 @@ fn merge_request(
         ("GET", []) => {
             let mut details = objects::merge_request(model, pull);
             details["head_pipeline"] = head_pipeline(model, pull).into();
+            model.uncomputed_reads = model.uncomputed_reads.saturating_sub(1);
             Reply::new(200, details)
         }
         ("GET", ["approvals"]) => Reply::new(200, objects::approvals(pull)),
@@ -131,6 +145,7 @@ fn merge_request(
         ("PUT", ["merge"]) if call.body["sha"].as_str().is_some_and(|sha| sha != pull.head_sha) => {
             error(409, "SHA does not match HEAD of source branch")
         }
+        // This bypasses a merge train.
         ("PUT", ["merge"]) => {
             model.merge(&caller.login, pull.number, MergeStyle::Commit);
             Reply::new(200, objects::merge_request(model, model.pull(pull.number)))
@@ -144,6 +159,24 @@ fn merge_request(
         ("POST", ["notes", id, "award_emoji"]) => {
             let name = call.parameter("name").or(call.body["name"].as_str())?;
             award(model, caller, note(id)?.id, name)
+        }
+        _ => return None,
+    })
+}
+
+fn merge_train(model: &mut Model, call: &Call, pull: &Pull) -> Option<Reply> {
+    let car =
+        json!({ "merge_request": { "iid": pull.number }, "target_branch": pull.base, "status": "idle" });
+    Some(match call.method.as_str() {
+        // As without a license for merge trains.
+        _ if !model.queue.is_enabled => error(403, "403 Forbidden"),
+        "GET" if model.queue.has(pull) => Reply::new(200, car),
+        "POST" if call.body["sha"].as_str().is_some_and(|sha| sha != pull.head_sha) => {
+            error(409, "SHA does not match HEAD of source branch")
+        }
+        "POST" => {
+            model.queue.added.push(pull.head_sha.clone());
+            Reply::new(201, json!([car]))
         }
         _ => return None,
     })

@@ -32,6 +32,7 @@ pub(super) fn project(model: &Model) -> Value {
     json!({
         "id": PROJECT_ID, "name": "infra", "path_with_namespace": model.path, "default_branch": MAIN, "web_url": page,
         "only_allow_merge_if_pipeline_succeeds": !model.rules.checks.is_empty(),
+        "merge_trains_enabled": model.queue.is_enabled,
         "http_url_to_repo": format!("{page}.git"), "visibility": if model.is_private { "private" } else { "public" },
     })
 }
@@ -45,7 +46,7 @@ pub(super) fn attributes(model: &Model, pull: &Pull) -> Value {
     };
     // Squashing and rebasing fast-forward here, so only the first style has a merge commit.
     let made_by = |style| pull.merge.as_ref().filter(|(used, _)| *used == style).map(|(_, sha)| sha);
-    let merge_status = match (model.is_computing, pull.merged_tree.is_some()) {
+    let merge_status = match (!model.is_computed(), pull.merged_tree.is_some()) {
         (true, _) => "checking",
         (false, true) => "can_be_merged",
         (false, false) => "cannot_be_merged",
@@ -71,13 +72,13 @@ pub(super) fn merge_request(model: &Model, pull: &Pull) -> Value {
     let own = json!({
         "project_id": PROJECT_ID, "author": user(&pull.author), "sha": pull.head_sha, "web_url": page_of(model, pull),
         "merged_at": ended(PullRequestStatus::Merged), "closed_at": ended(PullRequestStatus::Closed),
-        "has_conflicts": !model.is_computing && pull.merged_tree.is_none(),
+        "has_conflicts": model.is_computed() && pull.merged_tree.is_none(),
         "blocking_discussions_resolved": !model.rules.has_open_thread,
     });
     join([attributes(model, pull), own])
 }
 
-/// The newest merge request pipeline, even after a push; without one, the external pipeline of the head commit.
+/// The newest CI pipeline, even after a push; without one, the external pipeline of the head commit.
 pub(crate) fn head_pipeline(model: &Model, pull: &Pull) -> Option<Value> {
     let newest = model.pipelines.iter().rfind(|pipeline| pipeline.number == pull.number);
     let (sha, suite) = newest.map_or((&pull.head_sha, 0), |pipeline| (&pipeline.sha, pipeline.id));
@@ -88,27 +89,39 @@ pub(crate) fn head_pipeline(model: &Model, pull: &Pull) -> Option<Value> {
         ["running", "pending", "failed", "canceled", "success"].into_iter().find(|state| has(state))?;
     let own = match newest {
         Some(pipeline) => {
-            json!({ "id": pipeline.id, "ref": pipeline.git_ref, "source": "merge_request_event" })
+            json!({ "id": pipeline.id, "ref": pipeline.git_ref, "source": pipeline.source() })
         }
         None => json!({ "id": 2000 + pull.number, "ref": pull.head_branch(), "source": "external" }),
     };
     Some(join([own, json!({ "sha": sha, "status": status, "project_id": PROJECT_ID })]))
 }
 
-/// The first unmet condition, in a project that requires an approval and a successful pipeline.
-fn detailed_merge_status(model: &Model, pull: &Pull) -> &'static str {
-    let pipeline = head_pipeline(model, pull).unwrap_or_else(|| json!({ "status": "success" }));
+/// The merge checks that fail, in a project that requires an approval. GitLab checks CI last.
+pub(super) fn failed_checks(model: &Model, pull: &Pull) -> Vec<&'static str> {
+    let rules = &model.rules;
+    let has_passed = head_pipeline(model, pull).is_some_and(|pipeline| pipeline["status"] == "success");
     let conditions = [
         (!pull.is_open(), "not_open"),
-        (model.is_computing, "checking"),
         (pull.is_draft, "draft_status"),
-        (pipeline["status"] == "running" || pipeline["status"] == "pending", "ci_still_running"),
-        (pipeline["status"] != "success", "ci_must_pass"),
         (pull.has_verdict(Verdict::RequestChanges), "requested_changes"),
+        (rules.has_open_thread, "discussions_not_resolved"),
         (approvers(pull).is_empty(), "not_approved"),
+        (!has_passed && rules.policy_requires_pipeline, "security_policy_pipeline_check"),
+        (rules.unmet.is_some(), rules.unmet.unwrap_or_default()),
         (pull.merged_tree.is_none(), "conflict"),
+        (!has_passed && (rules.group_requires_pipeline || !rules.checks.is_empty()), "ci_must_pass"),
     ];
-    conditions.into_iter().find(|(is_unmet, _)| *is_unmet).map_or("mergeable", |(_, status)| status)
+    conditions.into_iter().filter(|(is_unmet, _)| *is_unmet).map(|(_, check)| check).collect()
+}
+
+fn detailed_merge_status(model: &Model, pull: &Pull) -> &'static str {
+    let is_running = head_pipeline(model, pull)
+        .is_some_and(|pipeline| pipeline["status"] == "running" || pipeline["status"] == "pending");
+    match failed_checks(model, pull).first().copied() {
+        _ if !model.is_computed() => "checking",
+        Some("ci_must_pass") if is_running => "ci_still_running",
+        first => first.unwrap_or("mergeable"),
+    }
 }
 
 /// Approvals survive a push, as they do in GitLab Free.

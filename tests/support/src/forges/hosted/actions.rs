@@ -5,7 +5,8 @@ use plumbline_core::targets::forges::Account;
 use serde_json::{Value, json};
 
 use super::model::{
-    Check, Event, Model, NO_COMMIT, Note, NoteChange, Pipeline, Pull, PullChange, Review, WrittenReview,
+    Check, Event, Model, NO_COMMIT, Note, NoteChange, Pipeline, PipelineKind, Pull, PullChange, Review,
+    WrittenReview,
 };
 use crate::forges::{Files, MAIN, MergeStyle, NewPull, NewReview, Verdict, github, gitlab};
 
@@ -135,15 +136,19 @@ impl Model {
         self.written_reviews.push(written);
     }
 
-    pub fn start_pipeline(&mut self, number: i64, is_merged_results: bool) {
+    pub fn start_pipeline(&mut self, number: i64, kind: PipelineKind) {
         let (id, pull) = (self.next_id(), self.pull(number).clone());
-        let (sha, name, parents) = if is_merged_results {
+        let (sha, name, parents) = if kind == PipelineKind::MergedResults {
             let merged = self.git.merge(&pull.base_sha, &pull.head_sha, MergeStyle::Commit);
             (merged, "merge", vec![pull.base_sha, pull.head_sha])
         } else {
             (pull.head_sha, "head", Vec::new())
         };
-        let git_ref = format!("refs/merge-requests/{number}/{name}");
+        let git_ref = if kind == PipelineKind::Branch {
+            pull.head
+        } else {
+            format!("refs/merge-requests/{number}/{name}")
+        };
         let (context, state, branch) = ("test".into(), "success".into(), git_ref.clone());
         self.add_check(Check {
             sha: sha.clone(),
@@ -154,7 +159,7 @@ impl Model {
             is_run: true,
             ..Check::default()
         });
-        let pipeline = Pipeline { id, number, sha, git_ref, parents };
+        let pipeline = Pipeline { kind, id, number, sha, git_ref, parents };
         let delivery = gitlab::events::of_pipeline(self, &pipeline);
         self.outbox.push(delivery);
         self.pipelines.push(pipeline);
@@ -249,7 +254,7 @@ impl Model {
         }
     }
 
-    fn add_note(&mut self, author: &Account, number: i64, body: &str, is_system: bool) -> Note {
+    pub(super) fn add_note(&mut self, author: &Account, number: i64, body: &str, is_system: bool) -> Note {
         let note = self.new_note(author, number, body, is_system);
         self.notes.push(note.clone());
         note

@@ -1,6 +1,7 @@
 //! The data of a fake forge, shared by the GitHub and GitLab front ends.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use chrono::{DateTime, SubsecRound as _, TimeDelta, Utc};
 use plumbline_core::formats::forges::{ForgeKind, PullRequestStatus};
@@ -27,7 +28,7 @@ pub struct Model {
     pub is_private: bool,
     /// Whether mergeability is reported as not computed yet.
     pub is_computing: bool,
-    /// How many more reads of a pull request GitHub answers before it has computed mergeability.
+    /// How many more reads of a pull request are answered before mergeability is computed.
     pub uncomputed_reads: usize,
     /// GitHub's branch rule.
     pub required_approvals: usize,
@@ -62,6 +63,8 @@ pub struct Model {
     pub quota: Option<(u32, u32)>,
     /// Why merges through the API are refused.
     pub merge_refusal: Option<String>,
+    /// How long a merge takes. It is abandoned if the client disconnects.
+    pub merge_duration: Duration,
     /// A branch rule on GitHub, which the repository's settings do not show.
     pub forbids_merge_commits: bool,
     /// The name of a status that GitLab has no place for.
@@ -83,14 +86,18 @@ pub struct Rules {
     pub is_hidden: bool,
     /// Whether every pull request has an unresolved conversation.
     pub has_open_thread: bool,
+    /// The project's own setting on GitLab does not show this.
+    pub group_requires_pipeline: bool,
+    /// A security policy on GitLab requires the pipeline. That check precedes [`Self::unmet`].
+    pub policy_requires_pipeline: bool,
+    /// A further merge check that fails on GitLab, such as `merge_time`.
+    pub unmet: Option<&'static str>,
 }
 
-/// GitHub's merge queue and asynchronous merges.
+/// GitHub's merge queue and asynchronous merges, or GitLab's merge train.
 #[derive(Default)]
 pub struct Queue {
     pub is_enabled: bool,
-    /// As on GitHub Enterprise Server.
-    pub lacks_async_merges: bool,
     /// The asynchronous request. It is carried out when its result is read.
     pub request: Option<Value>,
     /// Every head commit that was ever added.
@@ -157,9 +164,17 @@ pub struct WrittenReview {
     pub is_pending: bool,
 }
 
-/// A merge request pipeline.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PipelineKind {
+    Branch,
+    MergeRequest,
+    MergedResults,
+}
+
+/// A CI pipeline for the head of a merge request.
 #[derive(Clone)]
 pub struct Pipeline {
+    pub kind: PipelineKind,
     pub id: i64,
     pub number: i64,
     pub sha: String,
@@ -247,6 +262,7 @@ impl Model {
             counted_requests: 0,
             quota: None,
             merge_refusal: None,
+            merge_duration: Duration::ZERO,
             forbids_merge_commits: false,
             rejected_status: None,
             refuses_graphql: false,
@@ -260,6 +276,10 @@ impl Model {
     /// GitHub shows seconds, and GitLab milliseconds.
     pub fn now(&self) -> DateTime<Utc> {
         (Utc::now() + self.clock_offset).trunc_subsecs(if self.kind == ForgeKind::Github { 0 } else { 3 })
+    }
+
+    pub fn is_computed(&self) -> bool {
+        !self.is_computing && self.uncomputed_reads == 0
     }
 
     pub fn next_id(&mut self) -> i64 {
@@ -296,6 +316,18 @@ impl Model {
         latest
             .extend(checks.map(|check| ((&check.context, &check.branch, check.is_run, check.suite), check)));
         latest.into_values().collect()
+    }
+}
+
+impl Queue {
+    pub fn has(&self, pull: &Pull) -> bool {
+        self.added.contains(&pull.head_sha) && !self.removed.contains(&pull.head_sha)
+    }
+}
+
+impl Pipeline {
+    pub fn source(&self) -> &'static str {
+        if self.kind == PipelineKind::Branch { "push" } else { "merge_request_event" }
     }
 }
 

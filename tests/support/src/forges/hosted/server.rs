@@ -141,6 +141,10 @@ pub async fn serve(listener: TcpListener, model: Arc<Mutex<Model>>) {
 }
 
 async fn handle(State(server): State<Server>, request: Parts, body: Bytes) -> Response {
+    let merge_duration = server.model.lock().unwrap().merge_duration;
+    if request.uri.path().ends_with("/merge") && !merge_duration.is_zero() {
+        tokio::time::sleep(merge_duration).await;
+    }
     let git_path = {
         let mut model = server.model.lock().unwrap();
         let graphql = (request.uri.path() == "/api/graphql").then_some(GRAPHQL);

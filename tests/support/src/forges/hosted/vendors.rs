@@ -1,11 +1,14 @@
 //! Controls for what only GitHub or only GitLab does.
 
+use std::time::Duration;
+
 use chrono::TimeDelta;
+use plumbline_core::formats::forges::ForgeKind;
 use plumbline_core::targets::forges::StatusState;
 
 use super::Hosted;
-use super::model::{Check, Queue, Rules};
-use crate::forges::{MAIN, gitlab, state_of, state_word};
+use super::model::{Check, PipelineKind, Queue, Rules};
+use crate::forges::{BOB, MAIN, gitlab, state_of, state_word};
 
 impl Hosted {
     /// How many requests have counted against GitHub's primary rate limit: all but those answered with 304.
@@ -23,7 +26,7 @@ impl Hosted {
         self.model().token_rejections = count;
     }
 
-    /// The next `count` reads of a pull request on GitHub have `mergeable: null`.
+    /// The next `count` reads of a pull request report that its mergeability is not computed.
     pub fn delay_mergeability(&self, count: usize) {
         self.model().uncomputed_reads = count;
     }
@@ -37,9 +40,24 @@ impl Hosted {
         change(&mut self.model().rules);
     }
 
-    /// Reads or changes GitHub's merge queue, without a delivery.
+    /// Reads or changes the merge queue or train, without a delivery.
     pub fn queue<T>(&self, access: impl FnOnce(&mut Queue) -> T) -> T {
         access(&mut self.model().queue)
+    }
+
+    /// Empties the merge queue or train, without a delivery. GitLab gives the reason in a system note.
+    pub fn dequeue(&self, number: i64, reason: &str) {
+        let mut model = self.model();
+        model.queue.removed = model.queue.added.clone();
+        if model.kind == ForgeKind::Gitlab {
+            let author = model.account(BOB);
+            let body = format!("removed this merge request from the merge train because {reason}");
+            model.add_note(&author, number, &body, true);
+        }
+    }
+
+    pub fn slow_down_merges(&self, duration: Duration) {
+        self.model().merge_duration = duration;
     }
 
     pub fn make_reader(&self, login: &str) {
@@ -121,9 +139,9 @@ impl Hosted {
         [review.summary.reactions.len(), review.inline.reactions.len()]
     }
 
-    /// Runs a merge request pipeline on GitLab, whose own job passes.
-    pub fn start_pipeline(&self, number: i64, is_merged_results: bool) {
-        self.model().start_pipeline(number, is_merged_results);
+    /// Runs a pipeline on GitLab, whose own job passes.
+    pub fn start_pipeline(&self, number: i64, kind: PipelineKind) {
+        self.model().start_pipeline(number, kind);
     }
 
     /// The state of the pipeline that decides whether a merge request can be merged.
