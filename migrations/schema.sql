@@ -436,10 +436,16 @@ CREATE OR REPLACE FUNCTION public.list_pull_request_runs(pulls uuid[])
 AS $function$
 BEGIN
     INSERT INTO pull_request_runs
-    SELECT r.business_unit_id, r.pull_request_id, r.workspace_id, r.id, r.command FROM runs r WHERE r.pull_request_id = ANY (pulls)
+    SELECT r.business_unit_id, r.pull_request_id, r.workspace_id, r.id, CASE r.command WHEN 'plan' THEN 'plan' ELSE 'apply' END
+    FROM runs r WHERE r.pull_request_id = ANY (pulls)
+    UNION ALL
+    SELECT l.business_unit_id, p.id, l.workspace_id, r.id, CASE p.status WHEN 'merged' THEN 'merge' ELSE 'revert' END
+    FROM pull_request_workspaces l JOIN pull_requests p ON p.id = l.pull_request_id
+    JOIN runs r ON r.id = l.apply_run_id AND r.pull_request_id IS NULL AND r.command = 'destroy'
+    WHERE l.pull_request_id = ANY (pulls)
     UNION ALL
     SELECT l.business_unit_id, l.pull_request_id, l.workspace_id, r.id, 'merge'
-    FROM pull_request_workspaces l JOIN runs r ON r.id = l.apply_run_id AND r.pull_request_id IS NULL
+    FROM pull_request_workspaces l JOIN runs r ON r.id = l.apply_run_id AND r.pull_request_id IS NULL AND r.command <> 'destroy'
     WHERE l.pull_request_id = ANY (pulls) AND NOT EXISTS (
         SELECT 1 FROM pull_request_runs e
         WHERE e.pull_request_id = l.pull_request_id AND e.workspace_id = l.workspace_id AND e.role = 'merge')
@@ -448,8 +454,7 @@ BEGIN
     FROM pull_request_workspaces l JOIN workspaces w ON w.id = l.workspace_id
     JOIN runs revert ON revert.id = w.push_run_id AND revert.created_at >= l.released_at
     WHERE l.pull_request_id = ANY (pulls) AND w.held_by_pull_request_id IS DISTINCT FROM l.pull_request_id AND NOT EXISTS (
-        SELECT 1 FROM runs r
-        WHERE r.workspace_id = w.id AND r.created_at >= l.released_at AND is_whole_apply(r) AND r.branch = w.repo_ref)
+        SELECT 1 FROM reverting_runs(w.id, l.released_at))
     ON CONFLICT DO NOTHING;
 
     -- A run that did not succeed is followed by the first one that applied its change, or else by the branch's current run.
@@ -2204,6 +2209,24 @@ CREATE TABLE pull_request_commands (
     CONSTRAINT pull_request_commands_pkey PRIMARY KEY (pull_request_id, comment_id)
 );
 
+CREATE TABLE pull_request_proposals (
+    business_unit_id uuid NOT NULL,
+    pull_request_id uuid NOT NULL,
+    workspace_id uuid NOT NULL,
+    kind text NOT NULL,
+    stack jsonb,
+    moved_from text,
+    relocation jsonb,
+    commit_sha text,
+    choice text,
+    is_settled boolean DEFAULT false NOT NULL,
+    CONSTRAINT pull_request_proposals_choice_check CHECK ((choice = ANY (ARRAY['destroy'::text, 'keep'::text]))),
+    CONSTRAINT pull_request_proposals_kind_check CHECK ((kind = ANY (ARRAY['added'::text, 'moved'::text, 'removed'::text]))),
+    CONSTRAINT pull_request_proposals_pkey PRIMARY KEY (pull_request_id, workspace_id),
+    CONSTRAINT pull_request_proposals_pull_request FOREIGN KEY (business_unit_id, pull_request_id) REFERENCES pull_requests(business_unit_id, id) ON DELETE CASCADE,
+    CONSTRAINT pull_request_proposals_workspace FOREIGN KEY (business_unit_id, workspace_id) REFERENCES workspaces(business_unit_id, id) ON DELETE CASCADE
+);
+
 CREATE TABLE pull_request_reviews (
     business_unit_id uuid NOT NULL,
     pull_request_id uuid NOT NULL,
@@ -2438,6 +2461,7 @@ CREATE TABLE repositories (
     atlantis_commands boolean DEFAULT false NOT NULL,
     required_checks_only boolean DEFAULT false NOT NULL,
     non_approving_bots text[] DEFAULT '{}'::text[] NOT NULL,
+    default_apply_mode text,
     CONSTRAINT repositories_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
     CONSTRAINT repositories_forge_check CHECK ((forge = ANY (ARRAY['github'::text, 'forgejo'::text, 'gitlab'::text, 'none'::text]))),
     CONSTRAINT repositories_key UNIQUE (business_unit_id, key),
@@ -2640,6 +2664,8 @@ CREATE TABLE runs (
     applied_tfstate jsonb,
     is_for_baseline boolean DEFAULT false NOT NULL,
     settings_md5 text,
+    relocation jsonb,
+    plans_destroy boolean DEFAULT false NOT NULL,
     CONSTRAINT runs_break_glass CHECK (((break_glass_at IS NULL) = (break_glass_reason IS NULL))),
     CONSTRAINT runs_pkey PRIMARY KEY (id),
     CONSTRAINT runs_status_check CHECK ((status = ANY (ARRAY['pending'::text, 'running'::text, 'planning'::text, 'planned'::text, 'awaiting_approval'::text, 'applying'::text, 'applied'::text, 'failed'::text, 'cancelled'::text]))),
@@ -3384,6 +3410,7 @@ CREATE TABLE workspaces (
     pool_id uuid,
     imported_location text,
     was_generated boolean DEFAULT false NOT NULL,
+    is_unconfirmed boolean DEFAULT false NOT NULL,
     CONSTRAINT workspaces_active_run FOREIGN KEY (business_unit_id, active_run_id) REFERENCES runs(business_unit_id, id) DEFERRABLE INITIALLY DEFERRED,
     CONSTRAINT workspaces_azure_subscription FOREIGN KEY (business_unit_id, azure_subscription_id) REFERENCES azure_subscriptions(business_unit_id, subscription_id),
     CONSTRAINT workspaces_blocked CHECK (((blocked_at IS NULL) = (blocked_reason IS NULL))),
@@ -3567,6 +3594,8 @@ CREATE UNIQUE INDEX policies_name ON public.policies USING btree (business_unit_
 CREATE INDEX progress_entries_page ON public.progress_entries USING btree (blob_id, status_rank, "position");
 
 CREATE INDEX promotions_of_target ON public.promotions USING btree (target_id);
+
+CREATE INDEX pull_request_proposals_of_workspace ON public.pull_request_proposals USING btree (workspace_id);
 
 CREATE INDEX pull_request_runs_of_workspace ON public.pull_request_runs USING btree (workspace_id, run_id);
 

@@ -182,8 +182,8 @@ GRANT SELECT (id, business_unit_id, key, forge, forge_id) ON repositories TO plu
 GRANT SELECT (business_unit_id, repository_id, repo_ref, webhook_enabled) ON workspaces TO plumbline_webhooks;
 GRANT INSERT ON deliveries TO plumbline_webhooks;
 -- An upsert needs SELECT on the columns of its conflict target.
-GRANT SELECT (id, repository_id, number), INSERT (id, business_unit_id, repository_id, number), UPDATE (needs_sync)
-    ON pull_requests TO plumbline_webhooks;
+GRANT SELECT (id, repository_id, number, head_sha, status), INSERT (id, business_unit_id, repository_id, number),
+    UPDATE (needs_sync) ON pull_requests TO plumbline_webhooks;
 GRANT SELECT (id, business_unit_id, dedupe_key, status), INSERT, UPDATE (dedupe_key) ON tasks TO plumbline_webhooks;
 GRANT SELECT (business_unit_id, class), INSERT (business_unit_id, class) ON queue_units TO plumbline_webhooks;
 
@@ -390,7 +390,7 @@ GRANT INSERT, UPDATE (reply) ON pull_request_commands TO plumbline_worker, plumb
 GRANT SELECT, INSERT, DELETE ON directory_rules TO plumbline_api;
 GRANT SELECT ON directory_rules TO plumbline_worker, plumbline_reconciler, plumbline_outbound;
 -- The workspaces that pull requests propose. The function deletes no other workspace.
-GRANT INSERT ON variable_set_workspaces TO plumbline_worker, plumbline_reconciler;
+GRANT INSERT, DELETE ON variable_set_workspaces TO plumbline_worker, plumbline_reconciler;
 REVOKE EXECUTE ON FUNCTION delete_proposed_workspace(uuid) FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION delete_proposed_workspace(uuid) TO plumbline_worker, plumbline_reconciler;
 GRANT SELECT, INSERT, UPDATE, DELETE ON pull_request_reviews TO plumbline_worker, plumbline_reconciler;
@@ -603,3 +603,10 @@ REVOKE EXECUTE ON FUNCTION delete_check_workspace(uuid) FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION delete_check_workspace(uuid) TO plumbline_reconciler;
 GRANT SELECT (workspace_id, location) ON state_pins TO plumbline_outbound;
 GRANT SELECT (login) ON aws_accounts TO plumbline_reconciler;
+
+-- The stacks that pull requests propose. The worker declares a new stack's state, and the reconciler archives removed workspaces.
+GRANT SELECT ON pull_request_proposals TO plumbline_api, plumbline_callback, plumbline_outbound;
+GRANT SELECT, INSERT, UPDATE, DELETE ON pull_request_proposals, state_pins TO plumbline_worker, plumbline_reconciler;
+GRANT UPDATE (is_settled) ON pull_request_proposals TO plumbline_api;
+GRANT SELECT (repository_id) ON pull_requests TO plumbline_callback;
+GRANT DELETE ON schedules TO plumbline_reconciler;

@@ -171,6 +171,7 @@ migrations! {
     1197 "expired_logins";
     1198 "generated_units";
     1199 "reverting_runs";
+    1200 "stack_proposals";
 }
 
 const CREATE_TABLE: &str = "
