@@ -150,12 +150,10 @@ test("an admin enables reviews and merging, and links an account in a pull reque
       return statuses.find((status) => status.target_url.includes("/pull-requests/"))?.target_url;
     });
     await page.goto(new URL(link).pathname);
-    await expect(page.getByRole("table", { name: "Directories without a plan" })).toContainText(
-      /cache.*New, without a workspace.*plumb /,
+    await expect(page.getByRole("table", { name: "Stack changes" })).toContainText(
+      /cache.*Added.*until an admin confirms/,
     );
-    await inspect(page, "repositories-pull-request-unplanned");
-    await page.getByRole("link", { name: "set a directory rule" }).click();
-    await expect(page.getByText("No directory rules")).toBeVisible();
+    await inspect(page, "repositories-pull-request-proposals");
 
     await page.goto("/account");
     await page.getByRole("button", { name: "Link account" }).click();

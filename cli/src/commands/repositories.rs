@@ -11,6 +11,7 @@ use clap::{Args, Subcommand, ValueEnum};
 use plumbline_core::formats::forges::ForgeKind;
 use serde_json::{Value, json};
 
+use super::workspaces::git::ApplyMode;
 use super::{git_credentials, replacement, require_changes, tasks};
 use crate::api::views::{Delivery, Repository, SyncResult};
 use crate::api::{Document, given, routes};
@@ -78,6 +79,12 @@ pub struct EditArgs {
     /// Use the repository's HTTPS clone credential for the Git provider's API.
     #[arg(long, conflicts_with = "api_credential")]
     no_api_credential: bool,
+    /// Apply mode of the repository's current and future workspaces. Plan-only workspaces keep their mode.
+    #[arg(long, value_enum, value_name = "MODE")]
+    apply_mode: Option<ApplyMode>,
+    /// Remove the default apply mode. Current workspaces keep their modes.
+    #[arg(long, conflicts_with = "apply_mode")]
+    no_apply_mode: bool,
     /// Whether operators can start plans for pull requests from forks.
     #[arg(long, value_name = "BOOL")]
     allow_forks: Option<bool>,
@@ -175,6 +182,7 @@ struct Described {
     required_checks_only: Option<bool>,
     #[serde(default)]
     non_approving_bots: Vec<String>,
+    default_apply_mode: Option<String>,
     webhook_warning: Option<String>,
 }
 
@@ -193,6 +201,7 @@ fn describe(screen: &Screen, described: Described) -> anyhow::Result<()> {
         ("url", Some(repo.url)),
         ("provider", Some(repo.forge)),
         ("api credential", repo.api_credential_id.map(|id| screen.named(&id))),
+        ("default apply mode", described.default_apply_mode.map(|mode| mode.replace('_', "-"))),
         ("allow forks", Some(repo.allow_forks.to_string())),
         ("trusted bots", logins(&repo.trusted_bots)),
         ("non-approving bots", logins(&described.non_approving_bots)),
@@ -216,9 +225,13 @@ async fn edit(app: &App, args: &EditArgs) -> anyhow::Result<Outcome> {
         "trusted_bots": replacement(&args.trusted_bots, args.no_trusted_bots),
         "atlantis_commands": args.atlantis_commands, "required_checks_only": args.required_checks_only,
         "non_approving_bots": replacement(&args.non_approving_bots, args.no_non_approving_bots),
+        "default_apply_mode": args.apply_mode, "switch_workspaces": args.apply_mode.map(|_| true),
     }));
     if args.no_api_credential {
         fields.insert("api_credential_id".into(), Value::Null);
+    }
+    if args.no_apply_mode {
+        fields.insert("default_apply_mode".into(), Value::Null);
     }
     let body = require_changes(fields)?;
     let seen = get(app, &args.repo).await?;

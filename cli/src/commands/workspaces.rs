@@ -8,7 +8,7 @@ pub(super) mod candidates;
 mod create;
 pub(crate) mod default_branch;
 mod find;
-mod git;
+pub(super) mod git;
 pub(super) mod import;
 pub(super) mod needs;
 pub(super) mod opt_in;

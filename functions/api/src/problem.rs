@@ -190,8 +190,8 @@ impl From<plumbline_core::platform::db::DbError> for Problem {
                 return Self::new(
                     StatusCode::CONFLICT,
                     "workspace-proposed",
-                    "The workspace is only proposed",
-                    "Only its pull request can plan this workspace. Merge the pull request first.",
+                    "The workspace is only proposed, or archived",
+                    "If a pull request adds this workspace, merge it first. If one has removed it, it can only be read or deleted.",
                 );
             }
             // Each feature looks first; only what was removed since then ends here.

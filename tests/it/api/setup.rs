@@ -538,3 +538,24 @@ async fn an_unmatched_rename_is_refused_unless_there_is_nothing_to_rename() {
     assert_eq!(status, StatusCode::UNPROCESSABLE_ENTITY, "{problem}");
     assert!(problem["detail"].as_str().unwrap().contains("such as app@dev"), "{problem}");
 }
+
+#[tokio::test]
+async fn a_stated_apply_mode_wins_over_the_default_of_the_repository() {
+    let plane = TestPlane::start().await;
+    let admin = prepare(&plane).await;
+    let url = "'https://git.example.com/infra.git'";
+    let mut file = format!(
+        "repositories: [{{ url: {url}, forge: none, default_apply_mode: before_merge }}]\nworkspaces:"
+    );
+    let stated = ", git: { apply_mode: after_merge }";
+
+    for (name, git, mode) in
+        [("a", stated, "after_merge"), ("b", stated, "after_merge"), ("c", "", "before_merge")]
+    {
+        file += &format!("\n- {{ name: {name}, environment: dev, repo_url: {url}, dir: {name}{git} }}");
+        apply(&admin, &version_2(&file)).await;
+
+        let path = path_of(&admin, "workspaces", "name", name).await;
+        assert_eq!(admin.ok("GET", &format!("{path}/git"), None).await["apply_mode"], mode, "{name}");
+    }
+}

@@ -20,6 +20,7 @@ const EXCEPTIONS: &[&str] = &[
     "identity/oidc_logins/setup.rs",
     "orchestration/deployments.rs",
     "orchestration/executors/profiles.rs",
+    "orchestration/executors/self_tests.rs",
     "orchestration/executors/startup.rs",
     "orchestration/remote_requests.rs",
     "orchestration/stored_objects.rs",

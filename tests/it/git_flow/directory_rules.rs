@@ -35,7 +35,7 @@ impl Flow {
         pull["workspaces"][0]["workspace_id"].as_str().unwrap().to_owned()
     }
 
-    async fn workspace_names(&self) -> Vec<String> {
+    pub async fn workspace_names(&self) -> Vec<String> {
         self.list("workspaces").await.iter().map(|one| one["name"].as_str().unwrap().to_owned()).collect()
     }
 }
@@ -183,16 +183,16 @@ async fn neither_a_move_nor_an_existing_directory_is_new_and_the_number_of_works
     flow.forge.commit(ALICE, "move", &[("db/main.tf", None), ("prod/db/main.tf", Some(code.as_str()))]).await;
     let moving = flow.forge.open(NewPull::of("move")).await;
     flow.settle().await;
-    assert_says(flow.comment(moving).await.body, "plumb workspace update db --dir prod/db");
+    assert_says(flow.comment(moving).await.body, "is **moved** from `db` to `prod/db`");
     assert_eq!(flow.count(ALL).await, 3);
 
-    let paths = Vec::from_iter((0..21).map(|number| format!("prod/n{number}/main.tf")));
+    let paths = Vec::from_iter((0..101).map(|number| format!("prod/n{number}/main.tf")));
     let files = Vec::from_iter(paths.iter().map(|path| (path.as_str(), Some(code.as_str()))));
     flow.forge.commit(ALICE, "many", &files).await;
     let many = flow.forge.open(NewPull { is_draft: true, ..NewPull::of("many") }).await;
     flow.settle().await;
-    assert_eq!(flow.count(PROPOSED).await, 20);
-    assert_says(flow.comment(many).await.body, "creates at most 20 workspaces");
+    assert_eq!(flow.count(PROPOSED).await, 100);
+    assert_says(flow.comment(many).await.body, "creates at most 100 workspaces");
 }
 
 #[tokio::test]
@@ -201,7 +201,7 @@ async fn changing_the_rules_updates_open_pull_requests_and_the_most_specific_rul
     let number = flow.open_module("one", "sandbox/one").await;
     flow.open_module("two", "sandbox/two").await;
     flow.open_module("similar", "sandboxes").await;
-    assert_says(flow.comment(number).await.body, "`plumb repo rule set sandbox/one --ignore`");
+    assert_says(flow.comment(number).await.body, "has no credentials");
 
     flow.change_directory_rules(json!({ "set": [{ "pattern": "sandbox/", "ignore": true }] })).await;
     assert_says(flow.comment(number).await.body, "`sandbox/one` is ignored by the rule `sandbox`");
@@ -209,19 +209,17 @@ async fn changing_the_rules_updates_open_pull_requests_and_the_most_specific_rul
         flow.verdict("two", "plan").await,
         (Success, "Only ignored directories are affected".to_owned())
     );
-    assert_eq!(flow.verdict("similar", "plan").await.0, Pending);
+    assert_eq!(flow.verdict("similar", "plan").await.1, "Workspaces: 1 planned");
     let audited = flow.audited("repository.update").await.pop().unwrap();
     assert_eq!(audited["details"]["rules_set"][0]["pattern"], "sandbox");
 
     flow.set_directory_rule("sandbox/o*", json!({ "environment": "dev" })).await;
     assert_says(flow.comment(number).await.body, "1 planned");
-    assert_eq!(flow.count(PROPOSED).await, 1);
+    let unconfirmed = format!("{PROPOSED} AND is_unconfirmed");
+    assert_eq!((flow.count(PROPOSED).await, flow.count(&unconfirmed).await), (2, 1));
 
     flow.change_directory_rules(json!({ "remove": ["sandbox", "sandbox/o*"] })).await;
-    assert_eq!(flow.count(PROPOSED).await, 0);
-    for branch in ["one", "two"] {
-        assert_eq!(flow.verdict(branch, "plan").await.0, Pending);
-    }
+    assert_eq!(flow.count(&unconfirmed).await, 3);
 }
 
 #[tokio::test]
@@ -257,7 +255,7 @@ async fn a_rule_names_only_what_exists_and_creates_nothing_once_its_variable_set
 }
 
 #[tokio::test]
-async fn no_rule_passes_a_directory_that_may_be_a_move() {
+async fn no_rule_hides_a_move_or_decides_a_removal() {
     let flow = Flow::with_directory_rule().await;
     flow.change_directory_rules(json!({ "set": [{ "pattern": "sandbox", "ignore": true }] })).await;
     let (same, renamed) = (sized(1), "resource \"terraform_data\" \"renamed\" {}\n");
@@ -267,9 +265,7 @@ async fn no_rule_passes_a_directory_that_may_be_a_move() {
     let number = flow.forge.open(NewPull::of("rename")).await;
     flow.settle().await;
 
-    assert_eq!(flow.verdict("hide", "plan").await.0, Pending);
+    assert_eq!(flow.verdict("hide", "plan").await.1, "Workspaces: 1 moved");
     assert_eq!(flow.verdict("rename", "plan").await.0, Pending);
-    assert_says(flow.comment(number).await.body, "directory is removed too");
-    flow.merge(number).await;
-    assert_eq!(flow.count(ALL).await, 3);
+    assert_says(flow.comment(number).await.body, "`plumb destroy -w db`");
 }

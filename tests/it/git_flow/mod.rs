@@ -24,4 +24,5 @@ mod replans;
 mod reviews;
 mod run_lists;
 mod schedules;
+mod stacks;
 mod vendors;

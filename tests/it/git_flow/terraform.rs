@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use http::{Method, StatusCode};
 use plumbline_core::formats::digest::Sha256Digest;
-use plumbline_core::formats::ids::RunId;
+use plumbline_core::formats::ids::{RunId, WorkspaceId};
 use plumbline_core::formats::notices::Notice;
-use plumbline_core::formats::protocol::{Effect, RunPhase};
-use plumbline_test_support::executors::{FakeExecutor, NO_CHANGES};
+use plumbline_core::formats::protocol::{Bundle, Effect, RunCommand, RunPhase};
+use plumbline_test_support::executors::{FakeExecutor, NO_CHANGES, external_report};
 use plumbline_test_support::store::state_client::{lock_info, state};
 use serde_json::{Value, json};
 
@@ -23,8 +23,9 @@ type Files = BTreeMap<String, String>;
 /// The infrastructure, and the saved plans.
 #[derive(Default)]
 pub struct Cloud {
-    /// By working directory.
+    /// By the name of a state: its first working directory, followed by `@` and what else selects it.
     pub resources: BTreeMap<String, Files>,
+    states: BTreeMap<WorkspaceId, String>,
     /// By run: the resources afterwards, and the paths that change.
     plans: BTreeMap<RunId, (Files, Vec<String>)>,
     applied: Vec<String>,
@@ -52,11 +53,16 @@ impl Cloud {
             .then(|| error("Unsupported attribute").detail(detail))
     }
 
-    fn plan(&mut self, run: RunId, directory: &str, wanted: Files) -> (String, Effect) {
-        let existing = &*self.resources.entry(directory.to_owned()).or_default();
+    fn plan(&mut self, bundle: &Bundle, state: &str, wanted: Files) -> (String, Effect) {
+        let is_replaced =
+            |path: &str| bundle.options.replace.iter().any(|one| change(path, None, None)["address"] == *one);
+        let existing = &*self.resources.entry(state.to_owned()).or_default();
         let paths: BTreeSet<&String> = existing.keys().chain(wanted.keys()).collect();
         let paths = Vec::from_iter(
-            paths.into_iter().filter(|path| existing.get(*path) != wanted.get(*path)).cloned(),
+            paths
+                .into_iter()
+                .filter(|path| existing.get(*path) != wanted.get(*path) || is_replaced(path))
+                .cloned(),
         );
         let changes =
             Vec::from_iter(paths.iter().map(|path| change(path, existing.get(path), wanted.get(path))));
@@ -75,11 +81,11 @@ impl Cloud {
             };
         }
         let plan = if paths.is_empty() { NO_CHANGES.to_owned() } else { plan.to_string() };
-        self.plans.insert(run, (wanted, paths));
+        self.plans.insert(bundle.run_id, (wanted, paths));
         (plan, Effect { digest: digest(&json!(parts)), parts })
     }
 
-    fn apply(&mut self, run: RunId, directory: &str) {
+    fn apply(&mut self, run: RunId, state: &str) {
         let (wanted, paths) = self.plans[&run].clone();
         for path in paths {
             let size = String::from_iter(
@@ -87,7 +93,7 @@ impl Cloud {
             );
             self.applied.push(format!("{path}={size}"));
         }
-        self.resources.insert(directory.to_owned(), wanted);
+        self.resources.insert(state.to_owned(), wanted);
     }
 }
 
@@ -116,17 +122,45 @@ impl Flow {
         accepted(executor.call(Method::POST, "fail", failure).await);
     }
 
+    fn state_of(&self, bundle: &Bundle) -> String {
+        let is_own = |name: &&str| self.workspaces.get(name) == Some(&bundle.workspace_id.to_string());
+        let mut parts = vec![WORKSPACES.into_iter().find(is_own).unwrap_or(&bundle.source.working_dir)];
+        parts.extend(
+            bundle.terraform.var_files.iter().chain(&bundle.terraform.workspace_name).map(String::as_str),
+        );
+        self.cloud
+            .lock()
+            .unwrap()
+            .states
+            .entry(bundle.workspace_id)
+            .or_insert_with(|| parts.join("@"))
+            .clone()
+    }
+
     async fn plan(&self, mut executor: FakeExecutor<'_>) {
         let (bundle, source) = (&executor.bundle, &executor.bundle.source);
         let base = bundle.merge.as_ref().map(|merge| merge.base_commit.as_str());
         let files = self.forge.files(source.commit.as_deref().unwrap_or(&source.branch), base);
-        let wanted = configuration(&files, &source.working_dir);
-        let error = self.cloud.lock().unwrap().error(&wanted);
+        let state = self.state_of(bundle);
+        // A move changes no address.
+        let (first, now) = (state.split('@').next().unwrap(), &source.working_dir);
+        let address = |path: String| {
+            path.strip_prefix(now)
+                .filter(|rest| rest.starts_with('/'))
+                .map_or(path.clone(), |rest| format!("{first}{rest}"))
+        };
+        let wanted = configuration(&files, now).into_iter().filter(|_| bundle.command != RunCommand::Destroy);
+        let wanted = Files::from_iter(wanted.map(|(path, text)| (address(path), text)));
+        let problem = report_backend(&executor).await.flatten();
+        if let Some(warning) = problem.as_ref().filter(|notice| !notice.is_error()) {
+            executor.report_notices(std::slice::from_ref(warning)).await;
+        }
+        let error = self.cloud.lock().unwrap().error(&wanted).or(problem.filter(Notice::is_error));
         if let Some(error) = error {
             executor.report_notices(&[error]).await;
             return accepted(executor.fail("permanent", "terraform plan failed").await);
         }
-        let (plan, effect) = self.cloud.lock().unwrap().plan(bundle.run_id, &source.working_dir, wanted);
+        let (plan, effect) = self.cloud.lock().unwrap().plan(bundle, &state, wanted);
         executor.effect = bundle.effect.is_some().then_some(effect);
         accepted(executor.plan(&plan).await);
     }
@@ -135,10 +169,14 @@ impl Flow {
         let bundle = &executor.bundle;
         let lock_id = bundle.executor_id.to_string();
         let lock: Value = serde_json::from_str(&lock_info(&lock_id)).unwrap();
+        let (name, is_kept) = (self.state_of(bundle), report_backend(&executor).await.is_some());
         accepted(executor.begin_apply().await);
-        accepted(executor.call(Method::POST, "state/lock", lock.clone()).await);
+        self.cloud.lock().unwrap().apply(bundle.run_id, &name);
+        if is_kept {
+            return accepted(executor.apply_done().await);
+        }
 
-        self.cloud.lock().unwrap().apply(bundle.run_id, &bundle.source.working_dir);
+        accepted(executor.call(Method::POST, "state/lock", lock.clone()).await);
         let (_, head) = executor.call(Method::GET, "state", json!({})).await;
         let next =
             state(head["serial"].as_i64().unwrap_or(0) + 1, &bundle.workspace_id.to_string(), &lock_id);
@@ -151,6 +189,16 @@ impl Flow {
         accepted(executor.call(Method::DELETE, "state/lock", lock).await);
         accepted(executor.apply_done().await);
     }
+}
+
+/// Reports an empty backend of the workspace's own, and returns the server's objection. `None` if the state is managed.
+async fn report_backend(executor: &FakeExecutor<'_>) -> Option<Option<Notice>> {
+    let report = external_report(&executor.bundle.workspace_id.to_string(), None);
+    let (status, verdict) = executor.call(Method::POST, "external-state", report).await;
+    (status != StatusCode::NOT_FOUND).then(|| {
+        accepted((status, verdict.clone()));
+        serde_json::from_value(verdict["problem"].clone()).unwrap()
+    })
 }
 
 /// The Terraform files of a directory and of the modules that it calls.

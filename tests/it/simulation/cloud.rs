@@ -31,7 +31,7 @@ pub struct Cloud {
 }
 
 /// What a plan is made from.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Inputs {
     /// The code's items, the setting and the upstream output.
     pub values: Values,

@@ -29,7 +29,7 @@ impl World<'_> {
     pub async fn comment(&mut self, operation: Operation, word: Word, selection: Selection) -> Outcome {
         let Some(number) = self.pulls_of(operation.workspace).pop() else { return Outcome::Skipped };
         let comment = &self.model.pulls[&number].comment;
-        let code = between(next_step(comment), "`plumb approve ", "`").or(own_code(comment));
+        let code = offered_code(comment);
         let shows = |texts: &[&str]| texts.iter().any(|text| comment.contains(text)).then_some("");
         let argument = match word {
             Word::Approve | Word::Apply | Word::Reject => code,
@@ -188,6 +188,10 @@ impl World<'_> {
             self.model.pulls.iter().filter(|(_, pull)| !workspace.is_prod && pull.stack == workspace.stack);
         pulls.map(|(number, _)| *number).collect()
     }
+}
+
+pub fn offered_code(comment: &str) -> Option<&str> {
+    between(next_step(comment), "`plumb approve ", "`").or(own_code(comment))
 }
 
 fn next_step(comment: &str) -> &str {

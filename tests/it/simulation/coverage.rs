@@ -7,6 +7,7 @@ use super::episode::Episode;
 use super::model::Approver;
 use super::objections::KINDS;
 use super::operations::{PoolAction, Word};
+use super::stacks::stories::{Act, Sequel};
 
 /// Something that the operations should lead to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -32,6 +33,17 @@ pub enum Event {
     PoolApply,
     LaunchAfterReassignment,
     WarmLaunch,
+    Stack(Act),
+    Refused(Act),
+    Delivery(Sequel),
+    /// The executor of a new stack got the account and every secret.
+    Credentials {
+        has_rule: bool,
+    },
+    Discarded,
+    PlannedMove,
+    Destroyed,
+    Archived,
 }
 
 #[derive(Default)]

@@ -16,6 +16,8 @@ use super::world::World;
 /// Generated operations of one seed. The operations that end its runs follow them.
 const OPERATIONS: usize = 300;
 const CLOSING_OPERATIONS_MAX: usize = 1_000;
+/// What an act on a stack counts as, because it includes the steps of workers and executors.
+const STACK_OPERATIONS: usize = 6;
 
 pub struct Episode<'p> {
     pub world: World<'p>,
@@ -71,10 +73,12 @@ impl<'p> Episode<'p> {
     pub fn operations(&self) -> usize {
         self.performed
             .iter()
-            .filter(|(operation, _)| {
-                !matches!(operation.action, Action::RefreshEvidence | Action::Expire | Action::Pool(_))
+            .map(|(operation, _)| match operation.action {
+                Action::RefreshEvidence | Action::Expire | Action::Pool(_) => 0,
+                Action::Stack(..) => STACK_OPERATIONS,
+                _ => 1,
             })
-            .count()
+            .sum()
     }
 
     /// Fails with the first violation that the operation reveals. A panic is a violation too, so that it is shortened.

@@ -150,11 +150,7 @@ impl<'p> World<'p> {
             part: part(&bundle.options.targets, &extras["selection"]),
         });
 
-        let pinned = json!({ "status": "succeeded", "commit": commit, "tool_version": "1.11.4" });
-        accepted(session.step(session.position(names::CLONE), pinned).await)?;
-        let step = session.position(names::PLAN);
-        let started = json!({ "step": { "position": step, "report": { "status": "running" }, "age_ms": 0 } });
-        accepted(session.call(Method::POST, "reports", json!({ "reports": [started] })).await)?;
+        begin_plan(session, commit).await?;
         if extras["is_drift_repair"] == true {
             let found = find_restoration(&unredacted(&plan, workspace), Known::NOTHING.scrub).unwrap();
             accepted(session.call(Method::PUT, "plan/restoration", json!(found)).await)?;
@@ -163,24 +159,36 @@ impl<'p> World<'p> {
     }
 
     async fn write(&mut self, session: &FakeExecutor<'_>, run: Uuid, workspace: Workspace) {
-        let (id, version) = (session.bundle.executor_id.to_string(), self.next_version());
-        let lock: Json = serde_json::from_str(&lock_info(&id)).unwrap();
-        let tfstate = self.clouds[&workspace].next_tfstate(workspace);
-        // If the server does not take this report, users see the secret and property 5 fails.
-        let digest = Sha256Digest::of(tfstate.to_string().as_bytes());
-        session
-            .call(Method::POST, "secrets/outputs", json!({ "tfstate_sha256": digest, "names": ["url"] }))
-            .await;
-        for (method, path, body) in [
-            (Method::POST, "state/lock".to_owned(), lock.clone()),
-            (Method::PUT, format!("state?ID={id}"), tfstate),
-            (Method::DELETE, "state/lock".to_owned(), lock),
-        ] {
-            let (status, answer) = session.call(method, &path, body).await;
-            assert!(status.is_success(), "{path}: {status} {answer}");
-        }
+        let version = self.next_version();
+        write_tfstate(session, self.clouds[&workspace].next_tfstate(workspace)).await;
         self.model.writes(run, &self.clouds[&workspace], version);
         self.clouds.get_mut(&workspace).unwrap().apply(self.model.runs[&run].plan.as_ref().unwrap(), version);
+    }
+}
+
+pub async fn begin_plan(session: &FakeExecutor<'_>, commit: Option<&String>) -> Option<Json> {
+    let pinned = json!({ "status": "succeeded", "commit": commit, "tool_version": "1.11.4" });
+    accepted(session.step(session.position(names::CLONE), pinned).await)?;
+    let step = session.position(names::PLAN);
+    let started = json!({ "step": { "position": step, "report": { "status": "running" }, "age_ms": 0 } });
+    accepted(session.call(Method::POST, "reports", json!({ "reports": [started] })).await)
+}
+
+pub async fn write_tfstate(session: &FakeExecutor<'_>, tfstate: Json) {
+    let id = session.bundle.executor_id.to_string();
+    let lock: Json = serde_json::from_str(&lock_info(&id)).unwrap();
+    // If the server does not take this report, users see the secret and property 5 fails.
+    let digest = Sha256Digest::of(tfstate.to_string().as_bytes());
+    session
+        .call(Method::POST, "secrets/outputs", json!({ "tfstate_sha256": digest, "names": ["url"] }))
+        .await;
+    for (method, path, body) in [
+        (Method::POST, "state/lock".to_owned(), lock.clone()),
+        (Method::PUT, format!("state?ID={id}"), tfstate),
+        (Method::DELETE, "state/lock".to_owned(), lock),
+    ] {
+        let (status, answer) = session.call(method, &path, body).await;
+        assert!(status.is_success(), "{path}: {status} {answer}");
     }
 }
 

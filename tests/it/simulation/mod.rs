@@ -13,10 +13,15 @@
 //! 10. A plan has exactly the objections that the model predicts: in its review, and for each approver. Exactly the
 //!     predicted authors are excluded, and exactly the predicted approvals carry over.
 //! 11. A state check changes no workspace. No workspace list shows its hidden workspace, and a sweep deletes it.
+//! 12. A proposed stack widens nobody's access: accounts, secrets and grants come from a directory rule or an admin.
+//! 13. A proposal that is closed or taken back before its apply leaves nothing behind.
+//! 14. A state never has two workspaces.
+//! 15. A removed stack is destroyed only with a user's choice and approval.
+//! 16. Before the merge, no push or other pull request sees a move.
 //!
 //! Operations come from two sources. `generator` draws random sequences. `rounds` starts from a plan that a rule would
 //! approve, and adds one or two `disturbances`. Every kind of objection must be the only one in some round, because
-//! a second objection would hide its absence.
+//! a second objection would hide its absence. Properties 12 to 16 have their own episodes, in `stacks`.
 //!
 //! # Not checked yet
 //!
@@ -24,7 +29,8 @@
 //! - Helm, kept backends, shared outputs, cost limits, the policy and budget gates, and changes of a workspace's source.
 //! - Catalog orders as approvers. `instances::simulation` drives the operations on instances.
 //!
-//! Webhooks arrive once and in order, and workers do not die: `git_flow::schedules` and `faults::schedule` cover those faults.
+//! Only `stacks` loses and reorders webhooks, and workers do not die:
+//! `git_flow::schedules` and `faults::schedule` cover those faults.
 //!
 //! # Adding an operation
 //!
@@ -65,6 +71,7 @@ mod runs;
 mod settings;
 mod setup;
 mod shrinking;
+mod stacks;
 mod state_checks;
 mod triggers;
 mod verdicts;
@@ -83,11 +90,12 @@ use model::Violation;
 use operations::Word;
 use plumbline_test_support::soak;
 use shrinking::Failure;
+use stacks::stories::{Act, Phrase, STORIES, Sequel};
 
 /// The suite's own first seed, and the operations that the seeded tests share equally.
 const SEED: u64 = 0;
-const OPERATIONS: usize = 2_800;
-const SEEDED_TESTS: usize = 4;
+const OPERATIONS: usize = 3_500;
+const SEEDED_TESTS: usize = 5;
 /// Seeds within which a test's events must occur.
 const SEEDS_MAX: usize = 12;
 
@@ -168,6 +176,16 @@ async fn no_pool_seed_breaks_a_property() {
     events.extend([Event::PoolApply, Event::LaunchAfterReassignment, Event::WarmLaunch]);
     // The inverted seed gives other sequences than the test without pools has.
     simulate(&events, async |episode, seed| episode.play(!seed, Theme::Runs, &POOL_ACTIONS).await).await;
+}
+
+#[tokio::test]
+async fn no_stack_seed_breaks_a_property() {
+    let mut events = Vec::from_iter(STORIES.concat().into_iter().map(Event::Stack));
+    events.extend([Phrase::Confirm, Phrase::Destroy, Phrase::Apply].map(Act::Say).map(Event::Refused));
+    events.extend([Sequel::Lost, Sequel::Reordered].map(Event::Delivery));
+    events.extend([false, true].map(|has_rule| Event::Credentials { has_rule }));
+    events.extend([Event::Discarded, Event::PlannedMove, Event::Destroyed, Event::Archived]);
+    simulate(&events, async |episode, seed| episode.play_stacks(seed).await).await;
 }
 
 /// Plays seeds until the test's share of the operations is done, and every event has occurred.

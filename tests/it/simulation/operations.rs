@@ -7,6 +7,7 @@ use serde::Serialize;
 use super::cloud::{Flaw, Part};
 use super::code::Item;
 use super::policies::{Kind, Policy, Terms};
+use super::stacks::stories::{Act, Sequel};
 
 /// Ann and Ben are operators. Cat and Dan are viewers, who depend on grants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -143,6 +144,7 @@ pub enum Action {
     },
 
     Pool(PoolAction),
+    Stack(Act, Sequel),
 
     /// The worker or an agent launches the next executor.
     Launch,
@@ -364,7 +366,9 @@ impl Operation {
 impl fmt::Display for Operation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { user, workspace, action } = self;
-        if action.is_global() {
+        if let Action::Stack(act, sequel) = action {
+            write!(f, "{user:?}: {act:?}, {sequel:?}")
+        } else if action.is_global() {
             write!(f, "{action:?}")
         } else {
             write!(f, "{user:?} in {workspace}: {action:?}")

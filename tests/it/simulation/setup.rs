@@ -17,6 +17,7 @@ use super::observation::Queue;
 use super::operations::{STACKS, User, Workspace};
 use super::policies::Labels;
 use super::repository::Repository;
+use super::stacks::Stack;
 use super::world::{Account, WEBHOOK_SECRET, World, id_of};
 
 /// How long the details of an apply are kept.
@@ -59,6 +60,7 @@ impl<'p> World<'p> {
             queue: Queue::default(),
             records: BTreeMap::new(),
             model: Model::default(),
+            stack: Stack::default(),
             version: 1,
             reviews: BTreeMap::new(),
             started_at: now.get(0),

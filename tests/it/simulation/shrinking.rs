@@ -120,7 +120,7 @@ impl Failure {
                 break;
             }
         }
-        *budget = budget.saturating_sub(START_COST + episode.performed.len());
+        *budget = budget.saturating_sub(START_COST + episode.performed.len().max(episode.operations()));
         found.map(|violation| *self = Self { violation, performed: episode.performed }).is_some()
     }
 }

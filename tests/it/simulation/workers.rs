@@ -88,23 +88,29 @@ impl<'p> World<'p> {
         Outcome::Done
     }
 
-    /// Runs the short tasks one at a time, so that their order is reproducible.
     pub async fn work(&mut self) -> Outcome {
         if !self.queue.has_short_task {
             return Outcome::Skipped;
         }
         let carry_overs = self.model.predict_carry_overs();
+        self.run_worker().await;
+        self.observe_decisions().await;
+        self.compare_carry_overs(carry_overs).await;
+        Outcome::Done
+    }
+
+    /// Runs the short tasks one at a time, so that their order is reproducible. Returns whether any was due.
+    pub async fn run_worker(&self) -> bool {
         let deps = self.plane.as_function(Function::Worker);
         let limits =
             Arc::new(Limits { unit_executors_max: 0, unit_short_tasks_max: 1, ..(*deps.limits).clone() });
         let outbound = OutboundFunction(self.plane.as_function(Function::Outbound));
-        Box::pin(plumbline_worker::handle(&Deps { limits, ..deps }, &self.platform(), &outbound))
-            .await
-            .unwrap();
+        let handled =
+            Box::pin(plumbline_worker::handle(&Deps { limits, ..deps }, &self.platform(), &outbound))
+                .await
+                .unwrap();
         self.assert_no_task_failed().await;
-        self.observe_decisions().await;
-        self.compare_carry_overs(carry_overs).await;
-        Outcome::Done
+        handled.short_tasks > 0
     }
 
     /// Terraform fails, and leaves a complete state.
@@ -170,14 +176,18 @@ impl<'p> World<'p> {
     }
 
     pub async fn sweep(&mut self) -> Outcome {
-        let reconciler = self.plane.as_function(Function::Reconciler);
-        for report in Box::pin(sweeps::run_all(&reconciler, &self.platform())).await {
-            assert!(report.outcome.is_ok(), "{report:?}");
-        }
+        self.run_sweeps().await;
         Box::pin(self.observe()).await;
         self.model.check_swept();
         self.check_hidden_workspaces().await;
         Outcome::Done
+    }
+
+    pub async fn run_sweeps(&self) {
+        let reconciler = self.plane.as_function(Function::Reconciler);
+        for report in Box::pin(sweeps::run_all(&reconciler, &self.platform())).await {
+            assert!(report.outcome.is_ok(), "{report:?}");
+        }
     }
 
     pub fn kill(&mut self, at: usize) {

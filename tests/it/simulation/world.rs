@@ -6,6 +6,7 @@ use axum::body::Body;
 use chrono::{DateTime, Utc};
 use http::{Request, StatusCode};
 use plumbline_test_support::forges::Host as _;
+use plumbline_test_support::forges::hosted::Delivery;
 use plumbline_test_support::plane::{TestPlane, read};
 use serde_json::Value;
 use uuid::Uuid;
@@ -21,6 +22,7 @@ use super::operations::{Action, Operation, Outcome, User, Workspace};
 use super::policies::{Right, Window};
 use super::pulls::{Pull, PullStatus};
 use super::repository::Repository;
+use super::stacks::Stack;
 
 pub const WEBHOOK_SECRET: &str = "plantedWebhookSecret0123456789";
 
@@ -43,6 +45,7 @@ pub struct World<'p> {
     /// The views of finished runs, as they were first read.
     pub records: BTreeMap<Uuid, Vec<Value>>,
     pub model: Model,
+    pub stack: Stack,
     pub version: u32,
     /// By run: the prediction that its review was last compared with, and when.
     pub reviews: BTreeMap<Uuid, (Codes, Tick)>,
@@ -90,7 +93,7 @@ impl World<'_> {
             return Outcome::Skipped;
         }
         let outcome = Box::pin(self.perform(operation)).await;
-        if outcome == Outcome::Skipped {
+        if outcome == Outcome::Skipped || matches!(operation.action, Action::Stack(..)) {
             return outcome;
         }
         if operation.action == Action::Lock {
@@ -196,6 +199,7 @@ impl World<'_> {
             Action::WriteSetup => self.write_setup(workspace),
             Action::ApplySetup { version } => self.apply_setup(operation, version).await,
             Action::Pool(action) => Box::pin(self.use_pools(operation, action)).await,
+            Action::Stack(act, sequel) => Box::pin(self.use_stack(operation, act, sequel)).await,
             Action::Launch => Box::pin(self.launch()).await,
             Action::Execute => self.execute(workspace).await,
             Action::Work => self.work().await,
@@ -253,15 +257,25 @@ impl World<'_> {
     pub async fn deliver(&self) {
         self.repository.forge.next_second().await;
         for delivery in self.repository.forge.deliveries(WEBHOOK_SECRET) {
-            let mut request =
-                Request::post("/api/v1/webhooks/github/default").body(Body::from(delivery.body)).unwrap();
-            *request.headers_mut() = delivery.headers;
-            let (status, _, receipt) = read(self.plane.send(request).await).await;
-            assert_eq!(status, StatusCode::ACCEPTED, "{receipt}");
+            self.send_delivery(delivery).await;
         }
     }
 
-    async fn send(&self, user: User, method: &str, path: &str, body: Option<Value>) -> (StatusCode, Value) {
+    pub async fn send_delivery(&self, delivery: Delivery) {
+        let mut request =
+            Request::post("/api/v1/webhooks/github/default").body(Body::from(delivery.body)).unwrap();
+        *request.headers_mut() = delivery.headers;
+        let (status, _, receipt) = read(self.plane.send(request).await).await;
+        assert_eq!(status, StatusCode::ACCEPTED, "{receipt}");
+    }
+
+    pub async fn send(
+        &self,
+        user: User,
+        method: &str,
+        path: &str,
+        body: Option<Value>,
+    ) -> (StatusCode, Value) {
         let (token, url) = (self.accounts[&user].token.as_str(), format!("/api/v1/{path}"));
         let (status, _, answer) = self.plane.call_with(method, &url, token, body, &[("if-match", "*")]).await;
         let is_expected = !status.is_server_error() && status != StatusCode::UNAUTHORIZED;

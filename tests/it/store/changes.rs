@@ -1,5 +1,6 @@
 //! Matching branches and pull requests to workspaces, with real Git and local repositories.
 
+mod stacks;
 mod uncovered;
 
 use std::sync::Arc;

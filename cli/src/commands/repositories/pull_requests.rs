@@ -32,7 +32,20 @@ struct Described {
     #[serde(default)]
     unplanned_directories: Vec<Unplanned>,
     #[serde(default)]
+    proposals: Vec<Proposal>,
+    #[serde(default)]
     runs: Vec<ListedRun>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Proposal {
+    workspace_name: String,
+    kind: String,
+    directory: String,
+    moved_from: Option<String>,
+    choice: Option<String>,
+    is_unconfirmed: bool,
 }
 
 #[derive(Deserialize)]
@@ -54,6 +67,7 @@ struct Unplanned {
     workspace_name: Option<String>,
     commands: Vec<String>,
     ignored_by: Option<String>,
+    rule_obstacle: Option<String>,
 }
 
 pub(super) async fn list(app: &App, args: &ListArgs) -> anyhow::Result<Outcome> {
@@ -80,7 +94,7 @@ pub(super) async fn show(app: &App, repo: &str, number: i64) -> anyhow::Result<O
 
 fn describe(
     screen: &Screen,
-    Described { pull, unplanned_directories, runs }: Described,
+    Described { pull, unplanned_directories, proposals, runs }: Described,
 ) -> anyhow::Result<()> {
     let status = status(&pull);
     screen.print(&facts(&[
@@ -104,6 +118,10 @@ fn describe(
         table.row([workspace.name, workspace.environment, plan, apply, notes]);
     }
     table.print(screen, "It affects no opted-in workspace.", None)?;
+    if !proposals.is_empty() {
+        screen.print("\nStack changes:")?;
+    }
+    proposals.iter().try_for_each(|one| screen.print(&proposal(one)))?;
     if !runs.is_empty() {
         print_runs(screen, runs)?;
     }
@@ -123,13 +141,26 @@ fn print_runs(screen: &Screen, runs: Vec<ListedRun>) -> anyhow::Result<()> {
     table.print(screen, "No runs.", None)
 }
 
+fn proposal(one: &Proposal) -> String {
+    let what = match (one.kind.as_str(), one.choice.as_deref(), &one.moved_from) {
+        ("added", ..) if one.is_unconfirmed => "added; no credentials until an admin confirms it".to_owned(),
+        ("moved", _, Some(from)) if *from != one.directory => format!("moved from {from}"),
+        ("moved", ..) => "settings changed".to_owned(),
+        ("removed", Some(choice), _) => format!("removed; a user chose to {choice} its resources"),
+        ("removed", None, _) => "removed; choose by comment to destroy or keep its resources".to_owned(),
+        (kind, ..) => kind.to_owned(),
+    };
+    format!("  {} ({}): {what}", one.workspace_name, one.directory).replace(char::is_control, "?")
+}
+
 fn unplanned(one: &Unplanned) -> String {
-    let why = match (&one.ignored_by, &one.moved_from, &one.workspace_name) {
+    let why = match (&one.ignored_by, &one.rule_obstacle, &one.moved_from, &one.workspace_name) {
         (Some(parent), ..) => format!("ignored with {parent}"),
-        (None, Some(from), _) => format!("moved from {from}"),
-        (None, None, Some(name)) => format!("workspace {name} is not opted in"),
-        (None, None, None) if one.is_new => "new, no workspace".to_owned(),
-        (None, None, None) => "no workspace".to_owned(),
+        (_, Some(obstacle), ..) => format!("not proposed: {obstacle}"),
+        (.., Some(from), _) => format!("moved from {from}"),
+        (.., Some(name)) => format!("workspace {name} is not opted in"),
+        _ if one.is_new => "new, no workspace".to_owned(),
+        _ => "no workspace".to_owned(),
     };
     // The author of a pull request chooses its paths.
     let heading = format!("  {} ({}): {why}", one.directory, one.kind).replace(char::is_control, "?");
@@ -143,7 +174,7 @@ fn status(pull: &PullRequest) -> String {
 
 fn notes(workspace: &PullRequestWorkspace) -> String {
     words(&[
-        (workspace.is_removed, "directory removed"),
+        (workspace.is_removed, "stack removed"),
         (workspace.is_outdated, "outdated"),
         (workspace.is_provisional, "provisional"),
         (workspace.is_held, "held"),
@@ -159,6 +190,20 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_proposal_says_what_happens_to_its_stack() {
+        for (fields, end) in [
+            (r#"{"kind": "added", "is_unconfirmed": true}"#, "until an admin confirms it"),
+            (r#"{"kind": "moved", "directory": "b", "moved_from": "a\n"}"#, "(b): moved from a?"),
+            (r#"{"kind": "moved", "directory": "a", "moved_from": "a"}"#, "settings changed"),
+            (r#"{"kind": "removed"}"#, "destroy or keep its resources"),
+            (r#"{"kind": "removed", "choice": "keep"}"#, "chose to keep its resources"),
+        ] {
+            let shown = proposal(&serde_json::from_str(fields).unwrap());
+            assert!(shown.ends_with(end), "{shown}");
+        }
+    }
+
+    #[test]
     fn an_unplanned_directory_has_its_commands_unless_it_is_ignored() {
         let mut one = Unplanned {
             directory: "dns\n".into(),
@@ -168,6 +213,9 @@ mod tests {
             ..Unplanned::default()
         };
         assert_eq!(unplanned(&one), "  dns? (terraform): new, no workspace\n    plumb workspace create dns");
+        (one.commands, one.rule_obstacle) = (Vec::new(), Some("its name is taken".into()));
+        assert_eq!(unplanned(&one), "  dns? (terraform): not proposed: its name is taken");
+        one.commands.push("plumb workspace git dns --enable".into());
         one.ignored_by = Some(".".into());
         assert_eq!(unplanned(&one), "  dns? (terraform): ignored with .");
     }

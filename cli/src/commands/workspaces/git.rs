@@ -52,7 +52,7 @@ pub struct GitArgs {
 
 #[derive(Clone, Copy, Debug, Serialize, ValueEnum)]
 #[serde(rename_all = "snake_case")]
-enum ApplyMode {
+pub(crate) enum ApplyMode {
     /// After the change reaches the workspace's branch.
     AfterMerge,
     /// Also from an open pull request, with a `plumb apply` comment.

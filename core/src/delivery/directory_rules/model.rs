@@ -64,7 +64,7 @@ pub struct NewDirectoryRule {
 }
 
 /// The settings of the workspaces that a rule creates.
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RuleWorkspace {
     /// The target branch of the pull requests. Default: the only branch that the repository's opted-in workspaces track.
@@ -81,7 +81,7 @@ pub struct RuleWorkspace {
     pub gcp_project_id: Option<String>,
     /// Default: `terraform`.
     pub tool: Option<Tool>,
-    /// Leaves the state in each directory's own backend. An admin accepts a new stack after its merge.
+    /// Leaves the state in each directory's own backend.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keep_backend: bool,
     /// Variable sets to attach.

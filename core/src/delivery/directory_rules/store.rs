@@ -29,13 +29,6 @@ pub(crate) async fn list(query: &impl Query, id: RepositoryId) -> Result<Vec<Dir
     Ok(rules)
 }
 
-const CREATES_WORKSPACES: &str =
-    "SELECT 1 FROM directory_rules WHERE repository_id = $1 AND settings IS NOT NULL LIMIT 1";
-
-pub(crate) async fn creates_workspaces(query: &impl Query, id: RepositoryId) -> Result<bool, DbError> {
-    Ok(query.query_opt(CREATES_WORKSPACES, &[&id]).await?.is_some())
-}
-
 const LOCK: &str = "SELECT 1 FROM repositories WHERE ($1::uuid IS NULL OR business_unit_id = $1) AND id = $2 FOR NO KEY UPDATE";
 
 /// Serializes changes to the rules of a repository.

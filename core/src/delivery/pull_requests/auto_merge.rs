@@ -1,7 +1,7 @@
 //! Decides whether a pull request is merged automatically.
 
 use super::model::{Report, ReportRow};
-use crate::delivery::runs::{Run, RunStatus};
+use crate::delivery::runs::RunStatus;
 use crate::formats::forges::PullRequestStatus;
 
 /// Whether the repository has opted in, and merging would leave nothing to apply or to check.
@@ -23,19 +23,28 @@ pub(super) enum Obstacle<'a> {
 /// The first obstacle that Plumbline itself knows of. Those on the forge are the refusal of an attempt.
 pub(super) fn obstacle(report: &Report) -> Option<Obstacle<'_>> {
     let pull = &report.pull;
-    let at_head = |run: &&Run| run.commit_sha.as_ref() == Some(&pull.head_sha);
     // Without the hold, the target branch may have undone the apply.
     let is_applied = |row: &ReportRow| {
-        row.workspace.is_held && row.apply.iter().filter(at_head).any(|run| run.status == RunStatus::Applied)
+        row.workspace.is_held
+            && row
+                .apply
+                .iter()
+                .filter(|run| row.is_for_head(run, &pull.head_sha))
+                .any(|run| run.status == RunStatus::Applied)
     };
     let is_unchanged = |row: &ReportRow| {
-        let latest = row.apply.as_ref().or(row.plan.as_ref()).filter(at_head);
+        let latest =
+            row.apply.as_ref().or(row.plan.as_ref()).filter(|run| row.is_for_head(run, &pull.head_sha));
         latest.is_some_and(|run| {
             matches!(run.status, RunStatus::Planned | RunStatus::Applied) && run.has_changes == Some(false)
         })
     };
     let is_settled = |row: &ReportRow| {
-        (is_applied(row) || is_unchanged(row)) && !row.workspace.is_outdated && row.held_by.is_none()
+        let is_undecided = row.needs_choice || row.is_preview || row.is_backend_refused();
+        (is_applied(row) || is_unchanged(row) || row.is_kept())
+            && !is_undecided
+            && !row.workspace.is_outdated
+            && row.held_by.is_none()
     };
     if pull.is_draft {
         Some(Obstacle::Draft)

@@ -1,17 +1,19 @@
 //! Parses the commands that users post as comments.
 
-use super::model::{Command, Verb};
+use super::model::{Command, PlanOptions, RemovalChoice, Verb};
+use crate::formats::protocol::RunCommand;
 use crate::formats::repositories::is_commit_id;
+use crate::formats::runs::RunOptions;
 
 /// The reply to `plumb help`, as plain text.
 pub(super) const HELP: &str = "Put a command in the first line of a new comment. \
-    `plumb plan` plans the affected workspaces: add the full commit SHA for a fork, or `--allow-destroy` if \
-    the change is meant to destroy resources. `plumb approve CODE` and `plumb reject CODE` decide the plans with that \
-    code, and `plumb apply CODE` applies them before merging. `plumb retry` repeats runs that did not succeed, \
-    `plumb cancel` cancels unfinished ones, and `plumb unlock` releases held workspaces. Select workspaces with \
-    `-w NAME`, `-p NAME` or `-d DIR`, which can be repeated and can contain `*`. \
-    To link your account first, run `plumb forge link HOST LOGIN` in a terminal and post \
-    `plumb link CODE` here.";
+    `plumb plan` plans again: add the full commit SHA for a fork, `--allow-destroy` if deletions are intended, \
+    `--replace ADDRESS`, or `--destroy` for a preview. `plumb approve CODE` and `plumb reject CODE` decide the plans, and \
+    `plumb apply CODE` applies them before merging. `plumb retry` repeats unsuccessful runs, \
+    `plumb cancel` cancels unfinished ones, and `plumb unlock` releases held workspaces. For a removed stack, choose \
+    `plumb destroy` or `plumb keep`. An admin gives a new one credentials with `plumb confirm --like WORKSPACE`. Select \
+    workspaces with `-w NAME`, `-p NAME` or `-d DIR`, also repeated or with `*`. \
+    To link your account, run `plumb forge link HOST LOGIN` and post `plumb link CODE` here.";
 
 const OPTIONS_MAX: usize = 50;
 const CODE_CHARS_MAX: usize = 64;
@@ -47,11 +49,16 @@ fn command<'a>(mut words: impl Iterator<Item = &'a str>) -> Result<Command, Stri
     let verb = name.to_ascii_lowercase();
     let mut arguments = Arguments::parse(words);
     let verb = match verb.as_str() {
-        "plan" => {
-            Verb::Plan { commit_sha: arguments.commit_sha()?, allow_destroy: arguments.allow_destroy() }
-        }
+        "plan" => Verb::Plan { commit_sha: arguments.commit_sha()?, options: arguments.plan_options()? },
         "approve" => Verb::Approve { code: arguments.code("approve")? },
-        "apply" => Verb::Apply { code: arguments.code("apply")? },
+        "apply" if arguments.values.is_empty() => Verb::Apply { code: None },
+        "apply" => Verb::Apply { code: Some(arguments.code("apply")?) },
+        "confirm" => Verb::Confirm {
+            like: arguments.take_one("--like")?,
+            environment: arguments.take_one("--environment")?,
+        },
+        "destroy" => Verb::Choose(RemovalChoice::Destroy),
+        "keep" => Verb::Choose(RemovalChoice::Keep),
         "reject" => Verb::Reject { code: arguments.code("reject")? },
         "retry" => Verb::Retry,
         "link" => Verb::Link { code: arguments.code("link")? },
@@ -84,12 +91,22 @@ fn command<'a>(mut words: impl Iterator<Item = &'a str>) -> Result<Command, Stri
     }
     match arguments.first_unused() {
         Some(word) => Err(format!("Unexpected argument {}. Comment `plumb help` for usage.", echo(word))),
+        None if !command.is_narrowed() && matches!(command.verb, Verb::Confirm { .. } | Verb::Choose(_)) => {
+            Err("Name the workspaces with `-w NAME` or `-d DIR`.".to_owned())
+        }
         None => Ok(command),
     }
 }
 
 /// The short and long names of the options that take a value.
-const OPTIONS: [(&str, &str); 3] = [("-w", "--workspace"), ("-p", "--project"), ("-d", "--dir")];
+const OPTIONS: [(&str, &str); 6] = [
+    ("-w", "--workspace"),
+    ("-p", "--project"),
+    ("-d", "--dir"),
+    ("-replace", "--replace"),
+    ("--like", "--like"),
+    ("--environment", "--environment"),
+];
 
 /// The words after the verb. A command takes those it understands; any that remain are an error.
 #[derive(Default)]
@@ -138,10 +155,29 @@ impl<'a> Arguments<'a> {
         ))
     }
 
-    fn allow_destroy(&mut self) -> bool {
-        let count = self.flags.len();
-        self.flags.retain(|flag| flag != "--allow-destroy");
-        self.flags.len() < count
+    /// Also accepts them as Terraform's arguments after `--`, as Atlantis does.
+    fn plan_options(&mut self) -> Result<PlanOptions, String> {
+        let mut flag =
+            |names: &[&str]| self.flags.extract_if(.., |flag| names.contains(&flag.as_str())).count() > 0;
+        flag(&["--"]);
+        let (allow_destroy, is_destroy) = (flag(&["--allow-destroy"]), flag(&["--destroy", "-destroy"]));
+        let replace = self.take("-replace", |address| {
+            let mut options =
+                RunOptions { replace: vec![address.replace("\\\"", "\"")], ..RunOptions::default() };
+            options
+                .check(RunCommand::Plan)
+                .map(|()| options.replace.remove(0))
+                .map_err(|_| "a resource address")
+        })?;
+        if is_destroy && !replace.is_empty() {
+            return Err("Use either `--destroy` or `--replace`.".to_owned());
+        }
+        Ok(PlanOptions { allow_destroy, is_destroy, replace })
+    }
+
+    fn take_one(&mut self, option: &str) -> Result<Option<String>, String> {
+        let mut values = self.take(option, |name| workspace(name).map_err(|_| "a name"))?;
+        if values.len() > 1 { Err(format!("Use `{option}` once.")) } else { Ok(values.pop()) }
     }
 
     fn code(&mut self, verb: &str) -> Result<String, String> {

@@ -2,100 +2,43 @@
 
 use super::model::{DirectoryKind, UnplannedDirectory};
 use super::selection::Named;
-use crate::formats::configurations::is_backend_file;
-use crate::targets::changes::{Uncovered, UncoveredKind, UnusedFile};
+use crate::targets::changes::{NewStack, Uncovered, UncoveredKind};
+use crate::targets::workspaces::WorkspaceKind;
 
 /// Longest value that a suggested command repeats.
 const ARGUMENT_BYTES_MAX: usize = 200;
 
 /// An affected workspace that is not opted in.
-pub(super) fn not_opted_in(workspace: &Named, kind: DirectoryKind) -> UnplannedDirectory {
+pub(super) fn not_opted_in(workspace: &Named, kind: WorkspaceKind) -> UnplannedDirectory {
+    let id = workspace.id.to_string();
+    let name = if workspace.has_namesake { &id } else { argument(&workspace.name, &id) };
     UnplannedDirectory {
-        directory: workspace.directory.clone(),
-        kind,
-        is_new: false,
-        is_file: false,
-        moved_from: None,
         workspace_id: Some(workspace.id),
         workspace_name: Some(workspace.name.clone()),
-        commands: vec![opt_in(&reference(workspace))],
-        ignored_by: None,
-        rule_obstacle: None,
+        commands: vec![format!("plumb workspace git {name} --enable")],
+        ..entry(&workspace.directory, kind_of(kind))
     }
 }
 
-/// One entry for each workspace of `tracking` that moves to the directory, or else one that proposes a new workspace.
-pub(super) fn uncovered(
-    found: &Uncovered,
-    tracking: &[&Named],
-    url: &str,
-    branch: &str,
-) -> Vec<UnplannedDirectory> {
-    let directory = argument(&found.directory, "DIRECTORY");
-    let name = found.directory.trim_matches('.').replace('/', "-");
-    let name = argument(&name, "NAME");
-    let create = create(name, url, branch, directory);
-    let (kind, commands) = match found.kind {
-        UncoveredKind::Terraform => (DirectoryKind::Terraform, vec![create, opt_in(name)]),
-        UncoveredKind::Helm => {
-            (DirectoryKind::Helm, vec![create + " --kind helm --cluster CLUSTER", opt_in(name)])
-        }
-        UncoveredKind::Terragrunt => {
-            (DirectoryKind::Terragrunt, vec![create + " --terragrunt", opt_in(name)])
-        }
+/// Changed code that discovery does not list as a new stack.
+pub(super) fn uncovered(found: &Uncovered) -> UnplannedDirectory {
+    let kind = match found.kind {
+        UncoveredKind::Terraform => DirectoryKind::Terraform,
+        UncoveredKind::Helm => DirectoryKind::Helm,
+        UncoveredKind::Terragrunt => DirectoryKind::Terragrunt,
     };
-    let new = UnplannedDirectory {
-        directory: found.directory.clone(),
-        kind,
-        is_new: found.is_new,
-        is_file: false,
-        moved_from: None,
-        workspace_id: None,
-        workspace_name: None,
-        commands,
-        ignored_by: None,
-        rule_obstacle: None,
-    };
-    let moved = tracking.iter().filter(|one| Some(&one.directory) == found.moved_from.as_ref()).map(|one| {
-        let mut commands = vec![format!("plumb workspace update {} --dir {directory}", reference(one))];
-        commands.extend((!one.is_opted_in).then(|| opt_in(&reference(one))));
-        UnplannedDirectory {
-            moved_from: found.moved_from.clone(),
-            workspace_id: Some(one.id),
-            workspace_name: Some(one.name.clone()),
-            commands,
-            ..new.clone()
-        }
-    });
-    let moved = Vec::from_iter(moved);
-    if moved.is_empty() { vec![new] } else { moved }
+    UnplannedDirectory { is_new: found.is_new, ..entry(&found.directory, kind) }
 }
 
-/// A new environment of a directory that has workspaces. Directory rules create no workspace for it.
-pub(super) fn unused_file(file: &UnusedFile, url: &str, branch: &str) -> UnplannedDirectory {
-    let create = create("NAME", url, branch, argument(&file.working_dir, "DIRECTORY"));
-    let option =
-        if is_backend_file(&file.argument) { "--keep-backend --backend-config" } else { "--var-file" };
-    UnplannedDirectory {
-        directory: file.path.clone(),
-        kind: DirectoryKind::Terraform,
-        is_new: false,
-        is_file: true,
-        moved_from: None,
-        workspace_id: None,
-        workspace_name: None,
-        commands: vec![format!("{create} {option} {}", argument(&file.argument, "FILE")), opt_in("NAME")],
-        ignored_by: None,
-        rule_obstacle: None,
-    }
+/// The entry of a new stack, which is shown while it has no workspace.
+pub(super) fn added(stack: &NewStack) -> UnplannedDirectory {
+    let kind = if stack.backend.wrapper.is_some() { DirectoryKind::Terragrunt } else { kind_of(stack.kind) };
+    UnplannedDirectory { is_new: true, ..entry(&stack.directory, kind) }
 }
 
-fn create(name: &str, url: &str, branch: &str, directory: &str) -> String {
-    format!(
-        "plumb workspace create {name} --environment ENVIRONMENT --repo-url {} --repo-ref {} --dir {directory}",
-        argument(url, "URL"),
-        argument(branch, "BRANCH"),
-    )
+/// A path for which nothing can be proposed.
+pub(super) fn refused(path: &str, why: String) -> UnplannedDirectory {
+    UnplannedDirectory { rule_obstacle: Some(why), ..entry(path, DirectoryKind::Terraform) }
 }
 
 /// The text if it is safe to paste into a shell, and otherwise a placeholder. The author of a pull request chooses its paths.
@@ -106,11 +49,24 @@ pub(super) fn argument<'a>(text: &'a str, placeholder: &'a str) -> &'a str {
     if is_safe { text } else { placeholder }
 }
 
-fn opt_in(workspace: &str) -> String {
-    format!("plumb workspace git {workspace} --enable")
+fn kind_of(kind: WorkspaceKind) -> DirectoryKind {
+    match kind {
+        WorkspaceKind::Terraform => DirectoryKind::Terraform,
+        WorkspaceKind::Helm => DirectoryKind::Helm,
+    }
 }
 
-fn reference(workspace: &Named) -> String {
-    let id = workspace.id.to_string();
-    if workspace.has_namesake { id } else { argument(&workspace.name, &id).to_owned() }
+fn entry(directory: &str, kind: DirectoryKind) -> UnplannedDirectory {
+    UnplannedDirectory {
+        directory: directory.to_owned(),
+        kind,
+        is_new: false,
+        is_file: false,
+        moved_from: None,
+        workspace_id: None,
+        workspace_name: None,
+        commands: Vec::new(),
+        ignored_by: None,
+        rule_obstacle: None,
+    }
 }

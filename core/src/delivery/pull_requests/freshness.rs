@@ -12,7 +12,6 @@ pub(crate) struct Facts {
     pub(super) plan_run_id: RunId,
     has_failed: bool,
     is_fork: bool,
-    is_removed: bool,
     /// Whether a push or a command has planned the workspace recently.
     is_active: bool,
     is_replan_requested: bool,
@@ -52,7 +51,7 @@ pub(super) fn decide(facts: &Facts) -> Freshness {
         || facts.removed_variables.is_some()
         // A revert changes the infrastructure before it writes the state.
         || (!facts.has_failed && (has_new_state || facts.is_reverting));
-    let may_replan = has_changed && facts.is_active && !facts.is_fork && !facts.is_removed;
+    let may_replan = has_changed && facts.is_active && !facts.is_fork;
     // One automatic plan for each cause, even if that plan is outdated too.
     let is_unhandled =
         |cause: &String| facts.is_replan_requested || facts.replanned_for.as_ref() != Some(cause);

@@ -8,6 +8,7 @@
 //! open pull requests with that head; no run waits for the forge to accept a report. Its list of runs only grows, and both
 //! commands and reports read it through `Snapshot`.
 
+mod additions;
 mod auto_merge;
 mod commands;
 mod comment;
@@ -25,7 +26,10 @@ mod tests;
 
 pub(crate) use model::ListedPull;
 #[doc(hidden)]
-pub use model::{DirectoryKind, PullRequestRun, PullRequestRunRole, PullRequestView, UnplannedDirectory};
+pub use model::{
+    DirectoryKind, ProposalKind, PullRequestRun, PullRequestRunRole, PullRequestView, RemovalChoice,
+    StackProposal, UnplannedDirectory,
+};
 pub use model::{ForgeIdentity, ForgeLinkCode, NewForgeIdentity, PullRequest, PullRequestWorkspace};
 pub use service::commands::identities;
 pub(crate) use service::merge;

@@ -1,10 +1,13 @@
 //! Pull requests, linked forge accounts, comment commands and reports, as plain data.
 
 mod observation;
+mod proposals;
 mod report;
 
 use chrono::{DateTime, Utc};
 pub(crate) use observation::*;
+pub(crate) use proposals::Proposal;
+pub use proposals::{ProposalKind, RemovalChoice, StackProposal};
 pub(crate) use report::*;
 use serde::{Deserialize, Serialize};
 
@@ -65,6 +68,8 @@ pub struct PullRequestView {
     pub pull: PullRequest,
     /// The root modules and charts that it changes and that no opted-in workspace plans.
     pub unplanned_directories: Vec<UnplannedDirectory>,
+    /// The stacks that it adds, moves and removes.
+    pub proposals: Vec<StackProposal>,
     /// The runs that it has caused or waited for, oldest first. Beyond 200, the oldest plans are left out first.
     pub runs: Vec<PullRequestRun>,
 }
@@ -156,11 +161,11 @@ pub struct UnplannedDirectory {
     pub workspace_id: Option<WorkspaceId>,
     /// Name of that workspace.
     pub workspace_name: Option<String>,
-    /// The CLI commands after which the comment `plumb plan` plans it. Upper-case words are placeholders.
+    /// For a workspace that is not opted in, the CLI command that opts it in.
     pub commands: Vec<String>,
     /// The pattern of the directory rule that ignores it.
     pub ignored_by: Option<String>,
-    /// Why the directory rule that matches it has created no workspace.
+    /// Why no workspace is proposed for it.
     pub rule_obstacle: Option<String>,
 }
 
@@ -179,7 +184,7 @@ pub struct PullRequestWorkspace {
     pub plan_run_id: Option<RunId>,
     /// The run that applies the change. For a `plan_only` workspace, the plan of the merged change.
     pub apply_run_id: Option<RunId>,
-    /// Whether the pull request removes the working directory. No resources are destroyed for that.
+    /// Whether the pull request removes the stack. Its plan is then a destroy plan, which is applied only if a user chooses so.
     pub is_removed: bool,
     /// Whether the base branch, the state, a variable or an upstream output has changed since the plan.
     pub is_outdated: bool,
@@ -241,13 +246,39 @@ pub(crate) struct Command {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Verb {
-    Plan { commit_sha: Option<String>, allow_destroy: bool },
-    Approve { code: String },
-    Apply { code: String },
-    Reject { code: String },
+    Plan {
+        commit_sha: Option<String>,
+        #[serde(flatten)]
+        options: PlanOptions,
+    },
+    Approve {
+        code: String,
+    },
+    /// Without a code, it adds no approval.
+    Apply {
+        code: Option<String>,
+    },
+    Reject {
+        code: String,
+    },
     Retry,
     Cancel,
     Unlock,
-    Link { code: String },
+    Confirm {
+        like: Option<String>,
+        environment: Option<String>,
+    },
+    Choose(RemovalChoice),
+    Link {
+        code: String,
+    },
     Help,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct PlanOptions {
+    pub(crate) allow_destroy: bool,
+    pub(crate) is_destroy: bool,
+    pub(crate) replace: Vec<String>,
 }

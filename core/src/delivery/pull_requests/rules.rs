@@ -11,6 +11,7 @@ use crate::delivery::runs::{Run, RunStatus};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::forges::PullRequestStatus;
 use crate::formats::ids::RunId;
+use crate::formats::notices::{Notices, UNACCEPTED_BACKEND};
 use crate::targets::forges::ForgePullRequest;
 
 /// Most workspaces that a pull request plans without being asked.
@@ -125,4 +126,9 @@ pub(super) fn status_key(context: &str, commit_sha: &str) -> String {
 pub(super) fn report_delay(gap: Duration, age: Duration, streak: u32) -> Option<Duration> {
     let factor = (1 + streak / PROGRESS_REPORTS_PER_STEP).min(GAP_FACTOR_MAX);
     gap.saturating_mul(factor).checked_sub(age).filter(|rest| !rest.is_zero()).map(|rest| rest.min(gap))
+}
+
+/// Whether a plan has found a state that an apply would refuse.
+pub(super) fn refuses_backend(notices: &Notices) -> bool {
+    notices.notices.iter().any(|notice| notice.code == UNACCEPTED_BACKEND)
 }

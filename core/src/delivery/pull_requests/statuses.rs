@@ -1,7 +1,7 @@
 //! Decides the commit statuses of a pull request.
 
 use super::comment::pull_request_url;
-use super::model::{FollowUpProgress, Report, ReportRow};
+use super::model::{FollowUpProgress, ProposalKind, Report, ReportRow};
 use crate::delivery::repositories::ApplyMode;
 use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::{EndReason, Run, RunStatus};
@@ -21,6 +21,8 @@ enum Outcome {
     Unfinished,
     /// No run exists, or it was superseded.
     Missing,
+    /// The stack is removed, and no user has chosen what happens to its resources.
+    Undecided,
     Deferred,
     Done,
     Moved,
@@ -108,7 +110,7 @@ pub(super) fn decide(report: &Report) -> Vec<CommitStatus> {
 
 fn plan_status(report: &Report) -> (StatusState, String) {
     let plan = |row: &ReportRow| match plan_outcome(row) {
-        _ if report.moves(row) => Outcome::Moved,
+        Outcome::Unchanged if row.proposes(ProposalKind::Moved) => Outcome::Moved,
         Outcome::Missing if report.is_landed => merged_plan_outcome(row),
         other => other,
     };
@@ -148,10 +150,14 @@ fn outcome(run: &Run) -> Outcome {
 
 fn plan_outcome(row: &ReportRow) -> Outcome {
     match &row.plan {
+        _ if row.needs_choice => Outcome::Undecided,
+        _ if row.is_kept() => Outcome::Removed,
+        // Closing has discarded the choice.
+        Some(_) if row.workspace.is_removed && row.proposal.is_none() => Outcome::Undecided,
+        Some(_) if row.is_preview => Outcome::Missing,
         Some(_) if row.is_deferred => Outcome::Deferred,
+        Some(_) if row.apply.is_none() && row.is_backend_refused() => Outcome::Failed,
         Some(plan) => outcome(plan),
-        // A removed directory cannot be planned, so waiting for its plan would block the merge forever.
-        None if row.workspace.is_removed => Outcome::Removed,
         None => Outcome::Missing,
     }
 }
@@ -168,7 +174,7 @@ fn merged_plan_outcome(row: &ReportRow) -> Outcome {
 fn early_apply_outcome(report: &Report, row: &ReportRow) -> Outcome {
     let head_sha = report.pull.head_sha.as_str();
     // The apply of an earlier head does not cover what was pushed since.
-    let apply = row.apply.as_ref().filter(|run| run.commit_sha.as_deref().is_none_or(|sha| sha == head_sha));
+    let apply = row.apply.as_ref().filter(|run| row.is_for_head(run, head_sha));
     // After the merge, a run of the target branch covers the head.
     let merged = row.apply.as_ref().filter(|run| run.source() != Source::PullRequest);
     if matches!(merged.map(outcome), Some(Outcome::Done | Outcome::Unchanged)) {
@@ -189,6 +195,7 @@ fn early_apply_outcome(report: &Report, row: &ReportRow) -> Outcome {
 fn on_head(report: &Report, outcomes: &[Outcome], done: &str) -> (StatusState, String) {
     let is_incomplete = report.is_unplanned
         || outcomes.contains(&Outcome::Unfinished)
+        || outcomes.contains(&Outcome::Undecided)
         || outcomes.contains(&Outcome::Missing);
     let counts = describe(outcomes, done, &format!("not {done}"));
     let state = final_state(outcomes);
@@ -213,7 +220,7 @@ fn on_merge_commit(report: &Report) -> (StatusState, String) {
     }
     let applied = |row: &ReportRow| match &row.apply {
         Some(run) => outcome(run),
-        None if report.moves(row) => Outcome::Moved,
+        None if row.needs_choice => Outcome::Undecided,
         None if row.workspace.is_removed => Outcome::Removed,
         None => Outcome::Unchanged,
     };
@@ -229,7 +236,7 @@ fn on_merge_commit(report: &Report) -> (StatusState, String) {
             "Nothing was applied: no opted-in workspace has the changed code".to_owned(),
         );
     }
-    let state = if outcomes.contains(&Outcome::Unfinished) {
+    let state = if outcomes.contains(&Outcome::Unfinished) || outcomes.contains(&Outcome::Undecided) {
         StatusState::Pending
     } else if outcomes.contains(&Outcome::Missing) {
         // A row follows the run that replaces its own, so no run has taken over this change.
@@ -258,6 +265,7 @@ fn describe(outcomes: &[Outcome], done: &str, missing: &str) -> String {
         (Outcome::Failed, "failed or cancelled"),
         (Outcome::Unfinished, "unfinished"),
         (Outcome::Missing, missing),
+        (Outcome::Undecided, "to destroy or keep"),
         (Outcome::Deferred, "deferred"),
         (Outcome::Done, done),
         (Outcome::Moved, "moved"),

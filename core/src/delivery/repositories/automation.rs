@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{ConnectedRepository, Repository, RepositoryChange, RepositoryError};
+use super::{ApplyMode, ConnectedRepository, Repository, RepositoryChange, RepositoryError};
 use crate::delivery::runs::batches::Batch;
 use crate::formats::fields::InvalidField;
 use crate::formats::forges::ForgeKind;
@@ -27,6 +27,8 @@ pub struct RepositoryView {
     pub required_checks_only: bool,
     /// Logins of bots that no approver controls. A `not_author` rule needs no extra approver for their pull requests.
     pub non_approving_bots: Vec<String>,
+    /// The apply mode of new workspaces.
+    pub default_apply_mode: Option<ApplyMode>,
     /// Set if the webhook's deliveries seem to be rejected. Says what to do.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub webhook_warning: Option<String>,
@@ -75,6 +77,12 @@ pub struct RepositoryEdit {
     pub required_checks_only: Option<bool>,
     /// Replaces the logins of bots that no approver controls. A `not_author` rule needs no extra approver for their pull requests.
     pub non_approving_bots: Option<Vec<String>>,
+    /// The apply mode of new workspaces. `null` removes the default.
+    #[serde(deserialize_with = "present")]
+    #[schema(value_type = Option<ApplyMode>)]
+    pub default_apply_mode: Option<Option<ApplyMode>>,
+    /// Also gives the existing workspaces the `default_apply_mode` of this request, except those that are `plan_only`.
+    pub switch_workspaces: bool,
 }
 
 impl From<RepositoryChange> for RepositoryEdit {
@@ -87,7 +95,7 @@ impl From<RepositoryChange> for RepositoryEdit {
 // Rejected deliveries are not stored, because anyone can send them. An outdated secret shows in what polls find instead.
 const OF_ALL: &str = "
     SELECT r.id, r.count_reviews_since IS NOT NULL AS count_reviews, r.auto_merge, r.atlantis_commands,
-      r.required_checks_only, r.non_approving_bots, EXISTS (
+      r.required_checks_only, r.non_approving_bots, r.default_apply_mode, EXISTS (
         SELECT 1 FROM unit_config c
         WHERE c.business_unit_id = r.business_unit_id AND c.key = 'webhook.secret' AND c.updated_at < r.unannounced_at
           AND c.updated_at > (SELECT max(d.created_at) FROM deliveries d WHERE d.repository_id = r.id)) AS is_secret_outdated
@@ -113,6 +121,8 @@ pub(super) async fn views(query: &impl Query, all: Vec<Repository>) -> Result<Ve
             atlantis_commands: flag("atlantis_commands"),
             required_checks_only: flag("required_checks_only"),
             non_approving_bots: row.map_or_else(Vec::new, |row| row.get("non_approving_bots")),
+            default_apply_mode: row
+                .and_then(|row| ApplyMode::parse(row.get::<_, Option<&str>>("default_apply_mode")?)),
             webhook_warning,
         }
     };
@@ -137,7 +147,7 @@ pub async fn connected(
 const SET: &str = "
     UPDATE repositories
     SET count_reviews_since = CASE WHEN $2 THEN coalesce(count_reviews_since, plumbline_now()) END, auto_merge = $3,
-        atlantis_commands = $4, required_checks_only = $5, non_approving_bots = $6
+        atlantis_commands = $4, required_checks_only = $5, non_approving_bots = $6, default_apply_mode = $7
     WHERE id = $1";
 const OPEN: &str = "SELECT id FROM pull_requests WHERE repository_id = $1 AND status = 'open'";
 
@@ -169,6 +179,10 @@ pub(super) async fn set(
         is_changed |= *bots != view.non_approving_bots;
         view.non_approving_bots.clone_from(bots);
     }
+    if let Some(mode) = change.default_apply_mode {
+        is_changed |= change.switch_workspaces || mode != view.default_apply_mode;
+        view.default_apply_mode = mode;
+    }
     if is_changed {
         let id = view.repository.id;
         tx.execute(
@@ -180,6 +194,7 @@ pub(super) async fn set(
                 &view.atlantis_commands,
                 &view.required_checks_only,
                 &view.non_approving_bots,
+                &view.default_apply_mode.map(ApplyMode::as_str),
             ],
         )
         .await?;

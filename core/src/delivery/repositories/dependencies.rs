@@ -149,7 +149,7 @@ const UNORDERED_UNITS: &str = "
         SELECT $1::uuid UNION SELECT unnest(w.depends_on) FROM upstream JOIN workspaces w USING (id))
     SELECT other.tf_working_dir, min(other.name)
     FROM workspaces own JOIN workspaces other USING (business_unit_id, repo_url, repo_ref)
-    WHERE own.id = $1 AND other.wrapper IS NOT NULL
+    WHERE own.id = $1 AND other.wrapper IS NOT NULL AND other.proposed_by IS NULL
     GROUP BY other.tf_working_dir HAVING NOT bool_or(other.id IN (SELECT id FROM upstream))";
 
 /// The Terragrunt units on a workspace's branch that it does not wait for: their names by working directory.
@@ -173,6 +173,7 @@ async fn refresh(
     let reason = |row: &Row| {
         let name: String = row.get::<_, Option<_>>("name")?;
         let reason = match row.get("status") {
+            _ if row.get("is_destroy") => format!("waiting for the destroy of dependent workspace {name}"),
             "failed" | "cancelled" => format!(
                 "upstream workspace {name} did not apply its latest change; apply it, or start this run with `plumb run release`"
             ),

@@ -4,6 +4,7 @@ use super::tracked::{self, Tracked};
 use super::{ApplyMode, dependencies};
 use crate::delivery::runs::batches::{Batch, GitRun};
 use crate::delivery::runs::origin::Source;
+use crate::formats::ids::WorkspaceId;
 use crate::formats::protocol::RunCommand;
 use crate::platform::access::Actor;
 use crate::platform::db::{DbError, Tx};
@@ -42,6 +43,9 @@ pub(crate) async fn queue_as(
             branch: workspace.branch.clone(),
             message: wanted.message,
             allow_destroy: wanted.allow_destroy,
+            plans_destroy: false,
+            options: Default::default(),
+            relocation: None,
             authors: wanted.authors,
             hold_reason: dependencies::initial_hold(workspace).filter(|_| applies),
             replaces: workspace.push_run_id,
@@ -67,4 +71,20 @@ pub(crate) async fn withdraw(tx: &Tx<'_>, batch: &mut Batch, workspaces: &[&Trac
     let runs = workspaces.iter().filter_map(|one| one.push_run_id).collect();
     batch.supersede(tx, runs, "the working directory was removed from the branch").await?;
     tracked::set_push_runs(tx, workspaces.iter().map(|one| (one.id, None)).collect()).await
+}
+
+/// Ends the merged or closed removals of workspaces that are in use again, so that no earlier choice destroys them.
+pub(crate) async fn withdraw_removals(
+    tx: &Tx<'_>,
+    batch: &mut Batch,
+    ids: Vec<WorkspaceId>,
+) -> Result<(), DbError> {
+    if ids.is_empty() {
+        return Ok(());
+    }
+    let (pulls, destroys): (Vec<_>, Vec<_>) = tracked::settle_removals(tx, ids).await?.into_iter().unzip();
+    batch.report(pulls);
+    batch
+        .supersede_unless_begun(tx, destroys.into_iter().flatten().collect(), "the stack is in use again")
+        .await
 }

@@ -61,7 +61,7 @@ pub(crate) fn pull_sync_task(unit: BusinessUnitId, id: PullRequestId) -> NewTask
 }
 
 /// Queues a sync of each open pull request that affects a workspace.
-pub(super) async fn sync_affecting(
+pub(crate) async fn sync_affecting(
     tx: &Tx<'_>,
     ids: IdSource,
     unit: BusinessUnitId,

@@ -154,10 +154,26 @@ pub async fn edit(
         store::set_awaits_visibility(&tx, id, false).await?;
     }
     let repository = save(&tx, deps, &wanted, change.api_credential_id.is_some()).await?;
+    if change.default_apply_mode.is_some() {
+        // Workspaces that exist already must not count as new under the new default.
+        link_new_workspaces(&tx, repository.business_unit_id, id, &repository.key).await?;
+    }
+    let mut details = json!({});
+    if change.switch_workspaces {
+        let mode = change
+            .default_apply_mode
+            .flatten()
+            .ok_or_else(|| InvalidField::new("switch_workspaces", "needs a default_apply_mode"))?;
+        let members = tracked::of_repository(&tx, id).await?;
+        let ids = Vec::from_iter(members.iter().map(|one| one.id).filter(|id| ctx.reaches(*id)));
+        let switched = tracked::switch_mode(&tx, ids, mode).await?;
+        details["switched_workspace_ids"] = json!(switched);
+    }
     let mut batch = Batch::new(deps.ids, repository.business_unit_id);
     let (view, has_reports) = automation::set(&tx, &mut batch, repository, &change).await?;
     batch.finish(&tx).await?;
-    record(&tx, ctx, &view.repository, Action::RepositoryUpdate, json!({ "repository": view })).await?;
+    details["repository"] = json!(view);
+    record(&tx, ctx, &view.repository, Action::RepositoryUpdate, details).await?;
     tx.commit().await?;
     if has_reports {
         deps.waker.wake(Duration::ZERO).await;

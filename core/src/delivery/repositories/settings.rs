@@ -10,8 +10,10 @@ use crate::Deps;
 use crate::delivery::runs;
 use crate::delivery::runs::batches::Batch;
 use crate::formats::fields::InvalidField;
+use crate::formats::forges::repository_key;
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
 use crate::formats::inputs::check_trigger_paths;
+use crate::formats::repositories::{LocalRepos, RepoUrl};
 use crate::platform::access::{AccessError, Ctx, Permission};
 use crate::platform::audit::{self, Action};
 use crate::platform::business_units;
@@ -28,6 +30,12 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<WorkspaceGit
     let workspace = workspaces::service::find(&conn, ctx.scope, id).await?.ok_or(NOT_FOUND)?;
     let mut found = tracked::find_all(&conn, vec![id]).await?.pop().ok_or(NOT_FOUND)?;
     found.depends_on.retain(|upstream| ctx.reaches(*upstream));
+    if found.repository_id.is_none()
+        && let Ok(url) = RepoUrl::parse(&workspace.repo_url, LocalRepos::Allowed)
+    {
+        found.apply_mode =
+            tracked::pending_mode(&conn, id, &repository_key(&url)).await?.unwrap_or(found.apply_mode);
+    }
     Ok(view(&conn, workspace.business_unit_id, found).await?)
 }
 
@@ -79,6 +87,8 @@ pub async fn update(
         batch.supersede(&tx, Vec::from_iter(new.push_run_id), why).await?;
         batch.include(id);
     }
+    super::push_runs::withdraw_removals(&tx, &mut batch, Vec::from_iter(new.is_opted_in.then_some(id)))
+        .await?;
     runs::service::start_waiting(&tx, deps, id).await?;
     if let Some(repository) = new.repository_id.filter(|_| new.is_opted_in || new.fingerprint.is_some()) {
         requests::sync(&tx, deps.ids, unit, repository).await?;

@@ -94,7 +94,10 @@ pub(crate) async fn find_all(query: &impl Query, ids: Vec<WorkspaceId>) -> Resul
     query.query(FIND_ALL, &[&ids]).await?.iter().map(tracked).collect()
 }
 
-const IS_PROPOSED: &str = "SELECT 1 FROM workspaces WHERE id = $1 AND proposed_by IS NOT NULL";
+const IS_PROPOSED: &str = "
+    SELECT 1 FROM workspaces w WHERE w.id = $1 AND (w.proposed_by IS NOT NULL OR w.repository_id IS NULL AND EXISTS (
+        SELECT 1 FROM pull_request_proposals p JOIN pull_requests pull ON pull.id = p.pull_request_id
+        WHERE p.workspace_id = w.id AND pull.status = 'open'))";
 
 pub(super) async fn is_proposed(query: &impl Query, id: WorkspaceId) -> Result<bool, DbError> {
     Ok(query.query_opt(IS_PROPOSED, &[&id]).await?.is_some())
@@ -186,6 +189,19 @@ pub(super) async fn set_push_runs(
     tx.execute(SET_PUSH_RUNS, &[&workspaces, &runs]).await.map(drop)
 }
 
+const SETTLE_REMOVALS: &str = "
+    UPDATE pull_request_proposals p SET is_settled = true FROM pull_requests pull
+    WHERE p.workspace_id = ANY ($1) AND p.kind = 'removed' AND NOT p.is_settled AND pull.id = p.pull_request_id AND pull.status <> 'open'
+    RETURNING pull.id, (SELECT apply_run_id FROM pull_request_workspaces WHERE pull_request_id = pull.id AND workspace_id = p.workspace_id)";
+
+/// Returns the pull request and the destroy run of each removal.
+pub(super) async fn settle_removals(
+    tx: &Tx<'_>,
+    ids: Vec<WorkspaceId>,
+) -> Result<Vec<(PullRequestId, Option<RunId>)>, DbError> {
+    Ok(tx.query(SETTLE_REMOVALS, &[&ids]).await?.iter().map(|row| (row.get(0), row.get(1))).collect())
+}
+
 const RELEASE: &str = "UPDATE workspaces SET held_by_pull_request_id = NULL WHERE id = ANY ($1)";
 
 /// Ends the hold of a pull request on workspaces that the caller has locked.
@@ -205,6 +221,37 @@ pub(super) async fn set_settings(tx: &Tx<'_>, new: &Tracked) -> Result<(), DbErr
     tx.execute(SET_SETTINGS, &[&new.id, &new.is_opted_in, &mode, &new.spec.trigger_paths, &new.depends_on])
         .await
         .map(drop)
+}
+
+// Only its own setting lets a plan-only workspace apply.
+const SWITCH_MODE: &str = "
+    UPDATE workspaces SET apply_mode = $2, version = version + 1, updated_at = plumbline_now()
+    WHERE id IN (
+        SELECT id FROM workspaces WHERE id = ANY ($1) AND proposed_by IS NULL AND apply_mode NOT IN ($2, 'plan_only')
+        ORDER BY id FOR NO KEY UPDATE)
+    RETURNING id";
+
+/// Returns the workspaces whose mode has changed.
+pub(super) async fn switch_mode(
+    tx: &Tx<'_>,
+    ids: Vec<WorkspaceId>,
+    mode: ApplyMode,
+) -> Result<BTreeSet<WorkspaceId>, DbError> {
+    Ok(tx.query(SWITCH_MODE, &[&ids, &mode.as_str()]).await?.iter().map(|row| row.get(0)).collect())
+}
+
+const PENDING_MODE: &str = "
+    SELECT r.default_apply_mode FROM workspaces w JOIN repositories r ON r.business_unit_id = w.business_unit_id AND r.key = $2
+    WHERE w.id = $1 AND w.linked_url IS NULL AND w.apply_mode = 'after_merge' AND w.instance_id IS NULL";
+
+/// The mode that [`link`] will give a new workspace of the repository with this key.
+pub(super) async fn pending_mode(
+    query: &impl Query,
+    id: WorkspaceId,
+    key: &str,
+) -> Result<Option<ApplyMode>, DbError> {
+    let row = query.query_opt(PENDING_MODE, &[&id, &key]).await?;
+    Ok(row.and_then(|row| ApplyMode::parse(row.get::<_, Option<&str>>(0)?)))
 }
 
 const OPT_IN: &str = "
@@ -235,9 +282,12 @@ pub(super) async fn unlinked(
 }
 
 // In another repository the first sync only records the fingerprint again.
+// Choosing an apply mode links the workspace first, so the default never replaces a choice.
 const LINK: &str = "
     UPDATE workspaces
     SET repository_id = $3, linked_url = repo_url, fingerprint = CASE WHEN repository_id = $3 THEN fingerprint END,
+        apply_mode = CASE WHEN linked_url IS NULL AND apply_mode = 'after_merge'
+            THEN coalesce((SELECT r.default_apply_mode FROM repositories r WHERE r.id = $3), apply_mode) ELSE apply_mode END,
         held_by_pull_request_id = CASE WHEN repository_id = $3 THEN held_by_pull_request_id END
     WHERE id IN (SELECT id FROM workspaces WHERE id = ANY ($1) AND repo_url = $2 ORDER BY id FOR NO KEY UPDATE)";
 // The polled URL follows the workspaces, such as from HTTPS to SSH, unless a user has chosen it.

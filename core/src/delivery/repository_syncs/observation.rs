@@ -170,7 +170,16 @@ async fn read_git(access: Access<'_>, stored: &Stored, workspaces: &[Tracked]) -
         };
         let settings = Vec::from_iter(members.iter().map(|one| (one.id, one.is_opted_in, &one.spec)));
         let settings = Sha256Digest::of(&serde_json::to_vec(&settings).expect("settings are plain data"));
-        if stored.branches.get(name).is_some_and(|seen| seen.commit == *commit && seen.settings == settings) {
+        // A merge has moved such a workspace, possibly in a setting that is no input.
+        let is_moved = |one: &&Tracked| {
+            one.fingerprint.as_ref().is_some_and(Vec::is_empty) && one.path_status == "unknown"
+        };
+        if !members.iter().any(is_moved)
+            && stored
+                .branches
+                .get(name)
+                .is_some_and(|seen| seen.commit == *commit && seen.settings == settings)
+        {
             continue;
         }
         let specs = Vec::from_iter(members.iter().map(|one| one.spec.clone()));

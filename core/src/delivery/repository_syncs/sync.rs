@@ -18,7 +18,7 @@ use crate::delivery::runs::bases;
 use crate::delivery::runs::batches::Batch;
 use crate::delivery::runs::origin::Source;
 use crate::formats::digest::Sha256Digest;
-use crate::formats::ids::RepositoryId;
+use crate::formats::ids::{RepositoryId, WorkspaceId};
 use crate::platform::audit;
 use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks::{self, ClaimedTask, FinishedOutcome};
@@ -147,6 +147,7 @@ async fn follow(
     if after.iter().any(Option::is_some) {
         tracked::set_seen(tx, &Vec::from_iter(after.iter().flatten())).await?;
     }
+    push_runs::withdraw_removals(tx, batch, restored(&before, &after)).await?;
     // The first sync after opting in only records the fingerprint.
     let changed = before.iter().zip(&after).filter_map(|(before, after)| {
         after.as_ref().filter(|after| {
@@ -215,4 +216,15 @@ fn updated(workspace: &Tracked, repository: RepositoryId, git: &Branches) -> Opt
         path_status: path_status.into(),
         ..workspace.clone()
     })
+}
+
+/// The workspaces whose missing directory is back.
+fn restored(before: &[Tracked], after: &[Option<Tracked>]) -> Vec<WorkspaceId> {
+    let orphaned =
+        before.iter().zip(after).filter(|(old, _)| old.path_status == PathStatus::Orphaned.as_str());
+    orphaned
+        .flat_map(|(_, new)| new)
+        .filter(|new| new.path_status == PathStatus::Ok.as_str())
+        .map(|new| new.id)
+        .collect()
 }

@@ -103,9 +103,8 @@ pub async fn begin_attempt(
     if !fits || run.run.cancel_requested || (phase == RunPhase::Plan && run.run.waiting.is_some()) {
         return Err(RunError::LeaseLost);
     }
-    let workspace = workspaces::service::find(tx, Scope::All, run.run.workspace_id)
-        .await?
-        .ok_or(RunError::NotFound("workspace"))?;
+    let workspace = workspaces::service::find(tx, Scope::All, run.run.workspace_id).await?;
+    let workspace = relocated(workspace.ok_or(RunError::NotFound("workspace"))?, &run);
     // `apply/begin` decides, but an apply's first hooks run before that.
     if phase == RunPhase::Apply
         && (run.plan_expired || windows::rules_of(tx, &run.run, &workspace).await?.1.is_some())
@@ -189,6 +188,18 @@ pub async fn record_secrets(
         .in_run(id);
     audit::service::record(tx, &entry).await?;
     Ok(())
+}
+
+/// The workspace with the settings that the run has pinned for a move.
+fn relocated(workspace: Workspace, run: &StoredRun) -> Workspace {
+    let Some(to) = run.relocation.clone() else { return workspace };
+    Workspace {
+        tf_working_dir: to.tf_working_dir.unwrap_or(workspace.tf_working_dir),
+        var_files: to.var_files.unwrap_or(workspace.var_files),
+        tool: to.tool.unwrap_or(workspace.tool),
+        tool_version: to.tool_version.unwrap_or(workspace.tool_version),
+        ..workspace
+    }
 }
 
 async fn pin_state(tx: &Tx<'_>, run: &StoredRun) -> Result<Option<PinnedState>, RunError> {

@@ -65,7 +65,10 @@ pub(super) async fn load(tx: &Tx<'_>, deps: &Deps, bundle: &Bundle) -> Result<Ru
 }
 
 /// The capabilities without which an executor would do the run incorrectly.
-pub(super) async fn required_capabilities(tx: &Tx<'_>, run: &ExtendedBundle) -> Result<Vec<&'static str>, ExecutorError> {
+pub(super) async fn required_capabilities(
+    tx: &Tx<'_>,
+    run: &ExtendedBundle,
+) -> Result<Vec<&'static str>, ExecutorError> {
     let mut required = run.extras.required_capabilities();
     let is_generated = crate::formats::terragrunt::is_in_stack_directory(&run.bundle.source.working_dir)
         || (run.extras.terragrunt.is_some() && tracked::was_generated(tx, run.bundle.workspace_id).await?);

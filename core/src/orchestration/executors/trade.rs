@@ -79,7 +79,8 @@ pub async fn trade_with(
     }
     let unissued = match issue(&tx, deps, &ticket, task, request).await {
         Ok(Traded::Run(run))
-            if let Err(why) = capabilities::require(reported, &extras::required_capabilities(&tx, &run).await?) =>
+            if let Err(why) =
+                capabilities::require(reported, &extras::required_capabilities(&tx, &run).await?) =>
         {
             Unissued::Unsupported(why)
         }

@@ -113,6 +113,7 @@ fn all<'a>(deps: &'a Deps, launcher: &'a dyn Launcher) -> Vec<Sweep<'a>> {
         sweep("schedules.due", schedules::sweeps::start_due(deps)),
         sweep("repositories.due", repositories::sweeps::enqueue_due(deps)),
         sweep("pull_requests.outdated", pull_requests::replans::sweep(deps)),
+        sweep("pull_requests.removed", pull_requests::merge::archive::sweep(deps)),
         sweep("repositories.dependencies", repositories::dependencies::sweep(deps)),
         sweep("modules.due", modules::sweeps::enqueue_due(deps)),
         sweep("runs.plan_expiry", runs::sweeps::expire_plans(deps)),

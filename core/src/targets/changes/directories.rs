@@ -20,8 +20,6 @@ use crate::targets::discovery::{
 pub(super) struct Directory {
     /// The number of files that a survey reads.
     pub files: usize,
-    /// The directory from which a stack generates it.
-    pub template: Option<String>,
     is_template: bool,
     has_configuration: bool,
     has_chart: bool,
@@ -88,9 +86,9 @@ impl<'t> Directories<'t> {
         let Self(mut all) = Self::of(tree);
         all.retain(|path, _| !is_in_stack_directory(path));
         all.iter_mut().for_each(|(path, directory)| directory.is_template = stacks.templates.contains(*path));
-        for (path, template) in &stacks.units {
+        for path in &stacks.units {
             let directory = all.entry(path).or_default();
-            (directory.has_terragrunt, directory.template) = (true, template.clone());
+            directory.has_terragrunt = true;
             directory.files += 1;
         }
         Self(all)

@@ -1,52 +1,49 @@
-//! Finds the uncovered directories of a pull request that was merged before its last head was examined.
+//! Finds the stack changes of a pull request that was merged before its last head was examined.
 
-use std::collections::BTreeSet;
-
-use super::{Remote, Uncovered, directories, read_tree, uncovered};
-use crate::formats::inputs::Contents;
+use super::{Estate, Remote, StackChanges, compare, read_tree};
 use crate::formats::repositories::is_commit_id;
 use crate::platform::adapters::{BareClone, Git, GitError};
-use crate::targets::discovery::{key, split};
 
 impl Remote<'_> {
-    /// The root modules and charts that a merged pull request changed, that are still on `branch`, and that are in neither
-    /// `tracked`, the working directories on that branch, nor `others`. Of a fast-forward, only the last commit is read.
-    pub(crate) async fn examine_merge(
+    /// The changes of a merged pull request that still hold at the tip of `branch`, and a commit of that branch that has the
+    /// removed code. Of a fast-forward, only the last commit is read.
+    #[doc(hidden)]
+    pub async fn examine_merge(
         &self,
         branch: &str,
         (head_sha, merge_sha): (&str, &str),
-        tracked: &[String],
-        others: &[String],
-    ) -> Result<Vec<Uncovered>, GitError> {
+        estate: Estate,
+    ) -> Result<(StackChanges, String), GitError> {
         if !is_commit_id(head_sha) || !is_commit_id(merge_sha) {
             return Err(GitError::Refused("the forge reported an invalid commit ID".into()));
         }
         let git = Git::new(self.deps);
         let mut clone = BareClone::open_branch(&git, self.url, branch, self.login).await?;
-        let Some(merge_base) = clone.fetch_merge_base(head_sha).await? else { return Ok(Vec::new()) };
+        let Some(merge_base) = clone.fetch_merge_base(head_sha).await? else {
+            return Ok((StackChanges::default(), clone.commit_sha.clone()));
+        };
         // A squash or a rebase leaves the head outside the branch.
         let (before, after) = if merge_base == head_sha {
             (format!("{merge_sha}^"), merge_sha)
         } else {
             (merge_base, head_sha)
         };
-        let (base, tip) = (read_tree(&clone, &before).await?, read_tree(&clone, &clone.commit_sha).await?);
-        let (changed, removed): (Vec<_>, Vec<_>) = base
-            .changed_paths(&read_tree(&clone, after).await?)
-            .into_iter()
-            .partition(|path| tip.contains(path));
-
-        let tracked: BTreeSet<&str> = tracked.iter().map(|path| key(path)).collect();
-        let remaining = directories::Directories::of(&tip);
-        let mut emptied = removed.iter().map(|path| split(path).0);
-        let removes_workspace = emptied.any(|path| tracked.contains(path) && !remaining.0.contains_key(path));
-        let known = others.iter().map(|path| key(path)).chain(tracked.clone()).collect();
-        let change = uncovered::Change { clone: &clone, base: &base, merged: &tip, tracked, known };
-        let mut found = Box::pin(change.uncovered(&changed, &mut Contents::default())).await?;
-        // The clone lacks the old contents of edited files, so a move cannot be ruled out.
-        for one in found.iter_mut().filter(|one| removes_workspace && one.moved_from.is_none()) {
-            one.is_new = false;
+        let (mut commit, after) = (clone.include(&before).await?, clone.include(after).await?);
+        let (before, after) = (read_tree(&clone, &commit).await?, read_tree(&clone, &after).await?);
+        let (tip, scope) = (read_tree(&clone, &clone.commit_sha).await?, (estate, self.url, branch));
+        let mut changes = Box::pin(compare(self.deps, scope, &clone, (&before, &after), None)).await?;
+        if tip != after && changes != StackChanges::default() {
+            changes = Box::pin(compare(self.deps, scope, &clone, (&before, &tip), Some(changes))).await?;
         }
-        Ok(found)
+        // The parent of a squash has newer modules than the merge base. That of a rebase can have a part of the change.
+        if !changes.removed.is_empty()
+            && merge_sha != head_sha
+            && let Ok(parent) = clone.include(&format!("{merge_sha}^")).await
+            && before.with_changes(&before.changed_paths(&after), &read_tree(&clone, &parent).await?)
+                == before
+        {
+            commit = parent;
+        }
+        Ok((changes, commit))
     }
 }

@@ -1,9 +1,9 @@
 //! Reads from Git which workspaces a branch or a pull request changes. Nothing is checked out or run.
 
 mod directories;
-mod environments;
 mod merges;
-mod moves;
+mod relevance;
+mod renames;
 mod stacks;
 mod uncovered;
 
@@ -11,15 +11,17 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use self::renames::Merged;
 use crate::Deps;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::inputs::{Contents, InputSpec, Inputs, Progress, Resolver, Tree};
 use crate::formats::repositories::RepoUrl;
 use crate::platform::adapters::{BareClone, Blob, Git, GitError, GitLogin};
+use crate::targets::discovery::comparison::service::compare;
 use crate::targets::discovery::key;
 
 #[doc(hidden)]
-pub use environments::UnusedFile;
+pub use crate::targets::discovery::comparison::model::{Estate, Move, NewStack, Relocation, StackChanges};
 #[doc(hidden)]
 pub use uncovered::{Uncovered, UncoveredKind};
 
@@ -63,10 +65,10 @@ pub struct Examined {
     pub comparison: Comparison,
     /// One per spec, affected or not; `None` where the working directory does not exist on the base branch.
     pub base_fingerprints: Vec<Option<Sha256Digest>>,
-    /// Sorted by directory.
+    /// Sorted by directory, without added stacks and the targets of moves.
     pub uncovered: Vec<Uncovered>,
-    /// Sorted by path.
-    pub unused_files: Vec<UnusedFile>,
+    /// Empty without an [`Estate`].
+    pub stacks: StackChanges,
     /// The positions of the specs whose working directory a Terragrunt stack would generate after the merge.
     pub generated: Vec<usize>,
 }
@@ -92,7 +94,11 @@ impl Remote<'_> {
     }
 
     /// [`Self::read_tip`], and the positions of the specs whose working directory a Terragrunt stack generates.
-    pub(crate) async fn examine_tip(&self, branch: &str, specs: &[InputSpec]) -> Result<(Tip, Vec<usize>), GitError> {
+    pub(crate) async fn examine_tip(
+        &self,
+        branch: &str,
+        specs: &[InputSpec],
+    ) -> Result<(Tip, Vec<usize>), GitError> {
         let git = Git::new(self.deps);
         let clone = BareClone::open_branch(&git, self.url, branch, self.login).await?;
         let tree = read_tree(&clone, &clone.commit_sha).await?;
@@ -110,11 +116,11 @@ impl Remote<'_> {
         head_sha: &str,
         specs: &[InputSpec],
     ) -> Result<Comparison, GitError> {
-        Ok(self.examine(base_branch, head_ref, head_sha, specs, &[]).await?.comparison)
+        Ok(self.examine(base_branch, head_ref, head_sha, specs, &[], None).await?.comparison)
     }
 
     /// [`Self::compare`], and the changed root modules and charts that are neither a spec's working directory nor one of
-    /// `known_dirs`, which also lists the var files of workspaces without a spec.
+    /// `known_dirs`. With an `estate`, also the changes of its stacks; the caller must then hold no database connection.
     #[doc(hidden)]
     pub async fn examine(
         &self,
@@ -123,6 +129,7 @@ impl Remote<'_> {
         head_sha: &str,
         specs: &[InputSpec],
         known_dirs: &[String],
+        estate: Option<Estate>,
     ) -> Result<Examined, GitError> {
         let git = Git::new(self.deps);
         if git.find_ref(self.url, head_ref, self.login).await?.as_deref() != Some(head_sha) {
@@ -135,9 +142,13 @@ impl Remote<'_> {
         let ancestor = read_tree(&clone, &merge_base).await?;
         let base = read_tree(&clone, &clone.commit_sha).await?;
         let head = read_tree(&clone, head_sha).await?;
-        let changed = ancestor.changed_paths(&head);
         // Neither side has the result when a pull request adds a file to a module that only the base branch calls.
-        let merged = base.with_changes(&changed, &head);
+        let mut merged = Merged::new([&ancestor, &base, &head]);
+        if estate.is_some() {
+            Box::pin(merged.follow(&mut clone, &merge_base, [&ancestor, &base, &head])).await?;
+        }
+        let contested = merged.contested(&ancestor, &base);
+        let Merged { tree: merged, changed, problems } = merged;
 
         let mut contents = Contents::default();
         let at_base = resolve(&clone, &base, specs, &mut contents).await?;
@@ -159,10 +170,31 @@ impl Remote<'_> {
         let others = known_dirs.iter().chain(after_merge.real_directories());
         let known = others.map(|path| key(path)).chain(tracked.clone()).collect();
         let change = uncovered::Change { clone: &clone, base: &base, merged: &merged, tracked, known };
-        let uncovered = Box::pin(change.uncovered(&changed, &mut contents)).await?;
-        let unused_files = environments::unused_files((&base, &merged), &changed, specs, known_dirs);
+        let mut uncovered = Box::pin(change.uncovered(&changed, &mut contents)).await?;
+        let mut stacks = StackChanges { problems, ..StackChanges::default() };
+        if let Some(estate) = estate.filter(|_| stacks.problems.is_empty())
+            && (comparison.impacts.iter().flatten().any(|impact| impact.is_removed)
+                || relevance::can_change_stacks((&base, &merged), &changed, specs, &uncovered))
+        {
+            if !contested.is_empty() {
+                clone.include(&merge_base).await?;
+            }
+            // Otherwise a project that the base branch has since added to `atlantis.yaml` would look removed.
+            let before = base.with_changes(&contested, &ancestor);
+            stacks = Box::pin(compare(
+                self.deps,
+                (estate, self.url, base_branch),
+                &clone,
+                (&before, &merged),
+                None,
+            ))
+            .await?;
+            let targets = stacks.moved.iter().filter_map(|one| one.to.tf_working_dir.as_ref());
+            let covered = BTreeSet::from_iter(stacks.added.iter().map(|one| &one.directory).chain(targets));
+            uncovered.retain(|one| !covered.contains(&one.directory));
+        }
         let generated = after_merge.generated().to_vec();
-        Ok(Examined { comparison, base_fingerprints, uncovered, unused_files, generated })
+        Ok(Examined { comparison, base_fingerprints, uncovered, stacks, generated })
     }
 }
 

@@ -11,8 +11,8 @@ use crate::targets::discovery::split;
 
 #[derive(Default)]
 pub(super) struct Stacks {
-    /// The local source of each generated directory.
-    pub units: BTreeMap<String, Option<String>>,
+    /// The generated directories.
+    pub units: BTreeSet<String>,
     /// The local sources of units and nested stacks.
     pub templates: BTreeSet<String>,
 }
@@ -36,7 +36,7 @@ impl Stacks {
         all.templates.extend(stacks.iter().flat_map(|stack| stack.templates.iter().cloned()));
         for (path, stack) in paths.into_iter().zip(stacks) {
             if !stack.is_nested && !all.templates.contains(path) && !is_sample(path) {
-                all.units.extend(stack.units);
+                all.units.extend(stack.units.into_keys());
             }
         }
         Ok(Some(all))

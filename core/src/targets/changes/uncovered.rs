@@ -6,17 +6,14 @@ use serde::{Deserialize, Serialize};
 
 use super::directories::{Directories, Usage, is_sample};
 use super::finish;
-use super::moves::{self, Signature};
 use super::stacks::Stacks;
-use crate::formats::configurations::{Module, is_configuration_file};
+use crate::formats::configurations::Module;
 use crate::formats::inputs::{Contents, Entry, Resolver, Tree};
 use crate::platform::adapters::{BareClone, Blob, GitError};
 use crate::targets::discovery::{shown, split};
 
 /// Files outside workspaces that are parsed for one pull request.
 const FILES_MAX: usize = 10_000;
-/// Removed directories, and new directories, that are compared with each other.
-const MOVES_MAX: usize = 500;
 const DOCUMENTS: [&str; 6] = ["README.md", "README", "CHANGELOG.md", "LICENSE", "CODEOWNERS", ".gitignore"];
 
 /// A root module or chart that a pull request adds or changes, and that is no workspace's working directory.
@@ -28,8 +25,6 @@ pub struct Uncovered {
     pub kind: UncoveredKind,
     /// Whether the base branch has no code in the directory.
     pub is_new: bool,
-    /// The working directory of the workspace whose code the pull request moves here.
-    pub moved_from: Option<String>,
 }
 
 /// The tool that deploys a directory.
@@ -57,7 +52,7 @@ pub(super) struct Change<'a> {
 
 type Files = Vec<(String, Vec<u8>)>;
 
-impl<'a> Change<'a> {
+impl Change<'_> {
     pub(super) async fn uncovered(
         &self,
         changed: &[String],
@@ -79,9 +74,14 @@ impl<'a> Change<'a> {
             return Ok(Vec::new());
         }
         let before = Stacks::read(self.clone, self.base, contents).await?;
-        // Without the earlier stack files, a move cannot be ruled out, so no generated unit counts as new.
+        // Without the earlier stack files, no generated unit counts as new.
         let before = Directories::with_stacks(self.base, before.as_ref().unwrap_or(&stacks));
-        self.describe(&before, &directories, &roots).await
+        let describe = |path: &str| Uncovered {
+            directory: shown(path).replace('\0', "%"),
+            kind: directories.0[path].kind(),
+            is_new: !before.0.contains_key(path),
+        };
+        Ok(roots.into_iter().map(describe).collect())
     }
 
     fn is_reportable(&self, path: &str) -> bool {
@@ -133,60 +133,6 @@ impl<'a> Change<'a> {
             }
         }
         Ok(Some(roots))
-    }
-
-    async fn describe(
-        &self,
-        before: &Directories<'_>,
-        directories: &Directories<'_>,
-        roots: &[&str],
-    ) -> Result<Vec<Uncovered>, GitError> {
-        let added: Vec<&str> = roots.iter().copied().filter(|path| !before.0.contains_key(*path)).collect();
-        let is_removed = |path: &&str| before.0.contains_key(*path) && !directories.0.contains_key(*path);
-        let removed: Vec<&str> = self.tracked.iter().copied().filter(is_removed).collect();
-        let mut origins = Vec::new();
-        if [&added, &removed].iter().all(|paths| (1..=MOVES_MAX).contains(&paths.len())) {
-            let (new, old) = (
-                self.signatures(self.merged, directories, &added).await?,
-                self.signatures(self.base, before, &removed).await?,
-            );
-            origins = moves::pair(&new, &old);
-        }
-        let describe = |path: &&str| {
-            let position = added.binary_search(path).ok();
-            let origin = position.and_then(|at| *origins.get(at)?);
-            Uncovered {
-                directory: shown(path).replace('\0', "%"),
-                kind: directories.0[*path].kind(),
-                is_new: position.is_some(),
-                moved_from: origin.map(|at| shown(removed[at]).to_owned()),
-            }
-        };
-        Ok(roots.iter().map(describe).collect())
-    }
-
-    async fn signatures(
-        &self,
-        tree: &'a Tree,
-        directories: &Directories<'_>,
-        paths: &[&str],
-    ) -> Result<Vec<Signature<'a>>, GitError> {
-        let paths =
-            Vec::from_iter(paths.iter().map(|path| directories.0[*path].template.as_deref().unwrap_or(path)));
-        let configuration = |path: &&str| {
-            let files = tree.entries_below(path).iter().filter_map(|entry| {
-                let (directory, name) = split(&entry.path);
-                (directory == *path && is_configuration_file(name)).then(|| (name.to_owned(), entry))
-            });
-            Vec::from_iter(files)
-        };
-        let groups: Vec<_> = paths.iter().map(configuration).collect();
-        let files = self.read(groups).await?;
-        Ok(paths
-            .iter()
-            .zip(files)
-            .map(|(path, files)| Signature::new(tree.entries_below(path), &files))
-            .collect())
     }
 
     /// Reads groups of named files in one batch. Files that do not fit are left out.

@@ -10,9 +10,7 @@ use super::releases::SETTINGS_FILES;
 use super::rules::{SHARED_BACKEND, Survey, key};
 use super::tree::{Tree, shown};
 use super::var_files::Deployment;
-use super::{
-    AtlantisFile, CANDIDATES_MAX, CandidateDetail, Oddity, ProjectSettings, SkippedEntry, environments, names,
-};
+use super::{AtlantisFile, CandidateDetail, Oddity, ProjectSettings, SkippedEntry, environments, names};
 use crate::formats::atlantis::{Config, FILES, Project};
 use crate::formats::yaml::{self, Dialect};
 use crate::targets::workspaces::{Tool, WorkspaceKind};
@@ -58,7 +56,7 @@ pub(super) fn apply(survey: &Survey<'_>, tree: &Tree, file: &File, branch: &str,
             } else if !labels.insert(label.clone()) {
                 let reason = reason(LISTED_TWICE);
                 left_out.errors.push(Oddity { path, reason });
-            } else if details.len() == CANDIDATES_MAX {
+            } else if details.len() == survey.candidates_max {
                 excess += 1;
             } else if let Some(mut detail) = candidate(survey, tree, file, project, &path, branch) {
                 detail.settings.atlantis_project = Some(label);
@@ -79,6 +77,11 @@ pub(super) fn apply(survey: &Survey<'_>, tree: &Tree, file: &File, branch: &str,
         Vec::from_iter(one.candidate.var_files.iter().filter_map(|file| full(&one.candidate.path, file)))
     };
     let mut mentioned: BTreeSet<String> = details.iter().flat_map(var_files).collect();
+    mentioned.extend(
+        details
+            .iter()
+            .filter_map(|one| full(&one.candidate.path, one.settings.variant.backend_file.as_ref()?)),
+    );
     listing.skipped.retain(|entry| !listed.contains(&entry.path) && !mentioned.contains(&entry.path));
     for error in listing.errors.extract_if(.., |error| error.path != "." && listed.contains(&error.path)) {
         for one in details.iter_mut().filter(|one| one.candidate.path == error.path) {
@@ -100,8 +103,8 @@ pub(super) fn apply(survey: &Survey<'_>, tree: &Tree, file: &File, branch: &str,
             left_out.skipped.push(SkippedEntry { path: path.clone(), reason });
         }
     }
-    excess += details.len().saturating_sub(CANDIDATES_MAX);
-    details.truncate(CANDIDATES_MAX);
+    excess += details.len().saturating_sub(survey.candidates_max);
+    details.truncate(survey.candidates_max);
     if excess > 0 {
         let reason = format!("{excess} more candidates are not shown: import them by their paths");
         left_out.errors.push(Oddity { path: ".".into(), reason });
@@ -164,7 +167,10 @@ fn candidate(
     let mut label = survey.deployment(path, &inputs.var_files).label;
     label.extend(workspace.iter().flat_map(|name| environments::words(name)));
     label.extend(project.name.clone());
-    let deployment = Deployment { label, files: inputs.var_files, ..Deployment::default() };
+    let mut deployment = Deployment { label, files: inputs.var_files, ..Deployment::default() };
+    // A variant is part of a workspace's identity, so it names only a file that the var files do not imply.
+    let implied = survey.backend_file(path, &deployment.files, &deployment.variant);
+    deployment.variant.backend_file = inputs.backend_file.filter(|file| Some(file) != implied.as_ref());
     let found = survey.candidate(path, &deployment);
     let mut candidate = found.filter(|one| one.kind == WorkspaceKind::Terraform)?;
     candidate.terraform_workspace = workspace;
@@ -176,6 +182,7 @@ fn candidate(
     let settings = ProjectSettings {
         tool_version: project.tool_version().map(str::to_owned),
         trigger_paths: inputs.trigger_paths,
+        variant: deployment.variant,
         autoplan_disabled: project.is_autoplan_disabled(),
         ..ProjectSettings::default()
     };
@@ -245,12 +252,17 @@ fn name(survey: &Survey<'_>, projects: &[&Project], details: &mut [CandidateDeta
     }
 }
 
-/// Projects that differ only in what is not translated, such as `-backend-config`, would be one workspace.
+/// Projects that differ only in what is not translated, such as `-var`, would be one workspace.
 fn warn_about_twins(details: &mut [CandidateDetail]) {
     let mut first = BTreeMap::new();
-    for CandidateDetail { candidate: one, .. } in details {
+    for CandidateDetail { candidate: one, settings, .. } in details {
         let place = [&one.path, &one.environment, &one.region].map(String::clone);
-        let identity = (place, one.terraform_workspace.clone(), one.var_files.clone());
+        let identity = (
+            place,
+            one.terraform_workspace.clone(),
+            one.var_files.clone(),
+            settings.variant.backend_file.clone(),
+        );
         let name = first.entry(identity).or_insert_with(|| one.name.clone());
         if *name != one.name {
             one.warnings.push(same_as(name));

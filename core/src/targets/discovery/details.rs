@@ -7,7 +7,7 @@ use serde::Serialize;
 use super::var_files::Deployment;
 use super::{Candidate, CheckGroup, CheckedState, ImportedWorkspace, Oddity, Readiness, SkippedEntry};
 use crate::formats::ids::WorkspaceId;
-use crate::formats::workspaces::backends::{StateMode, Wrapper};
+use crate::formats::workspaces::backends::{Backend, StateMode, Wrapper};
 use crate::targets::workspaces::selections::Selection;
 use crate::targets::workspaces::variants::Variant;
 
@@ -113,6 +113,15 @@ impl CandidateDetail {
         declared
             .map(|backend| backend.location.as_str())
             .or_else(|| self.settings.state_check.as_ref()?.location.as_deref())
+    }
+
+    pub(super) fn backend(&self) -> Backend {
+        Backend {
+            state_mode: self.settings.state_mode.unwrap_or(StateMode::Managed),
+            backend_config: self.settings.backend_config.clone(),
+            wrapper: self.settings.wrapper,
+            ..Backend::default()
+        }
     }
 
     pub(super) fn new((candidate, deployment): (Candidate, Deployment)) -> Self {

@@ -14,6 +14,7 @@ use crate::targets::workspaces::WorkspaceKind;
 use crate::targets::workspaces::imports::Existing;
 
 /// A workspace of the business unit.
+#[derive(Clone)]
 pub(super) struct Known {
     pub id: WorkspaceId,
     pub workspace: Existing,
@@ -27,7 +28,7 @@ pub(super) struct Known {
 }
 
 /// Where the state of a workspace is.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Locations {
     /// The backend that its code declared at the import.
     pub declared: Option<String>,
@@ -137,19 +138,10 @@ fn mark_imported(candidates: &mut [CandidateDetail], existing: &[Known]) {
     // The projects of one directory can be similar, so the closest matches claim their workspaces first.
     for wanted in [Likeness::SameName, Likeness::SameInputs, Likeness::Compatible] {
         for one in candidates.iter_mut().filter(|one| !one.candidate.already_imported) {
-            let (candidate, is_project) = (&mut one.candidate, one.settings.atlantis_project.is_some());
-            let has_siblings = counts[&candidate.path] > 1;
-            let is_same = |known: &&Known| {
-                known.workspace.tf_working_dir == candidate.path
-                    && match is_project {
-                        true => likeness(candidate, known, has_siblings) == Some(wanted),
-                        false if one.deployment.is_split => {
-                            variant_likeness(candidate, &one.deployment, known, has_siblings) == Some(wanted)
-                        }
-                        false => has_same_inputs(candidate, &known.workspace, has_siblings),
-                    }
-            };
+            let has_siblings = counts[&one.candidate.path] > 1;
+            let is_same = |known: &&Known| resemblance(one, known, has_siblings) == Some(wanted);
             let Some(at) = unclaimed.iter().position(is_same) else { continue };
+            let (candidate, is_project) = (&mut one.candidate, one.settings.atlantis_project.is_some());
             candidate.already_imported = true;
             candidate.name.clone_from(&unclaimed[at].workspace.name);
             candidate.warnings.extend(unused_var_files(&candidate.var_files, &unclaimed[at].workspace));
@@ -166,6 +158,17 @@ fn mark_imported(candidates: &mut [CandidateDetail], existing: &[Known]) {
         let warning = unclear
             .map(|other| format!("check that workspace {} of this directory has another state", other.name));
         one.candidate.warnings.extend(warning);
+    }
+}
+
+/// `None` if the workspace cannot be the candidate's.
+pub(super) fn resemblance(one: &CandidateDetail, known: &Known, has_siblings: bool) -> Option<Likeness> {
+    let CandidateDetail { candidate, settings, deployment, .. } = one;
+    match settings.atlantis_project {
+        _ if known.workspace.tf_working_dir != candidate.path => None,
+        Some(_) => likeness(candidate, known, has_siblings),
+        None if deployment.is_split => variant_likeness(candidate, deployment, known, has_siblings),
+        None => has_same_inputs(candidate, &known.workspace, has_siblings).then_some(Likeness::SameInputs),
     }
 }
 
@@ -248,8 +251,9 @@ fn variant_likeness(
         .then_some(Likeness::Compatible)
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Likeness {
+/// The closest comes first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Likeness {
     SameName,
     SameInputs,
     /// Imported without `atlantis.yaml`, or edited since.

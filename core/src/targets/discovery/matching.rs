@@ -110,10 +110,10 @@ fn likeness(label: &Words, name: &Words, shared: &Words) -> Option<usize> {
 }
 
 /// The pairs of indexes in which each side is the other's only best choice. A lower rank is better.
-pub(super) fn pair(
+pub(super) fn pair<R: Ord>(
     lefts: usize,
     rights: usize,
-    rank: impl Fn(usize, usize) -> Option<usize>,
+    rank: impl Fn(usize, usize) -> Option<R>,
 ) -> Vec<(usize, usize)> {
     let partner = |left| {
         let right = best((0..rights).filter_map(|right| Some((rank(left, right)?, right))))?;

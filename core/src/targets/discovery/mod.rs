@@ -10,6 +10,8 @@ mod analysis;
 mod atlantis;
 mod backend_files;
 #[cfg(feature = "store")]
+pub(super) mod comparison;
+#[cfg(feature = "store")]
 #[doc(hidden)]
 pub mod declarations;
 #[cfg(feature = "store")]
@@ -102,5 +104,4 @@ pub(super) use {
     releases::SETTINGS_FILES,
     rules::key,
     tree::{ancestors, shown, split},
-    var_files::{is_alternative, relative},
 };

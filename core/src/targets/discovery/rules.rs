@@ -50,6 +50,7 @@ pub(super) struct Survey<'t> {
     /// The directories that are candidates.
     pub roots: BTreeSet<&'t str>,
     pub deployments: BTreeMap<&'t str, Vec<Deployment>>,
+    pub candidates_max: usize,
     backend_files: Vec<&'t str>,
     oddities: Vec<Oddity>,
     skipped: Vec<SkippedEntry>,
@@ -103,7 +104,8 @@ impl<'t> Survey<'t> {
         skipped.sort_by(|one, other| one.path.cmp(&other.path));
         let backend_files =
             tree.paths.iter().map(String::as_str).filter(|path| is_backend_file(path)).collect();
-        Self { repository, directories, roots, deployments, backend_files, oddities, skipped }
+        let candidates_max = if tree.is_exhaustive { usize::MAX } else { CANDIDATES_MAX };
+        Self { repository, directories, roots, deployments, candidates_max, backend_files, oddities, skipped }
     }
 
     /// All candidates, with names that are unique among them.
@@ -124,10 +126,10 @@ impl<'t> Survey<'t> {
         };
         limit(self.oddities.len(), REPORTED_MAX, "errors are not shown");
         limit(skipped.len(), REPORTED_MAX, "skipped paths are not shown");
-        limit(candidates.len(), CANDIDATES_MAX, "candidates are not shown: import them by their paths");
+        limit(candidates.len(), self.candidates_max, "candidates are not shown: import them by their paths");
         oddities.truncate(oddities.len() - self.oddities.len().saturating_sub(REPORTED_MAX));
         skipped.truncate(REPORTED_MAX);
-        candidates.truncate(CANDIDATES_MAX);
+        candidates.truncate(self.candidates_max);
         self.rename(candidates.iter_mut().zip(&deployments).collect(), &BTreeSet::new());
         (Found { candidates, oddities, skipped }, deployments)
     }

@@ -6,13 +6,15 @@ use serde::Serialize;
 use serde_json::json;
 use tokio_postgres::types::Json;
 
+use super::comparison::model::Estate;
+use super::comparison::rules::Stored;
 use super::listing::Locations;
 use super::observations::Observed;
 use super::unit_edges::{Node, Stage};
 use crate::formats::ids::{BusinessUnitId, UserId, WorkspaceId};
 use crate::formats::states::locations::BackendLocation;
 use crate::platform::db::{DbError, Query, Tx};
-use crate::targets::workspaces::WorkspaceKind;
+use crate::targets::workspaces::{Tool, WorkspaceKind};
 
 /// The settings of a new workspace that are stored after its insert.
 #[derive(Serialize)]
@@ -122,6 +124,34 @@ pub(super) async fn kinds_on_branch(
         .iter()
         .filter_map(|row| Some((row.get("id"), (WorkspaceKind::parse(row.get("kind"))?, row.get("is_unit")))))
         .collect())
+}
+
+const STORED: &str = "
+    SELECT id, (repository_id = $2) IS TRUE AS is_of_repository, CASE WHEN repository_id = $2 AND repo_ref = $3 THEN kind END AS kind,
+           wrapper IS NOT NULL AS has_wrapper, state_mode = 'external' AS keeps_backend, tool, tool_version, trigger_paths, depends_on
+    FROM workspaces WHERE business_unit_id = $1";
+
+pub(super) async fn list_stored(
+    query: &impl Query,
+    estate: Estate,
+    branch: &str,
+) -> Result<BTreeMap<WorkspaceId, Stored>, DbError> {
+    let mut all = BTreeMap::new();
+    for row in query.query(STORED, &[&estate.unit, &estate.repository, &branch]).await? {
+        let stored = Stored {
+            is_of_repository: row.get("is_of_repository"),
+            kind_on_branch: row.get::<_, Option<&str>>("kind").and_then(WorkspaceKind::parse),
+            has_wrapper: row.get("has_wrapper"),
+            keeps_backend: row.get("keeps_backend"),
+            tool: Tool::parse(row.get("tool"))
+                .ok_or_else(|| DbError::Row("workspaces.tool has an unknown value".into()))?,
+            tool_version: row.get("tool_version"),
+            trigger_paths: row.get("trigger_paths"),
+            depends_on: row.get("depends_on"),
+        };
+        all.insert(row.get("id"), stored);
+    }
+    Ok(all)
 }
 
 // Every workspace's repository gets a row; only connecting or editing it raises the version.

@@ -23,7 +23,6 @@ use crate::platform::db::Tx;
 use crate::platform::tasks::service::database;
 use crate::platform::tasks::{self, ClaimedTask, FailedAttempt};
 use crate::targets::git_credentials;
-use crate::targets::workspaces::backends::{Backend, StateMode};
 use crate::targets::workspaces::imports::{self, BATCH_MAX, Batch, Existing, Findings, ImportError};
 use crate::targets::workspaces::selections::Shift;
 use crate::targets::workspaces::tasks::git;
@@ -110,15 +109,10 @@ async fn store_batch(
     batch: &Batch<'_>,
     details: &[CandidateDetail],
 ) -> Result<BTreeMap<WorkspaceId, Shift>, ImportError> {
-    let findings = details.iter().map(|CandidateDetail { candidate, settings, .. }| Findings {
-        backend: Backend {
-            state_mode: settings.state_mode.unwrap_or(StateMode::Managed),
-            backend_config: settings.backend_config.clone(),
-            wrapper: settings.wrapper,
-            ..Backend::default()
-        },
-        variant: settings.variant.clone(),
-        is_environment_guessed: candidate.environment_guessed,
+    let findings = details.iter().map(|one| Findings {
+        backend: one.backend(),
+        variant: one.settings.variant.clone(),
+        is_environment_guessed: one.candidate.environment_guessed,
     });
     let findings = Vec::from_iter(findings);
     let made = imports::import_with(tx, batch, &findings).await?;

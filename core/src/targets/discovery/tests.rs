@@ -1,5 +1,7 @@
 //! The algorithm, as tables.
 
+#[cfg(feature = "store")]
+mod comparisons;
 mod layouts;
 #[cfg(feature = "store")]
 mod listings;

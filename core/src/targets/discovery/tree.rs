@@ -22,6 +22,8 @@ pub(super) struct Tree {
     pub stacks: BTreeMap<String, GeneratedStack>,
     /// The stack files by directory, parsed by the first survey. They own the paths of generated units.
     pub stack_files: OnceLock<BTreeMap<String, Stack>>,
+    /// Whether candidates have no limit, and include the declared units of stacks that no state check generated.
+    pub is_exhaustive: bool,
 }
 
 impl Tree {

@@ -216,7 +216,7 @@ pub(super) fn reconcile(graph: &Graph, nodes: &[Node], created: &BTreeSet<Worksp
     changes
 }
 
-fn reaches(edges: &BTreeMap<WorkspaceId, Vec<WorkspaceId>>, from: WorkspaceId, to: WorkspaceId) -> bool {
+pub(super) fn reaches<T: Copy + Ord>(edges: &BTreeMap<T, Vec<T>>, from: T, to: T) -> bool {
     let (mut seen, mut pending) = (BTreeSet::new(), vec![from]);
     while let Some(id) = pending.pop() {
         if seen.insert(id) {

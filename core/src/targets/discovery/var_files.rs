@@ -136,19 +136,6 @@ pub(super) fn label(relative: &str, root: &str) -> Vec<String> {
     label
 }
 
-/// Whether `file` is to another deployment of `root` what `used` is to an existing one: their paths differ in one name,
-/// which labels both.
-#[cfg(feature = "store")]
-pub(crate) fn is_alternative(file: &str, used: &str, root: &str) -> bool {
-    let kind =
-        |path: &str| (stem(path).is_some(), configurations::is_backend_file(path), path.matches('/').count());
-    let differing = Vec::from_iter(file.split('/').zip(used.split('/')).filter(|(new, old)| new != old));
-    let is_label = |name: &str| {
-        !label(name, root).is_empty() && !has_word(name, &SAMPLE_WORDS) && !name.contains(".auto.")
-    };
-    kind(file) == kind(used) && matches!(differing[..], [(new, old)] if is_label(new) && is_label(old))
-}
-
 /// The AWS region in a label.
 pub(super) fn region(label: &[String]) -> Option<String> {
     label.windows(3).chain(label.windows(4)).map(|words| words.join("-")).find(|text| is_region(text))
@@ -185,7 +172,7 @@ pub(super) fn has_word(text: &str, wanted: &[&str]) -> bool {
 }
 
 /// The path of a file relative to a directory.
-pub(crate) fn relative(directory: &str, path: &str) -> String {
+pub(super) fn relative(directory: &str, path: &str) -> String {
     let from: Vec<&str> = directory.split('/').filter(|part| !part.is_empty()).collect();
     let shared = from.iter().zip(path.split('/')).take_while(|(one, other)| *one == other).count();
     std::iter::repeat_n("..", from.len() - shared)

@@ -19,7 +19,7 @@ pub(crate) async fn notice(query: &impl Query, id: WorkspaceId) -> Result<Option
 }
 
 const GUESSED: &str = "
-    SELECT id, name, environment, proposed_by IS NOT NULL FROM workspaces WHERE id = ANY ($1) AND environment_guessed";
+    SELECT id, name, environment, proposed_by IS NOT NULL, is_unconfirmed FROM workspaces WHERE id = ANY ($1) AND environment_guessed";
 
 /// The workspaces whose environment is a guess, each with whether an admin can confirm it now. That of a workspace which a
 /// pull request proposes waits for the merge.
@@ -38,13 +38,15 @@ pub(crate) async fn notices(
 ) -> Result<HashMap<WorkspaceId, Notice>, DbError> {
     let read = |row: &Row| {
         let (name, environment): (&str, &str) = (row.get(1), row.get(2));
+        let withheld =
+            if row.get(4) { ". Until it is confirmed, the workspace gets no shared secrets" } else { "" };
         let summary = format!(
             "The workspace's environment, {environment}, is a guess, so the approval rules and policies of another \
-             environment may be missing"
+             environment may be missing{withheld}"
         );
-        let who = if row.get(3) { "After the merge, an admin" } else { "An admin" };
+        let command = if row.get(3) { "the comment `plumb confirm -w" } else { "`plumb workspace update" };
         let remedy = format!(
-            "{who} can confirm or correct it with `plumb workspace update {} --environment ENVIRONMENT`",
+            "An admin can confirm or correct it with {command} {} --environment ENVIRONMENT`",
             shell_word(name)
         );
         (row.get(0), Notice::warning(GUESSED_ENVIRONMENT, summary).remedy(remedy))
@@ -52,14 +54,8 @@ pub(crate) async fn notices(
     Ok(query.query(GUESSED, &[&ids.to_vec()]).await?.iter().map(read).collect())
 }
 
-const MARK: &str = "UPDATE workspaces SET environment_guessed = true WHERE id = $1";
-
-/// Marks a new workspace, in the transaction that creates it.
-pub(crate) async fn mark(tx: &Tx<'_>, id: WorkspaceId) -> Result<(), DbError> {
-    tx.execute(MARK, &[&id]).await.map(drop)
-}
-
-const CONFIRM: &str = "UPDATE workspaces SET environment_guessed = false WHERE id = $1";
+const CONFIRM: &str =
+    "UPDATE workspaces SET environment_guessed = false, is_unconfirmed = false WHERE id = $1";
 
 /// The caller holds the workspace's lock, raises its version and audits the confirmation.
 pub(super) async fn confirm(tx: &Tx<'_>, id: WorkspaceId) -> Result<(), DbError> {

@@ -65,7 +65,7 @@ mod placement;
 #[doc(hidden)]
 pub mod profiles;
 #[cfg(feature = "store")]
-pub(crate) mod proposals;
+pub(crate) mod proposals_store;
 #[cfg(feature = "store")]
 mod released;
 #[cfg(feature = "store")]

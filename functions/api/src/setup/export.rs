@@ -47,9 +47,13 @@ fn tree(entries: &[Entry]) -> Value {
         names::short_names(entries).into_iter().filter_map(|(name, full)| Some((full?, name))).collect();
     let mut document = json!({});
     let mut positions: HashMap<(&str, &str), usize> = HashMap::new();
+    let default_modes = super::apply_modes::defaults(entries, entries);
     for entry in entries {
         let kind = entry.kind;
         let mut fields = schema::shorten(&kind.schema, &entry.fields);
+        if kind.section == "git" && default_modes.contains_key(&entry.parent) {
+            fields["apply_mode"] = entry.fields["apply_mode"].clone();
+        }
         names::visit(&mut fields, &mut |_, section, reference| {
             if let Some(name) = short.get(reference.as_str()).filter(|_| section == "workspaces") {
                 reference.clone_from(name);

@@ -52,6 +52,7 @@ impl File {
             check_keys(node, "integrations", &section_names("integrations"), errors);
             read_sections(node, "integrations", "", &mut entries, errors);
         }
+        super::apply_modes::inherit(&mut entries);
         entries.sort_by_key(|entry| entry.kind.rank);
         let mut lines = HashMap::new();
         entries.retain_mut(|entry| {

@@ -268,7 +268,7 @@ fn rules() -> Vec<Kind> {
         Kind {
             derived: "forge show_diffs",
             initial: "url poll_only",
-            without: "workspace_ids",
+            without: "workspace_ids switch_workspaces",
             ..kind("repositories", "repository", "/repositories", "/repositories/{id}", "url")
         },
         Kind {

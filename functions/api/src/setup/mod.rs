@@ -10,6 +10,7 @@
 //! Entries hold references to secrets, never values. An apply runs only steps whose IDs the caller sends back.
 
 mod access;
+mod apply_modes;
 mod checks;
 mod client;
 mod comparison;

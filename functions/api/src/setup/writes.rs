@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::entry::{Entry, field_of, items, pairs, remove, text};
 use super::kinds::path;
 use super::plan::{Action, Plan, Step, outdated};
-use super::{schema, warnings};
+use super::{apply_modes, schema, warnings};
 use crate::problem::Problem;
 
 /// Lists that change item by item.
@@ -145,6 +145,13 @@ async fn create(plan: &mut Plan, step: &Step, parent: &str) -> Result<Entry, Pro
     if kind.noun == "repository" {
         let (route, settings) = (path(kind.item, &[id]), body(plan, entry, &entry.fields, "x-update"));
         send(plan, plan.write(Some(&object), Some(entry)), "PATCH", &route, None, &settings).await?;
+    }
+    // The diff has compared the file's mode with the built-in default, which the repository's must not replace.
+    if kind.noun == "workspace"
+        && !apply_modes::defaults(&plan.current.entries, std::slice::from_ref(entry)).is_empty()
+    {
+        let (route, settings) = (format!("/workspaces/{id}/git"), json!({ "apply_mode": "after_merge" }));
+        send(plan, plan.write(Some(&object), Some(&first)), "PATCH", &route, None, &settings).await?;
     }
     link(plan, entry, before_links(entry, &Value::Null), &object).await?;
     Ok(object)

@@ -168,3 +168,27 @@ async fn a_credential_that_is_reserved_for_the_api_is_not_in_a_bundle() {
     let sent = bundle().await;
     assert!(sent.contains("planted-clone") && !sent.contains("planted-api"));
 }
+
+#[tokio::test]
+async fn the_default_apply_mode_reaches_new_and_switched_workspaces_but_no_plan_only_one() {
+    let world = WorkspaceFixture::new().await;
+    let (_, result) = world.post("repositories", json!({ "url": URL, "forge": "none" })).await;
+    let path = format!("repositories/{}", result["repository"]["id"].as_str().unwrap());
+    let old = format!("workspaces/{}/git", world.workspace);
+    assert_eq!(edit(&world, &world.token, &path, json!({ "switch_workspaces": true })).await.0, 422);
+
+    edit(&world, &world.token, &path, json!({ "default_apply_mode": "plan_only" })).await;
+    let request =
+        json!({ "name": "later", "environment": "dev", "repo_url": URL, "tf_working_dir": "later" });
+    let (_, created) = world.post("workspaces", request).await;
+    let new = format!("workspaces/{}/git", created["id"].as_str().unwrap());
+    assert_eq!(world.get(&old).await.1["apply_mode"], "after_merge");
+    assert_eq!(world.get(&new).await.1["apply_mode"], "plan_only");
+
+    let change = json!({ "default_apply_mode": "before_merge", "switch_workspaces": true });
+    assert_eq!(edit(&world, &world.token, &path, change).await.1["default_apply_mode"], "before_merge");
+    assert_eq!(world.get(&old).await.1["apply_mode"], "before_merge");
+    assert_eq!(world.get(&new).await.1["apply_mode"], "plan_only");
+    let (_, audit) = world.get("audit?action=repository.update").await;
+    assert_eq!(audit["items"][0]["details"]["switched_workspace_ids"], json!([world.workspace]));
+}

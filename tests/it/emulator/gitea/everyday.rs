@@ -24,8 +24,8 @@ async fn on_a_real_gitea_branch_protection_admits_only_what_was_planned_or_defer
     Box::pin(share_a_failing_head(&mut flow, &gitea)).await;
     let merge = Box::pin(queue_behind_a_hold(&mut flow)).await;
     Box::pin(close_after_applying(&flow, &merge)).await;
-    Box::pin(add_a_reader_of_a_new_output(&mut flow, &gitea)).await;
-    Box::pin(move_a_directory(&mut flow, &gitea)).await;
+    Box::pin(add_a_reader_of_a_new_output(&mut flow)).await;
+    Box::pin(move_a_directory(&mut flow)).await;
 
     assert_eq!(flow.list("plumb task list --status dead").await, Vec::<Value>::new());
     flow.terminal.emulator.stop().await.unwrap();
@@ -51,8 +51,7 @@ async fn add_a_directory_under_a_rule(flow: &mut Flow<'_>, gitea: &Gitea) {
     let files = [("prod/iam/main.tf", Some(code)), ("policies/read.json", Some("{}"))];
     let head = flow.repository.commit(ALICE, "iam", &files).await;
     flow.number = flow.repository.open(NewPull::of("iam")).await;
-    flow.comment_with(&["`prod/iam` is a new root module", "plumb repo rule set"]).await;
-    flow.expect_blocked(gitea, &head, StatusState::Pending).await;
+    flow.comment_with(&["1 planned", "**new stack** in `prod/iam`", "has no credentials"]).await;
 
     flow.terminal.ok("plumb variable-set create defaults").await;
     flow.terminal
@@ -60,7 +59,7 @@ async fn add_a_directory_under_a_rule(flow: &mut Flow<'_>, gitea: &Gitea) {
         .await;
     let rules = flow.terminal.ok("plumb repo rule list").await.stdout;
     assert!(rules.contains("defaults") && rules.contains("team=iam"), "{rules}");
-    flow.comment_with(&["1 planned", "terraform_data.policy"]).await;
+    flow.comment_with(&["1 planned", "environment `dev`", "terraform_data.policy"]).await;
 
     flow.repository.close(flow.number).await;
     flow.comment_with(&["Closed without merging"]).await;
@@ -142,7 +141,7 @@ async fn close_after_applying(flow: &Flow<'_>, tip: &str) {
     flow.terminal.ok("plumb workspace git app --apply-mode after-merge").await;
 }
 
-async fn add_a_reader_of_a_new_output(flow: &mut Flow<'_>, gitea: &Gitea) {
+async fn add_a_reader_of_a_new_output(flow: &mut Flow<'_>) {
     let backend = flow.terminal.ok("plumb backend-config app").await.stdout;
     let address = backend.split('"').find(|text| text.contains("/api/v1/state/")).expect(&backend);
     let reader = format!(
@@ -151,14 +150,15 @@ async fn add_a_reader_of_a_new_output(flow: &mut Flow<'_>, gitea: &Gitea) {
     );
     let files = [("app/outputs.tf", Some(OUTPUT)), ("db/main.tf", Some(reader.as_str()))];
     let head = flow.repository.commit(ALICE, "db", &files).await;
-    flow.number = flow.repository.open(NewPull::of("db")).await;
-    let comment = flow.comment_with(&["1 planned", "`db` is a new root module"]).await;
-    flow.expect_blocked(gitea, &head, StatusState::Pending).await;
-
-    flow.run_suggested(&comment).await;
-    flow.terminal.ok("plumb workspace git db --depends-on app").await;
+    let url = flow.repository.url();
+    flow.terminal
+        .ok(&format!(
+            "plumb workspace create db --environment dev --repo-url {url} --repo-ref {MAIN} --dir db"
+        ))
+        .await;
+    flow.terminal.ok("plumb workspace git db --enable --depends-on app").await;
     flow.terminal.ok("plumb workspace share-state app --with db").await;
-    flow.repository.comment(BOB, flow.number, "plumb plan -p db").await;
+    flow.number = flow.repository.open(NewPull::of("db")).await;
     flow.wait_for_success(&head, "plan", "1 deferred, 1 planned").await;
 
     flow.repository.merge(ALICE, flow.number, MergeStyle::Commit).await;
@@ -167,7 +167,7 @@ async fn add_a_reader_of_a_new_output(flow: &mut Flow<'_>, gitea: &Gitea) {
     flow.comment_with(&["2 applied"]).await;
 }
 
-async fn move_a_directory(flow: &mut Flow<'_>, gitea: &Gitea) {
+async fn move_a_directory(flow: &mut Flow<'_>) {
     let files = [
         ("app/size.tf", None),
         ("app/a.tf", None),
@@ -177,12 +177,8 @@ async fn move_a_directory(flow: &mut Flow<'_>, gitea: &Gitea) {
     ];
     let head = flow.repository.commit(ALICE, "move", &files).await;
     flow.number = flow.repository.open(NewPull::of("move")).await;
-    let comment = flow.comment_with(&["1 moved", "`plumb workspace update app --dir web`"]).await;
-    flow.expect_blocked(gitea, &head, StatusState::Pending).await;
-
-    flow.run_suggested(&comment).await;
-    flow.repository.comment(BOB, flow.number, "plumb plan").await;
-    flow.wait_for_success(&head, "plan", "1 unchanged").await;
+    flow.comment_with(&["1 moved", "from `app` to `web`"]).await;
+    flow.wait_for_success(&head, "plan", "1 moved").await;
     flow.repository.merge(ALICE, flow.number, MergeStyle::Commit).await;
 }
 
@@ -191,13 +187,6 @@ impl Flow<'_> {
     async fn apply(&self, comment: &SeenComment) {
         self.repository.review(BOB, self.number, Verdict::Approve).await;
         self.repository.comment(BOB, self.number, &format!("plumb apply {}", plan_code(comment))).await;
-    }
-
-    /// Runs the CLI commands that a comment suggests.
-    async fn run_suggested(&self, comment: &SeenComment) {
-        for command in comment.body.split('`').filter(|span| span.starts_with("plumb workspace ")) {
-            self.terminal.ok(&command.replace("ENVIRONMENT", "dev")).await;
-        }
     }
 
     /// Waits for a state of the required status, with which Gitea must refuse the merge.

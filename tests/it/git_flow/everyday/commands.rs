@@ -79,7 +79,7 @@ async fn the_atlantis_word_works_only_in_comments_after_the_opt_in() {
     flow.say(BOB, number, "atlantis plan").await;
     flow.ok("PATCH", &flow.repository, json!({ "atlantis_commands": true })).await;
 
-    assert_says(flow.say(BOB, number, "atlantis apply").await, "`plumb apply CODE`");
+    assert_says(flow.say(BOB, number, "atlantis apply").await, "Nothing here is applied before merging");
     assert_eq!(flow.runs("net").await.len(), 1);
     flow.say(BOB, number, "atlantis plan -d net").await;
     assert_eq!(flow.runs("net").await.len(), 2);

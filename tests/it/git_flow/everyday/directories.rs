@@ -1,12 +1,13 @@
-//! New, moved and removed directories, and workspaces that are not opted in.
+//! The inputs of workspaces, and workspaces that are not opted in.
 
 use plumbline_core::platform::access::Role;
-use plumbline_core::targets::forges::StatusState::{Pending, Success};
+use plumbline_core::targets::forges::StatusState::Pending;
+use plumbline_test_support::executors;
 use plumbline_test_support::forges::{ALICE, BOB, Host as _, MAIN, NewPull};
 use serde_json::json;
 
 use super::resource;
-use crate::git_flow::harness::{Flow, assert_says, sized};
+use crate::git_flow::harness::{Flow, assert_says};
 
 impl Flow {
     /// Opens a pull request that adds a root module.
@@ -17,28 +18,6 @@ impl Flow {
         self.settle().await;
         number
     }
-}
-
-#[tokio::test]
-async fn a_new_root_module_blocks_the_merge_until_it_is_planned() {
-    let mut flow = Flow::github().await;
-    flow.link(BOB, Role::Operator).await;
-    let number = flow.open_module("new", "queue").await;
-    assert_eq!(flow.verdict("new", "plan").await, (Pending, "1 changed directory is not planned".to_owned()));
-    let comment = flow.comment(number).await.body;
-    assert_says(
-        &comment,
-        "`queue` is a new root module without a workspace. Run `plumb workspace create queue ",
-    );
-    assert_says(&comment, "--repo-ref main --dir queue` and `plumb workspace git queue --enable`");
-    let shown = flow.list("pull-requests").await[0]["unplanned_directories"][0].clone();
-    assert_eq!([&shown["directory"], &shown["is_new"]], [&json!("queue"), &json!(true)]);
-
-    flow.add_workspace("queue", MAIN).await;
-    flow.configure("queue", json!({ "webhook_enabled": true })).await;
-    let comment = flow.say(BOB, number, "plumb plan -d queue").await;
-    assert!(comment.contains("1 planned") && !comment.contains("not planned"), "{comment}");
-    assert_eq!(flow.verdict("new", "plan").await.0, Success);
 }
 
 #[tokio::test]
@@ -59,27 +38,7 @@ async fn a_workspace_that_is_not_opted_in_is_named() {
 }
 
 #[tokio::test]
-async fn a_move_is_reported_with_the_command_that_keeps_the_state() {
-    let flow = Flow::github().await;
-    let code = sized(1);
-    flow.forge
-        .commit(ALICE, "move", &[("db/main.tf", None), ("postgres/main.tf", Some(code.as_str()))])
-        .await;
-    let number = flow.forge.open(NewPull::of("move")).await;
-    flow.forge.commit(ALICE, "remove", &[("app/main.tf", None)]).await;
-    flow.forge.open(NewPull::of("remove")).await;
-    flow.settle().await;
-
-    let comment = flow.comment(number).await.body;
-    assert_says(&comment, "To keep the state of `db`, run `plumb workspace update db --dir postgres`");
-    assert!(!comment.contains("destroy") && !comment.contains("removed"), "{comment}");
-    let description = "1 changed directory is not planned. Workspaces: 1 moved".to_owned();
-    assert_eq!(flow.verdict("move", "plan").await, (Pending, description));
-    assert_eq!(flow.verdict("remove", "plan").await, (Success, "Workspaces: 1 removed".to_owned()));
-}
-
-#[tokio::test]
-async fn a_var_file_runs_only_its_own_workspace_and_a_new_one_is_named() {
+async fn a_var_file_runs_only_its_own_workspace() {
     let mut flow = Flow::github().await;
     let files = ["api/main.tf", "api/env/qa.tfvars", "api/env/live.tfvars"].map(|path| (path, Some("")));
     flow.forge.commit(ALICE, MAIN, &files).await;
@@ -97,19 +56,6 @@ async fn a_var_file_runs_only_its_own_workspace_and_a_new_one_is_named() {
     flow.forge.commit(ALICE, MAIN, &[("api/env/qa.tfvars", Some("size = 2"))]).await;
     flow.settle().await;
     assert_eq!([flow.runs("qa").await.len(), flow.runs("live").await.len()], [1, 0]);
-
-    let files =
-        ["api/env/demo.tfvars", "api/env/example.tfvars", "db/env/qa.tfvars"].map(|path| (path, Some("")));
-    flow.forge.commit(ALICE, "demo", &files).await;
-    let number = flow.forge.open(NewPull::of("demo")).await;
-    flow.settle().await;
-    assert_eq!(
-        flow.verdict("demo", "plan").await,
-        (Pending, "1 changed directory is not planned. Workspaces: 3 unchanged".to_owned())
-    );
-    let comment = flow.comment(number).await.body;
-    assert_says(&comment, "`api/env/demo.tfvars` is a new environment without a workspace");
-    assert_says(&comment, "--dir api --var-file env/demo.tfvars`");
 }
 
 #[tokio::test]
@@ -124,4 +70,47 @@ async fn a_script_that_the_build_command_names_is_an_input() {
     flow.forge.commit(ALICE, MAIN, &[("scripts/build.sh", Some(""))]).await;
     flow.settle().await;
     assert_eq!(flow.runs("app").await.len(), 1);
+}
+
+#[tokio::test]
+async fn an_executor_without_stacks_never_plans_the_committed_copy_of_a_generated_unit() {
+    let stack =
+        "unit \"db\" {\n  source = \"./catalog\"\n  path = \"db\"\n  no_dot_terragrunt_stack = true\n}\n";
+    for (branch, stack, is_refused) in [(MAIN, "", false), (MAIN, stack, true), ("stack", stack, true)] {
+        let flow = Flow::github().await;
+        flow.ok("PUT", &format!("{}/backend", flow.workspace("db")), json!({ "wrapper": "terragrunt" }))
+            .await;
+        for name in ["app", "net"] {
+            flow.configure(name, json!({ "webhook_enabled": false })).await;
+        }
+        let files =
+            [("terragrunt.stack.hcl", stack), ("catalog/terragrunt.hcl", ""), ("db/terragrunt.hcl", "")];
+        flow.forge.commit(ALICE, branch, &files.map(|(path, text)| (path, Some(text)))).await;
+        if branch != MAIN {
+            flow.forge.open(NewPull::of(branch)).await;
+        }
+        flow.receive().await;
+
+        let (_, launch) = executors::claim_and_prepare(&flow.plane).await.unwrap();
+        let request = json!({
+            "protocol": plumbline_core::formats::protocol::VERSION, "ticket": &*launch.ticket, "nonce": executors::nonce(1),
+            "capabilities": ["terragrunt", "external_state"],
+        });
+        let body = request.to_string().into_bytes();
+        let (status, _) = executors::send(
+            &flow.plane,
+            http::Method::POST,
+            "/executor/v1/trade",
+            None,
+            "application/json",
+            body,
+        )
+        .await;
+        let error = flow.latest("db").await["error"].to_string();
+        assert_eq!(
+            (!status.is_success(), error.contains("terragrunt_stacks")),
+            (is_refused, is_refused),
+            "{error}"
+        );
+    }
 }

@@ -1,4 +1,4 @@
-//! Changed root modules and charts without a workspace, and moved directories.
+//! Changed root modules and charts without a workspace.
 
 use plumbline_core::targets::changes::{Examined, Uncovered, UncoveredKind};
 
@@ -24,12 +24,8 @@ impl Repository {
         self.git(&["update-ref", HEAD_REF, &head]);
         self.git(&["checkout", "--quiet", "main"]);
         let (specs, others) = (specs(workspaces), ["release".to_owned()]);
-        self.remote().examine("main", HEAD_REF, &head, &specs, &others).await.expect("a comparison")
+        self.remote().examine("main", HEAD_REF, &head, &specs, &others, None).await.expect("a comparison")
     }
-}
-
-fn resource(name: &str) -> String {
-    format!("resource \"terraform_data\" \"{name}\" {{}}\n")
 }
 
 fn named(examined: &Examined) -> Vec<&str> {
@@ -59,12 +55,7 @@ async fn new_root_modules_are_named_and_their_parts_are_not() {
 
     let examined = repository.examine(&["app", "db"], &[], &written).await;
 
-    let new = |directory: &str, kind| Uncovered {
-        directory: directory.into(),
-        kind,
-        is_new: true,
-        moved_from: None,
-    };
+    let new = |directory: &str, kind| Uncovered { directory: directory.into(), kind, is_new: true };
     let expected = [
         new("app/nested", UncoveredKind::Terraform),
         new("broken", UncoveredKind::Terraform),
@@ -166,35 +157,6 @@ async fn changed_directories_are_named_if_the_modules_are_too_deeply_nested_to_r
 }
 
 #[tokio::test]
-async fn a_move_is_recognized_only_if_it_is_the_single_best_match() {
-    let (cache, other) = (resource("cache"), resource("other"));
-    let edited = format!("# Renamed.\n{cache}");
-    let repository = Repository::with_files(&[
-        ("cache/main.tf", &cache),
-        ("cache/backend.tf", STATE),
-        ("cache/versions.tf", "terraform {}"),
-    ])
-    .await;
-
-    for (written, expected) in [
-        (&[("redis/main.tf", cache.as_str()), ("redis/backend.tf", STATE)][..], &[Some("cache")][..]),
-        (&[("redis/renamed.tf", edited.as_str())], &[Some("cache")]),
-        (&[("a/main.tf", edited.as_str()), ("b/main.tf", cache.as_str())], &[None, Some("cache")]),
-        (&[("a/main.tf", cache.as_str()), ("b/main.tf", cache.as_str())], &[None, None]),
-        (
-            &[("a/main.tf", other.as_str()), ("a/backend.tf", STATE), ("a/versions.tf", "terraform {}")],
-            &[None],
-        ),
-    ] {
-        let examined = repository.examine(&["cache"], &["cache"], written).await;
-        let origins: Vec<_> = examined.uncovered.iter().map(|one| one.moved_from.as_deref()).collect();
-        assert_eq!(origins, expected, "{written:?}");
-    }
-    let copied = repository.examine(&["cache"], &[], &[("redis/main.tf", &cache)]).await;
-    assert_eq!(copied.uncovered[0].moved_from, None);
-}
-
-#[tokio::test]
 async fn new_and_moved_units_of_a_stack_are_named_and_templates_are_not() {
     let unit = |path: &str, template: &str| {
         format!("unit \"{path}\" {{\n  source = \"../catalog/{template}\"\n  path = \"{path}\"\n}}\n")
@@ -212,9 +174,5 @@ async fn new_and_moved_units_of_a_stack_are_named_and_templates_are_not() {
     let examined = repository.examine(&[old], &[], &written).await;
 
     assert_eq!(named(&examined), ["live/.terragrunt-stack/db", "live/.terragrunt-stack/vpc"]);
-    assert_eq!(
-        Vec::from_iter(examined.uncovered.iter().map(|one| one.moved_from.as_deref())),
-        [None, Some(old)]
-    );
     assert!(examined.comparison.impacts[0].is_some_and(|impact| impact.is_removed));
 }

@@ -16,6 +16,7 @@ import { RunStatus } from "@/features/runs/RunStatus";
 import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
 import { shortSha } from "@/text/format";
 import { PullRequestStatus } from "./PullRequests";
+import { proposalText } from "./repositories";
 
 type PullRequest = Schema<"PullRequest">;
 type Affected = Schema<"PullRequestWorkspace">;
@@ -31,7 +32,7 @@ const NOTES = [
   ],
   ["is_provisional", "Provisional", "The apply of an upstream workspace may change this plan."],
   ["is_held", "Held", "Other applies wait until the pull request is merged or closed."],
-  ["is_removed", "Directory removed", "No resources are destroyed for that."],
+  ["is_removed", "Stack removed", "Its destroy plan is applied only if a user chooses to destroy."],
 ] as const;
 
 const APPLY_MODES: Record<Affected["apply_mode"], string> = {
@@ -96,10 +97,32 @@ function Details({ pull }: { pull: PullRequest }): ReactNode {
           ["Merge commit", commit(pull.merge_commit_sha)],
         ]}
       />
+      {pull.proposals.length > 0 && <Proposals pull={pull} />}
       {pull.unplanned_directories.length > 0 && <UnplannedDirectories pull={pull} />}
       <Workspaces pull={pull} />
       <Runs pull={pull} />
     </>
+  );
+}
+
+function Proposals({ pull }: { pull: PullRequest }): ReactNode {
+  return (
+    <Section title="Stack changes" description={pull.status === "open" && "The merge makes these permanent."}>
+      <LongTable
+        label="Stack changes"
+        rows={pull.proposals}
+        rowKey={(one) => one.workspace_id}
+        empty={<Empty title="No stack changes" />}
+        columns={[
+          {
+            header: "Workspace",
+            cell: (one) => <WorkspaceLink id={one.workspace_id} name={one.workspace_name} />,
+          },
+          { header: "Directory", cell: (one) => <code>{one.directory}</code> },
+          { header: "Change", cell: (one) => proposalText(one) },
+        ]}
+      />
+    </Section>
   );
 }
 
@@ -111,8 +134,8 @@ function UnplannedDirectories({ pull }: { pull: PullRequest }): ReactNode {
       description={
         pull.status === "open" && (
           <>
-            Unless they are ignored, these keep the plan status pending. Run the commands, then comment “plumb
-            plan”. An admin can instead <Link href={rules}>set a directory rule</Link>.
+            Unless they are ignored, these keep the plan status pending. Fix the cause, then comment “plumb
+            plan”. To ignore one, an admin can <Link href={rules}>set a directory rule</Link>.
           </>
         )
       }
@@ -124,11 +147,11 @@ function UnplannedDirectories({ pull }: { pull: PullRequest }): ReactNode {
         empty={<Empty title="Every changed directory is planned" />}
         columns={[
           { header: "Directory", cell: (one) => <code>{one.directory}</code> },
-          { header: "Reason", cell: reason },
           {
-            header: "Commands",
+            header: "Reason",
             cell: (one) => (
               <div className="stack tight">
+                <p>{reason(one)}</p>
                 {one.commands.map((command) => (
                   <Command key={command} text={command} />
                 ))}
@@ -144,7 +167,7 @@ function UnplannedDirectories({ pull }: { pull: PullRequest }): ReactNode {
 function reason(one: Unplanned): string {
   if (one.moved_from) return `Moved from ${one.moved_from}`;
   if (one.ignored_by) return `Ignored by the rule ${one.ignored_by}`;
-  if (one.rule_obstacle) return `A rule matches it, but ${one.rule_obstacle}`;
+  if (one.rule_obstacle) return `Not proposed: ${one.rule_obstacle}`;
   if (one.workspace_name) return `Workspace ${one.workspace_name} is not opted in`;
   return one.is_new ? "New, without a workspace" : "No workspace";
 }
@@ -163,13 +186,7 @@ function Workspaces({ pull }: { pull: PullRequest }): ReactNode {
     />
   );
   const isOpen = pull.status === "open";
-  const moved = new Set(
-    pull.unplanned_directories.flatMap((one) => (one.moved_from ? [one.workspace_id] : [])),
-  );
-  const notes = (workspace: Affected) =>
-    NOTES.filter(
-      ([flag]) => workspace[flag] && !(flag === "is_removed" && moved.has(workspace.workspace_id)),
-    );
+  const notes = (workspace: Affected) => NOTES.filter(([flag]) => workspace[flag]);
   return (
     <Section
       title="Affected workspaces"

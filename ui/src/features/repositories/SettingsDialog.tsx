@@ -1,10 +1,11 @@
 import type { ReactNode } from "react";
 import { useAll, useApi } from "@/api/queries";
+import type { Schema } from "@/api/types";
 import { Await } from "@/components/Await";
 import { FormDialog } from "@/components/Dialog";
 import { Checkbox, SelectField, TextArea } from "@/components/Fields";
 import type { FormValues } from "@/components/formValues";
-import { type Forge, FORGES, type Repository } from "./repositories";
+import { APPLY_MODES, type Forge, FORGES, type Repository } from "./repositories";
 
 export function SettingsDialog({
   repository,
@@ -25,6 +26,8 @@ export function SettingsDialog({
           values.all("api_credential_id").length > 0
             ? (values.optional("api_credential_id") ?? null)
             : undefined,
+        default_apply_mode: values.text<Schema<"ApplyMode"> | "">("default_apply_mode") || null,
+        switch_workspaces: values.flag("switch_workspaces"),
         allow_forks: values.flag("allow_forks"),
         show_diffs: values.flag("show_diffs"),
         count_reviews: values.flag("count_reviews"),
@@ -51,6 +54,18 @@ export function SettingsDialog({
         defaultValue={repository.forge}
       />
       <CredentialField current={repository.api_credential_id} canClear />
+      <SelectField
+        name="default_apply_mode"
+        label="Default apply mode"
+        hint="New workspaces of the repository get this mode."
+        options={[["", "No default"], ...Object.entries(APPLY_MODES)]}
+        defaultValue={repository.default_apply_mode ?? ""}
+      />
+      <Checkbox
+        name="switch_workspaces"
+        label="Also switch existing workspaces to this mode"
+        hint="Plan-only workspaces keep their mode."
+      />
       <PullRequestFields repository={repository} />
     </FormDialog>
   );

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { keyOf } from "./repositories";
+import { keyOf, proposalText } from "./repositories";
 
 test.each([
   "https://github.com/Acme/infra",
@@ -8,4 +8,14 @@ test.each([
   "ssh://git@ssh.github.com:443/acme/infra.git",
 ])("%s names the same repository", (url) => {
   expect(keyOf(url)).toBe("github.com/acme/infra");
+});
+
+test.each([
+  [{ kind: "added", is_unconfirmed: true }, "until an admin confirms"],
+  [{ kind: "moved", moved_from: "old" }, "Moved from old"],
+  [{ kind: "moved", moved_from: "dns" }, "Settings changed"],
+  [{ kind: "removed" }, "destroy or keep"],
+  [{ kind: "removed", choice: "keep" }, "chose to keep"],
+] as const)("the text of the proposal %j", (fields, text) => {
+  expect(proposalText({ directory: "dns", is_unconfirmed: false, ...fields })).toContain(text);
 });

@@ -11,6 +11,12 @@ export const FORGES: Record<Forge, string> = {
   none: "Plain Git",
 };
 
+export const APPLY_MODES: Record<Schema<"ApplyMode">, string> = {
+  after_merge: "Apply after merge",
+  before_merge: "Also allow apply before merge",
+  plan_only: "Plan only",
+};
+
 export const WEBHOOK_EVENTS: Record<Exclude<Forge, "none">, string> = {
   github: "Pushes, pull requests, issue comments, pull request reviews",
   gitlab: "Push events, merge request events, comments",
@@ -39,4 +45,20 @@ export function keyOf(url: string): string {
 export function useRepositoryNames(): Map<string, string> {
   const { data } = useAll("/api/v1/repositories", { query: { limit: 200 } });
   return new Map(data?.map(({ id, key }) => [id, key]));
+}
+
+/** What a pull request does to a stack. */
+export function proposalText(one: Omit<Schema<"StackProposal">, "workspace_id" | "workspace_name">): string {
+  switch (one.kind) {
+    case "added":
+      return one.is_unconfirmed ? "Added. It has no credentials until an admin confirms it." : "Added";
+    case "moved":
+      return one.moved_from && one.moved_from !== one.directory
+        ? `Moved from ${one.moved_from}`
+        : "Settings changed";
+    case "removed":
+      return one.choice
+        ? `Removed. A user chose to ${one.choice} its resources.`
+        : "Removed. Choose by comment to destroy or keep its resources.";
+  }
 }

@@ -76,7 +76,8 @@ export const DANGEROUS_RISKS: Schema<"RiskClass">[] = [
 
 /** The message, unless it only repeats the trigger. Messages that the server writes are put into English. */
 export function runMessage({ trigger_source: trigger, message }: Run): string | undefined {
-  if (!message || trigger === "push" || trigger === "pull_request") return undefined;
+  if (!message || trigger === "push") return undefined;
+  if (trigger === "pull_request") return message.startsWith("Destroy plan") ? message : undefined;
   if (trigger === "instance") return capitalize(message.replace(/^instance_(\w+) of /, "$1 "));
   return trigger === "schedule" ? message.replace(/^schedule /, "Schedule: ") : message;
 }

@@ -9,17 +9,12 @@ import type { FormValues } from "@/components/formValues";
 import { Link } from "@/components/Link";
 import { Facts, Section } from "@/components/Page";
 import { Notice, Status } from "@/components/Status";
+import { APPLY_MODES } from "@/features/repositories/repositories";
 import { WorkspaceList } from "./WorkspaceList";
 
 type Git = Schema<"WorkspaceGit">;
 
 const ROUTE = "/api/v1/workspaces/{id}/git";
-
-const APPLY_MODES: Record<Git["apply_mode"], string> = {
-  after_merge: "Apply after merge",
-  before_merge: "Also allow apply before merge",
-  plan_only: "Plan only",
-};
 
 export function GitSettings({ id }: { id: string }): ReactNode {
   const api = useApi();

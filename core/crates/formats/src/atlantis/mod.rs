@@ -97,6 +97,8 @@ pub struct Project {
 pub struct Inputs {
     /// Relative to the directory; later files win.
     pub var_files: Vec<String>,
+    /// The workflow's `-backend-config` file, relative to the directory.
+    pub backend_file: Option<String>,
     /// Relative to the repository root.
     pub trigger_paths: Vec<String>,
     /// What is not translated.
@@ -149,12 +151,13 @@ impl Config {
             ("REPO_REL_DIR", directory),
             ("BASE_BRANCH_NAME", branch),
         ];
-        let (mut var_files, mut has_plan_step) = (Vec::new(), true);
+        let (mut var_files, mut backend_file, mut has_plan_step) = (Vec::new(), None, true);
         if let Some(name) = &project.workflow {
             if let Some(workflow) = self.workflows.get(name) {
-                let translated = workflow.translate(&environment, exists(crate::terragrunt::UNIT_FILE));
+                let translated = workflow.translate(&environment, &exists);
                 notes.extend(translated.notes.iter().map(|note| format!("workflow `{name}` {note}")));
                 (var_files, has_plan_step) = (translated.var_files, workflow.has_plan_step());
+                backend_file = translated.backend_file;
             } else {
                 notes.push(format!(
                     "workflow `{name}` is defined on the Atlantis server and is not translated; check its var files and \
@@ -176,7 +179,7 @@ impl Config {
         if let Some(pattern) = project.branch.as_ref().filter(|pattern| pattern.matches(branch).is_none()) {
             notes.push(format!("`branch: {}` was not evaluated; check that it matches {branch}", pattern.0));
         }
-        Inputs { var_files, trigger_paths, notes }
+        Inputs { var_files, backend_file, trigger_paths, notes }
     }
 }
 

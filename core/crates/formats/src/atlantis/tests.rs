@@ -191,3 +191,22 @@ fn unlisted_directories_follow_autodiscover() {
         parse("version: 3\nprojects: [{dir: b}]\nautodiscover: {mode: enabled, ignore_paths: [old/**]}");
     assert_eq!(["a", "old", "old/x"].map(|path| config.discovers(path)), [true, false, false]);
 }
+
+#[test]
+fn only_an_unused_backend_config_has_a_note() {
+    for (arguments, file, notes) in [
+        ("-backend-config=./$WORKSPACE.hcl", Some("prod.hcl"), 0),
+        ("-backend-config, a.hcl", Some("a.hcl"), 0),
+        ("-backend-config=a.hcl, -backend-config=key=b", Some("a.hcl"), 1),
+        ("-backend-config=a.hcl, -backend-config=b.hcl", None, 1),
+        ("-backend-config=env/gone.hcl", None, 1),
+    ] {
+        let config = parse(&format!(
+            "version: 3\nprojects: [{{dir: a, workspace: prod, workflow: w}}]\n\
+             workflows: {{w: {{plan: {{steps: [{{init: {{extra_args: [{arguments}]}}}}, plan]}}}}}}"
+        ));
+        let exists = |file: &str| ["prod.hcl", "a.hcl", "b.hcl"].contains(&file);
+        let found = config.inputs(&config.projects[0], "a", "main", exists);
+        assert_eq!((found.backend_file.as_deref(), found.notes.len()), (file, notes), "{arguments}");
+    }
+}

@@ -1,4 +1,4 @@
-//! Custom workflows: finds their var files, and describes everything else that they change.
+//! Custom workflows: finds their var files and backend file, and describes everything else that they change.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -53,6 +53,7 @@ enum Step {
 #[derive(Default)]
 pub(super) struct Translation {
     pub(super) var_files: Vec<String>,
+    pub(super) backend_file: Option<String>,
     /// Each continues a sentence that starts with the workflow's name.
     pub(super) notes: Vec<String>,
     environment: BTreeMap<String, String>,
@@ -61,6 +62,8 @@ pub(super) struct Translation {
     /// The var files of each plan command.
     plans: Vec<Vec<String>>,
     flags: BTreeSet<String>,
+    /// The values of `-backend-config`. `None` stands for settings, and for computed or absolute paths.
+    backend_files: BTreeSet<Option<String>>,
     has_computed_var_file: bool,
 }
 
@@ -72,7 +75,12 @@ impl Workflow {
 
     /// `environment` has the variables that Atlantis sets for every step.
     /// For a Terragrunt unit, the steps that run and configure Terragrunt need no note: every run does that.
-    pub(super) fn translate(&self, environment: &[(&str, &str)], is_unit: bool) -> Translation {
+    pub(super) fn translate(
+        &self,
+        environment: &[(&str, &str)],
+        exists: impl Fn(&str) -> bool,
+    ) -> Translation {
+        let is_unit = exists(crate::terragrunt::UNIT_FILE);
         let environment = environment.iter().map(|(name, text)| ((*name).into(), (*text).into())).collect();
         let mut found = Translation { environment, ..Translation::default() };
         let (mut programs, mut names) = (BTreeSet::new(), BTreeSet::new());
@@ -110,6 +118,7 @@ impl Workflow {
                     .push(format!("replaces or omits the {stage} step; Plumbline runs a plain {stage}"));
             }
         }
+        found.choose_backend_file(|file| !is_unit && exists(file));
         if is_unit {
             names.retain(|name| !WRAPPER_VARIABLES.contains(&name.as_str()));
             found.flags.retain(|flag| !WRAPPER_FLAGS.iter().any(|known| flag.contains(known)));
@@ -180,6 +189,10 @@ impl Translation {
             if flag == "var-file" {
                 let file = argument.or_else(|| words.next().map(String::as_str));
                 files.push(file.unwrap_or_default().to_owned());
+            } else if flag == "backend-config" {
+                let written = argument.or_else(|| words.next().map(String::as_str));
+                let file = self.relative_path(written.unwrap_or_default());
+                self.backend_files.insert(file.filter(|file| !file.contains('=')));
             } else if !NEUTRAL_FLAGS.contains(&flag) {
                 self.flags.insert(format!("`-{flag}`"));
             }
@@ -189,15 +202,33 @@ impl Translation {
 
     fn expand(&mut self, written: &[String]) -> Vec<String> {
         let mut files = Vec::new();
-        for file in written.iter().map(|file| shell::expand(file, &self.environment)) {
-            match file.filter(|file| !file.is_empty() && !file.starts_with(['/', '~'])) {
-                Some(file) => files.push(
-                    Vec::from_iter(file.split('/').filter(|part| !matches!(*part, "" | "."))).join("/"),
-                ),
+        for file in written {
+            match self.relative_path(file) {
+                Some(file) => files.push(file),
                 None => self.has_computed_var_file = true,
             }
         }
         files
+    }
+
+    /// `None` if the path is computed or absolute.
+    fn relative_path(&self, written: &str) -> Option<String> {
+        let file = shell::expand(written, &self.environment)
+            .filter(|file| !file.is_empty() && !file.starts_with(['/', '~']))?;
+        Some(Vec::from_iter(file.split('/').filter(|part| !matches!(*part, "" | "."))).join("/"))
+    }
+
+    /// An import sets one backend file, so none of several is chosen.
+    fn choose_backend_file(&mut self, is_usable: impl Fn(&str) -> bool) {
+        let files = Vec::from_iter(self.backend_files.iter().flatten());
+        self.backend_file = match files[..] {
+            [only] if is_usable(only) => Some(only.clone()),
+            _ => None,
+        };
+        if self.backend_files.len() > usize::from(self.backend_file.is_some()) {
+            let rest = self.backend_file.as_ref().map(|file| format!(" other than {file}"));
+            self.flags.insert(format!("`-backend-config`{}", rest.unwrap_or_default()));
+        }
     }
 
     /// The var files of different plans, as in the branches of an `if`, are never combined.

@@ -19,7 +19,12 @@ pub struct Inputs<'a> {
 }
 
 impl<'a> Inputs<'a> {
-    pub(super) fn new(tree: &'a Tree, workspaces: Vec<Option<Ranges>>, directories: Vec<String>, generated: Vec<usize>) -> Self {
+    pub(super) fn new(
+        tree: &'a Tree,
+        workspaces: Vec<Option<Ranges>>,
+        directories: Vec<String>,
+        generated: Vec<usize>,
+    ) -> Self {
         Self {
             tree,
             workspaces: workspaces.into_iter().map(|ranges| ranges.map(merge)).collect(),

@@ -3,7 +3,9 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::delivery::pull_requests::model::{Detail, PullRequestRunRole as Role, Report, ReportRow, Revert};
+use crate::delivery::pull_requests::model::{
+    Detail, ProposalKind, PullRequestRunRole as Role, Report, ReportRow, Revert,
+};
 use crate::delivery::runs::{EndReason, Run, RunStatus};
 use crate::formats::forges::PullRequestStatus;
 use crate::formats::plans::RiskClass;
@@ -92,7 +94,7 @@ pub(super) struct Entry<'a> {
     pub(super) detail: Detail,
     pub(super) is_outdated: bool,
     pub(super) is_provisional: bool,
-    has_namesake: bool,
+    pub(super) has_namesake: bool,
     is_anonymous: bool,
 }
 
@@ -150,6 +152,7 @@ impl<'a> Entry<'a> {
             (self.is_provisional, "provisional"),
             (self.uses_mock_outputs(), "uses mock outputs"),
             (self.row.workspace.is_held, "held"),
+            (self.row.is_preview && self.row.apply.is_none(), "destroy preview"),
             (
                 self.row.workspace.is_removed && !matches!(self.stage, Stage::Removed | Stage::Moved),
                 "removed",
@@ -196,9 +199,11 @@ impl<'a> Entry<'a> {
         let is_open = report.pull.status == PullRequestStatus::Open;
         let is_deployed = matches!(row.revert, Some(Revert::Outstanding(_)));
         let stage = match run.map(Stage::of) {
+            Some(stage) if is_deployed && row.workspace.is_removed && row.apply.is_some() => stage,
             stage if is_deployed && (!is_open || stage == Some(Stage::Unchanged)) => Stage::StillDeployed,
             _ if row.revert.is_some() && !is_open => Stage::Reverted,
-            None | Some(Stage::Unchanged) if report.moves(row) => Stage::Moved,
+            Some(Stage::Unchanged) if row.proposes(ProposalKind::Moved) => Stage::Moved,
+            None if is_open && !row.is_kept() => Stage::NotPlanned,
             None | Some(Stage::Unchanged) if row.workspace.is_removed => Stage::Removed,
             None if is_landed => Stage::Unchanged,
             _ if is_merged && row.apply.is_none() && !is_landed => Stage::Waiting,

@@ -15,6 +15,7 @@ mod next_step;
 mod notes;
 mod notices;
 mod outputs;
+mod proposals;
 mod table;
 
 use std::collections::BTreeMap;
@@ -103,7 +104,9 @@ pub(super) fn render(report: &Report) -> Comment {
 }
 
 fn all_notes(report: &Report, entries: &[Entry<'_>]) -> Vec<String> {
-    groups::items(entries, |entry| [notes::of_entry(report, entry), notices::notes(entry)].concat())
+    groups::items(entries, |entry| {
+        [proposals::notes(entry), notes::of_entry(report, entry), notices::notes(entry)].concat()
+    })
 }
 
 /// A list of the first items that fit into `bytes_max`, and whether any are left out.
@@ -201,10 +204,6 @@ fn legend(entries: &[Entry<'_>]) -> String {
             entries.iter().any(|entry| entry.row.workspace.is_held),
             "**Held:** other applies wait until this pull request is merged. Closing it or `plumb unlock` plans a \
              revert, which needs approval.\n\n",
-        ),
-        (
-            entries.iter().any(|entry| entry.row.workspace.is_removed && entry.stage != Stage::Moved),
-            "**Removed:** the working directory is deleted. Nothing is destroyed.\n\n",
         ),
     ];
     explanations.into_iter().filter_map(|(is_used, text)| is_used.then_some(text)).collect()

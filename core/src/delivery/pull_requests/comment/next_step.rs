@@ -24,7 +24,10 @@ pub(super) enum Step<'a> {
     Plan,
     AddWorkspaces,
     Unlock,
-    Destroy(Vec<&'a Entry<'a>>),
+    /// Destroy or keep the resources of removed stacks.
+    Choose(Vec<&'a Entry<'a>>),
+    /// The plan is only the preview of a destroy.
+    EndPreview(&'a Entry<'a>),
     /// The merge is not applied, and the workspace no longer follows the branch.
     StartRun(&'a Entry<'a>),
     AwaitPullRequest(i64),
@@ -59,10 +62,14 @@ pub(super) fn decide<'a>(report: &'a Report, entries: &'a [Entry<'a>]) -> Step<'
             .unwrap_or(Step::Merge),
         PullRequestStatus::Merged if !report.is_landed => Step::AwaitRuns,
         PullRequestStatus::Merged => of_runs(entries.iter())
+            .or_else(|| of_removals(own))
             .or_else(|| of_progress(entries))
             .unwrap_or_else(|| of_remains(report, own)),
         PullRequestStatus::Closed => {
-            of_runs(related.iter()).or_else(|| of_progress(entries)).unwrap_or(Step::Reopen)
+            of_runs(entries.iter().filter(|entry| entry.role().is_some() || entry.row.proposal.is_some()))
+                .or_else(|| of_removals(own))
+                .or_else(|| of_progress(entries))
+                .unwrap_or(Step::Reopen)
         }
     }
 }
@@ -85,6 +92,15 @@ fn of_runs<'a>(entries: impl Iterator<Item = &'a Entry<'a>>) -> Option<Step<'a>>
     steps.min_by_key(|(rank, _)| *rank).map(|(_, step)| step)
 }
 
+/// A user chooses once the destroy plans are shown.
+fn of_removals<'a>(own: &'a [Entry<'a>]) -> Option<Step<'a>> {
+    let undecided = Vec::from_iter(own.iter().filter(|entry| entry.row.needs_choice));
+    if undecided.iter().any(|entry| entry.stage.is_in_progress()) {
+        return Some(Step::AwaitRuns);
+    }
+    (!undecided.is_empty()).then_some(Step::Choose(undecided))
+}
+
 fn of_progress<'a>(entries: &[Entry<'_>]) -> Option<Step<'a>> {
     let unfinished = entries.iter().filter(|entry| entry.stage.is_in_progress());
     Some(unfinished.map(|entry| entry.row.held_by).max()?.map_or(Step::AwaitRuns, Step::AwaitPullRequest))
@@ -92,8 +108,13 @@ fn of_progress<'a>(entries: &[Entry<'_>]) -> Option<Step<'a>> {
 
 fn of_open<'a>(report: &'a Report, own: &'a [Entry<'a>]) -> Option<Step<'a>> {
     let manual = || own.iter().filter(|entry| !entry.row.is_replanned);
-    if let Some(entry) = manual().find(|entry| entry.stage.is_unsuccessful()) {
+    if let Some(entry) =
+        manual().find(|entry| entry.stage.is_unsuccessful() || entry.row.is_backend_refused())
+    {
         return Some(Step::Retry(entry));
+    } else if let Some(entry) = own.iter().find(|entry| entry.row.is_preview && !entry.stage.is_in_progress())
+    {
+        return Some(Step::EndPreview(entry));
     } else if report.unchecked() > 0 {
         return Some(Step::AddWorkspaces);
     } else if own.iter().any(|entry| entry.stage == Stage::NotPlanned) {
@@ -113,6 +134,7 @@ fn of_open<'a>(report: &'a Report, own: &'a [Entry<'a>]) -> Option<Step<'a>> {
     }
     let is_left_over = report.leftovers.iter().any(|one| one.revert.is_none());
     (of_runs(own.iter()).or_else(|| of_progress(own)))
+        .or_else(|| of_removals(own))
         .or(is_left_over.then_some(Step::Unlock))
         .or_else(|| of_plans(report, own))
 }
@@ -143,13 +165,10 @@ fn of_remains<'a>(report: &Report, own: &'a [Entry<'a>]) -> Step<'a> {
         let last = entry.row.later.as_ref().map_or(entry.stage, |(run, _)| Stage::of(run));
         last.is_unsuccessful() || last == Stage::Superseded
     };
-    let removed = Vec::from_iter(own.iter().filter(|entry| entry.stage == Stage::Removed));
     if report.follow_ups.iter().filter_map(dependents::stage).any(Stage::is_in_progress) {
         Step::AwaitRuns
     } else if report.unchecked() > 0 {
         Step::AddWorkspaces
-    } else if !removed.is_empty() {
-        Step::Destroy(removed)
     } else {
         own.iter().find(is_unapplied).map_or(Step::Nothing, Step::StartRun)
     }

@@ -21,7 +21,10 @@ const HELD_LEFTOVER: &str =
     "was applied from this pull request, and the change is still deployed and holds the workspace";
 
 pub(super) fn of_entry(report: &Report, entry: &Entry<'_>) -> Vec<String> {
-    let mut notes = Vec::from_iter(entry.row.revert.map(|revert| reverted(&report.public_url, revert)));
+    // The target branch cannot revert a stack that it never had.
+    let revert =
+        entry.row.revert.filter(|_| entry.row.proposal.as_ref().is_none_or(|one| one.stack.is_none()));
+    let mut notes = Vec::from_iter(revert.map(|revert| reverted(&report.public_url, revert)));
     notes.extend(entry.run.into_iter().flat_map(|run| of_run(report, entry, run)));
     notes.extend(of_other_runs(report, entry));
     let plans = entry.row.code.as_ref().filter(|_| entry.role().is_some());

@@ -19,8 +19,10 @@ pub(super) fn notes(entry: &Entry<'_>) -> Vec<String> {
     }
     let (detail, list) = (entry.detail, &entry.row.notices);
     // Reviewers always see a guessed environment, which reveals nothing about the plan.
-    let (guess, others): (Vec<&Notice>, Vec<&Notice>) =
+    let (mut guess, others): (Vec<&Notice>, Vec<&Notice>) =
         list.notices.iter().partition(|notice| notice.code == GUESSED_ENVIRONMENT);
+    // The note about a new stack says the same.
+    guess.retain(|_| !entry.row.needs_confirmation());
     // A summary can name resources, files and variables, which a public repository does not show.
     let shown = if detail == Detail::Counts { 0 } else { NOTICES_MAX.min(others.len()) };
     let (shown, hidden) = others.split_at(shown);

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Command, UnplannedDirectory};
 use crate::formats::ids::WorkspaceId;
-use crate::targets::changes::Impact;
+use crate::targets::changes::{Impact, StackChanges};
 use crate::targets::forges::{Account, ForgePullRequest, ForgeReview};
 
 /// Commands that one sync executes; the rest wait for the next.
@@ -35,9 +35,9 @@ pub(crate) struct Seen {
     /// The approving reviews that stand; read only if reviews count or have counted.
     #[serde(default)]
     pub(crate) reviews: Option<Vec<ForgeReview>>,
-    /// The directories without a workspace, if the pull request was merged with a head that no sync had examined.
+    /// The stacks of a pull request that was merged before all of them could be proposed, and a commit before the merge.
     #[serde(default)]
-    pub(crate) merged_directories: Option<Vec<UnplannedDirectory>>,
+    pub(crate) merged_stacks: Option<(StackChanges, String)>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -63,6 +63,8 @@ pub(crate) struct Changes {
     pub(crate) requested: Vec<(WorkspaceId, Impact)>,
     #[serde(default)]
     pub(crate) unplanned: Vec<UnplannedDirectory>,
+    #[serde(default)]
+    pub(crate) stacks: StackChanges,
     /// The workspaces whose working directory a Terragrunt stack would generate after the merge.
     #[serde(default)]
     pub(crate) generated: Vec<WorkspaceId>,

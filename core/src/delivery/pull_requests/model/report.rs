@@ -4,7 +4,11 @@ use chrono::{DateTime, Utc};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::{Listed, PullRequest, PullRequestWorkspace, UnplannedDirectory};
+use super::{
+    Listed, Proposal, ProposalKind, PullRequest, PullRequestWorkspace, RemovalChoice, UnplannedDirectory,
+};
+use crate::delivery::pull_requests::rules;
+use crate::delivery::repositories::ApplyMode;
 use crate::delivery::runs::Run;
 use crate::delivery::runs::decision::{History, Objection};
 use crate::formats::effects::Effects;
@@ -72,12 +76,6 @@ impl Report {
     /// A reference that the forge links to another pull request of the repository.
     pub(crate) fn reference(&self, number: i64) -> String {
         format!("{}{number}", self.reference_sign)
-    }
-
-    /// Whether the pull request moves the workspace's directory.
-    pub(crate) fn moves(&self, row: &ReportRow) -> bool {
-        let id = Some(row.workspace.workspace_id);
-        self.unplanned.iter().any(|one| one.moved_from.is_some() && one.workspace_id == id)
     }
 
     /// Whether a change was applied from the pull request, and waits for a revert.
@@ -148,6 +146,11 @@ pub(crate) struct ReportRow {
     pub(crate) workspace: PullRequestWorkspace,
     pub(crate) plan: Option<Run>,
     pub(crate) apply: Option<Run>,
+    pub(crate) proposal: Option<Proposal>,
+    /// Whether the stack is removed, and no user has chosen to destroy or to keep its resources.
+    pub(crate) needs_choice: bool,
+    /// Whether the plan is the destroy plan of a stack that stays.
+    pub(crate) is_preview: bool,
     /// The number of another pull request that holds the workspace, while this one is open or its run waits.
     pub(crate) held_by: Option<i64>,
     /// Whether the plan failed only for lack of outputs that this pull request changes upstream.
@@ -210,6 +213,9 @@ impl ReportRow {
             workspace,
             plan,
             apply,
+            proposal: None,
+            needs_choice: false,
+            is_preview: false,
             held_by: None,
             is_deferred: false,
             removed_outputs: None,
@@ -234,6 +240,34 @@ impl ReportRow {
             effects: None,
             history: None,
         }
+    }
+
+    pub(crate) fn proposes(&self, kind: ProposalKind) -> bool {
+        self.proposal.as_ref().is_some_and(|one| one.is(kind))
+    }
+
+    /// Whether the stack is new, and has neither credentials nor shared secrets.
+    pub(crate) fn needs_confirmation(&self) -> bool {
+        self.proposal.as_ref().is_some_and(|one| one.is(ProposalKind::Added) && one.shown.is_unconfirmed)
+    }
+
+    /// Whether the stack is removed without a destroy. Up to 0.4.0, every removal was.
+    pub(crate) fn is_kept(&self) -> bool {
+        self.workspace.is_removed
+            && self
+                .proposal
+                .as_ref()
+                .map_or(self.current().is_none(), |one| one.has_choice(RemovalChoice::Keep))
+    }
+
+    /// Whether the current run has found a state that no apply would accept.
+    pub(crate) fn is_backend_refused(&self) -> bool {
+        self.workspace.apply_mode != ApplyMode::PlanOnly && rules::refuses_backend(&self.notices)
+    }
+
+    /// Whether the run is for this head. That of a removed stack has the commit from before the removal.
+    pub(crate) fn is_for_head(&self, run: &Run, head_sha: &str) -> bool {
+        self.workspace.is_removed || run.commit_sha.as_deref().is_none_or(|sha| sha == head_sha)
     }
 
     /// The run whose status and notices are shown.

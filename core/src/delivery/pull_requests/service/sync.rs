@@ -6,12 +6,12 @@ use serde_json::Value;
 
 use super::commands::reviews;
 use super::plan::Planning;
-use super::plan::proposals::{self, Proposer};
+use super::plan::proposals::{Outcome, Proposer};
 use super::shared::session::Session;
 use crate::Deps;
 use crate::delivery::changelog;
 use crate::delivery::pull_requests::model::{COMMANDS_MAX, Changes, Observation, PullRequest, Seen};
-use crate::delivery::pull_requests::rules::{self, has_same_code, is_opted_out, run_ids};
+use crate::delivery::pull_requests::rules::{self, has_same_code, is_opted_out};
 use crate::delivery::pull_requests::store::{self, replies, run_list};
 use crate::delivery::repositories::deliveries::{self, Subject};
 use crate::delivery::repositories::requests::pull_sync_task;
@@ -68,7 +68,9 @@ async fn follow(
 ) -> Result<(DeliveryVerdict, String), RepositoryError> {
     let known = stored.shown.as_ref();
     let has_new_status = known.is_none_or(|known| known.status != seen.pull.status);
-    let proposed = Proposer { tx, batch, repository, id }.prepare(seen, has_new_status).await?;
+    let proposals = store::proposals::of(tx, id).await?;
+    let proposed =
+        Box::pin(Proposer { tx, batch, repository, id }.prepare(seen, &proposals, has_new_status)).await?;
     let (seen, pull) = (&*seen, &seen.pull);
     let notice = match &seen.changes {
         Some(changes) => {
@@ -83,11 +85,13 @@ async fn follow(
     }
     let mut involved = store::involved(tx, vec![id]).await?;
     involved.extend(seen.changes.iter().flat_map(Changes::plannable).map(|(id, _)| *id));
-    let workspaces = tracked::lock(tx, involved.into_iter().chain(proposed.ids())).await?;
+    involved.extend(proposed.iter().flat_map(Outcome::ids));
+    let workspaces = tracked::lock(tx, involved).await?;
     // Approvals lock the audit chain, so every run that a later command may change is locked now.
     let destroying = run_list::lock_runs(tx, id, workspaces.iter().map(|one| one.id).collect()).await?;
     let takes_votes = rules::takes_votes(pull.status, stored.is_landed);
-    let mut session = Session { tx, deps, batch, repository, id, seen, workspaces, destroying, takes_votes };
+    let mut session =
+        Session { tx, deps, batch, repository, id, seen, workspaces, proposals, destroying, takes_votes };
 
     let has_moved = has_new_status
         || known
@@ -101,31 +105,46 @@ async fn follow(
     if has_moved || known.is_some_and(|known| known.is_draft != pull.is_draft) {
         replies::retire(tx, id, None).await?;
     }
+    if let Some(proposed) = &proposed {
+        Box::pin(session.store_proposals(proposed)).await?;
+    }
     if let Some(changes) = &seen.changes {
         record(&mut session, changes, notice.is_none()).await?;
     }
-    proposals::conclude(&mut session, proposed).await?;
+    if let Some(proposed) = proposed {
+        Box::pin(session.conclude_proposals(proposed)).await?;
+    }
     // Before the commands, whose audit entries must be locked after the queue.
     tasks::service::finish(tx, task.lease, FinishedOutcome::Done, None, None).await?;
     let reply = obey(&mut session).await?;
+    request_report(&mut session, known, has_moved).await?;
+    Ok(match batch.created() {
+        0 => (DeliveryVerdict::NoRun, reply.unwrap_or_else(|| why_no_run(seen, notice))),
+        1 => (DeliveryVerdict::Started, "started 1 run".into()),
+        runs => (DeliveryVerdict::Started, format!("started {runs} runs")),
+    })
+}
+
+async fn request_report(
+    session: &mut Session<'_, '_>,
+    known: Option<&PullRequest>,
+    has_moved: bool,
+) -> Result<(), DbError> {
+    let (tx, id, repository, seen) = (session.tx, session.id, session.repository, session.seen);
     let applies_first = session.workspaces.iter().any(|one| one.apply_mode == ApplyMode::BeforeMerge);
-    let is_open = pull.status == PullRequestStatus::Open;
+    let is_open = session.is_open();
     if has_moved || seen.changes.is_some() || !seen.commands.is_empty() {
         store::leases::hasten(tx, id, has_moved && is_open).await?;
-        batch.report([id]);
+        session.batch.report([id]);
     }
     // A sync reads neither a new GitLab pipeline, which hides the statuses, nor whether the forge now allows an apply.
     if known.is_some_and(|known| known.report_error.is_some())
         || (is_open && (repository.forge == ForgeKind::Gitlab || applies_first))
         || store::merges::is_refused(tx, id).await?
     {
-        batch.report([id]);
+        session.batch.report([id]);
     }
-    Ok(match batch.created() {
-        0 => (DeliveryVerdict::NoRun, reply.unwrap_or_else(|| why_no_run(seen, notice))),
-        1 => (DeliveryVerdict::Started, "started 1 run".into()),
-        runs => (DeliveryVerdict::Started, format!("started {runs} runs")),
-    })
+    Ok(())
 }
 
 /// Acts on the reviews, the commands and the requests for new plans. Returns the reply to the last command.
@@ -143,6 +162,7 @@ async fn obey(session: &mut Session<'_, '_>) -> Result<Option<String>, DbError> 
     }
     // Last, because the reviews and commands are about the plans that the comment showed.
     session.replan().await?;
+    session.start_destroys().await?;
     Ok(reply)
 }
 
@@ -184,12 +204,7 @@ async fn record(session: &mut Session<'_, '_>, changes: &Changes, plans: bool) -
     let (tx, id) = (session.tx, session.id);
     let opted_out =
         Vec::from_iter(session.workspaces.iter().filter(|one| is_opted_out(one)).map(|one| one.id));
-    if !opted_out.is_empty() {
-        let mut rows = store::workspaces_of(tx, id).await?;
-        rows.retain(|row| opted_out.contains(&row.workspace_id));
-        session.batch.supersede(tx, run_ids(&rows), "the workspace was opted out").await?;
-        store::clear_workspaces(tx, id, Some(opted_out)).await?;
-    }
+    session.drop_rows(opted_out, "the workspace was opted out").await?;
     let mut impacts = changes.impacts.clone();
     // A workspace may have been deleted since it was compared.
     impacts.retain(|(id, _)| session.workspaces.iter().any(|one| one.id == *id));
@@ -197,7 +212,7 @@ async fn record(session: &mut Session<'_, '_>, changes: &Changes, plans: bool) -
     if plans {
         let mut rows = store::workspaces_of(tx, id).await?;
         rows.retain(|row| row.plan_run_id.is_none() && impacts.iter().any(|(id, _)| *id == row.workspace_id));
-        session.plan(&Actor::System, &rows, Planning::New { allow_destroy: false }).await?;
+        session.plan(&Actor::System, &rows, Planning::New(&Default::default())).await?;
     }
     Ok(())
 }

@@ -1,5 +1,5 @@
 -- The `freshness::Facts` of each finished plan of an open pull request that no apply has used.
-SELECT l.pull_request_id, l.workspace_id, l.plan_run_id, plan.status = 'failed' AS has_failed, p.is_fork, l.is_removed,
+SELECT l.pull_request_id, l.workspace_id, l.plan_run_id, plan.status = 'failed' AS has_failed, p.is_fork,
     (l.replans_until > plumbline_now()) IS TRUE AS is_active, l.is_replan_requested, l.replanned_for,
     encode(w.fingerprint, 'hex') AS fingerprint, encode(coalesce(l.base_fingerprint, ''), 'hex') AS base_fingerprint,
     w.state_mode = 'managed' AS is_state_managed, s.head_version_id AS state_version_id, plan.base_state_version_id,

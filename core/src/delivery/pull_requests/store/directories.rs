@@ -22,26 +22,19 @@ pub(crate) async fn set(
     tx.execute(SET, &[&id, &json!(all), &rules]).await.map(drop)
 }
 
-const STORED: &str = "SELECT unplanned_directories FROM pull_requests WHERE id = $1";
-
-/// What [`set`] has stored.
-pub(crate) async fn stored(
-    query: &impl Query,
-    id: PullRequestId,
-) -> Result<Vec<UnplannedDirectory>, DbError> {
-    parse(query.query_one(STORED, &[&id]).await?.get(0))
-}
-
 // A directory whose proposed workspace was deleted is unplanned again.
 const OF_ALL: &str = "
     SELECT p.id, found.entry
     FROM pull_requests p, jsonb_array_elements(p.unplanned_directories) WITH ORDINALITY AS found (entry, number)
-    WHERE p.id = ANY ($1) AND (found.entry ->> 'workspace_id' IS NOT NULL OR NOT EXISTS (
+    WHERE p.id = ANY ($1) AND NOT (found.entry @> '{\"is_new\": true}' AND found.entry ->> 'moved_from' IS NULL AND EXISTS (
         SELECT 1 FROM pull_request_workspaces l JOIN workspaces w ON w.id = l.workspace_id
-        WHERE l.pull_request_id = p.id AND w.tf_working_dir = found.entry ->> 'directory'))
+        WHERE l.pull_request_id = p.id AND coalesce(
+            w.id::text = found.entry ->> 'workspace_id',
+            -- Releases up to 0.4.0 stored commands instead of the ID.
+            w.tf_working_dir = found.entry ->> 'directory' AND found.entry -> 'commands' <> '[]')))
     ORDER BY p.id, found.number";
 
-/// The directories of pull requests for which no rule has created a workspace.
+/// The directories of pull requests that have no proposed workspace.
 pub(crate) async fn of_all(
     query: &impl Query,
     ids: Vec<PullRequestId>,
@@ -53,8 +46,9 @@ const OUTDATED: &str = "
     SELECT p.id FROM pull_requests p
     WHERE p.repository_id = $1 AND ($2::uuid IS NULL OR p.id = $2) AND p.status = 'open' AND p.unplanned_directories <> '[]'
       AND (p.directory_rule_ids <> ARRAY(SELECT r.id FROM directory_rules r WHERE r.repository_id = $1 ORDER BY r.id)
-           OR EXISTS (SELECT 1 FROM workspaces w JOIN workspaces other USING (tf_working_dir)
-                      WHERE w.proposed_by = p.id AND other.repository_id = $1))
+           OR EXISTS (SELECT 1 FROM workspaces w JOIN workspaces other USING (tf_working_dir, var_files)
+                      WHERE w.proposed_by = p.id AND other.repository_id = $1
+                        AND (w.terraform_workspace, w.variant) IS NOT DISTINCT FROM (other.terraform_workspace, other.variant)))
     ORDER BY p.id";
 
 /// The open pull requests that were examined under other rules, or that propose a directory that now has a workspace.

@@ -125,3 +125,38 @@ pub(crate) async fn bind(tx: &Tx<'_>, landed: Vec<PullRequestId>) -> Result<Vec<
     };
     Ok(rows.iter().map(read).collect())
 }
+
+/// The unapplied plan of a merged pull request that replaces resources.
+pub(crate) struct Replacing {
+    pub(crate) id: RunId,
+    pub(crate) workspace_id: WorkspaceId,
+    /// Whether it was approved with `allow_destroy`.
+    pub(crate) allows_destroy: bool,
+}
+
+const REPLACING: &str = "
+    SELECT plan.id, plan.workspace_id, plan.allow_destroy AND EXISTS (SELECT 1 FROM run_approvals WHERE run_id = plan.id)
+    FROM pull_request_workspaces l JOIN runs plan ON plan.id = l.plan_run_id
+    WHERE l.pull_request_id = ANY ($1) AND plan.options ? 'replace' AND (plan.status = 'planned' OR plan.status_reason = 'superseded')
+      AND NOT EXISTS (SELECT 1 FROM runs r WHERE r.id = l.apply_run_id AND r.status IN ('applying', 'applied'))";
+
+pub(crate) async fn replacing(tx: &Tx<'_>, landed: Vec<PullRequestId>) -> Result<Vec<Replacing>, DbError> {
+    let read = |row: &Row| Replacing { id: row.get(0), workspace_id: row.get(1), allows_destroy: row.get(2) };
+    Ok(tx.query(REPLACING, &[&landed]).await?.iter().map(read).collect())
+}
+
+const PASS_OPTIONS: &str = "
+    WITH passed AS (
+        UPDATE runs r SET options = jsonb_build_object('replace', ARRAY(
+            SELECT jsonb_array_elements(source.options -> 'replace') FROM runs source
+            WHERE source.workspace_id = w.id AND source.id = ANY ($1 || r.id) ORDER BY source.id))
+        FROM workspaces w
+        WHERE w.id IN (SELECT workspace_id FROM runs WHERE id = ANY ($1)) AND r.id = w.push_run_id AND r.status = 'pending'
+        RETURNING r.id, r.workspace_id)
+    UPDATE pull_request_workspaces l SET apply_run_id = passed.id
+    FROM passed WHERE l.workspace_id = passed.workspace_id AND l.plan_run_id = ANY ($1)";
+
+/// Gives the replacements of these plans to the push runs that this transaction has created.
+pub(crate) async fn pass_options(tx: &Tx<'_>, plans: Vec<RunId>) -> Result<(), DbError> {
+    tx.execute(PASS_OPTIONS, &[&plans]).await.map(drop)
+}

@@ -7,6 +7,7 @@ pub(super) mod heads;
 pub(super) mod identities;
 pub(super) mod leases;
 pub(super) mod merges;
+pub(super) mod proposals;
 pub(super) mod replans;
 pub(super) mod replies;
 pub(super) mod reports;

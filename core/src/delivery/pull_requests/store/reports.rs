@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use crate::delivery::pull_requests::model::Attribution;
 use crate::delivery::runs::pipeline::names;
-use crate::formats::ids::{PullRequestId, RepositoryId, RunId};
+use crate::formats::ids::{PullRequestId, RepositoryId, RunId, WorkspaceId};
 use crate::platform::db::{DbError, Query, Row};
 
 const HAS_BEFORE_MERGE: &str = "SELECT 1 FROM workspaces WHERE repository_id = $1 AND webhook_enabled AND apply_mode = 'before_merge' LIMIT 1";
@@ -61,4 +61,13 @@ pub(crate) async fn forget_published(
     key: &str,
 ) -> Result<(), DbError> {
     query.execute(FORGET, &[&id, &key]).await.map(drop)
+}
+
+const PREVIEWS: &str = "
+    SELECT l.workspace_id FROM pull_request_workspaces l JOIN runs r ON r.id = l.plan_run_id
+    WHERE l.pull_request_id = $1 AND r.plans_destroy AND NOT l.is_removed";
+
+/// The workspaces that have a destroy plan although their stack stays.
+pub(crate) async fn previews(query: &impl Query, id: PullRequestId) -> Result<Vec<WorkspaceId>, DbError> {
+    Ok(query.query(PREVIEWS, &[&id]).await?.iter().map(|row| row.get(0)).collect())
 }

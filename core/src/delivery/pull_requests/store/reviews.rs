@@ -142,8 +142,7 @@ pub(crate) async fn shown_plans(
     query: &impl Query,
     id: PullRequestId,
 ) -> Result<BTreeMap<String, DateTime<Utc>>, DbError> {
-    serde_json::from_value(query.query_one(SHOWN_PLANS, &[&id]).await?.get(0))
-        .map_err(|error| DbError::Row(format!("shown_plans: {error}")))
+    Ok(query.query_one(SHOWN_PLANS, &[&id]).await?.try_get::<_, tokio_postgres::types::Json<_>>(0)?.0)
 }
 
 const SET_SHOWN_PLANS: &str = "UPDATE pull_requests SET shown_plans = $2 WHERE id = $1";

@@ -68,7 +68,7 @@ pub(crate) async fn add_repetitions(tx: &Tx<'_>, repeated: &[&Listed]) -> Result
 }
 
 const LOCK_RUNS: &str = "
-    SELECT r.id, r.allow_destroy FROM pull_request_runs e JOIN runs r ON r.id = e.run_id
+    SELECT r.id, r.allow_destroy AND NOT r.plans_destroy FROM pull_request_runs e JOIN runs r ON r.id = e.run_id
     WHERE e.pull_request_id = $1 AND e.workspace_id = ANY ($2) ORDER BY r.id FOR NO KEY UPDATE OF r";
 
 /// Locks a pull request's runs in workspaces that the caller has locked, and returns those with `allow_destroy`.

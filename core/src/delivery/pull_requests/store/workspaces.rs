@@ -63,7 +63,7 @@ pub(crate) async fn forget_plans(tx: &Tx<'_>, id: PullRequestId) -> Result<(), D
 
 // A revert outlasts the head that it is about.
 const CLEAR: &str = "
-    WITH pull AS (UPDATE pull_requests SET is_unplanned = false WHERE id = $1 AND is_unplanned), kept AS (
+    WITH pull AS (UPDATE pull_requests SET is_unplanned = false WHERE id = $1 AND is_unplanned AND $2::uuid[] IS NULL), kept AS (
         UPDATE pull_request_workspaces SET is_affected = false, plan_run_id = NULL, apply_run_id = NULL
         WHERE pull_request_id = $1 AND released_at IS NOT NULL AND ($2::uuid[] IS NULL OR workspace_id = ANY ($2)))
     DELETE FROM pull_request_workspaces

@@ -2,12 +2,22 @@
 
 use super::HEAD;
 use crate::delivery::pull_requests::commands::parse;
-use crate::delivery::pull_requests::model::{Command, Verb};
+use crate::delivery::pull_requests::model::{Command, PlanOptions, RemovalChoice, Verb};
 
 #[test]
 fn commands_are_parsed_as_users_type_and_paste_them() {
-    let plan =
-        |sha: Option<&str>, allow_destroy| Verb::Plan { commit_sha: sha.map(str::to_owned), allow_destroy };
+    let plan = |sha: Option<&str>, allow_destroy| Verb::Plan {
+        commit_sha: sha.map(str::to_owned),
+        options: PlanOptions { allow_destroy, ..PlanOptions::default() },
+    };
+    let with = |is_destroy, replace: Option<&str>| Verb::Plan {
+        commit_sha: None,
+        options: PlanOptions {
+            allow_destroy: false,
+            is_destroy,
+            replace: Vec::from_iter(replace.map(str::to_owned)),
+        },
+    };
     let code = || "ab12".to_owned();
     let fork = format!("plumb plan --allow-destroy {}", HEAD.to_uppercase());
     for (comment, verb, workspace) in [
@@ -16,7 +26,17 @@ fn commands_are_parsed_as_users_type_and_paste_them() {
         ("`plumb plan —allow-destroy —workspace=Net/a`", plan(None, true), Some("Net/a")),
         (fork.as_str(), plan(Some(HEAD), true), None),
         ("plumb approve -w db AB12", Verb::Approve { code: code() }, Some("db")),
-        ("plumb apply ab12 --workspace db", Verb::Apply { code: code() }, Some("db")),
+        ("plumb apply ab12 --workspace db", Verb::Apply { code: Some(code()) }, Some("db")),
+        ("atlantis apply", Verb::Apply { code: None }, None),
+        ("atlantis plan -p db -- -destroy", with(true, None), Some("db")),
+        (r#"atlantis plan -- -replace='a.b["c"]'"#, with(false, Some(r#"a.b["c"]"#)), None),
+        (r#"plumb plan --replace "a.b[\"c\"]""#, with(false, Some(r#"a.b["c"]"#)), None),
+        ("plumb keep -w db", Verb::Choose(RemovalChoice::Keep), Some("db")),
+        (
+            "plumb confirm -w db --like=net",
+            Verb::Confirm { like: Some("net".into()), environment: None },
+            Some("db"),
+        ),
         ("plumb link ab12", Verb::Link { code: code() }, None),
         ("plumb cancel -w db", Verb::Cancel, Some("db")),
         ("plumb reject ab12", Verb::Reject { code: code() }, None),
@@ -58,6 +78,11 @@ fn a_malformed_command_gets_a_short_error() {
         (long.as_str(), "Unknown command"),
         ("plan 0123456", "not a full commit SHA"),
         ("plan -target=x", "Unexpected argument `-target=x`"),
+        ("plan -- -target=x", "Unexpected argument `-target=x`"),
+        ("plan --replace", "needs a resource address"),
+        ("plan --destroy --replace a.b", "either"),
+        ("apply -- -destroy", "Unexpected argument `--`"),
+        ("destroy", "Name the workspaces"),
         ("plan -w", "needs a workspace"),
         ("plan -w --allow-destroy", "needs a workspace"),
         (format!("plan{}", " -w a".repeat(51)).as_str(), "at most 50"),

@@ -291,10 +291,7 @@ fn the_next_step_matches_the_pull_request() {
     report.rows[0].workspace.apply_mode = ApplyMode::BeforeMerge;
     report.rows[0].workspace.is_outdated = true;
     report.rows[1].workspace.is_removed = true;
-    assert_contains(
-        &report,
-        &["**Next:** Comment `plumb plan` to start planning.\n", "Nothing is destroyed"],
-    );
+    assert_contains(&report, &["**Next:** Comment `plumb plan` to start planning.\n", "| removed |"]);
     report.rows[0].is_replanned = true;
     assert_contains(&report, &["**Next:** Wait for the new plans, which start automatically.\n"]);
     (report.rows[0].is_replanned, report.rows[0].workspace.is_outdated) = (false, false);
@@ -322,13 +319,10 @@ fn the_diff_of_an_output_has_its_name() {
 #[test]
 fn a_suggested_command_repeats_no_shell_syntax_from_a_path() {
     let directory = "prod/a'; touch b #`c`".to_owned();
-    let found = Uncovered { directory, kind: UncoveredKind::Terraform, is_new: true, moved_from: None };
-    let unplanned = directories::uncovered(&found, &[], "https://forge.test/acme/infra.git", "main");
+    let found = Uncovered { directory, kind: UncoveredKind::Terraform, is_new: true };
+    let unplanned = vec![directories::uncovered(&found)];
     let report = Report { unplanned, ..open(Vec::new()) };
-    assert_contains(
-        &report,
-        &["create NAME ", "--dir DIRECTORY`", "`plumb repo rule set DIRECTORY --ignore`"],
-    );
+    assert_contains(&report, &["`plumb repo rule set DIRECTORY --ignore`"]);
     assert_eq!(render(&report).matches("touch").count(), 1);
 }
 

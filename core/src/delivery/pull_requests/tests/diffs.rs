@@ -128,3 +128,15 @@ fn a_long_value_that_becomes_unknown_does_not_fill_the_comment() {
     let text = whole(vec![planned("a", &change)]);
     assert!(text.len() < 400 && text.contains("… -> (known after apply)"), "{text}");
 }
+
+#[test]
+fn an_import_id_is_shown_like_a_value() {
+    let mut change = json!({ "actions": ["no-op"], "importing": { "id": "vpc-0a1b2c3d4e5f" } });
+    let row = planned("a", &change);
+    assert!(whole(vec![row.clone()]).contains("(imported)\n#     import ID: vpc-0a1b2c3d4e5f\n"));
+    assert!(!comment::render(&open(vec![row])).text.contains("vpc-"));
+
+    change["after"] = json!({ "result": "vpc-0a1b2c3d4e5f" });
+    change["after_sensitive"] = json!({ "result": true });
+    assert!(!whole(vec![planned("a", &change)]).contains("vpc-"));
+}

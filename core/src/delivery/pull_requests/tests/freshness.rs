@@ -10,7 +10,7 @@ const OTHER_ID: &str = "00000000-0000-7000-8000-000000000002";
 fn after(changes: &Value) -> Freshness {
     let mut facts = json!({
         "pull_request_id": ID, "workspace_id": ID, "plan_run_id": ID, "has_failed": false, "is_fork": false,
-        "is_removed": false, "is_active": true, "is_replan_requested": false, "fingerprint": "aa",
+        "is_active": true, "is_replan_requested": false, "fingerprint": "aa",
         "base_fingerprint": "aa", "is_state_managed": true, "has_other_serial": false, "is_reverting": false,
     });
     facts.as_object_mut().unwrap().extend(changes.as_object().unwrap().clone());
@@ -36,7 +36,6 @@ fn a_change_outdates_a_plan_and_replaces_it_once() {
         (json!({ "has_failed": true, "has_other_serial": true, "is_reverting": true }), false, false),
         (json!({ "has_failed": true, "fingerprint": "bb" }), false, true),
         (json!({ "fingerprint": "bb", "is_fork": true }), true, false),
-        (json!({ "fingerprint": "bb", "is_removed": true }), true, false),
         (json!({ "fingerprint": "bb", "is_active": false }), true, false),
         (json!({ "fingerprint": "bb", "replanned_for": "\\xbb" }), true, false),
         (json!({ "fingerprint": "bb", "replanned_for": "\\xbb", "is_replan_requested": true }), true, true),

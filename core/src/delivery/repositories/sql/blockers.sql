@@ -1,13 +1,14 @@
 -- For each held run of the workspaces $1, the first upstream workspace that has not applied its latest change, if there is one.
--- $2 is the dependency check that is asking, if one is.
+-- A destroy instead waits for the dependents that its pull request destroys. $2 is the dependency check that is asking, if one is.
 WITH RECURSIVE held AS (
-    SELECT id, workspace_id, pull_request_id FROM runs WHERE workspace_id = ANY ($1) AND waiting AND hold_reason IS NOT NULL
+    SELECT id, workspace_id, pull_request_id, command = 'destroy' AS is_destroy
+    FROM runs WHERE workspace_id = ANY ($1) AND waiting AND hold_reason IS NOT NULL
 ), upstream (run_id, workspace_id) AS (
     SELECT held.id, unnest(w.depends_on) FROM held JOIN workspaces w ON w.id = held.workspace_id
     UNION
     SELECT upstream.run_id, unnest(w.depends_on) FROM upstream JOIN workspaces w ON w.id = upstream.workspace_id
 )
-SELECT held.id, blocker.name, blocker.status, blocker.run_id
+SELECT held.id, held.is_destroy, blocker.name, blocker.status, blocker.run_id
 FROM held
 LEFT JOIN LATERAL (
     SELECT w.name, latest.status, latest.id AS run_id
@@ -30,3 +31,18 @@ LEFT JOIN LATERAL (
     ORDER BY latest.status IN ('failed', 'cancelled') DESC, w.name
     LIMIT 1
 ) blocker ON true
+WHERE NOT held.is_destroy
+UNION ALL
+SELECT held.id, held.is_destroy, blocker.name, blocker.status, blocker.run_id
+FROM held
+LEFT JOIN LATERAL (
+    SELECT w.name, latest.status, latest.id AS run_id
+    FROM pull_request_workspaces own
+    JOIN pull_request_workspaces l USING (pull_request_id)
+    JOIN workspaces w ON w.id = l.workspace_id AND held.workspace_id = ANY (w.depends_on)
+    JOIN runs latest ON latest.id = l.apply_run_id AND latest.command = 'destroy' AND latest.status <> 'applied'
+    WHERE own.workspace_id = held.workspace_id AND own.apply_run_id = held.id
+    ORDER BY w.name
+    LIMIT 1
+) blocker ON true
+WHERE held.is_destroy

@@ -3,7 +3,7 @@
 use chrono::{DateTime, Utc};
 use serde_json::json;
 
-use crate::formats::ids::RunId;
+use crate::formats::ids::{RunId, WorkspaceId};
 use crate::formats::protocol::RunPhase;
 use crate::platform::db::{DbError, Query, Row};
 use crate::state_backend::tfstates::external::read;
@@ -75,4 +75,27 @@ pub(in crate::delivery::runs) async fn has_applied_since(
     id: RunId,
 ) -> Result<bool, DbError> {
     Ok(query.query_one(APPLIED_SINCE, &[&id]).await?.get(0))
+}
+
+/// What pull requests mean for a workspace's first pin.
+pub(in crate::delivery::runs) struct GitFacts {
+    /// A pull request has added the workspace.
+    pub is_added: bool,
+    /// That pull request is not merged, so its code is the only code of the workspace.
+    pub is_unmerged: bool,
+    pub applies_before_merge: bool,
+}
+
+const GIT_FACTS: &str = "
+    SELECT EXISTS (SELECT 1 FROM pull_request_proposals p WHERE p.workspace_id = w.id AND p.kind = 'added'),
+           w.repository_id IS NULL, w.apply_mode = 'before_merge'
+    FROM workspaces w WHERE w.id = $1";
+
+pub(in crate::delivery::runs) async fn git_facts(
+    query: &impl Query,
+    id: WorkspaceId,
+) -> Result<GitFacts, DbError> {
+    let row = query.query_one(GIT_FACTS, &[&id]).await?;
+    let is_added: bool = row.get(0);
+    Ok(GitFacts { is_added, is_unmerged: is_added && row.get(1), applies_before_merge: row.get(2) })
 }

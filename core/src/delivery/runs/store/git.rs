@@ -226,18 +226,18 @@ pub(crate) async fn other_holders(
         .collect())
 }
 
-const TRIGGERS: &str = "
-    SELECT w.trigger_paths, ARRAY(
-        SELECT o.tf_working_dir FROM workspaces o
-        WHERE o.repository_id = w.repository_id AND (w.tf_working_dir = '.' OR starts_with(o.tf_working_dir, w.tf_working_dir))),
-        settings_files(w.var_files, w.backend_config, w.variant, w.build_command), ARRAY(
-        SELECT unnest(settings_files(o.var_files, o.backend_config, o.variant, o.build_command)) FROM workspaces o
-        WHERE o.repository_id = w.repository_id AND o.tf_working_dir = w.tf_working_dir)
-    FROM workspaces w WHERE w.id = $1";
-
 /// The settings that determine a workspace's inputs, as the sync of its repository sees them.
-pub(crate) async fn input_spec(query: &impl Query, workspace: &Workspace) -> Result<InputSpec, DbError> {
-    let row = query.query_one(TRIGGERS, &[&workspace.id]).await?;
+pub(crate) async fn input_spec(
+    query: &impl Query,
+    workspace: &Workspace,
+    pull_request: Option<PullRequestId>,
+) -> Result<InputSpec, DbError> {
+    let row = query
+        .query_one(
+            include_str!("../sql/input_spec.sql"),
+            &[&workspace.id, &workspace.tf_working_dir, &pull_request],
+        )
+        .await?;
     let set = |column: usize| BTreeSet::from_iter(row.get::<_, Vec<String>>(column));
     let mut spec = InputSpec {
         kind: workspace.kind,

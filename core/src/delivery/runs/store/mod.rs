@@ -35,6 +35,7 @@ pub(super) mod waiting;
 
 use chrono::{DateTime, Utc};
 use serde_json::Value;
+use tokio_postgres::types::Json;
 
 use super::remote::RemoteOptions;
 use super::rules::{self, ApprovalFacts, Hold};
@@ -50,6 +51,7 @@ use crate::formats::runs::RunSelection;
 use crate::formats::scans::ScanOptions;
 use crate::platform::access::TraceParent;
 use crate::platform::db::{DbError, Query, Row, word};
+use crate::targets::changes::Relocation;
 use crate::targets::cloud_accounts::UsedCredential;
 use crate::targets::workspaces::backends::{self, Backend};
 use crate::targets::workspaces::profiles::Placement;
@@ -71,6 +73,9 @@ pub(crate) struct StoredRun {
     /// Whether it is unfinished while runs wait for its workspace.
     pub(super) has_queue: bool,
     pub(super) allow_destroy: bool,
+    pub(super) plans_destroy: bool,
+    /// The settings in which the run differs from its workspace.
+    pub(super) relocation: Option<Box<Relocation>>,
     pub(super) selection: RunSelection,
     pub(super) head_ref: Option<String>,
     /// Set if the run uses uploaded code. It then has no commit.
@@ -105,7 +110,7 @@ macro_rules! run_columns {
          CASE WHEN r.waiting THEN 1 + (SELECT count(*) FROM runs w WHERE w.workspace_id = r.workspace_id
              AND w.waiting AND w.id < r.id) END AS waiting_position,
          r.backend, r.pull_request_id, r.base_sha, r.head_ref, r.effect_digest, r.carry_over, r.hold_reason, r.executor_profile,
-         r.upload_id, r.upload_sha256, r.remote, r.pool_id,
+         r.upload_id, r.upload_sha256, r.remote, r.pool_id, r.plans_destroy, r.relocation,
          CASE WHEN r.window_opens_at IS NULL OR coalesce(r.completed_at, r.apply_begun_at) IS NOT NULL THEN NULL
              WHEN r.window_opens_at > plumbline_now() THEN r.window_reason END AS window_reason,
          held.active_run_id, held.blocked_run_id, held.blocked_reason, held.locked_who, held.locked_reason,
@@ -277,6 +282,8 @@ fn stored_run(row: &Row) -> Result<StoredRun, DbError> {
         plan_expired: row.get("plan_expired"),
         has_queue: row.get("has_queue"),
         allow_destroy: row.get("allow_destroy"),
+        plans_destroy: row.get("plans_destroy"),
+        relocation: row.try_get::<_, Option<Json<_>>>("relocation")?.map(|Json(relocation)| relocation),
         selection,
         head_ref: row.get("head_ref"),
         upload_id: row.get("upload_id"),
@@ -328,7 +335,7 @@ impl StoredRun {
 
     /// The command that executor and gates work with. A plan-only destroy is stored as `plan`, so that it cannot be applied.
     pub(super) fn planned_command(&self) -> RunCommand {
-        let plans_destroy = self.remote.is_some_and(|remote| remote.plans_destroy);
+        let plans_destroy = self.plans_destroy || self.remote.is_some_and(|remote| remote.plans_destroy);
         if plans_destroy { RunCommand::Destroy } else { self.run.command }
     }
 

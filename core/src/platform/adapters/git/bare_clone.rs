@@ -26,6 +26,8 @@ pub(crate) struct BareClone<'a> {
     pub commit_sha: String,
     /// The commits whose files can be read.
     tips: Vec<String>,
+    /// Ancestors of the tips whose files can also be read.
+    ancestors: Vec<String>,
     git: &'a Git<'a>,
     repository: &'a RepoUrl,
     login: Option<&'a GitLogin>,
@@ -52,8 +54,16 @@ impl<'a> BareClone<'a> {
         clone.args(["--", &address, &directory]);
         clone.run().await?;
 
-        let mut clone =
-            Self { commit_sha: String::new(), tips: Vec::new(), git, repository, login, scratch, directory };
+        let mut clone = Self {
+            commit_sha: String::new(),
+            tips: Vec::new(),
+            ancestors: Vec::new(),
+            git,
+            repository,
+            login,
+            scratch,
+            directory,
+        };
         let commit = clone.local(&["rev-parse", "--verify", "--quiet", "HEAD"], "").await;
         clone.commit_sha = text(&commit.map_err(|_| GitError::Refused("the repository is empty".into()))?);
         clone.tips.push(clone.commit_sha.clone());
@@ -130,6 +140,15 @@ impl<'a> BareClone<'a> {
         Ok(found)
     }
 
+    /// Makes the files of a commit in the fetched history readable, and returns its ID. `revision` must be trusted.
+    pub(crate) async fn include(&mut self, revision: &str) -> Result<String, GitError> {
+        let commit = text(&self.local(&["rev-parse", "--verify", revision], "").await?);
+        if !self.tips.contains(&commit) {
+            self.ancestors.push(commit.clone());
+        }
+        Ok(commit)
+    }
+
     /// Reads blobs, in the order of `ids`.
     pub(crate) async fn read(&self, ids: &[&str]) -> Result<Vec<Blob>, GitError> {
         self.read_up_to(ids, FILE_BYTES_MAX).await
@@ -180,7 +199,8 @@ impl<'a> BareClone<'a> {
     async fn fetch(&self, ids: &BTreeSet<&str>) -> Result<(), GitError> {
         let tips = lines(self.tips.iter().map(String::as_str));
         let listing = ["rev-list", "--quiet", "--objects", "--missing=print", "--no-walk", "--stdin"];
-        let missing = text(&self.local(&listing, &tips).await?);
+        let commits = lines(self.tips.iter().chain(&self.ancestors).map(String::as_str));
+        let missing = text(&self.local(&listing, &commits).await?);
         let missing =
             lines(missing.lines().filter_map(|line| line.strip_prefix('?')).filter(|id| ids.contains(id)));
         if missing.is_empty() {
@@ -189,7 +209,8 @@ impl<'a> BareClone<'a> {
         match self.run_fetch(&["--filter=blob:none"], &missing).await {
             // Git's original protocol, which some SSH servers still use, can filter a clone but not send single objects.
             Err(GitError::Unavailable(_)) => {
-                self.run_fetch(&["--refetch", "--no-filter", "--depth=1"], &tips).await
+                let depth = if self.ancestors.is_empty() { "--depth=1" } else { DEPTHS[1] };
+                self.run_fetch(&["--refetch", "--no-filter", depth], &tips).await
             }
             fetched => fetched,
         }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{BareClone, Blob, Git, GitError, GitLogin};
+use crate::formats::inputs::Tree;
 use crate::formats::repositories::RepoUrl;
 
 /// The type of a tree entry.
@@ -20,7 +21,12 @@ pub(crate) struct Snapshot<'a> {
     pub commit_sha: String,
     /// Kind and object id by path. Bytes of a path that are not UTF-8 become U+FFFD.
     entries: BTreeMap<String, (EntryKind, String)>,
-    clone: BareClone<'a>,
+    source: Source<'a>,
+}
+
+enum Source<'a> {
+    Own(Box<BareClone<'a>>),
+    Shared(&'a BareClone<'a>),
 }
 
 impl<'a> Snapshot<'a> {
@@ -38,7 +44,26 @@ impl<'a> Snapshot<'a> {
         };
         let listing = clone.list(&clone.commit_sha).await?;
         let entries = String::from_utf8_lossy(&listing).split('\0').filter_map(entry).collect();
-        Ok(Self { reference, commit_sha: clone.commit_sha.clone(), entries, clone })
+        Ok(Self {
+            reference,
+            commit_sha: clone.commit_sha.clone(),
+            entries,
+            source: Source::Own(Box::new(clone)),
+        })
+    }
+
+    /// A tree of a clone's files, such as the result of a merge. It has no reference and no commit.
+    pub(crate) fn of(clone: &'a BareClone<'a>, tree: &Tree) -> Self {
+        let entries = tree
+            .entries_below("")
+            .iter()
+            .map(|one| (one.path.replace('\0', "\u{fffd}"), (kind(one.mode), one.id.clone())));
+        Self {
+            reference: String::new(),
+            commit_sha: String::new(),
+            entries: entries.collect(),
+            source: Source::Shared(clone),
+        }
     }
 
     /// The paths of all entries of one kind, sorted.
@@ -55,7 +80,11 @@ impl<'a> Snapshot<'a> {
         };
         let ids: Vec<Option<&str>> = paths.iter().map(id_of).collect();
         let known: Vec<&str> = ids.iter().flatten().copied().collect();
-        let mut blobs = self.clone.read(&known).await?.into_iter();
+        let clone = match &self.source {
+            Source::Own(clone) => &**clone,
+            Source::Shared(clone) => *clone,
+        };
+        let mut blobs = clone.read(&known).await?.into_iter();
         let content = |id: Option<&str>| match id.and_then(|_| blobs.next())? {
             Blob::Content(bytes) => Some(bytes),
             Blob::TooLarge | Blob::Omitted => None,
@@ -67,10 +96,14 @@ impl<'a> Snapshot<'a> {
 /// Parses `<mode> <type> <id><TAB><path>`.
 fn entry(line: &str) -> Option<(String, (EntryKind, String))> {
     let (fields, path) = line.split_once('\t')?;
-    let kind = match fields.split(' ').next()? {
-        "120000" => EntryKind::Symlink,
-        "160000" => EntryKind::Submodule,
-        _ => EntryKind::File,
-    };
+    let kind = kind(u32::from_str_radix(fields.split(' ').next()?, 8).ok()?);
     Some((path.to_owned(), (kind, fields.rsplit(' ').next()?.to_owned())))
+}
+
+fn kind(mode: u32) -> EntryKind {
+    match mode {
+        0o120_000 => EntryKind::Symlink,
+        0o160_000 => EntryKind::Submodule,
+        _ => EntryKind::File,
+    }
 }

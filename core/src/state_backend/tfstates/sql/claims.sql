@@ -1,7 +1,8 @@
 -- The other workspaces that may have the state of workspace $1, whose backend has the key $2. None if an admin chose $1.
 SELECT o.name, claim.location, claim.lineage
 FROM workspaces w
-JOIN workspaces o ON o.business_unit_id = w.business_unit_id AND o.id <> w.id AND o.state_mode = 'external' AND o.proposed_by IS NULL
+JOIN workspaces o ON o.business_unit_id = w.business_unit_id AND o.id <> w.id AND o.state_mode = 'external'
+    AND (o.proposed_by IS NULL OR o.proposed_by = w.proposed_by AND o.webhook_enabled)
 LEFT JOIN state_pins p ON p.workspace_id = o.id
 LEFT JOIN runs r ON r.id = o.unaccepted_run_id AND r.created_at >= coalesce(o.retargeted_at, r.created_at)
 CROSS JOIN LATERAL (

@@ -62,14 +62,14 @@ pub(in crate::state_backend::tfstates) async fn share_with_unit(
     Ok(tx.execute(SHARE_WITH_UNIT, &[&workspace, &is_shared]).await? == 1)
 }
 
-// The workspaces of unit $1 that share their outputs with $2. No admin has created a workspace that a pull request proposes,
-// so it does not count as part of the unit yet.
+// The workspaces of unit $1 that share their outputs with $2. A workspace from a pull request counts as part of the unit
+// once an admin has confirmed it, or a rule's workspace has been accepted.
 macro_rules! producers {
     () => {
         "(SELECT workspace_id FROM state_consumers WHERE business_unit_id = $1 AND consumer_id = $2
           UNION SELECT w.id FROM workspaces w JOIN workspaces reader USING (business_unit_id)
           WHERE business_unit_id = $1 AND w.shares_outputs_with_unit AND w.id <> $2
-            AND reader.id = $2 AND reader.proposed_by IS NULL) p"
+            AND reader.id = $2 AND reader.proposed_with IS NULL AND NOT reader.is_unconfirmed) p"
     };
 }
 

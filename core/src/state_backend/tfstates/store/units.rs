@@ -22,6 +22,7 @@ const LIST: &str = "
     FROM workspaces reader JOIN workspaces w ON w.business_unit_id = reader.business_unit_id,
     LATERAL (SELECT w.id = ANY (reader.depends_on) AS is_upstream) relation
     WHERE reader.id = $1 AND (w.id = $1 OR w.kind = 'terraform' AND w.tf_working_dir = $2
+      AND (w.proposed_by IS NULL OR is_upstream AND w.webhook_enabled)
       AND (w.repo_url = nullif(reader.repo_url, '') OR w.repository_id = reader.repository_id))
     ORDER BY w.name";
 

@@ -19,6 +19,7 @@ pub use self::declared::{Declarations, DeclaredVariable};
 use self::stacks::{Reader, Stack};
 use self::supplies::Supplied;
 pub(super) use self::supplies::Supplies;
+pub(super) use self::upstreams::state;
 use super::listing::Known;
 use super::places::{GLOBAL, clouds_of};
 use super::rules::Survey;

@@ -126,7 +126,7 @@ fn owners(
 }
 
 /// Where the code stores the state of one deployment.
-pub(super) fn state(
+pub(in crate::targets::discovery) fn state(
     survey: &Survey<'_>,
     tree: &Tree,
     path: &str,

@@ -217,3 +217,14 @@ fn a_unit_moves_only_to_a_unit() {
     assert!(moves(&found).is_empty());
     assert!(found.errors[0].reason.contains("plumb workspace update cache --dir NEW"));
 }
+
+#[test]
+fn a_project_gets_the_backend_file_of_its_workflow() {
+    let config = "version: 3\nprojects: [{name: a, dir: app, workflow: w}, {name: b, dir: app, workflow: w}]\n\
+                  workflows: {w: {plan: {steps: [{init: {extra_args: [-backend-config=$PROJECT_NAME.txt]}}, plan]}}}";
+    let files = ["app/main.tf=terraform {\n  backend \"s3\" {}\n}\n", "app/a.txt", "app/b.txt"];
+    assert_eq!(
+        fields(&listed(config, &files, &[], Value::Null), &["variant", "warnings"]),
+        json!([[{ "backend_file": "a.txt" }, []], [{ "backend_file": "b.txt" }, []]])
+    );
+}

@@ -2,7 +2,7 @@
 
 use plumbline_test_support::forges::{ALICE, BOB};
 
-use super::pull::{APPROVE, MERGE};
+use super::pull::{APPROVE, CHOOSE, MERGE};
 use super::{Day, resource};
 
 /// The directory that no longer exists at the end of the day.
@@ -72,7 +72,8 @@ pub(super) async fn long_values_and_removal(day: &Day<'_>) {
 
     day.write(&path, "terraform {}\n").await.finish(1).await.has(&["1 applied", "4 to destroy"]);
     let removal = day.open(ALICE, &[(path.as_str(), None)]).await;
-    removal.follow_until("`plumb run destroy dev-acl`").await.has(&["Merged as", "1 removed"]);
+    removal.command(ALICE, removal.follow_until(CHOOSE).await.offer("keep")).await;
+    removal.finish(0).await.has(&["Merged as", "1 removed"]);
 }
 
 pub(super) async fn var_files(day: &Day<'_>) {
@@ -80,8 +81,6 @@ pub(super) async fn var_files(day: &Day<'_>) {
     qa.finish(1).await.has(&["1 applied", "api-qa"]).lacks(&["api-live"]);
 
     let demo = day.write("api/env/demo.tfvars", "size = 2\n").await;
-    demo.shows(&["**Not planned:**", "`api/env/demo.tfvars`", "without a workspace"])
-        .await
-        .lacks(&["new new"]);
+    demo.follow_until(APPROVE).await.has(&["**new stack**", "`env/demo.tfvars`", "2 to add"]);
     demo.close().await;
 }

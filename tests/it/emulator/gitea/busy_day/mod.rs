@@ -7,6 +7,7 @@ mod before_merge;
 mod comments;
 mod pull;
 mod setup;
+mod stacks;
 
 use std::cell::Cell;
 use std::panic::AssertUnwindSafe;
@@ -42,11 +43,23 @@ struct Day<'a> {
     opened: Cell<usize>,
 }
 
+impl<'a> Day<'a> {
+    fn new(repository: GiteaRepository<'a>, terminal: &Terminal) -> Self {
+        Self {
+            repository,
+            net_state: String::new(),
+            quota: terminal.checkout.join("quota"),
+            opened: Cell::new(0),
+        }
+    }
+}
+
 type Story<'a> = (&'static str, LocalBoxFuture<'a, ()>);
 
 macro_rules! stories {
     ($day:expr, $($story:path),+ $(,)?) => { vec![$((stringify!($story), $story($day).boxed_local())),+] };
 }
+use stories;
 
 #[tokio::test]
 async fn on_a_real_gitea_a_busy_day_needs_nothing_but_the_next_step_of_each_comment() {

@@ -18,6 +18,8 @@ pub(super) const APPLY: &str = "to apply before merging";
 pub(super) const MERGE: &str = "Merge to apply the approved plans";
 pub(super) const DECIDE: &str = "then comment `plumb approve";
 pub(super) const RETRY: &str = "`plumb retry`";
+pub(super) const CHOOSE: &str = "`plumb keep ";
+pub(super) const READY: &str = "Merge when ready";
 const DONE: &str = "Nothing left to do";
 const WAITS: [&str; 3] = ["Wait ", "Everything is applied", "The automatic merge has not happened yet"];
 
@@ -109,7 +111,11 @@ impl Pull<'_> {
     }
 
     pub(super) async fn push(&self, path: &str, code: &str) {
-        let head = self.repository.commit(ALICE, &self.branch, &[(path, Some(code))]).await;
+        self.push_all(&[(path, Some(code))]).await;
+    }
+
+    pub(super) async fn push_all(&self, files: &Files<'_>) {
+        let head = self.repository.commit(ALICE, &self.branch, files).await;
         self.shows(&[&head[..7]]).await;
     }
 
@@ -121,6 +127,15 @@ impl Pull<'_> {
     pub(super) async fn shows(&self, texts: &[&str]) -> Comment {
         let has_all = |comment: &Comment| texts.iter().all(|text| comment.0.contains(text));
         self.wait(&format!("{texts:?}"), async || Some(self.comment().await).filter(has_all)).await
+    }
+
+    pub(super) async fn plan_status_is(&self, state: StatusState) {
+        let head = self.head().await;
+        let probe = async || {
+            let mut statuses = self.repository.statuses(&head).await.into_iter();
+            statuses.find(|one| one.context == "plumbline/default/plan" && one.state == state)
+        };
+        self.wait(&format!("the plan status {state:?}"), probe).await;
     }
 
     /// Waits until the `apply` status of the merge commit has failed or names the pull request that applied it later.
@@ -191,7 +206,7 @@ impl Pull<'_> {
             self.command(ALICE, comment.offer("retry")).await;
         } else if next.contains(MERGE) {
             self.merge().await;
-        } else if next.starts_with("Merge when ready") {
+        } else if next.starts_with(READY) {
             self.merge_unapproved().await;
         } else {
             panic!("{self} has an unacceptable next step on the way to {goal:?}:\n{}", comment.0);

@@ -1,6 +1,5 @@
 //! What an admin sets up before the day, and the links of the users' accounts.
 
-use std::cell::Cell;
 use std::time::Duration;
 
 use plumbline_test_support::forges::gitea::{Gitea, GiteaRepository};
@@ -24,17 +23,28 @@ pub(super) fn directories() -> impl Iterator<Item = String> {
     AFTER_MERGE.split(' ').chain(BEFORE_MERGE.split(' ')).map(str::to_owned).chain(services)
 }
 
-pub(super) async fn start(gitea: &Gitea) -> (Terminal, Day<'_>) {
+/// An admin's terminal, and an empty repository that Plumbline can read with the token in the file `token`.
+pub(super) async fn sign_in(gitea: &Gitea) -> (Terminal, GiteaRepository<'_>) {
     let terminal = Terminal::adjusted(|options| {
         options.limits.forge_report_gap = Duration::from_millis(500);
         options.sweep_interval = Duration::from_secs(1);
     })
     .await;
     let repository = gitea.repository("infra").await;
-    commit_code(&repository).await;
     // This also gives the token's account access to the repository.
     repository.secret().await;
     std::fs::write(terminal.checkout.join("token"), gitea.token(PLUMBLINE).await).unwrap();
+    let url = repository.url();
+    let host = url.split('/').nth(2).unwrap();
+    terminal
+        .ok(&format!("plumb git-credential create gitea --kind token --host {host} --secret-file token"))
+        .await;
+    (terminal, repository)
+}
+
+pub(super) async fn start(gitea: &Gitea) -> (Terminal, Day<'_>) {
+    let (terminal, repository) = sign_in(gitea).await;
+    commit_code(&repository).await;
     connect(&terminal, &repository.url()).await;
     let protection = json!({
         "required_approvals": 1, "enable_status_check": true, "status_check_contexts": ["plumbline/default/plan"],
@@ -43,8 +53,8 @@ pub(super) async fn start(gitea: &Gitea) -> (Terminal, Day<'_>) {
 
     let backend = terminal.ok("plumb backend-config prod-net").await.stdout;
     let net_state = backend.split('"').find(|text| text.contains("/api/v1/state/")).expect(&backend).into();
-    let day = Day { repository, net_state, quota: terminal.checkout.join("quota"), opened: Cell::new(0) };
-    add_users(&terminal, &day).await;
+    let day = Day { net_state, ..Day::new(repository, &terminal) };
+    add_users(&terminal, &day, "operator").await;
     for line in [
         "plumb team create sre --member bob@example.com --member carol@example.com",
         "plumb approval-rule create prod --environment prod --not-author --team sre",
@@ -83,10 +93,8 @@ async fn commit_code(repository: &GiteaRepository<'_>) {
 }
 
 async fn connect(terminal: &Terminal, url: &str) {
-    let host = url.split('/').nth(2).unwrap();
     let create = format!("workspace create --repo-url {url} --repo-ref {MAIN}");
     let mut lines = vec![
-        format!("git-credential create gitea --kind token --host {host} --secret-file token"),
         format!("{create} api-qa --environment dev --dir api --var-file env/qa.tfvars"),
         format!("{create} api-live --environment prod --dir api --var-file env/live.tfvars"),
     ];
@@ -111,11 +119,11 @@ async fn connect(terminal: &Terminal, url: &str) {
     }
 }
 
-async fn add_users(terminal: &Terminal, day: &Day<'_>) {
+pub(super) async fn add_users(terminal: &Terminal, day: &Day<'_>, role_of_carol: &str) {
     let pull = day.open(ALICE, &[("docs/team.md", Some("Link your account here.\n"))]).await;
     let server = terminal.emulator.url();
-    for login in [ALICE, BOB, CAROL] {
-        let invite = terminal.json(&format!("plumb user invite {login}@example.com --member operator")).await;
+    for (login, role) in [(ALICE, "operator"), (BOB, "operator"), (CAROL, role_of_carol)] {
+        let invite = terminal.json(&format!("plumb user invite {login}@example.com --member {role}")).await;
         let token = invite["token"].as_str().unwrap();
         let plumb = format!("PLUMB_SERVER={server} PLUMB_CONFIG_DIR=$HOME/{login} plumb");
         for line in [

@@ -17,7 +17,8 @@ pub(super) fn render(group: &[&Entry<'_>], at: usize) -> Vec<String> {
     let change = &group[0].row.changes[at];
     // The value of an output has no path of its own.
     let name = change.address.strip_prefix("output.").unwrap_or(&change.address);
-    let mut parts = Vec::new();
+    let mut parts =
+        Vec::from_iter(change.import_id.as_deref().map(|id| format!("#     import ID: {}\n", escape(id))));
     let mut own = vec![Vec::new(); group.len()];
     for position in 0..change.attributes.len() {
         let variants = Vec::from_iter(group.iter().map(|entry| &entry.row.changes[at].attributes[position]));

@@ -6,12 +6,12 @@ use crate::delivery::pull_requests::comment::entries::{Entry, Stage};
 use crate::delivery::pull_requests::comment::markdown::{code, prose};
 use crate::delivery::pull_requests::comment::{MESSAGE_CHARS_MAX, groups};
 use crate::delivery::pull_requests::directories::argument;
-use crate::delivery::pull_requests::model::{Detail, PullRequestRunRole as Role, Report};
+use crate::delivery::pull_requests::model::{Detail, ProposalKind, PullRequestRunRole as Role, Report};
 use crate::delivery::repositories::ApplyMode;
 use crate::delivery::runs::decision::Objection;
 use crate::formats::forges::PullRequestStatus;
 
-const COMMAND_CHARS_MAX: usize = 250;
+const COMMAND_CHARS_MAX: usize = 1100;
 const NAMES_MAX: usize = 5;
 
 /// A review counts only if the comment `is_whole`.
@@ -28,17 +28,7 @@ pub(in crate::delivery::pull_requests::comment) fn render(
         Step::Decide(_, plans) if !report.forge_obstacles.is_empty() => apply(report, plans),
         Step::Decide(entry, plans) => decision(report, entries, entry, plans),
         Step::Resolve(entry, obstacle) => resolution(entry, obstacle),
-        Step::Retry(entry) => match (&entry.row.obstacle, entry.role()) {
-            (Some(obstacle), _) if entry.stage == Stage::AwaitingApproval => {
-                format!("{} Comment `plumb retry` for a new plan.", refusal(entry, obstacle))
-            }
-            (_, None) if is_open && pull.is_fork => format!("Push a fix, or comment {plan} to try again."),
-            (_, None) if is_open => "Push a fix, or comment `plumb retry` for a new plan.".to_owned(),
-            _ => format!(
-                "The run of {} did not succeed. Merge a fix, or comment `plumb retry`.",
-                entry.name(code)
-            ),
-        },
+        Step::Retry(entry) => retry(report, entry, &plan),
         Step::Approve(plans) if is_whole && report.automation.reviews_since.is_some() => {
             format!("Approve these plans with a review, or comment {}.", command("approve", plans))
         }
@@ -51,21 +41,17 @@ pub(in crate::delivery::pull_requests::comment) fn render(
         }
         Step::Plan => format!("Comment {plan} to start planning."),
         Step::AddWorkspaces if is_open => {
-            format!("Run the commands for the directories that are not planned, then comment {plan}.")
+            format!("Resolve what is listed as not planned, then comment {plan}.")
         }
-        Step::AddWorkspaces => {
-            "Run the commands for the directories that are not planned, then start a run.".to_owned()
-        }
+        Step::AddWorkspaces => "Resolve what is listed as not planned, then start a run.".to_owned(),
         Step::Unlock => {
             "Comment `plumb unlock` to start a run that reverts the change that is still deployed.".to_owned()
         }
-        Step::Destroy(removed) => {
-            let commands = removed
-                .iter()
-                .map(|entry| command("run destroy", argument(&entry.row.workspace.name, "NAME")));
+        Step::Choose(removed) => choice(&removed),
+        Step::EndPreview(entry) => {
             format!(
-                "To destroy any resources that remain, run {} in a terminal.",
-                groups::join(commands, NAMES_MAX)
+                "Comment {plan} to replace the destroy preview of {}. To destroy that stack, delete its code.",
+                entry.name(code)
             )
         }
         Step::StartRun(entry) => {
@@ -89,6 +75,60 @@ pub(in crate::delivery::pull_requests::comment) fn render(
         "**Next:** {text}{}\n",
         merge_obstacle(report, entries).filter(|_| may_expect_merge).unwrap_or_default()
     )
+}
+
+/// The step after a run that did not succeed, or whose plan cannot be applied.
+fn retry(report: &Report, entry: &Entry<'_>, plan: &str) -> String {
+    let (row, name) = (entry.row, entry.name(code));
+    let is_open = report.pull.status == PullRequestStatus::Open && entry.role().is_none();
+    let step = match &row.obstacle {
+        Some(obstacle) if entry.stage == Stage::AwaitingApproval => {
+            format!("{} Comment `plumb retry` for a new plan.", refusal(entry, obstacle))
+        }
+        _ if row.is_backend_refused() => format!(
+            "The backend of {name} is not accepted, as its run explains. {} {} once an admin has accepted it.",
+            if row.workspace.is_removed { "Comment" } else { "Correct the backend in the code, or comment" },
+            if is_open { plan } else { "`plumb retry`" }
+        ),
+        _ if is_open && report.pull.is_fork => format!("Push a fix, or comment {plan} to try again."),
+        // It runs the code from before the removal, which no push changes.
+        _ if row.workspace.is_removed => {
+            format!("The destroy of {name} did not succeed. Resolve the cause, then comment `plumb retry`.")
+        }
+        _ if is_open => "Push a fix, or comment `plumb retry` for a new plan.".to_owned(),
+        _ => format!("The run of {name} did not succeed. Merge a fix, or comment `plumb retry`."),
+    };
+    if row.proposes(ProposalKind::Removed) {
+        format!("{step} To keep its resources instead, comment {}.", command("keep", &selection(&[entry])))
+    } else if row.needs_confirmation() && entry.stage == Stage::Failed {
+        let confirm = command("confirm", &format!("{} --like WORKSPACE", selection(&[entry])));
+        format!("If {name} needs credentials or secrets, an admin must comment {confirm}. Otherwise: {step}")
+    } else {
+        step
+    }
+}
+
+fn choice(removed: &[&Entry<'_>]) -> String {
+    let (plan_only, others): (Vec<_>, Vec<_>) =
+        removed.iter().partition(|entry| entry.row.workspace.apply_mode == ApplyMode::PlanOnly);
+    if others.is_empty() {
+        return format!(
+            "Comment {} to keep the resources, because a plan-only workspace destroys nothing.",
+            command("keep", &selection(&plan_only))
+        );
+    }
+    let [destroy, keep] = ["destroy", "keep"].map(|verb| command(verb, &selection(&others)));
+    format!("Comment {destroy} to destroy the resources once that plan is approved, or {keep} to keep them.")
+}
+
+/// The options that select the first of these workspaces.
+fn selection(entries: &[&Entry<'_>]) -> String {
+    let option = |entry: &&Entry<'_>| {
+        let workspace = &entry.row.workspace;
+        let id = workspace.workspace_id.to_string();
+        format!("-w {}", if entry.has_namesake { &id } else { argument(&workspace.name, &id) })
+    };
+    Vec::from_iter(entries.iter().take(NAMES_MAX).map(option)).join(" ")
 }
 
 fn decision(report: &Report, entries: &[Entry<'_>], entry: &Entry<'_>, plans: &str) -> String {

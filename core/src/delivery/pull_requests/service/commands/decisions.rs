@@ -2,29 +2,38 @@
 
 use super::permits::Permits;
 use super::{OUTDATED, Stop, refuse};
-use crate::delivery::pull_requests::model::PullRequestRunRole as Role;
+use crate::delivery::pull_requests::model::{ProposalKind, PullRequestRunRole as Role, Verb};
 use crate::delivery::pull_requests::service::shared::session::Session;
 use crate::delivery::pull_requests::service::shared::snapshot::{Group, Snapshot};
-use crate::delivery::pull_requests::store;
-use crate::delivery::repositories::{ApplyMode, dependencies};
+use crate::delivery::pull_requests::{rules, store};
+use crate::delivery::repositories::ApplyMode;
 use crate::delivery::runs::approvals::{self, Approval};
-use crate::delivery::runs::{Run, RunError, RunStatus};
+use crate::delivery::runs::{self, Run, RunError, RunStatus};
 use crate::formats::ids::WorkspaceId;
 use crate::formats::protocol::RunCommand;
-use crate::platform::access::Actor;
+use crate::platform::access::{Actor, Scope};
 use crate::platform::db::DbError;
 use crate::platform::grants::Operation;
+use crate::targets::workspaces;
 
 /// Refusals that one reply lists.
 const REFUSALS_MAX: usize = 3;
 
-pub(super) fn find_group<'a>(snapshot: &'a Snapshot, code: &str) -> Result<Group<'a>, Stop> {
+/// The selected plans of a code, or without one, of the pull request's own change.
+pub(super) fn find_group<'a>(
+    snapshot: &'a Snapshot,
+    code: Option<&str>,
+    selected: &[WorkspaceId],
+) -> Result<Group<'a>, Stop> {
     let groups = snapshot.groups();
     if groups.is_empty() {
         return refuse("There is no plan to approve or apply.");
     }
-    match groups.into_iter().find(|group| group.code == code) {
-        Some(group) => Ok(group),
+    match groups.into_iter().find(|group| code.map_or(group.role.is_none(), |code| group.code == code)) {
+        Some(mut group) => {
+            group.plans.retain(|(_, run)| selected.contains(&run.workspace_id));
+            Ok(group)
+        }
         None => refuse("That code does not name the current plans. Review them and use the code shown here."),
     }
 }
@@ -36,10 +45,10 @@ impl Session<'_, '_> {
         permits: &mut Permits,
         snapshot: &Snapshot,
         Group { role, mut plans, .. }: Group<'_>,
-        is_apply: bool,
+        verb: &Verb,
     ) -> Result<usize, Stop> {
         let is_unmerged = role.is_none() && self.is_open();
-        let applies = is_apply && is_unmerged;
+        let applies = matches!(verb, Verb::Apply { .. }) && is_unmerged;
         if applies {
             let mode = |run: &Run| snapshot.row(run.workspace_id).map(|row| row.apply_mode);
             plans.retain(|(_, run)| mode(run) == Some(ApplyMode::BeforeMerge));
@@ -57,7 +66,15 @@ impl Session<'_, '_> {
         let (mut refusals, mut applied) = (Vec::new(), Vec::new());
         for &(name, run) in &plans {
             let needs_run = applies && run.status == RunStatus::Planned;
-            match self.vote(permits, run, needs_run).await? {
+            let approved = match verb {
+                _ if needs_run && let Some(why) = self.apply_refusal(run).await? => Err(why.to_owned()),
+                Verb::Apply { code: None } if needs_run && self.is_approved(run).await? => Ok(()),
+                Verb::Apply { code: None } => {
+                    Err("it needs an approval, so name the plans with `plumb apply CODE`".to_owned())
+                }
+                _ => self.vote(permits, run, needs_run).await?,
+            };
+            match approved {
                 Ok(()) => applied.extend(needs_run.then_some(run)),
                 // The comment may be public, and the workspace of another repository.
                 Err(_) if snapshot.listed.iter().any(|one| one.run_id == run.id && !one.is_local) => {
@@ -88,6 +105,31 @@ impl Session<'_, '_> {
         Ok(plans.len())
     }
 
+    /// Why no run may apply the plan before the merge, whoever approves it.
+    async fn apply_refusal(&self, plan: &Run) -> Result<Option<&'static str>, Stop> {
+        let id = plan.workspace_id;
+        let notices = runs::notices::of_all(self.tx, &[plan.id]).await?;
+        Ok(if self.has_missed_a_push(id) {
+            Some("the target branch has just changed")
+        } else if self
+            .proposal(id)
+            .is_some_and(|one| one.is(ProposalKind::Removed) && one.shown.choice.is_none())
+        {
+            Some("choose `plumb destroy` or `plumb keep` first")
+        } else {
+            notices.values().any(rules::refuses_backend).then_some("its backend is not accepted")
+        })
+    }
+
+    /// Whether the plan has all the approvals that it needs.
+    async fn is_approved(&self, plan: &Run) -> Result<bool, DbError> {
+        let Some(workspace) = workspaces::service::find(self.tx, Scope::All, plan.workspace_id).await? else {
+            return Ok(false);
+        };
+        let tally = Box::pin(approvals::tally_of(self.tx, plan, &workspace, true, None)).await?;
+        Ok(!tally.counted.is_empty() && tally.rules.iter().all(|rule| rule.state.missing.is_none()))
+    }
+
     /// The inner error is why the plan is not approved, or with `needs_run`, why no run may apply it.
     async fn vote(
         &self,
@@ -95,9 +137,6 @@ impl Session<'_, '_> {
         run: &Run,
         needs_run: bool,
     ) -> Result<Result<(), String>, DbError> {
-        if needs_run && self.has_missed_a_push(run.workspace_id) {
-            return Ok(Err("the target branch has just changed".into()));
-        }
         let voted = if permits.allows(run.workspace_id, Operation::Approve) {
             let approval = Approval { seen: run.approval_digest, ..Approval::default() };
             approvals::approve_in(self.tx, self.deps, &permits.ctx, run.id, &approval).await
@@ -120,14 +159,12 @@ impl Session<'_, '_> {
 
     /// Creates the runs that apply the plans before the merge.
     async fn apply(&mut self, actor: &Actor, snapshot: &Snapshot, plans: &[&Run]) -> Result<(), DbError> {
-        let mut created = Vec::new();
-        for plan in plans {
-            let new = self.new_run(plan.workspace_id, RunCommand::Apply, self.destroying.contains(&plan.id));
-            store::set_apply(self.tx, self.id, plan.workspace_id, new.id).await?;
-            created.push(new);
-        }
-        self.batch.create(self.tx, actor, &created).await?;
-        dependencies::refresh_new(self.tx, self.batch, &created).await?;
+        let runs = Vec::from_iter(
+            plans
+                .iter()
+                .map(|plan| self.new_run(plan.workspace_id, RunCommand::Apply, &self.options_of(plan))),
+        );
+        self.start_applies(actor, &runs).await?;
         // The unapproved runs that the pull request caused move behind its apply. They are still needed if that never begins.
         let overtaken = snapshot.listed.iter().filter(|one| {
             one.is_tip

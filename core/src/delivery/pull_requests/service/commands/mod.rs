@@ -5,6 +5,7 @@ pub mod identities;
 mod permits;
 mod retries;
 pub(super) mod reviews;
+mod stacks;
 mod targets;
 
 use self::permits::Permits;
@@ -17,6 +18,7 @@ use crate::delivery::pull_requests::store::replies;
 use crate::delivery::runs::{self, Run, RunError};
 use crate::platform::db::DbError;
 use crate::platform::grants::Operation;
+use crate::targets::workspaces::WorkspaceKind;
 
 /// Why a plan takes no approval.
 const OUTDATED: &str = "the state has changed since the plan";
@@ -78,7 +80,7 @@ impl Session<'_, '_> {
             }
             Verb::Plan { .. } | Verb::Retry | Verb::Cancel => Operation::Plan,
             Verb::Approve { .. } | Verb::Reject { .. } => Operation::Approve,
-            Verb::Apply { .. } | Verb::Unlock => Operation::Apply,
+            Verb::Apply { .. } | Verb::Unlock | Verb::Choose(_) | Verb::Confirm { .. } => Operation::Apply,
         };
         let ctx =
             identities::caller(self.tx, self.repository, &posted.author).await?.map_err(Stop::Refused)?;
@@ -117,21 +119,32 @@ impl Session<'_, '_> {
         let mut rows = snapshot.rows.clone();
         rows.retain(|row| selected.contains(&row.workspace_id));
         let actor = permits.ctx.actor.clone();
+        let group =
+            |code: Option<&String>| decisions::find_group(&snapshot, code.map(String::as_str), &selected);
         Ok(match verb {
-            &Verb::Plan { allow_destroy, .. } => {
-                rows.retain(|row| !row.is_removed && permits.admit(row.workspace_id, Operation::Plan));
+            Verb::Plan { options, .. } => {
+                let is_helm = |id| {
+                    self.workspaces.iter().any(|one| one.id == id && one.spec.kind == WorkspaceKind::Helm)
+                };
+                if !options.replace.is_empty()
+                    && rows.iter().any(|row| row.is_removed || is_helm(row.workspace_id))
+                {
+                    return refuse(
+                        "`--replace` is not for Helm workspaces or removed stacks. Select others with `-w NAME`.",
+                    );
+                }
+                rows.retain(|row| permits.admit(row.workspace_id, Operation::Plan));
                 if self.seen.pull.is_fork {
                     permits.admit_fork(self.tx, &mut rows).await?;
                 }
-                self.plan(&actor, &rows, Planning::New { allow_destroy }).await?
+                self.plan(&actor, &rows, Planning::New(options)).await?
             }
-            Verb::Approve { code } | Verb::Apply { code } | Verb::Reject { code } => {
-                let mut group = decisions::find_group(&snapshot, code)?;
-                group.plans.retain(|(_, run)| selected.contains(&run.workspace_id));
-                match verb {
-                    Verb::Reject { .. } => self.reject(permits, group).await?,
-                    _ => self.approve(permits, &snapshot, group, matches!(verb, Verb::Apply { .. })).await?,
-                }
+            Verb::Approve { code } => self.approve(permits, &snapshot, group(Some(code))?, verb).await?,
+            Verb::Apply { code } => self.approve(permits, &snapshot, group(code.as_ref())?, verb).await?,
+            Verb::Reject { code } => self.reject(permits, group(Some(code))?).await?,
+            Verb::Choose(choice) => self.choose(permits, &snapshot, rows, *choice).await?,
+            Verb::Confirm { like, environment } => {
+                self.confirm(permits, &snapshot, rows, like.as_deref(), environment.as_deref()).await?
             }
             Verb::Retry => self.retry(permits, &snapshot, &selected).await?,
             Verb::Cancel => self.cancel(permits, &rows, &snapshot.runs).await?,

@@ -25,7 +25,7 @@ impl Session<'_, '_> {
         snapshot: &Snapshot,
         selected: &[WorkspaceId],
     ) -> Result<usize, Stop> {
-        let (mut rows, mut repeated) = (Vec::new(), Vec::new());
+        let (mut rows, mut repeated, mut destroys) = (Vec::new(), Vec::new(), Vec::new());
         for run in snapshot.current() {
             let (id, mut obstacle) = (run.workspace_id, None);
             if matches!(run.status, RunStatus::Planned | RunStatus::AwaitingApproval)
@@ -36,7 +36,12 @@ impl Session<'_, '_> {
             if !selected.contains(&id) || !snapshot.is_retryable(run, obstacle.as_ref()) {
                 continue;
             }
-            if run.pull_request_id.is_some() {
+            if !self.is_open() && snapshot.is_chosen_destroy(run) {
+                if permits.admit(id, Operation::Apply) {
+                    self.batch.supersede(self.tx, vec![run.id], "the destroy was planned again").await?;
+                    destroys.push(id);
+                }
+            } else if run.pull_request_id.is_some() {
                 rows.extend(snapshot.row(id).filter(|_| permits.admit(id, Operation::Plan)).cloned());
             } else if permits.admit(id, runs::service::operation_for(run.command)) {
                 repeated.extend(snapshot.listed.iter().find(|one| one.run_id == run.id));
@@ -47,7 +52,8 @@ impl Session<'_, '_> {
         }
         let count = repeated.len() + self.plan(&permits.ctx.actor, &rows, Planning::Retried).await?;
         self.repeat(&permits.ctx.actor, snapshot, repeated).await?;
-        Ok(count)
+        self.destroy(&permits.ctx.actor, &destroys).await?;
+        Ok(count + destroys.len())
     }
 
     /// Replaces the current runs of their workspaces' branches with new ones.

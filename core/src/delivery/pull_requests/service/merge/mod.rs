@@ -3,8 +3,10 @@
 //! A pull request lands in the first sync that reads its base branch after the merge was seen. That tip contains the merge,
 //! whichever of the deliveries came first.
 
+pub(crate) mod archive;
 pub(super) mod automatic;
 pub mod carry_over;
+mod stacks;
 
 use crate::delivery::pull_requests::store::{self, reverts};
 use crate::delivery::repositories::push_runs::{self, Wanted};
@@ -60,24 +62,28 @@ pub(crate) async fn bind(
     held.iter().for_each(|id| batch.include(*id));
     tracked::release(tx, held.clone()).await?;
     store::merges::add_unplanned(tx, landed.to_vec(), workspaces.iter().map(|one| one.id).collect()).await?;
+    let replacing = store::merges::replacing(tx, landed.to_vec()).await?;
     let bound = store::merges::bind(tx, landed.to_vec()).await?;
     let (destroying, others): (Vec<_>, Vec<_>) = bound.iter().partition(|run| run.needs_allow_destroy);
     // These finished planning before the merge was seen.
     let waiting: std::collections::BTreeSet<RunId> =
         others.iter().filter(|run| run.awaits_approval).map(|run| run.id).collect();
     followers::enqueue_carry_overs(tx, batch.ids, unit, &Vec::from_iter(waiting), false).await?;
-    let destroying: Vec<WorkspaceId> = destroying.iter().map(|run| run.workspace_id).collect();
+    // The run of the push lacks the options of these plans.
+    let mut destroying: Vec<WorkspaceId> = destroying.iter().map(|run| run.workspace_id).collect();
+    destroying.extend(replacing.iter().filter(|plan| plan.allows_destroy).map(|plan| plan.workspace_id));
+    let repeated = Vec::from_iter(replacing.iter().map(|plan| plan.workspace_id).chain(destroying.clone()));
     // What was applied here is not part of the merge, such as after a revert in the same pull request.
     let mut again = held;
     again.retain(|id| !bound.iter().any(|run| run.workspace_id == *id));
-    again.extend(&destroying);
+    again.extend(&repeated);
     if again.is_empty() {
         return Ok(());
     }
     let again = tracked::find_all(tx, again).await?;
     // A removed directory gets no run that could revert it.
     let has_code = |one: &&tracked::Tracked| one.fingerprint.as_ref().is_some_and(|bytes| !bytes.is_empty());
-    for one in again.iter().filter(has_code).filter(|one| !destroying.contains(&one.id)) {
+    for one in again.iter().filter(has_code).filter(|one| !repeated.contains(&one.id)) {
         if let Some(holder) = workspaces.iter().find(|old| old.id == one.id).and_then(|old| old.held_by) {
             reverts::mark(tx, holder, one.id).await?;
         }
@@ -89,5 +95,6 @@ pub(crate) async fn bind(
         authors: Vec::new(),
         allow_destroy: destroying.contains(&workspace.id),
     });
-    push_runs::queue(tx, batch, Vec::from_iter(wanted)).await
+    push_runs::queue(tx, batch, Vec::from_iter(wanted)).await?;
+    store::merges::pass_options(tx, replacing.iter().map(|plan| plan.id).collect()).await
 }

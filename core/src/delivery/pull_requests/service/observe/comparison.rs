@@ -1,17 +1,18 @@
 //! Reads Git to find the workspaces and directories that a pull request changes.
 
-use crate::delivery::directory_rules;
+use crate::delivery::pull_requests::additions::CLOCK_SKEW;
 use crate::delivery::pull_requests::model::{
-    Changes, DirectoryKind, PullRequest, PullRequestWorkspace, Seen, UnplannedDirectory, Verb,
+    Changes, ProposalKind, PullRequest, PullRequestWorkspace, Seen, Verb,
 };
 use crate::delivery::pull_requests::rules::is_opted_out;
 use crate::delivery::pull_requests::{directories, store};
 use crate::delivery::repositories::access::{Access, interrupted};
-use crate::delivery::repositories::tracked;
+use crate::delivery::repositories::tracked::{self, Tracked};
+use crate::formats::digest::Sha256Digest;
+use crate::formats::ids::WorkspaceId;
 use crate::platform::adapters::GitError;
-use crate::targets::changes::{Impact, Remote};
+use crate::targets::changes::{Estate, Impact, Remote, StackChanges};
 use crate::targets::forges::{ForgeError, ForgePullRequest};
-use crate::targets::workspaces::WorkspaceKind;
 
 pub(super) async fn has_outdated_directories(
     access: Access<'_>,
@@ -30,36 +31,41 @@ pub(super) async fn has_outdated_directories(
         .is_empty())
 }
 
-/// `None` if no rule could create a workspace.
+/// The stacks of a merge; `None` if its proposals are complete. `examined` is set if a sync has compared its last head.
 pub(super) async fn examine_merge(
     access: Access<'_>,
     pull: &ForgePullRequest,
-) -> Result<Option<Vec<UnplannedDirectory>>, ForgeError> {
+    examined: Option<&PullRequest>,
+) -> Result<Option<(StackChanges, String)>, ForgeError> {
     let (repository, branch) = (access.repository, &pull.base_branch);
     let conn = access.deps.db.conn().await.map_err(interrupted)?;
-    if !directory_rules::store::creates_workspaces(&conn, repository.id).await.map_err(interrupted)? {
+    let is_wanted = match examined {
+        Some(known) => {
+            let unplanned = store::directories::of_all(&conn, vec![known.id]).await.map_err(interrupted)?;
+            let proposals = store::proposals::of(&conn, known.id).await.map_err(interrupted)?;
+            unplanned.iter().any(|(_, one)| (one.is_new || one.is_file) && one.ignored_by.is_none())
+                || proposals.iter().any(|one| one.is(ProposalKind::Added) && one.stack.is_none())
+        }
+        // An old pull request is first seen when somebody comments on it.
+        None => pull.merged_at.is_some_and(|at| at + CLOCK_SKEW >= repository.created_at),
+    };
+    if !is_wanted {
         return Ok(None);
     }
     let all = tracked::of_repository(&conn, repository.id).await.map_err(interrupted)?;
-    let named = store::named_workspaces(&conn, repository.id, None).await.map_err(interrupted)?;
     drop(conn);
-    let (tracking, others): (Vec<_>, Vec<_>) =
-        named.iter().partition(|name| all.iter().any(|one| one.id == name.id && one.branch == *branch));
-    if tracking.is_empty() {
-        return Ok(Some(Vec::new()));
+    if !all.iter().any(|one| one.branch == *branch) {
+        return Ok(Some(Default::default()));
     }
-    let [own, others] =
-        [&tracking, &others].map(|all| Vec::from_iter(all.iter().map(|one| one.directory.clone())));
     let found = async {
         let (url, login) = access.git().await?;
         let remote = Remote { deps: access.deps, url: &url, login: login.as_ref() };
         let merge_sha = pull.merge_commit_sha.as_ref().unwrap_or(&pull.head_sha);
-        remote.examine_merge(branch, (&pull.head_sha, merge_sha), &own, &others).await
+        remote.examine_merge(branch, (&pull.head_sha, merge_sha), estate(access)).await
     };
-    let found = Box::pin(found).await.map_err(forge_error)?;
-    let entries =
-        found.iter().flat_map(|one| directories::uncovered(one, &tracking, &repository.url, branch));
-    Ok(Some(entries.collect()))
+    let (mut stacks, base) = Box::pin(found).await.map_err(forge_error)?;
+    keep_opted_in(&mut stacks, &all);
+    Ok(Some((stacks, base)))
 }
 
 pub(super) async fn compare(
@@ -87,7 +93,9 @@ pub(super) async fn compare(
         let (url, login) = access.git().await?;
         let remote = Remote { deps: access.deps, url: &url, login: login.as_ref() };
         let head_ref = repository.forge.head_ref(pull.number);
-        remote.examine(&pull.base_branch, &head_ref, &pull.head_sha, &specs, &known).await
+        remote
+            .examine(&pull.base_branch, &head_ref, &pull.head_sha, &specs, &known, Some(estate(access)))
+            .await
     };
     let examined = examined.await.map_err(forge_error)?;
 
@@ -99,18 +107,16 @@ pub(super) async fn compare(
     let mut changes = Changes { base_sha: examined.comparison.base_sha, synced_sha, ..Changes::default() };
     changes.generated = examined.generated.iter().map(|at| workspaces[*at].id).collect();
     let results = examined.comparison.impacts.into_iter().zip(examined.base_fingerprints);
-    let mut tracking = Vec::new();
+    let mut stacks = examined.stacks;
     for (one, (impact, base_fingerprint)) in workspaces.iter().zip(results) {
         let Some(&name) = named.get(&one.id) else { continue };
-        tracking.push(name);
+        let impact = with_proposal(&mut stacks, one, impact, base_fingerprint);
         let is_requested =
             || plans.iter().any(|plan| plan.names(name)) || rows.iter().any(|row| row.workspace_id == one.id);
         match impact {
             Some(impact) if one.is_opted_in => changes.impacts.push((one.id, impact)),
             Some(impact) if !impact.is_removed => {
-                let is_helm = one.spec.kind == WorkspaceKind::Helm;
-                let kind = if is_helm { DirectoryKind::Helm } else { DirectoryKind::Terraform };
-                changes.unplanned.push(directories::not_opted_in(name, kind));
+                changes.unplanned.push(directories::not_opted_in(name, one.spec.kind))
             }
             None if one.is_opted_in && base_fingerprint.is_some() && is_requested() => {
                 changes.requested.push((one.id, Impact { base_fingerprint, is_removed: false }));
@@ -118,14 +124,38 @@ pub(super) async fn compare(
             _ => {}
         }
     }
-    let (url, branch) = (&repository.url, &pull.base_branch);
-    changes.unplanned.extend(
-        examined.uncovered.iter().flat_map(|found| directories::uncovered(found, &tracking, url, branch)),
-    );
-    changes
-        .unplanned
-        .extend(examined.unused_files.iter().map(|file| directories::unused_file(file, url, branch)));
-    Ok(changes)
+    changes.unplanned.extend(examined.uncovered.iter().map(directories::uncovered));
+    keep_opted_in(&mut stacks, &workspaces);
+    Ok(Changes { stacks, ..changes })
+}
+
+/// A workspace that is moved or removed is affected, and one that loses its directory without a move is removed.
+fn with_proposal(
+    stacks: &mut StackChanges,
+    one: &Tracked,
+    impact: Option<Impact>,
+    base_fingerprint: Option<Sha256Digest>,
+) -> Option<Impact> {
+    let is_removed = stacks.removed.contains(&one.id);
+    if is_removed || stacks.moved.iter().any(|moved| moved.workspace == one.id) {
+        return Some(Impact { base_fingerprint, is_removed });
+    }
+    // The problem may be a move that discovery has refused, and keeps the status pending.
+    let impact = impact.filter(|impact| !impact.is_removed || stacks.problems.is_empty());
+    stacks.removed.extend(impact.filter(|impact| impact.is_removed).map(|_| one.id));
+    impact
+}
+
+/// Pull requests change no workspace that is not opted in.
+fn keep_opted_in(stacks: &mut StackChanges, workspaces: &[Tracked]) {
+    let is_opted_in = |id: &WorkspaceId| workspaces.iter().any(|one| one.id == *id && one.is_opted_in);
+    stacks.moved.retain(|one| is_opted_in(&one.workspace));
+    stacks.removed.retain(is_opted_in);
+    stacks.added.iter_mut().for_each(|stack| stack.dependents.retain(is_opted_in));
+}
+
+fn estate(access: Access<'_>) -> Estate {
+    Estate { unit: access.repository.business_unit_id, repository: access.repository.id }
 }
 
 fn forge_error(error: GitError) -> ForgeError {

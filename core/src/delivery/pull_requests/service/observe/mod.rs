@@ -78,7 +78,10 @@ async fn read(
     let commands = Vec::from_iter(new.into_iter().filter_map(posted).take(COMMANDS_MAX));
     let verbs =
         || commands.iter().filter_map(|posted| posted.command.as_ref().ok()).map(|command| &command.verb);
-    let plans = is_replanned || verbs().any(|verb| matches!(verb, Verb::Plan { .. } | Verb::Retry));
+    let plans = is_replanned
+        || verbs().any(|verb| {
+            matches!(verb, Verb::Plan { .. } | Verb::Retry | Verb::Confirm { .. } | Verb::Choose(_))
+        });
     let applies = verbs().any(|verb| matches!(verb, Verb::Apply { .. }));
     let approves = verbs().any(|verb| matches!(verb, Verb::Approve { .. }));
     let has_apply_run = rows.iter().any(|row| row.apply_run_id.is_some());
@@ -89,15 +92,8 @@ async fn read(
         Box::pin(revocation::revoke(access, forge, stored, &pull)).await?;
     }
     let reviews = read_reviews(access, forge, &pull).await?;
-    let mut seen = Seen {
-        pull,
-        commands,
-        ignored,
-        changes: None,
-        obstacles: Vec::new(),
-        reviews,
-        merged_directories: None,
-    };
+    let mut seen =
+        Seen { pull, commands, ignored, changes: None, obstacles: Vec::new(), reviews, merged_stacks: None };
     if is_open && (applies || (approves && has_apply_run)) {
         seen.obstacles =
             forge.obstacles_with(&seen.pull, CONTEXT_PREFIX, automation.required_checks_only).await?;
@@ -107,10 +103,10 @@ async fn read(
     {
         seen.changes = Some(compare(access, &seen, rows).await?);
     }
-    let is_examined = known
-        .is_some_and(|known| known.status == PullRequestStatus::Merged || has_same_code(known, &seen.pull));
-    if seen.pull.status == PullRequestStatus::Merged && !is_examined {
-        seen.merged_directories = examine_merge(access, &seen.pull).await?;
+    if seen.pull.status == PullRequestStatus::Merged
+        && known.is_none_or(|known| known.status != PullRequestStatus::Merged)
+    {
+        seen.merged_stacks = examine_merge(access, &seen.pull, same).await?;
     }
     Ok(seen)
 }

@@ -5,18 +5,19 @@ pub(crate) mod replans;
 
 use super::shared::session::Session;
 use crate::delivery::pull_requests::freshness;
-use crate::delivery::pull_requests::model::{Changes, PullRequestWorkspace};
+use crate::delivery::pull_requests::model::{Changes, PlanOptions, PullRequestWorkspace, RemovalChoice};
 use crate::delivery::pull_requests::rules::run_ids;
 use crate::delivery::pull_requests::store::{self, replies};
 use crate::delivery::repositories::tracked;
+use crate::delivery::runs;
 use crate::formats::protocol::RunCommand;
 use crate::platform::access::Actor;
 use crate::platform::db::DbError;
 
-/// Why a plan is started. A repeated plan keeps `--allow-destroy`.
+/// Why a plan is started. A repeated plan keeps `--allow-destroy` and `--replace`.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Planning {
-    New { allow_destroy: bool },
+pub(crate) enum Planning<'a> {
+    New(&'a PlanOptions),
     Retried,
     Outdated,
 }
@@ -27,20 +28,24 @@ impl Session<'_, '_> {
         &mut self,
         actor: &Actor,
         rows: &[PullRequestWorkspace],
-        why: Planning,
+        why: Planning<'_>,
     ) -> Result<usize, DbError> {
+        let previous = match why {
+            Planning::New(_) => Vec::new(),
+            Planning::Retried | Planning::Outdated => {
+                runs::service::find_all(self.tx, rows.iter().filter_map(|row| row.plan_run_id).collect())
+                    .await?
+            }
+        };
         let (mut runs, mut plans, mut older) = (Vec::new(), Vec::new(), Vec::new());
         for (id, impact) in self.seen.changes.iter().flat_map(Changes::plannable) {
-            let Some(row) = rows.iter().find(|row| row.workspace_id == *id && !impact.is_removed) else {
-                continue;
+            let is_kept = self.proposal(*id).is_some_and(|one| one.has_choice(RemovalChoice::Keep));
+            let Some(row) = rows.iter().find(|row| row.workspace_id == *id && !is_kept) else { continue };
+            let options = match why {
+                Planning::New(options) => Some(options.clone()),
+                _ => previous.iter().find(|plan| plan.workspace_id == *id).map(|plan| self.options_of(plan)),
             };
-            let allow_destroy = match why {
-                Planning::New { allow_destroy } => allow_destroy,
-                Planning::Retried | Planning::Outdated => {
-                    row.plan_run_id.is_some_and(|plan| self.destroying.contains(&plan))
-                }
-            };
-            let run = self.new_run(*id, RunCommand::Plan, allow_destroy);
+            let run = self.new_run(*id, RunCommand::Plan, &options.unwrap_or_default());
             plans.push((*id, run.id, *impact));
             runs.push(run);
             older.extend(run_ids(std::slice::from_ref(row)));

@@ -28,6 +28,7 @@ pub(super) async fn list(
     let ids = rows.iter().map(|row| row.workspace.workspace_id).collect();
     let holders = runs::bases::other_holders(query, ids, pull.id).await?;
     let replanned = freshness::replanned(&store::replans::facts(query, pull.id).await?);
+    let previews = store::reports::previews(query, pull.id).await?;
     for row in &mut rows {
         let (id, is_own) = (row.workspace.workspace_id, row.listed.is_none());
         let waits = row.current().is_some_and(|run| run.waiting.is_some());
@@ -41,6 +42,7 @@ pub(super) async fn list(
             row.obstacle = blocked.or(workspace.locked.map(Objection::Locked));
         }
         row.is_carrying_over = row.current().is_some_and(|run| undecided.contains(&run.id));
+        row.is_preview = is_own && previews.contains(&id);
         row.is_replanned = is_own && replanned.contains(&id);
     }
     Ok(rows)
@@ -55,6 +57,10 @@ fn own(snapshot: &Snapshot, pull: &PullRequest, workspace: &PullRequestWorkspace
     let has_changes = |run: &&Run| run.has_changes == Some(true);
 
     let mut row = ReportRow::new(workspace.clone(), plan.cloned(), apply.cloned());
+    row.proposal = snapshot.proposals.iter().find(|one| one.id() == id).cloned();
+    let is_open = pull.status == PullRequestStatus::Open;
+    row.needs_choice =
+        row.proposal.as_ref().is_some_and(|one| one.takes_choice(is_open) && one.shown.choice.is_none());
     row.revert = snapshot.reverts.iter().find(|(reverted, _)| *reverted == id).map(|(_, revert)| *revert);
     row.later = with_role(Role::Later).next_back().map(|(one, run)| ((*run).clone(), one.owner));
     let early = with_role(Role::Apply)
@@ -66,6 +72,7 @@ fn own(snapshot: &Snapshot, pull: &PullRequest, workspace: &PullRequestWorkspace
         run.completed_at.is_some() && row.later.as_ref().is_some_and(|(later, _)| later.id == run.id)
     });
     let record = match pull.status {
+        _ if row.is_kept() || (workspace.is_removed && apply.filter(has_changes).is_some()) => None,
         PullRequestStatus::Merged if is_taken_over || current.filter(has_changes).is_none() => early.or(plan),
         PullRequestStatus::Open
             if workspace.is_held && current.is_some_and(|run| run.has_changes == Some(false)) =>

@@ -2,7 +2,7 @@
 //! because both ask here.
 
 use crate::delivery::pull_requests::model::{
-    Listed, PullRequestRunRole as Role, PullRequestWorkspace, Revert,
+    Listed, Proposal, PullRequestRunRole as Role, PullRequestWorkspace, RemovalChoice, Revert,
 };
 use crate::delivery::pull_requests::rules::{self, run_ids};
 use crate::delivery::pull_requests::store::{self, reverts, run_list};
@@ -17,6 +17,7 @@ pub(crate) struct Snapshot {
     pub(crate) listed: Vec<Listed>,
     pub(crate) runs: Vec<Run>,
     pub(crate) reverts: Vec<(WorkspaceId, Revert)>,
+    pub(crate) proposals: Vec<Proposal>,
     id: PullRequestId,
     takes_votes: bool,
 }
@@ -36,11 +37,20 @@ impl Snapshot {
         id: PullRequestId,
         takes_votes: bool,
     ) -> Result<Self, DbError> {
-        let rows = store::workspaces_of(query, id).await?;
+        let (mut rows, proposals) =
+            (store::workspaces_of(query, id).await?, store::proposals::of(query, id).await?);
+        for row in &mut rows {
+            // A destroy that failed before the resources were kept is only history.
+            row.apply_run_id.take_if(|_| {
+                proposals
+                    .iter()
+                    .any(|one| one.id() == row.workspace_id && one.has_choice(RemovalChoice::Keep))
+            });
+        }
         let listed = run_list::of(query, id).await?;
         let ids = run_ids(&rows).into_iter().chain(listed.iter().map(|one| one.run_id));
         let runs = runs::service::find_all(query, ids.collect()).await?;
-        Ok(Self { rows, listed, runs, reverts: reverts::of(query, id).await?, id, takes_votes })
+        Ok(Self { rows, listed, runs, reverts: reverts::of(query, id).await?, proposals, id, takes_votes })
     }
 
     pub(crate) fn run(&self, id: impl Into<Option<RunId>>) -> Option<&Run> {
@@ -95,6 +105,16 @@ impl Snapshot {
         own.chain(self.related().into_iter().map(|(_, run)| run)).collect()
     }
 
+    /// Whether the run destroys a stack whose removal is permanent.
+    pub(crate) fn is_chosen_destroy(&self, run: &Run) -> bool {
+        self.row(run.workspace_id).is_some_and(|row| row.apply_run_id == Some(run.id))
+            && self.proposals.iter().any(|one| {
+                one.id() == run.workspace_id
+                    && one.has_choice(RemovalChoice::Destroy)
+                    && one.takes_choice(false)
+            })
+    }
+
     /// Whether `plumb retry` replaces a current run. `obstacle` is what the apply decision has against its approval.
     pub(crate) fn is_retryable(&self, run: &Run, obstacle: Option<&Objection>) -> bool {
         let needs_new_plan = matches!(run.status, RunStatus::Failed | RunStatus::Cancelled)
@@ -103,6 +123,9 @@ impl Snapshot {
                 Some(Objection::Stale { .. } | Objection::Expired | Objection::GateClosed { .. })
             );
         let is_own = self.takes_votes && run.pull_request_id == Some(self.id);
-        needs_new_plan && (is_own || self.listed.iter().any(|one| one.run_id == run.id && one.is_tip))
+        needs_new_plan
+            && (is_own
+                || self.is_chosen_destroy(run)
+                || self.listed.iter().any(|one| one.run_id == run.id && one.is_tip))
     }
 }

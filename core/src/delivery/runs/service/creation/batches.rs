@@ -11,7 +11,7 @@ use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::service::ending::cancellation::finish_cancelled;
 use crate::delivery::runs::service::records::{self, followers};
 use crate::delivery::runs::store::{git, waiting};
-use crate::delivery::runs::{EndReason, RunError, RunStatus};
+use crate::delivery::runs::{EndReason, RunError, RunOptions, RunStatus};
 use crate::formats::ids::{BusinessUnitId, IdSource, PullRequestId, RunId, WorkspaceId};
 use crate::formats::protocol::RunCommand;
 use crate::platform::access::Actor;
@@ -19,6 +19,7 @@ use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks::urgency::{FAN_OUT_RUNS_MAX, Work};
 use crate::platform::tasks::{self, TaskKind};
+use crate::targets::changes::Relocation;
 
 /// A run to create. The field names are those of `sql/insert_all.sql`.
 #[derive(Clone, Debug, Serialize)]
@@ -31,6 +32,10 @@ pub(crate) struct GitRun {
     pub(crate) commit_sha: String,
     pub(crate) message: String,
     pub(crate) allow_destroy: bool,
+    /// Whether a plan-only run is a destroy plan.
+    pub(crate) plans_destroy: bool,
+    pub(crate) options: RunOptions,
+    pub(crate) relocation: Option<Relocation>,
     /// See the column `runs.authors`.
     pub(crate) authors: Vec<String>,
     /// Keeps an apply run waiting until [`Batch::set_holds`] clears it.
@@ -46,7 +51,8 @@ pub(crate) struct GitRun {
 pub(crate) struct PullRequestMerge {
     pub(crate) pull_request_id: PullRequestId,
     pub(crate) base_sha: String,
-    pub(crate) head_ref: String,
+    /// `None` if the run uses its commit as it is.
+    pub(crate) head_ref: Option<String>,
 }
 
 /// The changes to runs in one transaction.
@@ -104,7 +110,7 @@ impl Batch {
     }
 
     /// [`Self::supersede`], and fails the approved runs whose apply has not begun.
-    pub(super) async fn supersede_unless_begun(
+    pub(crate) async fn supersede_unless_begun(
         &mut self,
         tx: &Tx<'_>,
         runs: Vec<RunId>,

@@ -15,6 +15,7 @@ use crate::delivery::runs::service::records::reading::is_pull_request_plan;
 use crate::delivery::runs::store::{self, StoredRun, git};
 use crate::delivery::runs::{CarryOver, RunError, RunStatus, rules};
 use crate::formats::ids::RunId;
+use crate::formats::protocol::RunCommand;
 use crate::platform::access::Actor;
 use crate::platform::audit::{self, ActionName, Entry};
 use crate::platform::db::Tx;
@@ -54,7 +55,7 @@ pub(crate) async fn attempt(
     }
     // The first of equals, which is the newest.
     let best = compared.into_iter().min_by_key(|(differences, _)| !differences.is_empty());
-    if run.allow_destroy && !is_in_advance {
+    if run.allow_destroy && run.run.command == RunCommand::Apply {
         let approving =
             best.as_ref().filter(|(differences, plan)| differences.is_empty() && plan.allow_destroy);
         let Some((_, plan)) = approving else { return Ok(true) };

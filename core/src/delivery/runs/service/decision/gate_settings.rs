@@ -23,7 +23,9 @@ pub(super) async fn closed(
     let run = &stored.run;
     let now = gates::service::modes(query, run.business_unit_id, &deps.limits).await?;
     let now = gates::charts::modes_of_workspace(query, run.business_unit_id, run.workspace_id, now).await?;
-    let refused = |is_overridden| gates::refused_now(applicable(now, run.command), &run.gates, is_overridden);
+    let refused = |is_overridden| {
+        gates::refused_now(applicable(now, stored.planned_command()), &run.gates, is_overridden)
+    };
     if let Some(despite_override) = refused(true) {
         return Ok(Some((despite_override, false)));
     }

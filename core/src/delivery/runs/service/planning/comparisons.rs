@@ -7,7 +7,7 @@ use sha2::Sha256;
 use crate::Deps;
 use crate::delivery::runs::RunError;
 use crate::delivery::runs::store::{StoredRun, git};
-use crate::formats::protocol::{EffectSettings, Merge};
+use crate::formats::protocol::{EffectSettings, Merge, RunCommand};
 use crate::platform::db::{DbError, Query};
 use crate::targets::workspaces::Workspace;
 use crate::targets::workspaces::backends::Backend;
@@ -24,7 +24,8 @@ pub(crate) async fn settings(
     run: &StoredRun,
     workspace: &Workspace,
 ) -> Result<Option<EffectSettings>, RunError> {
-    if !run.run.source().is_git() {
+    // The destroy plan of a stack that the pull request still has is only a preview.
+    if !run.run.source().is_git() || (run.plans_destroy && run.head_ref.is_some()) {
         return Ok(None);
     }
     let root = deps.keys.key(crate::platform::secrets::Domain::Executors);
@@ -55,6 +56,8 @@ pub(crate) async fn settings(
     if let Some(parts) = target.as_array_mut().filter(|_| !aws_profiles.is_empty()) {
         parts.push(json!(aws_profiles));
     }
-    let inputs = git::input_spec(query, workspace).await?;
+    let mut inputs = git::input_spec(query, workspace, run.run.pull_request_id).await?;
+    // The other workspaces of a removed directory can be archived between the plan and the destroy.
+    inputs.nested.retain(|_| run.planned_command() != RunCommand::Destroy);
     Ok(Some(EffectSettings { key, target: target.to_string(), inputs }))
 }

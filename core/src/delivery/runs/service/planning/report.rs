@@ -87,7 +87,7 @@ async fn check_plan(
         });
     }
     // An executor that does not know effects has not merged the pull request into its base either.
-    if run.run.base_sha.is_some() && done.effect.is_none() && !uses_mocks {
+    if run.run.base_sha.is_some() && done.effect.is_none() && !uses_mocks && !run.plans_destroy {
         return Err(RunError::Artifact {
             kind: "plan_file",
             reason: "needs a newer executor for a pull request",

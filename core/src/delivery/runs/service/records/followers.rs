@@ -6,6 +6,7 @@ use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::store::{self, StoredRun, git};
 use crate::delivery::runs::{Run, RunStatus};
 use crate::formats::ids::{BusinessUnitId, IdSource, PullRequestId, RunId};
+use crate::formats::protocol::RunCommand;
 use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks::{self, NewTask, TaskKind};
 
@@ -67,7 +68,11 @@ pub(crate) async fn ended(
     // A user's apply without changes can still make up for a failed run or a revert.
     let is_in_sync = run.command.mutates() && to == RunStatus::Applied && !run.source().is_git();
     report(tx, ids, stored, stored.apply_begun_at.is_some() || is_in_sync).await?;
-    if run.command.mutates() && git::has_dependents(tx, run.business_unit_id, run.workspace_id).await? {
+    // The destroy of an upstream workspace may wait for this one.
+    let is_removal = run.command == RunCommand::Destroy && run.source().is_git();
+    if is_removal
+        || (run.command.mutates() && git::has_dependents(tx, run.business_unit_id, run.workspace_id).await?)
+    {
         let changes_outputs =
             to == RunStatus::Applied && run.plan_summary.as_ref().is_none_or(|plan| plan.outputs > 0);
         let key = format!("dependency_check:{}", run.id);

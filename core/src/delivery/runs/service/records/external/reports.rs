@@ -4,7 +4,8 @@ use serde_json::json;
 
 use crate::Deps;
 use crate::delivery::runs::RunError;
-use crate::delivery::runs::service::records::{leases, reading, variables};
+use crate::delivery::runs::service::records::{leases, notices, reading, variables};
+use crate::delivery::runs::store::external::GitFacts;
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::formats::ids::StateUploadId;
 use crate::formats::notices::{Notice, UNACCEPTED_BACKEND};
@@ -51,9 +52,10 @@ pub async fn report(
         let (lineage, serial) = found.base().unzip();
         store::set_base(&tx, id, run.run.base_state_version_id, lineage, serial).await?;
     }
-    let is_trusted = has_applied || plans_tracked_code(&tx, &run, &workspace).await?;
+    let git = store::external::git_facts(&tx, workspace.id).await?;
+    let is_trusted = has_applied || plans_tracked_code(&tx, &run, &workspace, &git).await?;
     let pin = external::find_pin(&tx, workspace.id).await?;
-    let problem = find_problem(&tx, &run, pin.as_ref(), &found, is_trusted).await?;
+    let problem = find_problem(&tx, &run, pin.as_ref(), &found, is_trusted, &git).await?;
     let mut begun = None;
     if is_trusted && !has_applied {
         external::set_unaccepted(&tx, workspace.id, problem.as_ref().map(|_| id)).await?;
@@ -144,9 +146,17 @@ fn adopted() -> RunError {
 }
 
 /// OpenTofu and Terragrunt evaluate variables in the backend, so a run with its own is not the tracked code.
-async fn plans_tracked_code(tx: &Tx<'_>, run: &StoredRun, workspace: &Workspace) -> Result<bool, DbError> {
+async fn plans_tracked_code(
+    tx: &Tx<'_>,
+    run: &StoredRun,
+    workspace: &Workspace,
+    git: &GitFacts,
+) -> Result<bool, DbError> {
+    let is_at_base = run.head_ref.is_none() && run.run.commit_sha == run.run.base_sha;
     Ok(run.run.branch == workspace.repo_ref
-        && run.run.pull_request_id.is_none()
+        && (run.run.pull_request_id.is_none()
+            || is_at_base
+            || (git.is_unmerged && run.run.command.mutates()))
         && variables::sealed_variables(tx, run.run.id).await?.is_none())
 }
 
@@ -156,6 +166,7 @@ async fn find_problem(
     pin: Option<&Pin>,
     found: &Found,
     is_trusted: bool,
+    git: &GitFacts,
 ) -> Result<Option<Notice>, DbError> {
     let (id, workspace, at) = (run.run.id, run.run.workspace_id, &found.location);
     let mut summary = pins::mismatch(pin, found);
@@ -181,10 +192,17 @@ async fn find_problem(
             "{before}the workspace {rival} is configured for the same state in {at}, and only one can manage it"
         ));
     }
-    if summary.is_none() && is_unpinned && !is_trusted && run.run.command.mutates() {
+    let will_apply = run.run.pull_request_id.is_some() && git.applies_before_merge && !git.is_unmerged;
+    if summary.is_none() && is_unpinned && !is_trusted && (run.run.command.mutates() || will_apply) {
         summary = Some(format!(
             "the backend {at} is not pinned yet: that takes a run of the tracked branch without run variables"
         ));
+    }
+    if summary.is_none() && git.is_added && found.is_empty && pinned.is_none() && run.apply_begun_at.is_none()
+    {
+        // As a caveat, it leaves the approval to a user.
+        let notice = Notice::warning("new_state", format!("The backend {at} has no state yet"));
+        notices::add(tx, id, &[notice.remedy("Approving this plan accepts the stack as new")]).await?;
     }
     let case = if found.is_empty { "If the stack is new" } else { "If this is the right state" };
     let remedy = format!(

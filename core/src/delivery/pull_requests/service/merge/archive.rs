@@ -1,0 +1,45 @@
+//! Archives the workspaces of removed stacks. An archived workspace is in no list, and its runs and state stay readable by ID.
+
+use serde_json::json;
+
+use crate::Deps;
+use crate::delivery::pull_requests::store::proposals::{self, FinishedRemoval};
+use crate::platform::access::Actor;
+use crate::platform::audit::{self, Action, Entry};
+use crate::platform::db::DbError;
+use crate::state_backend::tfstates::external;
+use crate::targets::workspaces::proposals_store as workspaces;
+
+/// Returns the number of archived workspaces.
+pub(crate) async fn sweep(deps: &Deps) -> Result<usize, DbError> {
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    let mut entries = Vec::new();
+    for removal in proposals::lock_finished_removals(&tx).await? {
+        proposals::settle(&tx, &removal).await?;
+        if is_still_needed(&removal) {
+            continue;
+        }
+        let id = removal.workspace;
+        // A later pull request can then add the stack again.
+        external::remove_pin(&tx, id).await?;
+        workspaces::archive(&tx, id, removal.pull_request).await?;
+        let details =
+            json!({ "name": removal.name, "is_archived": true, "pull_request_id": removal.pull_request });
+        entries.push(
+            Entry::new(Some(removal.unit), Actor::System, Action::WorkspaceUpdate, "workspace", id, details)
+                .in_workspace(id),
+        );
+    }
+    for entry in &entries {
+        audit::service::record(&tx, entry).await?;
+    }
+    tx.commit().await?;
+    Ok(entries.len())
+}
+
+/// Adding a kept stack again must not create its resources twice, nor manage them without their approval rules.
+fn is_still_needed(removal: &FinishedRemoval) -> bool {
+    removal.is_used_again
+        || (removal.is_kept && (removal.has_only_state || removal.has_readers || removal.has_approval_rules))
+}

@@ -1,0 +1,184 @@
+//! New directories, environments and Atlantis projects.
+
+use plumbline_core::targets::forges::StatusState::{Failure, Success};
+use plumbline_test_support::forges::{ALICE, BOB, Host as _, MAIN};
+use serde_json::json;
+
+use super::{ADMIN, MODES};
+use crate::git_flow::forge::next_in;
+use crate::git_flow::harness::{Flow, assert_says};
+
+const QUEUE: [(&str, Option<&str>); 1] =
+    [("queue/main.tf", Some("resource \"terraform_data\" \"queue\" {}\n"))];
+const PARTIAL: &str = "terraform {\n  backend \"http\" {}\n}\nvariable \"cidr\" {}\n";
+
+impl Flow {
+    /// Imports `api`, whose environments `qa` and `prod` keep their backends.
+    pub(super) async fn import_api(&mut self, mode: &str) {
+        let files = [
+            ("api/main.tf", PARTIAL),
+            ("api/env/common.tfvars", "cidr = 1"),
+            ("api/env/qa.tfvars", "cidr = 2"),
+            ("api/env/prod.tfvars", "cidr = 3"),
+            ("api/backends/qa.tfbackend", "address = \"https://states.test/qa\""),
+            ("api/backends/prod.tfbackend", "address = \"https://states.test/prod\""),
+        ];
+        self.forge.commit(ALICE, MAIN, &files.map(|(path, text)| (path, Some(text)))).await;
+        self.ok(
+            "POST",
+            "workspaces/import",
+            json!({ "repo_url": self.forge.url(), "ref": MAIN, "keep_backend": true }),
+        )
+        .await;
+        self.settle().await;
+        for name in ["api-qa", "api-prod"] {
+            self.find(name).await;
+            self.configure(name, json!({ "webhook_enabled": true, "apply_mode": mode })).await;
+            self.ok(
+                "POST",
+                &format!("{}/backend/accept", self.workspace(name)),
+                json!({ "start_empty": true }),
+            )
+            .await;
+            self.trigger(name, "apply").await;
+            self.settle().await;
+            self.approve(name).await;
+        }
+        self.settle().await;
+    }
+
+    /// Lets the test use a listed workspace by its name.
+    async fn find(&mut self, name: &'static str) {
+        let found = self.list("workspaces").await.into_iter().find(|one| one["name"] == name);
+        self.workspaces.insert(name, found.unwrap()["id"].as_str().unwrap().to_owned());
+    }
+}
+
+#[tokio::test]
+async fn a_new_environment_gets_the_settings_of_an_import_and_its_approval_accepts_its_empty_state() {
+    for mode in MODES {
+        let mut flow = Flow::in_mode("plan_only").await;
+        flow.import_api(mode).await;
+        let files = [
+            ("api/env/staging.tfvars", Some("cidr = 4")),
+            ("api/backends/staging.tfbackend", Some("address = \"https://states.test/staging\"")),
+        ];
+        let number = flow.propose("staging", &files).await;
+        let comment = flow.comment(number).await.body;
+        assert_says(
+            &comment,
+            "`env/common.tfvars`, `env/staging.tfvars`; backend configuration `backends/staging.tfbackend`",
+        );
+        assert_says(&comment, "Approving this plan accepts the stack as new");
+        flow.accept(number, mode).await;
+
+        let other = flow.propose("other", &[("api/more.tf", Some("locals {}"))]).await;
+        assert!(!flow.comment(other).await.body.contains("staging"));
+        let commit = flow.merge(number).await;
+        assert_eq!(flow.status(&commit, "apply").await, Some(Success), "{}", flow.comment(number).await.body);
+        assert_eq!(flow.applied().len(), 3);
+        flow.find("api-staging").await;
+        assert_eq!(flow.get(&format!("{}/git", flow.workspace("api-staging"))).await["apply_mode"], mode);
+    }
+}
+
+#[tokio::test]
+async fn only_an_admin_gives_a_new_stack_secrets() {
+    let flow = Flow::in_mode("after_merge").await;
+    flow.ok("POST", "variables", json!({ "key": "token", "value": "planted-secret", "is_secret": true }))
+        .await;
+    flow.ok("POST", "variables", json!({ "key": "size", "value": "1" })).await;
+    let set = flow.ok("POST", "variable-sets", json!({ "name": "db" })).await;
+    let path = format!("variable-sets/{}/variables", set["id"].as_str().unwrap());
+    flow.ok("POST", &path, json!({ "key": "password", "value": "planted-password", "is_secret": true }))
+        .await;
+    flow.ok("PUT", &path.replace("/variables", &format!("/{}", flow.workspace("db"))), json!({})).await;
+    flow.configure("net", json!({ "webhook_enabled": false })).await;
+    let given = "SELECT jsonb_array_length(pinned_variables)::bigint FROM runs ORDER BY id DESC LIMIT 1";
+
+    let number = flow.propose("queue", &[("prod/queue/main.tf", QUEUE[0].1)]).await;
+    for (login, options, reply) in [
+        (BOB, "", "Only an admin"),
+        (ADMIN, "--like net", "exactly one opted-in workspace"),
+        (ADMIN, "--like db", "Add `--environment ENVIRONMENT`"),
+    ] {
+        assert_says(flow.say(login, number, &format!("plumb confirm -w queue {options}")).await, reply);
+        assert_eq!(flow.count(given).await, 1);
+    }
+    let comment = flow.say(ADMIN, number, "plumb confirm -w queue --like db --environment dev").await;
+    assert!(comment.contains("environment `dev`") && !comment.contains("no credentials"), "{comment}");
+    assert_eq!(flow.count(given).await, 3);
+
+    flow.push("queue", "prod/queue/more.tf", 1).await;
+    flow.settle().await;
+    assert_eq!(flow.count(given).await, 3);
+    flow.push("queue", "prod/second/main.tf", 1).await;
+    flow.merge(number).await;
+    let second =
+        "SELECT count(*) FROM workspaces WHERE name = 'second' AND is_unconfirmed AND selector_name = '*'";
+    assert_eq!(flow.count(second).await, 1);
+    assert_says(flow.say(ADMIN, number, "plumb confirm -w second").await, "2 awaiting approval");
+    assert_eq!(flow.count(given).await, 2);
+}
+
+#[tokio::test]
+async fn an_edit_of_atlantis_yaml_adds_a_project_and_changes_another_at_the_merge() {
+    let flow = Flow::in_mode("after_merge").await;
+    let before =
+        "version: 3\nprojects:\n- {name: app, dir: app}\n- {name: net, dir: net}\n- {name: db, dir: db}\n";
+    flow.forge.commit(ALICE, MAIN, &[("atlantis.yaml", Some(before))]).await;
+    let after = before.replace("dir: app", "dir: app, terraform_version: v1.11.4")
+        + "- {name: db-eu, dir: db, workspace: eu}\n";
+    let number = flow.propose("projects", &[("atlantis.yaml", Some(&after))]).await;
+    let comment = flow.comment(number).await.body;
+    assert_says(&comment, "`app` gets **new settings** from the merge: tool version `1.11.4`");
+    assert_says(&comment, "Terraform workspace `eu`");
+    assert!(flow.get(&flow.workspace("app")).await["tool_version"].is_null());
+
+    flow.accept(number, "after_merge").await;
+    flow.merge(number).await;
+    assert_eq!(flow.get(&flow.workspace("app")).await["tool_version"], "1.11.4");
+    assert_eq!(flow.last("app").await, "push apply no_changes");
+    assert_eq!(flow.workspace_names().await, ["app", "db", "net", "db-eu"]);
+    assert_eq!(flow.applied(), ["db/main.tf=1"]);
+}
+
+#[tokio::test]
+async fn a_stack_that_was_applied_and_then_abandoned_is_destroyed_by_comment() {
+    let flow = Flow::in_mode("before_merge").await;
+    let (number, rival) = (
+        flow.propose("queue", &QUEUE).await,
+        flow.propose("rival", &[("queue/a.tf", Some("locals {}"))]).await,
+    );
+    flow.accept(number, "before_merge").await;
+    assert_says(flow.command(BOB, rival, "apply").await, "the workspace queue already has this directory");
+
+    flow.forge.close(number).await;
+    flow.settle().await;
+    assert_eq!(flow.verdict("queue", "apply").await.0, Failure);
+    flow.forge.reopen(number);
+    flow.settle().await;
+    assert_says(flow.comment(number).await.body, "`queue` is a **new stack**");
+    flow.forge.close(number).await;
+    flow.poll().await;
+    assert_eq!(flow.applied().len(), 1);
+
+    flow.follow(number, "destroy").await;
+    assert_says(flow.follow(number, "approve").await, "Its resources are destroyed");
+    flow.poll().await;
+    assert_eq!((flow.applied().len(), flow.workspace_names().await.len()), (2, 3));
+    assert_says(next_in(&flow.say(BOB, rival, "plumb plan").await), "plumb apply");
+}
+
+#[tokio::test]
+async fn an_accepted_stack_whose_apply_never_began_is_deleted_with_its_pull_request() {
+    let flow = Flow::in_mode("before_merge").await;
+    let number = flow.propose("queue", &QUEUE).await;
+    flow.forge.comment(BOB, number, &format!("plumb apply {}", flow.code(number).await)).await;
+    flow.receive().await;
+    assert_eq!(flow.workspace_names().await.len(), 4);
+
+    flow.forge.close(number).await;
+    flow.settle().await;
+    assert_eq!(flow.count("SELECT count(*) FROM workspaces").await, 3);
+}

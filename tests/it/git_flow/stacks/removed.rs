@@ -1,0 +1,145 @@
+//! Removed directories and environments.
+
+use plumbline_core::targets::forges::StatusState::{Failure, Pending, Success};
+use plumbline_test_support::forges::{BOB, Host as _, MAIN, MergeStyle};
+use serde_json::json;
+
+use super::MODES;
+use crate::git_flow::forge::next_in;
+use crate::git_flow::harness::{Flow, assert_says};
+
+const WITHOUT_DB: [(&str, Option<&str>); 1] = [("db/main.tf", None)];
+
+#[tokio::test]
+async fn removed_stacks_are_destroyed_from_the_base_commit_dependents_first() {
+    for mode in MODES {
+        let flow = Flow::in_mode(mode).await;
+        flow.configure("db", json!({ "depends_on": [flow.workspaces["app"]] })).await;
+        let number = flow.propose("remove", &[("app/main.tf", None), ("db/main.tf", None)]).await;
+        assert_says(flow.comment(number).await.body, "2 to destroy");
+        assert_eq!(flow.latest("db").await["commit_sha"], flow.forge.tip(MAIN).await);
+        assert_eq!(
+            flow.verdict("remove", "plan").await,
+            (Pending, "Workspaces: 2 to destroy or keep".to_owned())
+        );
+
+        flow.follow(number, "destroy").await;
+        assert!(flow.applied().is_empty());
+        flow.accept(number, mode).await;
+        assert_eq!(flow.verdict("remove", "plan").await.0, Success);
+        let commit = flow.merge(number).await;
+        flow.poll().await;
+
+        let comment = flow.comment(number).await.body;
+        assert_eq!(flow.applied(), ["db/main.tf=", "app/main.tf="], "{comment}");
+        assert_eq!(
+            (flow.status(&commit, "apply").await, next_in(&comment)),
+            (Some(Success), "Nothing left to do.")
+        );
+        assert_eq!(flow.workspace_names().await, ["net"]);
+        assert_says(flow.last("db").await, "destroy applied");
+    }
+}
+
+#[tokio::test]
+async fn neither_an_approval_nor_a_merge_makes_the_choice() {
+    let flow = Flow::in_mode("before_merge").await;
+    let number = flow.propose("remove", &WITHOUT_DB).await;
+    flow.command(BOB, number, "approve").await;
+    assert_says(flow.command(BOB, number, "apply").await, "choose `plumb destroy` or `plumb keep` first");
+    let commit = flow.merge(number).await;
+    flow.poll().await;
+    assert_eq!((flow.status(&commit, "apply").await, flow.applied().len()), (Some(Pending), 0));
+    assert_eq!(flow.workspace_names().await.len(), 3);
+
+    flow.follow(number, "destroy").await;
+    assert_eq!((flow.status(&commit, "apply").await, flow.applied().len()), (Some(Success), 1));
+}
+
+#[tokio::test]
+async fn a_failed_destroy_is_retried_or_given_up_by_comment() {
+    let flow = Flow::in_mode("after_merge").await;
+    let number = flow.propose("remove", &WITHOUT_DB).await;
+    flow.follow(number, "destroy").await;
+    let commit = flow.merge(number).await;
+    flow.approve("db").await;
+    flow.fail_apply(false).await;
+    flow.poll().await;
+    assert_eq!((flow.status(&commit, "apply").await, flow.workspace_names().await.len()), (Some(Failure), 3));
+
+    assert_says(flow.follow(number, "retry").await, "1 awaiting approval");
+    assert_eq!(next_in(&flow.say(BOB, number, "plumb keep -w db").await), "Nothing left to do.");
+    assert_eq!((flow.status(&commit, "apply").await, flow.applied().len()), (Some(Success), 0));
+}
+
+#[tokio::test]
+async fn closing_discards_the_choice() {
+    let flow = Flow::in_mode("after_merge").await;
+    let number = flow.propose("remove", &WITHOUT_DB).await;
+    flow.follow(number, "destroy").await;
+    flow.follow(number, "approve").await;
+    flow.forge.close(number).await;
+    assert_says(flow.say(BOB, number, "plumb destroy -w db").await, "not a removed stack");
+    assert!(flow.applied().is_empty());
+    assert_eq!(flow.verdict("remove", "plan").await.0, Pending);
+    assert_eq!(flow.get(&flow.workspace("db")).await["webhook_enabled"], true);
+
+    flow.forge.reopen(number);
+    flow.settle().await;
+    assert_eq!(flow.verdict("remove", "plan").await.0, Pending);
+}
+
+#[tokio::test]
+async fn a_kept_stack_is_archived_unless_plumbline_has_the_only_copy_of_its_state() {
+    let mut flow = Flow::in_mode("after_merge").await;
+    flow.import_api("after_merge").await;
+    flow.push(MAIN, "db/main.tf", 2).await;
+    flow.settle().await;
+    flow.approve("db").await;
+    let files = [WITHOUT_DB[0], ("api/env/qa.tfvars", None), ("api/backends/qa.tfbackend", None)];
+    flow.settle().await;
+    flow.plane.db().conn().await.unwrap().batch("UPDATE tfstates SET head_resource_count = 1").await.unwrap();
+    let (number, applied) = (flow.propose("remove", &files).await, flow.applied());
+
+    assert_eq!(next_in(&flow.say(BOB, number, "plumb keep -w api-qa -w db").await), "Merge when ready.");
+    let commit = flow.merge(number).await;
+    flow.poll().await;
+    assert_eq!((flow.status(&commit, "apply").await, flow.applied()), (Some(Success), applied));
+    let mut names = flow.workspace_names().await;
+    names.sort();
+    assert_eq!(names, ["api-prod", "app", "db", "net"]);
+}
+
+#[tokio::test]
+async fn a_stack_that_is_in_use_again_is_not_destroyed() {
+    for is_reverted in [true, false] {
+        let flow = Flow::in_mode("after_merge").await;
+        let number = flow.propose("remove", &WITHOUT_DB).await;
+        flow.follow(number, "destroy").await;
+        flow.merge(number).await;
+        assert_eq!(flow.last("db").await, "push destroy awaiting_approval");
+
+        if is_reverted {
+            flow.push(MAIN, "db/main.tf", 1).await;
+        } else {
+            flow.configure("db", json!({ "webhook_enabled": true })).await;
+        }
+        flow.settle().await;
+        assert_says(flow.say(BOB, number, "plumb destroy -w db").await, "not a removed stack");
+        assert_eq!(flow.last("db").await, "push destroy superseded");
+    }
+}
+
+#[tokio::test]
+async fn a_later_merge_does_not_destroy_what_an_earlier_one_kept() {
+    let flow = Flow::in_mode("after_merge").await;
+    let kept = flow.propose("keep", &WITHOUT_DB).await;
+    let destroyed = flow.propose("destroy", &[WITHOUT_DB[0], ("notes.txt", Some("notes"))]).await;
+    flow.say(BOB, kept, "plumb keep -w db").await;
+    flow.follow(destroyed, "destroy").await;
+    flow.follow(destroyed, "approve").await;
+
+    flow.forge.merge(BOB, kept, MergeStyle::Commit).await;
+    flow.merge(destroyed).await;
+    assert!(flow.applied().is_empty());
+}
