@@ -81,6 +81,7 @@ async fn measure(group: &str, report: &mut Report) -> anyhow::Result<()> {
         "catalog" => catalog::run(report).await,
         "emulator" => emulator::run(report).await,
         "git" => git::run(report).await,
+        "pull-requests" => Box::pin(git::pull_requests::run(report)).await,
         "discovery" => git::discovery::run(report).await,
         "state-check" => git::state_checks::run(report).await,
         "inventory" => inventory::run(report).await,

@@ -1,7 +1,9 @@
 //! The Git flow: acknowledging a webhook delivery, and queuing the runs of a push that affects many workspaces.
 
 pub(crate) mod discovery;
+mod forge;
 pub(crate) mod plans;
+pub(crate) mod pull_requests;
 mod pushes;
 mod repository;
 pub(crate) mod state_checks;

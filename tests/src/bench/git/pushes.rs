@@ -16,7 +16,7 @@ const POLL: Duration = Duration::from_millis(5);
 const IDLE_PERIOD: Duration = Duration::from_millis(50);
 const IDLE_CPU_MILLISECONDS: f64 = 0.1;
 
-const NO_EXECUTORS: &str = "INSERT INTO queue_units (business_unit_id, class, running_max) SELECT id, 'executor', 0 FROM business_units";
+pub(super) const NO_EXECUTORS: &str = "INSERT INTO queue_units (business_unit_id, class, running_max) SELECT id, 'executor', 0 FROM business_units";
 // The sync sets the verdict in the transaction that queues the runs.
 const VERDICT: &str =
     "SELECT verdict, reason FROM deliveries WHERE delivery_key = $1 AND verdict <> 'queued'";
@@ -29,7 +29,7 @@ const COUNTS: &str = "
            (SELECT count(*) FROM tasks WHERE class = 'executor'),
            (SELECT count(*) FROM executors)";
 // Statistics are updated first: those of an empty queue would be wrong for the next push.
-const END_RUNS: &str = "
+pub(super) const END_RUNS: &str = "
     ANALYZE runs, run_steps, tasks, workspaces;
     DELETE FROM tasks WHERE class = 'executor';
     UPDATE workspaces SET active_run_id = NULL WHERE active_run_id IS NOT NULL;

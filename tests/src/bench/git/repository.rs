@@ -33,7 +33,10 @@ pub(super) struct Repository {
 
 impl Repository {
     pub(super) async fn create(workspaces: i32) -> anyhow::Result<Self> {
-        Self::with_files(&String::from_iter((1..=workspaces).map(stack).chain([module(0, 1)]))).await
+        Self::with_files(&String::from_iter(
+            (1..=workspaces).map(|n| stack(n, n % 2 == 0)).chain([module(0, 1)]),
+        ))
+        .await
     }
 
     /// Has only these files, each made by [`file()`].
@@ -51,7 +54,7 @@ impl Repository {
         for setting in ["uploadpack.allowFilter", "uploadpack.allowAnySHA1InWant"] {
             repository.git(&["config", setting, "true"], Stdio::null()).await?;
         }
-        repository.commit(files).await?;
+        repository.tip = repository.commit("main", files).await?;
         Ok(repository)
     }
 
@@ -62,17 +65,28 @@ impl Repository {
     /// Adds a commit that changes the shared module.
     pub(super) async fn change_module(&mut self) -> anyhow::Result<()> {
         self.revision += 1;
-        let changes = format!("from {}\n{}", self.tip, module(self.revision, self.module_resources));
-        self.commit(&changes).await
+        self.push(&module(self.revision, self.module_resources)).await
+    }
+
+    /// Commits the files to `main`.
+    pub(super) async fn push(&mut self, files: &str) -> anyhow::Result<()> {
+        self.tip = self.commit("main", &format!("from {}\n{files}", self.tip)).await?;
+        Ok(())
+    }
+
+    /// Commits the files to the new branch `change-<number>`, and returns its head.
+    pub(super) async fn propose(&self, number: usize, files: &str) -> anyhow::Result<String> {
+        let head = self.commit(&format!("change-{number}"), &format!("from {}\n{files}", self.tip)).await?;
+        self.git(&["update-ref", &format!("refs/pull/{number}/head"), &head], Stdio::null()).await?;
+        Ok(head)
     }
 
     /// `changes` is the end of a `commit` command of `git fast-import`.
-    async fn commit(&mut self, changes: &str) -> anyhow::Result<()> {
-        const HEADER: &str = "commit refs/heads/main\nmark :1\ncommitter bench <bench@localhost> 1767225600 +0000\ndata 7\nchange\n";
+    async fn commit(&self, branch: &str, changes: &str) -> anyhow::Result<String> {
+        const HEADER: &str = "mark :1\ncommitter bench <bench@localhost> 1767225600 +0000\ndata 7\nchange\n";
         let stream = self.root.path().join("stream");
-        std::fs::write(&stream, format!("{HEADER}{changes}\nget-mark :1\n"))?;
-        self.tip = self.git(&["fast-import", "--quiet"], File::open(stream)?.into()).await?;
-        Ok(())
+        std::fs::write(&stream, format!("commit refs/heads/{branch}\n{HEADER}{changes}\nget-mark :1\n"))?;
+        self.git(&["fast-import", "--quiet"], File::open(stream)?.into()).await
     }
 
     async fn git(&self, arguments: &[&str], input: Stdio) -> anyhow::Result<String> {
@@ -91,9 +105,9 @@ impl Drop for Repository {
 }
 
 /// Two of the three files are unique, because files with the same content are fetched and parsed only once.
-fn stack(n: i32) -> String {
+pub(super) fn stack(n: i32, calls_module: bool) -> String {
     let mut main = format!("resource \"terraform_data\" \"stack_{n}\" {{\n  input = var.name\n}}\n");
-    if n % 2 == 0 {
+    if calls_module {
         main += "\nmodule \"network\" {\n  source = \"../../modules/network\"\n  name   = var.name\n}\n";
     }
     let variables = format!("variable \"name\" {{\n  type    = string\n  default = \"stack-{n}\"\n}}\n");
@@ -102,7 +116,7 @@ fn stack(n: i32) -> String {
         .concat()
 }
 
-fn module(revision: usize, resources: usize) -> String {
+pub(super) fn module(revision: usize, resources: usize) -> String {
     let resource =
         |n| format!("resource \"terraform_data\" \"r{n}\" {{\n  input = [var.name, {revision}]\n}}\n");
     let resources: String = (0..resources).map(resource).collect();

@@ -75,28 +75,35 @@ impl Push {
             event["commits"] = json!(commits);
         }
         let body = Bytes::from(event.to_string());
-        let tag = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, SECRET.as_bytes()), &body);
-        Self { body, signature: format!("sha256={}", hex::encode(tag)) }
+        Self { signature: format!("sha256={}", sign(&body)), body }
     }
 
     /// Sends the event under a new delivery ID, which is returned. Fails unless the delivery queues a sync.
     pub(super) async fn deliver(&self, server: &Server) -> anyhow::Result<String> {
         let id = uuid::Uuid::now_v7().to_string();
-        let response = server
+        let request = server
             .http
             .post(format!("{}/api/v1/webhooks/github/default", server.facts.url))
-            .header("Content-Type", "application/json")
             .header("X-GitHub-Event", "push")
             .header("X-GitHub-Delivery", &id)
             .header("X-Hub-Signature-256", &self.signature)
-            .body(self.body.clone())
-            .send()
-            .await?;
-        let status = response.status();
-        let receipt: Value = response.json().await?;
-        ensure!(receipt["verdict"] == "queued", "the delivery queued no sync: {status} {receipt}");
+            .body(self.body.clone());
+        send(request).await?;
         Ok(id)
     }
+}
+
+pub(super) fn sign(body: &[u8]) -> String {
+    hex::encode(hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, SECRET.as_bytes()), body))
+}
+
+/// Fails unless the delivery queues a sync.
+pub(super) async fn send(delivery: reqwest::RequestBuilder) -> anyhow::Result<()> {
+    let response = delivery.header("Content-Type", "application/json").send().await?;
+    let status = response.status();
+    let receipt: Value = response.json().await?;
+    ensure!(receipt["verdict"] == "queued", "the delivery queued no sync: {status} {receipt}");
+    Ok(())
 }
 
 fn with_links(mut object: Value, base: &str, names: &str) -> Value {
