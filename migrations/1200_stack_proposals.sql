@@ -27,10 +27,23 @@ SELECT w.business_unit_id, p.id, w.id, 'added' FROM workspaces w JOIN pull_reque
 -- A pull request added the workspace without a directory rule, and no admin has confirmed it. It gets no shared secrets.
 ALTER TABLE workspaces ADD COLUMN is_unconfirmed boolean NOT NULL DEFAULT false;
 
+-- A pull request removed the stack and opted the workspace out.
+ALTER TABLE workspaces ADD COLUMN is_retired boolean NOT NULL DEFAULT false;
+
 ALTER TABLE runs
     -- Columns of `workspaces` whose values differ for this run.
     ADD COLUMN relocation jsonb,
     ADD COLUMN plans_destroy boolean NOT NULL DEFAULT false;
+
+-- The workspaces that merges have added to a branch.
+CREATE FUNCTION merged_additions(repository uuid, branch text) RETURNS TABLE (pull_request_id uuid, workspace_id uuid)
+LANGUAGE sql STABLE AS $$
+    SELECT p.pull_request_id, p.workspace_id FROM public.pull_request_proposals p JOIN public.pull_requests pull ON pull.id = p.pull_request_id
+    WHERE pull.repository_id = repository AND pull.base_branch = branch AND pull.status = 'merged' AND p.kind = 'added'
+$$;
+
+-- Their number at the pull request's last comparison.
+ALTER TABLE pull_requests ADD COLUMN compared_additions bigint NOT NULL DEFAULT 0;
 
 ALTER TABLE repositories ADD COLUMN default_apply_mode text;
 

@@ -487,6 +487,16 @@ BEGIN
 END $function$
 ;
 
+CREATE OR REPLACE FUNCTION public.merged_additions(repository uuid, branch text)
+ RETURNS TABLE(pull_request_id uuid, workspace_id uuid)
+ LANGUAGE sql
+ STABLE
+AS $function$
+    SELECT p.pull_request_id, p.workspace_id FROM public.pull_request_proposals p JOIN public.pull_requests pull ON pull.id = p.pull_request_id
+    WHERE pull.repository_id = repository AND pull.base_branch = branch AND pull.status = 'merged' AND p.kind = 'added'
+$function$
+;
+
 CREATE OR REPLACE FUNCTION public.object_has_owner(object_key text, store uuid)
  RETURNS boolean
  LANGUAGE plpgsql
@@ -2313,6 +2323,7 @@ CREATE TABLE pull_requests (
     merge_retry_at timestamp with time zone,
     directory_rule_ids uuid[] DEFAULT '{}'::uuid[] NOT NULL,
     announced_run_ids uuid[] DEFAULT '{}'::uuid[] NOT NULL,
+    compared_additions bigint DEFAULT 0 NOT NULL,
     CONSTRAINT pull_requests_business_unit_id_repository_id_fkey FOREIGN KEY (business_unit_id, repository_id) REFERENCES repositories(business_unit_id, id) ON DELETE CASCADE,
     CONSTRAINT pull_requests_number UNIQUE (repository_id, number),
     CONSTRAINT pull_requests_pkey PRIMARY KEY (id),
@@ -3411,6 +3422,7 @@ CREATE TABLE workspaces (
     imported_location text,
     was_generated boolean DEFAULT false NOT NULL,
     is_unconfirmed boolean DEFAULT false NOT NULL,
+    is_retired boolean DEFAULT false NOT NULL,
     CONSTRAINT workspaces_active_run FOREIGN KEY (business_unit_id, active_run_id) REFERENCES runs(business_unit_id, id) DEFERRABLE INITIALLY DEFERRED,
     CONSTRAINT workspaces_azure_subscription FOREIGN KEY (business_unit_id, azure_subscription_id) REFERENCES azure_subscriptions(business_unit_id, subscription_id),
     CONSTRAINT workspaces_blocked CHECK (((blocked_at IS NULL) = (blocked_reason IS NULL))),
