@@ -40,7 +40,6 @@ const EXCEPTIONS: &[&str] = &[
     "targets/workspaces/modes.rs",
     "targets/workspaces/placement.rs",
     "targets/workspaces/profiles.rs",
-    "targets/workspaces/proposals.rs",
     "targets/workspaces/releases.rs",
     "targets/workspaces/upload_modes.rs",
 ];

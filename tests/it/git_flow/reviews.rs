@@ -189,9 +189,11 @@ async fn an_applied_pull_request_is_merged_at_its_head_with_an_allowed_method() 
 async fn a_pull_request_with_unapplied_or_unplanned_changes_is_not_merged() {
     for (other, why) in [
         ("db/users.tf", "because `db` is not applied before merging"),
-        ("dns/main.tf", "because a changed directory is not planned"),
+        ("dns/main.tf", "because `dns` is not applied before merging"),
+        ("app/users.tf", "because a changed directory is not planned"),
     ] {
         let flow = opted_in(ForgeKind::Github, "auto_merge").await;
+        flow.configure("app", json!({ "webhook_enabled": false })).await;
         flow.forge.commit(ALICE, "net", &[(other, Some("resource \"terraform_data\" \"x\" {}\n"))]).await;
         let number = flow.apply_before_merge("net").await;
 

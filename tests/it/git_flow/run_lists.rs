@@ -209,16 +209,6 @@ async fn a_failed_upstream_run_is_retried_from_the_pull_request_that_waits_for_i
 }
 
 #[tokio::test]
-async fn a_merged_removal_prints_the_destroy_command() {
-    let flow = linked().await;
-    flow.forge.commit(ALICE, "remove", &[("db/main.tf", None)]).await;
-    let number = flow.forge.open(NewPull::of("remove")).await;
-    flow.settle().await;
-    flow.merge(number).await;
-    assert_says(next_in(&flow.comment(number).await.body), "`plumb run destroy db`");
-}
-
-#[tokio::test]
 async fn a_rejection_outweighs_the_earlier_approval_of_a_newer_plan_with_that_change() {
     let flow = linked().await;
     let first = flow.open("vpc", "net/vpc.tf").await;

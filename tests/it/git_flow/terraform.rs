@@ -151,7 +151,10 @@ impl Flow {
         };
         let wanted = configuration(&files, now).into_iter().filter(|_| bundle.command != RunCommand::Destroy);
         let wanted = Files::from_iter(wanted.map(|(path, text)| (address(path), text)));
-        let problem = report_backend(&executor).await.flatten();
+        let is_unadopted =
+            bundle.state.is_none() && wanted.values().any(|text| text.contains("backend \"s3\""));
+        let unadopted = is_unadopted.then(|| Notice::warning("unadopted_state", "Plumbline has no state"));
+        let problem = report_backend(&executor).await.unwrap_or(unadopted);
         if let Some(warning) = problem.as_ref().filter(|notice| !notice.is_error()) {
             executor.report_notices(std::slice::from_ref(warning)).await;
         }

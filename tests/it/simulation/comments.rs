@@ -80,7 +80,7 @@ impl World<'_> {
         let pull = &self.model.pulls[&number];
         let next = next_step(&pull.comment);
         // `prod` is not opted in on purpose, so users merge without its plan.
-        let lacks_opt_in = next.starts_with("Run the commands for the directories");
+        let lacks_opt_in = next.starts_with("Resolve what is listed as not planned");
         let step = if next.starts_with("Merge ")
             || (pull.status == PullStatus::Open
                 && (lacks_opt_in || self.repository.has_conflicts(pull.stack)))

@@ -77,10 +77,19 @@ pub fn queued_pull_request(branch: &str) -> Option<i64> {
     last.strip_prefix("pr-")?.split('-').next()?.parse().ok()
 }
 
+/// The content of a comment that is one code block, and otherwise the comment.
+#[doc(hidden)]
+pub fn unfenced(comment: &str) -> &str {
+    let block =
+        comment.trim().strip_prefix("```").and_then(|rest| rest.strip_suffix("```")?.split_once('\n'));
+    block.filter(|(_, code)| !code.contains("```")).map_or(comment, |(_, code)| code)
+}
+
 /// Whether a comment starts with the word `plumb` or `atlantis`. The command parser decides what it means.
 #[doc(hidden)]
 pub fn may_be_command(comment: &str) -> bool {
-    let first = comment.split_whitespace().next().unwrap_or_default().trim_matches(['\u{feff}', '`']);
+    let first =
+        unfenced(comment).split_whitespace().next().unwrap_or_default().trim_matches(['\u{feff}', '`']);
     first.eq_ignore_ascii_case("plumb") || first == "atlantis"
 }
 

@@ -75,7 +75,7 @@ pub async fn update(
         return Err(InvalidField::new("workspace", why).into());
     }
     if !set.is_empty() || !change.remove.is_empty() {
-        proposals::request_syncs(&tx, deps.ids, &repository).await?;
+        proposals::request_syncs(&tx, deps.ids, (repository.business_unit_id, repository.id)).await?;
         let details =
             json!({ "repository": repository.key, "rules_set": set, "rules_removed": change.remove });
         let entry =

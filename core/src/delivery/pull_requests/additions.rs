@@ -146,7 +146,7 @@ impl<'a> Addition<'a> {
     }
 
     /// The position of the earlier proposal of this stack. Var files can be added to it or removed from it, unless it is
-    /// among `all` as it was.
+    /// among `all` as it was. One that was applied follows its state to another directory.
     pub(super) fn find_in(&self, earlier: &[Proposal], all: &[NewStack]) -> Option<usize> {
         let new = &self.stack;
         let is_part = |part: &[String], whole: &[String]| part.iter().all(|file| whole.contains(file));
@@ -161,7 +161,15 @@ impl<'a> Addition<'a> {
                 .iter()
                 .position(|one| one.working_dir == new.directory && one.stack.as_ref().is_none_or(matches))
         };
-        find(&|old| is_same(old, new)).or_else(|| find(&is_edited))
+        let is_renamed = |old: &NewStack| {
+            !all.iter().any(|one| is_same(one, old))
+                && old.backend.is_external()
+                && old.state.is_some()
+                && old.state == new.state
+        };
+        let renamed =
+            || earlier.iter().position(|one| !one.is_unused && one.stack.as_ref().is_some_and(is_renamed));
+        find(&|old| is_same(old, new)).or_else(|| find(&is_edited)).or_else(renamed)
     }
 }
 

@@ -1,6 +1,7 @@
 //! Parses the commands that users post as comments.
 
 use super::model::{Command, PlanOptions, RemovalChoice, Verb};
+use crate::formats::forges::unfenced;
 use crate::formats::protocol::RunCommand;
 use crate::formats::repositories::is_commit_id;
 use crate::formats::runs::RunOptions;
@@ -34,14 +35,19 @@ pub(super) fn is_for_atlantis(comment: &str) -> bool {
 }
 
 fn first_line(comment: &str) -> &str {
-    let line = comment.trim_start_matches('\u{feff}').split(['\n', '\r']).next().unwrap_or_default().trim();
+    let line = unfenced(comment)
+        .trim_start_matches('\u{feff}')
+        .split(['\n', '\r'])
+        .next()
+        .unwrap_or_default()
+        .trim();
     // A sentence that merely begins with a command in backticks is a remark about that command.
     if line.starts_with('`') && line.ends_with('`') { line.trim_matches('`') } else { line }
 }
 
 /// Whether a line after the first is a command too.
 pub(super) fn has_more(comment: &str) -> bool {
-    comment.lines().skip(1).any(|line| matches!(parse(line), Some(Ok(_))))
+    unfenced(comment).lines().skip(1).any(|line| matches!(parse(line), Some(Ok(_))))
 }
 
 fn command<'a>(mut words: impl Iterator<Item = &'a str>) -> Result<Command, String> {

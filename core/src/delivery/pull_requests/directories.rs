@@ -41,6 +41,11 @@ pub(super) fn refused(path: &str, why: String) -> UnplannedDirectory {
     UnplannedDirectory { rule_obstacle: Some(why), ..entry(path, DirectoryKind::Terraform) }
 }
 
+/// Why a stack that returns is not planned. Its workspace still has credentials.
+pub(super) fn retired(name: &str) -> String {
+    format!("its earlier workspace {name} is opted out; an admin can opt it in again")
+}
+
 /// The text if it is safe to paste into a shell, and otherwise a placeholder. The author of a pull request chooses its paths.
 pub(super) fn argument<'a>(text: &'a str, placeholder: &'a str) -> &'a str {
     let is_safe = (1..=ARGUMENT_BYTES_MAX).contains(&text.len())

@@ -5,7 +5,7 @@ use serde::Deserialize;
 use crate::formats::ids::{PullRequestId, RunId, StateVersionId, WorkspaceId};
 
 /// A finished plan that no apply has used, and its workspace as it is now.
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize)]
 pub(crate) struct Facts {
     pub(super) pull_request_id: PullRequestId,
     pub(super) workspace_id: WorkspaceId,

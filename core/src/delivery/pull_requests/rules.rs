@@ -11,7 +11,7 @@ use crate::delivery::runs::{Run, RunStatus};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::forges::PullRequestStatus;
 use crate::formats::ids::RunId;
-use crate::formats::notices::{Notices, UNACCEPTED_BACKEND};
+use crate::formats::notices::{Notices, UNACCEPTED_BACKEND, UNADOPTED_STATE};
 use crate::targets::forges::ForgePullRequest;
 
 /// Most workspaces that a pull request plans without being asked.
@@ -130,5 +130,5 @@ pub(super) fn report_delay(gap: Duration, age: Duration, streak: u32) -> Option<
 
 /// Whether a plan has found a state that an apply would refuse.
 pub(super) fn refuses_backend(notices: &Notices) -> bool {
-    notices.notices.iter().any(|notice| notice.code == UNACCEPTED_BACKEND)
+    notices.notices.iter().any(|notice| [UNACCEPTED_BACKEND, UNADOPTED_STATE].contains(&notice.code.as_str()))
 }

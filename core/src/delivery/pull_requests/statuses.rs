@@ -156,7 +156,7 @@ fn plan_outcome(row: &ReportRow) -> Outcome {
         Some(_) if row.workspace.is_removed && row.proposal.is_none() => Outcome::Undecided,
         Some(_) if row.is_preview => Outcome::Missing,
         Some(_) if row.is_deferred => Outcome::Deferred,
-        Some(_) if row.apply.is_none() && row.is_backend_refused() => Outcome::Failed,
+        Some(_) if row.is_backend_refused() => Outcome::Failed,
         Some(plan) => outcome(plan),
         None => Outcome::Missing,
     }
@@ -222,6 +222,7 @@ fn on_merge_commit(report: &Report) -> (StatusState, String) {
         Some(run) => outcome(run),
         None if row.needs_choice => Outcome::Undecided,
         None if row.workspace.is_removed => Outcome::Removed,
+        None if row.has_only_failed_plan() => Outcome::Failed,
         None => Outcome::Unchanged,
     };
     let following = report.follow_ups.iter().filter_map(|one| match &one.progress {
@@ -230,6 +231,14 @@ fn on_merge_commit(report: &Report) -> (StatusState, String) {
         FollowUpProgress::Started(run) => Some(outcome(run)),
     });
     let outcomes = Vec::from_iter(report.rows.iter().map(applied).chain(following));
+    let is_refused =
+        report.unplanned.iter().any(|one| one.rule_obstacle.is_some() && one.ignored_by.is_none());
+    if is_refused {
+        return (
+            StatusState::Failure,
+            "A change to a stack was not applied; the pull request says why".to_owned(),
+        );
+    }
     if outcomes.is_empty() && report.unchecked() > 0 {
         return (
             StatusState::Success,

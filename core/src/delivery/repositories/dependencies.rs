@@ -173,8 +173,10 @@ async fn refresh(
     let reason = |row: &Row| {
         let name: String = row.get::<_, Option<_>>("name")?;
         let reason = match row.get("status") {
-            _ if row.get("is_destroy") => format!("waiting for the destroy of dependent workspace {name}"),
-            "failed" | "cancelled" => format!(
+            _ if row.get("is_destroy") => {
+                format!("waiting until dependent workspace {name} is destroyed or kept")
+            }
+            Some("failed" | "cancelled") => format!(
                 "upstream workspace {name} did not apply its latest change; apply it, or start this run with `plumb run release`"
             ),
             _ => format!("waiting for upstream workspace {name} to apply"),

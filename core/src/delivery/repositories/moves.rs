@@ -105,6 +105,7 @@ pub(crate) async fn follow(
     let url = moved.url_for(&repository.url);
     tx.execute(MOVE_REPOSITORY, &[&id, &moved.key, &url]).await?;
     let count = tx.execute(MOVE_WORKSPACES, &[&id, &old, &new]).await?;
+    tx.execute(MOVE_PROPOSED, &[&id, &repository.url, &url]).await?;
     let details = json!({ "from": repository.key, "to": moved.key, "url": url, "workspaces": count });
     Ok(Ok(Entry::new(Some(unit), Actor::System, MOVE, "repository", id, details)))
 }
@@ -131,6 +132,13 @@ const MOVE_WORKSPACES: &str = "
     FROM unnest($2::text[], $3::text[]) AS moved (old_url, new_url)
     WHERE w.repo_url = moved.old_url
       AND w.id IN (SELECT id FROM workspaces WHERE repository_id = $1 ORDER BY id FOR NO KEY UPDATE)";
+
+// New stacks belong to no repository until their merge, and the version of a hidden one cannot change.
+const MOVE_PROPOSED: &str = "
+    UPDATE workspaces SET repo_url = $3, linked_url = $3, proposed_with = jsonb_set(proposed_with, '{0}', to_jsonb($3::text))
+    WHERE repository_id IS NULL AND repo_url = $2 AND id IN (
+        SELECT p.workspace_id FROM pull_request_proposals p JOIN pull_requests pull ON pull.id = p.pull_request_id
+        WHERE pull.repository_id = $1)";
 
 async fn members(query: &impl Query, repository: &Repository) -> Result<Vec<(WorkspaceId, String)>, DbError> {
     Ok(query.query(MEMBERS, &[&repository.id]).await?.iter().map(|row| (row.get(0), row.get(1))).collect())

@@ -165,6 +165,14 @@ pub async fn edit(
             .flatten()
             .ok_or_else(|| InvalidField::new("switch_workspaces", "needs a default_apply_mode"))?;
         let members = tracked::of_repository(&tx, id).await?;
+        if mode != super::ApplyMode::PlanOnly
+            && !members.is_empty()
+            && members.iter().all(|one| one.apply_mode == super::ApplyMode::PlanOnly)
+        {
+            let why =
+                "every workspace is plan-only, which only `plumb workspace git NAME --apply-mode` changes";
+            return Err(InvalidField::new("switch_workspaces", why).into());
+        }
         let ids = Vec::from_iter(members.iter().map(|one| one.id).filter(|id| ctx.reaches(*id)));
         let switched = tracked::switch_mode(&tx, ids, mode).await?;
         details["switched_workspace_ids"] = json!(switched);

@@ -20,6 +20,8 @@ pub(crate) struct Tracked {
     /// `nested` is filled only by [`of_repository`].
     pub(crate) spec: InputSpec,
     pub(crate) is_opted_in: bool,
+    /// Whether it is opted out because a pull request removed its stack.
+    pub(crate) is_retired: bool,
     pub(crate) apply_mode: ApplyMode,
     pub(crate) depends_on: Vec<WorkspaceId>,
     /// `None` before the first sync, and empty while the directory is missing.
@@ -38,6 +40,7 @@ macro_rules! select {
             "SELECT w.id, r.id AS repository_id, w.repo_ref, w.kind, w.tf_working_dir, w.trigger_paths,
                     settings_files(w.var_files, w.backend_config, w.variant, w.build_command) AS var_files,
                     w.webhook_enabled, w.apply_mode, w.depends_on, w.fingerprint, w.path_status, w.push_run_id,
+                    w.is_retired AND NOT w.webhook_enabled AS is_retired,
                     w.held_by_pull_request_id, r.branches -> w.repo_ref ->> 'commit' AS tip
              FROM workspaces w LEFT JOIN repositories r ON r.id = w.repository_id AND w.linked_url = w.repo_url ",
             $rest
@@ -59,6 +62,7 @@ fn tracked(row: &Row) -> Result<Tracked, DbError> {
             nested: Vec::new(),
         },
         is_opted_in: row.get("webhook_enabled"),
+        is_retired: row.get("is_retired"),
         apply_mode: ApplyMode::parse(row.get("apply_mode")).ok_or_else(|| invalid("apply_mode"))?,
         depends_on: row.get("depends_on"),
         fingerprint: row.get("fingerprint"),
@@ -119,7 +123,8 @@ pub(crate) async fn lock(
 }
 
 const SET_SEEN: &str = "
-    UPDATE workspaces w SET fingerprint = seen.fingerprint, path_status = seen.status, path_checked_at = plumbline_now()
+    UPDATE workspaces w SET fingerprint = seen.fingerprint, path_status = seen.status, path_checked_at = plumbline_now(),
+        is_retired = is_retired AND NOT webhook_enabled
     FROM unnest($1, $2, $3) AS seen (id, fingerprint, status) WHERE w.id = seen.id";
 
 /// Stores `fingerprint` and `path_status`.
@@ -190,6 +195,7 @@ pub(super) async fn set_push_runs(
 }
 
 const SETTLE_REMOVALS: &str = "
+    WITH restored AS (UPDATE workspaces SET is_retired = false WHERE id = ANY ($1) AND is_retired)
     UPDATE pull_request_proposals p SET is_settled = true FROM pull_requests pull
     WHERE p.workspace_id = ANY ($1) AND p.kind = 'removed' AND NOT p.is_settled AND pull.id = p.pull_request_id AND pull.status <> 'open'
     RETURNING pull.id, (SELECT apply_run_id FROM pull_request_workspaces WHERE pull_request_id = pull.id AND workspace_id = p.workspace_id)";

@@ -122,6 +122,11 @@ impl<'t> Directories<'t> {
             _ if directory.is_template => false,
             UncoveredKind::Helm if directory.has_chart => reach.has_release || !usage.charts.contains(path),
             UncoveredKind::Helm => reach.has_release || reach.is_opaque,
+            UncoveredKind::Terragrunt
+                if reach.is_bare && module.backend.is_none() && is_below(path, &MODULE_DIRECTORIES) =>
+            {
+                false
+            }
             UncoveredKind::Terragrunt => !usage.included.contains(path) && !reach.is_skipped,
             UncoveredKind::Terraform if usage.sources.contains(path) => false,
             UncoveredKind::Terraform => {

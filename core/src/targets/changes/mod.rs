@@ -65,12 +65,14 @@ pub struct Examined {
     pub comparison: Comparison,
     /// One per spec, affected or not; `None` where the working directory does not exist on the base branch.
     pub base_fingerprints: Vec<Option<Sha256Digest>>,
-    /// Sorted by directory, without added stacks and the targets of moves.
+    /// Sorted by directory, without added or refused stacks and the targets of moves.
     pub uncovered: Vec<Uncovered>,
     /// Empty without an [`Estate`].
     pub stacks: StackChanges,
     /// The positions of the specs whose working directory a Terragrunt stack would generate after the merge.
     pub generated: Vec<usize>,
+    /// Whether the base branch has changed every path that the pull request changes, as its merge would.
+    pub may_be_merged: bool,
 }
 
 /// How a pull request affects one workspace.
@@ -148,6 +150,7 @@ impl Remote<'_> {
             Box::pin(merged.follow(&mut clone, &merge_base, [&ancestor, &base, &head])).await?;
         }
         let contested = merged.contested(&ancestor, &base);
+        let may_be_merged = merged.is_overtaken(&ancestor, &base);
         let Merged { tree: merged, changed, problems } = merged;
 
         let mut contents = Contents::default();
@@ -174,6 +177,7 @@ impl Remote<'_> {
         let mut stacks = StackChanges { problems, ..StackChanges::default() };
         if let Some(estate) = estate.filter(|_| stacks.problems.is_empty())
             && (comparison.impacts.iter().flatten().any(|impact| impact.is_removed)
+                || !at_base.has_same_settings(&after_merge)
                 || relevance::can_change_stacks((&base, &merged), &changed, specs, &uncovered))
         {
             if !contested.is_empty() {
@@ -190,11 +194,14 @@ impl Remote<'_> {
             ))
             .await?;
             let targets = stacks.moved.iter().filter_map(|one| one.to.tf_working_dir.as_ref());
-            let covered = BTreeSet::from_iter(stacks.added.iter().map(|one| &one.directory).chain(targets));
+            let refused = stacks.problems.iter().map(|(path, _)| path);
+            let covered = BTreeSet::from_iter(
+                stacks.added.iter().map(|one| &one.directory).chain(targets).chain(refused),
+            );
             uncovered.retain(|one| !covered.contains(&one.directory));
         }
         let generated = after_merge.generated().to_vec();
-        Ok(Examined { comparison, base_fingerprints, uncovered, stacks, generated })
+        Ok(Examined { comparison, base_fingerprints, uncovered, stacks, generated, may_be_merged })
     }
 }
 

@@ -101,6 +101,11 @@ impl Merged {
         Ok(())
     }
 
+    /// Whether the base branch has changed each of the changed paths too.
+    pub(super) fn is_overtaken(&self, ancestor: &Tree, base: &Tree) -> bool {
+        self.changed.iter().all(|path| entry(ancestor, path) != entry(base, path))
+    }
+
     /// The files that both sides have edited. `tree` lacks the base branch's edits to them.
     pub(super) fn contested(&self, ancestor: &Tree, base: &Tree) -> Vec<String> {
         let is_contested = |path: &&String| {

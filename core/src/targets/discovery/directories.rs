@@ -207,7 +207,14 @@ impl<'t> Directories<'t> {
         if directory.is_unit {
             let unit = self.units.all.get(path)?;
             let skipped = unit.is_skipped_by_atlantis.then(|| "the unit sets `atlantis_skip`".to_owned());
-            return self.units.generated.unit_reason(path, unit).or(skipped);
+            let mut called = directory.calls.iter().filter_map(|called| self.all.get(called.as_str()));
+            let is_template = unit.is_bare()
+                && directory.module.backend.is_none()
+                && called.all(|one| one.module.backend.is_none());
+            let template = below(path, &MODULE_DIRECTORIES)
+                .filter(|_| is_template)
+                .map(|part| format!("Terragrunt template (inside {part}, no include or backend)"));
+            return self.units.generated.unit_reason(path, unit).or(skipped).or(template);
         }
         if directory.kind() == Some(WorkspaceKind::Helm) {
             if directory.release.is_some() {

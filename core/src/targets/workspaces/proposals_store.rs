@@ -191,7 +191,8 @@ pub(crate) async fn link(tx: &Tx<'_>, id: WorkspaceId, repository: RepositoryId)
 const ADD_DEPENDENTS: &str = "
     WITH RECURSIVE upstream (id) AS (SELECT $1::uuid UNION SELECT unnest(w.depends_on) FROM upstream JOIN workspaces w USING (id))
     UPDATE workspaces SET depends_on = depends_on || $1::uuid, version = version + 1, updated_at = plumbline_now()
-    WHERE id = ANY ($2) AND id NOT IN (SELECT id FROM upstream) AND $1 <> ALL (depends_on) AND proposed_by IS NULL";
+    WHERE id = ANY ($2) AND id NOT IN (SELECT id FROM upstream) AND $1 <> ALL (depends_on) AND proposed_by IS NULL
+      AND EXISTS (SELECT 1 FROM workspaces u WHERE u.id = $1 AND u.proposed_by IS NULL)";
 
 /// Makes locked workspaces depend on `id`, unless that is a cycle.
 pub(crate) async fn add_dependents(
@@ -200,6 +201,18 @@ pub(crate) async fn add_dependents(
     dependents: Vec<WorkspaceId>,
 ) -> Result<(), DbError> {
     tx.execute(ADD_DEPENDENTS, &[&id, &dependents]).await.map(drop)
+}
+
+const REMOVE_UPSTREAM: &str =
+    "UPDATE workspaces SET depends_on = array_remove(depends_on, $2::uuid) WHERE id = $1";
+
+/// [`relocate`] must follow.
+pub(crate) async fn remove_upstream(
+    tx: &Tx<'_>,
+    id: WorkspaceId,
+    upstream: WorkspaceId,
+) -> Result<(), DbError> {
+    tx.execute(REMOVE_UPSTREAM, &[&id, &upstream]).await.map(drop)
 }
 
 // The commits of unfinished runs have the code at its previous place.
@@ -213,6 +226,9 @@ const BEGIN_MOVE: &str = "
 
 /// Moves a locked workspace. The next repository sync starts its run.
 pub(crate) async fn relocate(tx: &Tx<'_>, id: WorkspaceId, to: &Relocation) -> Result<(), DbError> {
+    for upstream in to.added_upstream.clone().unwrap_or_default() {
+        add_dependents(tx, upstream, vec![id]).await?;
+    }
     let to = json!(to);
     tx.execute(BEGIN_MOVE, &[&id, &to]).await?;
     configure(tx, id, &to).await?;
@@ -223,7 +239,8 @@ pub(crate) async fn relocate(tx: &Tx<'_>, id: WorkspaceId, to: &Relocation) -> R
 
 const SET_OPTED_IN: &str = "
     UPDATE workspaces
-    SET webhook_enabled = $2, fingerprint = NULL, push_run_id = NULL, version = version + 1, updated_at = plumbline_now()
+    SET webhook_enabled = $2, is_retired = NOT $2, fingerprint = NULL, push_run_id = NULL, version = version + 1,
+        updated_at = plumbline_now()
     WHERE id = $1 AND webhook_enabled <> $2";
 
 /// The caller has locked the workspace and ended its push run.

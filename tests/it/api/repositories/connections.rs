@@ -191,4 +191,9 @@ async fn the_default_apply_mode_reaches_new_and_switched_workspaces_but_no_plan_
     assert_eq!(world.get(&new).await.1["apply_mode"], "plan_only");
     let (_, audit) = world.get("audit?action=repository.update").await;
     assert_eq!(audit["items"][0]["details"]["switched_workspace_ids"], json!([world.workspace]));
+
+    for (mode, status) in [("plan_only", 200), ("after_merge", 422)] {
+        let change = json!({ "default_apply_mode": mode, "switch_workspaces": true });
+        assert_eq!(edit(&world, &world.token, &path, change).await.0, status);
+    }
 }

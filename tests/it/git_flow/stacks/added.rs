@@ -1,7 +1,7 @@
 //! New directories, environments and Atlantis projects.
 
-use plumbline_core::targets::forges::StatusState::{Failure, Success};
-use plumbline_test_support::forges::{ALICE, BOB, Host as _, MAIN};
+use plumbline_core::targets::forges::StatusState::{Failure, Pending, Success};
+use plumbline_test_support::forges::{ALICE, BOB, Host as _, MAIN, MergeStyle, NewPull};
 use serde_json::json;
 
 use super::{ADMIN, MODES};
@@ -10,6 +10,8 @@ use crate::git_flow::harness::{Flow, assert_says};
 
 const QUEUE: [(&str, Option<&str>); 1] =
     [("queue/main.tf", Some("resource \"terraform_data\" \"queue\" {}\n"))];
+const KEYED: Option<&str> =
+    Some("terraform {\n backend \"s3\" {\n bucket = \"b\"\n key = \"queue\"\n }\n}\n");
 const PARTIAL: &str = "terraform {\n  backend \"http\" {}\n}\nvariable \"cidr\" {}\n";
 
 impl Flow {
@@ -181,4 +183,96 @@ async fn an_accepted_stack_whose_apply_never_began_is_deleted_with_its_pull_requ
     flow.forge.close(number).await;
     flow.settle().await;
     assert_eq!(flow.count("SELECT count(*) FROM workspaces").await, 3);
+}
+
+#[tokio::test]
+async fn an_applied_stack_keeps_its_workspace_when_its_directory_and_its_repository_are_renamed() {
+    let mut flow = Flow::in_mode("before_merge").await;
+    flow.import_api("before_merge").await;
+    let number = flow.propose("queue", &[("queue/main.tf", KEYED)]).await;
+    flow.accept(number, "before_merge").await;
+    flow.find("queue").await;
+
+    let url = flow.forge.rename("platform/cloud").await;
+    flow.forge.commit(ALICE, "queue", &[("queue/main.tf", None), ("jobs/main.tf", KEYED)]).await;
+    flow.settle().await;
+    let commit = flow.merge(number).await;
+
+    assert_eq!(flow.status(&commit, "apply").await, Some(Success), "{}", flow.comment(number).await.body);
+    let queue = flow.get(&flow.workspace("queue")).await;
+    assert_eq!((&queue["tf_working_dir"], &queue["repo_url"]), (&json!("jobs"), &json!(url)));
+    assert_eq!(flow.count("SELECT count(*) FROM workspaces").await, 6);
+}
+
+#[tokio::test]
+async fn a_new_generated_unit_needs_an_executor_with_stacks_from_its_first_plan() {
+    let flow = Flow::in_mode("after_merge").await;
+    let stack =
+        "unit \"dns\" {\n source = \"../units/dns\"\n path = \"dns\"\n no_dot_terragrunt_stack = true\n}\n";
+    let files =
+        [("live/terragrunt.stack.hcl", Some(stack)), ("units/dns/terragrunt.hcl", Some("inputs = {}"))];
+    flow.forge.commit(ALICE, "dns", &files).await;
+    flow.forge.open(NewPull::of("dns")).await;
+    flow.receive().await;
+
+    assert_eq!(flow.count("SELECT count(*) FROM workspaces WHERE was_generated").await, 1);
+}
+
+#[tokio::test]
+async fn two_pull_requests_do_not_give_one_state_two_workspaces() {
+    for is_simultaneous in [false, true] {
+        let mut flow = Flow::in_mode("after_merge").await;
+        flow.import_api("after_merge").await;
+        let first = flow.propose("queue", &[("queue/main.tf", KEYED)]).await;
+        let second = flow.propose("jobs", &[("jobs/main.tf", KEYED)]).await;
+        flow.forge.merge(BOB, first, MergeStyle::Commit).await;
+        if !is_simultaneous {
+            flow.settle().await;
+            assert_eq!(flow.verdict("jobs", "plan").await.0, Pending);
+        }
+        let commit = flow.merge(second).await;
+
+        assert_says(flow.comment(second).await.body, "the same state as workspace queue");
+        assert_eq!(flow.status(&commit, "apply").await, Some(Failure));
+        assert_eq!(flow.count("SELECT count(*) FROM workspaces").await, 6);
+    }
+}
+
+#[tokio::test]
+async fn a_managed_stack_that_declares_a_backend_fails_before_the_merge() {
+    let flow = Flow::in_mode("after_merge").await;
+    let number = flow.propose("queue", &[("queue/main.tf", KEYED)]).await;
+
+    assert_eq!(flow.verdict("queue", "plan").await.0, Failure);
+    assert_says(next_in(&flow.comment(number).await.body), "Remove that from the code");
+}
+
+#[tokio::test]
+async fn an_open_pull_request_lists_a_new_stack_that_uses_its_code() {
+    for is_simultaneous in [false, true] {
+        let flow = Flow::in_mode("after_merge").await;
+        let caller = "provider \"aws\" {}\nmodule \"db\" { source = \"../db\" }\n";
+        let added = flow.propose("queue", &[("queue/main.tf", Some(caller))]).await;
+        let edited = flow.propose("users", &[("db/users.tf", Some("locals {}"))]).await;
+        flow.follow(added, "approve").await;
+        flow.forge.merge(BOB, added, MergeStyle::Commit).await;
+        if is_simultaneous {
+            flow.forge.merge(BOB, edited, MergeStyle::Commit).await;
+        }
+        flow.settle().await;
+
+        assert_says(flow.comment(edited).await.body, "[`queue`]");
+    }
+}
+
+#[tokio::test]
+async fn a_simultaneous_merge_does_not_drop_the_approval_of_a_new_stack() {
+    let flow = Flow::in_mode("after_merge").await;
+    let added = flow.propose("queue", &QUEUE).await;
+    let other = flow.propose("notes", &[("notes.txt", Some(""))]).await;
+    flow.follow(added, "approve").await;
+    flow.forge.merge(BOB, added, MergeStyle::Commit).await;
+    flow.merge(other).await;
+
+    assert_eq!(flow.applied().len(), 1, "{}", flow.comment(added).await.body);
 }

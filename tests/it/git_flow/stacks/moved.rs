@@ -1,7 +1,8 @@
 //! Moved directories, and the options of a plan.
 
 use plumbline_core::targets::forges::StatusState::{Failure, Pending, Success};
-use plumbline_test_support::forges::{BOB, Host as _, MergeStyle};
+use plumbline_test_support::executors::FakeExecutor;
+use plumbline_test_support::forges::{BOB, Host as _, MergeStyle, Verdict};
 use serde_json::json;
 
 use super::MODES;
@@ -46,6 +47,8 @@ async fn a_plan_whose_backend_an_apply_would_refuse_fails_the_status_and_offers_
     assert_eq!(flow.verdict("users", "plan").await.0, Failure);
     assert_says(next_in(&flow.comment(number).await.body), "The backend of `db` is not accepted");
     assert_says(flow.command(BOB, number, "apply").await, "its backend is not accepted");
+    flow.merge(number).await;
+    assert_eq!(flow.verdict("users", "plan").await.0, Failure);
 }
 
 #[tokio::test]
@@ -54,6 +57,9 @@ async fn a_replacement_is_applied_once_also_where_the_merge_changes_nothing() {
         let flow = Flow::in_mode(mode).await;
         let number = flow.propose("notes", &[("notes.txt", Some(""))]).await;
         flow.say(BOB, number, "plumb plan -w db -- -replace=terraform_data.db_main").await;
+        flow.push("notes", "notes.txt", 2).await;
+        flow.forge.review(BOB, number, Verdict::Approve).await;
+        flow.settle().await;
         flow.accept(number, mode).await;
         let commit = flow.merge(number).await;
         assert_eq!(flow.status(&commit, "apply").await, Some(Success), "{}", flow.comment(number).await.body);
@@ -82,4 +88,33 @@ async fn apply_needs_no_code_if_it_adds_no_approval() {
     flow.say(BOB, number, "plumb apply").await;
     assert_eq!(flow.applied(), ["db/users.tf="]);
     assert_eq!(flow.count("SELECT count(DISTINCT user_id) FROM run_approvals").await, 1);
+}
+
+#[tokio::test]
+async fn the_retry_of_a_failed_replacement_replaces() {
+    let flow = Flow::in_mode("after_merge").await;
+    let number = flow.propose("notes", &[("notes.txt", Some(""))]).await;
+    flow.say(BOB, number, "plumb plan -w db --replace terraform_data.db_main").await;
+    flow.merge(number).await;
+    flow.approve("db").await;
+    flow.fail_apply(false).await;
+    flow.settle().await;
+
+    flow.follow(number, "retry").await;
+    flow.follow(number, "approve").await;
+    assert_eq!(flow.applied(), ["db/main.tf=1"]);
+}
+
+#[tokio::test]
+async fn a_failed_plan_is_not_reported_as_unchanged_when_its_merge_starts_no_run() {
+    let flow = Flow::in_mode("after_merge").await;
+    let number = flow.propose("notes", &[("notes.txt", Some(""))]).await;
+    flow.forge.comment(BOB, number, "plumb plan -w db").await;
+    flow.receive().await;
+    let executor = Box::pin(FakeExecutor::start(&flow.plane)).await;
+    assert!(executor.fail("permanent", "terraform plan failed").await.0.is_success());
+
+    let commit = flow.merge(number).await;
+    assert_eq!(flow.status(&commit, "apply").await, Some(Failure));
+    assert_says(next_in(&flow.comment(number).await.body), "The plan of `db` failed");
 }

@@ -140,6 +140,92 @@ async fn a_later_merge_does_not_destroy_what_an_earlier_one_kept() {
     flow.follow(destroyed, "approve").await;
 
     flow.forge.merge(BOB, kept, MergeStyle::Commit).await;
-    flow.merge(destroyed).await;
+    let commit = flow.merge(destroyed).await;
+    assert_eq!(flow.status(&commit, "apply").await, Some(Failure));
+    assert_says(flow.comment(destroyed).await.body, "does not destroy it");
     assert!(flow.applied().is_empty());
+}
+
+#[tokio::test]
+async fn a_removed_environment_concerns_only_the_pull_request_that_restores_it() {
+    let mut flow = Flow::in_mode("after_merge").await;
+    flow.import_api("after_merge").await;
+    let files = [
+        ("api/env/qa.tfvars", Some("cidr = 2")),
+        ("api/backends/qa.tfbackend", Some("address = \"https://states.test/qa\"")),
+    ];
+    let number = flow.propose("remove", &files.map(|(path, _)| (path, None))).await;
+    flow.follow(number, "destroy").await;
+    flow.merge(number).await;
+
+    let other = flow.propose("other", &[("api/more.tf", Some("locals {}"))]).await;
+    assert_eq!(flow.verdict("other", "plan").await.0, Success);
+    flow.merge(other).await;
+    let revert = flow.propose("revert", &files).await;
+    assert_says(flow.comment(revert).await.body, "is opted out");
+    assert_eq!(flow.last("api-qa").await, "push destroy awaiting_approval");
+
+    let commit = flow.merge(revert).await;
+    assert_eq!(flow.status(&commit, "apply").await, Some(Failure));
+    assert_eq!(flow.last("api-qa").await, "push destroy superseded");
+}
+
+#[tokio::test]
+async fn a_destroy_waits_for_the_choice_of_its_removed_dependent() {
+    for (choice, destroyed) in
+        [("destroy", &["db/main.tf=", "app/main.tf="][..]), ("keep", &["app/main.tf="])]
+    {
+        let flow = Flow::in_mode("after_merge").await;
+        flow.configure("db", json!({ "depends_on": [flow.workspaces["app"]] })).await;
+        let number = flow.propose("remove", &[("app/main.tf", None), WITHOUT_DB[0]]).await;
+        flow.command(BOB, number, "approve").await;
+        flow.merge(number).await;
+        assert_says(next_in(&flow.say(BOB, number, "plumb destroy -w app").await), "`plumb keep -w db`");
+        assert!(flow.applied().is_empty());
+
+        flow.say(BOB, number, &format!("plumb {choice} -w db")).await;
+        flow.poll().await;
+        assert_eq!(flow.applied(), destroyed);
+    }
+}
+
+#[tokio::test]
+async fn a_removal_that_an_earlier_release_examined_gets_its_choice_after_the_merge() {
+    let flow = Flow::in_mode("after_merge").await;
+    let number = flow.propose("remove", &WITHOUT_DB).await;
+    let downgrade =
+        "DELETE FROM pull_request_proposals; UPDATE pull_request_workspaces SET plan_run_id = NULL";
+    flow.plane.db().conn().await.unwrap().batch(downgrade).await.unwrap();
+
+    let commit = flow.merge(number).await;
+    assert_eq!(flow.status(&commit, "apply").await, Some(Pending));
+    flow.follow(number, "destroy").await;
+    flow.follow(number, "approve").await;
+    assert_eq!(flow.applied(), ["db/main.tf="]);
+}
+
+#[tokio::test]
+async fn a_revert_is_proposed_once_the_destroyed_workspace_is_archived() {
+    let flow = Flow::in_mode("after_merge").await;
+    let number = flow.propose("remove", &WITHOUT_DB).await;
+    flow.follow(number, "destroy").await;
+    flow.merge(number).await;
+    let revert = flow.propose("revert", &[("db/main.tf", Some("locals {}"))]).await;
+    assert_eq!(flow.verdict("revert", "plan").await.0, Pending);
+
+    flow.follow(number, "approve").await;
+    flow.poll().await;
+    assert_says(flow.comment(revert).await.body, "`db` is a **new stack**");
+}
+
+#[tokio::test]
+async fn a_choice_counts_when_the_branch_has_the_merge_before_the_forge_reports_it() {
+    let flow = Flow::in_mode("after_merge").await;
+    let number = flow.propose("remove", &WITHOUT_DB).await;
+    flow.forge.commit(BOB, MAIN, &WITHOUT_DB).await;
+
+    assert_says(flow.say(BOB, number, "```\nplumb keep -w db\n```").await, "chose to **keep**");
+    flow.merge(number).await;
+    flow.poll().await;
+    assert_eq!(flow.workspace_names().await, ["app", "net"]);
 }

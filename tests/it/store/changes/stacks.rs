@@ -102,3 +102,28 @@ async fn a_merge_reports_its_own_changes_that_still_hold() {
         assert_eq!((stacks.removed.len(), commit), (1, parent), "{method}");
     }
 }
+
+#[tokio::test]
+async fn a_refused_stack_is_reported_once() {
+    let state = "terraform {\n backend \"s3\" {\n bucket = \"b\"\n key = \"k\"\n }\n}\n";
+    let (repository, estate) = Repository::with_workspace("cache").await;
+    repository.commit(&[("cache/main.tf", state)]);
+    let head = repository.open("main", &[], &[("copy/main.tf", state)]);
+
+    let Examined { stacks, uncovered, .. } = repository.examined(&head, "cache", estate).await;
+
+    assert_eq!(Vec::from_iter(stacks.problems.iter().map(|(path, _)| path)), ["copy"]);
+    assert_eq!(uncovered, []);
+}
+
+#[tokio::test]
+async fn settings_that_are_edited_in_a_unit_are_proposed() {
+    let (repository, estate) = Repository::with_workspace("app").await;
+    repository.commit(&[("app/terragrunt.hcl", "# app")]);
+    let unit = "locals {\n extra_atlantis_dependencies = [\"../sizes.json\"]\n}\n";
+    let head = repository.open("main", &[], &[("app/terragrunt.hcl", unit)]);
+
+    let moved = repository.examined(&head, "app", estate).await.stacks.moved;
+
+    assert!(moved[0].to.trigger_paths.is_some());
+}

@@ -69,7 +69,7 @@ pub fn tfe_readers(files: &[(String, Vec<u8>)]) -> Vec<RemoteState> {
 }
 
 /// A state's backend and the settings that select it, without the differences between ways to write them.
-#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
 pub struct StateIdentity {
     pub(super) kind: String,
     pub(super) settings: BTreeMap<String, String>,

@@ -59,6 +59,8 @@ pub(super) struct Facts {
     pub roots: Vec<String>,
     /// The files that a unit includes.
     pub includes: Vec<String>,
+    /// A unit's upstream directories and trigger paths.
+    pub settings: Vec<String>,
     /// The directories that it uses as modules or charts.
     pub uses: Vec<(WorkspaceKind, String)>,
     /// The names and real positions of its configuration files. Only a survey records them.
@@ -72,6 +74,7 @@ pub(super) struct Facts {
     pub has_release: bool,
     /// Whether it is a unit with `atlantis_skip`, or a template that needs `values`.
     pub is_skipped: bool,
+    pub is_bare: bool,
     /// Whether it may refer to any file of the repository.
     pub is_opaque: bool,
 }

@@ -16,6 +16,7 @@ pub struct Inputs<'a> {
     workspaces: Vec<Option<Ranges>>,
     directories: Vec<String>,
     generated: Vec<usize>,
+    settings: Vec<Vec<String>>,
 }
 
 impl<'a> Inputs<'a> {
@@ -24,13 +25,21 @@ impl<'a> Inputs<'a> {
         workspaces: Vec<Option<Ranges>>,
         directories: Vec<String>,
         generated: Vec<usize>,
+        settings: Vec<Vec<String>>,
     ) -> Self {
         Self {
             tree,
             workspaces: workspaces.into_iter().map(|ranges| ranges.map(merge)).collect(),
             directories,
             generated,
+            settings,
         }
+    }
+
+    /// Whether each Terragrunt unit declares the same dependencies and trigger paths in both.
+    #[doc(hidden)]
+    pub fn has_same_settings(&self, other: &Inputs<'_>) -> bool {
+        self.settings == other.settings
     }
 
     /// The positions of the specs whose working directory a Terragrunt stack generates.

@@ -50,6 +50,8 @@ pub struct Reach<'a> {
     pub has_release: bool,
     /// Whether it is a unit with `atlantis_skip`, or a template that needs `values`.
     pub is_skipped: bool,
+    /// Whether it is a unit without an include or a backend.
+    pub is_bare: bool,
     /// Whether it may have further inputs, because a file is unreadable or a module source is computed.
     pub is_opaque: bool,
 }
@@ -97,6 +99,7 @@ impl<'a, 's> Resolver<'a, 's> {
             includes: reached.iter().flat_map(|facts| facts.includes.iter().cloned()).collect(),
             stack: own.stack.as_deref().cloned(),
             has_release: own.has_release,
+            is_bare: reached.iter().any(|facts| facts.is_bare),
             is_skipped: reached.iter().any(|facts| facts.is_skipped),
             is_opaque: reached.iter().any(|facts| facts.is_opaque),
         })
@@ -184,7 +187,10 @@ impl<'a, 's> Resolver<'a, 's> {
         });
         let directories = self.vertices.iter().filter_map(|vertex| vertex.facts.directory.clone());
         let generated = (0..self.specs.len()).filter(|at| self.vertices[*at].facts.is_generated);
-        Inputs::new(self.tree, workspaces, directories.collect(), generated.collect())
+        let settings = self.map_workspaces(|_, reached| {
+            Vec::from_iter(reached.iter().flat_map(|facts| facts.settings.iter().cloned()))
+        });
+        Inputs::new(self.tree, workspaces, directories.collect(), generated.collect(), settings)
     }
 
     /// Calls `map` with each workspace and everything that it reaches, including itself.

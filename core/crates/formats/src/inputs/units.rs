@@ -13,6 +13,7 @@ impl References<'_, '_> {
     /// The evaluation adds each file that it finds or parses.
     pub(super) fn add_unit(&mut self, directory: &str, evaluate: fn(&mut dyn Files<'_>, &str) -> Unit) {
         let unit = evaluate(self, directory);
+        self.facts.settings.extend(unit.dependencies.keys().chain(&unit.trigger_paths).cloned());
         if let Origin::Generated { template, .. } = &unit.origin {
             self.nodes.push(template.clone().map_or(Node::RemoteTemplate, Node::Module));
         }
@@ -28,6 +29,7 @@ impl References<'_, '_> {
             }
         }
         self.nodes.extend(unit.mentions.iter().map(node));
+        self.facts.is_bare = unit.is_bare();
         for call in &unit.calls {
             let modules = self.modules(call);
             self.nodes.extend(modules.into_iter().map(Node::Module));

@@ -109,6 +109,19 @@ impl File {
 }
 
 impl Unit {
+    /// Whether it is known to include no file and to configure no backend.
+    pub fn is_bare(&self) -> bool {
+        self.origin == Origin::Committed
+            && self.problems.is_empty()
+            && self.includes.is_empty()
+            && !self.has_remote_state
+            && self
+                .provisions
+                .generated
+                .iter()
+                .all(|(name, text)| !name.contains("backend") && !text.contains("terraform {"))
+    }
+
     /// Evaluates the `terragrunt.hcl` of a directory. The repository root is the empty string.
     pub fn evaluate(files: &mut dyn Files<'_>, directory: &str) -> Self {
         Self::evaluate_with(files, directory, &BTreeMap::new())

@@ -187,7 +187,8 @@ impl<'a> Entry<'a> {
     fn new(report: &Report, row: &'a ReportRow, has_namesake: bool) -> Self {
         let is_merged = report.pull.status == PullRequestStatus::Merged;
         let is_landed = is_merged && report.is_landed;
-        let mut run = row.apply.as_ref().or(row.plan.as_ref().filter(|_| !is_landed));
+        let mut run =
+            row.apply.as_ref().or(row.plan.as_ref().filter(|_| !is_landed || row.has_only_failed_plan()));
         let is_current =
             !row.workspace.is_outdated && run.is_none_or(|run| Stage::of(run) == Stage::Unchanged);
         // Nothing is left to apply because the pull request has been applied already.

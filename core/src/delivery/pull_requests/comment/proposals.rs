@@ -48,8 +48,9 @@ fn moved(proposal: &Proposal) -> String {
         ("tool version", to.tool_version.map(Vec::from_iter)),
         ("trigger paths", to.trigger_paths),
     ];
-    let parts =
+    let mut parts =
         Vec::from_iter(lists.iter().filter_map(|(name, values)| Some(setting((name, values.as_ref()?)))));
+    parts.extend(to.added_upstream.or(to.removed_upstream).map(|_| "changed dependencies".to_owned()));
     let change = match proposal.shown.moved_from.as_ref().zip(to.tf_working_dir) {
         Some((from, to)) => format!("is **moved** from {} to {} by the merge", value(from), value(&to)),
         None => "gets **new settings** from the merge".to_owned(),

@@ -53,6 +53,12 @@ pub(crate) struct Posted {
 
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Changes {
+    /// A forge pushes a merge before it reports it, and a comparison then finds no stacks.
+    #[serde(default)]
+    pub(crate) keeps_proposals: bool,
+    /// How many stacks other merges had added to the base branch.
+    #[serde(default)]
+    pub(crate) merged_additions: i64,
     pub(crate) base_sha: String,
     /// The commit of the base branch that repository syncs had handled before Git was read.
     #[serde(default)]

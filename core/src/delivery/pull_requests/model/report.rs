@@ -9,8 +9,8 @@ use super::{
 };
 use crate::delivery::pull_requests::rules;
 use crate::delivery::repositories::ApplyMode;
-use crate::delivery::runs::Run;
 use crate::delivery::runs::decision::{History, Objection};
+use crate::delivery::runs::{EndReason, Run};
 use crate::formats::effects::Effects;
 use crate::formats::ids::{RunId, UserId};
 use crate::formats::plans::PlanChange;
@@ -263,6 +263,12 @@ impl ReportRow {
     /// Whether the current run has found a state that no apply would accept.
     pub(crate) fn is_backend_refused(&self) -> bool {
         self.workspace.apply_mode != ApplyMode::PlanOnly && rules::refuses_backend(&self.notices)
+    }
+
+    /// Whether the last result of a stack that stays is a failed plan, as when a merge removes its dependency.
+    pub(crate) fn has_only_failed_plan(&self) -> bool {
+        let has_failed = |plan: &Run| plan.status_reason == Some(EndReason::Error);
+        self.apply.is_none() && !self.workspace.is_removed && self.plan.as_ref().is_some_and(has_failed)
     }
 
     /// Whether the run is for this head. That of a removed stack has the commit from before the removal.

@@ -17,6 +17,7 @@ use crate::delivery::repositories::deliveries::{self, Subject};
 use crate::delivery::repositories::requests::pull_sync_task;
 use crate::delivery::repositories::{self, ApplyMode, DeliveryVerdict, Repository, RepositoryError, tracked};
 use crate::delivery::runs::batches::Batch;
+use crate::delivery::runs::{self, Run};
 use crate::formats::forges::{ForgeKind, PullRequestStatus, account_key};
 use crate::formats::ids::PullRequestId;
 use crate::platform::access::Actor;
@@ -96,8 +97,9 @@ async fn follow(
     let has_moved = has_new_status
         || known
             .is_some_and(|known| known.head_sha != pull.head_sha || known.base_branch != pull.base_branch);
+    let mut replacing = Vec::new();
     if has_moved {
-        transition(&mut session, known, has_new_status).await?;
+        replacing = transition(&mut session, known, has_new_status).await?;
         session.batch.report(
             store::heads::related(tx, id, known.map_or(&pull.head_sha, |known| &known.head_sha)).await?,
         );
@@ -109,7 +111,7 @@ async fn follow(
         Box::pin(session.store_proposals(proposed)).await?;
     }
     if let Some(changes) = &seen.changes {
-        record(&mut session, changes, notice.is_none()).await?;
+        record(&mut session, changes, notice.is_none(), replacing).await?;
     }
     if let Some(proposed) = proposed {
         Box::pin(session.conclude_proposals(proposed)).await?;
@@ -166,18 +168,24 @@ async fn obey(session: &mut Session<'_, '_>) -> Result<Option<String>, DbError> 
     Ok(reply)
 }
 
-/// Ends the runs and holds that a new status, head or target makes obsolete.
+/// Ends the runs and holds that a new status, head or target makes obsolete. Returns the unapplied plans with
+/// `--replace`, which the new head repeats.
 async fn transition(
     session: &mut Session<'_, '_>,
     known: Option<&PullRequest>,
     has_new_status: bool,
-) -> Result<(), RepositoryError> {
+) -> Result<Vec<Run>, RepositoryError> {
     let (tx, id, repository, seen) = (session.tx, session.id, session.repository, session.seen);
     let pull = &seen.pull;
     match pull.status {
         PullRequestStatus::Open => {
             session.supersede("the pull request has a new head or target").await?;
+            let replacing =
+                Vec::from_iter(store::merges::replacing(tx, vec![id]).await?.iter().map(|plan| plan.id));
             store::clear_workspaces(tx, id, None).await?;
+            if !replacing.is_empty() {
+                return Ok(runs::service::find_all(tx, replacing).await?);
+            }
         }
         PullRequestStatus::Merged if has_new_status => {
             session.supersede("the pull request was merged").await?;
@@ -196,23 +204,32 @@ async fn transition(
         }
         PullRequestStatus::Merged => {}
     }
-    Ok(())
+    Ok(Vec::new())
 }
 
 /// Stores what the pull request changes. With `plans`, also plans the affected workspaces that have no plan.
-async fn record(session: &mut Session<'_, '_>, changes: &Changes, plans: bool) -> Result<(), DbError> {
+async fn record(
+    session: &mut Session<'_, '_>,
+    changes: &Changes,
+    plans: bool,
+    replacing: Vec<Run>,
+) -> Result<(), DbError> {
     let (tx, id) = (session.tx, session.id);
+    store::directories::set_compared(tx, id, changes.merged_additions).await?;
     let opted_out =
         Vec::from_iter(session.workspaces.iter().filter(|one| is_opted_out(one)).map(|one| one.id));
     session.drop_rows(opted_out, "the workspace was opted out").await?;
     let mut impacts = changes.impacts.clone();
+    impacts.extend(
+        changes.requested.iter().filter(|(id, _)| replacing.iter().any(|plan| plan.workspace_id == *id)),
+    );
     // A workspace may have been deleted since it was compared.
     impacts.retain(|(id, _)| session.workspaces.iter().any(|one| one.id == *id));
     store::put_workspaces(tx, session.repository.business_unit_id, id, &impacts).await?;
     if plans {
         let mut rows = store::workspaces_of(tx, id).await?;
         rows.retain(|row| row.plan_run_id.is_none() && impacts.iter().any(|(id, _)| *id == row.workspace_id));
-        session.plan(&Actor::System, &rows, Planning::New(&Default::default())).await?;
+        session.plan(&Actor::System, &rows, Planning::Pushed(&replacing)).await?;
     }
     Ok(())
 }

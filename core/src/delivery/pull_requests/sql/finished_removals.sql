@@ -1,5 +1,5 @@
 -- The removals whose choice has been carried out in an idle workspace, which this locks, and what that workspace still holds.
-SELECT p.business_unit_id, p.pull_request_id, w.id, w.name, p.choice = 'keep' AS is_kept,
+SELECT p.business_unit_id, pull.repository_id, p.pull_request_id, w.id, w.name, p.choice = 'keep' AS is_kept,
     w.state_mode = 'managed' AND EXISTS (
         SELECT 1 FROM tfstates t WHERE t.workspace_id = w.id AND t.head_version_id IS NOT NULL AND t.head_resource_count IS DISTINCT FROM 0
     ) AS has_only_state,

@@ -42,16 +42,26 @@ pub(crate) async fn of_all(
     query.query(OF_ALL, &[&ids]).await?.iter().map(|row| Ok((row.get(0), parse(row.get(1))?))).collect()
 }
 
-const OUTDATED: &str = "
-    SELECT p.id FROM pull_requests p
-    WHERE p.repository_id = $1 AND ($2::uuid IS NULL OR p.id = $2) AND p.status = 'open' AND p.unplanned_directories <> '[]'
-      AND (p.directory_rule_ids <> ARRAY(SELECT r.id FROM directory_rules r WHERE r.repository_id = $1 ORDER BY r.id)
-           OR EXISTS (SELECT 1 FROM workspaces w JOIN workspaces other USING (tf_working_dir, var_files)
-                      WHERE w.proposed_by = p.id AND other.repository_id = $1
-                        AND (w.terraform_workspace, w.variant) IS NOT DISTINCT FROM (other.terraform_workspace, other.variant)))
-    ORDER BY p.id";
+const MERGED_ADDITIONS: &str = "SELECT count(*) FROM merged_additions($1, $2)";
+const SET_COMPARED: &str =
+    "UPDATE pull_requests SET compared_additions = $2 WHERE id = $1 AND compared_additions <> $2";
 
-/// The open pull requests that were examined under other rules, or that propose a directory that now has a workspace.
+/// Must be read before the workspaces that are compared.
+pub(crate) async fn merged_additions(
+    query: &impl Query,
+    repository: RepositoryId,
+    branch: &str,
+) -> Result<i64, DbError> {
+    Ok(query.query_one(MERGED_ADDITIONS, &[&repository, &branch]).await?.get(0))
+}
+
+pub(crate) async fn set_compared(tx: &Tx<'_>, id: PullRequestId, additions: i64) -> Result<(), DbError> {
+    tx.execute(SET_COMPARED, &[&id, &additions]).await.map(drop)
+}
+
+const OUTDATED: &str = include_str!("../sql/outdated.sql");
+
+/// The open pull requests whose stacks must be compared again.
 pub(crate) async fn outdated(
     query: &impl Query,
     repository: RepositoryId,

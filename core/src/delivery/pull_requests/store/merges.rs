@@ -79,13 +79,15 @@ pub(crate) async fn set_queued(
     Ok(tx.query(SET_QUEUED, &[&repository, &numbers, &commits]).await?.iter().map(|row| row.get(0)).collect())
 }
 
-// For a pull request that was merged before its last head was seen.
+// For a pull request that was merged before its last head, or a stack that another one added, was compared.
 const ADD_UNPLANNED: &str = "
     INSERT INTO pull_request_workspaces (business_unit_id, pull_request_id, workspace_id)
     SELECT p.business_unit_id, p.id, w.id
     FROM pull_requests p JOIN workspaces w ON w.repository_id = p.repository_id AND w.repo_ref = p.base_branch
     JOIN runs r ON r.id = w.push_run_id AND r.commit_sha = p.merge_commit_sha AND r.trigger_source = 'push'
-    WHERE p.id = ANY ($1) AND p.is_unplanned AND w.id = ANY ($2)
+    WHERE p.id = ANY ($1) AND w.id = ANY ($2) AND (p.is_unplanned OR (
+        SELECT count(*) <> p.compared_additions AND bool_or(a.workspace_id = w.id)
+        FROM merged_additions(p.repository_id, p.base_branch) a WHERE a.pull_request_id <> p.id))
     ON CONFLICT (pull_request_id, workspace_id) DO UPDATE SET is_affected = true";
 
 pub(crate) async fn add_unplanned(
@@ -126,7 +128,7 @@ pub(crate) async fn bind(tx: &Tx<'_>, landed: Vec<PullRequestId>) -> Result<Vec<
     Ok(rows.iter().map(read).collect())
 }
 
-/// The unapplied plan of a merged pull request that replaces resources.
+/// An unapplied plan that replaces resources.
 pub(crate) struct Replacing {
     pub(crate) id: RunId,
     pub(crate) workspace_id: WorkspaceId,

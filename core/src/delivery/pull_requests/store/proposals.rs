@@ -94,6 +94,23 @@ pub(crate) async fn with_apply_run(
     Ok(query.query(WITH_APPLY_RUN, &[&id]).await?.iter().map(|row| row.get(0)).collect())
 }
 
+// A workspace that was merged earlier is in the compared code, where its state may have moved since.
+const STATE_OWNER: &str = "
+    SELECT w.name FROM pull_requests own
+    JOIN pull_request_proposals p ON p.business_unit_id = own.business_unit_id AND p.pull_request_id <> own.id
+    JOIN workspaces w ON w.id = p.workspace_id AND w.proposed_by IS NULL AND w.state_mode = 'external'
+    WHERE own.id = $1 AND nullif(p.stack -> 'state', 'null') = $2 AND (w.repository_id IS NULL OR w.updated_at >= own.created_at)
+    ORDER BY w.name LIMIT 1";
+
+/// The name of the workspace that another pull request has added for this stack's state.
+pub(crate) async fn find_state_owner(
+    query: &impl Query,
+    id: PullRequestId,
+    stack: &NewStack,
+) -> Result<Option<String>, DbError> {
+    Ok(query.query_opt(STATE_OWNER, &[&id, &json!(stack.state)]).await?.map(|row| row.get(0)))
+}
+
 const BRANCH: &str = "
     SELECT jsonb_build_object(
         'default_mode', (SELECT default_apply_mode FROM repositories WHERE id = $1),
@@ -112,6 +129,7 @@ pub(crate) async fn branch(
 /// A removal whose choice has been carried out.
 pub(crate) struct FinishedRemoval {
     pub(crate) unit: BusinessUnitId,
+    pub(crate) repository: RepositoryId,
     pub(crate) pull_request: PullRequestId,
     pub(crate) workspace: WorkspaceId,
     pub(crate) name: String,
@@ -125,6 +143,7 @@ pub(crate) struct FinishedRemoval {
 pub(crate) async fn lock_finished_removals(tx: &Tx<'_>) -> Result<Vec<FinishedRemoval>, DbError> {
     let read = |row: &Row| FinishedRemoval {
         unit: row.get("business_unit_id"),
+        repository: row.get("repository_id"),
         pull_request: row.get("pull_request_id"),
         workspace: row.get("id"),
         name: row.get("name"),

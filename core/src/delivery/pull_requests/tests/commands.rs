@@ -43,6 +43,7 @@ fn commands_are_parsed_as_users_type_and_paste_them() {
         ("atlantis retry -p 'dev-*'", Verb::Retry, Some("dev-*")),
         ("plumb unlock", Verb::Unlock, None),
         ("```plumb help```", Verb::Help, None),
+        ("```sh\r\nplumb help\r\n```\r\n", Verb::Help, None),
     ] {
         let expected = Command {
             verb,

@@ -1,5 +1,5 @@
 -- For each held run of the workspaces $1, the first upstream workspace that has not applied its latest change, if there is one.
--- A destroy instead waits for the dependents that its pull request destroys. $2 is the dependency check that is asking, if one is.
+-- A destroy instead waits for the dependents that its pull request may destroy. $2 is the dependency check that is asking, if one is.
 WITH RECURSIVE held AS (
     SELECT id, workspace_id, pull_request_id, command = 'destroy' AS is_destroy
     FROM runs WHERE workspace_id = ANY ($1) AND waiting AND hold_reason IS NOT NULL
@@ -40,8 +40,11 @@ LEFT JOIN LATERAL (
     FROM pull_request_workspaces own
     JOIN pull_request_workspaces l USING (pull_request_id)
     JOIN workspaces w ON w.id = l.workspace_id AND held.workspace_id = ANY (w.depends_on)
-    JOIN runs latest ON latest.id = l.apply_run_id AND latest.command = 'destroy' AND latest.status <> 'applied'
+    LEFT JOIN runs latest ON latest.id = l.apply_run_id AND latest.command = 'destroy'
+    JOIN pull_request_proposals p ON p.pull_request_id = l.pull_request_id AND p.workspace_id = w.id AND NOT p.is_settled
     WHERE own.workspace_id = held.workspace_id AND own.apply_run_id = held.id
+      -- Before the merge, a user has selected what to apply.
+      AND (latest.status <> 'applied' OR (held.pull_request_id IS NULL AND p.kind = 'removed' AND p.choice IS NULL))
     ORDER BY w.name
     LIMIT 1
 ) blocker ON true

@@ -107,6 +107,9 @@ pub(crate) async fn pending(query: &impl Query, runs: Vec<RunId>) -> Result<Vec<
     Ok(query.query(PENDING, &[&runs]).await?.iter().map(|row| (row.get(0), row.get(1))).collect())
 }
 
+/// Why a run waits, and for which run.
+pub(crate) type Hold = (String, Option<RunId>);
+
 const SET_HOLDS: &str = "
     UPDATE runs r SET hold_reason = held.reason, hold_run_id = held.run_id FROM unnest($1, $2, $3) AS held (id, reason, run_id)
     WHERE r.id = held.id AND r.waiting AND r.hold_reason IS NOT NULL
@@ -116,9 +119,11 @@ const SET_HOLDS: &str = "
 /// Changes or clears the reason and the upstream run of held runs. Returns the runs that changed.
 pub(crate) async fn set_holds(
     query: &impl Query,
-    holds: Vec<(RunId, Option<(String, RunId)>)>,
+    holds: Vec<(RunId, Option<Hold>)>,
 ) -> Result<Vec<(RunId, WorkspaceId)>, DbError> {
-    let holds = holds.into_iter().map(|(id, hold)| (id, hold.map(|(reason, run)| (reason, run.0)).unzip()));
+    let holds = holds.into_iter().map(|(id, hold)| {
+        (id, hold.map_or((None, None), |(reason, run)| (Some(reason), run.map(|run| run.0))))
+    });
     let (runs, (reasons, upstreams)): (Vec<_>, (Vec<_>, Vec<_>)) = holds.unzip();
     let rows = query.query(SET_HOLDS, &[&runs, &reasons, &upstreams]).await?;
     Ok(rows.iter().map(|row| (row.get(0), row.get(1))).collect())

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::dependencies::Edges;
 use super::model::{NewStack, StackChanges};
 use super::relocations::validate;
 use super::rules::{Comparison, UNREADABLE};
@@ -20,7 +21,7 @@ enum Node {
 }
 
 impl Comparison<'_> {
-    pub(super) fn add(&mut self, within: Option<&StackChanges>) {
+    pub(super) fn add(&mut self, within: Option<&StackChanges>, edges: &Edges) {
         let head = &self.head;
         let mut new = Vec::from_iter((0..head.stacks.len()).filter(|at| self.is_new(*at)));
         // A file that cannot be parsed hides its module calls, so a new child module would look like a stack.
@@ -63,7 +64,7 @@ impl Comparison<'_> {
         for (at, detail) in new.iter().zip(details) {
             let stack = &head.stacks[*at];
             let is_plain = stack.project.is_none() && head.within(&stack.directory).len() == 1;
-            match self.obstacle(stack, &used, &new).map_or_else(|| describe(detail, is_plain), Err) {
+            match self.obstacle(stack, &used, &new).map_or_else(|| describe(detail, stack, is_plain), Err) {
                 Ok(added)
                     if within.is_none_or(|all| all.added.iter().any(|other| is_same(other, &added))) =>
                 {
@@ -74,7 +75,7 @@ impl Comparison<'_> {
                 Err(reason) => self.changes.problems.push((stack.directory.clone(), reason)),
             }
         }
-        self.link(&positions);
+        self.link(&positions, edges);
     }
 
     fn is_new(&self, at: usize) -> bool {
@@ -116,15 +117,14 @@ impl Comparison<'_> {
     }
 
     /// `added` has the candidate of each added stack. A dependency that cannot be stored is left out, as in an import.
-    fn link(&mut self, added: &[usize]) {
+    fn link(&mut self, added: &[usize], edges: &Edges) {
         let existing = |ids: &[WorkspaceId]| Vec::from_iter(ids.iter().copied().map(Node::Existing));
         let name = |at: &usize| &self.head.candidates[*at].listed_name;
         let mut nodes = BTreeMap::from_iter(self.owners.iter().map(|(at, ids)| (name(at), existing(ids))));
         nodes.extend(added.iter().enumerate().map(|(position, at)| (name(at), vec![Node::Added(position)])));
         let named = |name: &String| nodes.get(name).cloned().unwrap_or_default();
-        let stored = self.workspaces.stored.iter();
         let mut edges =
-            BTreeMap::from_iter(stored.map(|(id, one)| (Node::Existing(*id), existing(&one.depends_on))));
+            BTreeMap::from_iter(edges.iter().map(|(id, upstream)| (Node::Existing(*id), existing(upstream))));
         for one in &self.head.candidates {
             for from in named(&one.listed_name) {
                 for to in one.settings.depends_on.iter().flat_map(named) {
@@ -154,7 +154,7 @@ fn is_same(one: &NewStack, other: &NewStack) -> bool {
         && (one.var_files.last() == other.var_files.last() || (one.is_plain && other.is_plain))
 }
 
-fn describe(detail: CandidateDetail, is_plain: bool) -> Result<NewStack, String> {
+fn describe(detail: CandidateDetail, stack: &Stack, is_plain: bool) -> Result<NewStack, String> {
     let (location, backend) = (detail.state_location().map(str::to_owned), detail.backend());
     let CandidateDetail { candidate, settings, readiness, .. } = detail;
     let valid = validate(EntryBody {
@@ -178,6 +178,7 @@ fn describe(detail: CandidateDetail, is_plain: bool) -> Result<NewStack, String>
         backend,
         declares_state: readiness.needs_state(),
         location,
+        state: stack.state.clone(),
         trigger_paths: settings.trigger_paths,
         is_plain,
         upstream: Vec::new(),

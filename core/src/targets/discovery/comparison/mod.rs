@@ -4,6 +4,7 @@
 //! needs a single best match, and never changes a literal state location or the Terraform workspace.
 
 mod additions;
+mod dependencies;
 pub(crate) mod model;
 mod pairs;
 mod relocations;

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::formats::configurations::StateIdentity;
 use crate::formats::ids::{BusinessUnitId, RepositoryId, WorkspaceId};
 use crate::formats::workspaces::backends::Backend;
 use crate::targets::workspaces::variants::Variant;
@@ -23,6 +24,12 @@ pub struct StackChanges {
     pub added: Vec<NewStack>,
     pub moved: Vec<Move>,
     pub removed: Vec<WorkspaceId>,
+    /// Existing workspaces whose stack only the later tree has.
+    pub restored: Vec<WorkspaceId>,
+    /// Units that still depend on a directory that is gone.
+    pub dangling: Vec<WorkspaceId>,
+    /// The directories of added and moved stacks that a Terragrunt stack generates.
+    pub generated: Vec<String>,
     /// A path and the reason for the user, which quotes no code.
     pub problems: Vec<(String, String)>,
 }
@@ -48,6 +55,8 @@ pub struct NewStack {
     pub declares_state: bool,
     /// The value of `imported_location`.
     pub location: Option<String>,
+    /// `None` unless the code names one remote state.
+    pub state: Option<StateIdentity>,
     pub trigger_paths: Vec<String>,
     /// Whether it is the only stack of its directory, and no Atlantis project.
     pub is_plain: bool,
@@ -68,7 +77,7 @@ pub struct Move {
     pub to: Relocation,
 }
 
-/// The settings that change. The JSON keys are columns of `workspaces`.
+/// The settings that change. Except for the dependencies, the JSON keys are columns of `workspaces`.
 #[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -88,4 +97,9 @@ pub struct Relocation {
     pub tool_version: Option<Option<String>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub trigger_paths: Option<Vec<String>>,
+    /// Edits of `depends_on`, which users and other pull requests can change before the merge.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub added_upstream: Option<Vec<WorkspaceId>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub removed_upstream: Option<Vec<WorkspaceId>>,
 }

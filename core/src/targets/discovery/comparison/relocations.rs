@@ -63,6 +63,7 @@ impl Comparison<'_> {
             tool: tool.filter(|tool| *tool != stored.tool),
             tool_version: tool_version.filter(|version| *version != stored.tool_version),
             trigger_paths: changed(&stored.trigger_paths, trigger_paths),
+            ..Relocation::default()
         }
     }
 

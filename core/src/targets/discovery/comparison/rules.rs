@@ -8,6 +8,7 @@ use super::pairs;
 use super::sides::{Side, Stack, projects};
 use crate::formats::atlantis::FILES;
 use crate::formats::ids::WorkspaceId;
+use crate::formats::terragrunt::Origin;
 use crate::targets::discovery::listing::Known;
 use crate::targets::discovery::matching::pair;
 use crate::targets::discovery::tree::{Tree, shown};
@@ -87,14 +88,23 @@ pub(in crate::targets::discovery) fn compare(
     let mut comparison = Comparison { base, head, workspaces, owners: BTreeMap::new(), changes };
     let departures = comparison.keep_staying();
     comparison.follow(&departures);
-    comparison.add(within);
+    comparison.changes.dangling = comparison.dangling();
+    let edges = comparison.update_dependencies();
+    comparison.add(within, &edges);
 
     let mut changes = comparison.changes;
     if let Some(within) = within {
         changes.moved.retain(|one| within.moved.iter().any(|other| other.workspace == one.workspace));
         changes.removed.retain(|id| within.removed.contains(id));
+        changes.restored.retain(|id| within.restored.contains(id));
         changes.problems.retain(|problem| within.problems.contains(problem));
     }
+    let targets = changes.moved.iter().filter_map(|one| one.to.tf_working_dir.as_ref());
+    let is_generated = |path: &&String| {
+        comparison.head.unit(path).is_some_and(|unit| matches!(unit.origin, Origin::Generated { .. }))
+    };
+    changes.generated =
+        changes.added.iter().map(|one| &one.directory).chain(targets).filter(is_generated).cloned().collect();
     changes.moved.sort_by_key(|one| one.workspace);
     changes.removed.sort();
     changes.problems.sort();
@@ -134,6 +144,9 @@ impl<'t> Comparison<'t> {
                     self.record(known, relocation);
                 }
             }
+            if is_tracking && closest.iter().any(|at| !staying.values().any(|old| old == at)) {
+                self.changes.restored.push(known.id);
+            }
             for at in closest {
                 self.owners.entry(at).or_default().extend(is_tracking.then_some(known.id));
             }
@@ -148,7 +161,14 @@ impl<'t> Comparison<'t> {
         }
         let (base, head) = (&self.base, &self.head);
         let moved = pairs::directories(base, head);
-        let free = Vec::from_iter((0..head.stacks.len()).filter(|at| !self.owners.contains_key(at)));
+        // A stack can move in two steps: its copy got no workspace, because it declares the same state.
+        let is_copy = |at: usize| {
+            let mut kept =
+                departures.iter().filter(|one| self.workspaces.stored[&one.workspaces[0].id].keeps_backend);
+            kept.any(|one| one.origin.is_some_and(|old| base.stacks[old].has_same_state(&head.stacks[at])))
+        };
+        let is_free = |at: &usize| self.owners.get(at).is_none_or(|ids| ids.is_empty() && is_copy(*at));
+        let free = Vec::from_iter((0..head.stacks.len()).filter(is_free));
         let unlisted =
             Vec::from_iter(departures.iter().map(|one| base.stack_of(&one.workspaces[0].workspace)));
         let successors = BTreeMap::from_iter(pair(departures.len(), free.len(), |from, to| {
@@ -211,7 +231,7 @@ impl<'t> Comparison<'t> {
     }
 
     /// The workspace's candidate at the base.
-    fn origin(&self, known: &Known) -> Option<usize> {
+    pub(super) fn origin(&self, known: &Known) -> Option<usize> {
         let [at] = self.base.closest(known)[..] else { return None };
         let (stack, own) = (&self.base.stacks[at], &known.workspace.var_files);
         // The only candidate of a directory resembles all of its workspaces, even one that another file defines.

@@ -133,6 +133,11 @@ fn a_literal_state_location_decides_and_never_gets_two_workspaces() {
             (&[Put("cache/state.tf", &other)], ""),
         ],
     );
+    check(
+        &[files[0], files[1], ("copy/state.tf", &own)],
+        &imported(&files),
+        &[(&[Delete("cache")], "cache>copy")],
+    );
 }
 
 #[test]
@@ -224,6 +229,14 @@ fn units_move_with_a_derived_key_and_get_their_dependencies() {
 }
 
 #[test]
+fn a_template_that_no_unit_includes_is_no_stack() {
+    let state = "remote_state {\n backend = \"s3\"\n config = { bucket = \"b\", key = \"k\" }\n}\n";
+    let all =
+        imported(&[("_modules/queue/terragrunt.hcl", "inputs = {}"), ("modules/net/terragrunt.hcl", state)]);
+    assert_eq!(Vec::from_iter(all.own.iter().map(|one| &one.workspace.tf_working_dir)), ["modules/net"]);
+}
+
+#[test]
 fn the_declared_units_of_a_terragrunt_stack_are_stacks() {
     let [net, vpc] = ["net", "vpc"]
         .map(|path| format!("unit \"{path}\" {{\n source = \"../catalog/net\"\n path = \"{path}\"\n}}\n"));
@@ -247,5 +260,28 @@ fn the_limit_on_candidates_hides_no_change() {
     for extra in [("README.md", ""), ("atlantis.yaml", "version: 3\n")] {
         let files = Vec::from_iter(paths.iter().map(|path| (path.as_str(), "")).chain([extra]));
         check(&files, &imported(&[]), &[(&[Put("z/main.tf", "")], "+z")]);
+    }
+}
+
+#[test]
+fn edited_dependencies_change_only_the_edges_that_the_code_declared() {
+    let [on_a, on_b] = ["a", "b"].map(|name| format!("dependencies {{\n paths = [\"../{name}\"]\n}}\n"));
+    let files =
+        [("a/terragrunt.hcl", on_b.as_str()), ("b/terragrunt.hcl", "# b"), ("c/terragrunt.hcl", "# c")];
+    let mut workspaces = imported(&files);
+    let [a, b, c] = [0, 1, 2].map(|at| workspaces.own[at].id);
+    workspaces.stored.get_mut(&a).unwrap().depends_on = vec![b, c];
+    let reverse = [Put("a/terragrunt.hcl", "# a"), Put("b/terragrunt.hcl", &on_a)];
+
+    let moved = changes(&files, &workspaces, &reverse).moved;
+
+    assert_eq!(
+        Vec::from_iter(moved.iter().map(|one| (one.workspace, json!(one.to)))),
+        [(a, json!({ "removed_upstream": [b] })), (b, json!({ "added_upstream": [a] }))]
+    );
+    assert_eq!(changes(&files, &workspaces, &[Delete("b/")]).dangling, [a]);
+    // A cycle, and a file that cannot be parsed.
+    for edit in [reverse[1], Put("a/terragrunt.hcl", "{")] {
+        assert!(changes(&files, &workspaces, &[edit]).moved.is_empty(), "{edit:?}");
     }
 }

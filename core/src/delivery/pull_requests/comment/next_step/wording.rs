@@ -10,6 +10,7 @@ use crate::delivery::pull_requests::model::{Detail, ProposalKind, PullRequestRun
 use crate::delivery::repositories::ApplyMode;
 use crate::delivery::runs::decision::Objection;
 use crate::formats::forges::PullRequestStatus;
+use crate::formats::notices::UNADOPTED_STATE;
 
 const COMMAND_CHARS_MAX: usize = 1100;
 const NAMES_MAX: usize = 5;
@@ -47,10 +48,20 @@ pub(in crate::delivery::pull_requests::comment) fn render(
         Step::Unlock => {
             "Comment `plumb unlock` to start a run that reverts the change that is still deployed.".to_owned()
         }
+        Step::Choose(removed) if report.rows.iter().any(|row| row.proposes(ProposalKind::Added)) => format!(
+            "{} **The new stack does not take over these resources.** A move keeps the code and the backend key unchanged.",
+            choice(&removed)
+        ),
         Step::Choose(removed) => choice(&removed),
         Step::EndPreview(entry) => {
             format!(
                 "Comment {plan} to replace the destroy preview of {}. To destroy that stack, delete its code.",
+                entry.name(code)
+            )
+        }
+        Step::StartRun(entry) if entry.row.has_only_failed_plan() => {
+            format!(
+                "The plan of {} failed, and the merge started no run there. Merge a fix.",
                 entry.name(code)
             )
         }
@@ -81,9 +92,16 @@ pub(in crate::delivery::pull_requests::comment) fn render(
 fn retry(report: &Report, entry: &Entry<'_>, plan: &str) -> String {
     let (row, name) = (entry.row, entry.name(code));
     let is_open = report.pull.status == PullRequestStatus::Open && entry.role().is_none();
+    let is_unadopted = row.notices.notices.iter().any(|notice| notice.code == UNADOPTED_STATE);
     let step = match &row.obstacle {
         Some(obstacle) if entry.stage == Stage::AwaitingApproval => {
             format!("{} Comment `plumb retry` for a new plan.", refusal(entry, obstacle))
+        }
+        _ if row.is_backend_refused() && is_open && row.proposes(ProposalKind::Added) && is_unadopted => {
+            format!(
+                "Plumbline would store the state of {name}, but its code declares another. Remove that from the code if the stack \
+             is new, or ask an admin for a directory rule with `--keep-backend`."
+            )
         }
         _ if row.is_backend_refused() => format!(
             "The backend of {name} is not accepted, as its run explains. {} {} once an admin has accepted it.",
@@ -95,13 +113,22 @@ fn retry(report: &Report, entry: &Entry<'_>, plan: &str) -> String {
         _ if row.workspace.is_removed => {
             format!("The destroy of {name} did not succeed. Resolve the cause, then comment `plumb retry`.")
         }
+        _ if is_open && row.current().is_some_and(|run| !run.options.replace.is_empty()) => {
+            format!(
+                "Comment {} again, with `--replace ADDRESS` if you still need it.",
+                command("plan", &selection(&[entry]))
+            )
+        }
         _ if is_open => "Push a fix, or comment `plumb retry` for a new plan.".to_owned(),
         _ => format!("The run of {name} did not succeed. Merge a fix, or comment `plumb retry`."),
     };
     if row.proposes(ProposalKind::Removed) {
         format!("{step} To keep its resources instead, comment {}.", command("keep", &selection(&[entry])))
-    } else if row.needs_confirmation() && entry.stage == Stage::Failed {
-        let confirm = command("confirm", &format!("{} --like WORKSPACE", selection(&[entry])));
+    } else if row.needs_confirmation() && entry.stage == Stage::Failed && !row.is_backend_refused() {
+        let confirm = command(
+            "confirm",
+            &format!("{} --like WORKSPACE --environment ENVIRONMENT", selection(&[entry])),
+        );
         format!("If {name} needs credentials or secrets, an admin must comment {confirm}. Otherwise: {step}")
     } else {
         step

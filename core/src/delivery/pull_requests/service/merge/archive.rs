@@ -1,8 +1,11 @@
 //! Archives the workspaces of removed stacks. An archived workspace is in no list, and its runs and state stay readable by ID.
 
+use std::collections::BTreeSet;
+
 use serde_json::json;
 
 use crate::Deps;
+use crate::delivery::pull_requests::service::plan::proposals::request_syncs;
 use crate::delivery::pull_requests::store::proposals::{self, FinishedRemoval};
 use crate::platform::access::Actor;
 use crate::platform::audit::{self, Action, Entry};
@@ -14,7 +17,7 @@ use crate::targets::workspaces::proposals_store as workspaces;
 pub(crate) async fn sweep(deps: &Deps) -> Result<usize, DbError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
-    let mut entries = Vec::new();
+    let (mut entries, mut repositories) = (Vec::new(), BTreeSet::new());
     for removal in proposals::lock_finished_removals(&tx).await? {
         proposals::settle(&tx, &removal).await?;
         if is_still_needed(&removal) {
@@ -24,12 +27,16 @@ pub(crate) async fn sweep(deps: &Deps) -> Result<usize, DbError> {
         // A later pull request can then add the stack again.
         external::remove_pin(&tx, id).await?;
         workspaces::archive(&tx, id, removal.pull_request).await?;
+        repositories.insert((removal.unit, removal.repository));
         let details =
             json!({ "name": removal.name, "is_archived": true, "pull_request_id": removal.pull_request });
         entries.push(
             Entry::new(Some(removal.unit), Actor::System, Action::WorkspaceUpdate, "workspace", id, details)
                 .in_workspace(id),
         );
+    }
+    for repository in repositories {
+        request_syncs(&tx, deps.ids, repository).await?;
     }
     for entry in &entries {
         audit::service::record(&tx, entry).await?;

@@ -38,6 +38,13 @@ impl Session<'_, '_> {
     /// A closed pull request has only the removals of the stacks that it had added and applied.
     pub(crate) async fn make_permanent(&mut self) -> Result<(), DbError> {
         let (tx, repository) = (self.tx, self.repository);
+        // First, or a dependency that is reversed would look like a cycle.
+        for one in &self.proposals {
+            let removed = one.relocation.as_ref().and_then(|to| to.removed_upstream.clone());
+            for upstream in removed.unwrap_or_default() {
+                workspaces::remove_upstream(tx, one.id(), upstream).await?;
+            }
+        }
         for one in self.proposals.clone() {
             let id = one.id();
             if one.is(ProposalKind::Added) {

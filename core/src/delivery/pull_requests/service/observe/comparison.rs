@@ -36,6 +36,7 @@ pub(super) async fn examine_merge(
     access: Access<'_>,
     pull: &ForgePullRequest,
     examined: Option<&PullRequest>,
+    rows: &[PullRequestWorkspace],
 ) -> Result<Option<(StackChanges, String)>, ForgeError> {
     let (repository, branch) = (access.repository, &pull.base_branch);
     let conn = access.deps.db.conn().await.map_err(interrupted)?;
@@ -43,7 +44,13 @@ pub(super) async fn examine_merge(
         Some(known) => {
             let unplanned = store::directories::of_all(&conn, vec![known.id]).await.map_err(interrupted)?;
             let proposals = store::proposals::of(&conn, known.id).await.map_err(interrupted)?;
+            let opted_out =
+                tracked::find_all(&conn, unplanned.iter().filter_map(|(_, one)| one.workspace_id).collect())
+                    .await;
             unplanned.iter().any(|(_, one)| (one.is_new || one.is_file) && one.ignored_by.is_none())
+                || opted_out.map_err(interrupted)?.iter().any(|one| one.is_retired)
+                // Releases up to 0.4.0 proposed no removals, and stored no stacks.
+                || rows.iter().any(|row| row.is_removed && proposals.iter().all(|one| one.id() != row.workspace_id))
                 || proposals.iter().any(|one| one.is(ProposalKind::Added) && one.stack.is_none())
         }
         // An old pull request is first seen when somebody comments on it.
@@ -68,20 +75,25 @@ pub(super) async fn examine_merge(
     Ok(Some((stacks, base)))
 }
 
+/// With `is_current`, neither the head nor the workspaces have changed since the last comparison.
 pub(super) async fn compare(
     access: Access<'_>,
     seen: &Seen,
     rows: &[PullRequestWorkspace],
+    is_current: bool,
 ) -> Result<Changes, ForgeError> {
     let (pull, repository) = (&seen.pull, access.repository);
     let conn = access.deps.db.conn().await.map_err(interrupted)?;
+    let merged_additions = store::directories::merged_additions(&conn, repository.id, &pull.base_branch)
+        .await
+        .map_err(interrupted)?;
     let all = tracked::of_repository(&conn, repository.id).await.map_err(interrupted)?;
     let named = store::named_workspaces(&conn, repository.id, None).await.map_err(interrupted)?;
     drop(conn);
     let (workspaces, others): (Vec<_>, Vec<_>) =
         all.into_iter().partition(|one| one.branch == pull.base_branch);
     if workspaces.is_empty() {
-        return Ok(Changes::default());
+        return Ok(Changes { merged_additions, ..Changes::default() });
     }
     let specs = Vec::from_iter(workspaces.iter().map(|one| one.spec.clone()));
     let known = Vec::from_iter(
@@ -113,10 +125,17 @@ pub(super) async fn compare(
         let impact = with_proposal(&mut stacks, one, impact, base_fingerprint);
         let is_requested =
             || plans.iter().any(|plan| plan.names(name)) || rows.iter().any(|row| row.workspace_id == one.id);
+        let is_unplanned = match impact {
+            // A removed environment still shares its directory with the others.
+            _ if one.is_retired && base_fingerprint.is_some() => stacks.restored.contains(&one.id),
+            _ => impact.is_some_and(|impact| !impact.is_removed),
+        };
         match impact {
             Some(impact) if one.is_opted_in => changes.impacts.push((one.id, impact)),
-            Some(impact) if !impact.is_removed => {
-                changes.unplanned.push(directories::not_opted_in(name, one.spec.kind))
+            _ if !one.is_opted_in && is_unplanned => {
+                let mut entry = directories::not_opted_in(name, one.spec.kind);
+                entry.rule_obstacle = one.is_retired.then(|| directories::retired(&name.name));
+                changes.unplanned.push(entry);
             }
             None if one.is_opted_in && base_fingerprint.is_some() && is_requested() => {
                 changes.requested.push((one.id, Impact { base_fingerprint, is_removed: false }));
@@ -126,7 +145,7 @@ pub(super) async fn compare(
     }
     changes.unplanned.extend(examined.uncovered.iter().map(directories::uncovered));
     keep_opted_in(&mut stacks, &workspaces);
-    Ok(Changes { stacks, ..changes })
+    Ok(Changes { stacks, merged_additions, keeps_proposals: is_current && examined.may_be_merged, ..changes })
 }
 
 /// A workspace that is moved or removed is affected, and one that loses its directory without a move is removed.
@@ -137,7 +156,10 @@ fn with_proposal(
     base_fingerprint: Option<Sha256Digest>,
 ) -> Option<Impact> {
     let is_removed = stacks.removed.contains(&one.id);
-    if is_removed || stacks.moved.iter().any(|moved| moved.workspace == one.id) {
+    if is_removed
+        || stacks.dangling.contains(&one.id)
+        || stacks.moved.iter().any(|moved| moved.workspace == one.id)
+    {
         return Some(Impact { base_fingerprint, is_removed });
     }
     // The problem may be a move that discovery has refused, and keeps the status pending.
@@ -151,6 +173,7 @@ fn keep_opted_in(stacks: &mut StackChanges, workspaces: &[Tracked]) {
     let is_opted_in = |id: &WorkspaceId| workspaces.iter().any(|one| one.id == *id && one.is_opted_in);
     stacks.moved.retain(|one| is_opted_in(&one.workspace));
     stacks.removed.retain(is_opted_in);
+    stacks.restored.retain(|id| workspaces.iter().any(|one| one.id == *id && one.is_retired));
     stacks.added.iter_mut().for_each(|stack| stack.dependents.retain(is_opted_in));
 }
 

@@ -99,14 +99,16 @@ async fn read(
             forge.obstacles_with(&seen.pull, CONTEXT_PREFIX, automation.required_checks_only).await?;
     }
     let known = stored.shown.as_ref();
-    if is_open && (!is_unchanged || plans || applies || has_outdated_directories(access, known, rows).await?)
-    {
-        seen.changes = Some(compare(access, &seen, rows).await?);
+    if is_open {
+        let is_current = is_unchanged && !has_outdated_directories(access, known, rows).await?;
+        if !is_current || plans || applies {
+            seen.changes = Some(compare(access, &seen, rows, is_current).await?);
+        }
     }
     if seen.pull.status == PullRequestStatus::Merged
         && known.is_none_or(|known| known.status != PullRequestStatus::Merged)
     {
-        seen.merged_stacks = examine_merge(access, &seen.pull, same).await?;
+        seen.merged_stacks = examine_merge(access, &seen.pull, same, rows).await?;
     }
     Ok(seen)
 }

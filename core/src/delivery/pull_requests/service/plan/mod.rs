@@ -15,9 +15,11 @@ use crate::platform::access::Actor;
 use crate::platform::db::DbError;
 
 /// Why a plan is started. A repeated plan keeps `--allow-destroy` and `--replace`.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 pub(crate) enum Planning<'a> {
     New(&'a PlanOptions),
+    /// Keeps only the replacements of these plans of the previous head.
+    Pushed(&'a [runs::Run]),
     Retried,
     Outdated,
 }
@@ -31,7 +33,7 @@ impl Session<'_, '_> {
         why: Planning<'_>,
     ) -> Result<usize, DbError> {
         let previous = match why {
-            Planning::New(_) => Vec::new(),
+            Planning::New(_) | Planning::Pushed(_) => Vec::new(),
             Planning::Retried | Planning::Outdated => {
                 runs::service::find_all(self.tx, rows.iter().filter_map(|row| row.plan_run_id).collect())
                     .await?
@@ -43,6 +45,13 @@ impl Session<'_, '_> {
             let Some(row) = rows.iter().find(|row| row.workspace_id == *id && !is_kept) else { continue };
             let options = match why {
                 Planning::New(options) => Some(options.clone()),
+                Planning::Pushed(plans) => {
+                    let plan = plans.iter().find(|plan| plan.workspace_id == *id && !impact.is_removed);
+                    plan.map(|plan| PlanOptions {
+                        replace: plan.options.replace.clone(),
+                        ..PlanOptions::default()
+                    })
+                }
                 _ => previous.iter().find(|plan| plan.workspace_id == *id).map(|plan| self.options_of(plan)),
             };
             let run = self.new_run(*id, RunCommand::Plan, &options.unwrap_or_default());
@@ -57,10 +66,11 @@ impl Session<'_, '_> {
         let generated = generated.filter(|id| runs.iter().any(|run| run.workspace_id == *id)).collect();
         tracked::mark_generated(self.tx, generated).await?;
         self.batch.supersede(self.tx, older, "the pull request was planned again").await?;
-        self.batch.create_with(self.tx, actor, &runs, why == Planning::Outdated).await?;
-        store::set_plans(self.tx, self.id, &plans, why == Planning::Outdated).await?;
+        let is_outdated = matches!(why, Planning::Outdated);
+        self.batch.create_with(self.tx, actor, &runs, is_outdated).await?;
+        store::set_plans(self.tx, self.id, &plans, is_outdated).await?;
         store::reviews::retire_replies(self.tx, self.id).await?;
-        if why == Planning::Outdated {
+        if is_outdated {
             replies::retire(self.tx, self.id, None).await?;
         }
         Ok(runs.len())

@@ -204,7 +204,7 @@ impl Batch {
     pub(crate) async fn set_holds(
         &mut self,
         tx: &Tx<'_>,
-        holds: Vec<(RunId, Option<(String, RunId)>)>,
+        holds: Vec<(RunId, Option<git::Hold>)>,
     ) -> Result<(), DbError> {
         for (id, workspace) in git::set_holds(tx, holds).await? {
             self.changed.push(id);

@@ -26,12 +26,10 @@ pub(super) async fn new_environment(estate: &Estate<'_>) {
     ]);
     pull.plan_status_is(StatusState::Failure).await;
 
-    let confirm = failed.offer("confirm").replace("WORKSPACE", "api-prod");
-    for (login, refusal) in [(ALICE, "Only an admin"), (CAROL, "which selects its approval rules")] {
-        day.repository.comment(login, pull.number, &confirm).await;
-        pull.wait(refusal, async || pull.find(refusal).await).await;
-    }
-    pull.command(CAROL, &format!("{confirm} --environment staging")).await;
+    let confirm = failed.offer("confirm").replace("WORKSPACE", "api-prod").replace("ENVIRONMENT", "staging");
+    day.repository.comment(ALICE, pull.number, &confirm).await;
+    pull.wait("the refusal", async || pull.find("Only an admin").await).await;
+    pull.command(CAROL, &confirm).await;
 
     let approved = pull.follow_until(estate.last_step()).await;
     approved.has(&["1 planned", "10.0.0.0/8"]).lacks(&["0.0.0.0/0", "has no credentials", PASSWORD]);

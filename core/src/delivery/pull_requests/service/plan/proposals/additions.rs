@@ -48,6 +48,8 @@ impl Proposer<'_, '_> {
             let own = at.map(|at| earlier[at].id());
             let twin =
                 workspaces::find_twin(self.tx, self.repository.id, own, &workspaces::columns(stack)).await?;
+            let owner = store::proposals::find_state_owner(self.tx, self.id, stack).await?;
+            let owner = owner.filter(|_| at.is_none_or(|at| earlier[at].is_unused));
             let found = match (twin, at) {
                 (Some(twin), _)
                     if pull.status == PullRequestStatus::Merged
@@ -57,15 +59,16 @@ impl Proposer<'_, '_> {
                     ids.push(Some(twin.id));
                     continue;
                 }
-                (Some(twin), _) => {
-                    outcome.restored.extend(
-                        (pull.status == PullRequestStatus::Merged && twin.branch.is_none())
-                            .then_some(twin.id),
-                    );
-                    Err(Some(taken_by(&twin.name)))
+                (Some(twin), _) if twin.branch.is_none() => {
+                    outcome.restored.push(twin.id);
+                    Err(Some(directories::retired(&twin.name)))
                 }
+                (Some(twin), _) => Err(Some(taken_by(&twin.name))),
                 _ if let Some(first) = added[..count].iter().find(|one| is_same(one, stack)) => {
                     Err(Some(taken_by(&first.name)))
+                }
+                _ if let Some(name) = owner => {
+                    Err(Some(format!("the new stack declares the same state as workspace {name}")))
                 }
                 (None, Some(at)) => Ok(earlier.remove(at).id()),
                 (None, None) if entry.ignored_by.is_some() => Err(None),

@@ -10,14 +10,16 @@ use serde_json::json;
 
 use crate::delivery::directory_rules::{self, DirectoryRule};
 use crate::delivery::pull_requests::additions::find_rule;
-use crate::delivery::pull_requests::model::{Proposal, ProposalKind, Seen, UnplannedDirectory};
+use crate::delivery::pull_requests::model::{
+    Proposal, ProposalKind, RemovalChoice, Seen, UnplannedDirectory,
+};
 use crate::delivery::pull_requests::store::proposals::Wanted;
 use crate::delivery::pull_requests::{directories, store};
 use crate::delivery::repositories::Repository;
 use crate::delivery::repositories::requests::pull_sync_task;
 use crate::delivery::runs::batches::Batch;
 use crate::formats::forges::PullRequestStatus;
-use crate::formats::ids::{IdSource, PullRequestId, WorkspaceId};
+use crate::formats::ids::{BusinessUnitId, IdSource, PullRequestId, RepositoryId, WorkspaceId};
 use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks;
 use crate::targets::changes::{Impact, Move, StackChanges};
@@ -35,6 +37,8 @@ pub(crate) struct Outcome {
     twins: Vec<WorkspaceId>,
     /// Workspaces that are opted out, and whose stack this merge adds again.
     restored: Vec<WorkspaceId>,
+    /// The new directories that a Terragrunt stack generates.
+    generated: Vec<String>,
     entries: Vec<UnplannedDirectory>,
 }
 
@@ -71,7 +75,23 @@ impl Proposer<'_, '_> {
     ) -> Result<Option<Outcome>, DbError> {
         let (tx, id, pull) = (self.tx, self.id, &seen.pull);
         let mut outcome = Outcome { before: before.to_vec(), ..Outcome::default() };
+        let stored_entries = || async move {
+            Ok::<_, DbError>(Vec::from_iter(
+                store::directories::of_all(tx, vec![id]).await?.into_iter().map(|(_, one)| one),
+            ))
+        };
         let (stacks, base) = match &mut seen.changes {
+            Some(changes)
+                if changes.keeps_proposals
+                    && !before.is_empty()
+                    && changes.stacks == StackChanges::default() =>
+            {
+                for impacts in [&mut changes.impacts, &mut changes.requested] {
+                    impacts.retain(|(id, _)| before.iter().all(|one| one.id() != *id));
+                }
+                outcome.entries = stored_entries().await?;
+                stored(before)
+            }
             Some(changes) => {
                 outcome.entries = std::mem::take(&mut changes.unplanned);
                 (std::mem::take(&mut changes.stacks), changes.base_sha.clone())
@@ -80,9 +100,7 @@ impl Proposer<'_, '_> {
                 return Ok(None);
             }
             None => {
-                outcome
-                    .entries
-                    .extend(store::directories::of_all(tx, vec![id]).await?.into_iter().map(|(_, one)| one));
+                outcome.entries = stored_entries().await?;
                 let is_merged = pull.status == PullRequestStatus::Merged;
                 seen.merged_stacks.take().unwrap_or_else(|| stored(if is_merged { before } else { &[] }))
             }
@@ -120,7 +138,8 @@ impl Proposer<'_, '_> {
         rules: &[DirectoryRule],
         outcome: &mut Outcome,
     ) -> Result<(), DbError> {
-        let StackChanges { added, moved, removed, problems } = stacks;
+        let StackChanges { added, moved, removed, restored, generated, problems, .. } = stacks;
+        (outcome.restored, outcome.generated) = (restored, generated);
         // An applied stack that discovery cannot read now is not abandoned.
         let keeps_earlier = !problems.is_empty() && pull.status == PullRequestStatus::Open;
         outcome.entries.retain(|one| {
@@ -130,11 +149,20 @@ impl Proposer<'_, '_> {
         outcome.entries.retain(|one| {
             one.moved_from.is_none()
                 && !one.is_file
-                && !(one.is_new && added.iter().any(|new| new.directory == one.directory))
+                && !((one.is_new || one.rule_obstacle.is_some() && one.workspace_id.is_some())
+                    && added.iter().any(|new| new.directory == one.directory))
         });
         outcome.entries.extend(problems.into_iter().map(|(path, why)| UnplannedDirectory {
             ignored_by: ignoring(rules, &path),
             ..directories::refused(&path, why)
+        }));
+        let is_overtaken = |one: &&Proposal| {
+            one.has_choice(RemovalChoice::Destroy) && one.stack.is_none() && !one.is_opted_in
+        };
+        outcome.entries.extend(outcome.before.iter().filter(is_overtaken).map(|one| {
+            let why =
+                "its workspace has since been removed or opted out, so this pull request does not destroy it";
+            directories::refused(&one.working_dir, why.into())
         }));
         for one in moved {
             if let Some(why) = self.find_conflict(&one, &outcome.before).await? {
@@ -191,11 +219,10 @@ impl Proposer<'_, '_> {
 pub(crate) async fn request_syncs(
     tx: &Tx<'_>,
     ids: IdSource,
-    repository: &Repository,
+    (unit, repository): (BusinessUnitId, RepositoryId),
 ) -> Result<(), DbError> {
-    let outdated = store::directories::outdated(tx, repository.id, None).await?;
-    let syncs =
-        Vec::from_iter(outdated.into_iter().map(|id| pull_sync_task(repository.business_unit_id, id)));
+    let outdated = store::directories::outdated(tx, repository, None).await?;
+    let syncs = Vec::from_iter(outdated.into_iter().map(|id| pull_sync_task(unit, id)));
     if !syncs.is_empty() {
         tasks::service::enqueue_all(tx, ids, &syncs).await?;
     }

@@ -1,0 +1,16 @@
+-- The open pull requests of the repository $1, or only $2, that were examined under other rules or workspaces.
+SELECT p.id FROM pull_requests p
+WHERE p.repository_id = $1 AND ($2::uuid IS NULL OR p.id = $2) AND p.status = 'open' AND (
+    p.compared_additions <> (SELECT count(*) FROM merged_additions($1, p.base_branch))
+    OR p.unplanned_directories <> '[]' AND (
+        p.directory_rule_ids <> ARRAY(SELECT r.id FROM directory_rules r WHERE r.repository_id = $1 ORDER BY r.id)
+        -- A proposed stack now has a workspace.
+        OR EXISTS (
+            SELECT 1 FROM workspaces w JOIN workspaces other USING (tf_working_dir, var_files)
+            WHERE w.proposed_by = p.id AND other.repository_id = $1
+              AND (w.terraform_workspace, w.variant) IS NOT DISTINCT FROM (other.terraform_workspace, other.variant))
+        -- The earlier workspace of a returning stack has been archived.
+        OR EXISTS (
+            SELECT 1 FROM jsonb_array_elements(p.unplanned_directories) entry
+            JOIN workspaces w ON w.id = (entry ->> 'workspace_id')::uuid AND w.proposed_by <> p.id)))
+ORDER BY p.id
