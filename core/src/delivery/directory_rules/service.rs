@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::{DirectoryRuleChange, DirectoryRules, NewDirectoryRule, RuleWorkspace, store};
 use crate::Deps;
-use crate::delivery::pull_requests::proposals;
+use crate::delivery::pull_requests::requests::sync_outdated;
 use crate::delivery::repositories::{self, Repository, RepositoryError};
 use crate::formats::fields::InvalidField;
 use crate::formats::ids::RepositoryId;
@@ -75,7 +75,7 @@ pub async fn update(
         return Err(InvalidField::new("workspace", why).into());
     }
     if !set.is_empty() || !change.remove.is_empty() {
-        proposals::request_syncs(&tx, deps.ids, (repository.business_unit_id, repository.id)).await?;
+        sync_outdated(&tx, deps.ids, (repository.business_unit_id, repository.id)).await?;
         let details =
             json!({ "repository": repository.key, "rules_set": set, "rules_removed": change.remove });
         let entry =

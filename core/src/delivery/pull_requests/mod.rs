@@ -35,7 +35,7 @@ pub use service::commands::identities;
 pub(crate) use service::merge;
 pub use service::merge::carry_over;
 pub(crate) use service::observe::polling;
-pub(crate) use service::plan::{proposals, replans};
+pub(crate) use service::plan::replans;
 pub(crate) use service::shared::requests;
 
 /// The first half of a pull request sync, in `outbound`.

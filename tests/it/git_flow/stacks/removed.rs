@@ -222,10 +222,12 @@ async fn a_revert_is_proposed_once_the_destroyed_workspace_is_archived() {
 async fn a_choice_counts_when_the_branch_has_the_merge_before_the_forge_reports_it() {
     let flow = Flow::in_mode("after_merge").await;
     let number = flow.propose("remove", &WITHOUT_DB).await;
+    let other = flow.propose("queue", &[("queue/main.tf", Some("locals {}"))]).await;
     flow.forge.commit(BOB, MAIN, &WITHOUT_DB).await;
+    flow.merge(other).await;
 
     assert_says(flow.say(BOB, number, "```\nplumb keep -w db\n```").await, "chose to **keep**");
     flow.merge(number).await;
     flow.poll().await;
-    assert_eq!(flow.workspace_names().await, ["app", "net"]);
+    assert_eq!(flow.workspace_names().await, ["app", "net", "queue"]);
 }

@@ -1,8 +1,7 @@
--- The open pull requests of the repository $1, or only $2, that were examined under other rules or workspaces.
-SELECT p.id FROM pull_requests p
-WHERE p.repository_id = $1 AND ($2::uuid IS NULL OR p.id = $2) AND p.status = 'open' AND (
-    p.compared_additions <> (SELECT count(*) FROM merged_additions($1, p.base_branch))
-    OR p.unplanned_directories <> '[]' AND (
+-- The open pull requests of the repository $1, or only $2, that were examined under other rules or workspaces. Each comes with
+-- whether that concerns its own directories.
+SELECT p.id, own.is_outdated FROM pull_requests p, LATERAL (
+    SELECT p.unplanned_directories <> '[]' AND (
         p.directory_rule_ids <> ARRAY(SELECT r.id FROM directory_rules r WHERE r.repository_id = $1 ORDER BY r.id)
         -- A proposed stack now has a workspace.
         OR EXISTS (
@@ -12,5 +11,8 @@ WHERE p.repository_id = $1 AND ($2::uuid IS NULL OR p.id = $2) AND p.status = 'o
         -- The earlier workspace of a returning stack has been archived.
         OR EXISTS (
             SELECT 1 FROM jsonb_array_elements(p.unplanned_directories) entry
-            JOIN workspaces w ON w.id = (entry ->> 'workspace_id')::uuid AND w.proposed_by <> p.id)))
+            JOIN workspaces w ON w.id = (entry ->> 'workspace_id')::uuid AND w.proposed_by <> p.id))
+) AS own (is_outdated)
+WHERE p.repository_id = $1 AND ($2::uuid IS NULL OR p.id = $2) AND p.status = 'open'
+  AND (own.is_outdated OR p.compared_additions <> (SELECT count(*) FROM merged_additions($1, p.base_branch)))
 ORDER BY p.id

@@ -61,13 +61,26 @@ pub(crate) async fn set_compared(tx: &Tx<'_>, id: PullRequestId, additions: i64)
 
 const OUTDATED: &str = include_str!("../sql/outdated.sql");
 
+/// What has changed since a pull request's last comparison.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Outdated {
+    /// Its head, or the rules or workspaces of its directories.
+    Own,
+    /// Only that the target branch has new stacks.
+    Others,
+}
+
 /// The open pull requests whose stacks must be compared again.
 pub(crate) async fn outdated(
     query: &impl Query,
     repository: RepositoryId,
     only: Option<PullRequestId>,
-) -> Result<Vec<PullRequestId>, DbError> {
-    Ok(query.query(OUTDATED, &[&repository, &only]).await?.iter().map(|row| row.get(0)).collect())
+) -> Result<Vec<(PullRequestId, Outdated)>, DbError> {
+    let rows = query.query(OUTDATED, &[&repository, &only]).await?;
+    Ok(rows
+        .iter()
+        .map(|row| (row.get(0), if row.get(1) { Outdated::Own } else { Outdated::Others }))
+        .collect())
 }
 
 fn parse<T: serde::de::DeserializeOwned>(stored: Value) -> Result<T, DbError> {

@@ -94,12 +94,14 @@ pub(crate) async fn with_apply_run(
     Ok(query.query(WITH_APPLY_RUN, &[&id]).await?.iter().map(|row| row.get(0)).collect())
 }
 
-// A workspace that was merged earlier is in the compared code, where its state may have moved since.
+// A merged workspace counts only for a merge ($3) that no comparison has preceded, because its state may have moved since.
 const STATE_OWNER: &str = "
     SELECT w.name FROM pull_requests own
-    JOIN pull_request_proposals p ON p.business_unit_id = own.business_unit_id AND p.pull_request_id <> own.id
+    JOIN pull_requests other ON other.repository_id = own.repository_id AND other.id <> own.id
+    JOIN pull_request_proposals p ON p.pull_request_id = other.id
     JOIN workspaces w ON w.id = p.workspace_id AND w.proposed_by IS NULL AND w.state_mode = 'external'
-    WHERE own.id = $1 AND nullif(p.stack -> 'state', 'null') = $2 AND (w.repository_id IS NULL OR w.updated_at >= own.created_at)
+    WHERE own.id = $1 AND nullif(p.stack -> 'state', 'null') = $2 AND (w.repository_id IS NULL
+        OR $3 AND own.compared_additions <> (SELECT count(*) FROM merged_additions(own.repository_id, own.base_branch)))
     ORDER BY w.name LIMIT 1";
 
 /// The name of the workspace that another pull request has added for this stack's state.
@@ -107,8 +109,9 @@ pub(crate) async fn find_state_owner(
     query: &impl Query,
     id: PullRequestId,
     stack: &NewStack,
+    is_merged: bool,
 ) -> Result<Option<String>, DbError> {
-    Ok(query.query_opt(STATE_OWNER, &[&id, &json!(stack.state)]).await?.map(|row| row.get(0)))
+    Ok(query.query_opt(STATE_OWNER, &[&id, &json!(stack.state), &is_merged]).await?.map(|row| row.get(0)))
 }
 
 const BRANCH: &str = "

@@ -12,9 +12,9 @@ WITH run AS (
            (SELECT executor_profile FROM workspaces WHERE id = new.workspace_id), plumbline_now(), new.plan_priority,
            new.plans_destroy, new.relocation,
            -- So is a replacement that a pull request asked for.
-           coalesce((SELECT options FROM runs WHERE id = new.replaces
-                       AND (status_reason = 'superseded' OR
-                            (status = 'failed' AND (commit_sha = new.commit_sha OR apply_begun_at IS NOT NULL)))), new.options)
+           coalesce((SELECT options FROM runs old WHERE id = new.replaces AND options ? 'replace'
+                       AND (status_reason = 'superseded' OR status = 'failed' AND (commit_sha = new.commit_sha OR apply_begun_at IS NOT NULL))
+                       AND NOT EXISTS (SELECT 1 FROM runs r WHERE includes_change(r, old))), new.options)
     FROM jsonb_to_recordset($2) AS new (
         id uuid, workspace_id uuid, command text, mutates boolean, hold_reason text, branch text, message text, source text,
         allow_destroy boolean, commit_sha text, pull_request_id uuid, base_sha text, head_ref text, authors text[],

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::json;
 
 use crate::Deps;
-use crate::delivery::pull_requests::service::plan::proposals::request_syncs;
+use crate::delivery::pull_requests::service::shared::requests::sync_outdated;
 use crate::delivery::pull_requests::store::proposals::{self, FinishedRemoval};
 use crate::platform::access::Actor;
 use crate::platform::audit::{self, Action, Entry};
@@ -36,7 +36,7 @@ pub(crate) async fn sweep(deps: &Deps) -> Result<usize, DbError> {
         );
     }
     for repository in repositories {
-        request_syncs(&tx, deps.ids, repository).await?;
+        sync_outdated(&tx, deps.ids, repository).await?;
     }
     for entry in &entries {
         audit::service::record(&tx, entry).await?;

@@ -5,6 +5,7 @@ use crate::delivery::pull_requests::model::{
     Changes, ProposalKind, PullRequest, PullRequestWorkspace, Seen, Verb,
 };
 use crate::delivery::pull_requests::rules::is_opted_out;
+use crate::delivery::pull_requests::store::directories::Outdated;
 use crate::delivery::pull_requests::{directories, store};
 use crate::delivery::repositories::access::{Access, interrupted};
 use crate::delivery::repositories::tracked::{self, Tracked};
@@ -14,21 +15,20 @@ use crate::platform::adapters::GitError;
 use crate::targets::changes::{Estate, Impact, Remote, StackChanges};
 use crate::targets::forges::{ForgeError, ForgePullRequest};
 
-pub(super) async fn has_outdated_directories(
+/// `known` is `None` if the head is new.
+pub(super) async fn find_outdated(
     access: Access<'_>,
     known: Option<&PullRequest>,
     rows: &[PullRequestWorkspace],
-) -> Result<bool, ForgeError> {
-    let Some(known) = known else { return Ok(false) };
+) -> Result<Option<Outdated>, ForgeError> {
+    let Some(known) = known else { return Ok(Some(Outdated::Own)) };
     let conn = access.deps.db.conn().await.map_err(interrupted)?;
     let affected = tracked::find_all(&conn, rows.iter().map(|row| row.workspace_id).collect()).await;
     if affected.map_err(interrupted)?.iter().any(is_opted_out) {
-        return Ok(true);
+        return Ok(Some(Outdated::Own));
     }
-    Ok(!store::directories::outdated(&conn, known.repository_id, Some(known.id))
-        .await
-        .map_err(interrupted)?
-        .is_empty())
+    let found = store::directories::outdated(&conn, known.repository_id, Some(known.id)).await;
+    Ok(found.map_err(interrupted)?.pop().map(|(_, what)| what))
 }
 
 /// The stacks of a merge; `None` if its proposals are complete. `examined` is set if a sync has compared its last head.
@@ -75,7 +75,7 @@ pub(super) async fn examine_merge(
     Ok(Some((stacks, base)))
 }
 
-/// With `is_current`, neither the head nor the workspaces have changed since the last comparison.
+/// With `is_current`, neither the head nor its own workspaces have changed since the last comparison.
 pub(super) async fn compare(
     access: Access<'_>,
     seen: &Seen,
@@ -118,6 +118,11 @@ pub(super) async fn compare(
     let synced_sha = workspaces.first().and_then(|one| one.tip.clone());
     let mut changes = Changes { base_sha: examined.comparison.base_sha, synced_sha, ..Changes::default() };
     changes.generated = examined.generated.iter().map(|at| workspaces[*at].id).collect();
+    let planned = workspaces
+        .iter()
+        .zip(&examined.comparison.impacts)
+        .filter(|(one, impact)| one.is_opted_in && impact.is_some());
+    let planned = Vec::from_iter(planned.map(|(one, _)| &one.spec.working_dir));
     let results = examined.comparison.impacts.into_iter().zip(examined.base_fingerprints);
     let mut stacks = examined.stacks;
     for (one, (impact, base_fingerprint)) in workspaces.iter().zip(results) {
@@ -125,11 +130,10 @@ pub(super) async fn compare(
         let impact = with_proposal(&mut stacks, one, impact, base_fingerprint);
         let is_requested =
             || plans.iter().any(|plan| plan.names(name)) || rows.iter().any(|row| row.workspace_id == one.id);
-        let is_unplanned = match impact {
-            // A removed environment still shares its directory with the others.
-            _ if one.is_retired && base_fingerprint.is_some() => stacks.restored.contains(&one.id),
-            _ => impact.is_some_and(|impact| !impact.is_removed),
-        };
+        // A removed environment still shares its directory with the others.
+        let is_unplanned = (one.is_retired && stacks.restored.contains(&one.id))
+            || (impact.is_some_and(|impact| !impact.is_removed)
+                && !(one.is_retired && planned.contains(&&one.spec.working_dir)));
         match impact {
             Some(impact) if one.is_opted_in => changes.impacts.push((one.id, impact)),
             _ if !one.is_opted_in && is_unplanned => {

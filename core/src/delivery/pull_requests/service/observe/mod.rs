@@ -6,7 +6,7 @@ mod revocation;
 
 use serde_json::{Value, json};
 
-use self::comparison::{compare, examine_merge, has_outdated_directories};
+use self::comparison::{compare, examine_merge, find_outdated};
 use crate::Deps;
 use crate::delivery::changelog;
 use crate::delivery::pull_requests::commands;
@@ -15,6 +15,7 @@ use crate::delivery::pull_requests::model::{
 };
 use crate::delivery::pull_requests::rules::has_same_code;
 use crate::delivery::pull_requests::statuses::CONTEXT_PREFIX;
+use crate::delivery::pull_requests::store::directories::Outdated;
 use crate::delivery::pull_requests::store::{self, replies};
 use crate::delivery::repositories::access::{self, Access, interrupted};
 use crate::delivery::repositories::{self};
@@ -100,9 +101,9 @@ async fn read(
     }
     let known = stored.shown.as_ref();
     if is_open {
-        let is_current = is_unchanged && !has_outdated_directories(access, known, rows).await?;
-        if !is_current || plans || applies {
-            seen.changes = Some(compare(access, &seen, rows, is_current).await?);
+        let outdated = find_outdated(access, known.filter(|_| is_unchanged), rows).await?;
+        if outdated.is_some() || plans || applies {
+            seen.changes = Some(compare(access, &seen, rows, outdated != Some(Outdated::Own)).await?);
         }
     }
     if seen.pull.status == PullRequestStatus::Merged

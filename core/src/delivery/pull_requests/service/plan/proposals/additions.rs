@@ -34,7 +34,7 @@ impl Proposer<'_, '_> {
         let (mut earlier, retargeted): (Vec<_>, Vec<_>) =
             outcome.before.iter().filter(is_own).cloned().partition(|one| one.branch == pull.base_branch);
         let branch = store::proposals::branch(self.tx, self.repository.id, &pull.base_branch).await?;
-        let mut ids = Vec::new();
+        let (mut ids, is_merged) = (Vec::new(), pull.status == PullRequestStatus::Merged);
         for (count, stack) in added.iter().enumerate() {
             let new = Addition::new(stack.clone(), rules, pull, &branch);
             let mut entry = directories::added(stack);
@@ -48,13 +48,10 @@ impl Proposer<'_, '_> {
             let own = at.map(|at| earlier[at].id());
             let twin =
                 workspaces::find_twin(self.tx, self.repository.id, own, &workspaces::columns(stack)).await?;
-            let owner = store::proposals::find_state_owner(self.tx, self.id, stack).await?;
+            let owner = store::proposals::find_state_owner(self.tx, self.id, stack, is_merged).await?;
             let owner = owner.filter(|_| at.is_none_or(|at| earlier[at].is_unused));
             let found = match (twin, at) {
-                (Some(twin), _)
-                    if pull.status == PullRequestStatus::Merged
-                        && twin.branch.as_ref() == Some(&pull.base_branch) =>
-                {
+                (Some(twin), _) if is_merged && twin.branch.as_ref() == Some(&pull.base_branch) => {
                     outcome.twins.push(twin.id);
                     ids.push(Some(twin.id));
                     continue;

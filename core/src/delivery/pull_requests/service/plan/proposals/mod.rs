@@ -16,12 +16,10 @@ use crate::delivery::pull_requests::model::{
 use crate::delivery::pull_requests::store::proposals::Wanted;
 use crate::delivery::pull_requests::{directories, store};
 use crate::delivery::repositories::Repository;
-use crate::delivery::repositories::requests::pull_sync_task;
 use crate::delivery::runs::batches::Batch;
 use crate::formats::forges::PullRequestStatus;
-use crate::formats::ids::{BusinessUnitId, IdSource, PullRequestId, RepositoryId, WorkspaceId};
+use crate::formats::ids::{PullRequestId, WorkspaceId};
 use crate::platform::db::{DbError, Tx};
-use crate::platform::tasks;
 use crate::targets::changes::{Impact, Move, StackChanges};
 use crate::targets::forges::ForgePullRequest;
 use crate::targets::workspaces::proposals_store as workspaces;
@@ -213,20 +211,6 @@ impl Proposer<'_, '_> {
         let twin = workspaces::find_twin(self.tx, self.repository.id, Some(*workspace), &json!(to)).await?;
         Ok(twin.map(|twin| taken_by(&twin.name)))
     }
-}
-
-/// Queues a sync of the open pull requests whose directories must be examined again. Wake the worker after the commit.
-pub(crate) async fn request_syncs(
-    tx: &Tx<'_>,
-    ids: IdSource,
-    (unit, repository): (BusinessUnitId, RepositoryId),
-) -> Result<(), DbError> {
-    let outdated = store::directories::outdated(tx, repository, None).await?;
-    let syncs = Vec::from_iter(outdated.into_iter().map(|id| pull_sync_task(unit, id)));
-    if !syncs.is_empty() {
-        tasks::service::enqueue_all(tx, ids, &syncs).await?;
-    }
-    Ok(())
 }
 
 /// The stacks and the base commit of the last comparison.

@@ -2,8 +2,9 @@
 
 use serde_json::json;
 
-use super::{Outcome, request_syncs};
+use super::Outcome;
 use crate::delivery::pull_requests::model::{Proposal, ProposalKind};
+use crate::delivery::pull_requests::service::shared::requests::sync_outdated;
 use crate::delivery::pull_requests::service::shared::session::Session;
 use crate::delivery::pull_requests::store::{self, dropped_approvals};
 use crate::delivery::repositories::{push_runs, tracked};
@@ -105,6 +106,6 @@ impl Session<'_, '_> {
         push_runs::withdraw_removals(tx, self.batch, outcome.restored).await?;
         self.make_permanent().await?;
         // Other pull requests may add the same stacks.
-        request_syncs(tx, self.deps.ids, (self.repository.business_unit_id, self.repository.id)).await
+        sync_outdated(tx, self.deps.ids, (self.repository.business_unit_id, self.repository.id)).await
     }
 }
