@@ -9,6 +9,7 @@ use super::tree::shown;
 use super::{CandidateDetail, UpdatedDependencies};
 use crate::formats::ids::WorkspaceId;
 use crate::formats::inputs::check_trigger_paths;
+use crate::formats::terragrunt::Origin;
 use crate::formats::workspaces::backends::{StateMode, Wrapper};
 use crate::targets::workspaces::stages::Relation;
 pub(super) use crate::targets::workspaces::stages::Stage;
@@ -38,6 +39,7 @@ pub(super) struct Upstream {
     outputs: BTreeSet<String>,
     /// Otherwise users have added edges that the code does not show.
     is_complete: bool,
+    is_generated: bool,
 }
 
 /// A workspace of the business unit.
@@ -59,6 +61,8 @@ pub(super) struct Changes {
     /// Pairs of producer and consumer.
     pub shared: Vec<(WorkspaceId, WorkspaceId)>,
     pub unshared: Vec<(WorkspaceId, WorkspaceId)>,
+    /// The units that a Terragrunt stack generates.
+    pub generated: Vec<WorkspaceId>,
 }
 
 pub(super) fn names(listed: &[CandidateDetail], existing: &[Known]) -> Names {
@@ -144,7 +148,11 @@ pub(super) fn graph(survey: &Survey<'_>, listed: &[CandidateDetail]) -> Graph {
         }
         let before = unit.dependencies.keys().map(|path| shown(path).to_owned()).collect();
         let is_complete = unit.has_all_dependencies();
-        graph.insert((shown(path).to_owned(), variant.clone()), Upstream { before, outputs, is_complete });
+        let is_generated = matches!(unit.origin, Origin::Generated { .. });
+        graph.insert(
+            (shown(path).to_owned(), variant.clone()),
+            Upstream { before, outputs, is_complete, is_generated },
+        );
     }
     let paths = BTreeMap::from_iter(listed.iter().map(|one| (&one.listed_name, &one.candidate.path)));
     for one in listed {
@@ -189,6 +197,7 @@ pub(super) fn reconcile(graph: &Graph, nodes: &[Node], created: &BTreeSet<Worksp
             let removed = own.extract_if(.., |id| is_unit(id) && !before.contains(id));
             changes.unshared.extend(removed.filter(|id| !outputs.contains(id)).map(|id| (id, node.id)));
         }
+        changes.generated.extend(upstream.is_generated.then_some(node.id));
         changes.shared.extend(outputs.into_iter().map(|id| (id, node.id)));
     }
     for (node, upstream) in units.into_iter().filter(|(node, _)| !created.contains(&node.id)) {

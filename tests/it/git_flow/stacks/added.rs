@@ -206,16 +206,27 @@ async fn an_applied_stack_keeps_its_workspace_when_its_directory_and_its_reposit
 
 #[tokio::test]
 async fn a_new_generated_unit_needs_an_executor_with_stacks_from_its_first_plan() {
-    let flow = Flow::in_mode("after_merge").await;
-    let stack =
-        "unit \"dns\" {\n source = \"../units/dns\"\n path = \"dns\"\n no_dot_terragrunt_stack = true\n}\n";
-    let files =
-        [("live/terragrunt.stack.hcl", Some(stack)), ("units/dns/terragrunt.hcl", Some("inputs = {}"))];
-    flow.forge.commit(ALICE, "dns", &files).await;
-    flow.forge.open(NewPull::of("dns")).await;
-    flow.receive().await;
+    for is_imported in [false, true] {
+        let flow = Flow::in_mode("after_merge").await;
+        let stack = "unit \"dns\" {\n source = \"../units/dns\"\n path = \"dns\"\n no_dot_terragrunt_stack = true\n}\n";
+        let files =
+            [("live/terragrunt.stack.hcl", Some(stack)), ("units/dns/terragrunt.hcl", Some("inputs = {}"))];
+        flow.forge.commit(ALICE, "dns", &files).await;
+        if is_imported {
+            flow.outbox();
+            flow.ok(
+                "POST",
+                "workspaces/import",
+                json!({ "repo_url": flow.forge.url(), "ref": "dns", "entries": [{ "path": "live/dns" }] }),
+            )
+            .await;
+        } else {
+            flow.forge.open(NewPull::of("dns")).await;
+        }
+        flow.receive().await;
 
-    assert_eq!(flow.count("SELECT count(*) FROM workspaces WHERE was_generated").await, 1);
+        assert_eq!(flow.count("SELECT count(*) FROM workspaces WHERE was_generated").await, 1);
+    }
 }
 
 #[tokio::test]
