@@ -1780,6 +1780,8 @@ CREATE TABLE instances (
     was_ready boolean DEFAULT false NOT NULL,
     removal_begun boolean DEFAULT false NOT NULL,
     removal_mode text,
+    module_outputs jsonb,
+    is_proven_down boolean DEFAULT false NOT NULL,
     CONSTRAINT instances_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
     CONSTRAINT instances_cluster_id_fkey FOREIGN KEY (cluster_id) REFERENCES clusters(id),
     CONSTRAINT instances_health_check CHECK ((health = ANY (ARRAY['healthy'::text, 'down'::text, 'unknown'::text]))),
@@ -2754,6 +2756,7 @@ CREATE TABLE services (
     rollout_changed_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     operator_id uuid,
     predates_chart_scan boolean DEFAULT false NOT NULL,
+    replaceable text[] DEFAULT '{}'::text[] NOT NULL,
     CONSTRAINT services_cluster_id_fkey FOREIGN KEY (cluster_id) REFERENCES clusters(id),
     CONSTRAINT services_pkey PRIMARY KEY (name),
     CONSTRAINT services_rollout_state_check CHECK ((rollout_state = ANY (ARRAY['rolling'::text, 'paused'::text, 'halted'::text])))

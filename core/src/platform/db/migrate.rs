@@ -172,6 +172,7 @@ migrations! {
     1198 "generated_units";
     1199 "reverting_runs";
     1200 "stack_proposals";
+    1201 "module_instances";
 }
 
 const CREATE_TABLE: &str = "

@@ -1,0 +1,21 @@
+-- The resources of a Terraform service that an update can delete or replace without a user.
+ALTER TABLE services ADD COLUMN replaceable text[] NOT NULL DEFAULT '{}';
+
+-- The names of a Terraform instance's outputs, and the state version that has their values.
+ALTER TABLE instances ADD COLUMN module_outputs jsonb;
+
+-- Whether the instance was down right after its proven definition was installed.
+ALTER TABLE instances ADD COLUMN is_proven_down boolean NOT NULL DEFAULT false;
+
+UPDATE instances SET proven_definition = attempted_definition
+WHERE namespace IS NULL AND attempted_definition ->> 'digest' = encode(installed_digest, 'hex');
+
+-- The catalog's names describe only the instances that have its version.
+UPDATE instances i SET module_outputs = jsonb_build_object('names', coalesce(
+    CASE WHEN i.installed_digest = z.digest THEN z.target ELSE (
+        SELECT o.module FROM ordered_runs o JOIN runs r ON r.id = o.run_id
+        WHERE o.instance_id = i.id AND r.command = 'apply' AND r.status = 'applied' ORDER BY o.position DESC LIMIT 1
+    ) END -> 'outputs', '[]'),
+    'version_id', (SELECT t.head_version_id FROM workspaces w JOIN tfstates t ON t.workspace_id = w.id WHERE w.instance_id = i.id))
+FROM service_sizes z
+WHERE z.service = i.service AND z.name = i.size AND i.namespace IS NULL AND i.status IN ('ready', 'deleting');
