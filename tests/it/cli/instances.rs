@@ -260,3 +260,17 @@ async fn attention_is_shown_with_its_remedy_wherever_the_instance_is() {
     let ran = plumb.run(&["instance", "outputs", ID, "user"]).await;
     assert!(ran.stdout == "ada\n" && ran.stderr.contains("warning: The cause."), "{ran:?}");
 }
+
+#[tokio::test]
+async fn waiting_fails_if_the_instance_is_down_or_was_not_restored() {
+    for (problem, code) in [("down", 1), ("upgrade_failed", 1), ("expired", 0)] {
+        let (server, plumb) = serving(&json!({ "attention": attention(problem) })).await;
+        server.on(
+            "POST",
+            &format!("/instances/{ID}/cancel-deletion"),
+            [Reply::json(&instance("small", &[], true))],
+        );
+        let ran = plumb.run(&["instance", "delete", ID, "--cancel", "--wait"]).await;
+        assert_eq!(ran.code, code, "{problem}: {ran:?}");
+    }
+}

@@ -1,5 +1,7 @@
 //! Services that are Terraform modules, with the real terraform and Git over HTTP.
 
+mod safety;
+
 use plumbline_test_support::emulator::session::Session;
 use plumbline_test_support::git::{Repository, commit_and_push, git, init_with_work_tree, serve};
 use serde_json::{Value, json};
@@ -48,13 +50,17 @@ struct Shop {
 
 impl Shop {
     async fn start() -> Self {
+        Self::with(&VERSIONS).await
+    }
+
+    async fn with(versions: &[(&str, &str)]) -> Self {
         let machine = Machine::start(&[]).await;
         let root = machine.scratch.path().join("git");
         let work = root.join("work");
         std::fs::create_dir(&root).unwrap();
         let repository = serve(&root, None).await;
         init_with_work_tree(&root, &repository.url);
-        for (tag, more) in VERSIONS {
+        for (tag, more) in versions.iter().copied() {
             std::fs::write(work.join("main.tf"), [MODULE, more].concat()).unwrap();
             commit_and_push(&work).await;
             git(&root.join("demo.git"), &["tag", tag, "main"]);
@@ -138,7 +144,11 @@ async fn a_module_is_applied_resized_and_destroyed_in_a_workspace_that_its_tenan
     shop.delete(&instance).await;
     let destroyed = shop.newest_run().await;
     assert_eq!((&destroyed["status"], &destroyed["plan_summary"]["destroy"]), (&json!("applied"), &json!(1)));
-    assert_eq!(machine.operator.get("runs").await["items"].as_array().unwrap().len(), 6, "one for each task");
+    assert_eq!(
+        machine.operator.get("runs").await["items"].as_array().unwrap().len(),
+        4,
+        "one for each change"
+    );
     assert_eq!(machine.operator.get("audit/verify").await["ok"], true);
 }
 

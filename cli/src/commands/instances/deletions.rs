@@ -13,7 +13,7 @@ use crate::outcome::Outcome;
 #[derive(Default, Args)]
 #[group(multiple = false)]
 pub(crate) struct Recovery {
-    /// Cancel a deletion that has not destroyed anything.
+    /// Cancel a deletion that has not destroyed anything, or whose Terraform destroy has failed.
     #[arg(long)]
     cancel: bool,
     /// Retry a failed deletion without the chart's hooks (superadmin only).
@@ -37,7 +37,7 @@ pub(super) async fn run(
     let id = id.to_string();
     if recovery.cancel {
         let instance = app.client.call(routes::CANCEL_INSTANCE_DELETION, [&id]).send().await?;
-        return if wait { waits::until_ready(app, instance).await } else { show(app, &instance) };
+        return if wait { waits::until_restored(app, instance).await } else { show(app, &instance) };
     }
     if !yes && app.declines_deletion(false, &question(&get(app, &id).await?.read()?, recovery)).await? {
         return Ok(Outcome::Failed);

@@ -14,8 +14,8 @@ use crate::outcome::Outcome;
 const RETRY_EVENTS: [&str; 4] = ["retried", "verified", "given_up", "deleting"];
 /// The events that start a resize or an input change.
 const CHANGE_EVENTS: [&str; 2] = ["resized", "inputs_changed"];
-/// The attention codes of a failed refresh.
-const REFRESH_FAILURES: [&str; 2] = ["outputs_outdated", "delivery_failed"];
+/// The attention codes of an instance that its application cannot use.
+const FAILURES: [&str; 3] = ["down", "outputs_outdated", "delivery_failed"];
 
 /// Waits until the instance is ready, or has failed.
 pub(super) async fn until_ready(app: &App, document: Document) -> anyhow::Result<Outcome> {
@@ -25,6 +25,16 @@ pub(super) async fn until_ready(app: &App, document: Document) -> anyhow::Result
             Break(Err(format!("The instance's status is {status}.")))
         }
         status => Continue(status),
+    })
+    .await
+}
+
+/// Waits for the installation that can follow a cancelled deletion.
+pub(super) async fn until_restored(app: &App, document: Document) -> anyhow::Result<Outcome> {
+    poll(app, document, |instance| match instance.status.as_str() {
+        "ready" if instance.is_upgrading == Some(true) => Continue("being reinstalled"),
+        "ready" => Break(instance.problem(&["upgrade_failed"]).map(Attention::text).map_or(Ok(()), Err)),
+        status => Break(Err(format!("The instance's status is {status}."))),
     })
     .await
 }
@@ -77,7 +87,7 @@ pub(super) fn change_result(instance: &Instance) -> Option<Result<(), &str>> {
 }
 
 /// Reloads the instance until `check` has a result, then shows it. Until then `check` returns the progress text.
-/// Success also requires that the outputs are refreshed and delivered.
+/// Success also requires that it is not down, and that the outputs are refreshed and delivered.
 async fn poll(
     app: &App,
     document: Document,
@@ -96,7 +106,7 @@ async fn poll(
     show(app, &document)?;
     let instance: Instance = document.read()?;
     let failure = check(&instance).break_value().and_then(Result::err);
-    let failure = failure.or_else(|| instance.problem(&REFRESH_FAILURES).map(Attention::text));
+    let failure = failure.or_else(|| instance.problem(&FAILURES).map(Attention::text));
     if let Some(why) = &failure {
         app.screen.note(why);
     }

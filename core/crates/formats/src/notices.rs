@@ -24,6 +24,9 @@ pub const DROPPED_VALUES: &str = "dropped_values";
 /// After the apply, a Helm release would no longer use one of its volume claims.
 #[doc(hidden)]
 pub const ABANDONED_CLAIM: &str = "abandoned_claim";
+/// The apply would delete, replace or re-create resources of a catalog instance.
+#[doc(hidden)]
+pub const RESOURCE_LOSS: &str = "resource_loss";
 /// Plumbline changed files in the checkout that the plan may read.
 #[doc(hidden)]
 pub const CHECKOUT_CHANGED: &str = "checkout_changed";
@@ -62,6 +65,7 @@ const DOUBTS: &[&str] = &[
     OUTDATED_BASE_CODE,
     DROPPED_VALUES,
     ABANDONED_CLAIM,
+    RESOURCE_LOSS,
     MOCK_OUTPUTS,
     UNMATCHED_TARGET,
 ];

@@ -22,6 +22,7 @@ mod plan;
 mod plan_store;
 #[cfg(feature = "store")]
 mod released;
+mod replaceable;
 #[cfg(feature = "store")]
 mod resolution;
 mod rules;

@@ -30,6 +30,7 @@ const TERRAFORM_KEYS: &[&str] = &[
     "gcp_project_id",
     "values",
     "endpoint_output",
+    "replaceable",
     "outputs",
 ];
 const SIZE_KEYS: &[&str] = &["description", "values"];

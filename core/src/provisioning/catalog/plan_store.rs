@@ -56,7 +56,8 @@ const OUTDATE: &str = "UPDATE instances SET installed_digest = NULL, error = NUL
 const REFRESH: &str = "
     UPDATE instances i SET refresh_at = plumbline_now(),
         proven_definition = CASE WHEN i.proven_definition ->> 'digest' = encode(z.digest, 'hex')
-            THEN jsonb_set(i.proven_definition, '{outputs}', coalesce(s.definition -> 'outputs', '{}')) ELSE i.proven_definition END
+            THEN i.proven_definition || jsonb_build_object('target', z.target, 'outputs', coalesce(s.definition -> 'outputs', '{}'))
+            ELSE i.proven_definition END
     FROM services s JOIN service_sizes z ON z.service = s.name
     WHERE i.id = ANY ($1) AND s.name = i.service AND z.name = i.size";
 

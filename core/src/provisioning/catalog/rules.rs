@@ -6,6 +6,7 @@ use serde_json::{Map, Value, json};
 
 use super::inputs::merge;
 use super::model::{CatalogFile, Chart, Service, ServiceChange, Size, Target};
+use super::replaceable::{self, Replaceable};
 use super::{ChartTarget, Module, chart_values, nesting};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::releases::{ChartSource, chart_source, check_namespace, parse_timeout};
@@ -33,6 +34,10 @@ const TIMEOUT_SECONDS: u64 = 600;
 
 /// Reads and checks a file. The reason names the place in it.
 pub fn parse(text: &str) -> Result<CatalogFile, InvalidField> {
+    Ok(parse_all(text)?.0)
+}
+
+pub(super) fn parse_all(text: &str) -> Result<(CatalogFile, Replaceable), InvalidField> {
     let invalid = |why: String| InvalidField::new("catalog", why);
     if text.len() > FILE_BYTES_MAX {
         return Err(invalid("is larger than 512 KiB".into()));
@@ -46,7 +51,7 @@ pub fn parse(text: &str) -> Result<CatalogFile, InvalidField> {
     for (name, service) in &file.services {
         check(name, service).map_err(|(place, why)| invalid(format!("services.{name}{place} {why}")))?;
     }
-    Ok(file)
+    Ok((file, replaceable::read(&root).map_err(invalid)?))
 }
 
 /// Only chart values get Helm's types. In Terraform variables and input schemas, `no` and `0644` are text.
@@ -55,7 +60,7 @@ fn read(root: &Node) -> Result<CatalogFile, YamlError> {
         Some(values) => values.to_helm_map(Dialect::Strict),
         None => Ok(Map::new()),
     };
-    let mut file: CatalogFile = root.read()?;
+    let mut file: CatalogFile = root.without(&replaceable::PATH).read()?;
     for (name, service) in root.get("services").into_iter().flat_map(|services| services.pairs()) {
         let Some(Service { helm: Some(chart), sizes, .. }) = file.services.get_mut(name) else { continue };
         chart.values = values(service.get("helm"))?;

@@ -6,10 +6,11 @@ use serde_json::{Value, json};
 
 use super::plan::Plan;
 pub use super::released::{apply, compare};
+use super::replaceable::Replaceable;
 use super::store::{self, Sizes, StoredService};
 use super::{
     Catalog, CatalogChange, CatalogError, CatalogFile, CatalogPlan, CatalogVersion, InstanceEffect,
-    NewCatalog, Rollout, RolloutState, Service, ServiceView, plan_store, rules,
+    NewCatalog, Rollout, RolloutState, Service, ServiceChange, ServiceView, plan_store, rules,
 };
 use crate::Deps;
 use crate::delivery::approval_rules;
@@ -60,10 +61,11 @@ pub async fn versions(
 #[doc(hidden)]
 pub async fn diff(deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<CatalogPlan, CatalogError> {
     ctx.require(Permission::AdministerPlatform)?;
-    let file = rules::parse(&new.catalog)?;
+    let (file, replaceable) = rules::parse_all(&new.catalog)?;
     let conn = deps.db.conn().await?;
     check_places(&conn, deps, &file).await?;
-    Ok(describe(&conn, store::newest(&conn).await?, &file, &plan(&conn, &file).await?).await?)
+    Ok(describe(&conn, store::newest(&conn).await?, (&file, &replaceable), &plan(&conn, &file).await?)
+        .await?)
 }
 
 /// Makes a file the catalog. Instances follow by themselves, as their rollouts allow.
@@ -71,7 +73,7 @@ pub async fn diff(deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<CatalogPla
 #[doc(hidden)]
 pub async fn publish(deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<CatalogPlan, CatalogError> {
     ctx.require(Permission::AdministerPlatform)?;
-    let file = rules::parse(&new.catalog)?;
+    let (file, replaceable) = rules::parse_all(&new.catalog)?;
     deps.db
         .transaction(async |tx| {
             let actual = store::newest(tx).await?;
@@ -83,7 +85,7 @@ pub async fn publish(deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<Catalog
             }
             let (operator, clusters) = check_places(tx, deps, &file).await?;
             let plan = plan(tx, &file).await?;
-            let described = describe(tx, version, &file, &plan).await?;
+            let described = describe(tx, version, (&file, &replaceable), &plan).await?;
             previews::service::forget_replaced(tx, &Sizes::of(&file)).await?;
             for (name, service) in &file.services {
                 let cluster = service.helm.as_ref().map(|chart| clusters[chart.cluster.as_str()]);
@@ -91,6 +93,7 @@ pub async fn publish(deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<Catalog
             }
             let offered: Vec<&str> = file.services.keys().map(String::as_str).collect();
             store::withdraw(tx, &offered).await?;
+            store::set_replaceable(tx, &replaceable).await?;
             plan_store::carry_out(tx, &plan).await?;
             let details = json!({ "version": version, "services": described.change.services });
             record(tx, &ctx.actor, Action::CatalogApply, "catalog", details).await?;
@@ -154,13 +157,33 @@ pub(crate) async fn plan(query: &impl Query, file: &CatalogFile) -> Result<Plan,
 async fn describe(
     query: &impl Query,
     version: i32,
-    file: &CatalogFile,
+    (file, replaceable): (&CatalogFile, &Replaceable),
     plan: &Plan,
 ) -> Result<CatalogPlan, DbError> {
     let now: BTreeMap<String, Service> =
         store::offered(query).await?.into_iter().map(|stored| (stored.name, stored.service)).collect();
     let instances = Vec::from_iter(plan.groups.values().cloned());
     let mut services = rules::compare(&now, &file.services);
+    let before = store::replaceable(query).await?;
+    for name in file
+        .services
+        .keys()
+        .filter(|name| now.contains_key(*name) && before.get(*name) != replaceable.get(*name))
+    {
+        let at = services.binary_search_by(|change| change.name.cmp(name)).unwrap_or_else(|at| {
+            services.insert(
+                at,
+                ServiceChange {
+                    name: name.clone(),
+                    change: "changed".into(),
+                    fields: Vec::new(),
+                    upgrades: 0,
+                },
+            );
+            at
+        });
+        services[at].fields.push("terraform.replaceable".into());
+    }
     for change in &mut services {
         let upgraded =
             instances.iter().filter(|it| it.service == change.name && it.effect == InstanceEffect::Upgrade);

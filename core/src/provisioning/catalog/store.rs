@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
+use super::replaceable::Replaceable;
 use super::{CatalogFile, CatalogVersion, Rollout, RolloutState, Service, Target, targets};
 use crate::delivery::approval_rules::{Moment, Weekday};
 use crate::formats::digest::Sha256Digest;
@@ -164,6 +165,17 @@ const WITHDRAW: &str = "UPDATE services SET is_offered = false WHERE is_offered 
 pub(super) async fn withdraw(tx: &Tx<'_>, offered: &[&str]) -> Result<(), DbError> {
     tx.execute(WITHDRAW, &[&offered]).await?;
     Ok(())
+}
+
+const REPLACEABLE: &str = "SELECT name, replaceable FROM services WHERE replaceable <> '{}'";
+const SET_REPLACEABLE: &str = "UPDATE services SET replaceable = ARRAY(SELECT jsonb_array_elements_text($1::jsonb -> name)) WHERE is_offered";
+
+pub(super) async fn replaceable(query: &impl Query) -> Result<Replaceable, DbError> {
+    Ok(query.query(REPLACEABLE, &[]).await?.iter().map(|row| (row.get(0), row.get(1))).collect())
+}
+
+pub(super) async fn set_replaceable(tx: &Tx<'_>, all: &Replaceable) -> Result<(), DbError> {
+    tx.execute(SET_REPLACEABLE, &[&json!(all)]).await.map(drop)
 }
 
 const BACKINGS: &str = "SELECT name, cluster_id IS NOT NULL FROM services";

@@ -288,3 +288,17 @@ fn duplicate_services_and_values_past_the_limits_are_refused() {
         assert!(reason.contains(part), "{reason}");
     }
 }
+
+#[test]
+fn replaceable_is_a_list_of_addresses_in_a_module() {
+    let file = |list: &str| {
+        let module = format!("repo: 'https://git.example.com/a.git', version: v1, replaceable: {list}");
+        format!("services:\n  db: {{ description: A, terraform: {{ {module} }}, sizes: {{ small: {{}} }} }}")
+    };
+    assert_eq!(super::rules::parse_all(&file("[a.b, '*']")).unwrap().1["db"], ["a.b", "*"]);
+    for wrong in
+        [file("true"), file("[aws_iam_access_key]"), GOOD.replace("cluster:", "replaceable: [a.b], cluster:")]
+    {
+        assert!(parse(&wrong).unwrap_err().reason.contains("replaceable"), "{wrong}");
+    }
+}

@@ -22,6 +22,10 @@ pub(super) fn choose(
     let is_revert = *cause == Cause::Revert {};
     let is_stopped = is_reinstall && found.rollout != RolloutState::Rolling;
     match (current, found.earlier(), &found.proven) {
+        // An older module may not read the state that a newer one has written.
+        (Ok(_), Some(_), _) if is_stopped && found.cluster_id.is_none() && found.instance.is_behind => {
+            Err(InstanceError::RolloutStopped)
+        }
         (Ok(_), Some(earlier), _) if is_stopped || is_revert => Ok(earlier.clone()),
         (Ok(_), _, None) if is_stopped && found.instance.is_behind => Err(InstanceError::RolloutStopped),
         (Ok(current), ..) => Ok(current),

@@ -47,11 +47,12 @@ pub(super) async fn undo_begin(tx: &Tx<'_>, id: InstanceId) -> Result<(), DbErro
     Ok(())
 }
 
-const PROVE: &str = "UPDATE instances SET proven_definition = attempted_definition WHERE id = $1";
+const PROVE: &str =
+    "UPDATE instances SET proven_definition = attempted_definition, is_proven_down = $2 WHERE id = $1";
 
-/// The definition that was installed last is healthy.
-pub(super) async fn prove(tx: &Tx<'_>, id: InstanceId) -> Result<(), DbError> {
-    tx.execute(PROVE, &[&id]).await?;
+/// The definition that was installed last stays.
+pub(super) async fn prove(tx: &Tx<'_>, id: InstanceId, is_down: bool) -> Result<(), DbError> {
+    tx.execute(PROVE, &[&id, &is_down]).await?;
     Ok(())
 }
 

@@ -42,7 +42,7 @@ pub async fn start_deletion(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<Na
         .await
 }
 
-/// Keeps an instance whose deletion has destroyed nothing.
+/// Keeps an instance whose deletion has destroyed nothing, or applies a module again after its destroy has failed.
 #[plumbline_macros::boxed]
 pub async fn cancel_deletion(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedInstance, ActionError> {
     deps.db
@@ -51,7 +51,8 @@ pub async fn cancel_deletion(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<N
             hidden::lock(tx, id).await?;
             let found = lock_for(tx, ctx, id, InstanceAction::CancelDeletion).await?;
             tasks::service::cancel_subject(tx, id.0).await?;
-            let is_interrupted = deletions_store::cancel(tx, id).await?;
+            let is_interrupted =
+                deletions_store::cancel(tx, id, ordered::was_destroying(tx, id).await?).await?;
             changes_store::postpone_expiry(tx, id).await?;
             // The deletion has cancelled the upgrade or change that was in progress.
             if changes_store::revert(tx, id, None, false).await? || is_interrupted {

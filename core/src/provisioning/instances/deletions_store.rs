@@ -37,12 +37,12 @@ pub(super) async fn failed(tx: &Tx<'_>, id: InstanceId, error: &str) -> Result<b
 const CANCEL: &str = "
     UPDATE instances SET status = CASE WHEN was_ready THEN 'ready' ELSE 'failed' END, status_changed_at = plumbline_now(),
         error = CASE WHEN NOT was_ready THEN 'it was not ready when its deletion was requested' END,
-        failed_removals = 0, removal_mode = NULL
+        failed_removals = 0, removal_mode = NULL, installed_digest = CASE WHEN NOT $2 THEN installed_digest END
     WHERE id = $1 AND status = 'deleting' RETURNING was_ready AND installed_digest IS NULL";
 
-/// Returns whether an upgrade may have been interrupted.
-pub(super) async fn cancel(tx: &Tx<'_>, id: InstanceId) -> Result<bool, DbError> {
-    Ok(tx.query_one(CANCEL, &[&id]).await?.get(0))
+/// Returns whether the instance must be installed again.
+pub(super) async fn cancel(tx: &Tx<'_>, id: InstanceId, was_destroying: bool) -> Result<bool, DbError> {
+    Ok(tx.query_one(CANCEL, &[&id, &was_destroying]).await?.get(0))
 }
 
 const ERASE: &str = "UPDATE instances SET endpoint = NULL, outputs_sealed = NULL, secrets_sealed = NULL, error = NULL WHERE id = $1";

@@ -225,7 +225,6 @@ async fn move_on(
     store::add_event(tx, ids, (instance.business_unit_id, id), event, Some(task.lease.task_id)).await
 }
 
-/// Nothing monitors a Terraform module, so its health stays unknown. Nor does a retry return it to an older version.
 async fn record_checked(
     tx: &Tx<'_>,
     ids: IdSource,
@@ -233,10 +232,7 @@ async fn record_checked(
     health: &Health,
 ) -> Result<(), DbError> {
     changes_store::keep(tx, instance.id).await?;
-    if instance.namespace.is_none() {
-        return Ok(());
-    }
-    definitions_store::prove(tx, instance.id).await?;
+    definitions_store::prove(tx, instance.id, matches!(health, Health::Down(_))).await?;
     health::record(tx, ids, instance, health, None).await
 }
 

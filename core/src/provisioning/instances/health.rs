@@ -1,4 +1,4 @@
-//! The health of Helm instances. Only a change to or from `down` adds an event.
+//! The health of instances. Only a change to or from `down` adds an event.
 
 use chrono::{DateTime, Utc};
 

@@ -51,6 +51,12 @@ mod model;
 #[cfg(feature = "store")]
 mod module_failures;
 #[cfg(feature = "store")]
+mod module_losses;
+#[cfg(feature = "store")]
+mod module_runs;
+#[cfg(feature = "store")]
+mod module_states;
+#[cfg(feature = "store")]
 pub mod modules;
 #[cfg(feature = "store")]
 mod notices;

@@ -21,7 +21,7 @@ words! {
         /// A workload has no ready pod, no workload is running any more, or a Job or condition reports a failure.
         Down => "down",
         /// The instance cannot be checked, was last seen healthy over 30 minutes ago, does not have the status `ready`, or is a
-        /// Terraform module.
+        /// Terraform module without `check` blocks.
         Unknown => "unknown",
     }
 }

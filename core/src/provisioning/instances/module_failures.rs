@@ -4,16 +4,17 @@ use serde_json::Value;
 
 use super::ending::Ended;
 use crate::delivery::runs::{EndReason, Run, RunStatus};
-use crate::formats::catalog::Module;
+use crate::formats::catalog::{ID_VARIABLE, Module, NAME_VARIABLE};
 use crate::formats::notices::Notice;
-
-/// The variables that every module is given, and need not declare.
-pub(super) const NAME_VARIABLE: &str = "plumbline_name";
-pub(super) const ID_VARIABLE: &str = "plumbline_instance_id";
 
 /// The values and outputs that Terraform's plan does not list as declared. Terraform would ignore them.
 pub(super) fn undeclared(module: &Module, plan: &Value) -> Option<String> {
     let root = plan["configuration"].get("root_module")?;
+    if let Some(name) =
+        module.endpoint_output.as_ref().filter(|name| root["outputs"][name.as_str()]["sensitive"] == true)
+    {
+        return Some(format!("the endpoint output {name} is sensitive; list it under outputs instead"));
+    }
     let values = module.values.keys().filter(|name| ![NAME_VARIABLE, ID_VARIABLE].contains(&name.as_str()));
     let values =
         values.filter(|name| root["variables"].get(name).is_none()).map(|name| format!("variable {name}"));
@@ -43,8 +44,23 @@ pub(super) fn refusal(module: &Module, notices: &[Notice]) -> Option<String> {
         "Instance cannot be destroyed" | "Resource instance cannot be destroyed" => {
             Some("the module protects a resource with prevent_destroy".to_owned())
         }
+        "Resource precondition failed" | "Module output value precondition failed" => {
+            Some(format!("a precondition failed: {}", message(notice)?))
+        }
         _ => None,
     })
+}
+
+/// The `error_message` of a failed condition, without the code and values that follow it.
+pub(super) fn message(notice: &Notice) -> Option<String> {
+    // The quoted code is indented.
+    let first = notice
+        .detail
+        .as_deref()?
+        .split("\n\n")
+        .next()
+        .filter(|text| text.starts_with(|c: char| !c.is_whitespace()))?;
+    Some(Vec::from_iter(first.split_whitespace()).join(" "))
 }
 
 /// What a gate or a person has refused is not asked again, and a lost apply wants a person.

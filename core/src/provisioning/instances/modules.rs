@@ -4,28 +4,32 @@
 //! Each step is one transaction that also gives the lease up, so it happens once however often it is delivered. It holds the
 //! workspace, as the end of a run does: the run ends before the step looks, or finds the task parked and makes it due.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::ending::{self, Ended};
-use super::module_failures::{self, ID_VARIABLE, NAME_VARIABLE, failure_of};
-use super::outputs::Installed;
+use super::module_failures::failure_of;
+use super::module_losses::Losses;
+use super::module_runs::{Read, is_own, read};
+use super::outputs::{self, Installed};
 use super::store::{self, StoredInstance};
-use super::tasks::{begin, lock, lost, operation_of, seen_shapes};
+use super::tasks::{begin, lock, lost, operation_of};
 use super::wishes::Cause;
-use super::{ForceMode, InstanceError, changes_store, rules};
+use super::{ForceMode, InstanceError, health, rules};
 use crate::Deps;
-use crate::delivery::runs::ordered::{self, Order, Orderer};
+use crate::delivery::runs::ordered::{self, Order};
 use crate::delivery::runs::{Run, RunError, RunStatus, notices};
+use crate::formats::catalog::{ID_VARIABLE, NAME_VARIABLE};
 use crate::formats::ids::InstanceId;
+use crate::formats::notices::{Notice, RESOURCE_LOSS};
+use crate::formats::protocol::instance_checks::Health;
 use crate::formats::protocol::{Operation, RunCommand};
-use crate::platform::access::Scope;
+use crate::platform::business_units;
 use crate::platform::db::Tx;
 use crate::platform::tasks::{self, ClaimedTask, FinishedOutcome};
 use crate::provisioning::catalog::{Target, merge};
-use crate::provisioning::previews::Shape;
+use crate::provisioning::previews;
 use crate::state_backend::tfstates;
 use crate::targets::workspaces::{Workspace, hidden};
 
@@ -46,91 +50,6 @@ pub async fn advance(deps: &Deps, task: &ClaimedTask) -> Result<(), InstanceErro
     Ok(())
 }
 
-/// The outputs of an instance's state, as texts. Sensitive ones only if they are asked for.
-pub(super) async fn outputs(
-    deps: &Deps,
-    id: InstanceId,
-    shows_sensitive: bool,
-) -> Result<BTreeMap<String, String>, InstanceError> {
-    let workspace = hidden::find(&deps.db.conn().await?, id).await?;
-    let Some(workspace) = workspace else { return Ok(BTreeMap::new()) };
-    let found = tfstates::service::newest_outputs(deps, workspace, shows_sensitive).await?;
-    let shown = found.into_iter().flat_map(|found| found.items).filter(|output| output.withheld.is_none());
-    let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-    Ok(shown.map(|output| (output.name, text(&output.value))).collect())
-}
-
-/// What the object store says of the attempt's run: read before the transaction.
-#[derive(Default)]
-struct Read {
-    /// Where the run stood then.
-    status: Option<RunStatus>,
-    /// Of its plan, if anybody cares.
-    shape: Option<Shape>,
-    /// The only ones that it may have.
-    seen: Option<Vec<Shape>>,
-    endpoint: Option<String>,
-    /// Why its plan must not be applied, or why another run would fail too.
-    refusal: Option<String>,
-}
-
-async fn read(deps: &Deps, task: &ClaimedTask) -> Result<Read, InstanceError> {
-    let id = InstanceId(task.subject_id);
-    if Cause::of(task).is_follow_up() {
-        return read_outputs(deps, id).await;
-    }
-    let conn = deps.db.conn().await?;
-    let own = ordered::newest(&conn, id).await?.filter(|(run, orderer)| is_own(task, run, orderer));
-    let Some((run, _)) = own else { return Ok(Read::default()) };
-    let found = store::find(&conn, Scope::All, id).await?.ok_or(InstanceError::NotFound("instance"))?;
-    let module = ordered::module(&conn, run.id).await?;
-    let mut read =
-        Read { status: Some(run.status), seen: seen_shapes(&conn, task).await?, ..Read::default() };
-    if run.status == RunStatus::Failed {
-        read.refusal = module_failures::refusal(&module, &notices::of(&conn, run.id).await?);
-    }
-    drop(conn);
-    let is_preview = operation_of(task.kind) == Some(Operation::Preview);
-    match (run.status, &module.endpoint_output) {
-        (RunStatus::Planned | RunStatus::AwaitingApproval, _)
-            if is_preview || run.command == RunCommand::Apply =>
-        {
-            let plan = match ordered::read_plan(deps, run.id).await {
-                // A plan that is too large to read here can still be applied, unless a preview must match it.
-                Err(RunError::Artifact { .. }) if !is_preview && read.seen.is_none() => return Ok(read),
-                plan => plan?,
-            };
-            read.refusal = module_failures::undeclared(&module, &plan);
-            read.shape = Some(Shape::of(&plan, &found.instance.release_name, None));
-        }
-        (RunStatus::Applied, Some(name)) => read.endpoint = outputs(deps, id, false).await?.remove(name),
-        _ => {}
-    }
-    Ok(read)
-}
-
-/// A refresh needs no run: the state has the outputs.
-async fn read_outputs(deps: &Deps, id: InstanceId) -> Result<Read, InstanceError> {
-    let found = store::find(&deps.db.conn().await?, Scope::All, id).await?;
-    let found = found.ok_or(InstanceError::NotFound("instance"))?;
-    let Some(module) = found.service.terraform.as_ref().filter(|_| found.has_current()) else {
-        return Ok(Read { endpoint: found.instance.endpoint, ..Read::default() });
-    };
-    let (all, mut plain) = (outputs(deps, id, true).await?, outputs(deps, id, false).await?);
-    let missing = module.outputs.iter().chain(&module.endpoint_output).find(|name| !all.contains_key(*name));
-    Ok(Read {
-        endpoint: module.endpoint_output.as_ref().and_then(|name| plain.remove(name)),
-        refusal: missing.map(|name| format!("the module's state has no output {name}")),
-        ..Read::default()
-    })
-}
-
-/// An attempt takes over the run of the one before, unless that is why it failed: a worker's death is not the run's fault.
-fn is_own(task: &ClaimedTask, run: &Run, orderer: &Orderer) -> bool {
-    let is_healthy = run.completed_at.is_none() || run.status == RunStatus::Applied;
-    orderer.task_id == task.lease.task_id && (orderer.attempt == task.attempts || is_healthy)
-}
-
 /// Takes the step, or records why it could not be taken.
 async fn settle(
     deps: &Deps,
@@ -148,9 +67,6 @@ async fn settle(
     match read {
         Ok(read) => Box::pin(step.take(read)).await?,
         Err(why @ (InstanceError::Outdated { .. } | InstanceError::RolloutStopped)) => {
-            if operation == Operation::Verify && step.found.instance.is_behind {
-                changes_store::keep(&tx, id).await?;
-            }
             let why = why.to_string();
             tasks::service::finish(&tx, task.lease, FinishedOutcome::Superseded, Some(&why), None)
                 .await
@@ -185,7 +101,10 @@ impl Step<'_> {
             return Err(InstanceError::Outdated { status: instance.status });
         }
         if Cause::of(self.task).is_follow_up() {
-            return self.end(read.refusal.map_or_else(|| done(read.endpoint), Ended::Refused)).await;
+            return self.end(read.refusal.map_or_else(|| done(read.installed), Ended::Refused)).await;
+        }
+        if self.operation == Operation::Verify {
+            return self.verify(read.installed).await;
         }
         match ordered::newest(self.tx, instance.id).await? {
             Some((run, orderer)) if is_own(self.task, &run, &orderer) => self.follow(&run, read).await,
@@ -198,6 +117,19 @@ impl Step<'_> {
             }
             _ => self.order().await,
         }
+    }
+
+    /// A check that an upgrade breaks halts the rollout. A tenant's change stays, because Terraform may not be able to undo it.
+    async fn verify(&self, installed: Option<Installed>) -> Result<(), InstanceError> {
+        if let Some(down @ Health::Down(why)) =
+            installed.as_ref().and_then(|one| one.live.as_ref()).map(|live| &live.health)
+            && matches!(Cause::of(self.task), Cause::Sweep {})
+            && !self.found.is_proven_down
+        {
+            health::record(self.tx, self.deps.ids, &self.found.instance, down, None).await?;
+            return self.end(Ended::permanent(&format!("the health check failed: {why}"))).await;
+        }
+        self.end(done(installed)).await
     }
 
     async fn order(&self) -> Result<(), InstanceError> {
@@ -213,17 +145,13 @@ impl Step<'_> {
                 return self.end(done(None)).await;
             }
             Operation::Deprovision => RunCommand::Destroy,
-            // Its plan would show what the catalog has changed since; the next upgrade is looked at.
-            Operation::Verify if instance.is_behind => {
-                return Err(InstanceError::Outdated { status: instance.status });
-            }
             Operation::Verify | Operation::Preview => RunCommand::Plan,
         };
         merge(&mut module.values, &inputs);
         // Destroy with the version and inputs that created the resources: newer ones may be broken, or point elsewhere.
         if command == RunCommand::Destroy
             && self.found.removal_mode != Some(ForceMode::CurrentVersion)
-            && let Some(applied) = ordered::last_applied(tx, instance.id).await?
+            && let Some((applied, _)) = ordered::last_applied(tx, instance.id).await?
         {
             module = applied;
         }
@@ -257,14 +185,32 @@ impl Step<'_> {
                 return self.park(RUN_PAUSE).await;
             }
             RunStatus::AwaitingApproval => return self.decide(run, read).await,
-            RunStatus::Applied => done(read.endpoint),
-            _ if let Some(why) = read.refusal => Ended::Refused(why),
-            RunStatus::Planned => match read.shape {
-                Some(shape) => Ended::Previewed(shape),
-                None if run.has_changes == Some(false) => done(None),
-                None => Ended::retry(&format!("the post-upgrade plan still has changes (run {})", run.id)),
+            RunStatus::Applied => done(read.installed),
+            RunStatus::Planned => match (read.refusal, read.shape) {
+                (Some(why), _) => Ended::Refused(why),
+                (None, shape) => {
+                    if let (Cause::Preview(preview), Some(why)) =
+                        (Cause::of(self.task), read.losses.summary())
+                    {
+                        let lines = [format!("Needs approval by a catalog operator: {why}")];
+                        previews::service::record_findings(self.tx, preview, self.found.instance.id, &lines)
+                            .await?;
+                    }
+                    Ended::Previewed(shape.ok_or(InstanceError::NotFound("plan"))?)
+                }
             },
-            RunStatus::Failed | RunStatus::Cancelled => failure_of(run),
+            RunStatus::Failed | RunStatus::Cancelled => {
+                if let Some(installed) = &read.installed {
+                    outputs::record(self.tx, self.deps.ids, self.task, &self.found, installed).await?;
+                    outputs::enqueue_due(self.tx, self.deps.ids, self.found.instance.id).await?;
+                }
+                match read.refusal {
+                    // A condition can fail in the middle of an apply.
+                    Some(why) if run.approved_at.is_some() => Ended::permanent(&why),
+                    Some(why) => Ended::Refused(why),
+                    None => failure_of(run),
+                }
+            }
         };
         self.end(ended).await
     }
@@ -278,13 +224,36 @@ impl Step<'_> {
             && !shape.is_among(&seen, self.task.attempts)
         {
             ordered::withdraw(self.tx, self.deps, run.id, &shape.refusal()).await?;
-        } else if !ordered::approve_order(self.tx, self.deps, workspace, run.id).await?
-            && ordered::announce(self.tx, self.deps, run).await?
+        } else if read.losses.summary().is_some()
+            || !ordered::approve_order(self.tx, self.deps, workspace, run.id).await?
         {
-            let message = format!("Run {} is waiting for approval by a catalog operator", run.id);
-            self.tell("awaiting_approval", &message).await?;
+            self.await_user(run, &read.losses).await?;
         }
         Ok(())
+    }
+
+    async fn await_user(&self, run: &Run, losses: &Losses) -> Result<(), InstanceError> {
+        let (tx, StoredInstance { instance, name, is_protected, .. }) = (self.tx, &self.found);
+        let mut message = format!("Run {} is waiting for approval by a catalog operator", run.id);
+        if let Some(why) = losses.summary() {
+            let unit =
+                business_units::service::find_slug(tx, instance.business_unit_id).await?.unwrap_or_default();
+            let kind = if *is_protected { "protected instance" } else { "instance" };
+            notices::add(
+                tx,
+                run.id,
+                &[Notice::warning(RESOURCE_LOSS, format!("In the {kind} {unit}/{name}, {why}"))],
+            )
+            .await?;
+            message = format!("{message}: {why}");
+        }
+        if !ordered::announce(tx, self.deps, run).await? {
+            return Ok(());
+        }
+        if let Some(why) = losses.outage() {
+            health::record(tx, self.deps.ids, instance, &Health::Down(why), None).await?;
+        }
+        self.tell("awaiting_approval", &message).await
     }
 
     async fn tell(&self, kind: &str, message: &str) -> Result<(), InstanceError> {
@@ -302,6 +271,6 @@ impl Step<'_> {
     }
 }
 
-fn done(endpoint: Option<String>) -> Ended {
-    Ended::Done(Box::new(Installed { endpoint, ..Installed::default() }))
+fn done(installed: Option<Installed>) -> Ended {
+    Ended::Done(Box::new(installed.unwrap_or_default()))
 }

@@ -9,7 +9,7 @@ use super::store::{self, StoredInstance};
 use super::sweeps::Moved;
 use super::wishes::{Cause, Wish};
 use super::{
-    InstanceError, InstanceStatus, deliveries, deliveries_store, live, modules, outputs_store, secrets,
+    InstanceError, InstanceStatus, deliveries, deliveries_store, live, module_states, outputs_store, secrets,
 };
 use crate::Deps;
 use crate::formats::ids::{IdSource, InstanceId};
@@ -26,14 +26,23 @@ const BATCH: i64 = 200;
 pub(super) struct Installed {
     pub(super) endpoint: Option<String>,
     pub(super) outputs_sealed: Option<String>,
+    pub(super) module_outputs: Option<module_states::ModuleOutputs>,
     /// Names of the outputs that were changed or removed.
     pub(super) changed_outputs: Vec<String>,
     /// Whether the outputs are known to be the stored ones.
     pub(super) has_same_outputs: bool,
     pub(super) secret_versions: BTreeMap<String, String>,
     pub(super) wants_pods: bool,
-    /// `None` from a module, and from an executor up to 0.3.0.
+    /// `None` from an executor up to 0.3.0. That of a module has only its health.
     pub(super) live: Option<LiveState>,
+}
+
+impl Installed {
+    /// With only the difference between the stored outputs and the new ones.
+    pub(super) fn comparing(old: &BTreeMap<String, String>, new: &BTreeMap<String, String>) -> Self {
+        let changed_outputs = old.keys().filter(|name| old.get(*name) != new.get(*name)).cloned().collect();
+        Self { changed_outputs, has_same_outputs: old == new, ..Self::default() }
+    }
 }
 
 /// Queues the refreshes and deliveries that are due.
@@ -69,19 +78,10 @@ pub(super) async fn open(
     deps: &Deps,
     found: &StoredInstance,
 ) -> Result<BTreeMap<String, String>, InstanceError> {
-    let offered = of_module(found);
-    if offered.is_empty() {
-        return Ok(secrets::open_outputs(&deps.keys, found)?);
+    match found.cluster_id {
+        Some(_) => Ok(secrets::open_outputs(&deps.keys, found)?),
+        None => module_states::open(deps, found).await,
     }
-    let mut outputs = modules::outputs(deps, found.instance.id, true).await?;
-    outputs.retain(|name, _| offered.contains(name));
-    Ok(outputs)
-}
-
-/// The names of the outputs that a module offers. Their values are only in its state.
-pub(super) fn of_module(found: &StoredInstance) -> &[String] {
-    let has_state = matches!(found.instance.status, InstanceStatus::Ready | InstanceStatus::Deleting);
-    found.service.terraform.as_ref().filter(|_| has_state).map_or(&[], |module| &module.outputs)
 }
 
 /// Stores the endpoint and outputs, and has them delivered if they are new.

@@ -11,14 +11,24 @@ use crate::platform::db::{DbError, Query, Row, Tx};
 
 const SET: &str = "
     UPDATE instances SET endpoint = $2, outputs_sealed = $3, secret_versions = $4, live_at = plumbline_now(), refresh_error = NULL,
-        refresh_at = CASE WHEN refresh_at <= plumbline_now() THEN refresh_at END
+        refresh_at = CASE WHEN refresh_at <= plumbline_now() THEN refresh_at END,
+        module_outputs = coalesce(nullif($5::jsonb, 'null'), module_outputs)
     WHERE id = $1";
 
 /// This also ends the retries of a failed refresh.
 pub(super) async fn set(tx: &Tx<'_>, id: InstanceId, read: &Installed) -> Result<(), DbError> {
-    tx.execute(SET, &[&id, &read.endpoint, &read.outputs_sealed, &json!(read.secret_versions)])
-        .await
-        .map(drop)
+    tx.execute(
+        SET,
+        &[
+            &id,
+            &read.endpoint,
+            &read.outputs_sealed,
+            &json!(read.secret_versions),
+            &json!(read.module_outputs),
+        ],
+    )
+    .await
+    .map(drop)
 }
 
 const REQUEST: &str = "UPDATE instances SET refresh_at = plumbline_now() WHERE id = $1";

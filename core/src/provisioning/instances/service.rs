@@ -111,9 +111,8 @@ pub async fn describe(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedDet
     let events = store::events(&tx, id, EVENTS_MAX).await?;
     let retained_volumes = volumes_store::list(&tx, Some(id)).await?;
     tx.commit().await?;
-    let names = secrets::open_outputs(&deps.keys, &found)?
-        .into_keys()
-        .chain(outputs::of_module(&found).iter().cloned());
+    let names =
+        secrets::open_outputs(&deps.keys, &found)?.into_keys().chain(found.module_outputs.names.clone());
     let outputs = names.map(|name| (name, MaskedSecret::hidden())).collect();
     let detail = InstanceDetail { instance: found.instance, outputs, events, retained_volumes };
     Ok(NamedDetail { detail, overview })

@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::definitions_store::Definition;
+use super::module_states::ModuleOutputs;
 use super::{ForceMode, Instance, InstanceEvent, InstanceFilter, InstanceHealth, InstanceStatus};
 use crate::formats::ids::{BusinessUnitId, ClusterId, IdSource, InstanceId, TaskId, UserId};
 use crate::formats::protocol::instance_checks::LiveState;
@@ -26,14 +27,17 @@ pub(super) struct StoredInstance {
     pub(super) is_installing: bool,
     pub(super) has_own_namespace: bool,
     pub(super) outputs_sealed: Option<String>,
+    pub(super) module_outputs: ModuleOutputs,
+    pub(super) replaceable: Vec<String>,
     pub(super) secrets_sealed: Option<String>,
     /// What the catalog says; also of what is no longer offered.
     pub(super) service: Service,
     pub(super) rollout: RolloutState,
     /// The catalog's definition of the instance's size.
     pub(super) current: Definition,
-    /// The last definition that was healthy on this instance. `None` for a module.
+    /// The last definition that was healthy on this instance.
     pub(super) proven: Option<Definition>,
+    pub(super) is_proven_down: bool,
     pub(super) inputs: InputLayers,
     /// The stored error of [`Self::resolve`], for queries.
     pub(super) held_reason: Option<String>,
@@ -85,7 +89,7 @@ macro_rules! select {
                     encode(z.digest, 'hex') AS digest, s.rollout_state, i.proven_definition, i.has_own_namespace,
                     i.secrets_sealed, i.health_reason, i.health_checked_at, coalesce(i.name, i.release_name) AS name,
                     i.default_inputs, i.held_reason, i.is_protected, i.live, i.removal_mode, i.has_wanted_pods,
-                    i.lost_claims,
+                    i.lost_claims, i.module_outputs, s.replaceable, i.is_proven_down,
                     CASE WHEN i.health = 'healthy' AND i.health_checked_at < (SELECT plumbline_now()) - interval '30 minutes'
                          THEN 'unknown' ELSE i.health END AS health
              FROM instances i
@@ -134,6 +138,9 @@ fn instance(row: &Row) -> Result<StoredInstance, DbError> {
         is_installing: row.get("is_installing"),
         has_own_namespace: row.get("has_own_namespace"),
         outputs_sealed: row.get("outputs_sealed"),
+        module_outputs: module_outputs(row, status, &service).map_err(unreadable)?,
+        is_proven_down: row.get("is_proven_down"),
+        replaceable: row.get("replaceable"),
         secrets_sealed: row.get("secrets_sealed"),
         rollout: RolloutState::parse(row.get("rollout_state"))
             .ok_or_else(|| DbError::Row("unknown rollout state".into()))?,
@@ -153,6 +160,20 @@ fn instance(row: &Row) -> Result<StoredInstance, DbError> {
         lost_claims: row.get("lost_claims"),
         removal_mode: row.get::<_, Option<&str>>("removal_mode").and_then(ForceMode::parse),
     })
+}
+
+fn module_outputs(row: &Row, status: InstanceStatus, service: &Service) -> serde_json::Result<ModuleOutputs> {
+    match row.get::<_, Option<Value>>("module_outputs") {
+        _ if !matches!(status, InstanceStatus::Ready | InstanceStatus::Deleting) => {
+            Ok(ModuleOutputs::default())
+        }
+        Some(stored) => serde_json::from_value(stored),
+        // A worker of 0.4.0 records none.
+        None => Ok(ModuleOutputs {
+            names: service.terraform.iter().flat_map(|module| module.outputs.clone()).collect(),
+            version_id: None,
+        }),
+    }
 }
 
 const FIND: &str = select!("WHERE i.id = $1 AND ($2::uuid IS NULL OR i.business_unit_id = $2)");

@@ -253,15 +253,10 @@ pub async fn report_result(
             Ended::Done(Box::new(Installed {
                 endpoint: instance.endpoint.clone().filter(|_| !is_current).or(endpoint),
                 outputs_sealed,
-                changed_outputs: old
-                    .keys()
-                    .filter(|name| old.get(*name) != done.outputs.get(*name))
-                    .cloned()
-                    .collect(),
-                has_same_outputs: old == done.outputs,
                 secret_versions,
                 wants_pods: done.wants_pods,
                 live,
+                ..Installed::comparing(&old, &done.outputs)
             }))
         }
     })

@@ -67,7 +67,7 @@ pub(super) async fn forget_gone(
     Ok(())
 }
 
-fn listed(claims: &[&str]) -> String {
+pub(super) fn listed(claims: &[&str]) -> String {
     match claims.split_at_checked(NAMED_MAX) {
         Some((named, rest)) if !rest.is_empty() => format!("{} and {} more", named.join(", "), rest.len()),
         _ => claims.join(", "),

@@ -143,7 +143,7 @@ async fn delete_instance(
     Ok((StatusCode::ACCEPTED, Json(instance)))
 }
 
-/// Cancel a deletion that has destroyed nothing. An expired instance then expires in 24 hours.
+/// Cancel a deletion that has destroyed nothing, or whose Terraform destroy has failed. An expired instance then expires in 24 hours.
 #[utoipa::path(post, path = "/instances/{id}/cancel-deletion", tag = "instances", params(("id" = Uuid, Path)),
     responses(
         (status = 200, body = NamedInstance),

@@ -51,6 +51,21 @@ impl Node {
         self.entries().into_iter().map(|entry| (entry.key.text.as_str(), &entry.value))
     }
 
+    /// A copy without the key at a path, in which `*` is any key.
+    #[doc(hidden)]
+    pub fn without(&self, path: &[&str]) -> Self {
+        let Some((first, rest)) = path.split_first().filter(|_| self.is_map()) else { return self.clone() };
+        let entries = self.entries().into_iter().filter_map(|Entry { key, line, value }| {
+            let value = match *first == "*" || *first == key.text {
+                true if rest.is_empty() => return None,
+                true => value.without(rest),
+                false => value.clone(),
+            };
+            Some(Entry { key: key.clone(), line: *line, value })
+        });
+        Self::new(self.line, Content::Map(entries.collect()))
+    }
+
     /// The items of a list. Empty for other nodes.
     pub fn items(&self) -> &[Self] {
         match &*self.content {

@@ -56,15 +56,29 @@ pub(crate) async fn newest(
 }
 
 const LAST_APPLIED: &str = "
-    SELECT o.module FROM ordered_runs o JOIN runs r ON r.id = o.run_id
+    SELECT o.module, o.run_id FROM ordered_runs o JOIN runs r ON r.id = o.run_id
     WHERE o.instance_id = $1 AND r.apply_begun_at IS NOT NULL ORDER BY o.position DESC LIMIT 1";
 
 /// What has changed an instance's resources last, whether or not it came to its end.
 pub(crate) async fn last_applied(
     query: &impl Query,
     instance: InstanceId,
-) -> Result<Option<Module>, DbError> {
-    query.query_opt(LAST_APPLIED, &[&instance]).await?.map(|row| decode(row.get(0))).transpose()
+) -> Result<Option<(Module, RunId)>, DbError> {
+    query
+        .query_opt(LAST_APPLIED, &[&instance])
+        .await?
+        .map(|row| Ok((decode(row.get(0))?, row.get(1))))
+        .transpose()
+}
+
+const WAS_DESTROYING: &str = "
+    SELECT r.command = 'destroy' FROM ordered_runs o JOIN runs r ON r.id = o.run_id
+    WHERE o.instance_id = $1 AND r.apply_begun_at IS NOT NULL AND (r.command = 'destroy' OR r.status = 'applied')
+    ORDER BY o.position DESC LIMIT 1";
+
+/// Whether a destroy has begun since the last successful apply.
+pub(crate) async fn was_destroying(query: &impl Query, instance: InstanceId) -> Result<bool, DbError> {
+    Ok(query.query_opt(WAS_DESTROYING, &[&instance]).await?.is_some_and(|row| row.get(0)))
 }
 
 const MODULE: &str = "SELECT module FROM ordered_runs WHERE run_id = $1";

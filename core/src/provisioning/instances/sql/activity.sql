@@ -5,6 +5,8 @@ SELECT i.id, u.slug, coalesce(problems.list, '[]') AS problems, coalesce(secrets
     i.removal_begun OR i.status = 'deleting' AND EXISTS (
         SELECT 1 FROM workspaces w JOIN runs r ON r.workspace_id = w.id
         WHERE w.instance_id = i.id AND r.command = 'destroy' AND r.apply_begun_at IS NOT NULL
+          -- The plan that follows a cancellation shows what a failed destroy has removed.
+          AND r.status <> 'failed'
     ) AS may_have_destroyed
 FROM instances i JOIN services s ON s.name = i.service JOIN business_units u ON u.id = i.business_unit_id,
 LATERAL (

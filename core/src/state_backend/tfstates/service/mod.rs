@@ -56,7 +56,7 @@ pub use history::resource_history;
 pub(crate) use instances::{read_instance, read_instance_pair};
 pub use locks::{count_locks_of_people, force_unlock, get_lock, lock, unlock};
 pub(crate) use modes::follow_mode;
-pub(crate) use outputs::{newest_outputs, note_redacted_outputs};
+pub(crate) use outputs::{check_statuses, note_redacted_outputs, unmasked_outputs};
 pub use outputs::{version_outputs, workspace_outputs};
 #[doc(hidden)]
 pub use quarantine::try_promote;

@@ -3,6 +3,10 @@
 //! An output in which a run has found a secret is served as sensitive. The state itself is never changed: Terraform would
 //! plan to remove the mark.
 
+use std::io::BufReader;
+
+use serde::Deserialize;
+use serde::de::IgnoredAny;
 use serde_json::json;
 
 use super::bodies::stream;
@@ -51,14 +55,49 @@ pub async fn workspace_outputs(
     read(deps, ctx, version, shows_sensitive).await.map(Some)
 }
 
-/// The same for a caller that answers for who sees them, and records it.
-pub(crate) async fn newest_outputs(
+/// All outputs of the version `pinned` or, without that, of the newest one. The caller decides who sees them, and records it.
+pub(crate) async fn unmasked_outputs(
     deps: &Deps,
     workspace_id: WorkspaceId,
-    shows_sensitive: bool,
-) -> Result<Option<StateOutputs>, StateError> {
-    let Some(version) = find_newest(deps, None, workspace_id).await? else { return Ok(None) };
-    outputs_of(deps, &version, shows_sensitive).await.map(Some)
+    pinned: Option<StateVersionId>,
+) -> Result<Option<(StateVersionId, StateOutputs)>, StateError> {
+    let mut version = None;
+    if let Some(id) = pinned {
+        version = store::find_version(&deps.db.conn().await?, None, id).await?;
+    }
+    if version.is_none() {
+        version = find_newest(deps, None, workspace_id).await?;
+    }
+    let Some(version) = version else { return Ok(None) };
+    Ok(Some((version.view.id, outputs_of(deps, &version, true).await?)))
+}
+
+/// Terraform's status of each `check` block in the newest version. Empty if they cannot be read.
+pub(crate) async fn check_statuses(
+    deps: &Deps,
+    workspace_id: WorkspaceId,
+) -> Result<Vec<String>, StateError> {
+    #[derive(Deserialize)]
+    struct Checked {
+        check_results: Vec<Check>,
+    }
+    #[derive(Deserialize)]
+    struct Check {
+        object_kind: String,
+        status: String,
+        objects: Option<Vec<IgnoredAny>>,
+    }
+    let Some(version) = find_newest(deps, None, workspace_id).await? else { return Ok(Vec::new()) };
+    let read = stream(&version.body(deps).await?, |body| {
+        serde_json::from_reader::<_, Checked>(BufReader::new(body))
+    })
+    .await?;
+    // The check of a module with `count = 0` passes without having run.
+    let counts = |one: &Check| {
+        one.object_kind == "check"
+            && (one.status != "pass" || one.objects.as_ref().is_some_and(|all| !all.is_empty()))
+    };
+    Ok(read.into_iter().flat_map(|read| read.check_results).filter(counts).map(|one| one.status).collect())
 }
 
 /// Records which outputs of a state file are sensitive from now on and, if the report `is_complete`, that its others are not.

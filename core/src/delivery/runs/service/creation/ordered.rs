@@ -10,7 +10,9 @@ use crate::delivery::runs::origin::{Source, author};
 pub(crate) use crate::delivery::runs::service::decision::automatic::approve_order;
 use crate::delivery::runs::service::ending::cancellation::cancel_in;
 use crate::delivery::runs::service::records::{artifacts, compression};
-pub(crate) use crate::delivery::runs::store::ordered::{Orderer, adopt, last_applied, module};
+pub(crate) use crate::delivery::runs::store::ordered::{
+    Orderer, adopt, last_applied, module, was_destroying,
+};
 use crate::delivery::runs::{EndReason, NewRun, Run, RunError, RunOptions, store};
 use crate::formats::catalog::Module;
 use crate::formats::ids::{InstanceId, RunId};

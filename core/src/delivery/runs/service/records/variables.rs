@@ -9,6 +9,7 @@ use crate::delivery::runs::store::variables::pin_variables;
 pub(crate) use crate::delivery::runs::store::variables::{pinned_variables, removed_at, sealed_variables};
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{Run, RunError, RunVariable};
+use crate::formats::catalog::{ID_VARIABLE, NAME_VARIABLE};
 use crate::formats::ids::RunId;
 use crate::formats::notices::Notice;
 use crate::formats::protocol::{ArtifactKind, RunCommand, Variable};
@@ -172,12 +173,13 @@ fn unused_helm_values(pinned: &PinnedVariables) -> Option<Notice> {
 }
 
 fn for_executor(variable: RunVariable, source: &Origin) -> Variable {
+    let is_optional = [NAME_VARIABLE, ID_VARIABLE].contains(&variable.key.as_str());
     Variable {
         key: variable.key,
         value: variable.value.as_str().to_owned(),
         is_secret: variable.is_secret,
         is_hcl: variable.is_hcl,
-        warn_if_unused: matches!(source, Origin::Workspace | Origin::Run),
+        warn_if_unused: !is_optional && matches!(source, Origin::Workspace | Origin::Run),
     }
 }
 

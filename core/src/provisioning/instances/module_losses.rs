@@ -1,0 +1,107 @@
+//! What a plan would take from an existing Terraform instance. Pure.
+//!
+//! No list of types knows where every provider keeps data, so each resource counts unless its service exempts it.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use super::volumes::listed;
+use crate::formats::plans::is_local_file;
+use crate::formats::text::matches_wildcard;
+
+#[derive(Default)]
+pub(super) struct Losses {
+    /// Such as `replace aws_sqs_queue.jobs`.
+    changes: Vec<String>,
+    /// The addresses of the resources that are gone already.
+    missing: Vec<String>,
+}
+
+impl Losses {
+    /// `was_destroying`: a failed destroy may have removed resources from the state, so any creation can be a re-creation.
+    pub(super) fn of(plan: &Value, replaceable: &[String], was_destroying: bool) -> Self {
+        let entries = |name: &str| {
+            let all = plan[name].as_array().into_iter().flatten();
+            all.filter(|one| one["mode"] != "data" && !one["type"].as_str().is_some_and(is_local_file))
+                .map(|one| (one["address"].as_str().unwrap_or_default(), &one["change"]["actions"]))
+                .filter(|(address, _)| !replaceable.iter().any(|pattern| covers(pattern, address)))
+        };
+        let has = |actions: &Value, action: &str| {
+            actions.as_array().is_some_and(|all| all.iter().any(|one| one == action))
+        };
+        let gone = entries("resource_drift").filter(|(_, actions)| has(actions, "delete"));
+        let (mut gone, mut losses) = (BTreeSet::from_iter(gone.map(|(address, _)| address)), Self::default());
+        for (address, actions) in entries("resource_changes") {
+            let verb = match ["delete", "forget", "create"].map(|action| has(actions, action)) {
+                [true, _, true] | [_, true, true] => "replace",
+                [true, _, false] => "delete",
+                [false, false, true] if gone.remove(address) || was_destroying => {
+                    losses.missing.push(address.to_owned());
+                    "re-create"
+                }
+                _ => continue,
+            };
+            losses.changes.push(format!("{verb} {address}"));
+        }
+        // The plan may create these again under another address.
+        losses.changes.extend(gone.iter().map(|address| format!("continue without {address}")));
+        losses
+    }
+
+    pub(super) fn of_unreadable_plan() -> Self {
+        Self { changes: vec!["make changes that are too large to check".into()], missing: Vec::new() }
+    }
+
+    /// Why a user must approve the plan.
+    pub(super) fn summary(&self) -> Option<String> {
+        join(&self.changes).map(|changes| format!("the plan would {changes}, which can lose data"))
+    }
+
+    /// Why the instance is down.
+    pub(super) fn outage(&self) -> Option<String> {
+        join(&self.missing).map(|addresses| format!("resources are missing: {addresses}"))
+    }
+}
+
+fn join(all: &[String]) -> Option<String> {
+    (!all.is_empty()).then(|| listed(&Vec::from_iter(all.iter().map(String::as_str))))
+}
+
+/// As with `-target`, a resource covers its instances, and a module its resources.
+fn covers(pattern: &str, address: &str) -> bool {
+    ["", "[*", ".*"].iter().any(|rest| matches_wildcard(&format!("{pattern}{rest}"), address))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::Losses;
+
+    fn entries(all: &[(&str, &str)]) -> Value {
+        let entry = |(address, actions): &(&str, &str)| json!({ "address": address, "type": address.split('.').next(), "change": { "actions": Vec::from_iter(actions.split(' ')) } });
+        all.iter().map(entry).collect()
+    }
+
+    #[test]
+    fn every_deletion_replacement_and_recreation_counts_unless_it_is_named() {
+        let plan = json!({
+            "resource_drift": entries(&[("db.main", "delete"), ("local_file.a", "delete"), ("db.old", "delete"), ("db.edited", "update")]),
+            "resource_changes": entries(&[
+                ("db.main", "create"), ("db.new", "create"), ("db.edited", "update"), ("db.released", "forget"), ("local_file.a", "create"),
+                ("key.a[0]", "delete create"), ("key.ab", "create delete"), ("module.dns.record.a", "delete"), ("topic.a", "delete"),
+            ]),
+        });
+        let replaceable = ["key.a".to_owned(), "module.dns".to_owned()];
+
+        let losses = Losses::of(&plan, &replaceable, false);
+        assert_eq!(
+            losses.changes,
+            ["re-create db.main", "replace key.ab", "delete topic.a", "continue without db.old"]
+        );
+        assert_eq!(losses.outage().unwrap(), "resources are missing: db.main");
+        assert_eq!(Losses::of(&plan, &replaceable, true).missing, ["db.main", "db.new"]);
+        assert_eq!(Losses::of(&plan, &["*".to_owned()], true).summary(), None);
+    }
+}

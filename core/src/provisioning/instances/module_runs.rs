@@ -1,0 +1,125 @@
+//! Reads the plan or the result of a Terraform instance's run, before the transaction that acts on it.
+
+use super::module_losses::Losses;
+use super::outputs::Installed;
+use super::tasks::seen_shapes;
+use super::wishes::Cause;
+use super::{InstanceError, module_failures, module_states, store};
+use crate::Deps;
+use crate::delivery::runs::ordered::{self, Orderer};
+use crate::delivery::runs::{Run, RunError, RunStatus, notices};
+use crate::formats::ids::InstanceId;
+use crate::formats::protocol::RunCommand;
+use crate::formats::protocol::instance_checks::LiveState;
+use crate::platform::access::Scope;
+use crate::platform::tasks::{ClaimedTask, TaskKind};
+use crate::provisioning::previews::Shape;
+
+/// What the object store says of the attempt's run: read before the transaction.
+#[derive(Default)]
+pub(super) struct Read {
+    /// Where the run stood then.
+    pub(super) status: Option<RunStatus>,
+    /// Of its plan, if anybody cares.
+    pub(super) shape: Option<Shape>,
+    /// The only ones that it may have.
+    pub(super) seen: Option<Vec<Shape>>,
+    pub(super) losses: Losses,
+    /// Of the state, if an apply may have changed it.
+    pub(super) installed: Option<Installed>,
+    /// Why its plan must not be applied, or why another run would fail too.
+    pub(super) refusal: Option<String>,
+}
+
+pub(super) async fn read(deps: &Deps, task: &ClaimedTask) -> Result<Read, InstanceError> {
+    let id = InstanceId(task.subject_id);
+    if Cause::of(task).is_follow_up() {
+        return read_outputs(deps, id).await;
+    }
+    if task.kind == TaskKind::InstanceVerify {
+        return Ok(Read {
+            installed: Some(with_health(deps, id, Installed::default()).await?),
+            ..Read::default()
+        });
+    }
+    let conn = deps.db.conn().await?;
+    let own = ordered::newest(&conn, id).await?.filter(|(run, orderer)| is_own(task, run, orderer));
+    let Some((run, _)) = own else { return Ok(Read::default()) };
+    let found = store::find(&conn, Scope::All, id).await?.ok_or(InstanceError::NotFound("instance"))?;
+    let module = ordered::module(&conn, run.id).await?;
+    let mut read =
+        Read { status: Some(run.status), seen: seen_shapes(&conn, task).await?, ..Read::default() };
+    if run.status == RunStatus::Failed {
+        read.refusal = module_failures::refusal(&module, &notices::of(&conn, run.id).await?);
+    }
+    let was_destroying = ordered::was_destroying(&conn, id).await?;
+    let has_applied = ordered::last_applied(&conn, id).await?.is_some_and(|(_, last)| last == run.id);
+    drop(conn);
+    let (is_preview, exists) =
+        (task.kind == TaskKind::InstancePreview, found.instance.chart_version.is_some());
+    match run.status {
+        _ if !is_preview && run.command != RunCommand::Apply => {}
+        RunStatus::Planned | RunStatus::AwaitingApproval => {
+            let plan = match ordered::read_plan(deps, run.id).await {
+                // A plan that is too large to read here can still be applied, unless a preview must match it.
+                Err(RunError::Artifact { .. }) if !is_preview && read.seen.is_none() => {
+                    return Ok(if exists {
+                        Read { losses: Losses::of_unreadable_plan(), ..read }
+                    } else {
+                        read
+                    });
+                }
+                plan => plan?,
+            };
+            read.refusal = module_failures::undeclared(&module, &plan);
+            read.shape = Some(Shape::of(&plan, &found.instance.release_name, None));
+            // A catalog that is only previewed has its own `replaceable`.
+            if exists && (!is_preview || module.version == found.current.target.version()) {
+                read.losses = Losses::of(&plan, &found.replaceable, was_destroying);
+            }
+        }
+        RunStatus::Applied => {
+            let installed = module_states::installed(deps, &found, &module, true).await?;
+            read.installed = Some(with_health(deps, id, installed).await?);
+        }
+        // A destroy removes outputs from the state, and only a complete apply is sure to restore them.
+        RunStatus::Failed if has_applied && exists && !was_destroying => {
+            read.installed = Some(module_states::installed(deps, &found, &module, false).await?);
+        }
+        _ => {}
+    }
+    Ok(read)
+}
+
+async fn with_health(deps: &Deps, id: InstanceId, installed: Installed) -> Result<Installed, InstanceError> {
+    let live = LiveState { health: module_states::health(deps, id).await?, ..LiveState::default() };
+    Ok(Installed { live: Some(live), ..installed })
+}
+
+/// A refresh needs no run: the state has the outputs.
+async fn read_outputs(deps: &Deps, id: InstanceId) -> Result<Read, InstanceError> {
+    let conn = deps.db.conn().await?;
+    let found = store::find(&conn, Scope::All, id).await?.ok_or(InstanceError::NotFound("instance"))?;
+    let applied = ordered::last_applied(&conn, id).await?;
+    drop(conn);
+    let Some(module) = found.service.terraform.as_ref().filter(|_| found.has_current()) else {
+        let same = Installed { endpoint: found.instance.endpoint, ..Installed::default() };
+        return Ok(Read { installed: Some(same), ..Read::default() });
+    };
+    let installed = module_states::installed(deps, &found, module, true).await?;
+    // A state omits null outputs. The plan of the last apply has shown that its names are declared.
+    let declared =
+        applied.iter().flat_map(|(module, _)| module.outputs.iter().chain(&module.endpoint_output));
+    let present = installed.module_outputs.iter().flat_map(|outputs| &outputs.names);
+    let known = Vec::from_iter(declared.chain(present));
+    let endpoint = module.endpoint_output.iter().filter(|_| installed.endpoint.is_none());
+    let missing = module.outputs.iter().chain(endpoint).find(|name| !known.contains(name));
+    let refusal = missing.map(|name| format!("the module's state has no output {name}"));
+    Ok(Read { installed: Some(installed), refusal, ..Read::default() })
+}
+
+/// An attempt takes over the run of the one before, unless that is why it failed: a worker's death is not the run's fault.
+pub(super) fn is_own(task: &ClaimedTask, run: &Run, orderer: &Orderer) -> bool {
+    let is_healthy = run.completed_at.is_none() || run.status == RunStatus::Applied;
+    orderer.task_id == task.lease.task_id && (orderer.attempt == task.attempts || is_healthy)
+}

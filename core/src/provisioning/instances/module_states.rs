@@ -1,0 +1,118 @@
+//! Reads the outputs and the health of a Terraform instance from its state. Not inside a transaction.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use super::outputs::Installed;
+use super::store::StoredInstance;
+use super::{InstanceError, module_failures};
+use crate::Deps;
+use crate::delivery::runs::{StepPhase, notices, ordered};
+use crate::formats::catalog::Module;
+use crate::formats::ids::{InstanceId, StateVersionId};
+use crate::formats::protocol::instance_checks::Health;
+use crate::state_backend::tfstates::{self, StateOutput};
+use crate::targets::workspaces::hidden;
+
+/// The outputs that the tenant can read. The values stay in the state, because the worker has no key to seal them.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(super) struct ModuleOutputs {
+    pub(super) names: BTreeSet<String>,
+    /// `None` for the newest one, in an instance that 0.4.0 applied.
+    pub(super) version_id: Option<StateVersionId>,
+}
+
+/// The recorded outputs in plaintext.
+pub(super) async fn open(
+    deps: &Deps,
+    found: &StoredInstance,
+) -> Result<BTreeMap<String, String>, InstanceError> {
+    let ModuleOutputs { names, version_id } = &found.module_outputs;
+    if names.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+    Ok(select(&read(deps, found.instance.id, *version_id).await?.1, names))
+}
+
+/// The outputs after an apply of `module`. Unless that `is_complete`, the state can still have the previous names.
+pub(super) async fn installed(
+    deps: &Deps,
+    found: &StoredInstance,
+    module: &Module,
+    is_complete: bool,
+) -> Result<Installed, InstanceError> {
+    // Unreadable outputs must not block the apply that replaces them.
+    let old = open(deps, found).await.unwrap_or_default();
+    let (version_id, all) = read(deps, found.instance.id, None).await?;
+    let names = module.outputs.iter().chain(old.keys().filter(|_| !is_complete));
+    let new = select(&all, &names.cloned().collect());
+    let endpoint =
+        all.iter().find(|one| Some(&one.name) == module.endpoint_output.as_ref() && !one.sensitive);
+    // An apply can fail between removing a renamed output and writing it. That leaves the record, unless it is wrong now.
+    if !is_complete && new.iter().all(|(name, value)| old.get(name) == Some(value)) && old.len() > new.len() {
+        return Ok(Installed {
+            endpoint: found.instance.endpoint.clone(),
+            ..Installed::comparing(&old, &old)
+        });
+    }
+    let compared = Installed::comparing(&old, &new);
+    Ok(Installed {
+        endpoint: endpoint.map(|one| text(&one.value)).or(found
+            .instance
+            .endpoint
+            .clone()
+            .filter(|_| !is_complete)),
+        has_same_outputs: compared.has_same_outputs && found.module_outputs.version_id.is_some(),
+        module_outputs: Some(ModuleOutputs { names: new.into_keys().collect(), version_id }),
+        ..compared
+    })
+}
+
+/// The result of the `check` blocks in the last apply.
+pub(super) async fn health(deps: &Deps, id: InstanceId) -> Result<Health, InstanceError> {
+    let conn = deps.db.conn().await?;
+    let Some((workspace, (_, run))) =
+        hidden::find(&conn, id).await?.zip(ordered::last_applied(&conn, id).await?)
+    else {
+        return Ok(Health::Unknown);
+    };
+    // Unlike the messages in the state, these are redacted.
+    let reported = notices::of_phase(&conn, run, StepPhase::Apply).await?.0.notices;
+    drop(conn);
+    let message = reported.iter().filter(|one| one.code == "check_failed").find_map(module_failures::message);
+    let statuses = tfstates::service::check_statuses(deps, workspace).await?;
+    Ok(if message.is_some() || statuses.iter().any(|status| matches!(status.as_str(), "fail" | "error")) {
+        Health::Down(message.unwrap_or_else(|| format!("a check block failed in run {run}")))
+    } else if !statuses.is_empty() && statuses.iter().all(|status| status == "pass") {
+        Health::Healthy
+    } else {
+        Health::Unknown
+    })
+}
+
+async fn read(
+    deps: &Deps,
+    id: InstanceId,
+    version: Option<StateVersionId>,
+) -> Result<(Option<StateVersionId>, Vec<StateOutput>), InstanceError> {
+    let workspace = hidden::find(&deps.db.conn().await?, id).await?;
+    let Some(workspace) = workspace else { return Ok((None, Vec::new())) };
+    let (version, found) = tfstates::service::unmasked_outputs(deps, workspace, version).await?.unzip();
+    Ok((
+        version,
+        found.into_iter().flat_map(|found| found.items).filter(|one| one.withheld.is_none()).collect(),
+    ))
+}
+
+fn select(all: &[StateOutput], names: &BTreeSet<String>) -> BTreeMap<String, String> {
+    all.iter()
+        .filter(|one| names.contains(&one.name))
+        .map(|one| (one.name.clone(), text(&one.value)))
+        .collect()
+}
+
+fn text(value: &Value) -> String {
+    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
+}

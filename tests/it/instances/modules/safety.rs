@@ -1,0 +1,178 @@
+//! Replacements, health, outputs and failed deletions of Terraform instances.
+
+use serde_json::{Value, json};
+
+use super::Shop;
+
+const TOPIC: &str = r#"
+resource "terraform_data" "topic" {
+  triggers_replace = var.disk
+  lifecycle {
+    precondition {
+      condition     = length(var.labels) < 2
+      error_message = "Use at most one label."
+    }
+  }
+}
+output "id" { value = terraform_data.topic.id }
+"#;
+const CHECKED: &str = r#"
+resource "terraform_data" "stamp" { input = timestamp() }
+check "serves" {
+  assert {
+    condition     = terraform_data.database.output.disk < 50
+    error_message = "The database does not answer."
+  }
+}
+"#;
+const KEY: &str = r#"
+resource "terraform_data" "key" { triggers_replace = "true" }
+resource "terraform_data" "alarm" {
+  triggers_replace = terraform_data.key.id
+  provisioner "local-exec" { command = "true" }
+}
+output "id" { value = terraform_data.key.id }
+output "reader" { value = null }
+"#;
+const BUCKET: &str = r#"
+resource "terraform_data" "bucket" {
+  input = contains(var.labels, "force")
+  provisioner "local-exec" {
+    when    = destroy
+    command = self.input
+  }
+}
+resource "terraform_data" "key" { input = terraform_data.bucket.id }
+output "id" { value = terraform_data.key.id }
+"#;
+
+impl Shop {
+    async fn publish(&self, version: &str, outputs: &[&str], replaceable: &[&str]) -> Value {
+        let mut file: Value =
+            serde_json::from_str(self.catalog(version)["catalog"].as_str().unwrap()).unwrap();
+        file["services"]["db"]["terraform"]["outputs"] = json!(outputs);
+        file["services"]["db"]["terraform"]["replaceable"] = json!(replaceable);
+        self.machine.operator.put("catalog", json!({ "catalog": file.to_string() })).await
+    }
+
+    async fn ready(&self) -> String {
+        let instance = self.order(&[]).await;
+        self.machine.until(&instance, "/status", "ready").await;
+        instance
+    }
+
+    async fn change(&self, instance: &str, change: Value) -> Value {
+        assert_eq!(self.machine.call("PATCH", instance, change).await["is_upgrading"], true);
+        self.machine.until(instance, "/is_upgrading", false).await
+    }
+
+    async fn outputs(&self, instance: &str) -> Value {
+        self.machine.call("GET", &format!("{instance}/outputs"), None).await["outputs"].take()
+    }
+
+    /// Approves or rejects the run that the instance waits for, and returns that run as the approver saw it.
+    async fn decide(&self, instance: &str, verb: &str) -> String {
+        self.machine.until(instance, "/events/0/kind", "awaiting_approval").await;
+        let id = self.newest_run().await["id"].as_str().unwrap().to_owned();
+        let run = self.machine.operator.get(&format!("runs/{id}")).await;
+        let body = if verb == "approve" { json!({ "digest": run["approval_digest"] }) } else { json!({}) };
+        self.machine.operator.post(&format!("approvals/{id}/{verb}"), body).await;
+        self.machine.until(instance, "/is_upgrading", false).await;
+        run.to_string()
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_replacement_waits_for_a_user_unless_the_service_names_the_resource() {
+    let shop = Shop::with(&[("v1", TOPIC)]).await;
+    shop.publish("v1", &["id"], &[]).await;
+    let (machine, instance) = (&shop.machine, shop.ready().await);
+    let before = shop.outputs(&instance).await;
+
+    let preview = machine.call("POST", &format!("{instance}/previews"), json!({ "size": "large" })).await;
+    let preview = machine
+        .until(&format!("{instance}/previews/{}", preview["id"].as_str().unwrap()), "/is_pending", false)
+        .await;
+    assert!(preview.to_string().contains("Needs approval"), "{preview}");
+    machine
+        .call("PATCH", &instance, json!({ "size": "large", "name": "orders", "deletion_protection": true }))
+        .await;
+    let run = shop.decide(&instance, "reject").await;
+    assert!(
+        run.contains("protected instance blue/orders, the plan would replace terraform_data.topic"),
+        "{run}"
+    );
+    assert!(!run.contains("unused_variable"), "{run}");
+    assert_eq!(shop.outputs(&instance).await, before);
+
+    let refused = shop.change(&instance, json!({ "inputs": { "labels": ["a", "b"] } })).await;
+    assert_eq!(refused["error"], "a precondition failed: Use at most one label.");
+    assert_eq!(machine.operator.get("runs").await["items"].as_array().unwrap().len(), 4);
+
+    let change = shop.publish("v1", &["id"], &["terraform_data.topic"]).await;
+    assert_eq!(change["services"][0]["fields"], json!(["terraform.replaceable"]));
+    assert_eq!(shop.change(&instance, json!({ "size": "large" })).await["health"], "unknown");
+    assert_ne!(shop.outputs(&instance).await, before);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn check_blocks_decide_the_health_and_halt_only_a_rollout() {
+    let shop = Shop::with(&[("v1", CHECKED), ("v2", &CHECKED.replace("< 50", "< 5"))]).await;
+    let (machine, instance) = (&shop.machine, shop.ready().await);
+    assert_eq!(machine.call("GET", &instance, None).await["health"], "healthy");
+
+    let down = shop.change(&instance, json!({ "size": "large" })).await;
+    assert_eq!(
+        [&down["size"], &down["health"], &down["health_reason"]],
+        ["large", "down", "The database does not answer."]
+    );
+    assert_eq!(shop.change(&instance, json!({ "size": "small" })).await["health"], "healthy");
+    assert_eq!(machine.operator.get("fleet").await["services"][0]["rollout"]["state"], "rolling");
+
+    shop.offer("v2").await;
+    machine.until("fleet", "/services/0/rollout/state", "halted").await;
+    assert_eq!(machine.call("GET", &instance, None).await["health"], "down");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn outputs_follow_the_version_that_ran_also_if_its_apply_failed() {
+    let shop = Shop::with(&[("v1", KEY), ("v2", &KEY.replace("true", "false"))]).await;
+    shop.publish("v1", &["id", "reader"], &[]).await;
+    let (machine, instance) = (&shop.machine, shop.ready().await);
+    let before = shop.outputs(&instance).await;
+    machine.operator.post("catalog/db/pause", json!({})).await;
+
+    for (version, outputs) in [("v1", &["id", "reader"][..]), ("v2", &["renamed"])] {
+        shop.publish(version, outputs, &[]).await;
+        machine.call("POST", &format!("{instance}/refresh"), None).await;
+        assert_eq!(machine.until(&instance, "/is_refreshing", false).await["attention"], json!([]));
+        assert_eq!(shop.outputs(&instance).await, before);
+    }
+
+    shop.publish("v2", &["id"], &["*"]).await;
+    machine.operator.post("catalog/db/resume", json!({})).await;
+    let failed = machine.until(&instance, "/attention/0/code", "upgrade_failed").await;
+    assert!(failed["events"].to_string().contains("Outputs changed: id"), "{failed}");
+    assert_ne!(shop.outputs(&instance).await["id"].as_str().unwrap(), before["id"].as_str().unwrap());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_deletion_that_the_provider_refuses_is_cancelled_corrected_and_repeated() {
+    let shop = Shop::with(&[("v1", BUCKET)]).await;
+    shop.publish("v1", &["id"], &[]).await;
+    let (machine, instance) = (&shop.machine, shop.ready().await);
+    let before = shop.outputs(&instance).await;
+
+    machine.call("DELETE", &instance, None).await;
+    machine.until(&instance, "/attention/0/code", "deletion_failed").await;
+    assert_eq!(shop.outputs(&instance).await, before);
+
+    assert_eq!(machine.call("POST", &format!("{instance}/cancel-deletion"), None).await["status"], "ready");
+    machine.until(&instance, "/health", "down").await;
+    assert!(shop.decide(&instance, "approve").await.contains("re-create terraform_data.key"));
+    assert_eq!(
+        shop.change(&instance, json!({ "inputs": { "labels": ["force"] } })).await["attention"],
+        json!([])
+    );
+    shop.delete(&instance).await;
+}
