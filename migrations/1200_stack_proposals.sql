@@ -45,6 +45,9 @@ $$;
 -- Their number at the pull request's last comparison.
 ALTER TABLE pull_requests ADD COLUMN compared_additions bigint NOT NULL DEFAULT 0;
 
+-- The directories whose destroy was chosen for this head, and whose workspace was then removed or opted out elsewhere.
+ALTER TABLE pull_requests ADD COLUMN overtaken_destroys text[] NOT NULL DEFAULT '{}';
+
 ALTER TABLE repositories ADD COLUMN default_apply_mode text;
 
 -- Also lists the runs that destroy a removed stack.
