@@ -42,6 +42,9 @@ pub const TERRAGRUNT_HOOK: &str = "terragrunt_hook";
 /// An `exclude` block keeps a run that no user started away from its Terragrunt unit. The run is cancelled.
 #[doc(hidden)]
 pub const UNIT_EXCLUDED: &str = "unit_excluded";
+/// The executor is too old to generate Terragrunt stacks.
+#[doc(hidden)]
+pub const STACKS_IGNORED: &str = "stacks_ignored";
 /// A `-target` address matches no resource.
 #[doc(hidden)]
 pub const UNMATCHED_TARGET: &str = "unmatched_target";
@@ -77,6 +80,7 @@ const ADVISORIES: &[&str] = &[
     "helm_warning",
     "helm_lint",
     TERRAGRUNT_HOOK,
+    STACKS_IGNORED,
     UNUSED_SETTING,
     "unused_variable",
     "adopted_upstream_state",

@@ -6,6 +6,7 @@ use crate::delivery::repositories::{dependencies, tracked};
 use crate::delivery::runs;
 use crate::delivery::runs::origin::Source;
 use crate::delivery::{source_uploads, state_checks};
+use crate::formats::notices::{Notice, STACKS_IGNORED};
 use crate::formats::protocol::AwsCredentials;
 use crate::formats::protocol::Bundle;
 use crate::formats::protocol::batches::BatchTerms;
@@ -16,7 +17,7 @@ use crate::formats::uploads;
 use crate::formats::variables::files;
 use crate::platform::access::Scope;
 use crate::platform::business_units;
-use crate::platform::db::Tx;
+use crate::platform::db::{DbError, Tx};
 use crate::targets::cloud_accounts::credentials::{self, Asked};
 use crate::targets::host_aliases;
 use crate::targets::workspaces::backends::Wrapper;
@@ -75,6 +76,25 @@ pub(super) async fn required_capabilities(
     required.extend(is_generated.then_some(capabilities::TERRAGRUNT_STACKS));
     required.extend((run.bundle.source.branch == uploads::BRANCH).then_some(capabilities::UPLOADED_SOURCE));
     Ok(required)
+}
+
+/// Only the run's checkout shows for certain whether a stack generates its unit, and an older executor does not look.
+pub(super) async fn warn_of_ignored_stacks(
+    tx: &Tx<'_>,
+    run: &ExtendedBundle,
+    reported: &[String],
+) -> Result<(), DbError> {
+    let Some(why) = run
+        .extras
+        .terragrunt
+        .as_ref()
+        .and(capabilities::require(reported, &[capabilities::TERRAGRUNT_STACKS]).err())
+    else {
+        return Ok(());
+    };
+    let summary =
+        "This run uses the committed files of the unit, even if a Terragrunt stack generates others";
+    runs::notices::add(tx, run.bundle.run_id, &[Notice::warning(STACKS_IGNORED, summary).remedy(why)]).await
 }
 
 /// Adds the run's uploaded code, after the trade has committed.

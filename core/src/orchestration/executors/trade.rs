@@ -85,6 +85,9 @@ pub async fn trade_with(
             Unissued::Unsupported(why)
         }
         Ok(mut traded) => {
+            if let Traded::Run(run) = &traded {
+                extras::warn_of_ignored_stacks(&tx, run, reported).await?;
+            }
             tx.commit().await?;
             drop(conn);
             // After the commit: its foreign key locks the workspace, which comes before the run in the lock order.
