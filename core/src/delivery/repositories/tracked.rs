@@ -10,7 +10,6 @@ use crate::formats::inputs::InputSpec;
 use crate::platform::db::{DbError, Query, Row, Tx};
 use crate::platform::sweep_failures;
 use crate::targets::workspaces::WorkspaceKind;
-pub(crate) use crate::targets::workspaces::proposals_store::mark_generated;
 
 /// A workspace as the Git flow sees it.
 #[derive(Clone, Debug)]
@@ -136,7 +135,14 @@ pub(crate) async fn set_seen(tx: &Tx<'_>, all: &[&Tracked]) -> Result<(), DbErro
     tx.execute(SET_SEEN, &[&ids, &fingerprints, &statuses]).await.map(drop)
 }
 
+const MARK_GENERATED: &str =
+    "UPDATE workspaces SET was_generated = true WHERE id = ANY ($1) AND NOT was_generated";
 const WAS_GENERATED: &str = "SELECT 1 FROM workspaces WHERE id = $1 AND was_generated";
+
+/// Records that a Terragrunt stack generates the directories of locked workspaces. It stays set, because a run can use any commit.
+pub(crate) async fn mark_generated(tx: &Tx<'_>, ids: Vec<WorkspaceId>) -> Result<(), DbError> {
+    if ids.is_empty() { Ok(()) } else { tx.execute(MARK_GENERATED, &[&ids]).await.map(drop) }
+}
 
 pub(crate) async fn was_generated(query: &impl Query, id: WorkspaceId) -> Result<bool, DbError> {
     Ok(query.query_opt(WAS_GENERATED, &[&id]).await?.is_some())

@@ -1,8 +1,12 @@
-//! Finds the stack changes of a pull request that was merged before its last head was examined.
+//! Finds what a merge did to stacks, where its pull request's last comparison cannot tell.
 
+use std::collections::BTreeSet;
+
+use super::directories::Directories;
 use super::{Estate, Remote, StackChanges, compare, read_tree};
 use crate::formats::repositories::is_commit_id;
 use crate::platform::adapters::{BareClone, Git, GitError};
+use crate::targets::discovery::key;
 
 impl Remote<'_> {
     /// The changes of a merged pull request that still hold at the tip of `branch`, and a commit of that branch that has the
@@ -14,9 +18,7 @@ impl Remote<'_> {
         (head_sha, merge_sha): (&str, &str),
         estate: Estate,
     ) -> Result<(StackChanges, String), GitError> {
-        if !is_commit_id(head_sha) || !is_commit_id(merge_sha) {
-            return Err(GitError::Refused("the forge reported an invalid commit ID".into()));
-        }
+        check_commits([head_sha, merge_sha])?;
         let git = Git::new(self.deps);
         let mut clone = BareClone::open_branch(&git, self.url, branch, self.login).await?;
         let Some(merge_base) = clone.fetch_merge_base(head_sha).await? else {
@@ -45,5 +47,33 @@ impl Remote<'_> {
             commit = parent;
         }
         Ok((changes, commit))
+    }
+
+    /// Those of `directories` that have code in the merge, but none at the pull request's head.
+    pub(crate) async fn left_behind(
+        &self,
+        branch: &str,
+        (head_sha, merge_sha): (&str, &str),
+        mut directories: BTreeSet<String>,
+    ) -> Result<Vec<String>, GitError> {
+        check_commits([head_sha, merge_sha])?;
+        let git = Git::new(self.deps);
+        let mut clone = BareClone::open_branch(&git, self.url, branch, self.login).await?;
+        clone.fetch_merge_base(head_sha).await?;
+        for (commit, has_code) in [(merge_sha, true), (head_sha, false)] {
+            let commit = clone.include(commit).await?;
+            let tree = read_tree(&clone, &commit).await?;
+            let all = Directories::of(&tree);
+            directories.retain(|path| all.0.contains_key(key(path)) == has_code);
+        }
+        Ok(Vec::from_iter(directories))
+    }
+}
+
+fn check_commits(commits: [&str; 2]) -> Result<(), GitError> {
+    if commits.into_iter().all(is_commit_id) {
+        Ok(())
+    } else {
+        Err(GitError::Refused("the forge reported an invalid commit ID".into()))
     }
 }

@@ -1,5 +1,6 @@
 //! Reads from Git which workspaces a branch or a pull request changes. Nothing is checked out or run.
 
+mod declarations;
 mod directories;
 mod merges;
 mod relevance;
@@ -69,8 +70,6 @@ pub struct Examined {
     pub uncovered: Vec<Uncovered>,
     /// Empty without an [`Estate`].
     pub stacks: StackChanges,
-    /// The positions of the specs whose working directory a Terragrunt stack would generate after the merge.
-    pub generated: Vec<usize>,
     /// Whether the base branch has changed every path that the pull request changes, as its merge would.
     pub may_be_merged: bool,
 }
@@ -174,11 +173,20 @@ impl Remote<'_> {
         let known = others.map(|path| key(path)).chain(tracked.clone()).collect();
         let change = uncovered::Change { clone: &clone, base: &base, merged: &merged, tracked, known };
         let mut uncovered = Box::pin(change.uncovered(&changed, &mut contents)).await?;
+        let declares = |at: &usize| comparison.impacts[*at].is_some() && after_merge.has_declarations(*at);
+        let declaring = Vec::from_iter((0..specs.len()).filter(declares).map(|at| specs[at].clone()));
         let mut stacks = StackChanges { problems, ..StackChanges::default() };
         if let Some(estate) = estate.filter(|_| stacks.problems.is_empty())
             && (comparison.impacts.iter().flatten().any(|impact| impact.is_removed)
-                || !at_base.has_same_settings(&after_merge)
-                || relevance::can_change_stacks((&base, &merged), &changed, specs, &uncovered))
+                || relevance::can_change_stacks((&base, &merged), &changed, specs, &uncovered)
+                || Box::pin(declarations::differ(
+                    &clone,
+                    (&base, &merged),
+                    &changed,
+                    &declaring,
+                    &mut contents,
+                ))
+                .await?)
         {
             if !contested.is_empty() {
                 clone.include(&merge_base).await?;
@@ -193,16 +201,18 @@ impl Remote<'_> {
                 None,
             ))
             .await?;
-            let targets = stacks.moved.iter().filter_map(|one| one.to.tf_working_dir.as_ref());
-            let refused = stacks.problems.iter().map(|(path, _)| path);
-            let covered = BTreeSet::from_iter(
-                stacks.added.iter().map(|one| &one.directory).chain(targets).chain(refused),
-            );
-            uncovered.retain(|one| !covered.contains(&one.directory));
+            omit_stacks(&mut uncovered, &stacks);
         }
-        let generated = after_merge.generated().to_vec();
-        Ok(Examined { comparison, base_fingerprints, uncovered, stacks, generated, may_be_merged })
+        Ok(Examined { comparison, base_fingerprints, uncovered, stacks, may_be_merged })
     }
+}
+
+fn omit_stacks(uncovered: &mut Vec<Uncovered>, stacks: &StackChanges) {
+    let targets = stacks.moved.iter().filter_map(|one| one.to.tf_working_dir.as_ref());
+    let refused = stacks.problems.iter().map(|(path, _)| path);
+    let covered =
+        BTreeSet::from_iter(stacks.added.iter().map(|one| &one.directory).chain(targets).chain(refused));
+    uncovered.retain(|one| !covered.contains(&one.directory));
 }
 
 async fn read_tree(clone: &BareClone<'_>, commit: &str) -> Result<Tree, GitError> {

@@ -5,8 +5,8 @@ use super::directories::Directories;
 use crate::formats::atlantis;
 use crate::formats::configurations::{is_backend_file, is_var_file, tool_versions};
 use crate::formats::inputs::{InputSpec, Tree};
-use crate::formats::terragrunt::STACK_FILE;
-use crate::targets::discovery::{key, split};
+use crate::formats::terragrunt::{STACK_FILE, UNIT_FILE};
+use crate::targets::discovery::{is_pipeline, key, split};
 
 /// `changed` is sorted.
 pub(super) fn can_change_stacks(
@@ -24,6 +24,8 @@ pub(super) fn can_change_stacks(
             || (name.ends_with(".hcl") && name != ".terraform.lock.hcl" && !name.ends_with(".tftest.hcl"));
         atlantis::FILES.contains(&path.as_str())
             || name == STACK_FILE
+            // A CI file can list the environments of units.
+            || (is_pipeline(path) && merged.entries_below("").iter().any(|entry| entry.path.ends_with(UNIT_FILE)))
             || (is_setting && base.contains(path) != merged.contains(path))
     };
     let is_edited = |one: &Uncovered| changed.iter().any(|path| split(path).0 == key(&one.directory));

@@ -101,6 +101,7 @@ pub use rules::{CANDIDATES_MAX, Found, discover, repository_name};
 #[cfg(feature = "store")]
 pub(super) use {
     directories::{MODULE_DIRECTORIES, SAMPLE_DIRECTORIES, TOOL_DIRECTORIES},
+    pipelines::is_pipeline,
     releases::SETTINGS_FILES,
     rules::key,
     tree::{ancestors, shown, split},

@@ -12,7 +12,7 @@ const REFERENCES_MAX: usize = 8;
 /// Lines below a key in which its list of values is expected.
 const BLOCK_LINES_MAX: usize = 40;
 
-pub(super) fn is_pipeline(path: &str) -> bool {
+pub(in crate::targets) fn is_pipeline(path: &str) -> bool {
     let name = split(path).1;
     let markers =
         [".github/workflows/", ".github/actions/", ".circleci/", ".gitlab", "-pipelines", "buildspec"];

@@ -9,7 +9,6 @@ use super::tree::shown;
 use super::{CandidateDetail, UpdatedDependencies};
 use crate::formats::ids::WorkspaceId;
 use crate::formats::inputs::check_trigger_paths;
-use crate::formats::terragrunt::Origin;
 use crate::formats::workspaces::backends::{StateMode, Wrapper};
 use crate::targets::workspaces::stages::Relation;
 pub(super) use crate::targets::workspaces::stages::Stage;
@@ -39,7 +38,6 @@ pub(super) struct Upstream {
     outputs: BTreeSet<String>,
     /// Otherwise users have added edges that the code does not show.
     is_complete: bool,
-    is_generated: bool,
 }
 
 /// A workspace of the business unit.
@@ -61,8 +59,6 @@ pub(super) struct Changes {
     /// Pairs of producer and consumer.
     pub shared: Vec<(WorkspaceId, WorkspaceId)>,
     pub unshared: Vec<(WorkspaceId, WorkspaceId)>,
-    /// The units that a Terragrunt stack generates.
-    pub generated: Vec<WorkspaceId>,
 }
 
 pub(super) fn names(listed: &[CandidateDetail], existing: &[Known]) -> Names {
@@ -148,11 +144,7 @@ pub(super) fn graph(survey: &Survey<'_>, listed: &[CandidateDetail]) -> Graph {
         }
         let before = unit.dependencies.keys().map(|path| shown(path).to_owned()).collect();
         let is_complete = unit.has_all_dependencies();
-        let is_generated = matches!(unit.origin, Origin::Generated { .. });
-        graph.insert(
-            (shown(path).to_owned(), variant.clone()),
-            Upstream { before, outputs, is_complete, is_generated },
-        );
+        graph.insert((shown(path).to_owned(), variant.clone()), Upstream { before, outputs, is_complete });
     }
     let paths = BTreeMap::from_iter(listed.iter().map(|one| (&one.listed_name, &one.candidate.path)));
     for one in listed {
@@ -197,22 +189,15 @@ pub(super) fn reconcile(graph: &Graph, nodes: &[Node], created: &BTreeSet<Worksp
             let removed = own.extract_if(.., |id| is_unit(id) && !before.contains(id));
             changes.unshared.extend(removed.filter(|id| !outputs.contains(id)).map(|id| (id, node.id)));
         }
-        changes.generated.extend(upstream.is_generated.then_some(node.id));
         changes.shared.extend(outputs.into_iter().map(|id| (id, node.id)));
     }
     for (node, upstream) in units.into_iter().filter(|(node, _)| !created.contains(&node.id)) {
         let mut warnings = Vec::new();
         for id in ids(&upstream.before, node.id) {
-            let own = &edges[&node.id];
-            if own.contains(&id) {
-                continue;
-            }
-            if own.len() >= UPSTREAM_MAX {
-                warnings.push(limit_warning(&by_id[&id].name));
-            } else if reaches(&edges, id, node.id) {
-                warnings.push(cycle_warning(&by_id[&id].name));
-            } else {
-                edges.entry(node.id).or_default().push(id);
+            match add_edge(&mut edges, node.id, id) {
+                Edge::Added | Edge::Present => {}
+                Edge::OverLimit => warnings.push(limit_warning(&by_id[&id].name)),
+                Edge::Cyclic => warnings.push(cycle_warning(&by_id[&id].name)),
             }
         }
         let own = &edges[&node.id];
@@ -225,7 +210,30 @@ pub(super) fn reconcile(graph: &Graph, nodes: &[Node], created: &BTreeSet<Worksp
     changes
 }
 
-pub(super) fn reaches<T: Copy + Ord>(edges: &BTreeMap<T, Vec<T>>, from: T, to: T) -> bool {
+#[derive(PartialEq, Eq)]
+pub(super) enum Edge {
+    Added,
+    Present,
+    OverLimit,
+    Cyclic,
+}
+
+/// Adds a dependency if it can be stored.
+pub(super) fn add_edge<T: Copy + Ord>(edges: &mut BTreeMap<T, Vec<T>>, from: T, to: T) -> Edge {
+    let own = edges.entry(from).or_default();
+    if own.contains(&to) {
+        Edge::Present
+    } else if own.len() >= UPSTREAM_MAX {
+        Edge::OverLimit
+    } else if reaches(edges, to, from) {
+        Edge::Cyclic
+    } else {
+        edges.entry(from).or_default().push(to);
+        Edge::Added
+    }
+}
+
+fn reaches<T: Copy + Ord>(edges: &BTreeMap<T, Vec<T>>, from: T, to: T) -> bool {
     let (mut seen, mut pending) = (BTreeSet::new(), vec![from]);
     while let Some(id) = pending.pop() {
         if seen.insert(id) {

@@ -13,7 +13,6 @@ use crate::platform::business_units;
 use crate::platform::db::Tx;
 use crate::platform::tasks::{self, ClaimedTask};
 use crate::targets::workspaces::imports::ImportError;
-use crate::targets::workspaces::proposals_store::mark_generated;
 
 /// Returns the workspaces that existed before and whose dependencies differ from the code's.
 pub(super) async fn update(
@@ -32,7 +31,6 @@ pub(super) async fn update(
     let rows =
         changes.updated.iter().map(|(one, depends_on)| json!({ "id": one.id, "depends_on": depends_on }));
     let changed = store::set_dependencies(tx, unit, &rows.collect()).await?;
-    mark_generated(tx, changes.generated).await?;
     tasks::service::lock_held(tx, task.lease).await?;
     let by = payload.actor.user_id();
     for (id, details) in store::edit_consumers(tx, unit, by, &changes.shared, &changes.unshared).await? {

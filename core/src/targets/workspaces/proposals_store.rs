@@ -140,14 +140,6 @@ pub(crate) async fn configure(tx: &Tx<'_>, id: WorkspaceId, columns: &Value) -> 
     tx.execute(CONFIGURE, &[&id, columns]).await.map(drop)
 }
 
-const MARK_GENERATED: &str =
-    "UPDATE workspaces SET was_generated = true WHERE id = ANY ($1) AND NOT was_generated";
-
-/// Records that a Terragrunt stack generates the directories of locked workspaces. It stays set, because a run can use any commit.
-pub(crate) async fn mark_generated(tx: &Tx<'_>, ids: Vec<WorkspaceId>) -> Result<(), DbError> {
-    if ids.is_empty() { Ok(()) } else { tx.execute(MARK_GENERATED, &[&ids]).await.map(drop) }
-}
-
 const CONFIRM: &str = "
     UPDATE workspaces
     SET environment = $2, environment_guessed = false, is_unconfirmed = false, proposed_with = NULL, selector_name = NULL

@@ -73,10 +73,10 @@ async fn a_script_that_the_build_command_names_is_an_input() {
 }
 
 #[tokio::test]
-async fn an_executor_without_stacks_never_plans_the_committed_copy_of_a_generated_unit() {
+async fn an_executor_without_stacks_is_refused_for_a_generated_unit_and_warns_in_any_other() {
     let stack =
         "unit \"db\" {\n  source = \"./catalog\"\n  path = \"db\"\n  no_dot_terragrunt_stack = true\n}\n";
-    for (branch, stack, is_refused) in [(MAIN, "", false), (MAIN, stack, true), ("stack", stack, true)] {
+    for (branch, stack, is_refused) in [(MAIN, "", false), (MAIN, stack, true), ("stack", stack, false)] {
         let flow = Flow::github().await;
         flow.ok("PUT", &format!("{}/backend", flow.workspace("db")), json!({ "wrapper": "terragrunt" }))
             .await;
@@ -112,5 +112,7 @@ async fn an_executor_without_stacks_never_plans_the_committed_copy_of_a_generate
             (is_refused, is_refused),
             "{error}"
         );
+        let run = flow.get(&format!("runs/{}", flow.latest("db").await["id"].as_str().unwrap())).await;
+        assert_eq!(run["notices"].to_string().contains("stacks_ignored"), !is_refused, "{run}");
     }
 }

@@ -205,27 +205,32 @@ async fn an_applied_stack_keeps_its_workspace_when_its_directory_and_its_reposit
 }
 
 #[tokio::test]
-async fn a_new_generated_unit_needs_an_executor_with_stacks_from_its_first_plan() {
-    for is_imported in [false, true] {
-        let flow = Flow::in_mode("after_merge").await;
-        let stack = "unit \"dns\" {\n source = \"../units/dns\"\n path = \"dns\"\n no_dot_terragrunt_stack = true\n}\n";
-        let files =
-            [("live/terragrunt.stack.hcl", Some(stack)), ("units/dns/terragrunt.hcl", Some("inputs = {}"))];
-        flow.forge.commit(ALICE, "dns", &files).await;
-        if is_imported {
-            flow.outbox();
-            flow.ok(
-                "POST",
-                "workspaces/import",
-                json!({ "repo_url": flow.forge.url(), "ref": "dns", "entries": [{ "path": "live/dns" }] }),
-            )
-            .await;
-        } else {
-            flow.forge.open(NewPull::of("dns")).await;
+async fn an_environment_that_an_edit_defines_is_proposed() {
+    let unit =
+        "remote_state {\n backend = \"s3\"\n config = { bucket = \"b\", key = get_env(\"STAGE\") }\n}\n";
+    let sizes = "locals {\n sizes = { qa = 1, prod = 2 }\n size = local.sizes[KEY]\n}\n";
+    let cases = [
+        ("api/main.tf", sizes.replace("KEY", "terraform.workspace"), "staging = 3, prod"),
+        ("api/terragrunt.hcl", sizes.replace("KEY", "get_env(\"STAGE\")") + unit, "staging = 3, prod"),
+        (".github/workflows/deploy.yml", "matrix:\n  STAGE: [qa, prod]\n".to_owned(), "staging, prod"),
+    ];
+    for (path, text, edit) in cases {
+        let mut flow = Flow::in_mode("after_merge").await;
+        if !path.ends_with(".tf") {
+            flow.forge
+                .commit(ALICE, MAIN, &[("api/terragrunt.hcl", Some(unit)), ("api/main.tf", QUEUE[0].1)])
+                .await;
         }
-        flow.receive().await;
+        flow.forge.commit(ALICE, MAIN, &[(path, Some(&text))]).await;
+        flow.ok("POST", "workspaces/import", json!({ "repo_url": flow.forge.url(), "ref": MAIN })).await;
+        flow.settle().await;
+        flow.find("api-qa").await;
+        flow.configure("api-qa", json!({ "webhook_enabled": true })).await;
 
-        assert_eq!(flow.count("SELECT count(*) FROM workspaces WHERE was_generated").await, 1);
+        flow.forge.commit(ALICE, "staging", &[(path, Some(&text.replace("prod", edit)))]).await;
+        let number = flow.forge.open(NewPull { is_draft: true, ..NewPull::of("staging") }).await;
+        flow.settle().await;
+        assert_says(flow.comment(number).await.body, "`api-staging` is a **new stack**");
     }
 }
 

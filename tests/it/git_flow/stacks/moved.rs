@@ -2,7 +2,7 @@
 
 use plumbline_core::targets::forges::StatusState::{Failure, Pending, Success};
 use plumbline_test_support::executors::FakeExecutor;
-use plumbline_test_support::forges::{BOB, Host as _, MergeStyle, Verdict};
+use plumbline_test_support::forges::{BOB, Host as _, MergeStyle, NewPull, Verdict};
 use serde_json::json;
 
 use super::MODES;
@@ -88,6 +88,28 @@ async fn apply_needs_no_code_if_it_adds_no_approval() {
     flow.say(BOB, number, "plumb apply").await;
     assert_eq!(flow.applied(), ["db/users.tf="]);
     assert_eq!(flow.count("SELECT count(DISTINCT user_id) FROM run_approvals").await, 1);
+}
+
+#[tokio::test]
+async fn a_replacement_outlasts_pushes_that_are_not_planned() {
+    for is_planned_again in [true, false] {
+        let flow = Flow::in_mode("after_merge").await;
+        flow.push("notes", "notes.txt", 1).await;
+        let number = flow.forge.open(NewPull { is_draft: true, ..NewPull::of("notes") }).await;
+        flow.say(BOB, number, "plumb plan -w db --replace terraform_data.db_main").await;
+        for version in [2, 3] {
+            flow.push("notes", "notes.txt", version).await;
+            flow.settle().await;
+        }
+        flow.forge.mark_ready(number).await;
+        if is_planned_again {
+            flow.settle().await;
+        }
+
+        flow.merge(number).await;
+        flow.follow(number, "approve").await;
+        assert_eq!(flow.applied(), ["db/main.tf=1"]);
+    }
 }
 
 #[tokio::test]

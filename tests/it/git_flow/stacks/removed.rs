@@ -131,19 +131,40 @@ async fn a_stack_that_is_in_use_again_is_not_destroyed() {
 }
 
 #[tokio::test]
-async fn a_later_merge_does_not_destroy_what_an_earlier_one_kept() {
-    let flow = Flow::in_mode("after_merge").await;
-    let kept = flow.propose("keep", &WITHOUT_DB).await;
-    let destroyed = flow.propose("destroy", &[WITHOUT_DB[0], ("notes.txt", Some("notes"))]).await;
-    flow.say(BOB, kept, "plumb keep -w db").await;
-    flow.follow(destroyed, "destroy").await;
-    flow.follow(destroyed, "approve").await;
+async fn a_merge_names_the_code_that_another_one_has_just_added_to_its_old_directory() {
+    for style in [MergeStyle::Commit, MergeStyle::Squash] {
+        let flow = Flow::in_mode("after_merge").await;
+        let number = flow.propose("remove", &WITHOUT_DB).await;
+        flow.follow(number, "destroy").await;
+        flow.follow(number, "approve").await;
 
-    flow.forge.merge(BOB, kept, MergeStyle::Commit).await;
-    let commit = flow.merge(destroyed).await;
-    assert_eq!(flow.status(&commit, "apply").await, Some(Failure));
-    assert_says(flow.comment(destroyed).await.body, "does not destroy it");
-    assert!(flow.applied().is_empty());
+        flow.push(MAIN, "db/late.tf", 1).await;
+        let commit = flow.forge.merge(BOB, number, style).await;
+        flow.settle().await;
+        assert_eq!(flow.status(&commit, "apply").await, Some(Failure));
+        assert_says(flow.comment(number).await.body, "added code here before the merge");
+    }
+}
+
+#[tokio::test]
+async fn a_later_merge_does_not_destroy_what_an_earlier_one_kept() {
+    for comparisons in [0, 2] {
+        let flow = Flow::in_mode("after_merge").await;
+        let kept = flow.propose("keep", &WITHOUT_DB).await;
+        let destroyed = flow.propose("destroy", &[WITHOUT_DB[0], ("notes.txt", Some("notes"))]).await;
+        flow.say(BOB, kept, "plumb keep -w db").await;
+        flow.follow(destroyed, "destroy").await;
+        flow.follow(destroyed, "approve").await;
+
+        flow.forge.merge(BOB, kept, MergeStyle::Commit).await;
+        for _ in 0..comparisons {
+            flow.say(BOB, destroyed, "plumb plan").await;
+        }
+        let commit = flow.merge(destroyed).await;
+        assert_eq!(flow.status(&commit, "apply").await, Some(Failure));
+        assert_says(flow.comment(destroyed).await.body, "does not destroy it");
+        assert!(flow.applied().is_empty());
+    }
 }
 
 #[tokio::test]

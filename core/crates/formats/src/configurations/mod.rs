@@ -75,4 +75,5 @@ pub use upstreams::{StateIdentity, tfe_readers, upstream_reads};
 #[doc(hidden)]
 pub use variables::{VariableBlock, variable_blocks};
 pub use versions::VersionConstraint;
+pub(crate) use workspace_name::is_mentioned as mentions_workspace_name;
 pub use workspace_name::set_workspace_name;

@@ -12,7 +12,7 @@ use serde_json::Value;
 const REFERENCES: [&str; 3] = ["terraform.workspace", "tofu.workspace", "terraform.env"];
 
 /// Whether a text may refer to the workspace name.
-pub(super) fn is_mentioned(text: &str) -> bool {
+pub(crate) fn is_mentioned(text: &str) -> bool {
     REFERENCES.iter().any(|reference| text.contains(reference))
 }
 

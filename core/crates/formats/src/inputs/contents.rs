@@ -6,7 +6,7 @@ use serde::Deserialize;
 
 use super::sources::Code;
 use super::tree::{Entry, escape};
-use crate::configurations::tool_versions;
+use crate::configurations::{mentions_workspace_name, tool_versions};
 use crate::releases::HelmBlock;
 use crate::yaml::{self, Dialect};
 use crate::{terragrunt, text_files};
@@ -98,8 +98,12 @@ fn parse(format: Format, bytes: &[u8]) -> Option<Parsed> {
     let text = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
     Some(match format {
         Format::Symlink => Parsed::Paths(vec![escape(bytes)]),
-        Format::Hcl => Parsed::Code(Code::parse_native(text)?),
-        Format::Json => Parsed::Code(Code::parse_json(text)?),
+        Format::Hcl | Format::Json => {
+            let mut code =
+                if format == Format::Hcl { Code::parse_native(text) } else { Code::parse_json(text) }?;
+            code.uses_workspace_name = mentions_workspace_name(&String::from_utf8_lossy(text));
+            Parsed::Code(code)
+        }
         Format::Terragrunt => Parsed::Terragrunt(Box::new(terragrunt::File::parse(text).ok()?)),
         Format::Text if text.len() > TEXT_BYTES_MAX => Parsed::Nothing,
         Format::Text => Parsed::Text(std::str::from_utf8(text).ok()?.to_owned()),

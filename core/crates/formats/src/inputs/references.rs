@@ -59,8 +59,10 @@ pub(super) struct Facts {
     pub roots: Vec<String>,
     /// The files that a unit includes.
     pub includes: Vec<String>,
-    /// A unit's upstream directories and trigger paths.
+    /// See [`super::Reach::settings`]. Only a survey records them.
     pub settings: Vec<String>,
+    pub uses_workspace_name: bool,
+    pub is_unit: bool,
     /// The directories that it uses as modules or charts.
     pub uses: Vec<(WorkspaceKind, String)>,
     /// The names and real positions of its configuration files. Only a survey records them.
@@ -166,9 +168,11 @@ impl<'a, 'c> References<'a, 'c> {
                 }
                 self.add_shared_versions(&directory);
                 self.facts.is_generated = origin != Origin::Committed;
+                self.facts.is_unit =
+                    self.facts.is_generated || self.tree.contains(&join(&directory, UNIT_FILE));
                 if self.facts.is_generated {
                     self.nodes.push(Node::GeneratedUnit(directory.clone()));
-                } else if self.tree.contains(&join(&directory, UNIT_FILE)) {
+                } else if self.facts.is_unit {
                     self.nodes.push(Node::Unit(directory.clone()));
                 }
             }
@@ -214,6 +218,7 @@ impl<'a, 'c> References<'a, 'c> {
             if let Some(Parsed::Code(code)) = self.parsed(at, format) {
                 let modules = code.sources.iter().filter_map(|source| join_lexically(directory, source));
                 self.nodes.extend(modules.map(Node::Module));
+                self.facts.uses_workspace_name |= code.uses_workspace_name;
                 files.push(code);
             }
         }
@@ -346,7 +351,7 @@ impl<'a, 'c> References<'a, 'c> {
     }
 
     /// Reads files without making them inputs.
-    fn peek<T>(&mut self, read: impl FnOnce(&mut Self) -> T) -> T {
+    pub(super) fn peek<T>(&mut self, read: impl FnOnce(&mut Self) -> T) -> T {
         let (count, was_opaque) = (self.facts.ranges.len(), self.facts.is_opaque);
         let result = read(self);
         self.facts.ranges.truncate(count);

@@ -16,7 +16,7 @@ pub struct Inputs<'a> {
     workspaces: Vec<Option<Ranges>>,
     directories: Vec<String>,
     generated: Vec<usize>,
-    settings: Vec<Vec<String>>,
+    declaring: Vec<bool>,
 }
 
 impl<'a> Inputs<'a> {
@@ -25,21 +25,21 @@ impl<'a> Inputs<'a> {
         workspaces: Vec<Option<Ranges>>,
         directories: Vec<String>,
         generated: Vec<usize>,
-        settings: Vec<Vec<String>>,
+        declaring: Vec<bool>,
     ) -> Self {
         Self {
             tree,
             workspaces: workspaces.into_iter().map(|ranges| ranges.map(merge)).collect(),
             directories,
             generated,
-            settings,
+            declaring,
         }
     }
 
-    /// Whether each Terragrunt unit declares the same dependencies and trigger paths in both.
+    /// Whether the code of the spec at this position can declare environments or dependencies.
     #[doc(hidden)]
-    pub fn has_same_settings(&self, other: &Inputs<'_>) -> bool {
-        self.settings == other.settings
+    pub fn has_declarations(&self, at: usize) -> bool {
+        self.declaring[at]
     }
 
     /// The positions of the specs whose working directory a Terragrunt stack generates.

@@ -44,6 +44,10 @@ pub struct Reach<'a> {
     pub sources: Vec<String>,
     /// The files that its `terragrunt.hcl` includes.
     pub includes: Vec<String>,
+    /// A unit's dependencies and trigger paths, and the values and files that its environment variables can select.
+    pub settings: Vec<String>,
+    /// Whether its own files read the name of the Terraform workspace.
+    pub uses_workspace_name: bool,
     /// What its stack file declares.
     pub stack: Option<Stack>,
     /// Whether it has a `helm` block.
@@ -97,6 +101,8 @@ impl<'a, 's> Resolver<'a, 's> {
             files: own.files.iter().map(|(name, at)| (name.clone(), &tree.entries[*at])).collect(),
             sources: reached.iter().flat_map(|facts| facts.roots.iter().cloned()).collect(),
             includes: reached.iter().flat_map(|facts| facts.includes.iter().cloned()).collect(),
+            settings: reached.iter().flat_map(|facts| facts.settings.iter().cloned()).collect(),
+            uses_workspace_name: own.uses_workspace_name,
             stack: own.stack.as_deref().cloned(),
             has_release: own.has_release,
             is_bare: reached.iter().any(|facts| facts.is_bare),
@@ -187,10 +193,10 @@ impl<'a, 's> Resolver<'a, 's> {
         });
         let directories = self.vertices.iter().filter_map(|vertex| vertex.facts.directory.clone());
         let generated = (0..self.specs.len()).filter(|at| self.vertices[*at].facts.is_generated);
-        let settings = self.map_workspaces(|_, reached| {
-            Vec::from_iter(reached.iter().flat_map(|facts| facts.settings.iter().cloned()))
-        });
-        Inputs::new(self.tree, workspaces, directories.collect(), generated.collect(), settings)
+        let declaring = self.vertices[..self.specs.len()]
+            .iter()
+            .map(|own| own.facts.is_unit || own.facts.uses_workspace_name);
+        Inputs::new(self.tree, workspaces, directories.collect(), generated.collect(), declaring.collect())
     }
 
     /// Calls `map` with each workspace and everything that it reaches, including itself.

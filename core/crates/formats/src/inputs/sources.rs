@@ -22,6 +22,7 @@ pub(super) struct Code {
     pub sources: Vec<String>,
     /// See [`Strings::has_path`].
     pub has_path: bool,
+    pub uses_workspace_name: bool,
     strings: OnceLock<Strings>,
     /// The text of a file that matters only if another file of its module has a path, for example through a local value.
     deferred: String,
@@ -63,7 +64,7 @@ impl Code {
     }
 
     fn new(sources: Vec<String>, strings: Strings) -> Self {
-        Self { sources, has_path: strings.has_path(), strings: strings.into(), deferred: String::new() }
+        Self { sources, has_path: strings.has_path(), strings: strings.into(), ..Self::default() }
     }
 }
 

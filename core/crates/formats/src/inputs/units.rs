@@ -7,13 +7,15 @@ use super::reads::{ANYTHING, Base, Read};
 use super::references::{Location, Node, References};
 use super::tree::parent;
 use crate::configurations::is_configuration_file;
-use crate::terragrunt::{File, Files, Origin, PathPattern, STACK_FILE, Unit};
+use crate::terragrunt::{Expectations, File, Files, Origin, PathPattern, STACK_FILE, Unit};
 
 impl References<'_, '_> {
     /// The evaluation adds each file that it finds or parses.
     pub(super) fn add_unit(&mut self, directory: &str, evaluate: fn(&mut dyn Files<'_>, &str) -> Unit) {
         let unit = evaluate(self, directory);
-        self.facts.settings.extend(unit.dependencies.keys().chain(&unit.trigger_paths).cloned());
+        if self.is_survey {
+            self.add_settings(directory, &unit);
+        }
         if let Origin::Generated { template, .. } = &unit.origin {
             self.nodes.push(template.clone().map_or(Node::RemoteTemplate, Node::Module));
         }
@@ -41,6 +43,20 @@ impl References<'_, '_> {
         self.facts.is_skipped =
             unit.is_skipped_by_atlantis || (unit.lacks_values && unit.origin == Origin::Committed);
         self.nodes.extend(unit.trigger_paths.into_iter().map(Node::Glob));
+    }
+
+    fn add_settings(&mut self, directory: &str, unit: &Unit) {
+        self.facts.settings.extend(unit.dependencies.keys().chain(&unit.trigger_paths).cloned());
+        if unit.variables.is_empty() {
+            return;
+        }
+        let mut expected = Expectations::default();
+        self.peek(|files| expected.add(files, directory));
+        self.facts.settings.extend(unit.variables.keys().flat_map(|name| expected.values(name)));
+        for read in unit.reads.iter().filter(|read| read.known().is_none() && !read.is_unknown()) {
+            let paths = self.tree.entries_below(read.split().0).iter().map(|entry| &entry.path);
+            self.facts.settings.extend(paths.filter(|path| read.matches(path)).cloned());
+        }
     }
 
     /// Adds everything but the stack files. Each unit adds those that generate it.

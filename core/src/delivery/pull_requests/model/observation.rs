@@ -38,6 +38,9 @@ pub(crate) struct Seen {
     /// The stacks of a pull request that was merged before all of them could be proposed, and a commit before the merge.
     #[serde(default)]
     pub(crate) merged_stacks: Option<(StackChanges, String)>,
+    /// The directories that a merged pull request moves or deletes, and that still have code.
+    #[serde(default)]
+    pub(crate) left_behind: Vec<String>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -71,9 +74,6 @@ pub(crate) struct Changes {
     pub(crate) unplanned: Vec<UnplannedDirectory>,
     #[serde(default)]
     pub(crate) stacks: StackChanges,
-    /// The workspaces whose working directory a Terragrunt stack would generate after the merge.
-    #[serde(default)]
-    pub(crate) generated: Vec<WorkspaceId>,
 }
 
 impl Changes {

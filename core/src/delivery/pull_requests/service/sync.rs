@@ -97,9 +97,10 @@ async fn follow(
     let has_moved = has_new_status
         || known
             .is_some_and(|known| known.head_sha != pull.head_sha || known.base_branch != pull.base_branch);
-    let mut replacing = Vec::new();
+    let replacing =
+        if known.is_some() && seen.changes.is_some() { replacing(tx, id).await? } else { Vec::new() };
     if has_moved {
-        replacing = transition(&mut session, known, has_new_status).await?;
+        transition(&mut session, known, has_new_status).await?;
         session.batch.report(
             store::heads::related(tx, id, known.map_or(&pull.head_sha, |known| &known.head_sha)).await?,
         );
@@ -168,24 +169,24 @@ async fn obey(session: &mut Session<'_, '_>) -> Result<Option<String>, DbError> 
     Ok(reply)
 }
 
-/// Ends the runs and holds that a new status, head or target makes obsolete. Returns the unapplied plans with
-/// `--replace`, which the new head repeats.
+/// The unapplied plans with `--replace`, which the next automatic plans repeat.
+async fn replacing(tx: &Tx<'_>, id: PullRequestId) -> Result<Vec<Run>, DbError> {
+    let plans = Vec::from_iter(store::merges::replacing(tx, vec![id]).await?.iter().map(|plan| plan.id));
+    if plans.is_empty() { Ok(Vec::new()) } else { runs::service::find_all(tx, plans).await }
+}
+
+/// Ends the runs and holds that a new status, head or target makes obsolete.
 async fn transition(
     session: &mut Session<'_, '_>,
     known: Option<&PullRequest>,
     has_new_status: bool,
-) -> Result<Vec<Run>, RepositoryError> {
+) -> Result<(), RepositoryError> {
     let (tx, id, repository, seen) = (session.tx, session.id, session.repository, session.seen);
     let pull = &seen.pull;
     match pull.status {
         PullRequestStatus::Open => {
             session.supersede("the pull request has a new head or target").await?;
-            let replacing =
-                Vec::from_iter(store::merges::replacing(tx, vec![id]).await?.iter().map(|plan| plan.id));
             store::clear_workspaces(tx, id, None).await?;
-            if !replacing.is_empty() {
-                return Ok(runs::service::find_all(tx, replacing).await?);
-            }
         }
         PullRequestStatus::Merged if has_new_status => {
             session.supersede("the pull request was merged").await?;
@@ -204,7 +205,7 @@ async fn transition(
         }
         PullRequestStatus::Merged => {}
     }
-    Ok(Vec::new())
+    Ok(())
 }
 
 /// Stores what the pull request changes. With `plans`, also plans the affected workspaces that have no plan.

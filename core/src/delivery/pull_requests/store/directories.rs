@@ -22,6 +22,23 @@ pub(crate) async fn set(
     tx.execute(SET, &[&id, &json!(all), &rules]).await.map(drop)
 }
 
+const ADD_OVERTAKEN: &str = "
+    UPDATE pull_requests SET overtaken_destroys = ARRAY(SELECT unnest(overtaken_destroys) WHERE head_sha = $2 UNION SELECT unnest($3))
+    WHERE id = $1 AND overtaken_destroys || $3 <> '{}' RETURNING overtaken_destroys";
+
+/// Returns all directories whose destroy was overtaken at this head. Must run before a new head is stored.
+pub(crate) async fn add_overtaken(
+    tx: &Tx<'_>,
+    id: PullRequestId,
+    head_sha: &str,
+    directories: Vec<&str>,
+) -> Result<Vec<String>, DbError> {
+    Ok(tx
+        .query_opt(ADD_OVERTAKEN, &[&id, &head_sha, &directories])
+        .await?
+        .map_or_else(Vec::new, |row| row.get(0)))
+}
+
 // A directory whose proposed workspace was deleted is unplanned again.
 const OF_ALL: &str = "
     SELECT p.id, found.entry

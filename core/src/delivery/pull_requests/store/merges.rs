@@ -136,15 +136,19 @@ pub(crate) struct Replacing {
     pub(crate) allows_destroy: bool,
 }
 
+// The newest plan can be that of an earlier head, because not every push is planned.
 const REPLACING: &str = "
-    SELECT plan.id, plan.workspace_id, plan.allow_destroy AND EXISTS (SELECT 1 FROM run_approvals WHERE run_id = plan.id)
-    FROM pull_request_workspaces l JOIN runs plan ON plan.id = l.plan_run_id
-    WHERE l.pull_request_id = ANY ($1) AND plan.options ? 'replace' AND (plan.status = 'planned' OR plan.status_reason = 'superseded')
-      AND NOT EXISTS (SELECT 1 FROM runs r WHERE r.id = l.apply_run_id AND r.status IN ('applying', 'applied'))";
+    SELECT plan.id, plan.workspace_id, plan.allow_destroy AND EXISTS (SELECT 1 FROM run_approvals WHERE run_id = l.plan_run_id)
+    FROM runs plan JOIN pull_request_workspaces l USING (pull_request_id, workspace_id)
+    WHERE plan.pull_request_id = ANY ($1) AND plan.command = 'plan' AND plan.options ? 'replace' AND NOT l.is_removed
+      AND (plan.status NOT IN ('failed', 'cancelled') OR plan.status_reason = 'superseded')
+      AND NOT EXISTS (
+          SELECT 1 FROM runs r WHERE r.workspace_id = l.workspace_id AND r.id > plan.id
+            AND (r.pull_request_id = l.pull_request_id OR r.id = l.apply_run_id) AND (r.command = 'plan' OR r.status IN ('applying', 'applied')))";
 
-pub(crate) async fn replacing(tx: &Tx<'_>, landed: Vec<PullRequestId>) -> Result<Vec<Replacing>, DbError> {
+pub(crate) async fn replacing(tx: &Tx<'_>, pulls: Vec<PullRequestId>) -> Result<Vec<Replacing>, DbError> {
     let read = |row: &Row| Replacing { id: row.get(0), workspace_id: row.get(1), allows_destroy: row.get(2) };
-    Ok(tx.query(REPLACING, &[&landed]).await?.iter().map(read).collect())
+    Ok(tx.query(REPLACING, &[&pulls]).await?.iter().map(read).collect())
 }
 
 const PASS_OPTIONS: &str = "
@@ -156,7 +160,8 @@ const PASS_OPTIONS: &str = "
         WHERE w.id IN (SELECT workspace_id FROM runs WHERE id = ANY ($1)) AND r.id = w.push_run_id AND r.status = 'pending'
         RETURNING r.id, r.workspace_id)
     UPDATE pull_request_workspaces l SET apply_run_id = passed.id
-    FROM passed WHERE l.workspace_id = passed.workspace_id AND l.plan_run_id = ANY ($1)";
+    FROM passed JOIN runs plan USING (workspace_id)
+    WHERE plan.id = ANY ($1) AND l.pull_request_id = plan.pull_request_id AND l.workspace_id = plan.workspace_id";
 
 /// Gives the replacements of these plans to the push runs that this transaction has created.
 pub(crate) async fn pass_options(tx: &Tx<'_>, plans: Vec<RunId>) -> Result<(), DbError> {

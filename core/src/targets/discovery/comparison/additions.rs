@@ -8,10 +8,9 @@ use super::relocations::validate;
 use super::rules::{Comparison, UNREADABLE};
 use super::sides::Stack;
 use crate::formats::ids::WorkspaceId;
-use crate::targets::discovery::dependencies::UPSTREAM_MAX;
 use crate::targets::discovery::listing::{self, Known};
 use crate::targets::discovery::needs::{self, Choices, Supplies};
-use crate::targets::discovery::unit_edges::reaches;
+use crate::targets::discovery::unit_edges::{Edge, add_edge};
 use crate::targets::discovery::{CandidateDetail, EntryBody, ImportEntry, kept_backends, key};
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -128,20 +127,15 @@ impl Comparison<'_> {
         for one in &self.head.candidates {
             for from in named(&one.listed_name) {
                 for to in one.settings.depends_on.iter().flat_map(named) {
-                    let is_refused = || {
-                        edges.get(&from).is_some_and(|all| all.len() >= UPSTREAM_MAX || all.contains(&to))
-                            || reaches(&edges, to, from)
-                    };
                     match (from, to) {
                         (Node::Existing(_), Node::Existing(_)) => continue,
-                        _ if is_refused() => continue,
+                        _ if add_edge(&mut edges, from, to) != Edge::Added => continue,
                         (Node::Added(at), Node::Existing(id)) => self.changes.added[at].upstream.push(id),
                         (Node::Added(at), Node::Added(other)) => {
                             self.changes.added[at].new_upstream.push(other)
                         }
                         (Node::Existing(id), Node::Added(at)) => self.changes.added[at].dependents.push(id),
                     }
-                    edges.entry(from).or_default().push(to);
                 }
             }
         }

@@ -6,8 +6,7 @@ use super::model::{Move, Relocation};
 use super::rules::Comparison;
 use super::sides::Side;
 use crate::formats::ids::WorkspaceId;
-use crate::targets::discovery::dependencies::UPSTREAM_MAX;
-use crate::targets::discovery::unit_edges::reaches;
+use crate::targets::discovery::unit_edges::{Edge, add_edge};
 
 /// The upstream workspaces of each workspace.
 pub(super) type Edges = BTreeMap<WorkspaceId, Vec<WorkspaceId>>;
@@ -42,15 +41,8 @@ impl Comparison<'_> {
                 Vec::from_iter(edges.entry(known.id).or_default().extract_if(.., |id| is_dropped(id)));
             edits.push((known, Vec::from_iter(new.iter().copied().filter(|id| !old.contains(id))), removed));
         }
-        for (known, wanted, removed) in edits {
-            let mut added = Vec::new();
-            for id in wanted {
-                let own = &edges[&known.id];
-                if own.len() < UPSTREAM_MAX && !own.contains(&id) && !reaches(&edges, id, known.id) {
-                    edges.entry(known.id).or_default().push(id);
-                    added.push(id);
-                }
-            }
+        for (known, mut added, removed) in edits {
+            added.retain(|id| add_edge(&mut edges, known.id, *id) == Edge::Added);
             if added.is_empty() && removed.is_empty() {
                 continue;
             }

@@ -28,8 +28,6 @@ pub struct StackChanges {
     pub restored: Vec<WorkspaceId>,
     /// Units that still depend on a directory that is gone.
     pub dangling: Vec<WorkspaceId>,
-    /// The directories of added and moved stacks that a Terragrunt stack generates.
-    pub generated: Vec<String>,
     /// A path and the reason for the user, which quotes no code.
     pub problems: Vec<(String, String)>,
 }

@@ -8,7 +8,6 @@ use super::pairs;
 use super::sides::{Side, Stack, projects};
 use crate::formats::atlantis::FILES;
 use crate::formats::ids::WorkspaceId;
-use crate::formats::terragrunt::Origin;
 use crate::targets::discovery::listing::Known;
 use crate::targets::discovery::matching::pair;
 use crate::targets::discovery::tree::{Tree, shown};
@@ -99,12 +98,6 @@ pub(in crate::targets::discovery) fn compare(
         changes.restored.retain(|id| within.restored.contains(id));
         changes.problems.retain(|problem| within.problems.contains(problem));
     }
-    let targets = changes.moved.iter().filter_map(|one| one.to.tf_working_dir.as_ref());
-    let is_generated = |path: &&String| {
-        comparison.head.unit(path).is_some_and(|unit| matches!(unit.origin, Origin::Generated { .. }))
-    };
-    changes.generated =
-        changes.added.iter().map(|one| &one.directory).chain(targets).filter(is_generated).cloned().collect();
     changes.moved.sort_by_key(|one| one.workspace);
     changes.removed.sort();
     changes.problems.sort();
@@ -116,7 +109,8 @@ impl<'t> Comparison<'t> {
     /// Updates the workspaces that stay, and returns the others.
     fn keep_staying(&mut self) -> Vec<Departure<'t>> {
         let staying = pairs::staying(&self.base, &self.head);
-        self.owners.extend(staying.values().map(|at| (*at, Vec::new())));
+        let stayed = BTreeSet::from_iter(staying.values().copied());
+        self.owners.extend(stayed.iter().map(|at| (*at, Vec::new())));
         let mut departures = Vec::<Departure<'t>>::new();
         for known in &self.workspaces.own {
             let (directory, is_tracking) = (&known.workspace.tf_working_dir, known.kind_on_branch.is_some());
@@ -144,7 +138,7 @@ impl<'t> Comparison<'t> {
                     self.record(known, relocation);
                 }
             }
-            if is_tracking && closest.iter().any(|at| !staying.values().any(|old| old == at)) {
+            if is_tracking && closest.iter().any(|at| !stayed.contains(at)) {
                 self.changes.restored.push(known.id);
             }
             for at in closest {

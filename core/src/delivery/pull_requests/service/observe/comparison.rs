@@ -75,6 +75,25 @@ pub(super) async fn examine_merge(
     Ok(Some((stacks, base)))
 }
 
+/// Another merge can add a file to a directory after the last comparison of the pull request that moves or deletes it.
+pub(super) async fn left_behind(
+    access: Access<'_>,
+    pull: &ForgePullRequest,
+    known: &PullRequest,
+) -> Result<Vec<String>, ForgeError> {
+    let proposals = async { store::proposals::of(&access.deps.db.conn().await?, known.id).await };
+    let leaving = proposals.await.map_err(interrupted)?.into_iter().filter(|one| {
+        one.stack.is_none() && (one.is(ProposalKind::Removed) || one.shown.directory != one.working_dir)
+    });
+    let directories = std::collections::BTreeSet::from_iter(leaving.map(|one| one.working_dir));
+    let Some(merge_sha) = pull.merge_commit_sha.as_ref().filter(|_| !directories.is_empty()) else {
+        return Ok(Vec::new());
+    };
+    let (url, login) = access.git().await.map_err(forge_error)?;
+    let remote = Remote { deps: access.deps, url: &url, login: login.as_ref() };
+    remote.left_behind(&pull.base_branch, (&pull.head_sha, merge_sha), directories).await.map_err(forge_error)
+}
+
 /// With `is_current`, neither the head nor its own workspaces have changed since the last comparison.
 pub(super) async fn compare(
     access: Access<'_>,
@@ -117,7 +136,6 @@ pub(super) async fn compare(
     let named = std::collections::BTreeMap::from_iter(named.iter().map(|one| (one.id, one)));
     let synced_sha = workspaces.first().and_then(|one| one.tip.clone());
     let mut changes = Changes { base_sha: examined.comparison.base_sha, synced_sha, ..Changes::default() };
-    changes.generated = examined.generated.iter().map(|at| workspaces[*at].id).collect();
     let planned = workspaces
         .iter()
         .zip(&examined.comparison.impacts)

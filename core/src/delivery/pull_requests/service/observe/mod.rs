@@ -93,8 +93,16 @@ async fn read(
         Box::pin(revocation::revoke(access, forge, stored, &pull)).await?;
     }
     let reviews = read_reviews(access, forge, &pull).await?;
-    let mut seen =
-        Seen { pull, commands, ignored, changes: None, obstacles: Vec::new(), reviews, merged_stacks: None };
+    let mut seen = Seen {
+        pull,
+        commands,
+        ignored,
+        changes: None,
+        obstacles: Vec::new(),
+        reviews,
+        merged_stacks: None,
+        left_behind: Vec::new(),
+    };
     if is_open && (applies || (approves && has_apply_run)) {
         seen.obstacles =
             forge.obstacles_with(&seen.pull, CONTEXT_PREFIX, automation.required_checks_only).await?;
@@ -110,6 +118,9 @@ async fn read(
         && known.is_none_or(|known| known.status != PullRequestStatus::Merged)
     {
         seen.merged_stacks = examine_merge(access, &seen.pull, same, rows).await?;
+        if let Some(known) = same.filter(|_| seen.merged_stacks.is_none()) {
+            seen.left_behind = Box::pin(comparison::left_behind(access, &seen.pull, known)).await?;
+        }
     }
     Ok(seen)
 }

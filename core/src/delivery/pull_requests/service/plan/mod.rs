@@ -8,7 +8,6 @@ use crate::delivery::pull_requests::freshness;
 use crate::delivery::pull_requests::model::{Changes, PlanOptions, PullRequestWorkspace, RemovalChoice};
 use crate::delivery::pull_requests::rules::run_ids;
 use crate::delivery::pull_requests::store::{self, replies};
-use crate::delivery::repositories::tracked;
 use crate::delivery::runs;
 use crate::formats::protocol::RunCommand;
 use crate::platform::access::Actor;
@@ -62,9 +61,6 @@ impl Session<'_, '_> {
         if runs.is_empty() {
             return Ok(0);
         }
-        let generated = self.seen.changes.iter().flat_map(|changes| changes.generated.iter().copied());
-        let generated = generated.filter(|id| runs.iter().any(|run| run.workspace_id == *id)).collect();
-        tracked::mark_generated(self.tx, generated).await?;
         self.batch.supersede(self.tx, older, "the pull request was planned again").await?;
         let is_outdated = matches!(why, Planning::Outdated);
         self.batch.create_with(self.tx, actor, &runs, is_outdated).await?;

@@ -24,6 +24,10 @@ use crate::targets::changes::{Impact, Move, StackChanges};
 use crate::targets::forges::ForgePullRequest;
 use crate::targets::workspaces::proposals_store as workspaces;
 
+const NOT_DESTROYED: &str =
+    "its workspace has since been removed or opted out, so this pull request does not destroy it";
+const LEFT_BEHIND: &str = "the target branch added code here before the merge, and no workspace applies it; move or delete that code";
+
 /// What a sync stores once it has locked [`Self::ids`].
 #[derive(Default)]
 pub(crate) struct Outcome {
@@ -35,8 +39,6 @@ pub(crate) struct Outcome {
     twins: Vec<WorkspaceId>,
     /// Workspaces that are opted out, and whose stack this merge adds again.
     restored: Vec<WorkspaceId>,
-    /// The new directories that a Terragrunt stack generates.
-    generated: Vec<String>,
     entries: Vec<UnplannedDirectory>,
 }
 
@@ -117,6 +119,7 @@ impl Proposer<'_, '_> {
         }
         // The entries of deleted proposals keep the head of a closed pull request from counting as planned.
         if pull.status != PullRequestStatus::Closed {
+            self.add_overtaken(seen, &mut outcome).await?;
             store::directories::set(tx, id, &outcome.entries, &rules).await?;
         }
         if let Some(changes) = &mut seen.changes {
@@ -129,6 +132,21 @@ impl Proposer<'_, '_> {
         Ok(has_proposals.then_some(outcome))
     }
 
+    /// Adds the moves and removals that another change to the target branch has left incomplete.
+    async fn add_overtaken(&self, seen: &Seen, outcome: &mut Outcome) -> Result<(), DbError> {
+        let is_overtaken = |one: &&Proposal| {
+            one.has_choice(RemovalChoice::Destroy) && one.stack.is_none() && !one.is_opted_in
+        };
+        let new = outcome.before.iter().filter(is_overtaken).map(|one| one.working_dir.as_str());
+        let destroys =
+            store::directories::add_overtaken(self.tx, self.id, &seen.pull.head_sha, new.collect()).await?;
+        for (paths, why) in [(&destroys, NOT_DESTROYED), (&seen.left_behind, LEFT_BEHIND)] {
+            outcome.entries.retain(|one| one.workspace_id.is_some() || !paths.contains(&one.directory));
+            outcome.entries.extend(paths.iter().map(|path| directories::refused(path, why.into())));
+        }
+        Ok(())
+    }
+
     async fn propose(
         &mut self,
         pull: &ForgePullRequest,
@@ -136,8 +154,8 @@ impl Proposer<'_, '_> {
         rules: &[DirectoryRule],
         outcome: &mut Outcome,
     ) -> Result<(), DbError> {
-        let StackChanges { added, moved, removed, restored, generated, problems, .. } = stacks;
-        (outcome.restored, outcome.generated) = (restored, generated);
+        let StackChanges { added, moved, removed, restored, problems, .. } = stacks;
+        outcome.restored = restored;
         // An applied stack that discovery cannot read now is not abandoned.
         let keeps_earlier = !problems.is_empty() && pull.status == PullRequestStatus::Open;
         outcome.entries.retain(|one| {
@@ -153,14 +171,6 @@ impl Proposer<'_, '_> {
         outcome.entries.extend(problems.into_iter().map(|(path, why)| UnplannedDirectory {
             ignored_by: ignoring(rules, &path),
             ..directories::refused(&path, why)
-        }));
-        let is_overtaken = |one: &&Proposal| {
-            one.has_choice(RemovalChoice::Destroy) && one.stack.is_none() && !one.is_opted_in
-        };
-        outcome.entries.extend(outcome.before.iter().filter(is_overtaken).map(|one| {
-            let why =
-                "its workspace has since been removed or opted out, so this pull request does not destroy it";
-            directories::refused(&one.working_dir, why.into())
         }));
         for one in moved {
             if let Some(why) = self.find_conflict(&one, &outcome.before).await? {

@@ -7,7 +7,7 @@ use crate::delivery::pull_requests::model::{Proposal, ProposalKind};
 use crate::delivery::pull_requests::service::shared::requests::sync_outdated;
 use crate::delivery::pull_requests::service::shared::session::Session;
 use crate::delivery::pull_requests::store::{self, dropped_approvals};
-use crate::delivery::repositories::{push_runs, tracked};
+use crate::delivery::repositories::push_runs;
 use crate::formats::forges::PullRequestStatus;
 use crate::formats::ids::WorkspaceId;
 use crate::platform::access::Actor;
@@ -54,8 +54,6 @@ impl Session<'_, '_> {
         self.drop_rows(changed, "the pull request now proposes something else for this stack").await?;
         store::proposals::set(tx, id, &outcome.wanted).await?;
         self.reload().await?;
-        let generated = self.proposals.iter().filter(|one| outcome.generated.contains(&one.shown.directory));
-        tracked::mark_generated(tx, generated.map(Proposal::id).collect()).await?;
         if !self.is_open() {
             let impacts = outcome.impacts().filter(|(id, _)| self.workspaces.iter().any(|one| one.id == *id));
             store::put_workspaces(tx, self.repository.business_unit_id, id, &Vec::from_iter(impacts)).await?;
