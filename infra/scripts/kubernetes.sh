@@ -16,7 +16,7 @@ START_SECONDS_MAX=240
 webhooks=MutatingAdmissionWebhook,ValidatingAdmissionWebhook
 admission=("--disable-admission-plugins=$webhooks,ServiceAccount")
 controllers=deployment,replicaset,statefulset,daemonset,job,garbagecollector,namespace
-controllers+=,serviceaccount,clusterrole-aggregation,pvc-protection,pv-protection
+controllers+=,serviceaccount,clusterrole-aggregation,pvc-protection,pv-protection,ttl-after-finished
 mode='' address=127.0.0.1 endpoint_reconciler=none
 case ${1:-} in --rbac | --on-demand | --node) mode=$1 && shift ;; esac
 if [ "$mode" = --rbac ]; then

@@ -2,7 +2,7 @@
 
 Usage: kubernetes_nodes.py SERVER, with a token in KUBERNETES_TOKEN and the server's certificate in SSL_CERT_FILE.
 Pods run, end or stay pending by the rules of local-emulator/kubernetes/src/readiness.rs.
-Claims are bound and expanded at once.
+Claims are bound and expanded at once, unless they have the annotation plumbline.test/never-ready.
 """
 
 import http.client
@@ -55,6 +55,8 @@ def pod_status(pod: Json) -> Json | None:
 
 
 def claim_status(claim: Json) -> Json | None:
+    if claim["metadata"].get("annotations", {}).get("plumbline.test/never-ready") == "true":
+        return None
     bound = {"phase": "Bound", "capacity": claim["spec"]["resources"]["requests"]}
     return None if bound.items() <= claim["status"].items() else bound
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
-use futures::stream::{self, StreamExt as _, TryStreamExt as _};
+use futures::stream::{self, BoxStream, StreamExt as _, TryStreamExt as _};
 use plumbline_formats::releases::{Manifest, Object, ObjectKey, Part, PatchType};
 use reqwest::header::{ACCEPT, CONTENT_TYPE};
 use reqwest::{Method, StatusCode};
@@ -18,9 +18,11 @@ use crate::error::StepError;
 
 /// Concurrent requests.
 pub(super) const REQUESTS_MAX: usize = 8;
-const PROXY_URL: &str = "http://localhost";
+pub(super) const PROXY_URL: &str = "http://localhost";
 /// Longer than the 30 seconds that an admission webhook may take.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
+/// Below [`REQUEST_TIMEOUT`], so that the server ends a watch with a bookmark.
+const WATCH_SECONDS: &str = "50";
 /// Attempts of a request that the server throttles, one second apart.
 const THROTTLED_ATTEMPTS_MAX: u32 = 10;
 /// A server's message can quote a whole object. Its cause is at the start or at the end.
@@ -87,7 +89,8 @@ impl From<ApiError> for StepError {
 /// A connection to the API server.
 pub(super) struct Api<'a> {
     client: &'a Client<'a>,
-    http: reqwest::Client,
+    /// Has no timeout, because Helm's watches also use it.
+    pub(super) http: reqwest::Client,
     /// The `APIResourceList` of each API version that was used.
     resources: Mutex<BTreeMap<String, Value>>,
 }
@@ -95,7 +98,7 @@ pub(super) struct Api<'a> {
 impl<'a> Api<'a> {
     /// Sends every request to a proxy's socket.
     pub(super) fn new(client: &'a Client<'a>, socket: &Path) -> Result<Self, StepError> {
-        let http = client_builder(PROXY_URL).unix_socket(socket).timeout(REQUEST_TIMEOUT).build();
+        let http = client_builder(PROXY_URL).unix_socket(socket).build();
         let http =
             http.map_err(|error| StepError::Permanent(format!("HTTP client setup failed: {error}")))?;
         Ok(Self { client, http, resources: Mutex::default() })
@@ -129,6 +132,34 @@ impl<'a> Api<'a> {
             Err(error) if matches!(error.code(), Some(403 | 404)) => Ok(Vec::new()),
             listed => listed,
         }
+    }
+
+    /// The version from which a watch sees every later change.
+    pub(super) async fn resource_version(&self, target: Target<'_>) -> Result<String, ApiError> {
+        let mut url = self.url(target, None).await?;
+        url.query_pairs_mut().append_pair("limit", "1");
+        let list = self.send(Method::GET, url, None).await?;
+        Ok(list["metadata"]["resourceVersion"].as_str().unwrap_or_default().to_owned())
+    }
+
+    /// The events after a resource version, until the connection ends or times out.
+    pub(super) async fn watch(
+        &self,
+        target: Target<'_>,
+        version: &str,
+    ) -> Result<BoxStream<'static, Value>, ApiError> {
+        let mut url = self.url(target, None).await?;
+        let query = [("watch", "true"), ("allowWatchBookmarks", "true"), ("resourceVersion", version)];
+        url.query_pairs_mut().extend_pairs(query).append_pair("timeoutSeconds", WATCH_SECONDS);
+        let request = self.http.get(url).header(ACCEPT, "application/json").timeout(REQUEST_TIMEOUT);
+        let response = request.send().await.map_err(|error| ApiError::Unreachable(error.to_string()))?;
+        if !response.status().is_success() {
+            return Err(ApiError::Status {
+                code: response.status().as_u16(),
+                message: "the watch failed".into(),
+            });
+        }
+        Ok(lines(response).filter_map(async |line| serde_json::from_slice(&line.ok()?).ok()).boxed())
     }
 
     pub(super) async fn create(&self, target: Target<'_>, body: &Value) -> Result<Value, ApiError> {
@@ -260,7 +291,7 @@ impl<'a> Api<'a> {
             if let Some((content_type, body)) = body {
                 request = request.header(CONTENT_TYPE, content_type).body(body.to_string());
             }
-            let response = request.send().await.map_err(unreachable)?;
+            let response = request.timeout(REQUEST_TIMEOUT).send().await.map_err(unreachable)?;
             attempts += 1;
             if response.status() != StatusCode::TOO_MANY_REQUESTS || attempts == THROTTLED_ATTEMPTS_MAX {
                 break response;
@@ -303,6 +334,25 @@ impl<'a> Api<'a> {
 pub(super) fn installed<'a>(manifests: &[&'a Manifest]) -> Vec<&'a Object> {
     let objects = manifests.iter().flat_map(|&manifest| manifest.objects());
     objects.filter(|object| matches!(object.part, Part::Resource | Part::Definition)).collect()
+}
+
+/// The lines of a response as they arrive. The stream ends after an error.
+pub(super) fn lines(response: reqwest::Response) -> BoxStream<'static, reqwest::Result<Vec<u8>>> {
+    let next = |(mut response, mut line): (reqwest::Response, Vec<u8>)| async move {
+        let mut searched = 0;
+        loop {
+            if let Some(at) = line[searched..].iter().position(|byte| *byte == b'\n') {
+                let rest = line.split_off(searched + at + 1);
+                return Ok(Some((line, (response, rest))));
+            }
+            searched = line.len();
+            match response.chunk().await? {
+                Some(chunk) => line.extend_from_slice(&chunk),
+                None => return Ok((searched > 0).then_some((line, (response, Vec::new())))),
+            }
+        }
+    };
+    stream::try_unfold((response, Vec::new()), next).boxed()
 }
 
 fn found(result: Result<Value, ApiError>) -> Result<Option<Value>, ApiError> {

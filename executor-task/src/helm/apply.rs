@@ -1,5 +1,6 @@
 //! The apply phase: installs exactly the package that was reviewed, or removes the release.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use chrono::Utc;
@@ -14,9 +15,10 @@ use serde_json::json;
 
 use super::client::{Client, Reach, ignored_fields};
 use super::compare::{Compared, compare};
+use super::jobs::{self, JobResults};
 use super::package::{Package, Reviewed};
 use super::sealing::Sealer;
-use super::{post_renderer, readiness, verify};
+use super::{idle_claims, own_namespace, post_renderer, readiness, verify};
 use crate::apply::{Left, unless_fenced};
 use crate::error::StepError;
 use crate::hooks::{self, Point};
@@ -134,7 +136,7 @@ async fn apply(
         )));
     }
     // The chart is rendered again, and `lookup` or the cluster's capabilities can give another result by now.
-    let compared = client
+    let mut compared = client
         .with_api(log, async |api| {
             Ok(compare(client, api, release, &history, package, reviewed.patience, log).await?)
         })
@@ -152,18 +154,25 @@ async fn apply(
     client.session.callback.tell(Method::POST, "apply/begin", &begun).await?;
     // The release says itself how far it came, also if its `helm` is killed.
     left.is_state_whole = true;
-    if package.chart().is_some() {
-        recover(client, release, &history, log).await?;
-        upgrade(client, package, reviewed.patience, &compared, &[], log).await?;
-    } else {
-        let args = client.options.uninstall(release, reviewed.patience);
-        client.guarded(release, Some(package)).helm(log, args, Reach::Cluster).await?;
-    }
-    // First, because it patches custom resources.
-    let differences = Box::pin(differences(client, reviewed, &compared, log)).await;
-    if reviewed.patience.wait {
-        Box::pin(wait_until_ready(client, &compared, reviewed.patience, log)).await?;
-    }
+    Box::pin(own_namespace::ensure(client, &mut compared, log)).await?;
+    let work = async |jobs: Option<&JobResults>| {
+        if package.chart().is_some() {
+            recover(client, release, &history, log).await?;
+            upgrade(client, package, reviewed.patience, &compared, &[], log).await?;
+        } else {
+            // Helm would fail to purge a history that was deleted with its namespace.
+            let keep = own_namespace::is_deleted(&compared.plan).then(|| "--keep-history".to_owned());
+            let args = Helm::with_options(client.options.uninstall(release, reviewed.patience), keep);
+            client.guarded(release, Some(package)).helm(log, args, Reach::Cluster).await?;
+        }
+        // First, because it patches custom resources.
+        let differences = Box::pin(differences(client, reviewed, &compared, log)).await;
+        if reviewed.patience.wait {
+            Box::pin(wait_until_ready(client, &compared, reviewed.patience, jobs, log)).await?;
+        }
+        Ok(differences)
+    };
+    let differences = jobs::watching(client, &compared, reviewed.patience, log, work).await?;
     Ok((differences, compared.rendered))
 }
 
@@ -171,6 +180,7 @@ async fn wait_until_ready(
     client: &Client<'_>,
     compared: &Compared,
     patience: Patience,
+    jobs: Option<&JobResults>,
     log: &Log,
 ) -> Result<(), StepError> {
     let has_status = |manifest: &&Manifest| manifest.resources().any(|object| object.key.reports_readiness());
@@ -182,7 +192,7 @@ async fn wait_until_ready(
     }
     let manifest = installed.as_ref().unwrap_or(rendered);
     let ready =
-        client.with_api(log, async |api| readiness::wait(client, api, manifest, patience).await).await;
+        client.with_api(log, async |api| readiness::wait(client, api, manifest, patience, jobs).await).await;
     ready.map_err(|error| {
         error.reworded(|why| format!("{why}; the new revision of {release} stays installed"))
     })
@@ -237,8 +247,13 @@ pub(super) async fn upgrade(
         args = Helm::without_server_side_apply(args);
     }
     let args = Helm::with_options(args, post_renderer::options(client, &release.namespace, pins)?);
-    let helm = Box::pin(client.guarded(release, Some(package)).helm(log, args, Reach::Cluster));
-    readiness::explained(client, compared, patience, log, helm).await
+    let args = Helm::with_options(args, jobs::wait_option(client, compared, patience));
+    let idle = if patience.wait { idle_claims::find(compared) } else { BTreeSet::new() };
+    let helm = async |reach: Reach<'_>| {
+        Box::pin(client.guarded(release, Some(package)).helm(log, args, reach)).await
+    };
+    let helm = Box::pin(idle_claims::exempt(client, &idle, log, helm));
+    readiness::explained(client, compared, &idle, patience, log, helm).await
 }
 
 /// The history once no other `helm` can be at work any more. One that was killed never says that it is gone, so it is given

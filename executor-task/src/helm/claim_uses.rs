@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use plumbline_formats::releases::{ClaimUse, Manifest, Object, Operation, ReleasePlan};
+use plumbline_formats::releases::{
+    ClaimDeletion, ClaimUse, Manifest, Object, ObjectKey, Operation, ReleasePlan, claims_of, expected_claims,
+};
 use serde_json::Value;
 
 use super::api::{Api, ApiError, Target};
@@ -98,6 +100,25 @@ impl ClaimUses {
             listed => listed,
         }
     }
+}
+
+/// Names the claims that a StatefulSet retains beyond its replicas. A set that is scaled to 0 is only paused.
+pub(super) fn scaled_away(key: &ObjectKey, set: &Value, live: &[Value]) -> Option<String> {
+    let replicas = set["spec"]["replicas"].as_u64().filter(|replicas| *replicas > 0)?;
+    let used = expected_claims(set);
+    let claims = claims_of(set, live).into_iter().map(|claim| &claim["metadata"]);
+    let unused = claims
+        .filter(|claim| {
+            claim["namespace"].as_str() == key.namespace.as_deref() && claim["deletionTimestamp"].is_null()
+        })
+        .filter(|claim| !used.iter().any(|it| it["metadata"]["name"] == claim["name"]));
+    let names = Vec::from_iter(unused.filter_map(|claim| claim["name"].as_str())).join(", ");
+    (!names.is_empty() && !ClaimDeletion::of(set).when_scaled).then(|| {
+        format!(
+            "scaling {key} to {replicas} leaves volume claims unused: {names}; \
+             they keep their data for a later scale-up until you delete them with kubectl"
+        )
+    })
 }
 
 fn has_claims(object: &Value) -> bool {

@@ -47,6 +47,8 @@ pub(super) enum Reach<'a> {
     Charts(&'a Repositories),
     /// The cluster, with the credentials for it.
     Cluster,
+    /// The cluster, through the relay at this URL.
+    Relay(&'a str),
 }
 
 /// The programs that this run uses.
@@ -316,6 +318,10 @@ impl<'a> Client<'a> {
             Reach::Files => None,
             Reach::Charts(repositories) => {
                 environment.extend(repositories.environment());
+                None
+            }
+            Reach::Relay(url) => {
+                environment.push(("HELM_KUBEAPISERVER".into(), url.into()));
                 None
             }
             Reach::Cluster => Some(session.cloud.open(session).await?),

@@ -15,6 +15,7 @@ use super::archive::Contents;
 use super::claim_uses::ClaimUses;
 use super::client::Client;
 use super::dry_run::DryRunner;
+use super::own_namespace;
 use super::package::Package;
 use super::render::{Rendered, Renderer};
 use crate::error::StepError;
@@ -75,7 +76,7 @@ pub(super) struct Compared {
     pub(super) claim_uses: ClaimUses,
     /// The last manifest and its hooks.
     pub(super) last: [Manifest; 2],
-    live: Vec<Value>,
+    pub(super) live: Vec<Value>,
 }
 
 impl Compared {
@@ -200,7 +201,7 @@ pub(super) async fn compare_manifests(
     let (mut lacks_namespace, mut custom_resources, mut rejected) = Default::default();
     if let Some(next) = &rendered {
         let is_install = history.latest().is_none();
-        lacks_namespace = is_install && check_namespace(api, release, &mut evidence).await?;
+        lacks_namespace = is_install && check_namespace(api, release, next, &mut evidence).await?;
         let runner = DryRunner { api, release, applies_server_side, is_install, substitutes: &substitutes };
         (custom_resources, rejected) = runner.run_all([next, &last[0]], &mut live, &mut evidence).await;
         let warnings =
@@ -287,13 +288,17 @@ async fn autoscalers(api: &Api<'_>, plan: &ReleasePlan) -> Result<Vec<Value>, Ap
 async fn check_namespace(
     api: &Api<'_>,
     release: &ReleaseName,
+    rendered: &Manifest,
     evidence: &mut Evidence,
 ) -> Result<bool, CompareError> {
     let name = &release.namespace;
     if !api.lacks_namespace(name).await? {
         return Ok(false);
     }
-    let body = json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": name } });
+    let body = match own_namespace::find(rendered, release) {
+        Some(namespace) => namespace.submitted(release),
+        None => json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": name } }),
+    };
     let created =
         api.dry_run_create(Target { api_version: "v1", kind: "Namespace", namespace: None }, &body).await;
     match created {
@@ -323,10 +328,26 @@ fn check_rejected(
                 && !error.violates_schema()
                 && change.is_some_and(|change| change.given.is_some() && change.before.is_some());
             let hint = if is_edited { ", which may have been edited outside of Helm" } else { "" };
-            fatal.push((api.shown(&format!("{key}{hint}")), error));
+            fatal.push((api.shown(&format!("{key}{hint}")), with_remedy(api, &key, error)));
         }
     }
     if fatal.is_empty() { Ok(()) } else { Err(rejection(&fatal)) }
+}
+
+/// Adds the way to change an immutable field of a StatefulSet. The API server has no code for that rejection.
+fn with_remedy(api: &Api<'_>, key: &ObjectKey, mut error: ApiError) -> ApiError {
+    if let ApiError::Status { code: 422, message } = &mut error
+        && key.is_stateful_set()
+        && ["updates to statefulset spec", "field is immutable"].iter().any(|words| message.contains(words))
+    {
+        message.push_str(&api.shown(&format!(
+            "; keep its other fields, such as the labels in volumeClaimTemplates, unchanged in the chart, or run \
+             `kubectl delete statefulset {} --namespace {} --cascade=orphan`, which keeps its pods and claims, and try again",
+            key.name,
+            key.namespace.as_deref().unwrap_or_default()
+        )));
+    }
+    error
 }
 
 /// A refusal, unless the server failed for reasons of its own.

@@ -10,15 +10,16 @@ use plumbline_formats::releases::{
 };
 use plumbline_formats::runs::step_names as names;
 
+use super::claim_uses::scaled_away;
 use super::client::{Client, Reach};
-use super::compare::compare_render;
+use super::compare::{Compared, compare_render};
 use super::effect::{add_objects, add_package};
-use super::ownership;
 use super::package::{Package, Reviewed};
 use super::render::Renderer;
 use super::sealing::Sealer;
 use super::sources::pack;
 use super::values::Values;
+use super::{own_namespace, ownership};
 use crate::configuration::Configuration;
 use crate::error::StepError;
 use crate::gates::Gates;
@@ -153,13 +154,8 @@ async fn compare(
         })
         .await?;
     let (plan, rendered) = (&compared.plan, compared.rendered.as_ref());
-    plan.facts
-        .iter()
-        .filter_map(Fact::as_warning)
-        .for_each(|warning| log.warning(Notice::warning("helm_object", warning)));
-    for why in compared.claim_uses.abandoned(plan) {
-        log.warning(Notice::warning(ABANDONED_CLAIM, why));
-    }
+    own_namespace::check(&compared)?;
+    warn(&compared, log);
     let text = plan.scrubbed_text(&|text| session.secrets.redact_text(text));
     log.write(text.as_bytes());
 
@@ -196,6 +192,23 @@ async fn compare(
     // The newest revision, because a failed upgrade from elsewhere can have changed objects too.
     summary["base"] = serde_json::json!(reviewed.latest);
     Ok((done, effects, compared.rendered, summary))
+}
+
+fn warn(Compared { plan, claim_uses, evidence, .. }: &Compared, log: &Log) {
+    for warning in plan.facts.iter().filter_map(Fact::as_warning) {
+        log.warning(Notice::warning("helm_object", warning));
+    }
+    for why in claim_uses.abandoned(plan) {
+        log.warning(Notice::warning(ABANDONED_CLAIM, why));
+    }
+    for change in plan.changes.iter().filter(|change| change.key.is_stateful_set()) {
+        if let (Some(before), Some(after)) = (&change.before, &change.after)
+            && after["spec"]["replicas"].as_u64() < before["spec"]["replicas"].as_u64()
+            && let Some(why) = scaled_away(&change.key, after, &evidence.claims)
+        {
+            log.warning(Notice::warning("helm_object", why));
+        }
+    }
 }
 
 /// The release to plan, and its history. After a rename, only a destroy is possible until the earlier release is gone.

@@ -5,13 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use plumbline_formats::notices::Notice;
-use plumbline_formats::releases::{Manifest, Object, Patience, ReleaseName, failure, unready};
+use plumbline_formats::releases::{Manifest, Object, ObjectKey, Patience, ReleaseName, failure, unready};
 use serde_json::Value;
 use tokio::sync::oneshot;
 
 use super::api::{Api, ApiError, Target};
 use super::client::Client;
 use super::compare::Compared;
+use super::jobs::JobResults;
 use crate::error::StepError;
 use crate::logs::Log;
 
@@ -26,20 +27,26 @@ const TIMEOUTS: [&str; 3] = ["context deadline", "timed out", "not ready"];
 const INTERVAL_MIN: Duration = Duration::from_secs(1);
 /// The time that an operator gets to write the first status of a custom resource.
 const FIRST_STATUS_WITHIN: Duration = Duration::from_secs(5);
+/// The time that the watch gets to deliver the result of a Job that is gone.
+const RESULT_WITHIN: Duration = Duration::from_secs(5);
 
 /// Fails as soon as an object has failed, or if one is not ready at the timeout. Helm 3 waits for neither Jobs nor custom
-/// resources, and accepts as many unready pods as `maxUnavailable` allows.
+/// resources, and accepts as many unready pods as `maxUnavailable` allows. Without `jobs`, an expired Job is ignored.
 pub(super) async fn wait(
     client: &Client<'_>,
     api: &Api<'_>,
     manifest: &Manifest,
     patience: Patience,
+    jobs: Option<&JobResults>,
 ) -> Result<(), StepError> {
     let objects = Vec::from_iter(manifest.resources().filter(|object| object.key.reports_readiness()));
     let (started, timeout) = (tokio::time::Instant::now(), Duration::from_secs(patience.timeout_seconds));
     let mut stop = client.session.stop.clone();
+    let mut gone_since = BTreeMap::new();
     loop {
-        let (why, lacks_status) = match api.existing(&objects).await {
+        let mut read = api.existing(&objects).await;
+        let gone = jobs.zip(read.as_mut().ok()).and_then(|(jobs, live)| jobs.complete(&objects, live));
+        let (why, lacks_status) = match read {
             Ok(live) => match live.iter().find_map(failure) {
                 Some(why) => return Err(StepError::Permanent(api.shown(&why))),
                 None => (unready(&live), live.iter().any(|object| object["status"].is_null())),
@@ -48,7 +55,17 @@ pub(super) async fn wait(
             Err(error) => (Some(error.to_string()), false),
         };
         let elapsed = started.elapsed();
+        if let Some(Object { key, .. }) = gone
+            && elapsed >= *gone_since.entry(key).or_insert(elapsed) + RESULT_WITHIN
+        {
+            return Err(StepError::Permanent(api.shown(&format!(
+                "Job {}: result not observed before its deletion; raise its ttlSecondsAfterFinished, and check that the \
+                 cluster's credentials may list and watch jobs",
+                key.name
+            ))));
+        }
         match why {
+            _ if gone.is_some() => {}
             None if !lacks_status || elapsed >= FIRST_STATUS_WITHIN => return Ok(()),
             Some(why) if elapsed >= timeout => {
                 let seconds = patience.timeout_seconds;
@@ -70,12 +87,14 @@ pub(super) async fn wait(
 pub(super) async fn explained(
     client: &Client<'_>,
     compared: &Compared,
+    exempt: &BTreeSet<ObjectKey>,
     patience: Patience,
     log: &Log,
     upgrade: impl Future<Output = Result<(), StepError>>,
 ) -> Result<(), StepError> {
     let objects = compared.rendered.iter().flat_map(Manifest::objects);
-    let awaited: Vec<&Object> = objects.filter(|object| object.is_awaited()).collect();
+    let awaited: Vec<&Object> =
+        objects.filter(|object| object.is_awaited() && !exempt.contains(&object.key)).collect();
     if awaited.is_empty() {
         return upgrade.await;
     }

@@ -5,6 +5,7 @@ use plumbline_test_support::executor::helm::world::{helms, one_helm};
 use plumbline_test_support::kubernetes::{Cluster, unique};
 use serde_json::{Value, json};
 
+use super::live::Live;
 use super::stateful::kubectl;
 use super::store_case::StoreCase;
 
@@ -58,7 +59,7 @@ async fn a_kept_claim_stays_mounted_and_a_release_that_lost_it_is_not_reinstalle
         case.live.settle().await;
         store.shows(&[("status", "failed"), ("attention", "data_lost")]).await;
         assert_eq!(store.fields("pvc", "metadata.name"), "");
-        store.call("POST", "/retry", Value::Null).await;
+        store.call("POST", "/retry?accept_data_loss=true", Value::Null).await;
         store.is_well().await;
     }
 }
@@ -87,7 +88,7 @@ async fn an_update_or_a_rollout_finds_a_lost_claim_before_it_changes_anything() 
     // Kubernetes keeps a claim while a pod mounts it.
     updated.kubectl("delete deployments --all");
     updated.kubectl("delete pvc data --ignore-not-found --timeout=60s");
-    updated.call("POST", "/retry", Value::Null).await;
+    updated.call("POST", "/retry?accept_data_loss=true", Value::Null).await;
     updated.is_well().await;
     upgraded.call("DELETE", "", Value::Null).await;
     upgraded.shows(&[("status", "deleted")]).await;
@@ -111,6 +112,7 @@ async fn a_kind_that_the_scan_cannot_list_makes_health_unknown_unless_it_is_down
     world.register("clusters", json!({ "name": "limited", "kubeconfig": kubeconfig })).await;
 
     let (unseen, seen) = (case.order(json!({})).await, case.order(json!({})).await);
+    let (plain, with_job) = (case.order(json!({})).await, case.order(json!({ "job": "works" })).await);
     unseen.kubectl("delete configmap conf");
     seen.kubectl("delete configmap conf");
     seen.call("POST", "/refresh", Value::Null).await;
@@ -120,7 +122,16 @@ async fn a_kind_that_the_scan_cannot_list_makes_health_unknown_unless_it_is_down
     unseen.shows(&[("status", "ready"), ("health", "unknown")]).await;
     seen.shows(&[("health", "down"), ("health_reason", "ConfigMap conf: not found")]).await;
     let (_, fleet) = world.as_root("GET", "fleet", Value::Null).await;
-    assert!(fleet["unseen_clusters"].to_string().contains("cannot list configmaps"), "{fleet}");
+    assert!(fleet["unseen_clusters"].to_string().contains("cannot list jobs"), "{fleet}");
+    plain.shows(&[("health", "unknown")]).await;
+
+    let grant = json!([{ "op": "add", "path": "/rules/-", "value": { "apiGroups": [""], "resources": ["configmaps"], "verbs": ["list"] } }]);
+    kubectl(&name, &format!("patch clusterrole {name} --type=json -p {grant}"));
+    let can_list = ["auth", "can-i", "list", "configmaps", "--all-namespaces", user.as_str()];
+    case.live.until_it("the role is extended", async || cluster.kubectl(&can_list).status.success()).await;
+    case.live.scan().await;
+    plain.is_well().await;
+    with_job.shows(&[("health", "unknown")]).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -226,4 +237,57 @@ async fn a_deletion_whose_hook_fails_can_be_cancelled_or_finished_without_hooks(
         store.shows(&[("status", "deleted")]).await;
         assert_eq!(store.fields("pvc,deployments", "metadata.uid"), claim);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_pending_backup_claim_is_installed_and_an_expired_job_counts() {
+    for helm in helms() {
+        let case = ring_case(&helm).await;
+        let ring = case.order(json!({ "backup": true, "job": "fails" })).await;
+        ring.shows(&[("status", "failed"), ("error", "Job migrate-"), ("error", "Failed=True")]).await;
+        ring.update(json!({ "job": "works" })).await;
+        ring.is_well().await;
+        assert_eq!(ring.fields("pvc", "status.phase"), "Pending Bound");
+
+        ring.update(json!({ "job": "fails" })).await;
+        ring.shows(&[("inputs", "works")]).await;
+        assert_eq!(ring.helm("get values -o json")["job"], "works", "{}", case.live.events().await);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_stateful_set_reports_its_unused_claims_and_the_remedy_for_an_immutable_field() {
+    for helm in helms() {
+        let case = ring_case(&helm).await;
+        let world = &case.live.world;
+        let ring = case.order(json!({ "versioned": true, "replicas": 3 })).await;
+        ring.update(json!({ "replicas": 1 })).await;
+        ring.shows(&[("health", "healthy"), ("attention", "unused: data-ring-1, data-ring-2;")]).await;
+        ring.kubectl("delete pvc data-ring-1 data-ring-2");
+        ring.call("POST", "/refresh", Value::Null).await;
+        ring.is_well().await;
+
+        let (claim, launches) = (ring.fields("pvc", "metadata.uid"), "SELECT count(*) FROM executors");
+        let before = world.count(launches).await;
+        world.apply(&case.catalog.replace("tag: '1'", "tag: '2'")).await;
+        case.live.settle().await;
+        let remedy = format!("delete statefulset ring --namespace {} --cascade=orphan", ring.namespace);
+        ring.shows(&[("status", "ready"), ("attention", &remedy)]).await;
+        assert_eq!(world.count(launches).await, before + 1, "{}", case.live.events().await);
+
+        ring.kubectl(&remedy);
+        world.resume().await;
+        case.live.settle().await;
+        ring.is_well().await;
+        assert_eq!(ring.fields("pods", "spec.containers[0].image"), "ring:2", "{}", case.live.events().await);
+        assert_eq!(ring.fields("pvc", "metadata.uid"), claim);
+    }
+}
+
+/// The `ring` case, with the usual number of attempts.
+async fn ring_case(helm: &std::path::Path) -> StoreCase {
+    let live = Live::of_case(helm, Cluster::shared().kubeconfig(), "ring", "").await;
+    let catalog = live.charts.case_catalog("ring", "");
+    live.world.apply(&catalog).await;
+    StoreCase { live, catalog, unique: String::new() }
 }

@@ -56,7 +56,7 @@ pub(super) async fn deployed(attempt: Attempt<'_>) -> Result<Manifest, StepError
 /// Succeeds once the objects are ready, and the chart's tests pass if the catalog requires them.
 pub(super) async fn check(attempt: Attempt<'_>, manifest: &Manifest) -> Result<(), StepError> {
     let Attempt { client, api, order, log } = attempt;
-    Box::pin(readiness::wait(client, api, manifest, attempt.patience())).await?;
+    Box::pin(readiness::wait(client, api, manifest, attempt.patience(), None)).await?;
     if order.helm_test {
         let args = client.options.test(&order.release, attempt.patience());
         client.guarded(&order.release, None).helm(log, args, Reach::Cluster).await?;

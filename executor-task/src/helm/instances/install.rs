@@ -16,7 +16,9 @@ use crate::error::StepError;
 use crate::helm::api::Target;
 use crate::helm::apply::{recover, upgrade};
 use crate::helm::compare::CompareError;
+use crate::helm::jobs::{self, JobResults};
 use crate::helm::package::Package;
+use crate::helm::readiness;
 
 /// Between two checks of the claims and pods while Helm runs.
 const WATCH_INTERVAL: Duration = Duration::from_secs(2);
@@ -49,7 +51,17 @@ pub(super) async fn run(
         return Ok(reported(InstanceDone { unmade: Some(shape), ..InstanceDone::default() }));
     }
     Box::pin(prepare(attempt, &history, &checked)).await?;
-    if let Err(error) = Box::pin(install(attempt, package, &checked)).await {
+    let work = async |jobs: Option<&JobResults>| {
+        Box::pin(install(attempt, package, &checked)).await?;
+        // The health check that follows could not tell how an expired Job ended.
+        if jobs.is_some() {
+            let manifest = health::deployed(attempt).await?;
+            readiness::wait(client, attempt.api, &manifest, attempt.patience(), jobs).await?;
+        }
+        Ok(())
+    };
+    if let Err(error) = jobs::watching(client, &checked.compared, attempt.patience(), attempt.log, work).await
+    {
         if order.operation == Operation::Upgrade {
             health::report(attempt).await;
         }

@@ -26,7 +26,8 @@ pub(super) async fn check(
     let Attempt { client, api, order, log } = attempt;
     let release = &order.release;
     let renderer = Renderer { client, api, release, history, package, patience: attempt.patience(), log };
-    let (mut rendered, last, interrupted) = Box::pin(manifests(&renderer, false)).await?;
+    let (mut rendered, last, interrupted) =
+        Box::pin(manifests(&renderer, false)).await.map_err(refuse_unrendered)?;
     let (mut growth, mut reruns) = (Growth::default(), Vec::new());
     if let Some(rendered) = &mut rendered {
         client.mask_secrets_of(&rendered.manifest);
@@ -42,6 +43,20 @@ pub(super) async fn check(
     refuse(Claims::of(attempt, compared.rendered.as_slice()).refusal(history).await?)?;
     refuse(namespaces::refusal(attempt).await?)?;
     Ok(Checked { compared, growth, reruns })
+}
+
+/// A chart that rejects the instance's values would reject them again. Only a `lookup` depends on the cluster.
+fn refuse_unrendered(error: StepError) -> CompareError {
+    const OF_CHART: [&str; 4] =
+        ["execution error at", "parse error", "executing \"", "specifications of the schema"];
+    match error {
+        StepError::Permanent(why)
+            if OF_CHART.iter().any(|words| why.contains(words)) && !why.contains("calling lookup") =>
+        {
+            CompareError::Refused(why)
+        }
+        other => other.into(),
+    }
 }
 
 /// No user approves the upgrade of an instance, so it must neither delete a volume nor stop using one. The volumes of a

@@ -12,6 +12,7 @@ use super::revisions::StoredRevision;
 use super::{Attempt, claims, name, unless_denied};
 use crate::error::StepError;
 use crate::helm::api::{ApiError, Target};
+use crate::helm::claim_uses::scaled_away;
 use crate::helm::compare::CompareError::{self, Refused};
 use crate::helm::render::Rendered;
 
@@ -162,13 +163,20 @@ impl Growth {
     }
 }
 
-/// How a claim differs from the installed chart's request.
+/// How a claim differs from the installed chart's request, or which claims a scale-down left unused.
 pub(super) async fn difference(
     attempt: Attempt<'_>,
     installed: &Manifest,
 ) -> Result<Option<String>, StepError> {
     let (live, _) = read(attempt, installed).await?;
-    Ok(Volume::all(installed, installed, &live).iter().find_map(Volume::difference))
+    let unused = |set: &Value| {
+        let key = ObjectKey::of(set, "")?;
+        // With another count than the chart's, an autoscaler may need the claims again at any time.
+        let wanted = installed.resources().find(|object| object.key == key)?;
+        scaled_away(&key, set, &live).filter(|_| wanted.body["spec"]["replicas"] == set["spec"]["replicas"])
+    };
+    let differing = Volume::all(installed, installed, &live).iter().find_map(Volume::difference);
+    Ok(differing.or_else(|| live.iter().find_map(unused)))
 }
 
 /// Makes the sizes of a verified release final: from now on, a lower request is refused.

@@ -31,3 +31,19 @@ async fn a_plan_names_the_claims_that_it_loses_and_a_failed_job_fails_the_apply(
         assert_eq!(risk, Some(RiskClass::StatefulDestroy));
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_plan_names_the_claims_that_a_scale_down_leaves_and_the_remedy_for_an_immutable_field() {
+    for helm in helms() {
+        let shop = HelmFixture::of_cases(helm, &["ring"]);
+        shop.install_case();
+        shop.kubectl(&["rollout", "status", "statefulset/ring", "--timeout=60s"]);
+
+        shop.world.commit(&[("values.yaml", "replicas: 1")]);
+        let notices = serde_json::to_string(&shop.plan().await.fake.told().notices).unwrap();
+        assert_contains(&notices, &["unused: data-ring-1, data-ring-2;"]);
+
+        shop.world.commit(&[("values.yaml", "versioned: true")]);
+        assert_contains(&shop.refused().await, &["kubectl delete statefulset ring", "--cascade=orphan"]);
+    }
+}

@@ -9,6 +9,8 @@ mod hooks;
 mod identities;
 mod live_checks;
 mod names;
+mod namespaces;
+mod readiness;
 mod releases;
 mod secrets;
 mod tolerance;
