@@ -4,8 +4,19 @@ ALTER TABLE services ADD COLUMN replaceable text[] NOT NULL DEFAULT '{}';
 -- The names of a Terraform instance's outputs, and the state version that has their values.
 ALTER TABLE instances ADD COLUMN module_outputs jsonb;
 
--- Whether the instance was down right after its proven definition was installed.
+-- Whether the instance was down at the last check of its proven definition.
 ALTER TABLE instances ADD COLUMN is_proven_down boolean NOT NULL DEFAULT false;
+
+ALTER TABLE instances
+    -- Why a catalog operator keeps the instance at its version.
+    ADD COLUMN operator_hold text,
+    -- The definition whose rollout failed here without changing anything, and why.
+    ADD COLUMN refused_digest bytea,
+    ADD COLUMN refusal text,
+    -- The newest drift check or manual apply in its workspace for which a refresh was requested.
+    ADD COLUMN seen_run_id uuid,
+    -- The drift check that should have set its health, but had no result.
+    ADD COLUMN failed_check_id uuid;
 
 UPDATE instances SET proven_definition = attempted_definition
 WHERE namespace IS NULL AND attempted_definition ->> 'digest' = encode(installed_digest, 'hex');

@@ -477,6 +477,7 @@ GRANT SELECT ON drift_findings TO plumbline_worker, plumbline_reconciler;
 -- api clears a report when unlocking a workspace completes an apply without changes.
 GRANT SELECT, INSERT, UPDATE, DELETE ON drift_findings TO plumbline_api, plumbline_callback;
 GRANT SELECT (branch, completed_at, options) ON runs TO plumbline_drift;
+GRANT SELECT (id, status) ON instances TO plumbline_drift;
 GRANT SELECT, INSERT, UPDATE, DELETE ON drift_additions
     TO plumbline_api, plumbline_callback, plumbline_worker, plumbline_reconciler;
 GRANT SELECT ON run_additions, managed_members, drift_acceptances
