@@ -41,6 +41,24 @@ terraform-1.15:
       sha256: { amd64: d44ba975db5801a2e841c0aebfc1d6743c7010450ab38d196a259102e9cb7c1e }
 
 # A provider mirror directory. The provider has an action and an ephemeral resource.
+postgresql-provider:
+  program: plugins
+  shared: true
+  sources:
+    - from: conda
+      package: terraform-provider-postgresql=1.26.0=h520bb56_1
+      sha256: { amd64: 5df2cd9c3c5c0429ee9ef3a0b92ca37906cb39314a646df5731304da902b10db }
+      bin: .
+
+random-provider:
+  program: plugins
+  shared: true
+  sources:
+    - from: conda
+      package: terraform-provider-random=3.9.0=h520bb56_0
+      sha256: { amd64: d502e018529db6294116ccee3cbae32208364ff47daaa02008ec9b773bfb255b }
+      bin: .
+
 local-provider:
   program: plugins
   shared: true

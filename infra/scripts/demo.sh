@@ -158,10 +158,9 @@ service_demo() {
   note "Both instances run 1.1.0."
 
   step "A broken version halts the rollout"
-  # A template error fails immediately. Pods that never become ready would cost a timeout per attempt.
-  say '{{ fail "this version is broken" }}' >"$examples/services/web/templates/broken.yaml"
-  release 2.0.0 1.29
-  rm "$examples/services/web/templates/broken.yaml"
+  # In the local cluster, pods with this image tag never start.
+  release 2.0.0 never-ready
+  sed -i 's/timeout: 5m/timeout: 10s/' "$catalog"
   run catalog apply "$catalog" --yes
   await "fleet status" '"state":"halted"' '"ready":2' '"behind":2' '"in_flight":0'
   query instance list
@@ -170,6 +169,7 @@ service_demo() {
 
   step "Fix the version and resume"
   release 2.0.1 1.29
+  sed -i 's/timeout: 10s/timeout: 5m/' "$catalog"
   run catalog apply "$catalog" --yes
   run fleet resume web --reason fixed
   await "fleet status" "${upgraded[@]}"

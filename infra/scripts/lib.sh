@@ -140,6 +140,8 @@ use_test_tools() {
   export_tool PLUMBLINE_TEST_HELM4 helm4
   export_tool PLUMBLINE_TEST_IMAGE_TERRAFORM terraform-1.15
   export_tool PLUMBLINE_TEST_LOCAL_PROVIDER local-provider
+  export_tool PLUMBLINE_TEST_POSTGRESQL_PROVIDER postgresql-provider
+  export_tool PLUMBLINE_TEST_RANDOM_PROVIDER random-provider
   export_tool PLUMBLINE_TEST_LEGACY_TERRAFORM terraform-0.11
   export_tool PLUMBLINE_TEST_MINIO minio
   export_tool PLUMBLINE_TEST_MOTO moto

@@ -50,7 +50,15 @@ metadata: { name: "{{ .Release.Name }}" }
 data: { version: "{{ .Chart.Version }}" }
 `;
 
-/** The files of a chart repository with three versions of `cache`. Version 2.0.0 cannot be rendered. */
+const BROKEN = `${TEMPLATE}---
+{{ if .Release.IsInstall }}{{ fail "this version is broken" }}{{ end }}
+apiVersion: v1
+kind: Pod
+metadata: { name: "{{ .Release.Name }}-migrate", annotations: { helm.sh/hook: pre-upgrade, helm.sh/hook-delete-policy: "before-hook-creation,hook-failed" } }
+spec: { restartPolicy: Never, containers: [{ name: migrate, image: "migrate:fails" }] }
+`;
+
+/** The files of a chart repository with three versions of `cache`. Version 2.0.0 is broken. */
 function chartFiles(dir: string): Map<string, string | Buffer> {
   const files = new Map<string, string | Buffer>();
   const write = (path: string, text: string) => writeFileSync(join(dir, "cache", path), text);
@@ -58,7 +66,7 @@ function chartFiles(dir: string): Map<string, string | Buffer> {
   write("values.yaml", "auth: { user: nobody }\n");
   const cache = ["1.0.0", "2.0.0", "2.0.1"].map((version) => {
     write("Chart.yaml", `apiVersion: v2\nname: cache\nversion: ${version}\n`);
-    write("templates/all.yaml", version === "2.0.0" ? '{{ fail "this version is broken" }}' : TEMPLATE);
+    write("templates/all.yaml", version === "2.0.0" ? BROKEN : TEMPLATE);
     files.set(`/cache-${version}.tgz`, execFileSync("tar", ["-czf", "-", "-C", dir, "cache"]));
     return { apiVersion: "v2", name: "cache", version, urls: [`cache-${version}.tgz`] };
   });
@@ -168,7 +176,7 @@ test("an operator orders, extends, resizes and deletes an instance", async ({ pa
   await expect(page.getByRole("dialog")).toContainText("spec.replicas");
   await inspect(page, "services-update");
   await button(page, "Update instance").click();
-  await expect(lastEvent(page)).toContainText("Healthy");
+  await expect(lastEvent(page)).toContainText("Health check passed");
   await expect(details).toContainText("large");
 
   await button(page, "Delete").click();
@@ -285,6 +293,12 @@ test("a broken version halts a rollout until the catalog is fixed", async ({
     await expect(page.getByRole("row", { name: "local/default/cache Delivered" })).toBeVisible();
     await button(page, "Reveal outputs").click();
     await expect(page.getByText("open-sesame-team")).toBeVisible();
+    await button(page, "Hold").click();
+    await page.getByLabel("Reason").fill(`Audit ${MARKUP}`);
+    await button(page, "Hold instance").click();
+    await expect(lastEvent(page)).toContainText(`Audit ${MARKUP}`);
+    await button(page, "Remove hold").click();
+    await expect(lastEvent(page)).toContainText("Hold removed");
     await inspect(page, "services-instance");
     await page.getByRole("link", { name: "Instances", exact: true }).click();
     await expect(page.getByRole("table", { name: "Instances" })).toBeVisible();

@@ -311,6 +311,9 @@ routes! {
     RETRY_INSTANCE: 1 = Post "/api/v1/instances/{id}/retry";
     REFRESH_INSTANCE: 1 = Post "/api/v1/instances/{id}/refresh";
     CANCEL_INSTANCE_DELETION: 1 = Post "/api/v1/instances/{id}/cancel-deletion";
+    WITHDRAW_INSTANCE_CHANGE: 1 = Post "/api/v1/instances/{id}/withdraw";
+    HOLD_INSTANCE: 1 = Post "/api/v1/instances/{id}/hold";
+    REMOVE_INSTANCE_HOLD: 1 = Delete "/api/v1/instances/{id}/hold";
     FORCE_DELETE_INSTANCE: 1 = Post "/api/v1/instances/{id}/force-delete";
     CREATE_INSTANCE_PREVIEW: 1 = Post "/api/v1/instances/{id}/previews";
     GET_INSTANCE_PREVIEW: 2 = Get "/api/v1/instances/{id}/previews/{preview_id}";

@@ -39,7 +39,7 @@ pub enum CatalogCommand {
         /// Path of the catalog file.
         file: PathBuf,
         /// Preview the upgrade of every live instance and group identical changes. After the file is applied, an
-        /// upgrade that differs from the preview halts the rollout.
+        /// upgrade that differs from the preview is refused.
         #[arg(long)]
         fleet: bool,
     },
@@ -74,7 +74,7 @@ pub enum FleetCommand {
         #[arg(long)]
         reason: Option<String>,
     },
-    /// Resume a rollout that was paused, or halted by failed upgrades.
+    /// Resume a rollout that was paused, or halted by failed upgrades. If it is running, retry its refused upgrades.
     Resume {
         /// Service name in the catalog.
         service: String,

@@ -141,6 +141,22 @@ pub(crate) enum Command {
         #[arg(long, short)]
         wait: bool,
     },
+    /// Withdraw an order, update or upgrade that awaits approval.
+    Withdraw {
+        /// Instance name, release name, ID or short ID.
+        instance: String,
+    },
+    /// Keep an instance at its version while the others are upgraded (superadmin only).
+    Hold {
+        /// Instance name, release name, ID or short ID.
+        instance: String,
+        /// Reason for the hold, shown to the instance's business unit.
+        #[arg(long, required_unless_present = "remove")]
+        reason: Option<String>,
+        /// Remove the hold, also that of a refused upgrade.
+        #[arg(long, conflicts_with = "reason")]
+        remove: bool,
+    },
 }
 
 /// What to order.
@@ -213,7 +229,24 @@ impl Command {
             Self::Refresh { instance, wait } => {
                 let id = find_id(app, &instance).await?.to_string();
                 let instance = app.client.call(routes::REFRESH_INSTANCE, [&id]).send().await?;
-                if wait { until_ready(app, instance).await } else { show(app, &instance) }
+                if wait { waits::until_refreshed(app, instance).await } else { show(app, &instance) }
+            }
+            Self::Withdraw { instance } => {
+                let id = find_id(app, &instance).await?.to_string();
+                waits::until_withdrawn(
+                    app,
+                    app.client.call(routes::WITHDRAW_INSTANCE_CHANGE, [&id]).send().await?,
+                )
+                .await
+            }
+            Self::Hold { instance, reason, remove } => {
+                let id = find_id(app, &instance).await?.to_string();
+                let call = if remove {
+                    app.client.call(routes::REMOVE_INSTANCE_HOLD, [&id])
+                } else {
+                    app.client.call(routes::HOLD_INSTANCE, [&id]).body(json!({ "reason": reason }))
+                };
+                show(app, &call.send().await?)
             }
         }
     }
@@ -221,7 +254,8 @@ impl Command {
 
 async fn retry(app: &App, id: Uuid, yes: bool, wait: bool) -> anyhow::Result<Outcome> {
     let before: Instance = view::get(app, id).await?.read()?;
-    if let Some(loss) = before.problem(&["data_lost"]) {
+    let loss = before.problem(&["data_lost"]);
+    if let Some(loss) = loss {
         let effect = format!("{}\nA retry accepts the loss: missing volumes start empty.", loss.summary);
         if !yes && !confirm(&effect, "--yes").await? {
             app.screen.note("Nothing was changed.");
@@ -229,7 +263,7 @@ async fn retry(app: &App, id: Uuid, yes: bool, wait: bool) -> anyhow::Result<Out
         }
     }
     let call = app.client.call(routes::RETRY_INSTANCE, [&id.to_string()]).creates(None);
-    let instance = call.send().await?;
+    let instance = call.query("accept_data_loss", Some(loss.is_some())).send().await?;
     let Instance { status, .. } = instance.read()?;
     match (wait, status.as_str()) {
         (false, _) => show(app, &instance),

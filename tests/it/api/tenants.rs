@@ -378,6 +378,7 @@ pub(super) fn body_for(route: &Route) -> Option<Value> {
             json!({ "cluster": "prod", "namespace": "a", "business_unit": "default" })
         }
         (_, pattern) if pattern.ends_with("/force-delete") => json!({ "mode": "skip_hooks" }),
+        ("POST", "/api/v1/instances/{id}/hold") => json!({ "reason": "audit" }),
         (_, "/api/v1/setup/diff" | "/api/v1/setup/apply") => super::setup::no_changes(),
         (_, "/api/v1/selectors/preview") => json!({ "selector": { "names": ["*"] } }),
         (_, "/api/v1/admin/pause" | "/api/v1/freeze") => json!({ "reason": "maintenance" }),
@@ -409,7 +410,12 @@ async fn what_another_unit_has_is_answered_like_nothing_on_every_route_and_stays
         let what = format!("{} {}", route.method, route.pattern);
         // Changing units is for superadmins: a unit's admin is told so, whichever unit it is.
         let of_units = route.pattern.starts_with("/api/v1/business-units/") && route.method != "GET";
-        let refusal = if of_units || route.pattern.ends_with("/force-delete") { 403 } else { 404 };
+        let refusal = if of_units || ["/force-delete", "/hold"].iter().any(|end| route.pattern.ends_with(end))
+        {
+            403
+        } else {
+            404
+        };
         assert_eq!(answer.0, refusal, "{what}: {}", answer.2);
         let nothing = call(&foreign, route, NOTHING, &stranger).await;
         assert_eq!((answer.0, &answer.2), (nothing.0, &nothing.2), "{what}");

@@ -95,7 +95,16 @@ async fn a_lost_claim_stops_the_reinstallation_until_a_user_accepts_it() {
     }
     assert_eq!(world.attention(&id).await, ["data_lost"]);
 
-    world.call("POST", &format!("instances/{id}/retry"), Value::Null).await;
+    let retry = format!("/api/v1/instances/{id}/retry");
+    for (query, agent, status) in
+        [("", "curl", 409), ("?accept_data_loss=false", "plumb/0.4.0", 409), ("", "plumb/0.4.0", 202)]
+    {
+        let (path, headers) = (format!("{retry}{query}"), [("user-agent", agent)]);
+        assert_eq!(
+            world.plane.call_with("POST", &path, world.operator.as_str(), None, &headers).await.0,
+            status
+        );
+    }
     world.work().await.report(on("2")).await;
     assert!(world.attention(&id).await.is_empty());
     // An operation notices a replacement that no scan has seen.

@@ -223,3 +223,47 @@ async fn a_retry_brings_no_newer_version_past_a_pause() {
     world.resume().await;
     assert_eq!(roll(&world, &[]).await, 1);
 }
+
+#[tokio::test]
+async fn refused_upgrades_hold_their_instances_and_only_ten_of_them_halt_the_rollout() {
+    let world = CatalogFixture::start().await;
+    world.insert_ready(11).await;
+    world.execute("UPDATE instances SET business_unit_id = (SELECT operator_id FROM services) WHERE release_name = 'web-1'").await;
+    world.apply(&CATALOG.replace("1.0.0", "2.0.0").replace("max_in_flight: 3", "max_in_flight: 1")).await;
+    for _ in 0..10 {
+        world.sweep().await;
+        world.work().await.refuse("the colour is gone").await;
+    }
+    assert_eq!(world.rollout().await["reason"], "10 instances have refused the upgrade: the colour is gone");
+
+    for (status, held) in [("left_behind", 10), ("rolling", 0)] {
+        world.resume().await;
+        world.sweep().await;
+        world.work().await.done().await;
+        world.work().await.done().await;
+        let fleet = world.fleet().await;
+        assert_eq!(json!([fleet["status"], fleet["held"]]), json!([status, held]));
+    }
+}
+
+#[tokio::test]
+async fn an_operators_hold_stops_a_queued_upgrade_and_an_update_that_would_bring_it() {
+    let world = CatalogFixture::start().await;
+    let (id, next) = (world.ready().await, CATALOG.replace("1.0.0", "2.0.0"));
+    let hold = format!("instances/{id}/hold");
+    world.apply(&next).await;
+    world.sweep().await;
+
+    world.as_root("POST", &hold, json!({ "reason": "year-end close" })).await;
+    assert!(world.try_work().await.is_none());
+    assert_eq!(world.attention(&id).await, ["operator_hold"]);
+    assert_eq!(
+        world.as_root("POST", "catalog/diff", json!({ "catalog": next })).await.1["instances"][0]["effect"],
+        "held"
+    );
+    assert_eq!(world.call("PATCH", &format!("instances/{id}"), json!({ "size": "large" })).await.0, 409);
+
+    world.as_root("DELETE", &hold, Value::Null).await;
+    world.sweep().await;
+    assert_eq!(world.work().await.bundle.order.target.version, "2.0.0");
+}

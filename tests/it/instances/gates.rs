@@ -97,7 +97,7 @@ async fn a_policy_refuses_an_order_before_the_cluster_is_changed_until_it_is_wai
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_policy_that_refuses_an_upgrade_keeps_the_version_and_halts_the_rollout() {
+async fn a_policy_that_refuses_an_upgrade_keeps_the_version_and_holds_the_instance() {
     let Some(helm) = one_helm() else { return };
     let live = Live::real(&helm).await;
     let world = &live.world;
@@ -116,7 +116,11 @@ async fn a_policy_that_refuses_an_upgrade_keeps_the_version_and_halts_the_rollou
         live.events().await
     );
     assert_eq!(live.pods(&id).await, "1×web:1.0.0");
-    assert_eq!([&rollout["state"], &rollout["instance_id"]], ["halted", id.as_str()], "{rollout}");
-    let reason = rollout["reason"].as_str().unwrap();
+    assert_eq!(
+        [&rollout["state"], &instance["attention"][0]["code"]],
+        ["rolling", "upgrade_refused"],
+        "{rollout}"
+    );
+    let reason = instance["attention"][0]["summary"].as_str().unwrap();
     assert!(reason.contains("the policy gate failed") && reason.contains("no trace level"), "{reason}");
 }

@@ -149,7 +149,7 @@ impl Run<'_> {
         let edited = self.case.catalog.replace("{ unique:", &format!("{{ {value}, unique:"));
         live.world.apply(&edited).await;
         live.settle().await;
-        if live.world.rollout().await["state"] != "halted" {
+        if !["halted", "left_behind"].contains(&live.world.fleet().await["status"].as_str().unwrap()) {
             self.catalog = edited;
             return "rolled out";
         }

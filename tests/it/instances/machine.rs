@@ -20,11 +20,15 @@ pub(super) struct Machine {
 
 impl Machine {
     pub(super) async fn start(environment: &[(&str, &str)]) -> Self {
+        Self::start_with(&[], environment).await
+    }
+
+    pub(super) async fn start_with(flags: &[&str], environment: &[(&str, &str)]) -> Self {
         let scratch = scratch();
         let home = scratch.path().join("home");
         let line = "up --lambda --fsync off --port 0 --store-port 0 --pg-port 0 --scan off --sweep-seconds 1";
         let mut up = command(&line.split(' ').collect::<Vec<_>>());
-        up.arg("--dir").arg(&home).arg("--cache").arg(scratch.path().join("cache"));
+        up.args(flags).arg("--dir").arg(&home).arg("--cache").arg(scratch.path().join("cache"));
         up.env("PLUMBLINE_LIMIT_BACKOFF_BASE", "0").envs(environment.iter().copied());
         let up = Up::spawn(up, &home).await;
         let operator = Session::sign_in(&up.facts()).await;

@@ -1,5 +1,6 @@
 //! Services that are Terraform modules, with the real terraform and Git over HTTP.
 
+mod database;
 mod safety;
 
 use plumbline_test_support::emulator::session::Session;
@@ -54,27 +55,31 @@ impl Shop {
     }
 
     async fn with(versions: &[(&str, &str)]) -> Self {
-        let machine = Machine::start(&[]).await;
+        let versions = Vec::from_iter(versions.iter().map(|(tag, more)| (*tag, [MODULE, more].concat())));
+        let shop = Self::serving(Machine::start(&[]).await, &versions).await;
+        shop.offer("v1").await;
+        shop
+    }
+
+    async fn serving(machine: Machine, versions: &[(&str, String)]) -> Self {
         let root = machine.scratch.path().join("git");
         let work = root.join("work");
         std::fs::create_dir(&root).unwrap();
         let repository = serve(&root, None).await;
         init_with_work_tree(&root, &repository.url);
-        for (tag, more) in versions.iter().copied() {
-            std::fs::write(work.join("main.tf"), [MODULE, more].concat()).unwrap();
+        for (tag, code) in versions {
+            std::fs::write(work.join("main.tf"), code).unwrap();
             commit_and_push(&work).await;
             git(&root.join("demo.git"), &["tag", tag, "main"]);
         }
         // A branch of the same name does not stand in for a tag.
         git(&root.join("demo.git"), &["branch", "v1", "main"]);
-        let shop = Self { machine, repository };
-        shop.offer("v1").await;
-        shop
+        Self { machine, repository }
     }
 
     fn catalog(&self, version: &str) -> Value {
         let service = json!({
-            "description": "A database",
+            "description": "A database", "max_in_flight": 1,
             "terraform": { "repo": self.repository.url, "version": version, "endpoint_output": "url", "outputs": ["password", "labels"] },
             "sizes": { "small": { "values": { "disk": 10 } }, "large": { "values": { "disk": 99 } } },
             "inputs": { "type": "object", "additionalProperties": false, "properties": { "labels": { "type": "array" } } },
@@ -192,11 +197,11 @@ async fn gates_and_approval_rules_hold_for_modules_and_what_they_kept_out_can_be
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_fleet_of_modules_halts_at_a_broken_version_and_at_a_shape_that_no_preview_showed() {
+async fn an_instance_is_held_at_a_version_that_does_not_plan_and_at_a_shape_that_no_preview_showed() {
     let shop = Shop::start().await;
     let (machine, operator) = (&shop.machine, &shop.machine.operator);
-    let halted = async || {
-        machine.until("fleet", "/services/0/rollout/state", "halted").await["services"][0]["rollout"]["reason"].to_string()
+    let refusal = async |instance: &str| {
+        machine.until(instance, "/attention/0/code", "upgrade_refused").await["attention"].to_string()
     };
     let first = shop.order(&[]).await;
     machine.until(&first, "/status", "ready").await;
@@ -208,12 +213,14 @@ async fn a_fleet_of_modules_halts_at_a_broken_version_and_at_a_shape_that_no_pre
     machine.until(&later, "/status", "ready").await;
 
     shop.offer("broken").await;
-    assert!(halted().await.contains("terraform plan"));
-    assert_eq!(machine.call("GET", &later, None).await["events"][0]["kind"], "ready", "it was not touched");
+    for instance in [&first, &later] {
+        assert!(refusal(instance).await.contains("terraform plan"));
+    }
+    assert_eq!(operator.get("runs?status=failed").await["items"].as_array().unwrap().len(), 2, "no retries");
 
     shop.offer("v2").await;
-    operator.post("catalog/db/resume", json!({})).await;
-    assert!(halted().await.contains("create terraform_data.replica[1]"));
+    assert!(refusal(&later).await.contains("create terraform_data.replica[1]"));
+    machine.until("fleet", "/services/0/status", "left_behind").await;
     for (instance, version) in [(first, "v2"), (later, "v1")] {
         let found = machine.call("GET", &instance, None).await;
         assert_eq!([&found["status"], &found["chart_version"]], ["ready", version]);

@@ -19,7 +19,7 @@ async fn groups(live: &Live<()>, catalog: &str) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn instances_are_grouped_by_shape_and_one_that_nobody_saw_halts_the_rollout_unmade() {
+async fn instances_are_grouped_by_shape_and_one_that_nobody_saw_is_held_unchanged() {
     let Some(helm) = one_helm() else { return };
     let live = Live::real(&helm).await;
     let world = &live.world;
@@ -35,13 +35,15 @@ async fn instances_are_grouped_by_shape_and_one_that_nobody_saw_halts_the_rollou
     live.kubectl(&format!(r#"patch deployment {release} -p {{"spec":{{"replicas":9}}}}"#)).await;
     world.apply(&next).await;
     live.settle().await;
-    let rollout = world.rollout().await;
-    assert_eq!([&rollout["state"], &rollout["instance_id"]], ["halted", &scaled]);
-    assert!(rollout["reason"].as_str().unwrap().contains("spec.replicas"), "{rollout}");
+    let held = world.instance(&scaled).await["attention"][0].take();
+    assert!(
+        held["code"] == "upgrade_refused" && held["summary"].as_str().unwrap().contains("spec.replicas"),
+        "{held}"
+    );
     assert_eq!([live.pods(&plain).await, live.pods(&scaled).await], ["1×web:2.0.0", "9×web:1.0.0"]);
 
     let shrunk = ["update Deployment {namespace}/{release}: spec.replicas", IMAGE];
-    assert_eq!(groups(&live, &next).await, json!([[1, shrunk, null], odd]));
+    assert_eq!(groups(&live, &next).await, json!([[1, shrunk, null]]));
     world.resume().await;
     live.settle().await;
     assert_eq!(world.count("SELECT count(*) FROM instances WHERE installed_version = '2.0.0'").await, 3);

@@ -1,15 +1,24 @@
-//! Seeded orders, updates, deletions and catalog edits, interleaved with attempts that succeed, refuse or die.
+//! Seeded orders, updates, deletions and catalog edits of a Helm and of a Terraform service. They are interleaved with
+//! attempts that succeed, refuse or fail, and with the deletion of data outside Plumbline.
 //!
-//! The handlers and Postgres are real; `generated` has real Helm. After every operation:
+//! The handlers and Postgres are real; `generated` has real Helm, and `modules` real Terraform. After every operation:
 //! - The installed values equal the reported size and inputs, unless the instance reports that they may not.
 //! - No version gets an input that it does not know, and no protected or kept instance is uninstalled.
-//! - A delivered Secret has the outputs, and a fleet that is up to date has the catalog's version.
-//! - An action that is offered succeeds.
+//! - Data is replaced or created again only with a user's consent.
+//! - A healthy instance passes its check, and a scan reports every loss.
+//! - The outputs are those that are installed, and a delivered Secret has them.
+//! - A fleet that is up to date has the catalog's version, and an action that is offered succeeds.
 
-use std::collections::BTreeMap;
+#![expect(clippy::print_stdout, reason = "a failure shows the operations that led to it")]
 
-use plumbline_core::formats::protocol::Operation;
-use plumbline_test_support::instances::world::{CATALOG, CatalogFixture, Worker};
+mod charts;
+mod modules;
+mod properties;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use plumbline_test_support::executors::{FakeExecutor, claim_and_prepare, nonce, trade};
+use plumbline_test_support::instances::world::{CatalogFixture, Worker};
 use plumbline_test_support::soak;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
@@ -18,15 +27,53 @@ use serde_json::{Value, json};
 
 const OPERATIONS_PER_SEED: usize = 400;
 const INSTANCES_MAX: usize = 3;
+const OUTCOMES: [&str; 8] = ["done", "done", "done", "done", "done", "refused", "failed", "killed"];
 
 struct Simulation<'w> {
     world: &'w CatalogFixture,
+    is_module: bool,
     rng: StdRng,
     major: u32,
-    running: Option<Worker<'w>>,
-    /// By instance: the installed version and values.
-    releases: BTreeMap<String, (String, Value)>,
+    running: Option<Attempt<'w>>,
+    facts: Facts,
+}
+
+enum Attempt<'w> {
+    Chart(Box<Worker<'w>>),
+    Module(Box<FakeExecutor<'w>>),
+}
+
+#[derive(Default)]
+struct Facts {
+    /// By instance.
+    installed: BTreeMap<String, Installed>,
     secrets: BTreeMap<String, Value>,
+    /// By run: whether its plan creates the data.
+    plans: BTreeMap<String, bool>,
+    /// The runs that a user has approved, and the instances whose loss a user has accepted.
+    consents: BTreeSet<String>,
+    violated: BTreeSet<&'static str>,
+}
+
+#[derive(Clone)]
+struct Installed {
+    version: String,
+    values: Value,
+    outputs: Value,
+    /// The ID of its volume or database, unless that was deleted.
+    data: Option<String>,
+}
+
+fn is_sick(values: &Value) -> bool {
+    values.as_object().unwrap().values().any(|value| value == 30)
+}
+
+fn major_of(version: &str) -> u32 {
+    version.split('.').next().unwrap().parse().unwrap()
+}
+
+fn output_of(major: u32) -> &'static str {
+    if major.is_multiple_of(2) { "key" } else { "password" }
 }
 
 /// Every third version has another name for its input.
@@ -40,7 +87,7 @@ impl Simulation<'_> {
     }
 
     async fn step(&mut self, instances: &[Value]) -> String {
-        match self.rng.random_range(0..20) {
+        match self.rng.random_range(0..23) {
             0 => self.edit_catalog().await,
             1 => {
                 let verb = self.pick(&["pause", "resume", "resume"]);
@@ -51,29 +98,60 @@ impl Simulation<'_> {
                 let inputs = self.pick(&[json!({}), json!({ input_of(self.major): 365 })]);
                 format!("order {}", self.world.order_with(inputs).await)
             }
-            4..=7 if !instances.is_empty() => {
+            roll @ (4..=7 | 11..=16) if !instances.is_empty() && (roll <= 7 || self.running.is_none()) => {
                 let instance = self.pick(instances);
                 self.act(&instance).await
             }
-            _ => self.work().await,
+            8 if !instances.is_empty() && self.rng.random_bool(0.5) => {
+                let id = self.pick(instances)["id"].as_str().unwrap().to_owned();
+                self.facts.installed.entry(id.clone()).and_modify(|real| real.data = None);
+                format!("lose {id}")
+            }
+            8 => self.scan().await,
+            9..=10 if self.is_module => self.decide().await,
+            _ => {
+                let outcome = self.pick(&OUTCOMES);
+                self.work(outcome).await
+            }
         }
     }
 
     async fn edit_catalog(&mut self) -> String {
         self.major = self.pick(&[self.major, self.major + 1, self.major.max(2) - 1]);
-        let (default, more) = (self.pick(&[1, 7]), self.pick(&["", ", backups: { default: true }"]));
-        let inputs = format!("{}: {{ default: {default} }}{more}", input_of(self.major));
-        let catalog = CATALOG
-            .replace("1.0.0", &format!("{}.0.0", self.major))
-            .replace("colour: { enum: [red, blue] }", &inputs);
-        let (size, port) = (self.pick(&["large:", "large:", "huge:"]), self.pick(&[".svc", ".svc:81"]));
-        self.world.apply(&catalog.replace("large:", size).replace(".svc", port)).await;
-        format!("catalog {} {inputs} {size} {port}", self.major)
+        self.publish().await
+    }
+
+    async fn publish(&mut self) -> String {
+        let (version, output) = (format!("{}.0.0", self.major), output_of(self.major));
+        let mut inputs = json!({ input_of(self.major): { "default": self.pick(&[1, 7]) } });
+        if self.rng.random_bool(0.5) {
+            inputs["backups"] = json!({ "default": true });
+        }
+        let (size, endpoint) = (self.pick(&["large", "large", "huge"]), self.pick(&["web", "proxy"]));
+        let mut service = if self.is_module {
+            json!({ "terraform": {
+                "repo": "https://git.example.com/web.git", "version": version, "endpoint_output": endpoint, "outputs": [output],
+            } })
+        } else {
+            json!({
+                "helm": { "chart": "web", "repo": "https://charts.example.com", "version": version, "cluster": "main" },
+                "endpoint": endpoint, "outputs": { output: { "secret": "{release}", "key": output } },
+            })
+        };
+        service["description"] = json!("A web server");
+        service["max_in_flight"] = json!(3);
+        service["sizes"] =
+            json!({ "small": { "values": { "replicas": 1 } }, size: { "values": { "replicas": 3 } } });
+        service["inputs"] = json!({ "type": "object", "additionalProperties": false, "properties": inputs });
+        self.world.apply(&json!({ "services": { "web": service } }).to_string()).await;
+        format!("catalog {version} {inputs} {size} {endpoint}")
     }
 
     async fn act(&mut self, instance: &Value) -> String {
         let mut actions = instance["actions"].as_array().unwrap().clone();
-        actions.extend(actions.clone().into_iter().filter(|it| it == "update" || it == "cancel_deletion"));
+        actions.extend(actions.clone().into_iter().filter(|it| {
+            ["update", "cancel_deletion", "remove_hold", "retry"].iter().any(|name| it == name)
+        }));
         let action = self.pick(&actions);
         let (id, action) = (instance["id"].as_str().unwrap(), action.as_str().unwrap());
         let (method, below, body) = match action {
@@ -87,7 +165,17 @@ impl Simulation<'_> {
             }
             "update" => ("PATCH", "", self.update(instance).await),
             "delete" => ("DELETE", "", Value::Null),
+            "retry" if instance["attention"][0]["code"] == "data_lost" => {
+                let (status, _) =
+                    self.world.as_root("POST", &format!("instances/{id}/retry"), Value::Null).await;
+                assert_eq!(status, 409, "a loss must be accepted");
+                self.facts.consents.insert(id.to_owned());
+                ("POST", "/retry?accept_data_loss=true", Value::Null)
+            }
             "retry" => ("POST", "/retry", Value::Null),
+            "withdraw" => ("POST", "/withdraw", Value::Null),
+            "hold" => ("POST", "/hold", json!({ "reason": "audit" })),
+            "remove_hold" => ("DELETE", "/hold", Value::Null),
             "refresh" => ("POST", "/refresh", Value::Null),
             "cancel_deletion" => ("POST", "/cancel-deletion", Value::Null),
             mode => ("POST", "/force-delete", json!({ "mode": mode })),
@@ -109,120 +197,118 @@ impl Simulation<'_> {
     }
 
     /// Ends the running attempt and starts the next, so that other operations happen during it.
-    async fn work(&mut self) -> String {
+    async fn work(&mut self, outcome: &str) -> String {
         let ended = match self.running.take() {
-            Some(attempt) => self.end(&attempt).await,
+            Some(Attempt::Chart(attempt)) => self.end_chart(&attempt, outcome).await,
+            Some(Attempt::Module(attempt)) => Box::pin(self.end_module(&attempt, outcome)).await,
             None => "idle".to_owned(),
         };
-        self.world.execute("UPDATE tasks SET run_after = plumbline_now(), attempts_max = 2").await;
         self.world.sweep().await;
-        self.running = self.world.try_work().await;
+        self.world.execute("UPDATE tasks SET run_after = plumbline_now(), attempts_max = 2").await;
+        if self.is_module {
+            self.advance_modules().await;
+        }
+        let plane = &self.world.plane;
+        while self.running.is_none()
+            && let Some((_, launch)) = claim_and_prepare(plane).await
+        {
+            let (status, bundle) = trade(plane, &launch.ticket, &nonce(1)).await;
+            if bundle["run_id"].is_string() {
+                let run = FakeExecutor::traded(plane, launch, serde_json::from_value(bundle).unwrap());
+                if run.bundle.plan.is_none() || run.begin_apply().await.0.is_success() {
+                    self.running = Some(Attempt::Module(Box::new(run)));
+                }
+            } else if status != 410 {
+                self.running = Some(Attempt::Chart(Box::new(Worker {
+                    plane,
+                    bundle: serde_json::from_value(bundle).unwrap(),
+                })));
+            }
+        }
         ended
     }
 
-    async fn end(&mut self, attempt: &Worker<'_>) -> String {
-        let (order, extras) = (&attempt.bundle.order, attempt.extras().await);
-        let (id, values) = (order.instance_id.to_string(), json!(order.target.values));
-        let outcome = self.pick(&["done", "done", "done", "done", "done", "refused", "failed", "killed"]);
-        let has_effect = matches!(outcome, "done" | "killed");
-        // A deletion is refused only if the release is whole.
-        let is_gone = order.operation == Operation::Deprovision && !self.releases.contains_key(&id);
-        match order.operation {
-            Operation::Provision | Operation::Upgrade if has_effect => {
-                let known = input_of(order.target.version.split('.').next().unwrap().parse().unwrap());
-                let given = Vec::from_iter(order.target.values.keys().filter(|name| name.ends_with("Days")));
-                assert_eq!(given, [known], "{order:?}");
-                self.releases.insert(id.clone(), (order.target.version.clone(), values.clone()));
+    async fn settle(&mut self) {
+        for _ in 0..100 {
+            if self.work("done").await == "idle" && self.running.is_none() {
+                return;
             }
-            Operation::Deprovision if has_effect => {
-                assert_eq!(self.world.instance(&id).await["deletion_protection"], false);
-                self.releases.remove(&id);
-            }
-            _ if has_effect && extras["work"] == "deliver" => {
-                _ = self.secrets.insert(id.clone(), extras["data"].clone())
-            }
-            _ => {}
         }
-        match outcome {
-            "done" => {
-                attempt
-                    .report(
-                        json!({ "done": { "outputs": { "password": self.pick(&["a", "b"]) } }, "live": {} }),
-                    )
-                    .await
-            }
-            "refused" if !is_gone => attempt.refuse("refused").await,
-            _ => attempt.fail(outcome).await,
-        }
-        let work =
-            extras["work"].as_str().filter(|work| *work != "ordered").unwrap_or(order.operation.as_str());
-        format!("{work}:{outcome} {id} {} {values}", order.target.version)
+        panic!("the work does not end");
     }
 
-    async fn check(&self, instances: &[Value]) {
-        let is_up_to_date = self.world.fleet().await["status"] == "up_to_date";
-        for instance in instances.iter().filter(|it| it["status"] == "ready" && it["is_upgrading"] == false) {
-            let id = instance["id"].as_str().unwrap();
-            let (version, values) = self.releases.get(id).expect("a ready instance is installed");
-            assert!(!is_up_to_date || *version == format!("{}.0.0", self.major), "{instance}");
-            if instance["attention"].as_array().unwrap().iter().all(|it| it["code"] != "upgrade_failed") {
-                let mut reported = instance["inputs"].clone();
-                reported["replicas"] = json!(if instance["size"] == "small" { 1 } else { 3 });
-                assert_eq!(
-                    json!([version, values]),
-                    json!([instance["chart_version"], reported]),
-                    "{instance}"
-                );
-            }
-            let mut expected = Value::Null;
-            match instance["deliveries"][0]["status"].as_str() {
-                Some("delivered") => {
-                    expected = self
-                        .world
-                        .call("GET", &format!("instances/{id}/outputs"), Value::Null)
-                        .await
-                        .1["outputs"]
-                        .take();
-                    expected["endpoint"] = instance["endpoint"].clone();
-                }
-                Some(_) => continue,
-                None => {}
-            }
-            assert_eq!(self.secrets.get(id).unwrap_or_default(), &expected, "{instance}");
+    async fn scan(&mut self) -> String {
+        self.settle().await;
+        if self.is_module {
+            self.check_drift().await
+        } else {
+            self.scan_cluster().await
         }
+        self.settle().await;
+        self.check_losses().await;
+        "scan".to_owned()
+    }
+
+    async fn instances(&self) -> Vec<Value> {
+        serde_json::from_value(self.world.as_root("GET", "instances", Value::Null).await.1["items"].take())
+            .unwrap()
+    }
+}
+
+async fn simulate(is_module: bool, expected: &[&str]) {
+    let (mut counts, mut violated) = (BTreeMap::<String, u32>::new(), BTreeSet::new());
+    let seeds = soak::operations().map_or(2, |count| count.div_ceil(OPERATIONS_PER_SEED));
+    for seed in (soak::seed(1)..).take(seeds) {
+        println!("seed {seed}");
+        let world = &CatalogFixture::empty().await;
+        world.assign("blue").await;
+        let (rng, facts) = (StdRng::seed_from_u64(seed), Facts::default());
+        let mut simulation = Simulation { world, is_module, rng, major: 1, running: None, facts };
+        simulation.edit_catalog().await;
+        for _ in 0..OPERATIONS_PER_SEED {
+            let instances = simulation.instances().await;
+            simulation.check(&instances).await;
+            let done = Box::pin(simulation.step(&instances)).await;
+            println!("{done}");
+            *counts.entry(done.split(' ').next().unwrap().to_owned()).or_default() += 1;
+        }
+        violated.extend(simulation.facts.violated);
+    }
+    assert!(violated.is_empty(), "violated: {violated:?}");
+    for what in
+        ["update", "retry", "cancel_deletion", "hold", "lose", "scan", "deliver:done"].iter().chain(expected)
+    {
+        assert!(counts.contains_key(*what), "no {what} in {counts:?}");
     }
 }
 
 #[tokio::test]
-async fn installed_values_equal_the_reported_inputs_and_offered_actions_succeed() {
-    let mut counts = BTreeMap::<String, u32>::new();
-    let seeds = soak::operations().map_or(2, |count| count.div_ceil(OPERATIONS_PER_SEED));
-    for seed in (soak::seed(1)..).take(seeds) {
-        println!("seed {seed}");
-        let world = &CatalogFixture::start().await;
-        world.assign("blue").await;
-        let (rng, releases, secrets) = (StdRng::seed_from_u64(seed), BTreeMap::new(), BTreeMap::new());
-        let mut simulation = Simulation { world, rng, major: 1, running: None, releases, secrets };
-        simulation.edit_catalog().await;
-        for _ in 0..OPERATIONS_PER_SEED {
-            let (_, page) = world.as_root("GET", "instances", Value::Null).await;
-            let instances = page["items"].as_array().unwrap_or_else(|| panic!("{page}"));
-            simulation.check(instances).await;
-            let done = simulation.step(instances).await;
-            println!("{done}");
-            *counts.entry(done.split(' ').next().unwrap().to_owned()).or_default() += 1;
-        }
+async fn a_helm_service_reports_what_is_installed_and_keeps_its_data() {
+    simulate(false, &["upgrade:done", "upgrade:killed", "refresh:done", "deprovision:done"]).await;
+}
+
+#[tokio::test]
+async fn a_terraform_service_reports_what_is_installed_and_keeps_its_data() {
+    simulate(true, &["apply:done", "apply:killed", "destroy:done", "approve", "reject"]).await;
+}
+
+#[tokio::test]
+async fn an_instance_of_an_earlier_release_gets_the_output_names_of_its_own_version() {
+    let (world, rng) = (&CatalogFixture::empty().await, StdRng::seed_from_u64(1));
+    let mut simulation =
+        Simulation { world, is_module: true, rng, major: 1, running: None, facts: Facts::default() };
+    for major in [2, 3] {
+        simulation.major = major;
+        simulation.publish().await;
+        world.as_root("POST", "catalog/web/pause", json!({})).await;
+        world.order().await;
+        simulation.settle().await;
     }
-    for what in [
-        "update",
-        "retry",
-        "cancel_deletion",
-        "upgrade:done",
-        "upgrade:killed",
-        "deliver:done",
-        "refresh:done",
-        "deprovision:done",
-    ] {
-        assert!(counts.contains_key(what), "no {what} in {counts:?}");
-    }
+
+    let migration = include_str!("../../../migrations/1201_module_instances.sql");
+    world.execute("UPDATE instances SET module_outputs = NULL, proven_definition = NULL").await;
+    world.execute(&migration[migration.find("UPDATE").unwrap()..]).await;
+    simulation.check(&simulation.instances().await).await;
+    assert_eq!(simulation.facts.violated, BTreeSet::new());
+    assert_eq!(world.count("SELECT count(DISTINCT proven_definition) FROM instances").await, 2);
 }

@@ -140,7 +140,7 @@ async fn a_refused_resize_changes_nothing_and_a_refused_rollout_halts() {
     world.apply(&CATALOG.replace("1.0.0", "2.0.0")).await;
     world.sweep().await;
     refuse().await;
-    assert_eq!(world.rollout().await["state"], "halted");
+    assert_eq!(world.attention(&id).await, ["upgrade_refused"]);
     let ordered = world.order().await;
     refuse().await;
     assert_eq!(world.status(&ordered).await, "failed");

@@ -192,7 +192,7 @@ spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 2Gi}}}
 
         live.world.apply(&catalog.replace("level: trace", "level: info")).await;
         live.settle().await;
-        assert_eq!(live.world.rollout().await["state"], "halted", "{}", live.events().await);
+        assert_eq!(live.world.attention(&id).await, ["upgrade_refused"], "{}", live.events().await);
         assert_eq!(kubectl(&namespace, "get configmap settings -o jsonpath={.data.level}"), "trace");
 
         assert_eq!(delete(&live, &id).await, ["archive 2Gi", "uploads 1Gi"]);
@@ -298,5 +298,22 @@ async fn a_stuck_pod_is_replaced_after_a_failed_upgrade_and_a_down_instance_reco
         live.until(AT_REST).await;
         pod_is("web:1,Running").await;
         assert_eq!(world.instance(&id).await["health"], "healthy", "{}", live.events().await);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_chart_that_rejects_the_values_of_an_upgrade_holds_the_instance_after_one_attempt() {
+    for helm in helms() {
+        let live =
+            start(&helm, "hook-claim", r#"{{ if eq .Values.level "info" }}{{ fail "use trace" }}{{ end }}"#)
+                .await;
+        let catalog = live.charts.case_catalog("hook-claim", "");
+        live.world.apply(&catalog).await;
+        let (id, _) = ready(&live).await;
+
+        live.world.apply(&catalog.replace("level: trace", "level: info")).await;
+        live.settle().await;
+        assert_eq!(live.world.attention(&id).await, ["upgrade_refused"], "{}", live.events().await);
+        assert!(error(&live, &id).await.contains("use trace"));
     }
 }

@@ -146,10 +146,11 @@ async fn send(
     // If the request installs nothing, the result of an earlier change is not its result.
     let is_idle = (&before.size, &before.inputs) == (&after.size, &after.inputs)
         && waits::change_result(before).is_some();
-    if is_idle || after.status != "ready" {
-        return waits::until_ready(app, changed).await;
+    match after.status.as_str() {
+        "ready" if is_idle => waits::until_refreshed(app, changed).await,
+        "ready" => waits::until_changed(app, id).await,
+        _ => waits::until_ready(app, changed).await,
     }
-    waits::until_changed(app, id).await
 }
 
 fn is_earlier(ttl_seconds: u64, expires_at: Option<DateTime<Utc>>) -> bool {

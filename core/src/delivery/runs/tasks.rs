@@ -4,6 +4,7 @@
 use serde_json::json;
 
 use super::origin::Source;
+use super::service::creation::revisions::applied_module;
 use super::service::decision::windows;
 pub(crate) use super::service::ending::failures::block_unless_begun;
 pub use super::service::ending::failures::dead_lettered;
@@ -103,8 +104,7 @@ pub async fn begin_attempt(
     if !fits || run.run.cancel_requested || (phase == RunPhase::Plan && run.run.waiting.is_some()) {
         return Err(RunError::LeaseLost);
     }
-    let workspace = workspaces::service::find(tx, Scope::All, run.run.workspace_id).await?;
-    let workspace = relocated(workspace.ok_or(RunError::NotFound("workspace"))?, &run);
+    let (workspace, is_of_instance) = workspace_for(tx, &run).await?;
     // `apply/begin` decides, but an apply's first hooks run before that.
     if phase == RunPhase::Apply
         && (run.plan_expired || windows::rules_of(tx, &run.run, &workspace).await?.1.is_some())
@@ -156,7 +156,7 @@ pub async fn begin_attempt(
         source: source(deps, &workspace, &run, &git_credentials),
         git_credentials,
         tool: tool(&workspace, &run),
-        terraform: terraform_settings(&workspace, &run),
+        terraform: terraform_settings(&workspace, &run, is_of_instance),
         variables,
         environment_variables,
         steps: store::steps::specs(tx, id, step_phase(phase)).await?,
@@ -188,6 +188,16 @@ pub async fn record_secrets(
         .in_run(id);
     audit::service::record(tx, &entry).await?;
     Ok(())
+}
+
+/// The workspace as the run sees it, and whether it is that of an instance.
+async fn workspace_for(tx: &Tx<'_>, run: &StoredRun) -> Result<(Workspace, bool), RunError> {
+    let workspace = workspaces::service::find(tx, Scope::All, run.run.workspace_id).await?;
+    let (workspace, source) = (workspace.ok_or(RunError::NotFound("workspace"))?, run.run.source());
+    Ok(match applied_module(tx, &workspace, source).await? {
+        Some(applied) => (applied, true),
+        None => (relocated(workspace, run), source == Source::Instance),
+    })
 }
 
 /// The workspace with the settings that the run has pinned for a move.
@@ -259,13 +269,16 @@ fn tool(workspace: &Workspace, run: &StoredRun) -> protocol::Tool {
     }
 }
 
-fn terraform_settings(workspace: &Workspace, run: &StoredRun) -> protocol::TerraformSettings {
+fn terraform_settings(
+    workspace: &Workspace,
+    run: &StoredRun,
+    is_of_instance: bool,
+) -> protocol::TerraformSettings {
     protocol::TerraformSettings {
         var_files: workspace.var_files.clone(),
         workspace_name: workspace.terraform_workspace.clone(),
         // The `cloud` block that Terraform uploads names this installation, possibly through the client's environment.
-        may_have_state_elsewhere: run.run.source() != Source::Instance
-            && (run.remote.is_none() || run.upload_id.is_none()),
+        may_have_state_elsewhere: !is_of_instance && (run.remote.is_none() || run.upload_id.is_none()),
     }
 }
 

@@ -68,6 +68,8 @@ pub(super) struct Member {
     pub(super) size: String,
     pub(super) inputs: InputLayers,
     pub(super) held_reason: Option<String>,
+    pub(super) has_operator_hold: bool,
+    pub(super) refused_digest: Option<Vec<u8>>,
     pub(super) is_ready: bool,
     /// Of the installed definition. `None` during an installation and after a failed one.
     pub(super) digest: Option<Vec<u8>>,
@@ -173,8 +175,12 @@ impl Plan {
             }
             self.with_new_defaults.push(member.id);
         }
-        // Otherwise it is busy with its own change, which is no effect of the file.
-        if edit.is_changed || !is_unsettled {
+        if member.has_operator_hold {
+            self.count(member, InstanceEffect::Held, "a catalog operator holds them");
+        } else if !edit.is_changed && member.refused_digest.as_deref() == Some(digest.0.as_slice()) {
+            self.count(member, InstanceEffect::Held, "their upgrade was refused");
+        } else if edit.is_changed || !is_unsettled {
+            // Otherwise it is busy with its own change, which is no effect of the file.
             self.count(member, InstanceEffect::Upgrade, &reason);
         }
         let (service, inputs) = (member.service.clone(), resolved.merged());

@@ -19,7 +19,7 @@ pub(super) async fn definitions(query: &impl Query) -> Result<BTreeMap<String, S
 const MEMBERS: &str = "
     SELECT i.id, i.business_unit_id, u.slug || '/' || coalesce(i.name, i.release_name) AS name, i.service, i.size, i.inputs,
            i.default_inputs, i.held_reason, i.status = 'ready' AS is_ready, i.installed_digest, i.release_name, i.namespace,
-           i.endpoint, i.proven_definition -> 'outputs' AS outputs
+           i.endpoint, i.proven_definition -> 'outputs' AS outputs, i.operator_hold IS NOT NULL AS has_operator_hold, i.refused_digest
     FROM instances i JOIN business_units u ON u.id = i.business_unit_id
     WHERE i.status <> 'deleted' ORDER BY i.id";
 
@@ -32,6 +32,8 @@ pub(super) async fn members(query: &impl Query) -> Result<Vec<Member>, DbError> 
         size: row.get("size"),
         inputs: input_layers(row),
         held_reason: row.get("held_reason"),
+        has_operator_hold: row.get("has_operator_hold"),
+        refused_digest: row.get("refused_digest"),
         is_ready: row.get("is_ready"),
         digest: row.get("installed_digest"),
         release: row.get("release_name"),
@@ -61,11 +63,25 @@ const REFRESH: &str = "
     FROM services s JOIN service_sizes z ON z.service = s.name
     WHERE i.id = ANY ($1) AND s.name = i.service AND z.name = i.size";
 
+// An upgrade that awaits approval for an earlier version is then withdrawn.
+const WAKE: &str = "
+    UPDATE tasks SET run_after = least(run_after, plumbline_now()) WHERE id = ANY (ARRAY(
+        SELECT id FROM tasks WHERE kind = 'instance_upgrade' AND class = 'short' AND status = 'queued' FOR UPDATE SKIP LOCKED))";
+
 /// Call it after the services are written: they come first in the lock order.
 pub(super) async fn carry_out(tx: &Tx<'_>, plan: &Plan) -> Result<(), DbError> {
     let (ids, reasons): (Vec<InstanceId>, Vec<Option<String>>) = plan.holds.iter().cloned().unzip();
     tx.execute(HOLD, &[&ids, &reasons]).await?;
     tx.execute(OUTDATE, &[&plan.with_new_defaults]).await?;
     tx.execute(REFRESH, &[&plan.refreshes]).await?;
+    tx.execute(WAKE, &[]).await?;
     Ok(())
+}
+
+const RETRY: &str =
+    "UPDATE instances SET refused_digest = NULL WHERE service = $1 AND refused_digest IS NOT NULL";
+
+/// Lets the rollout try its refused upgrades again. Returns whether it had any.
+pub(super) async fn retry_refused(tx: &Tx<'_>, service: &str) -> Result<bool, DbError> {
+    Ok(tx.execute(RETRY, &[&service]).await? > 0)
 }

@@ -94,6 +94,9 @@ pub async fn publish(deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<Catalog
             let offered: Vec<&str> = file.services.keys().map(String::as_str).collect();
             store::withdraw(tx, &offered).await?;
             store::set_replaceable(tx, &replaceable).await?;
+            for changed in &described.change.services {
+                plan_store::retry_refused(tx, &changed.name).await?;
+            }
             plan_store::carry_out(tx, &plan).await?;
             let details = json!({ "version": version, "services": described.change.services });
             record(tx, &ctx.actor, Action::CatalogApply, "catalog", details).await?;
@@ -209,7 +212,10 @@ pub async fn set_rollout(
         .transaction(async |tx| {
             let before =
                 store::find_locked(tx, name).await?.ok_or(CatalogError::NotFound("service"))?.rollout;
-            if before.state == state {
+            // Resuming a halted rollout keeps the refusals, or the same instances would halt it again.
+            if before.state == state
+                && !(state == RolloutState::Rolling && plan_store::retry_refused(tx, name).await?)
+            {
                 return Ok(before);
             }
             store::set_rollout(tx, name, state, reason, None).await?;

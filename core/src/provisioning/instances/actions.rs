@@ -38,7 +38,20 @@ impl ActionError {
 
 pub(super) fn offered(ctx: &Ctx, found: &StoredInstance, activity: &Activity) -> Vec<InstanceAction> {
     use InstanceAction::*;
-    let all = [Edit, Update, Retry, Refresh, Delete, CancelDeletion, SkipHooks, CurrentVersion, Forget];
+    let all = [
+        Edit,
+        Update,
+        Retry,
+        Refresh,
+        Delete,
+        CancelDeletion,
+        SkipHooks,
+        CurrentVersion,
+        Forget,
+        Withdraw,
+        Hold,
+        RemoveHold,
+    ];
     let is_offered = |action: &InstanceAction| {
         let has_effect = *action != Delete || deletion_has_effect(found);
         has_effect && ctx.require(permission(*action)).is_ok() && check(*action, found, activity).is_ok()
@@ -49,8 +62,8 @@ pub(super) fn offered(ctx: &Ctx, found: &StoredInstance, activity: &Activity) ->
 pub(super) fn permission(action: InstanceAction) -> Permission {
     use InstanceAction::*;
     match action {
-        Edit | Update | Retry | Refresh | Delete | CancelDeletion => Permission::OrderInstances,
-        SkipHooks | CurrentVersion | Forget => Permission::AdministerPlatform,
+        Edit | Update | Retry | Refresh | Delete | CancelDeletion | Withdraw => Permission::OrderInstances,
+        SkipHooks | CurrentVersion | Forget | Hold | RemoveHold => Permission::AdministerPlatform,
     }
 }
 
@@ -70,7 +83,7 @@ pub(super) fn check(
     use InstanceAction::*;
     let status = found.instance.status;
     Err(ActionError::Refused(match action {
-        Edit => return Ok(check_edit(found)?),
+        Edit | Hold => return Ok(check_edit(found)?),
         Update => return Ok(check_update(found, activity)?),
         Retry => return Ok(check_retry(found, activity)?),
         Refresh if status != InstanceStatus::Ready => "only a ready instance can be refreshed",
@@ -87,7 +100,16 @@ pub(super) fn check(
         CurrentVersion if found.cluster_id.is_some() => {
             "only a Terraform instance can be deleted with another version"
         }
-        Refresh | Delete | CancelDeletion | SkipHooks | CurrentVersion | Forget => return Ok(()),
+        Withdraw if status == InstanceStatus::Deleting => {
+            "the instance is being deleted; cancel the deletion instead"
+        }
+        Withdraw if !activity.has(&["awaiting_approval"]) => "no plan of the instance awaits approval",
+        RemoveHold if found.operator_hold.is_none() && !activity.has(&["upgrade_refused"]) => {
+            "neither an operator nor a refused upgrade holds the instance"
+        }
+        Withdraw | RemoveHold | Refresh | Delete | CancelDeletion | SkipHooks | CurrentVersion | Forget => {
+            return Ok(());
+        }
     }))
 }
 
@@ -114,6 +136,11 @@ pub(super) fn check_update(found: &StoredInstance, activity: &Activity) -> Resul
     if activity.is_upgrading {
         return Err(InstanceError::NotResizable("an upgrade is in progress; retry when it finishes"));
     }
+    if found.upgrades_to().is_some() && found.operator_hold.is_some() {
+        return Err(InstanceError::NotResizable(
+            "it would install a new version, and a catalog operator holds the instance",
+        ));
+    }
     if found.upgrades_to().is_some() && found.rollout == RolloutState::Halted {
         return Err(InstanceError::NotResizable(
             "it would install a version whose rollout is halted; contact a catalog operator",
@@ -124,11 +151,7 @@ pub(super) fn check_update(found: &StoredInstance, activity: &Activity) -> Resul
 
 pub(super) fn check_retry(found: &StoredInstance, activity: &Activity) -> Result<(), InstanceError> {
     let instance = &found.instance;
-    let is_broken = instance.error.is_some()
-        || activity
-            .problems
-            .iter()
-            .any(|(code, _)| matches!(code.as_str(), "data_lost" | "down" | "upgrade_failed"));
+    let is_broken = instance.error.is_some() || activity.has(&["data_lost", "down", "upgrade_failed"]);
     Err(InstanceError::NotRetryable(match instance.status {
         InstanceStatus::Ready if activity.is_upgrading => "an upgrade is in progress; wait until it finishes",
         InstanceStatus::Ready if !is_broken => "it is not down and its last upgrade did not fail",
@@ -139,7 +162,7 @@ pub(super) fn check_retry(found: &StoredInstance, activity: &Activity) -> Result
                     "its size or inputs no longer match the catalog; update them"
                 }
                 Err(_) => {
-                    "it would install a version whose rollout is halted or paused; contact a catalog operator"
+                    "it would install a version whose rollout is halted, paused or held; contact a catalog operator"
                 }
             }
         }

@@ -19,6 +19,12 @@ pub(super) struct Activity {
     pub(super) deliveries: Vec<SecretDelivery>,
 }
 
+impl Activity {
+    pub(super) fn has(&self, codes: &[&str]) -> bool {
+        self.problems.iter().any(|(code, _)| codes.contains(&code.as_str()))
+    }
+}
+
 const LIST: &str = concat!(
     include_str!("sql/activity.sql"),
     ", LATERAL (SELECT bool_or(",

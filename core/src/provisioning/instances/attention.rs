@@ -2,7 +2,7 @@
 
 use super::activity_store::Activity;
 use super::store::StoredInstance;
-use super::{InstanceAction, InstanceAttention, InstanceOverview, actions};
+use super::{InstanceAction, InstanceAttention, InstanceOverview, InstanceStatus, actions};
 use crate::platform::access::Ctx;
 use crate::provisioning::catalog::find_unknown;
 
@@ -32,12 +32,7 @@ fn describe(
     code: &str,
     detail: &str,
 ) -> InstanceAttention {
-    // Another unit can have an instance of the same name.
-    let unit = ctx
-        .scope
-        .unit()
-        .map_or_else(|| format!(" --business-unit {}", activity.business_unit), |_| String::new());
-    let run = |verb: &str, options: &str| format!("`plumb instance {verb} {}{unit}{options}`", found.name);
+    let run = |verb: &str, options: &str| command(ctx, found, activity, verb, options);
     let unless_refused = |action, remedy: String| match actions::check(action, found, activity) {
         Ok(()) => remedy,
         Err(why) => format!("Blocked, because {why}."),
@@ -53,14 +48,7 @@ fn describe(
             retry("Restore the data. To continue with the present or empty volumes, run"),
         ),
         "deletion_failed" => {
-            let force = if found.cluster_id.is_some() { "--skip-hooks" } else { "--current-version" };
-            let cancel =
-                if activity.may_have_destroyed { "" } else { ", or add --cancel to keep the instance" };
-            let remedy = format!(
-                "Retry with {}{cancel}. A superadmin can add {force} or --forget.",
-                run("delete", "")
-            );
-            (format!("The deletion failed: {detail}"), remedy)
+            (format!("The deletion failed: {detail}"), deletion_remedy(found, activity, &run("delete", "")))
         }
         "failed" => {
             (format!("The installation failed: {detail}"), retry("Update its size or inputs, or run"))
@@ -74,11 +62,31 @@ fn describe(
                 unless_refused(InstanceAction::Update, remedy),
             )
         }
+        "awaiting_approval" => {
+            let undo = if found.instance.status == InstanceStatus::Deleting {
+                run("delete", " --cancel")
+            } else {
+                run("withdraw", "")
+            };
+            (detail.to_owned(), format!("Wait for the decision, or run {undo}."))
+        }
+        "upgrade_refused" => (
+            format!("It keeps its version, because the upgrade was refused: {detail}"),
+            retry("Update its size or inputs, or correct the cause and run"),
+        ),
+        "operator_hold" => (
+            format!("A catalog operator holds it at its version: {detail}"),
+            format!("A superadmin can run {}.", run("hold", " --remove")),
+        ),
+        "health_check_failed" => (format!("Its health could not be checked in run {detail}"), refresh),
         "outputs_outdated" => (format!("Its outputs may be outdated: {detail}"), refresh),
         "delivery_failed" => (format!("A delivered Secret is not current: {detail}"), refresh),
         "storage_differs" => (
             format!("Its storage differs from the request: {detail}"),
-            format!("Request what the claim has with {}.", run("update", " --input NAME=VALUE")),
+            format!(
+                "Request what exists with {}, or delete unused claims and refresh.",
+                run("update", " --input NAME=VALUE")
+            ),
         ),
         "expired" => (
             "Its TTL has expired, and deletion protection keeps it".to_owned(),
@@ -90,6 +98,21 @@ fn describe(
         ),
     };
     InstanceAttention { code: code.to_owned(), summary, remedy }
+}
+
+fn command(ctx: &Ctx, found: &StoredInstance, activity: &Activity, verb: &str, options: &str) -> String {
+    // Another unit can have an instance of the same name.
+    let unit = ctx
+        .scope
+        .unit()
+        .map_or_else(|| format!(" --business-unit {}", activity.business_unit), |_| String::new());
+    format!("`plumb instance {verb} {}{unit}{options}`", found.name)
+}
+
+fn deletion_remedy(found: &StoredInstance, activity: &Activity, delete: &str) -> String {
+    let force = if found.cluster_id.is_some() { "--skip-hooks" } else { "--current-version" };
+    let cancel = if activity.may_have_destroyed { "" } else { ", or add --cancel to keep the instance" };
+    format!("Retry with {delete}{cancel}. A superadmin can add {force} or --forget.")
 }
 
 fn options_to_match(found: &StoredInstance) -> String {

@@ -9,12 +9,13 @@ use std::time::Duration;
 use chrono::{DateTime, Utc};
 use serde_json::{Map, Value, json};
 
-use super::service::{lock, record, record_named, reload};
+use super::deletions::withdraw_run;
+use super::service::{lock, lock_for, record, record_named, reload};
 use super::store::{self, StoredInstance};
 use super::wishes::{Cause, Wish};
 use super::{
-    ChangeRequest, Instance, InstanceError, InstanceStatus, NamedInstance, NewInstancePreview, actions,
-    activity_store, changes_store, deliveries, outputs, rules,
+    ActionError, ChangeRequest, Instance, InstanceAction, InstanceError, InstanceStatus, NamedInstance,
+    NewInstancePreview, actions, activity_store, changes_store, deliveries, outputs, rules,
 };
 use crate::Deps;
 use crate::formats::ids::{IdSource, InstanceId, PreviewId};
@@ -24,8 +25,9 @@ use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks::{ClaimedTask, TaskKind};
 use crate::provisioning::catalog::{self, InputLayers, Resolver, Upgrade};
 use crate::provisioning::previews;
-use crate::targets::workspaces::InvalidField;
+use crate::targets::workspaces::{InvalidField, hidden};
 
+const WITHDRAW: ActionName = ActionName("instance.withdraw");
 const PREVIEW: ActionName = ActionName("instance.preview");
 
 /// Applies every field of the request, or none.
@@ -95,6 +97,22 @@ pub async fn preview(
             let preview = previews::service::create_own(tx, deps, ctx, &update, &target).await?;
             record_named(tx, ctx, &found, PREVIEW, json!({ "preview_id": preview, "size": size })).await?;
             Ok(preview)
+        })
+        .await
+}
+
+/// Cancels the run that awaits approval. Its task then ends as after a rejection.
+#[plumbline_macros::boxed]
+pub async fn withdraw(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedInstance, ActionError> {
+    deps.db
+        .transaction(async |tx| {
+            // With the workspace locked, nobody can approve the run.
+            hidden::lock(tx, id).await?;
+            let found = lock_for(tx, ctx, id, InstanceAction::Withdraw).await?;
+            store::add_event(tx, deps.ids, found.place(), ("withdrawn", "Request withdrawn"), None).await?;
+            withdraw_run(tx, deps, id, "the request was withdrawn").await?;
+            record_named(tx, ctx, &found, WITHDRAW, json!({})).await?;
+            Ok(reload(tx, ctx, id).await?)
         })
         .await
 }

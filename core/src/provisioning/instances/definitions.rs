@@ -20,10 +20,18 @@ pub(super) fn choose(
         found.resolve().map(|inputs| Definition { defaults: inputs.defaults, ..found.current.clone() });
     let is_reinstall = operation == Operation::Provision || *cause == Cause::Retry {};
     let is_revert = *cause == Cause::Revert {};
-    let is_stopped = is_reinstall && found.rollout != RolloutState::Rolling;
+    // The repair of an instance must not depend on an upgrade that it has refused.
+    let is_broken = found.instance.health_reason.is_some() || operation == Operation::Provision;
+    let is_held = found.operator_hold.is_some() || (found.has_refused && is_broken);
+    let is_stopped = is_reinstall && (found.rollout != RolloutState::Rolling || is_held);
     match (current, found.earlier(), &found.proven) {
         // An older module may not read the state that a newer one has written.
-        (Ok(_), Some(_), _) if is_stopped && found.cluster_id.is_none() && found.instance.is_behind => {
+        (Ok(_), Some(_), _)
+            if is_stopped
+                && found.cluster_id.is_none()
+                && found.instance.is_behind
+                && found.has_partial_upgrade =>
+        {
             Err(InstanceError::RolloutStopped)
         }
         (Ok(_), Some(earlier), _) if is_stopped || is_revert => Ok(earlier.clone()),

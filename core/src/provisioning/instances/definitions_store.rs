@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
+use super::Instance;
 use crate::formats::ids::InstanceId;
 use crate::platform::db::{DbError, Query as _, Tx};
 use crate::provisioning::catalog::{OutputSource, Target};
@@ -56,10 +57,16 @@ pub(super) async fn prove(tx: &Tx<'_>, id: InstanceId, is_down: bool) -> Result<
     Ok(())
 }
 
+const SET_PROVEN_DOWN: &str = "UPDATE instances SET is_proven_down = $2 WHERE id = $1";
+
+pub(super) async fn set_proven_down(tx: &Tx<'_>, id: InstanceId, is_down: bool) -> Result<(), DbError> {
+    tx.execute(SET_PROVEN_DOWN, &[&id, &is_down]).await.map(drop)
+}
+
 const INSTALLED: &str = "
     UPDATE instances
     SET installed_digest = installing_digest, installed_version = installing_version, installing_digest = NULL, error = NULL,
-        has_wanted_pods = $2, default_inputs = coalesce(attempted_definition -> 'defaults', '{}')
+        refused_digest = nullif(refused_digest, installing_digest), has_wanted_pods = $2, default_inputs = coalesce(attempted_definition -> 'defaults', '{}')
     WHERE id = $1";
 
 /// The latest attempt has installed its definition. With `wants_pods`, the instance is down once no workload wants any.
@@ -71,4 +78,30 @@ const SET_HELD: &str = "UPDATE instances SET held_reason = $2 WHERE id = $1";
 
 pub(super) async fn set_held(tx: &Tx<'_>, id: InstanceId, reason: Option<&str>) -> Result<(), DbError> {
     tx.execute(SET_HELD, &[&id, &reason]).await.map(drop)
+}
+
+const SET_OPERATOR_HOLD: &str =
+    "UPDATE instances SET operator_hold = $2, refused_digest = NULL WHERE id = $1";
+
+pub(super) async fn set_operator_hold(
+    tx: &Tx<'_>,
+    id: InstanceId,
+    reason: Option<&str>,
+) -> Result<(), DbError> {
+    tx.execute(SET_OPERATOR_HOLD, &[&id, &reason]).await.map(drop)
+}
+
+const REFUSE: &str = "
+    WITH own AS (UPDATE instances SET refused_digest = decode(attempted_definition ->> 'digest', 'hex'), refusal = $3 WHERE id = $1)
+    SELECT count(*) + 1, bool_or(i.business_unit_id <> $4) IS TRUE
+    FROM instances i JOIN service_sizes z ON (z.service, z.name, z.digest) = (i.service, i.size, i.refused_digest)
+    WHERE i.service = $2 AND i.id <> $1 AND i.status = 'ready'";
+
+/// Keeps the rollout from repeating the latest attempt. Returns how many instances of the service have refused it, and
+/// whether they belong to several business units.
+pub(super) async fn refuse(tx: &Tx<'_>, instance: &Instance, why: &str) -> Result<(i64, bool), DbError> {
+    let row = tx
+        .query_one(REFUSE, &[&instance.id, &instance.service_type, &why, &instance.business_unit_id])
+        .await?;
+    Ok((row.get(0), row.get(1)))
 }

@@ -62,7 +62,7 @@ pub async fn cancel_deletion(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<N
             }
             store::add_event(tx, deps.ids, found.place(), ("deletion_cancelled", "Deletion cancelled"), None)
                 .await?;
-            withdraw_run(tx, deps, id).await?;
+            withdraw_run(tx, deps, id, "no longer needed by the instance").await?;
             record_named(tx, ctx, &found, CANCEL, json!({ "error": found.instance.error })).await?;
             Ok(reload(tx, ctx, id).await?)
         })
@@ -140,13 +140,18 @@ async fn forget(tx: &Tx<'_>, deps: &Deps, found: &StoredInstance, left: &str) ->
     outputs::enqueue_due(tx, deps.ids, id).await?;
     let message = format!("Marked as deleted without removing {left}");
     store::add_event(tx, deps.ids, found.place(), ("deleted", &message), None).await?;
-    withdraw_run(tx, deps, id).await
+    withdraw_run(tx, deps, id, "no longer needed by the instance").await
 }
 
-/// An operator could otherwise still approve the destroy run.
-async fn withdraw_run(tx: &Tx<'_>, deps: &Deps, id: InstanceId) -> Result<(), InstanceError> {
+/// An operator could otherwise still approve the run.
+pub(super) async fn withdraw_run(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    id: InstanceId,
+    why: &str,
+) -> Result<(), InstanceError> {
     if let Some((run, _)) = ordered::newest(tx, id).await?.filter(|(run, _)| run.completed_at.is_none()) {
-        ordered::withdraw(tx, deps, run.id, "no longer needed by the instance").await?;
+        ordered::withdraw(tx, deps, run.id, why).await?;
     }
     Ok(())
 }

@@ -5,14 +5,14 @@ use serde_json::json;
 use super::outputs::{self, Installed};
 use super::service::record_of;
 use super::store::{self, StoredInstance};
-use super::tasks::{lost, operation_of};
+use super::tasks::{is_of_rollout, lost, operation_of};
 use super::wishes::{Cause, Wish};
 use super::{
     Instance, InstanceError, InstanceStatus, changes, changes_store, definitions, definitions_store,
-    deletions, deletions_store, health, live, notices, rules, volumes,
+    deletions, deletions_store, health, holds, live, notices, rollouts, rules, volumes,
 };
 use crate::Deps;
-use crate::delivery::notifications::{self, Event, InstanceFailure};
+use crate::delivery::notifications::{Event, InstanceFailure};
 use crate::formats::ids::{IdSource, InstanceId};
 use crate::formats::protocol::instance_checks::Health;
 use crate::formats::protocol::{Operation, VolumeReport};
@@ -20,7 +20,6 @@ use crate::platform::access::{Actor, Scope};
 use crate::platform::audit::Action;
 use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks::{self, Backoff, ClaimedTask, FailedAttempt, FinishedOutcome, TaskKind};
-use crate::provisioning::catalog::{self, RolloutState};
 use crate::provisioning::previews::{self, Shape};
 
 const ERROR_CHARS_MAX: usize = 2_000;
@@ -37,6 +36,8 @@ pub(super) enum Ended {
     ClaimsLost(Vec<String>),
     /// A preview has found this.
     Previewed(Shape),
+    /// An upgrade has failed, and no attempt of its task has changed anything.
+    Untouched(FailedAttempt),
     /// It has not worked.
     Failed(FailedAttempt),
 }
@@ -49,8 +50,12 @@ impl Ended {
 
     /// One that it would.
     pub(super) fn permanent(why: &str) -> Self {
-        Self::Failed(FailedAttempt::Permanent(shortened(why)))
+        Self::Failed(permanent(why))
     }
+}
+
+pub(super) fn permanent(why: &str) -> FailedAttempt {
+    FailedAttempt::Permanent(shortened(why))
 }
 
 fn shortened(why: &str) -> String {
@@ -79,14 +84,11 @@ pub(super) async fn end(
     let place = (instance.business_unit_id, instance.id);
     let installed = match ended {
         Ended::Failed(failure) => return fail(tx, deps, (task, operation), found, &failure, false).await,
+        Ended::Untouched(failure) => return fail(tx, deps, (task, operation), found, &failure, true).await,
         Ended::Refused(why) => return refuse(tx, deps, task, operation, found, &why).await,
         Ended::ClaimsLost(claims) => {
             let why = live::record_lost(tx, deps.ids, found, &claims).await?;
-            refuse(tx, deps, task, operation, found, &why).await?;
-            if operation == Operation::Upgrade {
-                definitions_store::undo_begin(tx, instance.id).await?;
-            }
-            return Ok(());
+            return refuse(tx, deps, task, operation, found, &why).await;
         }
         Ended::Previewed(shape) => {
             conclude_preview(tx, task, Ok(&shape)).await?;
@@ -122,10 +124,8 @@ async fn refuse(
     }
     let is_untouched = operation == Operation::Upgrade && task.attempts == 1;
     fail(tx, deps, (task, operation), found, &FailedAttempt::Permanent(why), is_untouched).await?;
-    match (operation, Cause::of(task)) {
-        (Operation::Upgrade, Cause::Resize { .. }) => definitions_store::undo_begin(tx, id).await?,
-        (Operation::Deprovision, _) => deletions_store::set_begun(tx, id, false).await?,
-        _ => {}
+    if operation == Operation::Deprovision {
+        deletions_store::set_begun(tx, id, false).await?;
     }
     Ok(())
 }
@@ -140,7 +140,7 @@ async fn end_follow_up(
     let result = match ended {
         Ended::Done(installed) => Ok(installed),
         Ended::Refused(why) => Err(shortened(&why)),
-        Ended::Failed(failure) => {
+        Ended::Failed(failure) | Ended::Untouched(failure) => {
             return fail(tx, deps, (task, Operation::Verify), found, &failure, false).await;
         }
         Ended::Removed(_) | Ended::Previewed(_) | Ended::ClaimsLost(_) => {
@@ -171,6 +171,10 @@ async fn fail(
     let next = tasks::service::fail(tx, task.lease, failure, rand::random(), &deps.limits).await;
     if next.map_err(lost)? == Backoff::DeadLettered {
         give_up(tx, deps.ids, task, failure.why(), is_untouched).await?;
+    }
+    // Without its revert, the instance has other values than its record.
+    if is_untouched && Cause::of(task) != (Cause::Revert {}) {
+        definitions_store::undo_begin(tx, found.instance.id).await?;
     }
     Ok(())
 }
@@ -287,6 +291,9 @@ async fn give_up(
         Operation::Upgrade if is_untouched && !found.lost_claims.is_empty() => {
             store::upgrade_failed(tx, id, error).await?;
         }
+        Operation::Upgrade if is_untouched && is_of_rollout(task) => {
+            holds::after_refusal(tx, ids, &found, error).await?
+        }
         Operation::Upgrade | Operation::Verify => give_up_upgrade(tx, ids, task, &found, error).await?,
     }
     let message = format!("Failed permanently on attempt {}: {error}", task.attempts);
@@ -306,7 +313,6 @@ async fn give_up_upgrade(
     error: &str,
 ) -> Result<(), DbError> {
     let (instance, cause) = (&found.instance, Cause::of(task));
-    let service = &instance.service_type;
     store::upgrade_failed(tx, instance.id, error).await?;
     let failure = match &cause {
         Cause::Resize { from, to } if from != to => InstanceFailure::Resize,
@@ -320,19 +326,7 @@ async fn give_up_upgrade(
         | Cause::Refresh { .. }
         | Cause::Deliver { .. } => Ok(()),
         Cause::Request {} | Cause::Sweep {} | Cause::Preview(_) => {
-            // Without the cause: it is about a tenant's instance, and only superadmins may read it.
-            if let Some(operator) = found.operator_id.filter(|_| found.rollout != RolloutState::Halted) {
-                notifications::service::announce_service(
-                    tx,
-                    ids,
-                    operator,
-                    Event::RolloutHalted,
-                    service,
-                    None,
-                )
-                .await?;
-            }
-            catalog::service::halt(tx, service, (instance.business_unit_id, instance.id), error).await
+            rollouts::halt(tx, ids, found, error).await
         }
     }
 }

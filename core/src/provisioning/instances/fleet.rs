@@ -38,7 +38,7 @@ struct AssessedService {
     /// The counts and the rollout.
     #[serde(flatten)]
     summary: FleetService,
-    /// Number of ready instances that get no upgrade, because their size or inputs do not match the catalog.
+    /// Number of ready instances that get no upgrade: they do not match the catalog, refused it, or are held by an operator.
     held: i64,
     /// The first that applies of `retired`, `halted`, `paused`, `rolling`, `left_behind`, `needs_attention` and `up_to_date`.
     status: &'static str,

@@ -77,7 +77,8 @@ pub(super) struct Problems {
 }
 
 const PROBLEMS: &str = concat!(
-    "SELECT s.name, NOT s.is_offered, count(i.held_reason) FILTER (WHERE i.status = 'ready'), bool_or(EXISTS (",
+    "SELECT s.name, NOT s.is_offered, count(*) FILTER (WHERE i.status = 'ready' AND (i.held_reason IS NOT NULL
+         OR i.installed_digest IS DISTINCT FROM z.digest AND (i.operator_hold IS NOT NULL OR i.refused_digest = z.digest))), bool_or(EXISTS (",
     include_str!("sql/attention.sql"),
     ")), bool_or(",
     include_str!("sql/is_upgradable.sql"),

@@ -37,3 +37,8 @@ pub(super) async fn record(
         (true, _) | (false, None) => Ok(()),
     }
 }
+
+/// The health after a failed check or apply, neither of which shows that the instance works.
+pub(super) fn unobserved(instance: &Instance) -> Health {
+    instance.health_reason.clone().map_or(Health::Unknown, Health::Down)
+}

@@ -4,13 +4,13 @@ use chrono::{DateTime, Utc};
 
 use super::observations::Observed;
 use super::{InstanceHealth, rules};
-use crate::formats::ids::{ClusterId, InstanceId};
+use crate::formats::ids::{ClusterId, InstanceId, RunId};
 use crate::formats::protocol::instance_checks::Health;
 use crate::platform::db::{DbError, Query, Row, Tx};
 
 const SET: &str = "
     UPDATE instances i
-    SET health = $4, health_reason = $2, health_checked_at = coalesce($3, plumbline_now())
+    SET health = $4, health_reason = $2, health_checked_at = coalesce($3, plumbline_now()), failed_check_id = NULL
     FROM instances earlier WHERE i.id = $1 AND earlier.id = i.id
     RETURNING earlier.health = 'down'";
 
@@ -25,6 +25,13 @@ pub(super) async fn set(
     Ok(tx.query_one(SET, &[&id, &reason, &checked_at, &health.as_str()]).await?.get(0))
 }
 
+const SET_FAILED_CHECK: &str = "UPDATE instances SET failed_check_id = $2 WHERE id = $1";
+
+/// Lasts until the next [`set`].
+pub(super) async fn set_failed_check(tx: &Tx<'_>, id: InstanceId, check: RunId) -> Result<(), DbError> {
+    tx.execute(SET_FAILED_CHECK, &[&id, &check]).await.map(drop)
+}
+
 const NOTE_DOWN_NOTIFICATION: &str = "
     UPDATE instances SET down_notified_at = plumbline_now()
     WHERE id = $1 AND (down_notified_at IS NULL OR down_notified_at <= plumbline_now() - interval '1 hour')";
@@ -32,6 +39,28 @@ const NOTE_DOWN_NOTIFICATION: &str = "
 /// Records a notification that the instance is down. Returns false instead if there was one in the last hour.
 pub(super) async fn note_down_notification(tx: &Tx<'_>, id: InstanceId) -> Result<bool, DbError> {
     Ok(tx.execute(NOTE_DOWN_NOTIFICATION, &[&id]).await? == 1)
+}
+
+const OUTSIDE_RUN: &str = concat!(
+    "SELECT r.id FROM workspaces w, LATERAL (",
+    include_str!("sql/outside_run.sql"),
+    ") r WHERE w.instance_id = $1"
+);
+
+pub(super) async fn find_outside_run(query: &impl Query, id: InstanceId) -> Result<Option<RunId>, DbError> {
+    Ok(query.query_opt(OUTSIDE_RUN, &[&id]).await?.map(|row| row.get(0)))
+}
+
+const FOLLOW_RUNS: &str = concat!("
+    WITH ended AS MATERIALIZED (
+        SELECT i.id, r.id AS run_id FROM instances i JOIN workspaces w ON w.instance_id = i.id, LATERAL (", include_str!("sql/outside_run.sql"), ") r
+        WHERE i.status = 'ready' AND i.refresh_at IS NULL AND r.completed_at IS NOT NULL AND r.id IS DISTINCT FROM i.seen_run_id
+        FOR NO KEY UPDATE OF i SKIP LOCKED)
+    UPDATE instances i SET refresh_at = plumbline_now(), seen_run_id = ended.run_id FROM ended WHERE i.id = ended.id");
+
+/// Requests a refresh of each Terraform instance whose workspace has a new drift check or manual apply.
+pub(super) async fn follow_runs(query: &impl Query) -> Result<(), DbError> {
+    query.execute(FOLLOW_RUNS, &[]).await.map(drop)
 }
 
 const FORGET: &str = "

@@ -41,6 +41,8 @@ pub mod gates;
 mod health;
 #[cfg(feature = "store")]
 mod health_store;
+#[cfg(feature = "store")]
+mod holds;
 mod lifecycle;
 #[cfg(feature = "store")]
 #[doc(hidden)]
@@ -50,6 +52,8 @@ mod live_store;
 mod model;
 #[cfg(feature = "store")]
 mod module_failures;
+#[cfg(feature = "store")]
+mod module_health;
 #[cfg(feature = "store")]
 mod module_losses;
 #[cfg(feature = "store")]

@@ -6,6 +6,21 @@ use super::ending::Ended;
 use crate::delivery::runs::{EndReason, Run, RunStatus};
 use crate::formats::catalog::{ID_VARIABLE, Module, NAME_VARIABLE};
 use crate::formats::notices::Notice;
+use crate::formats::protocol::RunCommand;
+
+/// How Terraform and the provider SDKs begin the summary of an error in the code or its values. They have no error codes.
+const INVALID_CODE: [&str; 10] = [
+    "Invalid ",
+    "Unsupported ",
+    "Incorrect ",
+    "Missing required ",
+    "No value for required ",
+    "Reference to ",
+    "Duplicate ",
+    "Conflicting ",
+    "Error in function call",
+    "expected ",
+];
 
 /// The values and outputs that Terraform's plan does not list as declared. Terraform would ignore them.
 pub(super) fn undeclared(module: &Module, plan: &Value) -> Option<String> {
@@ -26,7 +41,7 @@ pub(super) fn undeclared(module: &Module, plan: &Value) -> Option<String> {
 }
 
 /// A plan error that the module's author intended, and that another run would repeat. It is matched by Terraform's summary.
-pub(super) fn refusal(module: &Module, notices: &[Notice]) -> Option<String> {
+fn refusal(module: &Module, notices: &[Notice]) -> Option<String> {
     notices.iter().filter(|notice| notice.is_error()).find_map(|notice| match notice.summary.as_str() {
         "Invalid value for variable" => {
             // Other variables are the operator's, and the message may quote their values.
@@ -47,6 +62,7 @@ pub(super) fn refusal(module: &Module, notices: &[Notice]) -> Option<String> {
         "Resource precondition failed" | "Module output value precondition failed" => {
             Some(format!("a precondition failed: {}", message(notice)?))
         }
+        "Resource postcondition failed" => Some(format!("a postcondition failed: {}", message(notice)?)),
         _ => None,
     })
 }
@@ -64,16 +80,29 @@ pub(super) fn message(notice: &Notice) -> Option<String> {
 }
 
 /// What a gate or a person has refused is not asked again, and a lost apply wants a person.
-pub(super) fn failure_of(run: &Run) -> Ended {
+pub(super) fn failure_of(run: &Run, module: &Module, notices: &[Notice]) -> Ended {
+    // A condition can fail in the middle of an apply.
+    let is_approved = run.approved_at.is_some();
+    let lasting = |why: String| if is_approved { Ended::permanent(&why) } else { Ended::Refused(why) };
+    if let Some(why) = refusal(module, notices) {
+        return lasting(why);
+    }
+    let first = notices.iter().find(|notice| notice.code == "terraform_error");
     let reason = run.status_reason.unwrap_or(EndReason::Error);
     // The log stays with the unit that runs the catalog: it speaks of that unit's accounts.
     let error = run.error.as_deref().unwrap_or(reason.as_str());
     // So does the tool's diagnostic, which follows the first colon.
     let error = error.split_once(": ").filter(|_| reason == EndReason::Error).map_or(error, |(what, _)| what);
-    let why = format!("{error}; contact a catalog operator about run {}", run.id);
+    let place = first.map(place_and_code).unwrap_or_default();
+    let why = format!("{error}{place}; contact a catalog operator about run {}", run.id);
     match reason {
-        EndReason::Cancelled if run.status == RunStatus::Cancelled => Ended::Refused(why),
-        EndReason::Expired if run.approved_at.is_some() => Ended::retry(&why),
+        EndReason::Cancelled if run.status == RunStatus::Cancelled => {
+            Ended::Refused(format!("{error} (run {})", run.id))
+        }
+        // A sweep repeats a failed deletion later.
+        EndReason::Error if is_approved && run.command == RunCommand::Destroy => lasting(why),
+        EndReason::Error if first.is_some_and(is_invalid_code) => lasting(why),
+        EndReason::Expired if is_approved => Ended::retry(&why),
         EndReason::Rejected | EndReason::Expired | EndReason::GateClosed => Ended::Refused(why),
         EndReason::Cancelled | EndReason::Lost | EndReason::Superseded | EndReason::UnitArchived => {
             Ended::permanent(&why)
@@ -86,9 +115,33 @@ pub(super) fn failure_of(run: &Run) -> Ended {
     }
 }
 
+fn is_invalid_code(error: &Notice) -> bool {
+    // The configuration of a provider also fails while its server is unavailable.
+    error.file.is_some()
+        && !error.summary.contains("provider")
+        && INVALID_CODE.iter().any(|start| error.summary.starts_with(start))
+}
+
+/// The failing resource and the error code of a cloud API, such as `BucketNotEmpty`.
+fn place_and_code(error: &Notice) -> String {
+    let is_code = |word: &&str| {
+        !["StatusCode", "RequestID", "HostID"].contains(word)
+            && word.chars().all(|c| c.is_ascii_alphabetic() || c == '.')
+            && word.starts_with(char::is_uppercase)
+            && word
+                .as_bytes()
+                .windows(2)
+                .any(|pair| pair[0].is_ascii_lowercase() && pair[1].is_ascii_uppercase())
+    };
+    let code = error.summary.split(' ').filter_map(|word| word.strip_suffix(':')).rfind(is_code);
+    let resource = error.address.as_deref().filter(|address| !address.starts_with("provider["));
+    let parts = [resource.map(|address| format!(" at {address}")), code.map(|code| format!(" with {code}"))];
+    parts.into_iter().flatten().collect()
+}
+
 #[cfg(test)]
 mod tests {
-    use super::{Ended, failure_of};
+    use super::{Ended, Notice, failure_of};
 
     #[test]
     fn a_tenant_does_not_get_the_diagnostic_of_a_failed_run() {
@@ -100,12 +153,21 @@ mod tests {
             "cancel_requested": false, "auto_approve_if_no_changes": false, "auto_approve_skip_apply": false,
             "created_at": "2026-01-01T00:00:00Z",
         });
-        let Ended::Failed(failure) = failure_of(&serde_json::from_value(run).unwrap()) else {
+        let module = serde_json::from_str(r#"{"repo": "", "version": "v1"}"#).unwrap();
+        let error = Notice::error(
+            "terraform_error",
+            "creating Queue (a): StatusCode: 403, api error AccessDenied: account 111111111111",
+        )
+        .address("aws_sqs_queue.a");
+        let Ended::Failed(failure) = failure_of(&serde_json::from_value(run).unwrap(), &module, &[error])
+        else {
             panic!("the attempt has failed");
         };
         assert_eq!(
             failure.why(),
-            format!("terraform apply failed; contact a catalog operator about run {id}")
+            format!(
+                "terraform apply failed at aws_sqs_queue.a with AccessDenied; contact a catalog operator about run {id}"
+            )
         );
     }
 }

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::volumes::listed;
-use crate::formats::plans::is_local_file;
+use crate::formats::plans::{PlanAction, is_local_file};
 use crate::formats::text::matches_wildcard;
 
 #[derive(Default)]
@@ -23,29 +23,36 @@ impl Losses {
     pub(super) fn of(plan: &Value, replaceable: &[String], was_destroying: bool) -> Self {
         let entries = |name: &str| {
             let all = plan[name].as_array().into_iter().flatten();
-            all.filter(|one| one["mode"] != "data" && !one["type"].as_str().is_some_and(is_local_file))
-                .map(|one| (one["address"].as_str().unwrap_or_default(), &one["change"]["actions"]))
-                .filter(|(address, _)| !replaceable.iter().any(|pattern| covers(pattern, address)))
+            all.filter(|one| one["mode"] != "data" && !one["type"].as_str().is_some_and(is_local_file)).map(
+                |one| {
+                    let actions =
+                        one["change"]["actions"].as_array().into_iter().flatten().filter_map(Value::as_str);
+                    (one["address"].as_str().unwrap_or_default(), PlanAction::of(None, actions), &one["type"])
+                },
+            )
         };
-        let has = |actions: &Value, action: &str| {
-            actions.as_array().is_some_and(|all| all.iter().any(|one| one == action))
-        };
-        let gone = entries("resource_drift").filter(|(_, actions)| has(actions, "delete"));
-        let (mut gone, mut losses) = (BTreeSet::from_iter(gone.map(|(address, _)| address)), Self::default());
-        for (address, actions) in entries("resource_changes") {
-            let verb = match ["delete", "forget", "create"].map(|action| has(actions, action)) {
-                [true, _, true] | [_, true, true] => "replace",
-                [true, _, false] => "delete",
-                [false, false, true] if gone.remove(address) || was_destroying => {
-                    losses.missing.push(address.to_owned());
+        let counts = |address: &&str| !replaceable.iter().any(|pattern| covers(pattern, address));
+        let gone = entries("resource_drift").filter(|(_, action, _)| *action == PlanAction::Delete);
+        let (mut gone, mut losses) =
+            (BTreeSet::from_iter(gone.map(|(address, ..)| address)), Self::default());
+        for (address, action, kind) in entries("resource_changes") {
+            let verb = match action {
+                PlanAction::Replace | PlanAction::CreateAndForget => "replace",
+                PlanAction::Delete => "delete",
+                PlanAction::Unknown => "take an unknown action on",
+                PlanAction::Create if gone.remove(address) || was_destroying => {
+                    // This provider reports a rotation that is due as a deletion.
+                    losses.missing.extend((kind != "time_rotating").then(|| address.to_owned()));
                     "re-create"
                 }
                 _ => continue,
             };
-            losses.changes.push(format!("{verb} {address}"));
+            losses.changes.extend(counts(&address).then(|| format!("{verb} {address}")));
         }
         // The plan may create these again under another address.
-        losses.changes.extend(gone.iter().map(|address| format!("continue without {address}")));
+        losses
+            .changes
+            .extend(gone.into_iter().filter(counts).map(|address| format!("continue without {address}")));
         losses
     }
 

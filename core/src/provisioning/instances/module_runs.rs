@@ -1,18 +1,22 @@
 //! Reads the plan or the result of a Terraform instance's run, before the transaction that acts on it.
 
+use super::ending::Ended;
 use super::module_losses::Losses;
 use super::outputs::Installed;
+use super::store::{self, StoredInstance};
 use super::tasks::seen_shapes;
 use super::wishes::Cause;
-use super::{InstanceError, module_failures, module_states, store};
+use super::{InstanceError, module_failures, module_health, module_states};
 use crate::Deps;
 use crate::delivery::runs::ordered::{self, Orderer};
+use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::{Run, RunError, RunStatus, notices};
-use crate::formats::ids::InstanceId;
+use crate::formats::ids::{InstanceId, RunId};
 use crate::formats::protocol::RunCommand;
-use crate::formats::protocol::instance_checks::LiveState;
+use crate::formats::protocol::instance_checks::{Health, LiveState};
 use crate::platform::access::Scope;
 use crate::platform::tasks::{ClaimedTask, TaskKind};
+use crate::provisioning::catalog::Target;
 use crate::provisioning::previews::Shape;
 
 /// What the object store says of the attempt's run: read before the transaction.
@@ -27,14 +31,20 @@ pub(super) struct Read {
     pub(super) losses: Losses,
     /// Of the state, if an apply may have changed it.
     pub(super) installed: Option<Installed>,
-    /// Why its plan must not be applied, or why another run would fail too.
+    /// Why its plan must not be applied.
     pub(super) refusal: Option<String>,
+    /// What the failure or cancellation of the run means.
+    pub(super) failure: Option<Ended>,
+    /// For a refresh: the newest ordered run, if its task had ended.
+    pub(super) settled: Option<RunId>,
+    /// For a refresh: a finished drift check of the installed module, and its result.
+    pub(super) check: Option<(RunId, Option<Health>)>,
 }
 
 pub(super) async fn read(deps: &Deps, task: &ClaimedTask) -> Result<Read, InstanceError> {
     let id = InstanceId(task.subject_id);
     if Cause::of(task).is_follow_up() {
-        return read_outputs(deps, id).await;
+        return read_refresh(deps, id).await;
     }
     if task.kind == TaskKind::InstanceVerify {
         return Ok(Read {
@@ -49,11 +59,13 @@ pub(super) async fn read(deps: &Deps, task: &ClaimedTask) -> Result<Read, Instan
     let module = ordered::module(&conn, run.id).await?;
     let mut read =
         Read { status: Some(run.status), seen: seen_shapes(&conn, task).await?, ..Read::default() };
-    if run.status == RunStatus::Failed {
-        read.refusal = module_failures::refusal(&module, &notices::of(&conn, run.id).await?);
+    if matches!(run.status, RunStatus::Failed | RunStatus::Cancelled) {
+        read.failure = Some(module_failures::failure_of(&run, &module, &notices::of(&conn, run.id).await?));
     }
     let was_destroying = ordered::was_destroying(&conn, id).await?;
-    let has_applied = ordered::last_applied(&conn, id).await?.is_some_and(|(_, last)| last == run.id);
+    // A cancelled deletion can have interrupted the task of the previous apply.
+    let is_revert = Cause::of(task) == Cause::Revert {};
+    let applied = ordered::last_applied(&conn, id).await?.filter(|(_, last)| *last == run.id || is_revert);
     drop(conn);
     let (is_preview, exists) =
         (task.kind == TaskKind::InstancePreview, found.instance.chart_version.is_some());
@@ -80,11 +92,16 @@ pub(super) async fn read(deps: &Deps, task: &ClaimedTask) -> Result<Read, Instan
         }
         RunStatus::Applied => {
             let installed = module_states::installed(deps, &found, &module, true).await?;
-            read.installed = Some(with_health(deps, id, installed).await?);
+            // An upgrade has a separate health check.
+            let is_upgrade = task.kind == TaskKind::InstanceUpgrade;
+            read.installed =
+                Some(if is_upgrade { installed } else { with_health(deps, id, installed).await? });
         }
-        // A destroy removes outputs from the state, and only a complete apply is sure to restore them.
-        RunStatus::Failed if has_applied && exists && !was_destroying => {
-            read.installed = Some(module_states::installed(deps, &found, &module, false).await?);
+        RunStatus::Failed | RunStatus::Cancelled
+            if let Some((module, _)) = &applied
+                && exists =>
+        {
+            read.installed = Some(module_states::installed(deps, &found, module, false).await?);
         }
         _ => {}
     }
@@ -92,19 +109,37 @@ pub(super) async fn read(deps: &Deps, task: &ClaimedTask) -> Result<Read, Instan
 }
 
 async fn with_health(deps: &Deps, id: InstanceId, installed: Installed) -> Result<Installed, InstanceError> {
-    let live = LiveState { health: module_states::health(deps, id).await?, ..LiveState::default() };
+    let live = LiveState { health: module_health::after_apply(deps, id).await?, ..LiveState::default() };
     Ok(Installed { live: Some(live), ..installed })
 }
 
-/// A refresh needs no run: the state has the outputs.
-async fn read_outputs(deps: &Deps, id: InstanceId) -> Result<Read, InstanceError> {
+async fn read_refresh(deps: &Deps, id: InstanceId) -> Result<Read, InstanceError> {
     let conn = deps.db.conn().await?;
+    let settled =
+        ordered::newest(&conn, id).await?.filter(|(_, orderer)| !orderer.is_live).map(|(run, _)| run.id);
     let found = store::find(&conn, Scope::All, id).await?.ok_or(InstanceError::NotFound("instance"))?;
-    let applied = ordered::last_applied(&conn, id).await?;
+    let outside = module_health::find_outside_run(&conn, id).await?;
     drop(conn);
-    let Some(module) = found.service.terraform.as_ref().filter(|_| found.has_current()) else {
-        let same = Installed { endpoint: found.instance.endpoint, ..Installed::default() };
-        return Ok(Read { installed: Some(same), ..Read::default() });
+    // A user's own check can have other code or values.
+    let check = match outside.filter(|run| run.source() == Source::DriftScan && run.completed_at.is_some()) {
+        Some(run) => Some((run.id, module_health::after_check(deps, &found, &run).await?)),
+        None => None,
+    };
+    Ok(Read { settled, check, ..read_outputs(deps, found).await? })
+}
+
+async fn read_outputs(deps: &Deps, found: StoredInstance) -> Result<Read, InstanceError> {
+    let (conn, id) = (deps.db.conn().await?, found.instance.id);
+    let (applied, was_destroying) =
+        (ordered::last_applied(&conn, id).await?, ordered::was_destroying(&conn, id).await?);
+    drop(conn);
+    let definition = if found.has_current() { Some(&found.current) } else { found.proven.as_ref() };
+    let Some(Target::Module(module)) =
+        definition.map(|one| &one.target).filter(|_| found.is_settled && !was_destroying)
+    else {
+        let (module, _) = applied.ok_or(InstanceError::NotFound("run"))?;
+        let installed = module_states::installed(deps, &found, &module, false).await?;
+        return Ok(Read { installed: Some(installed), ..Read::default() });
     };
     let installed = module_states::installed(deps, &found, module, true).await?;
     // A state omits null outputs. The plan of the last apply has shown that its names are declared.

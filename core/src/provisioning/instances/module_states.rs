@@ -1,18 +1,16 @@
-//! Reads the outputs and the health of a Terraform instance from its state. Not inside a transaction.
+//! Reads the outputs of a Terraform instance from its state. Not inside a transaction.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::InstanceError;
 use super::outputs::Installed;
 use super::store::StoredInstance;
-use super::{InstanceError, module_failures};
 use crate::Deps;
-use crate::delivery::runs::{StepPhase, notices, ordered};
 use crate::formats::catalog::Module;
 use crate::formats::ids::{InstanceId, StateVersionId};
-use crate::formats::protocol::instance_checks::Health;
 use crate::state_backend::tfstates::{self, StateOutput};
 use crate::targets::workspaces::hidden;
 
@@ -50,7 +48,7 @@ pub(super) async fn installed(
     let new = select(&all, &names.cloned().collect());
     let endpoint =
         all.iter().find(|one| Some(&one.name) == module.endpoint_output.as_ref() && !one.sensitive);
-    // An apply can fail between removing a renamed output and writing it. That leaves the record, unless it is wrong now.
+    // A destroy removes outputs, and an apply can fail before it writes a renamed one. That leaves the record, unless it is wrong now.
     if !is_complete && new.iter().all(|(name, value)| old.get(name) == Some(value)) && old.len() > new.len() {
         return Ok(Installed {
             endpoint: found.instance.endpoint.clone(),
@@ -67,28 +65,6 @@ pub(super) async fn installed(
         has_same_outputs: compared.has_same_outputs && found.module_outputs.version_id.is_some(),
         module_outputs: Some(ModuleOutputs { names: new.into_keys().collect(), version_id }),
         ..compared
-    })
-}
-
-/// The result of the `check` blocks in the last apply.
-pub(super) async fn health(deps: &Deps, id: InstanceId) -> Result<Health, InstanceError> {
-    let conn = deps.db.conn().await?;
-    let Some((workspace, (_, run))) =
-        hidden::find(&conn, id).await?.zip(ordered::last_applied(&conn, id).await?)
-    else {
-        return Ok(Health::Unknown);
-    };
-    // Unlike the messages in the state, these are redacted.
-    let reported = notices::of_phase(&conn, run, StepPhase::Apply).await?.0.notices;
-    drop(conn);
-    let message = reported.iter().filter(|one| one.code == "check_failed").find_map(module_failures::message);
-    let statuses = tfstates::service::check_statuses(deps, workspace).await?;
-    Ok(if message.is_some() || statuses.iter().any(|status| matches!(status.as_str(), "fail" | "error")) {
-        Health::Down(message.unwrap_or_else(|| format!("a check block failed in run {run}")))
-    } else if !statuses.is_empty() && statuses.iter().all(|status| status == "pass") {
-        Health::Healthy
-    } else {
-        Health::Unknown
     })
 }
 

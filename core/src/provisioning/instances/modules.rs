@@ -9,16 +9,16 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::ending::{self, Ended};
-use super::module_failures::failure_of;
 use super::module_losses::Losses;
 use super::module_runs::{Read, is_own, read};
 use super::outputs::{self, Installed};
 use super::store::{self, StoredInstance};
-use super::tasks::{begin, lock, lost, operation_of};
+use super::tasks::{begin, is_of_rollout, lock, lost, operation_of};
 use super::wishes::Cause;
-use super::{ForceMode, InstanceError, health, rules};
+use super::{ForceMode, InstanceError, definitions_store, health, health_store, module_health, rules};
 use crate::Deps;
 use crate::delivery::runs::ordered::{self, Order};
+use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::{Run, RunError, RunStatus, notices};
 use crate::formats::catalog::{ID_VARIABLE, NAME_VARIABLE};
 use crate::formats::ids::InstanceId;
@@ -101,7 +101,7 @@ impl Step<'_> {
             return Err(InstanceError::Outdated { status: instance.status });
         }
         if Cause::of(self.task).is_follow_up() {
-            return self.end(read.refusal.map_or_else(|| done(read.installed), Ended::Refused)).await;
+            return self.refresh(read).await;
         }
         if self.operation == Operation::Verify {
             return self.verify(read.installed).await;
@@ -117,6 +117,37 @@ impl Step<'_> {
             }
             _ => self.order().await,
         }
+    }
+
+    /// Stores the outputs, and the result of a drift check that is newer than the health.
+    async fn refresh(&self, read: Read) -> Result<(), InstanceError> {
+        let (tx, instance) = (self.tx, &self.found.instance);
+        if ordered::newest(tx, instance.id).await?.map(|(run, _)| run.id) != read.settled {
+            // The refresh stays due, and follows that task.
+            return Err(InstanceError::Outdated { status: instance.status });
+        }
+        let outside = module_health::find_outside_run(tx, instance.id).await?;
+        let is_new = |run: &Run| run.command.mutates() || Some(run.created_at) > instance.health_checked_at;
+        match (outside.filter(is_new), read.check, &self.workspace) {
+            (Some(run), Some((id, result)), _) if id == run.id => {
+                let health = result.clone().unwrap_or_else(|| health::unobserved(instance));
+                health::record(tx, self.deps.ids, instance, &health, Some(run.created_at)).await?;
+                if result.is_none() {
+                    health_store::set_failed_check(tx, instance.id, id).await?;
+                } else if self.found.is_settled {
+                    definitions_store::set_proven_down(tx, instance.id, matches!(health, Health::Down(_)))
+                        .await?;
+                }
+            }
+            (Some(run), ..) if run.completed_at.is_none() => return self.park(RUN_PAUSE).await,
+            (Some(run), ..) if run.source() == Source::DriftScan => return self.park(Duration::ZERO).await,
+            (Some(_), _, Some(workspace)) => {
+                self.park(RUN_PAUSE).await?;
+                return module_health::ensure_check(tx, self.deps, workspace, instance.id).await;
+            }
+            _ => {}
+        }
+        self.end(read.refusal.map_or_else(|| done(read.installed), Ended::Refused)).await
     }
 
     /// A check that an upgrade breaks halts the rollout. A tenant's change stays, because Terraform may not be able to undo it.
@@ -200,15 +231,18 @@ impl Step<'_> {
                 }
             },
             RunStatus::Failed | RunStatus::Cancelled => {
+                let (tx, ids, instance) = (self.tx, self.deps.ids, &self.found.instance);
                 if let Some(installed) = &read.installed {
-                    outputs::record(self.tx, self.deps.ids, self.task, &self.found, installed).await?;
-                    outputs::enqueue_due(self.tx, self.deps.ids, self.found.instance.id).await?;
+                    outputs::record(tx, ids, self.task, &self.found, installed).await?;
+                    outputs::enqueue_due(tx, ids, instance.id).await?;
+                    health::record(tx, ids, instance, &health::unobserved(instance), None).await?;
                 }
-                match read.refusal {
-                    // A condition can fail in the middle of an apply.
-                    Some(why) if run.approved_at.is_some() => Ended::permanent(&why),
-                    Some(why) => Ended::Refused(why),
-                    None => failure_of(run),
+                let is_untouched =
+                    self.operation == Operation::Upgrade && !ordered::has_applied(tx, self.task).await?;
+                match read.failure.ok_or(InstanceError::NotFound("run"))? {
+                    Ended::Refused(why) if is_untouched => Ended::Untouched(ending::permanent(&why)),
+                    Ended::Failed(failure) if is_untouched => Ended::Untouched(failure),
+                    other => other,
                 }
             }
         };
@@ -216,16 +250,30 @@ impl Step<'_> {
     }
 
     async fn decide(&self, run: &Run, read: Read) -> Result<(), InstanceError> {
+        let (tx, StoredInstance { instance, name, is_protected, .. }) = (self.tx, &self.found);
         let workspace = self.workspace.as_ref().ok_or(InstanceError::NotFound("workspace"))?;
         self.park(RUN_PAUSE).await?;
-        if let Some(why) = read.refusal {
-            ordered::withdraw(self.tx, self.deps, run.id, &why).await?;
-        } else if let (Some(shape), Some(seen)) = (read.shape, read.seen)
-            && !shape.is_among(&seen, self.task.attempts)
+        let unseen =
+            read.shape.zip(read.seen).filter(|(shape, seen)| !shape.is_among(seen, self.task.attempts));
+        let mut refusal = read.refusal.or(unseen.map(|(shape, _)| shape.refusal()));
+        if is_of_rollout(self.task)
+            && (!self.found.is_installing || self.found.operator_hold.is_some())
+            && !ordered::has_applied(tx, self.task).await?
         {
-            ordered::withdraw(self.tx, self.deps, run.id, &shape.refusal()).await?;
-        } else if read.losses.summary().is_some()
-            || !ordered::approve_order(self.tx, self.deps, workspace, run.id).await?
+            refusal = Some("the rollout no longer needs this upgrade".into());
+        }
+        if let Some(why) = refusal {
+            return Ok(ordered::withdraw(tx, self.deps, run.id, &why).await?);
+        }
+        if let Some(why) = read.losses.summary() {
+            let unit =
+                business_units::service::find_slug(tx, instance.business_unit_id).await?.unwrap_or_default();
+            let kind = if *is_protected { "protected instance" } else { "instance" };
+            let doubt = Notice::warning(RESOURCE_LOSS, format!("In the {kind} {unit}/{name}, {why}"));
+            notices::add(tx, run.id, &[doubt]).await?;
+        }
+        if !ordered::approve_order(tx, self.deps, workspace, run.id, instance.chart_version.is_some()).await?
+            && ordered::announce(tx, self.deps, run).await?
         {
             self.await_user(run, &read.losses).await?;
         }
@@ -233,27 +281,15 @@ impl Step<'_> {
     }
 
     async fn await_user(&self, run: &Run, losses: &Losses) -> Result<(), InstanceError> {
-        let (tx, StoredInstance { instance, name, is_protected, .. }) = (self.tx, &self.found);
-        let mut message = format!("Run {} is waiting for approval by a catalog operator", run.id);
-        if let Some(why) = losses.summary() {
-            let unit =
-                business_units::service::find_slug(tx, instance.business_unit_id).await?.unwrap_or_default();
-            let kind = if *is_protected { "protected instance" } else { "instance" };
-            notices::add(
-                tx,
-                run.id,
-                &[Notice::warning(RESOURCE_LOSS, format!("In the {kind} {unit}/{name}, {why}"))],
-            )
-            .await?;
-            message = format!("{message}: {why}");
-        }
-        if !ordered::announce(tx, self.deps, run).await? {
-            return Ok(());
-        }
         if let Some(why) = losses.outage() {
-            health::record(tx, self.deps.ids, instance, &Health::Down(why), None).await?;
+            health::record(self.tx, self.deps.ids, &self.found.instance, &Health::Down(why), None).await?;
         }
-        self.tell("awaiting_approval", &message).await
+        let why = losses.summary().map(|why| format!(": {why}")).unwrap_or_default();
+        self.tell(
+            "awaiting_approval",
+            &format!("Run {} is waiting for approval by a catalog operator{why}", run.id),
+        )
+        .await
     }
 
     async fn tell(&self, kind: &str, message: &str) -> Result<(), InstanceError> {

@@ -9,7 +9,8 @@ use super::store::{self, StoredInstance};
 use super::sweeps::Moved;
 use super::wishes::{Cause, Wish};
 use super::{
-    InstanceError, InstanceStatus, deliveries, deliveries_store, live, module_states, outputs_store, secrets,
+    InstanceError, InstanceStatus, deliveries, deliveries_store, health_store, live, module_states,
+    outputs_store, secrets,
 };
 use crate::Deps;
 use crate::formats::ids::{IdSource, InstanceId};
@@ -47,6 +48,7 @@ impl Installed {
 
 /// Queues the refreshes and deliveries that are due.
 pub async fn sweep(deps: &Deps) -> Result<usize, InstanceError> {
+    health_store::follow_runs(&deps.db.conn().await?).await?;
     let due = outputs_store::list_due(&deps.db.conn().await?, None, sweep_failures::limit(BATCH)).await?;
     let mut started = Moved::default();
     for (subject, _) in due {

@@ -58,9 +58,10 @@ pub async fn update(
     Ok(service::change(deps, ctx, id, &request).await?.instance)
 }
 
-/// Installs an instance again: one that failed, or a ready one that is down or whose last upgrade failed.
+/// Installs an instance again: one that failed, or a ready one that is down or whose last upgrade failed. This accepts
+/// the loss of volume claims.
 pub async fn retry(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<Instance, InstanceError> {
-    Ok(service::reinstall(tx, deps, ctx, id).await?.instance)
+    Ok(service::reinstall(tx, deps, ctx, id, true).await?.instance)
 }
 
 /// Starts to delete an instance, unless it is being deleted or is deleted.

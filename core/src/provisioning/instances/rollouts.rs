@@ -1,14 +1,18 @@
 //! Upgrades of the fleet: instances follow the catalog a few at a time, the operator's own first.
 
+use super::store::StoredInstance;
 use super::sweeps::Moved;
 use super::sweeps_store::{self, Room};
 use super::wishes::Wish;
 use super::{InstanceError, definitions, store};
 use crate::Deps;
+use crate::delivery::notifications::{self, Event};
+use crate::formats::ids::IdSource;
 use crate::platform::access::Scope;
 use crate::platform::config::{self, registry};
+use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks::TaskKind;
-use crate::provisioning::catalog;
+use crate::provisioning::catalog::{self, RolloutState};
 
 /// Begins the upgrades that there is room for. Returns how many.
 pub async fn advance(deps: &Deps) -> Result<usize, InstanceError> {
@@ -28,6 +32,22 @@ pub async fn advance(deps: &Deps) -> Result<usize, InstanceError> {
         begun.attempt(id, Box::pin(begin(deps, id, &service))).await;
     }
     Ok(begun.finish(deps).await)
+}
+
+/// Halts the rollout of an instance's locked service.
+pub(super) async fn halt(
+    tx: &Tx<'_>,
+    ids: IdSource,
+    found: &StoredInstance,
+    error: &str,
+) -> Result<(), DbError> {
+    let service = &found.instance.service_type;
+    // Without the cause: it is about a tenant's instance, and only superadmins may read it.
+    if let Some(operator) = found.operator_id.filter(|_| found.rollout != RolloutState::Halted) {
+        notifications::service::announce_service(tx, ids, operator, Event::RolloutHalted, service, None)
+            .await?;
+    }
+    catalog::service::halt(tx, service, found.place(), error).await
 }
 
 /// How many of a service may be under way now. `None`: none.

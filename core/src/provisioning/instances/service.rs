@@ -6,16 +6,19 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 #[doc(hidden)]
-pub use super::changes::{change, preview};
+pub use super::changes::{change, preview, withdraw};
 #[doc(hidden)]
 pub use super::deletions::{cancel_deletion, force_deletion, start_deletion};
+#[doc(hidden)]
+pub use super::holds::set_hold;
 pub use super::released::{create, delete, get, list, retry, update};
 use super::store::{self, InsertInstance, StoredInstance};
 use super::wishes::{Cause, Wish};
 use super::{
     ActionError, Instance, InstanceAction, InstanceDetail, InstanceError, InstanceFilter, InstanceStatus,
     NamedDetail, NamedInstance, OrderRequest, RevealedOutputs, actions, activity_store, attention, changes,
-    changes_store, deliveries, live_store, outputs, outputs_store, rules, secrets, volumes_store,
+    changes_store, deliveries, live_store, module_health, outputs, outputs_store, rules, secrets,
+    volumes_store,
 };
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, InstanceId};
@@ -28,7 +31,7 @@ use crate::platform::tasks::TaskKind;
 use crate::provisioning::catalog;
 use crate::provisioning::catalog::{InputLayers, Resolver};
 use crate::targets::cloud_accounts::MaskedSecret;
-use crate::targets::workspaces::InvalidField;
+use crate::targets::workspaces::{InvalidField, hidden};
 
 const EVENTS_MAX: i64 = 50;
 const REFRESH: ActionName = ActionName("instance.refresh");
@@ -171,24 +174,27 @@ pub async fn reveal(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<RevealedOu
     Ok(RevealedOutputs { outputs })
 }
 
-/// Reads and delivers the outputs again.
+/// Checks the health, and reads and delivers the outputs again.
 #[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn refresh(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedInstance, ActionError> {
     deps.db
         .transaction(async |tx| {
+            let workspace = hidden::lock(tx, id).await?;
             let found = lock_for(tx, ctx, id, InstanceAction::Refresh).await?;
             outputs_store::request_refresh(tx, id).await?;
             deliveries::repeat(tx, id).await?;
             outputs::enqueue_due(tx, deps.ids, id).await?;
+            if let Some(workspace) = &workspace {
+                module_health::ensure_check(tx, deps, workspace, id).await?;
+            }
             record_named(tx, ctx, &found, REFRESH, json!({})).await?;
             Ok(reload(tx, ctx, id).await?)
         })
         .await
 }
 
-/// Installs an instance again: one that failed, or a ready one that is down or whose last upgrade failed. This accepts
-/// the loss of volume claims.
+/// Installs an instance again: one that failed, or a ready one that is down or whose last upgrade failed.
 #[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn reinstall(
@@ -196,11 +202,17 @@ pub async fn reinstall(
     deps: &Deps,
     ctx: &Ctx,
     id: InstanceId,
+    accepts_data_loss: bool,
 ) -> Result<NamedInstance, InstanceError> {
     ctx.require(Permission::OrderInstances)?;
     let found = lock(tx, ctx, id).await?;
     let before = &found.instance;
     actions::check_retry(&found, &activity_store::get(tx, id).await?)?;
+    if !found.lost_claims.is_empty() && !accepts_data_loss {
+        return Err(InstanceError::NotRetryable(
+            "it has lost a volume claim, and missing volumes would start empty; confirm that with accept_data_loss",
+        ));
+    }
     live_store::accept_loss(tx, id).await?;
     if before.status == InstanceStatus::Ready {
         let wish = Wish { cause: Cause::Retry {}, ..Wish::of(ctx) };
@@ -212,7 +224,14 @@ pub async fn reinstall(
     let place = (before.business_unit_id, id);
     store::add_event(tx, deps.ids, place, ("retried", "Retry requested"), None).await?;
     let after = reload(tx, ctx, id).await?;
-    record(tx, &ctx.actor, &after.instance, Action::InstanceRetry, json!({ "error": before.error })).await?;
+    record(
+        tx,
+        &ctx.actor,
+        &after.instance,
+        Action::InstanceRetry,
+        json!({ "error": before.error, "lost_claims": found.lost_claims }),
+    )
+    .await?;
     Ok(after)
 }
 

@@ -41,6 +41,13 @@ pub(super) struct StoredInstance {
     pub(super) inputs: InputLayers,
     /// The stored error of [`Self::resolve`], for queries.
     pub(super) held_reason: Option<String>,
+    pub(super) operator_hold: Option<String>,
+    /// Whether the last installation that changed anything was completed.
+    pub(super) is_settled: bool,
+    /// Whether an unfinished installation had another definition than the proven one.
+    pub(super) has_partial_upgrade: bool,
+    /// Whether it has refused the rollout of the catalog's definition.
+    pub(super) has_refused: bool,
     pub(super) is_protected: bool,
     pub(super) live: LiveState,
     pub(super) lost_claims: Vec<String>,
@@ -79,6 +86,7 @@ impl StoredInstance {
 }
 
 // `healthy` expires when it is read, because the reconciler that should have requested the scans may be what has stopped.
+// A module can miss one daily drift check.
 macro_rules! select {
     ($($rest:expr),+) => {
         concat!(
@@ -89,8 +97,12 @@ macro_rules! select {
                     encode(z.digest, 'hex') AS digest, s.rollout_state, i.proven_definition, i.has_own_namespace,
                     i.secrets_sealed, i.health_reason, i.health_checked_at, coalesce(i.name, i.release_name) AS name,
                     i.default_inputs, i.held_reason, i.is_protected, i.live, i.removal_mode, i.has_wanted_pods,
-                    i.lost_claims, i.module_outputs, s.replaceable, i.is_proven_down,
-                    CASE WHEN i.health = 'healthy' AND i.health_checked_at < (SELECT plumbline_now()) - interval '30 minutes'
+                    i.lost_claims, i.module_outputs, s.replaceable, i.is_proven_down, i.operator_hold,
+                    i.refused_digest IS NOT DISTINCT FROM z.digest AS has_refused,
+                    i.installed_digest IS NOT NULL AS is_settled, i.installed_digest IS NULL
+                        AND i.attempted_definition -> 'digest' IS DISTINCT FROM i.proven_definition -> 'digest' AS has_partial_upgrade,
+                    CASE WHEN i.health = 'healthy' AND i.health_checked_at < (SELECT plumbline_now())
+                         - CASE WHEN i.cluster_id IS NULL THEN interval '49 hours' ELSE interval '30 minutes' END
                          THEN 'unknown' ELSE i.health END AS health
              FROM instances i
              JOIN services s ON s.name = i.service
@@ -154,6 +166,10 @@ fn instance(row: &Row) -> Result<StoredInstance, DbError> {
         service,
         inputs,
         held_reason: row.get("held_reason"),
+        operator_hold: row.get("operator_hold"),
+        is_settled: row.get("is_settled"),
+        has_partial_upgrade: row.get("has_partial_upgrade"),
+        has_refused: row.get("has_refused"),
         is_protected: row.get("is_protected"),
         live: serde_json::from_value(row.get("live")).map_err(unreadable)?,
         has_wanted_pods: row.get("has_wanted_pods"),

@@ -189,6 +189,8 @@ pub(super) async fn list_behind(
              SELECT i.id, i.service, i.business_unit_id, i.installed_digest
              FROM instances i JOIN service_sizes z ON z.service = i.service AND z.name = i.size WHERE ",
         include_str!("sql/is_upgradable.sql"),
+        "), flying AS (",
+        include_str!("sql/in_flight.sql"),
         "), ",
         include_str!("sql/list_behind.sql")
     );
@@ -205,13 +207,11 @@ pub(super) async fn is_upgradable(tx: &Tx<'_>, id: InstanceId) -> Result<bool, D
     Ok(tx.query_opt(IS_UPGRADABLE, &[&id]).await?.is_some())
 }
 
-const IN_FLIGHT: &str = "
-    SELECT count(DISTINCT i.id) AS count, coalesce(bool_or(t.last_error IS NOT NULL), false) AS is_in_doubt
-    FROM tasks t JOIN instances i ON i.id = t.subject_id JOIN business_units u ON u.id = i.business_unit_id
-    WHERE t.kind IN ('instance_upgrade', 'instance_verify') AND NOT t.payload ?| ARRAY['resize', 'retry', 'revert', 'refresh', 'deliver'] AND i.service = $1
-      AND (u.frozen_at IS NULL OR t.status = 'running' OR t.kind = 'instance_verify')";
+const IN_FLIGHT: &str =
+    concat!("SELECT * FROM (", include_str!("sql/in_flight.sql"), ") f WHERE service = $1");
 
 /// What the rollout of a service has under way.
+#[derive(Default)]
 pub(super) struct InFlight {
     /// Instances that are being upgraded, or looked at after it.
     pub(super) count: i64,
@@ -220,8 +220,10 @@ pub(super) struct InFlight {
 }
 
 pub(super) async fn in_flight(query: &impl Query, service: &str) -> Result<InFlight, DbError> {
-    let row = query.query_one(IN_FLIGHT, &[&service]).await?;
-    Ok(InFlight { count: row.get("count"), is_in_doubt: row.get("is_in_doubt") })
+    let row = query.query_opt(IN_FLIGHT, &[&service]).await?;
+    Ok(row
+        .map(|row| InFlight { count: row.get("flying"), is_in_doubt: row.get("is_in_doubt") })
+        .unwrap_or_default())
 }
 
 const NOW: &str = "SELECT plumbline_now()";

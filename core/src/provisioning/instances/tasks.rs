@@ -188,7 +188,7 @@ pub(super) async fn begin(
     // What is in flight is finished: the attempt before may have left it in the middle.
     if is_of_rollout(task) && !(found.is_installing && task.attempts > 1) {
         let service = catalog::store::find(tx, &instance.service_type).await?;
-        if !service.is_some_and(|service| service.is_rolling()) {
+        if found.operator_hold.is_some() || !service.is_some_and(|service| service.is_rolling()) {
             return Err(InstanceError::RolloutStopped);
         }
     }
@@ -206,7 +206,7 @@ pub(super) async fn begin(
     Ok((installed.unwrap_or(&found.current).clone(), instance.inputs.clone()))
 }
 
-fn is_of_rollout(task: &ClaimedTask) -> bool {
+pub(super) fn is_of_rollout(task: &ClaimedTask) -> bool {
     task.kind == TaskKind::InstanceUpgrade && Cause::of(task) == Cause::Sweep {}
 }
 
@@ -240,7 +240,7 @@ pub async fn report_result(
         _ if !lost_claims.is_empty() => Ended::ClaimsLost(Vec::from_iter(lost_claims)),
         (Some(why), ..) => Ended::Refused(why.clone()),
         (None, Some(shape), Operation::Preview) => Ended::Previewed(shape.clone()),
-        (None, Some(shape), _) => Ended::permanent(&shape.refusal()),
+        (None, Some(shape), _) => Ended::Refused(shape.refusal()),
         (None, None, Operation::Deprovision) => Ended::Removed(done.volumes.clone()),
         (None, None, _) => {
             let StoredInstance { instance, service, .. } = found;

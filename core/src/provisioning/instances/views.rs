@@ -60,8 +60,9 @@ pub struct InstanceOverview {
 /// A problem of an instance.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct InstanceAttention {
-    /// `data_lost`, `deletion_failed`, `failed`, `down`, `upgrade_failed`, `held`, `outputs_outdated`, `delivery_failed`,
-    /// `storage_differs`, `expired` or `retired`. Later releases can add codes.
+    /// `data_lost`, `deletion_failed`, `failed`, `awaiting_approval`, `down`, `upgrade_failed`, `held`, `upgrade_refused`,
+    /// `operator_hold`, `health_check_failed`, `outputs_outdated`, `delivery_failed`, `storage_differs`, `expired` or `retired`.
+    /// Later releases can add codes.
     pub code: String,
     /// The problem as text.
     pub summary: String,
@@ -105,6 +106,12 @@ words! {
         CurrentVersion => "current_version",
         /// Force the deletion with `forget`.
         Forget => "forget",
+        /// Withdraw the plan that awaits approval.
+        Withdraw => "withdraw",
+        /// Keep it at its version.
+        Hold => "hold",
+        /// Let the rollout upgrade it again.
+        RemoveHold => "remove_hold",
     }
 }
 

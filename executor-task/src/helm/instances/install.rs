@@ -56,7 +56,12 @@ pub(super) async fn run(
         // The health check that follows could not tell how an expired Job ended.
         if jobs.is_some() {
             let manifest = health::deployed(attempt).await?;
-            readiness::wait(client, attempt.api, &manifest, attempt.patience(), jobs).await?;
+            let waited = readiness::wait(client, attempt.api, &manifest, attempt.patience(), jobs).await;
+            // An upgrade that is not ready is not retried, which would run the Job again.
+            waited.map_err(|error| match error {
+                StepError::Permanent(why) => StepError::NotReady(why),
+                other => other,
+            })?;
         }
         Ok(())
     };

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use axum::Json;
 use axum::extract::State;
-use axum::http::StatusCode;
+use axum::http::header::USER_AGENT;
+use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::InstanceId;
@@ -34,6 +35,9 @@ pub(super) fn routes() -> Vec<Endpoint> {
         get_instance_outputs,
         retry_instance,
         refresh_instance,
+        withdraw_instance_change,
+        hold_instance,
+        remove_instance_hold,
         cancel_instance_deletion,
         force_instance_deletion,
         get_fleet
@@ -159,6 +163,52 @@ async fn cancel_instance_deletion(
     Ok(Json(instance))
 }
 
+/// Withdraw an order, update or upgrade whose plan awaits approval. The instance keeps its resources, size and inputs.
+#[utoipa::path(post, path = "/instances/{id}/withdraw", tag = "instances", params(("id" = Uuid, Path)),
+    responses((status = 200, body = NamedInstance), (status = 409, description = "No plan awaits approval.")))]
+async fn withdraw_instance_change(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Path(id): Path<InstanceId>,
+) -> Result<Json<NamedInstance>, Problem> {
+    let instance = service::withdraw(&deps, &ctx, id).await?;
+    deps.waker.wake(Duration::ZERO).await;
+    Ok(Json(instance))
+}
+
+/// Request to hold an instance.
+#[derive(Debug, Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+struct InstanceHold {
+    /// One line that the instance's business unit can read.
+    reason: String,
+}
+
+/// Hold an instance at its version. An upgrade that has begun to change it still finishes.
+#[utoipa::path(post, path = "/instances/{id}/hold", tag = "instances", request_body = InstanceHold, params(("id" = Uuid, Path)),
+    responses((status = 200, body = NamedInstance), (status = 409, description = "The instance is being deleted.")))]
+async fn hold_instance(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Path(id): Path<InstanceId>,
+    Body(hold): Body<InstanceHold>,
+) -> Result<Json<NamedInstance>, Problem> {
+    let instance = service::set_hold(&deps, &ctx, id, Some(&hold.reason)).await?;
+    deps.waker.wake(Duration::ZERO).await;
+    Ok(Json(instance))
+}
+
+/// Remove an instance's hold. The rollout then upgrades it, also if its last upgrade was refused.
+#[utoipa::path(delete, path = "/instances/{id}/hold", tag = "instances", params(("id" = Uuid, Path)),
+    responses((status = 200, body = NamedInstance), (status = 409, description = "The instance has no such hold.")))]
+async fn remove_instance_hold(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Path(id): Path<InstanceId>,
+) -> Result<Json<NamedInstance>, Problem> {
+    Ok(Json(service::set_hold(&deps, &ctx, id, None).await?))
+}
+
 /// Request to force a deletion.
 #[derive(Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -212,23 +262,36 @@ async fn get_instance_outputs(
     Ok(Json(service::reveal(&deps, &ctx, id).await?))
 }
 
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+struct Retry {
+    /// Must be true if the instance has lost a volume claim. Missing volumes then start empty.
+    accept_data_loss: Option<bool>,
+}
+
 /// Install an instance again. It must have failed, be down, have a failed upgrade, or have lost a volume claim.
 ///
 /// While the rollout is halted or paused, an instance gets the definition that was last healthy on it instead of the catalog's.
 #[utoipa::path(post, path = "/instances/{id}/retry", tag = "instances",
-    params(("id" = Uuid, Path), ("Idempotency-Key" = Option<String>, Header)),
+    params(("id" = Uuid, Path), Retry, ("Idempotency-Key" = Option<String>, Header)),
     responses(
         (status = 202, body = NamedInstance, description = "The installation is queued."),
-        (status = 409, description = "The instance needs no retry, or an upgrade is in progress."),
+        (status = 409, description = "The instance needs no retry, an upgrade is in progress, or a data loss is not accepted."),
     ))]
 async fn retry_instance(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<InstanceId>,
+    Query(retry): Query<Retry>,
+    headers: HeaderMap,
     OnceByPath(once): OnceByPath,
 ) -> Result<Response, Problem> {
+    // That release asks its user, but cannot send the parameter.
+    let accepts_loss = retry
+        .accept_data_loss
+        .unwrap_or_else(|| headers.get(USER_AGENT).is_some_and(|agent| agent == "plumb/0.4.0"));
     once.answer_and_wake(&deps, &ctx, async |tx, ()| {
-        let instance = service::reinstall(tx, &deps, &ctx, id).await?;
+        let instance = service::reinstall(tx, &deps, &ctx, id, accepts_loss).await?;
         Ok(Created::later(format!("/api/v1/instances/{}", id), instance))
     })
     .await

@@ -273,11 +273,17 @@ async fn services(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -
         (_, "retry") => ("failed", &stage.admin, None),
         (_, "cancel-deletion") => ("deleting", &stage.admin, None),
         (_, "force-delete") => ("deleting", &stage.superadmin, Some(json!({ "mode": "forget" }))),
+        (_, "hold") => ("ready", &stage.superadmin, (method == "POST").then(|| json!({ "reason": "audit" }))),
         (_, "previews") => ("ready", &stage.admin, Some(json!({}))),
         ("PATCH", _) => ("ready", &stage.admin, Some(json!({ "ttl": "2d" }))),
         _ => ("ready", &stage.admin, None),
     };
     seeds::insert(stage.plane(), unit.id, &id, status).await;
+    if path.ends_with("/hold") {
+        stage.execute(&format!("UPDATE instances SET operator_hold = 'earlier' WHERE id = '{id}'")).await;
+    } else if path.ends_with("/withdraw") {
+        seeds::await_approval(stage.plane(), &id, &stage.planned(&stage.fresh().await).await).await;
+    }
     Request { body, ..Request::of(by, unit, method, &path.replace("{id}", &id)) }
 }
 

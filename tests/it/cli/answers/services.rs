@@ -32,6 +32,9 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
         ("POST /instances/L/previews", 202, preview),
         ("POST /instances/L/refresh", 202, instance.clone()),
         ("POST /instances/L/cancel-deletion", 200, instance.clone()),
+        ("POST /instances/L/withdraw", 200, instance.clone()),
+        ("POST /instances/L/hold", 200, instance.clone()),
+        ("DELETE /instances/L/hold", 200, instance.clone()),
         ("POST /instances/L/force-delete", 202, instance.clone()),
         ("GET /catalog", 200, json!({ "version": 3, "services": [service] })),
         ("POST /catalog/diff", 200, change.clone()),
@@ -133,7 +136,12 @@ fn lifecycle() -> Vec<Row> {
             READY,
         ),
         ("instance outputs L", "GET /instances/L/outputs", Get("GET /instances/L/outputs"), "user ada"),
-        ("instance retry L", "POST /instances/L/retry", Get("POST /instances/L/retry"), READY),
+        (
+            "instance retry L",
+            "POST /instances/L/retry?accept_data_loss=false",
+            Get("POST /instances/L/retry"),
+            READY,
+        ),
         ("instance extend L forever", r#"PATCH /instances/L {"ttl":null}"#, Get("PATCH /instances/L"), READY),
         (
             "instance resize L large",
@@ -190,6 +198,14 @@ fn delivery_and_recovery() -> Vec<Row> {
             Get("POST /instances/L/previews"),
             "Version 1.0.0\nChanges create Job x",
         ),
+        ("instance withdraw L", "POST /instances/L/withdraw", Get("POST /instances/L/withdraw"), READY),
+        (
+            "instance hold L --reason audit",
+            r#"POST /instances/L/hold {"reason":"audit"}"#,
+            Get("POST /instances/L/hold"),
+            READY,
+        ),
+        ("instance hold L --remove", "DELETE /instances/L/hold", Get("DELETE /instances/L/hold"), READY),
         ("instance refresh L --wait", "POST /instances/L/refresh", Get("POST /instances/L/refresh"), READY),
         (
             "instance delete L --cancel",

@@ -1,5 +1,8 @@
 //! Replacements, health, outputs and failed deletions of Terraform instances.
 
+use std::time::Duration;
+
+use plumbline_test_support::polling::poll;
 use serde_json::{Value, json};
 
 use super::Shop;
@@ -61,7 +64,7 @@ impl Shop {
         instance
     }
 
-    async fn change(&self, instance: &str, change: Value) -> Value {
+    pub(super) async fn change(&self, instance: &str, change: Value) -> Value {
         assert_eq!(self.machine.call("PATCH", instance, change).await["is_upgrading"], true);
         self.machine.until(instance, "/is_upgrading", false).await
     }
@@ -71,7 +74,7 @@ impl Shop {
     }
 
     /// Approves or rejects the run that the instance waits for, and returns that run as the approver saw it.
-    async fn decide(&self, instance: &str, verb: &str) -> String {
+    pub(super) async fn decide(&self, instance: &str, verb: &str) -> String {
         self.machine.until(instance, "/events/0/kind", "awaiting_approval").await;
         let id = self.newest_run().await["id"].as_str().unwrap().to_owned();
         let run = self.machine.operator.get(&format!("runs/{id}")).await;
@@ -175,4 +178,31 @@ async fn a_deletion_that_the_provider_refuses_is_cancelled_corrected_and_repeate
         json!([])
     );
     shop.delete(&instance).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_upgrade_that_awaits_approval_blocks_no_other_and_ends_with_its_version_or_a_withdrawal() {
+    let topic = "resource \"terraform_data\" \"topic\" { count = length(var.labels) }";
+    let shop = Shop::with(&[("v1", topic), ("v2", ""), ("v3", "locals {}")]).await;
+    let (machine, waiting) = (&shop.machine, shop.order(&["a"]).await);
+    machine.until(&waiting, "/status", "ready").await;
+    let other = shop.ready().await;
+    for version in ["v2", "v3"] {
+        shop.offer(version).await;
+        machine.until(&other, "/chart_version", version).await;
+        machine.until(&waiting, "/attention/0/code", "awaiting_approval").await;
+    }
+    assert_eq!(machine.operator.get("runs?status=cancelled").await["items"][0]["branch"], "refs/tags/v2");
+    machine.call("POST", &format!("{waiting}/withdraw"), None).await;
+    assert_eq!(machine.until(&waiting, "/attention/0/code", "upgrade_refused").await["chart_version"], "v1");
+
+    // A manual plan has the installed version and values.
+    let workspace = machine.operator.get("runs?status=cancelled").await["items"][0]["workspace_id"].take();
+    machine.operator.post("runs", json!({ "workspace_id": workspace, "command": "plan" })).await;
+    let plan = poll(Duration::from_secs(120), Duration::from_millis(200), || async {
+        let run = shop.newest_run().await;
+        if run["completed_at"].is_null() { Err(run.to_string()) } else { Ok(run) }
+    })
+    .await;
+    assert_eq!(plan["has_changes"], false, "{plan}");
 }

@@ -12,6 +12,7 @@ use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::orchestration::scan_dispatch;
 use plumbline_core::platform::db::{Param, Query as _, Row};
 use plumbline_core::platform::limits::Limits;
+use plumbline_core::provisioning::instances;
 use reqwest::Method;
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
@@ -48,7 +49,20 @@ pub(super) async fn run(report: &mut Report) -> anyhow::Result<()> {
         Router::new().route("/slow.git/{*path}", any(std::future::pending::<StatusCode>)).fallback(not_found);
     tokio::spawn(async move { axum::serve(listener, repositories).await });
 
-    let (idle, busy) = (Fleet::start(&origin).await?, Fleet::start(&origin).await?);
+    let idle = Fleet::start(&origin).await?;
+    compare(report, &idle, &Fleet::start(&origin).await?, "1,000 drift checks").await?;
+    let instances = Fleet::start(&origin).await?;
+    let module = json!({ "repo": format!("{origin}/slow.git"), "version": "v1" });
+    let file = json!({ "services": { "db": { "description": "Database", "terraform": module, "sizes": { "small": {} } } } });
+    instances
+        .server
+        .api(Method::PUT, "/api/v1/catalog", Some(&json!({ "catalog": file.to_string() })))
+        .await?;
+    instances.server.execute(include_str!("instances.sql")).await?;
+    compare(report, &idle, &instances, "the health checks of 1,000 instances").await
+}
+
+async fn compare(report: &mut Report, idle: &Fleet, busy: &Fleet, due: &str) -> anyhow::Result<()> {
     busy.server.configure("drift", &json!({ "interval_hours": 24 })).await?;
     busy.tick().await?;
     // The first runs open connections. On the busy server, the wake-up also starts the dispatch.
@@ -67,7 +81,7 @@ pub(super) async fn run(report: &mut Report) -> anyhow::Result<()> {
     let p90 = |waits: &[f64]| quantile(waits.iter().copied(), 0.9);
     let tails = format!("p90 {:.0} and {:.0} ms; {checks} checks running", p90(&beside), p90(&alone));
     let [alone, beside, after_tick] = [alone, beside, after_tick].map(median);
-    let what = "POST run → executor started, with 1,000 drift checks due";
+    let what = &format!("POST run → executor started, with {due} due");
     report.at_most(
         what,
         "× idle",
@@ -105,10 +119,11 @@ impl Fleet {
         Ok(Self { server, workspace })
     }
 
-    /// Runs a tick of the `drift` function. It does not wake the worker; the next run does.
+    /// Runs a tick of the `drift` function, and the sweep for finished health checks. It does not wake the worker; the next run does.
     async fn tick(&self) -> anyhow::Result<()> {
         let tick = scan_dispatch::enqueue_due(&self.server.deps()?).await?;
         ensure!(tick.failed_units == 0, "the tick failed: {tick:?}");
+        instances::outputs::sweep(&self.server.deps()?).await?;
         Ok(())
     }
 

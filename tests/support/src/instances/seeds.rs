@@ -58,3 +58,15 @@ pub async fn add_preview_and_namespace(plane: &TestPlane, instance: &str) {
         SELECT $1::text::uuid, id, service, '[]', inputs, jsonb_build_object('version', '1.0.0') FROM i";
     plane.db().conn().await.unwrap().execute(INSERT, &[&PREVIEW, &instance]).await.unwrap();
 }
+
+/// Turns an instance into a Terraform instance that waits for the approval of a run.
+pub async fn await_approval(plane: &TestPlane, instance: &str, run: &str) {
+    const LINK: &str = "
+        WITH r AS (SELECT * FROM runs WHERE id = $2::text::uuid),
+        i AS (UPDATE instances SET cluster_id = NULL, namespace = NULL WHERE id = $1::text::uuid RETURNING *),
+        w AS (UPDATE workspaces w SET instance_id = i.id FROM i, r WHERE w.id = r.workspace_id),
+        o AS (INSERT INTO ordered_runs SELECT r.id, r.business_unit_id, i.id, 1, r.id, 1, '{}', true FROM i, r)
+        INSERT INTO instance_events (id, business_unit_id, instance_id, kind, message)
+        SELECT id, business_unit_id, id, 'awaiting_approval', 'Waiting' FROM i";
+    plane.db().conn().await.unwrap().execute(LINK, &[&instance, &run]).await.unwrap();
+}

@@ -43,6 +43,13 @@ pub struct CatalogFixture {
 
 impl CatalogFixture {
     pub async fn start() -> Self {
+        let world = Self::empty().await;
+        world.apply(CATALOG).await;
+        world
+    }
+
+    /// Without a catalog.
+    pub async fn empty() -> Self {
         let limits = Limits {
             bcrypt_cost: 4,
             launches_per_second: 1e6,
@@ -50,10 +57,7 @@ impl CatalogFixture {
             executors_max: 10_000,
             ..Limits::default()
         };
-        let world =
-            Self::on(TestPlane::start_with(limits, 16).await, &kubeconfig("token: hunter2-kubernetes")).await;
-        world.apply(CATALOG).await;
-        world
+        Self::on(TestPlane::start_with(limits, 16).await, &kubeconfig("token: hunter2-kubernetes")).await
     }
 
     /// With a cluster `main`, and no catalog yet.
@@ -269,7 +273,7 @@ impl CatalogFixture {
 
 /// An attempt on an instance, played by a test.
 pub struct Worker<'p> {
-    plane: &'p TestPlane,
+    pub plane: &'p TestPlane,
     pub bundle: InstanceBundle,
 }
 

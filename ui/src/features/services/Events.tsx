@@ -20,7 +20,7 @@ const RUN_ID = /(?<=\brun )([\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})/i;
 const EVENTS: Record<string, Look> = {
   ready: ["Ready", "good"],
   upgraded: ["Upgraded", "good"],
-  verified: ["Healthy", "good"],
+  verified: ["Checked", "neutral"],
   resized: ["Resize", "neutral"],
   inputs_changed: ["Input change", "neutral"],
   inputs_reverted: ["Inputs reverted", "warning"],

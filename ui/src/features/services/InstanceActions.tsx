@@ -12,6 +12,7 @@ import { dataOnDeletion, DeletionActions } from "./DeletionActions";
 import { DeliveryField, targetsOf } from "./Deliveries";
 import { shortens } from "./expiry";
 import { NameField, ProtectionField, TtlField } from "./fields";
+import { HoldAction } from "./HoldAction";
 import { patchOf } from "./inputs";
 
 interface Props {
@@ -41,7 +42,12 @@ export function InstanceActions({
               submit="Reinstall instance"
               danger={Boolean(loss)}
               confirmText={loss && name}
-              onSubmit={() => api.post("/api/v1/instances/{id}/retry", { path: { id } })}
+              onSubmit={() =>
+                api.post("/api/v1/instances/{id}/retry", {
+                  path: { id },
+                  query: { accept_data_loss: Boolean(loss) },
+                })
+              }
               onClose={close}
             >
               <p>
@@ -74,6 +80,13 @@ export function InstanceActions({
           </DialogButton>
         </>
       )}
+      {actions.includes("withdraw") && (
+        <ActionButton
+          label="Withdraw request"
+          onAction={() => api.post("/api/v1/instances/{id}/withdraw", { path: { id } })}
+        />
+      )}
+      <HoldAction instance={instance} />
       <DeletionActions instance={instance} />
     </>
   );

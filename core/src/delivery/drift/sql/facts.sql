@@ -3,7 +3,9 @@
 , facts AS (
     SELECT w.id, w.business_unit_id, w.name, w.kind, w.environment, w.region, w.aws_account_id, w.azure_subscription_id,
            w.gcp_project_id, w.drift_status, w.drift_checked_at, e.drift AS stored,
-           r.run_id, r.attempted_at, r.requested_at, r.partly_checked,
+           r.run_id, r.requested_at, r.partly_checked,
+           -- The first apply of an instance checks it.
+           coalesce(r.attempted_at, CASE WHEN w.instance_id IS NOT NULL THEN w.created_at END) AS attempted_at,
            coalesce(r.modified, 0) AS modified, coalesce(r.deleted, 0) AS deleted, coalesce(r.mismatch, 0) AS mismatch,
            coalesce(r.is_truncated, false) AS is_truncated, coalesce(r.additions, 0) AS additions,
            -- Drift that was found before reports existed.
@@ -26,7 +28,7 @@
                WHERE x.command = 'drift' AND x.status IN ('pending', 'running', 'planning')) AS is_under_way,
            -- Why no background check can start: a word of `Obstacle`.
            CASE WHEN u.archived_at IS NOT NULL THEN 'archived'
-                WHEN w.instance_id IS NOT NULL THEN 'instance'
+                WHEN w.instance_id IS NOT NULL AND w.instance_id NOT IN (SELECT id FROM instances WHERE status = 'ready') THEN 'instance'
                 WHEN w.blocked_at IS NOT NULL THEN 'blocked'
                 WHEN w.path_status = 'orphaned' THEN 'directory_missing'
                 WHEN CASE WHEN w.kind = 'helm'

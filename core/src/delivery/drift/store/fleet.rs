@@ -165,10 +165,10 @@ pub(crate) async fn count_by_status(query: &impl Query) -> Result<DriftFleetCoun
 // be about to write its report, so it is locked like any writer does, without waiting.
 const REQUEST: &str = fleet!(
     ", ready AS (
-         SELECT w.id FROM workspaces w JOIN fleet f ON f.id = w.id WHERE f.can_start ORDER BY w.id FOR KEY SHARE OF w
+         SELECT w.id FROM workspaces w JOIN fleet f ON f.id = w.id WHERE f.can_start AND f.is_listed ORDER BY w.id FOR KEY SHARE OF w
      ), deferred AS (
          SELECT w.id FROM workspaces w JOIN fleet f ON f.id = w.id
-         WHERE NOT f.is_under_way AND f.obstacle NOT IN ('archived', 'instance', 'not_applied')
+         WHERE f.is_listed AND NOT f.is_under_way AND f.obstacle NOT IN ('archived', 'not_applied')
          FOR NO KEY UPDATE OF w SKIP LOCKED
      ), requested AS (
          INSERT INTO drift_reports (business_unit_id, workspace_id, requested_at)

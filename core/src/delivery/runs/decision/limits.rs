@@ -22,7 +22,7 @@ pub(super) fn exceeded(facts: &Facts, approver: Approver<'_>) -> Vec<Objection> 
         Approver::Rule(rule) => of_rule(rule, &facts.plan),
         Approver::CarryOver { counted, .. } => unmet(counted).collect(),
         Approver::Repair { beyond, .. } => beyond.iter().cloned().map(Objection::Limit).collect(),
-        Approver::Order => when(loses_data, Objection::LosesData),
+        Approver::Order { checks_losses } => when(loses_data && !checks_losses, Objection::LosesData),
         Approver::Schedule { dependents, .. } => {
             let deployed =
                 |name| Objection::Limit(format!("the dependent workspace {name} is still deployed"));

@@ -51,7 +51,10 @@ pub(crate) enum Approver<'a> {
         dependents: &'a [String],
     },
     /// The catalog, for the run of an instance.
-    Order,
+    Order {
+        /// Whether a notice reports every loss that the service does not allow.
+        checks_losses: bool,
+    },
     /// The run's own request to continue if its plan is empty.
     NoChanges,
     /// The stored approval, when an executor is about to apply the plan.
@@ -126,7 +129,7 @@ pub(crate) fn stops(objection: &Objection, facts: &Facts, approver: Approver<'_>
         Approver::Rule(rule) => (1, None, false, Allowances::parse(rule.waivers.iter().chain(&rule.allow))),
         Approver::CarryOver { counted, .. } => (2, counted, false, Allowances::default()),
         Approver::Repair { types, .. } => (3, None, false, Allowances::parse(types)),
-        Approver::Order => (4, None, false, Allowances::default()),
+        Approver::Order { .. } => (4, None, false, Allowances::default()),
         Approver::NoChanges => (5, None, false, Allowances::default()),
         Approver::Stored { .. } => (6, None, false, Allowances::default()),
         Approver::Schedule { .. } => (7, None, false, Allowances::default()),

@@ -368,7 +368,7 @@ fn each_objection_alone_stops_exactly_its_approvers() {
         Approver::Rule(&widest),
         Approver::CarryOver { plan: run(2), overrules: Some(run(1)), counted: None },
         Approver::Repair { rule: "tags", types: &[], beyond: &[] },
-        Approver::Order,
+        Approver::Order { checks_losses: false },
         Approver::NoChanges,
         Approver::Stored { is_same_plan: true },
         SCHEDULE,
@@ -410,7 +410,8 @@ fn each_approver_has_limits_of_its_own() {
     for (approver, code) in cases {
         assert_eq!(codes(&small, approver), [code]);
     }
-    assert_eq!(codes(&deletes_data, Approver::Order), ["loses_data"]);
+    assert_eq!(codes(&deletes_data, Approver::Order { checks_losses: false }), ["loses_data"]);
+    assert!(codes(&deletes_data, Approver::Order { checks_losses: true }).is_empty());
     let ruled = Facts { approval_rules: vec!["two".into()], ..small };
     assert!(decide(&ruled, Approver::User(Ballot { counted: Some(&[state(None)]), ..BALLOT })).is_ok());
     assert_eq!(

@@ -5,7 +5,7 @@ use uuid::Uuid;
 
 use crate::delivery::runs::Run;
 use crate::formats::catalog::Module;
-use crate::formats::ids::{InstanceId, RunId, TaskId};
+use crate::formats::ids::{InstanceId, RunId, TaskId, WorkspaceId};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::tasks::ClaimedTask;
 
@@ -71,14 +71,43 @@ pub(crate) async fn last_applied(
         .transpose()
 }
 
-const WAS_DESTROYING: &str = "
-    SELECT r.command = 'destroy' FROM ordered_runs o JOIN runs r ON r.id = o.run_id
-    WHERE o.instance_id = $1 AND r.apply_begun_at IS NOT NULL AND (r.command = 'destroy' OR r.status = 'applied')
-    ORDER BY o.position DESC LIMIT 1";
+const APPLIED_IN: &str = "
+    SELECT o.module FROM workspaces w JOIN ordered_runs o USING (instance_id) JOIN runs r ON r.id = o.run_id
+    WHERE w.id = $1 AND r.apply_begun_at IS NOT NULL ORDER BY o.position DESC LIMIT 1";
 
-/// Whether a destroy has begun since the last successful apply.
+/// [`last_applied`] by workspace. Runs that the instance did not order use it, because the workspace itself has no values,
+/// and can point to a version that was only planned.
+pub(crate) async fn applied_in(
+    query: &impl Query,
+    workspace: WorkspaceId,
+) -> Result<Option<Module>, DbError> {
+    query.query_opt(APPLIED_IN, &[&workspace]).await?.map(|row| decode(row.get(0))).transpose()
+}
+
+const WAS_DESTROYING: &str = "
+    SELECT removes FROM workspaces w JOIN runs r ON r.workspace_id = w.id,
+        LATERAL (SELECT r.command = 'destroy' OR r.options @> '{\"refresh_only\": true}') AS run (removes)
+    WHERE w.instance_id = $1 AND r.apply_begun_at IS NOT NULL AND (removes OR r.status = 'applied')
+    ORDER BY r.apply_begun_at DESC LIMIT 1";
+
+/// Whether a destroy or a refresh may have removed resources from the state since the last successful apply.
 pub(crate) async fn was_destroying(query: &impl Query, instance: InstanceId) -> Result<bool, DbError> {
     Ok(query.query_opt(WAS_DESTROYING, &[&instance]).await?.is_some_and(|row| row.get(0)))
+}
+
+const HAS_APPLIED: &str = "
+    SELECT 1 FROM ordered_runs o JOIN runs r ON r.id = o.run_id
+    WHERE o.instance_id = $1 AND o.task_id = $2 AND r.apply_begun_at IS NOT NULL LIMIT 1";
+
+/// Whether any attempt of the task has begun an apply.
+pub(crate) async fn has_applied(query: &impl Query, task: &ClaimedTask) -> Result<bool, DbError> {
+    Ok(query.query_opt(HAS_APPLIED, &[&task.subject_id, &task.lease.task_id]).await?.is_some())
+}
+
+const INSTANCE_OF: &str = "SELECT instance_id FROM workspaces WHERE id = $1";
+
+pub(crate) async fn instance_of(query: &impl Query, workspace: WorkspaceId) -> Result<Option<Uuid>, DbError> {
+    Ok(query.query_one(INSTANCE_OF, &[&workspace]).await?.get(0))
 }
 
 const MODULE: &str = "SELECT module FROM ordered_runs WHERE run_id = $1";
@@ -91,15 +120,6 @@ pub(crate) async fn module(query: &impl Query, run: RunId) -> Result<Module, DbE
 fn decode(module: Value) -> Result<Module, DbError> {
     serde_json::from_value(module)
         .map_err(|error| DbError::Row(["invalid ordered_runs.module: ", &error.to_string()].concat()))
-}
-
-const ORDER: &str =
-    "SELECT instance_id, coalesce(module -> 'values', '{}') FROM ordered_runs WHERE run_id = $1";
-
-/// The instance that a run is for, and its variables.
-pub(crate) async fn get(query: &impl Query, run: RunId) -> Result<(Uuid, Value), DbError> {
-    let row = query.query_one(ORDER, &[&run]).await?;
-    Ok((row.get(0), row.get(1)))
 }
 
 const ADOPT: &str = "UPDATE ordered_runs SET attempt = $2 WHERE run_id = $1 AND attempt <> $2";

@@ -3,16 +3,24 @@ SELECT position, code, detail FROM (VALUES
     (1, 'data_lost', i.status IN ('ready', 'failed'), nullif(array_to_string(i.lost_claims, ', '), '')),
     (2, 'deletion_failed', i.status = 'deleting' AND i.failed_removals > 0, i.error),
     (3, 'failed', i.status = 'failed' AND i.lost_claims = '{}', i.error),
-    (4, 'down', i.status = 'ready' AND i.health = 'down', i.health_reason),
+    (4, 'awaiting_approval', i.cluster_id IS NULL, (
+        SELECT (SELECT e.message FROM instance_events e WHERE e.instance_id = i.id AND e.kind = 'awaiting_approval' ORDER BY e.id DESC LIMIT 1)
+        FROM workspaces w JOIN runs r ON r.id = w.active_run_id JOIN ordered_runs o ON o.run_id = r.id
+        WHERE w.instance_id = i.id AND r.status = 'awaiting_approval' AND o.is_announced)),
+    (5, 'down', i.status = 'ready' AND i.health = 'down', i.health_reason),
     -- A refused change leaves the installed digest.
-    (5, 'upgrade_failed', i.status = 'ready' AND i.installed_digest IS NULL
+    (6, 'upgrade_failed', i.status = 'ready' AND i.installed_digest IS NULL
         AND NOT EXISTS (SELECT 1 FROM tasks t WHERE t.subject_id = i.id AND t.kind = 'instance_upgrade'),
         coalesce(i.error, CASE WHEN i.installing_digest IS NOT NULL THEN 'it was interrupted' END)),
-    (6, 'held', i.status IN ('ready', 'failed'), i.held_reason),
-    (7, 'outputs_outdated', i.status = 'ready', i.refresh_error),
-    (8, 'delivery_failed', true, (SELECT min(d.error) FROM delivered_secrets d WHERE d.instance_id = i.id)),
-    (9, 'storage_differs', i.status = 'ready', i.live ->> 'storage_difference'),
-    (10, 'expired', i.is_protected AND i.expires_at <= plumbline_now(), ''),
-    (11, 'retired', i.status = 'ready' AND NOT s.is_offered, s.name)
+    (7, 'held', i.status IN ('ready', 'failed'), i.held_reason),
+    (8, 'upgrade_refused', i.status = 'ready' AND i.refused_digest IS NOT NULL
+        AND i.refused_digest = (SELECT digest FROM service_sizes WHERE (service, name) = (i.service, i.size)), i.refusal),
+    (9, 'operator_hold', i.status IN ('ready', 'failed'), i.operator_hold),
+    (10, 'health_check_failed', i.status = 'ready', i.failed_check_id::text),
+    (11, 'outputs_outdated', i.status = 'ready', i.refresh_error),
+    (12, 'delivery_failed', true, (SELECT min(d.error) FROM delivered_secrets d WHERE d.instance_id = i.id)),
+    (13, 'storage_differs', i.status = 'ready', i.live ->> 'storage_difference'),
+    (14, 'expired', i.is_protected AND i.expires_at <= plumbline_now(), ''),
+    (15, 'retired', i.status = 'ready' AND NOT s.is_offered, s.name)
 ) AS problem (position, code, applies, detail)
 WHERE applies AND detail IS NOT NULL

@@ -1,14 +1,6 @@
--- Continues the WITH clause that defines `upgradable`.
+-- Continues the WITH clause that defines `upgradable` and `flying`.
 open AS (
     SELECT * FROM unnest($1::text[], $2::integer[]) AS open (service, in_flight_max)
-), flying AS (
-    -- An upgrade is over once its instance has been looked at. A tenant's resize or retry must not keep the fleet waiting.
-    SELECT i.service, count(DISTINCT i.id) AS flying, bool_or(t.last_error IS NOT NULL) AS is_in_doubt
-    FROM tasks t JOIN instances i ON i.id = t.subject_id JOIN business_units u ON u.id = i.business_unit_id
-    WHERE t.kind IN ('instance_upgrade', 'instance_verify') AND NOT t.payload ?| ARRAY['resize', 'retry', 'revert', 'refresh', 'deliver']
-      -- Nor must an upgrade that a tenant's freeze holds.
-      AND (u.frozen_at IS NULL OR t.status = 'running' OR t.kind = 'instance_verify')
-    GROUP BY i.service
 ), behind AS (
     SELECT i.id, i.service,
            -- After a halt, the one that it was for: if the version is still bad, nobody else finds out.

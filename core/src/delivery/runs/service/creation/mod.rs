@@ -7,7 +7,7 @@ pub(crate) mod copies;
 pub(crate) mod ordered;
 pub(crate) mod remote;
 pub(crate) mod repairs;
-mod revisions;
+pub(crate) mod revisions;
 pub mod scheduled;
 pub(crate) mod state_checks;
 pub(crate) mod uploaded;

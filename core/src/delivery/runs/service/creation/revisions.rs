@@ -3,11 +3,12 @@
 use super::Origin;
 use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::store::deployments::{self, Code};
+use crate::delivery::runs::store::ordered;
 use crate::delivery::runs::{NewRun, RunError};
 use crate::formats::protocol::RunCommand;
 use crate::formats::uploads;
 use crate::platform::db::Query;
-use crate::targets::workspaces::Workspace;
+use crate::targets::workspaces::{NewWorkspace, Workspace};
 
 /// A destroy that names no code uses the code that was applied last, because it may have been deleted since. So does a drift
 /// check of a workspace without a repository. The catalog pins the versions of its own modules.
@@ -32,6 +33,23 @@ pub(super) async fn choose(
         let reason = "has no repository; upload the code with `plumb run plan --local-dir` or `plumb run apply --local-dir`";
         return Err(RunError::Invalid { field: "workspace".into(), reason: reason.into() });
     }
-    let branch = new.branch.as_ref().unwrap_or(&workspace.repo_ref);
+    let applied = applied_module(query, workspace, origin.source).await?;
+    let branch = new.branch.as_ref().unwrap_or(&applied.as_ref().unwrap_or(workspace).repo_ref);
     Ok(Code { branch: branch.clone(), commit: origin.commit.map(str::to_owned), upload: None })
+}
+
+/// The workspace of an instance with the code that was applied last, for a run that the instance did not order.
+pub(crate) async fn applied_module(
+    query: &impl Query,
+    workspace: &Workspace,
+    source: Source,
+) -> Result<Option<Workspace>, RunError> {
+    // The catalog's versions are tags.
+    if source == Source::Instance || !workspace.repo_ref.starts_with("refs/tags/") {
+        return Ok(None);
+    }
+    Ok(ordered::applied_in(query, workspace.id).await?.map(|module| {
+        let NewWorkspace { repo_url, repo_ref, tf_working_dir, .. } = module.workspace(&workspace.name);
+        Workspace { repo_url, repo_ref, tf_working_dir, ..workspace.clone() }
+    }))
 }

@@ -47,9 +47,11 @@ pub(crate) async fn approve_order(
     deps: &Deps,
     workspace: &Workspace,
     id: RunId,
+    checks_losses: bool,
 ) -> Result<bool, RunError> {
     let run = store::lock(tx, None, id).await?.ok_or(RunError::NotFound("run"))?;
-    let Some(permit) = unless_withheld(tx, deps, &run, workspace, Approver::Order).await? else {
+    let Some(permit) = unless_withheld(tx, deps, &run, workspace, Approver::Order { checks_losses }).await?
+    else {
         return Ok(false);
     };
     start_apply(tx, deps, &run, permit).await.map(|()| true)

@@ -65,7 +65,7 @@ pub(crate) async fn start_apply(
         Approver::CarryOver { plan, .. } => {
             (Action::RunCarryOver, Some(format!("approved in the equivalent plan of run {plan}")))
         }
-        Approver::Order => (Action::RunAutoApprove, Some("requested through the catalog".into())),
+        Approver::Order { .. } => (Action::RunAutoApprove, Some("requested through the catalog".into())),
         Approver::NoChanges => {
             is_empty = true;
             (Action::RunAutoApprove, None)

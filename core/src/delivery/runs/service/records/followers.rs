@@ -95,8 +95,10 @@ async fn report(tx: &Tx<'_>, ids: IdSource, stored: &StoredRun, includes_open: b
 
 /// A run has its plan, or has ended: whoever ordered it goes on.
 pub(crate) async fn tell_orderer(tx: &Tx<'_>, run: &Run) -> Result<(), DbError> {
-    if run.source() == Source::Instance {
-        tasks::service::hasten(tx, store::ordered::get(tx, run.id).await?.0).await?;
+    if (run.source() == Source::Instance || run.command == RunCommand::Drift)
+        && let Some(instance) = store::ordered::instance_of(tx, run.workspace_id).await?
+    {
+        tasks::service::hasten(tx, instance).await?;
     }
     Ok(())
 }

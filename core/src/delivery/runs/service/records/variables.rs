@@ -220,7 +220,9 @@ pub(crate) async fn all_own(
     run: &Run,
 ) -> Result<Vec<RunVariable>, RunError> {
     let mut own = open_own(query, deps, run.id).await?;
-    own.extend(ordered_with(query, run).await?);
+    let mut ordered = ordered_with(query, run).await?;
+    ordered.retain(|value| own.iter().all(|one| (one.category, &one.key) != (value.category, &value.key)));
+    own.extend(ordered);
     Ok(own)
 }
 
@@ -243,13 +245,14 @@ fn place(run: RunId) -> Place {
     Place { table: "runs", column: "variables_sealed", row: run.0 }
 }
 
-/// The variables that a run was ordered with; none for other runs.
+/// The values of the instance whose workspace has the run.
 async fn ordered_with(query: &impl Query, run: &Run) -> Result<Vec<RunVariable>, DbError> {
-    if run.source() != Source::Instance {
-        return Ok(Vec::new());
-    }
-    let (_, given) = store::ordered::get(query, run.id).await?;
-    Ok(given.as_object().into_iter().flatten().map(|(key, value)| variable(key, value)).collect())
+    let module = match run.source() {
+        Source::Instance => Some(store::ordered::module(query, run.id).await?),
+        source if source.is_git() => None,
+        _ => store::ordered::applied_in(query, run.workspace_id).await?,
+    };
+    Ok(module.iter().flat_map(|module| &module.values).map(|(key, value)| variable(key, value)).collect())
 }
 
 fn variable(key: &str, value: &Value) -> RunVariable {

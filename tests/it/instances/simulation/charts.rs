@@ -1,0 +1,82 @@
+//! A stand-in for Helm and the cluster. It also delivers the Secrets of Terraform instances.
+
+use std::collections::BTreeMap;
+
+use plumbline_core::formats::protocol::Operation;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::provisioning::instances::live;
+use plumbline_runtime::Function;
+use plumbline_test_support::instances::world::Worker;
+use serde_json::{Value, json};
+
+use super::{Simulation, is_sick};
+
+impl Simulation<'_> {
+    pub(super) async fn end_chart(&mut self, attempt: &Worker<'_>, outcome: &str) -> String {
+        let (order, extras) = (&attempt.bundle.order, attempt.extras().await);
+        let (id, values) = (order.instance_id.to_string(), json!(order.target.values));
+        let has_effect = matches!(outcome, "done" | "killed");
+        // The release's claim has the instance's ID as its name.
+        let claim = self.facts.installed.get(&id).and_then(|real| real.data.clone());
+        if extras["work"] == "check_claims"
+            && (extras["expected"][&id] != json!(claim) || extras["lost"][0].is_string())
+        {
+            attempt.report(json!({ "lost_claims": [id] })).await;
+            return format!("lost {id}");
+        }
+        // A deletion is refused only if the release is whole.
+        let is_gone = order.operation == Operation::Deprovision && !self.facts.installed.contains_key(&id);
+        match order.operation {
+            Operation::Provision | Operation::Upgrade if has_effect => {
+                self.install(&id, &order.target.version, &values, claim.is_none().then_some(&id)).await;
+            }
+            Operation::Deprovision if has_effect => self.uninstall(&id).await,
+            _ if has_effect && extras["work"] == "deliver" => {
+                _ = self.facts.secrets.insert(id.clone(), extras["data"].clone())
+            }
+            _ => {}
+        }
+        match outcome {
+            "done" => attempt.report(self.observe(&id)).await,
+            "refused" if !is_gone => attempt.refuse("refused").await,
+            _ => attempt.fail(outcome).await,
+        }
+        let work = extras["work"].as_str().filter(|work| ["deliver", "refresh"].contains(work));
+        format!(
+            "{}:{outcome} {id} {} {values}",
+            work.unwrap_or(order.operation.as_str()),
+            order.target.version
+        )
+    }
+
+    fn observe(&self, id: &str) -> Value {
+        let Some(real) = self.facts.installed.get(id) else { return json!({}) };
+        let health = if is_sick(&real.values) || real.data.is_none() {
+            json!({ "down": "no pod is ready" })
+        } else {
+            json!("healthy")
+        };
+        let claims = BTreeMap::from_iter(real.data.iter().map(|uid| (id, uid)));
+        json!({ "done": { "outputs": real.outputs }, "live": { "health": health, "claims": claims } })
+    }
+
+    pub(super) async fn scan_cluster(&self) {
+        let mut claims = BTreeMap::new();
+        for instance in self.instances().await {
+            let [id, namespace] = ["id", "namespace"].map(|field| instance[field].as_str().unwrap());
+            let uid = self.facts.installed.get(id).and_then(|real| real.data.clone());
+            claims.extend(uid.map(|uid| (format!("{namespace}/{id}"), uid)));
+        }
+        let plane = &self.world.plane;
+        let cluster =
+            plane.db().conn().await.unwrap().query_one("SELECT id FROM clusters", &[]).await.unwrap().get(0);
+        live::compare_claims(
+            &plane.as_function(Function::Outbound),
+            cluster,
+            self.world.now().await,
+            &claims,
+        )
+        .await
+        .unwrap();
+    }
+}

@@ -1,0 +1,112 @@
+//! What must hold for both kinds of service.
+
+use rand::Rng as _;
+use serde_json::{Value, json};
+
+use super::{Installed, Simulation, input_of, is_sick, major_of, output_of};
+
+fn has(instance: &Value, code: &str) -> bool {
+    instance["attention"].as_array().unwrap().iter().any(|it| it["code"] == code)
+}
+
+fn is_idle(instance: &&Value) -> bool {
+    instance["status"] == "ready" && instance["is_upgrading"] == false
+}
+
+impl Simulation<'_> {
+    /// The simulation continues, so that one fault hides no other.
+    fn require(&mut self, holds: bool, property: &'static str, instance: &Value) {
+        if !holds && self.facts.violated.insert(property) {
+            println!("VIOLATED {property}: {instance}");
+        }
+    }
+
+    /// `consent` is set if this creates empty data, and names what a user must have agreed to.
+    pub(super) async fn install(&mut self, id: &str, version: &str, values: &Value, consent: Option<&str>) {
+        let given = Vec::from_iter(values.as_object().unwrap().keys().filter(|name| name.ends_with("Days")));
+        assert_eq!(given, [input_of(major_of(version))], "{id} {version}");
+        let mut data = self.facts.installed.get(id).and_then(|real| real.data.clone());
+        if let Some(consent) = consent {
+            let instance = self.world.instance(id).await;
+            let is_allowed = instance["chart_version"].is_null() || self.facts.consents.contains(consent);
+            self.require(is_allowed, "data is replaced only with consent", &instance);
+            data = Some(self.rng.random::<u64>().to_string());
+        }
+        let outputs = json!({ output_of(major_of(version)): self.pick(&["a", "b"]) });
+        self.facts.installed.insert(
+            id.to_owned(),
+            Installed { version: version.to_owned(), values: values.clone(), outputs, data },
+        );
+    }
+
+    pub(super) async fn uninstall(&mut self, id: &str) {
+        let instance = self.world.instance(id).await;
+        self.require(
+            instance["deletion_protection"] == false && instance["status"] != "ready",
+            "a kept instance stays",
+            &instance,
+        );
+        self.facts.installed.remove(id);
+    }
+
+    pub(super) async fn check_losses(&mut self) {
+        for instance in self.instances().await.iter().filter(is_idle) {
+            let has_data = self
+                .facts
+                .installed
+                .get(instance["id"].as_str().unwrap())
+                .is_some_and(|real| real.data.is_some());
+            let is_reported = ["down", "data_lost", "upgrade_failed"].iter().any(|code| has(instance, code));
+            self.require(has_data || is_reported, "a scan reports a loss", instance);
+        }
+    }
+
+    pub(super) async fn check(&mut self, instances: &[Value]) {
+        let is_up_to_date = self.world.fleet().await["status"] == "up_to_date";
+        for instance in instances.iter().filter(is_idle) {
+            let (id, has_failed) = (instance["id"].as_str().unwrap(), has(instance, "upgrade_failed"));
+            let Some(real) = self.facts.installed.get(id).cloned() else {
+                self.require(
+                    has_failed && instance["health"] != "healthy",
+                    "a ready instance is installed",
+                    instance,
+                );
+                continue;
+            };
+            self.require(
+                !is_up_to_date || major_of(&real.version) == self.major,
+                "the fleet is up to date",
+                instance,
+            );
+            let mut reported = instance["inputs"].clone();
+            reported["replicas"] = json!(if instance["size"] == "small" { 1 } else { 3 });
+            let is_same = instance["chart_version"] == real.version && reported == real.values;
+            self.require(is_same || has_failed, "the reported values are installed", instance);
+            // A killed Helm reports nothing, but Terraform leaves its state.
+            let is_known = self.is_module || !has_failed;
+            self.require(
+                !(is_known && is_sick(&real.values) && instance["health"] == "healthy"),
+                "health follows the check",
+                instance,
+            );
+            let mut outputs = self.world.call("GET", &format!("instances/{id}/outputs"), Value::Null).await.1
+                ["outputs"]
+                .take();
+            self.require(
+                !is_known || outputs == real.outputs,
+                "the outputs are the installed ones",
+                instance,
+            );
+            match instance["deliveries"][0]["status"].as_str() {
+                Some("delivered") => outputs["endpoint"] = instance["endpoint"].clone(),
+                Some(_) => continue,
+                None => outputs = Value::Null,
+            }
+            self.require(
+                self.facts.secrets.get(id).unwrap_or_default() == &outputs,
+                "a delivered Secret has the outputs",
+                instance,
+            );
+        }
+    }
+}
