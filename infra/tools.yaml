@@ -40,7 +40,7 @@ terraform-1.15:
       package: terraform=1.15.5=h76a2195_0
       sha256: { amd64: d44ba975db5801a2e841c0aebfc1d6743c7010450ab38d196a259102e9cb7c1e }
 
-# A provider mirror directory. The provider has an action and an ephemeral resource.
+# Provider mirror directories for the database example.
 postgresql-provider:
   program: plugins
   shared: true
@@ -59,6 +59,7 @@ random-provider:
       sha256: { amd64: d502e018529db6294116ccee3cbae32208364ff47daaa02008ec9b773bfb255b }
       bin: .
 
+# A provider mirror directory. The provider has an action and an ephemeral resource.
 local-provider:
   program: plugins
   shared: true

@@ -137,7 +137,7 @@ pub(crate) enum Command {
     Refresh {
         /// Instance name, release name, ID or short ID.
         instance: String,
-        /// Wait until the outputs are read and delivered.
+        /// Wait until the health is checked, and the outputs are read and delivered. The exit code does not depend on the health.
         #[arg(long, short)]
         wait: bool,
     },

@@ -77,6 +77,27 @@ async fn waiting_for_a_resize_exits_with_the_result_of_that_resize() {
 }
 
 #[tokio::test]
+async fn waiting_fails_if_the_recorded_size_may_not_be_installed_or_a_check_could_not_run() {
+    for (problem, arguments, code) in [
+        ("upgrade_failed", &["resize", ID, "small"][..], 1),
+        ("down", &["resize", ID, "small"], 1),
+        ("down", &["update", ID, "--protect"], 0),
+        ("down", &["refresh", ID], 0),
+        ("health_check_failed", &["refresh", ID], 1),
+    ] {
+        let (server, path) = (FakeServer::start().await, format!("/instances/{ID}"));
+        let mut current = instance("small", &["given_up", "resized"], false);
+        current["attention"] = json!([{ "code": problem, "summary": "A problem", "remedy": "Retry." }]);
+        for (method, below) in [("GET", ""), ("PATCH", ""), ("POST", "/refresh")] {
+            server.on(method, &format!("{path}{below}"), [Reply::json(&current)]);
+        }
+        let ran =
+            Plumb::signed_in(&server).await.run(&[&["instance"], arguments, &["--wait"]].concat()).await;
+        assert_eq!(ran.code, code, "{problem} {arguments:?}: {ran:?}");
+    }
+}
+
+#[tokio::test]
 async fn only_an_earlier_expiry_needs_confirmation() {
     for (expires_at, flags, code, requests) in [
         (json!("2120-01-01T00:00:00Z"), &[][..], 2, 0),

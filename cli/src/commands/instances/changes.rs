@@ -130,6 +130,7 @@ async fn send(
     if options.dry_run {
         return previews::run(app, id, fields).await;
     }
+    let names_values = fields["inputs"].is_object() || fields["size"].is_string();
     let installs =
         fields["inputs"].is_object() || fields["size"].as_str().is_some_and(|size| size != before.size);
     if installs && let Some(version) = &before.upgrades_to {
@@ -147,6 +148,7 @@ async fn send(
     let is_idle = (&before.size, &before.inputs) == (&after.size, &after.inputs)
         && waits::change_result(before).is_some();
     match after.status.as_str() {
+        "ready" if is_idle && names_values => waits::until_confirmed(app, changed).await,
         "ready" if is_idle => waits::until_refreshed(app, changed).await,
         "ready" => waits::until_changed(app, id).await,
         _ => waits::until_ready(app, changed).await,

@@ -25,7 +25,12 @@ pub(super) async fn until_ready(app: &App, document: Document) -> anyhow::Result
 
 /// Waits for a request that installs nothing. It also succeeds on an instance that is down.
 pub(super) async fn until_refreshed(app: &App, document: Document) -> anyhow::Result<Outcome> {
-    poll(app, document, &["outputs_outdated", "delivery_failed"], readiness).await
+    poll(app, document, &["health_check_failed", "outputs_outdated", "delivery_failed"], readiness).await
+}
+
+/// Waits for a request of the size and inputs that are already recorded, which may not be the installed ones.
+pub(super) async fn until_confirmed(app: &App, document: Document) -> anyhow::Result<Outcome> {
+    poll(app, document, &[&["upgrade_failed"], FAILURES].concat(), readiness).await
 }
 
 fn readiness(instance: &Instance) -> ControlFlow<Result<(), String>, &str> {

@@ -151,7 +151,8 @@ pub(super) fn check_update(found: &StoredInstance, activity: &Activity) -> Resul
 
 pub(super) fn check_retry(found: &StoredInstance, activity: &Activity) -> Result<(), InstanceError> {
     let instance = &found.instance;
-    let is_broken = instance.error.is_some() || activity.has(&["data_lost", "down", "upgrade_failed"]);
+    let is_broken =
+        instance.error.is_some() || activity.has(&["data_lost", "down", "drifted", "upgrade_failed"]);
     Err(InstanceError::NotRetryable(match instance.status {
         InstanceStatus::Ready if activity.is_upgrading => "an upgrade is in progress; wait until it finishes",
         InstanceStatus::Ready if !is_broken => "it is not down and its last upgrade did not fail",

@@ -53,6 +53,16 @@ fn describe(
         "failed" => {
             (format!("The installation failed: {detail}"), retry("Update its size or inputs, or run"))
         }
+        "blocked" => (
+            "An apply was interrupted, so its state may be incomplete".to_owned(),
+            format!(
+                "An admin of the catalog can review `plumb workspace show {detail}`, and then run `plumb workspace unblock {detail}`."
+            ),
+        ),
+        "drifted" => (
+            format!("Its resources were changed outside of Terraform, as run {detail} shows"),
+            retry("To undo that, run"),
+        ),
         "down" => (format!("It is down: {detail}"), retry("To install it again, run")),
         "upgrade_failed" => (format!("The upgrade failed: {detail}"), retry("To install it again, run")),
         "held" => {
@@ -112,7 +122,12 @@ fn command(ctx: &Ctx, found: &StoredInstance, activity: &Activity, verb: &str, o
 fn deletion_remedy(found: &StoredInstance, activity: &Activity, delete: &str) -> String {
     let force = if found.cluster_id.is_some() { "--skip-hooks" } else { "--current-version" };
     let cancel = if activity.may_have_destroyed { "" } else { ", or add --cancel to keep the instance" };
-    format!("Retry with {delete}{cancel}. A superadmin can add {force} or --forget.")
+    let first = if found.cluster_id.is_none() {
+        "If a destroy has run, other resources, such as access controls, may be gone. "
+    } else {
+        ""
+    };
+    format!("{first}Retry with {delete}{cancel}. A superadmin can add {force} or --forget.")
 }
 
 fn options_to_match(found: &StoredInstance) -> String {

@@ -55,7 +55,12 @@ pub async fn cancel_deletion(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<N
                 deletions_store::cancel(tx, id, ordered::was_destroying(tx, id).await?).await?;
             changes_store::postpone_expiry(tx, id).await?;
             // The deletion has cancelled the upgrade or change that was in progress.
-            if changes_store::revert(tx, id, None, false).await? || is_interrupted {
+            let is_reverted = changes_store::revert(tx, id, None, false).await?;
+            if is_reverted {
+                let event = ("inputs_reverted", "Reinstalling with the previous size and inputs");
+                store::add_event(tx, deps.ids, found.place(), event, None).await?;
+            }
+            if is_reverted || is_interrupted {
                 let wish = Wish { cause: Cause::Revert {}, ..Wish::of(ctx) };
                 wish.enqueue(tx, deps.ids, (&found.instance).into(), TaskKind::InstanceUpgrade).await?;
                 definitions::update_hold(tx, id).await?;

@@ -103,7 +103,8 @@ pub(super) fn failure_of(run: &Run, module: &Module, notices: &[Notice]) -> Ende
         EndReason::Error if is_approved && run.command == RunCommand::Destroy => lasting(why),
         EndReason::Error if first.is_some_and(is_invalid_code) => lasting(why),
         EndReason::Expired if is_approved => Ended::retry(&why),
-        EndReason::Rejected | EndReason::Expired | EndReason::GateClosed => Ended::Refused(why),
+        EndReason::Rejected => Ended::Refused(format!("the plan was rejected: {why}")),
+        EndReason::Expired | EndReason::GateClosed => Ended::Refused(why),
         EndReason::Cancelled | EndReason::Lost | EndReason::Superseded | EndReason::UnitArchived => {
             Ended::permanent(&why)
         }

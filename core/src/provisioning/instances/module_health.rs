@@ -11,6 +11,15 @@ use crate::platform::db::{DbError, Query, Tx};
 use crate::state_backend::tfstates;
 use crate::targets::workspaces::{Workspace, hidden};
 
+/// What a drift check has shown.
+#[derive(Default)]
+pub(super) struct Checked {
+    /// `None` if the run has no plan.
+    pub(super) health: Option<Health>,
+    /// Terraform postpones a `check` block that depends on a pending change.
+    pub(super) is_complete: bool,
+}
+
 /// The newest drift check or manual apply in the instance's workspace.
 pub(super) async fn find_outside_run(query: &impl Query, id: InstanceId) -> Result<Option<Run>, DbError> {
     let ids = Vec::from_iter(health_store::find_outside_run(query, id).await?);
@@ -43,31 +52,32 @@ pub(super) async fn after_apply(deps: &Deps, id: InstanceId) -> Result<Health, I
     of_check_blocks(deps, run, StepPhase::Apply, &statuses).await
 }
 
-/// `None` if the check has no result. Not inside a transaction.
+/// Not inside a transaction.
 pub(super) async fn after_check(
     deps: &Deps,
     found: &StoredInstance,
     check: &Run,
-) -> Result<Option<Health>, InstanceError> {
+) -> Result<Checked, InstanceError> {
     if check.status != RunStatus::Planned {
-        return Ok(None);
+        return Ok(Checked::default());
     }
     let plan = match ordered::read_plan(deps, check.id).await {
-        Err(RunError::Artifact { .. } | RunError::NotFound(_)) => return Ok(None),
+        Err(RunError::Artifact { .. } | RunError::NotFound(_)) => return Ok(Checked::default()),
         plan => plan?,
     };
     // A failed replacement also removes its resource from the state.
     let was_destroying =
         !found.is_settled || ordered::was_destroying(&deps.db.conn().await?, found.instance.id).await?;
     if let Some(why) = Losses::of(&plan, &[], was_destroying).outage() {
-        return Ok(Some(Health::Down(why)));
+        return Ok(Checked { health: Some(Health::Down(why)), is_complete: true });
     }
     // The check of a module with `count = 0` passes without having run.
     let blocks = plan["checks"].as_array().into_iter().flatten().filter(|one| {
         one["address"]["kind"] == "check" && (one["status"] != "pass" || one["instances"][0].is_object())
     });
     let statuses = Vec::from_iter(blocks.filter_map(|one| one["status"].as_str().map(str::to_owned)));
-    of_check_blocks(deps, check.id, StepPhase::Plan, &statuses).await.map(Some)
+    let health = of_check_blocks(deps, check.id, StepPhase::Plan, &statuses).await?;
+    Ok(Checked { is_complete: health != Health::Unknown || statuses.is_empty(), health: Some(health) })
 }
 
 async fn of_check_blocks(

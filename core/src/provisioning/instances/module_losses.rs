@@ -39,6 +39,8 @@ impl Losses {
             let verb = match action {
                 PlanAction::Replace | PlanAction::CreateAndForget => "replace",
                 PlanAction::Delete => "delete",
+                // The instance would continue without its data, and its deletion would leave the resource.
+                PlanAction::Forget => "stop managing",
                 PlanAction::Unknown => "take an unknown action on",
                 PlanAction::Create if gone.remove(address) || was_destroying => {
                     // This provider reports a rotation that is due as a deletion.
@@ -58,6 +60,11 @@ impl Losses {
 
     pub(super) fn of_unreadable_plan() -> Self {
         Self { changes: vec!["make changes that are too large to check".into()], missing: Vec::new() }
+    }
+
+    /// The same version with other code is an upgrade that no rollout controls.
+    pub(super) fn add_moved_tag(&mut self, tag: &str) {
+        self.changes.push(format!("apply other code than before, because the tag {tag} has moved"));
     }
 
     /// Why a user must approve the plan.
@@ -105,7 +112,13 @@ mod tests {
         let losses = Losses::of(&plan, &replaceable, false);
         assert_eq!(
             losses.changes,
-            ["re-create db.main", "replace key.ab", "delete topic.a", "continue without db.old"]
+            [
+                "re-create db.main",
+                "stop managing db.released",
+                "replace key.ab",
+                "delete topic.a",
+                "continue without db.old"
+            ]
         );
         assert_eq!(losses.outage().unwrap(), "resources are missing: db.main");
         assert_eq!(Losses::of(&plan, &replaceable, true).missing, ["db.main", "db.new"]);

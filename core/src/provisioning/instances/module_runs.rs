@@ -10,10 +10,10 @@ use super::{InstanceError, module_failures, module_health, module_states};
 use crate::Deps;
 use crate::delivery::runs::ordered::{self, Orderer};
 use crate::delivery::runs::origin::Source;
-use crate::delivery::runs::{Run, RunError, RunStatus, notices};
+use crate::delivery::runs::{self, Run, RunError, RunStatus, notices};
 use crate::formats::ids::{InstanceId, RunId};
 use crate::formats::protocol::RunCommand;
-use crate::formats::protocol::instance_checks::{Health, LiveState};
+use crate::formats::protocol::instance_checks::LiveState;
 use crate::platform::access::Scope;
 use crate::platform::tasks::{ClaimedTask, TaskKind};
 use crate::provisioning::catalog::Target;
@@ -38,7 +38,7 @@ pub(super) struct Read {
     /// For a refresh: the newest ordered run, if its task had ended.
     pub(super) settled: Option<RunId>,
     /// For a refresh: a finished drift check of the installed module, and its result.
-    pub(super) check: Option<(RunId, Option<Health>)>,
+    pub(super) check: Option<(RunId, module_health::Checked)>,
 }
 
 pub(super) async fn read(deps: &Deps, task: &ClaimedTask) -> Result<Read, InstanceError> {
@@ -65,10 +65,23 @@ pub(super) async fn read(deps: &Deps, task: &ClaimedTask) -> Result<Read, Instan
     let was_destroying = ordered::was_destroying(&conn, id).await?;
     // A cancelled deletion can have interrupted the task of the previous apply.
     let is_revert = Cause::of(task) == Cause::Revert {};
-    let applied = ordered::last_applied(&conn, id).await?.filter(|(_, last)| *last == run.id || is_revert);
+    let applied = ordered::last_applied(&conn, id).await?;
+    let same_version =
+        applied.iter().filter(|(last, _)| (&last.repo, &last.version) == (&module.repo, &module.version));
+    let before = runs::service::find_all(&conn, same_version.map(|(_, last)| *last).collect()).await?;
+    let has_moved_tag =
+        before.iter().any(|last| last.commit_sha.is_some() && last.commit_sha != run.commit_sha);
+    let applied = applied.filter(|(_, last)| *last == run.id || is_revert);
     drop(conn);
     let (is_preview, exists) =
         (task.kind == TaskKind::InstancePreview, found.instance.chart_version.is_some());
+    if let Some((module, _)) = &applied
+        && exists
+        && run.command == RunCommand::Apply
+        && matches!(run.status, RunStatus::AwaitingApproval | RunStatus::Failed | RunStatus::Cancelled)
+    {
+        read.installed = Some(module_states::installed(deps, &found, module, false).await?);
+    }
     match run.status {
         _ if !is_preview && run.command != RunCommand::Apply => {}
         RunStatus::Planned | RunStatus::AwaitingApproval => {
@@ -88,6 +101,9 @@ pub(super) async fn read(deps: &Deps, task: &ClaimedTask) -> Result<Read, Instan
             // A catalog that is only previewed has its own `replaceable`.
             if exists && (!is_preview || module.version == found.current.target.version()) {
                 read.losses = Losses::of(&plan, &found.replaceable, was_destroying);
+                if has_moved_tag {
+                    read.losses.add_moved_tag(&module.version);
+                }
             }
         }
         RunStatus::Applied => {
@@ -96,12 +112,6 @@ pub(super) async fn read(deps: &Deps, task: &ClaimedTask) -> Result<Read, Instan
             let is_upgrade = task.kind == TaskKind::InstanceUpgrade;
             read.installed =
                 Some(if is_upgrade { installed } else { with_health(deps, id, installed).await? });
-        }
-        RunStatus::Failed | RunStatus::Cancelled
-            if let Some((module, _)) = &applied
-                && exists =>
-        {
-            read.installed = Some(module_states::installed(deps, &found, module, false).await?);
         }
         _ => {}
     }

@@ -41,7 +41,7 @@ const BUSY_PAUSE: Duration = Duration::from_secs(15);
 /// Takes a claimed task one step further and settles it. On an error it is still held.
 #[plumbline_macros::boxed]
 pub async fn advance(deps: &Deps, task: &ClaimedTask) -> Result<(), InstanceError> {
-    let stepped = async { settle(deps, task, Ok(read(deps, task).await?)).await }.await;
+    let stepped = async { settle(deps, task, Ok(Box::pin(read(deps, task)).await?)).await }.await;
     match stepped {
         Ok(()) | Err(InstanceError::LeaseLost) => {}
         Err(error) => settle(deps, task, Err(error)).await?,
@@ -130,9 +130,9 @@ impl Step<'_> {
         let is_new = |run: &Run| run.command.mutates() || Some(run.created_at) > instance.health_checked_at;
         match (outside.filter(is_new), read.check, &self.workspace) {
             (Some(run), Some((id, result)), _) if id == run.id => {
-                let health = result.clone().unwrap_or_else(|| health::unobserved(instance));
+                let health = result.health.unwrap_or_else(|| health::unobserved(instance));
                 health::record(tx, self.deps.ids, instance, &health, Some(run.created_at)).await?;
-                if result.is_none() {
+                if !result.is_complete {
                     health_store::set_failed_check(tx, instance.id, id).await?;
                 } else if self.found.is_settled {
                     definitions_store::set_proven_down(tx, instance.id, matches!(health, Health::Down(_)))
@@ -231,14 +231,9 @@ impl Step<'_> {
                 }
             },
             RunStatus::Failed | RunStatus::Cancelled => {
-                let (tx, ids, instance) = (self.tx, self.deps.ids, &self.found.instance);
-                if let Some(installed) = &read.installed {
-                    outputs::record(tx, ids, self.task, &self.found, installed).await?;
-                    outputs::enqueue_due(tx, ids, instance.id).await?;
-                    health::record(tx, ids, instance, &health::unobserved(instance), None).await?;
-                }
+                self.record_unfinished(run, read.installed.as_ref()).await?;
                 let is_untouched =
-                    self.operation == Operation::Upgrade && !ordered::has_applied(tx, self.task).await?;
+                    self.operation == Operation::Upgrade && !ordered::has_applied(self.tx, self.task).await?;
                 match read.failure.ok_or(InstanceError::NotFound("run"))? {
                     Ended::Refused(why) if is_untouched => Ended::Untouched(ending::permanent(&why)),
                     Ended::Failed(failure) if is_untouched => Ended::Untouched(failure),
@@ -249,9 +244,23 @@ impl Step<'_> {
         self.end(ended).await
     }
 
+    /// Records what an apply or destroy has left whose task did not finish.
+    async fn record_unfinished(&self, run: &Run, installed: Option<&Installed>) -> Result<(), InstanceError> {
+        let (tx, ids, instance) = (self.tx, self.deps.ids, &self.found.instance);
+        if let Some(installed) = installed {
+            outputs::record(tx, ids, self.task, &self.found, installed).await?;
+            outputs::enqueue_due(tx, ids, instance.id).await?;
+        }
+        if installed.is_some() || (run.command == RunCommand::Destroy && run.approved_at.is_some()) {
+            health::record(tx, ids, instance, &health::unobserved(instance), None).await?;
+        }
+        Ok(())
+    }
+
     async fn decide(&self, run: &Run, read: Read) -> Result<(), InstanceError> {
         let (tx, StoredInstance { instance, name, is_protected, .. }) = (self.tx, &self.found);
         let workspace = self.workspace.as_ref().ok_or(InstanceError::NotFound("workspace"))?;
+        self.record_unfinished(run, read.installed.as_ref()).await?;
         self.park(RUN_PAUSE).await?;
         let unseen =
             read.shape.zip(read.seen).filter(|(shape, seen)| !shape.is_among(seen, self.task.attempts));

@@ -60,9 +60,9 @@ pub struct InstanceOverview {
 /// A problem of an instance.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct InstanceAttention {
-    /// `data_lost`, `deletion_failed`, `failed`, `awaiting_approval`, `down`, `upgrade_failed`, `held`, `upgrade_refused`,
-    /// `operator_hold`, `health_check_failed`, `outputs_outdated`, `delivery_failed`, `storage_differs`, `expired` or `retired`.
-    /// Later releases can add codes.
+    /// `data_lost`, `deletion_failed`, `failed`, `awaiting_approval`, `blocked`, `down`, `upgrade_failed`, `held`,
+    /// `upgrade_refused`, `operator_hold`, `health_check_failed`, `drifted`, `outputs_outdated`, `delivery_failed`,
+    /// `storage_differs`, `expired` or `retired`. Later releases can add codes.
     pub code: String,
     /// The problem as text.
     pub summary: String,

@@ -50,6 +50,17 @@ provider "postgresql" {
   superuser = false
 }
 
+# The health check signs in as the owner, like the application does.
+provider "postgresql" {
+  alias     = "owner"
+  host      = var.server.host
+  port      = var.server.port
+  username  = var.plumbline_name
+  password  = random_password.owner.result
+  sslmode   = var.server.sslmode
+  superuser = false
+}
+
 resource "random_password" "owner" {
   length  = 32
   special = false
@@ -85,6 +96,7 @@ resource "postgresql_grant" "no_other_roles" {
 
 check "database_answers" {
   data "postgresql_schemas" "main" {
+    provider               = postgresql.owner
     database               = postgresql_database.main.name
     include_system_schemas = true
   }

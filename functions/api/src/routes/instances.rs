@@ -269,7 +269,7 @@ struct Retry {
     accept_data_loss: Option<bool>,
 }
 
-/// Install an instance again. It must have failed, be down, have a failed upgrade, or have lost a volume claim.
+/// Install an instance again. It must have failed, be down, have drifted, have a failed upgrade, or have lost a volume claim.
 ///
 /// While the rollout is halted or paused, an instance gets the definition that was last healthy on it instead of the catalog's.
 #[utoipa::path(post, path = "/instances/{id}/retry", tag = "instances",

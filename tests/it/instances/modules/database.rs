@@ -137,6 +137,12 @@ async fn a_row_survives_a_resize_and_a_rollout_and_a_dropped_database_waits_for_
     assert_eq!([&upgraded["chart_version"], &upgraded["health"]], ["v2", "healthy"], "{upgraded}");
     assert_eq!(psql(&url().await, "TABLE sales"), "42");
 
+    assert_eq!(psql(&server, &format!("ALTER ROLE {} NOLOGIN", upgraded["release_name"])), "");
+    let drifted = refresh().await;
+    assert_eq!([&drifted["health"], &drifted["attention"][1]["code"]], ["down", "drifted"], "{drifted}");
+    machine.call("POST", &format!("{orders}/retry"), None).await;
+    assert_eq!(machine.until(&orders, "/is_upgrading", false).await["attention"], json!([]));
+
     assert_eq!(psql(&server, &format!("DROP DATABASE {} WITH (FORCE)", upgraded["release_name"])), "");
     let down = refresh().await;
     assert!(

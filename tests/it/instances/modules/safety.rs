@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use plumbline_test_support::git::git;
 use plumbline_test_support::polling::poll;
 use serde_json::{Value, json};
 
@@ -119,6 +120,34 @@ async fn a_replacement_waits_for_a_user_unless_the_service_names_the_resource() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_moved_tag_waits_for_a_user_and_so_does_a_creation_after_a_failed_replacement() {
+    let refused = "resource \"terraform_data\" \"topic\" {\n count = 0\n}\n\
+        resource \"terraform_data\" \"queue\" {\n provisioner \"local-exec\" { command = \"false\" }\n}\n";
+    let shop =
+        Shop::with(&[("v1", "resource \"terraform_data\" \"topic\" { count = 1 }"), ("v2", refused)]).await;
+    let (machine, instance) = (&shop.machine, shop.ready().await);
+    git(&shop.repository.root.join("demo.git"), &["tag", "--force", "v1", "v2"]);
+
+    machine.call("PATCH", &instance, json!({ "size": "large" })).await;
+    machine.until(&instance, "/attention/0/code", "awaiting_approval").await;
+    let id = shop.newest_run().await["id"].as_str().unwrap().to_owned();
+    let run = machine.operator.get(&format!("runs/{id}")).await;
+    assert!(run.to_string().contains("because the tag v1 has moved"), "{run}");
+    git(&shop.repository.root.join("demo.git"), &["tag", "--force", "v1", "v2~"]);
+    machine
+        .operator
+        .post(&format!("approvals/{id}/approve"), json!({ "digest": run["approval_digest"] }))
+        .await;
+
+    // The state no longer has the topic, so its creation looks like any other.
+    let down = machine.until(&instance, "/health", "down").await;
+    assert!(
+        down["attention"][0]["summary"].to_string().contains("re-create terraform_data.topic[0]"),
+        "{down}"
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn check_blocks_decide_the_health_and_halt_only_a_rollout() {
     let shop = Shop::with(&[("v1", CHECKED), ("v2", &CHECKED.replace("< 50", "< 5"))]).await;
     let (machine, instance) = (&shop.machine, shop.ready().await);
@@ -135,6 +164,17 @@ async fn check_blocks_decide_the_health_and_halt_only_a_rollout() {
     shop.offer("v2").await;
     machine.until("fleet", "/services/0/rollout/state", "halted").await;
     assert_eq!(machine.call("GET", &instance, None).await["health"], "down");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_check_that_a_plan_postpones_is_reported() {
+    let postponed =
+        CHECKED.replace("terraform_data.database.output.disk < 50", "terraform_data.stamp.output != \"\"");
+    let shop = Shop::with(&[("v1", &postponed)]).await;
+    let (machine, instance) = (&shop.machine, shop.ready().await);
+    machine.call("POST", &format!("{instance}/refresh"), None).await;
+    let checked = machine.until(&instance, "/is_refreshing", false).await;
+    assert_eq!([&checked["health"], &checked["attention"][0]["code"]], ["unknown", "health_check_failed"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -86,11 +86,13 @@ pub(crate) async fn applied_in(
 
 const WAS_DESTROYING: &str = "
     SELECT removes FROM workspaces w JOIN runs r ON r.workspace_id = w.id,
-        LATERAL (SELECT r.command = 'destroy' OR r.options @> '{\"refresh_only\": true}') AS run (removes)
+        LATERAL (SELECT r.command = 'destroy' OR r.options @> '{\"refresh_only\": true}'
+            OR (r.status <> 'applied' AND r.notices @? '$.**.code ? (@ == \"resource_loss\")')) AS run (removes)
     WHERE w.instance_id = $1 AND r.apply_begun_at IS NOT NULL AND (removes OR r.status = 'applied')
     ORDER BY r.apply_begun_at DESC LIMIT 1";
 
-/// Whether a destroy or a refresh may have removed resources from the state since the last successful apply.
+/// Whether a destroy, a refresh or an approved loss whose apply failed may have removed resources from the state since the last
+/// successful apply.
 pub(crate) async fn was_destroying(query: &impl Query, instance: InstanceId) -> Result<bool, DbError> {
     Ok(query.query_opt(WAS_DESTROYING, &[&instance]).await?.is_some_and(|row| row.get(0)))
 }

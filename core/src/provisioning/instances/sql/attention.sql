@@ -7,20 +7,25 @@ SELECT position, code, detail FROM (VALUES
         SELECT (SELECT e.message FROM instance_events e WHERE e.instance_id = i.id AND e.kind = 'awaiting_approval' ORDER BY e.id DESC LIMIT 1)
         FROM workspaces w JOIN runs r ON r.id = w.active_run_id JOIN ordered_runs o ON o.run_id = r.id
         WHERE w.instance_id = i.id AND r.status = 'awaiting_approval' AND o.is_announced)),
-    (5, 'down', i.status = 'ready' AND i.health = 'down', i.health_reason),
+    (5, 'blocked', i.cluster_id IS NULL AND i.status <> 'deleted',
+        (SELECT w.id::text FROM workspaces w WHERE w.instance_id = i.id AND w.blocked_at IS NOT NULL)),
+    (6, 'down', i.status = 'ready' AND i.health = 'down', i.health_reason),
     -- A refused change leaves the installed digest.
-    (6, 'upgrade_failed', i.status = 'ready' AND i.installed_digest IS NULL
+    (7, 'upgrade_failed', i.status = 'ready' AND i.installed_digest IS NULL
         AND NOT EXISTS (SELECT 1 FROM tasks t WHERE t.subject_id = i.id AND t.kind = 'instance_upgrade'),
         coalesce(i.error, CASE WHEN i.installing_digest IS NOT NULL THEN 'it was interrupted' END)),
-    (7, 'held', i.status IN ('ready', 'failed'), i.held_reason),
-    (8, 'upgrade_refused', i.status = 'ready' AND i.refused_digest IS NOT NULL
+    (8, 'held', i.status IN ('ready', 'failed'), i.held_reason),
+    (9, 'upgrade_refused', i.status = 'ready' AND i.refused_digest IS NOT NULL
         AND i.refused_digest = (SELECT digest FROM service_sizes WHERE (service, name) = (i.service, i.size)), i.refusal),
-    (9, 'operator_hold', i.status IN ('ready', 'failed'), i.operator_hold),
-    (10, 'health_check_failed', i.status = 'ready', i.failed_check_id::text),
-    (11, 'outputs_outdated', i.status = 'ready', i.refresh_error),
-    (12, 'delivery_failed', true, (SELECT min(d.error) FROM delivered_secrets d WHERE d.instance_id = i.id)),
-    (13, 'storage_differs', i.status = 'ready', i.live ->> 'storage_difference'),
-    (14, 'expired', i.is_protected AND i.expires_at <= plumbline_now(), ''),
-    (15, 'retired', i.status = 'ready' AND NOT s.is_offered, s.name)
+    (10, 'operator_hold', i.status IN ('ready', 'failed'), i.operator_hold),
+    (11, 'health_check_failed', i.status = 'ready', i.failed_check_id::text),
+    (12, 'drifted', i.status = 'ready' AND i.cluster_id IS NULL, (
+        SELECT r.run_id::text FROM workspaces w JOIN drift_reports r ON r.workspace_id = w.id
+        WHERE w.instance_id = i.id AND w.drift_status = 'drifted' AND r.modified > 0)),
+    (13, 'outputs_outdated', i.status = 'ready', i.refresh_error),
+    (14, 'delivery_failed', true, (SELECT min(d.error) FROM delivered_secrets d WHERE d.instance_id = i.id)),
+    (15, 'storage_differs', i.status = 'ready', i.live ->> 'storage_difference'),
+    (16, 'expired', i.is_protected AND i.expires_at <= plumbline_now(), ''),
+    (17, 'retired', i.status = 'ready' AND NOT s.is_offered, s.name)
 ) AS problem (position, code, applies, detail)
 WHERE applies AND detail IS NOT NULL
