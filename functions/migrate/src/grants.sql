@@ -150,10 +150,14 @@ GRANT SELECT (business_unit_id, key, value, is_set) ON unit_config
 
 -- signin: whom the identity provider vouches for, and what groups give. No password, no session, no secret of any token.
 GRANT SELECT (id, email, display_name, is_superadmin, superadmin_by_group, disabled_at, has_password, must_change_password,
-    password_set_by, token_generation, oidc_issuer, oidc_subject) ON users TO plumbline_signin;
+    password_set_by, token_generation, oidc_issuer, oidc_subject, oidc_client_id, suspended_at) ON users TO plumbline_signin;
 GRANT INSERT (id, email, display_name, oidc_issuer, oidc_subject),
-    UPDATE (email, display_name, is_superadmin, superadmin_by_group, oidc_issuer, oidc_subject, updated_at) ON users
+    UPDATE (email, display_name, is_superadmin, superadmin_by_group, oidc_issuer, oidc_subject, oidc_client_id, confirmed_at,
+        disabled_at, updated_at) ON users
     TO plumbline_signin;
+-- A sweep suspends the users who have not signed on for too long, and their next sign-on enables them.
+GRANT SELECT (has_password, oidc_subject, confirmed_at, created_at), UPDATE (disabled_at, suspended_at) ON users
+    TO plumbline_reconciler;
 GRANT SELECT, INSERT, UPDATE, DELETE ON memberships TO plumbline_signin;
 -- Keys end with the place that they stand on.
 GRANT SELECT (id, business_unit_id, user_id, revoked_at), UPDATE (revoked_at, revoked_reason) ON api_keys
@@ -168,7 +172,7 @@ GRANT SELECT, UPDATE ON oidc_sign_ins TO plumbline_api;
 GRANT SELECT, INSERT, UPDATE (name, description), DELETE ON teams TO plumbline_api;
 GRANT SELECT, INSERT, DELETE ON team_users, team_groups TO plumbline_api;
 GRANT SELECT ON team_member_sources TO plumbline_api, plumbline_signin;
-GRANT SELECT ON user_group_claims TO plumbline_api;
+GRANT SELECT ON user_group_claims, user_groups TO plumbline_api;
 GRANT SELECT (id, business_unit_id, name) ON teams TO plumbline_signin;
 GRANT SELECT (group_name) ON team_groups TO plumbline_signin;
 GRANT SELECT, INSERT, DELETE ON user_groups TO plumbline_signin;

@@ -173,6 +173,7 @@ migrations! {
     1199 "reverting_runs";
     1200 "stack_proposals";
     1201 "module_instances";
+    1202 "sign_on_limits";
 }
 
 const CREATE_TABLE: &str = "
