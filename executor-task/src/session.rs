@@ -384,7 +384,7 @@ impl Session {
 
 /// What programs need of our own environment: where programs are, how to get out.
 pub(crate) fn passed_on() -> Vec<(OsString, OsString)> {
-    const NAMES: [&str; 13] = [
+    const NAMES: [&str; 12] = [
         "PATH",
         "LANG",
         "HTTP_PROXY",
@@ -395,11 +395,11 @@ pub(crate) fn passed_on() -> Vec<(OsString, OsString)> {
         "no_proxy",
         "SSL_CERT_FILE",
         "SSL_CERT_DIR",
-        "GIT_SSL_CAINFO",
         "GOGC",
         "TZ",
     ];
-    NAMES.iter().filter_map(|name| Some((OsString::from(name), std::env::var_os(name)?))).collect()
+    let inherited = NAMES.iter().filter_map(|name| Some((OsString::from(name), std::env::var_os(name)?)));
+    inherited.chain(plumbline_http::git_authorities()).collect()
 }
 
 /// The start of the redaction set: the bundle's secrets, which include earlier values, and those obtained with them.
@@ -416,6 +416,7 @@ pub(crate) fn secrets_of(bundle: &Bundle, git_access: &GitAccess, cloud: &Cloud)
     let policies = bundle.gates.policies.repository.iter().flat_map(|policies| &policies.source.credentials);
     let of_clouds = cloud.secrets();
     let of_users = crate::environment::secrets(bundle);
+    let of_proxies = plumbline_http::proxy_passwords();
     let values = variables
         .map(|variable| variable.value.as_str())
         .chain(parts.iter().map(String::as_str))
@@ -426,7 +427,7 @@ pub(crate) fn secrets_of(bundle: &Bundle, git_access: &GitAccess, cloud: &Cloud)
         .chain(bundle.gates.costs.infracost_key.as_deref())
         .chain(bundle.effect.iter().map(|effect| effect.key.as_str()))
         .chain(bundle.secrets.iter().map(String::as_str))
-        .chain(of_clouds.iter().chain(&of_users).map(String::as_str))
+        .chain(of_clouds.iter().chain(&of_users).chain(&of_proxies).map(String::as_str))
         .chain(
             [bundle.token.as_str(), bundle.run_password.as_str()].into_iter().filter(|word| !word.is_empty()),
         );

@@ -85,7 +85,10 @@ async fn a_user_that_is_not_known_and_a_server_that_is_another_are_told_apart() 
     cluster.shown.lock().unwrap().clear();
     let user = json!({ "token": TOKEN });
     let other = found(&desk, "other", cluster.kubeconfig("other.pem", user.clone())).await;
-    assert_eq!(detail(&other), "the TLS certificate of 127.0.0.1 is not trusted");
+    assert_eq!(
+        detail(&other),
+        "the TLS certificate of 127.0.0.1 is not trusted: invalid peer certificate: UnknownIssuer"
+    );
     assert!(cluster.shown.lock().unwrap().is_empty(), "the token is shown to nobody who is not believed");
 
     let none = found(&desk, "nobody", cluster.kubeconfig("ca.pem", json!({}))).await;

@@ -26,6 +26,7 @@ mod private_repository;
 mod profiles;
 mod promotions;
 mod provider_cache;
+mod proxies;
 mod pushes;
 mod quick_start;
 mod redaction;

@@ -2,12 +2,17 @@
 //!
 //! Redirects, proxies and timeouts depend on how far a host is trusted, so each caller sets them.
 
+mod environment;
 mod lazy_roots;
 
+use std::error::Error;
 use std::time::Duration;
 
 use reqwest::redirect::Policy;
-use reqwest::{Client, ClientBuilder, Response, Url};
+use reqwest::{Client, ClientBuilder, Proxy, Response, Url};
+
+#[doc(hidden)]
+pub use self::environment::{git_authorities, is_resolved_by_proxy, proxy_for, proxy_passwords};
 
 /// Internal. The request header in which executors and agents name the URL at which they reach the server.
 #[doc(hidden)]
@@ -34,14 +39,25 @@ pub fn lazy_builder() -> ClientBuilder {
     builder().tls_backend_preconfigured(lazy_roots::config())
 }
 
-/// Internal. A builder for hosts that tenants choose. It follows no redirect and uses no proxy, so the client reaches only
-/// the addresses that the caller pins.
+/// Internal. A builder for hosts that tenants choose. It follows no redirect, so the client reaches only the addresses
+/// that the caller pins, or else the operator's proxy for this URL.
 #[doc(hidden)]
 pub fn pinned_builder(url: &Url, timeout: Duration) -> ClientBuilder {
     let user_agent = concat!("plumbline/", env!("CARGO_PKG_VERSION"));
     let builder = builder().redirect(Policy::none()).no_proxy().timeout(timeout).user_agent(user_agent);
-    // Reading the system's root certificates costs more than a request.
-    if url.scheme() == "http" { builder.tls_certs_only([]) } else { builder }
+    match proxy_for(url).and_then(|proxy| Proxy::all(proxy).ok()) {
+        Some(proxy) => builder.proxy(proxy),
+        // Reading the system's root certificates costs more than a request.
+        None if url.scheme() == "http" => builder.tls_certs_only([]),
+        None => builder,
+    }
+}
+
+/// Internal. Why a connection failed, such as a refusal or an unknown CA. Unlike the errors around it, it has no URL.
+#[doc(hidden)]
+pub fn root_cause(error: &(dyn Error + 'static)) -> String {
+    let causes = std::iter::successors(error.source(), |&cause| cause.source());
+    causes.last().map_or_else(|| "the connection failed".into(), ToString::to_string)
 }
 
 /// Internal. Reads a response body. `None` if it is longer than `bytes_max`.

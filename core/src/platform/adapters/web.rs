@@ -1,7 +1,7 @@
 //! Asking at addresses that a tenant chose.
 //!
 //! A host's addresses are checked and pinned before the call, so that its name cannot mean another machine a moment
-//! later; redirects are refused, and answers are bounded in size and time. Nothing of an answer or of what was sent is in
+//! later. With a proxy, the proxy resolves the name instead. Redirects are refused, and answers are bounded in size and time. Nothing of an answer or of what was sent is in
 //! an error.
 
 mod tls;
@@ -164,10 +164,14 @@ pub async fn ask(question: Question<'_>, reach: impl Into<Reach>) -> Result<Answ
     if url.scheme() != "https" && !(bounds.allow_private && url.scheme() == "http") {
         return Err(WebError::Refused(format!("the URL for {host} must use HTTPS")));
     }
-    let port = url.port_or_known_default().unwrap_or(443);
-    let addresses = addresses_of(host, port, reach).await?;
-    let (client, address) =
-        question.trust.apply(plumbline_http::pinned_builder(url, bounds.timeout), url, &addresses)?;
+    let client = plumbline_http::pinned_builder(url, bounds.timeout);
+    // A proxy would connect to the server name instead of the host.
+    let (client, addresses) = if question.trust.server_name.is_some() {
+        (client.no_proxy(), addresses_of(host, url.port_or_known_default().unwrap_or(443), reach).await?)
+    } else {
+        (client, pins_of(url, reach).await?)
+    };
+    let (client, address) = question.trust.apply(client, url, &addresses)?;
     let mut answer = send(client, &question, address).await.map_err(|error| said(host, &error))?;
     match answer.status() {
         status if status.is_redirection() => {
@@ -217,6 +221,14 @@ fn retry_after(answer: &reqwest::Response) -> Option<Duration> {
     Some(Duration::from_secs(seconds))
 }
 
+/// The addresses to pin for a URL. None if the proxy resolves its host.
+pub(crate) async fn pins_of(url: &Url, reach: Reach) -> Result<Vec<SocketAddr>, WebError> {
+    if plumbline_http::is_resolved_by_proxy(url) {
+        return Ok(Vec::new());
+    }
+    addresses_of(url.host_str().unwrap_or_default(), url.port_or_known_default().unwrap_or(443), reach).await
+}
+
 /// Where a host is, if every one of its addresses may be reached. Whoever connects uses these, and asks for no name again.
 /// The caller must encrypt a connection to an address that only a listed private network allows.
 pub async fn addresses_of(
@@ -227,10 +239,9 @@ pub async fn addresses_of(
     let Reach { bounds, private_networks } = reach.into();
     let name = host.trim_matches(['[', ']']);
     let lookup = tokio::time::timeout(bounds.timeout, tokio::net::lookup_host((name, port))).await;
-    let Ok(Ok(found)) = lookup else { return Err(away(host)) };
-    let addresses: Vec<SocketAddr> = found.collect();
+    let addresses = Vec::from_iter(lookup.into_iter().flatten().flatten());
     if addresses.is_empty() {
-        return Err(away(host));
+        return Err(WebError::Unavailable(format!("{}: its name cannot be resolved", away(host))));
     }
     for address in &addresses {
         private_networks.check(host, address.ip(), bounds.allow_private).map_err(WebError::Refused)?;
@@ -243,11 +254,22 @@ pub fn away(host: &str) -> WebError {
     WebError::Unavailable(format!("{host} cannot be reached"))
 }
 
-fn said(host: &str, error: &reqwest::Error) -> WebError {
+pub(crate) fn said(host: &str, error: &reqwest::Error) -> WebError {
     if error.is_timeout() {
         return WebError::Unavailable(format!("the request to {host} timed out"));
     }
-    if is_distrust(error) { distrusted(host) } else { away(host) }
+    unconnected(host, error)
+}
+
+/// Internal. A failed connection, with its cause.
+#[doc(hidden)]
+pub fn unconnected(host: &str, error: &(dyn Error + 'static)) -> WebError {
+    let cause = plumbline_http::root_cause(error);
+    if is_distrust(error) {
+        WebError::Refused(format!("{}: {cause}", distrusted(host)))
+    } else {
+        WebError::Unavailable(format!("{}: {cause}", away(host)))
+    }
 }
 
 /// What is said of a host whose certificate nobody vouches for.

@@ -91,7 +91,7 @@ pub async fn mint_within(
         .json(&json!({ "permissions": { "contents": "read" } }))
         .send()
         .await
-        .map_err(|_| away(host))?;
+        .map_err(|error| away(host, &plumbline_http::root_cause(&error)))?;
     read(answer, host).await
 }
 
@@ -171,14 +171,16 @@ async fn resolve(
     allow_private: bool,
     networks: &PrivateNetworks,
 ) -> Result<Vec<SocketAddr>, AppTokenError> {
+    if plumbline_http::is_resolved_by_proxy(url) {
+        return Ok(Vec::new());
+    }
     let host = url.host_str().unwrap_or_default();
     let name = host.trim_matches(['[', ']']);
     let port = url.port_or_known_default().unwrap_or(443);
     let lookup = tokio::time::timeout(TIMEOUT, tokio::net::lookup_host((name, port))).await;
-    let Ok(Ok(found)) = lookup else { return Err(away(host)) };
-    let addresses: Vec<SocketAddr> = found.collect();
+    let addresses = Vec::from_iter(lookup.into_iter().flatten().flatten());
     if addresses.is_empty() {
-        return Err(away(host));
+        return Err(away(host, "its name cannot be resolved"));
     }
     let networks = networks.open_to(url.scheme() == "https");
     for address in &addresses {
@@ -187,8 +189,8 @@ async fn resolve(
     Ok(addresses)
 }
 
-fn away(host: &str) -> AppTokenError {
-    AppTokenError::Unavailable(format!("the GitHub App's API at {host} is unreachable"))
+fn away(host: &str, cause: &str) -> AppTokenError {
+    AppTokenError::Unavailable(format!("the GitHub App's API at {host} is unreachable: {cause}"))
 }
 
 #[derive(Deserialize)]
@@ -201,7 +203,9 @@ async fn read(mut answer: reqwest::Response, host: &str) -> Result<InstallationT
     if status.is_server_error() {
         return Err(AppTokenError::Unavailable(format!("the GitHub App's API at {host} returned {status}")));
     }
-    let bytes = plumbline_http::read_body(&mut answer, ANSWER_BYTES_MAX).await.map_err(|_| away(host))?;
+    let bytes = plumbline_http::read_body(&mut answer, ANSWER_BYTES_MAX)
+        .await
+        .map_err(|error| away(host, &plumbline_http::root_cause(&error)))?;
     let text = String::from_utf8_lossy(bytes.as_deref().unwrap_or_default());
     if is_rate_limit(status.as_u16(), answer.headers(), &text) {
         return Err(AppTokenError::Unavailable(format!(

@@ -27,7 +27,7 @@ const ULIMIT_BLOCK_BYTES: u64 = 512;
 /// The shell's exit status when it cannot find a program.
 const COMMAND_NOT_FOUND: i32 = 127;
 /// What Git inherits: where programs and trusted certificates are.
-const INHERITED: [&str; 4] = ["PATH", "SSL_CERT_FILE", "SSL_CERT_DIR", "GIT_SSL_CAINFO"];
+const INHERITED: [&str; 3] = ["PATH", "SSL_CERT_FILE", "SSL_CERT_DIR"];
 
 /// Answers Git's question for a login from a private file, so that no argument, address or environment holds the secret.
 const CREDENTIAL_HELPER: &str = r#"!f() { test "$1" = get && cat "$PLUMBLINE_GIT_LOGIN_FILE"; }; f"#;
@@ -86,6 +86,7 @@ impl Command {
         process.args(["-c", "ulimit -f \"$0\" 2>/dev/null; exec git \"$@\"", &blocks]);
         process.env_clear().envs(INHERITED.iter().filter_map(|name| Some((name, std::env::var_os(name)?))));
         process
+            .envs(plumbline_http::git_authorities())
             .env("HOME", scratch.path())
             .env("GIT_CONFIG_NOSYSTEM", "1")
             .env("GIT_CONFIG_SYSTEM", "/dev/null")
@@ -168,6 +169,11 @@ impl Command {
         self.env("GIT_SSH_COMMAND", &files.command());
         self.env("GIT_SSH_VARIANT", "ssh");
         Ok(())
+    }
+
+    /// Git gets no `NO_PROXY`: if it read that differently, it would connect to an address that was not checked.
+    pub(super) fn use_proxy(&mut self, proxy: &str) {
+        self.configure("http.proxy", proxy);
     }
 
     /// Connects to these addresses and no others, whatever the name means by then.

@@ -134,7 +134,12 @@ impl<'a> Git<'a> {
         let is_encrypted =
             repository.transport() == Transport::Ssh || repository.as_str().starts_with("https://");
         let networks = self.private_networks.open_to(is_encrypted);
-        let addresses = resolve(host, port, self.allow_private_addresses, &networks).await?;
+        let url =
+            url::Url::parse(repository.as_str()).ok().filter(|_| repository.transport() == Transport::Http);
+        let addresses = match &url {
+            Some(url) if plumbline_http::is_resolved_by_proxy(url) => Vec::new(),
+            _ => resolve(host, port, self.allow_private_addresses, &networks).await?,
+        };
         match (repository.transport(), login) {
             (Transport::Ssh, Some(GitLogin::Key { private_key, host_keys })) => {
                 command.use_key(scratch, private_key, host_keys, &addresses)?;
@@ -147,7 +152,10 @@ impl<'a> Git<'a> {
                 ));
             }
             (Transport::Http | Transport::Local, login) => {
-                command.pin_http(host, port, &addresses);
+                match url.as_ref().and_then(plumbline_http::proxy_for) {
+                    Some(proxy) => command.use_proxy(&proxy),
+                    None => command.pin_http(host, port, &addresses),
+                }
                 command.env("GIT_ALLOW_PROTOCOL", "http:https");
                 if let Some(GitLogin::Password { username, token }) = login {
                     command.use_password(scratch, username, token)?;

@@ -76,8 +76,7 @@ impl Http {
             return Err(ForgeError::Refused(format!("the URL for {host} must use HTTPS")));
         }
         let reach = web::Reach::of(deps, REQUEST_TIMEOUT, RESPONSE_BYTES_MAX);
-        let port = url.port_or_known_default().unwrap_or(443);
-        let addresses = web::addresses_of(&host, port, reach).await.map_err(from_web)?;
+        let addresses = web::pins_of(&url, reach).await.map_err(from_web)?;
         let client = plumbline_http::pinned_builder(&url, REQUEST_TIMEOUT)
             .resolve_to_addrs(&host, &addresses)
             .build()
@@ -289,10 +288,7 @@ impl Http {
     }
 
     fn failed(&self, error: &reqwest::Error) -> ForgeError {
-        if error.is_timeout() {
-            return ForgeError::Unavailable(format!("the request to {} timed out", self.host));
-        }
-        from_web(if web::is_distrust(error) { web::distrusted(&self.host) } else { web::away(&self.host) })
+        from_web(web::said(&self.host, error))
     }
 }
 
