@@ -161,6 +161,8 @@ async fn serve(stream: TcpStream, inner: &Inner) -> std::io::Result<()> {
                 mail.from = rest.to_owned();
                 say(&mut wire, "250 ok").await?;
             }
+            "RCPT" if rest.starts_with("TO:<gone@") => say(&mut wire, "550 5.1.1 no such mailbox").await?,
+            "RCPT" if rest.starts_with("TO:<full@") => say(&mut wire, "452 4.2.2 mailbox full").await?,
             "RCPT" => {
                 mail.to.push(rest.to_owned());
                 say(&mut wire, "250 ok").await?;

@@ -180,7 +180,12 @@ async fn test(app: &App, integration: Testable, no_wait: bool) -> anyhow::Result
                 [passed].into_iter().chain(warning).collect()
             }
             Testable::Infracost => vec!["Test passed: Infracost accepted the API key.".to_owned()],
-            Testable::Teams | Testable::Smtp | Testable::Notification => {
+            Testable::Teams => vec![
+                "Test passed: the test message was accepted.".to_owned(),
+                "A Teams workflow can still fail afterwards, so check that the message is in the channel."
+                    .to_owned(),
+            ],
+            Testable::Smtp | Testable::Notification => {
                 vec!["Test passed: the test message was accepted.".to_owned()]
             }
         }

@@ -26,3 +26,5 @@ pub use model::{
     PlannedCounts, RunFacts, ServiceNotice, WorkspaceFacts,
 };
 pub use rules::{encryption_at, wait_after};
+#[cfg(feature = "store")]
+pub(crate) use store::failing_channels;

@@ -83,3 +83,20 @@ const SLUG: &str = "SELECT slug FROM business_units WHERE id = $1";
 pub(super) async fn slug(query: &impl Query, unit: BusinessUnitId) -> Result<String, DbError> {
     Ok(query.query_one(SLUG, &[&unit]).await?.get(0))
 }
+
+// Only the newest tasks are read, however busy the installation is.
+const FAILING: &str = "
+    WITH recent AS (
+        SELECT business_unit_id, kind, payload, outcome, last_error, finished_at FROM finished_tasks
+        WHERE finished_at > (SELECT plumbline_now()) - interval '7 days' ORDER BY finished_at DESC LIMIT 5000
+    ), latest AS (
+        SELECT DISTINCT ON (1, 2) business_unit_id, payload ->> 'integration' AS channel, outcome, last_error
+        FROM recent WHERE kind = 'notification' ORDER BY 1, 2, finished_at DESC
+    )
+    SELECT u.slug, channel, coalesce(last_error, '') FROM latest JOIN business_units u ON u.id = business_unit_id
+    WHERE outcome = 'dead' ORDER BY 1, 2 LIMIT 20";
+
+/// The business unit, name and error of each channel whose last message has failed.
+pub(crate) async fn failing_channels(query: &impl Query) -> Result<Vec<[String; 3]>, DbError> {
+    Ok(query.query(FAILING, &[]).await?.iter().map(|row| [0, 1, 2].map(|at: usize| row.get(at))).collect())
+}

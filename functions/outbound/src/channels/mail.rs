@@ -8,12 +8,13 @@ use lettre::message::{Mailbox, Message, SinglePart};
 use lettre::transport::smtp::Error;
 use lettre::transport::smtp::authentication::{Credentials, Mechanism};
 use lettre::transport::smtp::client::{AsyncSmtpConnection, Certificate, TlsParameters};
+use lettre::transport::smtp::commands::{Data, Mail, Rcpt};
 use lettre::transport::smtp::extension::ClientId;
 use plumbline_core::Deps;
 use plumbline_core::delivery::notifications::Encryption;
 use plumbline_core::delivery::notifications::tasks::{Letter, SmtpOAuth};
 use plumbline_core::formats::repositories::may_reach;
-use plumbline_core::platform::adapters::web::{Reach, addresses_of, away, distrusted, is_distrust};
+use plumbline_core::platform::adapters::web::{Reach, addresses_of, unconnected};
 use url::Url;
 use uuid::Uuid;
 
@@ -33,12 +34,13 @@ struct Login {
     name: &'static str,
 }
 
-/// Hands a mail to the unit's host.
+/// Hands a mail to the unit's host. With `may_wait`, one deferred recipient defers the whole mail, so that nobody gets it twice.
 pub(super) async fn send(
     deps: &Deps,
     id: Uuid,
     letter: &Letter,
     oauth: Option<&SmtpOAuth>,
+    may_wait: bool,
 ) -> Result<(), NotSent> {
     let own_name = Url::parse(&deps.public_url).ok().and_then(|url| url.domain().map(str::to_owned));
     let mail = compose(id, letter, own_name.as_deref().unwrap_or("plumbline.invalid"))?;
@@ -46,7 +48,10 @@ pub(super) async fn send(
     let encryption = required_encryption(letter.encryption, &addresses, deps.allow_private_addresses);
     let hello = own_name.map_or_else(ClientId::default, ClientId::Domain);
     let login = login(deps, letter, oauth).await?;
-    let session = deliver(letter, login.as_ref(), encryption, &addresses, &hello, &mail);
+    let session = async {
+        let session = connect(letter, login.as_ref(), encryption, &addresses, &hello).await?;
+        deliver(session, &letter.host, &mail, may_wait).await
+    };
     match tokio::time::timeout(SESSION_TIMEOUT, session).await {
         Ok(ended) => ended,
         Err(_) => Err(NotSent::Later(format!("the connection to {} timed out", letter.host))),
@@ -96,14 +101,13 @@ fn compose(id: Uuid, letter: &Letter, own_name: &str) -> Result<Message, NotSent
         .map_err(|_| NotSent::Refused("failed to build the email message".into()))
 }
 
-async fn deliver(
+async fn connect(
     letter: &Letter,
     login: Option<&Login>,
     encryption: Encryption,
     addresses: &[SocketAddr],
     hello: &ClientId,
-    mail: &Message,
-) -> Result<(), NotSent> {
+) -> Result<AsyncSmtpConnection, NotSent> {
     let host = &*letter.host;
     let at_once = (encryption == Encryption::Tls).then(|| tls(letter)).transpose()?;
     let mut session = AsyncSmtpConnection::connect_tokio1(addresses, Some(TIMEOUT), hello, at_once, None)
@@ -122,11 +126,39 @@ async fn deliver(
     if let Some(Login { mechanisms, credentials, name }) = login {
         session.auth(mechanisms, credentials).await.map_err(|error| said(host, name, &error))?;
     }
-    let taken = session.send(mail.envelope(), &mail.formatted()).await;
-    taken.map_err(|error| said(host, "the message", &error))?;
+    Ok(session)
+}
+
+/// Unlike the library's `send`, continues after a rejected recipient. Addresses and encoded mail are ASCII, so they need
+/// no SMTP extension.
+async fn deliver(
+    mut session: AsyncSmtpConnection,
+    host: &str,
+    mail: &Message,
+    may_wait: bool,
+) -> Result<(), NotSent> {
+    let failed = |error: Error| said(host, "the message", &error);
+    session.command(Mail::new(mail.envelope().from().cloned(), Vec::new())).await.map_err(failed)?;
+    let (recipients, mut rejected) = (mail.envelope().to(), Vec::new());
+    for address in recipients {
+        let Err(error) = session.command(Rcpt::new(address.clone(), Vec::new())).await else { continue };
+        match error.status().filter(|_| error.is_permanent() || !may_wait) {
+            Some(code) => rejected.push(format!("{address} ({code})")),
+            None => return Err(said(host, address.as_ref(), &error)),
+        }
+    }
+    let is_accepted = rejected.len() < recipients.len();
+    if is_accepted {
+        session.command(Data).await.map_err(failed)?;
+        session.message(&mail.formatted()).await.map_err(failed)?;
+    }
     // The host has the mail: how the two part changes nothing.
     session.abort().await;
-    Ok(())
+    if rejected.is_empty() {
+        return Ok(());
+    }
+    let others = if is_accepted { "; it accepted the mail for the other recipients" } else { "" };
+    Err(NotSent::Refused(format!("{host} rejected {}{others}", rejected.join(", "))))
 }
 
 fn tls(letter: &Letter) -> Result<TlsParameters, NotSent> {
@@ -147,10 +179,10 @@ fn said(host: &str, what: &str, error: &Error) -> NotSent {
         NotSent::Later(format!("{host} temporarily rejected {what}{code}"))
     } else if error.is_client() {
         NotSent::Refused(format!("{host} lacks an SMTP feature required for {what}"))
-    } else if is_distrust(error) {
-        distrusted(host).into()
+    } else if error.is_response() {
+        NotSent::Later(format!("{host} did not respond like an SMTP server"))
     } else {
-        away(host).into()
+        unconnected(host, error).into()
     }
 }
 

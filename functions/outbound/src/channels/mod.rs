@@ -44,7 +44,7 @@ pub(crate) async fn notify(deps: &Deps, task: &ClaimedTask) -> Result<Value, Fai
         Err(why) => return Ok(json!({ "sent": false, "detail": why })),
     };
     let wait = |asked| wait_after(task.attempts, asked);
-    match send(deps, &outgoing).await {
+    match send(deps, &outgoing, task.attempts < task.attempts_max).await {
         Ok(()) => Ok(json!({ "sent": true })),
         Err(NotSent::Later(why)) => Err(FailedAttempt::RetryAfter(why, wait(None))),
         Err(NotSent::After(why, asked)) => Err(FailedAttempt::RetryAfter(why, wait(Some(asked)))),
@@ -64,14 +64,14 @@ pub(crate) async fn test(deps: &Deps, task: &ClaimedTask) -> Result<Value, Faile
 /// Sends once; whatever goes wrong is the answer.
 pub(crate) async fn try_out(deps: &Deps, outgoing: &Outgoing) -> Result<(), String> {
     let (NotSent::Later(why) | NotSent::After(why, _) | NotSent::Refused(why)) =
-        match send(deps, outgoing).await {
+        match send(deps, outgoing, false).await {
             Ok(()) => return Ok(()),
             Err(not_sent) => not_sent,
         };
     Err(why)
 }
 
-async fn send(deps: &Deps, outgoing: &Outgoing) -> Result<(), NotSent> {
+async fn send(deps: &Deps, outgoing: &Outgoing, may_wait: bool) -> Result<(), NotSent> {
     let Outgoing { delivery, smtp_oauth } = outgoing;
     match &delivery.to {
         Destination::SlackBot { token, body } => posts::slack(deps, token, body).await,
@@ -79,6 +79,8 @@ async fn send(deps: &Deps, outgoing: &Outgoing) -> Result<(), NotSent> {
         Destination::Webhook { url, secret, body } => {
             posts::webhook(deps, delivery.id, url, secret.as_ref(), body).await
         }
-        Destination::Mail(letter) => mail::send(deps, delivery.id, letter, smtp_oauth.as_ref()).await,
+        Destination::Mail(letter) => {
+            mail::send(deps, delivery.id, letter, smtp_oauth.as_ref(), may_wait).await
+        }
     }
 }

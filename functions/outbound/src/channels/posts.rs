@@ -77,5 +77,10 @@ async fn ask(deps: &Deps, question: Question<'_>) -> Result<Answer, NotSent> {
     if answer.status.is_success() {
         return Ok(answer);
     }
-    Err(NotSent::Refused(format!("{host} rejected the message ({})", answer.status)))
+    // Slack's webhooks respond with a code such as `channel_is_archived`. Other text could quote the message.
+    let is_code =
+        |code: &&str| code.contains('_') && code.bytes().all(|b| b.is_ascii_lowercase() || b == b'_');
+    let code = str::from_utf8(&answer.body).ok().and_then(word).filter(is_code);
+    let code = code.map(|code| format!(": {code}")).unwrap_or_default();
+    Err(NotSent::Refused(format!("{host} rejected the message ({}){code}", answer.status)))
 }

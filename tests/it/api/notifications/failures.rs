@@ -19,6 +19,8 @@ fn is_signed(posted: &Posted) -> bool {
     hmac::verify(&key, signed.as_bytes(), &hex::decode(signature).unwrap()).is_ok()
 }
 
+const REFUSED: &str = "127.0.0.1 cannot be reached: Connection refused (os error 111)";
+
 #[tokio::test]
 async fn a_message_that_is_not_taken_comes_again_later_with_the_same_id_and_a_signature() {
     let office = Office::open().await;
@@ -53,16 +55,13 @@ async fn what_never_arrives_is_a_dead_letter_that_says_why_and_can_be_sent_again
     for wait in [10, 60, 300, 900, 1800, 3600, 7200] {
         office.work().await;
         let waiting = office.messages("queued").await;
-        assert_eq!(waiting[0]["last_error"], "127.0.0.1 cannot be reached", "{waiting:?}");
+        assert_eq!(waiting[0]["last_error"], REFUSED, "{waiting:?}");
         office.world.plane.advance(Duration::from_secs(wait)).await;
     }
     office.work().await;
     let dead = office.messages("dead").await;
     assert_eq!(dead.len(), 1, "{dead:?}");
-    assert_eq!(
-        (&dead[0]["attempts"], &dead[0]["last_error"]),
-        (&json!(8), &json!("127.0.0.1 cannot be reached"))
-    );
+    assert_eq!((&dead[0]["attempts"], &dead[0]["last_error"]), (&json!(8), &json!(REFUSED)));
 
     let back = Receiver::start_on(port).await;
     let path = format!("tasks/{}/replay", dead[0]["id"].as_str().unwrap());

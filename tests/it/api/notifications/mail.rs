@@ -45,3 +45,31 @@ async fn mail_goes_encrypted_to_everybody_named_also_if_the_host_was_busy_first(
     office.work().await;
     assert_eq!(host.take().len(), 0, "nothing comes twice");
 }
+
+#[tokio::test]
+async fn a_rejected_recipient_is_named_and_the_others_get_the_mail_once() {
+    for (name, code, attempts) in [("gone", 550, 1), ("full", 452, 8)] {
+        let (host, office) = (Smtpd::start().await, Office::open().await);
+        let to = format!("ada@example.com,{name}@example.com,ops@example.com");
+        let smtp = json!({ "host": "localhost", "port": host.port, "from": "plumbline@example.com", "to": to,
+                           "authorities": host.authority("ca") });
+        office.set("smtp", smtp).await;
+        office.world.planned().await;
+        for _ in 0..attempts {
+            assert_eq!(host.take(), []);
+            office.world.run_sql("UPDATE tasks SET run_after = plumbline_now()").await;
+            office.work().await;
+        }
+
+        let recipients = Vec::from_iter(host.take().into_iter().map(|mail| mail.to));
+        assert_eq!(recipients, [["TO:<ada@example.com>", "TO:<ops@example.com>"]]);
+        let error = format!(
+            "localhost rejected {name}@example.com ({code}); it accepted the mail for the other recipients"
+        );
+        assert_eq!(office.messages("dead").await[0]["last_error"], error);
+        let plane = &office.world.plane;
+        let (_, _, checks) =
+            plane.call("GET", "/api/v1/admin/checks", plane.admin_token().await.as_str(), None).await;
+        assert!(checks.to_string().contains(&format!("the last smtp message failed: {error}")), "{checks}");
+    }
+}

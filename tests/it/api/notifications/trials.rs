@@ -58,9 +58,11 @@ async fn a_mail_host_is_believed_and_gets_a_password_only_under_a_certificate_th
     let own = json!({ "host": "localhost", "port": host.port, "from": "plumbline@example.com",
                       "to": "ada@example.com", "username": USER, "password": PASSWORD });
     set(&desk, "smtp", own).await;
-    assert_eq!(refusal(&desk, "smtp").await, "the TLS certificate of localhost is not trusted");
+    let untrusted =
+        "the TLS certificate of localhost is not trusted: invalid peer certificate: UnknownIssuer";
+    assert_eq!(refusal(&desk, "smtp").await, untrusted);
     set(&desk, "smtp", json!({ "authorities": host.authority("other") })).await;
-    assert_eq!(refusal(&desk, "smtp").await, "the TLS certificate of localhost is not trusted");
+    assert_eq!(refusal(&desk, "smtp").await, untrusted);
     set(&desk, "smtp", json!({ "authorities": host.authority("ca") })).await;
     assert_eq!(try_out(&desk, "smtp").await, json!({ "ok": true, "detail": null }));
     assert_eq!(host.take().len(), 1);
@@ -74,7 +76,10 @@ async fn a_mail_host_is_believed_and_gets_a_password_only_under_a_certificate_th
     host.be(Habit::Silent);
     assert_eq!(refusal(&desk, "smtp").await, "the connection to localhost timed out");
     set(&desk, "smtp", json!({ "port": reserved_port() })).await;
-    assert_eq!(refusal(&desk, "smtp").await, "localhost cannot be reached");
+    assert_eq!(
+        refusal(&desk, "smtp").await,
+        "localhost cannot be reached: Connection refused (os error 111)"
+    );
     assert_eq!(host.take().len(), 0);
 }
 

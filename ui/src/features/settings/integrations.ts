@@ -219,7 +219,7 @@ export const INTEGRATIONS: {
     title: "Microsoft Teams",
     description: "Posts run and service events to a channel through a Teams workflow.",
     state: (view) => configured(view.webhook_url.configured),
-    tested: "Teams accepted the test message.",
+    tested: "Teams accepted the test message. Its workflow can still fail, so check the channel.",
     fields: [
       {
         name: "webhook_url",
