@@ -149,6 +149,8 @@ routes! {
     INVITE_USER: 1 = Post "/api/v1/users/{id}/invite";
     REVOKE_INVITE: 1 = Delete "/api/v1/users/{id}/invite";
     END_USER_SESSIONS: 1 = Delete "/api/v1/users/{id}/sessions";
+    GET_USER_SIGN_ON: 1 = Get "/api/v1/users/{id}/sign-on";
+    UNLINK_USER: 1 = Delete "/api/v1/users/{id}/sign-on";
 
     LIST_API_KEYS: 0 = Get "/api/v1/api-keys";
     CREATE_API_KEY: 0 = Post "/api/v1/api-keys";

@@ -11,6 +11,7 @@ use plumbline_tools::Tool;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+pub(super) use self::startup::is_unavailable_to_caller;
 use crate::api::{ApiError, routes};
 use crate::app::App;
 use crate::args::GlobalArgs;

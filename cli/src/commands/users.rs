@@ -3,13 +3,14 @@
 use std::str::FromStr;
 
 use anyhow::Context as _;
-use chrono::Utc;
+use chrono::{DateTime, Utc};
 use clap::{Args, Subcommand, ValueEnum};
 use plumbline_core::formats::text::bare_email;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use super::doctor::is_unavailable_to_caller;
 use super::{business_units, passwords};
 use crate::api::views::{Invite, User};
 use crate::api::{Document, Page, routes};
@@ -186,24 +187,50 @@ pub(crate) enum Added {
         #[command(flatten)]
         page: PageArgs,
     },
+    /// Unlink a user from their identity at the provider, and end their sessions (superadmin only).
+    #[command(
+        after_help = "The next single sign-on with the user's email address gets the account, with its roles, grants and API keys."
+    )]
+    Unlink {
+        /// User's email address or ID.
+        user: String,
+    },
 }
 
 impl Added {
     pub(crate) async fn run(self, app: &App) -> anyhow::Result<Outcome> {
-        let Self::List { email, search, unit, page } = self;
-        list(app, email, search, unit, page).await
+        match self {
+            Self::List { email, search, unit, page } => list(app, email, search, unit, page).await,
+            Self::Unlink { user } => {
+                let id = find_id(app, &user).await?;
+                app.client.call(routes::UNLINK_USER, [&id]).send().await?;
+                app.say(&format!(
+                    "Unlinked {user}. The next single sign-on with that address gets the account."
+                ))
+            }
+        }
     }
+}
+
+#[derive(Deserialize)]
+struct SignOn {
+    signed_on_at: Option<DateTime<Utc>>,
+    groups: Vec<String>,
+}
+
+#[derive(Deserialize)]
+struct ListedUser {
+    #[serde(flatten)]
+    user: User,
+    #[serde(default)]
+    is_suspended: bool,
 }
 
 /// Runs one of them.
 pub async fn run(app: &App, command: UserCommand) -> anyhow::Result<Outcome> {
     match command {
         UserCommand::List { email, unit, page } => list(app, email, None, unit, page).await,
-        UserCommand::Show { user } => {
-            let id = find_id(app, &user).await?;
-            let user = app.client.call(routes::GET_USER, [&id]).send().await?;
-            app.show(&user, |screen, user: User| screen.print(&card(&user)))
-        }
+        UserCommand::Show { user } => show(app, &user).await,
         UserCommand::Create { email, new, password_stdin } => {
             let password = passwords::new(password_stdin)?;
             let made = create(app, &email, &new, Some(password)).await?;
@@ -249,6 +276,19 @@ pub async fn run(app: &App, command: UserCommand) -> anyhow::Result<Outcome> {
     }
 }
 
+async fn show(app: &App, user: &str) -> anyhow::Result<Outcome> {
+    let id = find_id(app, user).await?;
+    let user = app.client.call(routes::GET_USER, [&id]).send().await?;
+    let mut sign_on = None;
+    if user.read::<Value>()?["auth_provider"] == "oidc" {
+        match app.client.call(routes::GET_USER_SIGN_ON, [&id]).send().await {
+            Err(error) if is_unavailable_to_caller(&error) => {}
+            response => sign_on = Some(response?.read()?),
+        }
+    }
+    app.show(&user, |screen, user: ListedUser| screen.print(&card(&user, sign_on.as_ref())))
+}
+
 async fn list(
     app: &App,
     email: Option<String>,
@@ -263,8 +303,8 @@ async fn list(
     let call = app.client.call(routes::LIST_USERS, []).query("email", email).query("business_unit_id", unit);
     let users = call.query("q", search).page(&page).send().await?;
     let table = Table::new(&["ID", "EMAIL", "NAME", "STATUS", "ROLES"]).shrinking("ROLES");
-    app.table(&users, table, "No users.", |user: User| {
-        let (status, roles) = (status(&user), roles(&user));
+    app.table(&users, table, "No users.", |listed: ListedUser| {
+        let (status, roles, user) = (status(&listed), roles(&listed.user), listed.user);
         [user.id, user.email, user.display_name.unwrap_or_default(), status.into(), roles]
     })
 }
@@ -343,7 +383,7 @@ async fn revoke(app: &App, user: &str, unit: Option<String>, superadmin: bool) -
 async fn update(app: &App, user: &str, body: Value) -> anyhow::Result<Outcome> {
     let id = find_id(app, user).await?;
     let after = app.client.call(routes::UPDATE_USER, [&id]).fields(body).send().await?;
-    app.show(&after, |screen, user: User| screen.print(&card(&user)))
+    app.show(&after, |screen, user: ListedUser| screen.print(&card(&user, None)))
 }
 
 async fn membership(app: &App, unit: Option<&str>, role: Role) -> anyhow::Result<Value> {
@@ -374,18 +414,23 @@ fn tell(app: &App, user: &Document, done: &str) -> anyhow::Result<Outcome> {
     app.show(user, |screen, user: User| screen.print(&format!("{done} {}, id {}.", user.email, user.id)))
 }
 
-fn card(user: &User) -> String {
+fn card(listed @ ListedUser { user, .. }: &ListedUser, sign_on: Option<&SignOn>) -> String {
+    let groups = |last: &SignOn| if last.groups.is_empty() { "none".into() } else { last.groups.join(", ") };
     facts(&[
         ("user", Some(user.email.clone())),
         ("id", Some(user.id.clone())),
         ("name", user.display_name.clone()),
-        ("status", Some(status(user).into())),
+        ("status", Some(status(listed).into())),
         ("roles", Some(roles(user)).filter(|roles| !roles.is_empty())),
+        ("signed on", sign_on.map(|last| ago(last.signed_on_at, Utc::now()))),
+        ("groups", sign_on.map(groups)),
     ])
 }
 
-fn status(user: &User) -> &'static str {
-    if user.disabled_at.is_some() {
+fn status(ListedUser { user, is_suspended }: &ListedUser) -> &'static str {
+    if *is_suspended {
+        "suspended"
+    } else if user.disabled_at.is_some() {
         "disabled"
     } else if user.invite_expires_at.is_some() {
         "invited"

@@ -5,12 +5,18 @@ use serde::Serialize;
 use super::executors::warm;
 use super::sweeps::{self, Failure};
 use crate::Deps;
+use crate::delivery::notifications;
+use crate::identity::oidc_logins::settings::Mode;
 use crate::platform::access::{Ctx, Permission};
+use crate::platform::config::{registry, service as config};
+use crate::platform::db::{DbError, Query};
 use crate::platform::tasks::holds::{self, PauseError};
 use crate::platform::tasks::pools::{self, PoolLoad};
 use crate::platform::tasks::waits;
 
 const WARM_REMEDY: &str = "Runs start cold instead. Check the quota, the executor's log, and that its image has the server's version.";
+const CHANNEL_REMEDY: &str =
+    "Correct the channel with `plumb integration set`, and try it with `plumb integration test`.";
 const PAUSE_REMEDY: &str = "Run `plumb admin resume`.";
 const POOL_REMEDY: &str = "Start an agent that has the runs' executor profiles, with a token from `plumb pool create-token`. \
     Test its connection with `plumbline-server agent --check`.";
@@ -59,13 +65,21 @@ pub async fn list(deps: &Deps, ctx: &Ctx) -> Result<Vec<Check>, PauseError> {
     if checks.is_empty() {
         checks.push(Check::ok("sweeps", "no sweep has reported a failure".into()));
     }
-    if !crate::platform::config::service::is_retention_enabled(&conn, &deps.limits).await? {
+    if !config::is_retention_enabled(&conn, &deps.limits).await? {
         checks.push(Check::warning(
             "retention",
             "off, so old runs and deleted workspaces keep their data".into(),
             "Preview it with `plumb admin retention`, then run `plumb config set retention.enabled true`.",
         ));
     }
+    checks.extend(sign_on(&conn, deps).await?);
+    checks.extend(notifications::failing_channels(&conn).await?.into_iter().map(|[unit, channel, error]| {
+        Check::warning(
+            "notifications",
+            format!("{unit}: the last {channel} message failed: {error}"),
+            CHANNEL_REMEDY,
+        )
+    }));
     if is_paused {
         let detail = "the installation is paused, so no runs or warm executors start";
         checks.push(Check::warning("pause", detail.into(), PAUSE_REMEDY));
@@ -80,6 +94,21 @@ pub async fn list(deps: &Deps, ctx: &Ctx) -> Result<Vec<Check>, PauseError> {
         });
     }
     Ok(checks)
+}
+
+async fn sign_on(query: &impl Query, deps: &Deps) -> Result<Option<Check>, DbError> {
+    let values = config::platform(query, &[&registry::SIGN_ON_MAX_HOURS, &registry::AUTH_PROVIDER]).await?;
+    if Mode::of(&values, deps) == Mode::Local {
+        return Ok(None);
+    }
+    Ok(Some(match values.integer(&registry::SIGN_ON_MAX_HOURS, &deps.limits) {
+        0 => Check::warning(
+            "sign-on",
+            "a session can be refreshed for ever, so a user who was removed at the provider keeps their roles".into(),
+            "Run `plumb config set auth.sign_on_max_hours 24`.",
+        ),
+        hours => Check::ok("sign-on", format!("users sign on again after {hours} hours")),
+    }))
 }
 
 fn pool(load: &PoolLoad) -> Check {

@@ -54,6 +54,7 @@ pub(crate) async fn check(
 
 /// The request field that most failures concern.
 const ISSUER: &str = "issuer";
+const NEEDS_HTTPS: &str = "The issuer and the provider's endpoints must use HTTPS.";
 
 fn failed(field: &str, detail: &str) -> Problem {
     Problem::new(StatusCode::UNPROCESSABLE_ENTITY, "oidc-check-failed", "The provider check failed", detail)
@@ -64,7 +65,7 @@ fn failed(field: &str, detail: &str) -> Problem {
 async fn discover(web: &Web, issuer: &str) -> Result<CoreProviderMetadata, String> {
     let url = IssuerUrl::new(issuer.to_owned()).map_err(|_| "The issuer is not a URL.".to_owned())?;
     CoreProviderMetadata::discover_async(url, web).await.map_err(|error| match error {
-        DiscoveryError::Request(error) => request_failure(error).to_owned(),
+        DiscoveryError::Request(error) => request_failure(error),
         DiscoveryError::Response(status, ..) if !status.is_success() => format!(
             "The provider responded with HTTP {} to the request for its discovery document or keys. Enter the issuer \
              without /.well-known/openid-configuration.",
@@ -77,13 +78,11 @@ async fn discover(web: &Web, issuer: &str) -> Result<CoreProviderMetadata, Strin
     })
 }
 
-fn request_failure(error: WebError) -> &'static str {
+fn request_failure(error: WebError) -> String {
     match error {
-        WebError::Away => {
-            "Plumbline cannot reach the provider, does not trust its certificate, or received a server error."
-        }
-        WebError::TooLong => "The provider's response is too large.",
-        WebError::Plain => "The issuer and the provider's endpoints must use HTTPS.",
+        WebError::Away(cause) => format!("Plumbline cannot reach the provider: {cause}."),
+        WebError::TooLong => "The provider's response is too large.".into(),
+        WebError::Plain => NEEDS_HTTPS.into(),
     }
 }
 
@@ -93,7 +92,7 @@ fn token_endpoint<'d>(web: &Web, documents: &'d CoreProviderMetadata) -> Result<
     let userinfo = documents.userinfo_endpoint().map(UserInfoUrl::url);
     let mut endpoints = [documents.authorization_endpoint().url(), token].into_iter().chain(userinfo);
     if !endpoints.all(|url| web.may_use(url)) {
-        return Err(request_failure(WebError::Plain));
+        return Err(NEEDS_HTTPS);
     }
     let algorithms = documents.id_token_signing_alg_values_supported();
     let has_key = documents.jwks().keys().iter().any(|key| *key.key_type() == CoreJsonWebKeyType::RSA);
@@ -130,7 +129,7 @@ async fn check_client(
     let body = form_urlencoded::Serializer::new(String::new()).extend_pairs(form).finish();
     let request = request.body(body.into_bytes());
     let request = request.map_err(|_| failed(ISSUER, "The provider's token endpoint is not a URL."))?;
-    let response = web.send(request).await.map_err(|error| failed(ISSUER, request_failure(error)))?;
+    let response = web.send(request).await.map_err(|error| failed(ISSUER, &request_failure(error)))?;
     let body: Value = serde_json::from_slice(response.body()).unwrap_or_default();
     let is_rejected = matches!(body["error"].as_str(), Some("invalid_client" | "unauthorized_client"));
     if is_rejected || response.status() == StatusCode::UNAUTHORIZED {

@@ -14,7 +14,8 @@ use openidconnect::{
 };
 use plumbline_core::Deps;
 use plumbline_core::identity::oidc_logins::settings::Provider;
-use plumbline_core::identity::oidc_logins::{Identity, OidcError, Refusal};
+use plumbline_core::identity::oidc_logins::trust::Trust;
+use plumbline_core::identity::oidc_logins::{Identity, OidcError, Refusal, find_claim};
 use serde_json::{Map, Value};
 use tokio::sync::Mutex;
 use url::Url;
@@ -138,12 +139,13 @@ impl Providers {
         code: String,
         now: DateTime<Utc>,
     ) -> Result<Identity, OidcError> {
+        let trust = Trust::find(&deps.db.conn().await?, deps).await?;
         let web = web(deps)?;
         let documents = self.documents(&web, &provider.issuer).await?;
         let (token, access) = exchange(&web, &documents, provider, begun, code).await?;
-        let verified = match verify(&documents, provider, &token, &begun.nonce, now) {
+        let verified = match verify(&documents, provider, &trust, &token, &begun.nonce, now) {
             Err(Unverified::UnknownKey) => match self.reread(&web, &provider.issuer).await? {
-                Some(fresh) => verify(&fresh, provider, &token, &begun.nonce, now),
+                Some(fresh) => verify(&fresh, provider, &trust, &token, &begun.nonce, now),
                 None => Err(Unverified::UnknownKey),
             },
             other => other,
@@ -154,7 +156,7 @@ impl Providers {
         if claims.get("azp").is_some_and(|party| party.as_str() != Some(&provider.client_id)) {
             return Err(Refusal::Answer(Unverified::Audience.as_str()).into());
         }
-        let has_all = claims.contains_key(&provider.role_claim)
+        let has_all = find_claim(&claims, &provider.role_claim).is_some()
             && claims.contains_key("email")
             && claims::has_verification(&claims);
         if let Some(place) = documents.userinfo_endpoint().filter(|_| !has_all) {
@@ -164,6 +166,7 @@ impl Providers {
             }
         }
         Identity::read(&provider.issuer, &claims, &provider.role_claim)
+            .map(|who| trust.verify_email(who))
             .map_err(|_| Refusal::Answer("no_subject").into())
     }
 }
@@ -221,7 +224,7 @@ async fn read(web: &Web, issuer: &str) -> Result<CoreProviderMetadata, OidcError
     CoreProviderMetadata::discover_async(url, web).await.map_err(|error| {
         tracing::warn!(error = %error, "OIDC discovery failed");
         match error {
-            DiscoveryError::Request(WebError::Away) => OidcError::Away,
+            DiscoveryError::Request(WebError::Away(_)) => OidcError::Away,
             DiscoveryError::Request(WebError::Plain) => {
                 misconfigured("the provider's endpoints must use HTTPS")
             }
@@ -253,7 +256,7 @@ async fn exchange(
         .request_async(web)
         .await
         .map_err(|error| match error {
-            RequestTokenError::Request(WebError::Away) => OidcError::Away,
+            RequestTokenError::Request(WebError::Away(_)) => OidcError::Away,
             RequestTokenError::Request(WebError::Plain) => {
                 misconfigured("the provider's endpoints must use HTTPS")
             }
@@ -313,6 +316,7 @@ impl Unverified {
 fn verify(
     documents: &CoreProviderMetadata,
     provider: &Provider,
+    trust: &Trust,
     token: &CoreIdToken,
     nonce: &str,
     now: DateTime<Utc>,
@@ -325,6 +329,7 @@ fn verify(
     let verifier = client
         .id_token_verifier()
         .set_allowed_algs(ALGORITHMS)
+        .set_other_audience_verifier_fn(|audience| trust.has_audience(audience))
         // The database's clock decides.
         .set_time_fn(move || now - SKEW)
         .set_issue_time_verifier_fn(move |issued| {
@@ -357,7 +362,7 @@ async fn userinfo(web: &Web, place: &Url, access: &AccessToken) -> Result<Map<St
         .map_err(|_| Refusal::Answer("userinfo_malformed"))?;
     // Without it somebody could seem to be in no group: an answer that does not come is no answer.
     let answer = web.send(request).await.map_err(|error| match error {
-        WebError::Away => OidcError::Away,
+        WebError::Away(_) => OidcError::Away,
         WebError::Plain => misconfigured("the provider's endpoints must use HTTPS"),
         WebError::TooLong => Refusal::Answer("userinfo_too_long").into(),
     })?;

@@ -18,6 +18,16 @@ use crate::Signin;
 use crate::answers::{Asker, redirect};
 use crate::cookie::{self, Begun};
 
+/// The error codes of RFC 6749 that are no decision about the user. The audit log gets them as the reason.
+const FAULTS: [&str; 6] = [
+    "invalid_request",
+    "invalid_scope",
+    "server_error",
+    "temporarily_unavailable",
+    "unauthorized_client",
+    "unsupported_response_type",
+];
+
 /// Begins a sign-in: sends the browser to the provider, with a sealed cookie of ours.
 pub(crate) async fn login(
     State(signin): State<Signin>,
@@ -142,7 +152,8 @@ async fn check(
         return Err(Refusal::Answer("answer_of_another_provider").into());
     }
     if parameters.has("error") {
-        return Err(Refusal::Denied.into());
+        let fault = FAULTS.into_iter().find(|code| parameters.once("error") == Some(code));
+        return Err(fault.map_or(Refusal::Denied, Refusal::Answer).into());
     }
     let code = parameters.once("code").filter(|code| !code.is_empty());
     let code = code.ok_or(Refusal::Answer("no_code"))?.to_owned();

@@ -18,11 +18,11 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 const ANSWER_BYTES_MAX: usize = 512 << 10;
 
 /// Why there is no answer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum WebError {
     /// Asking again may work.
-    #[error("the identity provider is unavailable")]
-    Away,
+    #[error("the identity provider is unavailable: {0}")]
+    Away(String),
     /// Nobody would wait for that.
     #[error("the response is too large")]
     TooLong,
@@ -46,7 +46,7 @@ impl Web {
             .connect_timeout(CONNECT_TIMEOUT)
             .user_agent(concat!("plumbline/", env!("CARGO_PKG_VERSION")))
             .build()
-            .map_err(|_| WebError::Away)?;
+            .map_err(failed)?;
         Ok(Self { http, allow_plain: deps.allow_private_addresses })
     }
 
@@ -63,17 +63,26 @@ impl Web {
             return Err(WebError::Plain);
         }
         let call = self.http.request(parts.method, url).headers(parts.headers).body(body);
-        let mut answer = call.send().await.map_err(|_| WebError::Away)?;
+        let mut answer = call.send().await.map_err(failed)?;
         if answer.status().is_server_error() || answer.status() == http::StatusCode::TOO_MANY_REQUESTS {
-            return Err(WebError::Away);
+            return Err(away(format!("it returned {}", answer.status())));
         }
-        let bytes =
-            plumbline_http::read_body(&mut answer, ANSWER_BYTES_MAX).await.map_err(|_| WebError::Away)?;
+        let bytes = plumbline_http::read_body(&mut answer, ANSWER_BYTES_MAX).await.map_err(failed)?;
         let mut response = HttpResponse::new(bytes.ok_or(WebError::TooLong)?);
         *response.status_mut() = answer.status();
         *response.headers_mut() = answer.headers().clone();
         Ok(response)
     }
+}
+
+fn failed(error: reqwest::Error) -> WebError {
+    away(plumbline_http::root_cause(&error))
+}
+
+/// Users get no cause, so the log must have it.
+fn away(cause: String) -> WebError {
+    tracing::warn!(cause, "a request to the identity provider failed");
+    WebError::Away(cause)
 }
 
 /// The library's calls go through it.

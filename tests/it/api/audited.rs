@@ -96,6 +96,9 @@ fn is_as_said(said: &Said, found: &[Found]) -> bool {
             .collect(),
         Said::NamedBySystem(action) => vec![(Chain::OfTheUnit, Whose::Nobodys, (*action).to_owned())],
         Said::Named(action) => vec![(Chain::OfTheUnit, Whose::TheCallers, (*action).to_owned())],
+        Said::NamedInPlatform(action) => {
+            vec![(Chain::OfThePlatform, Whose::TheCallers, (*action).to_owned())]
+        }
         Said::Nothing(_) | Said::AlwaysRefused => Vec::new(),
     };
     let mut rest = found.to_vec();

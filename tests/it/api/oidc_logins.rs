@@ -4,12 +4,14 @@ mod challenges;
 mod checks;
 mod codes;
 mod cookies;
+mod limits;
 mod mapping;
 mod modes;
 mod people;
 mod providers;
 mod refusals;
 mod teams;
+mod trust;
 mod vendors;
 
 use axum::body::Body;
@@ -90,6 +92,15 @@ impl OidcFixture {
         let admin = self.plane.login(ADMIN_EMAIL).await;
         let (status, _, body) = self.plane.call("GET", &path, admin.as_str(), None).await;
         assert_eq!(status, StatusCode::OK, "{body}");
+        body
+    }
+
+    /// A request of the superadmin that succeeds.
+    pub async fn as_admin(&self, method: &str, path: &str) -> Value {
+        let admin = self.plane.admin_token().await;
+        let (status, _, body) =
+            self.plane.call(method, &format!("/api/v1/{path}"), admin.as_str(), None).await;
+        assert!(status.is_success(), "{method} {path}: {body}");
         body
     }
 

@@ -410,7 +410,8 @@ async fn what_another_unit_has_is_answered_like_nothing_on_every_route_and_stays
         let what = format!("{} {}", route.method, route.pattern);
         // Changing units is for superadmins: a unit's admin is told so, whichever unit it is.
         let of_units = route.pattern.starts_with("/api/v1/business-units/") && route.method != "GET";
-        let refusal = if of_units || ["/force-delete", "/hold"].iter().any(|end| route.pattern.ends_with(end))
+        let refusal = if of_units
+            || ["/force-delete", "/hold", "/sign-on"].iter().any(|end| route.pattern.ends_with(end))
         {
             403
         } else {

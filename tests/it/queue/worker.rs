@@ -278,7 +278,9 @@ async fn a_repeated_tick_skips_only_the_retention_sweeps() {
         Vec::from_iter(done.sweeps.iter().map(|sweep| sweep.name))
     };
     let (retention, others): (Vec<_>, Vec<_>) = tick().await.into_iter().partition(|name| {
-        name.ends_with(".retention") || name.starts_with("agents.") || *name == "runs.compression"
+        name.ends_with(".retention")
+            || name.starts_with("agents.")
+            || ["runs.compression", "users.suspensions"].contains(name)
     });
     assert!(retention.contains(&"runs.retention") && others.contains(&"tasks.leases"));
     assert_eq!(tick().await, others);

@@ -35,6 +35,6 @@ pub(super) async fn check(app: &App) -> Option<Check> {
     })
 }
 
-pub(super) fn is_unavailable_to_caller(error: &anyhow::Error) -> bool {
+pub(in crate::commands) fn is_unavailable_to_caller(error: &anyhow::Error) -> bool {
     matches!(error.downcast_ref(), Some(ApiError::Problem(problem)) if matches!(problem.status, 403 | 404))
 }

@@ -46,7 +46,7 @@ impl Identity {
     /// Reads claims. `role_claim` names the one that holds groups.
     pub fn read(issuer: &str, claims: &Map<String, Value>, role_claim: &str) -> Result<Self, ClaimsError> {
         let subject = text(claims, "sub").filter(|subject| subject.chars().count() <= SUBJECT_CHARS_MAX);
-        let groups = claims.get(role_claim).and_then(groups);
+        let groups = find_claim(claims, role_claim).and_then(groups);
         let is_referenced = claims.get("_claim_names").is_some_and(|names| names.get(role_claim).is_some());
         Ok(Self {
             issuer: issuer.to_owned(),
@@ -58,6 +58,15 @@ impl Identity {
             groups,
         })
     }
+}
+
+/// The claim with this name, or else the nested one at this path. Names can contain dots too.
+#[doc(hidden)]
+pub fn find_claim<'c>(claims: &'c Map<String, Value>, path: &str) -> Option<&'c Value> {
+    claims.get(path).or_else(|| {
+        path.match_indices('.')
+            .find_map(|(at, _)| find_claim(claims.get(&path[..at])?.as_object()?, &path[at + 1..]))
+    })
 }
 
 /// The standard claim takes precedence, whatever its value.

@@ -24,8 +24,13 @@ mod store;
 mod tests;
 #[cfg(feature = "store")]
 pub mod trade;
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod trust;
 
 pub use crate::platform::config::{Granted, MappingError, RoleMapping};
+#[doc(hidden)]
+pub use claims::find_claim;
 pub use claims::{ClaimsError, Identity, VERIFICATION_CLAIMS};
 pub use error::{OidcError, Refusal};
 pub use rules::{CLI_PORT_MIN, COOKIE_AGE, Cli, CliError, is_over};

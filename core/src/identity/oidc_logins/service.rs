@@ -61,7 +61,8 @@ pub async fn admit_with_challenge(
             .db
             .transaction(async |tx| {
                 let (admitted, team_entries) =
-                    provided::admit_with_teams(tx, deps.ids, who, &granted).await?;
+                    provided::admit_with_teams(tx, deps.ids, who, Some(&provider.client_id), &granted)
+                        .await?;
                 let Admitted { id, generation, entries, .. } = admitted;
                 let new = NewCode {
                     state: digest(state),

@@ -126,7 +126,7 @@ pub async fn advertised(query: &impl Query, deps: &Deps) -> Result<(Mode, Option
     Ok((Mode::of(&values, deps), given(&values, &registry::OIDC_ISSUER, deps)))
 }
 
-fn given(values: &Values, setting: &Setting, deps: &Deps) -> Option<String> {
+pub(super) fn given(values: &Values, setting: &Setting, deps: &Deps) -> Option<String> {
     deps.overrides.text(setting).or_else(|| values.text(setting, &deps.limits))
 }
 

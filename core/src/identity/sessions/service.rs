@@ -1,5 +1,7 @@
 //! Use cases of sessions.
 
+use std::time::Duration;
+
 use chrono::{DateTime, Utc};
 use futures::try_join;
 use serde_json::json;
@@ -153,10 +155,13 @@ pub async fn refresh(deps: &Deps, refresh_token: &str) -> Result<TokenPair, Sess
         .db
         .transaction(async |tx| {
             let found = store::lock(tx, presented.session, tokens::at_rest(refresh_token)).await?;
-            let Some((user, facts)) = found else { return Ok(Err(ENDED)) };
+            let Some((user, facts, signed_on_at)) = found else { return Ok(Err(ENDED)) };
             let (person, tunables) = try_join!(store::find_by_id(tx, user), Tunables::find(tx, deps))?;
             let Some(person) = person else { return Ok(Err(ENDED)) };
-            let outdated = person.disabled
+            let age =
+                tunables.session_age(signed_on_at.map(|at| (facts.at - at).to_std().unwrap_or_default()));
+            let outdated = age.is_zero()
+                || person.disabled
                 || person.generation != presented.generation
                 || person.epoch != presented.epoch;
             Ok::<_, DbError>(match rules::judge_refresh(presented.sequence, facts) {
@@ -173,12 +178,7 @@ pub async fn refresh(deps: &Deps, refresh_token: &str) -> Result<TokenPair, Sess
                     Err(SessionError::RefreshReused)
                 }
                 RefreshVerdict::Rotate => {
-                    let rotated = store::rotate(
-                        tx,
-                        presented.session,
-                        tokens::at_rest(&next_text),
-                        tunables.refresh_token_age,
-                    );
+                    let rotated = store::rotate(tx, presented.session, tokens::at_rest(&next_text), age);
                     let ((), signing) = try_join!(rotated, jwt_secrets_store::find_signing(tx))?;
                     Ok((person, facts.at, tunables, signing))
                 }
@@ -313,8 +313,9 @@ async fn begin(
     let token = RefreshToken { session, sequence: 1, generation, epoch, secret: secret() };
     let refresh_token = token.encode(&deps.keys)?;
     let at_rest = tokens::at_rest(&refresh_token);
+    let age = tunables.session_age((by == By::Provider).then_some(Duration::ZERO));
     let (at, signing) = try_join!(
-        store::open(tx, session, &person, by, at_rest, tunables.refresh_token_age, origin),
+        store::open(tx, session, &person, by, at_rest, age, origin),
         jwt_secrets_store::find_signing(tx)
     )?;
     Ok(at.map(|at| Opened { person, session, at, tunables, signing, refresh_token }))

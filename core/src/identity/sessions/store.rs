@@ -177,14 +177,16 @@ fn standing(row: &Row, email: String) -> Standing {
 // Two refreshes with one token meet at this lock: the second one sees what the first did.
 const LOCK: &str = "
     SELECT user_id, refresh_token_hash = $2 AS current, refresh_sequence, refreshed_at, plumbline_now() AS at,
-           revoked_at IS NULL AND expires_at > plumbline_now() AS live
+           revoked_at IS NULL AND expires_at > plumbline_now() AS live,
+           CASE WHEN NOT by_password THEN created_at END AS signed_on_at
     FROM sessions WHERE id = $1 FOR UPDATE";
 
+/// Also returns the time of the session's single sign-on.
 pub(super) async fn lock(
     tx: &Tx<'_>,
     id: SessionId,
     presented: Sha256Digest,
-) -> Result<Option<(UserId, SessionFacts)>, DbError> {
+) -> Result<Option<(UserId, SessionFacts, Option<DateTime<Utc>>)>, DbError> {
     let row = tx.query_opt(LOCK, &[&id, &&presented.0[..]]).await?;
     Ok(row.map(|row| {
         let facts = SessionFacts {
@@ -194,7 +196,7 @@ pub(super) async fn lock(
             refreshed_at: row.get("refreshed_at"),
             at: row.get("at"),
         };
-        (row.get("user_id"), facts)
+        (row.get("user_id"), facts, row.get("signed_on_at"))
     }))
 }
 

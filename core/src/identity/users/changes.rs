@@ -19,7 +19,7 @@ use super::service::{
     MembershipChange, Reached, administrator, check_password, entry, hash, membership_entry, reach, view,
 };
 use super::store::{self, InsertUser};
-use super::{Password, UserError, invites_store};
+use super::{Password, UserError, invites_store, provided_store};
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, UserId};
 use crate::identity::api_keys;
@@ -181,7 +181,7 @@ pub async fn disable(deps: &Deps, ctx: &Ctx, id: UserId) -> Result<UserView, Use
             let reached = reach(tx, ctx, id).await?;
             reached.require_whole()?;
             reached.require_another_superadmin()?;
-            if reached.user.disabled_at.is_none() {
+            if provided_store::find_by_id(tx, id).await?.is_some_and(|user| !user.disabled) {
                 store::set_disabled(tx, id, true).await?;
                 invites_store::revoke(tx, id).await?;
                 let ended = sessions::own::end_all_of(tx, id, "the account was disabled").await?;

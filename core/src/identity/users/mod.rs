@@ -26,6 +26,11 @@ mod rules;
 #[cfg(feature = "store")]
 pub mod service;
 #[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod sign_ons;
+#[cfg(feature = "store")]
+mod sign_ons_store;
+#[cfg(feature = "store")]
 mod store;
 
 pub use error::UserError;

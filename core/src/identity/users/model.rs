@@ -47,6 +47,7 @@ pub struct Me {
 
 /// A user, as shown to admins.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
+#[schema(as = UserRecord)]
 pub struct UserView {
     /// User ID. It remains in the audit log after the user is deleted.
     pub id: UserId,

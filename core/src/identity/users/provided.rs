@@ -2,7 +2,7 @@
 //!
 //! The provider is the truth about their name, their e-mail and what groups give; what a person gave here (a membership,
 //! being superadmin) stays as it is, whatever the groups say. Nobody is found by an e-mail that the provider does not say
-//! is theirs, and nobody who is disabled is found at all.
+//! is theirs, and a user whom an admin has disabled cannot sign in.
 
 use std::collections::BTreeMap;
 
@@ -68,6 +68,7 @@ pub(crate) async fn admit_with_teams(
     tx: &Tx<'_>,
     ids: IdSource,
     who: &Identity,
+    client_id: Option<&str>,
     granted: &Granted,
 ) -> Result<(Admitted, Vec<Entry<ActionName>>), ProvidedError> {
     let found = match rows::find_by_identity(tx, &who.issuer, &who.subject).await? {
@@ -78,9 +79,13 @@ pub(crate) async fn admit_with_teams(
         },
     };
     let (known, superadmins, mut whole) = match found {
-        Some(found) => lock(tx, who, &found).await?,
+        Some(found) => lock(tx, who, client_id, &found).await?,
         None => (make(tx, ids, who).await?, Vec::new(), vec![Whole::new(Action::UserCreate)]),
     };
+    rows::confirm(tx, known.id, client_id).await?;
+    if known.is_suspended {
+        whole.insert(0, Whole::new(Action::UserEnable));
+    }
     let email = refresh(tx, who, &known, &superadmins, granted, &mut whole).await?;
     let teams_before = Snapshot::take(tx, known.id).await?;
     let memberships = map(tx, known.id, granted).await?;
@@ -149,6 +154,7 @@ impl Whole {
 async fn lock(
     tx: &Tx<'_>,
     who: &Identity,
+    client_id: Option<&str>,
     found: &Known,
 ) -> Result<(Known, Vec<Power>, Vec<Whole>), ProvidedError> {
     let locked = store::lock(tx, found.id, found.superadmin_by_group).await?;
@@ -166,7 +172,7 @@ async fn lock(
         }
         return Ok((known, powers, vec![Whole::new(Action::UserUpdate)]));
     }
-    check_link(who, &known)?;
+    check_link(who, client_id, &known)?;
     rows::link(tx, known.id, &who.issuer, &who.subject).await?;
     let mut linked = Whole::new(Action::UserLink);
     linked.details["issuer"] = json!(who.issuer);
@@ -176,16 +182,16 @@ async fn lock(
 }
 
 /// Refuses to take an account for somebody's because of its e-mail. The first refusal says nothing of the account.
-fn check_link(who: &Identity, known: &Known) -> Result<(), Refusal> {
+fn check_link(who: &Identity, client_id: Option<&str>, known: &Known) -> Result<(), Refusal> {
     if !who.email_verified {
         return Err(Refusal::EmailUnverified);
     }
     if known.disabled {
         return Err(Refusal::AccountDisabled);
     }
-    // The address went to somebody else at the same provider. Of another provider, which is connected no longer, nobody
-    // can come any more.
-    if known.issuer.as_deref() == Some(&who.issuer) {
+    // Another subject of the same provider and client is another user. With another one, the old subject cannot return.
+    let is_new_client = known.client_id.as_deref().zip(client_id).is_some_and(|(old, new)| old != new);
+    if known.issuer.as_deref() == Some(&who.issuer) && !is_new_client {
         return Err(Refusal::AccountLinked);
     }
     Ok(())

@@ -16,8 +16,11 @@ pub(super) struct Known {
     pub display_name: Option<String>,
     pub is_superadmin: bool,
     pub superadmin_by_group: bool,
+    /// By an admin.
     pub disabled: bool,
+    pub is_suspended: bool,
     pub issuer: Option<String>,
+    pub client_id: Option<String>,
     pub subject: Option<String>,
     pub generation: i32,
 }
@@ -37,16 +40,27 @@ fn known(row: &Row) -> Known {
         is_superadmin: row.get("is_superadmin"),
         superadmin_by_group: row.get("superadmin_by_group"),
         disabled: row.get("disabled"),
+        is_suspended: row.get("is_suspended"),
         issuer: row.get("oidc_issuer"),
+        client_id: row.get("oidc_client_id"),
         subject: row.get("oidc_subject"),
         generation: row.get("token_generation"),
     }
 }
 
-const FIND_BY_IDENTITY: &str = "
-    SELECT id, email, display_name, is_superadmin, superadmin_by_group, disabled_at IS NOT NULL AS disabled,
-           oidc_issuer, oidc_subject, token_generation
-    FROM users WHERE oidc_issuer = $1 AND oidc_subject = $2";
+macro_rules! select {
+    ($condition:literal) => {
+        concat!(
+            "SELECT id, email, display_name, is_superadmin, superadmin_by_group, oidc_issuer, oidc_client_id, oidc_subject,
+                    token_generation, disabled_at IS NOT NULL AND disabled_at IS DISTINCT FROM suspended_at AS disabled,
+                    coalesce(disabled_at = suspended_at, false) AS is_suspended
+             FROM users WHERE ",
+            $condition
+        )
+    };
+}
+
+const FIND_BY_IDENTITY: &str = select!("oidc_issuer = $1 AND oidc_subject = $2");
 
 pub(super) async fn find_by_identity(
     query: &impl Query,
@@ -56,19 +70,13 @@ pub(super) async fn find_by_identity(
     Ok(query.query_opt(FIND_BY_IDENTITY, &[&issuer, &subject]).await?.as_ref().map(known))
 }
 
-const FIND_BY_EMAIL: &str = "
-    SELECT id, email, display_name, is_superadmin, superadmin_by_group, disabled_at IS NOT NULL AS disabled,
-           oidc_issuer, oidc_subject, token_generation
-    FROM users WHERE email = $1";
+const FIND_BY_EMAIL: &str = select!("email = $1");
 
 pub(super) async fn find_by_email(query: &impl Query, email: &str) -> Result<Option<Known>, DbError> {
     Ok(query.query_opt(FIND_BY_EMAIL, &[&email]).await?.as_ref().map(known))
 }
 
-const FIND_BY_ID: &str = "
-    SELECT id, email, display_name, is_superadmin, superadmin_by_group, disabled_at IS NOT NULL AS disabled,
-           oidc_issuer, oidc_subject, token_generation
-    FROM users WHERE id = $1";
+const FIND_BY_ID: &str = select!("id = $1");
 
 pub(super) async fn find_by_id(query: &impl Query, id: UserId) -> Result<Option<Known>, DbError> {
     Ok(query.query_opt(FIND_BY_ID, &[&id]).await?.as_ref().map(known))
@@ -95,6 +103,15 @@ const LINK: &str = "
 pub(super) async fn link(tx: &Tx<'_>, id: UserId, issuer: &str, subject: &str) -> Result<(), DbError> {
     tx.execute(LINK, &[&id, &issuer, &subject]).await?;
     Ok(())
+}
+
+const CONFIRM: &str = "
+    UPDATE users SET confirmed_at = plumbline_now(), oidc_client_id = $2, disabled_at = nullif(disabled_at, suspended_at)
+    WHERE id = $1";
+
+/// Records a single sign-on, which ends a suspension.
+pub(super) async fn confirm(tx: &Tx<'_>, id: UserId, client_id: Option<&str>) -> Result<(), DbError> {
+    tx.execute(CONFIRM, &[&id, &client_id]).await.map(drop)
 }
 
 const UPDATE: &str = "

@@ -18,7 +18,7 @@ pub async fn admit(
     who: &Identity,
     granted: &Granted,
 ) -> Result<Admitted, ProvidedError> {
-    let (admitted, team_entries) = admit_with_teams(tx, ids, who, granted).await?;
+    let (admitted, team_entries) = admit_with_teams(tx, ids, who, None, granted).await?;
     audit::service::record_mixed(tx, &[], &team_entries).await?;
     Ok(admitted)
 }

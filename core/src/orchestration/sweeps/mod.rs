@@ -19,7 +19,7 @@ pub use self::released::run_all;
 pub(crate) use self::store::{Failure, oldest_failures};
 use crate::Deps;
 use crate::delivery::{modules, policies, pull_requests, repositories, runs, schedules};
-use crate::identity::{api_keys, oidc_logins, presence, sessions};
+use crate::identity::{api_keys, oidc_logins, presence, sessions, users};
 use crate::orchestration::{estate, executors, leases};
 use crate::platform::ports::Launcher;
 use crate::platform::sweep_failures::describe;
@@ -128,6 +128,7 @@ fn all<'a>(deps: &'a Deps, launcher: &'a dyn Launcher) -> Vec<Sweep<'a>> {
         sweep("resources.due", resources::sweeps::enqueue_due(deps)),
         sweep("policies.due", policies::sweeps::enqueue_due(deps)),
         sweep("audit.checkpoint", async { audit::service::checkpoint(deps).await.map(usize::from) }),
+        retention("users.suspensions", users::sign_ons::suspend_absent(deps)),
         retention("sessions.retention", async { sessions::service::forget(deps).await.map(rows) }),
         retention("oidc_logins.retention", async { oidc_logins::service::forget(deps).await.map(rows) }),
         retention("aws_logins.retention", async { aws::logins::delete_expired_keys(deps).await.map(rows) }),

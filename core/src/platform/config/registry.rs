@@ -49,6 +49,12 @@ settings! {
     REFRESH_TOKEN_EXPIRE_HOURS: Platform "auth.refresh_token_expire_hours",
         Kind::Duration { unit: TimeUnit::Hours, min: 1, max: 30 * 24 },
         Fallback::Limit(|limits: &Limits| in_units(limits.refresh_token_age, TimeUnit::Hours));
+    /// Hours after which a session from a single sign-on ends, however often it is refreshed; 0 for no limit.
+    SIGN_ON_MAX_HOURS: Platform "auth.sign_on_max_hours",
+        Kind::Duration { unit: TimeUnit::Hours, min: 0, max: 365 * 24 }, Fallback::Integer(24);
+    /// Days without a single sign-on after which a user is suspended, with their API keys and Git host identities, until
+    /// the next one; 0 for never. Superadmins who have a password are exempt.
+    SUSPEND_AFTER_DAYS: Platform "auth.suspend_after_days", Kind::Integer { min: 0, max: 365 }, Fallback::Integer(0);
     /// bcrypt cost factor (log2 of the rounds) for new password hashes.
     BCRYPT_COST: Platform "auth.bcrypt_cost", Kind::Integer { min: 10, max: 15 },
         Fallback::Limit(|limits: &Limits| i64::from(limits.bcrypt_cost));
@@ -108,7 +114,11 @@ settings! {
     /// Space-separated OIDC scopes to request.
     OIDC_SCOPES: Platform "auth.oidc.scopes", Kind::Text(TextShape::Line),
         Fallback::Text("openid email profile groups");
-    /// Token claim that lists the user's groups.
+    /// Comma-separated email domains whose addresses need no verification by the provider.
+    OIDC_TRUSTED_EMAIL_DOMAINS: Platform "auth.oidc.trusted_email_domains", Kind::Text(TextShape::Line), NOTHING;
+    /// Comma-separated audiences that an ID token can have besides the client ID.
+    OIDC_TRUSTED_AUDIENCES: Platform "auth.oidc.trusted_audiences", Kind::Text(TextShape::Line), NOTHING;
+    /// Token claim that lists the user's groups. Dots separate the names of a nested claim.
     OIDC_ROLE_CLAIM: Platform "auth.oidc.role_claim", Kind::Text(TextShape::Line), Fallback::Text("groups");
     /// JSON object that maps each group to `superadmin` or to an object of business unit slugs and roles.
     OIDC_ROLE_MAPPING: Platform "auth.oidc.role_mapping", Kind::Text(TextShape::RoleMapping), Fallback::Text("{}");

@@ -5,7 +5,7 @@ use url::{Host, Url};
 
 use super::RoleMapping;
 use super::model::{Given, Kind, Nearby, SecretShape, Setting, TextShape, Value};
-use super::registry::SMTP_PASSWORD;
+use super::registry::{OIDC_TRUSTED_EMAIL_DOMAINS, SMTP_PASSWORD};
 use super::views::Changed;
 use crate::formats::repositories::{LocalRepos, RepoUrl, check_branch, check_working_dir};
 use crate::formats::text::{is_line, secret_tail};
@@ -40,6 +40,12 @@ pub(super) fn read(setting: &Setting, given: &Json, nearby: Nearby) -> Result<Gi
             word.map(plain_text).ok_or_else(|| format!("must be one of: {}", words.join(", ")))
         }
         Kind::Words(words) => some_of(words, text_of(given)?).map(plain_text),
+        Kind::Text(_)
+            if setting.name == OIDC_TRUSTED_EMAIL_DOMAINS.name
+                && !text_of(given)?.split(',').all(is_domain) =>
+        {
+            Err("must be comma-separated domains, such as example.com, without @ or wildcards".into())
+        }
         Kind::Text(shape) => text(shape, text_of(given)?, nearby.repositories).map(|text| plain_text(&text)),
         Kind::Url => url(text_of(given)?, &["https", "http"]).map(plain_text),
         Kind::Secret(shape) => {
@@ -168,6 +174,11 @@ fn is_host(text: &str) -> bool {
         && !text.starts_with('-')
         && Url::parse(&["smtp://", text].concat()).is_ok_and(|url| url.has_host());
     is_name || text.parse::<std::net::Ipv6Addr>().is_ok()
+}
+
+fn is_domain(text: &str) -> bool {
+    let is_label = |label: &str| !label.is_empty() && label.chars().all(|c| c.is_alphanumeric() || c == '-');
+    text.trim().split('.').all(is_label)
 }
 
 fn is_email(text: &str) -> bool {

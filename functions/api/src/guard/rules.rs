@@ -460,6 +460,8 @@ pub const RULES: &[Rule] = &[
     delete("/users/{id}/invite",                                      May(AdministerUsers),           OwnUnit),
     put   ("/users/{id}/password",                                    May(AdministerUsers),           OwnUnit),
     delete("/users/{id}/sessions",                                    May(AdministerUsers),           OwnUnit),
+    get   ("/users/{id}/sign-on",                                     May(AdministerPlatform),        OwnUnit),
+    delete("/users/{id}/sign-on",                                     May(AdministerPlatform),        OwnUnit),
     get   ("/variable-sets",                                          May(Read),                      Unit),
     post  ("/variable-sets",                                          May(AdministerVariables),       Unit),
     get   ("/variable-sets/{id}",                                     May(Read),                      Unit),

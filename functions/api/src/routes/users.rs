@@ -7,7 +7,8 @@ use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::{BusinessUnitId, UserId};
 use plumbline_core::identity::users::names::{self, UserName};
-use plumbline_core::identity::users::{self, Invite, NewUser, Password, UserChange, UserFilter, UserView};
+use plumbline_core::identity::users::sign_ons::{self, ListedUser, SignOn};
+use plumbline_core::identity::users::{self, Invite, NewUser, Password, UserChange, UserFilter};
 use plumbline_core::platform::page::{Page, PageRequest};
 use serde::Deserialize;
 use uuid::Uuid;
@@ -31,7 +32,9 @@ pub(super) fn routes() -> Vec<Endpoint> {
         set_user_password,
         invite_user,
         revoke_invite,
-        revoke_user_sessions
+        revoke_user_sessions,
+        get_user_sign_on,
+        unlink_user
     ]
 }
 
@@ -63,15 +66,17 @@ struct OneTimePassword {
 
 /// List users, newest first. Superadmins see all users; admins see the members of the business units they manage.
 #[utoipa::path(get, path = "/users", tag = "users", params(ListQuery),
-    responses((status = 200, body = Page<UserView>)))]
+    responses((status = 200, body = Page<ListedUser>)))]
 async fn list_users(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ListQuery>,
-) -> Result<Json<Page<UserView>>, Problem> {
+) -> Result<Json<Page<ListedUser>>, Problem> {
     let filter = UserFilter { email: query.email, business_unit_id: query.business_unit_id };
     let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
-    Ok(Json(users::service::search(&deps, &ctx, &filter, query.q.as_deref(), page).await?))
+    let Page { items, next_cursor } =
+        users::service::search(&deps, &ctx, &filter, query.q.as_deref(), page).await?;
+    Ok(Json(Page { items: sign_ons::with_suspensions(&deps, items).await?, next_cursor }))
 }
 
 /// Create a user. Set a temporary password, or omit it and invite the user afterwards. A business unit admin must add
@@ -79,7 +84,7 @@ async fn list_users(
 #[utoipa::path(post, path = "/users", tag = "users", request_body = NewUser,
     params(("Idempotency-Key" = Option<String>, Header)),
     responses(
-        (status = 201, body = UserView),
+        (status = 201, body = ListedUser),
         (status = 409, description = "The email address is in use, a business unit is archived, or a request with the same key is in progress."),
     ))]
 async fn create_user(
@@ -90,26 +95,27 @@ async fn create_user(
     let checked = users::changes::check_new(&deps, &ctx, once.body().clone()).await?;
     once.answer(&deps, &ctx, async |tx, _| {
         let made = users::changes::create(tx, &deps, &ctx, checked).await?;
-        Ok(Created::at(format!("/api/v1/users/{}", made.id), made))
+        Ok(Created::at(format!("/api/v1/users/{}", made.id), ListedUser::unsuspended(made)))
     })
     .await
 }
 
 /// Get a user.
 #[utoipa::path(get, path = "/users/{id}", tag = "users", params(("id" = Uuid, Path)),
-    responses((status = 200, body = UserView)))]
+    responses((status = 200, body = ListedUser)))]
 async fn get_user(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<UserId>,
-) -> Result<Json<UserView>, Problem> {
-    Ok(Json(users::service::get(&deps, &ctx, id).await?))
+) -> Result<Json<ListedUser>, Problem> {
+    let user = users::service::get(&deps, &ctx, id).await?;
+    Ok(Json(sign_ons::with_suspensions(&deps, vec![user]).await?.remove(0)))
 }
 
 /// Update a user's name, superadmin status and memberships atomically.
 #[utoipa::path(patch, path = "/users/{id}", tag = "users", params(("id" = Uuid, Path)), request_body = UserChange,
     responses(
-        (status = 200, body = UserView),
+        (status = 200, body = ListedUser),
         (status = 409, description = "No superadmin would remain, or a business unit is archived."),
     ))]
 async fn update_user(
@@ -117,8 +123,9 @@ async fn update_user(
     Caller(ctx): Caller,
     Path(id): Path<UserId>,
     Body(change): Body<UserChange>,
-) -> Result<Json<UserView>, Problem> {
-    Ok(Json(users::changes::update(&deps, &ctx, id, change).await?))
+) -> Result<Json<ListedUser>, Problem> {
+    let user = users::changes::update(&deps, &ctx, id, change).await?;
+    Ok(Json(sign_ons::with_suspensions(&deps, vec![user]).await?.remove(0)))
 }
 
 /// Delete a user. Their sessions end immediately; records of their actions keep the user ID.
@@ -137,26 +144,26 @@ async fn delete_user(
 
 /// Disable a user. Their sessions and tokens are revoked immediately.
 #[utoipa::path(post, path = "/users/{id}/disable", tag = "users", params(("id" = Uuid, Path)), responses(
-    (status = 200, body = UserView),
+    (status = 200, body = ListedUser),
     (status = 409, description = "No superadmin would remain."),
 ))]
 async fn disable_user(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<UserId>,
-) -> Result<Json<UserView>, Problem> {
-    Ok(Json(users::changes::disable(&deps, &ctx, id).await?))
+) -> Result<Json<ListedUser>, Problem> {
+    Ok(Json(ListedUser::unsuspended(users::changes::disable(&deps, &ctx, id).await?)))
 }
 
 /// Enable a disabled user.
 #[utoipa::path(post, path = "/users/{id}/enable", tag = "users", params(("id" = Uuid, Path)),
-    responses((status = 200, body = UserView)))]
+    responses((status = 200, body = ListedUser)))]
 async fn enable_user(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<UserId>,
-) -> Result<Json<UserView>, Problem> {
-    Ok(Json(users::changes::enable(&deps, &ctx, id).await?))
+) -> Result<Json<ListedUser>, Problem> {
+    Ok(Json(ListedUser::unsuspended(users::changes::enable(&deps, &ctx, id).await?)))
 }
 
 /// Set a temporary password for a user. Ends their sessions; they must change it at the next sign-in.
@@ -207,6 +214,31 @@ async fn revoke_user_sessions(
     Path(id): Path<UserId>,
 ) -> Result<StatusCode, Problem> {
     users::changes::end_sessions(&deps, &ctx, id).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Get a user's link to the identity provider, and the groups that it last sent. Superadmins only.
+#[utoipa::path(get, path = "/users/{id}/sign-on", tag = "users", params(("id" = Uuid, Path)),
+    responses((status = 200, body = SignOn)))]
+async fn get_user_sign_on(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Path(id): Path<UserId>,
+) -> Result<Json<SignOn>, Problem> {
+    Ok(Json(sign_ons::get(&deps, &ctx, id).await?))
+}
+
+/// Unlink a user from their identity at the provider, and end their sessions. Superadmins only.
+///
+/// The next single sign-on with the user's email address gets the account. Succeeds even if the user is not linked.
+#[utoipa::path(delete, path = "/users/{id}/sign-on", tag = "users", params(("id" = Uuid, Path)),
+    responses((status = 204)))]
+async fn unlink_user(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Path(id): Path<UserId>,
+) -> Result<StatusCode, Problem> {
+    sign_ons::unlink(&deps, &ctx, id).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

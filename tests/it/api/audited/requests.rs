@@ -1,6 +1,7 @@
 //! How each route of the API succeeds.
 
 use plumbline_core::formats::notices::Notice;
+use plumbline_core::platform::db::Query as _;
 use plumbline_test_support::api::auto_apply::auto_apply_rule;
 use plumbline_test_support::api::cloud_accounts::{KINDS, Kind};
 use plumbline_test_support::api::gates::{approval_rule, fail_scan, waiver};
@@ -129,7 +130,8 @@ async fn registry(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -
 /// Reads are of the unit that has one of everything.
 fn read(stage: &AuditFixture, route: &Route, path: &str) -> Request {
     let platforms = ["admin/", "auth/issuer-keys", "auth/jwt-secrets", "catalog/", "fleet", "runtime-config"];
-    let by = if platforms.iter().any(|one| path.starts_with(one)) { &stage.superadmin } else { &stage.admin };
+    let is_platforms = platforms.iter().any(|one| path.starts_with(one)) || path.ends_with("/sign-on");
+    let by = if is_platforms { &stage.superadmin } else { &stage.admin };
     let id = if path.contains('{') { stage.whole.id_for(route) } else { "" };
     let path = path_with(route, id, &stage.whole.ids);
     Request::of(by, &stage.default_unit(), "GET", path.trim_start_matches("/api/v1/"))
@@ -201,6 +203,11 @@ async fn people(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -> 
         ("PUT", _) => request.with(json!({ "password": FIRST })),
         ("POST", "users/{id}/enable") => {
             stage.made(unit, "POST", &format!("users/{member}/disable"), None).await;
+            request
+        }
+        ("DELETE", "users/{id}/sign-on") => {
+            let link = "UPDATE users SET oidc_issuer = 'https://id.example.com', oidc_subject = id::text WHERE id = $1";
+            stage.plane().db().conn().await.unwrap().execute(link, &[&member]).await.unwrap();
             request
         }
         ("DELETE", "users/{id}/invite") => {

@@ -37,6 +37,8 @@ pub(super) enum Said {
     Named(&'static str),
     /// The same without a user.
     NamedBySystem(&'static str),
+    /// One such entry of the caller in the platform's chain.
+    NamedInPlatform(&'static str),
     /// Nothing, and why that is enough.
     Nothing(&'static str),
     /// There is no success.
@@ -104,6 +106,7 @@ const TEAM_DELETE: &str = "team.delete";
 const TEAM_MEMBER_ADD: &str = "team.member_add";
 const TEAM_MEMBER_REMOVE: &str = "team.member_remove";
 const TERRAFORM_CONSENT: &str = "terraform_login.consent";
+const UNLINK: &str = "user.unlink";
 const UPLOAD: &str = "workspace.upload";
 const GRANT_CREATE: &str = "grant.create";
 const GRANT_UPDATE: &str = "grant.update";
@@ -117,6 +120,7 @@ macro_rules! rows {
     (@nothing $why:ident) => { Said::Nothing($why) };
     (@named $action:ident) => { Said::Named($action) };
     (@system_named $action:ident) => { Said::NamedBySystem($action) };
+    (@platform_named $action:ident) => { Said::NamedInPlatform($action) };
     (@refused) => { Said::AlwaysRefused };
     (@unit $($action:ident)*) => { Said::Entries(&[$((OfTheUnit, TheCallers, $action)),*]) };
     (@system $($action:ident)*) => { Said::Entries(&[$((OfTheUnit, Nobodys, $action)),*]) };
@@ -484,6 +488,8 @@ rows! {
     "DELETE /api/v1/users/{id}/invite"                                 platform UserInviteRevoke;
     "PUT /api/v1/users/{id}/password"                                  platform UserSetPassword;
     "DELETE /api/v1/users/{id}/sessions"                               platform SessionEndAll;
+    "GET /api/v1/users/{id}/sign-on"                                   nothing NAMES;
+    "DELETE /api/v1/users/{id}/sign-on"                                platform_named UNLINK;
     "GET /api/v1/variable-sets"                                        nothing NAMES;
     "POST /api/v1/variable-sets"                                       unit VariableSetCreate;
     "GET /api/v1/variable-sets/{id}"                                   nothing NAMES;

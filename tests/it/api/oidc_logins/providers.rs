@@ -161,6 +161,7 @@ async fn the_default_groups_scope_is_omitted_when_the_provider_does_not_list_it(
         assert_eq!(world.idp.departures().last().unwrap()["scope"], expected);
     }
     world.set("auth.oidc.scopes", json!(ALL)).await;
-    assert!(Process::start(&world).sign_in().await.ends_with("#error=oidc-denied"));
+    assert!(Process::start(&world).sign_in().await.ends_with("#error=oidc-refused"));
+    assert_eq!(world.entries("session.login_failed").await[0]["details"]["reason"], "invalid_scope");
     assert_eq!(world.idp.departures().last().unwrap()["scope"], ALL, "explicit scopes are not filtered");
 }

@@ -163,6 +163,12 @@ fn users() -> Vec<Row> {
             "ada@example.com must change this password when they sign in.",
         ),
         (
+            "user unlink ada@example.com",
+            "DELETE /users/P/sign-on",
+            Nothing,
+            "Unlinked ada@example.com. The next single sign-on with that address gets the account.",
+        ),
+        (
             "user end-sessions ada@example.com",
             "DELETE /users/P/sessions",
             Nothing,

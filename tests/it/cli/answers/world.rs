@@ -324,6 +324,7 @@ fn people() -> Vec<(&'static str, u16, Value)> {
         ("POST /users/P/invite", 200, json!({ "user_id": id('P'), "token": "pli_2" })),
         ("DELETE /users/P/invite", 204, Value::Null),
         ("DELETE /users/P/sessions", 204, Value::Null),
+        ("DELETE /users/P/sign-on", 204, Value::Null),
     ]
 }
 

@@ -105,8 +105,20 @@ export function UserActions({ user, unit }: { user: User; unit?: UnitRef }): Rea
         result: done("The user's sessions have ended."),
         children: <p>Signs the user out of every browser and CLI. Their API keys keep working.</p>,
       }),
+    me.is_superadmin &&
+      user.auth_provider === "oidc" &&
+      entry("Unlink identity", {
+        danger: true,
+        onSubmit: () => api.delete("/api/v1/users/{id}/sign-on", { path }),
+        children: (
+          <p>
+            Ends the user's sessions. The next single sign-on as {user.email} gets this account, with its
+            roles, grants and API keys.
+          </p>
+        ),
+      }),
     isOther &&
-      isEnabled &&
+      (isEnabled || user.is_suspended) &&
       entry("Disable", {
         danger: true,
         onSubmit: () => api.post("/api/v1/users/{id}/disable", { path }),

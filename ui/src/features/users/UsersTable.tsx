@@ -86,6 +86,7 @@ function signInOf({ has_password, auth_provider }: User): ReactNode {
 
 function UserStatus({ user }: { user: User }): ReactNode {
   const { disabled_at, invite_expires_at: expiry } = user;
+  if (user.is_suspended) return <Status icon="blocked">Suspended until the next sign-on</Status>;
   if (disabled_at) return <Status icon="blocked">Disabled</Status>;
   const hasLink = Boolean(expiry && Date.parse(expiry) > Date.now());
   const canSignIn = user.has_password || user.auth_provider === "oidc";

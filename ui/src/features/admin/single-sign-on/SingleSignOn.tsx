@@ -112,6 +112,28 @@ function Fields({ setup: { values, stored, overridden, defaultRedirectUri } }: {
             mono
           />
         </Folded>
+        <Folded
+          title="Trusted email domains and audiences"
+          open={Boolean(values.trusted_email_domains || values.trusted_audiences)}
+        >
+          <TextField
+            {...field(
+              "trusted_email_domains",
+              "Trusted email domains",
+              "Separated by commas. Their addresses need no verification, so a user who can edit their address at the provider could take over an account.",
+            )}
+            placeholder="example.com"
+            mono
+          />
+          <TextField
+            {...field(
+              "trusted_audiences",
+              "Trusted audiences",
+              "Separated by commas. Only if ID tokens have audiences besides the client ID.",
+            )}
+            mono
+          />
+        </Folded>
       </Section>
       <Section title="3. Give users their roles" description="Roles are updated at each sign-in.">
         <MappingField

@@ -12,6 +12,8 @@ const NAMES = [
   "role_claim",
   "default_business_unit",
   "default_role",
+  "trusted_email_domains",
+  "trusted_audiences",
   "scopes",
   "redirect_uri",
   "client_secret",
