@@ -99,6 +99,10 @@ fn is_as_said(said: &Said, found: &[Found]) -> bool {
         Said::NamedInPlatform(action) => {
             vec![(Chain::OfThePlatform, Whose::TheCallers, (*action).to_owned())]
         }
+        Said::NamedWithCancel(action) => vec![
+            (Chain::OfTheUnit, Whose::TheCallers, (*action).to_owned()),
+            (Chain::Another, Whose::Nobodys, "run.cancel".to_owned()),
+        ],
         Said::Nothing(_) | Said::AlwaysRefused => Vec::new(),
     };
     let mut rest = found.to_vec();

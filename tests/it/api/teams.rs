@@ -213,7 +213,8 @@ async fn each_limit_is_reported_with_its_value() {
              INSERT INTO team_users (business_unit_id, team_id, user_id)
              SELECT teams.business_unit_id, teams.id, users.id FROM users, teams WHERE email LIKE '%@many.test';
              INSERT INTO teams (id, business_unit_id, name)
-             SELECT gen_random_uuid(), business_unit_id, 'team-' || n FROM teams, generate_series(1, 499) n",
+             SELECT gen_random_uuid(), business_unit_id, 'team-' || n FROM teams, generate_series(1, 499) n;
+             ANALYZE users, memberships, team_users, teams",
         )
         .await;
 

@@ -426,8 +426,10 @@ async fn what_another_unit_has_is_answered_like_nothing_on_every_route_and_stays
     assert_eq!(plane.every_row().await, before);
 
     // The ids are right, and nothing but the unit is in the way.
+    let superadmin = plane.admin_token().await;
     for route in routes_with_ids().iter().filter(|route| route.method == "GET") {
-        let answer = call(&foreign, route, foreign.id_for(route), &foreign.backend.token).await;
+        let token = if route.pattern.ends_with("/sign-on") { &superadmin } else { &foreign.backend.token };
+        let answer = call(&foreign, route, foreign.id_for(route), token).await;
         let there = answer.0.is_success() || answer.0 == StatusCode::TEMPORARY_REDIRECT;
         assert!(there, "{}: {} {}", route.pattern, answer.0, answer.2);
     }

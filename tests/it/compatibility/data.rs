@@ -190,6 +190,14 @@ async fn check(release: Release, lists: &[&str]) {
     estate.emulator.stop().await.unwrap();
 }
 
+/// An instance's actions are not stored, and releases up to 0.4.0 lack `hold`.
+fn omit_hold(response: &mut Value) {
+    response.get_mut("items").and_then(Value::as_array_mut).into_iter().flatten().for_each(omit_hold);
+    if let Some(actions) = response.get_mut("actions").and_then(Value::as_array_mut) {
+        actions.retain(|action| action != "hold");
+    }
+}
+
 struct Estate {
     release: Release,
     emulator: Emulator,
@@ -260,6 +268,9 @@ impl Estate {
                     {
                         warnings.retain(|warning| !text(warning).contains("cloud block"));
                     }
+                }
+                if path.starts_with("instances") {
+                    omit_hold(&mut documents[1]);
                 }
                 compare(path, &documents[0], &documents[1], &mut differences);
             }

@@ -39,6 +39,8 @@ pub(super) enum Said {
     NamedBySystem(&'static str),
     /// One such entry of the caller in the platform's chain.
     NamedInPlatform(&'static str),
+    /// [`Self::Named`], and the system's cancellation of a run in the catalog's unit.
+    NamedWithCancel(&'static str),
     /// Nothing, and why that is enough.
     Nothing(&'static str),
     /// There is no success.
@@ -121,6 +123,7 @@ macro_rules! rows {
     (@named $action:ident) => { Said::Named($action) };
     (@system_named $action:ident) => { Said::NamedBySystem($action) };
     (@platform_named $action:ident) => { Said::NamedInPlatform($action) };
+    (@cancelling $action:ident) => { Said::NamedWithCancel($action) };
     (@refused) => { Said::AlwaysRefused };
     (@unit $($action:ident)*) => { Said::Entries(&[$((OfTheUnit, TheCallers, $action)),*]) };
     (@system $($action:ident)*) => { Said::Entries(&[$((OfTheUnit, Nobodys, $action)),*]) };
@@ -287,7 +290,7 @@ rows! {
     "PATCH /api/v1/instances/{id}"                                     unit InstanceUpdate;
     "DELETE /api/v1/instances/{id}"                                    unit InstanceDelete;
     "POST /api/v1/instances/{id}/cancel-deletion"                      named CANCEL_DELETION;
-    "POST /api/v1/instances/{id}/withdraw"                             named WITHDRAW;
+    "POST /api/v1/instances/{id}/withdraw"                             cancelling WITHDRAW;
     "POST /api/v1/instances/{id}/force-delete"                         named FORCE_DELETE;
     "POST /api/v1/instances/{id}/hold"                                 named HOLD;
     "DELETE /api/v1/instances/{id}/hold"                               named REMOVE_HOLD;
