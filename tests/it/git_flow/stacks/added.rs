@@ -230,7 +230,7 @@ async fn an_environment_that_an_edit_defines_is_proposed() {
         flow.forge.commit(ALICE, "staging", &[(path, Some(&text.replace("prod", edit)))]).await;
         let number = flow.forge.open(NewPull { is_draft: true, ..NewPull::of("staging") }).await;
         flow.settle().await;
-        assert_says(flow.comment(number).await.body, "staging` is a **new stack** in `api`");
+        assert_says(flow.comment(number).await.body, "`api-staging` is a **new stack** in `api`");
     }
 }
 

@@ -63,7 +63,8 @@ async fn load(deps: &Deps, estate: Estate, url: &str, branch: &str) -> Result<Wo
     let stored = store::list_stored(&conn, estate, branch).await?;
     let known = existing.into_iter().filter_map(|(id, mut workspace)| {
         let stored = stored.get(&id)?;
-        workspace.is_of_repository = stored.is_of_repository;
+        // A new workspace has the URL before it is linked, and a linked one can spell the URL differently.
+        workspace.is_of_repository |= stored.is_of_repository;
         Some(Known {
             id,
             workspace,
