@@ -120,6 +120,25 @@ async fn a_lost_claim_stops_the_reinstallation_until_a_user_accepts_it() {
 }
 
 #[tokio::test]
+async fn a_claim_that_is_missing_after_an_upgrade_is_lost_unless_the_instance_is_healthy() {
+    for (health, is_lost) in [(json!({ "down": "no pod is ready" }), true), (json!("healthy"), false)] {
+        let world = CatalogFixture::start().await;
+        let id = world.order().await;
+        let installed = json!({ "live": { "claims": { "data": "1" } } });
+        world.work().await.report(installed.clone()).await;
+        world.patch(&id, json!({ "size": "large" })).await;
+        world.work().await.report(installed).await;
+        world.work().await.report(json!({ "live": { "health": health } })).await;
+
+        let deps = world.plane.as_function(Function::Outbound);
+        live::compare_claims(&deps, cluster(&world).await, world.now().await, &BTreeMap::new())
+            .await
+            .unwrap();
+        assert_eq!(world.attention(&id).await.contains(&"data_lost".to_owned()), is_lost);
+    }
+}
+
+#[tokio::test]
 async fn a_secret_stays_until_its_replacement_is_written() {
     let world = CatalogFixture::start().await;
     world.assign("blue").await;

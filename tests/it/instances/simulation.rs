@@ -28,6 +28,11 @@ use serde_json::{Value, json};
 const OPERATIONS_PER_SEED: usize = 400;
 const INSTANCES_MAX: usize = 3;
 const OUTCOMES: [&str; 8] = ["done", "done", "done", "done", "done", "refused", "failed", "killed"];
+/// Makes a seed independent of the machine: tasks start in the order of their IDs, and no delayed follow-up becomes due.
+const UNTIMED: &str = "
+    UPDATE tasks SET run_after = (SELECT plumbline_now()), attempts_max = 2;
+    UPDATE instances SET refresh_at = plumbline_now() + interval '1 day' WHERE refresh_at > plumbline_now();
+    UPDATE delivered_secrets SET due_at = plumbline_now() + interval '1 day' WHERE due_at > plumbline_now()";
 
 struct Simulation<'w> {
     world: &'w CatalogFixture,
@@ -204,7 +209,7 @@ impl Simulation<'_> {
             None => "idle".to_owned(),
         };
         self.world.sweep().await;
-        self.world.execute("UPDATE tasks SET run_after = plumbline_now(), attempts_max = 2").await;
+        self.world.execute(UNTIMED).await;
         if self.is_module {
             self.advance_modules().await;
         }

@@ -81,13 +81,20 @@ pub(super) async fn record_refresh(
     found: &StoredInstance,
     seen: &Installed,
 ) -> Result<(), DbError> {
-    let Some(mut live) = seen.live.clone() else { return Ok(()) };
-    live.claims = found.live.claims.clone().into_iter().chain(live.claims).collect();
+    let Some(mut live) = seen.live.as_ref().map(|live| with_expected_claims(found, live)) else {
+        return Ok(());
+    };
     if found.has_wanted_pods && !seen.wants_pods {
         live.health = Health::Down("no workload is running".into());
     }
     record_objects(tx, ids, found, &live).await?;
     health::record(tx, ids, &found.instance, &live.health, None).await
+}
+
+/// Adds the recorded claims that were not found, so that the next scan or attempt reports their loss.
+pub(super) fn with_expected_claims(found: &StoredInstance, seen: &LiveState) -> LiveState {
+    let claims = found.live.claims.clone().into_iter().chain(seen.claims.clone()).collect();
+    LiveState { claims, ..seen.clone() }
 }
 
 /// Stores the claims and kinds of a locked instance, and reports a replaced claim that no scan has seen.
