@@ -52,7 +52,7 @@ pub async fn cancel_deletion(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<N
             let found = lock_for(tx, ctx, id, InstanceAction::CancelDeletion).await?;
             tasks::service::cancel_subject(tx, id.0).await?;
             let is_interrupted =
-                deletions_store::cancel(tx, id, ordered::was_destroying(tx, id).await?).await?;
+                deletions_store::cancel(tx, id, ordered::may_lack_resources(tx, id).await?).await?;
             changes_store::postpone_expiry(tx, id).await?;
             // The deletion has cancelled the upgrade or change that was in progress.
             let is_reverted = changes_store::revert(tx, id, None, false).await?;

@@ -41,8 +41,8 @@ const CANCEL: &str = "
     WHERE id = $1 AND status = 'deleting' RETURNING was_ready AND installed_digest IS NULL";
 
 /// Returns whether the instance must be installed again.
-pub(super) async fn cancel(tx: &Tx<'_>, id: InstanceId, was_destroying: bool) -> Result<bool, DbError> {
-    Ok(tx.query_one(CANCEL, &[&id, &was_destroying]).await?.get(0))
+pub(super) async fn cancel(tx: &Tx<'_>, id: InstanceId, may_lack_resources: bool) -> Result<bool, DbError> {
+    Ok(tx.query_one(CANCEL, &[&id, &may_lack_resources]).await?.get(0))
 }
 
 const ERASE: &str = "UPDATE instances SET endpoint = NULL, outputs_sealed = NULL, secrets_sealed = NULL, error = NULL WHERE id = $1";

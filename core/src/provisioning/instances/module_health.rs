@@ -66,9 +66,9 @@ pub(super) async fn after_check(
         plan => plan?,
     };
     // A failed replacement also removes its resource from the state.
-    let was_destroying =
-        !found.is_settled || ordered::was_destroying(&deps.db.conn().await?, found.instance.id).await?;
-    if let Some(why) = Losses::of(&plan, &[], was_destroying).outage() {
+    let may_lack_resources =
+        !found.is_settled || ordered::may_lack_resources(&deps.db.conn().await?, found.instance.id).await?;
+    if let Some(why) = Losses::of(&plan, &[], may_lack_resources).outage() {
         return Ok(Checked { health: Some(Health::Down(why)), is_complete: true });
     }
     // The check of a module with `count = 0` passes without having run.

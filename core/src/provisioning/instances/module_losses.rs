@@ -19,8 +19,8 @@ pub(super) struct Losses {
 }
 
 impl Losses {
-    /// `was_destroying`: a failed destroy may have removed resources from the state, so any creation can be a re-creation.
-    pub(super) fn of(plan: &Value, replaceable: &[String], was_destroying: bool) -> Self {
+    /// `may_lack_resources`: resources may have left the state, so any creation can be a re-creation.
+    pub(super) fn of(plan: &Value, replaceable: &[String], may_lack_resources: bool) -> Self {
         let entries = |name: &str| {
             let all = plan[name].as_array().into_iter().flatten();
             all.filter(|one| one["mode"] != "data" && !one["type"].as_str().is_some_and(is_local_file)).map(
@@ -42,7 +42,7 @@ impl Losses {
                 // The instance would continue without its data, and its deletion would leave the resource.
                 PlanAction::Forget => "stop managing",
                 PlanAction::Unknown => "take an unknown action on",
-                PlanAction::Create if gone.remove(address) || was_destroying => {
+                PlanAction::Create if gone.remove(address) || may_lack_resources => {
                     // This provider reports a rotation that is due as a deletion.
                     losses.missing.extend((kind != "time_rotating").then(|| address.to_owned()));
                     "re-create"

@@ -62,20 +62,14 @@ pub(super) async fn read(deps: &Deps, task: &ClaimedTask) -> Result<Read, Instan
     if matches!(run.status, RunStatus::Failed | RunStatus::Cancelled) {
         read.failure = Some(module_failures::failure_of(&run, &module, &notices::of(&conn, run.id).await?));
     }
-    let was_destroying = ordered::was_destroying(&conn, id).await?;
     // A cancelled deletion can have interrupted the task of the previous apply.
     let is_revert = Cause::of(task) == Cause::Revert {};
-    let applied = ordered::last_applied(&conn, id).await?;
-    let same_version =
-        applied.iter().filter(|(last, _)| (&last.repo, &last.version) == (&module.repo, &module.version));
-    let before = runs::service::find_all(&conn, same_version.map(|(_, last)| *last).collect()).await?;
-    let has_moved_tag =
-        before.iter().any(|last| last.commit_sha.is_some() && last.commit_sha != run.commit_sha);
-    let applied = applied.filter(|(_, last)| *last == run.id || is_revert);
+    let last_applied = ordered::last_applied(&conn, id).await?;
+    let applied = last_applied.as_ref().filter(|(_, last)| *last == run.id || is_revert);
     drop(conn);
     let (is_preview, exists) =
         (task.kind == TaskKind::InstancePreview, found.instance.chart_version.is_some());
-    if let Some((module, _)) = &applied
+    if let Some((module, _)) = applied
         && exists
         && run.command == RunCommand::Apply
         && matches!(run.status, RunStatus::AwaitingApproval | RunStatus::Failed | RunStatus::Cancelled)
@@ -100,8 +94,15 @@ pub(super) async fn read(deps: &Deps, task: &ClaimedTask) -> Result<Read, Instan
             read.shape = Some(Shape::of(&plan, &found.instance.release_name, None));
             // A catalog that is only previewed has its own `replaceable`.
             if exists && (!is_preview || module.version == found.current.target.version()) {
-                read.losses = Losses::of(&plan, &found.replaceable, was_destroying);
-                if has_moved_tag {
+                let conn = deps.db.conn().await?;
+                read.losses =
+                    Losses::of(&plan, &found.replaceable, ordered::may_lack_resources(&conn, id).await?);
+                let same_version = last_applied
+                    .filter(|(last, _)| (&last.repo, &last.version) == (&module.repo, &module.version));
+                let before =
+                    runs::service::find_all(&conn, Vec::from_iter(same_version.map(|(_, last)| last)))
+                        .await?;
+                if before.iter().any(|last| last.commit_sha.is_some() && last.commit_sha != run.commit_sha) {
                     read.losses.add_moved_tag(&module.version);
                 }
             }
@@ -140,12 +141,12 @@ async fn read_refresh(deps: &Deps, id: InstanceId) -> Result<Read, InstanceError
 
 async fn read_outputs(deps: &Deps, found: StoredInstance) -> Result<Read, InstanceError> {
     let (conn, id) = (deps.db.conn().await?, found.instance.id);
-    let (applied, was_destroying) =
-        (ordered::last_applied(&conn, id).await?, ordered::was_destroying(&conn, id).await?);
+    let (applied, may_lack_resources) =
+        (ordered::last_applied(&conn, id).await?, ordered::may_lack_resources(&conn, id).await?);
     drop(conn);
     let definition = if found.has_current() { Some(&found.current) } else { found.proven.as_ref() };
     let Some(Target::Module(module)) =
-        definition.map(|one| &one.target).filter(|_| found.is_settled && !was_destroying)
+        definition.map(|one| &one.target).filter(|_| found.is_settled && !may_lack_resources)
     else {
         let (module, _) = applied.ok_or(InstanceError::NotFound("run"))?;
         let installed = module_states::installed(deps, &found, &module, false).await?;

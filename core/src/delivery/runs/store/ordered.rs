@@ -84,7 +84,7 @@ pub(crate) async fn applied_in(
     query.query_opt(APPLIED_IN, &[&workspace]).await?.map(|row| decode(row.get(0))).transpose()
 }
 
-const WAS_DESTROYING: &str = "
+const MAY_LACK_RESOURCES: &str = "
     SELECT removes FROM workspaces w JOIN runs r ON r.workspace_id = w.id,
         LATERAL (SELECT r.command = 'destroy' OR r.options @> '{\"refresh_only\": true}'
             OR (r.status <> 'applied' AND r.notices @? '$.**.code ? (@ == \"resource_loss\")')) AS run (removes)
@@ -93,8 +93,8 @@ const WAS_DESTROYING: &str = "
 
 /// Whether a destroy, a refresh or an approved loss whose apply failed may have removed resources from the state since the last
 /// successful apply.
-pub(crate) async fn was_destroying(query: &impl Query, instance: InstanceId) -> Result<bool, DbError> {
-    Ok(query.query_opt(WAS_DESTROYING, &[&instance]).await?.is_some_and(|row| row.get(0)))
+pub(crate) async fn may_lack_resources(query: &impl Query, instance: InstanceId) -> Result<bool, DbError> {
+    Ok(query.query_opt(MAY_LACK_RESOURCES, &[&instance]).await?.is_some_and(|row| row.get(0)))
 }
 
 const HAS_APPLIED: &str = "
