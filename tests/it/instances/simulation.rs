@@ -5,7 +5,8 @@
 //! - The installed values equal the reported size and inputs, unless the instance reports that they may not.
 //! - No version gets an input that it does not know, and no protected or kept instance is uninstalled.
 //! - Data is replaced or created again only with a user's consent.
-//! - A healthy instance passes its check, and a scan reports every loss.
+//! - A healthy instance passes its check, a module that fails its check is down, and a scan reports every loss.
+//! - The upgrade of a module fails only for a cause, which a plan that always has changes is not.
 //! - The outputs are those that are installed, and a delivered Secret has them.
 //! - A fleet that is up to date has the catalog's version, and an action that is offered succeeds.
 
@@ -57,6 +58,8 @@ struct Facts {
     plans: BTreeMap<String, bool>,
     /// The runs that a user has approved, and the instances whose loss a user has accepted.
     consents: BTreeSet<String>,
+    /// The Terraform instances that have had a cause to fail since they were last in order.
+    troubled: BTreeSet<String>,
     violated: BTreeSet<&'static str>,
 }
 
@@ -159,6 +162,7 @@ impl Simulation<'_> {
         }));
         let action = self.pick(&actions);
         let (id, action) = (instance["id"].as_str().unwrap(), action.as_str().unwrap());
+        self.facts.troubled.extend(["withdraw", "delete"].contains(&action).then(|| id.to_owned()));
         let (method, below, body) = match action {
             "edit" => {
                 let targets = Vec::from_iter(self.rng.random_bool(0.8).then(|| format!("apps/{id}")));

@@ -1,4 +1,5 @@
-//! A stand-in for Terraform. The module has one topic, which fewer replicas replace, and one `check` block.
+//! A stand-in for Terraform. The module has one topic, which fewer replicas replace, and one `check` block. With backups,
+//! the topic has a timestamp that every plan updates.
 
 use http::Method;
 use plumbline_core::delivery::drift::checks;
@@ -26,6 +27,9 @@ impl Simulation<'_> {
         let values =
             Value::from_iter(values.map(|one| (one.key.clone(), one.value.parse::<Value>().unwrap())));
         let version = bundle.source.branch.trim_start_matches("refs/tags/");
+        let is_lost = self.facts.installed.get(id).is_some_and(|real| real.data.is_none());
+        let succeeds = outcome == "done" || (outcome == "killed" && bundle.plan.is_none());
+        self.facts.troubled.extend((!succeeds || is_lost || is_sick(&values)).then(|| id.clone()));
         if bundle.plan.is_none() {
             if self.world.as_root("GET", &format!("runs/{run_id}"), Value::Null).await.1["cancel_requested"]
                 == true
@@ -68,7 +72,7 @@ impl Simulation<'_> {
             Some(real) if real.values["replicas"].as_u64() > values["replicas"].as_u64() => {
                 &["delete", "create"]
             }
-            Some(real) if real.values != *values => &["update"],
+            Some(real) if real.values != *values || values["backups"] == true => &["update"],
             Some(_) => &["no-op"],
         };
         self.facts.plans.insert(run.bundle.run_id.to_string(), actions.contains(&"create"));
@@ -127,6 +131,7 @@ impl Simulation<'_> {
         let (status, answer) = self.world.as_root("POST", &format!("approvals/{id}/{verb}"), body).await;
         assert!(status.is_success(), "{answer}");
         self.facts.consents.extend((verb == "approve").then(|| id.to_owned()));
+        self.facts.troubled.extend(self.facts.installed.keys().filter(|_| verb == "reject").cloned());
         format!("{verb} {id}")
     }
 

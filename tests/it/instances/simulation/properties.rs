@@ -89,6 +89,16 @@ impl Simulation<'_> {
                 "health follows the check",
                 instance,
             );
+            if self.is_module && has_failed {
+                self.require(self.facts.troubled.contains(id), "an upgrade fails only for a cause", instance);
+            } else if self.is_module {
+                self.facts.troubled.remove(id);
+                self.require(
+                    !is_sick(&real.values) || instance["health"] == "down",
+                    "a module that fails its check is down",
+                    instance,
+                );
+            }
             let mut outputs = self.world.call("GET", &format!("instances/{id}/outputs"), Value::Null).await.1
                 ["outputs"]
                 .take();
