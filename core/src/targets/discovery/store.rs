@@ -126,18 +126,21 @@ pub(super) async fn kinds_on_branch(
         .collect())
 }
 
+// A new workspace is linked by the next sweep. One that a pull request has applied belongs to it until the merge.
 const STORED: &str = "
-    SELECT id, (repository_id = $2) IS TRUE AS is_of_repository, CASE WHEN repository_id = $2 AND repo_ref = $3 THEN kind END AS kind,
+    SELECT id, (repository_id = $2 OR (linked_url IS NULL AND repo_url = $4)) IS TRUE AS is_of_repository,
+           CASE WHEN repository_id = $2 AND repo_ref = $3 THEN kind END AS kind,
            wrapper IS NOT NULL AS has_wrapper, state_mode = 'external' AS keeps_backend, tool, tool_version, trigger_paths, depends_on
     FROM workspaces WHERE business_unit_id = $1";
 
 pub(super) async fn list_stored(
     query: &impl Query,
     estate: Estate,
+    url: &str,
     branch: &str,
 ) -> Result<BTreeMap<WorkspaceId, Stored>, DbError> {
     let mut all = BTreeMap::new();
-    for row in query.query(STORED, &[&estate.unit, &estate.repository, &branch]).await? {
+    for row in query.query(STORED, &[&estate.unit, &estate.repository, &branch, &url]).await? {
         let stored = Stored {
             is_of_repository: row.get("is_of_repository"),
             kind_on_branch: row.get::<_, Option<&str>>("kind").and_then(WorkspaceKind::parse),

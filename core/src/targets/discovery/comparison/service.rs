@@ -60,11 +60,10 @@ async fn load(deps: &Deps, estate: Estate, url: &str, branch: &str) -> Result<Wo
     let conn = deps.db.conn().await?;
     let existing = imports::existing(&conn, estate.unit, url).await?;
     let supplies = Supplies::load(&conn, estate.unit, url).await?;
-    let stored = store::list_stored(&conn, estate, branch).await?;
+    let stored = store::list_stored(&conn, estate, url, branch).await?;
     let known = existing.into_iter().filter_map(|(id, mut workspace)| {
         let stored = stored.get(&id)?;
-        // A new workspace has the URL before it is linked, and a linked one can spell the URL differently.
-        workspace.is_of_repository |= stored.is_of_repository;
+        workspace.is_of_repository = stored.is_of_repository;
         Some(Known {
             id,
             workspace,
