@@ -72,9 +72,9 @@ async fn operate(attempt: Attempt<'_>, bundle: &InstanceBundle) -> Result<Instan
             Box::pin(install::run(attempt, &package, &extras().await?)).await
         }
         Operation::Verify => match extras().await? {
-            InstanceExtras::Ordered | InstanceExtras::CheckClaims { .. } | InstanceExtras::SkipHooks => {
-                Box::pin(health::verify(attempt)).await
-            }
+            extras @ (InstanceExtras::Ordered
+            | InstanceExtras::CheckClaims { .. }
+            | InstanceExtras::SkipHooks) => Box::pin(health::verify(attempt, &extras)).await,
             InstanceExtras::Refresh => Box::pin(health::refresh(attempt)).await,
             InstanceExtras::Deliver { secret, data } => {
                 Box::pin(outputs::deliver(attempt, &secret, data.as_ref())).await

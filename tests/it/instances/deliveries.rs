@@ -121,14 +121,21 @@ async fn a_lost_claim_stops_the_reinstallation_until_a_user_accepts_it() {
 
 #[tokio::test]
 async fn a_claim_that_is_missing_after_an_upgrade_is_lost_unless_the_instance_is_healthy() {
-    for (health, is_lost) in [(json!({ "down": "no pod is ready" }), true), (json!("healthy"), false)] {
+    let installed = json!({ "live": { "claims": { "data": "1" } } });
+    let without = |health: Value| json!({ "live": { "health": health } });
+    let down = without(json!({ "down": "no pod is ready" }));
+    for (upgraded, verified, is_lost) in [
+        (installed.clone(), down.clone(), true),
+        (installed.clone(), without(json!("unknown")), true),
+        (down.clone(), down.clone(), true),
+        (down, without(json!("healthy")), false),
+    ] {
         let world = CatalogFixture::start().await;
         let id = world.order().await;
-        let installed = json!({ "live": { "claims": { "data": "1" } } });
         world.work().await.report(installed.clone()).await;
         world.patch(&id, json!({ "size": "large" })).await;
-        world.work().await.report(installed).await;
-        world.work().await.report(json!({ "live": { "health": health } })).await;
+        world.work().await.report(upgraded).await;
+        world.work().await.report(verified).await;
 
         let deps = world.plane.as_function(Function::Outbound);
         live::compare_claims(&deps, cluster(&world).await, world.now().await, &BTreeMap::new())

@@ -95,6 +95,30 @@ async fn an_update_or_a_rollout_finds_a_lost_claim_before_it_changes_anything() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_paused_stateful_set_loses_a_claim_that_is_deleted_before_the_health_check() {
+    const DELAY_CHECKS: &str = "
+        CREATE FUNCTION delay() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.run_after := plumbline_now() + interval ''1 day''; RETURN NEW; END';
+        CREATE TRIGGER delay BEFORE INSERT ON tasks FOR EACH ROW WHEN (NEW.kind = 'instance_verify') EXECUTE FUNCTION delay()";
+    let Some(helm) = one_helm() else { return };
+    let case = StoreCase::start(&helm).await;
+    let world = &case.live.world;
+    let store = case.order(json!({ "set": "app", "replicas": 2 })).await;
+    store.update(json!({ "replicas": 1 })).await;
+    store.kubectl("delete pvc log-app-1 --timeout=60s");
+    case.live.scan().await;
+    store.is_well().await;
+
+    world.execute(DELAY_CHECKS).await;
+    world.patch(&store.id, json!({ "inputs": { "replicas": 0 } })).await;
+    case.live.until("EXISTS (SELECT FROM tasks WHERE kind = 'instance_verify')").await;
+    store.kubectl("delete pvc log-app-0 --timeout=60s");
+    world.execute("DROP TRIGGER delay ON tasks; UPDATE tasks SET run_after = plumbline_now()").await;
+    case.live.settle().await;
+    case.live.scan().await;
+    store.shows(&[("attention", "data_lost"), ("attention", "log-app-0")]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_kind_that_the_scan_cannot_list_makes_health_unknown_unless_it_is_down() {
     let Some(helm) = one_helm() else { return };
     let (case, name) = (StoreCase::start(&helm).await, unique("scanner"));

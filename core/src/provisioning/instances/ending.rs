@@ -192,11 +192,8 @@ async fn move_on(
         definitions::update_hold(tx, id).await?;
         outputs::record(tx, ids, task, found, installed).await?;
     }
-    if let Some(seen) = &installed.live {
-        // An operator can remove claims after an upgrade has scaled down, but that leaves the instance healthy.
-        let may_have_lost = operation == Operation::Verify && matches!(seen.health, Health::Down(_));
-        let live = if may_have_lost { &live::with_expected_claims(found, seen) } else { seen };
-        live::record_objects(tx, ids, found, live).await?;
+    if let Some(live) = &installed.live {
+        live::record_objects(tx, ids, found, live, true).await?;
     }
     let health = installed.live.as_ref().map(|live| &live.health);
     let event = match operation {

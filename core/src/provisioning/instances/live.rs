@@ -74,40 +74,40 @@ pub async fn compare_secrets(
     Ok(())
 }
 
-/// Stores what a refresh saw. It changes nothing, so a claim or pods that it does not find are still expected.
+/// Stores what a refresh saw. It changes nothing, so pods that it does not find are still expected.
 pub(super) async fn record_refresh(
     tx: &Tx<'_>,
     ids: IdSource,
     found: &StoredInstance,
     seen: &Installed,
 ) -> Result<(), DbError> {
-    let Some(mut live) = seen.live.as_ref().map(|live| with_expected_claims(found, live)) else {
-        return Ok(());
-    };
+    let Some(mut live) = seen.live.clone() else { return Ok(()) };
     if found.has_wanted_pods && !seen.wants_pods {
         live.health = Health::Down("no workload is running".into());
     }
-    record_objects(tx, ids, found, &live).await?;
+    record_objects(tx, ids, found, &live, false).await?;
     health::record(tx, ids, &found.instance, &live.health, None).await
 }
 
-/// Adds the recorded claims that were not found, so that the next scan or attempt reports their loss.
-pub(super) fn with_expected_claims(found: &StoredInstance, seen: &LiveState) -> LiveState {
-    let claims = found.live.claims.clone().into_iter().chain(seen.claims.clone()).collect();
-    LiveState { claims, ..seen.clone() }
-}
-
 /// Stores the claims and kinds of a locked instance, and reports a replaced claim that no scan has seen.
+///
+/// A recorded claim that was not found is still expected, so that the next scan or attempt reports its loss. Only a change
+/// that leaves the instance healthy, such as a scale-down, ends the use of a claim.
 pub(super) async fn record_objects(
     tx: &Tx<'_>,
     ids: IdSource,
     found: &StoredInstance,
-    live: &LiveState,
+    seen: &LiveState,
+    is_after_change: bool,
 ) -> Result<(), DbError> {
     let replaced =
-        live.claims.iter().filter(|(name, uid)| found.live.claims.get(*name).is_some_and(|old| old != *uid));
+        seen.claims.iter().filter(|(name, uid)| found.live.claims.get(*name).is_some_and(|old| old != *uid));
     report_lost(tx, ids, found, replaced.map(|(name, _)| name.as_str()).collect()).await?;
-    live_store::set(tx, found.instance.id, live).await
+    let mut live = seen.clone();
+    if !(is_after_change && seen.health == Health::Healthy) {
+        live.claims = found.live.claims.clone().into_iter().chain(live.claims).collect();
+    }
+    live_store::set(tx, found.instance.id, &live).await
 }
 
 /// Reports the lost claims that stopped an attempt on a locked instance. Returns the attempt's error.

@@ -89,7 +89,7 @@ pub async fn extras(deps: &Deps, caller: &InstanceCaller) -> Result<InstanceExtr
         (Cause::Deliver { id, .. }, ..) => deliveries::extras(deps, &found, id).await,
         (Cause::Refresh { .. }, ..) => Ok(InstanceExtras::Refresh),
         (_, Operation::Deprovision, Some(ForceMode::SkipHooks)) => Ok(InstanceExtras::SkipHooks),
-        (_, Operation::Provision | Operation::Upgrade | Operation::Preview, _)
+        (_, Operation::Provision | Operation::Upgrade | Operation::Preview | Operation::Verify, _)
             if !found.live.claims.is_empty() || !found.lost_claims.is_empty() =>
         {
             Ok(InstanceExtras::CheckClaims { expected: found.live.claims, lost: found.lost_claims })

@@ -10,7 +10,8 @@ use plumbline_formats::catalog::VolumePolicy;
 use plumbline_formats::protocol::Operation;
 use plumbline_formats::protocol::instance_checks::InstanceExtras;
 use plumbline_formats::releases::{
-    ClaimDeletion, History, Manifest, Object, ObjectKey, Part, claims_of, expected_claims, release_of,
+    ClaimDeletion, ClaimUse, History, Manifest, Object, ObjectKey, Part, claims_of, expected_claims,
+    release_of,
 };
 use serde_json::{Value, json};
 
@@ -192,6 +193,21 @@ pub(super) async fn find_lost(
         lost.extend(expected.iter().filter(|(_, uid)| !exists(uid.as_str())).map(|(claim, _)| claim.clone()));
     }
     Ok(lost)
+}
+
+/// The expected claims that the release's workloads still mount, whether or not they exist.
+pub(super) fn still_expected(
+    attempt: Attempt<'_>,
+    manifest: &Manifest,
+    live: &[Value],
+    extras: &InstanceExtras,
+) -> Vec<ClaimUse> {
+    let InstanceExtras::CheckClaims { expected, .. } = extras else { return Vec::new() };
+    let recorded = Vec::from_iter(expected.iter().map(|(name, uid)| {
+        let metadata = json!({ "name": name, "namespace": attempt.order.release.namespace, "uid": uid });
+        json!({ "apiVersion": "v1", "kind": KIND, "metadata": metadata })
+    }));
+    ClaimUse::find(manifest, &Vec::from_iter(recorded.iter().chain(live)))
 }
 
 /// The claims in the release's namespace.

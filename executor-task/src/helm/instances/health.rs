@@ -4,25 +4,28 @@ use std::time::Duration;
 
 use plumbline_formats::protocol::InstanceHealthReport;
 use plumbline_formats::protocol::instance_checks::{
-    Health, InstanceResult, LiveState, RequiredObject, WatchedKind,
+    Health, InstanceExtras, InstanceResult, LiveState, RequiredObject, WatchedKind,
 };
 use plumbline_formats::releases::{
     History, Manifest, Object, ObjectKey, RevisionStatus, availability, wants_pods,
 };
 use reqwest::Method;
 
-use super::{Attempt, outputs, refused, storage};
+use super::{Attempt, claims, outputs, refused, storage};
 use crate::error::StepError;
 use crate::helm::claim_uses::ClaimUses;
 use crate::helm::client::Reach;
 use crate::helm::readiness;
 
 /// Checks the release after an upgrade.
-pub(super) async fn verify(attempt: Attempt<'_>) -> Result<InstanceResult, StepError> {
+pub(super) async fn verify(
+    attempt: Attempt<'_>,
+    extras: &InstanceExtras,
+) -> Result<InstanceResult, StepError> {
     let checked = Box::pin(async {
         let manifest = deployed(attempt).await?;
         check(attempt, &manifest).await?;
-        observe(attempt, &manifest, InstanceResult::default()).await
+        observe(attempt, &manifest, extras, InstanceResult::default()).await
     });
     let result = checked.await;
     if result.is_err() {
@@ -34,7 +37,7 @@ pub(super) async fn verify(attempt: Attempt<'_>) -> Result<InstanceResult, StepE
 /// Reads the outputs and the live state once.
 pub(super) async fn refresh(attempt: Attempt<'_>) -> Result<InstanceResult, StepError> {
     let (_, Some(manifest)) = installed(attempt).await? else { return Ok(refused(missing(attempt))) };
-    observe(attempt, &manifest, outputs::read(attempt, Duration::ZERO).await?).await
+    observe(attempt, &manifest, &InstanceExtras::Refresh, outputs::read(attempt, Duration::ZERO).await?).await
 }
 
 /// Best effort: the attempt's own error matters more, and an older server does not have the route.
@@ -68,13 +71,17 @@ pub(super) async fn check(attempt: Attempt<'_>, manifest: &Manifest) -> Result<(
 pub(super) async fn observe(
     attempt: Attempt<'_>,
     manifest: &Manifest,
+    extras: &InstanceExtras,
     mut result: InstanceResult,
 ) -> Result<InstanceResult, StepError> {
     let Attempt { client, api, order, .. } = attempt;
     let live = api.live(&[manifest]).await?;
     client.mask_secrets_of(&Manifest::of_secrets(&live, &order.release.namespace));
     let uses = Box::pin(ClaimUses::read(api, manifest, &live)).await?.found.into_iter();
-    let claims = uses
+    // A claim that exists overrides its recorded UID.
+    let claims = claims::still_expected(attempt, manifest, &live, extras)
+        .into_iter()
+        .chain(uses)
         .filter(|one| one.key.namespace.as_ref() == Some(&order.release.namespace))
         .filter_map(|one| Some((one.key.name, one.claim["metadata"]["uid"].as_str()?.to_owned())));
     let mut state = LiveState {
@@ -132,17 +139,19 @@ async fn try_report(attempt: Attempt<'_>) -> Result<(), StepError> {
     session.stop.check()?;
     let unready = match installed(attempt).await?.1 {
         None => Some(missing(attempt)),
-        Some(manifest) => match observe(attempt, &manifest, InstanceResult::default())
-            .await?
-            .live
-            .unwrap_or_default()
-            .health
-        {
-            Health::Down(why) => Some(why),
-            Health::Healthy => None,
-            // This report cannot express it.
-            Health::Unknown => return Ok(()),
-        },
+        Some(manifest) => {
+            match observe(attempt, &manifest, &InstanceExtras::Refresh, InstanceResult::default())
+                .await?
+                .live
+                .unwrap_or_default()
+                .health
+            {
+                Health::Down(why) => Some(why),
+                Health::Healthy => None,
+                // This report cannot express it.
+                Health::Unknown => return Ok(()),
+            }
+        }
     };
     session.callback.tell(Method::POST, "health", &InstanceHealthReport { unready }).await
 }

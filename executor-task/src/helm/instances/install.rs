@@ -72,7 +72,7 @@ pub(super) async fn run(
         }
         return Err(explained(error, attempt.patience()));
     }
-    Box::pin(conclude(attempt)).await
+    Box::pin(conclude(attempt, extras)).await
 }
 
 /// The changes that Helm cannot make.
@@ -94,7 +94,7 @@ async fn prepare(attempt: Attempt<'_>, history: &History, checked: &Checked) -> 
 }
 
 /// A first installation is checked here, and an upgrade by the operation that follows it.
-async fn conclude(attempt: Attempt<'_>) -> Result<InstanceResult, StepError> {
+async fn conclude(attempt: Attempt<'_>, extras: &InstanceExtras) -> Result<InstanceResult, StepError> {
     let manifest = health::deployed(attempt).await?;
     if attempt.order.operation == Operation::Provision {
         health::check(attempt, &manifest).await?;
@@ -105,7 +105,7 @@ async fn conclude(attempt: Attempt<'_>) -> Result<InstanceResult, StepError> {
     match result.done.refused {
         // A refusal would mean that nothing was changed.
         Some(why) => Err(StepError::Permanent(why)),
-        None => health::observe(attempt, &manifest, result).await,
+        None => health::observe(attempt, &manifest, extras, result).await,
     }
 }
 

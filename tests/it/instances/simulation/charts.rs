@@ -19,6 +19,7 @@ impl Simulation<'_> {
         // The release's claim has the instance's ID as its name.
         let claim = self.facts.installed.get(&id).and_then(|real| real.data.clone());
         if extras["work"] == "check_claims"
+            && order.operation != Operation::Verify
             && (extras["expected"][&id] != json!(claim) || extras["lost"][0].is_string())
         {
             attempt.report(json!({ "lost_claims": [id] })).await;

@@ -13,7 +13,7 @@ pub enum InstanceExtras {
     /// The operation as ordered.
     #[default]
     Ordered,
-    /// Provision, upgrade or preview only if no volume claim is lost.
+    /// Provision, upgrade or preview only if no volume claim is lost. A verification runs in any case.
     CheckClaims {
         /// The recorded [`LiveState::claims`].
         expected: BTreeMap<String, String>,
@@ -59,7 +59,7 @@ pub struct InstanceResult {
 pub struct LiveState {
     /// Whether it serves.
     pub health: Health,
-    /// The UID, by name, of each claim in use in the release's namespace.
+    /// The UID, by name, of each claim in use in the release's namespace, including expected claims that have disappeared.
     pub claims: BTreeMap<String, String>,
     /// Its kinds outside the core and `apps` groups that can report health, such as Jobs and custom resources.
     pub kinds: BTreeSet<WatchedKind>,
