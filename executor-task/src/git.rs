@@ -425,7 +425,9 @@ impl Git<'_> {
         } else if ended.last_words.contains(NO_SUCH_REF) {
             Err(StepError::Permanent(NO_SUCH_REF.into()))
         } else {
-            Err(StepError::Transient(format!("git {} {}", args[0], ended.describe())))
+            let fatal = ended.last_lines().lines().find_map(|line| line.strip_prefix("fatal: "));
+            let cause = fatal.map(|cause| format!(": {cause}")).unwrap_or_default();
+            Err(StepError::Transient(format!("git {} {}{cause}", args[0], ended.describe())))
         }
     }
 

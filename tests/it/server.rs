@@ -1,6 +1,7 @@
 //! The real `plumbline-server` with MinIO or a directory, and a database owner that is not a superuser.
 
 mod agents;
+mod installations;
 mod object_copy;
 mod watchdog;
 
@@ -34,6 +35,8 @@ struct Settings {
     store_url: Option<String>,
     /// Users reach the replica on the first port, and executors the one on the second.
     ports: [u16; 2],
+    /// They override the other variables.
+    variables: Vec<(&'static str, String)>,
 }
 
 impl Settings {
@@ -53,6 +56,7 @@ impl Settings {
             postgres_port,
             store_url,
             ports: [reserved_port(), reserved_port()],
+            variables: Vec::new(),
         }
     }
 
@@ -94,15 +98,21 @@ impl Settings {
             Some(url) => command.env("PLUMBLINE_BLOBS_ENDPOINT", url),
             None => command.env("PLUMBLINE_BLOBS", format!("file://{}/blobs", self.directory.display())),
         };
+        command.envs(self.variables.iter().cloned());
+        command
+    }
+
+    fn migration(&self) -> Command {
+        let mut command = self.command("migrate", 0);
+        command.envs([("PGUSER", "deployer"), ("PGPASSWORD", "for-tests-only")]);
+        command.envs([("PLUMBLINE_ADMIN_EMAIL", ADMIN), ("PLUMBLINE_ADMIN_PASSWORD", PASSWORD)]);
         command
     }
 
     async fn migrate(&self, pause_reason: &str) {
-        let mut command = self.command("migrate", 0);
-        command.env("PLUMBLINE_PAUSE_REASON", pause_reason);
-        command.envs([("PGUSER", "deployer"), ("PGPASSWORD", "for-tests-only")]);
-        command.envs([("PLUMBLINE_ADMIN_EMAIL", ADMIN), ("PLUMBLINE_ADMIN_PASSWORD", PASSWORD)]);
-        assert!(command.status().await.unwrap().success());
+        assert!(
+            self.migration().env("PLUMBLINE_PAUSE_REASON", pause_reason).status().await.unwrap().success()
+        );
     }
 
     /// The log of a server that must fail to start.

@@ -58,6 +58,11 @@ pub struct Smtpd {
 
 impl Smtpd {
     pub async fn start() -> Self {
+        Self::start_as("server").await
+    }
+
+    /// With the certificate `server`, or with the self-signed `other`.
+    pub async fn start_as(name: &str) -> Self {
         plumbline_http::install_tls_provider();
         let directory = tempfile::tempdir().unwrap();
         let at = directory.path();
@@ -67,8 +72,8 @@ impl Smtpd {
         let config = rustls::ServerConfig::builder()
             .with_no_client_auth()
             .with_single_cert(
-                certificates::read(&at.join("server.pem")),
-                certificates::read_key(&at.join("server.key")),
+                certificates::read(&at.join(name).with_extension("pem")),
+                certificates::read_key(&at.join(name).with_extension("key")),
             )
             .unwrap();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

@@ -4,12 +4,13 @@ use anyhow::{Context as _, ensure};
 use plumbline_core::platform::db::Db;
 use plumbline_core::platform::secrets::Keyring;
 use plumbline_core::platform::tasks::holds;
-use plumbline_runtime::{Environment, database_from, root_keyring, secrets_manager};
+use plumbline_runtime::{Environment, RolePrefix, database_from, root_keyring, secrets_manager};
 use serde::Serialize;
 
 use crate::function_secrets::{FUNCTION_SECRETS, FunctionSecrets};
 use crate::{
-    ROLES_PASSWORD, ROOT_KEY_IDS, Report, aws_secrets, check_roots, deployed_keys, first_admin, handle, roles,
+    ROLES_PASSWORD, ROOT_KEY_IDS, Report, aws_secrets, check_roots, deployed_keys, first_admin,
+    migrate_and_grant, roles,
 };
 
 const PAUSE_REASON: &str = "PLUMBLINE_PAUSE_REASON";
@@ -47,7 +48,11 @@ pub async fn deploy(db: &Db, environment: &Environment) -> anyhow::Result<Deploy
     let uses_keys =
         secrets.is_some() || shared_password.is_some() || environment.find(aws_secrets::ROOT_KEY).is_some();
     let keys = uses_keys.then(|| root_keyring(environment)).transpose()?;
-    let report = handle(db).await?;
+    let prefix = RolePrefix::from_environment(environment)?;
+    if secrets.is_some() || shared_password.is_some() {
+        roles::require_own(db, environment, prefix, shared_password).await?;
+    }
+    let report = migrate_and_grant(db, prefix).await?;
     if let Some(reason) = environment.find(PAUSE_REASON) {
         holds::pause_for_deployment(db, reason)
             .await
@@ -61,11 +66,11 @@ pub async fn deploy(db: &Db, environment: &Environment) -> anyhow::Result<Deploy
     let mut updated_functions = None;
     if let Some(secrets) = &secrets {
         ensure!(report.grants_applied, "{FUNCTION_SECRETS} requires a database user with CREATEROLE");
-        updated_functions = Some(secrets.write(db, &secrets_manager(environment).await?).await?);
+        updated_functions = Some(secrets.write(db, prefix, &secrets_manager(environment).await?).await?);
     }
     if let Some(password) = shared_password {
         ensure!(report.grants_applied, "{ROLES_PASSWORD} requires a database user with CREATEROLE");
-        roles::set_shared_password(db, password).await?;
+        roles::set_shared_password(db, prefix, password).await?;
     }
     let admin_created = first_admin::ensure(db, environment).await?;
     Ok(Deployment { report, updated_functions, admin_created })

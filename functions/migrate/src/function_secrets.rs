@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use anyhow::{Context as _, ensure};
 use plumbline_core::platform::db::{Db, Query as _};
 use plumbline_core::platform::secrets::{Domain, Keyring, SecretText};
-use plumbline_runtime::{Environment, Function};
+use plumbline_runtime::{Environment, Function, RolePrefix};
 use plumbline_secrets_manager::{Entries, SecretsManager};
 
 use crate::{roles, scram};
@@ -42,30 +42,35 @@ impl FunctionSecrets {
     }
 
     /// Updates the secrets and the roles' passwords. Returns the functions whose secret changed.
-    pub(crate) async fn write(&self, db: &Db, client: &SecretsManager) -> anyhow::Result<Vec<&'static str>> {
+    pub(crate) async fn write(
+        &self,
+        db: &Db,
+        prefix: RolePrefix<'_>,
+        client: &SecretsManager,
+    ) -> anyhow::Result<Vec<&'static str>> {
         let mut conn = db.conn().await?;
         let tx = conn.begin().await?;
         tx.execute(LOCK, &[]).await?;
         let mut updated = Vec::new();
         for (&function, arn) in &self.arns {
-            let name = function.as_str();
+            let (name, role) = (function.as_str(), prefix.role(function));
             let failure = || format!("cannot update the secret of {name} in {FUNCTION_SECRETS}");
             let current = client.find(arn).await.with_context(failure)?.unwrap_or_default();
             let password = password_of(function, &current).with_context(failure)?;
-            let wanted = self.entries(function, &current, &password);
+            let wanted = self.entries(function, &role, &current, &password);
             if wanted != current {
                 client.put(arn, &wanted).await.with_context(failure)?;
                 updated.push(name);
             }
             // Also for an unchanged secret: the database may be new or restored.
-            roles::set_password(&tx, function, &password, arn).await?;
+            roles::set_password(&tx, &role, &password, arn).await?;
         }
         tx.commit().await?;
         Ok(updated)
     }
 
     /// The current entries with the function's login, and with exactly its keys.
-    fn entries(&self, function: Function, current: &Entries, password: &SecretText) -> Entries {
+    fn entries(&self, function: Function, role: &str, current: &Entries, password: &SecretText) -> Entries {
         let mut entries = current.clone();
         entries.retain(|name, _| {
             !matches!(name.split_once("_KEY_"), Some(("PLUMBLINE" | "PLUMBLINE_PREVIOUS", _)))
@@ -75,7 +80,7 @@ impl FunctionSecrets {
             keys.extend(self.keys.only(&[Domain::Blobs]).export());
         }
         entries.extend(keys.into_iter().map(|(name, key)| (name, SecretText::new(key))));
-        entries.insert(USER.into(), SecretText::new(function.role()));
+        entries.insert(USER.into(), SecretText::new(role));
         entries.insert(PASSWORD.into(), password.clone());
         entries
     }
@@ -89,8 +94,9 @@ fn parse(text: &str) -> Option<BTreeMap<Function, String>> {
 
 /// The password in the secret, or a new one. Rejects the secret of another function, or of `migrate` itself.
 fn password_of(function: Function, current: &Entries) -> anyhow::Result<SecretText> {
+    let is_own = |user: &str| user.rsplit_once('_').is_some_and(|(_, name)| name == function.as_str());
     ensure!(
-        current.get(USER).is_none_or(|user| user.expose() == function.role())
+        current.get(USER).is_none_or(|user| is_own(user.expose()))
             && !current.contains_key("DATABASE_URL")
             && !current.contains_key("CREDENTIAL_ENCRYPTION_KEY"),
         "it contains another database login or the root key; give each function its own secret"

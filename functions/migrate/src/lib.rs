@@ -15,6 +15,7 @@ mod scram;
 
 use plumbline_core::platform::db::{Db, DbError, Query as _, migrate};
 use plumbline_core::platform::rekeys;
+use plumbline_runtime::RolePrefix;
 use serde::Serialize;
 
 #[doc(hidden)]
@@ -53,12 +54,17 @@ pub struct Report {
 
 /// Applies what is missing.
 pub async fn handle(db: &Db) -> Result<Report, DbError> {
+    migrate_and_grant(db, RolePrefix::DEFAULT).await
+}
+
+async fn migrate_and_grant(db: &Db, prefix: RolePrefix<'_>) -> Result<Report, DbError> {
     let mut conn = db.conn().await?;
     let migrations_applied = migrate(&mut conn).await?;
     let grants_applied = conn.query_one(MAY_CREATE_ROLES, &[]).await?.get(0);
     if grants_applied {
         let tx = conn.begin().await?;
-        tx.batch(GRANTS).await?;
+        tx.batch(&prefix.rename(GRANTS)).await?;
+        roles::revoke_others(&tx, prefix).await?;
         tx.commit().await?;
     } else {
         tracing::warn!("the database user lacks CREATEROLE; function roles and grants were not updated");

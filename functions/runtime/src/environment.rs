@@ -119,6 +119,11 @@ pub async fn deps_from_environment(function: Function) -> anyhow::Result<Deps> {
 /// Like [`deps_from_environment`], for a function that has already loaded its settings.
 pub async fn deps_of(function: Function, environment: &Environment) -> anyhow::Result<Deps> {
     let keys = keys::keyring_of(function, environment)?;
+    if stores::cloud_store(environment)?.is_some() {
+        return Err(
+            SettingError::wrong("PLUMBLINE_BLOBS", "only plumbline-server can use Azure or GCS").into()
+        );
+    }
     wire(environment, keys).await
 }
 

@@ -2,6 +2,50 @@
 
 use plumbline_core::platform::secrets::{Domain, Keyring};
 
+use crate::environment::{Environment, SettingError};
+
+/// The variable that gives an installation its own Postgres roles.
+#[doc(hidden)]
+pub const ROLE_PREFIX: &str = "PLUMBLINE_ROLE_PREFIX";
+/// With the longest function name, a role name stays within Postgres's 63 bytes.
+const PREFIX_BYTES_MAX: usize = 40;
+
+/// The start of the names of an installation's Postgres roles. It is safe to use in SQL without quotes.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RolePrefix<'a>(&'a str);
+
+impl<'a> RolePrefix<'a> {
+    /// The prefix of [`Function::role`].
+    pub const DEFAULT: Self = Self("plumbline");
+
+    /// Reads [`ROLE_PREFIX`].
+    pub fn from_environment(environment: &'a Environment) -> Result<Self, SettingError> {
+        let expected = "must be 1 to 40 lowercase letters, digits or underscores, and start with a letter but not with pg_";
+        let Some(text) = environment.find(ROLE_PREFIX) else { return Ok(Self::DEFAULT) };
+        Self::parse(text).ok_or_else(|| SettingError::wrong(ROLE_PREFIX, expected))
+    }
+
+    /// `None` unless the text is a valid prefix.
+    pub fn parse(text: &'a str) -> Option<Self> {
+        let is_valid = text.len() <= PREFIX_BYTES_MAX
+            && text.starts_with(|first: char| first.is_ascii_lowercase())
+            && text.split('_').next() != Some("pg")
+            && text.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'_');
+        is_valid.then_some(Self(text))
+    }
+
+    /// The name of a function's role.
+    pub fn role(self, function: Function) -> String {
+        self.rename(function.role())
+    }
+
+    /// Replaces the default role names in a text.
+    pub fn rename(self, text: &str) -> String {
+        text.replace("plumbline_", &[self.0, "_"].concat())
+    }
+}
+
 /// A function that serves: `migrate` runs before them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Function {
@@ -54,7 +98,7 @@ impl Function {
         }
     }
 
-    /// Its Postgres role.
+    /// Its Postgres role, unless the installation has its own role prefix.
     pub fn role(self) -> &'static str {
         match self {
             Self::Api => "plumbline_api",

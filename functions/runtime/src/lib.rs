@@ -29,6 +29,8 @@ pub use environment::{
 #[allow(deprecated, reason = "released names")]
 pub use environment::{database_from_environment, launcher_url};
 pub use functions::Function;
+#[doc(hidden)]
+pub use functions::{ROLE_PREFIX, RolePrefix};
 pub use identity::task_identity;
 pub use keys::root_keyring;
 pub use limits::limits;
@@ -36,4 +38,6 @@ pub use logs::init_logs;
 pub use overrides::{overrides, overriding};
 pub use plumbline_telemetry::flush as flush_traces;
 pub use secret::secrets_manager;
+#[doc(hidden)]
+pub use stores::cloud_store;
 pub use stores::s3_store;

@@ -4,14 +4,16 @@ use std::path::Path;
 use std::sync::Arc;
 
 use plumbline_core::platform::adapters::{DirectoryStore, NoWaker};
-use plumbline_core::platform::ports::{BlobStore, Waker};
+use plumbline_core::platform::ports::{BlobError, BlobStore, Waker};
 use plumbline_core::platform::secrets::{Domain, Keyring, SecretText};
+use plumbline_object_store::{AzureAccess, AzurePlace, AzureStore, GcsAccess, GcsPlace, GcsStore};
 use plumbline_s3::{S3Credentials, S3Place, S3Store};
 use plumbline_sqs::SqsWaker;
 
-use crate::environment::{Environment, SettingError};
+use crate::environment::{AZURE_LOGIN_ENDPOINT, Environment, SettingError};
 
 const BLOBS: &str = "PLUMBLINE_BLOBS";
+const EXPECTED: &str = "must be s3://bucket, azblob://account/container, gs://bucket or file:///directory";
 const WAKER: &str = "PLUMBLINE_WAKER";
 
 /// The object store, if it is a bucket.
@@ -44,6 +46,42 @@ pub async fn s3_store(environment: &Environment) -> Result<Option<S3Store>, Sett
     }))
 }
 
+/// The object store, if it is in Azure Blob Storage or Google Cloud Storage. Neither signs upload URLs.
+pub fn cloud_store(environment: &Environment) -> Result<Option<Arc<dyn BlobStore>>, SettingError> {
+    let Some((scheme @ ("azblob" | "gs"), name)) = place(environment)?.split_once("://") else {
+        return Ok(None);
+    };
+    let meaning = "the storage account key, client secret or service account key of the object store";
+    let secret = SecretText::new(environment.get("PLUMBLINE_BLOBS_CREDENTIAL", meaning)?);
+    let endpoint = environment.find_url("PLUMBLINE_BLOBS_ENDPOINT")?;
+    let invalid = |error: BlobError| SettingError::wrong(BLOBS, error.to_string());
+    if scheme == "gs" {
+        let place = GcsPlace { bucket: name.to_owned(), prefix: None, endpoint };
+        return Ok(Some(Arc::new(
+            GcsStore::open(&place, &GcsAccess::ServiceAccountKey(secret)).map_err(invalid)?,
+        )));
+    }
+    let (account, container) = name.split_once('/').ok_or_else(|| SettingError::wrong(BLOBS, EXPECTED))?;
+    let place =
+        AzurePlace { account: account.to_owned(), container: container.to_owned(), prefix: None, endpoint };
+    let (tenant, client) = ("PLUMBLINE_BLOBS_AZURE_TENANT_ID", "PLUMBLINE_BLOBS_AZURE_CLIENT_ID");
+    let access = if environment.find(tenant).or(environment.find(client)).is_some() {
+        AzureAccess::ClientSecret {
+            tenant_id: environment
+                .get(tenant, "the tenant of the object store's service principal")?
+                .to_owned(),
+            client_id: environment
+                .get(client, "the client ID of the object store's service principal")?
+                .to_owned(),
+            client_secret: secret,
+            directory_endpoint: environment.find(AZURE_LOGIN_ENDPOINT).map(str::to_owned),
+        }
+    } else {
+        AzureAccess::AccountKey(secret)
+    };
+    Ok(Some(Arc::new(AzureStore::open(&place, &access).map_err(invalid)?)))
+}
+
 fn place(environment: &Environment) -> Result<&str, SettingError> {
     environment.get(BLOBS, "the object store: s3://bucket or file:///directory")
 }
@@ -56,10 +94,13 @@ pub(crate) async fn blob_store(
     if let Some(store) = s3_store(environment).await? {
         return Ok(Arc::new(store));
     }
+    if let Some(store) = cloud_store(environment)? {
+        return Ok(store);
+    }
     let place = place(environment)?;
     let Some(directory) = place.strip_prefix("file://").map(Path::new).filter(|path| path.is_absolute())
     else {
-        return Err(SettingError::wrong(BLOBS, "must be s3://bucket or file:///directory"));
+        return Err(SettingError::wrong(BLOBS, EXPECTED));
     };
     if !directory.is_dir() {
         return Err(SettingError::wrong(BLOBS, "the directory does not exist"));

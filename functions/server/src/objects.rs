@@ -36,9 +36,12 @@ struct Relay {
 }
 
 pub(crate) fn router(bucket_url: String, key: RelayKey) -> reqwest::Result<Router> {
-    // The store's own client ignores proxy settings too.
-    let http = plumbline_http::builder()
-        .no_proxy()
+    let mut http = plumbline_http::builder().no_proxy();
+    // As in the store's own client, only HTTPS uses the proxy.
+    if let Some(proxy) = bucket_url.parse().ok().as_ref().and_then(plumbline_http::proxy_for) {
+        http = http.proxy(reqwest::Proxy::https(proxy)?);
+    }
+    let http = http
         .redirect(reqwest::redirect::Policy::none())
         .connect_timeout(CONNECT_TIMEOUT)
         .timeout(TRANSFER_TIMEOUT)
@@ -83,7 +86,8 @@ async fn forward(
         request = request.body(reqwest::Body::wrap_stream(body.into_data_stream()));
     }
     let response = request.send().await.map_err(|error| {
-        tracing::warn!(error = %error.without_url(), "failed to relay a request to the object store");
+        let cause = plumbline_http::root_cause(&error);
+        tracing::warn!(cause, "failed to relay a request to the object store");
         Problem::unavailable("The object store cannot be reached. Retry later.")
     })?;
     let mut headers = only(response.headers(), |name| RETURNED_HEADERS.contains(name));

@@ -10,15 +10,19 @@ use axum::middleware::{from_fn_with_state, map_request_with_state};
 use axum::serve::ListenerExt as _;
 use plumbline_core::Deps;
 use plumbline_core::platform::adapters::InProcessWaker;
-use plumbline_core::platform::ports::{BlobStore, Launcher};
+use plumbline_core::platform::ports::Launcher;
+use plumbline_core::targets::issuer_keys::publish_first_keys;
 use plumbline_drift::Watchdog;
 use plumbline_migrate::ROLES_PASSWORD;
-use plumbline_runtime::{Environment, Function, database_from, deps_from, root_keyring, task_identity};
+use plumbline_runtime::{
+    Environment, Function, RolePrefix, database_from, deps_from, root_keyring, task_identity,
+};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_util::sync::CancellationToken;
 
-use crate::executor_urls::{self, ExecutorStore};
+use crate::executor_urls;
 use crate::proxies::{TrustedProxies, resolve_client};
+use crate::served_store::ServedStore;
 use crate::store::Store;
 use crate::store_check::StoreCheck;
 use crate::watchdog::WatchdogService;
@@ -40,33 +44,31 @@ pub struct Server {
     background: Background,
     timers: Timers,
     store_check: StoreCheck,
+    callback: Deps,
 }
 
 impl Server {
     /// Fails with the name of the first setting that is missing or invalid.
     pub async fn new(environment: &Environment, launcher: Box<dyn Launcher>) -> anyhow::Result<Self> {
-        let environment = &with_role_login(environment)?;
+        let environment = &with_login(environment, Function::Api)?;
         let keys = root_keyring(environment)?;
-        let shared = Box::pin(deps_from(&environment.with("PGUSER", Function::Api.role()))).await?;
+        let shared = Box::pin(deps_from(environment)).await?;
         let store = Arc::new(Store::from_environment(environment, &keys).await?);
-        let for_executors = Arc::new(ExecutorStore::new(Arc::clone(&store), &shared));
         let waker = InProcessWaker::default();
-        let deps = |function: Function| {
+        let deps = |function: Function| -> anyhow::Result<Deps> {
             let is_callback = function == Function::Callback;
-            let blobs: Arc<dyn BlobStore> =
-                if is_callback { for_executors.clone() } else { (store.reached_at)(&shared.public_url) };
+            let url = if is_callback { shared.callback_url() } else { &*shared.public_url };
             Ok(Deps {
-                db: database_from(&environment.with("PGUSER", function.role()))?,
+                db: database_from(&with_login(environment, function)?)?,
                 keys: Arc::new(function.keys(&keys)),
-                blobs,
+                blobs: Arc::new(ServedStore { store: Arc::clone(&store), url: url.to_owned() }),
                 waker: Arc::new(waker.clone()),
                 task_identity: if is_callback { task_identity(environment)? } else { None },
                 ..shared.clone()
             })
         };
         let mut routes = Routes::in_process(deps)?;
-        routes.callback =
-            routes.callback.layer(from_fn_with_state(Arc::clone(&for_executors), executor_urls::select));
+        routes.callback = routes.callback.layer(from_fn_with_state(shared.clone(), executor_urls::select));
         let router = routes.into_router().merge(store.router.clone());
         let proxies = TrustedProxies::from_environment(environment)?;
         let background = Background::new(deps, launcher, Watchdog::from_environment(environment)?)?
@@ -86,7 +88,8 @@ impl Server {
             drain: DRAIN,
         };
         let router = router.layer(map_request_with_state(proxies, resolve_client));
-        Ok(Self { router, background, timers, store_check: StoreCheck::new(environment, shared)? })
+        let callback = deps(Function::Callback)?;
+        Ok(Self { router, background, timers, callback, store_check: StoreCheck::new(environment, shared)? })
     }
 
     /// Serves until `stop` is cancelled, then lets requests and tasks finish. Executors keep running.
@@ -102,17 +105,22 @@ impl Server {
             stop.cancelled().await;
             tokio::time::sleep(DRAIN).await;
         };
+        let prepared = async {
+            self.store_check.confirm_root_key().await?;
+            publish_first_keys(&self.callback).await;
+            anyhow::Ok(())
+        };
         tokio::select! {
             served = serving => served?,
-            Err(error) = self.store_check.confirm_root_key() => return Err(error),
+            Err(error) = prepared => return Err(error),
             () = overdue => tracing::warn!("requests were still in flight at shutdown"),
         }
         Ok(timers.await?)
     }
 }
 
-/// The settings with which a function connects to Postgres, except for `PGUSER`.
-pub(crate) fn with_role_login(environment: &Environment) -> anyhow::Result<Environment> {
+/// The settings with which a function connects to Postgres.
+pub(crate) fn with_login(environment: &Environment, function: Function) -> anyhow::Result<Environment> {
     ensure!(
         environment.find("DATABASE_URL").is_none(),
         "DATABASE_URL must not be set: each function has its own role; set PGHOST, PGDATABASE and {ROLES_PASSWORD}"
@@ -121,7 +129,11 @@ pub(crate) fn with_role_login(environment: &Environment) -> anyhow::Result<Envir
     environment.get("PGDATABASE", "the name of the database")?;
     let password =
         environment.get(ROLES_PASSWORD, "the password that `migrate` gave the functions' roles")?;
-    Ok(environment.with("PGPASSWORD", password).with(POOL_SIZE, environment.find(POOL_SIZE).unwrap_or("4")))
+    let role = RolePrefix::from_environment(environment)?.role(function);
+    Ok(environment
+        .with("PGUSER", &role)
+        .with("PGPASSWORD", password)
+        .with(POOL_SIZE, environment.find(POOL_SIZE).unwrap_or("4")))
 }
 
 /// The address in `PLUMBLINE_LISTEN`.

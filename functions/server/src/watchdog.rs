@@ -16,7 +16,7 @@ use tokio::time::MissedTickBehavior;
 use tokio_util::sync::CancellationToken;
 
 use crate::directory;
-use crate::server::with_role_login;
+use crate::server::with_login;
 
 const DIRECTORY: &str = "PLUMBLINE_WATCHDOG_DIRECTORY";
 const INTERVAL: &str = "PLUMBLINE_WATCHDOG_INTERVAL_SECONDS";
@@ -60,7 +60,7 @@ async fn watch(environment: &Environment, watchdog: &Watchdog) -> anyhow::Result
     ensure!(root.is_dir(), "{DIRECTORY} is invalid: the directory does not exist");
     let public_url =
         environment.find_url("PLUMBLINE_PUBLIC_URL")?.context("PLUMBLINE_PUBLIC_URL is not set")?;
-    let db = database_from(&with_role_login(environment)?.with("PGUSER", Function::Drift.role()))?;
+    let db = database_from(&with_login(environment, Function::Drift)?)?;
     let markers = directory::without_urls(root);
     let watched = Watched { db: &db, markers: &markers, public_url: &public_url };
 

@@ -19,6 +19,8 @@ database:
   host: ""
   port: 5432
   name: plumbline
+  # Start of the names of the functions' roles. Each installation on one Postgres server needs its own. Default: plumbline.
+  rolePrefix: ""
   # verify-full; verify-ca, which requires caSecret, if the certificate does not name the host; or disable if something
   # else encrypts the connection.
   sslMode: verify-full
@@ -28,10 +30,15 @@ database:
   poolSize: 4
 
 objectStore:
-  # Required.
+  # s3, azure or gcs. The last two need PLUMBLINE_BLOBS_CREDENTIAL in secrets.server.
+  provider: s3
+  # Required. On Azure, the container.
   bucket: ""
+  # Required on Azure.
+  storageAccount: ""
+  # Only for S3.
   region: us-east-1
-  # URL of an S3-compatible server, which only the server pods need to reach. Default: Amazon S3.
+  # URL of an S3-compatible server, or of a storage account in another Azure cloud. Only the server pods need to reach it.
   endpoint: ""
 
 # Private CIDR blocks that the server and executors may connect to, such as those of an in-house forge or cluster.

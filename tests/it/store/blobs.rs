@@ -55,17 +55,13 @@ async fn an_object_is_written_once_and_read_whole() {
 }
 
 #[tokio::test]
-async fn a_store_lists_the_keys_after_a_given_one_or_says_that_it_cannot() {
+async fn a_store_lists_the_keys_after_a_given_one() {
     for store in &object_stores::all().await {
         let Store { name, blobs, .. } = store;
         for key in ["a/3", "a/1", "a/2", "ab/4"] {
             blobs.put(key, Bytes::from_static(b"x"), "text/plain").await.unwrap();
         }
-        let Some(all) = blobs.list_after("a", None).await.unwrap() else {
-            assert!(store.is("fake") || store.is("azurite"), "{name}: only Azure and GCS cannot list");
-            continue;
-        };
-        assert_eq!(all, ["a/1", "a/2", "a/3"], "{name}");
+        assert_eq!(blobs.list_after("a", None).await.unwrap().unwrap(), ["a/1", "a/2", "a/3"], "{name}");
         assert_eq!(blobs.list_after("a", Some("a/1")).await.unwrap().unwrap(), ["a/2", "a/3"], "{name}");
         assert_eq!(blobs.list_after("none", None).await.unwrap(), Some(Vec::new()), "{name}");
     }

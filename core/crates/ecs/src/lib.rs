@@ -19,7 +19,6 @@ use aws_sdk_ecs::types::{
     AssignPublicIp, AwsVpcConfiguration, ContainerOverride, KeyValuePair, LaunchType, NetworkConfiguration,
     Tag, Task, TaskField, TaskOverride,
 };
-use aws_smithy_http_client::tls::{self, rustls_provider::CryptoMode};
 use plumbline_core::formats::ids::TaskId;
 use plumbline_core::formats::text::truncate;
 use plumbline_core::platform::ports::{ExecutorFate, LaunchError, LaunchRequest, Launcher};
@@ -51,9 +50,7 @@ pub struct EcsLauncher {
 /// The lean client: rustls with ring, and no call without an end. Credentials and region come from the environment
 /// unless they are set.
 pub fn config_loader() -> ConfigLoader {
-    let http = aws_smithy_http_client::Builder::new()
-        .tls_provider(tls::Provider::Rustls(CryptoMode::Ring))
-        .build_https();
+    let http = plumbline_http::aws::client();
     let timeouts = TimeoutConfig::builder().operation_timeout(CALL_TIMEOUT).build();
     aws_config::defaults(BehaviorVersion::latest()).http_client(http).timeout_config(timeouts)
 }

@@ -48,7 +48,7 @@ pub fn git_authorities() -> Option<(OsString, OsString)> {
     bundle.map(|path| ("GIT_SSL_CAINFO".into(), path))
 }
 
-fn variable(name: &str) -> Option<String> {
+pub(crate) fn variable(name: &str) -> Option<String> {
     [name, &name.to_lowercase()]
         .into_iter()
         .find_map(|name| std::env::var(name).ok().filter(|text| !text.is_empty()))

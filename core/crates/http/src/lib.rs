@@ -2,6 +2,9 @@
 //!
 //! Redirects, proxies and timeouts depend on how far a host is trusted, so each caller sets them.
 
+#[cfg(feature = "aws")]
+#[doc(hidden)]
+pub mod aws;
 mod environment;
 mod lazy_roots;
 

@@ -14,7 +14,6 @@ mod tokens;
 use async_trait::async_trait;
 use aws_config::BehaviorVersion;
 use aws_credential_types::provider::SharedCredentialsProvider;
-use aws_smithy_http_client::tls::{self, rustls_provider::CryptoMode};
 use plumbline_core::platform::audit::{PublicKey, SignatureAlgorithm};
 use plumbline_core::platform::ports::{CheckpointSigner, SignerError};
 
@@ -78,9 +77,7 @@ impl CheckpointSigner for KmsSigner {
 
 /// A client with region and credentials of this process.
 async fn client_of_process(endpoint: Option<&str>) -> Result<Client, SetupError> {
-    let http = aws_smithy_http_client::Builder::new()
-        .tls_provider(tls::Provider::Rustls(CryptoMode::Ring))
-        .build_https();
+    let http = plumbline_http::aws::client();
     let shared = aws_config::defaults(BehaviorVersion::latest()).http_client(http).load().await;
     let region = shared.region().ok_or(SetupError::Region)?;
     let credentials = shared.credentials_provider().ok_or(SetupError::Credentials)?;

@@ -56,6 +56,7 @@ pub struct Function {
 pub fn config_loader() -> ConfigLoader {
     let pool = ConnectionPool::builder()
         .tcp_keepalive(KEEPALIVE)
+        .proxy_config(plumbline_http::aws::proxy())
         .tls_provider(tls::Provider::Rustls(CryptoMode::Ring))
         .build_https()
         .expect("the default pool settings are valid");

@@ -121,6 +121,20 @@ impl<S: ObjectStore + Signer> Bucket<S> {
         }
     }
 
+    pub(crate) async fn list_after(
+        &self,
+        directory: &str,
+        after: Option<&str>,
+    ) -> Result<Vec<String>, BlobError> {
+        let listed = self.objects.list_with_delimiter(Some(&self.path(directory)?)).await;
+        let objects = listed.map_err(|error| self.fault(directory, &error))?.objects;
+        let keys =
+            objects.iter().filter_map(|object| Some(format!("{directory}/{}", object.location.filename()?)));
+        let mut keys = Vec::from_iter(keys.filter(|key| Some(key.as_str()) > after));
+        keys.sort();
+        Ok(keys)
+    }
+
     pub(crate) async fn presign_get(&self, key: &str, age: Duration) -> Result<Presigned, BlobError> {
         let path = self.path(key)?;
         if age > AGE_MAX {

@@ -1,5 +1,5 @@
-//! The object store in Azure Blob Storage and in Google Cloud Storage, opened with credentials that are given: places of
-//! tenants' own accounts, never the platform's own store.
+//! The object store in Azure Blob Storage and in Google Cloud Storage, opened with credentials that are given. As the
+//! installation's own store, they need a server that signs and serves URLs.
 //!
 //! The crate `object_store` signs, keeps tokens, tries again and speaks most calls. Its errors do not say which of a
 //! service's refusals one was, so `wire` puts a typed fault into what it passes on; and it knows no condition on the end of

@@ -47,13 +47,13 @@ pub(crate) struct Fault {
 }
 
 impl Fault {
-    fn lost(kind: HttpErrorKind) -> Self {
-        let reason = match kind {
-            HttpErrorKind::Connect => "connection failed",
-            HttpErrorKind::Timeout => "the request timed out",
-            _ => "the connection was interrupted",
+    fn lost(error: &HttpError) -> Self {
+        let reason = match error.kind() {
+            HttpErrorKind::Connect => format!("connection failed: {}", plumbline_http::root_cause(error)),
+            HttpErrorKind::Timeout => "the request timed out".into(),
+            _ => "the connection was interrupted".into(),
         };
-        Self { status: None, code: None, reason: reason.into() }
+        Self { status: None, code: None, reason }
     }
 
     /// Something went wrong that is nobody's refusal.
@@ -156,7 +156,7 @@ impl HttpService for Teller {
         // `object_store` sends again what failed as a "request". All that is sent here may be sent twice.
         let answer = match self.0.execute(request).await {
             Ok(answer) => answer,
-            Err(error) => return Err(HttpError::new(HttpErrorKind::Request, Fault::lost(error.kind()))),
+            Err(error) => return Err(HttpError::new(HttpErrorKind::Request, Fault::lost(&error))),
         };
         // 308 is how Google says that it has a piece of an upload.
         if answer.status().is_success() || answer.status() == StatusCode::PERMANENT_REDIRECT {

@@ -2,10 +2,10 @@
 
 use aws_config::{BehaviorVersion, Region};
 use aws_sdk_s3::Client;
-use aws_sdk_s3::config::{Builder, Credentials, RequestChecksumCalculation, SharedHttpClient};
-use aws_smithy_http_client::tls;
+use aws_sdk_s3::config::{Builder, Credentials, RequestChecksumCalculation};
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::platform::secrets::SecretText;
+use plumbline_http::aws;
 
 /// Explicit access to a bucket.
 #[derive(Clone)]
@@ -55,11 +55,6 @@ pub struct S3Credentials {
     pub session_token: Option<SecretText>,
 }
 
-fn http() -> SharedHttpClient {
-    let provider = tls::Provider::Rustls(tls::rustls_provider::CryptoMode::Ring);
-    aws_smithy_http_client::Builder::new().tls_provider(provider).build_https()
-}
-
 /// Names an endpoint of S3 alone. The SDK reads it when it makes the client, so the shared configuration does not say
 /// whether it is set.
 const S3_ENDPOINT: &str = "AWS_ENDPOINT_URL_S3";
@@ -67,7 +62,7 @@ const S3_ENDPOINT: &str = "AWS_ENDPOINT_URL_S3";
 /// A client with credentials, region and endpoint from the environment. An endpoint of its own means paths instead of
 /// host names.
 pub(super) async fn from_environment() -> Client {
-    let shared = aws_config::defaults(BehaviorVersion::latest()).http_client(http()).load().await;
+    let shared = aws_config::defaults(BehaviorVersion::latest()).http_client(aws::client()).load().await;
     let own_endpoint = shared.endpoint_url().is_some() || std::env::var_os(S3_ENDPOINT).is_some();
     let config = Builder::from(&shared)
         .force_path_style(own_endpoint)
@@ -99,7 +94,7 @@ fn with_credentials(credentials: Credentials, region: &str, endpoint: Option<&st
     builder.set_endpoint_url(endpoint.map(str::to_owned));
     let config = builder
         .behavior_version(BehaviorVersion::latest())
-        .http_client(http())
+        .http_client(aws::client())
         .region(Region::new(region.to_owned()))
         .credentials_provider(credentials)
         .force_path_style(endpoint.is_some())

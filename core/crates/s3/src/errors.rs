@@ -17,7 +17,10 @@ where
         (Some(text), None) | (None, Some(text)) => text.to_owned(),
         (None, None) => match error {
             SdkError::TimeoutError(_) => "the request timed out".to_owned(),
-            SdkError::DispatchFailure(_) => "connection failed".to_owned(),
+            SdkError::DispatchFailure(failure) => match failure.as_connector_error() {
+                Some(error) => format!("connection failed: {}", plumbline_http::root_cause(error)),
+                None => "connection failed".to_owned(),
+            },
             _ => "error response without details".to_owned(),
         },
     };

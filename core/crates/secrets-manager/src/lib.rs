@@ -9,7 +9,6 @@ use std::time::Duration;
 
 use aws_config::BehaviorVersion;
 use aws_credential_types::provider::ProvideCredentials as _;
-use aws_smithy_http_client::tls::{self, rustls_provider::CryptoMode};
 use chrono::Utc;
 use plumbline_core::formats::ids::IdSource;
 use plumbline_core::formats::protocol::AwsKeys;
@@ -61,9 +60,7 @@ pub struct SecretsManager {
 impl SecretsManager {
     /// A client with the region and credentials of this process. `endpoint` takes precedence over `AWS_ENDPOINT_URL`.
     pub async fn from_environment(endpoint: Option<&str>) -> Result<Self, SecretError> {
-        let http = aws_smithy_http_client::Builder::new()
-            .tls_provider(tls::Provider::Rustls(CryptoMode::Ring))
-            .build_https();
+        let http = plumbline_http::aws::client();
         let shared = Box::pin(aws_config::defaults(BehaviorVersion::latest()).http_client(http).load()).await;
         let region = shared.region().ok_or(SecretError::Setup("AWS_REGION is not set"))?;
         let endpoint = endpoint.or(shared.endpoint_url());

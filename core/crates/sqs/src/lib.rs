@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use aws_config::{BehaviorVersion, ConfigLoader, SdkConfig};
-use aws_smithy_http_client::tls::{self, rustls_provider::CryptoMode};
 use plumbline_core::platform::ports::Waker;
 
 /// How long a wake-up may hold up the request that made work due. Includes DNS and TLS on a cold function.
@@ -23,9 +22,7 @@ pub struct SqsWaker {
 
 /// The lean client: rustls with ring. Credentials, region and endpoint come from the environment unless they are set.
 pub fn config_loader() -> ConfigLoader {
-    let http = aws_smithy_http_client::Builder::new()
-        .tls_provider(tls::Provider::Rustls(CryptoMode::Ring))
-        .build_https();
+    let http = plumbline_http::aws::client();
     aws_config::defaults(BehaviorVersion::latest()).http_client(http)
 }
 

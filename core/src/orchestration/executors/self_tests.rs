@@ -54,6 +54,8 @@ pub async fn report(deps: &Deps, caller: &ExecutorCaller, report: &SelfTestRepor
     }
     drop(conn);
     deps.waker.wake(Duration::ZERO).await;
+    // On Lambda, this is the first time that the function with the issuer's key runs.
+    crate::targets::issuer_keys::publish_first_keys(deps).await;
     Ok(())
 }
 

@@ -107,6 +107,7 @@ async fn join(
     let mut modes = modes::of_workspaces(query, &ids).await?;
     let guessed = crate::targets::workspaces::guesses::confirmable(query, &ids).await?;
     let mut aws_profiles = crate::targets::workspaces::aws_profiles::of_workspaces(query, &ids).await?;
+    let mut audiences = crate::targets::workspaces::audiences::of_workspaces(query, &ids).await?;
     let mut variants = crate::targets::workspaces::imports::variants(query, &ids).await?;
     let mut backends = backends::of_workspaces(query, &ids).await?;
     let kept = backends.iter().filter(|(_, backend)| backend.is_external()).map(|(id, _)| *id).collect();
@@ -126,6 +127,7 @@ async fn join(
             external_state: external.remove(&id),
             variant: variants.remove(&id),
             aws_profiles: aws_profiles.remove(&id).unwrap_or_default(),
+            identity_tokens: audiences.remove(&id).unwrap_or_default(),
             environment_guessed: guessed.contains_key(&id),
             environment_confirmable: guessed.get(&id) == Some(&true),
             permissions: permissions.remove(&id)?,

@@ -55,6 +55,8 @@ pub struct AssessedWorkspace {
     pub variant: Option<crate::targets::workspaces::variants::Variant>,
     /// IDs of the further AWS accounts whose credentials runs get, by profile name.
     pub aws_profiles: std::collections::BTreeMap<String, String>,
+    /// Audiences for which runs get an identity token, by the name of the token's environment variable.
+    pub identity_tokens: std::collections::BTreeMap<String, String>,
     /// Whether the environment is a guess that no admin has confirmed. An update that specifies `environment` confirms it.
     pub environment_guessed: bool,
     /// Whether that guess can be confirmed now. It cannot while a pull request only proposes the workspace.

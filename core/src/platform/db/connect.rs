@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use deadpool_postgres::{Hook, HookError, Manager, ManagerConfig, Pool, QueueMode, RecyclingMethod};
+use deadpool_postgres::{
+    Hook, HookError, Manager, ManagerConfig, Pool, PoolError, QueueMode, RecyclingMethod,
+};
 use futures::future::BoxFuture;
 use tokio_postgres::{Config, NoTls};
 
@@ -124,7 +126,15 @@ impl Db {
     }
 
     fn conn_boxed(&self) -> BoxFuture<'_, Result<Conn, DbError>> {
-        Box::pin(async move { Ok(Conn { client: self.pool.get().await?, mode: self.mode }) })
+        // The error's own message is for API clients, and omits causes such as a wrong password or an unknown CA.
+        let log_cause = |error: &PoolError| {
+            if let PoolError::Backend(error) = error {
+                tracing::warn!(cause = plumbline_http::root_cause(error), "cannot connect to the database");
+            }
+        };
+        Box::pin(async move {
+            Ok(Conn { client: self.pool.get().await.inspect_err(log_cause)?, mode: self.mode })
+        })
     }
 
     /// Runs `work` in one transaction and commits if it returns `Ok`. Anything else rolls back.

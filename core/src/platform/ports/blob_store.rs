@@ -85,6 +85,12 @@ pub trait BlobStore: Send + Sync + std::fmt::Debug {
     /// `None` if there is no such object; a missing bucket is an error.
     async fn head(&self, key: &str) -> Result<Option<BlobHead>, BlobError>;
 
+    /// The size from [`head`](Self::head), for a store in which the digest is expensive.
+    #[doc(hidden)]
+    async fn size(&self, key: &str) -> Result<Option<u64>, BlobError> {
+        Ok(self.head(key).await?.map(|head| head.size_bytes))
+    }
+
     /// The keys directly below `directory` (given without a trailing slash) that sort after the key `after`, in order.
     /// `None` if this store cannot list. A store that wraps another must forward the call.
     async fn list_after(

@@ -31,3 +31,6 @@ pub use rules::{
 };
 #[cfg(feature = "store")]
 pub use signing::LocalTokenSigner;
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub use signing::publish_first_keys;

@@ -47,6 +47,16 @@ pub(crate) async fn signing_key(deps: &Deps) -> Result<StoredKey, IssuerError> {
     }
 }
 
+/// Creates the first keys before a run needs them, because a cloud may refuse or cache an empty key set. Best effort.
+#[plumbline_macros::boxed]
+pub async fn publish_first_keys(deps: &Deps) {
+    if super::service::issuer(deps).is_ok()
+        && let Err(error) = signing_key(deps).await
+    {
+        tracing::warn!(%error, "failed to create the OIDC issuer's first keys");
+    }
+}
+
 async fn make_missing(deps: &Deps, signing_too: bool) -> Result<(), IssuerError> {
     let mut keys = if deps.issuer_signers.is_empty() {
         let mut keys = vec![fresh(deps).await?];

@@ -14,7 +14,7 @@ use plumbline_core::Deps;
 use plumbline_core::delivery::notifications::Encryption;
 use plumbline_core::delivery::notifications::tasks::{Letter, SmtpOAuth};
 use plumbline_core::formats::repositories::may_reach;
-use plumbline_core::platform::adapters::web::{Reach, addresses_of, unconnected};
+use plumbline_core::platform::adapters::web::{Reach, addresses_of, is_distrust, unconnected};
 use url::Url;
 use uuid::Uuid;
 
@@ -23,6 +23,9 @@ use crate::azure_subscriptions::application_token;
 
 /// From the first byte to the host's word that it has the mail: some hosts think for a while before they greet.
 const SESSION_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// The relays in private networks that the operator allows to take mail without TLS, separated by commas.
+const PLAIN_RELAYS: &str = "PLUMBLINE_SMTP_PLAIN_RELAYS";
 
 const EXCHANGE_ONLINE_SCOPE: &str = "https://outlook.office365.com/.default";
 
@@ -45,7 +48,9 @@ pub(super) async fn send(
     let own_name = Url::parse(&deps.public_url).ok().and_then(|url| url.domain().map(str::to_owned));
     let mail = compose(id, letter, own_name.as_deref().unwrap_or("plumbline.invalid"))?;
     let addresses = addresses_of(&letter.host, letter.port, Reach::of(deps, TIMEOUT, 0)).await?;
-    let encryption = required_encryption(letter.encryption, &addresses, deps.allow_private_addresses);
+    let is_exempt = deps.allow_private_addresses
+        || is_listed(&letter.host, &std::env::var(PLAIN_RELAYS).unwrap_or_default());
+    let encryption = required_encryption(letter.encryption, &addresses, is_exempt);
     let hello = own_name.map_or_else(ClientId::default, ClientId::Domain);
     let login = login(deps, letter, oauth).await?;
     let session = async {
@@ -74,9 +79,13 @@ async fn login(deps: &Deps, letter: &Letter, oauth: Option<&SmtpOAuth>) -> Resul
     }))
 }
 
-/// TLS is never optional for a relay that is reachable only through the listed private networks.
-fn required_encryption(by_port: Encryption, addresses: &[SocketAddr], allow_private: bool) -> Encryption {
-    let needs_listing = addresses.iter().any(|address| !may_reach(address.ip(), allow_private));
+fn is_listed(host: &str, list: &str) -> bool {
+    list.split(',').any(|listed| listed.trim().eq_ignore_ascii_case(host))
+}
+
+/// A relay in a private network must use TLS, unless the operator has exempted it.
+fn required_encryption(by_port: Encryption, addresses: &[SocketAddr], is_exempt: bool) -> Encryption {
+    let needs_listing = !is_exempt && addresses.iter().any(|address| !may_reach(address.ip(), false));
     if needs_listing && by_port == Encryption::IfOffered { Encryption::StartTls } else { by_port }
 }
 
@@ -109,18 +118,28 @@ async fn connect(
     hello: &ClientId,
 ) -> Result<AsyncSmtpConnection, NotSent> {
     let host = &*letter.host;
-    let at_once = (encryption == Encryption::Tls).then(|| tls(letter)).transpose()?;
-    let mut session = AsyncSmtpConnection::connect_tokio1(addresses, Some(TIMEOUT), hello, at_once, None)
-        .await
-        .map_err(|error| said(host, "the connection", &error))?;
-    if session.can_starttls() {
-        let encrypted = session.starttls(tls(letter)?, hello).await;
-        encrypted.map_err(|error| said(host, "STARTTLS", &error))?;
-    }
+    let open = async |tls: TlsParameters| -> Result<_, (&'static str, Error)> {
+        let at_once = (encryption == Encryption::Tls).then(|| tls.clone());
+        let session = AsyncSmtpConnection::connect_tokio1(addresses, Some(TIMEOUT), hello, at_once, None);
+        let mut session = session.await.map_err(|error| ("the connection", error))?;
+        if session.can_starttls() {
+            session.starttls(tls, hello).await.map_err(|error| ("STARTTLS", error))?;
+        }
+        Ok(session)
+    };
+    let mut session = match open(tls(letter, false)?).await {
+        Ok(session) => session,
+        // The certificate of `openssl req -x509` is that of a CA, which cannot also be a server's in a chain.
+        Err((what, error)) if is_distrust(&error) && letter.authorities.is_some() => {
+            let session = open(tls(letter, true)?).await.ok();
+            session.filter(|session| is_pinned(letter, session)).ok_or_else(|| said(host, what, &error))?
+        }
+        Err((what, error)) => return Err(said(host, what, &error)),
+    };
     if !session.is_encrypted() && (encryption != Encryption::IfOffered || login.is_some()) {
         return Err(NotSent::Refused(format!(
             "{host} does not support STARTTLS; unencrypted SMTP is allowed only on port 25 without a password, \
-             and only to a public address"
+             and only to a public address or a relay in {PLAIN_RELAYS}"
         )));
     }
     if let Some(Login { mechanisms, credentials, name }) = login {
@@ -161,9 +180,18 @@ async fn deliver(
     Err(NotSent::Refused(format!("{host} rejected {}{others}", rejected.join(", "))))
 }
 
-fn tls(letter: &Letter) -> Result<TlsParameters, NotSent> {
+/// Whether the server's own certificate is among the configured ones. The handshake has proved that it has the key.
+fn is_pinned(letter: &Letter, session: &AsyncSmtpConnection) -> bool {
+    let configured = pem::parse_many(letter.authorities.as_deref().unwrap_or_default()).unwrap_or_default();
+    session.peer_certificate().is_ok_and(|own| configured.iter().any(|one| one.contents() == own))
+}
+
+/// With `accepts_any`, the caller must check [`is_pinned`] before it sends anything.
+fn tls(letter: &Letter, accepts_any: bool) -> Result<TlsParameters, NotSent> {
     let unread = |_| NotSent::Refused("cannot parse the certificates in smtp.authorities".into());
-    let mut tls = TlsParameters::builder(letter.host.clone());
+    let mut tls = TlsParameters::builder(letter.host.clone())
+        .dangerous_accept_invalid_certs(accepts_any)
+        .dangerous_accept_invalid_hostnames(accepts_any);
     if let Some(pem) = &letter.authorities {
         tls = tls.add_root_certificate(Certificate::from_pem(pem.as_bytes()).map_err(unread)?);
     }
@@ -201,5 +229,8 @@ mod tests {
         );
         assert_eq!(required_encryption(Encryption::Tls, &[private], false), Encryption::Tls);
         assert_eq!(required_encryption(Encryption::IfOffered, &[private], true), Encryption::IfOffered);
+        assert!(
+            is_listed("relay.corp", "mail.corp, Relay.corp") && !is_listed("relay.corp", "my-relay.corp")
+        );
     }
 }

@@ -21,6 +21,9 @@ securityContext:
 - { name: PGHOST, value: {{ quote .Values.database.host }} }
 - { name: PGPORT, value: {{ int .Values.database.port | quote }} }
 - { name: PGDATABASE, value: {{ quote .Values.database.name }} }
+{{- with .Values.database.rolePrefix }}
+- { name: PLUMBLINE_ROLE_PREFIX, value: {{ quote . }} }
+{{- end }}
 - { name: PGSSLMODE, value: {{ quote .Values.database.sslMode }} }
 {{- if .Values.database.caSecret }}
 - { name: PGSSLROOTCERT, value: /etc/plumbline/database/ca.crt }

@@ -5,7 +5,9 @@
 {{- $service := printf "http://%s.%s.svc:%d" (include "plumbline.name" .) .Release.Namespace (int .Values.service.port) }}
 - { name: PLUMBLINE_CALLBACK_URL, value: {{ .Values.executor.callbackUrl | default $service | quote }} }
 - { name: PLUMBLINE_POOL_SIZE, value: {{ int .Values.database.poolSize | quote }} }
-- { name: PLUMBLINE_BLOBS, value: {{ printf "s3://%s" .Values.objectStore.bucket | quote }} }
+{{- $store := .Values.objectStore }}
+{{- $prefixes := dict "s3" "s3://" "gcs" "gs://" "azure" (printf "azblob://%v/" $store.storageAccount) }}
+- { name: PLUMBLINE_BLOBS, value: {{ print (get $prefixes ($store.provider | default "s3")) $store.bucket | quote }} }
 {{- with .Values.objectStore.endpoint }}
 - { name: PLUMBLINE_BLOBS_ENDPOINT, value: {{ quote . }} }
 - { name: PLUMBLINE_BLOBS_REGION, value: {{ quote $.Values.objectStore.region }} }

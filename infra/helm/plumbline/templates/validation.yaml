@@ -11,6 +11,9 @@
 {{- if and (eq .Values.database.sslMode "verify-ca") (not .Values.database.caSecret) }}
   {{- fail "database.sslMode verify-ca requires database.caSecret: without a host name check, only the database's own CA identifies it" }}
 {{- end }}
+{{- if ne (eq (toString .Values.objectStore.provider) "azure") (not (empty .Values.objectStore.storageAccount)) }}
+  {{- fail "objectStore.storageAccount is required with objectStore.provider azure, and not allowed otherwise" }}
+{{- end }}
 {{- range .Values.privateNetworks }}
   {{- if or (hasPrefix "169." .) (lt (splitList "/" . | last | atoi) 8) }}
     {{- fail (printf "privateNetworks: %s could include the cloud metadata address; list only the private ranges that you use" .) }}

@@ -47,6 +47,19 @@ async fn mail_goes_encrypted_to_everybody_named_also_if_the_host_was_busy_first(
 }
 
 #[tokio::test]
+async fn a_self_signed_certificate_is_trusted_only_if_it_is_the_configured_one() {
+    for (configured, mails) in [("other", 1), ("ca", 0)] {
+        let (host, office) = (Smtpd::start_as("other").await, Office::open().await);
+        let smtp = json!({ "host": "localhost", "port": host.port, "from": "plumbline@example.com", "to": "ada@example.com",
+                           "username": USER, "password": PASSWORD, "authorities": host.authority(configured) });
+        office.set("smtp", smtp).await;
+        office.world.planned().await;
+        office.work().await;
+        assert_eq!(host.take().len(), mails, "{configured}");
+    }
+}
+
+#[tokio::test]
 async fn a_rejected_recipient_is_named_and_the_others_get_the_mail_once() {
     for (name, code, attempts) in [("gone", 550, 1), ("full", 452, 8)] {
         let (host, office) = (Smtpd::start().await, Office::open().await);

@@ -125,7 +125,14 @@ async fn answer(
     }
     match (method.as_str(), asked(query, "comp").as_deref()) {
         ("GET", Some("list")) => {
-            "<EnumerationResults><Blobs/><NextMarker/></EnumerationResults>".into_response()
+            let blobs = String::from_iter(azure.shelf.listed(query).into_iter().map(|(name, size)| {
+                format!(
+                    "<Blob><Name>{name}</Name><Properties><Last-Modified>Thu, 01 Jan 2026 00:00:00 GMT</Last-Modified>\
+                     <Content-Length>{size}</Content-Length><Content-Type>text/plain</Content-Type></Properties></Blob>"
+                )
+            }));
+            format!("<EnumerationResults><Blobs>{blobs}</Blobs><NextMarker/></EnumerationResults>")
+                .into_response()
         }
         ("PUT", Some("block")) => {
             let mut blocks = azure.blocks.lock().unwrap();

@@ -164,6 +164,12 @@ async fn answer(
             Some(_) => StatusCode::NO_CONTENT.into_response(),
             None => json_fault(StatusCode::NOT_FOUND, "notFound"),
         },
+        ("GET", [BUCKET]) => {
+            let contents = String::from_iter(gcs.shelf.listed(query).into_iter().map(|(name, size)| {
+                format!("<Contents><Key>{name}</Key><Size>{size}</Size><LastModified>2026-01-01T00:00:00Z</LastModified></Contents>")
+            }));
+            format!("<ListBucketResult>{contents}</ListBucketResult>").into_response()
+        }
         ("GET" | "HEAD", [BUCKET, name @ ..]) => match gcs.shelf.open().get(&name.join("/")) {
             Some(kept) => ([("x-goog-generation", "1")], served(kept, &headers)).into_response(),
             None => xml_fault(StatusCode::NOT_FOUND, "NoSuchKey"),

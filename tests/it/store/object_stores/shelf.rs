@@ -66,3 +66,16 @@ pub fn asked(query: &str, name: &str) -> Option<String> {
         .find(|(key, _)| key == name)
         .map(|(_, value)| value.into_owned())
 }
+
+impl Shelf {
+    /// The names and sizes that a listing with the delimiter `/` returns for the query's prefix.
+    pub fn listed(&self, query: &str) -> Vec<(String, usize)> {
+        let prefix = asked(query, "prefix").unwrap_or_default();
+        let is_below = |name: &str| name.strip_prefix(&prefix).is_some_and(|rest| !rest.contains('/'));
+        self.open()
+            .iter()
+            .filter(|(name, _)| is_below(name))
+            .map(|(name, kept)| (name.clone(), kept.bytes.len()))
+            .collect()
+    }
+}

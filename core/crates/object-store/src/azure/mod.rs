@@ -199,6 +199,14 @@ impl BlobStore for AzureStore {
         found(self.sure(self.bucket.head(key).await).await)
     }
 
+    async fn list_after(
+        &self,
+        directory: &str,
+        after: Option<&str>,
+    ) -> Result<Option<Vec<String>>, BlobError> {
+        self.sure(self.bucket.list_after(directory, after).await).await.map(Some)
+    }
+
     async fn delete(&self, key: &str) -> Result<(), BlobError> {
         let call = Call::new(Method::DELETE, self.url(key)?);
         let ended = self.send(&call).await.map(drop);

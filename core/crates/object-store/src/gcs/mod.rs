@@ -192,6 +192,14 @@ impl BlobStore for GcsStore {
         found(self.sure(self.bucket.head(key).await).await)
     }
 
+    async fn list_after(
+        &self,
+        directory: &str,
+        after: Option<&str>,
+    ) -> Result<Option<Vec<String>>, BlobError> {
+        self.sure(self.bucket.list_after(directory, after).await).await.map(Some)
+    }
+
     async fn delete(&self, key: &str) -> Result<(), BlobError> {
         let full = self.bucket.full(key)?;
         let url = self.url(&["storage", "v1", "b", &self.bucket.name, "o", &full]);

@@ -123,8 +123,16 @@ pub(super) fn head(root: &Path, key: &str) -> Result<Option<BlobHead>, BlobError
         let size_bytes = io::copy(&mut File::open(path)?, &mut hasher)?;
         Ok(BlobHead { size_bytes, sha256: Some(Sha256Digest(hasher.finalize().into())) })
     };
-    match read(path_of(root, key)?) {
-        Ok(head) => Ok(Some(head)),
+    if_present(root, key, read(path_of(root, key)?))
+}
+
+pub(super) fn size(root: &Path, key: &str) -> Result<Option<u64>, BlobError> {
+    if_present(root, key, fs::metadata(path_of(root, key)?).map(|file| file.len()))
+}
+
+fn if_present<T>(root: &Path, key: &str, read: io::Result<T>) -> Result<Option<T>, BlobError> {
+    match read {
+        Ok(found) => Ok(Some(found)),
         Err(error) if is_absent(&error) => require_root(root).map(|()| None),
         Err(error) => Err(store_error(root, key, &error)),
     }

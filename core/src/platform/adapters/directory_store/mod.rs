@@ -95,6 +95,11 @@ impl BlobStore for DirectoryStore {
         blocking(move || files::head(&root, &key)).await
     }
 
+    async fn size(&self, key: &str) -> Result<Option<u64>, BlobError> {
+        let (root, key) = (self.root.clone(), key.to_owned());
+        blocking(move || files::size(&root, &key)).await
+    }
+
     async fn list_after(
         &self,
         directory: &str,
