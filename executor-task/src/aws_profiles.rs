@@ -47,7 +47,7 @@ pub(crate) async fn start(
     let mut profiles = Vec::new();
     for aws in accounts {
         let name = aws.profile.clone().unwrap_or_default();
-        let request = RunTokenRequest { wanted: TokenFor::Aws, aws_profile: Some(name.clone()) };
+        let request = RunTokenRequest { aws_profile: Some(name.clone()), ..TokenFor::Aws.into() };
         let sessions = AwsSessions::start(settings, callback, aws, request).await;
         profiles.push(Profile {
             sessions: sessions

@@ -27,13 +27,12 @@ use crate::cluster_tokens::ClusterTokens;
 use crate::credential_server::{CredentialServer, Sources};
 use crate::eks_tokens::EksTokens;
 use crate::error::StepError;
-use crate::identity;
-use crate::identity_tokens;
 use crate::secret_files::{SecretFiles, Written};
-use crate::session::Session;
+use crate::session::{SECRET_WORDS, Session};
 use crate::settings::Settings;
 use crate::terragrunt::Role;
 use crate::token_files::{self, Maker, Renewal};
+use crate::{environment, host_identity, identity, identity_tokens};
 
 /// How long AWS may be away.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -51,6 +50,8 @@ pub(crate) struct Cloud {
     pub(crate) secret_files: SecretFiles,
     cluster: Option<Cluster>,
     token_files: Vec<TokenFile>,
+    /// The secrets among the variables of the host.
+    host_secrets: Vec<String>,
     /// Protects the attempt's credential server.
     password: String,
 }
@@ -114,7 +115,11 @@ impl Cloud {
         };
         let password = hex::encode(rand::random::<[u8; 32]>());
         let (profiles, secret_files) = Default::default();
-        Ok(Self { aws, profiles, secret_files, cluster, token_files: bundle.token_files.clone(), password })
+        let is_secret = |name: &str| SECRET_WORDS.iter().any(|word| name.to_uppercase().contains(word));
+        let of_host = settings.host.variables.iter().filter(|(name, _)| is_secret(name));
+        let (token_files, host_secrets) =
+            (bundle.token_files.clone(), of_host.map(|(_, value)| value.clone()).collect());
+        Ok(Self { aws, profiles, secret_files, cluster, token_files, host_secrets, password })
     }
 
     /// What no log may show.
@@ -127,6 +132,7 @@ impl Cloud {
         let all = all.chain(self.profiles.iter().map(|profile| profile.sessions.keys()));
         all.flat_map(|keys| words(&keys).into_iter().flatten().map(str::to_owned).collect::<Vec<_>>())
             .chain([self.password.clone()])
+            .chain(self.host_secrets.iter().cloned())
             .collect()
     }
 
@@ -160,8 +166,11 @@ impl Cloud {
 
     /// Lays out what one call needs.
     pub(crate) async fn open(&self, session: &Session) -> Result<Opened, StepError> {
-        // Without it a provider that has no credentials takes those of the machine that it runs on.
-        let environment = vec![("AWS_EC2_METADATA_DISABLED".into(), "true".into())];
+        let mut environment = environment::of_host(session);
+        if self.aws.is_some() || !session.settings.host.has_identity {
+            // Without it a provider that has no credentials takes those of the machine that it runs on.
+            environment.push(("AWS_EC2_METADATA_DISABLED".into(), "true".into()));
+        }
         let _secret_files = self.secret_files.write(session.isolation)?;
         let mut opened =
             Opened { environment, renewals: Vec::new(), server: None, _directory: None, _secret_files };
@@ -222,7 +231,12 @@ impl Cloud {
     ) -> Result<(), StepError> {
         let has_profiles =
             !self.profiles.is_empty() || self.aws.as_ref().is_some_and(|aws| aws.profile.is_some());
-        if !has_profiles && self.cluster.is_none() && self.token_files.is_empty() {
+        let token_variables = &session.extras.token_variables;
+        if !has_profiles
+            && self.cluster.is_none()
+            && self.token_files.is_empty()
+            && token_variables.is_empty()
+        {
             return Ok(());
         }
         let (given, isolation) = (&session.layout.given, session.isolation);
@@ -236,12 +250,21 @@ impl Cloud {
         for (number, file) in self.token_files.iter().enumerate() {
             let path = directory.path().join(format!("token-{number}"));
             opened.environment.push(token_variable(file, &path));
-            let maker = Maker::Issuer(session.callback.clone(), file.wanted());
+            let maker = Maker::Issuer(session.callback.clone(), file.wanted().into());
             let (renewal, latest) = keep(session, maker, path).await?;
             opened.renewals.push(renewal);
             if matches!(file, TokenFile::Azure) {
                 sources.azure = Some(latest);
             }
+        }
+        for (number, name) in token_variables.iter().enumerate() {
+            Box::pin(add_identity_token(
+                session,
+                name,
+                directory.path().join(format!("identity-{number}")),
+                opened,
+            ))
+            .await?;
         }
         if let Some(cluster) = &self.cluster {
             let path = directory.path().join("cluster-token");
@@ -264,6 +287,26 @@ impl Cloud {
         opened._directory = Some(directory);
         Ok(())
     }
+}
+
+/// A variable cannot change while its program runs, so only a name that ends in `_FILE` gets a renewed token.
+async fn add_identity_token(
+    session: &Session,
+    name: &str,
+    path: PathBuf,
+    opened: &mut Opened,
+) -> Result<(), StepError> {
+    environment::check_token_variable(&session.bundle, name)?;
+    let request = RunTokenRequest { variable: Some(name.to_owned()), ..RunTokenRequest::default() };
+    if name.ends_with("_FILE") {
+        opened.environment.push((name.into(), path.clone().into()));
+        opened.renewals.push(keep(session, Maker::Issuer(session.callback.clone(), request), path).await?.0);
+    } else {
+        let token = identity_tokens::fetch(&session.callback, request).await?.token;
+        session.secrets.add([token.as_str()]);
+        opened.environment.push((name.into(), token.into()));
+    }
+    Ok(())
 }
 
 async fn keep(
@@ -363,16 +406,23 @@ pub(crate) async fn keys(
         let token = identity_tokens::fetch(callback, wanted).await?.token;
         return assumed(&sts, &Asking::Token(&token), role, deadline).await;
     }
-    let own;
+    let (own, of_host);
     let asking = match (&aws.keys, &settings.task_role) {
         (Some(keys), _) => keys,
         (None, Some(task_role)) => {
             own = identity::credentials(task_role, deadline).await?;
             own.keys()
         }
+        (None, None) if settings.host.has_identity => {
+            of_host = Box::pin(host_identity::aws_keys(&settings.host, &sts)).await.map_err(|why| {
+                StepError::Transient(format!("failed to get the host's AWS credentials: {why}"))
+            })?;
+            &of_host
+        }
         (None, None) => {
             return Err(StepError::Permanent(format!(
-                "failed to assume {}: the AWS account has no access keys and the executor has no task role",
+                "failed to assume {}: the AWS account has no access keys and the executor has no task role; on an \
+                 agent, PLUMBLINE_HOST_IDENTITY=on uses the host's role",
                 role.role_arn
             )));
         }

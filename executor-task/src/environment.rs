@@ -8,7 +8,9 @@
 use std::ffi::OsString;
 
 use plumbline_formats::protocol::{Bundle, Variable};
-use plumbline_formats::variables::environment::{INPUT_PREFIX, check_name, matches_any};
+use plumbline_formats::variables::environment::{
+    AZURE_PHASE_IDENTITIES, GCP_PHASE_IDENTITIES, INPUT_PREFIX, check_name, matches_any,
+};
 use plumbline_formats::variables::hcl;
 use plumbline_formats::workspaces::WorkspaceKind;
 
@@ -39,6 +41,7 @@ const AWS: &[&str] = &[
     "AWS_CONFIG_FILE",
     "AWS_REGION",
     "AWS_DEFAULT_REGION",
+    "AWS_CONTAINER_*",
 ];
 const AZURE: &[&str] = &[
     "ARM_CLIENT_*",
@@ -50,6 +53,8 @@ const AZURE: &[&str] = &[
     "ARM_USE_CLI",
     "ARM_USE_AKS_WORKLOAD_IDENTITY",
     "AZURE_FEDERATED_TOKEN_FILE",
+    AZURE_PHASE_IDENTITIES[0],
+    AZURE_PHASE_IDENTITIES[1],
 ];
 const GCP: &[&str] = &[
     "GOOGLE_CREDENTIALS",
@@ -63,6 +68,8 @@ const GCP: &[&str] = &[
     "GCLOUD_PROJECT",
     "CLOUDSDK_CORE_PROJECT",
     "GOOGLE_REGION",
+    GCP_PHASE_IDENTITIES[0],
+    GCP_PHASE_IDENTITIES[1],
 ];
 const CLUSTER: &[&str] = &["KUBECONFIG", "KUBE_*"];
 
@@ -89,6 +96,29 @@ pub(crate) fn for_hooks(bundle: &Bundle) -> Result<Environment, StepError> {
         }
         WorkspaceKind::Helm => Ok(Vec::new()),
     }
+}
+
+/// The variables that an agent's operator gives to plans and applies, unless the workspace has its own or links an account.
+pub(crate) fn of_host(session: &Session) -> Environment {
+    let Session { bundle, settings, .. } = session;
+    let passed = settings.host.variables.iter();
+    let passed =
+        passed.filter(|(name, _)| !is_set(bundle, name) && conflicting_account(bundle, name).is_none());
+    passed.map(|(name, value)| (name.into(), value.into())).collect()
+}
+
+/// Refuses the variable of an identity token if the run sets it otherwise.
+pub(crate) fn check_token_variable(bundle: &Bundle, name: &str) -> Result<(), StepError> {
+    match conflicting_account(bundle, name).or(is_set(bundle, name).then_some("environment variable")) {
+        None => Ok(()),
+        Some(other) => Err(StepError::Permanent(format!(
+            "the identity token in {name} conflicts with the workspace's {other}: remove one of them"
+        ))),
+    }
+}
+
+fn is_set(bundle: &Bundle, name: &str) -> bool {
+    bundle.environment_variables.iter().any(|variable| variable.key == name)
 }
 
 /// For calls that start no provider. Their heap is small, and collecting it less often saves a third of their time.

@@ -54,6 +54,7 @@ mod helm;
 mod hooks;
 mod host_blocks;
 mod host_cache;
+mod host_identity;
 mod identity;
 mod identity_tokens;
 mod inputs;

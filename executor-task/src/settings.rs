@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use plumbline_formats::ids::TaskId;
+use plumbline_formats::variables::host::HostAccess;
 use plumbline_sts::{TaskRole, VariableError};
 
 use crate::cluster_tokens::TokenEndpoints;
@@ -21,6 +22,8 @@ pub(crate) struct Settings {
     pub(crate) ticket: String,
     /// On ECS: where the credentials are that prove who we are.
     pub(crate) task_role: Option<TaskRole>,
+    /// What an agent's operator gives to runs.
+    pub(crate) host: HostAccess,
     /// Where STS answers, instead of its public addresses.
     pub(crate) sts_endpoint: Option<String>,
     /// The queue row.
@@ -95,10 +98,15 @@ impl Settings {
         if cli_config.is_some() && provider_mirror.is_some() {
             return Err(SettingsError("PLUMBLINE_PROVIDER_MIRROR (with PLUMBLINE_CLI_CONFIG)"));
         }
+        let host = HostAccess::read(find)
+            .map_err(|_| SettingsError("PLUMBLINE_PASS_ENV or PLUMBLINE_HOST_IDENTITY"))?;
+        // A role that runs can use proves nothing about an executor.
+        let task_role = TaskRole::from_environment(|name| find(name).filter(|_| !host.has_identity));
         Ok(Self {
             callback_url: need("PLUMBLINE_CALLBACK_URL")?.trim_end_matches('/').to_owned(),
             ticket: need("PLUMBLINE_TICKET")?,
-            task_role: TaskRole::from_environment(find).map_err(|VariableError(name)| SettingsError(name))?,
+            task_role: task_role.map_err(|VariableError(name)| SettingsError(name))?,
+            host,
             sts_endpoint: find("PLUMBLINE_STS_ENDPOINT"),
             task_id: need("PLUMBLINE_TASK_ID")?.parse().map_err(|_| SettingsError("PLUMBLINE_TASK_ID"))?,
             local_repos_root: find("PLUMBLINE_LOCAL_REPOS_ROOT").map(PathBuf::from),

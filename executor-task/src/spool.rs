@@ -7,23 +7,34 @@ use std::fs::File;
 use std::io;
 use std::path::{Path, PathBuf};
 
+pub(crate) use plumbline_formats::protocol::agents::ERRORED_STATE as ERRORED;
+use plumbline_formats::protocol::agents::Origin;
 use plumbline_state_proxy::spooled;
 
 use crate::files::find_left_by_child;
 use crate::session::Session;
 
-/// The file that Terraform writes if its backend does not take the state.
-pub(crate) const ERRORED: &str = "errored.tfstate";
-
 /// Falls back to a directory that is removed with the attempt.
 pub(crate) fn create(session: &Session) -> &Path {
     if let Some(directory) = &session.settings.spool_dir {
         match std::fs::create_dir(directory) {
-            Ok(()) => return directory,
+            Ok(()) => {
+                if let Err(error) = write_origin(session, directory) {
+                    tracing::warn!(%error, "an agent will not be able to deliver unsaved state");
+                }
+                return directory;
+            }
             Err(error) => tracing::warn!(%error, "unsaved state will not outlive this executor"),
         }
     }
     &session.layout.ours
+}
+
+fn write_origin(session: &Session, directory: &Path) -> io::Result<()> {
+    let origin = Origin { workspace_id: session.bundle.workspace_id, run_id: session.bundle.run_id };
+    let file = File::create(directory.join(Origin::FILE))?;
+    serde_json::to_writer(&file, &origin)?;
+    file.sync_all()
 }
 
 /// Copies [`ERRORED`] out of the checkout. With an external backend, it is the only copy of the state.

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use plumbline_formats::protocol::TokenFor;
+use plumbline_formats::protocol::aws_profiles::RunTokenRequest;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
@@ -23,7 +23,7 @@ const RENEWAL_PAUSE_MIN: Duration = Duration::from_secs(5);
 #[derive(Clone)]
 pub(crate) enum Maker {
     /// The installation's issuer.
-    Issuer(Callback, TokenFor),
+    Issuer(Callback, RunTokenRequest),
     /// We do, for an EKS cluster.
     Eks(EksTokens),
     /// Google or Microsoft Entra ID, for a GKE or AKS cluster.
@@ -74,7 +74,7 @@ impl TokenFile {
     async fn renew(&self) -> Result<(String, Duration), StepError> {
         let (token, pause) = match &self.maker {
             Maker::Issuer(callback, wanted) => {
-                let fresh = identity_tokens::fetch(callback, *wanted).await?;
+                let fresh = identity_tokens::fetch(callback, wanted.clone()).await?;
                 (fresh.token, Duration::from_secs(fresh.expires_in_seconds) / 2)
             }
             Maker::Eks(tokens) => (tokens.make(&self.secrets).await, tokens.pause()),

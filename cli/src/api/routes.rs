@@ -405,6 +405,7 @@ routes! {
     SEARCH_RESOURCES: 0 = Get "/api/v1/resources";
     LIST_QUARANTINED_STATES: 1 = Get "/api/v1/workspaces/{id}/quarantined-states";
     PROMOTE_QUARANTINED_STATE: 1 = Post "/api/v1/quarantined-states/{id}/promote";
+    DOWNLOAD_QUARANTINED_STATE: 1 = Get "/api/v1/quarantined-states/{id}/download";
     DISCARD_QUARANTINED_STATE: 1 = Post "/api/v1/quarantined-states/{id}/discard";
     ACCEPT_NEXT_LINEAGE: 1 = Post "/api/v1/workspaces/{id}/accept-next-lineage";
     GET_STATE_LOCK: 1 = Get "/api/v1/workspaces/{id}/state-lock";

@@ -82,7 +82,7 @@ fn advice(kind: &str) -> &'static str {
              automatically."
         }
         "state_moved" => {
-            "blocked. Download the named file, upload it with `plumb state push`, then run `plumb workspace unblock`."
+            "blocked. Promote or discard the state in `plumb state quarantine list`, then run `plumb workspace unblock`."
         }
         "state_missing" => {
             "blocked. Restore the named file from a backup, then run `plumb workspace unblock`."

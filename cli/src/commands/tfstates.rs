@@ -1,5 +1,6 @@
 //! Terraform state.
 
+pub(crate) mod pull_quarantined;
 mod push;
 
 use std::path::PathBuf;
@@ -83,7 +84,7 @@ pub enum StateCommand {
         #[arg(long, short)]
         yes: bool,
     },
-    /// Manage quarantined states, which were uploaded after the writer lost its lock.
+    /// Manage quarantined states, which were written without the lock or could not be saved.
     #[command(subcommand)]
     Quarantine(QuarantineCommand),
     /// Allow the next state upload to have a different lineage (admin only), so that you can push an unrelated state.
@@ -201,7 +202,7 @@ async fn rollback(app: &App, id: &str, yes: bool) -> anyhow::Result<Outcome> {
     })
 }
 
-async fn quarantine(app: &App, command: QuarantineCommand) -> anyhow::Result<Outcome> {
+pub(crate) async fn quarantine(app: &App, command: QuarantineCommand) -> anyhow::Result<Outcome> {
     match command {
         QuarantineCommand::List { workspace } => {
             let id = workspaces::find_id(app, &workspace).await?;

@@ -9,6 +9,7 @@ mod create;
 pub(crate) mod default_branch;
 mod find;
 pub(super) mod git;
+pub(crate) mod identity_tokens;
 pub(super) mod import;
 pub(super) mod needs;
 pub(super) mod opt_in;

@@ -10,10 +10,11 @@ use self::extended::Extended::{self, Added, Released};
 pub use self::spellings::parse;
 use crate::app::App;
 use crate::args::{self, GlobalArgs};
-use crate::commands::workspaces::{assign, aws_profiles, backends, overview, profiles};
+use crate::commands::workspaces::{assign, aws_profiles, backends, identity_tokens, overview, profiles};
 use crate::commands::{
     self, approval_rules, auto_apply, catalog, drift, grants, init, instances, integrations, migrate,
-    modules, pools, repositories, resource_details, runs, setup, status, teams, users, variables, workspaces,
+    modules, pools, repositories, resource_details, runs, setup, status, teams, tfstates, users, variables,
+    workspaces,
 };
 use crate::help;
 use crate::outcome::Outcome;
@@ -43,6 +44,8 @@ enum Command {
     Setup(setup::SetupCommand),
     #[command(subcommand, visible_alias = "ws")]
     Workspace(Extended<workspaces::WorkspaceCommand, Workspace>),
+    #[command(subcommand)]
+    State(Extended<tfstates::StateCommand, State>),
     #[command(subcommand, visible_alias = "variable")]
     Var(Extended<variables::VariableCommand, variables::import::ImportCommand>),
     #[command(subcommand)]
@@ -89,11 +92,19 @@ enum Workspace {
     Overview(overview::OverviewCommand),
     #[command(flatten)]
     Backend(backends::BackendCommand),
+    /// List, set or remove the audiences, such as Vault, for which runs get an identity token.
+    IdentityTokens(identity_tokens::TokenArgs),
     Unblock(workspaces::unblock::UnblockArgs),
     /// Plan workspaces, and show whether each matches its state, differs, or is new.
     Verdict(workspaces::verdicts::VerdictArgs),
     /// List the executor profiles that this business unit's workspaces can use.
     Profiles,
+}
+
+#[derive(Subcommand)]
+enum State {
+    #[command(subcommand)]
+    Quarantine(Extended<tfstates::QuarantineCommand, tfstates::pull_quarantined::PullCommand>),
 }
 
 #[derive(Subcommand)]
@@ -174,6 +185,14 @@ impl Command {
             Self::Workspace(Added(Workspace::Backend(command))) => backends::run(app, command).await,
             Self::Workspace(Added(Workspace::Profiles)) => profiles::list(app).await,
             Self::Workspace(Added(Workspace::Unblock(args))) => workspaces::unblock::run(app, args).await,
+            Self::Workspace(Added(Workspace::IdentityTokens(args))) => identity_tokens::run(app, args).await,
+            Self::State(Released(command)) => tfstates::run(app, command).await,
+            Self::State(Added(State::Quarantine(Released(command)))) => {
+                tfstates::quarantine(app, command).await
+            }
+            Self::State(Added(State::Quarantine(Added(command)))) => {
+                tfstates::pull_quarantined::run(app, command).await
+            }
             Self::Admin(Released(command)) => commands::admin::run(app, command).await,
             Self::Admin(Added(Admin::Retention(args))) => commands::retention::preview(app, &args).await,
             Self::Audit(Released(command)) => commands::audit::run(app, command).await,

@@ -18,7 +18,7 @@ use crate::platform::access::{Ctx, Permission};
 use crate::platform::audit::{self, Action, CheckpointRange};
 use crate::platform::db::DbError;
 use crate::platform::tasks::{self, FinishedOutcome, TaskError, TaskKind, holds};
-use crate::state_backend::tfstates::service::{HeadCheck, check_head, recheck};
+use crate::state_backend::tfstates::service::{HeadCheck, StrayFile, check_head, quarantine_stray, recheck};
 use crate::targets::workspaces;
 
 /// Tasks, runs or workspaces per request. The states of a page are checked concurrently.
@@ -251,6 +251,9 @@ async fn check_state(deps: &Deps, ctx: &Ctx, workspace: &Named) -> Result<Option
     };
     let reason = format!("{PAUSE_REASON}, and {detail}");
     block(deps, ctx, workspace.business_unit_id, id, &reason, &key).await?;
+    if kind == RestoreFindingKind::StateMoved {
+        quarantine_stray(deps, id, StrayFile::Restored(&key)).await;
+    }
     Ok(Some(finding(kind, workspace, detail)))
 }
 

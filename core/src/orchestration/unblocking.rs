@@ -8,7 +8,7 @@ use crate::delivery::runs;
 use crate::formats::ids::WorkspaceId;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::db::DbError;
-use crate::state_backend::tfstates::service::{HeadCheck, recheck};
+use crate::state_backend::tfstates::service::{HeadCheck, recheck, resolve_recovered};
 use crate::targets::workspaces::{self, WorkspaceError};
 
 /// Why a workspace stays blocked.
@@ -16,8 +16,8 @@ use crate::targets::workspaces::{self, WorkspaceError};
 pub enum UnblockError {
     /// The object key of the newer state.
     #[error(
-        "the database was restored, and no state version matches the newer state {0}; download that file from the \
-         object store and upload it with `plumb state push`, or the next apply may create its resources a second time"
+        "the database was restored, and no state version matches the newer state {0}; promote its copy in `plumb \
+         state quarantine list`, or push that file, or the next apply may create its resources a second time"
     )]
     NewerState(String),
     /// The object key of the current state.
@@ -51,7 +51,8 @@ pub async fn unblock(
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     let unpushed = store::lock_newer_state(&tx, id).await?.filter(|key| Some(key) != recovered.as_ref());
-    // First, so that its refusals take precedence. The refusal below rolls it back.
+    resolve_recovered(&tx, ctx, id, unpushed.is_some()).await?;
+    // First, so that its refusals take precedence. The refusal below rolls both back.
     workspaces::service::unblock_discarding(&tx, ctx, id, note, unpushed.as_deref()).await?;
     if let Some(key) = unpushed.filter(|_| !discard_newer_state) {
         return Err(match finding {

@@ -78,6 +78,7 @@ impl Server {
             !shared.limits.sweep_period.is_zero(),
             "PLUMBLINE_LIMIT_SWEEP_PERIOD is invalid: must not be 0"
         );
+        let callback = deps(Function::Callback)?;
         let timers = Timers {
             waker,
             workers_per_wake: 1,
@@ -88,7 +89,6 @@ impl Server {
             drain: DRAIN,
         };
         let router = router.layer(map_request_with_state(proxies, resolve_client));
-        let callback = deps(Function::Callback)?;
         Ok(Self { router, background, timers, callback, store_check: StoreCheck::new(environment, shared)? })
     }
 

@@ -138,6 +138,36 @@ async fn a_state_written_after_the_backup_blocks_only_its_workspace() {
 }
 
 #[tokio::test]
+async fn a_newer_state_is_quarantined_once_and_either_decision_allows_unblocking() {
+    for (decision, serial) in [("promote", 2), ("discard", 1)] {
+        let backend = backend().await;
+        let plane = &backend.plane;
+        assert_eq!(backend.write(None, &state(1, "l", "old")).await.0, StatusCode::OK);
+        back_up(plane).await;
+        assert_eq!(backend.write(None, &state(2, "l", "newer")).await.0, StatusCode::OK);
+        restore(plane).await;
+        for _ in 0..2 {
+            assert_eq!(kinds(&recover(plane).await), ["state_moved"]);
+        }
+        assert_eq!(unblock(&backend, false).await.0, StatusCode::CONFLICT);
+
+        let workspace = format!("workspaces/{}", backend.workspace);
+        let page = as_root(plane, "GET", &format!("{workspace}/quarantined-states")).await;
+        let [found] = page["items"].as_array().unwrap().as_slice() else { panic!("{page}") };
+        assert_eq!(json!([found["reason"], found["resolution"]]), json!(["restored", null]));
+        // Stays below the rate limit for sign-ins.
+        plane.advance(std::time::Duration::from_secs(61)).await;
+        as_root(plane, "POST", &format!("quarantined-states/{}/{decision}", found["id"].as_str().unwrap()))
+            .await;
+        assert_eq!(unblock(&backend, false).await.0, StatusCode::OK);
+        assert_eq!(
+            as_root(plane, "GET", &format!("{workspace}/state-versions")).await["items"][0]["serial"],
+            serial
+        );
+    }
+}
+
+#[tokio::test]
 async fn another_push_does_not_recover_a_newer_state_and_discarding_it_is_audited() {
     let backend = backend().await;
     let plane = &backend.plane;

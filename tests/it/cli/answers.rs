@@ -142,6 +142,12 @@ fn sessions_and_workspaces() -> Vec<Row> {
             "Accepted s3 without a state: an apply creates every resource.",
         ),
         (
+            "workspace identity-tokens W VAULT_JWT=vault",
+            r#"PUT /workspaces/W {"identity_tokens":{"VAULT_JWT":"vault"}}"#,
+            Get("PUT /workspaces/W"),
+            "VARIABLE AUDIENCE\nVAULT_JWT vault",
+        ),
+        (
             "workspace aws-profiles W dns=222222222222 --remove old",
             r#"PUT /workspaces/W/aws-profiles {"aws_profiles":{"dns":"222222222222","old":null}}"#,
             Get("PUT /workspaces/W/aws-profiles"),

@@ -267,6 +267,81 @@ async fn the_executors_own_role_asks_where_the_account_has_no_keys_and_goes_no_f
     assert!(error_of(&refused).contains("no access keys or role"), "{}", error_of(&refused));
 }
 
+/// An instance metadata service that requires a session token, and returns the credentials at `url`.
+async fn metadata_service(url: String, authorization: String) -> String {
+    let respond = async move |request: axum::extract::Request| {
+        let has_session =
+            request.headers().get("x-aws-ec2-metadata-token").is_some_and(|token| token == "session");
+        let path =
+            request.uri().path().trim_start_matches("/latest/meta-data/iam/security-credentials").to_owned();
+        match (request.method().as_str(), path.as_str()) {
+            ("PUT", "/latest/api/token") => Ok("session".to_owned()),
+            ("GET", "/") if has_session => Ok("executor".to_owned()),
+            ("GET", "/executor") if has_session => {
+                let request = plumbline_http::builder()
+                    .build()
+                    .unwrap()
+                    .get(&url)
+                    .header("authorization", &authorization);
+                Ok(request.send().await.unwrap().text().await.unwrap())
+            }
+            _ => Err(http::StatusCode::UNAUTHORIZED),
+        }
+    };
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let endpoint = format!("http://{}", listener.local_addr().unwrap());
+    let router = axum::Router::new().fallback(move |request: axum::extract::Request| {
+        let respond = respond.clone();
+        async move { respond(request).await }
+    });
+    tokio::spawn(async move { axum::serve(listener, router).await });
+    endpoint
+}
+
+#[tokio::test]
+async fn the_hosts_identity_assumes_a_linked_accounts_role_and_goes_no_further() {
+    let sts = FakeSts::start().await;
+    sts.role(ROLE, TASK, Some(EXTERNAL_ID));
+    let container = BTreeMap::from_iter(sts.principal(TASK).environment());
+    let [url, authorization] = ["AWS_CONTAINER_CREDENTIALS_FULL_URI", "AWS_CONTAINER_AUTHORIZATION_TOKEN"]
+        .map(|name| container[name].clone());
+    let instance =
+        ("AWS_EC2_METADATA_SERVICE_ENDPOINT".to_owned(), metadata_service(url, authorization).await);
+    for variables in [container, BTreeMap::from([instance])] {
+        let mut watched = Watched::with_role(&sts, None, EXTERNAL_ID);
+        watched.world.environment.extend(variables);
+        watched.world.environment.push(("PLUMBLINE_HOST_IDENTITY".into(), "on".into()));
+        assert_eq!(watched.world.run().await.code, Some(0), "{}", watched.world.executor_log());
+        let (seen, session) = (watched.environment("plan"), sts.sessions().pop().unwrap());
+        assert_eq!((&seen["AWS_ACCESS_KEY_ID"], session.asked_by.as_str()), (&session.access_key_id, TASK));
+        assert_eq!((&*seen["AWS_EC2_METADATA_DISABLED"], &*seen["AWS_REGION"]), ("true", "eu-west-1"));
+        assert!(!seen.keys().any(|name| name.starts_with("AWS_CONTAINER_")), "{:?}", seen.keys());
+    }
+}
+
+#[tokio::test]
+async fn without_an_account_plan_and_apply_get_the_hosts_identity_and_logs_hide_its_secrets() {
+    let mut watched = Watched::new();
+    let passed =
+        [("AWS_ROLE_ARN", ROLE), ("AWS_WEB_IDENTITY_TOKEN_FILE", "/run/host/token"), ("VAULT_TOKEN", SECRET)];
+    let settings = [("PLUMBLINE_HOST_IDENTITY", "on"), ("PLUMBLINE_PASS_ENV", "VAULT_TOKEN")];
+    watched
+        .world
+        .environment
+        .extend(passed.into_iter().chain(settings).map(|(name, value)| (name.into(), value.into())));
+    let planned = watched.world.run().await;
+    let applied = watched.world.apply(&planned).await;
+    for seen in ["plan", "apply"].map(|command| watched.environment(command)) {
+        assert!(
+            passed.iter().all(|(name, value)| seen[*name] == *value)
+                && !seen.contains_key("AWS_EC2_METADATA_DISABLED")
+        );
+    }
+    watched.had_nothing(&["version", "init", "show"]);
+    let logs = applied.fake.all_logs();
+    assert!(logs.contains("VAULT_TOKEN=") && !logs.contains(SECRET), "{logs}");
+}
+
 #[tokio::test]
 async fn a_role_that_is_refused_fails_the_run_in_awss_words_before_anything_runs() {
     let sts = FakeSts::start().await;

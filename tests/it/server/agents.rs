@@ -7,14 +7,17 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use nix::unistd::geteuid;
+use plumbline_test_support::api::issuer_keys::verify;
 use plumbline_test_support::certificates;
 use plumbline_test_support::emulator::program::scratch;
-use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::emulator::session::{Session, client};
 use plumbline_test_support::executor::helm::world::{helms, tool_dirs};
+use plumbline_test_support::executor::world::open_directory;
 use plumbline_test_support::git::{Repository, commit_and_push, init_with_work_tree, serve};
 use plumbline_test_support::kubernetes::{Cluster, unique};
 use plumbline_test_support::polling::{INTERVAL, TIMEOUT, ensure, eventually, poll};
 use plumbline_test_support::ports::reserved_port;
+use plumbline_test_support::server_process::ServerProcess;
 use plumbline_test_support::store::deployment::empty_database;
 use plumbline_tests::agent::AgentProcess;
 use serde_json::{Value, json};
@@ -39,8 +42,16 @@ struct Installation {
 
 impl Installation {
     async fn start(scratch: &Path, store_url: Option<String>) -> Self {
+        Self::start_with(scratch, store_url, Vec::new()).await
+    }
+
+    async fn start_with(
+        scratch: &Path,
+        store_url: Option<String>,
+        variables: Vec<(&'static str, String)>,
+    ) -> Self {
         let database = Box::pin(empty_database(scratch)).await;
-        let settings = Settings::new(scratch, database.port, store_url);
+        let settings = Settings { variables, ..Settings::new(scratch, database.port, store_url) };
         settings.migrate("").await;
         let server = settings.start(0).await;
         let session = Session::sign_in_at(&settings.url(0), ADMIN, PASSWORD).await;
@@ -94,6 +105,18 @@ impl Installation {
         let digest = &self.session.run(&run, "awaiting_approval").await["approval_digest"];
         self.session.post(&format!("approvals/{run}/approve"), json!({ "digest": digest })).await;
         (run, signs)
+    }
+
+    /// Applies on an agent, and downloads the state through the server.
+    async fn apply_and_download(&self) -> String {
+        let mut agent = self.agent();
+        agent.start();
+        self.push(&[("main.tf", "resource \"terraform_data\" \"one\" {}")]).await;
+        let workspace = self.workspace(json!({})).await;
+        self.session.apply(&workspace).await;
+        let request = self.session.http.get(format!("{}/api/v1/state/{workspace}", self.session.url));
+        let request = request.bearer_auth(&self.session.token).header("x-business-unit", "default");
+        request.send().await.unwrap().text().await.unwrap()
     }
 
     async fn agents(&self) -> Vec<Value> {
@@ -325,4 +348,92 @@ async fn invalid_settings_stop_the_agent_and_an_outage_does_not() {
     waiting.wait_for_log("cannot reach the server").await;
     waiting.terminate();
     assert_eq!(waiting.wait().await, Some(0));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_run_gets_the_named_variables_of_its_host_and_tokens_for_the_workspaces_audiences() {
+    let (scratch, signs) = (scratch(), open_directory());
+    let installation = Installation::start(scratch.path(), None).await;
+    let issuer = installation.session.url.clone();
+    poll(TIMEOUT, INTERVAL, || async {
+        let keys = client().get(format!("{issuer}/.well-known/jwks.json")).send().await.unwrap();
+        ensure(
+            keys.json::<Value>().await.unwrap()["keys"][0].is_object(),
+            "no key is published before the first run",
+        )
+    })
+    .await;
+    assert_exit(
+        installation.agent().env("PLUMBLINE_PASS_ENV", "VAULT_ADDR"),
+        2,
+        "VAULT_ADDR, which is not set",
+    )
+    .await;
+    let agent =
+        installation.agent().env("PLUMBLINE_PASS_ENV", "VAULT_ADDR").env("VAULT_ADDR", "https://vault.test");
+    let mut agent = agent.env("VAULT_NAMESPACE", "unnamed");
+    agent.start();
+    let script = format!(
+        "umask 0; cd {}; echo $VAULT_ADDR $VAULT_NAMESPACE >host; echo $VAULT_JWT >vault; cat $CONSUL_JWT_FILE >consul",
+        signs.path().display()
+    );
+    let code = format!(
+        "resource \"terraform_data\" \"one\" {{\n  provisioner \"local-exec\" {{ command = \"{script}\" }}\n}}\n"
+    );
+    installation.push(&[("main.tf", code.as_str())]).await;
+    let tokens = json!({ "identity_tokens": { "VAULT_JWT": "vault", "CONSUL_JWT_FILE": "consul" } });
+
+    installation.session.apply(&installation.workspace(tokens).await).await;
+
+    let read = |name: &str| std::fs::read_to_string(signs.path().join(name)).unwrap().trim().to_owned();
+    assert_eq!(read("host"), "https://vault.test");
+    for audience in ["vault", "consul"] {
+        let claims = verify(&issuer, &read(audience), audience).await.unwrap();
+        assert_eq!(json!([claims["phase"], claims["agent_pool"]]), json!(["apply", "lab"]));
+    }
+    installation.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_server_keeps_its_objects_in_gcs() {
+    let arguments = "-scheme http -host 127.0.0.1 -backend memory -port {port} -public-host 127.0.0.1:{port}";
+    let Some((_gcs, url)) = ServerProcess::start("PLUMBLINE_TEST_GCS", arguments).await else { return };
+    let bucket =
+        client().post(format!("{url}/storage/v1/b?project=project")).json(&json!({ "name": "plumbline" }));
+    bucket.send().await.unwrap().error_for_status().unwrap();
+    let pem = tokio::process::Command::new("openssl")
+        .args(["genpkey", "-algorithm", "RSA"])
+        .output()
+        .await
+        .unwrap()
+        .stdout;
+    let pem = String::from_utf8(pem).unwrap();
+    let key = json!({ "type": "service_account", "client_email": "server@example.com", "private_key": pem })
+        .to_string();
+    let variables = vec![("PLUMBLINE_BLOBS", "gs://plumbline".into()), ("PLUMBLINE_BLOBS_CREDENTIAL", key)];
+    let scratch = scratch();
+    let installation = Installation::start_with(scratch.path(), Some(url), variables).await;
+    let tfstate = installation.apply_and_download().await;
+    assert!(tfstate.contains("terraform_data"), "{tfstate}");
+    installation.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_server_reaches_s3_through_the_proxy_and_names_an_untrusted_certificate() {
+    let scratch = scratch();
+    let Some((_minio, url)) = minio(scratch.path()).await else { return };
+    let variables = vec![
+        ("HTTPS_PROXY", intercepting_proxy(scratch.path(), port_of(&url)).await),
+        ("SSL_CERT_FILE", scratch.path().join("ca.pem").display().to_string()),
+    ];
+    let installation =
+        Installation::start_with(scratch.path(), Some("https://plumbline.test".into()), variables).await;
+    let tfstate = installation.apply_and_download().await;
+    assert!(tfstate.contains("terraform_data"), "{tfstate}");
+
+    let mut untrusting = installation.settings.command("get-object", 0);
+    let output = untrusting.arg("states/missing").env_remove("SSL_CERT_FILE").output().await.unwrap();
+    let error = String::from_utf8(output.stderr).unwrap();
+    assert!(error.contains("UnknownIssuer"), "{error}");
+    installation.stop().await;
 }

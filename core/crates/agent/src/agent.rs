@@ -15,6 +15,7 @@ use serde_json::json;
 use crate::directory::{Directory, EXECUTORS, Identity};
 use crate::executors::Executors;
 use crate::transport::{REGISTER, SYNC, call, token_refused};
+use crate::unsaved::Deliveries;
 use crate::{AgentError, Config, Transport};
 
 /// An agent that holds the lock of its directory. Dropping it leaves its executors running.
@@ -28,6 +29,8 @@ pub struct Agent {
     /// Whether the server has acknowledged the drain, and so assigns nothing more.
     has_withdrawn: bool,
     has_synced: bool,
+    is_disk_full: bool,
+    deliveries: Deliveries,
     /// Why the token file was last unusable, so that each reason is logged once.
     token_error: Option<String>,
 }
@@ -51,7 +54,8 @@ impl Agent {
         config.read_token().map_err(AgentError::setup)?;
         let directory = Directory::lock(&config.directory).map_err(AgentError::setup)?;
         // Executors that a reboot killed have left their credentials and plans on disk.
-        LocalLauncher::new(PathBuf::new(), config.directory.join(EXECUTORS), Vec::new()).tidy();
+        let attempts = LocalLauncher::new(PathBuf::new(), config.directory.join(EXECUTORS), Vec::new());
+        attempts.tidy();
         let mut identity = Identity::find(&config.directory).map_err(AgentError::setup)?;
         // A clone would receive the original's tickets, and report its executors as stopped, which frees their state locks.
         if identity.take_if(|identity| identity.machine_id != config.machine_id).is_some() {
@@ -67,6 +71,8 @@ impl Agent {
             is_draining: false,
             has_withdrawn: false,
             has_synced: false,
+            is_disk_full: false,
+            deliveries: Deliveries::new(attempts),
             token_error: None,
         })
     }
@@ -74,6 +80,10 @@ impl Agent {
     /// Reports the executors, then launches and stops those that the response names. Safe to repeat after any error.
     pub async fn sync(&mut self) -> Result<Round, AgentError> {
         self.executors.observe().await;
+        let was_full = std::mem::replace(&mut self.is_disk_full, self.config.is_disk_full());
+        if self.is_disk_full && !was_full {
+            tracing::warn!(directory = self.config.platform.tmpdir, "TMPDIR is full; offering no slots");
+        }
         let token_error = match self.rotate().await {
             Err(error @ AgentError::Refused(_)) if !self.has_synced => return Err(error),
             rotated => rotated.err().map(|error| error.to_string()),
@@ -94,6 +104,9 @@ impl Agent {
         self.has_withdrawn = self.is_draining;
         let slots = usize::from(self.description().slots);
         let launched = self.executors.reconcile(&response.executors, slots).await;
+        if let Some(identity) = &self.identity {
+            self.deliveries.start_due(&self.transport, &identity.agent.secret, self.executors.handles());
+        }
         if self.config.once && (launched > 0 || self.executors.running() > 0) {
             self.drain();
         }
@@ -105,14 +118,21 @@ impl Agent {
         self.is_draining = true;
     }
 
-    /// Whether it has drained, and the server knows that its executors have ended.
+    /// Whether it has drained, the server knows that its executors have ended, and no unsaved state is on its way.
     pub fn is_finished(&self) -> bool {
-        self.is_draining && (self.has_withdrawn || self.identity.is_none()) && self.executors.are_settled()
+        self.is_draining
+            && (self.has_withdrawn || self.identity.is_none())
+            && self.executors.are_settled()
+            && self.deliveries.are_idle()
     }
 
     fn description(&self) -> Description {
         let mut description = self.config.description();
-        if self.is_draining || self.executors.is_launcher_down || self.config.is_token_exposed() {
+        if self.is_draining
+            || self.executors.is_launcher_down
+            || self.is_disk_full
+            || self.config.is_token_exposed()
+        {
             description.slots = 0;
         }
         description

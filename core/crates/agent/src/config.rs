@@ -4,10 +4,13 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
+use nix::sys::statvfs::{Statvfs, statvfs};
 use plumbline_core::formats::protocol::agents::{Description, Platform};
 use plumbline_core::formats::text_files;
 
 pub(crate) const SLOTS_DEFAULT: u16 = 2;
+/// Less than one provider needs.
+const FREE_BYTES_MIN: u64 = 16 << 20;
 /// A hypervisor changes the first when it clones a machine, but only root can read it.
 const MACHINE_ID_FILES: [&str; 2] = ["/sys/class/dmi/id/product_uuid", "/etc/machine-id"];
 
@@ -34,6 +37,8 @@ pub struct Config {
     pub machine_id: Option<String>,
     /// Whether only the mode of the token file keeps runs from reading it.
     pub relies_on_file_mode: bool,
+    /// Whether executors work in the agent's own `TMPDIR`.
+    pub uses_own_tmpdir: bool,
 }
 
 impl Config {
@@ -56,6 +61,7 @@ impl Config {
             },
             machine_id: MACHINE_ID_FILES.iter().find_map(|path| std::fs::read_to_string(path).ok()),
             relies_on_file_mode: false,
+            uses_own_tmpdir: false,
         }
     }
 
@@ -80,6 +86,13 @@ impl Config {
             !token.is_empty() && token.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
         ensure!(is_valid, "{path} must contain only the pool token, without quotes or a variable name");
         Ok(token.to_owned())
+    }
+
+    /// An agent with a full disk would use up the attempts of its pool's runs.
+    pub(crate) fn is_disk_full(&self) -> bool {
+        let free = |disk: Statvfs| disk.blocks_available().saturating_mul(disk.fragment_size());
+        self.uses_own_tmpdir
+            && statvfs(self.platform.tmpdir.as_str()).is_ok_and(|disk| free(disk) < FREE_BYTES_MIN)
     }
 
     /// A run has its own user and group, so only the permissions of others apply.

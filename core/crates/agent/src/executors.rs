@@ -47,6 +47,11 @@ impl Executors {
         self.tracked.values().all(|executor| executor.status == Some(Status::Unknown))
     }
 
+    /// The executors that run, or whose end the server has not acknowledged.
+    pub(crate) fn handles(&self) -> Vec<String> {
+        self.tracked.values().filter_map(|executor| executor.handle.clone()).collect()
+    }
+
     pub(crate) fn reports(&self) -> Vec<Report> {
         let reports = self.tracked.iter().map(|(id, executor)| Report {
             executor_id: *id,

@@ -1,13 +1,14 @@
 //! Builds the launcher that `PLUMBLINE_LAUNCHER` names, and refuses settings that would expose the agent to its runs.
 
 use std::collections::BTreeMap;
-use std::os::unix::fs::MetadataExt as _;
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf, absolute};
 use std::process::Command;
 use std::sync::Arc;
 
 use anyhow::{Context as _, bail, ensure};
 use plumbline_containers::{DockerLauncher, KubernetesLauncher};
+use plumbline_core::formats::variables::host::{HOST_IDENTITY, HostAccess, PASS_ENV};
 use plumbline_core::platform::adapters::LocalLauncher;
 use plumbline_core::platform::ports::Launcher;
 use plumbline_core::platform::profiles::{self, Profiles};
@@ -27,8 +28,11 @@ const CA_PATHS: [&str; 3] = ["SSL_CERT_FILE", "SSL_CERT_DIR", "GIT_SSL_CAINFO"];
 /// In addition to the variables that the local launcher always passes on.
 const PASSED_ON: [&str; 3] = ["PLUMBLINE_LOCAL_REPOS_ROOT", "PLUMBLINE_TOOL_CACHE", "GIT_SSL_CAINFO"];
 
-/// The settings of the Docker launcher, with the agent's proxy and CA settings as defaults for its executors.
+/// The settings of the Docker launcher, with the agent's proxy, CA and passed variables as defaults for its executors.
 pub fn docker_settings(mut settings: Settings) -> anyhow::Result<Settings> {
+    for (name, value) in for_runs(&settings)? {
+        settings.entry([DOCKER_PREFIX, &name].concat()).or_insert(value);
+    }
     for name in PROXIES.into_iter().chain(CA_PATHS) {
         let prefixed = [DOCKER_PREFIX, name].concat();
         let Some(value) = settings.get(name).filter(|_| !settings.contains_key(&prefixed)).cloned() else {
@@ -58,6 +62,7 @@ pub(crate) fn from_environment(config: &mut Config, isolates: bool) -> anyhow::R
                 require_isolation(&settings, &profiles)?;
             }
             require_usable_host(isolates)?;
+            config.uses_own_tmpdir = true;
             config.relies_on_file_mode = isolates;
             return Ok(Arc::new(local(&settings, &config.directory, isolates)?.with_profiles(&profiles)?));
         }
@@ -69,6 +74,10 @@ pub(crate) fn from_environment(config: &mut Config, isolates: bool) -> anyhow::R
             launcher
         }
         Some("kubernetes") => {
+            ensure!(
+                for_runs(&settings)?.is_empty(),
+                "a Job does not inherit the agent's variables; set {PASS_ENV} and {HOST_IDENTITY} in the executors' pod template"
+            );
             // The agent finds its Jobs from any node.
             config.machine_id = None;
             Arc::new(KubernetesLauncher::from_environment()?)
@@ -81,6 +90,18 @@ pub(crate) fn from_environment(config: &mut Config, isolates: bool) -> anyhow::R
     let tmpdir = settings.get(&[DOCKER_PREFIX, "TMPDIR"].concat());
     config.platform.tmpdir = tmpdir.map_or("container", String::as_str).to_owned();
     Ok(launcher)
+}
+
+/// The variables that the operator gives to runs, with the settings that tell the executor so.
+fn for_runs(settings: &Settings) -> anyhow::Result<Settings> {
+    let mut variables =
+        HostAccess::read(|name| settings.get(name).cloned()).map_err(anyhow::Error::msg)?.variables;
+    variables.extend(
+        [PASS_ENV, HOST_IDENTITY]
+            .into_iter()
+            .filter_map(|name| Some((name.to_owned(), settings.get(name)?.clone()))),
+    );
+    Ok(variables)
 }
 
 fn require_isolation(settings: &Settings, profiles: &Profiles) -> anyhow::Result<()> {
@@ -103,11 +124,22 @@ fn require_usable_host(isolates: bool) -> anyhow::Result<()> {
     let tmpdir = std::env::temp_dir();
     let shown = tmpdir.display();
     ensure!(tmpdir.is_absolute(), "TMPDIR must be an absolute path");
-    tempfile::tempfile().with_context(|| format!("cannot write to {shown} (TMPDIR)"))?;
+    let script = write_script().with_context(|| format!("cannot write to {shown} (TMPDIR)"))?;
+    ensure!(
+        nix::unistd::access(&*script, nix::unistd::AccessFlags::X_OK).is_ok(),
+        "{shown} (TMPDIR) is mounted with noexec, so providers and scripts cannot run; set another TMPDIR"
+    );
     let is_open = |part: &Path| part.metadata().is_ok_and(|directory| directory.mode() & 0o001 != 0);
     let is_reachable = !isolates || tmpdir.canonicalize()?.ancestors().all(is_open);
     ensure!(is_reachable, "the users of runs cannot enter {shown}; set another TMPDIR");
     Ok(())
+}
+
+fn write_script() -> std::io::Result<tempfile::TempPath> {
+    let script = tempfile::NamedTempFile::new()?.into_temp_path();
+    std::fs::write(&script, "#!/bin/sh\n")?;
+    std::fs::set_permissions(&script, std::fs::Permissions::from_mode(0o700))?;
+    Ok(script)
 }
 
 /// Paths are absolute, because an executor starts in its own directory.
@@ -116,6 +148,7 @@ fn local(settings: &Settings, directory: &Path, isolates: bool) -> anyhow::Resul
         LocalLauncher::find_program(settings.get("PLUMBLINE_EXECUTOR_PROGRAM").map(String::as_str))?;
     let mut environment = settings.clone();
     environment.retain(|name, _| PASSED_ON.contains(&name.as_str()));
+    environment.extend(for_runs(settings)?);
     let cache = settings.get(HOST_CACHE).map_or_else(|| directory.join("cache"), PathBuf::from);
     environment.insert(HOST_CACHE.into(), absolute(cache)?.display().to_string());
     if !isolates {

@@ -4,6 +4,7 @@
 //!
 //! - It stores only its identity. After a restart, the server lists its executors and the launcher finds them.
 //! - It stops an executor only when the server requests it, and reports a stop only when the launcher has seen one.
+//! - It removes unsaved state from its host only when the server has it.
 //! - It has no database, root key or listening socket.
 
 mod agent;
@@ -14,6 +15,7 @@ mod executors;
 mod launchers;
 mod program;
 mod transport;
+mod unsaved;
 
 pub use agent::{Agent, Round};
 pub use config::Config;

@@ -14,6 +14,7 @@ use crate::AgentError;
 
 pub(crate) const REGISTER: &str = "/executor/v1/agents";
 pub(crate) const SYNC: &str = "/executor/v1/agents/sync";
+pub(crate) const UNSAVED_STATE: &str = "/executor/v1/agents/unsaved-state";
 /// A request that hangs must leave time for another before the agent counts as offline.
 const TIMEOUT: Duration = Duration::from_secs(20);
 const RESPONSE_BYTES_MAX: usize = 1 << 20;
@@ -90,6 +91,7 @@ pub(crate) async fn call<T: DeserializeOwned>(
     match (status, slug) {
         (200, _) => T::deserialize(&body).map(Some).map_err(|_| unexpected()),
         (_, Some("token-invalid")) => Ok(None),
+        (404, Some(_)) if path == UNSAVED_STATE => Err(AgentError::Refused(detail.to_owned())),
         (_, Some("platform-mismatch")) | (422, Some(_)) => Err(AgentError::Refused(detail.to_owned())),
         (404, _) | (..500, None) => Err(unexpected()),
         _ => Err(AgentError::Unavailable(format!("the server returned {status}: {detail}"))),

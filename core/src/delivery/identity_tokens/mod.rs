@@ -34,6 +34,7 @@ use crate::targets::workspaces::{self, Workspace};
 
 /// The `phase` claim of work on an instance. It differs from a run's, so that no condition on a run's phase matches.
 const INSTANCE_PHASE: &str = "instance";
+const BRANCH_TAG_BYTES_MAX: usize = 64;
 
 /// The claims of a token. Trust policies may rely on `sub`; names can change.
 #[derive(Debug, Serialize)]
@@ -93,8 +94,8 @@ struct Grant {
     session_tags: BTreeMap<String, String>,
 }
 
-/// A token of a run's attempt for an account that trusts the issuer, which may be that of one of the workspace's AWS
-/// profiles. The account decides the audience, never the caller.
+/// A token of a run's attempt for an account that trusts the issuer, or for an audience that an admin gave the workspace.
+/// The caller never chooses the audience.
 #[doc(hidden)]
 #[plumbline_macros::boxed]
 pub async fn issue_requested(
@@ -109,20 +110,26 @@ pub async fn issue_requested(
     let unit = caller.business_unit_id;
     let conn = deps.db.conn().await?;
     let workspace = find_workspace(&conn, caller).await?;
-    let account = match (request.wanted, &request.aws_profile) {
-        (wanted, None) => trusting(&conn, &workspace, wanted).await?,
-        (TokenFor::Aws, Some(name)) => {
+    let account = match (request.wanted, &request.aws_profile, &request.variable) {
+        (Some(wanted), None, None) => trusting(&conn, &workspace, wanted).await?,
+        (Some(TokenFor::Aws), Some(name), None) => {
             let number = workspaces::aws_profiles::find(&conn, workspace.id).await?.remove(name);
             trusting_account(&conn, unit, AssetProvider::Aws, number.as_deref()).await?
         }
-        (TokenFor::Cluster | TokenFor::Azure | TokenFor::Gcp, Some(_)) => None,
+        (None, None, Some(name)) => {
+            let audience = workspaces::audiences::find(&conn, workspace.id).await?.remove(name);
+            let (account, resource_type) = (workspace.id.to_string(), "workspace");
+            audience.map(|audience| Trusting { audience, account, resource_type, is_aws: false })
+        }
+        _ => None,
     };
     let account = account.ok_or(IssuerError::NoAccount)?;
     let slug = business_units::service::find_slug(&conn, unit).await?.unwrap_or_default();
     let branch = runs::service::find_branch(&conn, unit, caller.run_id).await?.unwrap_or_default();
     let placement = runs::service::get_placement(&conn, caller.run_id).await?;
     drop(conn);
-    let session_tags = credentials::session_tags(&slug, workspace.id, caller.run_id, caller.phase);
+    let mut session_tags = credentials::session_tags(&slug, workspace.id, caller.run_id, caller.phase);
+    session_tags.insert("plumbline:branch".into(), branch_tag(&branch));
     let identity = Identity {
         sub: subject(unit, workspace.id, caller.phase),
         business_unit_id: unit,
@@ -214,6 +221,17 @@ pub(crate) async fn issue_for_instance(
     sign(deps, issuer, &grant).await
 }
 
+/// IAM sees only an issuer's session tags, which allow few characters and share a size limit with the session policy. A
+/// colon marks what was replaced or cut. No Git ref contains one, so no branch can imitate another.
+fn branch_tag(branch: &str) -> String {
+    let allowed = |c: char| if c.is_ascii_alphanumeric() || "_./=+-@".contains(c) { c } else { ':' };
+    let mut tag = String::from_iter(branch.chars().map(allowed));
+    if tag.len() > BRANCH_TAG_BYTES_MAX {
+        tag.replace_range(BRANCH_TAG_BYTES_MAX - 1.., ":");
+    }
+    tag
+}
+
 async fn find_workspace(query: &impl Query, caller: &ExecutorCaller) -> Result<Workspace, IssuerError> {
     let scope = Scope::One(caller.business_unit_id);
     let found = workspaces::service::find(query, scope, caller.workspace_id).await?;
@@ -284,4 +302,23 @@ async fn record(tx: &Tx<'_>, grant: &Grant, claims: &Claims<'_>, key: Uuid) -> R
     .in_workspace(identity.run.as_ref().map(|run| run.workspace_id))
     .in_run(identity.run.as_ref().map(|run| run.run_id));
     audit::service::record(tx, &entry).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_branch_tag_is_valid_and_never_equals_another_branch() {
+        for (branch, tag) in [
+            ("main", "main"),
+            ("refs/pull/7/head", "refs/pull/7/head"),
+            ("~upload", ":upload"),
+            ("mäin#1", "m:in:1"),
+        ] {
+            assert_eq!(branch_tag(branch), tag);
+        }
+        assert_eq!(branch_tag(&"a".repeat(64)), "a".repeat(64));
+        assert_eq!(branch_tag(&"a".repeat(65)), "a".repeat(63) + ":");
+    }
 }

@@ -132,7 +132,7 @@ pub async fn begin_attempt(
     let (variables, mut environment_variables) =
         variables::for_attempt(tx, deps, &run, workspace.kind).await?;
     variables::add_hcp_environment(tx, &workspace, &mut environment_variables).await?;
-    granted.apply_overrides(&mut environment_variables);
+    granted.apply_overrides(phase, &mut environment_variables);
     let (gates, policy_credentials) = match phase {
         RunPhase::Plan => gates::for_attempt(tx, deps, &run, &workspace).await?,
         RunPhase::Apply => (GateSettings::off(), Vec::new()),

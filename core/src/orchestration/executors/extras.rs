@@ -45,6 +45,7 @@ pub(super) async fn load(tx: &Tx<'_>, deps: &Deps, bundle: &Bundle) -> Result<Ru
         batches: Some(BatchTerms::new(bundle.phase, deps.limits.body_bytes_max)),
         applied_commit: runs::code::service::find_applied_commit(tx, bundle).await?,
         aws_profiles: aws_profiles(tx, deps, bundle, &workspace).await?,
+        token_variables: workspaces::audiences::find(tx, workspace.id).await?.into_keys().collect(),
         tfe: tfe_hosts(tx, deps, &workspace).await?,
         has_secret_files: bundle.kind == WorkspaceKind::Terraform
             && variables.any(|one| files::is_file(&one.key)),

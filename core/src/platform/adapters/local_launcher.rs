@@ -167,6 +167,18 @@ impl LocalLauncher {
         }
     }
 
+    /// The directories with unsaved state of the executors that have ended, except those with these handles.
+    #[doc(hidden)]
+    pub fn unsaved_states(&self, except: &[String]) -> Vec<PathBuf> {
+        let entries = std::fs::read_dir(&self.run_directory).into_iter().flatten().flatten();
+        let is_wanted = |attempt: &Path| {
+            !is_running(attempt) && read_birth(attempt).is_none_or(|one| !except.contains(&one))
+        };
+        entries
+            .filter_map(|entry| local_work::find_unsaved(&entry.path()).filter(|_| is_wanted(&entry.path())))
+            .collect()
+    }
+
     /// The handles of every executor that runs in this directory, whichever process launched it.
     pub fn running(&self) -> Vec<String> {
         let entries = std::fs::read_dir(&self.run_directory).into_iter().flatten().flatten();

@@ -38,7 +38,8 @@ pub(super) fn find_unsaved(attempt: &Path) -> Option<PathBuf> {
     has_state.then_some(spool)
 }
 
-/// Removes the plan and credentials that a killed executor leaves. Unsaved state stays until an operator deletes it.
+/// Removes the plan and credentials that a killed executor leaves. Unsaved state stays until an agent delivers it
+/// or an operator deletes it.
 pub(super) fn remove(attempt: &Path) {
     let elsewhere = std::fs::read_to_string(attempt.join(PLACE)).ok().map(PathBuf::from);
     let is_ours = |place: &PathBuf| {

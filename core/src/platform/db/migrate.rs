@@ -174,6 +174,7 @@ migrations! {
     1200 "stack_proposals";
     1201 "module_instances";
     1202 "sign_on_limits";
+    1203 "identity_tokens";
 }
 
 const CREATE_TABLE: &str = "

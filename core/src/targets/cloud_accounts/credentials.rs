@@ -21,6 +21,7 @@ use crate::formats::ids::{BusinessUnitId, ClusterId, ExecutorId, RunId, Workspac
 use crate::formats::protocol::{
     AwsCredentials, AwsRole, ClusterAccess, EksAccess, RunPhase, TokenFile, Variable,
 };
+use crate::formats::variables::environment::{AZURE_PHASE_IDENTITIES, GCP_PHASE_IDENTITIES};
 use crate::platform::access::{Actor, Scope};
 use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
@@ -62,26 +63,34 @@ pub struct Granted {
 }
 
 impl Granted {
-    /// Lets variables override the endpoints of an AWS login and the client ID of a keyless Azure subscription.
-    pub(crate) fn apply_overrides(&mut self, environment_variables: &mut Vec<Variable>) {
-        for variable in
-            environment_variables.iter().filter(|one| one.key.starts_with(aws::logins::ENDPOINT_PREFIX))
-        {
+    /// Lets variables override the endpoints of an AWS login, and the identity of a keyless subscription or project.
+    ///
+    /// Choosing an identity grants nothing: it must trust the subject of the workspace and phase. With a stored secret those
+    /// variables stay, and the executor reports them as a conflict.
+    pub(crate) fn apply_overrides(&mut self, phase: RunPhase, variables: &mut Vec<Variable>) {
+        for variable in variables.iter().filter(|one| one.key.starts_with(aws::logins::ENDPOINT_PREFIX)) {
             self.environment.remove(&variable.key);
         }
-        self.take_azure_client_id(environment_variables);
-    }
-
-    /// Moves the run's `ARM_CLIENT_ID` variable into the credentials of a keyless Azure subscription, because one
-    /// identity can trust only 20 subjects. This grants nothing: the identity must trust the workspace's own subject.
-    /// With a client secret the variable stays, and the executor reports it as a conflict.
-    pub(crate) fn take_azure_client_id(&mut self, environment_variables: &mut Vec<Variable>) {
-        if !self.token_files.contains(&TokenFile::Azure) {
-            return;
-        }
-        for variable in environment_variables.extract_if(.., |variable| variable.key == AZURE_CLIENT_ID) {
+        let mut take = |name: &str| {
+            let variable = variables.remove(variables.iter().position(|one| one.key == name)?);
             self.secrets.extend(variable.is_secret.then(|| variable.value.clone()));
-            self.environment.insert(variable.key, variable.value);
+            Some(variable.value)
+        };
+        let of_phase =
+            |[plan, apply]: [Option<String>; 2]| if phase == RunPhase::Plan { plan } else { apply };
+        for file in &mut self.token_files {
+            match file {
+                TokenFile::Azure => {
+                    let of_both = take(AZURE_CLIENT_ID);
+                    let chosen = of_phase(AZURE_PHASE_IDENTITIES.map(&mut take)).or(of_both);
+                    self.environment.extend(chosen.map(|id| (AZURE_CLIENT_ID.to_owned(), id)));
+                }
+                TokenFile::Gcp { client_email, .. } => {
+                    if let Some(chosen) = of_phase(GCP_PHASE_IDENTITIES.map(&mut take)) {
+                        *client_email = chosen;
+                    }
+                }
+            }
         }
     }
 }

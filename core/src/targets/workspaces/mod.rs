@@ -16,6 +16,8 @@ pub(crate) mod stages;
 #[doc(hidden)]
 pub mod assignments;
 #[cfg(feature = "store")]
+pub(crate) mod audiences;
+#[cfg(feature = "store")]
 #[doc(hidden)]
 pub mod aws_profiles;
 #[cfg(feature = "store")]

@@ -8,7 +8,8 @@ use super::backends::{BackendChange, StateMode};
 use super::execution_modes::ExecutionMode;
 use super::options_store::{self, Stored};
 use super::{
-    Workspace, WorkspaceError, aws_profiles, backends, descriptions, drift, placement, profiles, upload_modes,
+    Workspace, WorkspaceError, audiences, aws_profiles, backends, descriptions, drift, placement, profiles,
+    upload_modes,
 };
 use crate::Deps;
 use crate::formats::uploads::UploadMode;
@@ -23,6 +24,8 @@ pub struct Options {
     pub backend: Option<BackendChange>,
     /// Account IDs by profile name. `None` removes a profile, and other profiles stay.
     pub aws_profiles: Option<BTreeMap<String, Option<String>>>,
+    /// Replaces all audiences, which are keyed by variable name.
+    pub identity_tokens: Option<BTreeMap<String, String>>,
     /// Blank text removes the description.
     pub description: Option<String>,
     pub execution_mode: Option<ExecutionMode>,
@@ -71,7 +74,9 @@ impl Options {
         let before = options_store::get(tx, workspace.id).await?;
         let (after, mut applied) = self.over(tx, deps, workspace, &before).await?;
         // A run under way pinned these.
-        let moves = after.backend != before.backend || after.aws_profiles != before.aws_profiles;
+        let moves = after.backend != before.backend
+            || after.aws_profiles != before.aws_profiles
+            || after.identity_tokens != before.identity_tokens;
         if let Some(run_id) = workspace.active_run_id.filter(|_| moves) {
             return Err(WorkspaceError::RunActive { run_id });
         }
@@ -100,6 +105,7 @@ impl Options {
         let Self {
             backend,
             aws_profiles,
+            identity_tokens,
             executor_profile,
             pool,
             uploads,
@@ -108,6 +114,7 @@ impl Options {
         } = self;
         backend.is_some()
             || aws_profiles.is_some()
+            || identity_tokens.is_some()
             || executor_profile.is_some()
             || pool.is_some()
             || uploads.is_some()
@@ -138,6 +145,11 @@ impl Options {
         if let Some(changes) = self.aws_profiles {
             after.aws_profiles = aws_profiles::over(tx, workspace, &before.aws_profiles, changes).await?;
             audit("aws_profiles", json!({ "from": before.aws_profiles, "to": after.aws_profiles }));
+        }
+        if let Some(wanted) = self.identity_tokens {
+            audiences::check(deps, workspace, &wanted)?;
+            audit("identity_tokens", json!({ "from": before.identity_tokens, "to": wanted }));
+            after.identity_tokens = wanted;
         }
         if let Some(text) = self.description {
             after.description = descriptions::check(&text)?;
@@ -192,6 +204,7 @@ fn changed_fields(before: &Stored, after: &Stored) -> Vec<&'static str> {
         ("build_command", before.backend.build_command != after.backend.build_command),
         ("terragrunt_version", before.backend.terragrunt_version != after.backend.terragrunt_version),
         ("aws_profiles", before.aws_profiles != after.aws_profiles),
+        ("identity_tokens", before.identity_tokens != after.identity_tokens),
         ("description", before.description != after.description),
         ("execution_mode", before.execution_mode != after.execution_mode),
         ("executor_profile", before.executor_profile != after.executor_profile),

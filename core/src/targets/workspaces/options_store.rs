@@ -1,8 +1,11 @@
 //! SQL of the settings that [`super::Workspace`] lacks.
 
+use std::collections::HashMap;
+
 use serde_json::json;
 use tokio_postgres::types::Json;
 
+use super::audiences::Audiences;
 use super::aws_profiles::AwsProfiles;
 use super::backends::{self, Backend, Wrapper};
 use super::execution_modes::ExecutionMode;
@@ -14,6 +17,7 @@ use crate::platform::db::{DbError, Query, Tx, word};
 pub(super) struct Stored {
     pub(super) backend: Backend,
     pub(super) aws_profiles: AwsProfiles,
+    pub(super) identity_tokens: Audiences,
     pub(super) description: Option<String>,
     pub(super) execution_mode: ExecutionMode,
     /// `None` is the default profile.
@@ -25,7 +29,8 @@ pub(super) struct Stored {
 }
 
 const GET: &str = "
-    SELECT backend_of(id) AS backend, aws_profiles, description, execution_mode, executor_profile, uploads, pool_id
+    SELECT backend_of(id) AS backend, aws_profiles, identity_tokens, description, execution_mode, executor_profile, uploads,
+           pool_id
     FROM workspaces WHERE id = $1";
 
 pub(super) async fn get(query: &impl Query, id: WorkspaceId) -> Result<Stored, DbError> {
@@ -33,6 +38,7 @@ pub(super) async fn get(query: &impl Query, id: WorkspaceId) -> Result<Stored, D
     Ok(Stored {
         backend: backends::read(&row)?,
         aws_profiles: row.try_get::<_, Json<AwsProfiles>>("aws_profiles")?.0,
+        identity_tokens: row.try_get::<_, Json<Audiences>>("identity_tokens")?.0,
         description: row.get("description"),
         execution_mode: word(&row, "execution_mode", ExecutionMode::parse)?,
         executor_profile: row.get("executor_profile"),
@@ -44,7 +50,8 @@ pub(super) async fn get(query: &impl Query, id: WorkspaceId) -> Result<Stored, D
 const SET: &str = "
     UPDATE workspaces
     SET state_mode = $2, backend_config = $3, wrapper = $4, aws_profiles = $5, description = $6, execution_mode = $7,
-        executor_profile = $8, uploads = $9, build_command = $10, terragrunt_version = $11, pool_id = $12
+        executor_profile = $8, uploads = $9, build_command = $10, terragrunt_version = $11, pool_id = $12,
+        identity_tokens = $13
     WHERE id = $1";
 
 pub(super) async fn set(tx: &Tx<'_>, id: WorkspaceId, stored: &Stored) -> Result<(), DbError> {
@@ -63,8 +70,20 @@ pub(super) async fn set(tx: &Tx<'_>, id: WorkspaceId, stored: &Stored) -> Result
             &stored.backend.build_command,
             &stored.backend.terragrunt_version,
             &stored.pool_id,
+            &json!(stored.identity_tokens),
         ],
     )
     .await
     .map(drop)
+}
+
+const LIST_AUDIENCES: &str =
+    "SELECT id, identity_tokens FROM workspaces WHERE id = ANY ($1) AND identity_tokens <> '{}'";
+
+pub(super) async fn list_audiences(
+    query: &impl Query,
+    ids: &[WorkspaceId],
+) -> Result<HashMap<WorkspaceId, Audiences>, DbError> {
+    let rows = query.query(LIST_AUDIENCES, &[&ids.to_vec()]).await?;
+    rows.iter().map(|row| Ok((row.get(0), row.try_get::<_, Json<Audiences>>(1)?.0))).collect()
 }

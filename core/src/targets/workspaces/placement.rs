@@ -61,7 +61,7 @@ pub(super) async fn warnings(
         let account: &str = row.get(0);
         warnings.push(format!(
             "the AWS account {account} trusts the installation's executor role, which agents do not have; switch the \
-             account to workload identity"
+             account to workload identity, or let it trust the agents' hosts and set PLUMBLINE_HOST_IDENTITY=on there"
         ));
     }
     if let Some(profile) = &after.executor_profile

@@ -155,7 +155,8 @@ const COPY_ACCESS: &str = "
     UPDATE workspaces w
     SET aws_account_id = o.aws_account_id, state_aws_account_id = o.state_aws_account_id, aws_profiles = o.aws_profiles,
         azure_subscription_id = o.azure_subscription_id, gcp_project_id = o.gcp_project_id, cluster_id = o.cluster_id,
-        pool_id = o.pool_id, executor_profile = o.executor_profile, region = coalesce(nullif(w.region, 'global'), o.region)
+        identity_tokens = o.identity_tokens, pool_id = o.pool_id, executor_profile = o.executor_profile,
+        region = coalesce(nullif(w.region, 'global'), o.region)
     FROM workspaces o WHERE w.id = $1 AND o.id = $2";
 
 /// Records an admin's consent to a locked workspace's name and environment, and gives it the credentials of `like`.

@@ -372,6 +372,7 @@ pub const RULES: &[Rule] = &[
     get   ("/pull-requests",                                          May(Read),                      Unit),
     get   ("/pull-requests/{id}",                                     May(Read),                      Unit),
     post  ("/quarantined-states/{id}/discard",                        May(AdministerState),           QuarantinedState),
+    get   ("/quarantined-states/{id}/download",                       May(AdministerState),           QuarantinedState),
     post  ("/quarantined-states/{id}/promote",                        May(AdministerState),           QuarantinedState),
     get   ("/repositories",                                           May(Read),                      Unit),
     post  ("/repositories",                                           May(AdministerWorkspaces),      Unit),

@@ -26,6 +26,7 @@ pub(super) fn routes() -> Vec<Endpoint> {
         diff_state_versions,
         roll_back_state,
         list_quarantined_states,
+        download_quarantined_state,
         promote_quarantined_state,
         discard_quarantined_state
     ]
@@ -126,7 +127,7 @@ async fn roll_back_state(
     Ok((StatusCode::CREATED, [(header::LOCATION, location)], Json(version)).into_response())
 }
 
-/// List quarantined states, newest first. A state is quarantined when its writer no longer holds the lock.
+/// List quarantined states, newest first. They were written without the lock, or could not be saved.
 #[utoipa::path(get, path = "/workspaces/{id}/quarantined-states", tag = "state",
     params(("id" = Uuid, Path), PageQuery), responses((status = 200, body = Page<QuarantinedStateView>)))]
 async fn list_quarantined_states(
@@ -136,6 +137,20 @@ async fn list_quarantined_states(
     Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<QuarantinedStateView>>, Problem> {
     Ok(Json(service::list_quarantined(&deps, &ctx, id, query.page(&deps)).await?))
+}
+
+/// Download a quarantined state. Every download is audited.
+#[utoipa::path(get, path = "/quarantined-states/{id}/download", tag = "state", params(("id" = Uuid, Path), DownloadQuery),
+    responses(
+        (status = 200, body = DownloadLink, description = "With `redirect=false`, the download URL."),
+        (status = 307, description = "Redirect to a presigned download URL.")))]
+async fn download_quarantined_state(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Path(id): Path<QuarantinedStateId>,
+    Query(query): Query<DownloadQuery>,
+) -> Result<Response, Problem> {
+    Ok(query.respond(service::download_quarantined(&deps, &ctx, id).await?))
 }
 
 /// Promote a quarantined state to the latest version.

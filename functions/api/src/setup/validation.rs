@@ -28,7 +28,8 @@ use crate::routes::workspaces;
 const WITH_QUOTA: &str = "variable_sets policies teams approval_rules auto_apply_rules drift_repair_rules \
     inventory_ignore_rules instances";
 /// The settings of a workspace whose errors and warnings depend on other stored data.
-const WORKSPACE_OPTIONS: &str = "state_mode execution_mode executor_profile pool uploads aws_profiles";
+const WORKSPACE_OPTIONS: &str =
+    "state_mode execution_mode executor_profile pool uploads aws_profiles identity_tokens";
 /// No further workspace is tried after this time, which leaves room within API Gateway's 30 seconds.
 const TRY_TIME_MAX: Duration = Duration::from_secs(15);
 

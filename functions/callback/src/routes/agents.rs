@@ -8,7 +8,9 @@ use axum::response::{IntoResponse, Response};
 use plumbline_api::body::Body;
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
-use plumbline_core::formats::protocol::agents::{RegisterRequest, SyncRequest, SyncResponse};
+use plumbline_core::formats::protocol::agents::{
+    RegisterRequest, SyncRequest, SyncResponse, UnsavedReceipt, UnsavedState,
+};
 use plumbline_core::orchestration::executors::agents::{AgentCaller, AgentError, PoolCaller};
 
 use crate::caller::token;
@@ -55,6 +57,14 @@ pub(crate) async fn sync(
     Body(request): Body<SyncRequest>,
 ) -> Result<Json<SyncResponse>, Problem> {
     agent.sync(&deps, &request).await.map(Json).map_err(problem)
+}
+
+pub(crate) async fn deliver(
+    State(deps): State<Deps>,
+    Agent(agent): Agent,
+    Body(state): Body<UnsavedState>,
+) -> Result<Json<UnsavedReceipt>, Problem> {
+    Ok(Json(Box::pin(agent.deliver(&deps, &state)).await?))
 }
 
 fn problem(error: AgentError) -> Problem {

@@ -112,6 +112,7 @@ fn table() -> Vec<Route> {
         post_at("/inventory/fail", inventory::fail),
         post_at("/agents", agents::register),
         post_at("/agents/sync", agents::sync),
+        post_at("/agents/unsaved-state", agents::deliver),
         post_at("/self-test/report", self_tests::report),
     ];
     all.extend(tfstate::table());

@@ -13,7 +13,7 @@ use plumbline_test_support::executors::{
 use plumbline_test_support::instances::seeds;
 use plumbline_test_support::instances::workload_identity::eks_cluster;
 use plumbline_test_support::keyless_scans::queue_scans;
-use plumbline_test_support::store::state_client::{lock_info, state};
+use plumbline_test_support::store::state_client::{announce, lock_info, state};
 use plumbline_tfstate::{ADOPTION_FILE, ADOPTIONS, Call, METHODS, UPLOADS};
 use serde_json::{Value, json};
 
@@ -134,6 +134,19 @@ pub(super) async fn executor_request(stage: &AuditFixture, method: &str, path: &
             plumbline_test_support::fake_agent::FakeAgent::register(stage.plane(), &pool["token"], 1).await;
         let (token, body) = match below {
             "agents" => (pool["token"]["secret"].as_str().unwrap().to_owned(), json!(agent.description)),
+            "agents/unsaved-state" => {
+                let workspace = stage.workspace(unit).await;
+                let assign = format!(
+                    "UPDATE workspaces SET pool_id = '{}' WHERE id = '{workspace}'",
+                    text(&pool["id"])
+                );
+                stage.plane().db().conn().await.unwrap().batch(&assign).await.unwrap();
+                let origin = json!({ "workspace_id": workspace, "run_id": uuid::Uuid::nil() });
+                (
+                    agent.secret,
+                    json!({ "origin": origin, "file": announce(None, 1, "l", &state(1, "l", "unsaved")) }),
+                )
+            }
             _ => (agent.secret, json!({ "agent": agent.description, "executors": [] })),
         };
         let (method, path) = (method.into(), path.into());

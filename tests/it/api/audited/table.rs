@@ -403,6 +403,7 @@ rows! {
     "GET /api/v1/pull-requests"                                        nothing NAMES;
     "GET /api/v1/pull-requests/{id}"                                   nothing NAMES;
     "POST /api/v1/quarantined-states/{id}/discard"                     unit StateDiscard;
+    "GET /api/v1/quarantined-states/{id}/download"                     unit StateRead;
     "POST /api/v1/quarantined-states/{id}/promote"                     unit StatePromote;
     "GET /api/v1/repositories"                                         nothing NAMES;
     "POST /api/v1/repositories"                                        unit RepositoryConnect;
@@ -590,6 +591,7 @@ rows! {
     "POST /executor/v1/heartbeat"                                      nothing PROGRESS;
     "POST /executor/v1/agents"                                         system_named AGENT_REGISTER;
     "POST /executor/v1/agents/sync"                                    nothing PROGRESS;
+    "POST /executor/v1/agents/unsaved-state"                           nothing STAGES;
     "POST /executor/v1/chart-logins"                                   system GitCredentialUse;
     "POST /executor/v1/module-credential"                              system GitCredentialUse;
     "POST /executor/v1/identity-token"                                 system IdentityTokenIssue;

@@ -8,7 +8,7 @@ use plumbline_test_support::api::issuer_keys::{
     AUDIENCE, EXCHANGE, PROVIDER, RUNNER, ask, ask_for, link_to, refused, served_plane, trusting_aws,
     trusting_azure, trusting_gcp, trusting_world, verify,
 };
-use plumbline_test_support::executors::{FakeExecutor, claim_and_prepare, nonce, trade};
+use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor, claim_and_prepare, nonce, trade};
 use plumbline_test_support::world::{WorkspaceFixture, post};
 use serde_json::{Value, json};
 
@@ -52,6 +52,35 @@ async fn azure_and_gcp_get_tokens_of_their_own_audience_and_nothing_secret_is_in
         );
     }
     assert_eq!(refused(&ask(&executor).await), (StatusCode::NOT_FOUND, "not-found"), "it has no AWS account");
+}
+
+#[tokio::test]
+async fn plan_and_apply_have_their_own_azure_and_gcp_identities() {
+    let world = WorkspaceFixture::on(served_plane().await).await;
+    for (path, new) in [("azure-subscriptions", trusting_azure()), ("gcp-projects", trusting_gcp())] {
+        assert_eq!(world.post(path, new).await.0, StatusCode::CREATED);
+    }
+    link_to(&world, json!({ "azure_subscription_id": SUBSCRIPTION, "gcp_project_id": PROJECT })).await;
+    for (key, value) in [
+        ("ARM_CLIENT_ID", "writer"),
+        ("ARM_PLAN_CLIENT_ID", "reader"),
+        ("GOOGLE_APPLY_SERVICE_ACCOUNT", "deployer"),
+    ] {
+        let variable = json!({ "key": key, "value": value, "category": "env" });
+        assert_eq!(world.post(&format!("workspaces/{}/variables", world.workspace), variable).await.0, 201);
+    }
+    let assert_identities = |executor: &FakeExecutor<'_>, client_id: &str, email: &str| {
+        let gcp = TokenFile::Gcp { workload_identity_provider: PROVIDER.into(), client_email: email.into() };
+        assert_eq!(executor.bundle.token_files, [TokenFile::Azure, gcp]);
+        assert_eq!(executor.bundle.environment["ARM_CLIENT_ID"], client_id);
+        assert!(executor.bundle.environment_variables.is_empty());
+    };
+    let run = world.trigger("apply").await;
+    let plan = FakeExecutor::start(&world.plane).await;
+    assert_identities(&plan, "reader", RUNNER);
+    plan.plan(ADDS_ONE).await;
+    world.post(&format!("approvals/{run}/approve"), json!({})).await;
+    assert_identities(&FakeExecutor::start(&world.plane).await, "writer", "deployer");
 }
 
 #[tokio::test]

@@ -46,6 +46,7 @@ async fn plan_and_apply_get_tokens_that_a_cloud_verifies_and_that_name_them_by_i
         }
         let tags = &claims["https://aws.amazon.com/tags"]["principal_tags"];
         assert_eq!(tags["plumbline:phase"], json!([phase]), "{tags}");
+        assert_eq!(tags["plumbline:branch"], json!(["main"]), "{tags}");
         let number = |claim: &str| claims[claim].as_i64().unwrap();
         assert_eq!((number("exp") - number("iat"), number("nbf")), (300, number("iat")));
         assert!((chrono::Utc::now().timestamp() - number("iat")).abs() < 60);

@@ -49,7 +49,8 @@ fn run(command: &str, status: &str) -> Value {
 pub(super) fn replies(command: &str) -> Vec<(&'static str, u16, Value)> {
     let workspace = json!({ "id": id('W'), "name": "web", "environment": "prod", "region": "eu-west-1",
         "aws_account_id": "global", "repo_url": "https://git.example.com/infra.git", "repo_ref": "main",
-        "tf_working_dir": "stacks/web", "kind": "terraform", "tags": { "team": "web" }, "state_writes": "runs_only" });
+        "tf_working_dir": "stacks/web", "kind": "terraform", "tags": { "team": "web" }, "state_writes": "runs_only",
+        "identity_tokens": { "VAULT_JWT": "vault" } });
     let version = json!({ "id": id('V'), "workspace_id": id('W'), "serial": 4, "lineage": "l", "sha256": "ab",
         "size_bytes": 2048, "terraform_version": "1.11.4", "run_id": id('R'), "is_current": true,
         "resource_count": 12, "emptied": false });
@@ -226,6 +227,7 @@ pub(super) fn replies(command: &str) -> Vec<(&'static str, u16, Value)> {
         ),
         ("POST /state-versions/V/rollback", 200, version.clone()),
         ("GET /workspaces/W/quarantined-states", 200, items(&quarantined)),
+        ("GET /quarantined-states/Q/download", 200, json!({ "serial": 5 })),
         ("POST /quarantined-states/Q/promote", 200, version),
         ("POST /quarantined-states/Q/discard", 200, quarantined),
         ("POST /workspaces/W/accept-next-lineage", 204, Value::Null),

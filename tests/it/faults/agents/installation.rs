@@ -16,10 +16,8 @@ use plumbline_test_support::faults::gate::Hold;
 use plumbline_test_support::faults::stage::{RunFaultFixture, SLOW_STATE};
 use plumbline_test_support::plane::{TestPlane, databases};
 use plumbline_test_support::polling::{TIMEOUT, ensure, eventually, poll};
-use plumbline_test_support::store::state_client::{basic, lock_info};
 use plumbline_tests::agent::AgentProcess;
 use serde_json::{Value, json};
-use tower::ServiceExt as _;
 
 use super::link::{Cut, Link};
 use super::script::{Fault, Phase, Script};
@@ -33,8 +31,6 @@ pub struct Installation {
     pub hits: Vec<Fault>,
     /// How many quarantined states were needed to recover a resource.
     pub promoted: usize,
-    /// How many states were recovered from the agent's directory.
-    pub pushed: usize,
     name: String,
     agent: AgentProcess,
     stage: RunFaultFixture,
@@ -56,10 +52,7 @@ impl Installation {
         };
         let stage = RunFaultFixture::on(TestPlane::start_with(limits, databases::POOL_SIZE).await).await;
         let created = stage.post("pools", json!({ "name": "lab" })).await.1;
-        let (path, change) = (
-            format!("/api/v1/workspaces/{}", stage.workspace),
-            json!({ "pool": "lab", "state_writes": "runs_and_people" }),
-        );
+        let (path, change) = (format!("/api/v1/workspaces/{}", stage.workspace), json!({ "pool": "lab" }));
         let assigned =
             stage.plane.call_with("PUT", &path, stage.token.as_str(), change, &[("if-match", "*")]).await.2;
         assert_eq!(assigned["pool"], "lab", "{assigned}");
@@ -69,7 +62,7 @@ impl Installation {
             .env("PLUMBLINE_LOCAL_REPOS_ROOT", stage.repository().parent().unwrap());
         start_agent(&mut agent).await;
         let pool = format!("pools/{}", text(&created["id"]));
-        Self { hits: Vec::new(), promoted: 0, pushed: 0, name, agent, stage, link, pool, starts, runs: 0 }
+        Self { hits: Vec::new(), promoted: 0, name, agent, stage, link, pool, starts, runs: 0 }
     }
 
     pub async fn play(&mut self, script: &Script) {
@@ -96,7 +89,7 @@ impl Installation {
         assert_eq!(self.stage.is_blocked().await, script.loses_apply(), "{what}: {ended}");
         if script.loses_apply() {
             assert_eq!(ended["status_reason"], "lost", "{what}: {ended}");
-            Box::pin(self.recover(created.trim(), text(&ended["error"]))).await;
+            Box::pin(self.recover(created.trim())).await;
         } else {
             assert!(ended["status"] == "applied" && !created.is_empty(), "{what}: {ended}");
         }
@@ -272,7 +265,8 @@ data "terraform_remote_state" "applying" {{
     }
 
     /// What an admin does after a lost apply that may have created this resource.
-    async fn recover(&mut self, created: &str, error: &str) {
+    async fn recover(&mut self, created: &str) {
+        eventually("the agent has delivered its unsaved state", || self.spools().is_empty()).await;
         let workspace = format!("workspaces/{}", self.stage.workspace);
         let page = self.stage.get(&format!("{workspace}/quarantined-states")).await;
         for one in page["items"].as_array().unwrap().iter().filter(|one| one["resolved_at"].is_null()) {
@@ -281,43 +275,12 @@ data "terraform_remote_state" "applying" {{
             self.post(&format!("quarantined-states/{}/{verb}", text(&one["id"])), json!({})).await;
             self.promoted += usize::from(is_needed);
         }
-        for spool in self.spools() {
-            // The agent may be removing an empty one.
-            let newest = plumbline_state_proxy::spooled(&spool).unwrap_or_default().pop();
-            if let Some(body) = newest
-                && !self.current_resources().await.contains(created)
-            {
-                let task = error.rsplit(' ').next().unwrap();
-                assert!(spool.to_str().unwrap().contains(&format!("/{task}-")), "{}: {error}", self.name);
-                Box::pin(self.push(std::fs::read_to_string(body.path).unwrap())).await;
-                self.pushed += 1;
-            }
-            let _ = std::fs::remove_dir_all(spool);
-        }
         self.post(&format!("{workspace}/unblock"), json!({ "note": "checked" })).await;
     }
 
     fn spools(&self) -> Vec<PathBuf> {
         let attempts = std::fs::read_dir(self.agent.directory().join("private/executors")).unwrap();
         attempts.map(|one| one.unwrap().path().join("unsaved-state")).filter(|path| path.exists()).collect()
-    }
-
-    async fn push(&self, tfstate: String) {
-        let router = plumbline_tfstate::router(self.stage.plane.as_function(Function::Tfstate));
-        let id = format!("push-{}", self.runs);
-        let locked = format!("?ID={id}");
-        for (method, query, body) in
-            [("LOCK", "", lock_info(&id)), ("POST", locked.as_str(), tfstate), ("UNLOCK", "", lock_info(&id))]
-        {
-            let request = http::Request::builder()
-                .method(method)
-                .uri(format!("/api/v1/state/{}{query}", self.stage.workspace))
-                .header("authorization", basic(&self.stage.token))
-                .header("content-type", "application/json")
-                .body(axum::body::Body::from(body));
-            let status = router.clone().oneshot(request.unwrap()).await.unwrap().status();
-            assert!(status.is_success(), "{}: {method}: {status}", self.name);
-        }
     }
 
     async fn current_resources(&self) -> BTreeSet<String> {

@@ -53,7 +53,7 @@ async fn a_state_that_never_reached_the_server_is_recovered_from_the_host() {
         let apply = Phase { at_launch: None, strikes: vec![(WRITE, fault)] };
         Box::pin(installation.play(&Script { plan: Phase::default(), apply })).await;
     }
-    assert_eq!(installation.pushed, 3);
+    assert_eq!(installation.promoted, 3);
     Box::pin(installation.finish()).await;
 }
 

@@ -1,7 +1,8 @@
 import type { ReactNode } from "react";
 import { useApi, usePages } from "@/api/queries";
 import { useUnit } from "@/app/user";
-import { DialogButton, FormDialog } from "@/components/Dialog";
+import { ActionButton, DialogButton, FormDialog } from "@/components/Dialog";
+import { downloadUrl } from "@/components/download";
 import { Section } from "@/components/Page";
 import { Status } from "@/components/Status";
 import { PagedTable } from "@/components/Table";
@@ -15,6 +16,8 @@ const REASONS: Partial<Record<string, string>> = {
   lower_serial: "The current version had a higher serial",
   other_lineage: "Different lineage",
   contradiction: "The file does not match its metadata",
+  unsaved: "An apply could not save it",
+  restored: "Written after the backup that was restored",
 };
 
 const DECISIONS = [
@@ -33,11 +36,15 @@ export function Quarantine({ id }: { id: string }): ReactNode {
   const api = useApi();
   const { can } = useUnit();
   const query = usePages("/api/v1/workspaces/{id}/quarantined-states", { path: { id } });
+  async function download(id: string): Promise<void> {
+    const query = { redirect: false };
+    downloadUrl(await api.get("/api/v1/quarantined-states/{id}/download", { path: { id }, query }));
+  }
   if (!query.error && !query.data?.length) return null;
   return (
     <Section
       title="Quarantined states"
-      description="These writes were rejected but kept, because they may record real changes. An admin promotes or discards each."
+      description="These states never became a version, and were kept because they may record real changes. An admin promotes or discards each."
     >
       <PagedTable
         label="Quarantined states"
@@ -66,6 +73,7 @@ export function Quarantine({ id }: { id: string }): ReactNode {
             cell: (row) =>
               !row.resolution && (
                 <div className="row">
+                  <ActionButton label="Download" onAction={() => download(row.id)} />
                   {DECISIONS.map(([decision, effect]) => (
                     <DialogButton key={decision} label={words(decision)}>
                       {(close) => (

@@ -20,6 +20,7 @@ import { Baseline } from "./Baseline";
 import { ExecutionMode } from "./ExecutionMode";
 import { ExecutorProfile } from "./ExecutorProfile";
 import { GitSettings } from "./GitSettings";
+import { IdentityTokens } from "./IdentityTokens";
 import { Promotion } from "./Promotion";
 import styles from "./SettingsTab.module.css";
 import { Uploads } from "./Uploads";
@@ -43,6 +44,7 @@ export function SettingsTab({ workspace }: Props): ReactNode {
       <Uploads workspace={workspace} />
       {workspace.kind === "terraform" && <ExecutionMode workspace={workspace} />}
       {workspace.kind === "terraform" && <AwsProfiles workspace={workspace} />}
+      {workspace.kind === "terraform" && <IdentityTokens workspace={workspace} />}
       {workspace.kind === "terraform" && <BackendSettings workspace={workspace} />}
       <AgentPool workspace={workspace} />
       <ExecutorProfile workspace={workspace} />

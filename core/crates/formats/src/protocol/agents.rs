@@ -6,7 +6,8 @@
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use crate::ids::{ExecutorId, TaskId};
+use super::{Presigned, StateUploadBegin};
+use crate::ids::{ExecutorId, RunId, TaskId, WorkspaceId};
 
 /// The most executors that one agent runs concurrently.
 pub const SLOTS_MAX: u16 = 256;
@@ -182,4 +183,37 @@ impl std::fmt::Debug for Assigned {
             .field("stop", &self.stop)
             .finish_non_exhaustive()
     }
+}
+
+/// The file that Terraform writes if its backend does not take the state.
+pub const ERRORED_STATE: &str = "errored.tfstate";
+
+/// Whose state an executor's spool directory holds. A restored database may not know the run.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct Origin {
+    /// The run's workspace.
+    pub workspace_id: WorkspaceId,
+    /// The run.
+    pub run_id: RunId,
+}
+
+impl Origin {
+    /// Its file in the directory.
+    pub const FILE: &str = "origin.json";
+}
+
+/// The body of `POST agents/unsaved-state`. The agent repeats the request after the upload.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct UnsavedState {
+    /// Whose state it is.
+    pub origin: Origin,
+    /// The state file.
+    pub file: StateUploadBegin,
+}
+
+/// The response to `POST agents/unsaved-state`.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct UnsavedReceipt {
+    /// Where to upload the file. `None` if the server has it.
+    pub upload: Option<Presigned>,
 }

@@ -4,13 +4,16 @@ use serde::{Deserialize, Serialize};
 
 use super::TokenFor;
 
-/// [`IdentityTokenRequest`](super::IdentityTokenRequest) of a run, which may name a profile.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// [`IdentityTokenRequest`](super::IdentityTokenRequest) of a run, which may name a profile or a variable.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RunTokenRequest {
     /// The kind of account.
-    #[serde(rename = "for")]
-    pub wanted: TokenFor,
+    #[serde(rename = "for", skip_serializing_if = "Option::is_none")]
+    pub wanted: Option<TokenFor>,
+    /// Instead of an account, one of the workspace's identity token variables.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub variable: Option<String>,
     /// Selects the account of this profile instead of the workspace's own AWS account.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub aws_profile: Option<String>,
@@ -18,6 +21,6 @@ pub struct RunTokenRequest {
 
 impl From<TokenFor> for RunTokenRequest {
     fn from(wanted: TokenFor) -> Self {
-        Self { wanted, aws_profile: None }
+        Self { wanted: Some(wanted), ..Self::default() }
     }
 }

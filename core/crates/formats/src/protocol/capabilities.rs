@@ -31,6 +31,8 @@ pub const UPLOADED_SOURCE: &str = "uploaded_source";
 pub const INSTANCE_EXTRAS: &str = "instance_extras";
 /// Plans with `-exclude` and `-invoke`.
 pub const RUN_SELECTION: &str = "run_selection";
+/// Gives a run tokens for the audiences of its workspace.
+pub const IDENTITY_TOKENS: &str = "identity_tokens";
 
 /// The capabilities of this version's executor.
 pub const ALL: &[&str] = &[
@@ -46,6 +48,7 @@ pub const ALL: &[&str] = &[
     UPLOADED_SOURCE,
     INSTANCE_EXTRAS,
     RUN_SELECTION,
+    IDENTITY_TOKENS,
 ];
 
 /// The body of `POST trade`. Older servers ignore the list, and older executors send none.

@@ -37,6 +37,8 @@ pub struct RunExtras {
     pub selection: RunSelection,
     /// The workspace's further AWS accounts. Each has a profile name.
     pub aws_profiles: Vec<super::AwsCredentials>,
+    /// The environment variables that get an identity token.
+    pub token_variables: Vec<String>,
     /// Whether one of the bundle's variables is a secret file that the run uses.
     pub has_secret_files: bool,
     /// Whether to report what the plan restores. Without that report, a drift repair needs approval.
@@ -68,6 +70,7 @@ impl RunExtras {
             .extend((has_version || self.build_command.is_some()).then_some(capabilities::BUILD_SETTINGS));
         required.extend((!self.selection.is_empty()).then_some(capabilities::RUN_SELECTION));
         required.extend(self.has_secret_files.then_some(capabilities::SECRET_FILES));
+        required.extend((!self.token_variables.is_empty()).then_some(capabilities::IDENTITY_TOKENS));
         required
     }
 }

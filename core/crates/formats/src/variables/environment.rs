@@ -14,6 +14,13 @@ pub const HCP_WORKSPACE_NAME: &str = "TFC_WORKSPACE_NAME";
 #[doc(hidden)]
 pub const HTTP_LOGIN: [&str; 2] = ["TF_HTTP_USERNAME", "TF_HTTP_PASSWORD"];
 
+/// The client IDs for the plan and the apply in a keyless Azure subscription.
+#[doc(hidden)]
+pub const AZURE_PHASE_IDENTITIES: [&str; 2] = ["ARM_PLAN_CLIENT_ID", "ARM_APPLY_CLIENT_ID"];
+/// The service accounts for the plan and the apply in a keyless GCP project.
+#[doc(hidden)]
+pub const GCP_PHASE_IDENTITIES: [&str; 2] = ["GOOGLE_PLAN_SERVICE_ACCOUNT", "GOOGLE_APPLY_SERVICE_ACCOUNT"];
+
 /// Name patterns that cannot be set, with the reason.
 const RESERVED: [(&[&str], &str); 11] = [
     (&["TF_HTTP_*"], "it configures the backend that connects Terraform to the workspace's state"),

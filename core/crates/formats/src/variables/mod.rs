@@ -9,6 +9,8 @@ pub mod hcl;
 #[doc(hidden)]
 pub mod helm;
 #[doc(hidden)]
+pub mod host;
+#[doc(hidden)]
 pub mod imports;
 
 /// Longest key, in characters.

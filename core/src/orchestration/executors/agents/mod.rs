@@ -7,6 +7,7 @@ mod registration;
 mod store;
 mod sweeps;
 mod syncs;
+mod unsaved;
 
 pub use registration::{PoolCaller, register};
 pub use sweeps::{confirm_stopped, end_abandoned, purge, report_unserved};

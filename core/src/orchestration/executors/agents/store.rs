@@ -6,8 +6,8 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::{AgentCaller, PoolCaller};
-use crate::formats::ids::ExecutorId;
-use crate::formats::protocol::agents::{Description, Platform};
+use crate::formats::ids::{BusinessUnitId, ExecutorId, RunId};
+use crate::formats::protocol::agents::{Description, Origin, Platform};
 use crate::platform::db::{DbError, Param, Query, Row, Tx};
 use crate::platform::tasks::Lease;
 
@@ -231,4 +231,18 @@ const PURGE: &str = "
 
 pub(super) async fn purge(query: &impl Query, age: Duration, limit: i64) -> Result<u64, DbError> {
     query.execute(PURGE, &[&age.as_secs_f64(), &limit]).await
+}
+
+const FIND_ORIGIN: &str = "
+    SELECT w.business_unit_id, r.id FROM workspaces w LEFT JOIN runs r ON r.workspace_id = w.id AND r.id = $3
+    WHERE w.id = $2 AND CASE WHEN r.id IS NULL THEN w.pool_id ELSE r.pool_id END = $1";
+
+/// The business unit, and the run if it is known. `None` unless that run, or else the workspace, has this pool.
+pub(super) async fn find_origin(
+    query: &impl Query,
+    pool: Uuid,
+    origin: Origin,
+) -> Result<Option<(BusinessUnitId, Option<RunId>)>, DbError> {
+    let row = query.query_opt(FIND_ORIGIN, &[&pool, &origin.workspace_id, &origin.run_id]).await?;
+    Ok(row.map(|row| (row.get(0), row.get(1))))
 }

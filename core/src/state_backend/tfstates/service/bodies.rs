@@ -41,6 +41,12 @@ impl BodyAt {
         Ok(Self { blobs, key: key.to_owned(), size_bytes: u64::try_from(size_bytes).unwrap_or(0) })
     }
 
+    /// A file that no row describes.
+    pub(super) async fn of_object(blobs: Arc<dyn BlobStore>, key: &str) -> Result<Self, StateError> {
+        let size_bytes = blobs.size(key).await?.ok_or_else(|| StateError::BodyMissing(key.to_owned()))?;
+        Ok(Self { blobs, key: key.to_owned(), size_bytes })
+    }
+
     pub(super) async fn of_head(deps: &Deps, head: &StateHead) -> Result<Self, StateError> {
         Self::open(deps, head.store_id, &head.key, head.size_bytes).await
     }
@@ -144,7 +150,8 @@ pub(super) async fn copy_to(
     copy(body, (to, &body.key), None, None).await.map(drop)
 }
 
-async fn copy(
+/// Copies a body, optionally with another serial or only if it has an MD5.
+pub(super) async fn copy(
     body: &BodyAt,
     (to, to_key): (&dyn BlobStore, &str),
     change: Option<(&Range<u64>, i64)>,

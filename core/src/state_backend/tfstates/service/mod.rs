@@ -23,6 +23,7 @@ mod sharing;
 #[doc(hidden)]
 pub mod tfe;
 mod units;
+mod unsaved;
 mod uploads;
 mod upstreams;
 mod versions;
@@ -61,6 +62,8 @@ pub use outputs::{version_outputs, workspace_outputs};
 #[doc(hidden)]
 pub use quarantine::try_promote;
 pub use quarantine::{accept_next_lineage, discard, list_quarantined};
+#[doc(hidden)]
+pub use reads::download_quarantined;
 pub(crate) use reads::object_ids;
 pub use reads::{StateBody, addresses, download, download_link, read};
 pub(crate) use restores::{HeadCheck, check_head, recheck};
@@ -72,6 +75,7 @@ pub use sharing::{list_consumers, read_shared, share};
 pub use sharing::{set_sharing, shares_with_unit};
 #[doc(hidden)]
 pub use units::upstream_unit;
+pub(crate) use unsaved::{Receipt, StrayFile, quarantine_stray, receive_unsaved, resolve_recovered};
 pub(crate) use uploads::settle_uploads;
 pub use uploads::{begin_upload, commit_upload, sweep_uploads};
 #[doc(hidden)]

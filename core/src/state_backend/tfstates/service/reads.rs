@@ -8,9 +8,9 @@ use super::bodies::{BodyAt, stream};
 use super::writes::home_of;
 use super::{Author, StateActor, find_row, key_of, require_managed, require_read};
 use crate::Deps;
-use crate::formats::ids::{StateVersionId, WorkspaceId};
+use crate::formats::ids::{QuarantinedStateId, StateVersionId, WorkspaceId};
 use crate::formats::protocol::Presigned;
-use crate::platform::access::Ctx;
+use crate::platform::access::{Ctx, Permission};
 use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::{DbError, Query};
 use crate::platform::ports::{BlobError, BlobStore};
@@ -86,6 +86,29 @@ pub async fn download_link(deps: &Deps, ctx: &Ctx, id: StateVersionId) -> Result
     let (version, located) = begin_download(deps, ctx, id).await?;
     let blobs = state_stores::service::open_located(deps, located).await?;
     presign(deps, &*blobs, &version.key).await
+}
+
+/// A presigned URL for a quarantined state, for the admin who decides on it. Audited like [`download`].
+#[plumbline_macros::boxed]
+pub async fn download_quarantined(
+    deps: &Deps,
+    ctx: &Ctx,
+    id: QuarantinedStateId,
+) -> Result<Presigned, StateError> {
+    ctx.require(Permission::AdministerState)?;
+    let conn = deps.db.conn().await?;
+    let found = store::find_quarantined(&conn, ctx.scope.unit(), id).await?;
+    let found = found.ok_or(StateError::NotFound("quarantined state"))?;
+    let details = json!({ "quarantined_id": id, "serial": found.view.serial });
+    let entry = Author::person(ctx).entry_in(
+        found.business_unit_id,
+        found.view.workspace_id,
+        Action::StateRead,
+        details,
+    );
+    audit::service::record(&conn, &entry).await?;
+    drop(conn);
+    presign(deps, &*state_stores::service::opened(deps, found.store_id).await?, &found.key).await
 }
 
 /// Authorizes and audits the download of a version, and finds its store.

@@ -190,13 +190,26 @@ pub(super) async fn settle(
         }
         Verdict::AlreadyStored => Ok(Settled::Stored(WriteOutcome::AlreadyStored)),
         Verdict::Quarantine(reason) => {
-            let (id, key) = store::insert_quarantined(tx, row, ids.mint(), reason, new).await?;
-            let details = facts(new, json!({ "quarantined_id": id, "reason": reason.as_str() }));
-            audit::service::record(tx, &author.entry(row, Action::StateQuarantine, details)).await?;
+            let (id, key) = quarantine(tx, ids, author, row, reason.as_str(), new).await?;
             Ok(Settled::Quarantined { id, reason, key })
         }
         Verdict::Refuse(reason) => Err(refused(row, reason)),
     }
+}
+
+/// Records and audits a quarantined state. Returns its ID and key, which is an earlier one for the same content.
+pub(super) async fn quarantine(
+    tx: &Tx<'_>,
+    ids: IdSource,
+    author: &Author,
+    row: &StateRow,
+    reason: &str,
+    new: &NewVersion<'_>,
+) -> Result<(QuarantinedStateId, String), StateError> {
+    let (id, key) = store::insert_quarantined(tx, row, ids.mint(), reason, new).await?;
+    let details = facts(new, json!({ "quarantined_id": id, "reason": reason }));
+    audit::service::record(tx, &author.entry(row, Action::StateQuarantine, details)).await?;
+    Ok((id, key))
 }
 
 /// Makes a body the head while the row is locked: then only a workspace that is gone can stand in the way.

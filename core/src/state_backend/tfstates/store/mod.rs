@@ -31,7 +31,8 @@ pub(super) use consumers::{
 };
 pub(super) use history::{WriteRow, find_applied_action, list_writes};
 pub(super) use quarantine::{
-    QuarantinedRow, find_quarantined, insert_quarantined, list_quarantined, resolve_quarantined,
+    QuarantinedRow, discard_all, find_kept, find_quarantined, insert_quarantined, list_quarantined,
+    resolve_pushed, resolve_quarantined,
 };
 pub(super) use redacted_outputs::put_redacted_outputs;
 pub(super) use retention::{
@@ -335,9 +336,11 @@ pub(super) async fn set_accept_next_lineage(tx: &Tx<'_>, row: &StateRow) -> Resu
 }
 
 const DIGESTS_OF_SIZE: &str = "
-    SELECT sha256 FROM state_versions WHERE workspace_id = $1 AND size_bytes = $2 ORDER BY id DESC LIMIT 20";
+    SELECT sha256, id FROM state_versions WHERE workspace_id = $1 AND size_bytes = $2
+    UNION ALL SELECT sha256, id FROM quarantined_states WHERE workspace_id = $1 AND size_bytes = $2 AND resolved_at IS NOT NULL
+    ORDER BY id DESC LIMIT 20";
 
-/// The digests of the workspace's newest versions of this size.
+/// The digests of the workspace's newest versions and resolved quarantined states of this size.
 pub(super) async fn list_digests_of_size(
     query: &impl Query,
     workspace_id: WorkspaceId,

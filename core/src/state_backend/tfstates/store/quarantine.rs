@@ -1,10 +1,11 @@
 //! SQL of `quarantined_states`.
 
 use super::StateRow;
+use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{BusinessUnitId, QuarantinedStateId, StateStoreId, UserId, WorkspaceId};
 use crate::platform::db::{DbError, Query, Row, Tx};
 use crate::platform::page::PageRequest;
-use crate::state_backend::tfstates::{QuarantineReason, QuarantinedStateView};
+use crate::state_backend::tfstates::QuarantinedStateView;
 
 /// A quarantined body and where it is.
 #[derive(Clone, Debug)]
@@ -25,7 +26,7 @@ pub(in crate::state_backend::tfstates) async fn insert_quarantined(
     tx: &Tx<'_>,
     row: &StateRow,
     id: QuarantinedStateId,
-    reason: QuarantineReason,
+    reason: &str,
     new: &super::NewVersion<'_>,
 ) -> Result<(QuarantinedStateId, String), DbError> {
     let kept = tx
@@ -35,7 +36,7 @@ pub(in crate::state_backend::tfstates) async fn insert_quarantined(
                 &row.business_unit_id,
                 &row.workspace_id,
                 &id,
-                &reason.as_str(),
+                &reason,
                 &new.serial,
                 &new.lineage,
                 &new.lock_id,
@@ -95,6 +96,48 @@ pub(in crate::state_backend::tfstates) async fn resolve_quarantined(
     let params: [&dyn crate::platform::db::Param; 4] =
         [&quarantined.business_unit_id, &quarantined.view.id, &by, &resolution];
     Ok(tx.execute(RESOLVE, &params).await? > 0)
+}
+
+const FIND_KEPT: &str = "
+    SELECT bool_or(is_open) FROM (
+        SELECT false AS is_open FROM state_versions WHERE workspace_id = $1 AND sha256 = $2
+        UNION ALL SELECT resolved_at IS NULL FROM quarantined_states WHERE workspace_id = $1 AND sha256 = $2) AS kept";
+
+/// `None` if the workspace has no such file; otherwise whether it awaits a decision.
+pub(in crate::state_backend::tfstates) async fn find_kept(
+    query: &impl Query,
+    workspace_id: WorkspaceId,
+    sha256: Sha256Digest,
+) -> Result<Option<bool>, DbError> {
+    Ok(query.query_one(FIND_KEPT, &[&workspace_id, &sha256.0.as_slice()]).await?.get(0))
+}
+
+const RESOLVE_PUSHED: &str = "
+    UPDATE quarantined_states q SET resolved_at = plumbline_now(), resolved_by = $2, resolution = 'promoted'
+    WHERE workspace_id = $1 AND resolved_at IS NULL AND reason = ANY ($3)
+      AND EXISTS (SELECT FROM state_versions v WHERE v.workspace_id = $1 AND v.sha256 = q.sha256)";
+
+/// Resolves the states with these reasons that have since been pushed as a version.
+pub(in crate::state_backend::tfstates) async fn resolve_pushed(
+    tx: &Tx<'_>,
+    workspace_id: WorkspaceId,
+    by: Option<UserId>,
+    reasons: &[&str],
+) -> Result<(), DbError> {
+    tx.execute(RESOLVE_PUSHED, &[&workspace_id, &by, &reasons]).await.map(drop)
+}
+
+const DISCARD_ALL: &str = "
+    UPDATE quarantined_states SET resolved_at = plumbline_now(), resolved_by = $2, resolution = 'discarded'
+    WHERE workspace_id = $1 AND resolved_at IS NULL AND reason = $3";
+
+pub(in crate::state_backend::tfstates) async fn discard_all(
+    tx: &Tx<'_>,
+    workspace_id: WorkspaceId,
+    by: Option<UserId>,
+    reason: &str,
+) -> Result<(), DbError> {
+    tx.execute(DISCARD_ALL, &[&workspace_id, &by, &reason]).await.map(drop)
 }
 
 fn read(row: &Row) -> Result<QuarantinedRow, DbError> {

@@ -87,6 +87,9 @@ pub(super) struct CreateWorkspace {
     terragrunt_version: Option<String>,
     /// IDs of registered AWS accounts by profile name.
     aws_profiles: Option<BTreeMap<String, Option<String>>>,
+    /// Audiences for which runs get an identity token, by environment variable name. A variable whose
+    /// name ends in `_FILE` gets the path of a renewed token.
+    identity_tokens: Option<BTreeMap<String, String>>,
     /// Plain text of at most 1,000 characters.
     description: Option<String>,
     /// Where Terraform runs for a configuration with a `cloud` block. Default: `remote`.
@@ -133,6 +136,7 @@ impl CreateWorkspace {
         let options = Options {
             backend: backend.unless_empty(),
             aws_profiles: self.aws_profiles,
+            identity_tokens: self.identity_tokens,
             description: self.description,
             execution_mode: self.execution_mode,
             executor_profile: self.executor_profile,

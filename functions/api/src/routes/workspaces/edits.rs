@@ -72,6 +72,9 @@ pub(super) struct UpdateWorkspace {
     terragrunt_version: Option<String>,
     /// IDs of registered AWS accounts by profile name. `null` removes a profile. Omitted profiles are unchanged.
     aws_profiles: Option<BTreeMap<String, Option<String>>>,
+    /// Replaces all audiences for which runs get an identity token, by environment variable name. A variable whose
+    /// name ends in `_FILE` gets the path of a renewed token.
+    identity_tokens: Option<BTreeMap<String, String>>,
     /// Plain text of at most 1,000 characters. Empty text removes the description.
     description: Option<String>,
     /// Where Terraform runs for a configuration with a `cloud` block.
@@ -119,6 +122,7 @@ impl UpdateWorkspace {
         let options = Options {
             backend: backend.unless_empty(),
             aws_profiles: self.aws_profiles,
+            identity_tokens: self.identity_tokens,
             description: self.description,
             execution_mode: self.execution_mode,
             executor_profile: self.executor_profile,

@@ -69,7 +69,8 @@ async fn block_unless_whole(
     failed: &AttemptFailed,
 ) -> Result<(), RunError> {
     let reason = if artifacts::has(tx, caller.run_id, ArtifactKind::ErroredState).await? {
-        "Terraform could not save its state; compare the errored_state artifact with the latest state version"
+        "Terraform could not save its state; promote or discard the quarantined state, or if there is none, read the \
+         errored_state artifact"
     } else if failed.is_state_whole {
         return Ok(());
     } else {

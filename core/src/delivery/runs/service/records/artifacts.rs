@@ -13,6 +13,7 @@ use crate::formats::protocol::{ArtifactKind, Presigned, RunPhase, UploadBegin};
 use crate::platform::attempts::ExecutorCaller;
 use crate::platform::db::{DbError, Query};
 use crate::platform::ports::{self, UploadTerms};
+use crate::state_backend::tfstates::service::{StrayFile, quarantine_stray};
 
 const ARTIFACT_BYTES_MAX: u64 = 1 << 30;
 /// Below the time limit of a request.
@@ -86,6 +87,9 @@ pub(crate) async fn put_all(
     }
     futures::future::try_join_all(writes).await?;
     store::artifacts::commit(&deps.db.conn().await?, &declared).await?;
+    for (artifact, upload) in new.iter().zip(&declared) {
+        quarantine_errored(deps, caller, artifact.kind, &upload.key).await;
+    }
     Ok(())
 }
 
@@ -149,8 +153,15 @@ pub async fn commit(deps: &Deps, caller: &ExecutorCaller, kind: ArtifactKind) ->
     if !ports::holds(&*deps.blobs, &upload.key, upload.size_bytes, upload.sha256).await? {
         return Err(missing);
     }
-    store::artifacts::commit(&deps.db.conn().await?, &[upload]).await?;
+    store::artifacts::commit(&deps.db.conn().await?, std::slice::from_ref(&upload)).await?;
+    quarantine_errored(deps, caller, kind, &upload.key).await;
     Ok(())
+}
+
+async fn quarantine_errored(deps: &Deps, caller: &ExecutorCaller, kind: ArtifactKind, key: &str) {
+    if kind == ArtifactKind::ErroredState {
+        quarantine_stray(deps, caller.workspace_id, StrayFile::Errored(caller.run_id, key)).await;
+    }
 }
 
 /// Refuses unless this attempt has uploaded each kind, with the given digest if one is given.

@@ -1,0 +1,157 @@
+//! Brings state that never became a version into quarantine, so that one procedure recovers all of it: the state that an
+//! agent finds on its host, a run's `errored_state`, and a file that is newer than a restored database.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::bodies::{BodyAt, copy, stream};
+use super::uploads::{NO_GENERATION, arrived, bring_home, discard_staged, presign, register, version_of};
+use super::writes::{discard_body, home_of, quarantine};
+use super::{Author, find_row, key_of, lock_row};
+use crate::Deps;
+use crate::formats::ids::{RunId, StateVersionId, WorkspaceId};
+use crate::formats::protocol::{Presigned, StateUploadBegin};
+use crate::platform::access::{Actor, Ctx};
+use crate::platform::db::{DbError, Tx};
+use crate::state_backend::tfstates::store::{self, NewVersion, UploadStatus};
+use crate::state_backend::tfstates::{StateError, contents};
+
+/// The reason of a state that its executor could not save.
+const UNSAVED: &str = "unsaved";
+/// The reason of a state that a restored database does not know.
+const RESTORED: &str = "restored";
+/// Leaves time for the rest of a request.
+const COPY_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// A state file in the object store that is no version.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum StrayFile<'a> {
+    /// The key of a run's `errored_state`, in the installation's store.
+    Errored(RunId, &'a str),
+    /// A key in the workspace's own store.
+    Restored(&'a str),
+}
+
+/// How far the delivery of an unsaved state is.
+pub(crate) enum Receipt {
+    /// The file must be uploaded.
+    Upload(Presigned),
+    /// It awaits a decision.
+    Quarantined,
+    /// It is a version, or a user has decided on it.
+    Resolved,
+}
+
+/// Takes a state that an agent offers. The same offer can be repeated at any time.
+#[plumbline_macros::boxed]
+pub(crate) async fn receive_unsaved(
+    deps: &Deps,
+    workspace_id: WorkspaceId,
+    run_id: Option<RunId>,
+    file: &StateUploadBegin,
+) -> Result<Receipt, StateError> {
+    // An upload is found again by its lock ID.
+    let file = &StateUploadBegin { lock_id: Some(UNSAVED.into()), ..file.clone() };
+    let author = Author { actor: Actor::System, run_id };
+    let (begun, upload) = {
+        let mut conn = deps.db.conn().await?;
+        let tx = conn.begin().await?;
+        let row = lock_row(&tx, None, workspace_id).await?;
+        if let Some(is_open) = store::find_kept(&tx, workspace_id, file.sha256).await? {
+            return Ok(if is_open { Receipt::Quarantined } else { Receipt::Resolved });
+        }
+        let begun = register(&tx, deps, &author, &row, file, NO_GENERATION).await?;
+        let upload = store::lock_upload(&tx, row.business_unit_id, begun.0).await?;
+        tx.commit().await?;
+        (begun, upload.ok_or(StateError::NotFound("upload"))?)
+    };
+    let Some(beginning) = arrived(deps, &upload).await? else {
+        return Ok(Receipt::Upload(presign(deps, file, begun).await?.request));
+    };
+    let home = bring_home(deps, &upload).await?;
+    let new = NewVersion { lock_id: None, ..version_of(deps, &upload, &beginning, &home) };
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    let row = lock_row(&tx, None, workspace_id).await?;
+    // The sweep has settled it concurrently. The next offer finds out how.
+    if !store::close_upload(&tx, &upload, UploadStatus::Quarantined, home.store_id).await? {
+        return Err(StateError::UploadClosed);
+    }
+    quarantine(&tx, deps.ids, &author, &row, UNSAVED, &new).await?;
+    tx.commit().await?;
+    drop(conn);
+    discard_staged(deps, &home, &upload.key).await;
+    Ok(Receipt::Quarantined)
+}
+
+/// Quarantines a copy of the file. A failure is only logged: the file stays, and the caller blocks the workspace for it.
+#[plumbline_macros::boxed]
+pub(crate) async fn quarantine_stray(deps: &Deps, workspace_id: WorkspaceId, file: StrayFile<'_>) {
+    let error = match tokio::time::timeout(COPY_TIMEOUT, copy_stray(deps, workspace_id, file)).await {
+        Ok(Ok(())) => return,
+        Ok(Err(error)) => error.to_string(),
+        Err(elapsed) => elapsed.to_string(),
+    };
+    tracing::warn!(workspace.id = %workspace_id, ?file, %error, "failed to quarantine a state file");
+}
+
+/// Before a workspace is unblocked: a file that the user has pushed by hand needs no second decision.
+pub(crate) async fn resolve_recovered(
+    tx: &Tx<'_>,
+    ctx: &Ctx,
+    workspace_id: WorkspaceId,
+    discards_restored: bool,
+) -> Result<(), DbError> {
+    let by = ctx.actor.user_id();
+    store::resolve_pushed(tx, workspace_id, by, &[UNSAVED, RESTORED]).await?;
+    if discards_restored {
+        store::discard_all(tx, workspace_id, by, RESTORED).await?;
+    }
+    Ok(())
+}
+
+async fn copy_stray(deps: &Deps, workspace_id: WorkspaceId, file: StrayFile<'_>) -> Result<(), StateError> {
+    let row = find_row(&deps.db.conn().await?, None, workspace_id).await?;
+    let home = home_of(deps, &row).await?;
+    let (blobs, key, reason, run_id) = match file {
+        StrayFile::Errored(run_id, key) => (&deps.blobs, key, UNSAVED, Some(run_id)),
+        // It is only a copy of the state in the workspace's own backend.
+        StrayFile::Restored(_) if row.is_external => return Ok(()),
+        StrayFile::Restored(key) => (&home.blobs, key, RESTORED, None),
+    };
+    let body = BodyAt::of_object(Arc::clone(blobs), key).await?;
+    let facts = stream(&body, contents::read_facts).await??.says.judge()?;
+    let id: StateVersionId = deps.ids.mint();
+    let key = key_of(&row, id.0);
+    let copied = copy(&body, (&*home.blobs, &key), None, None).await?;
+    let new = NewVersion {
+        id,
+        serial: facts.serial,
+        lineage: &facts.lineage,
+        lock_id: None,
+        md5: copied.md5,
+        sha256: copied.sha256,
+        size_bytes: copied.size_bytes,
+        key: &key,
+        store_id: home.store_id,
+        terraform_version: facts.terraform_version.as_deref(),
+        opaque: facts.opaque,
+        run_id,
+        created_by: None,
+        rolled_back_from: None,
+        resource_count: None,
+    };
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    let row = lock_row(&tx, None, workspace_id).await?;
+    let is_new = store::find_kept(&tx, workspace_id, new.sha256).await?.is_none();
+    if is_new {
+        quarantine(&tx, deps.ids, &Author { actor: Actor::System, run_id }, &row, reason, &new).await?;
+    }
+    tx.commit().await?;
+    drop(conn);
+    if !is_new {
+        discard_body(&*home.blobs, &key).await;
+    }
+    Ok(())
+}

@@ -1,0 +1,49 @@
+//! The audiences, such as Vault, for which a workspace's runs get identity tokens.
+
+use std::collections::{BTreeMap, HashMap};
+
+use super::{InvalidField, Workspace, WorkspaceKind, options_store};
+use crate::Deps;
+use crate::formats::ids::WorkspaceId;
+use crate::formats::variables::environment::{INPUT_PREFIX, check_name};
+use crate::platform::db::{DbError, Query};
+use crate::targets::issuer_keys::{self, check_audience};
+
+/// Audiences by the name of the environment variable that gets the token.
+pub(crate) type Audiences = BTreeMap<String, String>;
+
+/// Each one costs a signature and an audit entry for every command of a run.
+const AUDIENCES_MAX: usize = 8;
+
+pub(super) fn check(deps: &Deps, workspace: &Workspace, audiences: &Audiences) -> Result<(), InvalidField> {
+    let invalid = |reason: String| InvalidField::new("identity_tokens", reason);
+    if audiences.len() > AUDIENCES_MAX {
+        return Err(invalid(format!("a workspace can have at most {AUDIENCES_MAX}")));
+    }
+    for (name, audience) in audiences {
+        if workspace.kind == WorkspaceKind::Helm {
+            return Err(invalid("a Helm workspace cannot have identity tokens".into()));
+        }
+        issuer_keys::service::issuer(deps).map_err(|off| invalid(format!("cannot be used here: {off}")))?;
+        check_name(name).map_err(invalid)?;
+        if name.starts_with(INPUT_PREFIX) {
+            return Err(invalid(format!(
+                "{name} would put the plan's token into the saved plan, and so into the apply"
+            )));
+        }
+        check_audience(audience).map_err(|why| invalid(format!("the audience of {name} {why}")))?;
+    }
+    Ok(())
+}
+
+pub(crate) async fn find(query: &impl Query, id: WorkspaceId) -> Result<Audiences, DbError> {
+    Ok(of_workspaces(query, &[id]).await?.remove(&id).unwrap_or_default())
+}
+
+/// Omits the workspaces without any.
+pub(crate) async fn of_workspaces(
+    query: &impl Query,
+    ids: &[WorkspaceId],
+) -> Result<HashMap<WorkspaceId, Audiences>, DbError> {
+    options_store::list_audiences(query, ids).await
+}

@@ -1,0 +1,104 @@
+//! State that never became a version: on an agent's host, and as a run's artifact.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use plumbline_agent::{Agent, Config};
+use plumbline_core::formats::protocol::ArtifactKind;
+use plumbline_core::platform::adapters::LocalLauncher;
+use plumbline_runtime::Function;
+use plumbline_test_support::agent::InProcess;
+use plumbline_test_support::api::pools::{assign_pool, text};
+use plumbline_test_support::plane::TestPlane;
+use plumbline_test_support::polling::INTERVAL;
+use plumbline_test_support::store::object_stores;
+use plumbline_test_support::store::state_client::state;
+use plumbline_test_support::world::WorkspaceFixture;
+use serde_json::{Value, json};
+
+async fn quarantined(world: &WorkspaceFixture) -> Vec<Value> {
+    let page = world.get(&format!("workspaces/{}/quarantined-states", world.workspace)).await.1;
+    page["items"].as_array().unwrap().clone()
+}
+
+async fn unblock(world: &WorkspaceFixture) -> u16 {
+    world
+        .post(&format!("workspaces/{}/unblock", world.workspace), json!({ "note": "checked" }))
+        .await
+        .0
+        .as_u16()
+}
+
+#[tokio::test]
+async fn an_agent_delivers_the_newest_state_of_an_unknown_run_but_only_to_its_own_pool() {
+    let (store, mut plane) = (object_stores::directory().await, TestPlane::start().await);
+    plane.deps.blobs = store.blobs.clone();
+    let (world, scratch) = (WorkspaceFixture::on(plane).await, tempfile::tempdir().unwrap());
+    let other = world.add_workspace(json!({ "name": "other" })).await;
+    let config = Config::new("https://plumbline.test", &scratch.path().join("token"), scratch.path());
+    std::fs::write(&config.token_file, text(&assign_pool(&world).await["token"]["secret"])).unwrap();
+    let newest = state(10, "l", "newest");
+    let leave = |workspace: &str| {
+        let spool = scratch.path().join(format!("private/executors/{workspace}-1/unsaved-state"));
+        std::fs::create_dir_all(&spool).unwrap();
+        let origin = json!({ "workspace_id": workspace, "run_id": uuid::Uuid::nil() }).to_string();
+        for (name, content) in
+            [("origin.json", &origin), ("state-9.json", &state(9, "l", "old")), ("state-10.json", &newest)]
+        {
+            std::fs::write(spool.join(name), content).unwrap();
+        }
+        spool
+    };
+    let run_agent = async || {
+        let callback = InProcess(plumbline_callback::router(world.plane.as_function(Function::Callback)));
+        let launcher = LocalLauncher::new(PathBuf::new(), scratch.path().join("unused"), Vec::new());
+        let mut agent = Agent::open(config.clone(), Arc::new(callback), Arc::new(launcher)).unwrap();
+        agent.sync().await.unwrap();
+        agent.drain();
+        while !agent.is_finished() {
+            tokio::time::sleep(INTERVAL).await;
+            agent.sync().await.unwrap();
+        }
+    };
+    let (own, foreign) = (leave(&world.workspace), leave(&other));
+
+    run_agent().await;
+
+    assert!(!own.exists() && foreign.exists());
+    assert_eq!(world.get(&format!("workspaces/{other}")).await.1["blocked"], Value::Null);
+    let found = quarantined(&world).await.remove(0);
+    assert_eq!(json!([found["reason"], found["serial"]]), json!(["unsaved", 10]));
+    let path = format!("quarantined-states/{}", text(&found["id"]));
+    let link = world.get(&format!("{path}/download?redirect=false")).await.1;
+    assert_eq!(reqwest::get(text(&link["url"])).await.unwrap().text().await.unwrap(), newest);
+    assert_eq!(unblock(&world).await, 409);
+    assert_eq!(world.post(&format!("{path}/promote"), json!({})).await.1["serial"], 10);
+    assert_eq!(unblock(&world).await, 200);
+
+    // As if the agent had died before it removed the files.
+    leave(&world.workspace);
+    run_agent().await;
+    assert!(!own.exists());
+    assert_eq!(quarantined(&world).await.len(), 1);
+    assert_eq!(world.get(&format!("workspaces/{}", world.workspace)).await.1["blocked"], Value::Null);
+}
+
+#[tokio::test]
+async fn an_errored_state_is_quarantined_and_needs_a_decision() {
+    let world = WorkspaceFixture::new().await;
+    let (run, apply) = world.applying().await;
+    for _ in 0..2 {
+        assert_eq!(apply.upload(ArtifactKind::ErroredState, state(4, "l", "errored").as_bytes()).await, 204);
+    }
+    apply.fail("permanent", "terraform apply failed").await;
+
+    let all = quarantined(&world).await;
+    let [found] = all.as_slice() else { panic!("{all:?}") };
+    assert_eq!(json!([found["reason"], found["run_id"]]), json!(["unsaved", run]));
+    assert_eq!(unblock(&world).await, 409);
+    assert_eq!(
+        world.post(&format!("quarantined-states/{}/promote", text(&found["id"])), json!({})).await.1["serial"],
+        4
+    );
+    assert_eq!(unblock(&world).await, 200);
+}
