@@ -13,6 +13,7 @@ use std::time::Duration;
 use chrono::Utc;
 use plumbline_formats::protocol::aws_profiles::RunTokenRequest;
 use plumbline_formats::protocol::{AwsCredentials, AwsKeys, AwsRole, Bundle, RunPhase, TokenFile, TokenFor};
+use plumbline_formats::variables::credentials::is_credential;
 use plumbline_state_proxy::Pauses;
 use plumbline_sts::{Sts, StsError};
 use serde_json::{Value, json};
@@ -115,7 +116,9 @@ impl Cloud {
         };
         let password = hex::encode(rand::random::<[u8; 32]>());
         let (profiles, secret_files) = Default::default();
-        let is_secret = |name: &str| SECRET_WORDS.iter().any(|word| name.to_uppercase().contains(word));
+        let is_secret = |name: &str| {
+            is_credential(name) || SECRET_WORDS.iter().any(|word| name.to_uppercase().contains(word))
+        };
         let of_host = settings.host.variables.iter().filter(|(name, _)| is_secret(name));
         let (token_files, host_secrets) =
             (bundle.token_files.clone(), of_host.map(|(_, value)| value.clone()).collect());

@@ -399,7 +399,7 @@ pub(crate) fn passed_on() -> Vec<(OsString, OsString)> {
         "TZ",
     ];
     let inherited = NAMES.iter().filter_map(|name| Some((OsString::from(name), std::env::var_os(name)?)));
-    inherited.chain(plumbline_http::git_authorities()).collect()
+    inherited.chain(plumbline_http::git_authorities()).chain(plumbline_http::proxy_exceptions()).collect()
 }
 
 /// The start of the redaction set: the bundle's secrets, which include earlier values, and those obtained with them.

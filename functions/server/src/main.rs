@@ -69,7 +69,10 @@ async fn main() -> ExitCode {
 
 async fn run(command: Command) -> anyhow::Result<()> {
     match command {
-        Command::Serve => serve().await,
+        Command::Serve => {
+            plumbline_http::check_proxies().map_err(anyhow::Error::msg)?;
+            serve().await
+        }
         Command::Migrate => {
             let deployment = Box::pin(plumbline_migrate::deploy_from_environment()).await?;
             tracing::info!(

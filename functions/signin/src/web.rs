@@ -41,6 +41,7 @@ pub(crate) struct Web {
 impl Web {
     pub(crate) fn new(deps: &Deps) -> Result<Self, WebError> {
         let http = plumbline_http::builder()
+            .proxy(reqwest::Proxy::custom(plumbline_http::proxy_for))
             .redirect(reqwest::redirect::Policy::none())
             .timeout(TIMEOUT)
             .connect_timeout(CONNECT_TIMEOUT)

@@ -8,7 +8,8 @@ use base64::Engine as _;
 use plumbline_core::formats::protocol::*;
 use plumbline_test_support::executor::fake_tool;
 use plumbline_test_support::executor::world::{ExecutorFixture, Finished, open_directory};
-use plumbline_test_support::fake_sts::{Canned, FakeSts, REGION};
+use plumbline_test_support::fake_sts::{Canned, FakeSts, REGION, Trust};
+use plumbline_test_support::idp::Idp;
 use plumbline_test_support::polling::eventually;
 use serde_json::{Value, json};
 
@@ -317,6 +318,33 @@ async fn the_hosts_identity_assumes_a_linked_accounts_role_and_goes_no_further()
         assert_eq!((&*seen["AWS_EC2_METADATA_DISABLED"], &*seen["AWS_REGION"]), ("true", "eu-west-1"));
         assert!(!seen.keys().any(|name| name.starts_with("AWS_CONTAINER_")), "{:?}", seen.keys());
     }
+}
+
+#[tokio::test]
+async fn the_hosts_token_file_assumes_the_hosts_role_and_then_the_accounts() {
+    let (sts, idp, host) = (FakeSts::start().await, Idp::start().await, open_directory());
+    let (role, subject) = ("arn:aws:iam::999999999999:role/host", "system:serviceaccount:plumbline:agent");
+    sts.trusting_role(
+        role,
+        Trust { issuer: idp.issuer.clone(), audience: "sts".into(), subject: subject.into() },
+    );
+    sts.role(ROLE, "arn:aws:sts::999999999999:assumed-role/host/plumbline-agent", Some(EXTERNAL_ID));
+    let file = host.path().join("token");
+    let claims = json!({ "iss": idp.issuer, "aud": "sts", "sub": subject, "exp": u32::MAX });
+    std::fs::write(&file, idp.sign(&claims) + "\n").unwrap();
+    let mut watched = Watched::with_role(&sts, None, EXTERNAL_ID);
+    let variables = [
+        ("PLUMBLINE_HOST_IDENTITY", "on"),
+        ("AWS_ROLE_ARN", role),
+        ("AWS_WEB_IDENTITY_TOKEN_FILE", file.to_str().unwrap()),
+    ];
+    watched.world.environment.extend(variables.map(|(name, value)| (name.into(), value.into())));
+
+    assert_eq!(watched.world.run().await.code, Some(0), "{}", watched.world.executor_log());
+
+    let (seen, session) = (watched.environment("plan"), sts.sessions().pop().unwrap());
+    assert_eq!((&seen["AWS_ACCESS_KEY_ID"], session.role_arn.as_str()), (&session.access_key_id, ROLE));
+    assert!(!seen.contains_key("AWS_WEB_IDENTITY_TOKEN_FILE"));
 }
 
 #[tokio::test]

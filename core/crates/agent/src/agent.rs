@@ -29,8 +29,9 @@ pub struct Agent {
     /// Whether the server has acknowledged the drain, and so assigns nothing more.
     has_withdrawn: bool,
     has_synced: bool,
+    has_local_executors: bool,
     is_disk_full: bool,
-    deliveries: Deliveries,
+    pub(crate) deliveries: Deliveries,
     /// Why the token file was last unusable, so that each reason is logged once.
     token_error: Option<String>,
 }
@@ -61,6 +62,7 @@ impl Agent {
         if identity.take_if(|identity| identity.machine_id != config.machine_id).is_some() {
             tracing::warn!("the directory comes from another machine; registering a new agent");
         }
+        let has_local_executors = launcher.name() == "local";
         let executors = Executors::new(launcher, config.server_url.clone());
         Ok(Self {
             config,
@@ -71,6 +73,7 @@ impl Agent {
             is_draining: false,
             has_withdrawn: false,
             has_synced: false,
+            has_local_executors,
             is_disk_full: false,
             deliveries: Deliveries::new(attempts),
             token_error: None,
@@ -80,8 +83,9 @@ impl Agent {
     /// Reports the executors, then launches and stops those that the response names. Safe to repeat after any error.
     pub async fn sync(&mut self) -> Result<Round, AgentError> {
         self.executors.observe().await;
-        let was_full = std::mem::replace(&mut self.is_disk_full, self.config.is_disk_full());
-        if self.is_disk_full && !was_full {
+        let is_full = self.has_local_executors && self.config.is_disk_full();
+        let was_full = std::mem::replace(&mut self.is_disk_full, is_full);
+        if is_full && !was_full {
             tracing::warn!(directory = self.config.platform.tmpdir, "TMPDIR is full; offering no slots");
         }
         let token_error = match self.rotate().await {

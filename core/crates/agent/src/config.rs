@@ -37,8 +37,6 @@ pub struct Config {
     pub machine_id: Option<String>,
     /// Whether only the mode of the token file keeps runs from reading it.
     pub relies_on_file_mode: bool,
-    /// Whether executors work in the agent's own `TMPDIR`.
-    pub uses_own_tmpdir: bool,
 }
 
 impl Config {
@@ -61,7 +59,6 @@ impl Config {
             },
             machine_id: MACHINE_ID_FILES.iter().find_map(|path| std::fs::read_to_string(path).ok()),
             relies_on_file_mode: false,
-            uses_own_tmpdir: false,
         }
     }
 
@@ -88,11 +85,10 @@ impl Config {
         Ok(token.to_owned())
     }
 
-    /// An agent with a full disk would use up the attempts of its pool's runs.
+    /// For local executors. An agent with a full disk would use up the attempts of its pool's runs.
     pub(crate) fn is_disk_full(&self) -> bool {
         let free = |disk: Statvfs| disk.blocks_available().saturating_mul(disk.fragment_size());
-        self.uses_own_tmpdir
-            && statvfs(self.platform.tmpdir.as_str()).is_ok_and(|disk| free(disk) < FREE_BYTES_MIN)
+        statvfs(self.platform.tmpdir.as_str()).is_ok_and(|disk| free(disk) < FREE_BYTES_MIN)
     }
 
     /// A run has its own user and group, so only the permissions of others apply.

@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 const PRIVATE: &str = "private";
 /// The directory of the local launcher.
 pub(crate) const EXECUTORS: &str = "private/executors";
+pub(crate) const CONTAINER_COPY: &str = "private/container-state";
 const IDENTITY: &str = "identity.json";
 
 #[derive(Deserialize, Serialize)]

@@ -18,6 +18,8 @@ use crate::Config;
 use crate::directory::EXECUTORS;
 
 type Settings = BTreeMap<String, String>;
+/// The launcher, and the same one again if it is Docker's.
+type Launchers = (Arc<dyn Launcher>, Option<Arc<DockerLauncher>>);
 
 const ISOLATION: &str = "PLUMBLINE_ISOLATION";
 const HOST_CACHE: &str = "PLUMBLINE_HOST_CACHE";
@@ -49,28 +51,30 @@ pub fn docker_settings(mut settings: Settings) -> anyhow::Result<Settings> {
 }
 
 /// Also sets the fields of `config` that depend on the launcher.
-pub(crate) fn from_environment(config: &mut Config, isolates: bool) -> anyhow::Result<Arc<dyn Launcher>> {
+pub(crate) fn from_environment(config: &mut Config, isolates: bool) -> anyhow::Result<Launchers> {
     let settings: Settings = std::env::vars_os()
         .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
         .filter(|(_, value)| !value.is_empty())
         .collect();
     let profiles = Profiles::parse(settings.get(profiles::VARIABLE).map_or("", String::as_str))?;
     config.profiles = profiles.definitions::<Value>()?.into_keys().collect();
+    let mut docker = None;
     let launcher: Arc<dyn Launcher> = match settings.get("PLUMBLINE_LAUNCHER").map(String::as_str) {
         None | Some("local") => {
             if isolates {
                 require_isolation(&settings, &profiles)?;
             }
             require_usable_host(isolates)?;
-            config.uses_own_tmpdir = true;
             config.relies_on_file_mode = isolates;
-            return Ok(Arc::new(local(&settings, &config.directory, isolates)?.with_profiles(&profiles)?));
+            let launcher = local(&settings, &config.directory, isolates)?.with_profiles(&profiles)?;
+            return Ok((Arc::new(launcher), None));
         }
         Some("docker") => {
             let token_file = absolute(&config.token_file)?;
             config.relies_on_file_mode = binds(&settings).any(|(source, _)| token_file.starts_with(source));
             let launcher = Arc::new(DockerLauncher::new(docker_settings(settings.clone())?)?);
             tokio::spawn(Arc::clone(&launcher).clean_up());
+            docker = Some(Arc::clone(&launcher));
             launcher
         }
         Some("kubernetes") => {
@@ -89,7 +93,7 @@ pub(crate) fn from_environment(config: &mut Config, isolates: bool) -> anyhow::R
     config.platform.user = "container".into();
     let tmpdir = settings.get(&[DOCKER_PREFIX, "TMPDIR"].concat());
     config.platform.tmpdir = tmpdir.map_or("container", String::as_str).to_owned();
-    Ok(launcher)
+    Ok((launcher, docker))
 }
 
 /// The variables that the operator gives to runs, with the settings that tell the executor so.

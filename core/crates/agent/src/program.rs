@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep_until};
 use tokio_util::sync::CancellationToken;
 
 use crate::config::SLOTS_DEFAULT;
-use crate::directory::Identity;
+use crate::directory::{CONTAINER_COPY, Identity};
 use crate::executors::check_launcher;
 use crate::transport::{REGISTER, call, token_refused};
 use crate::{Agent, AgentError, Config, Http, launchers};
@@ -55,12 +55,13 @@ pub struct Arguments {
 
 /// Runs an agent until it has drained. Cancelling `stop` starts the drain.
 pub async fn run(arguments: Arguments, stop: CancellationToken) -> Result<(), AgentError> {
+    plumbline_http::check_proxies().map_err(|why| AgentError::setup(anyhow::Error::msg(why)))?;
     let http = Http::new(&arguments.server)?;
     let mut config = Config::new(&arguments.server, &arguments.token_file, &arguments.directory);
     config.name = arguments.name.unwrap_or(config.name);
     config.slots = arguments.slots.into();
     config.once = arguments.once;
-    let launcher =
+    let (launcher, docker) =
         launchers::from_environment(&mut config, !arguments.no_isolation).map_err(AgentError::setup)?;
     check_launcher(&*launcher).await?;
     if arguments.check {
@@ -69,6 +70,9 @@ pub async fn run(arguments: Arguments, stop: CancellationToken) -> Result<(), Ag
     let watch_interval =
         if launcher.name() == "local" { PROCESS_WATCH_INTERVAL } else { CONTAINER_WATCH_INTERVAL };
     let mut agent = Agent::open(config, Arc::new(http), launcher)?;
+    if let Some(docker) = docker {
+        agent.deliveries.watch(docker, arguments.directory.join(CONTAINER_COPY));
+    }
     poll(&mut agent, watch_interval, &stop).await
 }
 

@@ -1,9 +1,12 @@
-//! Delivers the state that local executors left on this host into their workspaces' quarantine.
+//! Delivers the state that executors left on this host, or in its Docker containers, into their workspaces' quarantine.
+
+mod docker;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context as _, anyhow, bail};
+use plumbline_containers::DockerLauncher;
 use plumbline_core::formats::protocol::agents::{ERRORED_STATE, Origin, UnsavedReceipt, UnsavedState};
 use plumbline_core::formats::protocol::{Presigned, StateUploadBegin};
 use plumbline_core::platform::adapters::LocalLauncher;
@@ -13,12 +16,14 @@ use tokio::task::JoinHandle;
 
 use crate::Transport;
 use crate::transport::{UNSAVED_STATE, call};
+use docker::Containers;
 
 /// Syncs between two searches, for retries and for executors that the agent does not track.
 const SEARCH_SYNCS: u32 = 20;
 
 pub(crate) struct Deliveries {
     attempts: LocalLauncher,
+    containers: Option<Arc<Containers>>,
     /// The tracked executors at the previous sync.
     tracked: Vec<String>,
     syncs_until_search: u32,
@@ -28,7 +33,12 @@ pub(crate) struct Deliveries {
 
 impl Deliveries {
     pub(crate) fn new(attempts: LocalLauncher) -> Self {
-        Self { attempts, tracked: Vec::new(), syncs_until_search: 0, running: None }
+        Self { attempts, containers: None, tracked: Vec::new(), syncs_until_search: 0, running: None }
+    }
+
+    /// Also searches this launcher's containers. `copy` is a private path for their files.
+    pub(crate) fn watch(&mut self, docker: Arc<DockerLauncher>, copy: PathBuf) {
+        self.containers = Some(Arc::new(Containers::new(docker, copy)));
     }
 
     /// As of the last sync.
@@ -47,19 +57,26 @@ impl Deliveries {
         }
         self.syncs_until_search = SEARCH_SYNCS;
         let spools = self.attempts.unsaved_states(&self.tracked);
-        if spools.is_empty() {
+        if spools.is_empty() && self.containers.is_none() {
             return;
         }
         let (transport, secret) = (Arc::clone(transport), secret.to_owned());
+        let (containers, tracked) = (self.containers.clone(), self.tracked.clone());
         self.running = Some(tokio::spawn(async move {
             for spool in spools {
-                let path = spool.display().to_string();
-                match deliver(&*transport, &secret, spool).await {
-                    Ok(()) => tracing::info!(path, "the server has the unsaved state"),
-                    Err(error) => tracing::error!(path, "cannot deliver unsaved state: {error:#}"),
-                }
+                log(&spool.display().to_string(), deliver(&*transport, &secret, &spool).await);
+            }
+            if let Some(containers) = containers {
+                containers.deliver_all(&*transport, &secret, &tracked).await;
             }
         }));
+    }
+}
+
+fn log(place: &str, result: anyhow::Result<()>) {
+    match result {
+        Ok(()) => tracing::info!(place, "the server has the unsaved state"),
+        Err(error) => tracing::error!(place, "cannot deliver unsaved state: {error:#}"),
     }
 }
 
@@ -71,8 +88,9 @@ struct Found {
     is_newest: bool,
 }
 
-async fn deliver(transport: &dyn Transport, secret: &str, spool: PathBuf) -> anyhow::Result<()> {
-    let directory = spool.clone();
+/// Removes the directory once the server has all that it holds.
+async fn deliver(transport: &dyn Transport, secret: &str, spool: &Path) -> anyhow::Result<()> {
+    let directory = spool.to_owned();
     let Found { state, path, is_newest } = tokio::task::spawn_blocking(move || find(&directory)).await??;
     let offer = async || {
         let receipt = call::<UnsavedReceipt>(transport, UNSAVED_STATE, secret, json!(state)).await?;

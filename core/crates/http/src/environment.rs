@@ -20,6 +20,33 @@ pub fn proxy_for(url: &Url) -> Option<String> {
     (!is_loopback && matcher.intercept(&origin).is_some()).then_some(proxy)
 }
 
+/// Internal. An invalid proxy would otherwise be ignored. The error names the variable, but not its value.
+#[doc(hidden)]
+pub fn check_proxies() -> Result<(), String> {
+    let is_url = |proxy: String| {
+        let url = if proxy.contains("://") { proxy } else { format!("http://{proxy}") };
+        Url::parse(&url).is_ok_and(|url| url.has_host())
+    };
+    match PROXIES.into_iter().find(|name| variable(name).is_some_and(|proxy| !is_url(proxy))) {
+        Some(name) => {
+            Err(format!("{name} must be a URL such as http://proxy:3128, with any password percent-encoded"))
+        }
+        None => Ok(()),
+    }
+}
+
+/// Internal. With a proxy, the exceptions for programs that would send loopback requests to it.
+#[doc(hidden)]
+pub fn proxy_exceptions() -> Vec<(OsString, OsString)> {
+    let listed = variable("NO_PROXY");
+    // A wildcard must be the whole value.
+    if PROXIES.into_iter().all(|name| variable(name).is_none()) || listed.as_deref() == Some("*") {
+        return Vec::new();
+    }
+    let all = Vec::from_iter(listed.into_iter().chain(["localhost,127.0.0.1".to_owned()])).join(",");
+    ["NO_PROXY", "no_proxy"].map(|name| (name.into(), all.as_str().into())).into()
+}
+
 /// Internal. Whether only the proxy resolves the URL's host, and must therefore refuse private addresses. The caller still
 /// checks a literal address.
 #[doc(hidden)]

@@ -15,7 +15,9 @@ use reqwest::redirect::Policy;
 use reqwest::{Client, ClientBuilder, Proxy, Response, Url};
 
 #[doc(hidden)]
-pub use self::environment::{git_authorities, is_resolved_by_proxy, proxy_for, proxy_passwords};
+pub use self::environment::{
+    check_proxies, git_authorities, is_resolved_by_proxy, proxy_exceptions, proxy_for, proxy_passwords,
+};
 
 /// Internal. The request header in which executors and agents name the URL at which they reach the server.
 #[doc(hidden)]

@@ -2,6 +2,7 @@
 
 use axum::Json;
 use axum::extract::State;
+use axum::http::StatusCode;
 use plumbline_api::body::Body;
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
@@ -17,6 +18,10 @@ pub(crate) async fn issue(
     Attempt(caller): Attempt,
     Body(request): Body<RunTokenRequest>,
 ) -> Result<Json<IdentityToken>, Problem> {
+    if request.wanted.is_none() && request.variable.is_none() {
+        let (status, detail) = (StatusCode::UNPROCESSABLE_ENTITY, "`for` or `variable` is required.");
+        return Err(Problem::new(status, "invalid-field", "Invalid field value", detail).with("field", "for"));
+    }
     Ok(Json(identity_tokens::issue_requested(&deps, &caller, &request).await?))
 }
 

@@ -29,6 +29,7 @@ pub use service::serve_docker_launcher;
 pub(crate) const NAME: &str = "docker";
 const ENGINE_URL: &str = "http://localhost";
 const LAUNCH_LOCKS: usize = 16;
+const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Launches executors as containers. An installation must have only one, which other processes reach through the relay.
 pub struct DockerLauncher {
@@ -71,6 +72,17 @@ impl DockerLauncher {
     /// Removes this installation's finished containers whose retention has passed at `now`, with their volumes. Those that
     /// may hold unsaved state stay.
     pub async fn remove_expired(&self, now: DateTime<Utc>) -> Result<(), LaunchError> {
+        for name in self.finished().await? {
+            if let Err(error) = self.remove_if_expired(&name, now).await {
+                tracing::warn!(executor.handle = name, %error, "failed to remove an executor container");
+            }
+        }
+        Ok(())
+    }
+
+    /// The names of this installation's containers that do not run.
+    #[doc(hidden)]
+    pub async fn finished(&self) -> Result<Vec<String>, LaunchError> {
         let label = format!("{}={}", attempt::LABEL, self.template.owner);
         let filters = json!({ "label": [label], "status": ["created", "exited", "dead"] }).to_string();
         let mut url = Url::parse(ENGINE_URL).expect("a constant URL is valid");
@@ -78,21 +90,33 @@ impl DockerLauncher {
         url.query_pairs_mut().append_pair("all", "true").append_pair("filters", &filters);
         let listed = success(send(self.http.get(url)).await?)?;
         let containers: &[Value] = listed.as_array().map(Vec::as_slice).unwrap_or_default();
-        for summary in containers {
-            let name = summary["Names"][0].as_str().unwrap_or_default().trim_start_matches('/');
-            if let Err(error) = self.remove_if_expired(name, now).await {
-                tracing::warn!(executor.handle = name, %error, "failed to remove an executor container");
-            }
-        }
-        Ok(())
+        let names = containers.iter().filter_map(|summary| summary["Names"][0].as_str());
+        Ok(names.map(|name| name.trim_start_matches('/').to_owned()).collect())
+    }
+
+    /// Removes a finished container with its volumes.
+    #[doc(hidden)]
+    pub async fn remove(&self, name: &str) -> Result<(), LaunchError> {
+        // `v` removes anonymous volumes only. Without `force`, the engine refuses to remove a running container.
+        success(send(self.request(Method::DELETE, &format!("/containers/{name}?v=true"))).await?).map(drop)
+    }
+
+    /// A tar archive of the container's directory for unsaved state, if it has one.
+    #[doc(hidden)]
+    pub async fn download_spool(&self, name: &str) -> reqwest::Result<Option<reqwest::Response>> {
+        let request = self.request(Method::GET, &format!("/containers/{name}/archive?path={SPOOL}"));
+        let response = request.timeout(DOWNLOAD_TIMEOUT).send().await?;
+        Some(response)
+            .filter(|one| one.status() != StatusCode::NOT_FOUND)
+            .map(|one| one.error_for_status())
+            .transpose()
     }
 
     async fn remove_if_expired(&self, name: &str, now: DateTime<Utc>) -> Result<(), LaunchError> {
         if self.inspect(name).await?.is_some_and(|found| container::is_expired(&found, now))
             && !self.has_spool(name).await?
         {
-            // `v` removes anonymous volumes only. Without `force`, the engine refuses to remove a running container.
-            success(send(self.request(Method::DELETE, &format!("/containers/{name}?v=true"))).await?)?;
+            self.remove(name).await?;
         }
         Ok(())
     }
