@@ -191,6 +191,12 @@ pub async fn give_back(tx: &Tx<'_>, lease: Lease, delay: Duration, why: &str) ->
     requeue(tx, lease, delay, why, true).await
 }
 
+/// Adds fields to the payload that later attempts get.
+#[doc(hidden)]
+pub async fn record_progress(db: &Db, lease: Lease, fields: &Value) -> Result<(), FailedAttempt> {
+    store::extend_payload(&db.conn().await.map_err(database)?, lease, fields).await.map_err(database)
+}
+
 /// The attempt waits for something else, and holds nothing meanwhile: it goes on when it is [`hasten`]ed, or after `delay`.
 pub async fn park(tx: &Tx<'_>, lease: Lease, delay: Duration) -> Result<(), TaskError> {
     leave(tx, Leaving { lease, outcome: None, error: None, result: None, delay, unburned: true }).await

@@ -102,6 +102,13 @@ pub(super) async fn claim(query: &impl Query, terms: &ClaimTerms<'_>) -> Result<
     rows.iter().map(claimed_from_row).collect::<Result<_, _>>().map(Claim::Tasks)
 }
 
+const EXTEND_PAYLOAD: &str =
+    "UPDATE tasks SET payload = payload || $3 WHERE id = $1 AND lease_token = $2 AND status = 'running'";
+
+pub(super) async fn extend_payload(query: &impl Query, lease: Lease, fields: &Value) -> Result<(), DbError> {
+    query.execute(EXTEND_PAYLOAD, &[&lease.task_id, &lease.token, fields]).await.map(drop)
+}
+
 const FIND_HELD: &str = "
     SELECT id, lease_token, kind, business_unit_id, subject_id, payload, attempts, attempts_max, traceparent,
            requested_by, extract(epoch FROM claimed_at - run_after)::float8 AS waited_seconds

@@ -37,13 +37,13 @@ struct Login {
     name: &'static str,
 }
 
-/// Hands a mail to the unit's host. With `may_wait`, one deferred recipient defers the whole mail, so that nobody gets it twice.
+/// Hands a mail to the unit's host. `reached` lists the recipients that have it, and who are therefore left out.
 pub(super) async fn send(
     deps: &Deps,
     id: Uuid,
     letter: &Letter,
     oauth: Option<&SmtpOAuth>,
-    may_wait: bool,
+    reached: &mut Vec<String>,
 ) -> Result<(), NotSent> {
     let own_name = Url::parse(&deps.public_url).ok().and_then(|url| url.domain().map(str::to_owned));
     let mail = compose(id, letter, own_name.as_deref().unwrap_or("plumbline.invalid"))?;
@@ -55,7 +55,7 @@ pub(super) async fn send(
     let login = login(deps, letter, oauth).await?;
     let session = async {
         let session = connect(letter, login.as_ref(), encryption, &addresses, &hello).await?;
-        deliver(session, &letter.host, &mail, may_wait).await
+        deliver(session, &letter.host, &mail, reached).await
     };
     match tokio::time::timeout(SESSION_TIMEOUT, session).await {
         Ok(ended) => ended,
@@ -154,30 +154,34 @@ async fn deliver(
     mut session: AsyncSmtpConnection,
     host: &str,
     mail: &Message,
-    may_wait: bool,
+    reached: &mut Vec<String>,
 ) -> Result<(), NotSent> {
     let failed = |error: Error| said(host, "the message", &error);
     session.command(Mail::new(mail.envelope().from().cloned(), Vec::new())).await.map_err(failed)?;
-    let (recipients, mut rejected) = (mail.envelope().to(), Vec::new());
-    for address in recipients {
-        let Err(error) = session.command(Rcpt::new(address.clone(), Vec::new())).await else { continue };
-        match error.status().filter(|_| error.is_permanent() || !may_wait) {
-            Some(code) => rejected.push(format!("{address} ({code})")),
-            None => return Err(said(host, address.as_ref(), &error)),
+    let (mut accepted, mut rejected, mut is_deferred) = (Vec::new(), Vec::new(), false);
+    for address in mail.envelope().to().iter().filter(|address| !reached.contains(&address.to_string())) {
+        match session.command(Rcpt::new(address.clone(), Vec::new())).await {
+            Ok(_) => accepted.push(address.to_string()),
+            Err(error) => {
+                let code = error.status().ok_or_else(|| said(host, address.as_ref(), &error))?;
+                rejected.push(format!("{address} ({code})"));
+                is_deferred |= error.is_transient();
+            }
         }
     }
-    let is_accepted = rejected.len() < recipients.len();
-    if is_accepted {
+    if !accepted.is_empty() {
         session.command(Data).await.map_err(failed)?;
         session.message(&mail.formatted()).await.map_err(failed)?;
+        reached.extend(accepted);
     }
     // The host has the mail: how the two part changes nothing.
     session.abort().await;
     if rejected.is_empty() {
         return Ok(());
     }
-    let others = if is_accepted { "; it accepted the mail for the other recipients" } else { "" };
-    Err(NotSent::Refused(format!("{host} rejected {}{others}", rejected.join(", "))))
+    let others = if reached.is_empty() { "" } else { "; it accepted the mail for the other recipients" };
+    let why = format!("{host} rejected {}{others}", rejected.join(", "));
+    Err(if is_deferred { NotSent::Later(why) } else { NotSent::Refused(why) })
 }
 
 /// Whether the server's own certificate is among the configured ones. The handshake has proved that it has the key.

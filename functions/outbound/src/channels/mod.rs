@@ -10,12 +10,15 @@ use plumbline_core::delivery::notifications::tasks::{Destination, Outgoing, open
 use plumbline_core::delivery::notifications::wait_after;
 use plumbline_core::platform::adapters::web::WebError;
 use plumbline_core::platform::config::ChannelTest;
+use plumbline_core::platform::tasks::service::record_progress;
 use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
 use serde_json::{Value, json};
 
 /// One message, from the first look at the host's name to the last answer. Short, because a dead host has this much of
 /// one of its unit's places for short tasks.
 const TIMEOUT: Duration = Duration::from_secs(10);
+/// The field of a task's payload with the recipients that a retry leaves out.
+const REACHED: &str = "reached_recipients";
 
 /// Why a message has not arrived: a sentence for people, without a secret.
 enum NotSent {
@@ -44,7 +47,12 @@ pub(crate) async fn notify(deps: &Deps, task: &ClaimedTask) -> Result<Value, Fai
         Err(why) => return Ok(json!({ "sent": false, "detail": why })),
     };
     let wait = |asked| wait_after(task.attempts, asked);
-    match send(deps, &outgoing, task.attempts < task.attempts_max).await {
+    let mut reached: Vec<String> = serde_json::from_value(task.payload[REACHED].clone()).unwrap_or_default();
+    let sent = send(deps, &outgoing, &mut reached).await;
+    if sent.is_err() && !reached.is_empty() {
+        record_progress(&deps.db, task.lease, &json!({ REACHED: reached })).await?;
+    }
+    match sent {
         Ok(()) => Ok(json!({ "sent": true })),
         Err(NotSent::Later(why)) => Err(FailedAttempt::RetryAfter(why, wait(None))),
         Err(NotSent::After(why, asked)) => Err(FailedAttempt::RetryAfter(why, wait(Some(asked)))),
@@ -64,14 +72,14 @@ pub(crate) async fn test(deps: &Deps, task: &ClaimedTask) -> Result<Value, Faile
 /// Sends once; whatever goes wrong is the answer.
 pub(crate) async fn try_out(deps: &Deps, outgoing: &Outgoing) -> Result<(), String> {
     let (NotSent::Later(why) | NotSent::After(why, _) | NotSent::Refused(why)) =
-        match send(deps, outgoing, false).await {
+        match send(deps, outgoing, &mut Vec::new()).await {
             Ok(()) => return Ok(()),
             Err(not_sent) => not_sent,
         };
     Err(why)
 }
 
-async fn send(deps: &Deps, outgoing: &Outgoing, may_wait: bool) -> Result<(), NotSent> {
+async fn send(deps: &Deps, outgoing: &Outgoing, reached: &mut Vec<String>) -> Result<(), NotSent> {
     let Outgoing { delivery, smtp_oauth } = outgoing;
     match &delivery.to {
         Destination::SlackBot { token, body } => posts::slack(deps, token, body).await,
@@ -80,7 +88,7 @@ async fn send(deps: &Deps, outgoing: &Outgoing, may_wait: bool) -> Result<(), No
             posts::webhook(deps, delivery.id, url, secret.as_ref(), body).await
         }
         Destination::Mail(letter) => {
-            mail::send(deps, delivery.id, letter, smtp_oauth.as_ref(), may_wait).await
+            mail::send(deps, delivery.id, letter, smtp_oauth.as_ref(), reached).await
         }
     }
 }

@@ -68,14 +68,16 @@ async fn a_rejected_recipient_is_named_and_the_others_get_the_mail_once() {
                            "authorities": host.authority("ca") });
         office.set("smtp", smtp).await;
         office.world.planned().await;
-        for _ in 0..attempts {
-            assert_eq!(host.take(), []);
+        office.work().await;
+        let recipients = Vec::from_iter(host.take().into_iter().map(|mail| mail.to));
+        assert_eq!(recipients, [["TO:<ada@example.com>", "TO:<ops@example.com>"]]);
+        for _ in 1..attempts {
+            assert_eq!(office.messages("queued").await.len(), 1);
             office.world.run_sql("UPDATE tasks SET run_after = plumbline_now()").await;
             office.work().await;
         }
 
-        let recipients = Vec::from_iter(host.take().into_iter().map(|mail| mail.to));
-        assert_eq!(recipients, [["TO:<ada@example.com>", "TO:<ops@example.com>"]]);
+        assert_eq!(host.take(), []);
         let error = format!(
             "localhost rejected {name}@example.com ({code}); it accepted the mail for the other recipients"
         );
