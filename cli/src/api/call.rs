@@ -255,7 +255,7 @@ pub fn given(fields: Value) -> Map<String, Value> {
     fields.into_iter().filter(|(_, value)| !value.is_null()).collect()
 }
 
-fn needs_unit(error: &anyhow::Error) -> bool {
+pub(crate) fn needs_unit(error: &anyhow::Error) -> bool {
     matches!(error.downcast_ref(), Some(ApiError::Problem(problem)) if problem.slug() == "unit-required")
 }
 

@@ -15,6 +15,7 @@ mod state_upstream;
 mod upload;
 pub mod views;
 
+pub(crate) use call::needs_unit;
 pub use call::{Call, given};
 pub use client::Client;
 pub(crate) use client::http_client;

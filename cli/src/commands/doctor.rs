@@ -1,5 +1,6 @@
 //! `plumb doctor`: checks the server, the sign-in and the local tools, or with `--deep` the installation.
 
+mod connections;
 mod deep;
 mod installation;
 mod startup;
@@ -34,7 +35,7 @@ pub struct DoctorArgs {
     #[arg(long, value_name = "DIR", default_value_os_t = plumbline_tools::default_cache())]
     cache: PathBuf,
     /// Test the installation instead of the local tools: start an executor, and check /tmp, isolation, tool downloads,
-    /// the state lock and the object store. For superadmins; takes at most 10 minutes.
+    /// the state lock, the object store, single sign-on and Git credentials, and send a test email. For superadmins.
     #[arg(long)]
     deep: bool,
     /// Executor profile to test (default: the installation's default executor).
@@ -86,6 +87,7 @@ pub async fn run(global: &GlobalArgs, args: &DoctorArgs) -> anyhow::Result<Outco
             return Ok(Outcome::Interrupted);
         };
         checks.extend(more);
+        checks.extend(Box::pin(connections::check(&app)).await);
         checks.extend(installation::check(&app).await);
     } else {
         checks.push(deep::not_checked("self-test", "an earlier check failed".into(), None));

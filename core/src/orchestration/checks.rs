@@ -107,7 +107,7 @@ async fn sign_on(query: &impl Query, deps: &Deps) -> Result<Option<Check>, DbErr
             "a session can be refreshed for ever, so a user who was removed at the provider keeps their roles".into(),
             "Run `plumb config set auth.sign_on_max_hours 24`.",
         ),
-        hours => Check::ok("sign-on", format!("users sign on again after {hours} hours")),
+        hours => Check::ok("sign-on", format!("a new sign-on lasts at most {hours} hours")),
     }))
 }
 

@@ -1,4 +1,4 @@
-//! Checks provider settings before they are saved. It stores nothing and does not touch the cache that sign-ins use.
+//! Checks provider settings, before they are saved or as they are stored. It stores nothing and does not touch the cache that sign-ins use.
 
 use axum::extract::State;
 use axum::http::{StatusCode, header};
@@ -9,6 +9,7 @@ use openidconnect::{AuthType, DiscoveryError, IssuerUrl, JsonWebKey as _, UserIn
 use plumbline_api::body::Body;
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
+use plumbline_core::identity::oidc_logins::settings::{self, Provider};
 use plumbline_core::identity::oidc_logins::setup;
 use plumbline_core::platform::secrets::SecretText;
 use serde::Deserialize;
@@ -18,14 +19,21 @@ use url::{Url, form_urlencoded};
 use crate::provider::{ALGORITHMS, auth_type};
 use crate::web::{Web, WebError};
 
-/// The settings to check.
+/// The settings to check, or only the ticket to check the stored ones.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Candidate {
+pub(crate) struct CheckRequest {
     ticket: SecretText,
+    issuer: Option<String>,
+    client_id: Option<String>,
+    client_secret: Option<SecretText>,
+    redirect_uri: Option<String>,
+}
+
+struct Candidate {
     issuer: String,
     client_id: String,
-    /// Without it only the issuer is checked: the stored secret is never sent to a candidate.
+    /// Without it only the issuer is checked: the stored secret is never sent to another issuer or client.
     client_secret: Option<SecretText>,
     redirect_uri: String,
 }
@@ -33,9 +41,9 @@ pub(crate) struct Candidate {
 /// Responds with 204, or with a problem whose `field` names the setting to correct.
 pub(crate) async fn check(
     State(deps): State<Deps>,
-    Body(candidate): Body<Candidate>,
+    Body(request): Body<CheckRequest>,
 ) -> Result<StatusCode, Problem> {
-    if !setup::is_valid_ticket(&deps, &candidate.ticket).await? {
+    if !setup::is_valid_ticket(&deps, &request.ticket).await? {
         return Err(Problem::new(
             StatusCode::FORBIDDEN,
             "oidc-check-ticket-invalid",
@@ -43,6 +51,18 @@ pub(crate) async fn check(
             "The ticket has expired or was not issued by this installation. Start the check again.",
         ));
     }
+    let candidate = match (request.issuer, request.client_id, request.redirect_uri, request.client_secret) {
+        (Some(issuer), Some(client_id), Some(redirect_uri), client_secret) => {
+            Candidate { issuer, client_id, client_secret, redirect_uri }
+        }
+        (None, None, None, None) => {
+            let stored = settings::find(&deps.db.conn().await?, &deps).await?.provider;
+            let Provider { issuer, client_id, client_secret, redirect_uri, .. } =
+                stored.map_err(|missing| failed(ISSUER, &format!("{} is not set.", missing.join(", "))))?;
+            Candidate { issuer, client_id, client_secret: Some(client_secret), redirect_uri }
+        }
+        _ => return Err(failed(ISSUER, "The issuer, the client ID and the redirect URI are required.")),
+    };
     let web = Web::new(&deps).map_err(|error| Problem::internal(&error))?;
     let documents = discover(&web, &candidate.issuer).await.map_err(|why| failed(ISSUER, &why))?;
     let token_endpoint = token_endpoint(&web, &documents).map_err(|why| failed(ISSUER, why))?;

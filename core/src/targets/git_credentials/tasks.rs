@@ -46,6 +46,9 @@ pub(crate) async fn login(
     }
 }
 
+const PUBLIC: &str =
+    "the repository is public, so the token was not checked; test it with a private repository";
+
 /// Looks at a repository with one credential: a [`TestResult`]. That it cannot be reached is a result, too.
 #[plumbline_macros::boxed]
 pub async fn test(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
@@ -75,13 +78,23 @@ pub async fn test(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttemp
     let opened = found.ok_or_else(|| {
         FailedAttempt::Permanent("the credential was deleted or no longer matches this repository".into())
     })?;
-    let (outcome, detail) = match look(deps, opened, &repository).await {
+    let is_token = matches!(opened.secret, GitSecret::Token { .. });
+    let looked = look(deps, opened, &repository).await;
+    // Git sends a token only when the host asks for one.
+    let is_public =
+        looked.is_ok() && is_token && Git::new(deps).list_branches(&repository, None).await.is_ok();
+    let (outcome, detail) = match looked {
+        Ok(()) if is_public => (TestOutcome::Ok, PUBLIC.to_owned()),
         Ok(()) => (TestOutcome::Ok, "the repository is readable".to_owned()),
         Err(GitError::Refused(why)) => (TestOutcome::Refused, why),
         Err(GitError::HostKey(why)) => (TestOutcome::HostKeyMismatch, why),
         Err(GitError::Unavailable(why)) => (TestOutcome::Unreachable, why),
     };
-    Ok(json!(TestResult { outcome, detail, repo_url: repository.as_str().to_owned() }))
+    let mut result = json!(TestResult { outcome, detail, repo_url: repository.as_str().to_owned() });
+    if is_public {
+        result["is_public"] = true.into();
+    }
+    Ok(result)
 }
 
 async fn look(deps: &Deps, opened: Opened, repository: &RepoUrl) -> Result<(), GitError> {

@@ -111,6 +111,16 @@ async fn a_login_that_came_with_the_request_goes_before_the_stored_one() {
 }
 
 #[tokio::test]
+async fn a_public_repository_proves_nothing_about_a_token() {
+    let plane = plane().await;
+    let (admin, repository) = (plane.user(Role::Admin).await, Repository::with(&FILES));
+    let server = GitServer::serve(&repository, None).await;
+    let id = plane.store_credential(&admin, token_for(&host_of(&server.url), "pl4nted-wrong")).await;
+    let result = plane.short(&format!("{PATH}/{id}/test"), &admin, json!({ "repo_url": server.url })).await;
+    assert!(result["is_public"] == true && result["detail"].to_string().contains("not checked"), "{result}");
+}
+
+#[tokio::test]
 async fn a_test_says_what_the_repository_said_and_remembers_which_it_was() {
     let plane = plane().await;
     let admin = plane.user(Role::Admin).await;

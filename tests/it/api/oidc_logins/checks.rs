@@ -54,6 +54,19 @@ async fn a_check_names_the_wrong_setting_and_leaves_the_current_provider_alone()
 }
 
 #[tokio::test]
+async fn a_ticket_alone_checks_the_stored_provider() {
+    let world = OidcFixture::start().await;
+    let mut stored = json!({ "ticket": candidate(&world, &world.idp).await["ticket"] });
+    assert_eq!(check(&world, &stored).await.0, StatusCode::NO_CONTENT);
+    world.idp.set_mood(Mood::Fails(503));
+    assert_eq!(slug(&check(&world, &stored).await.1), "oidc-check-failed");
+
+    let other = Idp::start().await;
+    stored["issuer"] = json!(other.issuer);
+    assert_eq!((check(&world, &stored).await.0, other.asked()), (StatusCode::UNPROCESSABLE_ENTITY, 0));
+}
+
+#[tokio::test]
 async fn a_check_without_a_current_ticket_contacts_no_provider() {
     let world = OidcFixture::start().await;
     let expired = candidate(&world, &world.idp).await;
