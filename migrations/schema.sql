@@ -3435,6 +3435,7 @@ CREATE TABLE workspaces (
     was_generated boolean DEFAULT false NOT NULL,
     is_unconfirmed boolean DEFAULT false NOT NULL,
     is_retired boolean DEFAULT false NOT NULL,
+    identity_tokens jsonb DEFAULT '{}'::jsonb NOT NULL,
     CONSTRAINT workspaces_active_run FOREIGN KEY (business_unit_id, active_run_id) REFERENCES runs(business_unit_id, id) DEFERRABLE INITIALLY DEFERRED,
     CONSTRAINT workspaces_azure_subscription FOREIGN KEY (business_unit_id, azure_subscription_id) REFERENCES azure_subscriptions(business_unit_id, subscription_id),
     CONSTRAINT workspaces_blocked CHECK (((blocked_at IS NULL) = (blocked_reason IS NULL))),

@@ -406,6 +406,7 @@ routes! {
     LIST_QUARANTINED_STATES: 1 = Get "/api/v1/workspaces/{id}/quarantined-states";
     PROMOTE_QUARANTINED_STATE: 1 = Post "/api/v1/quarantined-states/{id}/promote";
     DOWNLOAD_QUARANTINED_STATE: 1 = Get "/api/v1/quarantined-states/{id}/download";
+    DOWNLOAD_DELETED_STATE: 1 = Get "/api/v1/deleted-workspaces/{id}/state";
     DISCARD_QUARANTINED_STATE: 1 = Post "/api/v1/quarantined-states/{id}/discard";
     ACCEPT_NEXT_LINEAGE: 1 = Post "/api/v1/workspaces/{id}/accept-next-lineage";
     GET_STATE_LOCK: 1 = Get "/api/v1/workspaces/{id}/state-lock";
@@ -449,6 +450,7 @@ routes! {
     GET_EXECUTOR_STARTUP: 0 = Get "/api/v1/admin/executor-startup";
     PAUSE_INSTALLATION: 0 = Post "/api/v1/admin/pause";
     RESUME_INSTALLATION: 0 = Post "/api/v1/admin/resume";
+    GET_SIGN_ON_SETUP: 0 = Get "/api/v1/admin/single-sign-on";
     START_SELF_TEST: 0 = Post "/api/v1/admin/self-test";
     GET_SELF_TEST: 0 = Get "/api/v1/admin/self-test";
     DELETE_SELF_TEST: 0 = Delete "/api/v1/admin/self-test";
@@ -521,6 +523,9 @@ routes! {
     NOTIFICATION_HISTORY: 0 = Get "/api/v1/integrations/notification/history";
     TEST_NOTIFICATION: 0 = Post "/api/v1/integrations/notification/test";
 }
+
+/// The sign-in function serves it, so it is not in the OpenAPI document.
+pub(crate) const CHECK_SIGN_ON: Route<0> = Route::new(Method::Post, "/api/v1/auth/oidc/check");
 
 #[cfg(test)]
 mod tests {

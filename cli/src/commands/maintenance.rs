@@ -76,7 +76,9 @@ pub(super) async fn after_restore(app: &App, yes: bool) -> anyhow::Result<Outcom
 fn advice(kind: &str) -> &'static str {
     match kind {
         "apply_lost" => "blocked. Check what the apply changed, then run `plumb workspace unblock`.",
-        "run_cancelled" => "start a new run if the change is still needed.",
+        "run_cancelled" => {
+            "it may have applied after the backup. Check for its changes before you start a new run."
+        }
         "instance_operation_lost" => {
             "check the instance. Retry a failed installation and resume a halted rollout; a deletion is retried \
              automatically."

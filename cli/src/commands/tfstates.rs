@@ -1,6 +1,6 @@
 //! Terraform state.
 
-pub(crate) mod pull_quarantined;
+pub(crate) mod pulls;
 mod push;
 
 use std::path::PathBuf;

@@ -395,5 +395,9 @@ async fn delete(app: &App, text: &str, force: bool, yes: bool) -> anyhow::Result
     }
     let call = app.client.call(routes::DELETE_WORKSPACE, [&workspace.id]);
     let answer = call.query("force", force.then_some(true)).send().await?;
+    if force {
+        app.screen
+            .note(&format!("If it had a state, download it with: plumb state pull-deleted {}", workspace.id));
+    }
     app.report(&answer, &format!("Deleted workspace {}{and_rules}.", workspace.name))
 }

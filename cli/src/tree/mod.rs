@@ -104,7 +104,9 @@ enum Workspace {
 #[derive(Subcommand)]
 enum State {
     #[command(subcommand)]
-    Quarantine(Extended<tfstates::QuarantineCommand, tfstates::pull_quarantined::PullCommand>),
+    Quarantine(Extended<tfstates::QuarantineCommand, tfstates::pulls::PullCommand>),
+    /// Download the last state of a deleted workspace, until retention removes it (admin only).
+    PullDeleted(tfstates::pulls::DeletedArgs),
 }
 
 #[derive(Subcommand)]
@@ -191,8 +193,9 @@ impl Command {
                 tfstates::quarantine(app, command).await
             }
             Self::State(Added(State::Quarantine(Added(command)))) => {
-                tfstates::pull_quarantined::run(app, command).await
+                tfstates::pulls::quarantined(app, command).await
             }
+            Self::State(Added(State::PullDeleted(args))) => tfstates::pulls::deleted(app, args).await,
             Self::Admin(Released(command)) => commands::admin::run(app, command).await,
             Self::Admin(Added(Admin::Retention(args))) => commands::retention::preview(app, &args).await,
             Self::Audit(Released(command)) => commands::audit::run(app, command).await,

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use http::Method;
 use plumbline_agent::{Agent, Config};
 use plumbline_core::formats::protocol::ArtifactKind;
 use plumbline_core::platform::adapters::LocalLauncher;
@@ -12,7 +13,7 @@ use plumbline_test_support::api::pools::{assign_pool, text};
 use plumbline_test_support::plane::TestPlane;
 use plumbline_test_support::polling::INTERVAL;
 use plumbline_test_support::store::object_stores;
-use plumbline_test_support::store::state_client::state;
+use plumbline_test_support::store::state_client::{lock_info, state};
 use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
 
@@ -81,6 +82,54 @@ async fn an_agent_delivers_the_newest_state_of_an_unknown_run_but_only_to_its_ow
     assert!(!own.exists());
     assert_eq!(quarantined(&world).await.len(), 1);
     assert_eq!(world.get(&format!("workspaces/{}", world.workspace)).await.1["blocked"], Value::Null);
+}
+
+#[tokio::test]
+async fn promoting_never_forgets_what_another_writer_has_added() {
+    let with = |serial: i64, name: &str| state(serial, "l", "any").replace("\"one\"", &format!("\"{name}\""));
+    for (imported, status) in [(None, 200), (Some(2), 409), (Some(9), 409)] {
+        let world = WorkspaceFixture::new().await;
+        let (_, apply) = world.applying().await;
+        let lock: Value = serde_json::from_str(&lock_info("own")).unwrap();
+        apply.call(Method::POST, "state/lock", lock.clone()).await;
+        let written = apply
+            .call(Method::PUT, "state?ID=own", serde_json::from_str(&with(1, "destroyed")).unwrap())
+            .await;
+        assert!(written.0.is_success(), "{written:?}");
+        apply.call(Method::DELETE, "state/lock", lock).await;
+        apply.upload(ArtifactKind::ErroredState, with(4, "created").as_bytes()).await;
+        apply.fail("permanent", "terraform apply failed").await;
+        if let Some(serial) = imported {
+            world.run_sql("UPDATE workspaces SET state_writes = 'runs_and_people'").await;
+            let path = format!("state/{}", world.workspace);
+            let pushed = world.post(&path, serde_json::from_str(&with(serial, "imported")).unwrap()).await;
+            assert!(pushed.0.is_success(), "{pushed:?}");
+        }
+
+        let path = format!("quarantined-states/{}/promote", text(&quarantined(&world).await[0]["id"]));
+        let (found, answer) = world.post(&path, json!({})).await;
+        assert_eq!(found, status, "{answer}");
+        assert_eq!(
+            answer.to_string().contains("forget terraform_data.imported."),
+            imported.is_some(),
+            "{answer}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn the_last_state_of_a_deleted_workspace_can_be_a_quarantined_one() {
+    let world = WorkspaceFixture::new().await;
+    let (_, apply) = world.applying().await;
+    apply.upload(ArtifactKind::ErroredState, state(4, "l", "errored").as_bytes()).await;
+    apply.fail("permanent", "terraform apply failed").await;
+    let key = world.plane.text("SELECT key FROM quarantined_states").await.unwrap();
+
+    let path = format!("/api/v1/workspaces/{}?force=true", world.workspace);
+    assert_eq!(world.plane.call("DELETE", &path, world.token.as_str(), None).await.0, 204);
+
+    let link = world.get(&format!("deleted-workspaces/{}/state?redirect=false", world.workspace)).await.1;
+    assert!(text(&link["url"]).contains(&key), "{link}");
 }
 
 #[tokio::test]

@@ -168,6 +168,26 @@ async fn a_newer_state_is_quarantined_once_and_either_decision_allows_unblocking
 }
 
 #[tokio::test]
+async fn a_refused_write_does_not_hide_the_state_that_was_current() {
+    let backend = backend().await;
+    let plane = &backend.plane;
+    back_up(plane).await;
+    for serial in [1, 2] {
+        assert_eq!(backend.write(None, &state(serial, "l", "accepted")).await.0, StatusCode::OK);
+    }
+    for refused in [state(1, "l", "late"), state(7, "other", "late")] {
+        assert_eq!(backend.write(Some("lost"), &refused).await.0, StatusCode::CONFLICT);
+    }
+    restore(plane).await;
+
+    assert_eq!(kinds(&recover(plane).await), ["state_moved"]);
+
+    let page = as_root(plane, "GET", &format!("workspaces/{}/quarantined-states", backend.workspace)).await;
+    let found = page["items"].as_array().unwrap().iter().map(|one| json!([one["lineage"], one["serial"]]));
+    assert_eq!(Value::from_iter(found), json!([["l", 2], ["l", 1], ["other", 7]]));
+}
+
+#[tokio::test]
 async fn another_push_does_not_recover_a_newer_state_and_discarding_it_is_audited() {
     let backend = backend().await;
     let plane = &backend.plane;

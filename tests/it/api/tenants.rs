@@ -125,6 +125,7 @@ impl Foreign {
             ("quarantined-states", text(&quarantined)),
         ]);
         ids.insert("terraform-logins", super::terraform_logins::log_in(&backend.plane, token).await.0);
+        ids.insert("deleted-workspaces", Self::deleted_workspace(&backend).await);
         ids.insert("grants", GRANT.to_owned());
         ids.extend(["modules", "host-aliases"].map(|name| (name, super::module_rows::ID.to_string())));
         ids.insert("pools", super::pool_rows::ID.to_string());
@@ -160,6 +161,21 @@ impl Foreign {
         super::module_rows::ensure(foreign.plane(), foreign.backend.unit).await;
         inventory_rows::ensure(foreign.plane(), foreign.backend.unit, inventory_rows::ID).await;
         foreign
+    }
+
+    async fn deleted_workspace(backend: &Backend) -> String {
+        let (plane, token) = (&backend.plane, backend.token.as_str());
+        let id = plumbline_test_support::store::state_client::insert_workspace(
+            plane,
+            backend.unit,
+            "runs_and_people",
+        )
+        .await;
+        let body: Value = serde_json::from_str(&state(1, "l", "last")).unwrap();
+        assert_eq!(plane.call("POST", &format!("/api/v1/state/{id}"), token, body).await.0, StatusCode::OK);
+        let path = format!("/api/v1/workspaces/{id}?force=true");
+        assert_eq!(plane.call("DELETE", &path, token, None).await.0, StatusCode::NO_CONTENT);
+        id.to_string()
     }
 
     /// A variable of each owner, and a set that is attached: made again where somebody who may has removed them.

@@ -8,6 +8,7 @@ use std::path::PathBuf;
 use plumbline_core::delivery::runs::RunVariable;
 use plumbline_core::formats::ids::IdSource;
 use plumbline_core::formats::protocol::agents::{Assigned, Registered};
+use plumbline_core::formats::protocol::extras::RunExtras;
 use plumbline_core::formats::protocol::self_tests::SelfTestBundle;
 use plumbline_core::formats::protocol::{
     AwsKeys, Bundle, ChartLogin, EffectSettings, IdentityProof, IdentityToken, InstanceBundle,
@@ -47,13 +48,19 @@ const WORDS: [&str; 19] = [
     "value",
     "variables",
 ];
+const AUDIENCES: &str = "names of variables, and audiences";
 /// Ends and beginnings of names that say something about a secret and are none.
 const HARMLESS_ENDS: [&str; 8] = ["_prefix", "_hash", "_age", "_sealed", "_id", "_file", "_stdin", "_type"];
 /// Types in which a secret can stand in the clear.
 const PLAIN: [&str; 5] = ["String", "str", "u8", "Bytes", "Value"];
 
 /// Fields that are called so and hold none, and why.
-const NO_SECRETS: [(&str, &str); 39] = [
+const NO_SECRETS: [(&str, &str); 44] = [
+    ("cli/src/commands/workspaces/identity_tokens.rs TokenArgs", AUDIENCES),
+    ("core/src/orchestration/overviews/model.rs AssessedWorkspace", AUDIENCES),
+    ("core/src/targets/workspaces/options.rs Options", AUDIENCES),
+    ("functions/api/src/routes/workspaces/creation.rs CreateWorkspace", AUDIENCES),
+    ("functions/api/src/routes/workspaces/edits.rs UpdateWorkspace", AUDIENCES),
     ("core/crates/formats/src/plans/drift/additions/model.rs Unexplained", "a redacted rule or policy"),
     ("core/src/delivery/drift/additions/model.rs UnmanagedAddition", "a redacted rule or policy"),
     ("core/src/delivery/drift/additions/model.rs DriftAcceptance", "a pattern, or a redacted rule or policy"),
@@ -238,7 +245,7 @@ fn specimens() -> BTreeMap<&'static str, Box<dyn Debug>> {
         profile: None,
         stop: None,
     };
-    let all: [(&str, Box<dyn Debug>); 30] = [
+    let all: [(&str, Box<dyn Debug>); 31] = [
         ("Assigned", Box::new(assigned)),
         (
             "Registered",
@@ -287,6 +294,7 @@ fn specimens() -> BTreeMap<&'static str, Box<dyn Debug>> {
             Box::new(serde_json::from_value::<ServiceAccount>(service_account()).expect("an account")),
         ),
         ("RunVariable", Box::new(variable)),
+        ("RunExtras", Box::new(RunExtras { token_variables: vec![planted()], ..RunExtras::default() })),
         ("Session", Box::new(session)),
         ("GitServer", Box::new(git)),
         ("Connect", Box::new(connect)),

@@ -113,7 +113,7 @@ const PULL_REQUESTS: &[(u32, Draw)] = &[
 ];
 
 /// The chance of each action after any other operation, in percent. Short moments need high chances.
-pub const POOL_ACTIONS: [(u32, PoolAction); 13] = [
+pub const POOL_ACTIONS: [(u32, PoolAction); 14] = [
     (1, PoolAction::AssignPool(None)),
     (3, PoolAction::AssignPool(Some(POOLS[0]))),
     (2, PoolAction::AssignPool(Some(POOLS[1]))),
@@ -127,6 +127,7 @@ pub const POOL_ACTIONS: [(u32, PoolAction); 13] = [
     (40, PoolAction::RevokeToken(Moment::Applying)),
     (30, PoolAction::ConfirmStopped),
     (30, PoolAction::RepairHost),
+    (5, PoolAction::DeliverState),
 ];
 
 pub struct Generator {

@@ -13,6 +13,7 @@ use plumbline_test_support::plane::TestPlane;
 use serde_json::Value;
 use uuid::Uuid;
 
+use super::operations::Workspace;
 use super::world::id_of;
 
 pub const SLOTS: usize = 3;
@@ -28,6 +29,8 @@ pub struct Host {
     pub config: Config,
     /// The unredeemed tickets that the server has sent it, by handle.
     pub tickets: BTreeMap<String, String>,
+    /// The applies that died with it, and whose state it has not delivered.
+    pub unsaved: Vec<(Uuid, Workspace)>,
     machine: Arc<Machine>,
     _directory: tempfile::TempDir,
 }
@@ -68,6 +71,7 @@ impl Host {
             agent: None,
             config,
             tickets: BTreeMap::new(),
+            unsaved: Vec::new(),
             machine,
             _directory: directory,
         }
@@ -87,6 +91,15 @@ impl Host {
 
     pub fn has_launched(&self, handle: &str) -> bool {
         self.machine.memory().handles.values().any(|one| one == handle)
+    }
+
+    /// Offers unsaved state with the agent's secret. The agent's own delivery runs in the background, which no seed could replay.
+    pub async fn offer(&self, state: Value) -> Value {
+        let (path, secret) = ("/executor/v1/agents/unsaved-state", self.machine.memory().secret.clone());
+        let (status, receipt) =
+            InProcess(self.machine.callback.clone()).post(path, &secret, state).await.unwrap();
+        assert_eq!(status, 200, "{receipt}");
+        receipt
     }
 
     /// One round of the agent, while the executors with these handles are running.
@@ -113,6 +126,7 @@ struct Memory {
     running: BTreeSet<String>,
     delivery: Delivery,
     last_launch: Value,
+    secret: String,
     exchange: Exchange,
 }
 
@@ -130,6 +144,7 @@ impl Transport for Machine {
         let mut memory = self.memory();
         memory.exchange.was_accepted |= status == 200;
         let Some(executors) = body["executors"].as_array() else { return Ok((status, body)) };
+        bearer.clone_into(&mut memory.secret);
         let ticket = |one: &Value| Some((id_of(&one["executor_id"]), one["ticket"].as_str()?.to_owned()));
         memory.exchange.tickets.extend(executors.iter().filter_map(ticket));
         match memory.delivery {

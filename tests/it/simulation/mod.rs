@@ -18,6 +18,7 @@
 //! 14. A state never has two workspaces.
 //! 15. A removed stack is destroyed only with a user's choice and approval.
 //! 16. Before the merge, no push or other pull request sees a move.
+//! 17. State that an agent delivers blocks its workspace until a user has decided on it.
 //!
 //! Operations come from two sources. `generator` draws random sequences. `rounds` starts from a plan that a rule would
 //! approve, and adds one or two `disturbances`. Every kind of objection must be the only one in some round, because
@@ -74,6 +75,7 @@ mod shrinking;
 mod stacks;
 mod state_checks;
 mod triggers;
+mod unsaved;
 mod verdicts;
 mod views;
 mod votes;

@@ -85,6 +85,7 @@ pub struct History {
     pub has_accepted_notice: bool,
     pub locked_by: Option<User>,
     pub is_blocked: bool,
+    pub undecided_states: usize,
     pub pool: Option<&'static str>,
 }
 

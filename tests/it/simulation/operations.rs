@@ -206,6 +206,8 @@ pub enum PoolAction {
     KillHost(Moment),
     RevokeToken(Moment),
     ConfirmStopped,
+    /// An agent delivers the state of an apply that died with its host.
+    DeliverState,
     /// Restarts an agent, or replaces its revoked token.
     RepairHost,
     /// Waits a minute, and repairs and syncs every host.

@@ -107,11 +107,14 @@ impl World<'_> {
                 let at = self.host_at(moment)?;
                 self.hosts[at].agent = None;
                 while let Some(executor) = self.executors_on(at).pop() {
+                    let Executor { run, workspace, stage, .. } = &self.executors[executor];
+                    self.hosts[at].unsaved.extend(stage.has_begun_apply().then_some((*run, *workspace)));
                     self.kill(executor);
                 }
             }
             PoolAction::RevokeToken(moment) => self.revoke_token(self.host_at(moment)?).await,
             PoolAction::ConfirmStopped => self.confirm_stopped().await?,
+            PoolAction::DeliverState => self.deliver_state().await?,
             PoolAction::RepairHost => {
                 let at = self.hosts.iter().position(|host| !host.is_up())?;
                 self.repair_host(at).await;

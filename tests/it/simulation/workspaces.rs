@@ -103,6 +103,7 @@ impl World<'_> {
         if !self.model.history(operation.workspace).is_blocked {
             return Outcome::Skipped;
         }
+        self.discard_delivered_states(operation.workspace).await;
         let path = self.path(operation.workspace, "/unblock");
         let result = self.call(operation.post(Right::Administer, &path), json!({ "note": "checked" })).await;
         self.model.history(operation.workspace).is_blocked = result.is_err();

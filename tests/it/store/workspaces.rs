@@ -75,6 +75,14 @@ async fn a_workspace_with_resources_is_deleted_only_by_force() {
     let sql = "SELECT details FROM audit_entries WHERE action = 'workspace.delete'";
     let details: serde_json::Value = conn.query_one(sql, &[]).await.unwrap().get("details");
     assert_eq!((&details["force"], &details["had_resources"]), (&json!(true), &json!(true)));
+    drop(conn);
+
+    let download =
+        || plumbline_core::state_backend::tfstates::service::download_deleted(&plane.deps, &ctx, id);
+    let key = details["last_state"]["key"].as_str().unwrap();
+    assert!(download().await.unwrap().url.contains(key));
+    plane.deps.blobs.delete(key).await.unwrap();
+    assert_eq!(download().await.unwrap_err().to_string(), "state of a deleted workspace not found");
 }
 
 #[tokio::test]

@@ -139,7 +139,9 @@ pub(super) fn unrecorded(screen: &Screen, found: Unrecorded) -> anyhow::Result<(
         let id = resource.resource_id.clone().unwrap_or_else(|| "unknown; check if it exists".into());
         table.row([resource.address.clone(), id]);
     }
-    table.print(screen, "All resources that this run reported creating are in the state.", None)?;
+    let none = "All resources that this run reported creating are in the state. A crash or a restore can lose \
+                reports, so this does not prove that it created no others.";
+    table.print(screen, none, None)?;
     if !found.is_state_readable {
         screen.note("The current state cannot be read, so all resources that the run created are listed.");
     }

@@ -164,10 +164,9 @@ async fn end_cancelled(tx: &Tx<'_>, deps: &Deps, judged: &Judged, why: &str) -> 
 async fn lose(tx: &Tx<'_>, deps: &Deps, judged: &Judged) -> Result<(), TaskError> {
     // An agent that is still offline cannot report what it has kept.
     let task = judged.task.lease.task_id;
-    let advice = judged
-        .agent_name
-        .as_ref()
-        .map(|name| format!("; check the agent {name} for unsaved state of task {task}"));
+    let advice = judged.agent_name.as_ref().map(|name| {
+        format!("; check the agent {name} and `plumb state quarantine list` for unsaved state of task {task}")
+    });
     let why = &[silence(judged), advice.unwrap_or_default()].concat();
     service::finish(tx, judged.task.lease, FinishedOutcome::Dead, Some(why), None).await?;
     metrics::service::count(tx, &judged.task, Mishap::DeadLettered).await?;

@@ -5,9 +5,10 @@ use std::time::Duration;
 use chrono::{DateTime, Datelike as _, Utc};
 
 use super::model::{Action, ActionName, ChainId, Cursor, Entry, Filter, READS};
-use super::views::EntryPage;
+use super::views::{EntryPage, EntryView};
 use super::{AuditError, Draft, redaction, store};
 use crate::Deps;
+use crate::formats::ids::WorkspaceId;
 use crate::platform::access::{Credential, Ctx, Permission, Scope};
 use crate::platform::db::{DbError, Query};
 use crate::platform::page::PageRequest;
@@ -107,6 +108,18 @@ pub async fn list_selected(
         .to_string()
     });
     Ok(EntryPage { items, next_cursor })
+}
+
+/// The newest entry of an action in a workspace of the caller's scope. It is not redacted.
+pub(crate) async fn find_newest(
+    query: &impl Query,
+    ctx: &Ctx,
+    action: Action,
+    workspace_id: WorkspaceId,
+) -> Result<Option<EntryView>, DbError> {
+    let (workspace_id, action) = (Some(workspace_id), Some(action.as_str().to_owned()));
+    let filter = Filter { workspace_id, action, ..Filter::default() };
+    Ok(store::list(query, chain_of(ctx), &filter, &[], None, 1).await?.pop())
 }
 
 fn parse_cursor(text: &str) -> Option<(DateTime<Utc>, Cursor)> {

@@ -157,12 +157,22 @@ pub enum StateHeld {
     /// It got the lineage after the states were compared.
     #[error("{0} stored a state with the same lineage at the same time. Try again to compare the two")]
     Raced(String),
+    /// Not another workspace: this one's state was written independently, and has the listed resources.
+    #[error(
+        "the current state was written independently of this one, and promoting would make Terraform forget {0}. Import \
+         what only the quarantined state has, and discard it. If these resources no longer exist, first remove them from \
+         the current state"
+    )]
+    Diverged(String),
 }
 
 /// For the released functions, whose error cannot name the other workspace.
 impl From<StateHeld> for StateError {
-    fn from(_: StateHeld) -> Self {
-        AdoptionRefusal::AdoptedElsewhere.into()
+    fn from(held: StateHeld) -> Self {
+        match held {
+            StateHeld::Diverged(_) => Self::HeadMoved,
+            StateHeld::Same(_) | StateHeld::Raced(_) => AdoptionRefusal::AdoptedElsewhere.into(),
+        }
     }
 }
 

@@ -1,5 +1,6 @@
 //! Deleting a workspace, and what stands against it.
 
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::deletion_store::DeletionFacts;
@@ -7,13 +8,37 @@ use super::service::{entry, place};
 use super::{InvalidField, WorkspaceError};
 use super::{backends, deletion_store, store};
 use crate::Deps;
-use crate::formats::ids::WorkspaceId;
+use crate::formats::ids::{BusinessUnitId, StateStoreId, WorkspaceId};
 use crate::formats::runs::RunStatus;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::audit::{self, Action};
 use crate::platform::business_units;
+use crate::platform::db::{DbError, Query};
 use crate::platform::ports::BlobError;
 use crate::targets::state_stores::{self, StateStoreError};
+
+/// The detail of the deletion's audit entry, which is the only record that outlives the workspace.
+const LAST_STATE: &str = "last_state";
+
+/// Where a deleted workspace's state stays until retention removes it.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct LastState {
+    pub(crate) key: String,
+    /// `None` for the installation's own store.
+    pub(crate) store_id: Option<StateStoreId>,
+}
+
+/// `None` unless a workspace of the caller's scope was deleted while it had a state.
+pub(crate) async fn find_last_state(
+    query: &impl Query,
+    ctx: &Ctx,
+    id: WorkspaceId,
+) -> Result<Option<(BusinessUnitId, LastState)>, DbError> {
+    let found = audit::service::find_newest(query, ctx, Action::WorkspaceDelete, id).await?;
+    Ok(found.and_then(|entry| {
+        entry.business_unit_id.zip(LastState::deserialize(&entry.details[LAST_STATE]).ok())
+    }))
+}
 
 /// Deletes a workspace with its runs and state history. Never destroys what the state names: a workspace whose state
 /// has resources, cannot be read or may be outdated needs `force`, unless the state stays in its own backend.
@@ -61,6 +86,7 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, id: WorkspaceId, force: bool) -> Res
                 return Err(WorkspaceError::HasResources);
             }
             let approval_rules = deletion_store::approval_rules(tx, id).await?;
+            let last_state = deletion_store::last_state(tx, id).await?;
             deletion_store::delete(tx, id).await?;
             let mut details = place(&workspace);
             if !approval_rules.is_empty() {
@@ -68,6 +94,9 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, id: WorkspaceId, force: bool) -> Res
             }
             details["force"] = json!(force);
             details["had_resources"] = json!(has_resources);
+            if let Some((key, store_id)) = last_state {
+                details[LAST_STATE] = json!(LastState { key, store_id });
+            }
             audit::service::record(tx, &entry(ctx, Action::WorkspaceDelete, &workspace, details)).await?;
             Ok(())
         })

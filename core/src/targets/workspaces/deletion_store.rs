@@ -51,6 +51,22 @@ pub(super) async fn deletion_facts(
     }))
 }
 
+const LAST_STATE: &str = "
+    SELECT key, store_id FROM (
+        SELECT v.key, v.store_id, v.serial, true AS is_current
+        FROM tfstates t JOIN state_versions v ON v.id = t.head_version_id WHERE t.workspace_id = $1
+        UNION ALL
+        SELECT key, store_id, serial, false FROM quarantined_states WHERE workspace_id = $1 AND resolved_at IS NULL) AS states
+    ORDER BY serial DESC NULLS LAST, is_current DESC, key DESC LIMIT 1";
+
+/// The key and store of the current state, or of an unresolved quarantined one with a higher serial.
+pub(super) async fn last_state(
+    query: &impl Query,
+    id: WorkspaceId,
+) -> Result<Option<(String, Option<StateStoreId>)>, DbError> {
+    Ok(query.query_opt(LAST_STATE, &[&id]).await?.map(|row| (row.get(0), row.get(1))))
+}
+
 const APPROVAL_RULES: &str = "SELECT name FROM approval_rules WHERE workspace_id = $1 ORDER BY name";
 
 /// Names of the approval rules that are deleted with the workspace.

@@ -25,6 +25,7 @@ pub(super) fn routes() -> Vec<Endpoint> {
         download_state_version,
         diff_state_versions,
         roll_back_state,
+        download_deleted_state,
         list_quarantined_states,
         download_quarantined_state,
         promote_quarantined_state,
@@ -127,6 +128,20 @@ async fn roll_back_state(
     Ok((StatusCode::CREATED, [(header::LOCATION, location)], Json(version)).into_response())
 }
 
+/// Download the last state of a deleted workspace, until retention removes it. Every download is audited.
+#[utoipa::path(get, path = "/deleted-workspaces/{id}/state", tag = "state", params(("id" = Uuid, Path), DownloadQuery),
+    responses(
+        (status = 200, body = DownloadLink, description = "With `redirect=false`, the download URL."),
+        (status = 307, description = "Redirect to a presigned download URL.")))]
+async fn download_deleted_state(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Path(id): Path<WorkspaceId>,
+    Query(query): Query<DownloadQuery>,
+) -> Result<Response, Problem> {
+    Ok(query.respond(service::download_deleted(&deps, &ctx, id).await?))
+}
+
 /// List quarantined states, newest first. They were written without the lock, or could not be saved.
 #[utoipa::path(get, path = "/workspaces/{id}/quarantined-states", tag = "state",
     params(("id" = Uuid, Path), PageQuery), responses((status = 200, body = Page<QuarantinedStateView>)))]
@@ -156,7 +171,7 @@ async fn download_quarantined_state(
 /// Promote a quarantined state to the latest version.
 #[utoipa::path(post, path = "/quarantined-states/{id}/promote", tag = "state", params(("id" = Uuid, Path)),
     responses((status = 200, body = StateVersionView, description = "The new version."),
-              (status = 409, body = Problem, description = "Already promoted or discarded, another workspace has this state, or the state changed concurrently."),
+              (status = 409, body = Problem, description = "Already promoted or discarded, another workspace has this state, the current state has gained resources, or it changed concurrently."),
               (status = 423, body = Problem, description = "The state is locked.")))]
 async fn promote_quarantined_state(
     State(deps): State<Deps>,

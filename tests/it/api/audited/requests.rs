@@ -546,6 +546,11 @@ async fn others(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -> 
             by_admin(&path.replace("{id}", &workspace)).with(json!({ "branch": "main" }))
         }
         ("POST", "presence") => by_admin(path).with(json!({ "bu_slug": unit.slug })),
+        ("GET", "deleted-workspaces/{id}/state") => {
+            let (workspace, _) = stage.versions(unit).await;
+            stage.made(unit, "DELETE", &format!("workspaces/{workspace}?force=true"), None).await;
+            by_admin(&path.replace("{id}", &workspace.to_string()))
+        }
         (_, path) if path.starts_with("quarantined-states/") => {
             by_admin(&path.replace("{id}", &stage.quarantined(unit).await))
         }

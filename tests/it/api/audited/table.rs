@@ -234,6 +234,7 @@ rows! {
     "PUT /api/v1/clusters/{id}"                                        unit ClusterUpdate;
     "DELETE /api/v1/clusters/{id}"                                     unit ClusterDelete;
     "POST /api/v1/clusters/{id}/test"                                  unit ClusterTest;
+    "GET /api/v1/deleted-workspaces/{id}/state"                        unit StateRead;
     "GET /api/v1/deliveries"                                           nothing NAMES;
     "GET /api/v1/drift-repair-rules"                                   nothing NAMES;
     "POST /api/v1/drift-repair-rules"                                  named REPAIR_RULE_CREATE;

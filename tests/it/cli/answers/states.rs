@@ -62,6 +62,7 @@ pub(super) fn rows() -> Vec<Row> {
             Get("GET /workspaces/W/quarantined-states"),
             "ID SERIAL SIZE WHEN RUN REASON\nQ 5 10 B - R lock_lost",
         ),
+        ("state pull-deleted W", "GET /deleted-workspaces/W/state", Bytes, "{\"serial\":4}"),
         ("state quarantine pull Q", "GET /quarantined-states/Q/download", Bytes, "{\"serial\":5}"),
         (
             "state quarantine promote Q",

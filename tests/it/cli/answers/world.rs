@@ -227,6 +227,7 @@ pub(super) fn replies(command: &str) -> Vec<(&'static str, u16, Value)> {
         ),
         ("POST /state-versions/V/rollback", 200, version.clone()),
         ("GET /workspaces/W/quarantined-states", 200, items(&quarantined)),
+        ("GET /deleted-workspaces/W/state", 200, json!({ "serial": 4 })),
         ("GET /quarantined-states/Q/download", 200, json!({ "serial": 5 })),
         ("POST /quarantined-states/Q/promote", 200, version),
         ("POST /quarantined-states/Q/discard", 200, quarantined),

@@ -62,10 +62,10 @@ pub use outputs::{version_outputs, workspace_outputs};
 #[doc(hidden)]
 pub use quarantine::try_promote;
 pub use quarantine::{accept_next_lineage, discard, list_quarantined};
-#[doc(hidden)]
-pub use reads::download_quarantined;
 pub(crate) use reads::object_ids;
 pub use reads::{StateBody, addresses, download, download_link, read};
+#[doc(hidden)]
+pub use reads::{download_deleted, download_quarantined};
 pub(crate) use restores::{HeadCheck, check_head, recheck};
 pub(crate) use retention::expire_versions;
 pub use retention::sweep_versions;

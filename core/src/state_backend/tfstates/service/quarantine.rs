@@ -19,6 +19,8 @@ use crate::state_backend::tfstates::{
     QuarantinedStateView, RefuseReason, StateError, StateHeld, StateVersionView, Unreadable,
 };
 
+const FORGOTTEN_NAMED_MAX: usize = 5;
+
 /// What lies in a workspace's quarantine, newest first, decided ones included.
 pub async fn list_quarantined(
     deps: &Deps,
@@ -37,7 +39,7 @@ pub async fn list_quarantined(
 }
 
 /// Makes a quarantined body the head. If its serial is not above the head's, it gets the next one. The inner error
-/// names another workspace that has the state.
+/// names another workspace that has the state, or the resources that would be forgotten.
 #[plumbline_macros::boxed]
 pub async fn try_promote(
     deps: &Deps,
@@ -55,6 +57,9 @@ pub async fn try_promote(
     let body = BodyAt::open(deps, quarantined.store_id, key, size_bytes).await?;
     let contents = stream(&body, contents::read_facts).await??;
     let facts = contents.says.judge()?;
+    if let Some(forgotten) = forgotten_by(deps, &early, &quarantined, &body, facts.serial).await? {
+        return Ok(Err(StateHeld::Diverged(forgotten)));
+    }
     let lowest = early.head.as_ref().map_or(0, |head| head.serial + 1);
     let (copied, key, store_id) = match &contents.serial_at {
         // As it is, it stays where it is.
@@ -97,6 +102,37 @@ pub async fn try_promote(
         return Ok(Err(held));
     }
     super::get_version(deps, ctx, new_id).await.map(Ok)
+}
+
+/// Lists the resources that only the current state has, unless the quarantined one continues it: then its writer has
+/// destroyed them.
+async fn forgotten_by(
+    deps: &Deps,
+    row: &StateRow,
+    quarantined: &QuarantinedRow,
+    body: &BodyAt,
+    serial: i64,
+) -> Result<Option<String>, StateError> {
+    let QuarantinedStateView { id, run_id, lineage, .. } = &quarantined.view;
+    let Some(head) = row.head.as_ref().filter(|head| Some(&head.lineage) == lineage.as_ref()) else {
+        return Ok(None);
+    };
+    let version = store::find_version(&deps.db.conn().await?, None, head.version_id).await?;
+    let is_own = run_id.is_some() && version.is_some_and(|version| version.view.run_id == *run_id);
+    // These IDs sort by time.
+    let is_earlier = head.version_id.0 < run_id.map_or(id.0, |run| run.0);
+    if serial > head.serial && (is_own || is_earlier) {
+        return Ok(None);
+    }
+    let (current, kept) =
+        (super::addresses(deps, Some(head)).await?, stream(body, contents::addresses).await?);
+    let (Some(current), Ok(kept)) = (current, kept) else { return Ok(None) };
+    let mut lost = current.difference(&kept).map(String::as_str);
+    let named = Vec::from_iter(lost.by_ref().take(FORGOTTEN_NAMED_MAX)).join(", ");
+    Ok(match lost.count() {
+        0 => Some(named).filter(|named| !named.is_empty()),
+        more => Some(format!("{named} and {more} more")),
+    })
 }
 
 async fn commit_promotion(

@@ -17,6 +17,7 @@ use crate::platform::ports::{BlobError, BlobStore};
 use crate::state_backend::tfstates::store::{StateRow, VersionRow};
 use crate::state_backend::tfstates::{Addresses, StateError, StateHead, contents, store};
 use crate::targets::state_stores::{self, service::Located};
+use crate::targets::workspaces::deletion::find_last_state;
 
 /// A state's body, or the way to it.
 #[derive(Clone, Debug)]
@@ -109,6 +110,22 @@ pub async fn download_quarantined(
     audit::service::record(&conn, &entry).await?;
     drop(conn);
     presign(deps, &*state_stores::service::opened(deps, found.store_id).await?, &found.key).await
+}
+
+/// A presigned URL for the last state of a deleted workspace, until retention removes it. Audited like [`download`].
+#[plumbline_macros::boxed]
+pub async fn download_deleted(deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<Presigned, StateError> {
+    ctx.require(Permission::AdministerState)?;
+    let gone = || StateError::NotFound("state of a deleted workspace");
+    let (unit, state) = find_last_state(&deps.db.conn().await?, ctx, id).await?.ok_or_else(gone)?;
+    let link =
+        match presign(deps, &*state_stores::service::opened(deps, state.store_id).await?, &state.key).await {
+            Err(StateError::BodyMissing(_)) => return Err(gone()),
+            link => link?,
+        };
+    let entry = Author::person(ctx).entry_in(unit, id, Action::StateRead, json!({ "deleted": true }));
+    audit::service::record(&deps.db.conn().await?, &entry).await?;
+    Ok(link)
 }
 
 /// Authorizes and audits the download of a version, and finds its store.

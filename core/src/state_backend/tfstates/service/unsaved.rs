@@ -1,13 +1,14 @@
 //! Brings state that never became a version into quarantine, so that one procedure recovers all of it: the state that an
 //! agent finds on its host, a run's `errored_state`, and a file that is newer than a restored database.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use super::bodies::{BodyAt, copy, stream};
 use super::uploads::{NO_GENERATION, arrived, bring_home, discard_staged, presign, register, version_of};
 use super::writes::{discard_body, home_of, quarantine};
-use super::{Author, find_row, key_of, lock_row};
+use super::{Author, directory_of, find_row, key_of, lock_row};
 use crate::Deps;
 use crate::formats::ids::{RunId, StateVersionId, WorkspaceId};
 use crate::formats::protocol::{Presigned, StateUploadBegin};
@@ -22,6 +23,8 @@ const UNSAVED: &str = "unsaved";
 const RESTORED: &str = "restored";
 /// Leaves time for the rest of a request.
 const COPY_TIMEOUT: Duration = Duration::from_secs(10);
+/// How many files before the newest unknown one are read after a restore.
+const EARLIER_FILES_MAX: usize = 20;
 
 /// A state file in the object store that is no version.
 #[derive(Clone, Copy, Debug)]
@@ -87,7 +90,7 @@ pub(crate) async fn receive_unsaved(
 /// Quarantines a copy of the file. A failure is only logged: the file stays, and the caller blocks the workspace for it.
 #[plumbline_macros::boxed]
 pub(crate) async fn quarantine_stray(deps: &Deps, workspace_id: WorkspaceId, file: StrayFile<'_>) {
-    let error = match tokio::time::timeout(COPY_TIMEOUT, copy_stray(deps, workspace_id, file)).await {
+    let error = match tokio::time::timeout(COPY_TIMEOUT, copy_strays(deps, workspace_id, file)).await {
         Ok(Ok(())) => return,
         Ok(Err(error)) => error.to_string(),
         Err(elapsed) => elapsed.to_string(),
@@ -110,7 +113,33 @@ pub(crate) async fn resolve_recovered(
     Ok(())
 }
 
-async fn copy_stray(deps: &Deps, workspace_id: WorkspaceId, file: StrayFile<'_>) -> Result<(), StateError> {
+/// The newest file may be a write that was refused. So an earlier one is copied too, unless a later one continues it.
+async fn copy_strays(deps: &Deps, workspace_id: WorkspaceId, file: StrayFile<'_>) -> Result<(), StateError> {
+    let mut serials = BTreeMap::new();
+    let StrayFile::Restored(newest) = file else {
+        return copy_stray(deps, workspace_id, file, &mut serials).await;
+    };
+    let row = find_row(&deps.db.conn().await?, None, workspace_id).await?;
+    let (home, current) = (home_of(deps, &row).await?, row.head.as_ref().map(|head| head.key.as_str()));
+    copy_stray(deps, workspace_id, file, &mut serials).await?;
+    let mut keys = home.blobs.list_after(&directory_of(&row), current).await?.unwrap_or_default();
+    keys.retain(|key| key.as_str() < newest);
+    for _ in 0..EARLIER_FILES_MAX {
+        let unknown = store::find_last_unknown_key(&deps.db.conn().await?, workspace_id, &keys).await?;
+        let Some(key) = unknown else { break };
+        copy_stray(deps, workspace_id, StrayFile::Restored(&key), &mut serials).await?;
+        keys.retain(|earlier| *earlier < key);
+    }
+    Ok(())
+}
+
+/// `serials` has the highest serial of each lineage so far. A file with a lower one is left out.
+async fn copy_stray(
+    deps: &Deps,
+    workspace_id: WorkspaceId,
+    file: StrayFile<'_>,
+    serials: &mut BTreeMap<String, i64>,
+) -> Result<(), StateError> {
     let row = find_row(&deps.db.conn().await?, None, workspace_id).await?;
     let home = home_of(deps, &row).await?;
     let (blobs, key, reason, run_id) = match file {
@@ -121,6 +150,11 @@ async fn copy_stray(deps: &Deps, workspace_id: WorkspaceId, file: StrayFile<'_>)
     };
     let body = BodyAt::of_object(Arc::clone(blobs), key).await?;
     let facts = stream(&body, contents::read_facts).await??.says.judge()?;
+    let highest = serials.entry(facts.lineage.clone()).or_default();
+    if facts.serial < *highest {
+        return Ok(());
+    }
+    *highest = facts.serial;
     let id: StateVersionId = deps.ids.mint();
     let key = key_of(&row, id.0);
     let copied = copy(&body, (&*home.blobs, &key), None, None).await?;
