@@ -30,7 +30,7 @@ test-e2e: ## Run the other feature tests and the browser tests
 test-all: ## Run both, and the fault schedules, client matrices, scale tests and API fuzzing
 	@infra/scripts/test.sh $(or $(FILTER),all)
 
-test-deploy: ## Test the deployments; ONLY='aws compose kubernetes pods release watch' selects them
+test-deploy: ## Test the deployments; ONLY='aws company compose kubernetes pods release watch' selects them
 	@infra/tests/run.sh $(ONLY)
 
 preflight: ## Report what 'make deploy' would lack: programs, variables, permissions and quotas

@@ -361,6 +361,59 @@ caddy:
       package: caddy=2.11.2=hfc2019e_0
       sha256: { amd64: b8bdc235d38389f7cce76b8f75ce36d47e3f5bb7af631883328d9793be350622 }
 
+# For the company test.
+postgres-18:
+  program: postgres
+  shared: true
+  sources:
+    - from: conda
+      package: postgresql=18.6=hcb5e64f_3
+      sha256: { amd64: e764d45ed304b00810b66aed3dda1cabfe81e724455ad91217fcb83fc3f9f5c5 }
+
+seaweedfs:
+  program: weed
+  sources:
+    - from: conda
+      package: seaweedfs=4.18=hfc2019e_0
+      sha256: { amd64: 9267bfd6eaa3b3c0fd8278f28cca98b8f63c8593b1ab02b309aad26043445288 }
+
+vault:
+  sources:
+    - from: conda
+      package: vault=2.0.1=hfc2019e_0
+      sha256: { amd64: c76ca68dffd0ef1a685e5261e1e4ab9b40afc7e45ddc599b39cd65eddaef3f95 }
+
+vault-provider:
+  program: plugins
+  shared: true
+  sources:
+    - from: conda
+      package: terraform-provider-vault=5.9.0=h520bb56_0
+      sha256: { amd64: e7844b3844a106293a3a47739adf9be63091d2ce1821f63e844c5a3698cf4e4e }
+      bin: .
+
+mailpit:
+  sources:
+    - from: conda
+      package: mailpit=1.30.1=hb03c661_0
+      sha256: { amd64: 0aecc51859fbfc71a8050ba070897c886aa69e09536753103bc9bf3f91db6a6a }
+
+# conda-forge's package lacks GTK.
+firefox:
+  program: firefox-esr
+  sources: [{ from: debian, package: firefox-esr, bin: usr/lib/firefox-esr }]
+
+geckodriver:
+  sources:
+    - from: conda
+      package: geckodriver=0.37.1=hbf1d777_0
+      sha256: { amd64: 60cf809fd1aedcfe98ca558f032f756a03f0ab176e7960543c2f064645e8025a }
+
+tinyproxy:
+  accept: "*"
+  version_args: [-v]
+  sources: [{ from: debian, package: tinyproxy-bin, bin: usr/bin }]
+
 # Its directory must be first on PATH, because it finds Zig through `python3`.
 cargo-lambda:
   sources: [{ from: pip, package: cargo-lambda==1.9.2 }]

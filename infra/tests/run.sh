@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs deployment tests: `run.sh [aws|compose|kubernetes|pods|release|watch]...`, by default all but pods, which needs
-# root and cgroup v1. A skipped test counts as a failure.
+# Runs deployment tests: `run.sh [aws|company|compose|kubernetes|pods|release|watch]...`, by default all but company, which
+# needs root, and pods, which needs root and cgroup v1. A skipped test counts as a failure.
 set -euo pipefail
 # shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/../scripts/lib.sh"
@@ -8,12 +8,12 @@ set -euo pipefail
 # `watch` is last because it edits a source file, which makes Cargo rebuild the tests.
 TARGETS=(aws compose kubernetes release watch)
 [ $# -gt 0 ] || set -- "${TARGETS[@]}"
-TARGETS+=(pods)
+TARGETS+=(company pods)
 for target in "$@"; do
   [[ " ${TARGETS[*]} " == *" $target "* ]] || die "unknown test '$target': choose from ${TARGETS[*]}"
 done
 
-if [ "$*" != release ]; then
+if [[ ! $* =~ ^(release|company)$ ]]; then
   # The packages and images get these binaries, but not ui/dist.
   embed_console
   build_all --test emulator

@@ -38,5 +38,30 @@ CADDYFILE
   agent_up gateway git agent
   apply_through_agent "$1" agent_up --force-recreate --no-deps agent
   [ "$(agent_executors | wc -l)" -ge 2 ] || die "the agent did not start both executors"
+  check_unsaved_state "$1"
   remove_agent
 }
+
+quarantined_state() { plumb state quarantine list "$1" --json | jq -er '.items[0].id'; }
+
+# `check_unsaved_state WORKSPACE`
+check_unsaved_state() {
+  local name=plumbline-unsaved origin state
+  step "The agent delivers the state that a container holds, and removes the container"
+  quietly plumb workspace update "$1" --pool "$POOL"
+  origin=$(plumb workspace show "$1" --json | jq -c '{workspace_id: .id, run_id: .id}')
+  # shellcheck disable=SC2016
+  plumb state pull --quiet "$1" | jq '.serial += 1' | tee "$scratch/unsaved.tfstate" |
+    docker run --interactive --name "$name" --label "io.plumbline.executor=$project-agent_default" --network none --volume /work \
+      --entrypoint sh plumbline-executor:test -ec 'mkdir /work/unsaved-state; cd /work/unsaved-state; echo "$0" >origin.json; cat >errored.tfstate' "$origin"
+  agent_up --force-recreate --no-deps agent
+  wait_for 120 "the quarantined state" quarantined_state "$1"
+  state=$(quarantined_state "$1")
+  plumb state quarantine pull "$state" --quiet | cmp - "$scratch/unsaved.tfstate"
+  wait_for 60 "the removal of the container" is_removed "$name"
+  quietly plumb state quarantine discard "$state" --yes
+  quietly plumb workspace unblock "$1" --note discarded
+  quietly plumb workspace update "$1" --pool none
+}
+
+is_removed() { ! docker container inspect "$1"; }

@@ -93,6 +93,20 @@ check_builds() {
     "$(PLUMBLINE_SERVER_IMAGE=a PLUMBLINE_EXECUTOR_IMAGE=b MINIO_IMAGE=c built_images --profile '*')"
 }
 
+# With the repository's own Compose file and build context. The stages that need a registry or a vendor's site are replaced.
+check_compose_build() {
+  local pair
+  step "docker compose build produces the images that the services use"
+  say 'services: {setup: {build: {network: host}}, server: {build: {network: host}}}' >"$scratch/host-network.yaml"
+  for pair in setup:executor server:server; do
+    PLUMBLINE_TAG=built quietly docker compose --env-file /dev/null --file compose.yaml --file "$scratch/host-network.yaml" build \
+      --build-arg={BASE_IMAGE=plumbline-base,TOOLS_IMAGE=plumbline-tools}:test ${PIP_INDEX_URL:+--build-arg=PIP_INDEX_URL} \
+      --build-arg "BINARIES_IMAGE=plumbline-${pair#*:}-binaries:test" "${pair%:*}"
+  done
+  quietly docker run --rm --network none plumbline-server:built --version
+  quietly docker run --rm --network none --entrypoint terraform plumbline-executor:built version
+}
+
 create_checkout() {
   mkdir -p "$checkout"/{infra/compose/ca-certificates,git,backups}
   copy_compose_files
@@ -448,6 +462,7 @@ run_launcher_conformance
 unset "${!PLUMBLINE_@}" "${!COMPOSE_@}" "${!FORGEJO_@}" "${!PLUMB_@}"
 create_checkout
 check_builds
+if docker image inspect plumbline-server-binaries:test >/dev/null 2>&1; then check_compose_build; else skip "docker compose build would compile"; fi
 first_start
 check_separation
 check_agent "$workspace"

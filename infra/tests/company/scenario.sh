@@ -1,0 +1,185 @@
+#!/usr/bin/env bash
+# The steps of the company test. test.sh starts it in new namespaces.
+set -euo pipefail
+# shellcheck source=infra/tests/lib.sh
+. "$(dirname "$0")/../lib.sh"
+# shellcheck source=infra/tests/kubernetes/services.sh
+. infra/tests/kubernetes/services.sh
+# shellcheck source=infra/tests/pool.sh
+. infra/tests/pool.sh
+# shellcheck source=infra/tests/company/services.sh
+. infra/tests/company/services.sh
+# shellcheck source=infra/tests/company/installation.sh
+. infra/tests/company/installation.sh
+# shellcheck source=infra/tests/company/firefox.sh
+. infra/tests/company/firefox.sh
+# shellcheck source=infra/tests/company/failures.sh
+. infra/tests/company/failures.sh
+
+[ -z "$(ip -oneline address)" ] || die "start this script with test.sh"
+mkdir "$scratch"/{previous,current}
+tar --extract --file "${PREVIOUS_TARBALL:-$TARBALL}" --directory "$scratch/previous" --strip-components 1
+tar --extract --file "$TARBALL" --directory "$scratch/current" --strip-components 1
+cd "$scratch"
+export GIT_CONFIG_GLOBAL=/dev/null
+
+# `run_is RUN STATUS`
+run_is() { { plumb run show "$1" --json || true; } | jq -en --arg status "$2" 'input | {status, error}, .status == $status'; }
+
+step "Start the company's systems"
+mkdir -m 700 secrets secrets/{server,migrate,staging}
+generate secrets/{admin,client,mail,proxy,stored,vault,wrong,migrate/PGPASSWORD} \
+  secrets/{server,staging}/{CREDENTIAL_ENCRYPTION_KEY,PLUMBLINE_ROLES_PASSWORD} secrets/server/PLUMBLINE_BLOBS_{ACCESS_KEY_ID,SECRET_ACCESS_KEY}
+cp secrets/server/PLUMBLINE_BLOBS_* secrets/staging
+set_up_network
+terminate_tls ingress 127.0.0.2 plumbline:8081 staging:8082
+terminate_tls gateway 127.0.0.3 git:3000 login:9000 s3:8333 vault:8200
+gateway=$!
+start_mail_server
+mail_server=$!
+start_object_store
+start_identity_provider
+start_vault
+start_gitea
+start_proxy
+start_postgres
+create_bucket plumbline
+create_repository
+
+step "Install $(plumb --version), and begin an apply on an agent"
+write_host_settings
+write_settings plumbline 8081 server
+migrate plumbline >>migrate.log
+serve plumbline
+wait_until_ready plumbline
+# Release 0.4.0 cannot use the proxy, so this repository is local.
+git init -q -b main repositories/slow
+install -d -m 777 signals
+install -D -m 644 /dev/stdin repositories/slow/slow/main.tf <<HCL
+resource "terraform_data" "slow" {
+  provisioner "local-exec" { command = "touch $scratch/signals/begun; until [ -e $scratch/signals/finish ]; do sleep 0.2; done" }
+}
+HCL
+git -C repositories/slow add .
+git -C repositories/slow -c user.name=Test -c user.email=test@example.com commit -qm Start
+{
+  sign_in
+  plumb integration set checkov mode=off
+  plumb integration set smtp host=mail.corp.test from=plumbline@example.com to=ops@example.com username=plumbline \
+    --secret password <secrets/mail
+  plumb git-credential create git --kind token --host git.corp.test <secrets/git
+  plumb workspace import "$scratch/repositories/slow"
+  create_pool pool-token
+  start_agent
+  agent=$!
+  plumb workspace update slow --pool "$POOL"
+  run=$(plumb run apply slow --no-wait --json | jq -er .id)
+  wait_for 300 "the plan" run_is "$run" awaiting_approval
+  plumb approve "$run" --yes --no-wait
+} >>plumb.log 2>&1
+wait_for 300 "the apply" test -e signals/begun
+
+step "Upgrade the server during the apply, and then the agent"
+release=current
+# Only release 0.4.0 needs this setting.
+sed -i /PLUMBLINE_EXECUTOR_PROGRAM/d secrets/host.env
+migrate plumbline >>migrate.log
+serve plumbline
+wait_until_ready plumbline
+touch signals/finish
+wait_for 300 "the end of the apply" run_is "$run" applied
+equals "the state" "$(plumb state pull slow 2>>plumb.log | jq -c '[.resources[].instances[].status]')" "[null]"
+stop_process "$agent"
+start_agent
+equals "a plan after the upgrade" "$(plumb run plan slow --json 2>>plumb.log | jq -r '"\(.status) \(.has_changes)"')" "planned false"
+plumb audit verify >>plumb.log
+
+step "Install staging on the same Postgres server"
+"$PLUMBLINE_PG_BIN/psql" --quiet --no-psqlrc --host "$scratch/postgres" --port "$postgres_port" --username postgres \
+  --command "CREATE DATABASE staging OWNER owner"
+create_bucket staging
+write_settings staging 8082 staging
+fails PLUMBLINE_ROLE_PREFIX migrate staging
+say PLUMBLINE_ROLE_PREFIX=staging >>staging.env
+migrate staging >>migrate.log
+serve staging
+wait_until_ready staging
+(export PLUMB_SERVER=https://staging.corp.test && sign_in && plumb doctor --deep) >>plumb.log 2>&1
+serve plumbline
+wait_until_ready plumbline
+
+step "Connect the identity provider, the repository and Vault"
+commit_file main app/main.tf <<'HCL'
+provider "vault" {
+  skip_child_token = true
+  auth_login_jwt { role = "app" }
+}
+HCL
+{
+  plumb config set auth.oidc.issuer https://login.corp.test
+  plumb config set auth.oidc.client_id plumbline
+  plumb config set auth.oidc.client_secret --stdin <secrets/client
+  plumb config set auth.oidc.role_mapping '{"ops": {"default": "operator"}}'
+  plumb config set auth.provider both
+  plumb workspace import https://git.corp.test/acme/infra.git
+  plumb repo connect https://git.corp.test/acme/infra.git --forge gitea
+  plumb workspace update app --pool "$POOL"
+  plumb workspace identity-tokens app TERRAFORM_VAULT_AUTH_JWT=vault
+  plumb doctor --deep
+  as_vault_admin kv put secret/app password=@secrets/stored
+  as_vault_admin policy write app - <<<'path "secret/*" { capabilities = ["read"] }'
+  as_vault_admin auth enable jwt
+  as_vault_admin write auth/jwt/config oidc_discovery_url=https://plumbline.corp.test
+  plumb workspace show app --json | jq '{role_type: "jwt", user_claim: "sub", bound_audiences: "vault", token_policies: "app",
+    bound_claims_type: "glob", bound_claims: {sub: "unit:\(.business_unit_id):workspace:\(.id):phase:*"}}' |
+    as_vault_admin write auth/jwt/role/app -
+} >>plumb.log 2>&1
+
+step "Plan a pull request that reads a secret, and merge it"
+commit_file secret app/secret.tf <<'HCL'
+data "vault_kv_secret_v2" "app" {
+  mount = "secret"
+  name  = "app"
+}
+
+resource "terraform_data" "digest" {
+  input = nonsensitive(sha256(data.vault_kv_secret_v2.app.data.password))
+}
+HCL
+gitea_api repos/acme/infra/pulls '{"title": "Read a secret", "head": "secret", "base": "main"}' >/dev/null
+is_commented() { gitea_api repos/acme/infra/issues/1/comments | jq -e '.[].body, any(.[]; .body | contains("1 to add"))'; }
+wait_for 300 "the plan's comment" is_commented
+wait_for 60 "the merge" gitea_api repos/acme/infra/pulls/1/merge '{"Do": "merge"}'
+waiting_run() { plumb run list --workspace app --status awaiting_approval --json | jq -er '.items[0].id'; }
+wait_for 300 "the plan of the merge" waiting_run
+run=$(waiting_run)
+
+step "Sign on, review and approve in Firefox"
+start_firefox
+visit "$PLUMB_SERVER/u/default/runs/$run"
+press "Continue with single sign-on"
+fill login ada
+fill password any
+press Sign-in
+press Continue
+see terraform_data.digest
+press Approve
+press "Approve and apply"
+wait_for 300 "the apply" run_is "$run" applied
+see Applied
+equals "the run's pool" "$(plumb run show "$run" --json | jq -r .pool)" "$POOL"
+equals "the digest of the secret" "$(plumb state pull app 2>>plumb.log | jq -r '.resources[] | select(.name == "digest").instances[0].attributes.output.value')" \
+  "$(sha256sum <secrets/stored | cut -d ' ' -f 1)"
+has_mail() { curl -fsS http://127.0.0.1:8025/api/v1/messages | jq -e 'any(.messages[]; .Subject | endswith("waiting for approval: app"))'; }
+wait_for 60 "the notification" has_mail
+plumb run logs "$run" >>plumb.log 2>&1
+
+step "Name the cause of each broken connection"
+break_agent_disk
+break_postgres
+break_proxy
+break_trust
+break_passwords
+break_servers "$gateway" "$mail_server"
+expect_no_secret_in_logs
+step Passed
