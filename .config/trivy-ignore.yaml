@@ -8,6 +8,7 @@ secrets:
       - tests/fixtures/release-0.1.0/generate.py
       - tests/it/architecture/secret_fields.rs
       - tests/it/secret_scan/settings.rs
+      - tests/it/server/agents.rs
       - tests/it/store/object_stores/fake_gcs.rs
       - tests/support/src/api/cloud_accounts.rs
       - tests/support/src/fake_services.rs

@@ -104,7 +104,8 @@ say PLUMBLINE_ROLE_PREFIX=staging >>staging.env
 migrate staging >>migrate.log
 serve staging
 wait_until_ready staging
-(export PLUMB_SERVER=https://staging.corp.test && sign_in && plumb doctor --deep) >>plumb.log 2>&1
+PLUMB_SERVER=https://staging.corp.test sign_in >>plumb.log 2>&1
+PLUMB_SERVER=https://staging.corp.test plumb doctor --deep >>plumb.log 2>&1
 serve plumbline
 wait_until_ready plumbline
 
