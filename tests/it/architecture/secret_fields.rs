@@ -14,6 +14,7 @@ use plumbline_core::formats::protocol::{
     AwsKeys, Bundle, ChartLogin, EffectSettings, IdentityProof, IdentityToken, InstanceBundle,
     InventoryBundle, TradeRequest,
 };
+use plumbline_core::formats::variables::host::HostAccess;
 use plumbline_core::identity::api_keys::{ApiKeyView, MintedKey, RuleKey};
 use plumbline_core::identity::ci_logins::{CiKey, CiLogin};
 use plumbline_core::identity::sessions::TokenPair;
@@ -245,7 +246,7 @@ fn specimens() -> BTreeMap<&'static str, Box<dyn Debug>> {
         profile: None,
         stop: None,
     };
-    let all: [(&str, Box<dyn Debug>); 31] = [
+    let all: [(&str, Box<dyn Debug>); 32] = [
         ("Assigned", Box::new(assigned)),
         (
             "Registered",
@@ -295,6 +296,10 @@ fn specimens() -> BTreeMap<&'static str, Box<dyn Debug>> {
         ),
         ("RunVariable", Box::new(variable)),
         ("RunExtras", Box::new(RunExtras { token_variables: vec![planted()], ..RunExtras::default() })),
+        (
+            "HostAccess",
+            Box::new(HostAccess { variables: [("X".into(), planted())].into(), has_identity: true }),
+        ),
         ("Session", Box::new(session)),
         ("GitServer", Box::new(git)),
         ("Connect", Box::new(connect)),
