@@ -9,7 +9,7 @@ use super::fields::document;
 use super::stage::SecretScanFixture;
 
 /// Hand out what a state or a plan holds, which is in the clear by Terraform's design. Each reading is recorded.
-const HANDS_OUT: [&str; 2] = ["/download", "/artifacts/{kind}"];
+const HANDS_OUT: [&str; 3] = ["/download", "/artifacts/{kind}", "/deleted-workspaces/{id}/state"];
 
 /// Everything that can be read, and the audit log as it is exported.
 pub async fn every_answer(stage: &SecretScanFixture, state_check: &Value) {
