@@ -95,8 +95,15 @@ check_builds() {
 
 # With the repository's own Compose file and build context. The stages that need a registry or a vendor's site are replaced.
 check_compose_build() {
-  local pair
+  local pair plugin=$DOCKER_CONFIG/cli-plugins/docker-buildx
   step "docker compose build produces the images that the services use"
+  # The pinned Buildx is newer than the 0.17 that Compose requires, but its package does not state a version.
+  mv "$plugin" "$scratch/buildx"
+  install /dev/stdin "$plugin" <<SH
+#!/bin/sh
+[ "\$1" = docker-cli-plugin-metadata ] || exec "$scratch/buildx" "\$@"
+"$scratch/buildx" "\$@" | sed s/0.0.0+unknown/0.17.0/
+SH
   say 'services: {setup: {build: {network: host}}, server: {build: {network: host}}}' >"$scratch/host-network.yaml"
   for pair in setup:executor server:server; do
     PLUMBLINE_TAG=built quietly docker compose --env-file /dev/null --file compose.yaml --file "$scratch/host-network.yaml" build \

@@ -106,6 +106,7 @@ async fn a_paused_stateful_set_loses_a_claim_that_is_deleted_before_the_health_c
     store.update(json!({ "replicas": 1 })).await;
     store.kubectl("delete pvc log-app-1 --timeout=60s");
     case.live.scan().await;
+    store.call("POST", "/refresh", Value::Null).await;
     store.is_well().await;
 
     world.execute(DELAY_CHECKS).await;
