@@ -122,6 +122,19 @@ async fn a_self_test_that_cannot_start_is_not_checked_and_fails_the_command() {
 }
 
 #[tokio::test]
+async fn git_and_mail_are_reported_as_unchecked_without_a_business_unit() {
+    let server = healthy_server().await;
+    let plumb = Plumb::signed_in(&server).await;
+    for path in ["/git-credentials", "/integrations/smtp"] {
+        server.on("GET", path, [Reply::problem(400, "unit-required", "Choose a business unit.")]);
+    }
+    let done = doctor(&plumb, "terraform", &["--deep", "--json"]).await;
+    for name in ["git", "mail"] {
+        assert_eq!(check(&done, name)["status"], "warning", "{done:?}");
+    }
+}
+
+#[tokio::test]
 async fn a_gateway_that_hides_the_lock_conflict_fails_the_self_test_which_is_then_deleted() {
     let server = healthy_server().await;
     let plumb = Plumb::signed_in(&server).await;

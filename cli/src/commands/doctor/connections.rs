@@ -18,10 +18,14 @@ const REPOSITORIES_MAX: usize = 5;
 pub(super) async fn check(app: &App) -> Vec<Check> {
     let mut checks = Vec::new();
     let mut add = |name: &'static str, result: anyhow::Result<Option<String>>, remedy: &str| {
-        let result = result.transpose().filter(|result| !result.as_ref().is_err_and(does_not_apply));
+        let result =
+            result.transpose().filter(|result| !result.as_ref().is_err_and(is_unavailable_to_caller));
         let (severity, remedy) = match &result {
             Some(Err(error)) if error.is::<Unchecked>() => {
                 ("warning", "Run `plumb git-credential test NAME URL`.")
+            }
+            Some(Err(error)) if needs_unit(error) => {
+                ("warning", "Not checked: select a business unit with --business-unit.")
             }
             _ => (FAILED, remedy),
         };
@@ -39,10 +43,6 @@ pub(super) async fn check(app: &App) -> Vec<Check> {
     }
     add("mail", mail(app).await, "Check `plumb integration show smtp`.");
     checks
-}
-
-fn does_not_apply(error: &anyhow::Error) -> bool {
-    is_unavailable_to_caller(error) || needs_unit(error)
 }
 
 async fn sign_on(app: &App) -> anyhow::Result<Option<String>> {
