@@ -72,7 +72,7 @@ impl DockerLauncher {
     /// Removes this installation's finished containers whose retention has passed at `now`, with their volumes. Those that
     /// may hold unsaved state stay.
     pub async fn remove_expired(&self, now: DateTime<Utc>) -> Result<(), LaunchError> {
-        for name in self.finished().await? {
+        for name in self.list(&["created", "exited", "dead"]).await? {
             if let Err(error) = self.remove_if_expired(&name, now).await {
                 tracing::warn!(executor.handle = name, %error, "failed to remove an executor container");
             }
@@ -80,11 +80,15 @@ impl DockerLauncher {
         Ok(())
     }
 
-    /// The names of this installation's containers that do not run.
+    /// The names of this installation's containers that have run and ended.
     #[doc(hidden)]
     pub async fn finished(&self) -> Result<Vec<String>, LaunchError> {
+        self.list(&["exited", "dead"]).await
+    }
+
+    async fn list(&self, statuses: &[&str]) -> Result<Vec<String>, LaunchError> {
         let label = format!("{}={}", attempt::LABEL, self.template.owner);
-        let filters = json!({ "label": [label], "status": ["created", "exited", "dead"] }).to_string();
+        let filters = json!({ "label": [label], "status": statuses }).to_string();
         let mut url = Url::parse(ENGINE_URL).expect("a constant URL is valid");
         url.set_path("/containers/json");
         url.query_pairs_mut().append_pair("all", "true").append_pair("filters", &filters);
