@@ -235,7 +235,7 @@ async fn check_state(deps: &Deps, ctx: &Ctx, workspace: &Named) -> Result<Option
         newest @ HeadCheck::Moved(_) => newest,
         other => earlier?.unwrap_or(other),
     };
-    let (kind, detail, key) = match check {
+    let (kind, mut detail, key) = match check {
         HeadCheck::Current => return Ok(None),
         HeadCheck::Unverified(why) => {
             return Ok(Some(finding(RestoreFindingKind::StateUnverified, workspace, why)));
@@ -251,8 +251,10 @@ async fn check_state(deps: &Deps, ctx: &Ctx, workspace: &Named) -> Result<Option
     };
     let reason = format!("{PAUSE_REASON}, and {detail}");
     block(deps, ctx, workspace.business_unit_id, id, &reason, &key).await?;
-    if kind == RestoreFindingKind::StateMoved {
-        quarantine_stray(deps, id, StrayFile::Restored(&key)).await;
+    if kind == RestoreFindingKind::StateMoved
+        && let Err(why) = quarantine_stray(deps, id, StrayFile::Restored(&key)).await
+    {
+        detail = format!("{detail} (not all newer files in that directory are in quarantine: {why})");
     }
     Ok(Some(finding(kind, workspace, detail)))
 }

@@ -118,6 +118,29 @@ async fn promoting_never_forgets_what_another_writer_has_added() {
 }
 
 #[tokio::test]
+async fn an_encrypted_state_is_promoted_only_if_it_continues_the_current_one() {
+    let encrypted = |serial: i64| json!({ "serial": serial, "lineage": "l", "encrypted_data": "AAAA" });
+    for (is_written_since, status) in [(false, 200), (true, 409)] {
+        let world = WorkspaceFixture::new().await;
+        world.run_sql("UPDATE workspaces SET state_writes = 'runs_and_people'").await;
+        let path = format!("state/{}", world.workspace);
+        assert!(world.post(&path, encrypted(1)).await.0.is_success());
+        let (_, apply) = world.applying().await;
+        apply.upload(ArtifactKind::ErroredState, encrypted(4).to_string().as_bytes()).await;
+        apply.fail("permanent", "terraform apply failed").await;
+        if is_written_since {
+            assert!(world.post(&path, encrypted(2)).await.0.is_success());
+        }
+
+        let path = format!("quarantined-states/{}/promote", text(&quarantined(&world).await[0]["id"]));
+        let (found, answer) = world.post(&path, json!({})).await;
+
+        assert_eq!(found, status, "{answer}");
+        assert_eq!(answer.to_string().contains("cannot be compared"), is_written_since, "{answer}");
+    }
+}
+
+#[tokio::test]
 async fn the_last_state_of_a_deleted_workspace_can_be_a_quarantined_one() {
     let world = WorkspaceFixture::new().await;
     let (_, apply) = world.applying().await;

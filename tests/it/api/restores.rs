@@ -188,6 +188,25 @@ async fn a_refused_write_does_not_hide_the_state_that_was_current() {
 }
 
 #[tokio::test]
+async fn an_unreadable_file_is_reported_and_does_not_hide_an_earlier_state() {
+    let backend = backend().await;
+    let plane = &backend.plane;
+    back_up(plane).await;
+    for serial in [1, 2] {
+        assert_eq!(backend.write(None, &state(serial, "l", "accepted")).await.0, StatusCode::OK);
+    }
+    let newest = plane.text("SELECT key FROM state_versions WHERE serial = 2").await.unwrap();
+    restore(plane).await;
+    plane.deps.blobs.put(&newest, "{".into(), "application/json").await.unwrap();
+
+    let findings = recover(plane).await;
+
+    assert!(findings[0]["detail"].as_str().unwrap().contains("not all newer files"), "{findings:?}");
+    let page = as_root(plane, "GET", &format!("workspaces/{}/quarantined-states", backend.workspace)).await;
+    assert_eq!(page["items"][0]["serial"], 1, "{page}");
+}
+
+#[tokio::test]
 async fn another_push_does_not_recover_a_newer_state_and_discarding_it_is_audited() {
     let backend = backend().await;
     let plane = &backend.plane;

@@ -164,13 +164,19 @@ pub enum StateHeld {
          the current state"
     )]
     Diverged(String),
+    /// Like [`Self::Diverged`], but the resources of one state cannot be listed.
+    #[error(
+        "the current state was written independently of this one, and their resources cannot be compared, because one of \
+         them is encrypted or too large. Compare them, push the quarantined one if it has everything, and discard it"
+    )]
+    Incomparable,
 }
 
 /// For the released functions, whose error cannot name the other workspace.
 impl From<StateHeld> for StateError {
     fn from(held: StateHeld) -> Self {
         match held {
-            StateHeld::Diverged(_) => Self::HeadMoved,
+            StateHeld::Diverged(_) | StateHeld::Incomparable => Self::HeadMoved,
             StateHeld::Same(_) | StateHeld::Raced(_) => AdoptionRefusal::AdoptedElsewhere.into(),
         }
     }

@@ -57,15 +57,17 @@ pub async fn try_promote(
     let body = BodyAt::open(deps, quarantined.store_id, key, size_bytes).await?;
     let contents = stream(&body, contents::read_facts).await??;
     let facts = contents.says.judge()?;
-    if let Some(forgotten) = forgotten_by(deps, &early, &quarantined, &body, facts.serial).await? {
-        return Ok(Err(StateHeld::Diverged(forgotten)));
-    }
     let lowest = early.head.as_ref().map_or(0, |head| head.serial + 1);
+    // The serial is also inside the encrypted data.
+    if facts.opaque && facts.serial < lowest {
+        return Err(StateError::Opaque);
+    }
+    if let Some(refusal) = divergence(deps, &early, &quarantined, &body, facts.serial).await? {
+        return Ok(Err(refusal));
+    }
     let (copied, key, store_id) = match &contents.serial_at {
         // As it is, it stays where it is.
         _ if facts.serial >= lowest => (None, quarantined.key.clone(), quarantined.store_id),
-        // The serial is sealed inside, too.
-        _ if facts.opaque => return Err(StateError::Opaque),
         None => return Err(Unreadable::NoState.into()),
         Some(serial_at) => {
             let (home, key) = (home_of(deps, &early).await?, key_of(&early, new_id.0));
@@ -104,15 +106,15 @@ pub async fn try_promote(
     super::get_version(deps, ctx, new_id).await.map(Ok)
 }
 
-/// Lists the resources that only the current state has, unless the quarantined one continues it: then its writer has
-/// destroyed them.
-async fn forgotten_by(
+/// Refuses if the current state may have resources that the quarantined one lacks, unless the latter continues it: then
+/// its writer has destroyed them.
+async fn divergence(
     deps: &Deps,
     row: &StateRow,
     quarantined: &QuarantinedRow,
     body: &BodyAt,
     serial: i64,
-) -> Result<Option<String>, StateError> {
+) -> Result<Option<StateHeld>, StateError> {
     let QuarantinedStateView { id, run_id, lineage, .. } = &quarantined.view;
     let Some(head) = row.head.as_ref().filter(|head| Some(&head.lineage) == lineage.as_ref()) else {
         return Ok(None);
@@ -126,12 +128,13 @@ async fn forgotten_by(
     }
     let (current, kept) =
         (super::addresses(deps, Some(head)).await?, stream(body, contents::addresses).await?);
-    let (Some(current), Ok(kept)) = (current, kept) else { return Ok(None) };
+    let (Some(current), Ok(kept)) = (current, kept) else { return Ok(Some(StateHeld::Incomparable)) };
     let mut lost = current.difference(&kept).map(String::as_str);
     let named = Vec::from_iter(lost.by_ref().take(FORGOTTEN_NAMED_MAX)).join(", ");
     Ok(match lost.count() {
-        0 => Some(named).filter(|named| !named.is_empty()),
-        more => Some(format!("{named} and {more} more")),
+        0 if named.is_empty() => None,
+        0 => Some(StateHeld::Diverged(named)),
+        more => Some(StateHeld::Diverged(format!("{named} and {more} more"))),
     })
 }
 

@@ -14,8 +14,9 @@ use crate::formats::ids::{RunId, StateVersionId, WorkspaceId};
 use crate::formats::protocol::{Presigned, StateUploadBegin};
 use crate::platform::access::{Actor, Ctx};
 use crate::platform::db::{DbError, Tx};
-use crate::state_backend::tfstates::store::{self, NewVersion, UploadStatus};
+use crate::state_backend::tfstates::store::{self, NewVersion, StateRow, UploadStatus};
 use crate::state_backend::tfstates::{StateError, contents};
+use crate::targets::state_stores::service::Home;
 
 /// The reason of a state that its executor could not save.
 const UNSAVED: &str = "unsaved";
@@ -87,15 +88,17 @@ pub(crate) async fn receive_unsaved(
     Ok(Receipt::Quarantined)
 }
 
-/// Quarantines a copy of the file. A failure is only logged: the file stays, and the caller blocks the workspace for it.
+/// Quarantines a copy of the file. On an error the file stays in the store, and the caller blocks the workspace for it.
 #[plumbline_macros::boxed]
-pub(crate) async fn quarantine_stray(deps: &Deps, workspace_id: WorkspaceId, file: StrayFile<'_>) {
-    let error = match tokio::time::timeout(COPY_TIMEOUT, copy_strays(deps, workspace_id, file)).await {
-        Ok(Ok(())) => return,
-        Ok(Err(error)) => error.to_string(),
-        Err(elapsed) => elapsed.to_string(),
-    };
-    tracing::warn!(workspace.id = %workspace_id, ?file, %error, "failed to quarantine a state file");
+pub(crate) async fn quarantine_stray(
+    deps: &Deps,
+    workspace_id: WorkspaceId,
+    file: StrayFile<'_>,
+) -> Result<(), String> {
+    match tokio::time::timeout(COPY_TIMEOUT, copy_strays(deps, workspace_id, file)).await {
+        Ok(copied) => copied.map_err(|error| error.to_string()),
+        Err(_) => Err("the object store took too long".into()),
+    }
 }
 
 /// Before a workspace is unblocked: a file that the user has pushed by hand needs no second decision.
@@ -115,33 +118,31 @@ pub(crate) async fn resolve_recovered(
 
 /// The newest file may be a write that was refused. So an earlier one is copied too, unless a later one continues it.
 async fn copy_strays(deps: &Deps, workspace_id: WorkspaceId, file: StrayFile<'_>) -> Result<(), StateError> {
-    let mut serials = BTreeMap::new();
-    let StrayFile::Restored(newest) = file else {
-        return copy_stray(deps, workspace_id, file, &mut serials).await;
-    };
     let row = find_row(&deps.db.conn().await?, None, workspace_id).await?;
-    let (home, current) = (home_of(deps, &row).await?, row.head.as_ref().map(|head| head.key.as_str()));
-    copy_stray(deps, workspace_id, file, &mut serials).await?;
+    let (home, mut serials) = (home_of(deps, &row).await?, BTreeMap::new());
+    let mut result = copy_stray(deps, (&row, &home), file, &mut serials).await;
+    let StrayFile::Restored(newest) = file else { return result };
+    let current = row.head.as_ref().map(|head| head.key.as_str());
     let mut keys = home.blobs.list_after(&directory_of(&row), current).await?.unwrap_or_default();
     keys.retain(|key| key.as_str() < newest);
     for _ in 0..EARLIER_FILES_MAX {
         let unknown = store::find_last_unknown_key(&deps.db.conn().await?, workspace_id, &keys).await?;
         let Some(key) = unknown else { break };
-        copy_stray(deps, workspace_id, StrayFile::Restored(&key), &mut serials).await?;
+        // One unreadable file must not hide the others.
+        result = result.and(copy_stray(deps, (&row, &home), StrayFile::Restored(&key), &mut serials).await);
         keys.retain(|earlier| *earlier < key);
     }
-    Ok(())
+    result
 }
 
 /// `serials` has the highest serial of each lineage so far. A file with a lower one is left out.
 async fn copy_stray(
     deps: &Deps,
-    workspace_id: WorkspaceId,
+    (row, home): (&StateRow, &Home),
     file: StrayFile<'_>,
     serials: &mut BTreeMap<String, i64>,
 ) -> Result<(), StateError> {
-    let row = find_row(&deps.db.conn().await?, None, workspace_id).await?;
-    let home = home_of(deps, &row).await?;
+    let workspace_id = row.workspace_id;
     let (blobs, key, reason, run_id) = match file {
         StrayFile::Errored(run_id, key) => (&deps.blobs, key, UNSAVED, Some(run_id)),
         // It is only a copy of the state in the workspace's own backend.
@@ -156,7 +157,7 @@ async fn copy_stray(
     }
     *highest = facts.serial;
     let id: StateVersionId = deps.ids.mint();
-    let key = key_of(&row, id.0);
+    let key = key_of(row, id.0);
     let copied = copy(&body, (&*home.blobs, &key), None, None).await?;
     let new = NewVersion {
         id,

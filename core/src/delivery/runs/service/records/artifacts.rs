@@ -159,8 +159,12 @@ pub async fn commit(deps: &Deps, caller: &ExecutorCaller, kind: ArtifactKind) ->
 }
 
 async fn quarantine_errored(deps: &Deps, caller: &ExecutorCaller, kind: ArtifactKind, key: &str) {
-    if kind == ArtifactKind::ErroredState {
-        quarantine_stray(deps, caller.workspace_id, StrayFile::Errored(caller.run_id, key)).await;
+    // Without the copy, the file is still an artifact of the run, whose failure blocks the workspace.
+    if kind == ArtifactKind::ErroredState
+        && let Err(error) =
+            quarantine_stray(deps, caller.workspace_id, StrayFile::Errored(caller.run_id, key)).await
+    {
+        tracing::warn!(run.id = %caller.run_id, %error, "failed to quarantine the errored state");
     }
 }
 
