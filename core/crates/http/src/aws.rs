@@ -7,7 +7,7 @@ use aws_smithy_http_client::{Builder, Connector};
 use aws_smithy_runtime_api::client::http::SharedHttpClient;
 use aws_smithy_runtime_api::client::runtime_components::RuntimeComponents;
 
-use crate::environment::variable;
+use crate::environment::{variable, with_scheme};
 
 const LOOPBACK: &str = "localhost,127.0.0.0/8,::1";
 
@@ -23,7 +23,6 @@ pub fn client() -> SharedHttpClient {
 
 /// Internal. Only HTTPS uses the proxy: the SDK gets its credentials from link-local addresses over HTTP.
 pub fn proxy() -> ProxyConfig {
-    let with_scheme = |url: String| if url.contains("://") { url } else { format!("http://{url}") };
     match variable("HTTPS_PROXY").and_then(|url| ProxyConfig::https(with_scheme(url)).ok()) {
         Some(proxy) => proxy.no_proxy(format!("{LOOPBACK},{}", variable("NO_PROXY").unwrap_or_default())),
         None => ProxyConfig::disabled(),

@@ -23,10 +23,7 @@ pub fn proxy_for(url: &Url) -> Option<String> {
 /// Internal. An invalid proxy would otherwise be ignored. The error names the variable, but not its value.
 #[doc(hidden)]
 pub fn check_proxies() -> Result<(), String> {
-    let is_url = |proxy: String| {
-        let url = if proxy.contains("://") { proxy } else { format!("http://{proxy}") };
-        Url::parse(&url).is_ok_and(|url| url.has_host())
-    };
+    let is_url = |proxy: String| Url::parse(&with_scheme(proxy)).is_ok_and(|url| url.has_host());
     match PROXIES.into_iter().find(|name| variable(name).is_some_and(|proxy| !is_url(proxy))) {
         Some(name) => {
             Err(format!("{name} must be a URL such as http://proxy:3128, with any password percent-encoded"))
@@ -73,6 +70,10 @@ pub fn git_authorities() -> Option<(OsString, OsString)> {
         .filter_map(std::env::var_os)
         .find(|path| !path.is_empty());
     bundle.map(|path| ("GIT_SSL_CAINFO".into(), path))
+}
+
+pub(crate) fn with_scheme(proxy: String) -> String {
+    if proxy.contains("://") { proxy } else { format!("http://{proxy}") }
 }
 
 pub(crate) fn variable(name: &str) -> Option<String> {
