@@ -197,6 +197,7 @@ async fn an_unreadable_file_is_reported_and_does_not_hide_an_earlier_state() {
     }
     let newest = plane.text("SELECT key FROM state_versions WHERE serial = 2").await.unwrap();
     restore(plane).await;
+    plane.deps.blobs.delete(&newest).await.unwrap();
     plane.deps.blobs.put(&newest, "{".into(), "application/json").await.unwrap();
 
     let findings = recover(plane).await;

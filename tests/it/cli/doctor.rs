@@ -125,6 +125,8 @@ async fn a_self_test_that_cannot_start_is_not_checked_and_fails_the_command() {
 async fn git_and_mail_are_reported_as_unchecked_without_a_business_unit() {
     let server = healthy_server().await;
     let plumb = Plumb::signed_in(&server).await;
+    let units = ["a", "b"].map(|slug| json!({ "id": slug, "slug": slug, "name": slug }));
+    server.on("GET", "/business-units", [Reply::json(&json!({ "items": units }))]);
     for path in ["/git-credentials", "/integrations/smtp"] {
         server.on("GET", path, [Reply::problem(400, "unit-required", "Choose a business unit.")]);
     }
