@@ -26,6 +26,7 @@ use crate::{Outbound, slug_of, span_of};
 const BATCH: i32 = 5;
 /// Longest result, in bytes of JSON. It holds a discovery of 1,000 stacks with their needs, and fits a Lambda response.
 const RESULT_BYTES_MAX: usize = 4 << 20;
+const RECORD_TRIES_MAX: usize = 3;
 
 /// Why an attempt gave no result.
 enum NotDone {
@@ -83,7 +84,7 @@ async fn record_together(deps: &Deps, together: Vec<(&ClaimedTask, Result<Option
     for (task, ended) in together {
         match ended {
             Ok(result) => done.extend(result.map(|result| (task, result))),
-            Err(ended) => match record_failure(deps, task, ended).await {
+            Err(ended) => match record_failure(deps, task, &ended).await {
                 Ok(()) => {}
                 Err(TaskError::LeaseLost) => warn_of_lost_lease(task.lease),
                 Err(error) => {
@@ -196,12 +197,23 @@ async fn heartbeat(deps: &Deps, task: &ClaimedTask) -> Result<bool, TaskError> {
     tasks::service::heartbeat(&conn, task.lease, &deps.limits).await
 }
 
-async fn record_failure(deps: &Deps, task: &ClaimedTask, ended: NotDone) -> Result<(), TaskError> {
+/// A task that is queued again collides with a duplicate that another transaction is inserting. The next try sees that one.
+async fn record_failure(deps: &Deps, task: &ClaimedTask, ended: &NotDone) -> Result<(), TaskError> {
+    for _ in 1..RECORD_TRIES_MAX {
+        match Box::pin(try_record_failure(deps, task, ended)).await {
+            Err(TaskError::Db(DbError::TryAgain(_))) => {}
+            recorded => return recorded,
+        }
+    }
+    Box::pin(try_record_failure(deps, task, ended)).await
+}
+
+async fn try_record_failure(deps: &Deps, task: &ClaimedTask, ended: &NotDone) -> Result<(), TaskError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     dispatch::lock_subject(&tx, task.kind, task.subject_id).await?;
     match ended {
-        NotDone::Failed(failure) => dispatch::fail_attempt(&tx, deps, task, &failure).await?,
+        NotDone::Failed(failure) => dispatch::fail_attempt(&tx, deps, task, failure).await?,
         // Its instance would wait for ever for a task that is merely gone.
         NotDone::Stopped if instances::tasks::operation_of(task.kind).is_some() => {
             let failure = FailedAttempt::Retry("a step exceeded its time limit".into());

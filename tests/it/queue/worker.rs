@@ -7,6 +7,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use plumbline_core::Deps;
 use plumbline_core::orchestration::executors::service::CAPACITY_RETRIES_MAX;
+use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::ports::{LaunchError, Waker};
 use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt, NOT_BEGUN_DELAY, TaskKind};
@@ -323,4 +324,41 @@ async fn handlers_heartbeats_and_results_share_one_connection_without_waiting_fo
         plane.count("SELECT count(*) FROM finished_tasks WHERE outcome = 'done' AND attempts = 1").await,
         5
     );
+}
+
+/// Fails once the test has had its turn.
+struct FailsOnCue(tokio::sync::Barrier);
+
+#[async_trait]
+impl Outbound for FailsOnCue {
+    async fn handle(&self, _deps: &Deps, _task: &ClaimedTask) -> Result<Value, FailedAttempt> {
+        self.0.wait().await;
+        self.0.wait().await;
+        Err(FailedAttempt::Retry("later".into()))
+    }
+}
+
+#[tokio::test]
+async fn a_retry_that_collides_with_a_new_duplicate_does_not_wait_for_its_lease() {
+    const DUPLICATE: &str = "
+        INSERT INTO tasks (id, business_unit_id, class, kind, subject_id, payload, priority, run_after, attempts_max, dedupe_key)
+        SELECT gen_random_uuid(), business_unit_id, class, kind, subject_id, payload, priority,
+               plumbline_now() + interval '1 hour', attempts_max, dedupe_key FROM tasks";
+    let plane = TestPlane::start().await;
+    enqueue_one(plane.db(), TaskKind::WorkspaceBranches, unit(plane.db(), "unit-a").await).await;
+    let (deps, launcher) = (plane.as_function(Function::Worker), FakeLauncher::default());
+    let outbound = FailsOnCue(tokio::sync::Barrier::new(2));
+    let duplicate = async {
+        outbound.0.wait().await;
+        let mut conn = plane.db().conn().await.unwrap();
+        let tx = conn.begin().await.unwrap();
+        tx.batch(DUPLICATE).await.unwrap();
+        outbound.0.wait().await;
+        plane.until_a_lock_is_waited_for().await;
+        tx.commit().await.unwrap();
+    };
+
+    tokio::join!(Box::pin(plumbline_worker::handle(&deps, &launcher, &outbound)), duplicate).0.unwrap();
+
+    assert_eq!(plane.text("SELECT outcome FROM finished_tasks").await.as_deref(), Some("superseded"));
 }
