@@ -280,7 +280,15 @@ data "terraform_remote_state" "applying" {{
 
     fn spools(&self) -> Vec<PathBuf> {
         let attempts = std::fs::read_dir(self.agent.directory().join("private/executors")).unwrap();
-        attempts.map(|one| one.unwrap().path().join("unsaved-state")).filter(|path| path.exists()).collect()
+        // An executor that is killed before its first write leaves only the name of its run.
+        let has_state = |spool: &PathBuf| {
+            std::fs::read_dir(spool)
+                .into_iter()
+                .flatten()
+                .flatten()
+                .any(|file| file.file_name() != "origin.json")
+        };
+        attempts.map(|one| one.unwrap().path().join("unsaved-state")).filter(has_state).collect()
     }
 
     async fn current_resources(&self) -> BTreeSet<String> {
