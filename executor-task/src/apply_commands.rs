@@ -29,5 +29,5 @@ pub(crate) fn of_terraform(
     }
     let mut hooks = hooks::apply_commands(configuration);
     hooks.extend(terraform.record().into_iter().flat_map(Record::apply_commands));
-    Ok(Sources { hooks, provisioners })
+    Ok(Sources { hooks, provisioners, early: None })
 }

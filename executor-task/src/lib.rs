@@ -37,6 +37,7 @@ mod diagnostics;
 mod disk;
 mod download;
 mod download_cache;
+mod early_diff;
 mod effect;
 mod eks_tokens;
 mod encryption;

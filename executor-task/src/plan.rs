@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use plumbline_formats::configurations::is_configuration_file;
 use plumbline_formats::effects::{Effects, PlanResult};
 use plumbline_formats::plans::{
-    Known, PlanDrift, PlanIndex, PlanUnreadable, Sources, examine_plan, find_drift, unmet_requests,
+    Known, PlanDrift, PlanIndex, PlanUnreadable, ReadPlan, Sources, examine_plan, find_drift, unmet_requests,
 };
 use plumbline_formats::protocol::{ArtifactKind, PlanDone, RunCommand};
 use plumbline_formats::runs::step_names as names;
@@ -15,22 +15,23 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use tokio::sync::{OnceCell, oneshot};
 
-use crate::child::Output;
+use crate::child::{Ended, Output};
 use crate::configuration::Configuration;
+use crate::diagnostics::terraform::Diagnostics;
 use crate::error::StepError;
 use crate::files::copy_left_by_child;
 use crate::gates::Gates;
 use crate::hooks::{self, Point};
 use crate::isolation::Isolation;
 use crate::logs::Log;
-use crate::session::Session;
+use crate::session::{Session, StopSignal};
 use crate::terraform::{self, LOCK_FILE, Terraform, read_lock_file};
 use crate::tools::{self, ProviderAddresses, Wish};
 use crate::uploads::upload;
 use crate::{
-    additions, adopted_outputs, apply_commands, archive, checkout_changes, checkout_path, cli_config, effect,
-    external, git, module_usage, modules, outside_files, prior_state, redaction_set, restorations, upstreams,
-    verified_providers, workspace_name,
+    additions, adopted_outputs, apply_commands, archive, checkout_changes, checkout_path, cli_config,
+    early_diff, effect, external, git, module_usage, modules, outside_files, prior_state, redaction_set,
+    restorations, upstreams, verified_providers, workspace_name,
 };
 
 /// `-detailed-exitcode`: nothing to do, or something.
@@ -126,9 +127,11 @@ async fn run_steps(session: &Session, gates: &mut Gates<'_>) -> Result<(), StepE
     let sources = session
         .step(names::PLAN, async |log, report| {
             terraform::tell(&proxy, log);
-            let sources = apply_commands::of_terraform(session, configuration, &terraform)?;
+            let mut sources = apply_commands::of_terraform(session, configuration, &terraform)?;
             Box::pin(adopted_outputs::serve(session, &terraform, &modules, log)).await?;
             checkout_changes::report(session, &terraform, &modules, log);
+            sources.early = Box::pin(early_diff::show(session, &terraform, &proxy, &modules, log)).await;
+            session.stop.check()?;
             let planned = plan(session, &terraform, &proxy, log).await;
             if matches!(planned, Err(StepError::Permanent(_))) {
                 Box::pin(upstreams::explain_failure(session, &terraform, &modules, log)).await;
@@ -365,7 +368,27 @@ async fn plan(
     proxy: &StateProxy,
     log: &Log,
 ) -> Result<Vec<String>, StepError> {
-    let out = format!("-out={}", session.layout.made.join(PLAN_NAME).display());
+    let out = session.layout.made.join(PLAN_NAME);
+    let ended = run_tool(session, terraform, proxy, log, (&out, &[]), &session.stop).await?;
+    terraform::explain_unshared(&ended, log);
+    require_planned(&ended)?;
+    let mut findings = proxy.findings();
+    if !ended.leftovers.is_empty() {
+        findings.push(format!("processes outlived the plan and were killed: {}", ended.leftovers.join(", ")));
+    }
+    Ok(findings)
+}
+
+/// Runs `plan` with the run's options followed by `last`, and has it write the file `out`.
+pub(crate) async fn run_tool(
+    session: &Session,
+    terraform: &Terraform<'_>,
+    proxy: &StateProxy,
+    log: &Log,
+    (out, last): (&Path, &[&str]),
+    stop: &StopSignal,
+) -> Result<Ended, StepError> {
+    let out = format!("-out={}", out.display());
     let mut args = vec!["plan", "-input=false", "-no-color", "-detailed-exitcode", &out];
     match session.bundle.command {
         // A drift check is a normal plan: only that shows which differences matter.
@@ -376,20 +399,18 @@ async fn plan(
     args.extend(more.iter().map(String::as_str));
     // So that a read-only role can plan.
     args.extend(session.extras.external.is_some().then_some("-lock=false"));
+    args.extend(last);
     let overlay = terraform.overlay()?;
     overlay.remove_on_request(proxy);
-    let ended = terraform.with_credentials(log, Output::Log, &args, proxy).await?;
-    drop(overlay);
-    terraform::explain_unshared(&ended, log);
+    terraform.until(stop, &Diagnostics::new(session, log, args[0]), Output::Log, &args, proxy).await
+}
+
+pub(crate) fn require_planned(ended: &Ended) -> Result<(), StepError> {
     ended.check_stopped(false)?;
     if !PLANNED.contains(&ended.code) {
         return Err(StepError::Permanent(format!("terraform plan {}", ended.describe())));
     }
-    let mut findings = proxy.findings();
-    if !ended.leftovers.is_empty() {
-        findings.push(format!("processes outlived the plan and were killed: {}", ended.leftovers.join(", ")));
-    }
-    Ok(findings)
+    Ok(())
 }
 
 /// The child is gone. What it left as the plan is copied to where nobody else writes; digest, JSON and text are of
@@ -523,15 +544,8 @@ fn redact(
     at: impl Fn(&str) -> PathBuf,
 ) -> Result<(PlanIndex, Effects, Option<PlanDrift>), StepError> {
     let failed = || StepError::machine("failed to redact the plan");
-    let secret = session.bundle.variables.iter().filter(|variable| variable.is_secret);
-    let inputs = crate::environment::inputs(&session.bundle).filter(|(_, variable)| variable.is_secret);
-    let variables: Vec<&str> =
-        secret.map(|variable| variable.key.as_str()).chain(inputs.map(|(name, _)| name)).collect();
+    let (plan, effects) = examine(session, json, sources, inspect)?;
     let scrub = |text: &str| session.secrets.redact_text(text);
-    let unreadable = |error: PlanUnreadable| StepError::Permanent(format!("terraform show -json: {error}"));
-    let (plan, effects) =
-        examine_plan(json, Known { variables: &variables, scrub: &scrub }, sources, inspect)
-            .map_err(unreadable)?;
     let is_drift_check = session.bundle.command == RunCommand::Drift;
     let drift = is_drift_check.then(|| find_drift(json, &scrub)).transpose().map_err(unreadable)?;
     std::fs::write(at(REDACTED_JSON), plan.json).map_err(failed())?;
@@ -539,4 +553,23 @@ fn redact(
     let text = std::fs::read(at(RAW_TEXT)).map_err(failed())?;
     std::fs::write(at("plan.txt"), session.secrets.redact(&text)).map_err(failed())?;
     Ok((plan.book.index, effects, drift))
+}
+
+/// Reads a plan, and masks the run's secrets in it.
+pub(crate) fn examine(
+    session: &Session,
+    json: &[u8],
+    sources: Sources,
+    inspect: impl FnOnce(&Value),
+) -> Result<(ReadPlan, Effects), StepError> {
+    let secret = session.bundle.variables.iter().filter(|variable| variable.is_secret);
+    let inputs = crate::environment::inputs(&session.bundle).filter(|(_, variable)| variable.is_secret);
+    let variables: Vec<&str> =
+        secret.map(|variable| variable.key.as_str()).chain(inputs.map(|(name, _)| name)).collect();
+    let scrub = |text: &str| session.secrets.redact_text(text);
+    examine_plan(json, Known { variables: &variables, scrub: &scrub }, sources, inspect).map_err(unreadable)
+}
+
+fn unreadable(error: PlanUnreadable) -> StepError {
+    StepError::Permanent(format!("terraform show -json: {error}"))
 }

@@ -30,7 +30,7 @@ use crate::logs::Log;
 use crate::module_sources::{self, Downloads};
 use crate::overlay::Overlay;
 use crate::prior_state;
-use crate::session::Session;
+use crate::session::{Session, StopSignal};
 use crate::terragrunt::Record;
 use crate::tools::{self, Tool, Wish};
 use crate::variables::Given;
@@ -408,6 +408,18 @@ impl<'a> Terraform<'a> {
         args: &[&str],
         proxy: &StateProxy,
     ) -> Result<Ended, StepError> {
+        self.until(&self.session.stop, diagnostics, output, args, proxy).await
+    }
+
+    /// [`Self::with_diagnostics`] with a signal that can stop the command before the attempt's does.
+    pub(crate) async fn until(
+        &self,
+        stop: &StopSignal,
+        diagnostics: &Diagnostics<'_>,
+        output: Output<'_>,
+        args: &[&str],
+        proxy: &StateProxy,
+    ) -> Result<Ended, StepError> {
         let cloud = self.session.cloud.open(self.session).await?;
         let given = match args[0] {
             "plan" => Given::write(self.session, &self.tool.name, &self.directory, diagnostics.log)?,
@@ -418,7 +430,8 @@ impl<'a> Terraform<'a> {
         environment.extend(cloud.environment());
         environment.extend(external::state_environment(self.session, proxy)?);
         let args = self.arguments(args, Some(&given))?;
-        self.run_in(diagnostics, output, args, environment::complete(self.session, environment), true).await
+        self.run_in(stop, diagnostics, output, args, environment::complete(self.session, environment), true)
+            .await
     }
 
     /// A call that reads the state. It gets credentials only for the workspace's own backend.
@@ -486,17 +499,26 @@ impl<'a> Terraform<'a> {
                 .transpose()?;
             environment.extend(given.iter().flat_map(|given| given.environment.clone()));
             let args = self.arguments(args, given.as_ref())?;
-            return Box::pin(self.run_in(diagnostics, output, args, environment, has_network)).await;
+            return Box::pin(self.run_in(
+                &self.session.stop,
+                diagnostics,
+                output,
+                args,
+                environment,
+                has_network,
+            ))
+            .await;
         };
         let keys = Box::pin(Keys::open(self.session, self, encryption)).await?;
         environment.extend(keys.environment.iter().cloned());
         let args = self.arguments(args, Some(&keys.given))?;
         let has_network = has_network || encryption == Encryption::KeyService;
-        Box::pin(self.run_in(diagnostics, output, args, environment, has_network)).await
+        Box::pin(self.run_in(&self.session.stop, diagnostics, output, args, environment, has_network)).await
     }
 
     async fn run_in(
         &self,
+        stop: &StopSignal,
         diagnostics: &Diagnostics<'_>,
         output: Output<'_>,
         args: Vec<String>,
@@ -515,7 +537,7 @@ impl<'a> Terraform<'a> {
         };
         let observe = |bytes: &[u8]| diagnostics.read(bytes);
         let own = external::own_stop_signal(self.session, &args[0]);
-        let stop = own.as_ref().map_or(&self.session.stop, |(signal, _)| signal);
+        let stop = own.as_ref().map_or(stop, |(signal, _)| signal);
         let mut ended = program.run_observed(diagnostics.log, output, stop, &observe).await?;
         diagnostics.conclude(&mut ended);
         Ok(ended)

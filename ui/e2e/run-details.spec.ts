@@ -207,3 +207,25 @@ test("an admin recovers from an apply that was killed", async ({ page, unit }) =
   await expect(recovery).toBeHidden();
   expect((await data(unit.admin.api.GET("/api/v1/workspaces/{id}", byId(workspace.id)))).blocked).toBeFalsy();
 });
+
+test("an early diff is shown while the run is planning", async ({ page, unit }) => {
+  const files = { ...stacks.basic(), "plumbline.yaml": "hooks: { post_plan: [sleep 300] }\n" };
+  const { id } = await unit.workspace({ files });
+  await signIn(page, unit.admin);
+  await page.goto(unit.path(`workspaces/${id}?tab=settings`));
+  await page.getByRole("button", { name: "Turn on early diff" }).click();
+  await expect(page.getByRole("button", { name: "Turn off early diff" })).toBeVisible();
+
+  const run = await startRun(unit.operator.api, id);
+  await page.goto(unit.path(`runs/${run.id}`));
+
+  const early = page.getByRole("region", { name: "Preliminary changes" });
+  await expect(early).toContainText("terraform_data.server[0]", { timeout: 60_000 });
+  await expect(early).toContainText("t3.medium");
+  await expect(early).not.toContainText("token-1");
+  await inspect(page, "early-diff");
+
+  await unit.operator.api.POST("/api/v1/runs/{id}/cancel", { ...byId(run.id), body: {} });
+  await expect(panel(page).getByText("terraform_data.server[0]", { exact: true })).toBeHidden();
+  await expect(early).toBeHidden();
+});

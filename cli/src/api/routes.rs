@@ -371,6 +371,7 @@ routes! {
     LIST_RUN_VARIABLES: 1 = Get "/api/v1/runs/{id}/variables";
     LIST_STEPS: 1 = Get "/api/v1/runs/{id}/steps";
     READ_LOG: 1 = Get "/api/v1/runs/{id}/logs";
+    GET_EARLY_DIFF: 1 = Get "/api/v1/runs/{id}/early-diff";
     GET_PLAN: 1 = Get "/api/v1/runs/{id}/plan";
     LIST_PLAN_CHANGES: 1 = Get "/api/v1/runs/{id}/plan/changes";
     GET_PLAN_TEXT: 1 = Get "/api/v1/runs/{id}/plan/text";

@@ -2,6 +2,7 @@
 
 mod automatic;
 mod comments;
+mod early_diffs;
 pub(super) mod effects;
 mod expiry;
 mod failed_gate;
@@ -292,6 +293,9 @@ async fn show(app: &App, id: &str, plan: bool) -> anyhow::Result<Outcome> {
         let plan = plan && !expired.as_ref().is_some_and(|expired| expired.artifacts);
         let text = if plan { plans::plan_text(app, &run).await? } else { plans::plan(app, &run).await? };
         app.screen.print(&effects::above(app, &run, text).await?)?;
+    }
+    if let Some(diff) = early_diffs::text(app, &document, &run.id).await {
+        app.screen.print(&format!("\n{diff}"))?;
     }
     if let Some(expired) = expired {
         app.screen.print(&format!("\n{}", expired.message))?;

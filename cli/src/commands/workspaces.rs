@@ -226,6 +226,9 @@ pub struct Fields {
     /// requires --state-writes runs_and_people.
     #[arg(long, value_name = "MODE", value_parser = ["remote", "local"])]
     execution_mode: Option<String>,
+    /// Whether runs first plan without a refresh, and show those changes until the full plan is ready (default: `false`).
+    #[arg(long, value_name = "BOOL")]
+    early_diff: Option<bool>,
     /// Workspace tag; repeat for more. With `update`, replaces all existing tags.
     #[arg(long = "tag", value_name = "KEY=VALUE", value_parser = pair)]
     tags: Vec<(String, String)>,
@@ -270,7 +273,7 @@ impl Fields {
             "name": name, "environment": self.environment, "repo_url": self.repo_url, "repo_ref": self.repo_ref,
             "tf_working_dir": self.tf_working_dir, "region": self.region, "aws_account_id": self.aws_account_id,
             "tool": self.tool, "tool_version": self.tool_version, "state_writes": self.state_writes,
-            "state_backend": self.state_backend, "pool": self.pool,
+            "state_backend": self.state_backend, "pool": self.pool, "early_diff": self.early_diff,
             "tags": (!self.tags.is_empty()).then(|| Value::from_iter(self.tags.clone())),
         }));
         named.extend(self.inputs.named());

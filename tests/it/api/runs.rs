@@ -9,6 +9,7 @@ mod code;
 mod compression;
 mod costs;
 mod decisions;
+mod early_diffs;
 mod empty_plans;
 mod external;
 mod helm_applies;

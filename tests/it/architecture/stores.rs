@@ -33,13 +33,11 @@ const EXCEPTIONS: &[&str] = &[
     "targets/git_credentials/allowances.rs",
     "targets/workspaces/aws_profiles.rs",
     "targets/workspaces/backends.rs",
-    "targets/workspaces/descriptions.rs",
     "targets/workspaces/drift.rs",
     "targets/workspaces/guesses.rs",
     "targets/workspaces/lookups.rs",
     "targets/workspaces/modes.rs",
     "targets/workspaces/placement.rs",
-    "targets/workspaces/profiles.rs",
     "targets/workspaces/releases.rs",
     "targets/workspaces/upload_modes.rs",
 ];

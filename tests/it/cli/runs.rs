@@ -370,3 +370,29 @@ async fn a_user_who_cannot_approve_is_told_why_instead_of_the_command() {
     assert!(ran.stdout.contains("You cannot approve it now. You need the approve right."), "{ran:?}");
     assert!(!ran.stdout.contains("plumb approve") && !ran.stdout.contains("plumb reject"), "{ran:?}");
 }
+
+#[tokio::test]
+async fn an_early_diff_is_printed_once_beside_the_result_and_a_slow_plan_suggests_it() {
+    let server = server_with("plan", &["planned"]).await;
+    let with = |status: &str, early_diff: &str| {
+        let mut run = run("plan", status);
+        run["early_diff"] = json!(early_diff);
+        Reply::json(&run)
+    };
+    let replies =
+        [with("planning", "available"), with("planning", "available"), with("planned", "suggested")];
+    server.on("GET", &format!("/runs/{RUN}"), replies);
+    let change =
+        json!({ "address": "a.early", "action": "update", "attributes": [{ "path": "size", "after": 2 }] });
+    let diff = json!({ "early_diff": { "changes": [change], "omitted": 3 } });
+    server.on("GET", &format!("/runs/{RUN}/early-diff"), [Reply::json(&diff)]);
+
+    let ran = Plumb::signed_in(&server).await.run(&["run", "plan", WORKSPACE]).await;
+
+    for text in
+        ["Preliminary changes", "~ a.early\n        size: (not set) → 2\n  and 3 more", "--early-diff true"]
+    {
+        assert_eq!(ran.stderr.matches(text).count(), 1, "{text}: {ran:?}");
+    }
+    assert!(ran.code == 0 && !ran.stdout.contains("a.early"), "{ran:?}");
+}

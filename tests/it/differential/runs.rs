@@ -171,6 +171,8 @@ impl Sides {
 
         let (mode, start) = if it.is_managed { ("managed", "adopt") } else { ("external", "accept-backend") };
         let mut options = vec![format!("{ACCOUNT} --tool {} --state-mode {mode}", it.tool)];
+        // About half of the configurations plan twice, which must change no result.
+        options.push(format!("--early-diff {}", name.ends_with(['1', '3', '5', '7', '9'])));
         options.extend(it.is_unit.then(|| "--terragrunt".to_owned()));
         options.extend(it.terraform_workspace.map(|name| format!("--terraform-workspace {name}")));
         options.extend(it.var_files.iter().map(|file| format!("--var-file {file}")));

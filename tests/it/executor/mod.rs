@@ -11,6 +11,7 @@ mod costs;
 mod credential_renewal;
 mod credentials;
 mod disk;
+mod early_diffs;
 mod encryption;
 mod environment;
 mod floods;

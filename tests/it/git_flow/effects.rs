@@ -1,6 +1,9 @@
 //! Cautions, commands and undone applies in the comment of a pull request.
 
+use http::Method;
 use plumbline_core::platform::db::Query as _;
+use plumbline_core::targets::forges::StatusState;
+use plumbline_test_support::executors::FakeExecutor;
 use plumbline_test_support::forges::Host as _;
 use serde_json::json;
 
@@ -71,4 +74,33 @@ async fn a_comment_names_an_unexamined_plan_a_rejection_and_an_upstream_hotfix()
     assert_says(&comment, "- `app` was **not examined** for commands and cautions\n- `app` **may repeat** a");
     assert_says(&comment, &format!("{})\n- `app` **builds on** an", earlier[1]));
     assert_says(&comment, &format!("{}), which applied another branch\n", earlier[0]));
+}
+
+#[tokio::test]
+async fn an_early_diff_is_preliminary_sets_no_status_and_stays_out_of_public_comments() {
+    let change =
+        json!({ "address": "a.early", "kind": "resource", "action": "create", "risk": ["additive"] });
+    for is_private in [true, false] {
+        let flow = Flow::github().await;
+        flow.forge.set_private(is_private).await;
+        let number = flow.open("new", "net/new.tf").await;
+        flow.receive().await;
+        let executor = FakeExecutor::start(&flow.plane).await;
+        executor.pin().await;
+
+        executor.call(Method::PUT, "plan/early-diff", json!({ "changes": [change], "omitted": 0 })).await;
+        flow.work().await;
+
+        let body = flow.comment(number).await.body;
+        for text in ["1 preliminary change", "+ create  a.early"] {
+            assert_eq!(body.contains(text), is_private, "{body}");
+        }
+        assert!(!body.contains("Plan code"), "{body}");
+        let commit = executor.bundle.source.commit.as_deref().unwrap();
+        assert_eq!(flow.status(commit, "plan").await, Some(StatusState::Pending));
+
+        executor.fail("permanent", "terraform plan failed").await;
+        flow.work().await;
+        assert!(!flow.comment(number).await.body.contains("a.early"));
+    }
 }

@@ -151,6 +151,15 @@ impl<'p> World<'p> {
         });
 
         begin_plan(session, commit).await?;
+        // No property may depend on it, so it differs from every real plan.
+        let early = json!({ "address": "early.diff", "kind": "resource", "action": "delete", "risk": ["stateful_destroy"] });
+        if extras["early_diff"] == true {
+            accepted(
+                session
+                    .call(Method::PUT, "plan/early-diff", json!({ "changes": [early], "omitted": 0 }))
+                    .await,
+            )?;
+        }
         if extras["is_drift_repair"] == true {
             let found = find_restoration(&unredacted(&plan, workspace), Known::NOTHING.scrub).unwrap();
             accepted(session.call(Method::PUT, "plan/restoration", json!(found)).await)?;

@@ -108,7 +108,8 @@ impl<'p> World<'p> {
 
     async fn create_workspace(&mut self, workspace: Workspace) {
         let (name, url) = (STACKS[workspace.stack], self.repository.forge.url());
-        let new = json!({ "name": name, "environment": workspace.environment(), "repo_url": url, "tf_working_dir": name });
+        let new = json!({ "name": name, "environment": workspace.environment(), "repo_url": url, "tf_working_dir": name,
+                          "early_diff": !workspace.is_prod });
         self.workspaces.insert(workspace, id_of(&self.as_admin("POST", "workspaces", new).await["id"]));
         self.as_admin("PUT", &self.path(workspace, "/upload-mode"), json!({ "uploads": "apply" })).await;
         self.as_admin("PUT", &self.path(workspace, ""), json!({ "state_writes": "runs_and_people" })).await;

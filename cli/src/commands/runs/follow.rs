@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use super::automatic::Automatic;
 use super::view::WaitingCode;
-use super::{Review, view};
+use super::{Review, early_diffs, view};
 use crate::api::views::{CarryOver, LogChunk, Run, Step, Waiting};
 use crate::api::{Document, Page, routes};
 use crate::app::App;
@@ -117,7 +117,7 @@ impl<'a> Follow<'a> {
     async fn watch(&mut self) -> anyhow::Result<Document> {
         let began = Instant::now();
         let (mut pause, mut steps_due) = (SHORTEST_PAUSE, began);
-        let mut is_decided = false;
+        let (mut is_decided, mut awaits_early_diff) = (false, self.logs != Logs::Hidden);
         let mut pace = Pace::default();
         loop {
             let requested = Instant::now();
@@ -144,6 +144,11 @@ impl<'a> Follow<'a> {
                 }
                 pause = if moved { SHORTEST_PAUSE } else { (pause * 3 / 2).min(LONGEST_PAUSE) };
                 steps_due = Instant::now() + pause;
+                if awaits_early_diff && let Some(diff) = early_diffs::text(self.app, &document, &run.id).await
+                {
+                    self.progress.line(&diff);
+                    awaits_early_diff = false;
+                }
             }
             if run.is_settled() {
                 let held = self.held.trim_start_matches(EXECUTOR_PREFIX).trim_end();
@@ -321,6 +326,7 @@ pub(super) async fn watch_and_report(app: &App, follow: Follow<'_>) -> anyhow::R
         } else {
             app.screen.note(&ending)
         }
+        early_diffs::suggest(app, &document, &run);
         if run.command == "drift" && run.has_changes == Some(true) {
             app.screen
                 .note(&format!("Full report: plumb drift show {}", app.screen.named(&run.workspace_id)));

@@ -204,7 +204,7 @@ fn mark(action: &str) -> (&'static str, Tone) {
     }
 }
 
-fn described(screen: &Screen, change: &PlanChange, outside_change: &str) -> String {
+pub(super) fn described(screen: &Screen, change: &PlanChange, outside_change: &str) -> String {
     let mut notes = dangers(change);
     notes.extend(match change.kind.as_str() {
         "drift" => Some(outside_change.to_owned()),

@@ -22,6 +22,8 @@ pub(super) struct Assessed {
     executor_profile: Option<String>,
     pool: Option<String>,
     execution_mode: Option<String>,
+    #[serde(default)]
+    early_diff: bool,
     uploads: Option<String>,
     #[serde(flatten)]
     kept: super::backends::KeptBackend,
@@ -150,6 +152,7 @@ fn describe(app: &App, assessed: Assessed, cluster: Option<String>) -> String {
         executor_profile,
         pool,
         execution_mode,
+        early_diff,
         uploads,
         description,
         variant,
@@ -200,6 +203,7 @@ fn describe(app: &App, assessed: Assessed, cluster: Option<String>) -> String {
         ("agent pool", pool),
         ("executor profile", executor_profile),
         ("execution mode", execution_mode.filter(|mode| mode != "remote")),
+        ("early diff", early_diff.then(|| "on".to_owned())),
         ("tags", (!tags.is_empty()).then(|| tags.join(", "))),
         ("wrapper", kept.wrapper.clone()),
         ("terragrunt version", kept.terragrunt_version.clone()),

@@ -13,7 +13,7 @@ use crate::platform::access::{Ctx, Permission};
 use crate::platform::db::{DbError, Query};
 use crate::platform::grants;
 use crate::state_backend::tfstates::external;
-use crate::targets::workspaces::{WorkspaceError, WorkspaceSearch, backends, modes, profiles};
+use crate::targets::workspaces::{WorkspaceError, WorkspaceSearch, details_store};
 
 /// Adds their health and the caller's permissions to workspaces that the caller has already been allowed to read. Omits
 /// those that were deleted since.
@@ -102,34 +102,27 @@ async fn join(
 ) -> Result<Vec<AssessedWorkspace>, DbError> {
     let ids = Vec::from_iter(views.iter().map(|view| view.workspace.id));
     let mut permissions = grants::service::operations(query, ctx, &ids).await?;
-    let mut descriptions = crate::targets::workspaces::descriptions::of_workspaces(query, &ids).await?;
-    let mut placements = profiles::of_workspaces(query, &ids).await?;
-    let mut modes = modes::of_workspaces(query, &ids).await?;
-    let guessed = crate::targets::workspaces::guesses::confirmable(query, &ids).await?;
-    let mut aws_profiles = crate::targets::workspaces::aws_profiles::of_workspaces(query, &ids).await?;
-    let mut audiences = crate::targets::workspaces::audiences::of_workspaces(query, &ids).await?;
-    let mut variants = crate::targets::workspaces::imports::variants(query, &ids).await?;
-    let mut backends = backends::of_workspaces(query, &ids).await?;
-    let kept = backends.iter().filter(|(_, backend)| backend.is_external()).map(|(id, _)| *id).collect();
+    let mut details = details_store::of_workspaces(query, &ids).await?;
+    let kept = details.iter().filter(|(_, one)| one.backend.is_external()).map(|(id, _)| *id).collect();
     let mut external = external::views(query, kept).await?;
     let join = |view: WorkspaceView| {
         let id = view.workspace.id;
-        let (execution_mode, uploads) = modes.remove(&id)?;
-        let placement = placements.remove(&id).unwrap_or_default();
+        let details = details.remove(&id)?;
         Some(AssessedWorkspace {
             assessment: all.remove(&id)?,
-            description: descriptions.remove(&id),
-            executor_profile: placement.profile,
-            pool: placement.pool,
-            execution_mode,
-            uploads,
-            backend: backends.remove(&id).unwrap_or_default(),
+            description: details.description,
+            executor_profile: details.executor_profile,
+            pool: details.pool,
+            execution_mode: details.execution_mode,
+            uploads: details.uploads,
+            early_diff: details.early_diff,
+            backend: details.backend,
             external_state: external.remove(&id),
-            variant: variants.remove(&id),
-            aws_profiles: aws_profiles.remove(&id).unwrap_or_default(),
-            identity_tokens: audiences.remove(&id).unwrap_or_default(),
-            environment_guessed: guessed.contains_key(&id),
-            environment_confirmable: guessed.get(&id) == Some(&true),
+            variant: details.variant,
+            aws_profiles: details.aws_profiles,
+            identity_tokens: details.identity_tokens,
+            environment_guessed: details.environment_guessed,
+            environment_confirmable: details.environment_guessed && !details.is_proposed,
             permissions: permissions.remove(&id)?,
             selectors: Default::default(),
             warnings: Vec::new(),

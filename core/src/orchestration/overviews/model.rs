@@ -45,6 +45,8 @@ pub struct AssessedWorkspace {
     pub execution_mode: crate::targets::workspaces::execution_modes::ExecutionMode,
     /// What the workspace does with uploaded code.
     pub uploads: crate::formats::uploads::UploadMode,
+    /// Whether runs first plan without a refresh, and show those changes until the full plan is ready.
+    pub early_diff: bool,
     /// Where its state is stored.
     #[serde(flatten)]
     pub backend: Backend,

@@ -175,6 +175,7 @@ migrations! {
     1201 "module_instances";
     1202 "sign_on_limits";
     1203 "identity_tokens";
+    1204 "early_diffs";
 }
 
 const CREATE_TABLE: &str = "

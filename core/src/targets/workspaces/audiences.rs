@@ -1,8 +1,8 @@
 //! The audiences, such as Vault, for which a workspace's runs get identity tokens.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 
-use super::{InvalidField, Workspace, WorkspaceKind, options_store};
+use super::{InvalidField, Workspace, WorkspaceKind, details_store};
 use crate::Deps;
 use crate::formats::ids::WorkspaceId;
 use crate::formats::variables::environment::{INPUT_PREFIX, check_name};
@@ -37,13 +37,5 @@ pub(super) fn check(deps: &Deps, workspace: &Workspace, audiences: &Audiences) -
 }
 
 pub(crate) async fn find(query: &impl Query, id: WorkspaceId) -> Result<Audiences, DbError> {
-    Ok(of_workspaces(query, &[id]).await?.remove(&id).unwrap_or_default())
-}
-
-/// Omits the workspaces without any.
-pub(crate) async fn of_workspaces(
-    query: &impl Query,
-    ids: &[WorkspaceId],
-) -> Result<HashMap<WorkspaceId, Audiences>, DbError> {
-    options_store::list_audiences(query, ids).await
+    Ok(details_store::find(query, id).await?.map(|details| details.identity_tokens).unwrap_or_default())
 }

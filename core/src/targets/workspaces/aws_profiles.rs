@@ -2,11 +2,9 @@
 //!
 //! They follow the rules of the first account: only admins link them, never with a workspace-scoped key or during a run.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::Value;
-
-use super::{InvalidField, Workspace, WorkspaceError, WorkspaceKind};
+use super::{InvalidField, Workspace, WorkspaceError, WorkspaceKind, details_store};
 use crate::formats::ids::WorkspaceId;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::targets::cloud_accounts::aws::is_profile_name;
@@ -41,23 +39,7 @@ pub(super) async fn over(
 }
 
 pub(crate) async fn find(query: &impl Query, id: WorkspaceId) -> Result<AwsProfiles, DbError> {
-    Ok(of_workspaces(query, &[id]).await?.remove(&id).unwrap_or_default())
-}
-
-const OF_WORKSPACES: &str =
-    "SELECT id, aws_profiles FROM workspaces WHERE id = ANY ($1) AND aws_profiles <> '{}'";
-
-/// Omits the workspaces without profiles.
-pub(crate) async fn of_workspaces(
-    query: &impl Query,
-    ids: &[WorkspaceId],
-) -> Result<HashMap<WorkspaceId, AwsProfiles>, DbError> {
-    let mut all = HashMap::new();
-    for row in query.query(OF_WORKSPACES, &[&ids.to_vec()]).await? {
-        let profiles = serde_json::from_value(row.get::<_, Value>(1));
-        all.insert(row.get(0), profiles.map_err(|error| DbError::Row(format!("invalid {FIELD}: {error}")))?);
-    }
-    Ok(all)
+    Ok(details_store::find(query, id).await?.map(|details| details.aws_profiles).unwrap_or_default())
 }
 
 /// Every AWS account that the workspace names or gets credentials of, sorted.

@@ -1,7 +1,5 @@
 //! Where a workspace's state is stored, and what prepares its directory. A run pins these settings when it is created.
 
-use std::collections::HashMap;
-
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -133,19 +131,6 @@ const FIND: &str = "SELECT backend_of($1) AS backend";
 /// The current settings. The defaults if the workspace does not exist.
 pub(crate) async fn find(query: &impl Query, id: WorkspaceId) -> Result<Backend, DbError> {
     read(&query.query_one(FIND, &[&id]).await?)
-}
-
-const OF_WORKSPACES: &str = "
-    SELECT id, backend_of(id) AS backend FROM workspaces
-    WHERE id = ANY ($1) AND (state_mode <> 'managed' OR wrapper IS NOT NULL OR build_command IS NOT NULL)";
-
-/// Omits the workspaces that have the defaults.
-pub(crate) async fn of_workspaces(
-    query: &impl Query,
-    ids: &[WorkspaceId],
-) -> Result<HashMap<WorkspaceId, Backend>, DbError> {
-    let rows = query.query(OF_WORKSPACES, &[&ids.to_vec()]).await?;
-    rows.iter().map(|row| Ok((row.get("id"), read(row)?))).collect()
 }
 
 /// Reads the column `backend`, of a run or from `backend_of`.

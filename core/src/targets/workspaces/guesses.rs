@@ -21,16 +21,6 @@ pub(crate) async fn notice(query: &impl Query, id: WorkspaceId) -> Result<Option
 const GUESSED: &str = "
     SELECT id, name, environment, proposed_by IS NOT NULL, is_unconfirmed FROM workspaces WHERE id = ANY ($1) AND environment_guessed";
 
-/// The workspaces whose environment is a guess, each with whether an admin can confirm it now. That of a workspace which a
-/// pull request proposes waits for the merge.
-pub(crate) async fn confirmable(
-    query: &impl Query,
-    ids: &[WorkspaceId],
-) -> Result<HashMap<WorkspaceId, bool>, DbError> {
-    let rows = query.query(GUESSED, &[&ids.to_vec()]).await?;
-    Ok(rows.iter().map(|row| (row.get(0), !row.get::<_, bool>(3))).collect())
-}
-
 /// [`notice`] for each of the workspaces that has one.
 pub(crate) async fn notices(
     query: &impl Query,

@@ -32,6 +32,8 @@ mod deletion_store;
 #[cfg(feature = "store")]
 pub(crate) mod descriptions;
 #[cfg(feature = "store")]
+pub(crate) mod details_store;
+#[cfg(feature = "store")]
 pub mod drift;
 #[cfg(feature = "store")]
 mod error;

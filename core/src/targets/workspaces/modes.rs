@@ -7,9 +7,8 @@ use crate::formats::ids::WorkspaceId;
 use crate::formats::uploads::UploadMode;
 use crate::platform::db::{DbError, Query, Row, word};
 
-const OF_WORKSPACES: &str = "
-    SELECT id, execution_mode, coalesce(uploads, CASE WHEN repo_url = '' THEN 'apply' ELSE 'off' END) AS uploads
-    FROM workspaces WHERE id = ANY ($1)";
+const OF_WORKSPACES: &str =
+    "SELECT id, execution_mode, uploads, repo_url FROM workspaces WHERE id = ANY ($1)";
 
 /// The effective modes of the workspaces that exist.
 pub async fn of_workspaces(
@@ -20,6 +19,11 @@ pub async fn of_workspaces(
     rows.iter().map(|row| Ok((row.get("id"), read(row)?))).collect()
 }
 
-fn read(row: &Row) -> Result<(ExecutionMode, UploadMode), DbError> {
-    Ok((word(row, "execution_mode", ExecutionMode::parse)?, word(row, "uploads", UploadMode::parse)?))
+pub(super) fn read(row: &Row) -> Result<(ExecutionMode, UploadMode), DbError> {
+    let uploads = match row.get::<_, Option<&str>>("uploads") {
+        Some(_) => word(row, "uploads", UploadMode::parse)?,
+        None if row.get::<_, &str>("repo_url").is_empty() => UploadMode::Apply,
+        None => UploadMode::Off,
+    };
+    Ok((word(row, "execution_mode", ExecutionMode::parse)?, uploads))
 }

@@ -8,8 +8,8 @@ use super::backends::{BackendChange, StateMode};
 use super::execution_modes::ExecutionMode;
 use super::options_store::{self, Stored};
 use super::{
-    Workspace, WorkspaceError, audiences, aws_profiles, backends, descriptions, drift, placement, profiles,
-    upload_modes,
+    InvalidField, Workspace, WorkspaceError, WorkspaceKind, audiences, aws_profiles, backends, descriptions,
+    drift, placement, profiles, upload_modes,
 };
 use crate::Deps;
 use crate::formats::uploads::UploadMode;
@@ -28,6 +28,7 @@ pub struct Options {
     pub identity_tokens: Option<BTreeMap<String, String>>,
     /// Blank text removes the description.
     pub description: Option<String>,
+    pub early_diff: Option<bool>,
     pub execution_mode: Option<ExecutionMode>,
     /// A profile's name, which may be that of the default.
     pub executor_profile: Option<String>,
@@ -68,7 +69,11 @@ impl Options {
         workspace: &Workspace,
     ) -> Result<Applied, WorkspaceError> {
         let affects_runs = self.reach_other_workspaces();
-        if !affects_runs && self.description.is_none() && self.execution_mode.is_none() {
+        if !affects_runs
+            && self.description.is_none()
+            && self.early_diff.is_none()
+            && self.execution_mode.is_none()
+        {
             return Ok(Applied::default());
         }
         let before = options_store::get(tx, workspace.id).await?;
@@ -110,6 +115,7 @@ impl Options {
             pool,
             uploads,
             description: _,
+            early_diff: _,
             execution_mode: _,
         } = self;
         backend.is_some()
@@ -154,6 +160,10 @@ impl Options {
         if let Some(text) = self.description {
             after.description = descriptions::check(&text)?;
         }
+        after.early_diff = self.early_diff.unwrap_or(before.early_diff);
+        if after.early_diff && workspace.kind != WorkspaceKind::Terraform {
+            return Err(InvalidField::new("early_diff", "requires a Terraform workspace").into());
+        }
         if let Some(mode) = self.execution_mode {
             mode.check(workspace)?;
             after.execution_mode = mode;
@@ -184,7 +194,7 @@ impl Options {
 
 /// What the copy of a workspace inherits. `backend_config` selects the source's state, and AWS profiles its accounts.
 pub(super) async fn inherited(tx: &Tx<'_>, source: &Workspace) -> Result<Options, WorkspaceError> {
-    let Stored { backend, executor_profile, .. } = options_store::get(tx, source.id).await?;
+    let Stored { backend, executor_profile, early_diff, .. } = options_store::get(tx, source.id).await?;
     let backend = (backend != backends::Backend::default()).then_some(BackendChange {
         state_mode: Some(backend.state_mode),
         backend_config: None,
@@ -193,7 +203,13 @@ pub(super) async fn inherited(tx: &Tx<'_>, source: &Workspace) -> Result<Options
         terragrunt_version: backend.terragrunt_version,
     });
     let pool = admission::of_workspace(tx, source.id).await?.map(|pool| pool.name);
-    Ok(Options { backend, executor_profile, pool, ..Options::default() })
+    Ok(Options {
+        backend,
+        executor_profile,
+        pool,
+        early_diff: early_diff.then_some(true),
+        ..Options::default()
+    })
 }
 
 fn changed_fields(before: &Stored, after: &Stored) -> Vec<&'static str> {
@@ -206,6 +222,7 @@ fn changed_fields(before: &Stored, after: &Stored) -> Vec<&'static str> {
         ("aws_profiles", before.aws_profiles != after.aws_profiles),
         ("identity_tokens", before.identity_tokens != after.identity_tokens),
         ("description", before.description != after.description),
+        ("early_diff", before.early_diff != after.early_diff),
         ("execution_mode", before.execution_mode != after.execution_mode),
         ("executor_profile", before.executor_profile != after.executor_profile),
         ("pool", before.pool_id != after.pool_id),

@@ -1,7 +1,5 @@
 //! SQL of the settings that [`super::Workspace`] lacks.
 
-use std::collections::HashMap;
-
 use serde_json::json;
 use tokio_postgres::types::Json;
 
@@ -19,6 +17,7 @@ pub(super) struct Stored {
     pub(super) aws_profiles: AwsProfiles,
     pub(super) identity_tokens: Audiences,
     pub(super) description: Option<String>,
+    pub(super) early_diff: bool,
     pub(super) execution_mode: ExecutionMode,
     /// `None` is the default profile.
     pub(super) executor_profile: Option<String>,
@@ -30,7 +29,7 @@ pub(super) struct Stored {
 
 const GET: &str = "
     SELECT backend_of(id) AS backend, aws_profiles, identity_tokens, description, execution_mode, executor_profile, uploads,
-           pool_id
+           pool_id, early_diff
     FROM workspaces WHERE id = $1";
 
 pub(super) async fn get(query: &impl Query, id: WorkspaceId) -> Result<Stored, DbError> {
@@ -40,6 +39,7 @@ pub(super) async fn get(query: &impl Query, id: WorkspaceId) -> Result<Stored, D
         aws_profiles: row.try_get::<_, Json<AwsProfiles>>("aws_profiles")?.0,
         identity_tokens: row.try_get::<_, Json<Audiences>>("identity_tokens")?.0,
         description: row.get("description"),
+        early_diff: row.get("early_diff"),
         execution_mode: word(&row, "execution_mode", ExecutionMode::parse)?,
         executor_profile: row.get("executor_profile"),
         pool_id: row.get("pool_id"),
@@ -51,7 +51,7 @@ const SET: &str = "
     UPDATE workspaces
     SET state_mode = $2, backend_config = $3, wrapper = $4, aws_profiles = $5, description = $6, execution_mode = $7,
         executor_profile = $8, uploads = $9, build_command = $10, terragrunt_version = $11, pool_id = $12,
-        identity_tokens = $13
+        identity_tokens = $13, early_diff = $14
     WHERE id = $1";
 
 pub(super) async fn set(tx: &Tx<'_>, id: WorkspaceId, stored: &Stored) -> Result<(), DbError> {
@@ -71,19 +71,9 @@ pub(super) async fn set(tx: &Tx<'_>, id: WorkspaceId, stored: &Stored) -> Result
             &stored.backend.terragrunt_version,
             &stored.pool_id,
             &json!(stored.identity_tokens),
+            &stored.early_diff,
         ],
     )
     .await
     .map(drop)
-}
-
-const LIST_AUDIENCES: &str =
-    "SELECT id, identity_tokens FROM workspaces WHERE id = ANY ($1) AND identity_tokens <> '{}'";
-
-pub(super) async fn list_audiences(
-    query: &impl Query,
-    ids: &[WorkspaceId],
-) -> Result<HashMap<WorkspaceId, Audiences>, DbError> {
-    let rows = query.query(LIST_AUDIENCES, &[&ids.to_vec()]).await?;
-    rows.iter().map(|row| Ok((row.get(0), row.try_get::<_, Json<Audiences>>(1)?.0))).collect()
 }

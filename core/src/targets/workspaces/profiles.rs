@@ -1,15 +1,13 @@
 //! The executor profile of a workspace. A run pins it when it is created, so a change affects only later runs.
 
-use std::collections::HashMap;
-
 use serde::Serialize;
 
 use super::{InvalidField, WorkspaceError};
 use crate::Deps;
-use crate::formats::ids::{BusinessUnitId, PoolId, WorkspaceId};
+use crate::formats::ids::{BusinessUnitId, PoolId};
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::business_units;
-use crate::platform::db::{DbError, Query};
+use crate::platform::db::Query;
 use crate::platform::profiles::{DEFAULT, is_name};
 
 /// An image, size and network for executors, defined by the deployment.
@@ -57,22 +55,9 @@ pub(super) async fn check(
     Ok(Some(name.to_owned()))
 }
 
-const OF_WORKSPACES: &str = "
-    SELECT w.id, w.executor_profile, p.name FROM workspaces w LEFT JOIN agent_pools p ON p.id = w.pool_id
-    WHERE w.id = ANY ($1) AND num_nonnulls(w.executor_profile, w.pool_id) > 0";
-
 /// The names of the executor profile and the agent pool of a workspace or run. `None` is the default.
 #[derive(Default)]
 pub(crate) struct Placement {
     pub(crate) profile: Option<String>,
     pub(crate) pool: Option<String>,
-}
-
-/// Omits the workspaces that use both defaults.
-pub(crate) async fn of_workspaces(
-    query: &impl Query,
-    ids: &[WorkspaceId],
-) -> Result<HashMap<WorkspaceId, Placement>, DbError> {
-    let rows = query.query(OF_WORKSPACES, &[&ids.to_vec()]).await?;
-    Ok(rows.iter().map(|row| (row.get(0), Placement { profile: row.get(1), pool: row.get(2) })).collect())
 }

@@ -394,6 +394,7 @@ pub const RULES: &[Rule] = &[
     post  ("/runs/{id}/comments",                                     May(CommentRuns),               Run),
     delete("/runs/{id}/comments/{comment_id}",                        May(CommentRuns),               Run),
     get   ("/runs/{id}/costs",                                        May(Read),                      Run),
+    get   ("/runs/{id}/early-diff",                                   May(Read),                      Run),
     get   ("/runs/{id}/findings",                                     May(ReadLogs),                  Run),
     get   ("/runs/{id}/logs",                                         May(ReadLogs),                  Run),
     get   ("/runs/{id}/plan",                                         May(Read),                      Run),

@@ -7,10 +7,11 @@ use plumbline_core::Deps;
 use plumbline_core::delivery::runs::downloads;
 use plumbline_core::delivery::runs::plans::{self, ChangeFilter, ChangeSearch, PlanChanges, PlanView};
 use plumbline_core::delivery::runs::progress::{self, ChangeStatus, RunProgress};
+use plumbline_core::delivery::runs::service::early_diffs;
 use plumbline_core::formats::ids::RunId;
-use plumbline_core::formats::plans::{ChangeKind, PlanAction, PlanGraph, RiskClass};
+use plumbline_core::formats::plans::{ChangeKind, EarlyDiff, PlanAction, PlanGraph, RiskClass};
 use plumbline_core::formats::protocol::ArtifactKind;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::downloads::{DownloadLink, DownloadQuery};
 use crate::body::{Path, Query};
@@ -20,7 +21,32 @@ use crate::problem::Problem;
 
 /// This feature's routes.
 pub(super) fn routes() -> Vec<Endpoint> {
-    endpoints![get_plan, list_plan_changes, get_plan_graph, download_plan_text, get_run_progress]
+    endpoints![
+        get_early_diff,
+        get_plan,
+        list_plan_changes,
+        get_plan_graph,
+        download_plan_text,
+        get_run_progress
+    ]
+}
+
+/// A run's early diff, if it has one.
+#[derive(Serialize, utoipa::ToSchema)]
+struct RunEarlyDiff {
+    /// Null before and after the time in which the run has one. That does not mean that nothing changes.
+    early_diff: Option<EarlyDiff>,
+}
+
+/// Get the preliminary changes of a run that is still planning. Values are omitted unless the caller can read logs.
+#[utoipa::path(get, path = "/runs/{id}/early-diff", tag = "runs", params(("id" = Uuid, Path)),
+    responses((status = 200, body = RunEarlyDiff)))]
+async fn get_early_diff(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Path(id): Path<RunId>,
+) -> Result<Json<RunEarlyDiff>, Problem> {
+    Ok(Json(RunEarlyDiff { early_diff: early_diffs::find(&deps, &ctx, id).await? }))
 }
 
 /// Get a run's plan summary. Includes change counts and the risk assessment.

@@ -11,6 +11,7 @@ use plumbline_core::delivery::runs::costs::{self, RunCosts};
 use plumbline_core::delivery::runs::downloads::Download;
 use plumbline_core::delivery::runs::notices::{self, RunNotices};
 use plumbline_core::delivery::runs::service::StartOptions;
+use plumbline_core::delivery::runs::service::early_diffs::{self, EarlyDiffStatus};
 use plumbline_core::delivery::runs::service::expiry::{self, ExpiredDetails};
 use plumbline_core::delivery::runs::service::review::{self, RunReview};
 use plumbline_core::delivery::runs::service::search::RunQuery;
@@ -224,6 +225,9 @@ pub(crate) struct RunDetail {
     /// Later releases can add codes.
     #[serde(skip_serializing_if = "Option::is_none")]
     waiting_code: Option<String>,
+    /// Absent unless an early diff is available or suggested.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    early_diff: Option<EarlyDiffStatus>,
 }
 
 /// Get a run with its notices. The `detail` of a notice is null unless the caller can read logs.
@@ -244,7 +248,8 @@ async fn get_run(
     };
     let expired = expiry::show(&deps, &run.run).await?;
     let selection = Some(selection).filter(|selection| !selection.is_empty());
-    Ok(Json(RunDetail { run, expired, waiting_code, notices, code, target, upload, selection }))
+    let early_diff = early_diffs::status(&deps, &ctx, &run.run).await?;
+    Ok(Json(RunDetail { run, early_diff, expired, waiting_code, notices, code, target, upload, selection }))
 }
 
 /// Request to cancel a run.

@@ -29,7 +29,7 @@ const WITH_QUOTA: &str = "variable_sets policies teams approval_rules auto_apply
     inventory_ignore_rules instances";
 /// The settings of a workspace whose errors and warnings depend on other stored data.
 const WORKSPACE_OPTIONS: &str =
-    "state_mode execution_mode executor_profile pool uploads aws_profiles identity_tokens";
+    "state_mode execution_mode executor_profile pool uploads aws_profiles identity_tokens early_diff";
 /// No further workspace is tried after this time, which leaves room within API Gateway's 30 seconds.
 const TRY_TIME_MAX: Duration = Duration::from_secs(15);
 

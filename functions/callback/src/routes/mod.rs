@@ -5,6 +5,7 @@ mod agents;
 mod artifacts;
 mod chart_logins;
 mod downloads;
+mod early_diffs;
 mod ends;
 mod external;
 mod identity_tokens;
@@ -87,6 +88,7 @@ fn table() -> Vec<Route> {
         post_at("/downloads/uploads", downloads::upload),
         put_at("/scan-result", scan_results::save),
         put_at("/plan/additions", additions::report),
+        put_at("/plan/early-diff", early_diffs::report),
         put_at("/plan/restoration", restorations::report),
         put_at("/plan/usage", module_usage::report),
         post_at("/plan/blocked", ends::plan_blocked),

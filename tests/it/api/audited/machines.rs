@@ -398,6 +398,10 @@ async fn plan(stage: &AuditFixture, unit: &Unit, method: &str, below: &str) -> R
             json!({ "found": [], "undecided": [], "partly_checked": [], "is_truncated": false }),
         ),
         "reports" => (below.to_owned(), json!({ "reports": [{ "code": { "other_paths": [] } }] })),
+        "plan/early-diff" => (
+            below.to_owned(),
+            json!({ "changes": [{ "address": "a.b", "kind": "resource", "action": "create", "risk": [] }], "omitted": 0 }),
+        ),
         "plan/usage" => (below.to_owned(), json!({ "dependencies": [] })),
         "plan/restoration" => (
             below.to_owned(),

@@ -429,6 +429,7 @@ rows! {
     "GET /api/v1/runs/{id}/logs"                                       unit RunRead;
     "GET /api/v1/runs/{id}/plan"                                       nothing RUNS;
     "GET /api/v1/runs/{id}/plan/changes"                               unit RunRead;
+    "GET /api/v1/runs/{id}/early-diff"                                 unit RunRead;
     "GET /api/v1/runs/{id}/plan/graph"                                 nothing RUNS;
     "GET /api/v1/runs/{id}/plan/text"                                  unit RunRead;
     "GET /api/v1/runs/{id}/progress"                                   unit RunRead;
@@ -624,6 +625,7 @@ rows! {
     "POST /executor/v1/reports"                                        nothing PROGRESS;
     "PUT /executor/v1/plan/usage"                                      nothing PROGRESS;
     "PUT /executor/v1/plan/restoration"                                nothing PROGRESS;
+    "PUT /executor/v1/plan/early-diff"                                 nothing PROGRESS;
     "POST /executor/v1/apply/begin"                                    system RunApplyBegin;
     "POST /executor/v1/apply/touched"                                  nothing PROGRESS;
     "POST /executor/v1/apply/complete"                                 system RunEnd;

@@ -14,6 +14,7 @@ use axum::{Json, Router};
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::effects::{Effects, PlanResult};
 use plumbline_core::formats::notices::Notices;
+use plumbline_core::formats::plans::EarlyDiff;
 use plumbline_core::formats::protocol::batches::{BatchedReport, ReportBatch};
 use plumbline_core::formats::protocol::*;
 use serde_json::{Value, json};
@@ -42,6 +43,7 @@ pub struct Told {
     /// Committed artifacts by kind.
     pub artifacts: BTreeMap<String, Bytes>,
     pub scan_result: Option<ScanResult>,
+    pub early_diff: Option<EarlyDiff>,
     pub plan_done: Option<PlanDone>,
     pub effects: Option<Effects>,
     pub plan_blocked: Option<PlanBlocked>,
@@ -120,6 +122,7 @@ impl FakeCallback {
             .route("/artifacts/{kind}/commit", post(commit))
             .route("/scan-result", put(scan_result))
             .route("/plan/blocked", post(plan_blocked))
+            .route("/plan/early-diff", put(early_diff))
             .route("/plan/complete", post(plan_complete))
             .route("/plan/result", post(plan_result))
             .route("/apply/begin", post(apply_begin))
@@ -241,6 +244,11 @@ async fn report_code(State(fake): State<FakeCallback>, Json(report): Json<code::
         return StatusCode::UNPROCESSABLE_ENTITY;
     }
     fake.told().code = Some(report);
+    StatusCode::NO_CONTENT
+}
+
+async fn early_diff(State(fake): State<FakeCallback>, Json(diff): Json<EarlyDiff>) -> StatusCode {
+    fake.told().early_diff = Some(diff);
     StatusCode::NO_CONTENT
 }
 

@@ -124,6 +124,7 @@ function openingTab(run: Run, search: Search, hasLogs: boolean): string {
   // Filtering a tab or picking a step is a choice too.
   if (search.step && hasLogs) return "logs";
   if (Object.keys(changeFilters(search)).length > 0) return "changes";
+  if (run.early_diff === "available") return "changes";
   if (run.status_reason === "gate_closed") return "checks";
   // Terraform reports the result of each change; Helm does not.
   if (run.approved_at && run.workspace_kind !== "helm") return "changes";

@@ -17,6 +17,7 @@ import { count } from "@/text/format";
 import { AgentPool } from "./AgentPool";
 import { AwsProfiles } from "./AwsProfiles";
 import { Baseline } from "./Baseline";
+import { EarlyDiffSetting } from "./EarlyDiffSetting";
 import { ExecutionMode } from "./ExecutionMode";
 import { ExecutorProfile } from "./ExecutorProfile";
 import { GitSettings } from "./GitSettings";
@@ -42,6 +43,7 @@ export function SettingsTab({ workspace }: Props): ReactNode {
       <General workspace={workspace} />
       {workspace.repo_url && <GitSettings id={workspace.id} />}
       <Uploads workspace={workspace} />
+      {workspace.kind === "terraform" && <EarlyDiffSetting workspace={workspace} />}
       {workspace.kind === "terraform" && <ExecutionMode workspace={workspace} />}
       {workspace.kind === "terraform" && <AwsProfiles workspace={workspace} />}
       {workspace.kind === "terraform" && <IdentityTokens workspace={workspace} />}

@@ -17,6 +17,7 @@ mod provisioners;
 mod redirects;
 mod reduction;
 mod requirements;
+mod side_effects;
 mod syntax;
 mod templates;
 #[cfg(test)]
@@ -62,6 +63,8 @@ pub use redirects::{Redirect, redirect_readers};
 pub use reduction::backend_only;
 #[doc(hidden)]
 pub use requirements::{Argument, Assigned, Cloud, Provider, RequiredVariable, Requirements};
+#[doc(hidden)]
+pub use side_effects::find_program_type;
 pub use syntax::assigned_names;
 #[doc(hidden)]
 pub use syntax::parse_literals;

@@ -48,7 +48,8 @@ pub struct PlanChange {
     /// Key of the deposed object, if the change affects an object left by a failed replacement.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deposed: Option<String>,
-    /// Terraform's reason for the action, such as `replace_because_tainted`.
+    /// Terraform's reason for the action, such as `replace_because_tainted`. It is `found_only_by_refresh` if the run's
+    /// early diff lacked the change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
     /// Changed attributes, sorted by path; those that force replacement come first.

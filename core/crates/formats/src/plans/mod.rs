@@ -10,6 +10,7 @@ mod changes;
 mod decode;
 mod diff;
 mod drift;
+mod early;
 mod effect;
 mod examination;
 mod format;
@@ -33,6 +34,8 @@ pub(crate) use diff::value_differences;
 pub use drift::{DriftType, PlanDrift, ResourceDrift, find_drift};
 #[doc(hidden)]
 pub use drift::{Restoration, RestoredAttribute, additions, find_restoration, is_local_file};
+#[doc(hidden)]
+pub use early::{EarlyActions, EarlyDiff, REASON_REFRESH};
 pub use effect::EffectBuilder;
 #[doc(hidden)]
 pub use examination::Sources;

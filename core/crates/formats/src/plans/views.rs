@@ -12,7 +12,7 @@ use super::graph::graph;
 use super::redaction::{Known, MASK, MASK_CHANGED, redact_plan};
 use super::risk::{self, Facts, PlanRisk, RiskClass};
 use super::summary::summarise_value;
-use super::{PlanAction, PlanUnreadable};
+use super::{EarlyActions, PlanAction, PlanUnreadable, REASON_REFRESH};
 use crate::effects::Effects;
 
 /// A plan without what is sensitive in it.
@@ -38,15 +38,16 @@ pub fn assess_plan(json: &[u8]) -> Result<(PlanRisk, Effects), PlanUnreadable> {
 pub fn examine_plan(
     json: &[u8],
     known: Known<'_>,
-    sources: Sources,
+    mut sources: Sources,
     inspect: impl FnOnce(&Value),
 ) -> Result<(ReadPlan, Effects), PlanUnreadable> {
     let mut plan = parse(json)?;
     inspect(&plan);
     let drift = drift::counted(&plan);
+    let entries = Entries { list: Vec::new(), early: sources.early.take() };
     let mut examination = Examination::begin(&plan, sources, known.scrub);
     let hidden_by_name = redact_plan(&mut plan, known);
-    let book = write(&plan, &drift, hidden_by_name, &mut examination)?;
+    let book = write(&plan, &drift, hidden_by_name, entries, &mut examination)?;
     Ok((ReadPlan { json: to_json(&plan), book }, examination.finish(known.scrub)))
 }
 
@@ -54,10 +55,10 @@ fn write(
     plan: &Value,
     drift: &[bool],
     hidden_by_name: bool,
+    mut entries: Entries,
     examination: &mut Examination,
 ) -> Result<PlanBook, PlanUnreadable> {
     let summary = summarise_value(plan, drift)?;
-    let mut entries = Entries::default();
     for (at, resource) in list(plan, "resource_changes").enumerate() {
         let classify = |facts: &Facts<'_>| examination.classify(at, &address(resource), facts);
         entries.add_resource(resource, ChangeKind::Resource, None, classify);
@@ -72,14 +73,14 @@ fn write(
     for invocation in list(plan, "action_invocations") {
         entries.add_invocation(invocation);
     }
-    let classes = entries.0.iter().flat_map(|entry| entry.classes.iter().copied());
+    let classes = entries.list.iter().flat_map(|entry| entry.classes.iter().copied());
     let risk = if summary.errored { PlanRisk::unknown() } else { PlanRisk::of(classes) };
     for (resource, _) in list(plan, "resource_drift").zip(drift).filter(|(_, counts)| **counts) {
         entries.add_resource(resource, ChangeKind::Drift, None, |_| vec![RiskClass::NoOp]);
     }
     let terraform_version = text(plan, "terraform_version");
     let facts = BookFacts { summary, risk, hidden_by_name, terraform_version };
-    Ok(PlanBook::write(facts, entries.0, &to_json(&graph(plan))))
+    Ok(PlanBook::write(facts, entries.list, &to_json(&graph(plan))))
 }
 
 fn list<'a>(value: &'a Value, name: &str) -> impl Iterator<Item = &'a Value> {
@@ -116,13 +117,18 @@ fn view(address: String, kind: ChangeKind, action: PlanAction, risk: Vec<RiskCla
     }
 }
 
-#[derive(Default)]
-struct Entries(Vec<Entry>);
+struct Entries {
+    list: Vec<Entry>,
+    early: Option<EarlyActions>,
+}
 
 impl Entries {
-    fn add(&mut self, view: PlanChange) {
+    fn add(&mut self, mut view: PlanChange) {
+        if self.early.as_ref().is_some_and(|early| early.lack(&view)) {
+            view.reason = Some(REASON_REFRESH.into());
+        }
         let line = to_json(&view);
-        self.0.push(Entry { classes: view.risk, address: view.address, line });
+        self.list.push(Entry { classes: view.risk, address: view.address, line });
     }
 
     /// Leaves out what stays as it is.

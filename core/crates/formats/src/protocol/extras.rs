@@ -43,6 +43,8 @@ pub struct RunExtras {
     pub has_secret_files: bool,
     /// Whether to report what the plan restores. Without that report, a drift repair needs approval.
     pub is_drift_repair: bool,
+    /// Whether to plan without a refresh first, and report those changes.
+    pub early_diff: bool,
     /// Whether the run has an agent pool, which limits its Git credentials.
     pub is_in_pool: bool,
     /// The commit of the workspace's last apply. The plan reports the commits since then.

@@ -9,12 +9,13 @@ use super::entries::Entry;
 use super::markdown::{counted, html_code};
 use super::table::risk_label;
 use crate::delivery::pull_requests::model::Detail;
-use crate::formats::plans::{AttributeChange, ChangeKind, PlanAction, PlanChange, RiskClass};
+use crate::formats::plans::{AttributeChange, ChangeKind, PlanAction, PlanChange, REASON_REFRESH, RiskClass};
 
 /// The smallest share of the room that a block gets, so that the first lists stay useful when there are many.
 const BLOCK_BYTES_MIN: usize = 2_000;
 /// Room for the count of omitted changes and the end of the block.
 const ENDING_BYTES_MAX: usize = 120;
+const PRELIMINARY: &str = "# Planned without a refresh. The full plan follows, and can differ.\n";
 
 /// The blocks that fit into `bytes_max`, and whether they lack any difference that the detail level permits.
 pub(super) fn render(entries: &[&Entry<'_>], bytes_max: usize) -> (String, bool) {
@@ -58,8 +59,10 @@ impl Block {
         let changes = row.changes.iter().enumerate().map(|(at, change)| {
             (heading(change), if shows_values { values::render(group, at) } else { Vec::new() })
         });
-        let count = counted(total, "change");
-        let opening = format!("<details><summary>{names}: {count}{each}</summary>\n\n```diff\n");
+        let (noun, caveat) =
+            if row.is_preliminary { ("preliminary change", PRELIMINARY) } else { ("change", "") };
+        let count = counted(total, noun);
+        let opening = format!("<details><summary>{names}: {count}{each}</summary>\n\n```diff\n{caveat}");
         Self { opening, changes: changes.collect(), total }
     }
 
@@ -152,6 +155,8 @@ fn heading(change: &PlanChange) -> String {
     remarks.extend(change.previous_address.as_deref().map(|old| format!("moved from {}", escape(old))));
     remarks.extend(change.import_id.is_some().then(|| "imported".to_owned()));
     remarks.extend(change.deposed.is_some().then(|| "deposed".to_owned()));
+    let is_from_refresh = change.reason.as_deref() == Some(REASON_REFRESH);
+    remarks.extend(is_from_refresh.then(|| "found only by refresh".to_owned()));
     let remarks = if remarks.is_empty() { String::new() } else { format!(" ({})", remarks.join(", ")) };
     format!("{action:<9} {}{remarks}\n", escape(&change.address))
 }

@@ -94,12 +94,19 @@ pub(super) fn render(report: &Report) -> Comment {
     }
     let room = room - table.len();
     let (notes, are_notes_cut) = fit(&all_notes(report, &entries), "errors and warnings", room / 2);
-    let (mut details, are_details_cut) = details::render(&Vec::from_iter(&entries), room - notes.len());
+    let room = room - notes.len();
+    // Reviews count only for a whole comment, so early diffs get the room that is left, and never make it cut.
+    let (early, planned): (Vec<&Entry<'_>>, Vec<&Entry<'_>>) =
+        entries.iter().partition(|entry| entry.row.is_preliminary);
+    let (mut details, are_details_cut) = details::render(&planned, room);
+    let (early, _) = details::render(&early, room.saturating_sub(details.len()));
+    details += &early;
     if are_details_cut {
         details += "Some changes did not fit. Open the runs to see them.\n\n";
     }
     let is_cut = are_effects_cut || are_notes_cut || are_details_cut;
-    let ending = ending(!is_cut && report.rows.iter().all(|row| row.changes_left_out == 0));
+    let ending =
+        ending(!is_cut && report.rows.iter().all(|row| row.is_preliminary || row.changes_left_out == 0));
     Comment { text: format!("{opening}{effects}{table}{notes}{remarks}{details}{ending}"), is_cut }
 }
 

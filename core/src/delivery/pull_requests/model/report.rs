@@ -186,6 +186,8 @@ pub(crate) struct ReportRow {
     /// The first changes, highest risk first.
     pub(crate) changes: Vec<PlanChange>,
     pub(crate) changes_left_out: usize,
+    /// Whether the changes are the early diff of a run that is still planning.
+    pub(crate) is_preliminary: bool,
     pub(crate) notices: crate::formats::notices::Notices,
     /// Without types and addresses. `None` if the plan was not examined.
     pub(crate) effects: Option<Effects>,
@@ -236,6 +238,7 @@ impl ReportRow {
             cost: None,
             changes: Vec::new(),
             changes_left_out: 0,
+            is_preliminary: false,
             notices: Default::default(),
             effects: None,
             history: None,

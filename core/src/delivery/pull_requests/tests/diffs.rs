@@ -112,6 +112,21 @@ fn incomplete_changes_are_never_grouped_and_make_the_comment_cut() {
 }
 
 #[test]
+fn early_diffs_take_no_room_from_plans_and_never_make_the_comment_cut() {
+    let plan = || planned("plan", &update("v1", "x".repeat(15_000)));
+    let mut rows = ten(|name| update("v1", name.repeat(1_000)));
+    for row in &mut rows {
+        (row.is_preliminary, row.changes_left_out) = (true, 1);
+    }
+    rows.push(plan());
+
+    let text = whole(rows);
+
+    assert!(text.starts_with(&whole(vec![plan()])), "{text}");
+    assert!(text.contains("2 preliminary changes") && text.len() < 60_000, "{text}");
+}
+
+#[test]
 fn values_are_omitted_only_when_the_comment_is_full() {
     let mut rows = ten(|name| update(Value::Null, json!({ name: 1 })));
     rows[0] = planned("a", &update("v1", "x".repeat(15_000)));

@@ -45,9 +45,9 @@ pub use self::records::access::operation_for;
 pub use self::records::access::permission_for;
 pub use self::records::reading::get;
 pub use self::records::{artifacts, comments, logs, steps, variables};
-pub(crate) use self::records::{executor_stops, followers};
 #[doc(hidden)]
-pub use self::records::{expiry, external, notices, secrets};
+pub use self::records::{early_diffs, expiry, external, notices, secrets};
+pub(crate) use self::records::{executor_stops, followers};
 pub use super::released::{list, repeat, search};
 pub(crate) use super::store::deployments::{find_later_commit, has_failed_after_apply};
 pub(crate) use super::store::facts::effects_and_histories;

@@ -38,7 +38,7 @@ const SUPERSEDE: &str = "
         ORDER BY id FOR NO KEY UPDATE
     ), ended AS (
         UPDATE runs r SET status = $4, status_reason = 'superseded', error = $2, waiting = false,
-            cancel_requested_at = plumbline_now(), completed_at = plumbline_now()
+            cancel_requested_at = plumbline_now(), completed_at = plumbline_now(), early_diff = NULL
         FROM old WHERE r.id = old.id
     ), freed AS (
         UPDATE workspaces w SET active_run_id = NULL FROM old WHERE w.id = old.workspace_id AND w.active_run_id = old.id

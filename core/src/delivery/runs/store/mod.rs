@@ -6,6 +6,7 @@ pub(super) mod automatic;
 pub(super) mod comments;
 pub(super) mod compression;
 pub(super) mod deployments;
+pub(super) mod early_diffs;
 pub(super) mod executors;
 pub(super) mod external;
 pub(super) mod facts;
@@ -419,7 +420,8 @@ pub(super) async fn break_glass(
 }
 
 const END: &str = "
-    UPDATE runs SET status = $2, status_reason = $3, error = $4, waiting = false, completed_at = plumbline_now()
+    UPDATE runs SET status = $2, status_reason = $3, error = $4, waiting = false, completed_at = plumbline_now(),
+        early_diff = NULL
     WHERE id = $1 AND status = ANY($5)";
 
 /// Moves a run to a terminal status with its reason.
@@ -444,9 +446,9 @@ pub(super) async fn request_cancel(query: &impl Query, id: RunId, by: Option<Use
 }
 
 const SET_BASE: &str = "
-    UPDATE runs SET base_state_version_id = $2, base_lineage = $3, base_serial = $4 WHERE id = $1";
+    UPDATE runs SET base_state_version_id = $2, base_lineage = $3, base_serial = $4, early_diff = NULL WHERE id = $1";
 
-/// Pins the state that the plan reads.
+/// Pins the state that an attempt's plan reads.
 pub(super) async fn set_base(
     query: &impl Query,
     id: RunId,

@@ -26,7 +26,7 @@ const KEEP: &str = "
     UPDATE runs
     SET plan_sha256 = $2, plan_json_sha256 = $3, lock_file_sha256 = $4, plan_summary = $5, has_changes = $6, risk = $7,
         working_directory_sha256 = $8, effects = $9, effect_digest = $10, effect_parts = $11, outside_change = $12,
-        planned_at = plumbline_now()
+        planned_at = plumbline_now(), early_diff = NULL
     WHERE id = $1";
 
 pub(crate) async fn keep(

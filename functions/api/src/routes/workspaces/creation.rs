@@ -92,6 +92,8 @@ pub(super) struct CreateWorkspace {
     identity_tokens: Option<BTreeMap<String, String>>,
     /// Plain text of at most 1,000 characters.
     description: Option<String>,
+    /// Whether runs first plan without a refresh, and show those changes until the full plan is ready. Default: `false`.
+    early_diff: Option<bool>,
     /// Where Terraform runs for a configuration with a `cloud` block. Default: `remote`.
     execution_mode: Option<ExecutionMode>,
     /// Name of the executor profile.
@@ -138,6 +140,7 @@ impl CreateWorkspace {
             aws_profiles: self.aws_profiles,
             identity_tokens: self.identity_tokens,
             description: self.description,
+            early_diff: self.early_diff,
             execution_mode: self.execution_mode,
             executor_profile: self.executor_profile,
             pool: self.pool,

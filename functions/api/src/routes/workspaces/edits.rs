@@ -77,6 +77,8 @@ pub(super) struct UpdateWorkspace {
     identity_tokens: Option<BTreeMap<String, String>>,
     /// Plain text of at most 1,000 characters. Empty text removes the description.
     description: Option<String>,
+    /// Whether runs first plan without a refresh, and show those changes until the full plan is ready.
+    early_diff: Option<bool>,
     /// Where Terraform runs for a configuration with a `cloud` block.
     execution_mode: Option<ExecutionMode>,
     /// Name of the executor profile, or `default`.
@@ -124,6 +126,7 @@ impl UpdateWorkspace {
             aws_profiles: self.aws_profiles,
             identity_tokens: self.identity_tokens,
             description: self.description,
+            early_diff: self.early_diff,
             execution_mode: self.execution_mode,
             executor_profile: self.executor_profile,
             pool: self.pool,

@@ -19,6 +19,7 @@ import { isQualified } from "../sentences";
 import { AppliedOutputs } from "./AppliedOutputs";
 import { ChangeList } from "./ChangeList";
 import styles from "./Changes.module.css";
+import { EarlyDiff, EarlyDiffSuggestion } from "./EarlyDiff";
 import { ACTIONS } from "./looks";
 
 /** A list this short starts with every row open. */
@@ -57,7 +58,7 @@ export function ChangesTab({ run, plan, changes, filters, apply }: Props): React
         {run.completed_at ? (
           <Empty title="No plan">The run ended before it produced a plan.</Empty>
         ) : (
-          <Empty title="No plan yet">The changes appear here when planning ends.</Empty>
+          <EarlyDiff run={run} />
         )}
       </>
     );
@@ -158,6 +159,7 @@ export function ChangesTab({ run, plan, changes, filters, apply }: Props): React
             Read the plan text before you decide.
           </Notice>
         ))}
+      <EarlyDiffSuggestion run={run} />
     </>
   );
 }

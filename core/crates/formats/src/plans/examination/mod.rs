@@ -15,18 +15,20 @@ use super::cautions::Finder;
 use super::drift::paths::{differences, path_texts};
 use super::drift::{list, without_keys};
 use super::risk::{self, Facts};
-use super::{PlanAction, RiskClass, Scrub};
+use super::{EarlyActions, PlanAction, RiskClass, Scrub};
 use crate::configurations::Provisioners;
 use crate::effects::{ApplyCommand, ChangedType, ENTRIES_MAX, Effects};
 use crate::plans::diff::paths::Step;
 
-/// What an apply runs, as far as the plan does not show it.
+/// What the executor knows about a plan beyond its JSON.
 #[derive(Clone, Debug, Default)]
 pub struct Sources {
     /// The hooks of any tool.
     pub hooks: Vec<ApplyCommand>,
     /// Without them, a provisioner in the plan counts both when its resource is created and when it is destroyed.
     pub provisioners: Provisioners,
+    /// Set if the run has also planned without a refresh.
+    pub early: Option<EarlyActions>,
 }
 
 /// What the configuration says about one entry of `resource_changes`.

@@ -31,7 +31,7 @@ fn examine(plan: &Value, files: &[&str]) -> (RiskClass, Effects) {
         ["hunter22", "seed[1]"].iter().find(|one| text.contains(*one)).map(|one| text.replace(one, "***"))
     };
     let (known, sources) =
-        (Known { variables: &[], scrub: &scrub }, Sources { hooks: Vec::new(), provisioners });
+        (Known { variables: &[], scrub: &scrub }, Sources { provisioners, ..Sources::default() });
     let (read, effects) = examine_plan(plan.to_string().as_bytes(), known, sources, |_| {}).unwrap();
     (read.book.index.risk.highest, effects)
 }

@@ -31,6 +31,7 @@ pub(super) async fn gather(
     let mut rows = rows::list(&conn, &snapshot, &pull, &undecided).await?;
     plans::add_notices(&conn, &mut rows, &mut notices).await?;
     plans::add_facts(&conn, pull.id, &mut rows).await?;
+    plans::add_early_diffs(&conn, detail, &mut rows).await?;
     rows::add_decisions(&conn, deps, &snapshot, detail, &mut rows).await?;
     let own = snapshot.rows.len();
     let code = rows[..own].iter().find_map(|row: &ReportRow| row.code.clone());

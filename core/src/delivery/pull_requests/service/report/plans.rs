@@ -61,6 +61,30 @@ pub(super) async fn add_facts(
     Ok(())
 }
 
+/// Adds the early diffs of the runs that are still planning.
+pub(super) async fn add_early_diffs(
+    query: &impl Query,
+    detail: Detail,
+    rows: &mut [ReportRow],
+) -> Result<(), RunError> {
+    let planning = |row: &ReportRow| {
+        let run = row.shown().filter(|run| matches!(run.status, RunStatus::Running | RunStatus::Planning))?;
+        (row.detail(detail) != Detail::Counts).then_some(run.id)
+    };
+    let ids = Vec::from_iter(rows.iter().filter_map(planning).take(DETAILED_ROWS_MAX));
+    if ids.is_empty() {
+        return Ok(());
+    }
+    let mut diffs = runs::service::early_diffs::of_runs(query, ids).await?;
+    for row in rows {
+        if let Some(diff) = planning(row).and_then(|id| diffs.remove(&id)) {
+            (row.changes, row.changes_left_out, row.is_preliminary) =
+                (diff.changes, diff.omitted as usize, true);
+        }
+    }
+    Ok(())
+}
+
 /// A plan whose changes are not read, or have expired, has `changes_left_out` but no changes.
 pub(super) async fn add_changes(deps: &Deps, detail: Detail, rows: &mut [ReportRow]) -> Result<(), RunError> {
     let shown = |row: &ReportRow| {

@@ -5,6 +5,8 @@ pub mod artifacts;
 pub mod comments;
 pub mod compression;
 pub(crate) mod doubts;
+#[doc(hidden)]
+pub mod early_diffs;
 pub(crate) mod executor_stops;
 #[doc(hidden)]
 pub mod expiry;

@@ -1,0 +1,96 @@
+//! Plans without a refresh before the full plan, so that users see their change sooner.
+//!
+//! The result is only displayed. Nothing here fails the run, and the tool's output stays out of the log, where "No changes"
+//! or a diagnostic would pass for the full plan's.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use plumbline_formats::configurations::{find_program_type, read_files};
+use plumbline_formats::plans::{EarlyActions, EarlyDiff, Sources};
+use plumbline_state_proxy::StateProxy;
+use reqwest::Method;
+
+use crate::error::StepError;
+use crate::files::copy_left_by_child;
+use crate::logs::Log;
+use crate::session::Session;
+use crate::terraform::Terraform;
+use crate::{plan, redaction_set};
+
+const PLAN_NAME: &str = "early.tfplan";
+const LOG_BYTES_MAX: u64 = 64 << 10;
+/// The early plan may take one of this many parts of the attempt's time.
+const TIME_PARTS: u64 = 10;
+const SEND_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Returns what the early plan would do, or `None` if the run has no such plan.
+pub(crate) async fn show(
+    session: &Session,
+    terraform: &Terraform<'_>,
+    proxy: &StateProxy,
+    modules: &[PathBuf],
+    log: &Log,
+) -> Option<EarlyActions> {
+    if !session.extras.early_diff {
+        return None;
+    }
+    if let Some(reason) = obstacle(session, terraform, modules) {
+        log.line(&format!("No early diff: {reason}"));
+        return None;
+    }
+    log.line("Planning without a refresh, for an early diff");
+    let planned = Box::pin(plan_early(session, terraform, proxy)).await;
+    for directory in [&session.layout.made, &session.layout.given, &session.layout.ours] {
+        let _ = std::fs::remove_file(directory.join(PLAN_NAME));
+    }
+    let (diff, actions) = planned.inspect_err(|error| log.line(&format!("No early diff: {error}"))).ok()?;
+    if let Some(diff) = diff {
+        // Not behind the backlog, which a timeout must not interrupt.
+        let callback = session.callback.direct();
+        let send = callback.tell_if_served(Method::PUT, "plan/early-diff", &diff);
+        if !matches!(tokio::time::timeout(SEND_TIMEOUT, Box::pin(send)).await, Ok(Ok(true))) {
+            log.line("No early diff: the server did not accept it");
+        }
+    }
+    log.line("Planning with a refresh");
+    Some(actions)
+}
+
+/// A second plan would run a data source's program a second time.
+fn obstacle(session: &Session, terraform: &Terraform<'_>, modules: &[PathBuf]) -> Option<String> {
+    modules.iter().find_map(|directory| {
+        let read = read_files(terraform.tool_name(), directory, &session.layout.repo).ok();
+        let files = read.filter(|(_, unreadable)| unreadable.is_empty());
+        match files.and_then(|(files, _)| find_program_type(&files).ok()) {
+            Some(kind) => Some(format!("the data source {} runs a program", kind?)),
+            None => Some("a module cannot be searched for data sources that run a program".into()),
+        }
+    })
+}
+
+async fn plan_early(
+    session: &Session,
+    terraform: &Terraform<'_>,
+    proxy: &StateProxy,
+) -> Result<(Option<EarlyDiff>, EarlyActions), StepError> {
+    let layout = &session.layout;
+    let [made, given, json] = [&layout.made, &layout.given, &layout.ours].map(|path| path.join(PLAN_NAME));
+    let log = Log::kept(&layout.ours.join("early.log"), LOG_BYTES_MAX, Arc::clone(&session.secrets))?;
+    let limit = Duration::from_secs(session.bundle.lease.wall_clock_seconds / TIME_PARTS);
+    let (stop, _timer) = session.stop.within(limit);
+    // Without a lock, an interruption cannot leave one behind.
+    let more = ["-refresh=false", "-lock=false"];
+    let ended = plan::run_tool(session, terraform, proxy, &log, (&made, &more), &stop).await?;
+    plan::require_planned(&ended)?;
+    let failed = || StepError::machine("failed to read the plan");
+    copy_left_by_child(&made, &given).and_then(|_| session.isolation.share(&given)).map_err(failed())?;
+    let overlay = terraform.overlay()?;
+    terraform.derive(&log, &["show", "-json", &given.to_string_lossy()], &json).await?;
+    drop(overlay);
+    let json = std::fs::read(json).map_err(failed())?;
+    let add_sensitive = |plan: &_| drop(redaction_set::add_planned(session, plan));
+    let (read, _) = plan::examine(session, &json, Sources::default(), add_sensitive)?;
+    EarlyDiff::read(&read.book).map_err(|_| StepError::Permanent("failed to read the plan's changes".into()))
+}
