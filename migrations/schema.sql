@@ -1,5 +1,35 @@
 -- A fresh database after all migrations. Written by `make schema`; a test compares it. Not for running.
 
+CREATE OR REPLACE FUNCTION public.add_missing_steps()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SET search_path TO 'public', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+DECLARE
+    names text[];
+    approval integer;
+BEGIN
+    IF EXISTS (SELECT FROM run_steps WHERE run_id = NEW.id) THEN
+        RETURN NULL;
+    END IF;
+    SELECT '{Git Clone, Load Configuration, Set Version, Before Plan}'::text[] || CASE kind
+        WHEN 'helm' THEN '{Helm Dependency Build, Helm Lint, Helm Diff, After Plan, Checkov Scan, Policy Check,
+                           Awaiting Approval, Prepare Apply, Before Apply, Helm Upgrade, After Apply, Helm Status}'::text[]
+        ELSE '{Checkov Scan, Terraform Init, Terraform Plan, Derive Plan, After Plan, Policy Check, Cost Estimation,
+               Awaiting Approval, Prepare Apply, Before Apply, Terraform Apply, After Apply, Terraform Output}'::text[] END
+    INTO names FROM workspaces WHERE id = NEW.workspace_id;
+    approval := array_position(names, 'Awaiting Approval');
+    INSERT INTO run_steps (business_unit_id, run_id, position, phase, name)
+    SELECT NEW.business_unit_id, NEW.id, step.n,
+           CASE WHEN step.n < approval THEN 'plan' WHEN step.n = approval THEN 'approval' ELSE 'apply' END, step.name
+    FROM unnest(names) WITH ORDINALITY AS step (name, n)
+    WHERE step.n < approval OR NEW.command IN ('apply', 'destroy');
+    RETURN NULL;
+END $function$
+;
+
 CREATE OR REPLACE FUNCTION public.applies_of(workspace uuid)
  RETURNS TABLE(run_id uuid, begun_at timestamp with time zone, completed_at timestamp with time zone, is_whole boolean, deviation text)
  LANGUAGE sql
@@ -3853,6 +3883,8 @@ CREATE TRIGGER runs_evidence AFTER INSERT OR DELETE OR UPDATE OF id, workspace_i
 CREATE TRIGGER runs_keep_agent_name BEFORE UPDATE OF status ON public.runs FOR EACH ROW WHEN ((new.pool_id IS NOT NULL)) EXECUTE FUNCTION keep_agent_name();
 
 CREATE TRIGGER runs_kind AFTER INSERT OR UPDATE OF status, command, trigger_source, workspace_id ON public.runs FOR EACH ROW EXECUTE FUNCTION record_run_kind();
+
+CREATE TRIGGER runs_missing_steps AFTER UPDATE OF status ON public.runs FOR EACH ROW WHEN (((old.status = 'pending'::text) AND (new.status = 'running'::text))) EXECUTE FUNCTION add_missing_steps();
 
 CREATE TRIGGER runs_not_proposed BEFORE INSERT ON public.runs FOR EACH ROW WHEN (((new.trigger_source <> 'push'::text) AND ((new.command <> 'plan'::text) OR (new.pull_request_id IS NULL)))) EXECUTE FUNCTION refuse_if_proposed();
 

@@ -84,7 +84,7 @@ pub fn run_of(kind: TaskKind, subject: uuid::Uuid) -> Option<RunId> {
     phase_of(kind).map(|_| RunId(subject))
 }
 
-/// Begins an attempt: resets the phase's steps, moves a pending run to running, pins the state of a plan. Refuses a
+/// Begins an attempt: adds or resets the phase's steps, moves a pending run to running, pins the state of a plan. Refuses a
 /// run that has ended or was cancelled. [`RunError::PlanExpired`] also stands for an apply that has missed its time window.
 pub async fn begin_attempt(
     tx: &Tx<'_>,
@@ -116,10 +116,13 @@ pub async fn begin_attempt(
         RunPhase::Plan => pin_state(tx, &run).await?,
         RunPhase::Apply => None,
     };
-    if run.run.status == RunStatus::Pending {
+    let is_pending = run.run.status == RunStatus::Pending;
+    if !(is_pending && store::steps::insert(tx, &run.run, workspace.kind, attempt).await?) {
+        store::steps::reset(tx, id, step_phase(phase), attempt).await?;
+    }
+    if is_pending {
         store::advance(tx, id, RunStatus::Running).await?;
     }
-    store::steps::reset(tx, id, step_phase(phase), attempt).await?;
     let git_credentials = find_git_credentials(tx, deps, &workspace, &run).await?;
     let asked = Asked { workspace: &workspace, run_id: id, phase };
     let mut granted = credentials::for_attempt(tx, deps, asked).await?;

@@ -176,6 +176,7 @@ migrations! {
     1202 "sign_on_limits";
     1203 "identity_tokens";
     1204 "early_diffs";
+    1205 "steps_on_start";
 }
 
 const CREATE_TABLE: &str = "

@@ -157,3 +157,49 @@ async fn the_tool_that_planned_is_the_tool_of_every_later_attempt() {
     let tool = &second.bundle.tool;
     assert_eq!((tool.name.as_str(), tool.version.as_deref(), tool.pinned), ("tofu", Some("1.8.0"), true));
 }
+
+#[tokio::test]
+async fn a_run_shows_the_same_steps_before_it_has_rows_and_when_the_previous_release_starts_it() {
+    let world = WorkspaceFixture::new().await;
+    let chart = world.add_workspace(json!({ "kind": "helm" })).await;
+    for (workspace, command) in
+        [&world.workspace, &chart].into_iter().flat_map(|id| [(id, "plan"), (id, "apply")])
+    {
+        let run = world.post("runs", json!({ "workspace_id": workspace, "command": command })).await.1;
+        let id = run["id"].as_str().unwrap_or_else(|| panic!("{run}"));
+        let rows = format!("SELECT count(*) FROM run_steps WHERE run_id = '{id}'");
+        let shown = async || {
+            let log = world.get(&format!("runs/{id}/logs?position=3")).await;
+            (
+                world.get(&format!("runs/{id}/steps")).await,
+                log,
+                world.get(&format!("runs/{id}/artifacts/log-3")).await,
+            )
+        };
+        let before = shown().await;
+        assert_eq!(
+            (world.plane.count(&rows).await, before.1.0, before.2.0),
+            (0, StatusCode::OK, StatusCode::OK)
+        );
+
+        world.run_sql(&format!("UPDATE runs SET status = 'running' WHERE id = '{id}'")).await;
+
+        assert!(world.plane.count(&rows).await >= 10);
+        assert_eq!(shown().await, before);
+    }
+}
+
+#[tokio::test]
+async fn the_steps_of_a_run_that_never_started_are_skipped() {
+    let world = WorkspaceFixture::new().await;
+    let id = world.trigger("apply").await;
+
+    let run = world.post(&format!("runs/{id}/cancel"), json!({})).await.1;
+
+    let steps = world.get(&format!("runs/{id}/steps")).await.1;
+    let ends =
+        steps["items"].as_array().unwrap().iter().map(|step| json!([step["status"], step["completed_at"]]));
+    assert_eq!(Vec::from_iter(ends), vec![json!(["skipped", run["completed_at"]]); 17]);
+    assert_eq!(world.get(&format!("runs/{id}/logs?position=1")).await.1["complete"], true);
+    assert_eq!(world.get(&format!("runs/{id}/logs?position=18")).await.0, StatusCode::NOT_FOUND);
+}

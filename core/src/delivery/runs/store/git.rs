@@ -5,29 +5,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 
 use super::digest;
-use crate::delivery::runs::{CarryOver, Run, RunStatus, pipeline};
+use crate::delivery::runs::{CarryOver, Run, RunStatus};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{BusinessUnitId, PullRequestId, RunId, WorkspaceId};
 use crate::formats::inputs::InputSpec;
 use crate::formats::protocol::Effect;
 use crate::platform::db::{DbError, Query};
 use crate::targets::workspaces::Workspace;
-use crate::targets::workspaces::WorkspaceKind;
 
 pub(crate) async fn insert_all(
     query: &impl Query,
     unit: BusinessUnitId,
     runs: &Value,
 ) -> Result<(), DbError> {
-    let mut steps = Vec::new();
-    for kind in [WorkspaceKind::Terraform, WorkspaceKind::Helm] {
-        for mutates in [false, true] {
-            steps.extend(pipeline::steps_of(kind, mutates).into_iter().map(|(position, phase, name)| {
-                json!({"kind": kind, "mutates": mutates, "position": position, "phase": phase, "name": name})
-            }));
-        }
-    }
-    query.execute(include_str!("../sql/insert_all.sql"), &[&unit, runs, &json!(steps)]).await?;
+    query.execute(include_str!("../sql/insert_all.sql"), &[&unit, runs]).await?;
     Ok(())
 }
 

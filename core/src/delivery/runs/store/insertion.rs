@@ -1,12 +1,11 @@
-//! The row of a new run, with all of its steps.
+//! The row of a new run. Its first attempt adds the steps.
 
+use crate::delivery::runs::RunOptions;
 use crate::delivery::runs::origin::Source;
-use crate::delivery::runs::{RunOptions, pipeline};
 use crate::formats::ids::{ApiKeyId, BusinessUnitId, RunId, ScheduleId, SourceUploadId, UserId, WorkspaceId};
 use crate::formats::protocol::RunCommand;
 use crate::formats::runs::RunSelection;
 use crate::platform::db::{DbError, Query};
-use crate::targets::workspaces::WorkspaceKind;
 
 const INSERT: &str = include_str!("../sql/insert.sql");
 
@@ -15,7 +14,6 @@ pub(crate) struct InsertRun<'a> {
     pub(crate) id: RunId,
     pub(crate) unit: BusinessUnitId,
     pub(crate) workspace_id: WorkspaceId,
-    pub(crate) kind: WorkspaceKind,
     pub(crate) command: RunCommand,
     pub(crate) waiting: bool,
     pub(crate) branch: &'a str,
@@ -40,12 +38,7 @@ pub(crate) struct InsertRun<'a> {
     pub(crate) plan_priority: i32,
 }
 
-/// Inserts the run and all of its steps.
 pub(crate) async fn insert(query: &impl Query, new: &InsertRun<'_>) -> Result<(), DbError> {
-    let steps = pipeline::steps_of(new.kind, new.command.mutates());
-    let positions: Vec<i16> = steps.iter().map(|step| step.0).collect();
-    let phases: Vec<&str> = steps.iter().map(|step| step.1.as_str()).collect();
-    let names: Vec<&str> = steps.iter().map(|step| step.2).collect();
     query
         .execute(
             INSERT,
@@ -65,9 +58,6 @@ pub(crate) async fn insert(query: &impl Query, new: &InsertRun<'_>) -> Result<()
                 &new.source.as_str(),
                 &new.promoted_from,
                 &new.traceparent,
-                &positions,
-                &phases,
-                &names,
                 &new.break_glass,
                 &super::options::write(new.options, new.selection),
                 &new.commit,

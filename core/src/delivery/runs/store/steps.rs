@@ -3,18 +3,73 @@
 use chrono::{DateTime, Utc};
 
 use crate::delivery::runs::remote::transcripts::STEP_RESERVE_BYTES;
-use crate::delivery::runs::{Step, StepPhase};
+use crate::delivery::runs::{Run, Step, StepPhase, steps_of};
 use crate::formats::ids::RunId;
 use crate::formats::protocol::{StepReport, StepSpec, StepStatus};
 use crate::platform::attempts::ExecutorCaller;
 use crate::platform::db::{DbError, Param, Query, Row, word};
+use crate::targets::workspaces::WorkspaceKind;
 
 const STEPS: &str = "
     SELECT position, phase, name, attempt, status, summary, log_bytes, log_truncated, started_at, completed_at
     FROM run_steps WHERE run_id = $1 ORDER BY position";
 
-pub(crate) async fn steps(query: &impl Query, id: RunId) -> Result<Vec<Step>, DbError> {
-    query.query(STEPS, &[&id]).await?.iter().map(step).collect()
+// Retention removes steps.
+const KIND_UNLESS_EXPIRED: &str = "SELECT w.kind FROM runs r JOIN workspaces w ON w.id = r.workspace_id WHERE r.id = $1 AND r.details_expired_at IS NULL";
+
+/// Before its first attempt, a run has no rows: its steps are pending, or skipped if it has ended.
+pub(crate) async fn steps(query: &impl Query, run: &Run) -> Result<Vec<Step>, DbError> {
+    let rows = query.query(STEPS, &[&run.id]).await?;
+    if !rows.is_empty() {
+        return rows.iter().map(step).collect();
+    }
+    let Some(row) = query.query_opt(KIND_UNLESS_EXPIRED, &[&run.id]).await? else { return Ok(Vec::new()) };
+    let unstarted = |(position, phase, name): (i16, StepPhase, &str)| Step {
+        position,
+        phase,
+        name: name.into(),
+        attempt: 0,
+        status: if run.completed_at.is_some() { StepStatus::Skipped } else { StepStatus::Pending },
+        summary: None,
+        log_bytes: 0,
+        log_truncated: false,
+        started_at: None,
+        completed_at: run.completed_at,
+        duration_seconds: None,
+    };
+    let kind = word(&row, "kind", WorkspaceKind::parse)?;
+    Ok(steps_of(kind, run.command.mutates()).into_iter().map(unstarted).collect())
+}
+
+/// Finds a step that has no row yet, or has just got one.
+pub(crate) async fn find_unstarted(
+    query: &impl Query,
+    run: &Run,
+    position: i16,
+) -> Result<Option<Step>, DbError> {
+    Ok(steps(query, run).await?.into_iter().find(|step| step.position == position))
+}
+
+// All at once, so that an upgrade between the plan and the apply cannot change their positions.
+const INSERT: &str = "
+    INSERT INTO run_steps (business_unit_id, run_id, position, phase, name, attempt)
+    SELECT $1, $2, step.position, step.phase, step.name, CASE WHEN step.phase = 'plan' THEN $3 ELSE 0 END
+    FROM unnest($4, $5, $6) AS step (position, phase, name)
+    WHERE NOT EXISTS (SELECT FROM run_steps WHERE run_id = $2)";
+
+/// Adds the steps for an attempt of the plan. `false` if the run has steps already.
+pub(crate) async fn insert(
+    query: &impl Query,
+    run: &Run,
+    kind: WorkspaceKind,
+    attempt: i32,
+) -> Result<bool, DbError> {
+    let steps = steps_of(kind, run.command.mutates());
+    let positions = Vec::from_iter(steps.iter().map(|step| step.0));
+    let phases = Vec::from_iter(steps.iter().map(|step| step.1.as_str()));
+    let names = Vec::from_iter(steps.iter().map(|step| step.2));
+    let params: [&dyn Param; 6] = [&run.business_unit_id, &run.id, &attempt, &positions, &phases, &names];
+    Ok(query.execute(INSERT, &params).await? > 0)
 }
 
 fn step(row: &Row) -> Result<Step, DbError> {

@@ -33,7 +33,7 @@ use crate::platform::grants::{self, Operation};
 use crate::platform::tasks::{self, TaskKind};
 use crate::targets::workspaces::{self, Workspace, WorkspaceKind};
 
-/// Asks for a run: run, steps, task and audit entry in the caller's transaction. A run that can change its workspace
+/// Asks for a run: run, task and audit entry in the caller's transaction. A run that can change its workspace
 /// waits while another holds it or a person has locked it. Wake the worker after the commit.
 #[plumbline_macros::boxed]
 pub async fn trigger(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: &NewRun) -> Result<Run, RunError> {
@@ -193,7 +193,6 @@ async fn insert_run(
         id,
         unit,
         workspace_id: workspace.id,
-        kind: workspace.kind,
         command: new.command,
         waiting,
         branch: &branch,

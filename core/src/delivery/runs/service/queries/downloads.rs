@@ -107,9 +107,12 @@ async fn log(deps: &Deps, ctx: &Ctx, id: RunId, position: i16) -> Result<Downloa
     if step.as_ref().is_none_or(|step| step.length == 0) {
         records::expiry::check_logs(&conn, &run.run).await?;
     }
-    let step = step.ok_or(RunError::NotFound("log"))?;
+    if step.is_none() {
+        store::steps::find_unstarted(&conn, &run.run, position).await?.ok_or(RunError::NotFound("log"))?;
+    }
     reading::record(&conn, &run.run, ctx, json!({ "log": position })).await?;
     drop(conn);
+    let Some(step) = step else { return Ok(Download::Log(Vec::new())) };
     if let Some(key) = step.key {
         return Ok(Download::Elsewhere(deps.blobs.presign_get(&key, deps.limits.download_url_age).await?));
     }

@@ -86,6 +86,6 @@ pub async fn find_workspace_of_task(
 pub async fn steps(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Vec<Step>, RunError> {
     ctx.require(Permission::Read)?;
     let conn = deps.db.conn().await?;
-    store::find(&conn, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
-    Ok(store::steps::steps(&conn, id).await?)
+    let stored = store::find(&conn, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
+    Ok(store::steps::steps(&conn, &stored.run).await?)
 }

@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::{access, leases, reading};
 use crate::Deps;
-use crate::delivery::runs::store::logs::NewChunk;
+use crate::delivery::runs::store::logs::{NewChunk, StoredLog};
 use crate::delivery::runs::{LogPage, RunError, store};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{BlobId, RunId};
@@ -106,7 +106,15 @@ pub async fn read(
     if step.as_ref().is_none_or(|step| step.length == 0) {
         super::expiry::check_logs(&conn, &run.run).await?;
     }
-    let step = step.ok_or(RunError::NotFound("step"))?;
+    let step = match step {
+        Some(step) => step,
+        None => {
+            store::steps::find_unstarted(&conn, &run.run, position)
+                .await?
+                .ok_or(RunError::NotFound("step"))?;
+            StoredLog { attempt: 0, length: 0, is_closed: run.run.completed_at.is_some(), key: None }
+        }
+    };
     reading::record(&conn, &run.run, ctx, json!({ "log": position })).await?;
     let (length, closed) = (step.length, step.is_closed);
     let from = offset.clamp(0, length);
