@@ -221,14 +221,18 @@ $function$
 
 CREATE OR REPLACE FUNCTION public.backend_of(workspace uuid)
  RETURNS jsonb
- LANGUAGE sql
+ LANGUAGE plpgsql
  STABLE
  SET search_path TO 'public', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
 AS $function$
-    SELECT jsonb_build_object('state_mode', state_mode, 'backend_config', backend_config, 'wrapper', wrapper)
-        || jsonb_strip_nulls(jsonb_build_object('build_command', build_command, 'terragrunt_version', terragrunt_version))
-    FROM workspaces WHERE id = workspace AND (state_mode <> 'managed' OR wrapper IS NOT NULL OR build_command IS NOT NULL)
-$function$
+BEGIN
+    RETURN (
+        SELECT jsonb_build_object('state_mode', state_mode, 'backend_config', backend_config, 'wrapper', wrapper)
+            || jsonb_strip_nulls(jsonb_build_object('build_command', build_command, 'terragrunt_version', terragrunt_version))
+        FROM workspaces WHERE id = workspace AND (state_mode <> 'managed' OR wrapper IS NOT NULL OR build_command IS NOT NULL));
+END $function$
 ;
 
 CREATE OR REPLACE FUNCTION public.causes_of(run uuid)
@@ -3922,7 +3926,9 @@ CREATE TRIGGER variable_sets_evidence AFTER INSERT OR DELETE OR UPDATE OF id, bu
 
 CREATE TRIGGER variables_evidence AFTER INSERT OR DELETE OR UPDATE OF owner_id, key, updated_at ON public.variables FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
 
-CREATE TRIGGER workspaces_evidence AFTER INSERT OR DELETE OR UPDATE OF id, business_unit_id, kind, repo_url, repo_ref, state_mode, declares_state ON public.workspaces FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
+CREATE TRIGGER workspaces_evidence AFTER INSERT OR DELETE ON public.workspaces FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
+
+CREATE TRIGGER workspaces_evidence_updated AFTER UPDATE OF id, business_unit_id, kind, repo_url, repo_ref, state_mode, declares_state ON public.workspaces FOR EACH ROW WHEN ((((((((old.id IS DISTINCT FROM new.id) OR (old.business_unit_id IS DISTINCT FROM new.business_unit_id)) OR (old.kind IS DISTINCT FROM new.kind)) OR (old.repo_url IS DISTINCT FROM new.repo_url)) OR (old.repo_ref IS DISTINCT FROM new.repo_ref)) OR (old.state_mode IS DISTINCT FROM new.state_mode)) OR (old.declares_state IS DISTINCT FROM new.declares_state))) EXECUTE FUNCTION record_evidence_change();
 
 CREATE TRIGGER workspaces_not_proposed BEFORE UPDATE OF version, locked_at ON public.workspaces FOR EACH ROW WHEN ((new.proposed_by IS NOT NULL)) EXECUTE FUNCTION refuse_if_proposed();
 
@@ -3948,6 +3954,17 @@ CREATE VIEW current_evidence AS
    FROM workspace_evidence
   WHERE (NOT (workspace_evidence.workspace_id IN ( SELECT outdated_evidence.workspace_id
            FROM outdated_evidence)));
+
+CREATE VIEW evidence_lookup AS
+ SELECT e.workspace_id,
+    e.version,
+    e.drift,
+    e.health
+   FROM workspace_evidence e
+  WHERE (( SELECT true
+           FROM evidence_changes
+          WHERE (evidence_changes.subject_id = ANY (e.subjects))
+         LIMIT 1) IS NULL);
 
 CREATE VIEW outdated_evidence AS
  SELECT DISTINCT e.workspace_id

@@ -550,6 +550,7 @@ GRANT SELECT ON agent_pools TO plumbline_callback, plumbline_worker, plumbline_r
 -- The stored evidence of verdicts. Triggers record changes as the owner, so writers need no grant.
 REVOKE EXECUTE ON FUNCTION record_evidence_change() FROM PUBLIC;
 GRANT SELECT ON current_evidence TO plumbline_api, plumbline_reconciler;
+GRANT SELECT ON evidence_lookup TO plumbline_api;
 GRANT SELECT ON outdated_evidence TO plumbline_reconciler;
 GRANT SELECT, INSERT, DELETE ON workspace_evidence, evidence_changes TO plumbline_reconciler;
 GRANT SELECT (workspace_id, run_id) ON gate_baseline_entries TO plumbline_reconciler;

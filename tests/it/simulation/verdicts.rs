@@ -43,12 +43,15 @@ impl World<'_> {
     async fn stale_verdict(&self) -> Option<(Workspace, String)> {
         let api = self.plane.as_function(Function::Api);
         let conn = api.db.conn().await.unwrap();
-        let ids = Selection::Ids(self.workspaces.values().copied().map(WorkspaceId).collect());
+        let ids = Vec::from_iter(self.workspaces.values().copied().map(WorkspaceId));
+        let page = health::assess(&conn, &Selection::Page(ids.clone())).await.unwrap();
         let served = health::assess(&conn, &Selection::of_unit(None)).await.unwrap();
-        let computed = health::assess(&conn, &ids).await.unwrap();
+        let computed = health::assess(&conn, &Selection::Ids(ids)).await.unwrap();
         self.workspaces.iter().find_map(|(workspace, id)| {
-            let [served, computed] = [&served, &computed].map(|all| json!(all.get(&WorkspaceId(*id))));
-            (served != computed).then(|| (*workspace, format!("served: {served}\ncomputed: {computed}")))
+            let [served, page, computed] =
+                [&served, &page, &computed].map(|all| json!(all.get(&WorkspaceId(*id))));
+            (served != computed || page != computed)
+                .then(|| (*workspace, format!("served: {served}\npage: {page}\ncomputed: {computed}")))
         })
     }
 }

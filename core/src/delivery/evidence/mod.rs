@@ -2,8 +2,8 @@
 //! It stores no verdict, and nothing that depends on the clock.
 //!
 //! Invariants: a trigger records every change of a column that `sql/` reads, in the writer's transaction. Readers take
-//! rows from the view `current_evidence`, and compute the others with the same SQL. A late refresh therefore costs time,
-//! and never changes a result.
+//! rows from the views `current_evidence` or `evidence_lookup`, and compute the others with the same SQL. A late refresh
+//! therefore costs time, and never changes a result.
 
 mod model;
 mod store;

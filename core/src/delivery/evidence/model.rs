@@ -10,6 +10,8 @@ use crate::platform::access::Ctx;
 pub enum Selection {
     /// At most a page of workspaces. Their evidence is computed from scratch.
     Ids(Vec<WorkspaceId>),
+    /// At most a page of workspaces. Their stored evidence is used where it is current.
+    Page(Vec<WorkspaceId>),
     /// The workspaces that lists show. Their stored evidence is used where it is current.
     Listed {
         /// `None` for all business units.

@@ -23,7 +23,7 @@ pub async fn add(
     views: Vec<WorkspaceView>,
 ) -> Result<Vec<AssessedWorkspace>, DbError> {
     let ids = Vec::from_iter(views.iter().map(|view| view.workspace.id));
-    join(query, ctx, views, &mut assess(query, &Selection::Ids(ids)).await?).await
+    join(query, ctx, views, &mut assess(query, &Selection::Page(ids)).await?).await
 }
 
 /// Like [`add`], for one workspace.
@@ -79,7 +79,7 @@ pub async fn assess(
     query: &impl Query,
     selection: &Selection,
 ) -> Result<HashMap<WorkspaceId, Assessment>, DbError> {
-    if matches!(selection, Selection::Ids(ids) if ids.is_empty()) {
+    if matches!(selection, Selection::Ids(ids) | Selection::Page(ids) if ids.is_empty()) {
         return Ok(HashMap::new());
     }
     let mut verdicts = drift::verdicts(query, selection).await?;

@@ -68,7 +68,8 @@ fn last_run(row: &Row) -> Result<Option<LastRun>, DbError> {
 // The subquery hides the array's length, so that one cached plan serves every page size.
 const HEALTH_OF_IDS: &str = concat!(
     "WITH wanted AS (
-         SELECT w.*, NULL::jsonb AS health FROM unnest((SELECT $1::uuid[])) AS ids (id) JOIN workspaces w USING (id)),",
+         SELECT w.*, (SELECT health FROM evidence_lookup WHERE workspace_id = w.id AND version = $2) AS health
+         FROM unnest((SELECT $1::uuid[])) AS ids (id), LATERAL (SELECT * FROM workspaces WHERE id = ids.id OFFSET 0) w),",
     include_str!("../../delivery/evidence/sql/health.sql"),
     include_str!("sql/health.sql")
 );
@@ -86,7 +87,8 @@ pub(super) async fn health_evidence(
     selection: &Selection,
 ) -> Result<Vec<(WorkspaceId, Evidence)>, DbError> {
     let rows = match selection {
-        Selection::Ids(ids) => query.query(HEALTH_OF_IDS, &[ids]).await?,
+        Selection::Ids(ids) => query.query(HEALTH_OF_IDS, &[ids, &None::<&str>]).await?,
+        Selection::Page(ids) => query.query(HEALTH_OF_IDS, &[ids, &Some(version())]).await?,
         Selection::Listed { unit, only, .. } => {
             query.query(HEALTH_OF_UNITS, &[unit, only, &version()]).await?
         }

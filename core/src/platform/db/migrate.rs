@@ -177,6 +177,7 @@ migrations! {
     1203 "identity_tokens";
     1204 "early_diffs";
     1205 "steps_on_start";
+    1206 "evidence_of_pages";
 }
 
 const CREATE_TABLE: &str = "

@@ -66,6 +66,9 @@ async fn stored_evidence_is_served_unless_another_release_computed_it() {
     let served = async || {
         let overview = world.read_as(&world.token, "overview").await;
         let drift = code(&world).await;
+        let listed = &world.read_as(&world.token, "workspaces").await["items"][0];
+        assert_eq!(listed["drift_verdict"]["code"], drift);
+        assert_eq!(listed["health"]["status"] == "attention", overview["health"]["attention"] == 1);
         json!([drift, overview["health"]["attention"], overview["failed"]["total"]])
     };
     world.run_sql(FALSIFY).await;
@@ -80,7 +83,7 @@ async fn stored_evidence_is_served_unless_another_release_computed_it() {
 #[tokio::test]
 async fn a_change_that_commits_after_a_refresh_outdates_what_the_refresh_stored() {
     let world = checked().await;
-    world.run_sql("UPDATE workspaces SET repo_ref = repo_ref").await;
+    world.run_sql("UPDATE workspaces SET declares_state = declares_state IS NOT TRUE").await;
     let mut conn = world.plane.db().conn().await.unwrap();
     let writer = conn.begin().await.unwrap();
     let write = "SELECT FROM workspaces FOR UPDATE; UPDATE state_versions SET created_at = plumbline_now()";
@@ -98,7 +101,9 @@ async fn a_change_that_commits_after_a_refresh_outdates_what_the_refresh_stored(
 #[tokio::test]
 async fn a_running_refresh_excludes_another_and_keeps_the_changes_that_it_did_not_see() {
     let world = checked().await;
-    world.run_sql("UPDATE workspaces SET repo_ref = repo_ref WHERE name = 'net'").await;
+    world
+        .run_sql("UPDATE workspaces SET declares_state = declares_state IS NOT TRUE WHERE name = 'net'")
+        .await;
     let mut conn = world.plane.db().conn().await.unwrap();
     let pause = conn.begin().await.unwrap();
     pause.batch("SELECT FROM workspace_evidence FOR UPDATE").await.unwrap();
@@ -146,7 +151,7 @@ async fn shared_outputs_follow_the_upstream_state_and_the_clock() {
 #[tokio::test]
 async fn polls_logs_and_locks_outdate_nothing_and_a_deleted_workspace_leaves_no_row() {
     const ROUTINE: &str = "
-        UPDATE workspaces SET path_status = path_status, path_checked_at = now(), seen_commit = 'new';
+        UPDATE workspaces SET path_status = path_status, path_checked_at = now(), seen_commit = 'new', repo_ref = repo_ref;
         UPDATE run_steps SET log_bytes = log_bytes + 1;
         UPDATE tfstates SET lock_id = 'l', lock_info = '{}', retention_checked_at = now()";
     let world = checked().await;

@@ -30,14 +30,23 @@ macro_rules! evidence_of {
 }
 
 // The subquery hides the array's length, so that one cached plan serves every page size. OFFSET keeps the join order.
-const OF_IDS: &str = evidence_of!(
-    facts!(),
-    "SELECT f.* FROM unnest((SELECT $4::uuid[])) AS ids (id), LATERAL (SELECT * FROM facts WHERE id = ids.id OFFSET 0) f"
-);
+macro_rules! of_ids {
+    ($facts:expr) => {
+        evidence_of!(
+            $facts,
+            "SELECT f.* FROM unnest((SELECT $4::uuid[])) AS ids (id), LATERAL (SELECT * FROM facts WHERE id = ids.id OFFSET 0) f"
+        )
+    };
+}
+
+const OF_IDS: &str = of_ids!(facts!());
+const OF_PAGE: &str = of_ids!(facts!("$5", "evidence_lookup"));
 
 // With OFFSET, each fact is evaluated once.
-const OF_LISTED: &str =
-    evidence_of!(facts!("$4"), "SELECT * FROM facts WHERE is_listed AND ($5 OR is_unit_active) OFFSET 0");
+const OF_LISTED: &str = evidence_of!(
+    facts!("$4", "current_evidence"),
+    "SELECT * FROM facts WHERE is_listed AND ($5 OR is_unit_active) OFFSET 0"
+);
 
 /// Omits workspaces that no longer exist.
 pub(in crate::delivery::drift) async fn of(
@@ -48,6 +57,11 @@ pub(in crate::delivery::drift) async fn of(
     let rows = match selection {
         Selection::Ids(ids) => {
             query.query(OF_IDS, &[&None::<BusinessUnitId>, &None::<Vec<Uuid>>, &types, ids]).await?
+        }
+        Selection::Page(ids) => {
+            query
+                .query(OF_PAGE, &[&None::<BusinessUnitId>, &None::<Vec<Uuid>>, &types, ids, &version()])
+                .await?
         }
         Selection::Listed { unit, only, has_archived } => {
             query.query(OF_LISTED, &[unit, only, &types, &version(), has_archived]).await?

@@ -1,6 +1,6 @@
 //! SQL of drift reports.
 
-/// The CTE `facts`. Given the parameter that holds the evidence version, it uses stored evidence, which pays off for lists.
+/// The CTE `facts`. Given the parameter that holds the evidence version, and a view, it uses stored evidence.
 macro_rules! facts {
     () => {
         concat!(
@@ -8,11 +8,13 @@ macro_rules! facts {
             include_str!("../sql/facts.sql")
         )
     };
-    ($version:literal) => {
+    ($version:literal, $view:literal) => {
         concat!(
             "WITH stored AS (SELECT workspace_id, CASE WHEN version = ",
             $version,
-            " THEN drift END AS drift FROM current_evidence)",
+            " THEN drift END AS drift FROM ",
+            $view,
+            ")",
             include_str!("../sql/facts.sql")
         )
     };

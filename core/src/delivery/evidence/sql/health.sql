@@ -17,9 +17,9 @@ SELECT w.id, failed.id AS failed_apply_id, failed.error AS failed_apply_error,
                   FROM run_steps s WHERE s.run_id = latest.id) IS TRUE
             ELSE false END AS has_failed_unadopted,
        checked.id AS checked_id,
-       (SELECT found
-        FROM run_steps s, jsonb_path_query(s.notices, '$.notices[*] ? (@.code == "check_failed")') found
-        WHERE s.run_id = checked.id AND s.phase = checked.phase LIMIT 1) AS failed_check,
+       -- With LIMIT, Postgres would expect an early match, and read the steps of all runs.
+       (SELECT (array_remove(array_agg(jsonb_path_query_first(s.notices, '$.notices[*] ? (@.code == "check_failed")')), NULL))[1]
+        FROM run_steps s WHERE s.run_id = checked.id AND s.phase = checked.phase AND s.notices IS NOT NULL) AS failed_check,
        -- A run that planned has read the code itself, and reports an unadopted state below.
        CASE WHEN w.declares_state AND w.state_mode = 'managed' AND latest.has_failed IS NOT FALSE
             THEN (SELECT t.head_version_id FROM tfstates t WHERE t.workspace_id = w.id) IS NULL
