@@ -7,7 +7,6 @@ use std::time::Duration;
 use async_trait::async_trait;
 use plumbline_core::Deps;
 use plumbline_core::orchestration::executors::service::CAPACITY_RETRIES_MAX;
-use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::ports::{LaunchError, Waker};
 use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt, NOT_BEGUN_DELAY, TaskKind};
