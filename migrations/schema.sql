@@ -3882,7 +3882,11 @@ CREATE TRIGGER run_steps_evidence_deleted AFTER DELETE ON public.run_steps FOR E
 
 CREATE TRIGGER run_steps_evidence_inserted AFTER INSERT ON public.run_steps FOR EACH ROW WHEN (((new.summary IS NOT NULL) OR (new.notices IS NOT NULL))) EXECUTE FUNCTION record_evidence_change();
 
-CREATE TRIGGER runs_evidence AFTER INSERT OR DELETE OR UPDATE OF id, workspace_id, command, status, status_reason, error, branch, commit_sha, base_serial, has_changes, options, remote, pull_request_id, upload_id, upload_sha256, pinned_variables, gate_results, break_glass_at, created_at, started_at, planned_at, approved_at, apply_begun_at, completed_at ON public.runs FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
+CREATE TRIGGER runs_evidence AFTER UPDATE OF id, workspace_id, command, status, status_reason, error, branch, commit_sha, base_serial, has_changes, options, remote, pull_request_id, upload_id, upload_sha256, pinned_variables, gate_results, break_glass_at, created_at, started_at, planned_at, approved_at, apply_begun_at, completed_at ON public.runs FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
+
+CREATE TRIGGER runs_evidence_deleted AFTER DELETE ON public.runs REFERENCING OLD TABLE AS changed FOR EACH STATEMENT EXECUTE FUNCTION record_evidence_change();
+
+CREATE TRIGGER runs_evidence_inserted AFTER INSERT ON public.runs REFERENCING NEW TABLE AS changed FOR EACH STATEMENT EXECUTE FUNCTION record_evidence_change();
 
 CREATE TRIGGER runs_keep_agent_name BEFORE UPDATE OF status ON public.runs FOR EACH ROW WHEN ((new.pool_id IS NOT NULL)) EXECUTE FUNCTION keep_agent_name();
 

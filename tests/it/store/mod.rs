@@ -21,6 +21,7 @@ mod objects;
 mod plans;
 mod pooler;
 mod rekeys;
+mod request_costs;
 mod resources;
 mod reused_databases;
 mod root_keys;

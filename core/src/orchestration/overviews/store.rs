@@ -32,8 +32,8 @@ pub(super) struct Totals {
 // Returns exactly one row for each ID, in the order of the IDs.
 const VIEWS: &str = "
     SELECT r.id, r.status, r.status_reason, r.command, r.created_at, r.has_changes, t.head_resource_count
-    FROM unnest($1::uuid[]) WITH ORDINALITY AS w (id, position)
-    LEFT JOIN tfstates t ON t.workspace_id = w.id
+    FROM unnest((SELECT $1::uuid[])) WITH ORDINALITY AS w (id, position)
+    LEFT JOIN LATERAL (SELECT head_resource_count FROM tfstates WHERE workspace_id = w.id OFFSET 0) t ON true
     LEFT JOIN LATERAL (SELECT * FROM runs WHERE workspace_id = w.id ORDER BY id DESC LIMIT 1) r ON true
     ORDER BY w.position";
 

@@ -84,6 +84,17 @@ const LIST: &str = concat!(
     " ORDER BY r.id DESC LIMIT $7"
 );
 
+// The most used list has a cached plan. The order selects the unit's index, however few of the runs it has.
+const OF_UNIT: &str = concat!(
+    "SELECT ",
+    run_columns!(),
+    " FROM runs r",
+    held!(),
+    " WHERE r.id = ANY (ARRAY(
+        SELECT id FROM runs WHERE business_unit_id >= $1 AND (business_unit_id, id) < ($1, $2)
+        ORDER BY business_unit_id DESC, id DESC LIMIT (SELECT $3)))"
+);
+
 // `IS TRUE` keeps Postgres from reading the text index as well.
 const SEARCH_AMONG: &str =
     concat!(with_terms!(), " SELECT id FROM runs r WHERE r.id = ANY ($16) AND", has_terms!(), " IS TRUE");
@@ -151,6 +162,10 @@ pub(crate) async fn list(
         (true, None) => search_text(conn, selection, limit).await?,
         (true, Some(_)) => selection.ids(conn, SEARCH, None).await?,
         (false, None) if is_filtered => selection.ids(conn, NEWEST, Some(limit)).await?,
+        (false, None) if unit.is_some() && filter.workspace_id.is_none() => {
+            let before = page.cursor.unwrap_or(Uuid::max());
+            return runs(&conn.query(OF_UNIT, &[&unit, &before, &(page.limit + 1)]).await?);
+        }
         (false, _) => return runs(&selection.rows(conn, LIST, Some(limit)).await?),
     };
     ids.sort_unstable_by_key(|id| Reverse(*id));

@@ -8,6 +8,7 @@ use crate::formats::ids::{PullRequestId, RunId, UserId};
 use crate::platform::db::{DbError, Query, Row, word};
 use crate::targets::workspaces::WorkspaceKind;
 
+// The subquery hides the array's length, so that one cached plan serves every page size. OFFSET keeps the join order.
 const VIEWS: &str = "
     SELECT r.id, r.commit_subject, r.apply_differences, w.name, w.environment, w.kind,
         coalesce(nullif(t.display_name, ''), t.email) AS triggered_by_name,
@@ -15,12 +16,13 @@ const VIEWS: &str = "
         p.id AS pull_request_id, p.number, p.title, nullif(p.url, '') AS url,
         cost.summary ->> 'delta' AS cost_delta, cost.summary ->> 'currency' AS cost_currency,
         cost.summary ->> 'unpriced' AS cost_unpriced
-    FROM runs r JOIN workspaces w ON w.id = r.workspace_id
-    LEFT JOIN users t ON t.id = r.triggered_by
-    LEFT JOIN users a ON a.id = r.approved_by
-    LEFT JOIN pull_requests p ON p.id = r.pull_request_id
-    LEFT JOIN run_steps cost ON cost.run_id = r.id AND cost.name = $2
-    WHERE r.id = ANY ($1)";
+    FROM unnest((SELECT $1::uuid[])) AS ids (id)
+    CROSS JOIN LATERAL (SELECT * FROM runs WHERE id = ids.id OFFSET 0) r
+    CROSS JOIN LATERAL (SELECT * FROM workspaces WHERE id = r.workspace_id OFFSET 0) w
+    LEFT JOIN LATERAL (SELECT display_name, email FROM users WHERE id = r.triggered_by OFFSET 0) t ON true
+    LEFT JOIN LATERAL (SELECT display_name, email FROM users WHERE id = r.approved_by OFFSET 0) a ON true
+    LEFT JOIN LATERAL (SELECT id, number, title, url FROM pull_requests WHERE id = r.pull_request_id OFFSET 0) p ON true
+    LEFT JOIN LATERAL (SELECT * FROM run_steps WHERE run_id = r.id AND name = $2 OFFSET 0) cost ON true";
 
 /// Keeps the order of `runs`, and omits those that no longer exist.
 pub(crate) async fn views(query: &impl Query, runs: Vec<Run>) -> Result<Vec<RunView>, DbError> {
