@@ -14,7 +14,8 @@ use crate::app::App;
 use crate::outcome::Outcome;
 use crate::output::{Progress, Screen};
 
-/// The status of a young run is polled more often than its logs, so that its end is noticed within a thirtieth of its age.
+/// If the server does not wait for a new status, that of a young run is polled more often than its logs, so that its end
+/// is noticed within a thirtieth of its age.
 const FIRST_PAUSE: Duration = Duration::from_millis(30);
 const SHORTEST_PAUSE: Duration = Duration::from_millis(300);
 const LONGEST_PAUSE: Duration = Duration::from_secs(2);
@@ -118,12 +119,16 @@ impl<'a> Follow<'a> {
         let began = Instant::now();
         let (mut pause, mut steps_due) = (SHORTEST_PAUSE, began);
         let (mut is_decided, mut awaits_early_diff) = (false, self.logs != Logs::Hidden);
-        let mut pace = Pace::default();
+        let (mut pace, mut status) = (Pace::default(), None);
         loop {
             let requested = Instant::now();
-            let document = self.app.client.call(routes::GET_RUN, [&self.run_id]).send().await?;
-            let pause_min = pace.pause_min(requested.elapsed());
+            let wait = steps_due.saturating_duration_since(requested);
+            let call = self.app.client.call(routes::GET_RUN, [&self.run_id]);
+            let call = call.query("while_status", status.as_ref());
+            let document = call.query("wait_ms", status.as_ref().map(|_| wait.as_millis())).send().await?;
+            let taken = requested.elapsed();
             let run: Run = document.read()?;
+            let is_unchanged = status.replace(run.status.clone()).as_ref() == Some(&run.status);
             self.app.look_up(&document, view::NAMED_FIELDS).await;
             self.report_waiting(&run, &document.read()?);
             self.report_carry_over(&run);
@@ -158,7 +163,14 @@ impl<'a> Follow<'a> {
                 }
                 return Ok(document);
             }
-            tokio::time::sleep(pause.min(FIRST_PAUSE.max(began.elapsed() / 30)).max(pause_min)).await;
+            if is_unchanged {
+                tokio::time::sleep(match taken.checked_sub(wait) {
+                    // The server has waited.
+                    Some(response_time) => pace.pause_min(response_time).saturating_sub(wait),
+                    None => pause.min(FIRST_PAUSE.max(began.elapsed() / 30)).max(pace.pause_min(taken)),
+                })
+                .await;
+            }
         }
     }
 

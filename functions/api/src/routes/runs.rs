@@ -10,11 +10,11 @@ use plumbline_core::delivery::runs::code::{self, RunCode, RunTarget};
 use plumbline_core::delivery::runs::costs::{self, RunCosts};
 use plumbline_core::delivery::runs::downloads::Download;
 use plumbline_core::delivery::runs::notices::{self, RunNotices};
-use plumbline_core::delivery::runs::service::StartOptions;
 use plumbline_core::delivery::runs::service::early_diffs::{self, EarlyDiffStatus};
 use plumbline_core::delivery::runs::service::expiry::{self, ExpiredDetails};
 use plumbline_core::delivery::runs::service::review::{self, RunReview};
 use plumbline_core::delivery::runs::service::search::RunQuery;
+use plumbline_core::delivery::runs::service::{StartOptions, watches};
 use plumbline_core::delivery::runs::touched::{self, UnrecordedResources};
 use plumbline_core::delivery::runs::{
     self, ArtifactName, ArtifactView, LogPage, NewRun, Run, RunError, RunFilter, RunOptions, RunSearch,
@@ -230,14 +230,28 @@ pub(crate) struct RunDetail {
     early_diff: Option<EarlyDiffStatus>,
 }
 
+// Releases ignored this route's query, so unknown parameters are not refused.
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+struct WaitQuery {
+    /// The response may be delayed while the run has this status.
+    while_status: Option<String>,
+    /// The longest such delay, in milliseconds. More than 2,000 counts as 2,000. A server can also respond at once.
+    wait_ms: Option<u32>,
+}
+
 /// Get a run with its notices. The `detail` of a notice is null unless the caller can read logs.
-#[utoipa::path(get, path = "/runs/{id}", tag = "runs", params(("id" = Uuid, Path)),
+#[utoipa::path(get, path = "/runs/{id}", tag = "runs", params(("id" = Uuid, Path), WaitQuery),
     responses((status = 200, body = RunView)))]
 async fn get_run(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
+    Query(query): Query<WaitQuery>,
 ) -> Result<Json<RunDetail>, Problem> {
+    if let Some((status, wait)) = query.while_status.zip(query.wait_ms) {
+        watches::wait_while(&deps, &ctx, id, &status, std::time::Duration::from_millis(wait.into())).await?;
+    }
     let (run, waiting_code, selection) = runs::views::get_detailed(&deps, &ctx, id).await?;
     let notices = notices::show(&deps, &ctx, &run.run).await?;
     let (code, target) = code::service::show(&deps, &ctx, id, &notices.notices).await?;

@@ -5,6 +5,7 @@ use axum::http::StatusCode;
 use plumbline_api::body::Body;
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
+use plumbline_core::delivery::runs::service::watches;
 use plumbline_core::delivery::runs::{gates, progress, reports, touched};
 use plumbline_core::formats::effects::PlanResult;
 use plumbline_core::formats::progress::ProgressReport;
@@ -20,6 +21,7 @@ pub(crate) async fn plan_blocked(
     Body(blocked): Body<PlanBlocked>,
 ) -> Result<StatusCode, Problem> {
     gates::blocked(&deps, &caller, &blocked).await?;
+    watches::announce(caller.run_id);
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -29,6 +31,7 @@ pub(crate) async fn plan_complete(
     Body(done): Body<PlanDone>,
 ) -> Result<StatusCode, Problem> {
     reports::plan_result(&deps, &caller, &done, None).await?;
+    watches::announce(caller.run_id);
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -38,6 +41,7 @@ pub(crate) async fn plan_result(
     Body(result): Body<PlanResult>,
 ) -> Result<StatusCode, Problem> {
     reports::plan_result(&deps, &caller, &result.done, result.effects.as_ref()).await?;
+    watches::announce(caller.run_id);
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -74,6 +78,7 @@ pub(crate) async fn apply_complete(
     Body(done): Body<ApplyDone>,
 ) -> Result<StatusCode, Problem> {
     reports::apply_done(&deps, &caller, &done).await?;
+    watches::announce(caller.run_id);
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -83,5 +88,6 @@ pub(crate) async fn fail(
     Body(failed): Body<AttemptFailed>,
 ) -> Result<StatusCode, Problem> {
     reports::attempt_failed(&deps, &caller, &failed).await?;
+    watches::announce(caller.run_id);
     Ok(StatusCode::NO_CONTENT)
 }

@@ -203,3 +203,25 @@ async fn the_steps_of_a_run_that_never_started_are_skipped() {
     assert_eq!(world.get(&format!("runs/{id}/logs?position=1")).await.1["complete"], true);
     assert_eq!(world.get(&format!("runs/{id}/logs?position=18")).await.0, StatusCode::NOT_FOUND);
 }
+
+#[tokio::test]
+async fn a_request_can_wait_for_the_end_of_a_run() {
+    let world = WorkspaceFixture::new().await;
+    // Only a process to which an executor has reported holds requests.
+    world.trigger("plan").await;
+    FakeExecutor::start(&world.plane).await.plan(ADDS_ONE).await;
+    let id = world.trigger("plan").await;
+    let executor = FakeExecutor::start(&world.plane).await;
+    executor.pin().await;
+    let status = async |query: &str| world.get(&format!("runs/{id}?{query}")).await.1["status"].clone();
+    for query in ["while_status=planning&wait_ms=1", "while_status=pending&wait_ms=2000", "unknown=1"] {
+        assert_eq!(status(query).await, "planning", "{query}");
+    }
+
+    let waiting = status("while_status=planning&wait_ms=2000");
+    tokio::pin!(waiting);
+    assert!(tokio::time::timeout(std::time::Duration::from_millis(150), &mut waiting).await.is_err());
+    executor.fail("permanent", "terraform plan failed").await;
+
+    assert_eq!(waiting.await, "failed");
+}

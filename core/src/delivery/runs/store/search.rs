@@ -7,7 +7,7 @@ use uuid::Uuid;
 
 use super::{FIND_ALL, stored_run};
 use crate::delivery::runs::{Run, RunSearch, RunStatus};
-use crate::formats::ids::BusinessUnitId;
+use crate::formats::ids::{BusinessUnitId, RunId};
 use crate::formats::protocol::RunCommand;
 use crate::platform::db::{Conn, DbError, Param, Query, Row};
 use crate::platform::page::PageRequest;
@@ -171,6 +171,18 @@ pub(crate) async fn list(
     ids.sort_unstable_by_key(|id| Reverse(*id));
     ids.truncate(limit);
     runs(&conn.query(FIND_ALL, &[&ids]).await?)
+}
+
+const HAS_STATUS: &str =
+    "SELECT FROM runs WHERE id = $2 AND ($1::uuid IS NULL OR business_unit_id = $1) AND status = $3";
+
+pub(crate) async fn has_status(
+    conn: &Conn,
+    unit: Option<BusinessUnitId>,
+    id: RunId,
+    status: &str,
+) -> Result<bool, DbError> {
+    Ok(conn.query_opt(HAS_STATUS, &[&unit, &id, &status]).await?.is_some())
 }
 
 /// Newest first.

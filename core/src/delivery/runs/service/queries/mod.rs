@@ -14,6 +14,8 @@ pub mod search;
 #[doc(hidden)]
 pub mod verdicts;
 pub mod views;
+#[doc(hidden)]
+pub mod watches;
 
 use crate::Deps;
 use crate::delivery::runs::origin::Source;
