@@ -54,6 +54,10 @@ measure() {
     scan) use_tool checkov ;;
     services) use_helm ;;
     state-check) export_tool PLUMBLINE_TEST_MOTO moto ;;
+    early-diff)
+      export_tool PLUMBLINE_TEST_MOTO moto
+      export_tool PLUMBLINE_TEST_AWS_PROVIDER aws-provider
+      ;;
     terragrunt) export_tool PLUMBLINE_TEST_TERRAGRUNT terragrunt-1.0 ;;
     providers)
       export_tool PLUMBLINE_TEST_AWS_PROVIDER aws-provider

@@ -16,7 +16,8 @@ import zipfile
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 
-BUDGET_MS = 60
+# The budget was 60 ms on a processor where the baseline took 1.8 ms.
+RATIO_MAX = 60 / 1.8
 STARTS = 15
 TIMEOUT_SECONDS = 20
 FUNCTIONS = [
@@ -30,7 +31,7 @@ NEXT_EVENT = "/2018-06-01/runtime/invocation/next"
 BASELINE = "baseline"
 
 TABLE = """\
-| function | zip size | start time | CPU time | budget: ≤ {budget} ms |
+| function | zip size | start time | CPU time | budget: ≤ {budget:.1f} × baseline |
 |---|---|---|---|---|
 {rows}
 """
@@ -160,19 +161,20 @@ def main() -> None:
         aws.shutdown()
 
     rows, over = [], []
+    budget_ms = RATIO_MAX * statistics.median(wall_ms for wall_ms, _ in samples[BASELINE])
     for name, times in samples.items():
         wall_ms, cpu_ms = map(statistics.median, zip(*times))
         figures = f"{wall_ms:.1f} ms | {cpu_ms:.1f} ms"
         if name == BASELINE:
             rows.append(f"| {name} | – | {figures} | – |")
             continue
-        if wall_ms > BUDGET_MS:
+        if wall_ms > budget_ms:
             over.append(name)
         megabytes = (packages / f"{name}.zip").stat().st_size / 1e6
         rows.append(f"| `{name}` | {megabytes:.1f} MB | {figures} | {'**over**' if name in over else 'met'} |")
-    print(TABLE.format(budget=BUDGET_MS, rows="\n".join(rows)), end="")
+    print(TABLE.format(budget=RATIO_MAX, rows="\n".join(rows)), end="")
     if over:
-        sys.exit(f"error: start time is over {BUDGET_MS} ms: {', '.join(over)}")
+        sys.exit(f"error: start time is over {budget_ms:.0f} ms: {', '.join(over)}")
 
 
 if __name__ == "__main__":

@@ -6,7 +6,7 @@ use plumbline_core::platform::db::DbError;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::harness::Report;
+use crate::harness::{CpuBudget, Report};
 use crate::server::Server;
 
 const ENTRIES: i64 = 10_000;
@@ -41,6 +41,6 @@ pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
             Ok(())
         })
         .await?;
-    report.at_most("audit verify, 10,000 rows", "ms server CPU", 40.0, cost.cpu, cost.beside());
+    report.costs_at_most("audit verify, 10,000 rows", CpuBudget { server: 40.0, postgres: 34.0 }, cost, "");
     Ok(())
 }

@@ -11,9 +11,9 @@ use plumbline_core::platform::db::Query as _;
 use reqwest::Method;
 use uuid::Uuid;
 
-use crate::harness::{Report, median};
+use crate::harness::{CpuBudget, Report, median};
 use crate::processes::{forget_highest_memory, memory_megabytes, own_cpu_milliseconds};
-use crate::server::Server;
+use crate::server::{Cost, Server};
 use crate::state::{lock_info, state};
 
 const WORKSPACES: [usize; 2] = [1, 16];
@@ -28,13 +28,25 @@ struct Kind {
     by_executors: bool,
     /// Of all workspaces together, in each round: the kernel counts CPU in hundredths of a second.
     cycles: usize,
-    cpu_max: Option<f64>,
+    cpu_max: Option<CpuBudget>,
 }
 
 const KINDS: [Kind; 3] = [
-    Kind { name: "10 KB", bytes: 10 << 10, by_executors: false, cycles: 160, cpu_max: Some(4.0) },
+    Kind {
+        name: "10 KB",
+        bytes: 10 << 10,
+        by_executors: false,
+        cycles: 160,
+        cpu_max: Some(CpuBudget { server: 4.0, postgres: 2.75 }),
+    },
     Kind { name: "1 MB", bytes: 1 << 20, by_executors: false, cycles: 48, cpu_max: None },
-    Kind { name: "20 MB", bytes: 20 << 20, by_executors: true, cycles: 16, cpu_max: Some(40.0) },
+    Kind {
+        name: "20 MB",
+        bytes: 20 << 20,
+        by_executors: true,
+        cycles: 16,
+        cpu_max: Some(CpuBudget { server: 40.0, postgres: 3.75 }),
+    },
 ];
 /// What the memory of a function may grow by while states pass that it never sees, in megabytes.
 const GROWTH_MAX: f64 = 4.0;
@@ -45,13 +57,6 @@ struct Client {
     path: String,
     token: String,
     cycles: usize,
-}
-
-/// What a round cost, for each cycle; memory is that of the largest function.
-struct Round {
-    cpu: f64,
-    postgres: f64,
-    wall: f64,
 }
 
 pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
@@ -87,7 +92,7 @@ async fn measure(report: &mut Report, kind: &Kind, workspaces: usize) -> anyhow:
         rounds.push(round(&server, kind, &mut clients, each).await?);
     }
     let (during, after) = (memory(&server, function, 1)?, memory(&server, function, 0)?);
-    let of = |value: fn(&Round) -> f64| median(rounds.iter().map(value));
+    let of = |value: fn(&Cost) -> f64| median(rounds.iter().map(value));
     let who = if kind.by_executors {
         "executor's state cycle"
     } else {
@@ -95,15 +100,15 @@ async fn measure(report: &mut Report, kind: &Kind, workspaces: usize) -> anyhow:
     };
     let many = if workspaces == 1 { String::new() } else { format!(", {workspaces} workspaces") };
     let what = format!("{who}, {}{many}", kind.name);
-    let beside = format!(
-        "Postgres {:.2} ms CPU, {:.2} ms wall; memory {before:.1} MB before, {during:.1} MB during, {after:.1} MB after",
-        of(|round| round.postgres),
-        of(|round| round.wall),
-    );
-    let (unit, cpu) = ("ms CPU of the functions", of(|round| round.cpu));
+    let cost = Cost {
+        cpu: of(|round| round.cpu),
+        postgres: of(|round| round.postgres),
+        wall: of(|round| round.wall),
+    };
+    let memory = format!("; memory {before:.1} MB before, {during:.1} MB during, {after:.1} MB after");
     match kind.cpu_max {
-        Some(max) => report.at_most(&what, unit, max, cpu, beside),
-        None => report.reported(&what, unit, cpu, beside),
+        Some(max) => report.costs_at_most(&what, max, cost, &memory),
+        None => report.reported(&what, "ms CPU", cost.total(), cost.beside() + &memory),
     }
     if kind.by_executors {
         let grown = during - before;
@@ -127,7 +132,7 @@ fn memory(server: &Server, function: &str, which: usize) -> anyhow::Result<f64> 
 }
 
 /// All clients at once, each its cycles one after the other.
-async fn round(server: &Server, kind: &Kind, clients: &mut [Client], each: usize) -> anyhow::Result<Round> {
+async fn round(server: &Server, kind: &Kind, clients: &mut [Client], each: usize) -> anyhow::Result<Cost> {
     let functions = || server.function("plumbline-").into_iter().map(own_cpu_milliseconds).sum::<f64>();
     let (cpu, postgres) = (functions(), server.postgres_cpu());
     let all = (clients.len() * each) as f64;
@@ -144,7 +149,7 @@ async fn round(server: &Server, kind: &Kind, clients: &mut [Client], each: usize
         Ok::<_, anyhow::Error>(began.elapsed().as_secs_f64() * 1000.0)
     });
     let taken = futures::future::try_join_all(running).await?;
-    Ok(Round {
+    Ok(Cost {
         cpu: (functions() - cpu) / all,
         postgres: (server.postgres_cpu() - postgres) / all,
         wall: taken.iter().sum::<f64>() / all,

@@ -1,12 +1,14 @@
 //! Functions as programs: from the start of the process to the first answer, memory, and the reconciler's tick.
 
+use std::time::Instant;
+
 use plumbline_tests::wire::Wire;
 use serde_json::{Value, json};
 
-use crate::harness::{Report, median};
+use crate::harness::{CpuBudget, Report, median};
 use crate::lambda::{Function, expect_success, request};
 use crate::processes::{memory_megabytes, own_cpu_milliseconds};
-use crate::server::Server;
+use crate::server::{Cost, Server};
 use crate::{services, state};
 
 const STARTS: usize = 9;
@@ -36,9 +38,9 @@ async fn starts(server: &Server, report: &mut Report) -> anyhow::Result<()> {
             cpu.push(own_cpu_milliseconds(function.pid()));
         }
         let beside = format!("{:.0} ms of it CPU", median(cpu));
-        report.at_most(
+        report.takes_at_most(
             &format!("function: process start → first response, {which}"),
-            "ms",
+            "wall",
             budget,
             median(taken),
             beside,
@@ -90,12 +92,16 @@ async fn ticks(server: &Server, report: &mut Report) -> anyhow::Result<()> {
     services::insert(server, "default", "ready", 9_999).await?;
     let postgres = server.postgres_cpu();
     let before = own_cpu_milliseconds(function.pid());
-    let mut trips = Vec::new();
+    let (mut trips, began) = (Vec::new(), Instant::now());
     for _ in 0..TICKS {
         tick(&mut function).await?;
         trips.push(wire.take());
     }
-    let cpu = (own_cpu_milliseconds(function.pid()) - before) / TICKS as f64;
+    let cost = Cost {
+        cpu: (own_cpu_milliseconds(function.pid()) - before) / TICKS as f64,
+        postgres: (server.postgres_cpu() - postgres) / TICKS as f64,
+        wall: began.elapsed().as_secs_f64() * 1000.0 / TICKS as f64,
+    };
     report.holds(
         "reconciler tick, 10,000 instances, 100,000 finished tasks: round trips",
         "same as with one instance",
@@ -103,13 +109,8 @@ async fn ticks(server: &Server, report: &mut Report) -> anyhow::Result<()> {
         format!("{few} with one"),
         trips.iter().all(|trips| *trips == few),
     );
-    report.at_most(
-        "reconciler tick, 10,000 instances, 100,000 finished tasks",
-        "ms CPU",
-        100.0,
-        cpu,
-        format!("function process; Postgres {:.0} ms", (server.postgres_cpu() - postgres) / TICKS as f64),
-    );
+    let budget = CpuBudget { server: 100.0, postgres: 26.0 };
+    report.costs_at_most("reconciler tick, 10,000 instances, 100,000 finished tasks", budget, cost, "");
     Ok(())
 }
 

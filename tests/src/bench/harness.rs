@@ -2,6 +2,18 @@
 
 use std::fmt::Write as _;
 
+use crate::reference::MILLISECONDS_WHERE_SET;
+use crate::server::Cost;
+
+/// Milliseconds on the processor where the budget was set.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct CpuBudget {
+    /// What the server may use.
+    pub(crate) server: f64,
+    /// What Postgres used in the release that introduced the budget.
+    pub(crate) postgres: f64,
+}
+
 /// Whether a budget holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Verdict {
@@ -24,12 +36,44 @@ pub(crate) struct Row {
 }
 
 /// What was measured so far.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct Report {
     pub(crate) rows: Vec<Row>,
+    /// Of one reference request in this run.
+    reference_milliseconds: f64,
 }
 
 impl Report {
+    pub(crate) fn new(reference_milliseconds: f64) -> Self {
+        Self { rows: Vec::new(), reference_milliseconds }
+    }
+
+    /// Milliseconds, as a multiple of the reference request. `budget` is the time allowed on the processor where it was set.
+    pub(crate) fn takes_at_most(
+        &mut self,
+        what: &str,
+        kind: &str,
+        budget: f64,
+        measured: f64,
+        beside: String,
+    ) {
+        let allowed = budget / MILLISECONDS_WHERE_SET;
+        let requests = 10_f64.powf(allowed.log10().floor());
+        let unit = format!("× {requests} reference requests");
+        let [allowed, ratio] =
+            [allowed, measured / self.reference_milliseconds].map(|ratio| ratio / requests);
+        let reference = self.reference_milliseconds;
+        let beside = format!("{} {kind}; {beside}; reference {reference:.3} ms", figure(measured, "ms"));
+        let budget = format!("≤ {} ({} where set)", figure(allowed, &unit), figure(budget, "ms"));
+        self.add(what, budget, figure(ratio, &unit), beside, ratio <= allowed);
+    }
+
+    /// The CPU of the server and Postgres together.
+    pub(crate) fn costs_at_most(&mut self, what: &str, budget: CpuBudget, cost: Cost, more: &str) {
+        let beside = format!("server {:.2} ms CPU, {}{more}", cost.cpu, cost.beside());
+        self.takes_at_most(what, "CPU", budget.server + budget.postgres, cost.total(), beside);
+    }
+
     /// A figure that must not be above its budget.
     pub(crate) fn at_most(&mut self, what: &str, unit: &str, budget: f64, measured: f64, beside: String) {
         self.add(what, format!("≤ {budget} {unit}"), figure(measured, unit), beside, measured <= budget);

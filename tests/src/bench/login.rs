@@ -28,9 +28,9 @@ pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
         busy.push(quantile(waits?, 0.99));
     }
     let (quiet, busy) = (median(quiet), median(busy));
-    report.at_most(
+    report.takes_at_most(
         "latency that a concurrent login adds to a request",
-        "ms at the 99th percentile",
+        "at the 99th percentile",
         5.0,
         (busy - quiet).max(0.0),
         format!("{busy:.1} ms; {quiet:.1} ms without"),

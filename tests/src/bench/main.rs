@@ -1,8 +1,7 @@
 //! Measures the group named on the command line, prints its table, and fails over budget. `make bench` runs it once per
 //! group; a new group also needs a heading in `tests/src/bench/README.md`.
 //!
-//! The figure that counts is CPU time of the server's processes, or a ratio to a baseline of the same run: both stay
-//! what they are on a busy machine, wall time does not.
+//! Every time is compared with a baseline of the same run, so that its budget holds on any machine.
 
 mod aged;
 mod audit;
@@ -10,6 +9,7 @@ mod audited_requests;
 mod audited_writes;
 mod catalog;
 mod cycles;
+mod early_diffs;
 mod emulator;
 mod functions;
 mod git;
@@ -18,7 +18,9 @@ mod growth;
 mod harness;
 mod inventory;
 mod lambda;
+mod lists;
 mod login;
+mod moto;
 mod neighbour;
 mod plan_runs;
 mod plans;
@@ -26,6 +28,8 @@ mod policies;
 mod processes;
 mod providers;
 mod queue;
+mod reference;
+mod release;
 mod remote_plans;
 mod runs;
 mod server;
@@ -46,7 +50,7 @@ use harness::Report;
 #[tokio::main]
 async fn main() -> anyhow::Result<ExitCode> {
     let group = std::env::args().nth(1).context("no group is named: run `make bench`")?;
-    let mut report = Report::default();
+    let mut report = Report::new(reference::measure().await?);
     // Only a complete table goes to standard output, from which it is published.
     let outcome = Box::pin(measure(&group, &mut report)).await;
     outcome.inspect_err(|_| eprintln!("{}", report.table()))?;
@@ -62,6 +66,8 @@ async fn measure(group: &str, report: &mut Report) -> anyhow::Result<()> {
         "terraform" => terraform::run(report).await,
         "runs" => runs::run(report).await,
         "end-to-end" => plan_runs::run(report).await,
+        "release" => Box::pin(release::run(report)).await,
+        "early-diff" => Box::pin(early_diffs::run(report)).await,
         "warm" => warm::run(report).await,
         "cloud-block" => remote_plans::run(report).await,
         "terragrunt" => terragrunt::run(report).await,

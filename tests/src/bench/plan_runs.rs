@@ -149,18 +149,31 @@ impl<'a> Shell<'a> {
             r#""$PLUMB" workspace create {name} --environment {name} --repo-url "$REPOSITORY" &&
             "$PLUMB" approve --yes "$("$PLUMB" run apply {name} | sed -n 's/.*plumb approve //p')""#
         );
-        let applied = self.run(directory, &line);
-        tokio::pin!(applied);
         let mut peak: f64 = 0.0;
+        self.run_sampled(directory, &line, || peak = peak.max(self.executor_peak())).await?;
+        Ok(peak)
+    }
+
+    /// The highest resident memory that a running executor process has had.
+    pub(crate) fn executor_peak(&self) -> f64 {
+        let executors = self.server.function("executor-task").into_iter();
+        executors.filter_map(|pid| memory_megabytes(pid).ok()).fold(0.0, |peak, (_, own)| own.max(peak))
+    }
+
+    /// Like [`Self::run`], and calls `sample` every 10 ms.
+    pub(crate) async fn run_sampled(
+        &self,
+        directory: &Path,
+        line: &str,
+        mut sample: impl FnMut(),
+    ) -> anyhow::Result<f64> {
+        let running = self.run(directory, line);
+        tokio::pin!(running);
         loop {
             tokio::select! {
-                ended = &mut applied => return ended.map(|_| peak),
-                () = tokio::time::sleep(Duration::from_millis(10)) => {}
+                ended = &mut running => return ended,
+                () = tokio::time::sleep(Duration::from_millis(10)) => sample(),
             }
-            let executors = self.server.function("executor-task").into_iter();
-            peak = executors
-                .filter_map(|pid| memory_megabytes(pid).ok())
-                .fold(peak, |peak, (_, own)| peak.max(own));
         }
     }
 }

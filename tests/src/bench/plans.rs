@@ -34,7 +34,7 @@ pub(crate) fn run(report: &mut Report) -> anyhow::Result<()> {
         median(taken),
         peak - before
     );
-    report.at_most("redaction, summary and views of a 14 MB plan", "ms CPU", 1000.0, median(cpu), beside);
+    report.takes_at_most("redaction, summary and views of a 14 MB plan", "CPU", 1000.0, median(cpu), beside);
     Ok(())
 }
 

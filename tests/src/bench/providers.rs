@@ -45,7 +45,7 @@ pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
     memory(report, &mirror("PLUMBLINE_TEST_ARCHIVE_PROVIDER")?).await
 }
 
-fn mirror(variable: &str) -> anyhow::Result<PathBuf> {
+pub(crate) fn mirror(variable: &str) -> anyhow::Result<PathBuf> {
     Ok(std::env::var_os(variable)
         .with_context(|| format!("{variable} is not set; `make bench` sets it"))?
         .into())
@@ -165,7 +165,13 @@ async fn memory(report: &mut Report, mirror: &Path) -> anyhow::Result<()> {
 }
 
 /// Replaces the stack by one that requires a provider.
-async fn commit(shell: &Shell<'_>, stack: &Path, name: &str, source: &str, text: &str) -> anyhow::Result<()> {
+pub(crate) async fn commit(
+    shell: &Shell<'_>,
+    stack: &Path,
+    name: &str,
+    source: &str,
+    text: &str,
+) -> anyhow::Result<()> {
     let header = format!(
         "terraform {{\n  required_providers {{\n    {name} = {{ source = \"{source}\" }}\n  }}\n}}\n"
     );

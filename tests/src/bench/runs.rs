@@ -1,4 +1,4 @@
-//! Runs: asking for one, what one plan's executor calls, the first pages of long lists.
+//! Runs: creating one, and what one plan's executor calls.
 
 use std::time::{Duration, Instant};
 
@@ -17,7 +17,8 @@ use plumbline_core::platform::tasks::{TaskClass, service};
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::harness::Report;
+use crate::harness::{CpuBudget, Report};
+use crate::lists;
 use crate::plan_runs::Shell;
 use crate::server::Server;
 
@@ -25,14 +26,13 @@ const POSTS: usize = 200;
 const CLIENTS: usize = 64;
 const POSTS_PER_CLIENT: usize = 5;
 const PLANS: usize = 20;
-const PAGES: usize = 200;
 const PLAN_JSON: &[u8] = br#"{"format_version":"1.2","complete":true,"errored":false,"resource_changes":[
     {"address":"terraform_data.a","mode":"managed","change":{"actions":["create"]}}]}"#;
 
 pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
     let server = Server::start(&[]).await?;
     let workspace = server.workspace().await?;
-    lists(&server, report).await?;
+    lists::run(&server, report).await?;
     posts(&server, workspace, report).await?;
     drop(server);
     plans(report).await?;
@@ -77,14 +77,14 @@ async fn round_trips(report: &mut Report) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn post_run(server: &Server, workspace: WorkspaceId) -> anyhow::Result<()> {
+pub(crate) async fn post_run(server: &Server, workspace: WorkspaceId) -> anyhow::Result<()> {
     let body = json!({ "workspace_id": workspace, "command": "plan" });
     server.api(Method::POST, "/api/v1/runs", Some(&body)).await.map(drop)
 }
 
 async fn posts(server: &Server, workspace: WorkspaceId, report: &mut Report) -> anyhow::Result<()> {
     let cost = server.measure(POSTS, async |_| post_run(server, workspace).await).await?;
-    report.at_most("POST run", "ms server CPU", 2.0, cost.cpu, cost.beside());
+    report.costs_at_most("POST run", CpuBudget { server: 2.0, postgres: 1.45 }, cost, "");
     let began = Instant::now();
     let clients = (0..CLIENTS).map(async |_| {
         let mut errors = Vec::new();
@@ -131,13 +131,8 @@ async fn plans(report: &mut Report) -> anyhow::Result<()> {
             Ok(())
         })
         .await?;
-    report.at_most(
-        &format!("one plan run's callbacks ({calls} calls)"),
-        "ms CPU of the functions",
-        20.0,
-        cost.cpu,
-        cost.beside(),
-    );
+    let budget = CpuBudget { server: 20.0, postgres: 16.0 };
+    report.costs_at_most(&format!("one plan run's callbacks ({calls} calls)"), budget, cost, "");
     Ok(())
 }
 
@@ -218,39 +213,4 @@ async fn plan(server: &Server, ticket: &str) -> anyhow::Result<usize> {
     };
     tell("plan/complete", serde_json::to_value(done)?).await?;
     Ok(calls + 2)
-}
-
-const SEED_WORKSPACES: &str = "
-    INSERT INTO workspaces (id, business_unit_id, name, environment, aws_account_id, region, repo_url, tf_working_dir)
-    SELECT gen_random_uuid(), unit.id, 'net-' || n, 'dev', 'global', 'global', 'https://git.example.com/net.git',
-           'stacks/' || n
-    FROM business_units unit, generate_series(1, 1000) n WHERE unit.slug = 'default'";
-const SEED_RUNS: &str = "
-    INSERT INTO runs (id, business_unit_id, workspace_id, command, status, branch, plan_summary)
-    SELECT gen_random_uuid(), w.business_unit_id, w.id, 'plan', 'planned', 'main', '{\"add\": 1}'
-    FROM workspaces w, generate_series(1, 10) WHERE w.name LIKE 'net-%';
-    ANALYZE workspaces; ANALYZE runs";
-
-async fn lists(server: &Server, report: &mut Report) -> anyhow::Result<()> {
-    for _ in 0..60 {
-        let workspace = server.workspace().await?;
-        post_run(server, workspace).await?;
-    }
-    let few = [page(server, "workspaces").await?, page(server, "runs").await?];
-    server.execute(SEED_WORKSPACES).await?;
-    server.execute(SEED_RUNS).await?;
-    let many = [page(server, "workspaces").await?, page(server, "runs").await?];
-    for (n, what) in ["1,000 workspaces", "10,000 runs"].into_iter().enumerate() {
-        let (few, many) = (few[n], many[n]);
-        let beside = format!("{:.2} ms with one page of rows; {}", few.cpu, many.beside());
-        report.at_most(&format!("first page of {what}"), "ms server CPU", 2.0, many.cpu, beside);
-    }
-    Ok(())
-}
-
-async fn page(server: &Server, what: &str) -> anyhow::Result<crate::server::Cost> {
-    let path = format!("/api/v1/{what}");
-    let body: Value = serde_json::from_slice(&server.api(Method::GET, &path, None).await?)?;
-    ensure!(body["items"].as_array().is_some_and(|items| items.len() >= 50), "a full page of {what}");
-    server.measure(PAGES, async |_| server.api(Method::GET, &path, None).await.map(drop)).await
 }

@@ -47,6 +47,11 @@ pub(crate) struct Cost {
 }
 
 impl Cost {
+    /// The CPU of the server and Postgres.
+    pub(crate) fn total(&self) -> f64 {
+        self.cpu + self.postgres
+    }
+
     /// The figures that stand beside the CPU time.
     pub(crate) fn beside(&self) -> String {
         format!("Postgres {:.2} ms CPU, {:.2} ms wall", self.postgres, self.wall)
@@ -166,12 +171,13 @@ impl Server {
 
     /// Functions as programs leave gateway and object store, which are not ours on AWS, to the process that stands for
     /// them.
-    fn cpu(&self) -> f64 {
+    pub(crate) fn processes(&self) -> Vec<i32> {
         let functions = self.function("plumbline-");
-        if functions.is_empty() {
-            return own_cpu_milliseconds(self.pid());
-        }
-        functions.into_iter().map(own_cpu_milliseconds).sum()
+        if functions.is_empty() { vec![self.pid()] } else { functions }
+    }
+
+    fn cpu(&self) -> f64 {
+        self.processes().into_iter().map(own_cpu_milliseconds).sum()
     }
 
     pub(crate) fn postgres_cpu(&self) -> f64 {
@@ -231,7 +237,12 @@ impl Server {
 
     /// Changes the settings of an integration.
     pub(crate) async fn configure(&self, integration: &str, change: &Value) -> anyhow::Result<()> {
-        let request = self.http.put(format!("{}/api/v1/integrations/{integration}", self.facts.url));
+        self.put(&format!("integrations/{integration}"), change).await
+    }
+
+    /// Changes an object, whatever its version.
+    pub(crate) async fn put(&self, path: &str, change: &Value) -> anyhow::Result<()> {
+        let request = self.http.put(format!("{}/api/v1/{path}", self.facts.url));
         let request = request.bearer_auth(&self.token).header("X-Business-Unit", "default");
         request.header("If-Match", "*").json(change).send().await?.error_for_status()?;
         Ok(())

@@ -11,7 +11,7 @@ use plumbline_core::platform::config::registry::SETTINGS;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::secrets::Keyring;
 use reqwest::StatusCode;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use crate::plan_runs::Shell;
 use crate::server::Server;
@@ -65,7 +65,7 @@ impl Installation {
         for (name, value) in
             periods.map(|name| (name, json!(3650))).chain([("metrics.token", json!(METRICS_TOKEN))])
         {
-            put(&server, &format!("runtime-config/{name}"), json!({ "value": value })).await?;
+            server.put(&format!("runtime-config/{name}"), &json!({ "value": value })).await?;
         }
         let root = tempfile::tempdir()?;
         let (shell, stack) = Shell::with_workspace(&server, root.path()).await?;
@@ -95,11 +95,12 @@ impl Installation {
         let script = include_str!("grow.sql")
             .replace(":first", &first.to_string())
             .replace(":last", &last.to_string())
-            .replace(":runs", &runs.to_string());
+            .replace(":runs", &runs.to_string())
+            .replace(":hours", if runs > 1000 { "1" } else { "18" });
         self.server.execute(&script).await.context("cannot grow the database")?;
         // The newest page of the audit log is the same at every size, whatever earlier measurements have added.
         for hours in (24..24 + NEWEST_AUDIT_ENTRIES).rev() {
-            put(&self.server, "integrations/drift", json!({ "interval_hours": hours })).await?;
+            self.server.put("integrations/drift", &json!({ "interval_hours": hours })).await?;
         }
         self.server.execute("ANALYZE").await?;
         self.settle().await?;
@@ -165,16 +166,4 @@ impl Installation {
         let buffers = rows.iter().map(|row| row.get::<_, i64>(0)).sum();
         Ok(Reading { buffers, costliest: costliest.unwrap_or_default() })
     }
-}
-
-async fn put(server: &Server, path: &str, body: Value) -> anyhow::Result<()> {
-    let request = server.http.put(format!("{}/api/v1/{path}", server.facts.url)).bearer_auth(&server.token);
-    request
-        .header("X-Business-Unit", "default")
-        .header("If-Match", "*")
-        .json(&body)
-        .send()
-        .await?
-        .error_for_status()?;
-    Ok(())
 }

@@ -4,6 +4,11 @@ mod installation;
 mod requests;
 
 use std::collections::BTreeMap;
+use std::time::Instant;
+
+use plumbline_core::platform::db::Query as _;
+use reqwest::Method;
+use uuid::Uuid;
 
 use self::installation::{Installation, Reading};
 use self::requests::Request;
@@ -91,6 +96,26 @@ pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
         }
         report.at_most(&format!("3,000 workspaces: `{path}`"), "buffers", budget, buffers, String::new());
     }
+    deletion(&installation, report).await
+}
+
+/// The server gives up after 25 seconds, which fails the row.
+async fn deletion(installation: &Installation, report: &mut Report) -> anyhow::Result<()> {
+    installation.grow(3001, 3001, 100_000).await?;
+    let server = &installation.server;
+    let found =
+        server.db.conn().await?.query_one("SELECT id FROM workspaces WHERE name = 'ws-3001'", &[]).await?;
+    let path = format!("/api/v1/workspaces/{}?force=true", found.get::<_, Uuid>(0));
+    let began = Instant::now();
+    let error = server.api(Method::DELETE, &path, None).await.err().map(|error| format!("{error:#}"));
+    let (taken, is_deleted) = (format!("{:.1} s", began.elapsed().as_secs_f64()), error.is_none());
+    report.holds(
+        "delete a workspace with 100,000 runs",
+        "succeeds",
+        taken,
+        error.unwrap_or_default(),
+        is_deleted,
+    );
     Ok(())
 }
 

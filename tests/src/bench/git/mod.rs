@@ -4,7 +4,7 @@ pub(crate) mod discovery;
 mod forge;
 pub(crate) mod plans;
 pub(crate) mod pull_requests;
-mod pushes;
+pub(crate) mod pushes;
 mod repository;
 pub(crate) mod state_checks;
 mod webhooks;
@@ -14,7 +14,7 @@ use repository::Repository;
 use reqwest::Method;
 use webhooks::Push;
 
-use crate::harness::{Report, median};
+use crate::harness::{CpuBudget, Report, median};
 use crate::server::Server;
 
 const DELIVERIES: usize = 200;
@@ -51,12 +51,11 @@ async fn acknowledgements(report: &mut Report) -> anyhow::Result<()> {
     let baseline = server
         .measure(DELIVERIES, async |_| server.api(Method::GET, "/api/v1/health/live", None).await.map(drop))
         .await?;
-    report.at_most(
+    report.costs_at_most(
         &format!("acknowledge a signed push delivery of {} kB", push.body.len() / 1000),
-        CPU,
-        3.0,
-        cost.cpu,
-        format!("{:.2} ms for a liveness check; {}", baseline.cpu, cost.beside()),
+        CpuBudget { server: 3.0, postgres: 0.95 },
+        cost,
+        &format!("; {:.2} ms for a liveness check", baseline.cpu),
     );
     Ok(())
 }
@@ -66,9 +65,10 @@ fn report_pushes(report: &mut Report, many: PushCost, superseding: PushCost, few
     let other_cpu =
         |cost: PushCost| format!("Git {:.0} ms CPU, Postgres {:.0} ms CPU", cost.git, cost.postgres);
     let beside = "Terraducktel: 2,900 ms".to_owned();
-    report.at_most(&format!("{CASE}: delivery → runs queued"), "ms", 1000.0, many.wall, beside);
-    let beside = format!("{}; Terraducktel: 2,300 ms", other_cpu(many));
-    report.at_most(&format!("{CASE}: CPU"), CPU, 200.0, many.functions, beside);
+    report.takes_at_most(&format!("{CASE}: delivery → runs queued"), "wall", 1000.0, many.wall, beside);
+    let beside = format!("; Git {:.0} ms CPU; Terraducktel's server: 2,300 ms", many.git);
+    let budget = CpuBudget { server: 200.0, postgres: 510.0 };
+    report.costs_at_most(&format!("{CASE}: CPU"), budget, many.cost(), &beside);
     report.at_most(
         &format!("{CASE}, compared with 50 of 100"),
         "× the function CPU",

@@ -8,7 +8,7 @@ use plumbline_core::platform::db::Query as _;
 use super::repository::Repository;
 use super::webhooks::{self, Push};
 use crate::processes::{ThreadTimes, children_cpu_milliseconds};
-use crate::server::Server;
+use crate::server::{Cost, Server};
 
 const TIMEOUT: Duration = Duration::from_secs(20);
 const POLL: Duration = Duration::from_millis(5);
@@ -37,7 +37,7 @@ pub(super) const END_RUNS: &str = "
 
 /// The cost of one push, in milliseconds.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct PushCost {
+pub(crate) struct PushCost {
     pub(super) wall: f64,
     /// CPU of the function processes, without their children.
     pub(super) functions: f64,
@@ -46,17 +46,26 @@ pub(super) struct PushCost {
     pub(super) postgres: f64,
 }
 
+impl PushCost {
+    pub(crate) fn cost(self) -> Cost {
+        Cost { cpu: self.functions, postgres: self.postgres, wall: self.wall }
+    }
+}
+
 /// A server that launches no executors, and the repository that its workspaces use.
-pub(super) struct Installation {
+pub(crate) struct Installation {
     server: Server,
     repository: Repository,
     workspaces: i32,
 }
 
 impl Installation {
-    /// Returns after the first sync, which only records fingerprints.
     pub(super) async fn start(workspaces: i32) -> anyhow::Result<Self> {
-        let server = Server::start(&["--lambda", "--wakes", "once"]).await?;
+        Self::on(Server::start(&["--lambda", "--wakes", "once"]).await?, workspaces).await
+    }
+
+    /// Returns after the first sync, which only records fingerprints.
+    pub(crate) async fn on(server: Server, workspaces: i32) -> anyhow::Result<Self> {
         server.execute(NO_EXECUTORS).await?;
         let repository = Repository::create(workspaces).await?;
         webhooks::connect(&server, &repository, workspaces).await?;
@@ -67,12 +76,12 @@ impl Installation {
     }
 
     /// Ends the queued runs, so that the next push supersedes none.
-    pub(super) async fn end_runs(&self) -> anyhow::Result<()> {
+    pub(crate) async fn end_runs(&self) -> anyhow::Result<()> {
         self.server.execute(END_RUNS).await
     }
 
     /// Changes the shared module. Fails unless exactly its callers then have a queued run.
-    pub(super) async fn push(&mut self) -> anyhow::Result<PushCost> {
+    pub(crate) async fn push(&mut self) -> anyhow::Result<PushCost> {
         self.repository.change_module().await?;
         let push = Push::of(&self.repository);
         let (threads, git, postgres) = (self.idle().await?, self.git_cpu(), self.server.postgres_cpu());
@@ -131,6 +140,6 @@ impl Installation {
     }
 
     fn functions(&self) -> Vec<i32> {
-        self.server.function("plumbline-")
+        self.server.processes()
     }
 }

@@ -1,14 +1,11 @@
 //! How the time of a state check grows with the number of candidates in one bucket, with the real executor and moto.
 
-use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail, ensure};
 use plumbline_core::platform::db::Query as _;
 use reqwest::Method;
 use serde_json::{Value, json};
-use tokio::net::{TcpListener, TcpStream};
-use tokio::process::{Child, Command};
 
 use super::repository::{Repository, file};
 use crate::harness::{Report, median};
@@ -25,7 +22,7 @@ const AUTHORIZATION: &str =
     "AWS4-HMAC-SHA256 Credential=test/20260101/us-east-1/s3/aws4_request, SignedHeaders=host, Signature=0";
 
 pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
-    let (_moto, aws) = start_moto().await?;
+    let (_moto, aws) = crate::moto::start().await?;
     let server =
         Server::start(&["--wakes", "once", "--sts-endpoint", &aws, "--aws-inventory-endpoint", &aws]).await?;
     let account = json!({
@@ -124,19 +121,4 @@ async fn deploy(server: &Server, aws: &str, stacks: usize) -> anyhow::Result<Rep
         files += &file(&format!("stack-{n}/main.tf"), &code);
     }
     Repository::with_files(&files).await
-}
-
-/// The process, which is killed when dropped, and its URL.
-async fn start_moto() -> anyhow::Result<(Child, String)> {
-    let program = std::env::var_os("PLUMBLINE_TEST_MOTO");
-    let mut command = Command::new(program.context("PLUMBLINE_TEST_MOTO is not set; `make bench` sets it")?);
-    let address = TcpListener::bind("127.0.0.1:0").await?.local_addr()?;
-    command.args(["-H", "127.0.0.1", "-p", &address.port().to_string()]);
-    let mut moto = command.stdout(Stdio::null()).stderr(Stdio::null()).kill_on_drop(true).spawn()?;
-    let began = Instant::now();
-    while TcpStream::connect(address).await.is_err() {
-        ensure!(moto.try_wait()?.is_none() && began.elapsed() < TIMEOUT, "moto did not start");
-        tokio::time::sleep(POLL).await;
-    }
-    Ok((moto, format!("http://{address}")))
 }

@@ -40,7 +40,7 @@ fn report_classifications(
 ) {
     let cpu =
         |one: Classification| format!("worker {:.0} ms CPU, Postgres {:.0} ms CPU", one.worker, one.postgres);
-    report.at_most(CASE, "s", 10.0, many.seconds, cpu(many));
+    report.takes_at_most(CASE, "wall", 10_000.0, many.seconds * 1000.0, cpu(many));
     report.at_most(
         &format!("{CASE}: memory"),
         "MB",
@@ -86,7 +86,7 @@ async fn reads(server: &Server, report: &mut Report) -> anyhow::Result<()> {
         let what = format!("inventory of 100,000 assets: {what}");
         let beside = format!("server {:.1} ms CPU, Postgres {:.1} ms CPU", cost.cpu, cost.postgres);
         match budget {
-            Some(budget) => report.at_most(&what, "ms", budget, cost.wall, beside),
+            Some(budget) => report.takes_at_most(&what, "wall", budget, cost.wall, beside),
             None => report.reported(&what, "ms", cost.wall, beside),
         }
     }
