@@ -87,7 +87,8 @@ impl World<'_> {
             "repo_url": self.repository.forge.url(), directory: STACKS[workspace.stack], git: true,
             "git": { "depends_on": workspace.upstreams().next().map(|one| one.to_string()).as_slice() },
             "uploads": if model.is_on(Switch::PlanOnlyUploads, workspace) { "plan" } else { "apply" },
-            "state_writes": "runs_and_people", "variables": [{ "key": "size", "value": size.to_string() }],
+            "early_diff": !workspace.is_prod, "state_writes": "runs_and_people",
+            "variables": [{ "key": "size", "value": size.to_string() }],
         });
         let mut input =
             json!({ "file": format!("business_unit: default\nworkspaces: [{entry}]\nversion: {version}\n") });
