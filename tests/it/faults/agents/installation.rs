@@ -280,13 +280,13 @@ data "terraform_remote_state" "applying" {{
 
     fn spools(&self) -> Vec<PathBuf> {
         let attempts = std::fs::read_dir(self.agent.directory().join("private/executors")).unwrap();
-        // An executor that is killed before its first write leaves only the name of its run.
+        // An executor that is killed before its first write leaves only the name of its run, and its lock.
         let has_state = |spool: &PathBuf| {
             std::fs::read_dir(spool)
                 .into_iter()
                 .flatten()
                 .flatten()
-                .any(|file| file.file_name() != "origin.json")
+                .any(|file| file.file_name() != "origin.json" && file.file_name() != "lock.json")
         };
         attempts.map(|one| one.unwrap().path().join("unsaved-state")).filter(has_state).collect()
     }
