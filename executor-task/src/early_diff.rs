@@ -1,8 +1,9 @@
 //! Plans without a refresh before the full plan, so that users see their change sooner.
 //!
-//! The result is only displayed. Nothing here fails the run, and the tool's output stays out of the log, where "No changes"
-//! or a diagnostic would pass for the full plan's.
+//! The result is only displayed. A failed early plan does not fail the run, and the tool's output stays out of the log, where
+//! "No changes" or a diagnostic would pass for the full plan's.
 
+use std::fmt::Display;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,7 +17,8 @@ use crate::error::StepError;
 use crate::files::copy_left_by_child;
 use crate::logs::Log;
 use crate::session::Session;
-use crate::terraform::Terraform;
+use crate::snapshot::Snapshot;
+use crate::terraform::{PROVIDERS_DIRECTORY, Terraform};
 use crate::{plan, redaction_set};
 
 const PLAN_NAME: &str = "early.tfplan";
@@ -25,37 +27,46 @@ const LOG_BYTES_MAX: u64 = 64 << 10;
 const TIME_PARTS: u64 = 10;
 const SEND_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Returns what the early plan would do, or `None` if the run has no such plan.
+/// Returns what the early plan would do, or `None` if the run has no such plan. Fails if its files cannot be removed,
+/// because they could change the full plan.
 pub(crate) async fn show(
     session: &Session,
     terraform: &Terraform<'_>,
     proxy: &StateProxy,
     modules: &[PathBuf],
     log: &Log,
-) -> Option<EarlyActions> {
+) -> Result<Option<EarlyActions>, StepError> {
     if !session.extras.early_diff {
-        return None;
+        return Ok(None);
     }
+    let skip = |reason: &dyn Display| log.line(&format!("No early diff: {reason}"));
     if let Some(reason) = obstacle(session, terraform, modules) {
-        log.line(&format!("No early diff: {reason}"));
-        return None;
+        skip(&reason);
+        return Ok(None);
     }
+    let layout = &session.layout;
+    let left_out = vec![layout.repo.join(".git"), terraform.directory().join(PROVIDERS_DIRECTORY)];
+    let Ok(snapshot) = Snapshot::take(&layout.repo, left_out, &layout.ours).inspect_err(|error| skip(error))
+    else {
+        return Ok(None);
+    };
     log.line("Planning without a refresh, for an early diff");
     let planned = Box::pin(plan_early(session, terraform, proxy)).await;
-    for directory in [&session.layout.made, &session.layout.given, &session.layout.ours] {
+    for directory in [&layout.made, &layout.given, &layout.ours] {
         let _ = std::fs::remove_file(directory.join(PLAN_NAME));
     }
-    let (diff, actions) = planned.inspect_err(|error| log.line(&format!("No early diff: {error}"))).ok()?;
+    snapshot.restore()?;
+    let Ok((diff, actions)) = planned.inspect_err(|error| skip(error)) else { return Ok(None) };
     if let Some(diff) = diff {
         // Not behind the backlog, which a timeout must not interrupt.
         let callback = session.callback.direct();
         let send = callback.tell_if_served(Method::PUT, "plan/early-diff", &diff);
         if !matches!(tokio::time::timeout(SEND_TIMEOUT, Box::pin(send)).await, Ok(Ok(true))) {
-            log.line("No early diff: the server did not accept it");
+            skip(&"the server did not accept it");
         }
     }
     log.line("Planning with a refresh");
-    Some(actions)
+    Ok(Some(actions))
 }
 
 /// A second plan would run a data source's program a second time.

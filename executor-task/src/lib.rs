@@ -86,6 +86,7 @@ mod secret_files;
 mod self_test;
 mod session;
 mod settings;
+mod snapshot;
 mod spool;
 mod state_check;
 mod supervisor;

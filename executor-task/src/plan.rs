@@ -130,7 +130,7 @@ async fn run_steps(session: &Session, gates: &mut Gates<'_>) -> Result<(), StepE
             let mut sources = apply_commands::of_terraform(session, configuration, &terraform)?;
             Box::pin(adopted_outputs::serve(session, &terraform, &modules, log)).await?;
             checkout_changes::report(session, &terraform, &modules, log);
-            sources.early = Box::pin(early_diff::show(session, &terraform, &proxy, &modules, log)).await;
+            sources.early = Box::pin(early_diff::show(session, &terraform, &proxy, &modules, log)).await?;
             session.stop.check()?;
             let planned = plan(session, &terraform, &proxy, log).await;
             if matches!(planned, Err(StepError::Permanent(_))) {

@@ -80,6 +80,33 @@ async fn a_failure_of_the_early_plan_leaves_no_trace_in_the_full_plan() {
 }
 
 #[tokio::test]
+async fn the_full_plan_does_not_read_the_files_that_the_early_plan_wrote() {
+    let Ok(mirror) = std::env::var("PLUMBLINE_TEST_ARCHIVE_PROVIDER") else {
+        return eprintln!("SKIP: PLUMBLINE_TEST_ARCHIVE_PROVIDER is not set; `make test-e2e` sets it");
+    };
+    let code = r#"
+        data "archive_file" "all" {
+          type        = "zip"
+          source_dir  = "src"
+          output_path = "all.zip"
+        }
+        data "archive_file" "inner" {
+          type        = "zip"
+          source_file = "src/main.py"
+          output_path = "src/inner.zip"
+          depends_on  = [data.archive_file.all]
+        }
+        resource "terraform_data" "function" { input = data.archive_file.all.output_base64sha256 }"#;
+    let mut world = ExecutorFixture::with(&[("main.tf", code), ("src/main.py", "pass")]);
+    world.environment.push(("PLUMBLINE_PROVIDER_MIRROR".into(), mirror));
+    let applied = world.apply(&world.run().await).await;
+
+    let log = plan(&mut world, Some(&applied)).await.log_of(names::PLAN);
+
+    assert!(log.contains("Planning with a refresh") && log.contains("No changes."), "{log}");
+}
+
+#[tokio::test]
 async fn a_module_whose_data_source_runs_a_program_is_planned_once() {
     let world = ExecutorFixture::with(&[
         ("main.tf", "module \"m\" { source = \"./m\" }\nresource \"terraform_data\" \"a\" {}"),
