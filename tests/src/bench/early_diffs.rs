@@ -75,10 +75,10 @@ pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
 
     let config =
         format!("provider_installation {{\n  filesystem_mirror {{\n    path = {mirror:?}\n  }}\n}}\n");
-    std::fs::write(root.path().join(".terraformrc"), config)?;
+    std::fs::write(root.path().join("cli.tfrc"), config)?;
     gateway.requests.store(0, Ordering::SeqCst);
-    let by_hand =
-        BY_HAND.replace("terraform init", r#"cp "$HOME/state" terraform.tfstate && terraform init"#);
+    let prepare = r#"export TF_CLI_CONFIG_FILE="$HOME/cli.tfrc" && cp "$HOME/state" terraform.tfstate"#;
+    let by_hand = BY_HAND.replace("terraform init", &format!("{prepare} && terraform init"));
     let by_hand = shell.run(tempfile::tempdir()?.path(), &by_hand).await?;
     let requests = gateway.requests.swap(0, Ordering::SeqCst);
     ensure!(requests >= 500, "the plan by hand sent only {requests} requests");
