@@ -91,13 +91,18 @@ impl Installation {
     }
 
     /// Gives the workspaces with the numbers from `first` to `last` this many runs each.
-    pub(super) async fn grow(&self, first: u32, last: u32, runs: u32) -> anyhow::Result<()> {
+    pub(super) async fn copy_runs(&self, first: u32, last: u32, runs: u32) -> anyhow::Result<()> {
         let script = include_str!("grow.sql")
             .replace(":first", &first.to_string())
             .replace(":last", &last.to_string())
             .replace(":runs", &runs.to_string())
             .replace(":hours", if runs > 1000 { "1" } else { "18" });
-        self.server.execute(&script).await.context("cannot grow the database")?;
+        self.server.execute(&script).await.context("cannot grow the database")
+    }
+
+    /// Copies the runs, and then waits until the sweeps are idle.
+    pub(super) async fn grow(&self, first: u32, last: u32, runs: u32) -> anyhow::Result<()> {
+        self.copy_runs(first, last, runs).await?;
         // The newest page of the audit log is the same at every size, whatever earlier measurements have added.
         for hours in (24..24 + NEWEST_AUDIT_ENTRIES).rev() {
             self.server.put("integrations/drift", &json!({ "interval_hours": hours })).await?;

@@ -101,8 +101,9 @@ pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
 
 /// The server gives up after 25 seconds, which fails the row.
 async fn deletion(installation: &Installation, report: &mut Report) -> anyhow::Result<()> {
-    installation.grow(3001, 3001, 100_000).await?;
+    installation.copy_runs(3001, 3001, 100_000).await?;
     let server = &installation.server;
+    server.execute("VACUUM ANALYZE").await?;
     let found =
         server.db.conn().await?.query_one("SELECT id FROM workspaces WHERE name = 'ws-3001'", &[]).await?;
     let path = format!("/api/v1/workspaces/{}?force=true", found.get::<_, Uuid>(0));
