@@ -65,9 +65,14 @@ pub(in crate::delivery::runs) async fn copies_read(
     Ok(query.query(COPIES_READ, &[&id]).await?.iter().map(copy).collect())
 }
 
+// The conditions on `completed_at` limit the search to the newest entries of the index `runs_applied`.
 const APPLIED_SINCE: &str = "
-    SELECT EXISTS (SELECT 1 FROM runs r JOIN runs later ON later.workspace_id = r.workspace_id
-                   WHERE r.id = $1 AND later.apply_begun_at >= coalesce(r.started_at, r.created_at))";
+    SELECT EXISTS (
+        SELECT FROM (SELECT workspace_id, coalesce(started_at, created_at) AS since FROM runs WHERE id = $1) r, LATERAL (
+            SELECT FROM runs WHERE workspace_id = r.workspace_id AND apply_begun_at >= r.since AND completed_at IS NULL
+            UNION ALL
+            SELECT FROM runs WHERE workspace_id = r.workspace_id AND apply_begun_at >= r.since AND completed_at >= r.since
+            OFFSET 0) later)";
 
 /// Whether an apply of the run's workspace began after the run had started.
 pub(in crate::delivery::runs) async fn has_applied_since(
