@@ -38,7 +38,9 @@ macro_rules! select {
     ($rest:literal) => {
         concat!(
             "SELECT w.id, r.id AS repository_id, w.repo_ref, w.kind, w.tf_working_dir, w.trigger_paths,
-                    settings_files(w.var_files, w.backend_config, w.variant, w.build_command) AS var_files,
+                    CASE WHEN w.var_files = '[]' AND w.backend_config = '{}' AND w.variant IS NULL AND w.build_command IS NULL
+                         THEN '{}' ELSE settings_files(w.var_files, w.backend_config, w.variant, w.build_command)
+                         END AS var_files,
                     w.webhook_enabled, w.apply_mode, w.depends_on, w.fingerprint, w.path_status, w.push_run_id,
                     w.is_retired AND NOT w.webhook_enabled AS is_retired,
                     w.held_by_pull_request_id, r.branches -> w.repo_ref ->> 'commit' AS tip

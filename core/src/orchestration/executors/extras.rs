@@ -50,7 +50,10 @@ pub(super) async fn load(tx: &Tx<'_>, deps: &Deps, bundle: &Bundle) -> Result<Ru
         upload: None,
         batches: Some(BatchTerms::new(bundle.phase, deps.limits.body_bytes_max)),
         applied_commit: runs::code::service::find_applied_commit(tx, bundle).await?,
-        aws_profiles: aws_profiles(tx, deps, bundle, &workspace).await?,
+        aws_profiles: match details.aws_profiles.is_empty() {
+            true => Vec::new(),
+            false => aws_profiles(tx, deps, bundle, &workspace).await?,
+        },
         token_variables: details.identity_tokens.into_keys().collect(),
         tfe: tfe_hosts(tx, deps, &workspace).await?,
         has_secret_files: bundle.kind == WorkspaceKind::Terraform
