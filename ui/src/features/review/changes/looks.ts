@@ -20,7 +20,7 @@ export const ACTIONS: Record<Schema<"PlanAction">, Look> = {
 };
 
 const REASONS: Partial<Record<string, string>> = {
-  found_only_by_refresh: "Found only by the refresh: the code alone does not cause this change",
+  found_only_by_refresh: "Found only by the refresh: the real infrastructure differs from the state",
   replace_because_tainted: "Tainted by a failed apply",
   replace_because_cannot_update: "Cannot be updated in place",
   replace_by_request: "Replacement was requested for this run",
