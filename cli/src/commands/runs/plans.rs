@@ -10,7 +10,7 @@ use super::notices::Review;
 use super::view::summary;
 use super::{effects, expiry, releases};
 use crate::api::views::{AttributeChange, Plan, PlanChange, Run};
-use crate::api::{Page, routes};
+use crate::api::{ApiError, Page, routes};
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::outcome::Outcome;
@@ -55,6 +55,11 @@ pub(super) async fn changes(app: &App, args: ChangesArgs) -> anyhow::Result<Outc
             if run.plan_summary.is_some() {
                 app.screen.print(&verdict(app, &run).await?)?;
             }
+            return Err(error);
+        }
+        Err(error) if matches!(error.downcast_ref(), Some(ApiError::Problem(it)) if it.status == 404) => {
+            let run: Run = app.client.call(routes::GET_RUN, [&id]).send().await?.read()?;
+            anyhow::ensure!(run.plan_summary.is_some(), "run {id} has no plan: it is {}", words(&run.status));
             return Err(error);
         }
         other => other?,
@@ -170,6 +175,7 @@ fn risk(plan: &Plan) -> String {
     let counts = plan.changes.iter().map(|count| format!("{} {}", count.changes, words(&count.risk)));
     let counts = counts.collect::<Vec<_>>().join(", ");
     let by_name = "\nThis plan does not mark sensitive values, so they were hidden based on attribute names.";
+    let counts = if counts.is_empty() { "none" } else { &counts };
     format!("Risk: {counts}{}", if plan.hidden_by_name { by_name } else { "" })
 }
 
