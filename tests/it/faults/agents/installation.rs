@@ -11,6 +11,7 @@ use plumbline_core::orchestration::leases;
 use plumbline_core::platform::adapters::LocalLauncher;
 use plumbline_core::platform::limits::Limits;
 use plumbline_runtime::Function;
+use plumbline_state_proxy::spooled;
 use plumbline_test_support::emulator::program::scratch;
 use plumbline_test_support::faults::gate::Hold;
 use plumbline_test_support::faults::stage::{RunFaultFixture, SLOW_STATE};
@@ -280,14 +281,7 @@ data "terraform_remote_state" "applying" {{
 
     fn spools(&self) -> Vec<PathBuf> {
         let attempts = std::fs::read_dir(self.agent.directory().join("private/executors")).unwrap();
-        // An executor that is killed before its first write leaves only the name of its run, and its lock.
-        let has_state = |spool: &PathBuf| {
-            std::fs::read_dir(spool)
-                .into_iter()
-                .flatten()
-                .flatten()
-                .any(|file| file.file_name() != "origin.json" && file.file_name() != "lock.json")
-        };
+        let has_state = |spool: &PathBuf| spooled(spool).is_ok_and(|states| !states.is_empty());
         attempts.map(|one| one.unwrap().path().join("unsaved-state")).filter(has_state).collect()
     }
 
