@@ -194,17 +194,28 @@ pub fn judge_write(
 
 /// Judges only what the body says: lineage and serial.
 pub fn judge_content(head: Option<&StateHead>, accept_next_lineage: bool, write: &Write<'_>) -> Verdict {
+    judge_succession(head, accept_next_lineage, write.lineage, write.serial, |head| is_same(head, write))
+}
+
+/// Whether a state may follow the head. The caller compares the content, with the digest that it has.
+pub(super) fn judge_succession(
+    head: Option<&StateHead>,
+    accept_next_lineage: bool,
+    lineage: &str,
+    serial: i64,
+    has_same_content: impl Fn(&StateHead) -> bool,
+) -> Verdict {
     let Some(head) = head else { return Verdict::Accept };
-    if head.lineage != write.lineage {
+    if head.lineage != lineage {
         return if accept_next_lineage {
             Verdict::Accept
         } else {
             Verdict::Quarantine(QuarantineReason::OtherLineage)
         };
     }
-    match write.serial.cmp(&head.serial) {
+    match serial.cmp(&head.serial) {
         std::cmp::Ordering::Greater => Verdict::Accept,
-        std::cmp::Ordering::Equal if is_same(head, write) => Verdict::AlreadyStored,
+        std::cmp::Ordering::Equal if has_same_content(head) => Verdict::AlreadyStored,
         std::cmp::Ordering::Equal => Verdict::Quarantine(QuarantineReason::SameSerial),
         std::cmp::Ordering::Less => Verdict::Quarantine(QuarantineReason::LowerSerial),
     }

@@ -331,7 +331,8 @@ async fn a_refused_forced_push_names_the_remedy_and_releases_only_its_own_lock()
     let (client, other) = (Client::new(&backend).await, Client::new(&backend).await);
     backend.write(None, &state(5, "l", "current")).await;
     let push = async |client: &Client<'_>, serial: i64, lineage: &str| {
-        let body = state(serial, lineage, "backup");
+        // Serial 3 is announced with the checksum of the head.
+        let body = if serial == 3 { state(5, "l", "current") } else { state(serial, lineage, "backup") };
         let forced = json!({
             "serial": serial, "lineage": lineage, "md5": md5_of(&body), "state": STANDARD.encode(&body),
         });
@@ -348,7 +349,7 @@ async fn a_refused_forced_push_names_the_remedy_and_releases_only_its_own_lock()
     assert_eq!(refusal(&push(&other, 5, "l").await), (409, "state-quarantined"));
     assert_eq!(refusal(&other.act("lock").await), (409, "state-locked"));
 
-    for (serial, lineage) in [(5, "l"), (4, "l"), (6, "other")] {
+    for (serial, lineage) in [(5, "l"), (4, "l"), (3, "l"), (6, "other")] {
         let refused = push(&client, serial, lineage).await.2;
         assert!(refused.to_string().contains("plumb state rollback"), "{refused}");
         assert_eq!(client.act("lock").await.0, StatusCode::OK);

@@ -6,9 +6,10 @@ use super::writes::{AnnouncedState, Written, finalize_unsettled};
 use crate::Deps;
 use crate::formats::ids::WorkspaceId;
 use crate::platform::access::{Ctx, Permission};
+use crate::state_backend::tfstates::rules::judge_succession;
 use crate::state_backend::tfstates::service::{StateActor, find_row, locks, require_managed};
 use crate::state_backend::tfstates::store::StateRow;
-use crate::state_backend::tfstates::{LockInfo, StateError};
+use crate::state_backend::tfstates::{LockInfo, StateError, Verdict};
 
 /// Acquires the lock. It fails even if the caller's key holds it, because two processes can share a key.
 #[plumbline_macros::boxed]
@@ -56,14 +57,11 @@ pub async fn refuse_forced(
     new: &AnnouncedState<'_>,
 ) -> Result<bool, StateError> {
     let (row, own) = (find_lockable(deps, ctx, workspace_id).await?, lock_id(ctx)?);
-    let is_refused = row.lock.is_some_and(|held| held.id == own)
-        && row.head.is_some_and(|head| {
-            if head.lineage == new.lineage {
-                new.serial <= head.serial && !hex::encode(head.md5).eq_ignore_ascii_case(new.md5)
-            } else {
-                !row.accept_next_lineage
-            }
+    let verdict =
+        judge_succession(row.head.as_ref(), row.accept_next_lineage, new.lineage, new.serial, |head| {
+            hex::encode(head.md5).eq_ignore_ascii_case(new.md5)
         });
+    let is_refused = row.lock.is_some_and(|held| held.id == own) && matches!(verdict, Verdict::Quarantine(_));
     if is_refused {
         unlock(deps, ctx, workspace_id).await?;
     }
