@@ -1,7 +1,6 @@
--- What the decision needs to know about run $1 beyond its row. It follows `history.sql` and `outdated_*.sql`. $2 and $3 name
--- the cost step and the Helm plan step.
+-- What the decision needs to know about run $1 beyond its row. It follows `history.sql`, `circumstances.sql` and
+-- `outdated_*.sql`. $2 and $3 name the cost step and the Helm plan step.
 SELECT r.is_commit_pinned, r.was_released, r.effects, r.pinned_variables, r.pinned_variables_sealed,
-    r.gate_modes -> 'blocking_policies' AS blocking_policies,
     coalesce(r.automatic_approval ->> 'kind' = 'auto_apply', false) AS was_auto_applied,
     r.triggered_by_key IS NOT NULL
         AND NOT EXISTS (SELECT k.id FROM api_keys k WHERE k.id = r.triggered_by_key AND k.revoked_at IS NULL) AS is_key_revoked,
@@ -29,14 +28,11 @@ SELECT r.is_commit_pinned, r.was_released, r.effects, r.pinned_variables, r.pinn
     w.webhook_enabled AND w.fingerprint IS NOT NULL AND w.path_status = 'ok' AS follows_pushes,
     repository.branches -> w.repo_ref ->> 'commit' AS tip,
     coalesce(repository.synced_at >= r.started_at, false) AS is_synced_since_start,
-    w.environment_guessed, w.held_by_pull_request_id IS NOT NULL AS is_held,
-    t.head_version_id, t.head_lineage, t.head_serial,
-    outdated_placement.*, history.*
+    w.environment_guessed, circumstances.*, outdated_placement.*, history.*
 FROM runs r
 JOIN workspaces w ON w.id = r.workspace_id
 JOIN moment ON moment.run_id = r.id
 JOIN history ON history.run_id = r.id
-CROSS JOIN outdated_placement
-LEFT JOIN tfstates t ON t.workspace_id = w.id
+CROSS JOIN circumstances CROSS JOIN outdated_placement
 LEFT JOIN repositories repository ON repository.id = w.repository_id AND w.linked_url = w.repo_url
 WHERE r.id = $1

@@ -16,7 +16,9 @@ use crate::targets::variables::pins::PinnedVariables;
 const LOAD: &str = concat!(
     "WITH moment AS (SELECT id AS run_id, CASE WHEN $4 THEN 'infinity' ELSE planned_at END AS at FROM runs WHERE id = $1),\n",
     include_str!("../sql/history.sql"),
-    ",\n",
+    ",\ncircumstances AS (\n",
+    include_str!("../sql/circumstances.sql"),
+    "),\n",
     include_str!("../sql/outdated_placement.sql"),
     include_str!("../sql/outdated_reads.sql"),
     include_str!("../sql/facts.sql")
@@ -95,13 +97,8 @@ pub(crate) async fn load(query: &impl Query, id: RunId, is_pending: bool) -> Res
     })
 }
 
-const CIRCUMSTANCES: &str = "
-    SELECT r.gate_modes -> 'blocking_policies' AS blocking_policies, w.held_by_pull_request_id IS NOT NULL AS is_held,
-        t.head_version_id, t.head_lineage, t.head_serial
-    FROM runs r JOIN workspaces w ON w.id = r.workspace_id LEFT JOIN tfstates t ON t.workspace_id = w.id WHERE r.id = $1";
-
 pub(crate) async fn load_circumstances(query: &impl Query, id: RunId) -> Result<Circumstances, DbError> {
-    Ok(circumstances(&query.query_one(CIRCUMSTANCES, &[&id]).await?))
+    Ok(circumstances(&query.query_one(include_str!("../sql/circumstances.sql"), &[&id]).await?))
 }
 
 fn circumstances(row: &Row) -> Circumstances {
