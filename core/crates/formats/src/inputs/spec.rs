@@ -15,7 +15,7 @@ pub struct InputSpec {
     pub kind: WorkspaceKind,
     /// Relative to the repository root, which is `.`.
     pub working_dir: String,
-    /// Relative to the working directory.
+    /// The files that its settings name: var files, backend files and build scripts. Relative to the working directory.
     pub var_files: Vec<String>,
     /// Globs of further inputs, relative to the repository root.
     pub trigger_paths: Vec<String>,
