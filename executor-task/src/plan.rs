@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 use plumbline_formats::configurations::is_configuration_file;
 use plumbline_formats::effects::{Effects, PlanResult};
 use plumbline_formats::plans::{
-    Known, PlanDrift, PlanIndex, PlanUnreadable, ReadPlan, Sources, examine_plan, find_drift, unmet_requests,
+    EffectBuilder, Known, PlanDrift, PlanIndex, PlanUnreadable, ReadPlan, Sources, examine_plan, find_drift,
+    unmet_requests,
 };
 use plumbline_formats::protocol::{ArtifactKind, PlanDone, RunCommand};
 use plumbline_formats::runs::step_names as names;
@@ -15,6 +16,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use tokio::sync::{OnceCell, oneshot};
 
+use crate::checkout_path::Occupied;
 use crate::child::{Ended, Output};
 use crate::configuration::Configuration;
 use crate::diagnostics::terraform::Diagnostics;
@@ -24,7 +26,7 @@ use crate::gates::Gates;
 use crate::hooks::{self, Point};
 use crate::isolation::Isolation;
 use crate::logs::Log;
-use crate::session::{Session, StopSignal};
+use crate::session::{Report, Session, StopSignal};
 use crate::terraform::{self, LOCK_FILE, Terraform, read_lock_file};
 use crate::tools::{self, ProviderAddresses, Wish};
 use crate::uploads::upload;
@@ -54,37 +56,8 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
 }
 
 async fn run_steps(session: &Session, gates: &mut Gates<'_>) -> Result<(), StepError> {
-    let (_occupied, directory, mut effect) = session
-        .step(names::CLONE, async |log, report| {
-            let occupied = checkout_path::occupy(session, log).await?;
-            cli_config::write(session)?;
-            let clone = async {
-                let (directory, commit) = terraform::clone(session, log).await?;
-                let (subject, effect) = tokio::join!(
-                    Box::pin(git::describe(session, log, commit.as_deref())),
-                    Box::pin(effect::begin(session, log)),
-                );
-                report.commit_subject = subject?;
-                report.commit = commit;
-                Ok((directory, effect?))
-            };
-            let state = async {
-                if session.extras.external.is_none() {
-                    // The step that needs the state tries again, and reports a failure.
-                    let _ = Box::pin(download_pinned_state(session)).await;
-                }
-                Ok::<(), StepError>(())
-            };
-            let checkout = Box::pin(async {
-                let (cloned, asked) = tokio::join!(clone, tools::ask_versions(session, log));
-                asked.and(cloned)
-            });
-            // A failed or canceled clone does not wait for the state.
-            let ((directory, effect), ()) = tokio::try_join!(checkout, state)?;
-            let directory = Box::pin(crate::terragrunt::generate_stacks(session, log, directory)).await?;
-            Ok((occupied, directory, effect))
-        })
-        .await?;
+    let (_occupied, directory, mut effect) =
+        session.step(names::CLONE, async |log, report| check_out(session, log, report).await).await?;
     let (configuration, wish) =
         session.step(names::CONFIGURATION, async |log, _| configure(session, &directory, log)).await?;
     let configuration = configuration.as_ref();
@@ -97,9 +70,71 @@ async fn run_steps(session: &Session, gates: &mut Gates<'_>) -> Result<(), StepE
     };
     // Without an effect, no approval can carry over from a plan with mock outputs.
     effect.take_if(|_| terraform.record().is_some_and(|record| record.uses_mocks));
+    let Some(initialized) = scan_and_initialize(session, gates, &terraform, configuration).await? else {
+        return gates.give_up().await;
+    };
+    if let Some(effect) = &mut effect {
+        effect::add_terraform(effect, session, &terraform, initialized.lock_file.as_deref())?;
+    }
+    let sources = plan_step(session, &terraform, configuration, &initialized).await?;
+    let (mut done, effects) =
+        derive_step(session, gates, &terraform, (configuration, &directory), &initialized, sources, effect)
+            .await?;
+    let plan_json = session.layout.ours.join(REDACTED_JSON);
+    hooks::after_plan(session, configuration, &directory, &plan_json, Some((&terraform, &initialized.proxy)))
+        .await?;
+    gates.policy(&session.layout.ours.join(RAW_JSON)).await?;
+    gates.cost(&plan_json).await?;
+    let told = gates.finish().await?;
+    (done.gates, done.gates_sha256) = (told.results, told.sha256);
+    report(session, done, effects).await
+}
+
+/// Clones while it downloads the state and reads the tools' versions. The path is the working directory.
+async fn check_out(
+    session: &Session,
+    log: &Log,
+    report: &mut Report,
+) -> Result<(Occupied, PathBuf, Option<EffectBuilder>), StepError> {
+    let occupied = checkout_path::occupy(session, log).await?;
+    cli_config::write(session)?;
+    let clone = async {
+        let (directory, commit) = terraform::clone(session, log).await?;
+        let (subject, effect) = tokio::join!(
+            Box::pin(git::describe(session, log, commit.as_deref())),
+            Box::pin(effect::begin(session, log)),
+        );
+        report.commit_subject = subject?;
+        report.commit = commit;
+        Ok((directory, effect?))
+    };
+    let state = async {
+        if session.extras.external.is_none() {
+            // The step that needs the state tries again, and reports a failure.
+            let _ = Box::pin(download_pinned_state(session)).await;
+        }
+        Ok::<(), StepError>(())
+    };
+    let checkout = Box::pin(async {
+        let (cloned, asked) = tokio::join!(clone, tools::ask_versions(session, log));
+        asked.and(cloned)
+    });
+    // A failed or canceled clone does not wait for the state.
+    let ((directory, effect), ()) = tokio::try_join!(checkout, state)?;
+    let directory = Box::pin(crate::terragrunt::generate_stacks(session, log, directory)).await?;
+    Ok((occupied, directory, effect))
+}
+
+/// Runs the scan and `init`, concurrently where that is safe. `None` if a failed gate stops the run before its plan.
+async fn scan_and_initialize(
+    session: &Session,
+    gates: &mut Gates<'_>,
+    terraform: &Terraform<'_>,
+    configuration: Option<&Configuration>,
+) -> Result<Option<Initialized>, StepError> {
     let init = async || {
         session
-            .step(names::INIT, async |log, _| initialize(session, &terraform, configuration, log).await)
+            .step(names::INIT, async |log, _| initialize(session, terraform, configuration, log).await)
             .await
     };
     // `init` runs no provider, so it can download them while Checkov runs.
@@ -112,29 +147,34 @@ async fn run_steps(session: &Session, gates: &mut Gates<'_>) -> Result<(), StepE
             .filter(|()| !terraform.init_needs_credentials() && terraform.encryption().is_none())?;
         Some(Box::pin(init()).await)
     };
-    let (scanned, early) = tokio::join!(Box::pin(gates.scan(&terraform, started)), early);
+    let (scanned, early) = tokio::join!(Box::pin(gates.scan(terraform, started)), early);
     scanned?;
     if gates.is_closed() && !session.extras.scan.plans_when_blocked {
-        return gates.give_up().await;
+        return Ok(None);
     }
-    let Initialized { proxy, lock_file, modules } = match early {
-        Some(initialized) => initialized?,
-        None => Box::pin(init()).await?,
-    };
-    if let Some(effect) = &mut effect {
-        effect::add_terraform(effect, session, &terraform, lock_file.as_deref())?;
+    match early {
+        Some(initialized) => initialized.map(Some),
+        None => Box::pin(init()).await.map(Some),
     }
-    let sources = session
+}
+
+async fn plan_step(
+    session: &Session,
+    terraform: &Terraform<'_>,
+    configuration: Option<&Configuration>,
+    Initialized { proxy, modules, .. }: &Initialized,
+) -> Result<Sources, StepError> {
+    session
         .step(names::PLAN, async |log, report| {
-            terraform::tell(&proxy, log);
-            let mut sources = apply_commands::of_terraform(session, configuration, &terraform)?;
-            Box::pin(adopted_outputs::serve(session, &terraform, &modules, log)).await?;
-            checkout_changes::report(session, &terraform, &modules, log);
-            sources.early = Box::pin(early_diff::show(session, &terraform, &proxy, &modules, log)).await?;
+            terraform::tell(proxy, log);
+            let mut sources = apply_commands::of_terraform(session, configuration, terraform)?;
+            Box::pin(adopted_outputs::serve(session, terraform, modules, log)).await?;
+            checkout_changes::report(session, terraform, modules, log);
+            sources.early = Box::pin(early_diff::show(session, terraform, proxy, modules, log)).await?;
             session.stop.check()?;
-            let planned = plan(session, &terraform, &proxy, log).await;
+            let planned = plan(session, terraform, proxy, log).await;
             if matches!(planned, Err(StepError::Permanent(_))) {
-                Box::pin(upstreams::explain_failure(session, &terraform, &modules, log)).await;
+                Box::pin(upstreams::explain_failure(session, terraform, modules, log)).await;
             }
             let findings = planned?;
             if !findings.is_empty() {
@@ -142,19 +182,29 @@ async fn run_steps(session: &Session, gates: &mut Gates<'_>) -> Result<(), StepE
             }
             Ok(sources)
         })
-        .await?;
-    let (mut done, effects) = session
+        .await
+}
+
+async fn derive_step(
+    session: &Session,
+    gates: &mut Gates<'_>,
+    terraform: &Terraform<'_>,
+    (configuration, directory): (Option<&Configuration>, &Path),
+    Initialized { lock_file, modules, .. }: &Initialized,
+    sources: Sources,
+    effect: Option<EffectBuilder>,
+) -> Result<(PlanDone, Effects), StepError> {
+    session
         .step(names::DERIVE, async |log, report| {
-            if read_lock_file(terraform.directory())? != lock_file {
+            if read_lock_file(terraform.directory())? != *lock_file {
                 return Err(StepError::Permanent(format!(
                     "{LOCK_FILE} changed while planning; the plan is not trusted"
                 )));
             }
             let (mut done, effects, sensitive) =
-                derive(session, &terraform, lock_file.as_deref(), sources, log).await?;
+                derive(session, terraform, lock_file.as_deref(), sources, log).await?;
             Box::pin(gates.settle_scan(log, report)).await?;
-            done.effect =
-                effect.take().map(|effect| effect::finish_terraform(effect, session)).transpose()?;
+            done.effect = effect.map(|effect| effect::finish_terraform(effect, session)).transpose()?;
             if lock_file.as_ref().is_some_and(|lock| String::from_utf8_lossy(lock).contains("/archive\"")) {
                 outside_files::collect(
                     session,
@@ -166,21 +216,14 @@ async fn run_steps(session: &Session, gates: &mut Gates<'_>) -> Result<(), StepE
             }
             // A plan-only run is never applied.
             if session.bundle.command.mutates() {
-                hooks::check_unchanged(session, configuration, &directory)?;
+                hooks::check_unchanged(session, configuration, directory)?;
                 let _record = terraform.record().map(|record| record.place(session)).transpose()?;
                 done.working_directory_sha256 =
-                    Some(archive::save(session, terraform.directory(), &modules, &sensitive, log).await?);
+                    Some(archive::save(session, terraform.directory(), modules, &sensitive, log).await?);
             }
             Ok((done, effects))
         })
-        .await?;
-    let plan_json = session.layout.ours.join(REDACTED_JSON);
-    hooks::after_plan(session, configuration, &directory, &plan_json, Some((&terraform, &proxy))).await?;
-    gates.policy(&session.layout.ours.join(RAW_JSON)).await?;
-    gates.cost(&plan_json).await?;
-    let told = gates.finish().await?;
-    (done.gates, done.gates_sha256) = (told.results, told.sha256);
-    report(session, done, effects).await
+        .await
 }
 
 /// Ends the phase of any kind of plan. An older server takes the plan without its effects.
