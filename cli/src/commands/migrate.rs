@@ -130,6 +130,10 @@ pub(crate) async fn run(app: &App, command: MigrateCommand) -> anyhow::Result<Ou
         }
     };
     report.print(&app.screen)?;
+    if let Some(path) = args.secrets.as_ref().filter(|path| path.is_file()) {
+        app.screen
+            .note(&format!("{} holds secrets in plain text. Delete it after the migration.", path.display()));
+    }
     journal.record_conflicts()?;
     Ok(report.outcome())
 }
@@ -198,6 +202,7 @@ impl Migration<'_> {
             let result = Box::pin(self.cut_over(source, item)).await;
             item.notes.attempted(result);
         }
+        self.warn_if_separated(&mut report.items);
         Ok(())
     }
 

@@ -50,7 +50,7 @@ Examples:
   plumb var set sizes '[1, 2]' --hcl --workspace web-prod
   printf %s \"$PASSWORD\" | plumb var set db_password --secret --value-stdin --workspace web-prod
   plumb var set tls_key --secret --value-file key.pem --variable-set certificates
-  plumb var set TF_LOG debug --env --workspace web-prod
+  plumb var set AWS_MAX_ATTEMPTS 10 --env --workspace web-prod
   plumb var set CLOUDFLARE_API_TOKEN --env --secret --value-file token.txt
   plumb var set file:KUBE_CONFIG_PATH --env --value-file kubeconfig --workspace web-prod
   plumb var set helm:auth.password --secret --value-stdin --workspace shop

@@ -183,3 +183,22 @@ async fn linking_an_unregistered_aws_account_returns_a_warning() {
         assert_eq!(edited["warnings"].to_string().contains("plumb account aws create"), warns, "{edited}");
     }
 }
+
+#[tokio::test]
+async fn a_risky_setting_returns_its_warning_only_when_it_is_turned_on() {
+    let backend = start().await;
+    let path = format!("workspaces/{}", backend.workspace);
+    for (settings, warning) in [
+        (json!({ "uploads": "plan" }), "without leaving a commit"),
+        (
+            json!({ "state_writes": "runs_and_people", "execution_mode": "local" }),
+            "without gates or approvals",
+        ),
+        (json!({ "build_command": "make package" }), "secret environment variables"),
+    ] {
+        for warns in [true, false] {
+            let edited = backend.call_ok("PUT", &path, settings.clone()).await;
+            assert_eq!(edited["warnings"].to_string().contains(warning), warns, "{edited}");
+        }
+    }
+}

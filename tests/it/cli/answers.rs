@@ -392,3 +392,9 @@ async fn every_command_asks_the_server_and_shows_the_answer_to_people_and_to_scr
         }
     }
 }
+
+#[tokio::test]
+async fn a_new_host_alias_warns_that_it_covers_the_whole_host() {
+    let ran = run(&server("alias").await, "module alias add tfe.example.com/acme", &[]).await;
+    assert!(ran.stderr.contains("every request for tfe.example.com"), "{ran:?}");
+}

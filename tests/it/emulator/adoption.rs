@@ -55,6 +55,7 @@ async fn an_s3_state_is_adopted_followed_until_a_run_changes_it_and_moved_out_ag
 
     let still = "Still reads the old state: data.terraform_remote_state.a in reader";
     assert_says(&adopted, 0, &["[1/2] app", "app: adopted, no changes", source, still, "reader: skipped"]);
+    assert!(adopted.stderr.contains("does not lock the old state"), "{adopted:?}");
     let again = stage.plumb_in(&stage.work.join("reader"), "workspace adopt app --json").await;
     assert_eq!([&item(&again, "app")["status"], &item(&again, "app")["effect"]], ["no_changes", "unchanged"]);
     assert_eq!(item(&again, "app")["readers"][0]["directory"], "reader");

@@ -283,3 +283,17 @@ async fn the_outputs_of_a_large_state_are_shared_and_too_long_ones_are_not() {
         }
     }
 }
+
+#[tokio::test]
+async fn sharing_names_the_sensitive_outputs() {
+    let sharing = Sharing::start().await;
+    assert_eq!(sharing.share(json!([sharing.consumer])).await.1["warnings"], Value::Null);
+    let mut tfstate: Value = serde_json::from_str(&state(4, "l", "shared")).unwrap();
+    tfstate["outputs"]["db_password"] = json!({ "value": "hunter2-2", "type": "string", "sensitive": true });
+    assert_eq!(sharing.backend.write(None, &tfstate.to_string()).await.0, StatusCode::OK);
+
+    let shared = sharing.share(json!([sharing.consumer])).await.1;
+
+    assert!(shared["warnings"][0].as_str().unwrap().ends_with("states: db_password"), "{shared}");
+    assert_eq!(sharing.share(json!([])).await.1["warnings"], Value::Null);
+}

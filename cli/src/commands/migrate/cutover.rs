@@ -16,6 +16,8 @@ use crate::api::{Document, routes};
 
 /// Identifies the lock in a later invocation.
 const SOURCE_LOCK_REASON: &str = "Migrated to Plumbline";
+/// Workspaces that one warning names.
+const NAMES_MAX: usize = 10;
 
 fn has_our_lock(workspace: &Object) -> bool {
     workspace.is("locked") && workspace.text("locked-reason") == SOURCE_LOCK_REASON
@@ -101,6 +103,35 @@ impl Migration<'_> {
         item.stage = Stage::CutOver;
         self.progress.line(&format!("{}: cut over", source.name));
         Ok(())
+    }
+
+    /// Warns about each moved workspace that shares outputs with one that is still applied in HCP Terraform.
+    pub(super) fn warn_if_separated(&self, items: &mut [Item]) {
+        let sources = &self.source.workspaces;
+        let has_moved = |item: &Item| {
+            item.stage == Stage::CutOver
+                || self.args.dry_run && self.args.cuts_over(&item.adoption.name) && !item.has_failed()
+        };
+        let left = Vec::from_iter(
+            sources.iter().zip(items.iter()).filter(|(_, item)| !has_moved(item)).map(|(source, _)| source),
+        );
+        let shares = |one: &Workspace, reader: &Workspace| {
+            one.object.is("global-remote-state") || one.shares_state_with(reader)
+        };
+        for (source, item) in sources.iter().zip(items).filter(|(_, item)| has_moved(item)) {
+            let related = left.iter().filter(|other| shares(source, other) || shares(other, source));
+            let mut names = Vec::from_iter(related.map(|other| other.name.as_str()));
+            if names.len() > NAMES_MAX {
+                names.truncate(NAMES_MAX);
+                names.push("…");
+            }
+            if !names.is_empty() {
+                item.warnings.push(format!(
+                    "it shares state with workspaces that are not cut over ({}); until they are, readers get outdated outputs",
+                    names.join(", ")
+                ));
+            }
+        }
     }
 
     async fn get(&self, id: &str) -> anyhow::Result<(Document, Value)> {

@@ -29,7 +29,7 @@ impl Migration<'_> {
         item: &mut Item,
     ) -> anyhow::Result<()> {
         if item.stage == Stage::Pending && source.object.is("global-remote-state") {
-            item.warnings.push("global state sharing covers every workspace of the business unit, also those that were not migrated".into());
+            item.warnings.push("global state sharing gives its outputs, including sensitive ones, to every workspace of the business unit, also those that were not migrated".into());
         }
         let Some(id) = item.pending_id() else { return Ok(()) };
         let (app, organization, notes) = (self.app, self.source, &mut item.notes);

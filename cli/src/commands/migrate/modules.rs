@@ -27,6 +27,9 @@ impl Migration<'_> {
         let aliases: Vec<Value> = app.client.call(routes::LIST_HOST_ALIASES, []).all().await?;
         let exists =
             aliases.iter().any(|it| it["host"] == host && it["organization"] == organization.as_str());
+        if !exists {
+            self.progress.line(&crate::commands::modules::aliases::redirect_warning(host));
+        }
         let field = Field::presence("", &format!("the alias {host}/{organization}"), exists);
         let body = json!({ "host": host, "organization": organization });
         self.journal

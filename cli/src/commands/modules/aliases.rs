@@ -54,6 +54,7 @@ pub(super) async fn run(app: &App, command: AliasCommand) -> anyhow::Result<Outc
             let body = json!({ "host": alias.0, "organization": alias.1 });
             let document =
                 app.client.call(routes::CREATE_HOST_ALIAS, []).body(body).creates(None).send().await?;
+            app.screen.note(&redirect_warning(&alias.0));
             app.report(&document, &format!("Runs now resolve {alias} to this business unit."))
         }
         AliasCommand::Remove { alias } => {
@@ -72,4 +73,12 @@ pub(super) async fn run(app: &App, command: AliasCommand) -> anyhow::Result<Outc
             app.say(&format!("Removed the alias {alias}."))
         }
     }
+}
+
+/// Terraform selects a registry by its host alone.
+pub(crate) fn redirect_warning(host: &str) -> String {
+    format!(
+        "warning: runs send every request for {host} to Plumbline, also those for other organizations. To exempt a \
+         workspace, give it a TF_TOKEN_* or TFE_TOKEN variable for that host."
+    )
 }

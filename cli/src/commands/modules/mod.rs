@@ -1,6 +1,6 @@
 //! The module registry.
 
-mod aliases;
+pub(super) mod aliases;
 mod usage;
 mod view;
 

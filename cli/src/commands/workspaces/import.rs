@@ -169,6 +169,9 @@ async fn with_check(
         .await?;
     let (_, task) = tasks::wait(app, &started, "scanning the repository").await?;
     if task.result.unwrap_or_default()["state_probes"].is_array() {
+        app.screen.note(
+            "The check runs this repository's code with plan credentials and the business unit's variables.",
+        );
         let more =
             json!({ "pool": args.pool, "backend_config": BTreeMap::from_iter(args.backend_config.clone()) });
         body.insert("state_check_id".into(), super::state_checks::run(app, &task.id, more).await?.into());

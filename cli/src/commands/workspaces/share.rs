@@ -3,7 +3,7 @@
 use clap::Args;
 use serde_json::json;
 
-use super::{find_id, find_ids};
+use super::{find_id, find_ids, writes};
 use crate::api::routes;
 use crate::api::views::StateConsumers;
 use crate::app::App;
@@ -47,7 +47,7 @@ pub(super) async fn run(app: &App, args: &ShareArgs) -> anyhow::Result<Outcome> 
     let consumers = find_ids(app, &args.with).await?.unwrap_or_default();
     let fields = json!({ "workspace_ids": consumers, "all_workspaces": args.all_workspaces.then_some(true) });
     let call = app.client.call(routes::SHARE_STATE, [&id]).fields(fields);
-    app.show(&call.send().await?, show)
+    app.show(&writes::report(app, call.send().await?)?, show)
 }
 
 fn show(screen: &Screen, Sharing { consumers, all_workspaces }: Sharing) -> anyhow::Result<()> {

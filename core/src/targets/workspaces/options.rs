@@ -18,6 +18,13 @@ use crate::platform::db::Tx;
 use crate::platform::profiles::DEFAULT;
 use crate::targets::pools::{NONE, admission};
 
+const UPLOADS: &str = "Uploaded code can read the workspace's secrets, state and plan credentials without leaving a \
+    commit. Every user who may apply can upload code.";
+const LOCAL_EXECUTION: &str =
+    "With a cloud block, terraform apply now runs on the user's machine, without gates or approvals.";
+const BUILD_COMMAND: &str = "The build command, and the repository code that it starts, get the workspace's secret \
+    environment variables.";
+
 /// `None` leaves a setting as it is, or at its default in a new workspace.
 #[derive(Clone, Debug, Default)]
 pub struct Options {
@@ -185,11 +192,25 @@ impl Options {
         }
         if let Some(mode) = self.uploads {
             after.uploads = Some(mode);
-            audit("uploads", json!({ "from": upload_modes::get(tx, workspace.id).await?, "to": mode }));
+            let from = upload_modes::get(tx, workspace.id).await?;
+            audit("uploads", json!({ "from": from, "to": mode }));
             applied.warnings = upload_modes::warnings(tx, workspace.id, mode, &after.aws_profiles).await?;
+            applied.warnings.extend((from == UploadMode::Off && mode != from).then(|| UPLOADS.to_owned()));
         }
+        applied.warnings.extend(new_risks(before, &after));
         Ok((after, applied))
     }
+}
+
+/// The warnings of the settings that a write turns on.
+fn new_risks(before: &Stored, after: &Stored) -> Vec<String> {
+    let is_local = |stored: &Stored| stored.execution_mode == ExecutionMode::Local;
+    let builds = |stored: &Stored| stored.backend.build_command.is_some();
+    let risks = [
+        (is_local(after) && !is_local(before), LOCAL_EXECUTION),
+        (builds(after) && !builds(before), BUILD_COMMAND),
+    ];
+    risks.into_iter().filter(|(is_new, _)| *is_new).map(|(_, text)| text.to_owned()).collect()
 }
 
 /// What the copy of a workspace inherits. `backend_config` selects the source's state, and AWS profiles its accounts.

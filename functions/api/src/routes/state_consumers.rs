@@ -24,6 +24,9 @@ struct StateConsumers {
     items: Vec<StateConsumer>,
     /// Whether every other workspace of the business unit can read them too.
     all_workspaces: bool,
+    /// Risks of the new list, such as sensitive outputs. Only in the response to a change.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<String>,
 }
 
 /// The complete new list of state consumers.
@@ -47,7 +50,8 @@ async fn list_state_consumers(
     Path(id): Path<WorkspaceId>,
 ) -> Result<Json<StateConsumers>, Problem> {
     let items = service::list_consumers(&deps, &ctx, id).await?;
-    Ok(Json(StateConsumers { items, all_workspaces: service::shares_with_unit(&deps, id).await? }))
+    let all_workspaces = service::shares_with_unit(&deps, id).await?;
+    Ok(Json(StateConsumers { items, all_workspaces, warnings: Vec::new() }))
 }
 
 /// Set the workspaces that can read this workspace's outputs. Replaces the current list. Their runs can read the
@@ -67,5 +71,9 @@ async fn set_state_consumers(
     let shared = deps
         .db
         .transaction(async |tx| service::set_sharing(tx, &ctx, id, &workspace_ids, all_workspaces).await);
-    Ok(Json(StateConsumers { items: shared.await?, all_workspaces }))
+    let (items, mut warnings) = (shared.await?, Vec::new());
+    if all_workspaces || !items.is_empty() {
+        warnings.extend(service::sharing_warning(&deps, &ctx, id).await);
+    }
+    Ok(Json(StateConsumers { items, all_workspaces, warnings }))
 }

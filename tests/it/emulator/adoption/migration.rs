@@ -237,8 +237,12 @@ async fn a_selected_cutover_leaves_the_others_and_reports_deletions(scene: &Scen
     scene.hcp.data().documents.insert("organizations/acme/varsets".into(), sets);
     scene.hcp.data().documents.insert("workspaces/ws-app/vars".into(), app_variables("small"));
 
+    let split = scene.migrate("--dry-run --cutover --only network --secrets secrets.json").await;
+    assert!(split.stdout.contains("not cut over (app)") && split.stderr.contains("Delete it"), "{split:?}");
+
     let ran = scene.migrate("--cutover --only laptop").await;
 
+    assert!(!ran.stdout.contains("outdated outputs"), "{ran:?}");
     assert_says(&ran, 0, &["1 cut over, 3 waiting", "not verified: laptop"]);
     assert_eq!(scene.locks().await, [(false, true), (false, true), (true, false), (false, true)]);
 }

@@ -67,7 +67,8 @@ async fn each_environment_gets_its_own_state_and_a_denied_listing_is_unchecked()
     for name in ["app-dev", "app-prod", "dns"] {
         estate.expect(&format!("run plan {name}"), 0, &["No changes"]).await;
     }
-    estate.expect(&format!("workspace import {url} --check {ASSIGN}"), 0, &["Nothing was imported"]).await;
+    let said = ["Nothing was imported", "runs this repository's code"];
+    estate.expect(&format!("workspace import {url} --check {ASSIGN}"), 0, &said).await;
     estate.expect(&format!("workspace import {url} --check --include-new {ASSIGN}"), 0, &["absent"]).await;
     estate.stop().await;
 }

@@ -51,7 +51,8 @@ export default function ConsentPage(): ReactNode {
           <p>
             Terraform on this computer asks for an API key that acts as <strong>{me.email}</strong> for 30
             days. The key has your role and grants, so it can approve runs if you can. You can revoke it on
-            your account page.
+            your account page. Neither <code>terraform logout</code> nor removal at your identity provider
+            revokes it.
           </p>
           <SelectField
             name="unit"

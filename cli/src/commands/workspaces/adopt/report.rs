@@ -168,6 +168,11 @@ impl Report {
         for url in &self.unsearched_repositories {
             screen.print(&format!("Not searched for readers, because it cannot be fetched: {url}"))?;
         }
+        if self.items.iter().any(|item| item.source.is_some() && item.effect.is_some()) {
+            screen.note(
+                "Adoption does not lock the old state. Stop everything that applies with it, and remove the backend block.",
+            );
+        }
         if self.items.iter().flat_map(|item| &item.readers).any(|reader| !reader.is_served) {
             screen.note(
                 "Runs do not update the old state. Allow each reader's workspace with `plumb workspace share-state`: its runs \

@@ -72,7 +72,7 @@ pub use retention::sweep_versions;
 pub(crate) use sharing::{digest_shared, pin_shared};
 pub use sharing::{list_consumers, read_shared, share};
 #[doc(hidden)]
-pub use sharing::{set_sharing, shares_with_unit};
+pub use sharing::{set_sharing, shares_with_unit, sharing_warning};
 #[doc(hidden)]
 pub use units::upstream_unit;
 pub(crate) use unsaved::{Receipt, StrayFile, quarantine_stray, receive_unsaved, resolve_recovered};

@@ -98,6 +98,20 @@ pub async fn set_sharing(
     Ok(after)
 }
 
+/// The warning for an admin who shares the outputs. `None` if none is sensitive, or if they cannot be read.
+#[doc(hidden)]
+#[plumbline_macros::boxed]
+pub async fn sharing_warning(deps: &Deps, ctx: &Ctx, workspace_id: WorkspaceId) -> Option<String> {
+    let (_, outputs) = super::workspace_outputs(deps, ctx, workspace_id, false).await.ok()??;
+    let names = Vec::from_iter(outputs.items.iter().filter(|one| one.sensitive).map(|one| one.name.as_str()));
+    (!names.is_empty()).then(|| {
+        format!(
+            "the readers also get these sensitive outputs, and store them in their own states: {}",
+            names.join(", ")
+        )
+    })
+}
+
 /// The outputs of another workspace, for a run of one that it shares them with: a state of the same lineage and serial
 /// without resources.
 #[plumbline_macros::boxed]

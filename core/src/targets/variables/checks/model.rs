@@ -69,7 +69,7 @@ pub struct VariableAdvice {
 /// A likely mistake in a variable.
 #[derive(Debug, Serialize, utoipa::ToSchema)]
 pub struct VariableWarning {
-    /// `exposed_secret`, `similar_secret`, `wrong_type` or `wrong_category`. Later releases can add codes.
+    /// `exposed_secret`, `similar_secret`, `verbose_log`, `wrong_type` or `wrong_category`. Later releases can add codes.
     pub code: &'static str,
     /// Description of the mistake. It never contains the value.
     pub message: String,

@@ -39,6 +39,11 @@ pub(super) fn advise(draft: &VariableDraft, code: &[Declared], existing: &[Exist
             format!("This looks like an environment variable, but sets the Terraform variable var.{name}.");
         warn("wrong_category", message);
     }
+    if category == Env && enables_provider_log(name, value) {
+        let message = "Providers may log sensitive data that is not redacted, and viewers can read the logs of every \
+                       run. Set it for a single run instead.";
+        warn("verbose_log", message.into());
+    }
     let similar = similar_secret(existing, category, &draft.key);
     if let Some(other) = similar {
         let kind = if other.category == Env { "environment" } else { "Terraform" };
@@ -108,6 +113,12 @@ pub(crate) fn mismatch(
         }
         _ => None,
     }
+}
+
+/// Terraform treats an unknown level as `trace`.
+fn enables_provider_log(name: &str, level: Option<&str>) -> bool {
+    let is_quiet = |level: &str| ["", "off", "error", "warn"].iter().any(|it| level.eq_ignore_ascii_case(it));
+    (name == "TF_LOG" || name.starts_with("TF_LOG_PROVIDER")) && !level.is_some_and(is_quiet)
 }
 
 /// The secret that a new variable was probably meant to replace: only its category or prefix differs.

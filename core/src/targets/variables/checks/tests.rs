@@ -71,3 +71,16 @@ fn a_value_is_reported_only_if_it_cannot_match_the_declared_type() {
         assert!(found.as_deref().unwrap_or("matches").contains(expected), "{kind} {value}: {found:?}");
     }
 }
+
+#[test]
+fn a_stored_log_level_gets_a_warning_if_providers_log_their_requests() {
+    for (key, level, warns) in [
+        ("TF_LOG", "debug", true),
+        ("TF_LOG_PROVIDER", "TRACE", true),
+        ("TF_LOG", "OFF", false),
+        ("TF_LOG_CORE", "debug", false),
+    ] {
+        let advice = advise(json!({ "key": key, "category": "env", "value": level }));
+        assert_eq!(advice.warnings.iter().any(|one| one.code == "verbose_log"), warns, "{key} {level}");
+    }
+}

@@ -33,7 +33,7 @@ export interface Kind<View = Account, Field = AnyField> {
 const NAME = { name: "name", label: "Name", required: true } as const;
 const DESCRIPTION = { name: "description", label: "Description" } as const;
 const STATE_HINT =
-  "New state versions of the linked workspaces are stored here instead of in Plumbline's object store. Existing versions are not moved. This does not work with workload identity.";
+  "New state versions of the linked workspaces are stored here instead of in Plumbline's object store. Existing versions are not moved, so keep an earlier bucket and its permissions. Do not let a lifecycle rule expire objects. This does not work with workload identity.";
 const FEDERATED = {
   label: "Workload identity",
   hint: "Runs exchange a short-lived OIDC token from Plumbline. No secret is stored.",
