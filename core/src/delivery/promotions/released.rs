@@ -1,6 +1,6 @@
 //! Released functions that the product no longer calls.
 
-use super::service::{Request, promote_with};
+use super::service::{Request, create};
 use super::{NewPromotion, Promotion, PromotionError, PromotionFailure};
 use crate::Deps;
 use crate::formats::ids::WorkspaceId;
@@ -17,7 +17,7 @@ pub async fn promote(
     id: WorkspaceId,
     new: NewPromotion,
 ) -> Result<Promotion, PromotionError> {
-    match promote_with(tx, deps, ctx, id, Request { new, ..Request::default() }).await {
+    match create(tx, deps, ctx, id, Request { new, ..Request::default() }).await {
         Ok(promoted) => Ok(promoted.promotion),
         Err(PromotionFailure::Copy(error)) => Err(error.into_released().into()),
         Err(PromotionFailure::Promotion(error)) => Err(error),

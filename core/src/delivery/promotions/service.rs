@@ -47,7 +47,7 @@ pub struct Promoted {
 /// after the commit.
 #[doc(hidden)]
 #[plumbline_macros::boxed]
-pub async fn promote_with(
+pub async fn create(
     tx: &Tx<'_>,
     deps: &Deps,
     ctx: &Ctx,

@@ -1,6 +1,6 @@
 //! Released functions that forward to their successors. Nothing else in this workspace calls them.
 
-use super::service::creation::copies::repeat_with;
+use super::service::creation::copies;
 use super::service::decision::approvals::{Approvals, tally};
 use super::service::planning::plan_result;
 use super::service::queries;
@@ -27,7 +27,7 @@ pub async fn repeat(
     id: RunId,
     at_same_commit: bool,
 ) -> Result<Run, RunError> {
-    repeat_with(tx, deps, ctx, id, at_same_commit, None).await
+    copies::repeat(tx, deps, ctx, id, at_same_commit, None).await
 }
 
 /// Stores a plan without its effects, as older executors report it. See [`plan_result`].

@@ -41,7 +41,7 @@ const NONCE_CHARS_MIN: usize = 32;
 /// its identity learns nothing about the task. The same ticket and nonce return the same token again.
 #[doc(hidden)]
 #[plumbline_macros::boxed]
-pub async fn trade_with(
+pub async fn redeem(
     deps: &Deps,
     request: &TradeRequest,
     reported: &[String],

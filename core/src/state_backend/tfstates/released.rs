@@ -1,6 +1,6 @@
 //! Released functions that forward to their successors. Nothing else in this workspace calls them.
 
-use super::service::{finish_adoption, try_promote, try_rollback};
+use super::service::{finish_adoption, quarantine, versions};
 use super::{Adoption, AdoptionAnswer, AdoptionError, StateError, StateVersionView};
 use crate::Deps;
 use crate::formats::ids::{QuarantinedStateId, StateUploadId, StateVersionId, WorkspaceId};
@@ -21,11 +21,11 @@ pub async fn commit_adoption(
 
 /// Makes a quarantined body the head. If its serial is not above the head's, it gets the next one.
 pub async fn promote(deps: &Deps, ctx: &Ctx, id: QuarantinedStateId) -> Result<StateVersionView, StateError> {
-    Ok(try_promote(deps, ctx, id).await??)
+    Ok(quarantine::promote(deps, ctx, id).await??)
 }
 
 /// Makes an old version's content the newest version: the same body with the next serial. Nothing of the history is
 /// changed, and nothing in the cloud. Asked again, it answers the version that it made.
 pub async fn rollback(deps: &Deps, ctx: &Ctx, id: StateVersionId) -> Result<StateVersionView, StateError> {
-    Ok(try_rollback(deps, ctx, id).await??)
+    Ok(versions::rollback(deps, ctx, id).await??)
 }

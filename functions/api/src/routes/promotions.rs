@@ -88,7 +88,7 @@ async fn promote_workspace(
     once: Once<PromoteWorkspace>,
 ) -> Result<Response, Problem> {
     once.answer_and_wake(&deps, &ctx, async |tx, body| {
-        let promoted = service::promote_with(tx, &deps, &ctx, id, body.into_request()).await?;
+        let promoted = service::create(tx, &deps, &ctx, id, body.into_request()).await?;
         Ok(Created::at(format!("/api/v1/runs/{}", promoted.promotion.run_id), promoted))
     })
     .await

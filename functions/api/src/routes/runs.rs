@@ -340,7 +340,7 @@ async fn repeat_run(
         let RepeatRun { at_same_commit, break_glass } = request;
         // No grant allows break-glass, so its refusal must not suggest one.
         let is_ordinary = break_glass.is_none();
-        let run = runs::service::repeat_with(tx, &deps, &ctx, id, at_same_commit, break_glass).await;
+        let run = runs::service::copies::repeat(tx, &deps, &ctx, id, at_same_commit, break_glass).await;
         let run =
             run.map_err(
                 |error| if is_ordinary { naming_rights(error, &[Operation::Apply]) } else { error.into() },

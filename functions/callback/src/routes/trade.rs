@@ -17,7 +17,7 @@ pub(crate) async fn trade(
     State(deps): State<Deps>,
     Body(CapableTrade { request, capabilities }): Body<CapableTrade>,
 ) -> Result<Json<Traded>, Problem> {
-    executors::trade::trade_with(&deps, &request, &capabilities).await.map(Json).map_err(of_executor)
+    executors::trade::redeem(&deps, &request, &capabilities).await.map(Json).map_err(of_executor)
 }
 
 pub(crate) async fn heartbeat(

@@ -19,7 +19,7 @@ pub use self::applying::releases;
 pub use self::applying::touched;
 pub(crate) use self::creation::checks::check_releasable;
 #[doc(hidden)]
-pub use self::creation::copies::repeat_with;
+pub use self::creation::copies;
 pub use self::creation::copies::{promote, trigger_proven};
 #[doc(hidden)]
 pub use self::creation::{StartOptions, start};

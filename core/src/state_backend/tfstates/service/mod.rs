@@ -15,7 +15,8 @@ mod instances;
 mod locks;
 mod modes;
 mod outputs;
-mod quarantine;
+#[doc(hidden)]
+pub mod quarantine;
 mod reads;
 mod restores;
 mod retention;
@@ -26,7 +27,8 @@ mod units;
 mod unsaved;
 mod uploads;
 mod upstreams;
-mod versions;
+#[doc(hidden)]
+pub mod versions;
 mod writes;
 
 use serde_json::Value;
@@ -59,8 +61,6 @@ pub use locks::{count_locks_of_people, force_unlock, get_lock, lock, unlock};
 pub(crate) use modes::follow_mode;
 pub(crate) use outputs::{check_statuses, note_redacted_outputs, unmasked_outputs};
 pub use outputs::{version_outputs, workspace_outputs};
-#[doc(hidden)]
-pub use quarantine::try_promote;
 pub use quarantine::{accept_next_lineage, discard, list_quarantined};
 pub(crate) use reads::object_ids;
 pub use reads::{StateBody, addresses, download, download_link, read};
@@ -82,8 +82,6 @@ pub use uploads::{begin_upload, commit_upload, sweep_uploads};
 pub use upstreams::{adopted_outputs, adopted_upstreams};
 #[doc(hidden)]
 pub use versions::list_version_ids;
-#[doc(hidden)]
-pub use versions::try_rollback;
 pub use versions::{diff_versions, get_version, list_versions};
 pub use writes::{InlineWrite, WriteOutcome, write_inline};
 

@@ -41,7 +41,7 @@ pub async fn list_quarantined(
 /// Makes a quarantined body the head. If its serial is not above the head's, it gets the next one. The inner error
 /// names another workspace that has the state, or the resources that would be forgotten.
 #[plumbline_macros::boxed]
-pub async fn try_promote(
+pub async fn promote(
     deps: &Deps,
     ctx: &Ctx,
     id: QuarantinedStateId,

@@ -106,7 +106,7 @@ pub(super) async fn begin_comparison(
 /// history nor the cloud, and a repeated request returns the same version. The inner error names another workspace that
 /// has the state.
 #[plumbline_macros::boxed]
-pub async fn try_rollback(
+pub async fn rollback(
     deps: &Deps,
     ctx: &Ctx,
     id: StateVersionId,

@@ -67,9 +67,8 @@ pub async fn promote(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: RunId) -> Result<R
 
 /// Plans an ended run's command, branch, variables and options again on the current state, at the same commit or at the
 /// newest. `break_glass` is the reason for an emergency override.
-#[doc(hidden)]
 #[plumbline_macros::boxed]
-pub async fn repeat_with(
+pub async fn repeat(
     tx: &Tx<'_>,
     deps: &Deps,
     ctx: &Ctx,

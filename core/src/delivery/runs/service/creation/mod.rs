@@ -3,7 +3,7 @@
 pub(crate) mod bases;
 pub(crate) mod batches;
 pub(crate) mod checks;
-pub(crate) mod copies;
+pub mod copies;
 pub(crate) mod ordered;
 pub(crate) mod remote;
 pub(crate) mod repairs;
