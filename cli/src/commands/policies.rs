@@ -3,7 +3,6 @@
 mod listing;
 
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use anyhow::Context as _;
 use chrono::Utc;
@@ -13,7 +12,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{read_text, tasks};
+use super::{read_text, tasks, watch};
 use crate::api::views::{Policy, PolicyTest, PolicyVerification};
 use crate::api::{Document, routes};
 use crate::app::App;
@@ -21,7 +20,6 @@ use crate::args::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Table, ago};
 
-const PAUSE: Duration = Duration::from_millis(300);
 const REDACTED_PLAN: &str = "Note: this test used the run's redacted plan. Rules that read sensitive values or provider \
     settings can give a different result in a run. To test with the real values, use --plan FILE.";
 const SAMPLE_RUN: &str =
@@ -241,17 +239,14 @@ async fn save(app: &App, name: &str, file: &Path, fields: &Fields) -> anyhow::Re
 }
 
 /// Waits until the saved version is validated, or the server reports why it cannot be, and prints the result.
-async fn tell_check(app: &App, mut document: Document) -> anyhow::Result<Outcome> {
-    let progress = app.screen.progress();
-    let mut policy: Policy = document.read()?;
-    while policy.check.status == "waiting" && policy.check.reason.is_none() {
-        progress.now("validating the policy");
-        tokio::time::sleep(PAUSE).await;
-        document = app.client.call(routes::GET_POLICY, [&policy.id]).send().await?;
-        policy = document.read()?;
-    }
-    drop(progress);
-    let is_valid = policy.check.status == "passed";
+async fn tell_check(app: &App, saved: Document) -> anyhow::Result<Outcome> {
+    let id = saved.read::<Policy>()?.id;
+    let call = app.client.call(routes::GET_POLICY, [&id]);
+    let document = watch::reload(&app.screen.progress(), saved, call, |Policy { check, .. }| {
+        Ok((check.status == "waiting" && check.reason.is_none()).then(|| "validating the policy".into()))
+    })
+    .await?;
+    let is_valid = document.read::<Policy>()?.check.status == "passed";
     app.show(&document, |screen, Shown { policy, applicability, enforcement }| {
         let Policy { id, name, version, check, .. } = policy;
         match check.reason {

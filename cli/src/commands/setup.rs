@@ -12,14 +12,13 @@ use serde_json::{Value, json};
 use crate::api::{Document, given, routes};
 use crate::app::App;
 use crate::args::PageArgs;
-use crate::commands::workspaces;
+use crate::commands::{watch, workspaces};
 use crate::failure::Usage;
 use crate::input::read_text;
 use crate::outcome::Outcome;
 use crate::output::{Table, ago, confirm, plain};
 
-const VALIDATION_POLLS_MAX: usize = 60;
-const VALIDATION_PAUSE: Duration = Duration::from_secs(2);
+const VALIDATION_TIME_MAX: Duration = Duration::from_secs(120);
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum SetupCommand {
@@ -151,14 +150,11 @@ async fn compare(app: &App, request: &Value) -> anyhow::Result<Value> {
 
 /// Waits until the file's saved policies are validated. The server refuses the file if one is invalid.
 async fn compare_validated(app: &App, request: &Value) -> anyhow::Result<Value> {
-    for _ in 0..VALIDATION_POLLS_MAX {
-        let diff = compare(app, request).await?;
-        if diff["is_validating"] != true {
-            return Ok(diff);
-        }
-        tokio::time::sleep(VALIDATION_PAUSE).await;
-    }
-    anyhow::bail!("a policy is saved, but not validated yet; see `plumb policy list`")
+    let validated = watch::poll(async || {
+        Ok(Some(compare(app, request).await?).filter(|diff| diff["is_validating"] != true))
+    });
+    let diff = tokio::time::timeout(VALIDATION_TIME_MAX, validated).await.ok();
+    diff.context("a policy is saved, but not validated yet; see `plumb policy list`")?
 }
 
 async fn apply(app: &App, source: &Source, yes: bool) -> anyhow::Result<Outcome> {

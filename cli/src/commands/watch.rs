@@ -61,44 +61,56 @@ impl Watch {
     }
 }
 
-/// Reloads a document with `call` for as long as `pending` returns a progress text. Returns the last document.
-pub(super) async fn reload<T: DeserializeOwned>(
-    progress: &Progress,
-    mut document: Document,
-    call: Call<'_>,
-    pending: impl Fn(T) -> anyhow::Result<Option<String>>,
-) -> anyhow::Result<Document> {
+/// Calls `attempt`, with growing pauses, until it returns a result.
+pub(super) async fn poll<T>(
+    mut attempt: impl AsyncFnMut() -> anyhow::Result<Option<T>>,
+) -> anyhow::Result<T> {
     let mut pause = FIRST_PAUSE;
     loop {
-        let Some(text) = pending(document.read()?)? else { return Ok(document) };
-        progress.now(&text);
-        back_off(&mut pause).await;
-        document = call.clone().send().await?;
+        if let Some(result) = attempt().await? {
+            return Ok(result);
+        }
+        tokio::time::sleep(pause).await;
+        pause = (pause * 3 / 2).min(PAUSE);
     }
 }
 
-/// Calls `poll` until it returns a result, and shows its progress text until then. `None` if the user pressed Ctrl-C.
+/// Reloads a document with `call` for as long as `pending` returns a progress text. Returns the last document.
+pub(super) async fn reload<T: DeserializeOwned>(
+    progress: &Progress,
+    document: Document,
+    call: Call<'_>,
+    pending: impl Fn(T) -> anyhow::Result<Option<String>>,
+) -> anyhow::Result<Document> {
+    let mut first = Some(document);
+    poll(async || {
+        let document = if let Some(first) = first.take() { first } else { call.clone().send().await? };
+        let Some(text) = pending(document.read()?)? else { return Ok(Some(document)) };
+        progress.now(&text);
+        Ok(None)
+    })
+    .await
+}
+
+/// Calls `check` until it returns a result, and shows its progress text until then. `None` if the user pressed Ctrl-C.
 pub(super) async fn until<T>(
     app: &App,
     status_command: &str,
-    poll: impl AsyncFn() -> anyhow::Result<ControlFlow<T, String>>,
+    check: impl AsyncFn() -> anyhow::Result<ControlFlow<T, String>>,
 ) -> anyhow::Result<Option<T>> {
-    let waiting = async {
-        let (progress, mut pause) = (app.screen.progress(), FIRST_PAUSE);
-        let mut last = String::new();
-        loop {
-            match poll().await? {
-                ControlFlow::Break(result) => return anyhow::Ok(result),
-                ControlFlow::Continue(text) if std::io::stderr().is_terminal() => progress.now(&text),
-                ControlFlow::Continue(text) if text == last => {}
-                ControlFlow::Continue(text) => {
-                    progress.line(&text);
-                    last = text;
-                }
+    let (progress, mut last) = (app.screen.progress(), String::new());
+    let waiting = poll(async move || {
+        match check().await? {
+            ControlFlow::Break(result) => return Ok(Some(result)),
+            ControlFlow::Continue(text) if std::io::stderr().is_terminal() => progress.now(&text),
+            ControlFlow::Continue(text) if text == last => {}
+            ControlFlow::Continue(text) => {
+                progress.line(&text);
+                last = text;
             }
-            back_off(&mut pause).await;
         }
-    };
+        Ok(None)
+    });
     let result = tokio::select! {
         result = waiting => Some(result?),
         _ = tokio::signal::ctrl_c() => None,
@@ -108,9 +120,4 @@ pub(super) async fn until<T>(
         eprintln!("Stopped waiting. The scan continues on the server; see its status: {status_command}");
     }
     Ok(result)
-}
-
-async fn back_off(pause: &mut Duration) {
-    tokio::time::sleep(*pause).await;
-    *pause = (*pause * 3 / 2).min(PAUSE);
 }

@@ -2,8 +2,6 @@
 //!
 //! It runs as a drift check, which is a normal plan without gates: scan findings in existing code must not hide the result.
 
-use std::time::Duration;
-
 use plumbline_core::formats::notices::CHECKOUT_CHANGED;
 use plumbline_core::formats::plans::PlanSummary;
 use plumbline_core::state_backend::tfstates::AdoptionEffect;
@@ -14,9 +12,7 @@ use super::report::{Change, Item, Status};
 use crate::api::views::{PlanChange, Run};
 use crate::api::{Page, routes};
 use crate::app::App;
-use crate::commands::runs;
-
-const PAUSE: Duration = Duration::from_millis(500);
+use crate::commands::{runs, watch};
 
 /// Starts a plan, or finds the one that an earlier invocation started for the same state. Returns the run's ID.
 ///
@@ -55,14 +51,12 @@ pub(crate) async fn find(
 /// Waits for the item's plan and records its result.
 pub(crate) async fn finish(app: &App, item: &mut Item) -> anyhow::Result<()> {
     let id = item.run_id.clone().unwrap_or_default();
-    let (document, run) = loop {
+    let (document, run) = watch::poll(async || {
         let document = app.client.call(routes::GET_RUN, [&id]).send().await?;
         let run: Run = document.read()?;
-        if run.is_settled() {
-            break (document, run);
-        }
-        tokio::time::sleep(PAUSE).await;
-    };
+        Ok(run.is_settled().then_some((document, run)))
+    })
+    .await?;
     item.plan_summary = document.read::<Value>()?.get("plan_summary").cloned();
     item.detail = run.error.clone();
     match item.plan_summary.as_ref().and_then(has_changes) {
