@@ -22,9 +22,12 @@ async fn anything_waiting_wrong_or_unknown_prevents_the_all_clear() {
     let server = FakeServer::start().await;
     let plumb = Plumb::signed_in(&server).await;
     let health = |status: &str, not_checked: u32| json!({ "status": status, "summary": "Summary.", "not_checked": not_checked });
-    let reasons =
-        json!([{ "summary": "The workspace is blocked.", "run_id": RUN }, { "summary": "It drifted." }]);
-    let web = json!({ "total": 11, "items": [{ "name": "web", "environment": "prod", "health": { "reasons": reasons } }] });
+    let reasons = json!([
+        { "code": "blocked", "summary": "The workspace is blocked.", "run_id": RUN },
+        { "code": "drifted", "summary": "It drifted." },
+    ]);
+    let web = json!({ "total": 11, "items": [{ "name": "web", "environment": "prod",
+        "health": { "status": "attention", "reasons": reasons } }] });
     let waiting = json!({ "total": 1, "items": [run("apply", "awaiting_approval")] });
     let mut queued = run("apply", "applying");
     queued["waiting"] = json!({ "position": 2, "reason": "at its limit" });

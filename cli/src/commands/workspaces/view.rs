@@ -37,14 +37,12 @@ pub(super) struct Assessed {
 
 #[derive(Deserialize)]
 pub(crate) struct Health {
-    #[serde(default)]
     status: String,
     pub(crate) reasons: Vec<Reason>,
 }
 
 #[derive(Deserialize)]
 pub(crate) struct Reason {
-    #[serde(default)]
     code: String,
     pub(crate) summary: String,
     pub(crate) run_id: Option<String>,
