@@ -1851,6 +1851,7 @@ CREATE TABLE inventory_counts (
     iac_status text NOT NULL,
     is_listed boolean NOT NULL,
     assets bigint NOT NULL,
+    workspace_ids uuid[] DEFAULT '{}'::uuid[] NOT NULL,
     CONSTRAINT inventory_counts_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES inventories(business_unit_id)
 );
 

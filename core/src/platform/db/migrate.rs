@@ -178,6 +178,7 @@ migrations! {
     1204 "early_diffs";
     1205 "steps_on_start";
     1206 "evidence_of_pages";
+    1207 "inventory_workspaces";
 }
 
 const CREATE_TABLE: &str = "
