@@ -37,8 +37,9 @@ pub(super) fn report(mut workspace: Value, resources: &[Value]) -> Value {
 #[tokio::test]
 async fn stale_and_unknown_workspaces_are_not_clean_in_the_table_or_the_csv() {
     let server = FakeServer::start().await;
-    let workspaces =
+    let mut workspaces =
         [workspace("=old", "clean", Some("the check failed")), workspace("new", "unknown", None)];
+    workspaces[1]["is_untracked_known"] = json!(false);
     server.on("GET", "/drift/summary", [Reply::json(&fleet(&workspaces))]);
     let plumb = Plumb::signed_in(&server).await;
 
@@ -50,7 +51,7 @@ async fn stale_and_unknown_workspaces_are_not_clean_in_the_table_or_the_csv() {
         assert!(shown.stdout.contains("the check failed"), "{shown:?}");
     }
     assert!(csv.stdout.contains(r#""'=old","prod","eu-west-1","stale","0","0","0""#), "{csv:?}");
-    assert!(csv.stdout.contains(r#""new","prod","eu-west-1","unknown","","","""#), "{csv:?}");
+    assert!(csv.stdout.contains(r#""new","prod","eu-west-1","unknown","","","","""#), "{csv:?}");
 }
 
 #[tokio::test]

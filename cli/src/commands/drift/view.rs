@@ -21,7 +21,9 @@ pub(super) const COLUMNS: &[Column<Row>] = &[
     ("modified", |one| optional(counts(&one.drift).map(|counts| counts.modified))),
     ("deleted", |one| optional(counts(&one.drift).map(|counts| counts.deleted))),
     ("mismatch", |one| optional(counts(&one.drift).map(|counts| counts.mismatch))),
-    ("untracked", |one| one.drift.counts.untracked.to_string()),
+    ("untracked", |one| {
+        optional((one.is_untracked_known != Some(false)).then_some(one.drift.counts.untracked))
+    }),
     ("checked_at", |one| time(one.drift.checked_at)),
     ("run_id", |one| optional(one.drift.run_id)),
     ("stale_reason", |one| optional(one.drift.stale_reason.as_ref())),
@@ -202,7 +204,7 @@ fn checked_at(row: &Row) -> Option<DateTime<Utc>> {
 fn totals(counts: DriftCounts, is_untracked_known: Option<bool>) -> String {
     let DriftCounts { modified, deleted, mismatch, untracked } = counts;
     let untracked = match is_untracked_known {
-        Some(false) => "untracked unknown (no inventory scan, or no workspace region)".to_owned(),
+        Some(false) => "untracked unknown (no inventory scan, or no known region)".to_owned(),
         _ => format!("{untracked} untracked"),
     };
     format!("{modified} modified, {deleted} deleted, {mismatch} with unapplied changes, {untracked}")

@@ -38,7 +38,8 @@ pub struct DriftCounts {
     pub deleted: i64,
     /// Resources with other planned changes: the code and the state disagree.
     pub mismatch: i64,
-    /// Unmanaged assets in the same account and region. They do not make a workspace drifted.
+    /// Unmanaged assets in the same account and region, or else in the regions of its state's resources. They do not make
+    /// a workspace drifted.
     pub untracked: i64,
 }
 

@@ -114,3 +114,31 @@ async fn a_locked_or_encrypted_state_never_makes_an_asset_unmanaged() {
     assert_eq!(estate.classes().await, classes("unmanaged", "codified"));
     assert_eq!(estate.summary("").await["is_stale"], false);
 }
+
+#[tokio::test]
+async fn a_workspace_without_a_region_counts_the_unmanaged_assets_in_the_regions_of_its_state() {
+    let mut estate = Estate::start().await;
+    let (net, empty) = (estate.backend.workspace, estate.workspace("empty").await);
+    let conn = estate.backend.plane.db().conn().await.unwrap();
+    conn.execute("UPDATE workspaces SET region = 'global'", &[]).await.unwrap();
+    estate.apply(net, 1, &["managed"]).await;
+    let far =
+        ListedAsset { id: arn(ACCOUNT, "far").replace("us-east-1", "eu-west-1"), ..ListedAsset::default() };
+    estate.cloud = [queues(&["managed", "one", "two"]), vec![far, queue_elsewhere("remote")]].concat();
+    estate.settle().await;
+    let untracked = async |id: WorkspaceId| {
+        let report = estate.ok("GET", &format!("drift/{id}"), None).await;
+        (report["is_untracked_known"] == true).then(|| report["counts"]["untracked"].as_i64().unwrap())
+    };
+
+    assert_eq!([untracked(net).await, untracked(empty).await], [Some(2), None]);
+    assert_eq!(estate.ok("GET", "drift/summary", None).await["totals"]["untracked"], 2);
+
+    conn.execute("DELETE FROM inventory_counts WHERE iac_status = 'unmanaged'", &[]).await.unwrap();
+    assert_eq!(untracked(net).await, Some(0));
+    let unscanned = "INSERT INTO inventory_counts
+        SELECT business_unit_id, provider, account_id, 'eu-west-1', asset_type, iac_status, false, 1, workspace_ids
+        FROM inventory_counts";
+    conn.execute(unscanned, &[]).await.unwrap();
+    assert_eq!(untracked(net).await, None, "no scan has listed its second region");
+}

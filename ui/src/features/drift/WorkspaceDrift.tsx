@@ -117,10 +117,10 @@ function Report({
   );
 }
 
-/** The inventory filter for the assets that count as untracked. Only AWS counts them by region. */
+/** The inventory filter for the assets that count as untracked. Only AWS counts them by region, if there is one. */
 function locationOf(workspace: Schema<"Workspace">): { account_id: string; region?: string } {
   const account = workspace.azure_subscription_id ?? workspace.gcp_project_id;
-  return account
-    ? { account_id: account }
+  return account || workspace.region === "global"
+    ? { account_id: account ?? workspace.aws_account_id }
     : { account_id: workspace.aws_account_id, region: workspace.region };
 }

@@ -107,7 +107,9 @@ fn evidence(row: &Row) -> Result<Evidence, DbError> {
 
 const SCANNED: &str = concat!(
     facts!(),
-    "SELECT f.id FROM facts f WHERE (f.is_listed OR $2 IS NOT NULL) AND ",
+    "SELECT f.id FROM facts f ",
+    include_str!("../sql/regions.sql"),
+    "WHERE (f.is_listed OR $2 IS NOT NULL) AND ",
     include_str!("../sql/scanned.sql")
 );
 

@@ -32,7 +32,10 @@ macro_rules! views {
             "SELECT f.*, (SELECT coalesce(sum(c.assets), 0)::bigint FROM inventory_counts c WHERE ",
             include_str!("../sql/untracked.sql"),
             ") AS untracked FROM ",
-            $rest
+            $rest,
+            "\n",
+            include_str!("../sql/regions.sql"),
+            "ORDER BY f.id DESC"
         )
     };
 }
@@ -75,7 +78,7 @@ const LIST: &str = views!(
       WHERE is_listed AND ($3::text IS NULL OR drift_status = $3) AND ($4::uuid IS NULL OR id < $4)
         AND ($6::boolean IS NULL OR (stale_reason IS NOT NULL) = $6)
         AND ($7::text IS NULL OR CASE $7 WHEN 'modified' THEN modified WHEN 'deleted' THEN deleted ELSE mismatch END > 0)
-      ORDER BY id DESC LIMIT $5) f ORDER BY id DESC",
+      ORDER BY id DESC LIMIT $5) f",
     "$8"
 );
 
@@ -106,8 +109,10 @@ pub(crate) async fn list(
 const TOTALS: &str = fleet!(
     @stored "$3";
     ", places AS MATERIALIZED (
-         SELECT DISTINCT business_unit_id, aws_account_id, region, azure_subscription_id, gcp_project_id
-         FROM fleet WHERE is_listed)
+         SELECT DISTINCT business_unit_id, aws_account_id, regions, azure_subscription_id, gcp_project_id
+         FROM fleet f ",
+    include_str!("../sql/regions.sql"),
+    "WHERE is_listed)
      SELECT count(*) AS total, count(*) FILTER (WHERE drift_status = 'drifted') AS drifted,
             count(*) FILTER (WHERE drift_status = 'unknown') AS unknown, count(stale_reason) AS stale,
             count(*) FILTER (WHERE is_checking) AS checking, coalesce(sum(modified), 0) AS modified,

@@ -262,9 +262,14 @@ async fn for_keys(tx: &Tx<'_>, sql: &str, unit: BusinessUnitId, keys: &[AssetKey
 
 const RECOUNT: &str = "
     WITH old AS (DELETE FROM inventory_counts WHERE business_unit_id = $1)
-    INSERT INTO inventory_counts (business_unit_id, provider, account_id, region, asset_type, iac_status, is_listed, assets)
-    SELECT $1, provider, account_id, region, asset_type, iac_status, scope_id IS NOT NULL, count(*)
-    FROM cloud_assets WHERE business_unit_id = $1 GROUP BY 2, 3, 4, 5, 6, 7";
+    INSERT INTO inventory_counts (business_unit_id, provider, account_id, region, asset_type, iac_status, is_listed, assets,
+                                  workspace_ids)
+    SELECT $1, provider, account_id, region, asset_type, iac_status, is_listed, sum(assets),
+           array_remove(array_agg(workspace_id), NULL)
+    FROM (SELECT provider, account_id, region, asset_type, iac_status, scope_id IS NOT NULL AS is_listed, workspace_id,
+                 count(*) AS assets
+          FROM cloud_assets WHERE business_unit_id = $1 GROUP BY 1, 2, 3, 4, 5, 6, 7) by_workspace
+    GROUP BY 2, 3, 4, 5, 6, 7";
 
 pub(crate) async fn recount(tx: &Tx<'_>, unit: BusinessUnitId) -> Result<(), DbError> {
     tx.execute(RECOUNT, &[&unit]).await.map(drop)
