@@ -238,9 +238,21 @@ async fn the_delete_policy_deletes_the_claims_of_a_ready_and_a_failed_instance_a
         world.apply(&catalog).await;
         let (id, namespace) = ready(&live).await;
         create_claim(&live, &namespace, "mounted");
-        create_claim(&live, &namespace, &format!("data-{}-0", live.release(&id).await));
-        assert_eq!(delete(&live, &id).await, ["mounted 1Gi"]);
-        assert_eq!(names(&namespace, "pvc"), ["mounted"]);
+        let release = live.release(&id).await;
+        let backup = format!("data-{release}-0-backup");
+        create_claim(&live, &namespace, &backup);
+        // As an operator would, create a StatefulSet that is not in the chart.
+        let set = MORE_CLAIMS.rsplit("---").next().unwrap().replace("store-1", &release);
+        let file = live.scratch.path().join("set.yaml");
+        std::fs::write(
+            &file,
+            set.replace("serviceName: web", "serviceName: web\n  replicas: 0").replace("Delete}", "Retain}"),
+        )
+        .unwrap();
+        kubectl(&namespace, &format!("create -f {}", file.display()));
+        create_claim(&live, &namespace, &format!("data-{release}-0"));
+        assert_eq!(delete(&live, &id).await, [format!("{backup} 1Gi"), "mounted 1Gi".to_owned()]);
+        assert_eq!(names(&namespace, "pvc"), [backup.as_str(), "mounted"]);
         assert!(names("default", "namespaces").contains(&namespace), "it still has a claim");
 
         world.apply(&catalog.replace("tag: \"1\"", "tag: never-ready").replace("10s", "5s")).await;

@@ -1,7 +1,8 @@
 //! Which PersistentVolumeClaims belong to an instance.
 //!
 //! A claim belongs to the instance whose label it has. The label is put only on claims that the chart creates, as objects
-//! or through a StatefulSet, and on claims whose name contains the unique release name. It is never overwritten.
+//! or through a StatefulSet, and on those that an operator creates with the unique release name in their name. It is never
+//! overwritten.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +16,7 @@ use plumbline_formats::releases::{
 };
 use serde_json::{Value, json};
 
-use super::{Attempt, is_terminating, name, owner, unless_denied};
+use super::{Attempt, is_terminating, name, owner, owner_references, unless_denied};
 use crate::error::StepError;
 use crate::helm::api::Target;
 
@@ -33,7 +34,8 @@ pub(super) struct Claims<'a> {
 pub(super) struct Found {
     /// The instance's claims, including those that the credentials may not label.
     pub(super) own: Vec<Value>,
-    /// The unlabelled claims of others, such as an operator, if the instance has its own namespace.
+    /// The unlabelled claims of others, such as an operator, if the instance has its own namespace or they have its
+    /// release name.
     pub(super) others: Vec<Value>,
 }
 
@@ -114,15 +116,25 @@ impl<'a> Claims<'a> {
         let is_candidate = |claim: &Value| !attempt.owns(claim) && self.is_from_chart(claim);
         // In a shared namespace, another release may have won the race for a StatefulSet's name.
         let mut sets = None;
-        if claims.iter().any(is_candidate) {
+        if claims
+            .iter()
+            .any(|claim| is_candidate(claim) || (!attempt.owns(claim) && self.has_release_name(claim)))
+        {
             sets = unless_denied(attempt.api.list(attempt.target("apps/v1", "StatefulSet"), "").await)?;
         }
+        let uses = |set: &Value, claim: &Value| !claims_of(set, std::slice::from_ref(claim)).is_empty();
         let is_uncontested = |claim: &Value| {
-            let uses = |set: &Value| !claims_of(set, std::slice::from_ref(claim)).is_empty();
-            sets.as_ref().is_some_and(|sets| !sets.iter().any(|set| is_foreign(set) && uses(set)))
+            sets.as_ref().is_some_and(|sets| !sets.iter().any(|set| is_foreign(set) && uses(set, claim)))
+        };
+        // The name alone proves nothing: a user's backup of a claim has it too.
+        let is_generated = |claim: &Value| {
+            self.is_from_chart(claim)
+                || !owner_references(claim).is_empty()
+                || sets.iter().flatten().any(|set| !is_foreign(set) && uses(set, claim))
         };
         let (own, mut others): (Vec<Value>, Vec<Value>) = claims.into_iter().partition(|claim| {
-            let is_named = self.has_release_name(claim) || (is_candidate(claim) && is_uncontested(claim));
+            let is_named = (self.has_release_name(claim) && is_generated(claim))
+                || (is_candidate(claim) && is_uncontested(claim));
             attempt.owns(claim) || (is_named && !is_foreign(claim))
         });
         let labels = json!({ "metadata": { "labels": attempt.labels() } });
@@ -132,7 +144,7 @@ impl<'a> Claims<'a> {
             }
         }
         if !attempt.order.has_own_namespace {
-            others.clear();
+            others.retain(|claim| self.has_release_name(claim) && !is_foreign(claim));
         }
         Ok(Some(Found { own, others }))
     }
