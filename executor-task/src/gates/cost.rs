@@ -100,6 +100,13 @@ fn permanent(error: impl std::fmt::Display) -> StepError {
 
 fn read_catalogue(session: &Session) -> Result<Option<Catalogue>, StepError> {
     let Some(path) = &session.settings.price_catalogue else { return Ok(None) };
+    let checkout = &session.layout.repo;
+    if path.starts_with(checkout) || path.canonicalize().is_ok_and(|path| path.starts_with(checkout)) {
+        return Err(permanent(
+            "the price catalog is in the run's checkout, where a change could set its own price; set \
+             PLUMBLINE_PRICE_CATALOGUE to a file outside it",
+        ));
+    }
     let length = fs::metadata(path).map_err(StepError::machine("failed to read the price catalogue"))?.len();
     if length > CATALOGUE_BYTES_MAX {
         return Err(permanent("the price catalogue is larger than 16 MiB"));

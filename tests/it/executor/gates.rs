@@ -243,6 +243,20 @@ async fn a_budget_blocks_what_costs_more_and_what_nobody_has_a_price_for() {
 }
 
 #[tokio::test]
+async fn a_price_catalog_in_the_checkout_is_refused() {
+    let mut world = ExecutorFixture::with(&[("main.tf", PLAIN), ("prices.json", "{}")]);
+    let checkouts = format!("plumbline.workspaces.{}", nix::unistd::geteuid());
+    let file =
+        std::env::temp_dir().join(checkouts).join(format!("{}/prices.json", world.bundle.workspace_id));
+    world.environment.push(("PLUMBLINE_PRICE_CATALOGUE".into(), file.display().to_string()));
+    set(&mut world, GateKind::Budget, GateMode::Enforce);
+
+    let report = told(&world.run().await, GateKind::Budget).unwrap();
+
+    assert!(report.result.is_closed() && format!("{report:?}").contains("its own price"), "{report:?}");
+}
+
+#[tokio::test]
 async fn no_gate_repeats_a_secret_of_the_plan() {
     let code = "variable \"password\" { sensitive = true }\nresource \"terraform_data\" \"one\" { input = var.password }\n";
     let mut world = ExecutorFixture::with(&[("main.tf", code)]);
