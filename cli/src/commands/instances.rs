@@ -279,10 +279,19 @@ async fn order(app: &App, args: OrderArgs, name: Option<String>) -> anyhow::Resu
         "deliver_to": super::replacement(&args.deliver_to, false), "deletion_protection": args.protect.then_some(true),
     });
     let ordered = app.client.call(routes::CREATE_INSTANCE, []).fields(body).creates(None).send().await?;
+    // The order has been placed, so a failure to read the catalog must not fail the command.
+    let services = super::catalog::service::entries(app).await.unwrap_or_default();
+    let is_halted =
+        services.iter().any(|one| one["name"] == args.service && one["rollout"]["state"] == "halted");
+    let halted =
+        "upgrades of this service are halted after a failure. The new instance still gets that version.";
+    super::runs::warn(&app.screen, is_halted.then(|| halted.to_owned()).into_iter());
+    let instance: Instance = ordered.read()?;
+    view::note_expiry(&app.screen, &instance);
     if args.wait {
         return until_ready(app, ordered).await;
     }
-    let name = ordered.read::<Instance>()?.name().to_owned();
+    let name = instance.name();
     app.screen
         .note(&format!("Provisioning can take a few minutes. Check progress: plumb instance status {name}"));
     show(app, &ordered)

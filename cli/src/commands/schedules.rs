@@ -224,8 +224,11 @@ fn tell(app: &App, document: &Document) -> anyhow::Result<Outcome> {
             schedule.next_times.iter().map(|time| time.format("%Y-%m-%d %H:%M UTC").to_string()).collect();
         let when =
             if times.is_empty() { "is paused".into() } else { format!("runs at {}", times.join(", ")) };
-        let approval =
-            if schedule.auto_approve && !times.is_empty() { "\nIt approves its own runs." } else { "" };
+        let approval = match schedule.command.as_str() {
+            _ if !schedule.auto_approve || times.is_empty() => "",
+            "destroy" => "\nIt approves its own runs: all resources and their data are destroyed without a review.",
+            _ => "\nIt approves its own runs: the tracked branch is applied without a review, including its hooks.",
+        };
         screen.print(&format!("The schedule {} {when}; id {}.{approval}", schedule.name, schedule.id))
     })
 }

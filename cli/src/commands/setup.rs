@@ -1,5 +1,6 @@
 //! The business unit's setup as one file. The server validates, compares and applies it.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -114,8 +115,15 @@ impl Source {
         let file = read_text(&self.file)?;
         let root = yaml::parse(file.as_bytes(), Dialect::Strict)
             .with_context(|| format!("cannot read {}", self.file.display()))?;
-        let mut secrets = json!({});
-        read_secrets(&root, &mut secrets)?;
+        let (mut secrets, mut names) = (json!({}), BTreeSet::new());
+        read_secrets(&root, &mut secrets, &mut names)?;
+        // Printed even with --quiet: a file can name any variable, and a reviewer must see which.
+        if !names.is_empty() {
+            eprintln!(
+                "The file reads these environment variables: {}",
+                plain(&Vec::from_iter(names).join(", "))
+            );
+        }
         Ok(Value::Object(given(json!({
             "file": file, "secrets": secrets, "prune": self.prune, "allow_other_unit": self.allow_other_unit,
             "overwrite": self.overwrite.then_some(true),
@@ -124,11 +132,16 @@ impl Source {
 }
 
 /// The server decides what an unset or empty variable means.
-fn read_secrets(node: &Node, secrets: &mut Value) -> anyhow::Result<()> {
+fn read_secrets<'a>(
+    node: &'a Node,
+    secrets: &mut Value,
+    names: &mut BTreeSet<&'a str>,
+) -> anyhow::Result<()> {
     if let Some(name) = node.get("from_env").and_then(Node::text) {
         if name == "PLUMB_API_KEY" {
             return Err(Usage::error(format!("line {}: a setup file cannot refer to {name}", node.line())));
         }
+        names.insert(name);
         if let Some(value) = std::env::var_os(name) {
             secrets[name] = value
                 .to_str()
@@ -137,7 +150,7 @@ fn read_secrets(node: &Node, secrets: &mut Value) -> anyhow::Result<()> {
         }
     }
     for child in node.pairs().map(|(_, value)| value).chain(node.items()) {
-        read_secrets(child, secrets)?;
+        read_secrets(child, secrets, names)?;
     }
     Ok(())
 }

@@ -170,3 +170,27 @@ async fn the_list_of_integrations_has_the_fields_that_are_set() {
     assert_eq!(Vec::from_iter(table.stdout.lines().skip(1)), expected, "{table:?}");
     assert_eq!(document["items"][0], json!({ "name": "checkov", "settings": settings }));
 }
+
+#[tokio::test]
+async fn a_setting_that_exposes_credentials_or_data_says_so() {
+    let server = FakeServer::start().await;
+    let plumb = Plumb::signed_in(&server).await;
+    let view = Reply::json(&json!({ "order": "before_plan" })).header("etag", "\"v1\"");
+    for (line, warning) in [
+        ("checkov order=beside_plan", Some("providers run with credentials")),
+        ("checkov order=before_plan", None),
+        ("infracost --secret api_key", Some("Infracost receives")),
+    ] {
+        let words = Vec::from_iter(["integration", "set"].into_iter().chain(line.split(' ')));
+        for method in ["GET", "PUT"] {
+            server.on(method, &format!("/integrations/{}", words[2]), [view.clone()]);
+        }
+        let ran = if words.contains(&"--secret") {
+            plumb.run_with(&words, "key\n").await
+        } else {
+            plumb.run(&words).await
+        };
+        assert_eq!((ran.code, ran.stderr.contains("Warning")), (0, warning.is_some()), "{ran:?}");
+        assert!(ran.stderr.contains(warning.unwrap_or_default()), "{ran:?}");
+    }
+}

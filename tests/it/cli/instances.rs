@@ -172,7 +172,7 @@ async fn an_input_gets_the_type_of_its_schema() {
 #[tokio::test]
 async fn the_delete_prompt_states_the_volume_policy() {
     for (fields, effect) in [
-        (json!({ "namespace": "n", "volumes": "retain" }), "volumes are retained"),
+        (json!({ "namespace": "n", "volumes": "retain" }), "volumes are retained, but not their password"),
         (json!({ "namespace": "n", "volumes": "delete" }), "data are deleted"),
         (json!({ "namespace": "n" }), "may be lost"),
         (json!({ "volumes": null }), "are destroyed"),
@@ -293,5 +293,31 @@ async fn waiting_fails_if_the_instance_is_down_or_was_not_restored() {
         );
         let ran = plumb.run(&["instance", "delete", ID, "--cancel", "--wait"]).await;
         assert_eq!(ran.code, code, "{problem}: {ran:?}");
+    }
+}
+
+#[tokio::test]
+async fn an_order_names_a_halted_rollout_and_every_way_to_expiry_names_the_deletion() {
+    for is_risky in [true, false] {
+        let fields = json!({ "deletion_protection": !is_risky });
+        let (server, plumb) = serving(&fields).await;
+        let rollout = json!({ "state": if is_risky { "halted" } else { "rolling" } });
+        server.on(
+            "GET",
+            "/catalog",
+            [Reply::json(&json!({ "services": [{ "name": "web", "rollout": rollout }] }))],
+        );
+        for path in ["/instances".to_owned(), format!("/instances/{ID}/cancel-deletion")] {
+            server.on("POST", &path, [Reply::json(&with(&fields))]);
+        }
+
+        let ordered = plumb.run(&["instance", "order", "web", "--size", "small"]).await;
+        let unprotected = plumb.run(&["instance", "update", ID, "--unprotect"]).await;
+        let restored = plumb.run(&["instance", "delete", ID, "--cancel"]).await;
+
+        assert_eq!(ordered.stderr.contains("halted after a failure"), is_risky, "{ordered:?}");
+        for ran in [ordered, unprotected, restored] {
+            assert_eq!((ran.code, ran.stderr.contains("will be deleted at 2120")), (0, is_risky), "{ran:?}");
+        }
     }
 }

@@ -54,7 +54,10 @@ async fn a_scan_waits_for_the_listing_and_the_classification_and_fails_if_a_scop
 
         assert_eq!(scanned.code, code, "{scanned:?}");
         assert!(scanned.stdout.contains(stale_reason.unwrap_or("current")), "{scanned:?}");
-        assert!(scanned.stdout.contains(" 77\n"), "{scanned:?}");
+        assert!(
+            scanned.stdout.contains(" 77\n") && scanned.stdout.contains("only those in use"),
+            "{scanned:?}"
+        );
     }
 }
 

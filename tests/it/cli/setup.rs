@@ -27,6 +27,7 @@ async fn an_apply_sends_the_confirmed_changes_until_none_is_left() {
 
     let compared = plumb.run(&["setup", "diff", file, "--exit-code", "--quiet"]).await;
     assert!(compared.stderr.contains("Warning: kept"), "{compared:?}");
+    assert!(compared.stderr.contains("environment variables: SETUP_SET, SETUP_UNSET"), "{compared:?}");
     assert!(compared.code == 4 && compared.stdout.contains("+ team b\nAccess: team a gains"), "{compared:?}");
     let unconfirmed = plumb.run(&["setup", "apply", file]).await;
     assert_eq!(unconfirmed.code, 2, "{unconfirmed:?}");

@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use super::InitArgs;
 use crate::api::{Document, routes};
 use crate::app::App;
+use crate::commands::integrations::BESIDE_PLAN;
 use crate::commands::runs;
 
 pub(super) const BLOCK_ON: [&str; 2] = ["serious", "all"];
@@ -36,5 +37,6 @@ pub(super) async fn configure(app: &App, args: &InitArgs, seen: &Document) -> an
     eprintln!(
         "Set the scan of the whole business unit: plumb integration set checkov block_on={block_on} order={order}"
     );
+    runs::warn(&app.screen, (order == "beside_plan").then(|| BESIDE_PLAN.to_owned()).into_iter());
     Ok(())
 }

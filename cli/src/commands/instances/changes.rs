@@ -8,7 +8,7 @@ use plumbline_core::formats::text::parse_seconds;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::view::{Instance, get, show, when};
+use super::view::{Instance, get, note_expiry, show, when};
 use super::{inputs, previews, waits};
 use crate::api::routes;
 use crate::app::App;
@@ -139,11 +139,15 @@ async fn send(
             return Ok(Outcome::Failed);
         }
     }
+    let unprotects = fields["deletion_protection"] == false;
     let changed = app.client.call(routes::UPDATE_INSTANCE, [&id.to_string()]).fields(fields).send().await?;
+    let after: Instance = changed.read()?;
+    if unprotects {
+        note_expiry(&app.screen, &after);
+    }
     if !options.wait {
         return show(app, &changed);
     }
-    let after: Instance = changed.read()?;
     // If the request installs nothing, the result of an earlier change is not its result.
     let is_idle = (&before.size, &before.inputs) == (&after.size, &after.inputs)
         && waits::change_result(before).is_some();

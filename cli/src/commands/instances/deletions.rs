@@ -4,7 +4,7 @@ use clap::Args;
 use serde_json::json;
 use uuid::Uuid;
 
-use super::view::{Instance, get, show};
+use super::view::{Instance, get, note_expiry, show};
 use super::waits;
 use crate::api::routes;
 use crate::app::App;
@@ -37,6 +37,7 @@ pub(super) async fn run(
     let id = id.to_string();
     if recovery.cancel {
         let instance = app.client.call(routes::CANCEL_INSTANCE_DELETION, [&id]).send().await?;
+        note_expiry(&app.screen, &instance.read()?);
         return if wait { waits::until_restored(app, instance).await } else { show(app, &instance) };
     }
     if !yes && app.declines_deletion(false, &question(&get(app, &id).await?.read()?, recovery)).await? {
@@ -60,7 +61,7 @@ pub(super) async fn run(
 fn question(instance: &Instance, recovery: &Recovery) -> String {
     let effect = match instance.volumes.as_deref() {
         _ if recovery.forget => "Its resources stay in place and are no longer managed.",
-        Some("retain") => "Its volumes are retained.",
+        Some("retain") => "Its volumes are retained, but not their password: save the outputs first.",
         Some("delete") => "Its volumes and their data are deleted.",
         None if instance.namespace.is_none() => "Its resources and their data are destroyed.",
         _ => "Its data may be lost.",

@@ -143,6 +143,16 @@ pub(crate) fn show_attention(screen: &Screen, instances: &[Instance]) -> anyhow:
     Ok(())
 }
 
+/// For a command that has just made the instance subject to its TTL.
+pub(super) fn note_expiry(screen: &Screen, instance: &Instance) {
+    if let Some(at) = instance.expires_at.filter(|_| !instance.deletion_protection) {
+        let (name, at) = (instance.name(), when(at));
+        screen.note(&format!(
+            "{name} will be deleted at {at}. To keep it longer: plumb instance extend {name} TTL"
+        ));
+    }
+}
+
 pub(super) fn when(at: DateTime<Utc>) -> String {
     at.format("%Y-%m-%d %H:%M UTC").to_string()
 }

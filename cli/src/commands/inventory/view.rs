@@ -15,6 +15,8 @@ use crate::output::{Screen, Table, Tone, ago, facts};
 const NO_SCOPES: &str = "No matching cloud account has been scanned.
 Register one with `plumb account`, unless you already have, then run: plumb inventory scan";
 
+const REGIONS: &str = "only those in use; `plumb inventory scans` lists them";
+
 pub(super) const COLUMNS: &[Column<CloudAsset>] = &[
     ("id", |asset| asset.id.to_string()),
     ("asset_id", |asset| asset.asset_id.clone()),
@@ -54,6 +56,7 @@ pub(super) fn summary(screen: &Screen, summary: InventorySummary) -> anyhow::Res
         ("  listed assets only", percent(summary.listed_codification_pct)),
         ("source", (!sources.is_empty()).then(|| sources.join("\n"))),
         ("scanned", scanned.or_else(|| Some("never".into()))),
+        ("regions", summary.sources.contains(&ListingSource::TaggingApi).then(|| REGIONS.into())),
     ]))?;
     let mut problems: Vec<String> = Vec::new();
     for scope in &summary.stale_scopes {
@@ -93,8 +96,8 @@ fn unadopted(summary: &InventorySummary) -> Option<String> {
     let count = summary.workspaces_without_state;
     (count > 0 && summary.counts.unmanaged > 0).then(|| {
         format!(
-            "Workspaces without a state in Plumbline: {count}. Resources in other backends appear as unmanaged; \
-             before you import any, run: plumb workspace adopt --all"
+            "Workspaces without a state in Plumbline: {count}. Resources in other backends appear as unmanaged. \
+             Before you import any, plan the workspaces that keep their backend, and adopt the others' states."
         )
     })
 }

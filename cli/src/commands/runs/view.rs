@@ -356,6 +356,10 @@ pub(super) fn cancelled(run: &Run) -> String {
         "failed" if run.status_reason.as_deref() == Some("cancelled") => {
             format!("Run {} was cancelled after its approval, so its status is failed.", run.id)
         }
+        "applying" => format!(
+            "Requested cancellation of run {}. The apply is being interrupted, and changes that it has made are not rolled back.",
+            run.id
+        ),
         status => format!("Requested cancellation of run {}; its status is {status}.", run.id),
     }
 }

@@ -27,6 +27,14 @@ pub(super) async fn of_steps(plan: &Plan) -> Result<Vec<String>, Problem> {
     if plan.input.prune && !plan.file.is_version_1 {
         found.push("--prune has no effect: a version 2 file deletes exactly what has left it.".into());
     }
+    let is_version_last = plan.file.root.pairs().last().is_some_and(|(key, _)| key == "version");
+    // Only these applies delete what the file omits.
+    if !is_version_last && (plan.input.prune || !plan.file.is_version_1) {
+        found.push(
+            "Move `version` to the last line. Otherwise, a truncated file is accepted, and deletes the objects that were cut off."
+                .into(),
+        );
+    }
     Ok(found)
 }
 

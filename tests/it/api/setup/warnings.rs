@@ -96,3 +96,17 @@ async fn a_diff_refuses_a_state_mode_that_the_apply_would_refuse() {
 
     assert_has(&refused, &["state_mode", "plumb workspace adopt"]);
 }
+
+#[tokio::test]
+async fn a_file_that_can_delete_is_told_to_end_with_its_version() {
+    let plane = TestPlane::start().await;
+    let admin = prepare(&plane).await;
+    for (file, is_warned) in [
+        ("version: 2\nbusiness_unit: default", true),
+        ("business_unit: default\nversion: 2", false),
+        ("version: 1\nbusiness_unit: default", false),
+    ] {
+        let warnings = diff(&admin, &request(file)).await["warnings"].to_string();
+        assert_eq!(warnings.contains("Move `version` to the last line"), is_warned, "{file}: {warnings}");
+    }
+}

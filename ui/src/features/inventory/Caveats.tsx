@@ -47,8 +47,8 @@ export function UnadoptedStates({ summary }: { summary: Schema<"InventorySummary
   return (
     <Notice>
       {count(summary.workspaces_without_state, "workspace has", "workspaces have")} no state in Plumbline.
-      Resources in another backend appear as unmanaged, so run <code>plumb workspace adopt --all</code> before
-      you import any.
+      Resources in another backend appear as unmanaged. Before you import any, plan the workspaces that keep
+      their backend, and adopt the states of the others.
     </Notice>
   );
 }

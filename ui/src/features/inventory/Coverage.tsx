@@ -34,6 +34,10 @@ export function Coverage({ summary }: { summary: Schema<"InventorySummary"> }): 
                 ["Oldest scan", <Time at={summary.scanned_at} />],
                 ["Listed by", summary.sources.map((source) => SOURCES[source]).join(", ")],
                 [
+                  "AWS regions",
+                  summary.sources.includes("tagging_api") && "Only those in use. Scans lists them.",
+                ],
+                [
                   "Listed assets only",
                   typeof listedShare === "number" &&
                     listedShare !== share &&

@@ -59,5 +59,5 @@ export function dataOnDeletion({ volumes }: Schema<"Instance">): string {
   if (!volumes) return "All of its data is deleted.";
   return volumes === "delete"
     ? "Its volumes and all data on them are deleted."
-    : "Its volumes are retained in the cluster, and listed on this page until you delete them with kubectl.";
+    : "Its volumes are retained in the cluster, and listed on this page until you delete them with kubectl. Their password is not retained: save the outputs first.";
 }

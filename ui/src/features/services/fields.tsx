@@ -74,7 +74,7 @@ export function ProtectionField({ current }: { current?: boolean }): ReactNode {
     <Checkbox
       name="deletion_protection"
       label="Deletion protection"
-      hint="The instance cannot be deleted, and is kept when it expires."
+      hint={`The instance cannot be deleted, and is kept when it expires.${current ? " If you turn this off after it has expired, it is deleted in 24 hours." : ""}`}
       defaultChecked={current}
     />
   );

@@ -305,7 +305,12 @@ export const INTEGRATIONS: {
     state: (view) => configured(view.api_key.configured),
     tested: "Infracost accepted the API key.",
     fields: [
-      { name: "api_key", label: "API key", type: "secret" },
+      {
+        name: "api_key",
+        label: "API key",
+        type: "secret",
+        hint: "Infracost receives the attributes that determine prices, resource counts and a project name.",
+      },
       { name: "currency", label: "Currency", placeholder: "USD", hint: "Three capital letters." },
     ],
   },
