@@ -73,7 +73,7 @@ fn declared(session: &Session, directory: &Path, module: &Module) -> Option<Stri
 }
 
 fn report(session: &Session, found: &str, log: &Log) -> Result<(), StepError> {
-    let workspace = session.bundle.workspace_id;
+    let workspace = session.workspace_argument();
     let problem = format!(
         "{found}, and Plumbline has no state for this workspace, so existing resources would be created again"
     );

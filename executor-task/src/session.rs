@@ -265,6 +265,11 @@ impl Session {
         self.bundle.plan.as_ref().ok_or_else(|| StepError::Permanent("there is no plan to apply".into()))
     }
 
+    /// The workspace as an argument of a suggested `plumb` command. An older server supplies only its ID.
+    pub(crate) fn workspace_argument(&self) -> String {
+        self.extras.workspace_argument.clone().unwrap_or_else(|| self.bundle.workspace_id.to_string())
+    }
+
     /// Makes directories that no earlier call has seen.
     pub(crate) fn clean(&self) -> Result<Clean, StepError> {
         let beside = |path: &Path, prefix| {

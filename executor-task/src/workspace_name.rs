@@ -69,8 +69,9 @@ pub(crate) fn set(
         && terraform.selected_workspace().is_none()
     {
         let summary = "the configuration uses terraform.workspace, which is \"default\" in this run";
-        let id = session.bundle.workspace_id;
-        let remedy = format!("Set the name with `plumb workspace update {id} --terraform-workspace NAME`");
+        let workspace = session.workspace_argument();
+        let remedy =
+            format!("Set the name with `plumb workspace update {workspace} --terraform-workspace NAME`");
         log.warning(Notice::warning("default_workspace_name", summary).remedy(remedy));
     }
     let Some(name) = to_substitute(session).filter(|_| !users.is_empty()) else { return Ok(()) };

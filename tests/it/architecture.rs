@@ -6,6 +6,7 @@ mod images;
 mod landmarks;
 mod layers;
 mod pull_requests;
+mod remedies;
 mod runs;
 mod stages;
 mod stores;

@@ -248,11 +248,12 @@ async fn tell_check(app: &App, saved: Document) -> anyhow::Result<Outcome> {
     .await?;
     let is_valid = document.read::<Policy>()?.check.status == "passed";
     app.show(&document, |screen, Shown { policy, applicability, enforcement }| {
-        let Policy { id, name, version, check, .. } = policy;
+        let Policy { name, version, check, .. } = policy;
         match check.reason {
             Some(cause) if check.status == "waiting" => screen.print(&format!(
                 "Saved {name} as version {version}, but validation could not run: {cause}\n\
-                 The server retries automatically. For the result, run: plumb policy versions {id}"
+                 The server retries automatically. For the result, run: plumb policy versions {}",
+                plumbline_core::formats::text::shell_word(&name)
             ))?,
             Some(reason) => screen
                 .print(&format!("Saved {name} as version {version}, but validation failed: {reason}"))?,

@@ -44,7 +44,7 @@ pub(super) fn for_error(Diagnostic { summary, detail, .. }: &Diagnostic) -> Opti
 
 /// The remedy for a missing or wrong value. `None` if the value comes from a file of the repository.
 pub(super) fn for_variable(workspace: &Workspace<'_>, name: &str, diagnostic: &Diagnostic) -> Option<String> {
-    let id = &workspace.id;
+    let argument = &workspace.argument;
     if diagnostic.summary == "No value for required variable" {
         if workspace.variables.iter().any(|variable| variable.key == name && variable.is_secret) {
             return Some(format!(
@@ -53,7 +53,7 @@ pub(super) fn for_variable(workspace: &Workspace<'_>, name: &str, diagnostic: &D
         }
         let value = if looks_secret(name, None, false) { "--secret --value-stdin" } else { "VALUE" };
         return Some(format!(
-            "Set the variable: `plumb var set {name} {value} --workspace {id}`. Add `--hcl` for a list, map or object."
+            "Set the variable: `plumb var set {name} {value} --workspace {argument}`. Add `--hcl` for a list, map or object."
         ));
     }
     let variable = workspace.variables.iter().find(|variable| variable.key == name)?;
@@ -72,7 +72,7 @@ pub(super) fn for_variable(workspace: &Workspace<'_>, name: &str, diagnostic: &D
         format!("Correct the workspace variable {name}: `plumb var set {name} VALUE")
     };
     Some(format!(
-        "{advice} --workspace {id}`. If it is set elsewhere, `plumb var effective {id}` shows where."
+        "{advice} --workspace {argument}`. If it is set elsewhere, `plumb var effective {argument}` shows where."
     ))
 }
 

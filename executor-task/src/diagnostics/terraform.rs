@@ -71,7 +71,8 @@ impl Diagnostic {
 
 /// What a notice needs to know about the workspace.
 pub(super) struct Workspace<'a> {
-    pub(super) id: String,
+    /// How a `plumb` command refers to it.
+    pub(super) argument: String,
     pub(super) directories: Directories,
     /// From the root of the repository.
     pub(super) working_dir: &'a str,
@@ -100,7 +101,7 @@ struct Collected {
 impl<'a> Diagnostics<'a> {
     pub(crate) fn new(session: &'a Session, log: &'a Log, command: &'a str) -> Self {
         let workspace = Workspace {
-            id: session.bundle.workspace_id.to_string(),
+            argument: session.workspace_argument(),
             directories: Directories::of(session),
             working_dir: &session.bundle.source.working_dir,
             variables: &session.bundle.variables,

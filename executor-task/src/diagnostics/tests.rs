@@ -42,7 +42,7 @@ fn collect(command: &str, mut ended: Ended, feed: impl Fn(&Diagnostics<'_>)) -> 
     });
     let directories = Directories { repository: "/tmp/repo".into(), generated: "/tmp/run/given".into() };
     let workspace =
-        Workspace { id: "W".into(), directories, working_dir: "stacks/web", variables: &variables };
+        Workspace { argument: "W".into(), directories, working_dir: "stacks/web", variables: &variables };
     let diagnostics = Diagnostics::of(workspace, &secrets, &log, command);
     feed(&diagnostics);
     diagnostics.conclude(&mut ended);

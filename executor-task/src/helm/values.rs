@@ -107,7 +107,9 @@ impl Values {
                 other => is_named || named.contains(&other.to_string()),
             }
         };
-        if let Some(notice) = dropped_notice(&dropped, release, &bundle.workspace_id.to_string(), is_secret) {
+        if let Some(notice) =
+            dropped_notice(&dropped, release, &client.session.workspace_argument(), is_secret)
+        {
             log.warning(notice);
         }
         Ok(())

@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 
 use http::StatusCode;
+use plumbline_core::formats::text::short_id;
 use plumbline_core::platform::access::Role;
+use plumbline_core::targets::workspaces::lookups;
 use plumbline_test_support::store::state_client::insert_workspace;
 use plumbline_test_support::world::WorkspaceFixture;
 use serde_json::{Value, json};
@@ -30,6 +32,24 @@ async fn a_workspace_gets_the_shortest_name_that_identifies_it() {
     }
     let key = world.scoped_key(&id).await;
     assert_eq!(each(&world.read_as(&key, &path).await, "name"), json!(["web"]));
+}
+
+#[tokio::test]
+async fn a_suggested_command_has_an_id_only_if_no_name_identifies_the_workspace() {
+    let world = WorkspaceFixture::new().await;
+    let id = world.add_workspace(json!({ "name": "web", "environment": "prod" })).await;
+    let argument = async || {
+        lookups::argument(&world.plane.db().conn().await.unwrap(), id.parse().unwrap()).await.unwrap()
+    };
+    assert_eq!(argument().await, "web");
+
+    for (environment, expected) in [("dev", "web@prod"), ("prod", id.as_str())] {
+        world
+            .add_workspace(json!({ "name": "web", "environment": environment, "region": "eu-west-3" }))
+            .await;
+        assert_eq!(argument().await, expected);
+    }
+    assert_eq!(short_id(id.parse().unwrap()), id[28..]);
 }
 
 #[tokio::test]

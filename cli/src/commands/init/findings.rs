@@ -32,8 +32,10 @@ pub(super) async fn offer(
         };
         let (found, is_broken) = (Acceptable::of(&scan), scan.result.verdict == Verdict::Broken);
         if is_broken || found.not_acceptable > 0 || found.not_listed > 0 {
-            app.screen.note(&format!("warning: A scan is incomplete, which blocks later runs despite a baseline: plumb run findings {id}"
-                ));
+            let short = app.named(&id).await;
+            app.screen.note(&format!(
+                "warning: A scan is incomplete, which blocks later runs despite a baseline: plumb run findings {short}"
+            ));
             passes = false;
         }
         scans.extend((!is_broken && !found.findings.is_empty()).then_some((run, scan)));

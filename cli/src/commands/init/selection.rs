@@ -159,8 +159,9 @@ fn check(stack: &Stack, source: &Source) -> anyhow::Result<()> {
     {
         anyhow::bail!(
             "{path} is imported from another URL of this repository, and would get a second workspace. Use one URL: \
-             plumb workspace update {} --repo-url {url}",
-            other.id
+             plumb workspace update {}@{} --repo-url {url}",
+            other.name,
+            other.environment
         );
     }
     Ok(())

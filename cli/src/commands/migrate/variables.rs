@@ -140,8 +140,9 @@ impl Migration<'_> {
         if is_secret && copy.as_ref().is_some_and(|it| it.is_secret) {
             let scope = if kind == WORKSPACES { "--workspace" } else { "--variable-set" };
             let env = if category == "env" { " --env" } else { "" };
+            let owner = self.app.named(id).await;
             notes.kept.push(format!(
-                "the stored secret of {label}; to replace it, run: plumb var set {key}{env} --secret {scope} {id} \
+                "the stored secret of {label}; to replace it, run: plumb var set {key}{env} --secret {scope} {owner} \
                  --value-file FILE"
             ));
         }

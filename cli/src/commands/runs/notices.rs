@@ -34,7 +34,10 @@ pub(in crate::commands) struct Review {
 impl Review {
     /// How the run differs from an ordinary one, and then its notices. `None` if there is nothing to say.
     pub(in crate::commands) fn text(&self, screen: &Screen) -> Option<String> {
-        let parts = [Some(self.conditions().join("\n")).filter(|text| !text.is_empty()), self.list(screen)];
+        let parts = [
+            Some(screen.named(&self.conditions().join("\n"))).filter(|text| !text.is_empty()),
+            self.list(screen),
+        ];
         parts.into_iter().flatten().reduce(|conditions, list| format!("{conditions}\n\n{list}"))
     }
 

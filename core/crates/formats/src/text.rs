@@ -119,6 +119,12 @@ pub fn shell_word(text: &str) -> String {
     if is_plain { text.to_owned() } else { format!("'{}'", text.replace('\'', r"'\''")) }
 }
 
+/// The end of a run's or instance's ID, as an argument of a suggested `plumb` command.
+#[doc(hidden)]
+pub fn short_id(id: uuid::Uuid) -> String {
+    format!("{:08x}", id.as_u128() & u128::from(u32::MAX))
+}
+
 /// Whether a text is one line that can be shown: 1 to `chars_max` characters, not blank, without control characters.
 pub fn is_line(text: &str, chars_max: usize) -> bool {
     (1..=chars_max).contains(&text.chars().count())

@@ -265,7 +265,7 @@ fn new_drift_is_named_with_its_remedies_as_plain_text_on_every_channel() {
     let message = Message::of(&drifted, None, URL);
     let list = "New drift:\nmodified a.b[\"<!here> *x*\"]: size, tags.team\ndeleted a.gone\n\
                 3 not listed here; see the run's plan";
-    let remedy = "To revert the drift, run `plumb drift repair net <!channel>`. \
+    let remedy = "To revert the drift, run `plumb drift repair net <!channel>@prod`. \
                   To accept it, change the code to match and remove deleted resources from it.";
     let slack = slack::render(&message, ID);
     assert_eq!(markup(&slack), Vec::<&str>::new());

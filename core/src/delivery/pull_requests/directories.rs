@@ -10,8 +10,8 @@ const ARGUMENT_BYTES_MAX: usize = 200;
 
 /// An affected workspace that is not opted in.
 pub(super) fn not_opted_in(workspace: &Named, kind: WorkspaceKind) -> UnplannedDirectory {
-    let id = workspace.id.to_string();
-    let name = if workspace.has_namesake { &id } else { argument(&workspace.name, &id) };
+    let qualified = format!("{}@{}", workspace.name, workspace.environment);
+    let name = argument(if workspace.has_namesake { &qualified } else { &workspace.name }, "WORKSPACE");
     UnplannedDirectory {
         workspace_id: Some(workspace.id),
         workspace_name: Some(workspace.name.clone()),

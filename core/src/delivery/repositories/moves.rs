@@ -19,6 +19,7 @@ use crate::platform::audit::{ActionName, Entry};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::targets::forges::Identity;
 use crate::targets::git_credentials::{GitCredentialError, forge_apis, uses};
+use crate::targets::workspaces::lookups;
 
 const MOVE: ActionName = ActionName("repository.move");
 /// The start of the error of a move that was not followed.
@@ -100,7 +101,7 @@ pub(crate) async fn follow(
         None
     };
     if let Some(why) = obstacle {
-        return Ok(Err(refusal(repository, moved, &members, why)));
+        return Ok(Err(refusal(tx, repository, moved, &members, why).await?));
     }
     let url = moved.url_for(&repository.url);
     tx.execute(MOVE_REPOSITORY, &[&id, &moved.key, &url]).await?;
@@ -184,22 +185,30 @@ fn with_path(url: &RepoUrl, forge: ForgeKind, path: &str) -> Option<RepoUrl> {
     RepoUrl::parse(&format!("{start}{path}{end}"), LocalRepos::Refused).ok()
 }
 
-fn refusal(repository: &Repository, moved: &Move, members: &[(WorkspaceId, String)], why: &str) -> String {
-    let update = |(id, url): &(WorkspaceId, String)| {
-        format!("`plumb workspace update {id} --repo-url {}`", moved.url_for(url))
-    };
-    let updates = Vec::from_iter(members.iter().take(COMMANDS_MAX).map(update)).join(", ");
+async fn refusal(
+    tx: &Tx<'_>,
+    repository: &Repository,
+    moved: &Move,
+    members: &[(WorkspaceId, String)],
+    why: &str,
+) -> Result<String, DbError> {
+    let mut updates = Vec::new();
+    for (id, url) in members.iter().take(COMMANDS_MAX) {
+        let workspace = lookups::argument(tx, *id).await?;
+        updates.push(format!("`plumb workspace update {workspace} --repo-url {}`", moved.url_for(url)));
+    }
+    let updates = updates.join(", ");
     let more = match members.len().saturating_sub(COMMANDS_MAX) {
         0 => String::new(),
         count => format!(" and the same for {count} more"),
     };
-    format!(
+    Ok(format!(
         "{MOVED} {}, and was not followed because {why}; to follow it, run {updates}{more}, then \
          `plumb repo connect {} --forge {}`",
         moved.key,
         moved.url_for(&repository.url),
         repository.forge
-    )
+    ))
 }
 
 #[cfg(test)]

@@ -162,7 +162,7 @@ pub(crate) async fn require_mode(
     }
     let what =
         if mode == UploadMode::Off { "does not accept uploaded code" } else { "only plans uploaded code" };
-    let name = &workspace.name;
+    let name = workspaces::lookups::argument(query, workspace.id).await?;
     let reason = format!(
         "workspace {name} {what}; commit the code, or ask an admin to run `plumb workspace update {name} --uploads {needed}`"
     );

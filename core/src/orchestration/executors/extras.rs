@@ -40,6 +40,7 @@ pub(super) async fn load(tx: &Tx<'_>, deps: &Deps, bundle: &Bundle) -> Result<Ru
         scan,
         selection,
         is_in_pool,
+        workspace_argument: Some(workspaces::lookups::argument(tx, workspace.id).await?),
         state_check: match source {
             Source::StateCheck => Some(state_checks::service::get_request(tx, bundle.run_id).await?),
             _ => None,

@@ -7,6 +7,7 @@ use serde_json::json;
 
 use super::{Workspace, store};
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
+use crate::formats::text::shell_word;
 use crate::platform::access::Scope;
 use crate::platform::db::{DbError, Query};
 
@@ -46,6 +47,18 @@ pub struct Details {
 /// The name of a workspace's project.
 pub fn project_of(workspace: &Workspace) -> &str {
     workspace.tags.get(PROJECT_TAG).filter(|name| !name.is_empty()).map_or(DEFAULT_PROJECT, String::as_str)
+}
+
+/// The workspace as an argument of a suggested `plumb` command: `NAME`, or `NAME@ENVIRONMENT` if the name is ambiguous.
+/// It is the ID only if neither identifies the workspace.
+pub async fn argument(query: &impl Query, id: WorkspaceId) -> Result<String, DbError> {
+    Ok(match store::find_namesakes(query, id).await? {
+        Some(found) if found.with_name == 1 => shell_word(&found.name),
+        Some(found) if found.with_both == 1 => {
+            format!("{}@{}", shell_word(&found.name), shell_word(&found.environment))
+        }
+        _ => id.to_string(),
+    })
 }
 
 // The expression must match the index `workspaces_by_name`.

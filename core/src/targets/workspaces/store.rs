@@ -379,3 +379,33 @@ const LACKS_AWS_ACCOUNT: &str = "
 pub(super) async fn lacks_aws_account(query: &impl Query, id: WorkspaceId) -> Result<bool, DbError> {
     Ok(query.query_opt(LACKS_AWS_ACCOUNT, &[&id]).await?.is_some())
 }
+
+// The comparison in lower case selects the index `workspaces_by_name`.
+const NAMESAKES: &str = r#"
+    SELECT w.name, w.environment, count(*) AS namesakes, count(*) FILTER (WHERE o.environment = w.environment) AS twins
+    FROM workspaces w JOIN workspaces o ON o.business_unit_id = w.business_unit_id
+         AND lower(o.name) COLLATE "C" = lower(w.name) COLLATE "C" AND o.name = w.name
+         AND o.instance_id IS NULL AND o.proposed_by IS NULL
+    WHERE w.id = $1 AND w.instance_id IS NULL AND w.proposed_by IS NULL
+    GROUP BY w.name, w.environment"#;
+
+/// A workspace's name and environment, and how many workspaces have them, itself included.
+pub(super) struct Namesakes {
+    pub(super) name: String,
+    pub(super) environment: String,
+    pub(super) with_name: i64,
+    pub(super) with_both: i64,
+}
+
+/// `None` for a workspace that cannot be found by name.
+pub(super) async fn find_namesakes(
+    query: &impl Query,
+    id: WorkspaceId,
+) -> Result<Option<Namesakes>, DbError> {
+    Ok(query.query_opt(NAMESAKES, &[&id]).await?.map(|row| Namesakes {
+        name: row.get("name"),
+        environment: row.get("environment"),
+        with_name: row.get("namesakes"),
+        with_both: row.get("twins"),
+    }))
+}

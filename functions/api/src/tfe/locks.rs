@@ -49,7 +49,7 @@ async fn lock(
     match tfe::lock(&deps, &ctx, id, reason.unwrap_or_default()).await {
         Ok(()) => Ok(Document::one(workspaces::resource(&deps, &ctx, id).await?)),
         Err(StateError::Locked { holder }) => Err(locked("The workspace is already locked", &holder)),
-        Err(error) => Err(state_versions::refused(error, id)),
+        Err(error) => Err(state_versions::refused(&deps, &ctx, error, id).await),
     }
 }
 

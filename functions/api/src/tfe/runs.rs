@@ -11,6 +11,7 @@ use plumbline_core::delivery::source_uploads::service::MODE_FIELD;
 use plumbline_core::formats::ids::RunId;
 use plumbline_core::formats::links;
 use plumbline_core::formats::protocol::{RunCommand, RunPhase};
+use plumbline_core::formats::text::short_id;
 use plumbline_core::platform::access::{Ctx, Permission};
 use plumbline_core::platform::grants::Operation;
 use serde::Deserialize;
@@ -169,7 +170,10 @@ async fn cancel(
     let detail = if confirmations::interrupt(&deps, &ctx, id).await.map_err(naming_apply)? {
         format!("The run was cancelled, and nothing was applied. This error only sets the exit code.\n{url}")
     } else {
-        format!("The apply continues: {url}\nTo stop it, possibly halfway, run: plumb run cancel {id}")
+        format!(
+            "The apply continues: {url}\nTo stop it, possibly halfway, run: plumb run cancel {}",
+            short_id(id.0)
+        )
     };
     Err(Problem::new(StatusCode::CONFLICT, "run-interrupted", "The command was interrupted", detail))
 }

@@ -11,6 +11,7 @@ use plumbline_core::platform::grants::Operation;
 use plumbline_core::state_backend::tfstates::service::tfe::{self, AnnouncedState, Written};
 use plumbline_core::state_backend::tfstates::service::{self, StateBody};
 use plumbline_core::state_backend::tfstates::{StateError, StateVersionView};
+use plumbline_core::targets::workspaces;
 use serde::Deserialize;
 use serde_json::json;
 
@@ -85,10 +86,13 @@ pub(super) fn quarantined() -> Problem {
 }
 
 /// Why a lock or write failed. The general text for `runs_only` suggests options that do not help a `cloud` block.
-pub(super) fn refused(error: StateError, workspace: WorkspaceId) -> Problem {
+pub(super) async fn refused(deps: &Deps, ctx: &Ctx, error: StateError, id: WorkspaceId) -> Problem {
     let is_runs_only = matches!(error, StateError::RunsOnly);
     let mut problem = Problem::from(error);
     if is_runs_only {
+        // A `cloud` block finds only a workspace whose name is unique.
+        let found = workspaces::service::get(deps, ctx, id).await;
+        let workspace = found.map_or_else(|_| "WORKSPACE".to_owned(), |found| found.name);
         problem.detail = format!(
             "Only runs can lock or write this workspace's state. To allow `terraform import`, `terraform state` \
              commands and the migration of a local state, an admin can run:\n\n  plumb workspace update {workspace} \
@@ -99,6 +103,18 @@ pub(super) fn refused(error: StateError, workspace: WorkspaceId) -> Problem {
 }
 
 /// `force` is ignored: the `cloud` block never sets it, and only an admin can replace a state.
+async fn explained<T>(
+    deps: &Deps,
+    ctx: &Ctx,
+    id: WorkspaceId,
+    result: Result<T, StateError>,
+) -> Result<T, Problem> {
+    match result {
+        Ok(value) => Ok(value),
+        Err(error) => Err(suggest_upgrade(refused(deps, ctx, error, id).await)),
+    }
+}
+
 #[derive(Default, Deserialize)]
 struct NewVersion {
     serial: Option<i64>,
@@ -120,19 +136,20 @@ async fn create(
     let new = decode::<Data<Input<NewVersion>>>(&body)?.data.attributes;
     let required = |name: &str| invalid_field(&format!("data.attributes.{name}"), "is required");
     let md5 = new.md5.ok_or_else(|| required("md5"))?;
-    let explain = |error: StateError| suggest_upgrade(refused(error, workspace));
     // Other clients release their own lock.
     let is_cli = parts.headers.contains_key("terraform-version")
         || super::requests::is_client(&parts.headers, "OpenTofu/");
     if let (true, Some(serial), Some(lineage)) = (is_cli, new.serial, &new.lineage) {
         let forced = AnnouncedState { serial, lineage, md5: &md5, terraform_version: None };
-        if tfe::refuse_forced(&deps, &ctx, workspace, &forced).await.map_err(explain)? {
+        let checked = tfe::refuse_forced(&deps, &ctx, workspace, &forced).await;
+        if explained(&deps, &ctx, workspace, checked).await? {
             locks::start_waiting(&deps, workspace).await;
             return Err(super::not_supported(FORCE_REFUSAL));
         }
     }
     let resource = if let Some(encoded) = new.tfstate {
-        let version = stored(tfe::write(&deps, &ctx, workspace, &md5, &encoded).await.map_err(explain)?)?;
+        let written = tfe::write(&deps, &ctx, workspace, &md5, &encoded).await;
+        let version = stored(explained(&deps, &ctx, workspace, written).await?)?;
         resource(&version, &base(&deps))
     } else {
         let announced = AnnouncedState {
@@ -141,7 +158,8 @@ async fn create(
             md5: &md5,
             terraform_version: parts.headers.get("terraform-version").and_then(|value| value.to_str().ok()),
         };
-        let staged = tfe::stage(&deps, &ctx, workspace, &announced).await.map_err(explain)?;
+        let staged = tfe::stage(&deps, &ctx, workspace, &announced).await;
+        let staged = explained(&deps, &ctx, workspace, staged).await?;
         let (tfstate_url, shown_url) = if relays::is_pytfe(&parts.headers) {
             let [tfstate, shown] = tfe::staging_tokens(&deps, ctx.unit()?, staged.id);
             (relays::upload_url(&deps, tfstate)?, relays::upload_url(&deps, shown)?)

@@ -308,8 +308,8 @@ async fn a_state_that_only_runs_write_or_that_is_kept_elsewhere_is_refused_with_
     let announced = attributes(json!({ "serial": 1, "lineage": "l", "md5": md5_of("") }));
     for answer in [client.act("lock").await, client.call("POST", "state-versions", announced.clone()).await] {
         assert_eq!(refusal(&answer), (403, "forbidden"));
-        let command = format!("plumb workspace update {} --state-writes runs_and_people", client.workspace);
-        assert!(answer.2.to_string().contains(&command), "{}", answer.2);
+        let command = "plumb workspace update net --state-writes runs_and_people";
+        assert!(answer.2.to_string().contains(command), "{}", answer.2);
     }
 
     let keep = "UPDATE workspaces SET state_mode = 'external' WHERE id = $1";

@@ -57,6 +57,8 @@ pub struct RunExtras {
     pub batches: Option<super::batches::BatchTerms>,
     /// An executor that ignores them blocks more runs, never fewer.
     pub scan: ScanOptions,
+    /// The workspace as an argument of a suggested `plumb` command.
+    pub workspace_argument: Option<String>,
 }
 
 impl RunExtras {

@@ -15,7 +15,7 @@ use crate::platform::access::Actor;
 use crate::platform::audit::{self, ActionName, Entry};
 use crate::platform::db::{DbError, Tx};
 use crate::targets::variables::VariableError;
-use crate::targets::workspaces::Workspace;
+use crate::targets::workspaces::{Workspace, lookups};
 
 const STOP: ActionName = ActionName("drift.repair_stop");
 
@@ -57,9 +57,11 @@ pub(crate) async fn consider(
 async fn stop(tx: &Tx<'_>, deps: &Deps, check: &Run, reason: &str) -> Result<(), RunError> {
     let (unit, id) = (check.business_unit_id, check.workspace_id);
     store::stop(tx, id, reason).await?;
-    let notice = Notice::warning(STOPPED, format!("Automatic drift repair has stopped: {reason}")).remedy(
-        format!("Someone may be handling an incident. When it is over, run `plumb drift resume {id}`."),
-    );
+    let workspace = lookups::argument(tx, id).await?;
+    let notice =
+        Notice::warning(STOPPED, format!("Automatic drift repair has stopped: {reason}")).remedy(format!(
+            "Someone may be handling an incident. When it is over, run `plumb drift resume {workspace}`."
+        ));
     notices::add(tx, check.id, &[notice]).await?;
     notifications::service::announce(tx, deps.ids, check, News::Drifted).await?;
     let entry = Entry::new(Some(unit), Actor::System, STOP, "workspace", id, json!({ "reason": reason }));

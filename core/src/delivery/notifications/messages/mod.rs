@@ -80,7 +80,9 @@ impl Message {
             icon,
             title: displayable(&title),
             facts: facts.into_iter().filter_map(|(name, value)| Some((name, displayable(&value?)))).collect(),
-            note: drift.map(|drift| displayable(&remedy(drift, &workspace.name))).or(skipped),
+            note: drift
+                .map(|drift| displayable(&remedy(drift, &workspace.name, &workspace.environment)))
+                .or(skipped),
             quote: quote.as_deref().map(displayable).filter(|quote| !quote.trim().is_empty()),
             link: (label, links::run(public_url, run.id)),
         }
@@ -173,7 +175,9 @@ fn is_about_additions(drift: &DriftFacts) -> bool {
     drift.new_resources.iter().any(|resource| resource.drift_type == DriftType::Tolerated)
 }
 
-fn remedy(drift: &DriftFacts, workspace: &str) -> String {
+fn remedy(drift: &DriftFacts, name: &str, environment: &str) -> String {
+    // A stored notification does not know whether the name is ambiguous.
+    let workspace = format!("{name}@{environment}");
     if is_about_additions(drift) {
         return format!(
             "Access was added outside Terraform, and no apply removes it. To see it, run `plumb drift show {workspace}`."

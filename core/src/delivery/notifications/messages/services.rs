@@ -47,12 +47,12 @@ impl Message {
 }
 
 fn next_step(event: Event, instance: &InstanceFacts) -> Option<String> {
-    let id = instance.id;
+    let short = crate::formats::text::short_id(instance.id.0);
     match instance.failure {
         Some(InstanceFailure::Resize) => Some("The instance returns to its previous size.".to_owned()),
-        Some(_) => Some(format!("To install it again, run `plumb instance retry {id}`.")),
+        Some(_) => Some(format!("To install it again, run `plumb instance retry {short}`.")),
         None => (event == Event::InstanceExpiring).then(|| {
-            format!("It is deleted when it expires. To keep it, run `plumb instance extend {id} TTL`.")
+            format!("It is deleted when it expires. To keep it, run `plumb instance extend {short} TTL`.")
         }),
     }
 }

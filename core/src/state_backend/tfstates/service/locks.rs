@@ -9,6 +9,7 @@ use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
 use crate::formats::links;
 use crate::formats::runs::run_url;
+use crate::formats::text::short_id;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::audit::{self, Action, Draft};
 use crate::platform::db::{DbError, Query};
@@ -80,9 +81,9 @@ pub(super) async fn acquire(
 /// What whoever meets the lock is shown: a person's words as they sent them, of a run which one it is and where.
 fn told<'a>(deps: &Deps, actor: &StateActor<'_>, info: &'a LockInfo) -> Cow<'a, LockInfo> {
     let Some(run_id) = actor.run_id() else { return Cow::Borrowed(info) };
-    let url = links::run(&deps.public_url, run_id);
+    let (short, url) = (short_id(run_id.0), links::run(&deps.public_url, run_id));
     Cow::Owned(
-        info.told_by_us(&format!("Plumbline, run {run_id}"), &format!("plumb run show {run_id}, {url}")),
+        info.told_by_us(&format!("Plumbline, run {run_id}"), &format!("plumb run show {short}, {url}")),
     )
 }
 

@@ -131,8 +131,8 @@ async fn note_additions(tx: &Tx<'_>, run: &Run, count: usize) -> Result<(), RunE
         1 => "1 rule or policy was added outside Terraform, and no apply removes it".to_owned(),
         _ => format!("{count} rules or policies were added outside Terraform, and no apply removes them"),
     };
-    let remedy =
-        format!("Remove, codify or accept the additions that `plumb drift show {}` lists.", run.workspace_id);
+    let workspace = workspaces::lookups::argument(tx, run.workspace_id).await?;
+    let remedy = format!("Remove, codify or accept the additions that `plumb drift show {workspace}` lists.");
     Ok(notices::add(tx, run.id, &[Notice::warning("unmanaged_additions", summary).remedy(remedy)]).await?)
 }
 

@@ -14,7 +14,7 @@ use crate::formats::notices::{Notice, OUTDATED_UPSTREAM_OUTPUTS};
 use crate::formats::protocol::RunPhase;
 use crate::platform::db::{DbError, Query};
 use crate::state_backend::tfstates::{external, pins};
-use crate::targets::workspaces::backends;
+use crate::targets::workspaces::{backends, lookups};
 pub use acceptance::{BackendAcceptance, accept};
 pub use reports::{commit_copy, report};
 
@@ -74,7 +74,8 @@ pub(crate) async fn explain_block(
     let Some(found) = store::external::find_found(query, run.run.id, RunPhase::Plan).await? else {
         return Ok(reason.to_owned());
     };
-    let (tool, workspace) = (run.run.tool.as_deref().unwrap_or("terraform"), run.run.workspace_id);
+    let workspace = lookups::argument(query, run.run.workspace_id).await?;
+    let tool = run.run.tool.as_deref().unwrap_or("terraform");
     let tool = if run.backend.wrapper.is_some() { "terragrunt" } else { tool };
     Ok(format!(
         "{}. The apply may have left a lock in {}, which Plumbline cannot release. When its executor has stopped, run \

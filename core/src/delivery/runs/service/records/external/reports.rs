@@ -12,6 +12,7 @@ use crate::formats::notices::{Notice, UNACCEPTED_BACKEND};
 use crate::formats::protocol::external::{ExternalReport, ExternalVerdict};
 use crate::formats::protocol::{RunCommand, RunPhase};
 use crate::formats::states::locations::BackendLocation;
+use crate::formats::text::short_id;
 use crate::platform::access::{Actor, Scope};
 use crate::platform::attempts::ExecutorCaller;
 use crate::platform::audit::{self, ActionName, Entry};
@@ -204,13 +205,15 @@ async fn find_problem(
         let notice = Notice::warning("new_state", format!("The backend {at} has no state yet"));
         notices::add(tx, id, &[notice.remedy("Approving this plan accepts the stack as new")]).await?;
     }
+    let Some(summary) = summary else { return Ok(None) };
+    let (name, short) = (workspaces::lookups::argument(tx, workspace).await?, short_id(id.0));
     let case = if found.is_empty { "If the stack is new" } else { "If this is the right state" };
     let remedy = format!(
-        "{case}, an admin can run `plumb workspace accept-backend {workspace} --run {id}`. Otherwise, correct the \
+        "{case}, an admin can run `plumb workspace accept-backend {name} --run {short}`. Otherwise, correct the \
          backend configuration or move the state"
     );
     let notice = if run.run.command == RunCommand::Plan { Notice::warning } else { Notice::error };
-    Ok(summary.map(|summary| notice(UNACCEPTED_BACKEND, summary).remedy(remedy)))
+    Ok(Some(notice(UNACCEPTED_BACKEND, summary).remedy(remedy)))
 }
 
 /// A plan must not replace a copy that is newer than its pull, nor confirm one that an apply is overtaking.
