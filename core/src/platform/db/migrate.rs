@@ -179,6 +179,7 @@ migrations! {
     1205 "steps_on_start";
     1206 "evidence_of_pages";
     1207 "inventory_workspaces";
+    1208 "audit_readers";
 }
 
 const CREATE_TABLE: &str = "
