@@ -49,6 +49,11 @@ pub(super) trait Kind: Serialize + DeserializeOwned {
     /// The account as the owner of state stores; `None` if the kind cannot hold state.
     fn store_account(id: Uuid) -> Option<StoreAccount>;
 
+    /// The field that selects workload identity, if the account uses it. Only runs can then reach the account.
+    fn workload_identity_field(_: &Self::Fields) -> Option<&'static str> {
+        None
+    }
+
     /// Audit details of an action, in addition to those that all kinds record.
     fn details(_: &Stored<Self>, _: Action) -> Value {
         json!({})

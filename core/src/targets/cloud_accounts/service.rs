@@ -61,7 +61,11 @@ pub(super) async fn update<K: Kind>(
                 return Err(CloudAccountError::VersionMismatch { actual: account.version });
             }
             let before = json!(account.fields);
+            let had_credentials = K::workload_identity_field(&account.fields).is_none();
             let secret = K::edit(deps, &mut account, change)?;
+            if had_credentials {
+                require_readable_states(tx, &account).await?;
+            }
             let after = json!(account.fields);
             // Only names are audited: values may be long or secret.
             let fields = before.as_object().into_iter().flatten();
@@ -141,6 +145,20 @@ pub(super) fn masked<K: Kind>(
 pub(super) fn require_issuer(deps: &Deps, field: &'static str, value: Option<&str>) -> Outcome<()> {
     let off = |off: IssuerOff| InvalidField::new(field, format!("cannot be used here: {off}")).into();
     value.map_or(Ok(()), |_| issuer_keys::service::issuer(deps).map(drop).map_err(off))
+}
+
+/// Refuses workload identity while a current state is in one of the account's buckets.
+async fn require_readable_states<K: Kind>(tx: &Tx<'_>, account: &Stored<K>) -> Outcome<()> {
+    let Some((field, owner)) = K::workload_identity_field(&account.fields).zip(K::store_account(account.id))
+    else {
+        return Ok(());
+    };
+    let Some(workspace) = state_stores::service::find_current_holder(tx, owner).await? else { return Ok(()) };
+    let reason = format!(
+        "would make the state of workspace {workspace} unreadable, because workload identity cannot access this \
+         account's state bucket; first remove the bucket from the account, and let each workspace write a new state version"
+    );
+    Err(InvalidField::new(field, reason).into())
 }
 
 async fn load<K: Kind>(query: &impl Query, ctx: &Ctx, id: Uuid) -> Outcome<Stored<K>> {

@@ -102,6 +102,14 @@ pub async fn holders(query: &impl Query, account: StoreAccount) -> Result<Vec<St
     store::holders(query, account, HOLDERS_MAX).await
 }
 
+/// The name of a workspace whose current state is in one of an account's buckets.
+pub(crate) async fn find_current_holder(
+    query: &impl Query,
+    account: StoreAccount,
+) -> Result<Option<String>, DbError> {
+    store::find_current_holder(query, account).await
+}
+
 async fn ensure(
     deps: &Deps,
     unit: BusinessUnitId,

@@ -156,6 +156,22 @@ pub(super) async fn holders(
     Ok(query.query(HELD, &[&aws, &azure, &gcp, &limit]).await?.iter().map(|row| row.get("name")).collect())
 }
 
+const CURRENT_HOLDER: &str = "
+    SELECT w.name FROM state_stores s
+    JOIN state_versions v ON v.store_id = s.id
+    JOIN tfstates t ON t.workspace_id = v.workspace_id AND t.head_version_id = v.id
+    JOIN workspaces w ON w.id = v.workspace_id
+    WHERE s.aws_account_id = $1 OR s.azure_subscription_id = $2 OR s.gcp_project_id = $3
+    ORDER BY w.name LIMIT 1";
+
+pub(super) async fn find_current_holder(
+    query: &impl Query,
+    account: StoreAccount,
+) -> Result<Option<String>, DbError> {
+    let (aws, azure, gcp) = ids(account);
+    Ok(query.query_opt(CURRENT_HOLDER, &[&aws, &azure, &gcp]).await?.map(|row| row.get(0)))
+}
+
 const UNREMOVED: &str = "
     SELECT jsonb_build_object('files', count(*), 'directories', (array_agg(DISTINCT
         concat_ws('/', s.storage_account, s.bucket, s.prefix, regexp_replace(r.key, '[^/]*$', ''))))[1:100])

@@ -125,3 +125,26 @@ async fn a_workspace_whose_bucket_is_gone_for_good_goes_by_force_alone() {
     let (status, body) = world.api("DELETE", &format!("{path}?force=true"), None).await;
     assert_eq!(status, StatusCode::NO_CONTENT, "{body}");
 }
+
+#[tokio::test]
+async fn workload_identity_is_refused_while_a_current_state_is_in_the_bucket() {
+    let mut world = StateStoreFixture::with_a_bucket().await;
+    world.backend.plane.deps.public_url = "https://plumbline.example.com".into();
+    world.backend.write(None, &state(1, "l", "a")).await;
+    let (_, page) = world.api("GET", "aws-accounts", None).await;
+    let account = page["items"][0]["id"].as_str().unwrap().to_owned();
+    let role = format!("arn:aws:iam::{ONE}:role/runs");
+    let switch = json!({
+        "access_key_id": null, "secret_access_key": null, "oidc_audience": "sts.amazonaws.com",
+        "plan_role_arn": role, "apply_role_arn": role, "state_bucket": null,
+    });
+
+    let (_, refused) = world.api("PUT", &format!("aws-accounts/{account}"), Some(switch.clone())).await;
+
+    assert!(refused["field"] == "oidc_audience" && refused.to_string().contains("unreadable"), "{refused}");
+    assert_eq!(world.body().await, state(1, "l", "a"));
+    world.edit(&account, json!({ "state_bucket": null })).await;
+    assert_eq!(world.backend.write(None, &state(2, "l", "b")).await.0, StatusCode::OK);
+    world.edit(&account, switch).await;
+    assert_eq!(world.body().await, state(2, "l", "b"));
+}

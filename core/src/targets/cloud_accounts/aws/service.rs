@@ -106,6 +106,10 @@ impl Kind for Aws {
         Some(StoreAccount::Aws(id.into()))
     }
 
+    fn workload_identity_field(fields: &Self::Fields) -> Option<&'static str> {
+        fields.oidc_audience.as_ref().map(|_| "oidc_audience")
+    }
+
     fn details(Stored { access, fields, .. }: &Stored<Self>, action: Action) -> Value {
         match action {
             Action::AwsAccountCreate => json!({

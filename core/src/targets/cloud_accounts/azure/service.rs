@@ -83,6 +83,10 @@ impl Kind for Azure {
     fn store_account(id: Uuid) -> Option<StoreAccount> {
         Some(StoreAccount::Azure(id.into()))
     }
+
+    fn workload_identity_field(fields: &Self::Fields) -> Option<&'static str> {
+        fields.oidc_audience.as_ref().map(|_| "oidc_audience")
+    }
 }
 
 impl Azure {

@@ -86,6 +86,10 @@ impl Kind for Gcp {
         Some(StoreAccount::Gcp(id.into()))
     }
 
+    fn workload_identity_field(fields: &Self::Fields) -> Option<&'static str> {
+        fields.workload_identity_provider.as_ref().map(|_| "workload_identity_provider")
+    }
+
     fn details(Stored { access, .. }: &Stored<Self>, action: Action) -> Value {
         match action {
             Action::GcpProjectCreate | Action::GcpProjectUpdate => {
