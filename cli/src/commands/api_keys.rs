@@ -10,7 +10,7 @@ use crate::api::views::{ApiKey, MintedApiKey};
 use crate::api::{Document, routes};
 use crate::app::App;
 use crate::args::PageArgs;
-use crate::commands::workspaces;
+use crate::commands::{runs, workspaces};
 use crate::outcome::Outcome;
 use crate::output::{Table, ago, confirm};
 
@@ -62,6 +62,7 @@ pub enum ApiKeyCommand {
 Examples:
   plumb api-key create nightly-plan --capability plan --workspace net-prod
   plumb api-key create deploy --capability apply --expires-in-days 90 | vault-put plumb-key
+  plumb api-key create siem --read-audit
   PLUMB_API_KEY=plb_… plumb run plan net-prod")]
 pub struct CreateArgs {
     /// Name of the API key.
@@ -81,6 +82,9 @@ pub struct CreateArgs {
     /// Also allow the key to run `plumb setup diff` on every section, including teams and grants.
     #[arg(long, conflicts_with = "workspaces")]
     read_setup: bool,
+    /// Also allow the key to list, export and verify the audit log, with all details.
+    #[arg(long, conflicts_with = "workspaces")]
+    read_audit: bool,
 }
 
 /// A key or trust rule, with the fields that older servers do not send.
@@ -90,6 +94,8 @@ pub(super) struct WithAccess<T> {
     pub(super) record: T,
     #[serde(flatten)]
     pub(super) rights: Rights,
+    #[serde(default)]
+    pub(super) warnings: Vec<String>,
 }
 
 #[derive(Clone, Copy, Default, Deserialize)]
@@ -97,15 +103,21 @@ pub(super) struct WithAccess<T> {
 pub(super) struct Rights {
     manages_access: bool,
     reads_setup: bool,
+    reads_audit: bool,
 }
 
 pub(super) fn describe_access(capability: &str, rights: Rights) -> String {
-    match rights {
-        Rights { manages_access: true, .. } => format!("{capability} (manages access)"),
-        Rights { reads_setup: true, .. } => format!("{capability} (reads setup)"),
-        Rights { .. } => capability.to_owned(),
-    }
+    let all = [
+        (rights.manages_access, "manages access"),
+        (rights.reads_setup, "reads setup"),
+        (rights.reads_audit, "reads audit log"),
+    ];
+    let names = Vec::from_iter(all.iter().filter(|(is_set, _)| *is_set).map(|(_, name)| *name));
+    if names.is_empty() { capability.to_owned() } else { format!("{capability} ({})", names.join(", ")) }
 }
+
+pub(super) const MANAGE_ACCESS_WARNING: &str =
+    "A key that manages access can let any member of this business unit apply, approve and read state.";
 
 /// How far a key goes.
 #[derive(Clone, Copy, Debug, ValueEnum)]
@@ -195,8 +207,10 @@ async fn create(app: &App, args: CreateArgs) -> anyhow::Result<Outcome> {
         "workspace_ids": workspaces::find_ids(app, &args.workspaces).await?,
         "expires_at": args.expires_in_days.map(|days| Utc::now() + TimeDelta::days(days.into())),
         "manages_access": args.manage_access.then_some(true), "reads_setup": args.read_setup.then_some(true),
+        "reads_audit": args.read_audit.then_some(true),
     });
     let made = app.client.call(routes::CREATE_API_KEY, []).fields(body).send().await?;
+    runs::warn(&app.screen, args.manage_access.then(|| MANAGE_ACCESS_WARNING.into()).into_iter());
     tell(app, &made)
 }
 

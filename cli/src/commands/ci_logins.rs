@@ -8,8 +8,8 @@ use crate::api::routes;
 use crate::api::views::CiTrustRule;
 use crate::app::App;
 use crate::args::PageArgs;
-use crate::commands::api_keys::{Capability, WithAccess, describe_access};
-use crate::commands::workspaces;
+use crate::commands::api_keys::{Capability, MANAGE_ACCESS_WARNING, WithAccess, describe_access};
+use crate::commands::{runs, workspaces};
 use crate::outcome::Outcome;
 use crate::output::{Table, confirm, facts};
 
@@ -74,6 +74,9 @@ pub struct CreateArgs {
     /// Also allow issued keys to run `plumb setup diff` on every section, including teams and grants.
     #[arg(long, conflicts_with = "workspaces")]
     read_setup: bool,
+    /// Also allow issued keys to list, export and verify the audit log, with all details.
+    #[arg(long, conflicts_with = "workspaces")]
+    read_audit: bool,
 }
 
 fn claim(text: &str) -> Result<(String, String), String> {
@@ -112,7 +115,9 @@ pub async fn run(app: &App, command: CiTrustCommand) -> anyhow::Result<Outcome> 
                     ("capability", Some(describe_access(&rule.capability, shown.rights))),
                     ("workspaces", Some(workspaces)),
                     ("keys", Some(format!("valid for {} minutes", rule.key_minutes))),
-                ]))
+                ]))?;
+                runs::warn(screen, shown.warnings.into_iter());
+                Ok(())
             })
         }
         CiTrustCommand::Delete { id, yes } => {
@@ -131,9 +136,15 @@ async fn create(app: &App, args: CreateArgs) -> anyhow::Result<Outcome> {
         "claims": Value::from_iter(args.claims), "capability": args.capability.word(),
         "key_minutes": args.key_minutes, "workspace_ids": workspaces::find_ids(app, &args.workspaces).await?,
         "manages_access": args.manage_access.then_some(true), "reads_setup": args.read_setup.then_some(true),
+        "reads_audit": args.read_audit.then_some(true),
     });
     let rule = app.client.call(routes::CREATE_CI_TRUST_RULE, []).fields(body).creates(None).send().await?;
-    app.show(&rule, |screen, rule: CiTrustRule| {
-        screen.print(&format!("Created trust rule {}, id {}.", rule.name, rule.id))
+    app.show(&rule, |screen, WithAccess { record: rule, warnings, .. }: WithAccess<CiTrustRule>| {
+        screen.print(&format!("Created trust rule {}, id {}.", rule.name, rule.id))?;
+        runs::warn(
+            screen,
+            warnings.into_iter().chain(args.manage_access.then(|| MANAGE_ACCESS_WARNING.into())),
+        );
+        Ok(())
     })
 }

@@ -412,3 +412,46 @@ async fn the_keys_of_a_rule_manage_access_only_if_the_rule_allows_it() {
         assert_eq!(rules["items"][0]["manages_access"], manages_access);
     }
 }
+
+#[tokio::test]
+async fn the_keys_of_a_rule_read_the_audit_log_only_if_the_rule_allows_it() {
+    for (reads_audit, expected) in [(false, StatusCode::FORBIDDEN), (true, StatusCode::OK)] {
+        let ci = Ci::start().await;
+        let mut rule = ci.rule();
+        (rule["capability"], rule["reads_audit"]) = (json!("read"), json!(reads_audit));
+        assert_eq!(ci.trust(rule).await["reads_audit"], reads_audit);
+        ci.fetch().await.unwrap();
+        let key = ci.key().await;
+
+        let export =
+            ci.plane().call("GET", "/api/v1/audit/export", key["token"].as_str().unwrap(), None).await;
+
+        assert_eq!(export.0, expected, "{}", export.2);
+    }
+}
+
+#[tokio::test]
+async fn a_rule_that_gives_unreviewed_code_more_than_plan_has_a_warning() {
+    let ci = Ci::start().await;
+    let (apply, protected) = (json!({ "capability": "apply" }), json!({ "ref_protected": "true" }));
+    let cases = [
+        ("repo:acme/infra:pull_request", apply.clone(), true),
+        ("repo:acme/*:*", apply.clone(), true),
+        ("repo:acme/infra:ref:refs/heads/*", apply.clone(), true),
+        ("project_path:acme/infra:ref_type:branch:ref:*", apply.clone(), true),
+        ("repo:acme/infra:pull_request", json!({ "reads_audit": true }), true),
+        ("repo:acme/infra:pull_request", json!({ "reads_setup": true }), false),
+        ("repo:acme/infra:ref:refs/heads/main", apply.clone(), false),
+        ("repo:acme/*:environment:*", apply.clone(), false),
+        ("project_path:acme/infra:ref_type:tag:ref:*", apply, false),
+        ("repo:acme/infra:ref:*", json!({ "capability": "apply", "claims": protected }), false),
+    ];
+    for (at, (subject, mut rule, is_warned)) in cases.into_iter().enumerate() {
+        (rule["name"], rule["subject"]) = (json!(format!("rule-{at}")), json!(subject));
+        (rule["issuer"], rule["audience"]) = (json!(ci.idp.issuer), json!(AUDIENCE));
+
+        let made = ci.trust(rule).await;
+
+        assert_eq!(made["warnings"] != json!([]), is_warned, "{made}");
+    }
+}

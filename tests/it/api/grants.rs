@@ -320,3 +320,37 @@ async fn a_key_that_manages_access_reaches_only_the_teams_and_grants_of_its_unit
     world.run_sql("UPDATE memberships SET role = 'operator'").await;
     assert_eq!(plane.call("GET", "/api/v1/grants", &*token, None).await.0, StatusCode::FORBIDDEN);
 }
+
+#[tokio::test]
+async fn a_key_that_reads_the_audit_log_gains_nothing_else() {
+    let unit = Unit::new().await;
+    let (world, plane) = (&unit.world, &unit.world.plane);
+    let scoped = json!({ "name": "siem", "reads_audit": true, "workspace_ids": [unit.prod] });
+    assert_eq!(world.post("api-keys", scoped).await.1["field"], "reads_audit");
+    let (_, plain) = world.post("api-keys", json!({ "name": "plain", "reads_setup": true })).await;
+    let (_, first) = world.post("api-keys", json!({ "name": "siem", "reads_audit": true })).await;
+    let (_, key) = world.post(&format!("api-keys/{}/rotate", text(&first["id"])), json!({})).await;
+    assert_eq!((&plain["reads_audit"], &key["reads_audit"]), (&json!(false), &json!(true)));
+    let get = async |key: &Value, path: &str| {
+        let (status, _, body) =
+            plane.call("GET", &format!("/api/v1/{path}"), &*text(&key["token"]), None).await;
+        (status, body)
+    };
+    let audit = ["audit", "audit/chains", "audit/export", "audit/verify"];
+
+    for path in audit {
+        assert_eq!(get(&key, path).await.0, StatusCode::OK, "{path}");
+        assert_eq!(get(&plain, path).await.0, StatusCode::FORBIDDEN, "{path}");
+    }
+    for path in ["audit?action=api_key.create", "audit/chains"] {
+        assert_eq!(get(&key, path).await.1, world.get(path).await.1, "{path}: as for the unit's admin");
+    }
+    for path in ["grants", "users", "api-keys", "git-credentials", "tasks"] {
+        assert_eq!(get(&key, path).await.0, StatusCode::FORBIDDEN, "{path}");
+    }
+
+    world.run_sql("UPDATE memberships SET role = 'operator'").await;
+    for path in audit {
+        assert_eq!(get(&key, path).await.0, StatusCode::FORBIDDEN, "{path}");
+    }
+}

@@ -82,6 +82,7 @@ pub async fn create_with_access(
                 "name": key.name, "token_prefix": key.token_prefix, "capability": key.capability,
                 "workspace_ids": key.workspace_ids, "expires_at": key.expires_at,
                 "manages_access": rights.manages_access, "reads_setup": rights.reads_setup,
+                "reads_audit": rights.reads_audit,
             });
             audit::service::record(
                 tx,
@@ -156,6 +157,7 @@ pub async fn rotate(
                 "superseded_by_id": key.id, "overlap_hours": overlap_hours, "token_prefix": key.token_prefix,
                 "old_token_prefix": before.token_prefix, "owner_before": before.user_id,
                 "manages_access": rights.manages_access, "reads_setup": rights.reads_setup,
+                "reads_audit": rights.reads_audit,
             });
             audit::service::record(tx, &entry(ctx.actor.clone(), Action::ApiKeyRotate, unit, id, details))
                 .await?;

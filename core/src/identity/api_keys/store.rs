@@ -102,8 +102,8 @@ pub(super) struct Secret {
 // No row if it would be void at once: only the database's clock can say.
 const INSERT: &str = "
     INSERT INTO api_keys (id, business_unit_id, name, token_prefix, token_hash, capability, confined, user_id,
-                          created_by, expires_at, manages_access, reads_setup, epoch)
-    SELECT $1, $2, $3, $4, $5, $6, $7, $8, $8, $9, $10, $11, epoch FROM installation
+                          created_by, expires_at, manages_access, reads_setup, reads_audit, epoch)
+    SELECT $1, $2, $3, $4, $5, $6, $7, $8, $8, $9, $10, $11, $12, epoch FROM installation
     WHERE $9::timestamptz IS NULL OR $9 > plumbline_now()";
 
 /// Makes a key of the owner. Whether it could be: it must not expire in the past.
@@ -131,6 +131,7 @@ pub(super) async fn insert(
                 &new.expires_at,
                 &rights.manages_access,
                 &rights.reads_setup,
+                &rights.reads_audit,
             ],
         )
         .await?;

@@ -6,6 +6,7 @@ use url::Url;
 use super::CiLoginError;
 use super::model::{CiClaims, NewTrustRule, TrustRuleView};
 use crate::formats::text::{is_line, matches_wildcard};
+use crate::platform::access::Capability;
 
 /// How far clocks may differ.
 const LEEWAY: TimeDelta = TimeDelta::seconds(60);
@@ -18,6 +19,9 @@ const TEXT_CHARS_MAX: usize = 255;
 const SUBJECT_CHARS_MAX: usize = 500;
 const CLAIMS_MAX: usize = 20;
 const WORKSPACES_MAX: usize = 500;
+/// How subjects continue after the repository, for a pull request and for an arbitrary branch. The last is GitLab's form.
+const UNREVIEWED_SUBJECTS: [&str; 4] =
+    ["pull_request", "ref:refs/pull/1/merge", "ref:refs/heads/?", "ref_type:branch:ref:?"];
 
 /// Refuses what cannot be a rule, and what would trust strangers.
 pub(super) fn check(new: &NewTrustRule, allow_private: bool) -> Result<(), CiLoginError> {
@@ -81,6 +85,19 @@ fn check_subject(subject: &str) -> Result<(), CiLoginError> {
         field: "subject",
         reason: "must be 1 to 500 characters and include the owner before the first `*`, as in repo:acme/*",
     })
+}
+
+/// Internal. The warning for a rule that gives more than `plan` to jobs whose code nobody has reviewed.
+pub fn unreviewed_code_warning(rule: &TrustRuleView, reads_audit: bool) -> Option<String> {
+    let repository = Vec::from_iter(rule.subject.split(':').take(2)).join(":");
+    let is_open =
+        UNREVIEWED_SUBJECTS.iter().any(|rest| matches(&rule.subject, &format!("{repository}:{rest}")));
+    let is_narrowed = rule.claims.iter().any(|(name, value)| {
+        matches!((name.as_str(), value.as_str()), ("ref" | "environment", _) | ("ref_protected", "true"))
+    });
+    let warning = "The subject matches pull requests or any branch, so anyone who can open a pull request or push a \
+                   branch gets this access before any review. Name a protected branch, or give the rule at most plan access.";
+    (is_open && !is_narrowed && (rule.capability > Capability::Plan || reads_audit)).then(|| warning.into())
 }
 
 /// Refuses a token whose time has not come or is over.

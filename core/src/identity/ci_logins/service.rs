@@ -67,6 +67,7 @@ pub async fn create_with_access(
     let (actor, mut details) = (ctx.actor.clone(), json!(made));
     details["manages_access"] = json!(rights.manages_access);
     details["reads_setup"] = json!(rights.reads_setup);
+    details["reads_audit"] = json!(rights.reads_audit);
     audit::service::record(tx, &entry(actor, Action::CiTrustRuleCreate, unit, id, details)).await?;
     Ok(made)
 }

@@ -46,8 +46,8 @@ fn view(row: &Row) -> Result<TrustRuleView, DbError> {
 
 const INSERT: &str = "
     INSERT INTO ci_trust_rules (id, business_unit_id, name, issuer, audience, subject, claims, capability, confined,
-                                key_minutes, created_by, manages_access, reads_setup)
-    VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)";
+                                key_minutes, created_by, manages_access, reads_setup, reads_audit)
+    VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14)";
 
 pub(super) async fn insert(
     tx: &Tx<'_>,
@@ -74,6 +74,7 @@ pub(super) async fn insert(
             &made_by,
             &rights.manages_access,
             &rights.reads_setup,
+            &rights.reads_audit,
         ],
     )
     .await?;

@@ -9,6 +9,7 @@ use crate::Deps;
 use crate::platform::access::{AccessError, Ctx, Permission, Role};
 use crate::platform::business_units;
 use crate::platform::db::DbError;
+use crate::platform::teams::managers;
 use crate::targets::workspaces::backends::{Backend, BackendChange};
 use crate::targets::workspaces::{InvalidField, NewWorkspace, Settings, WorkspaceError, descriptions};
 
@@ -58,8 +59,7 @@ pub async fn load(deps: &Deps, ctx: &Ctx) -> Result<UnitFacts, WorkspaceError> {
 /// Whether the caller is an API key with `reads_setup`. A key loses this right when its owner is no longer an admin.
 #[plumbline_macros::boxed]
 pub async fn is_reader(deps: &Deps, ctx: &Ctx) -> Result<bool, DbError> {
-    let Some(key) = ctx.actor.api_key_id() else { return Ok(false) };
-    store::is_reader(&deps.db.conn().await?, key).await
+    Ok(managers::rights_of_caller(deps, ctx).await?.reads_setup)
 }
 
 /// The settings, backend options and description as they would be stored.

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use serde_json::Value;
 use uuid::Uuid;
 
-use crate::formats::ids::{ApiKeyId, BusinessUnitId};
+use crate::formats::ids::BusinessUnitId;
 use crate::platform::access::Role;
 use crate::platform::db::{Conn, DbError, Query as _, word};
 
@@ -60,17 +60,6 @@ const FORMER_MEMBERS: &str = "
 
 pub(super) async fn former_members(conn: &Conn, unit: BusinessUnitId) -> Result<Vec<String>, DbError> {
     Ok(conn.query(FORMER_MEMBERS, &[&unit]).await?.iter().map(|row| row.get(0)).collect())
-}
-
-const READER: &str = "
-    SELECT 1 FROM api_keys k
-    LEFT JOIN ci_trust_rules r ON r.id = k.trust_rule_id
-    LEFT JOIN users u ON u.id = k.user_id
-    LEFT JOIN memberships m ON m.user_id = k.user_id AND m.business_unit_id = k.business_unit_id
-    WHERE k.id = $1 AND NOT k.confined AND (r.reads_setup OR (k.reads_setup AND (u.is_superadmin OR m.role = 'admin')))";
-
-pub(super) async fn is_reader(conn: &Conn, key: ApiKeyId) -> Result<bool, DbError> {
-    Ok(conn.query_opt(READER, &[&key]).await?.is_some())
 }
 
 pub(super) async fn secrets(

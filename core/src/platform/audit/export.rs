@@ -5,7 +5,7 @@ use super::store::{self, EntryRow};
 use super::views::{Chains, Export, ExportedEntry};
 use super::{AuditError, service, signing};
 use crate::Deps;
-use crate::platform::access::{Ctx, Permission};
+use crate::platform::access::Ctx;
 use crate::platform::db::DbError;
 use crate::platform::page::PageRequest;
 
@@ -18,7 +18,7 @@ pub async fn export(
     after: i64,
     limit: Option<i64>,
 ) -> Result<Export, AuditError> {
-    ctx.require(Permission::ReadAudit)?;
+    service::require_reader(deps, ctx).await?;
     let limit = PageRequest::new(limit, None, &deps.limits).limit;
     let own = service::chain_of(ctx);
     // In all units a chain must be named, the platform's being the default; in one unit there is only one.
@@ -40,7 +40,7 @@ pub async fn chains(
     after: Option<ChainId>,
     limit: Option<i64>,
 ) -> Result<Chains, AuditError> {
-    ctx.require(Permission::ReadAudit)?;
+    service::require_reader(deps, ctx).await?;
     let limit = PageRequest::new(limit, None, &deps.limits).limit;
     let conn = deps.db.conn().await?;
     // First: whatever it names is in the chains that are read after it.

@@ -12,6 +12,7 @@ use crate::formats::ids::WorkspaceId;
 use crate::platform::access::{Credential, Ctx, Permission, Scope};
 use crate::platform::db::{DbError, Query};
 use crate::platform::page::PageRequest;
+use crate::platform::teams::managers;
 
 pub use super::checkpoints::checkpoint;
 pub use super::export::{chains, export};
@@ -77,11 +78,11 @@ pub async fn list_selected(
     cursor: Option<&str>,
     limit: Option<i64>,
 ) -> Result<EntryPage, AuditError> {
-    ctx.require(match ctx.credential {
-        Credential::Session(_) => Permission::ViewAudit,
+    match ctx.credential {
+        Credential::Session(_) => ctx.require(Permission::ViewAudit)?,
         // A key whose owner is no longer an admin gets an error, not entries that silently lack details.
-        Credential::Key { .. } => Permission::ReadAudit,
-    })?;
+        Credential::Key { .. } => require_reader(deps, ctx).await?,
+    }
     let before = cursor
         .map(|text| parse_cursor(text).ok_or_else(|| invalid("cursor", "is not valid for this list")))
         .transpose()?;
@@ -96,7 +97,7 @@ pub async fn list_selected(
     if more {
         items.pop();
     }
-    if ctx.require(Permission::ReadAudit).is_err() {
+    if matches!(ctx.credential, Credential::Session(_)) && ctx.require(Permission::ReadAudit).is_err() {
         items.iter_mut().for_each(redaction::redact);
     }
     let next_cursor = items.last().filter(|_| more).map(|last| {
@@ -108,6 +109,14 @@ pub async fn list_selected(
         .to_string()
     });
     Ok(EntryPage { items, next_cursor })
+}
+
+/// Refuses a caller who has neither `Permission::ReadAudit` nor an API key with `reads_audit`.
+pub(super) async fn require_reader(deps: &Deps, ctx: &Ctx) -> Result<(), AuditError> {
+    match ctx.require(Permission::ReadAudit) {
+        Err(_) if managers::rights_of_caller(deps, ctx).await?.reads_audit => Ok(()),
+        result => Ok(result?),
+    }
 }
 
 /// The newest entry of an action in a workspace of the caller's scope. It is not redacted.

@@ -18,7 +18,7 @@ use super::views::{
 use super::{AuditError, checkpoints, losses, service, signing};
 use crate::Deps;
 use crate::formats::digest::Sha256Digest;
-use crate::platform::access::{Ctx, Permission};
+use crate::platform::access::Ctx;
 use crate::platform::db::{Conn, DbError};
 
 /// Entries read at once.
@@ -36,7 +36,7 @@ pub async fn verify_page(
     cursor: Option<&str>,
     limit: Option<i64>,
 ) -> Result<VerificationPage, AuditError> {
-    ctx.require(Permission::ReadAudit)?;
+    service::require_reader(deps, ctx).await?;
     let at = locate(deps, service::chain_of(ctx), cursor).await?;
     let trusted = signing::trusted(deps).await?;
     let budget = match (cursor, limit) {

@@ -7,6 +7,7 @@ use std::collections::HashMap;
 use uuid::Uuid;
 
 use super::store;
+use crate::Deps;
 use crate::platform::access::{AccessError, Capability, Ctx, Permission, Role};
 use crate::platform::db::{DbError, Query};
 
@@ -16,6 +17,8 @@ pub struct KeyRights {
     pub manages_access: bool,
     /// Whether the diff of a setup file can read teams, grants and the other sections that need an admin.
     pub reads_setup: bool,
+    /// Whether the key can list, export and verify the audit log.
+    pub reads_audit: bool,
 }
 
 impl KeyRights {
@@ -28,8 +31,10 @@ impl KeyRights {
         if self.manages_access && (capability != Capability::Admin || is_workspace_scoped) {
             return Some(("manages_access", "requires the admin capability on the whole business unit"));
         }
-        (self.reads_setup && is_workspace_scoped)
-            .then_some(("reads_setup", "requires a key for the whole business unit"))
+        [("reads_setup", self.reads_setup), ("reads_audit", self.reads_audit)]
+            .into_iter()
+            .find(|(_, is_set)| *is_set && is_workspace_scoped)
+            .map(|(field, _)| (field, "requires a key for the whole business unit"))
     }
 }
 
@@ -46,6 +51,13 @@ where
         return Ok(());
     }
     ctx.require(Permission::AdministerUsers).map_err(E::from)
+}
+
+/// The rights of the caller's API key. A session has none, and a key loses them when its owner is no longer an admin.
+#[plumbline_macros::boxed]
+pub async fn rights_of_caller(deps: &Deps, ctx: &Ctx) -> Result<KeyRights, DbError> {
+    let Some(key) = ctx.actor.api_key_id() else { return Ok(KeyRights::default()) };
+    Ok(store::active_key_rights(&deps.db.conn().await?, key).await?.unwrap_or_default())
 }
 
 /// The rights of an API key or CI trust rule.

@@ -2,7 +2,7 @@
 
 use super::managers::KeyRights;
 use super::{Team, TeamGroup};
-use crate::formats::ids::{BusinessUnitId, TeamId, UserId};
+use crate::formats::ids::{ApiKeyId, BusinessUnitId, TeamId, UserId};
 use crate::platform::db::{DbError, Query, Row, Tx};
 use crate::platform::page::{Page, PageRequest};
 
@@ -150,19 +150,45 @@ pub(super) async fn groups(query: &impl Query, id: TeamId) -> Result<Vec<TeamGro
     Ok(rows.iter().map(|row| TeamGroup { name: row.get(0), member_count: row.get(1) }).collect())
 }
 
-const KEY_RIGHTS: &str = "
-    SELECT k.id, coalesce(r.manages_access, k.manages_access), coalesce(r.reads_setup, k.reads_setup)
-    FROM api_keys k LEFT JOIN ci_trust_rules r ON r.id = k.trust_rule_id WHERE k.id = ANY ($1)
-    UNION ALL
-    SELECT id, manages_access, reads_setup FROM ci_trust_rules WHERE id = ANY ($1)";
+fn rights(row: &Row) -> KeyRights {
+    KeyRights { manages_access: row.get(1), reads_setup: row.get(2), reads_audit: row.get(3) }
+}
+
+macro_rules! rights_of_keys {
+    ($rest:literal) => {
+        concat!(
+            "SELECT k.id, coalesce(r.manages_access, k.manages_access), coalesce(r.reads_setup, k.reads_setup),
+                    coalesce(r.reads_audit, k.reads_audit)
+             FROM api_keys k LEFT JOIN ci_trust_rules r ON r.id = k.trust_rule_id ",
+            $rest
+        )
+    };
+}
+
+const KEY_RIGHTS: &str = rights_of_keys!(
+    "WHERE k.id = ANY ($1)
+     UNION ALL
+     SELECT id, manages_access, reads_setup, reads_audit FROM ci_trust_rules WHERE id = ANY ($1)"
+);
 
 pub(super) async fn key_rights(
     query: &impl Query,
     ids: Vec<uuid::Uuid>,
 ) -> Result<Vec<(uuid::Uuid, KeyRights)>, DbError> {
     let rows = query.query(KEY_RIGHTS, &[&ids]).await?;
-    Ok(rows
-        .iter()
-        .map(|row| (row.get(0), KeyRights { manages_access: row.get(1), reads_setup: row.get(2) }))
-        .collect())
+    Ok(rows.iter().map(|row| (row.get(0), rights(row))).collect())
+}
+
+const ACTIVE_KEY_RIGHTS: &str = rights_of_keys!(
+    "LEFT JOIN users u ON u.id = k.user_id
+     LEFT JOIN memberships m ON m.user_id = k.user_id AND m.business_unit_id = k.business_unit_id
+     WHERE k.id = $1 AND NOT k.confined AND (r.id IS NOT NULL OR u.is_superadmin OR m.role = 'admin')"
+);
+
+/// `None` if the key is workspace-scoped, or its owner is not an admin.
+pub(super) async fn active_key_rights(
+    query: &impl Query,
+    key: ApiKeyId,
+) -> Result<Option<KeyRights>, DbError> {
+    Ok(query.query_opt(ACTIVE_KEY_RIGHTS, &[&key]).await?.as_ref().map(rights))
 }

@@ -14,7 +14,7 @@ use axum::middleware::Next;
 use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::orchestration::setups;
-use plumbline_core::platform::access::{AccessError, Ctx};
+use plumbline_core::platform::access::{AccessError, Ctx, Permission};
 use plumbline_core::platform::grants::ROLE_REFUSAL;
 use plumbline_core::platform::{rate_limits, teams};
 use utoipa::openapi::OpenApi;
@@ -81,6 +81,12 @@ async fn authorize(
         }
         Err(AccessError::KeyForbidden { .. })
             if rule.below == "/setup/diff" && setups::is_reader(&deps, &ctx).await? =>
+        {
+            request
+        }
+        Err(AccessError::KeyForbidden { .. })
+            if matches!(rule.need, Need::May(Permission::ViewAudit | Permission::ReadAudit))
+                && teams::managers::rights_of_caller(&deps, &ctx).await?.reads_audit =>
         {
             request
         }

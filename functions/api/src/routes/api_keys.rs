@@ -41,6 +41,9 @@ struct KeyRequest {
     /// Whether the key can compare every section of a setup file, with any capability. Requires no `workspace_ids`.
     #[serde(default)]
     reads_setup: bool,
+    /// Whether the key can list, export and verify the audit log, with any capability. Requires no `workspace_ids`.
+    #[serde(default)]
+    reads_audit: bool,
 }
 
 /// An API key, without its token.
@@ -54,11 +57,13 @@ struct ShownKey {
     manages_access: bool,
     /// Whether the key can compare every section of a setup file.
     reads_setup: bool,
+    /// Whether the key can list, export and verify the audit log, whatever its capability.
+    reads_audit: bool,
 }
 
 impl ShownKey {
-    fn new(record: ApiKeyView, KeyRights { manages_access, reads_setup }: KeyRights) -> Self {
-        Self { record, manages_access, reads_setup }
+    fn new(record: ApiKeyView, KeyRights { manages_access, reads_setup, reads_audit }: KeyRights) -> Self {
+        Self { record, manages_access, reads_setup, reads_audit }
     }
 }
 
@@ -110,8 +115,9 @@ async fn create_api_key(
     Caller(ctx): Caller,
     Body(request): Body<KeyRequest>,
 ) -> Result<Response, Problem> {
-    let KeyRequest { name, capability, workspace_ids, expires_at, manages_access, reads_setup } = request;
-    let rights = KeyRights { manages_access, reads_setup };
+    let KeyRequest { name, capability, workspace_ids, expires_at, manages_access, reads_setup, reads_audit } =
+        request;
+    let rights = KeyRights { manages_access, reads_setup, reads_audit };
     let new = NewApiKey { name, capability, workspace_ids, expires_at };
     let minted = api_keys::service::create_with_access(&deps, &ctx, &new, rights).await?;
     Ok(created(IssuedKey::new(minted, rights)))

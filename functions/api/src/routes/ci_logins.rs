@@ -53,6 +53,9 @@ struct RuleRequest {
     /// Whether issued keys can compare every section of a setup file, with any capability. Requires no `workspace_ids`.
     #[serde(default)]
     reads_setup: bool,
+    /// Whether issued keys can list, export and verify the audit log, with any capability. Requires no `workspace_ids`.
+    #[serde(default)]
+    reads_audit: bool,
 }
 
 /// A trust rule, which lets CI jobs exchange an OIDC token for a short-lived API key.
@@ -66,11 +69,16 @@ struct ShownRule {
     manages_access: bool,
     /// Whether issued keys can compare every section of a setup file.
     reads_setup: bool,
+    /// Whether issued keys can list, export and verify the audit log, whatever their capability.
+    reads_audit: bool,
+    /// Risks of the rule.
+    warnings: Vec<String>,
 }
 
 impl ShownRule {
-    fn new(record: TrustRuleView, KeyRights { manages_access, reads_setup }: KeyRights) -> Self {
-        Self { record, manages_access, reads_setup }
+    fn new(record: TrustRuleView, KeyRights { manages_access, reads_setup, reads_audit }: KeyRights) -> Self {
+        let warnings = Vec::from_iter(ci_logins::unreviewed_code_warning(&record, reads_audit));
+        Self { record, manages_access, reads_setup, reads_audit, warnings }
     }
 }
 
@@ -138,8 +146,9 @@ async fn create_trust_rule(
             key_minutes,
             manages_access,
             reads_setup,
+            reads_audit,
         } = request;
-        let rights = KeyRights { manages_access, reads_setup };
+        let rights = KeyRights { manages_access, reads_setup, reads_audit };
         let new =
             NewTrustRule { name, issuer, audience, subject, claims, capability, workspace_ids, key_minutes };
         let record = ci_logins::service::create_with_access(tx, &deps, &ctx, &new, rights).await?;

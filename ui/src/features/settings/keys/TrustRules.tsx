@@ -9,6 +9,7 @@ import { SelectField, TextArea, TextField } from "@/components/Fields";
 import { Menu } from "@/components/Menu";
 import { NameCell } from "@/components/NameCell";
 import { Facts } from "@/components/Page";
+import { Notice } from "@/components/Status";
 import { PagedTable } from "@/components/Table";
 import { AccessCell, AccessFields, accessOf } from "./access";
 
@@ -117,6 +118,11 @@ PLUMB_API_KEY=$(curl -fsS --retry 5 --json "{
 export PLUMB_API_KEY`;
   return (
     <>
+      {rule.warnings.map((warning) => (
+        <Notice key={warning} tone="warning">
+          {warning}
+        </Notice>
+      ))}
       <p>
         Put the job's OIDC token in <code>ID_TOKEN</code>, and exchange it for a key.
       </p>

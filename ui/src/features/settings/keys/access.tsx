@@ -15,6 +15,7 @@ type Capability = Schema<"Capability">;
 type Access = Pick<Schema<"ApiKeyView">, "capability" | "workspace_ids"> & {
   manages_access?: boolean;
   reads_setup?: boolean;
+  reads_audit?: boolean;
 };
 
 const MATCHES_MAX = 12;
@@ -57,6 +58,13 @@ export function AccessFields({ capability }: { capability: Capability }): ReactN
           hint="The key can see teams, grants and all other settings in a diff, but no secrets."
         />
       )}
+      {scope === "all" && (
+        <Checkbox
+          name="reads_audit"
+          label="Read the audit log"
+          hint="The key can list, export and verify this business unit's audit log, with client addresses and all other details."
+        />
+      )}
       {scope === "all" && level === "admin" && (
         <Checkbox
           name="manages_access"
@@ -75,6 +83,7 @@ export function accessOf(values: FormValues): Access {
       capability,
       manages_access: values.flag("manages_access"),
       reads_setup: values.flag("reads_setup"),
+      reads_audit: values.flag("reads_audit"),
     };
   }
   const workspace_ids = values.all("workspace");
@@ -130,6 +139,7 @@ export function AccessCell({
   workspace_ids: ids,
   manages_access,
   reads_setup,
+  reads_audit,
 }: Access): ReactNode {
   const links = ids?.map((id) => (
     <div key={id}>
@@ -141,6 +151,7 @@ export function AccessCell({
       {words(capability)}
       {manages_access && <div className="small nowrap">Manages teams and grants</div>}
       {reads_setup && <div className="small nowrap">Compares setup files</div>}
+      {reads_audit && <div className="small nowrap">Reads the audit log</div>}
       {!links ? (
         <div className="muted small nowrap">All workspaces</div>
       ) : links.length > NAMES_SHOWN_MAX ? (
