@@ -184,6 +184,17 @@ fn rights() -> PossibleValuesParser {
     PossibleValuesParser::new(Right::ALL.map(Right::as_str))
 }
 
+/// What the rights expose beyond their names.
+fn exposures(rights: &[String]) -> impl Iterator<Item = String> {
+    let has = |right: Right| rights.iter().any(|one| one == right.as_str());
+    let plans = (has(Right::Plan) || has(Right::Apply))
+        .then_some("A plan runs code, which can read the workspace's secrets, state and plan credentials.");
+    let edits = has(Right::EditVariables).then_some(
+        "A variable can redirect a provider or run code, which exposes the workspace's apply credentials.",
+    );
+    plans.into_iter().chain(edits).map(str::to_owned)
+}
+
 fn report(app: &App, verb: &str, document: &Document) -> anyhow::Result<Outcome> {
     app.show(document, |screen, grant: Grant| {
         let (grantee, rights) = (grant.grantee(), grant.rights.join(", "));
@@ -195,7 +206,7 @@ fn report(app: &App, verb: &str, document: &Document) -> anyhow::Result<Outcome>
             1 => screen.print(&format!("1 workspace matches now: {examples}"))?,
             count => screen.print(&format!("{count} workspaces match now: {examples}{more}"))?,
         }
-        runs::warn(screen, grant.warnings.into_iter());
+        runs::warn(screen, exposures(&grant.rights).chain(grant.warnings));
         Ok(())
     })
 }

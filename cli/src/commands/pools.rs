@@ -224,7 +224,11 @@ async fn revoke_token(app: &App, pool: &str, token_id: &str, yes: bool) -> anyho
         return Ok(Outcome::Failed);
     }
     app.client.call(routes::REVOKE_POOL_TOKEN, [pool.id.as_str(), token_id]).send().await?;
-    app.say(&format!("Revoked token {token_id} of pool {}.", pool.name))
+    let outcome = app.say(&format!("Revoked token {token_id} of pool {}.", pool.name))?;
+    app.screen.note(
+        "If the token has leaked, also rotate the secrets and Git credentials of the pool's workspaces.",
+    );
+    Ok(outcome)
 }
 
 async fn confirm_stopped(app: &App, pool: &str, text: &str, yes: bool) -> anyhow::Result<Outcome> {

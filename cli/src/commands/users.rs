@@ -341,6 +341,9 @@ async fn invite(app: &App, text: &str, new: &NewUserArgs) -> anyhow::Result<Outc
         let link = invite.url.map_or_else(|| " ".to_owned(), |url| format!("\nLink: {url}\n"));
         // Scripts read the token from the last line.
         screen.print(&format!("Invited {text}.{link}The token is shown only once:\n{}", invite.token))?;
+        screen.note(
+            "Anyone who has the link or the token can set the password. Send it over a trusted channel.",
+        );
         let until = ago(invite.expires_at, Utc::now());
         screen.note(&format!(
             "Expires {until}. To accept, open the link or run: plumb accept-invite --server {}",

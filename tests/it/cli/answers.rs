@@ -398,3 +398,28 @@ async fn a_new_host_alias_warns_that_it_covers_the_whole_host() {
     let ran = run(&server("alias").await, "module alias add tfe.example.com/acme", &[]).await;
     assert!(ran.stderr.contains("every request for tfe.example.com"), "{ran:?}");
 }
+
+#[tokio::test]
+async fn a_command_that_gives_access_says_what_it_exposes() {
+    for (line, risk, is_shown) in [
+        ("user invite ada@example.com", "trusted channel", true),
+        ("api-key create ci --capability admin --manage-access", "any member", true),
+        ("api-key create ci --read-audit", "Warning", false),
+        (
+            "grant create --team web --rights plan --environment dev",
+            "secrets, state and plan credentials",
+            true,
+        ),
+        ("pool revoke-token dc K --yes", "also rotate", true),
+        ("repo edit O --allow-forks true", "same credentials", true),
+        ("repo edit O --show-diffs true", "Everyone who can read", true),
+        ("repo edit O --required-checks-only true", "without protection", true),
+        ("repo edit O --allow-forks false", "Warning", false),
+        ("repo rule set prod --environment prod --aws-account payments", "Anyone who can push", true),
+        ("repo rule set prod --environment prod", "Warning", false),
+    ] {
+        let ran = run(&server(line.split(' ').nth(1).unwrap()).await, line, &[]).await;
+
+        assert_eq!((ran.code, ran.stderr.contains(risk)), (0, is_shown), "{line}: {ran:?}");
+    }
+}

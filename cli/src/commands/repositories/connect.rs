@@ -190,7 +190,10 @@ fn diffs_note(connected: &ConnectedRepository, diffs: &Diffs, url: &str) -> Stri
     match (diffs.is_private, diffs.show_diffs.unwrap_or(connected.repository.show_diffs)) {
         (Some(false), _) => "The repository is public, so comments show counts only.".into(),
         (_, true) => {
-            format!("Comments show redacted attribute diffs and error details. To hide them: {edit} false")
+            format!(
+                "Comments show redacted attribute diffs and error details to everyone who can read the pull request. \
+                 To hide them: {edit} false"
+            )
         }
         (_, false) => format!(
             "Comments omit attribute values and error details. To show them in a private repository: {edit} true"

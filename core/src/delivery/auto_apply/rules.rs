@@ -59,6 +59,15 @@ pub fn warnings(allow: &[String]) -> Vec<String> {
     Vec::from_iter((!entries.is_empty()).then_some(warning))
 }
 
+/// Warns of the entries that let an apply run commands.
+pub(crate) fn command_warning(rule: &NewAutoApplyRule) -> Option<String> {
+    let entries = rule.waivers.iter().chain(&rule.allow).map(String::as_str);
+    let commands = Vec::from_iter(entries.filter(|entry| is_command(&split(entry)))).join(", ");
+    (!commands.is_empty()).then(|| {
+        format!("waiving {commands} allows any command there, so anyone who can push to the branch can run code in the apply")
+    })
+}
+
 /// Whether a selector is meant for a workspace. A guessed environment counts here, so that the run can say that the
 /// guess needs a user.
 pub fn concerns(selector: &Selector, subject: &Subject) -> bool {

@@ -46,6 +46,7 @@ pub async fn create(
         return Err(InvalidField::new("name", reason).into());
     }
     let mut rule = store::save(tx, deps.ids.mint(), unit, new).await?;
+    rule.warnings.extend(rules::command_warning(new));
     rule.warnings.extend(kept_state_warning(tx, unit, new).await?);
     record(tx, ctx, &rule, CREATE, json!(new)).await?;
     Ok(rule)
@@ -85,6 +86,7 @@ pub async fn update(
     let new = change.over(previous.clone());
     rules::check(&new)?;
     let mut rule = store::save(&tx, id, unit, &new).await?;
+    rule.warnings.extend(rules::command_warning(&new));
     rule.warnings.extend(kept_state_warning(&tx, unit, &new).await?);
     let mut details = json!(new);
     details["previous"] = json!(previous);
@@ -122,6 +124,7 @@ pub async fn dry_run(
     let runs = automatic::dry_run(&conn, deps, unit, rule, covered, DRY_RUN_RUNS_MAX).await?;
     let mut warnings = selectors::service::coverage(&conn, unit, &rule.selector).await?.warnings;
     warnings.extend(rules::warnings(&rule.allow));
+    warnings.extend(rules::command_warning(rule));
     warnings.extend(kept_state_warning(&conn, unit, rule).await?);
     Ok(AutoApplyDryRun { warnings, runs })
 }

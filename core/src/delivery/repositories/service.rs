@@ -28,6 +28,8 @@ use crate::targets::git_credentials::forge_apis;
 
 const BOTS_MAX: usize = 20;
 const LOGIN_CHARS_MAX: usize = 100;
+/// Workspaces that a warning names.
+const NAMES_MAX: usize = 20;
 const NOT_FOUND: RepositoryError = RepositoryError::NotFound("repository");
 
 /// Sets a repository's forge, opts its workspaces in, and queues the task that registers the webhook and runs the first sync.
@@ -54,9 +56,10 @@ pub async fn connect(
         store::clear_forge_id(tx, id).await?;
     }
     let known = known.shown;
+    let was_connected = known.version > 1;
     let implied = match url.transport() {
         Transport::Local => Some(ForgeKind::None),
-        _ if known.version > 1 => Some(known.forge),
+        _ if was_connected => Some(known.forge),
         _ => ForgeKind::of_host(host_of_key(&key)),
     };
     let unknown = || InvalidField::new("forge", "is required for this host: github, forgejo, gitlab or none");
@@ -76,8 +79,11 @@ pub async fn connect(
         );
     }
     tracked::lock(tx, workspace_ids.clone()).await?;
-    tracked::opt_in(tx, &workspace_ids).await?;
+    let opted_in = tracked::opt_in(tx, &workspace_ids).await?;
     let mut warnings = settings::warnings(tx, &workspace_ids).await?;
+    if was_connected && request.workspace_ids.is_none() {
+        warnings.extend(opt_in_warning(opted_in));
+    }
     if members.is_empty() {
         warnings.push("no workspace uses this repository yet; import some, then connect it again".into());
     }
@@ -90,6 +96,21 @@ pub async fn connect(
         json!({ "repository": repository, "webhook_url": webhook_url, "workspaces": workspace_ids.len() });
     record(tx, ctx, &repository, Action::RepositoryConnect, details).await?;
     Ok(ConnectedRepository { repository, task_id, webhook_url, workspace_ids, warnings })
+}
+
+/// An admin who connects again, for example to repair the webhook, may not expect that to opt workspaces in.
+fn opt_in_warning(mut names: Vec<String>) -> Option<String> {
+    names.sort();
+    let omitted = names.len().saturating_sub(NAMES_MAX);
+    names.truncate(NAMES_MAX);
+    let more = if omitted > 0 { format!(" and {omitted} more") } else { String::new() };
+    (!names.is_empty()).then(|| {
+        format!(
+            "connecting again opted in {}{more}, which pushes and pull requests now plan; to undo that, run \
+             `plumb workspace git NAME --disable`",
+            names.join(", ")
+        )
+    })
 }
 
 /// One repository.

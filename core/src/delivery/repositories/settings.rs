@@ -115,7 +115,14 @@ pub async fn update(
 /// What an admin should know about opted-in workspaces.
 pub(super) async fn warnings(query: &impl Query, ids: &[WorkspaceId]) -> Result<Vec<String>, DbError> {
     let accounts = tracked::accounts_without_plan_role(query, ids).await?;
-    Ok(accounts.iter().map(|account| plan_role_warning(account)).collect())
+    let mut warnings = Vec::from_iter(accounts.iter().map(|account| plan_role_warning(account)));
+    warnings.extend(tracked::subscriptions_before_merge(query, ids).await?.iter().map(|subscription| {
+        format!(
+            "Azure subscription {subscription} cannot limit its apply identity to a branch, so an approved pull request \
+             gets that identity before it is merged"
+        )
+    }));
+    Ok(warnings)
 }
 
 /// The warning for an opted-in workspace whose plans have the access of an apply.

@@ -264,10 +264,11 @@ pub(super) async fn pending_mode(
 
 const OPT_IN: &str = "
     UPDATE workspaces SET webhook_enabled = true, version = version + 1, updated_at = plumbline_now()
-    WHERE id = ANY ($1) AND NOT webhook_enabled";
+    WHERE id = ANY ($1) AND NOT webhook_enabled RETURNING name";
 
-pub(super) async fn opt_in(tx: &Tx<'_>, ids: &[WorkspaceId]) -> Result<(), DbError> {
-    tx.execute(OPT_IN, &[&ids.to_vec()]).await.map(drop)
+/// Returns the names of the workspaces that were not opted in before.
+pub(super) async fn opt_in(tx: &Tx<'_>, ids: &[WorkspaceId]) -> Result<Vec<String>, DbError> {
+    Ok(tx.query(OPT_IN, &[&ids.to_vec()]).await?.iter().map(|row| row.get(0)).collect())
 }
 
 const UNLINKED: &str = "
@@ -311,6 +312,20 @@ pub(super) async fn link(
 ) -> Result<(), DbError> {
     tx.execute(LINK, &[&ids.to_vec(), &url, &repository]).await?;
     tx.execute(FOLLOW_URL, &[&repository, &url]).await.map(drop)
+}
+
+const AZURE_BEFORE_MERGE: &str = "
+    SELECT DISTINCT a.subscription_id FROM workspaces w
+    JOIN azure_subscriptions a ON a.business_unit_id = w.business_unit_id AND a.subscription_id = w.azure_subscription_id
+    WHERE w.id = ANY ($1) AND w.webhook_enabled AND w.apply_mode = 'before_merge' AND a.oidc_audience IS NOT NULL
+    ORDER BY a.subscription_id";
+
+/// The Azure subscriptions with workload identity of opted-in workspaces that apply before the merge.
+pub(super) async fn subscriptions_before_merge(
+    query: &impl Query,
+    ids: &[WorkspaceId],
+) -> Result<Vec<String>, DbError> {
+    Ok(query.query(AZURE_BEFORE_MERGE, &[&ids.to_vec()]).await?.iter().map(|row| row.get(0)).collect())
 }
 
 const WITHOUT_PLAN_ROLE: &str = "

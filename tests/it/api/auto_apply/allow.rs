@@ -159,3 +159,15 @@ async fn the_rule_of_the_guide_approves_an_ecs_release() {
     ];
     assert_eq!(decide_plan(&world, &release).await, "applying");
 }
+
+#[tokio::test]
+async fn waiving_a_command_has_a_warning() {
+    let (world, rule) = covered(json!({ "max_risk": "in_place" })).await;
+    for (entry, is_warned) in
+        [("helm_hook", true), ("null_resource:provisioner", true), ("snowflake_*", false)]
+    {
+        let saved = send(&world, "PATCH", &rule, json!({ "waivers": [entry] })).await;
+
+        assert_eq!(saved["warnings"].to_string().contains("any command"), is_warned, "{saved}");
+    }
+}

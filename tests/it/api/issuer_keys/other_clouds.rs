@@ -227,3 +227,22 @@ async fn a_run_of_another_unit_gets_no_token_for_this_units_account_and_its_own_
     let ours = world.plane.unit("default").await;
     assert!(!claims.to_string().contains(&ours.to_string()), "{claims}");
 }
+
+#[tokio::test]
+async fn applying_before_the_merge_with_an_azure_identity_has_a_warning() {
+    let world = WorkspaceFixture::on(served_plane().await).await;
+    assert_eq!(world.post("azure-subscriptions", trusting_azure()).await.0, StatusCode::CREATED);
+    link_to(&world, json!({ "azure_subscription_id": SUBSCRIPTION })).await;
+    let path = format!("/api/v1/workspaces/{}/git", world.workspace);
+    for (mode, is_warned) in [("after_merge", false), ("before_merge", true)] {
+        let change = json!({ "webhook_enabled": true, "apply_mode": mode });
+
+        let (status, _, git) = world.plane.call("PATCH", &path, &*world.token, change).await;
+
+        assert_eq!(
+            (status, git["warnings"].to_string().contains(SUBSCRIPTION)),
+            (StatusCode::OK, is_warned),
+            "{git}"
+        );
+    }
+}

@@ -36,6 +36,21 @@ async fn connecting_opts_in_the_workspaces_of_either_url_and_can_be_repeated() {
 }
 
 #[tokio::test]
+async fn connecting_again_names_the_workspaces_that_it_opts_in() {
+    let world = WorkspaceFixture::new().await;
+    let request = json!({ "url": URL, "forge": "none" });
+    for _ in 0..2 {
+        assert_eq!(world.post("repositories", request.clone()).await.1["warnings"], json!([]));
+    }
+    let git = format!("workspaces/{}/git", world.workspace);
+    assert_eq!(edit(&world, &world.token, &git, json!({ "webhook_enabled": false })).await.0, 200);
+
+    let (_, again) = world.post("repositories", request).await;
+
+    assert!(again["warnings"].to_string().contains("connecting again opted in net,"), "{again}");
+}
+
+#[tokio::test]
 async fn an_invalid_connection_names_its_field_and_stores_nothing() {
     let world = WorkspaceFixture::new().await;
     let other = world.plane.unit("other-unit").await;

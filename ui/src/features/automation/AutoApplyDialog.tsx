@@ -84,7 +84,7 @@ export function AutoApplyDialog({
         <TextArea
           name="waivers"
           label="Waived commands and cautions"
-          hint="These need no user. One exact entry per line, such as helm_hook or aws_ecs_service:desired_count, or an unknown provider, such as snowflake_*."
+          hint="These need no user. One exact entry per line, such as helm_hook or aws_ecs_service:desired_count, or an unknown provider, such as snowflake_*. A waived hook or provisioner can run any command."
           defaultValue={rule?.waivers.join("\n")}
           mono
         />

@@ -96,6 +96,7 @@ export function RevokeToken({
         The token is used by {count(onlineWith(agents, tokenId), "online agent")}. Agents get no more runs
         with it. Running applies can still save their state.
       </p>
+      <p>If the token has leaked, also rotate the secrets and Git credentials of the pool's workspaces.</p>
     </FormDialog>
   );
 }

@@ -101,7 +101,7 @@ function PullRequestFields({ repository }: { repository: Repository }): ReactNod
       <Checkbox
         name="required_checks_only"
         label="Wait for required checks only"
-        hint="Only the checks that the branch requires block an apply before merging and an automatic merge."
+        hint="Only the checks that the branch requires block an apply before merging and an automatic merge. A branch without protection requires none."
         defaultChecked={repository.required_checks_only}
       />
       <Checkbox
