@@ -1,4 +1,4 @@
-//! A price catalogue: a JSON file that a team fills with what its resources cost. `docs/guides/gates.md` describes the
+//! A price catalogue: a JSON file that a team fills with what its resources cost. `docs/reference/gates.md` describes the
 //! format. Whatever is wrong in it is refused with its place; nothing is guessed.
 
 use std::collections::BTreeMap;

@@ -1,4 +1,4 @@
-//! A message for a program: JSON whose fields `docs/guides/notifications.md` names, and its signature.
+//! A message for a program: JSON whose fields `docs/reference/notifications.md` names, and its signature.
 
 use hmac::{Hmac, Mac as _};
 use serde_json::{Value, json};
