@@ -10,6 +10,7 @@ import { ExternalLink, Link } from "@/components/Link";
 import { Page } from "@/components/Page";
 import tableStyles from "@/components/Table.module.css";
 import { httpUrl } from "@/text/urls";
+import { Contents } from "./Contents";
 import styles from "./Manual.module.css";
 import { type Block, parseSpans, rowAnchor } from "./markdown";
 import { movedTo } from "./moved";
@@ -38,7 +39,12 @@ export default function ManualPage(): ReactNode {
         <SearchResults text={words} />
       ) : (
         <Await query={query}>
-          {(blocks) => <div className={`stack ${styles.manual}`}>{blocks.slice(1).map(renderBlock)}</div>}
+          {(blocks) => (
+            <div className={styles.layout}>
+              {page !== INDEX && <Contents page={page} blocks={blocks} />}
+              <div className={`stack ${styles.manual}`}>{blocks.slice(1).map(renderBlock)}</div>
+            </div>
+          )}
         </Await>
       )}
     </Page>
@@ -61,7 +67,7 @@ function renderBlock(block: Block, key: number): ReactNode {
     case "heading": {
       const Heading = block.level > 2 ? "h3" : "h2";
       return (
-        <Heading key={key} id={block.id}>
+        <Heading key={key} id={block.id} tabIndex={-1}>
           <Text text={block.text} />
         </Heading>
       );
