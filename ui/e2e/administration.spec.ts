@@ -83,6 +83,16 @@ test("a superadmin manages units, settings, keys and a pause", async ({ page, st
   await page.getByRole("link", { name: "CLI", exact: true }).click();
   await expect(page.getByRole("heading", { name: "Install", exact: true })).toBeVisible();
   await inspect(page, "manual");
+  const sections = page.getByRole("navigation", { name: "On this page" });
+  const pages = page.getByRole("navigation", { name: "Manual pages" });
+  await expect(pages.getByRole("link", { name: "CLI", exact: true })).toHaveAttribute("aria-current", "page");
+  await pages.getByText("Guides", { exact: true }).press("Enter");
+  await pages.getByRole("link", { name: "Runs", exact: true }).press("Enter");
+  await sections.getByRole("link", { name: "Troubleshooting", exact: true }).press("Enter");
+  const heading = page.getByRole("heading", { name: "Troubleshooting", exact: true });
+  await expect(heading).toBeFocused();
+  await expect(heading).toBeInViewport();
+  await expect(sections).toBeInViewport();
   await page.getByRole("searchbox", { name: "Search the manual" }).fill("stale-plan");
   const result = page.getByRole("link", { name: "› stale-plan" });
   await expect(result).toBeVisible();
@@ -91,6 +101,20 @@ test("a superadmin manages units, settings, keys and a pause", async ({ page, st
   await expect(page.getByRole("row", { name: "stale-plan" })).toBeInViewport();
   await page.goto(`${url}/manual/reference/yaml#helm-values`);
   await expect(page).toHaveURL(/\/manual\/reference\/files#helm-values$/);
+});
+
+test("a superadmin finds a workspace of any business unit", async ({ page, unit, installation }) => {
+  const workspace = await unit.workspace({ name: `app-${unit.slug}` });
+  await signIn(page, installation.superadmin);
+  await page.goto("/admin?tab=workspaces&q=orders-prod");
+  const table = page.getByRole("table", { name: "Workspaces" });
+  await expect(table.locator('a[href="/u/default/workspaces"]').first()).toBeVisible();
+  await inspect(page, "admin-workspaces");
+
+  await page.getByLabel("Search by name").fill(workspace.name);
+  await expect(table.locator(`a[href="${unit.path("workspaces")}"]`)).toBeVisible();
+  await table.getByRole("link", { name: workspace.name }).click();
+  await expect(page).toHaveURL(new RegExp(`${unit.path(`workspaces/${workspace.id}`)}$`));
 });
 
 test("a user ends another session and starts to link a Git account", async ({ page, unit, installation }) => {

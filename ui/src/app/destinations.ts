@@ -66,6 +66,7 @@ const APPROVALS: Entry = ["Approvals", "/approvals", "waiting for me"];
 const ACCOUNT: Entry = ["Account", "/account", "profile, password, sessions, Terraform logins, Git accounts"];
 const ADMINISTRATION: Entry[] = [
   ["Business units", "/admin?tab=units", "tenants, organizations"],
+  ["Workspaces of all units", "/admin?tab=workspaces", "business units"],
   ["Users", "/admin?tab=users", "superadmins"],
   ["Single sign-on", "/admin?tab=sso", "SSO, OIDC, identity provider"],
   ["Runtime configuration", "/admin?tab=config", "limits"],

@@ -7,6 +7,7 @@ import { Tabs } from "@/components/Tabs";
 import { InstallationLog } from "@/features/audit/InstallationLog";
 import { AddUserButton } from "@/features/users/AddUserButton";
 import { UsersTable } from "@/features/users/UsersTable";
+import { AllWorkspaces } from "./AllWorkspaces";
 import { Keys } from "./Keys";
 import { Maintenance } from "./Maintenance";
 import { RuntimeConfig } from "./RuntimeConfig";
@@ -23,6 +24,7 @@ export default function AdminPage(): ReactNode {
             label="Administration"
             tabs={[
               { id: "units", label: "Business units", content: <Units /> },
+              { id: "workspaces", label: "Workspaces", content: <AllWorkspaces /> },
               { id: "users", label: "Users", content: <UsersTable actions={<AddUserButton />} /> },
               { id: "sso", label: "Single sign-on", content: <SingleSignOn /> },
               { id: "config", label: "Runtime configuration", content: <RuntimeConfig /> },

@@ -1,7 +1,8 @@
 import type { ReactNode } from "react";
 import { pollAllWorkspaces, usePages, useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
-import { useSearch } from "@/app/location";
+import { useAccess } from "@/app/access";
+import { type Search, useSearch } from "@/app/location";
 import { useUnit } from "@/app/user";
 import { Await, Empty } from "@/components/Await";
 import { Button } from "@/components/Button";
@@ -34,11 +35,8 @@ const LAST_RUNS: Option[] = [
   ["none", "Never run"],
 ];
 
-export default function WorkspacesPage(): ReactNode {
-  const { can } = useUnit();
-  const [search] = useSearch();
-  const facets = useRead("/api/v1/workspaces/facets", {});
-  const filters = {
+export function filtersOf(search: Search) {
+  return {
     q: search.q?.trim() || undefined,
     environment: search.environment,
     tag: search.tag,
@@ -51,6 +49,14 @@ export default function WorkspacesPage(): ReactNode {
     region: search.region,
     folder: search.folder,
   };
+}
+
+export default function WorkspacesPage(): ReactNode {
+  const unit = useUnit();
+  const { may } = useAccess();
+  const [search] = useSearch();
+  const facets = useRead("/api/v1/workspaces/facets", {});
+  const filters = filtersOf(search);
   const query = { ...filters, order: search.order === "newest" ? "newest" : "name" } as const;
   const workspaces = usePages(
     "/api/v1/workspaces",
@@ -76,6 +82,8 @@ export default function WorkspacesPage(): ReactNode {
       <WorkspacesTable
         selection={canSelect ? selection : undefined}
         query={workspaces}
+        unitOf={() => unit}
+        canStart={may("plan")}
         showLocation={!isTree}
         empty={
           isFiltered ? (
@@ -83,7 +91,9 @@ export default function WorkspacesPage(): ReactNode {
           ) : (
             <Empty
               title="No workspaces yet"
-              command={can("administer_workspaces") ? "plumb workspace import REPOSITORY_URL" : undefined}
+              command={
+                unit.can("administer_workspaces") ? "plumb workspace import REPOSITORY_URL" : undefined
+              }
             >
               A workspace is one Terraform root module or Helm chart in a Git repository. An admin can import
               all those of a repository at once.
@@ -128,7 +138,7 @@ export default function WorkspacesPage(): ReactNode {
   );
 }
 
-function Filters({ facets }: { facets?: Schema<"WorkspaceFacets"> }): ReactNode {
+export function Filters({ facets }: { facets?: Schema<"WorkspaceFacets"> }): ReactNode {
   const [search, setSearch] = useSearch();
   const counted = (value: string, label: string, amount: number): Option => [
     value,

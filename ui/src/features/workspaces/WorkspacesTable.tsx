@@ -1,8 +1,7 @@
 import type { ReactNode } from "react";
 import type { Pages } from "@/api/queries";
 import type { Schema } from "@/api/types";
-import { useAccess } from "@/app/access";
-import { useUnit } from "@/app/user";
+import { unitPath } from "@/app/user";
 import { Link } from "@/components/Link";
 import { Status, Tag } from "@/components/Status";
 import { PagedTable } from "@/components/Table";
@@ -15,7 +14,6 @@ import { firstSentence, number } from "@/text/format";
 import { RowCheckbox, type Selection } from "./bulk/selection";
 import { detailOf, HealthStatus, isUnadopted } from "./HealthStatus";
 import { KINDS, TOOLS } from "./WorkspaceFields";
-import { WorkspaceLink } from "./WorkspaceLink";
 import styles from "./Workspaces.module.css";
 
 type Workspace = Schema<"Workspace">;
@@ -24,13 +22,29 @@ const TAGS_MAX = 3;
 
 interface Props {
   query: Pages<Workspace>;
-  showLocation: boolean;
+  unitOf(workspace: Workspace): { slug: string; name: string } | undefined;
+  /** The list spans business units. It then has no buttons, which act in the current unit. */
+  showUnit?: boolean;
+  showLocation?: boolean;
+  canStart?: boolean;
   selection?: Selection;
   empty: ReactNode;
 }
 
-export function WorkspacesTable({ query, showLocation, selection, empty }: Props): ReactNode {
-  const { may } = useAccess();
+export function WorkspacesTable({
+  query,
+  unitOf,
+  showUnit = false,
+  showLocation = false,
+  canStart = false,
+  selection,
+  empty,
+}: Props): ReactNode {
+  // A unit that is newer than the list of units is found through the workspace's own link.
+  const path = (row: Workspace, page: string) => {
+    const unit = unitOf(row);
+    return unit ? unitPath(unit.slug, page) : `/${page}`;
+  };
   return (
     <PagedTable
       label="Workspaces"
@@ -43,9 +57,16 @@ export function WorkspacesTable({ query, showLocation, selection, empty }: Props
           cell: (row) => (
             <div className={styles.selectable}>
               {selection && <RowCheckbox {...{ row, selection }} />}
-              <Name workspace={row} />
+              <Name workspace={row} href={path(row, `workspaces/${row.id}`)} />
             </div>
           ),
+        },
+        showUnit && {
+          header: "Business unit",
+          cell: (row) => {
+            const unit = unitOf(row);
+            return unit ? <Link href={unitPath(unit.slug, "workspaces")}>{unit.name}</Link> : <None />;
+          },
         },
         {
           header: "Environment",
@@ -71,18 +92,22 @@ export function WorkspacesTable({ query, showLocation, selection, empty }: Props
               <div className={`muted small ${styles.reason}`} title={health.summary}>
                 {firstSentence(detailOf(health.summary))}
               </div>
-              {isUnadopted(health) && <AdoptStateButton workspace={{ id, name }} />}
+              {!showUnit && isUnadopted(health) && <AdoptStateButton workspace={{ id, name }} />}
             </>
           ),
         },
-        { header: "Last run", secondary: true, cell: (row) => <LastRun run={row.last_run} /> },
+        {
+          header: "Last run",
+          secondary: true,
+          cell: (row) => <LastRun run={row.last_run} path={(page) => path(row, page)} />,
+        },
         {
           header: "Resources",
           secondary: true,
           align: "end",
           cell: ({ resource_count: amount }) => (typeof amount === "number" ? number(amount) : <None />),
         },
-        may("plan") && {
+        canStart && {
           header: "",
           secondary: true,
           cell: (row) => <StartRunButton workspace={row} variant="quiet" />,
@@ -92,12 +117,12 @@ export function WorkspacesTable({ query, showLocation, selection, empty }: Props
   );
 }
 
-function Name({ workspace }: { workspace: Workspace }): ReactNode {
-  const { id, name, kind, tool, tf_working_dir, locked } = workspace;
+function Name({ workspace, href }: { workspace: Workspace; href: string }): ReactNode {
+  const { name, kind, tool, tf_working_dir, locked } = workspace;
   return (
     <div className={styles.name}>
       <div className="row">
-        <WorkspaceLink id={id} name={name} />
+        <Link href={href}>{name}</Link>
         {locked && (
           <span title={`${locked.who}: ${locked.reason}`}>
             <Status tone="warning" icon="lock">
@@ -131,8 +156,7 @@ function Tags({ tags }: { tags: Workspace["tags"] }): ReactNode {
   );
 }
 
-function LastRun({ run }: { run: Workspace["last_run"] }): ReactNode {
-  const { path } = useUnit();
+function LastRun({ run, path }: { run: Workspace["last_run"]; path(page: string): string }): ReactNode {
   if (!run) return <span className="muted nowrap">Never run</span>;
   return (
     <>
