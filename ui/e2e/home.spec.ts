@@ -114,12 +114,16 @@ test("a new business unit shows a checklist until its first apply", async ({ pag
 
   // A real block needs a killed executor, and a real halt changes the catalog that all tests share.
   const overview = await data(unit.admin.api.GET("/api/v1/overview"));
-  const reasons = [{ code: "blocked", summary: MARKUP, run_id: run.id }];
+  const reasons = [
+    { code: "blocked", summary: MARKUP, run_id: run.id },
+    { code: "run_failed", summary: "The scan gate failed.", run_id: run.id },
+  ];
+  const blocked = { reason: MARKUP, at: run.created_at, run_id: run.id };
   const health = { status: "attention", summary: MARKUP, reasons };
   const json = {
     ...overview,
     health: { ...overview.health, status: "attention" },
-    attention: { total: 12, items: [{ ...workspace, health }] },
+    attention: { total: 12, items: [{ ...workspace, health, blocked }] },
     active: { total: 1, items: [{ ...run, status: "applying", status_reason: null }] },
     halted_rollouts: [{ service: "web" }],
   };
@@ -131,5 +135,13 @@ test("a new business unit shows a checklist until its first apply", async ({ pag
   await expect(page.getByText("Showing the newest 1 of 12.")).toBeVisible();
   await expect(page.getByRole("table", { name: "In progress" })).toContainText("Applying");
   await expect(page.getByText("Nothing needs attention")).toHaveCount(0);
+  await expect(page.getByText("The scan gate failed.")).toBeVisible();
   await inspect(page, "home-blocked", { filled: false });
+  await page.getByRole("button", { name: "Unblock" }).click();
+  await expect(page.getByRole("dialog")).toContainText(`Unblock ${workspace.name}?`);
+
+  await viewer.route("**/api/v1/overview", (route) => route.fulfill({ json }));
+  await viewer.reload();
+  await expect(viewer.getByText("The scan gate failed.")).toBeVisible();
+  await expect(viewer.getByRole("button", { name: "Unblock" })).toHaveCount(0);
 });

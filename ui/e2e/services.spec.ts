@@ -356,7 +356,7 @@ test("a broken version halts a rollout until the catalog is fixed", async ({
 
     await rollout.getByRole("link", { name: "1 failed" }).click();
     await page.getByRole("link", { name: /^default-cache-/ }).click();
-    await expect(page.getByText("plumb instance retry").first()).toBeVisible();
+    await expect(page.getByText("choose Retry").first()).toBeVisible();
     await inspect(page, "services-instance-failed");
     await button(page, "Retry").click();
     await button(page, "Reinstall instance").click();
@@ -386,13 +386,14 @@ test("a broken version halts a rollout until the catalog is fixed", async ({
       DOWN_REASON,
     );
     await expect(page.getByRole("table", { name: "Retained volumes" })).toContainText(DELETE_VOLUME);
+    await expect(button(page, "Retry").first()).toBeVisible();
     await inspect(page, "services-fleet-down");
 
     await page.getByRole("link", { name: "All instances" }).click();
     const instance = page.getByRole("table", { name: "Instances", exact: true }).getByRole("row").nth(1);
     await expect(instance).toContainText("Down");
     await instance.getByRole("link").click();
-    await expect(page.getByText("plumb instance retry")).toBeVisible();
+    await expect(page.getByText("choose Retry")).toBeVisible();
     await expect(page.getByText(DOWN_REASON)).toBeVisible();
     await expect(button(page, "Retry")).toBeVisible();
     await button(page, "Delete").click();

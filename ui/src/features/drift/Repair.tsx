@@ -96,7 +96,7 @@ export function RepairStatus({ workspace, report }: Props): ReactNode {
   );
 }
 
-function ResumeButton({ id }: { id: string }): ReactNode {
+export function ResumeButton({ id }: { id: string }): ReactNode {
   const api = useApi();
   return (
     <DialogButton small label="Resume">

@@ -9,6 +9,7 @@ import { Link } from "@/components/Link";
 import { Facts } from "@/components/Page";
 import { Notice } from "@/components/Status";
 import { UNCOMMITTED } from "@/features/runs/labels";
+import { commandName } from "@/features/workspace-details/commandName";
 import { count, number, shortSha } from "@/text/format";
 import { Additions } from "./Additions";
 import { COUNTED_KINDS, DriftResult } from "./DriftResult";
@@ -55,7 +56,7 @@ export function WorkspaceDrift({ workspace }: { workspace: Schema<"Workspace"> }
           </div>
           <RepairStatus workspace={workspace} report={report} />
           {report.drift_status === "unknown" ? (
-            <Empty title="No drift report yet" command={`plumb drift scan ${workspace.id}`}>
+            <Empty title="No drift report yet" command={`plumb drift scan ${commandName(workspace)}`}>
               A drift check plans this workspace to find what differs from its configuration. It changes
               nothing.
             </Empty>

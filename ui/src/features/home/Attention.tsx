@@ -7,11 +7,11 @@ import { Section } from "@/components/Page";
 import { Notice, Status } from "@/components/Status";
 import { type Column, Table } from "@/components/Table";
 import { None } from "@/components/Time";
+import { RemedyButton } from "@/features/remedies/Remedy";
 import { ACTIVE_STATUSES } from "@/features/runs/activity";
 import { costText, DANGEROUS_RISKS, RISKS } from "@/features/runs/labels";
 import { RUN_COLUMNS } from "@/features/runs/RunsTable";
 import { InstanceAttention } from "@/features/services/InstanceAttention";
-import { AcceptBackendButton } from "@/features/state/KeptBackend";
 import { HealthStatus } from "@/features/workspaces/HealthStatus";
 import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
 import { firstSentence, number } from "@/text/format";
@@ -99,19 +99,17 @@ export function Attention({ overview }: { overview: Overview }): ReactNode {
 
 function Problems({ workspace }: { workspace: Workspace }): ReactNode {
   const { path } = useUnit();
-  const { id, health } = workspace;
+  const { health } = workspace;
   return (
     <div className="stack tight">
       {health.reasons.map((reason) => (
         <div key={reason.code}>
           <div className="row">
             <HealthStatus health={{ ...health, reasons: [reason] }} />
-            {reason.code === "drifted" ? (
-              <Link href={path(`workspaces/${id}`, { tab: "drift" })}>View the differences</Link>
-            ) : (
-              reason.run_id && <Link href={path(`runs/${reason.run_id}`)}>View the run</Link>
+            {reason.run_id && reason.code !== "drifted" && (
+              <Link href={path(`runs/${reason.run_id}`)}>View the run</Link>
             )}
-            {reason.code === "unaccepted_backend" && <AcceptBackendButton workspace={workspace} />}
+            <RemedyButton problem={reason} workspace={workspace} />
           </div>
           <div className={`muted small ${styles.reason}`}>
             <Message text={firstSentence(reason.summary)} />

@@ -10,6 +10,7 @@ import { Section } from "@/components/Page";
 import { Status, Tag } from "@/components/Status";
 import { LongTable } from "@/components/Table";
 import { TOOLS } from "@/features/workspaces/WorkspaceFields";
+import { shellWord } from "@/text/format";
 import { DirectoryRuleDialog } from "./DirectoryRuleDialog";
 
 type Rule = Schema<"DirectoryRule">;
@@ -75,7 +76,7 @@ function Rules({ id, name }: { id: string; name: string }): ReactNode {
             empty={
               <Empty
                 title="No directory rules"
-                command={`plumb repo rule set prod --environment prod --repo ${id}`}
+                command={`plumb repo rule set prod --environment prod --repo ${shellWord(name)}`}
               />
             }
             columns={[

@@ -1,10 +1,10 @@
 import type { ReactNode } from "react";
-import { POLL_LIST_MS, useRead } from "@/api/queries";
+import { POLL_LIST_MS, useApi, useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useParam } from "@/app/location";
 import { useUnit } from "@/app/user";
 import { Await, Empty } from "@/components/Await";
-import { Command } from "@/components/Code";
+import { DialogButton, FormDialog } from "@/components/Dialog";
 import { ExternalLink, Link } from "@/components/Link";
 import { Facts, Page, Section } from "@/components/Page";
 import { Notice, Tag } from "@/components/Status";
@@ -152,15 +152,47 @@ function UnplannedDirectories({ pull }: { pull: PullRequest }): ReactNode {
             cell: (one) => (
               <div className="stack tight">
                 <p>{reason(one)}</p>
-                {one.commands.map((command) => (
-                  <Command key={command} text={command} />
-                ))}
+                {one.workspace_id && one.commands.length > 0 && <OptInButton id={one.workspace_id} />}
               </div>
             ),
           },
         ]}
       />
     </Section>
+  );
+}
+
+function OptInButton({ id }: { id: string }): ReactNode {
+  const api = useApi();
+  if (!useUnit().can("apply_runs")) return <p className="muted">An operator or admin can opt it in.</p>;
+  const optIn = () =>
+    api.patch("/api/v1/workspaces/{id}/git", { path: { id }, body: { webhook_enabled: true } });
+  return (
+    <div>
+      <DialogButton label="Opt in" small>
+        {(close) => (
+          <FormDialog
+            title="Opt the workspace in?"
+            submit="Opt in"
+            onSubmit={optIn}
+            onClose={close}
+            hasResult={({ warnings }) => warnings.length > 0}
+            result={({ warnings }) =>
+              warnings.map((warning) => (
+                <Notice key={warning} tone="warning">
+                  {warning}
+                </Notice>
+              ))
+            }
+          >
+            <p>
+              Pushes and pull requests then start runs. Their plans run a pull request’s code with the
+              workspace’s variables and cloud credentials, before any review.
+            </p>
+          </FormDialog>
+        )}
+      </DialogButton>
+    </div>
   );
 }
 

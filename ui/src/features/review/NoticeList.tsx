@@ -4,9 +4,10 @@ import { ExternalLink } from "@/components/Link";
 import { Message } from "@/components/Message";
 import { Notice } from "@/components/Status";
 import { LongText } from "@/components/Value";
+import { RemedyText, RunRemedyButton } from "@/features/remedies/Remedy";
+import { remedyOf } from "@/features/remedies/rules";
 import { revealHidden } from "@/text/diff";
 import { capitalize, count, number } from "@/text/format";
-import { hasAction, isAboutState, NoticeAction, Remedy } from "./NoticeAction";
 import styles from "./NoticeList.module.css";
 import type { Run } from "./queries";
 
@@ -54,10 +55,10 @@ function Entry({ notice, run, isFolded }: EntryProps): ReactNode {
   return (
     <Notice
       tone={severity === "error" ? "danger" : "warning"}
-      actions={hasAction(notice) && <NoticeAction notice={notice} id={run.workspace_id} />}
+      actions={remedyOf(notice) && <RunRemedyButton problem={notice} run={run} />}
       title={
         <>
-          {isAboutState(notice) ? "State not adopted" : capitalize(severity)}
+          {notice.code === "unadopted_state" ? "State not adopted" : capitalize(severity)}
           {repeats > 1 && ` (${number(repeats)} times)`}: <Message text={summary} />
         </>
       }
@@ -74,7 +75,7 @@ function Entry({ notice, run, isFolded }: EntryProps): ReactNode {
             ) : (
               <LongText text={detail} />
             ))}
-          {remedy && !isAboutState(notice) && <Remedy notice={notice} run={run} />}
+          <RemedyText notice={notice} run={run} />
         </div>
       )}
     </Notice>

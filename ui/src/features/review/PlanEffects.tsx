@@ -15,6 +15,8 @@ interface Props {
   review?: Review;
   /** The address of a page of the business unit. */
   path(page: string): string;
+  /** The button that resolves an objection. */
+  button?(objection: { code: string }): ReactNode;
 }
 
 /** In a longer list, further entries start folded. */
@@ -42,7 +44,7 @@ export function hasEffects(review?: Review): boolean {
 }
 
 /** What the apply does beyond its changes, cautions first, and what must be resolved before it. */
-export function PlanEffects({ runId, review, path }: Props): ReactNode {
+export function PlanEffects({ runId, review, path, button }: Props): ReactNode {
   if (!review || !hasEffects(review)) return null;
   return (
     <ul className={styles.list} aria-label="Effects of the plan">
@@ -86,10 +88,13 @@ export function PlanEffects({ runId, review, path }: Props): ReactNode {
         ))}
       </Group>
       <Group title="To resolve before the apply">
-        {obstacles(review).map(({ message, remedy }, index) => (
-          <p key={index} className="prose">
-            <Message text={`${sentence(message)} ${remedy ?? ""}`} />
-          </p>
+        {obstacles(review).map(({ code, message, remedy }, index) => (
+          <div key={index} className="row">
+            <p className="prose">
+              <Message text={`${sentence(message)} ${remedy ?? ""}`} />
+            </p>
+            {button?.({ code })}
+          </div>
         ))}
       </Group>
     </ul>

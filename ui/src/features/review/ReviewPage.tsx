@@ -6,6 +6,7 @@ import { NotFound } from "@/app/NotFound";
 import { useUnit } from "@/app/user";
 import { Await, Loading } from "@/components/Await";
 import { Tabs } from "@/components/Tabs";
+import { RunRemedyButton } from "@/features/remedies/Remedy";
 import { number } from "@/text/format";
 import { useApply } from "./apply";
 import { ChangesTab } from "./changes/ChangesTab";
@@ -72,7 +73,12 @@ function Review({ run, steps, approvals }: Progress): ReactNode {
   return (
     <RunPage run={run}>
       <Verdict {...{ run, steps, approvals, plan, leading }} apply={apply.data} />
-      <PlanEffects runId={run.id} review={review} path={path} />
+      <PlanEffects
+        runId={run.id}
+        review={review}
+        path={path}
+        button={(problem) => <RunRemedyButton problem={problem} run={run} />}
+      />
       <NoticeList run={run} />
       <RunNotices run={run} seen={seen} />
       <Recovery run={run} />

@@ -6,6 +6,7 @@ import { Icon, type IconName } from "@/components/Icon";
 import { Link } from "@/components/Link";
 import { Message } from "@/components/Message";
 import { Tag, type Tone } from "@/components/Status";
+import { remedyOf } from "@/features/remedies/rules";
 import { costAmount, stepLabel } from "@/features/runs/labels";
 import { count, number } from "@/text/format";
 import { type Apply, ApplyCounts } from "./apply";
@@ -57,11 +58,9 @@ export function Verdict({
   const isDriftCheck = run.command === "drift";
   const { tone, text } = outcome ?? effect;
   const missing = run.status === "awaiting_approval" && approvals ? approvalsMissing(approvals) : 0;
-  // The errors of a gate and of an unadopted state explain CLI commands; the page has buttons for both.
-  const isUnadopted = run.notices.some(
-    ({ code, severity }) => code === "unadopted_state" && severity === "error",
-  );
-  const error = !run.gates.some((gate) => isBlocking(gate, run)) && !isUnadopted && run.error;
+  // The errors of a gate and of these notices explain CLI commands; the page has buttons for both.
+  const hasButton = run.notices.some((notice) => notice.severity === "error" && remedyOf(notice)?.[1]);
+  const error = !run.gates.some((gate) => isBlocking(gate, run)) && !hasButton && run.error;
   return (
     <section className={styles.verdict} data-tone={tone} aria-label="Verdict">
       <Icon name={run.status === "pending" ? "clock" : ICONS[tone]} />

@@ -6,7 +6,10 @@ import { Message } from "@/components/Message";
 import { Section } from "@/components/Page";
 import { Status } from "@/components/Status";
 import { Table } from "@/components/Table";
+import { instanceRemedyOf } from "@/features/remedies/rules";
 import { words } from "@/text/format";
+import { findService, useCatalog } from "./catalog";
+import { InstanceActions } from "./InstanceActions";
 
 const TITLE = "Instances that need attention";
 
@@ -31,15 +34,33 @@ export function InstanceAttention({ instances }: { instances: Schema<"Instance">
 }
 
 function Problems({ instance }: { instance: Schema<"Instance"> }): ReactNode {
-  return instance.attention.map(({ code, summary, remedy }) => (
-    <div key={code + summary}>
-      <Status tone="warning">{words(code)}</Status>
-      <p className="prose">
-        <Message text={summary} />
-      </p>
-      <p className="prose muted small">
-        <Message text={remedy} />
-      </p>
+  const { attention, actions: allowed } = instance;
+  const actions = attention.flatMap((problem) => instanceRemedyOf(problem, allowed)[0]);
+  // An instance of another business unit has its buttons on its own page.
+  const hasButtons = useUnit().slug === instance.business_unit && actions.length > 0;
+  return (
+    <div className="stack tight">
+      {attention.map((problem) => (
+        <div key={problem.code + problem.summary}>
+          <Status tone="warning">{words(problem.code)}</Status>
+          <p className="prose">
+            <Message text={problem.summary} />
+          </p>
+          <p className="prose muted small">
+            <Message text={instanceRemedyOf(problem, allowed)[1]} />
+          </p>
+        </div>
+      ))}
+      {hasButtons && <Buttons instance={{ ...instance, actions }} />}
     </div>
-  ));
+  );
+}
+
+function Buttons({ instance }: { instance: Schema<"Instance"> }): ReactNode {
+  const view = findService(useCatalog().data, instance.service_type);
+  return (
+    <div className="row">
+      <InstanceActions {...{ instance, view }} />
+    </div>
+  );
 }

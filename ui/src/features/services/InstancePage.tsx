@@ -11,6 +11,7 @@ import { Facts, Page, Section } from "@/components/Page";
 import { Notice } from "@/components/Status";
 import { Time } from "@/components/Time";
 import { Value } from "@/components/Value";
+import { instanceRemedyOf } from "@/features/remedies/rules";
 import { UserName } from "@/features/users/UserName";
 import { words } from "@/text/format";
 import { findService, useCatalog, versionOf, windowText } from "./catalog";
@@ -52,7 +53,7 @@ export default function InstancePage(): ReactNode {
                   <WithRunLinks text={summary} instance={instance} />
                 </p>
                 <p className="prose">
-                  <Message text={remedy} />
+                  <Message text={instanceRemedyOf({ code, summary, remedy }, instance.actions)[1]} />
                 </p>
               </Notice>
             ))}

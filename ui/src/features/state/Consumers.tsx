@@ -3,6 +3,7 @@ import { useApi, useRead } from "@/api/queries";
 import { useUnit } from "@/app/user";
 import { Await } from "@/components/Await";
 import { Command } from "@/components/Code";
+import { DialogButton, FormDialog } from "@/components/Dialog";
 import { Section } from "@/components/Page";
 import { WorkspaceList } from "@/features/workspace-details/WorkspaceList";
 import { stateAddress } from "./Backend";
@@ -35,10 +36,27 @@ export function Consumers({ id }: { id: string }): ReactNode {
         {({ items, all_workspaces }) => (
           <>
             {all_workspaces ? (
-              <p>
-                Shared with every workspace of the business unit. To change this, run{" "}
-                <code>plumb workspace share-state</code>.
-              </p>
+              <div className="row">
+                <p>Shared with every workspace of the business unit.</p>
+                {can("administer_state") && (
+                  <DialogButton label="Stop sharing with all" small>
+                    {(close) => (
+                      <FormDialog
+                        title="Stop sharing with every workspace?"
+                        submit="Stop sharing"
+                        danger
+                        onSubmit={() => change((ids) => ids)}
+                        onClose={close}
+                      >
+                        <p>
+                          Starting with their next plan, only these workspaces can read the outputs:{" "}
+                          {items.map(({ name }) => name).join(", ") || "none"}. You can then add others.
+                        </p>
+                      </FormDialog>
+                    )}
+                  </DialogButton>
+                )}
+              </div>
             ) : (
               <WorkspaceList
                 items={items.map(({ workspace_id, name }) => ({ id: workspace_id, name }))}

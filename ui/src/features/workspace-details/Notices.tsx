@@ -1,15 +1,15 @@
 import { type ReactNode, useState } from "react";
 import { useApi, useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
-import { useAccess } from "@/app/access";
 import { useSearch } from "@/app/location";
-import { useUnit, useUser } from "@/app/user";
+import { useUnit } from "@/app/user";
 import { LinkButton } from "@/components/Button";
 import { DialogButton, FormDialog } from "@/components/Dialog";
 import { TextArea } from "@/components/Fields";
 import { Message } from "@/components/Message";
 import { Notice } from "@/components/Status";
 import { Time } from "@/components/Time";
+import { RemedyButton } from "@/features/remedies/Remedy";
 import { isBlocking } from "@/features/review/checks/gates";
 import { type Run, useFindings } from "@/features/review/queries";
 import { IncompleteBackend, isUnpinned, UnacceptedBackend } from "@/features/state/KeptBackend";
@@ -19,7 +19,8 @@ import { ConfirmEnvironmentButton } from "@/features/workspaces/ConfirmEnvironme
 import { lookOfReason } from "@/features/workspaces/HealthStatus";
 import { MissingAccounts } from "@/features/workspaces/MissingAccounts";
 import { SelectorChanges } from "@/features/workspaces/SelectorChanges";
-import { UnblockDialog } from "@/features/workspaces/UnblockDialog";
+import { UnblockButton } from "@/features/workspaces/UnblockDialog";
+import { UnlockButton } from "@/features/workspaces/UnlockButton";
 import { AcceptFindingsButton } from "./Baseline";
 
 type Props = { workspace: Schema<"Workspace"> };
@@ -32,7 +33,7 @@ const FAILURES = ["gate_failed", "run_failed"];
 
 /** What is wrong with the workspace or keeps it from being changed, each with its remedy. */
 export function Notices({ workspace }: Props): ReactNode {
-  const { can, path } = useUnit();
+  const { path } = useUnit();
   const { id, blocked, locked } = workspace;
   const [{ tab }] = useSearch();
   const isNew = workspace.kind === "terraform" && !workspace.last_run;
@@ -75,13 +76,7 @@ export function Notices({ workspace }: Props): ReactNode {
         <Notice
           tone="warning"
           title="The working directory is missing"
-          actions={
-            can("administer_workspaces") && (
-              <LinkButton small href={path(`workspaces/${id}`, { tab: "settings" })}>
-                Open settings
-              </LinkButton>
-            )
-          }
+          actions={<RemedyButton problem={{ code: "directory_missing" }} workspace={workspace} />}
         >
           <code>{workspace.tf_working_dir}</code> no longer exists on <code>{workspace.repo_ref}</code>.
           Nothing was destroyed. If the code moved, change the directory. Otherwise start a destroy run, which
@@ -155,10 +150,6 @@ function GuessedEnvironment({ workspace }: Props): ReactNode {
 }
 
 function Locked({ workspace, locked }: Props & { locked: Schema<"Locked"> }): ReactNode {
-  const api = useApi();
-  const { can } = useUnit();
-  const { may } = useAccess(workspace);
-  const isOwn = useUser().me.id === locked.by;
   return (
     <Notice
       tone="warning"
@@ -168,26 +159,7 @@ function Locked({ workspace, locked }: Props & { locked: Schema<"Locked"> }): Re
           Locked by {locked.who}, <Time at={locked.at} />
         </>
       }
-      actions={
-        (isOwn ? may("apply") : can("administer_state")) && (
-          <DialogButton label="Unlock" small>
-            {(close) => (
-              <FormDialog
-                title="Unlock the workspace?"
-                submit="Unlock workspace"
-                danger={!isOwn}
-                onSubmit={() => api.post("/api/v1/workspaces/{id}/unlock", { path: { id: workspace.id } })}
-                onClose={close}
-              >
-                <p>
-                  The oldest waiting run starts.
-                  {!isOwn && ` This lock belongs to ${locked.who}, so it is audited as a forced unlock.`}
-                </p>
-              </FormDialog>
-            )}
-          </DialogButton>
-        )
-      }
+      actions={<UnlockButton workspace={workspace} />}
     >
       <p className="prose">{locked.reason}</p>
       <p className="muted">Applies and destroys wait until the holder or an admin unlocks the workspace.</p>
@@ -195,8 +167,8 @@ function Locked({ workspace, locked }: Props & { locked: Schema<"Locked"> }): Re
   );
 }
 
-function Blocked({ workspace: { id, name }, blocked }: Props & { blocked: Schema<"Blocked"> }): ReactNode {
-  const { can, path } = useUnit();
+function Blocked({ workspace, blocked }: Props & { blocked: Schema<"Blocked"> }): ReactNode {
+  const { path } = useUnit();
   return (
     <Notice
       tone="danger"
@@ -213,11 +185,7 @@ function Blocked({ workspace: { id, name }, blocked }: Props & { blocked: Schema
               View recovery steps
             </LinkButton>
           )}
-          {can("administer_state") && (
-            <DialogButton label="Unblock" small>
-              {(close) => <UnblockDialog id={id} name={name} onClose={close} />}
-            </DialogButton>
-          )}
+          <UnblockButton workspace={workspace} />
         </>
       }
     >

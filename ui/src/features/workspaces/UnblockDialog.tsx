@@ -1,10 +1,26 @@
 import { type ReactNode, useState } from "react";
 import { hasStatus } from "@/api/errors";
 import { useApi } from "@/api/queries";
-import { FormDialog } from "@/components/Dialog";
+import type { Schema } from "@/api/types";
+import { useUnit } from "@/app/user";
+import { DialogButton, FormDialog } from "@/components/Dialog";
 import { Checkbox, TextArea } from "@/components/Fields";
 
 type Props = { id: string; name: string; onClose(): void };
+
+/** Shown only for a blocked workspace, to users who can unblock it. */
+export function UnblockButton({
+  workspace: { id, name, blocked },
+}: {
+  workspace: Schema<"Workspace">;
+}): ReactNode {
+  if (!useUnit().can("administer_state") || !blocked) return null;
+  return (
+    <DialogButton label="Unblock" small>
+      {(close) => <UnblockDialog id={id} name={name} onClose={close} />}
+    </DialogButton>
+  );
+}
 
 /** Offers to discard a newer state only after the server has refused because of it. */
 export function UnblockDialog({ id, name, onClose }: Props): ReactNode {

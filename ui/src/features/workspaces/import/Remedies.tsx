@@ -1,5 +1,7 @@
 import type { ReactNode } from "react";
 import type { Schema } from "@/api/types";
+import { useUnit } from "@/app/user";
+import { LinkButton } from "@/components/Button";
 import { AdoptStateButton } from "@/features/state/AdoptStateButton";
 import { SetVariablesButton } from "@/features/variables/MissingVariables";
 import { SelectAccountButton } from "../MissingAccounts";
@@ -7,6 +9,9 @@ import { mustAdopt } from "./parts";
 
 type Created = Schema<"ImportedWorkspaceDetail">;
 export type NeedKind = "state" | "variable" | "account";
+
+/** Kinds of need that a workspace's settings supply. */
+const IN_SETTINGS = ["program", "dependency"];
 
 const needs = (root: Created, wanted: NeedKind): boolean =>
   Boolean(root.needs?.some(({ kind, is_undetermined }) => kind === wanted && !is_undetermined));
@@ -29,6 +34,7 @@ export function without(root: Created, supplied: NeedKind): Created {
 
 /** Supplies what an imported workspace needs before its first run. */
 export function Remedies({ root, onDone }: { root: Created; onDone(kind: NeedKind): void }): ReactNode {
+  const { path } = useUnit();
   const account = nextAccount(root)?.input;
   return (
     <div className="row">
@@ -36,6 +42,11 @@ export function Remedies({ root, onDone }: { root: Created; onDone(kind: NeedKin
       {needs(root, "variable") && <SetVariablesButton workspace={root} onSaved={() => onDone("variable")} />}
       {account?.type === "account" && (
         <SelectAccountButton id={root.id} need={account} onLinked={() => onDone("account")} />
+      )}
+      {root.needs?.some(({ kind, is_undetermined }) => IN_SETTINGS.includes(kind) && !is_undetermined) && (
+        <LinkButton small href={path(`workspaces/${root.id}`, { tab: "settings" })}>
+          Open settings
+        </LinkButton>
       )}
     </div>
   );
