@@ -24,10 +24,14 @@ pub(crate) struct Bucket {
 impl Bucket {
     /// `None`, with a skip notice, without moto.
     pub(crate) async fn start() -> Option<Self> {
-        let (_moto, url) = ServerProcess::moto().await?;
-        let bucket = Self { url, _moto };
+        Some(Self::on(ServerProcess::moto().await?).await)
+    }
+
+    /// Creates the bucket in a moto that is already running.
+    pub(crate) async fn on((moto, url): (ServerProcess, String)) -> Self {
+        let bucket = Self { url, _moto: moto };
         bucket.send(Method::PUT, "", String::new()).await.error_for_status().expect("the bucket is created");
-        Some(bucket)
+        bucket
     }
 
     /// An estate with these files, in which [`ACCOUNT`] is registered.
