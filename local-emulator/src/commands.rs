@@ -328,7 +328,7 @@ fn greeting(facts: &Facts, new_password: Option<&str>, unscanned: Option<&str>, 
     let next = if examples {
         "run plan example\n  plumb instance order web --size small --wait"
     } else {
-        "workspace import URL"
+        "init    # in a checkout of your Terraform repository"
     };
     format!(
         "\nPlumbline is ready.\n\n  console   {url}/\n  API       {url}\n  \

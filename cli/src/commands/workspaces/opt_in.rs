@@ -33,7 +33,10 @@ pub(crate) async fn run(app: &App, created: &[Value]) -> anyhow::Result<()> {
         );
     }
     if !wanted.is_empty() {
-        app.screen.note(&format!("Pushes and pull requests now start runs in: {}", names(&wanted)));
+        app.screen.note(&format!(
+            "Opted in: {}. Pushes now start runs. Pull requests do too if the repository is connected.",
+            names(&wanted)
+        ));
     }
     if !manual.is_empty() {
         app.screen.note(&format!("Not opted in, because autoplan is disabled: {}", names(&manual)));
