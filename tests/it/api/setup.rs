@@ -148,6 +148,14 @@ async fn an_export_applied_to_an_empty_installation_exports_identically() {
     let schema = source.ok("GET", "setup/schema", None).await;
     let document: Value = yaml::from_slice(file.as_bytes(), Dialect::Strict).unwrap();
     jsonschema::validate(&schema, &document).unwrap();
+    let reference = include_str!("../../../docs/reference/files.md");
+    let listed = Vec::from_iter(reference.split(['`', '.']));
+    for (section, list) in schema["properties"].as_object().unwrap() {
+        let keys = list["items"]["properties"].as_object().into_iter().flat_map(|keys| keys.keys());
+        for key in keys.chain([section]) {
+            assert!(listed.contains(&key.as_str()), "docs/reference/files.md lacks {key} of {section}");
+        }
+    }
 
     let before = audit_entries(&second).await;
     let again = apply(&target, &with(request(EVERY_KIND), "prune", true)).await;
