@@ -41,7 +41,7 @@ teams:
 
 grants:
   - team: developers
-    rights: [approve, plan]
+    rights: [approve]
     selector: { environments: [prod] }
 
 approval_rules:

@@ -84,6 +84,8 @@ async fn the_quick_start_applies_a_repository_without_a_failed_run() {
             "{line}: {printed:?}"
         );
         assert!(!format!("{printed:?}").contains(PASSWORD), "{line}: {printed:?}");
+        let is_opted_in = printed.stderr.contains("Pull requests do too if the repository is connected");
+        assert_eq!(is_opted_in, line.starts_with("plumb init"), "{line}: {printed:?}");
         run = printed.word_after("plumb approve ").unwrap_or(run);
     }
     let scan = terminal.json("plumb integration show checkov").await;
