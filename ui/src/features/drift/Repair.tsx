@@ -12,6 +12,7 @@ import { StartRunDialog } from "@/features/runs/StartRunDialog";
 import { revealHidden } from "@/text/diff";
 import { sentence, shortSha } from "@/text/format";
 import { describeRepair, isRepairing } from "./repairs";
+import { ResumeButton } from "./ResumeButton";
 
 interface Props {
   workspace: Schema<"Workspace">;
@@ -93,23 +94,5 @@ export function RepairStatus({ workspace, report }: Props): ReactNode {
         </p>
       )}
     </>
-  );
-}
-
-export function ResumeButton({ id }: { id: string }): ReactNode {
-  const api = useApi();
-  return (
-    <DialogButton small label="Resume">
-      {(close) => (
-        <FormDialog
-          title="Resume automatic repair?"
-          submit="Resume repair"
-          onClose={close}
-          onSubmit={() => api.post("/api/v1/drift/{id}/resume", { path: { id } })}
-        >
-          <p>Drift that a rule allows is checked again now, and reverted without approval.</p>
-        </FormDialog>
-      )}
-    </DialogButton>
   );
 }

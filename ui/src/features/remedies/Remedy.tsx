@@ -7,7 +7,7 @@ import { useUnit } from "@/app/user";
 import { LinkButton } from "@/components/Button";
 import { Message } from "@/components/Message";
 import { Status } from "@/components/Status";
-import { ResumeButton } from "@/features/drift/Repair";
+import { ResumeButton } from "@/features/drift/ResumeButton";
 import { AdoptStateButton } from "@/features/state/AdoptStateButton";
 import { AcceptBackendButton } from "@/features/state/KeptBackend";
 import { ConfirmEnvironmentButton } from "@/features/workspaces/ConfirmEnvironmentButton";

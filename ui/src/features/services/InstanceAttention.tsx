@@ -1,4 +1,4 @@
-import type { ReactNode } from "react";
+import { lazy, type ReactNode, Suspense } from "react";
 import type { Schema } from "@/api/types";
 import { useUnit } from "@/app/user";
 import { Link } from "@/components/Link";
@@ -8,8 +8,9 @@ import { Status } from "@/components/Status";
 import { Table } from "@/components/Table";
 import { instanceRemedyOf } from "@/features/remedies/rules";
 import { words } from "@/text/format";
-import { findService, useCatalog } from "./catalog";
-import { InstanceActions } from "./InstanceActions";
+
+// Their dialogs would add to the first load of Home and of a run.
+const RemedyButtons = lazy(() => import("./RemedyButtons"));
 
 const TITLE = "Instances that need attention";
 
@@ -51,16 +52,7 @@ function Problems({ instance }: { instance: Schema<"Instance"> }): ReactNode {
           </p>
         </div>
       ))}
-      {hasButtons && <Buttons instance={{ ...instance, actions }} />}
-    </div>
-  );
-}
-
-function Buttons({ instance }: { instance: Schema<"Instance"> }): ReactNode {
-  const view = findService(useCatalog().data, instance.service_type);
-  return (
-    <div className="row">
-      <InstanceActions {...{ instance, view }} />
+      <Suspense>{hasButtons && <RemedyButtons instance={{ ...instance, actions }} />}</Suspense>
     </div>
   );
 }
