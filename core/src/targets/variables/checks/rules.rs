@@ -40,8 +40,8 @@ pub(super) fn advise(draft: &VariableDraft, code: &[Declared], existing: &[Exist
         warn("wrong_category", message);
     }
     if category == Env && enables_provider_log(name, value) {
-        let message = "Providers may log sensitive data that is not redacted, and viewers can read the logs of every \
-                       run. Set it for a single run instead.";
+        let message = "Providers may log sensitive data that is not redacted, and everyone who can plan reads those \
+                       logs. Set it for a single run instead.";
         warn("verbose_log", message.into());
     }
     let similar = similar_secret(existing, category, &draft.key);
