@@ -102,7 +102,6 @@ pub(super) async fn refused(deps: &Deps, ctx: &Ctx, error: StateError, id: Works
     problem
 }
 
-/// `force` is ignored: the `cloud` block never sets it, and only an admin can replace a state.
 async fn explained<T>(
     deps: &Deps,
     ctx: &Ctx,
@@ -115,6 +114,7 @@ async fn explained<T>(
     }
 }
 
+/// `force` is ignored: the `cloud` block never sets it, and only an admin can replace a state.
 #[derive(Default, Deserialize)]
 struct NewVersion {
     serial: Option<i64>,
