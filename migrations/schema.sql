@@ -2395,6 +2395,8 @@ CREATE TABLE pull_request_workspaces (
     replans_until timestamp with time zone,
     replanned_for text,
     is_replan_requested boolean DEFAULT false NOT NULL,
+    compared_run_id uuid,
+    omission jsonb,
     CONSTRAINT pull_request_workspaces_business_unit_id_pull_request_id_fkey FOREIGN KEY (business_unit_id, pull_request_id) REFERENCES pull_requests(business_unit_id, id) ON DELETE CASCADE,
     CONSTRAINT pull_request_workspaces_business_unit_id_workspace_id_fkey FOREIGN KEY (business_unit_id, workspace_id) REFERENCES workspaces(business_unit_id, id) ON DELETE CASCADE,
     CONSTRAINT pull_request_workspaces_pkey PRIMARY KEY (pull_request_id, workspace_id)
@@ -2803,6 +2805,7 @@ CREATE TABLE runs (
     was_held boolean DEFAULT false NOT NULL,
     replaced_run_id uuid,
     replacements integer DEFAULT 0 NOT NULL,
+    sync_requested_at timestamp with time zone,
     CONSTRAINT runs_break_glass CHECK (((break_glass_at IS NULL) = (break_glass_reason IS NULL))),
     CONSTRAINT runs_pkey PRIMARY KEY (id),
     CONSTRAINT runs_status_check CHECK ((status = ANY (ARRAY['pending'::text, 'running'::text, 'planning'::text, 'planned'::text, 'awaiting_approval'::text, 'applying'::text, 'applied'::text, 'failed'::text, 'cancelled'::text]))),

@@ -430,6 +430,7 @@ GRANT SELECT (workspace_id, head_version_id, head_lineage, head_serial, head_res
     ON tfstates TO plumbline_outbound;
 GRANT UPDATE (comment_id, published, reporting_task_id, reporting_sha, reported_at, report_error, progress_reports, is_status_rejected,
     shown_plans, merging_sha, merge_refusal, merge_attempts, merge_retry_at, announced_run_ids) ON pull_requests TO plumbline_outbound;
+GRANT UPDATE (compared_run_id, omission) ON pull_request_workspaces TO plumbline_api, plumbline_outbound;
 GRANT UPDATE (is_acknowledged) ON pull_request_commands TO plumbline_outbound;
 GRANT UPDATE (paused_until, polls_held_until) ON git_credentials TO plumbline_outbound;
 -- callback queues the reports of the runs it advances, and withholds API credentials from executors.
@@ -635,4 +636,6 @@ GRANT DELETE ON schedules TO plumbline_reconciler;
 GRANT INSERT ON former_states TO plumbline_api, plumbline_reconciler;
 GRANT SELECT ON former_states TO plumbline_callback;
 -- An identity token names the pull request of a commit that is not merged.
-GRANT SELECT (head_sha, synced_at) ON pull_requests TO plumbline_callback;
+GRANT SELECT (head_sha) ON pull_requests TO plumbline_callback;
+-- An apply that was held waits for the sync of its pull request.
+GRANT SELECT (needs_sync, synced_at) ON pull_requests TO plumbline_callback;

@@ -42,6 +42,7 @@ pub enum Event {
     PoolApply,
     LaunchAfterReassignment,
     WarmLaunch,
+    AwaitedSync,
     Stack(Act),
     Refused(Act),
     Delivery(Sequel),

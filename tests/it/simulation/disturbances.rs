@@ -157,6 +157,7 @@ pub const AFTER_APPROVAL: &[&Disturbance] = &[
     &[(Before, &[NIGHT]), (Queued, &[Do(apply(Extra::BreakGlass))])],
     &[(Before, &[Do(Set(Freeze, true))]), (Queued, &[push(Item::Cache), Do(Action::Work), Do(Sweep)])],
     &[(Before, &[Do(Set(Freeze, true))]), (Queued, &[push(Item::Cache), Do(Action::Work), Do(Set(Freeze, false))])],
+    &[(Before, &[Do(Set(Freeze, true))]), (Queued, &[push(Item::Cache), Do(Set(Freeze, false)), Do(Launch), Do(Execute)])],
     &[(Trigger, &[Do(RunSchedule(Destroy))]), (Begin, &[Do(Action::PauseSchedules)])],
 ];
 pub const STRICTER_RULE: &Disturbance =

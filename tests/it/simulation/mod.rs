@@ -139,6 +139,7 @@ async fn every_reason_alone_ends_an_approval() {
         play(&mut coverage, command, async |episode| episode.play_rounds(rounds).await).await;
     }
     assert_eq!(coverage.missing(&standing::LAPSES.map(Event::Lapsed)), []);
+    assert_eq!(coverage.missing(&[Event::AwaitedSync]), []);
     assert_eq!(coverage.missing(&[Event::Withdrawn, Event::Applied(CarryOver)]), []);
 }
 

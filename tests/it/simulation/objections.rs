@@ -82,7 +82,11 @@ impl Model {
         let asked = [
             (NoChanges, run.origin.approves_no_changes),
             (Repair, source == "drift_repair"),
-            (Schedule, source == "schedule"),
+            (
+                Schedule,
+                source == "schedule"
+                    && self.histories[&run.workspace].schedules_paused_at < Some(run.created_at),
+            ),
         ];
         let asked = asked.into_iter().filter(|(_, is_asked)| *is_asked);
         let mut decisions =

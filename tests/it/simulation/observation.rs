@@ -20,6 +20,7 @@ const RUNS: &str = "
            status_reason, cancel_requested_at IS NOT NULL AS cancel_requested, replaced_run_id,
            replacements > 0 OR trigger_source NOT IN ('push', 'dependency') AS may_be_copy,
            id IN (SELECT subject_id FROM tasks WHERE kind = 'run_apply' AND run_after > plumbline_now()) AS is_delayed,
+           sync_requested_at IS NOT NULL AND window_reason IS NOT NULL AS awaits_sync,
            (SELECT number FROM pull_requests p WHERE p.id = pull_request_id) AS pull
     FROM runs
     -- The plan of a pull request can be rejected after it has finished.
@@ -139,7 +140,7 @@ impl World<'_> {
             self.model.replaced(old, id);
         }
         let run = self.model.run(id);
-        run.has_window |= row.get::<_, bool>("is_delayed");
+        run.has_window |= row.get::<_, bool>("is_delayed") || row.get("awaits_sync");
         run.was_held |= run.has_window;
         run.progress = Progress {
             command: row.get("command"),

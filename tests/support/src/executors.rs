@@ -120,7 +120,8 @@ impl<'p> FakeExecutor<'p> {
         loop {
             let (_, launch) = claim_and_prepare(plane).await?;
             let (status, bundle) = trade(plane, &launch.ticket, &nonce(1)).await;
-            assert_eq!(status, StatusCode::OK, "{bundle}");
+            // An apply that must wait again turns its executor away.
+            assert!([StatusCode::OK, StatusCode::GONE].contains(&status), "{bundle}");
             // Instance tasks and inventory scans are not for executors of runs.
             if bundle["run_id"].is_string() {
                 return Some(Self::traded(plane, launch, serde_json::from_value(bundle).unwrap()));

@@ -16,6 +16,7 @@ mod deferrals;
 mod directories;
 mod freshness;
 mod model;
+mod omissions;
 mod rules;
 mod selection;
 pub mod service;

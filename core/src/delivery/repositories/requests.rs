@@ -7,7 +7,7 @@ use crate::formats::ids::{BusinessUnitId, IdSource, PullRequestId, RepositoryId,
 use crate::formats::repositories::{LocalRepos, RepoUrl};
 use crate::platform::db::{DbError, Tx};
 use crate::platform::sweep_failures;
-use crate::platform::tasks::{self, NewTask, TaskKind};
+use crate::platform::tasks::{self, Job, NewTask};
 
 /// Queues a sync unless one is queued. Wake the worker after the commit.
 pub(crate) async fn sync(
@@ -20,7 +20,7 @@ pub(crate) async fn sync(
 }
 
 pub(super) fn sync_task(unit: BusinessUnitId, id: RepositoryId) -> NewTask {
-    NewTask::new(TaskKind::RepositorySync, unit, id, format!("repository_sync:{id}"))
+    NewTask::of_job(Job::RepositorySync, unit, id.0)
 }
 
 /// Links the workspaces that are new or have a new URL, in one transaction per URL.
@@ -57,7 +57,7 @@ pub(super) async fn link(
 }
 
 pub(crate) fn pull_sync_task(unit: BusinessUnitId, id: PullRequestId) -> NewTask {
-    NewTask::new(TaskKind::PullRequestSync, unit, id, format!("pull_request_sync:{id}"))
+    NewTask::of_job(Job::PullRequestSync, unit, id.0)
 }
 
 /// Queues a sync of each open pull request that affects a workspace.

@@ -108,7 +108,9 @@ pub async fn begin_attempt(
     let (workspace, is_of_instance) = workspace_for(tx, &run).await?;
     uploads::check_allowed(tx, &run, &workspace, phase).await?;
     // `apply/begin` decides, but an apply's first hooks run before that.
-    if phase == RunPhase::Apply && (run.plan_expired || windows::is_stopped(tx, deps, &run).await?) {
+    if phase == RunPhase::Apply
+        && (run.plan_expired || windows::is_stopped(tx, deps, &run, &workspace).await?)
+    {
         return Err(RunError::PlanExpired);
     }
     let state = match phase {

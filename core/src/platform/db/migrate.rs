@@ -188,6 +188,7 @@ migrations! {
     1214 "rule_hours";
     1215 "state_baseline";
     1216 "has_working_webhook";
+    1217 "held_apply_syncs";
 }
 
 const CREATE_TABLE: &str = "

@@ -4,7 +4,7 @@ use axum::Json;
 use axum::extract::State;
 use axum::response::Response;
 use plumbline_core::Deps;
-use plumbline_core::delivery::runs::service::held;
+use plumbline_core::delivery::runs::service::before_release;
 use plumbline_core::formats::ids::BusinessUnitId;
 use plumbline_core::orchestration::archiving;
 use plumbline_core::platform::business_units::{self, BusinessUnitChange, BusinessUnitView, NewBusinessUnit};
@@ -146,7 +146,7 @@ async fn unfreeze_business_unit(
     Caller(ctx): Caller,
 ) -> Result<Json<BusinessUnitView>, Problem> {
     if let Some(unit) = ctx.scope.unit() {
-        held::mark(&deps, &ctx, Some(unit)).await?;
+        before_release(&deps, &ctx, Some(unit)).await?;
     }
     Ok(Json(business_units::service::unfreeze(&deps, &ctx).await?))
 }

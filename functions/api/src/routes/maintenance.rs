@@ -4,7 +4,7 @@ use axum::Json;
 use axum::extract::State;
 use plumbline_core::Deps;
 use plumbline_core::delivery::runs::retention::ProposedRetention;
-use plumbline_core::delivery::runs::service::held;
+use plumbline_core::delivery::runs::service::before_release;
 use plumbline_core::orchestration::checks::{self, InstallationChecks};
 use plumbline_core::orchestration::executors::startup::{self, ExecutorStartup};
 use plumbline_core::orchestration::restores::{self, RestorePosition, RestoreProgress};
@@ -83,7 +83,7 @@ async fn resume_installation(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
 ) -> Result<Json<InstallationStatus>, Problem> {
-    held::mark(&deps, &ctx, None).await?;
+    before_release(&deps, &ctx, None).await?;
     Ok(Json(holds::resume(&deps, &ctx).await?))
 }
 

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use plumbline_core::platform::access::Role;
-use plumbline_test_support::executors::FakeExecutor;
-use plumbline_test_support::forges::{BOB, Host as _, MAIN};
+use plumbline_test_support::forges::hosted::Fault;
+use plumbline_test_support::forges::{BOB, Host as _, MAIN, Verdict};
 use serde_json::{Value, json};
 
 use super::merges::{add_later_window, with_operator};
@@ -27,9 +27,13 @@ async fn held_merge() -> (Flow, i64, Value) {
     (flow, number, held)
 }
 
+/// The second sweep releases an apply that has waited for a sync.
 async fn pass(flow: &Flow, time: Duration) {
-    flow.sweep_after(time).await;
-    flow.settle().await;
+    for time in [time, Duration::ZERO] {
+        flow.sweep_after(time).await;
+        flow.drain().await;
+        flow.settle().await;
+    }
 }
 
 async fn break_glass(flow: &Flow) -> Value {
@@ -101,25 +105,121 @@ async fn a_change_is_not_applied_by_a_run_that_reverts_it_and_makes_another() {
 }
 
 #[tokio::test]
+async fn a_change_that_is_reverted_in_part_names_what_was_not_applied() {
+    for is_expired in [false, true] {
+        let flow = with_operator().await;
+        add_later_window(&flow).await;
+        let code = Some("resource \"terraform_data\" \"one\" {}");
+        let number = flow.propose("both", &[("db/users.tf", code), ("db/roles.tf", code)]).await;
+        flow.follow(number, "approve").await;
+        flow.merge(number).await;
+        let held = flow.latest("db").await;
+        let revert = flow.propose("revert", &[("db/users.tf", None)]).await;
+        flow.follow(revert, "approve").await;
+        flow.merge(revert).await;
+        pass(&flow, MINUTE).await;
+        let expire = format!("DELETE FROM artifacts WHERE run_id = '{}'", held["id"].as_str().unwrap());
+        if is_expired {
+            flow.plane.execute(&expire).await.unwrap();
+        }
+
+        pass(&flow, UNTIL_THE_WINDOW).await;
+
+        let comment = flow.comment(number).await.body;
+        if is_expired {
+            assert_says(comment, "**may not include this change**");
+            continue;
+        }
+        assert_says(
+            &comment,
+            &format!(
+                "was applied only in part, because #{revert} took back changes of `terraform_data.db_users`: "
+            ),
+        );
+        flow.plane.execute(&expire).await.unwrap();
+        let listed = flow.list("pull-requests").await;
+        let first = listed.iter().find(|pull| pull["number"] == number).unwrap();
+        assert_eq!(first["not_applied_workspace_ids"], json!([flow.workspaces["db"]]));
+    }
+}
+
+/// The time passes without a poll, and the executor that arrives is turned away.
+async fn arrive_unsynced(flow: &Flow, time: Duration) {
+    flow.plane.execute("DELETE FROM deliveries").await.unwrap();
+    flow.plane.advance(time).await;
+    assert!(!flow.execute().await);
+    assert_eq!(flow.get(&run_path(&flow.latest("db").await)).await["waiting_code"], "sync");
+}
+
+#[tokio::test]
 async fn without_a_webhook_a_revert_since_the_last_poll_stops_a_held_apply() {
     let (flow, _, held) = held_merge().await;
-    flow.plane.execute("DELETE FROM deliveries").await.unwrap();
     flow.forge.commit(BOB, MAIN, &[("db/users.tf", None)]).await;
-    flow.plane.advance(UNTIL_THE_WINDOW).await;
+    arrive_unsynced(&flow, UNTIL_THE_WINDOW).await;
 
-    let worker = async {
-        loop {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-            if flow.count("SELECT count(*) FROM tasks WHERE kind = 'repository_sync'").await > 0 {
-                break flow.work().await;
-            }
-        }
-    };
-    let executor = Box::pin(FakeExecutor::try_start(&flow.plane)).await.unwrap();
-    let ((status, _), ()) = tokio::join!(Box::pin(executor.begin_apply()), Box::pin(worker));
+    flow.work().await;
+    flow.plane.advance(MINUTE).await;
+    flow.drain().await;
 
-    assert_eq!(status, 409);
     assert_says(&flow.get(&run_path(&held)).await["error"], "the branch has the newer commit");
+    assert!(!has_users(&flow));
+}
+
+#[tokio::test]
+async fn a_held_apply_waits_while_its_repository_cannot_be_synced() {
+    let (flow, number, held) = held_merge().await;
+    arrive_unsynced(&flow, UNTIL_THE_WINDOW).await;
+    flow.forge.set_fault(Some(Fault::GitRefused));
+
+    for _ in 0..5 {
+        flow.sweep_after(MINUTE * 2).await;
+        flow.drain().await;
+    }
+
+    assert_says(&flow.latest("db").await["waiting"]["reason"], "must be synced before it begins: ");
+    assert_says(flow.comment(number).await.body, "must be synced before it begins");
+    assert!(!has_users(&flow));
+    flow.forge.set_fault(None);
+    for _ in 0..2 {
+        flow.sweep_after(MINUTE * 16).await;
+        flow.drain().await;
+    }
+    assert_eq!(flow.get(&run_path(&held)).await["status"], "applied");
+}
+
+#[tokio::test]
+async fn a_sync_before_a_freeze_does_not_count_after_it() {
+    let (flow, _, _) = held_merge().await;
+    arrive_unsynced(&flow, UNTIL_THE_WINDOW).await;
+    flow.work().await;
+    flow.ok("PUT", "freeze", json!({ "reason": "release" })).await;
+    flow.sweep_after(MINUTE).await;
+    flow.drain().await;
+
+    flow.ok("DELETE", "freeze", Value::Null).await;
+
+    arrive_unsynced(&flow, MINUTE).await;
+}
+
+#[tokio::test]
+async fn without_a_webhook_a_new_head_stops_the_held_apply_of_a_pull_request() {
+    let flow = Flow::in_mode("before_merge").await;
+    add_later_window(&flow).await;
+    let number = flow.open("users", "db/users.tf").await;
+    flow.settle().await;
+    flow.forge.review(BOB, number, Verdict::Approve).await;
+    flow.follow(number, "approve").await;
+    flow.command(BOB, number, "apply").await;
+    let held = flow.latest("db").await;
+    flow.forge.commit(BOB, "users", &[("db/users.tf", None)]).await;
+    arrive_unsynced(&flow, UNTIL_THE_WINDOW).await;
+
+    flow.work().await;
+    flow.plane.advance(MINUTE).await;
+    flow.drain().await;
+
+    assert_eq!(flow.get(&run_path(&held)).await["status_reason"], "superseded");
+    assert!(!has_users(&flow));
 }
 
 #[tokio::test]
@@ -137,7 +237,8 @@ async fn a_second_change_is_approved_for_the_same_window() {
     assert!(!has_users(&flow));
     pass(&flow, UNTIL_THE_WINDOW).await;
     assert!(has_users(&flow));
-    assert_says(flow.comment(first).await.body, "Nothing left to do");
+    let comment = flow.comment(first).await.body;
+    assert!(comment.contains("1 applied") && comment.contains("Nothing left to do"), "{comment}");
 }
 
 #[tokio::test]

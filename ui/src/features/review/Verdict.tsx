@@ -17,6 +17,8 @@ import { hasPlan, type Progress, type Run } from "./queries";
 import { planSentence, type Sentence, violations } from "./sentences";
 import styles from "./Verdict.module.css";
 
+const AWAITED: Record<string, string> = { window: "its time window", sync: "a sync of its repository" };
+
 const ICONS: Record<Tone, IconName> = {
   neutral: "info",
   info: "running",
@@ -134,7 +136,7 @@ function outcomeOf(run: Run, steps: Schema<"Step">[], apply?: Apply | null): Sen
   }
   if (run.waiting && run.status !== "pending") {
     const phase = run.status === "applying" ? "apply" : "plan";
-    const awaited = run.waiting_code === "window" ? "its time window" : "an executor";
+    const awaited = AWAITED[run.waiting_code ?? ""] ?? "an executor";
     return { tone: "neutral", text: `The ${phase} is waiting for ${awaited}.` };
   }
   if (run.status === "applying") return { tone: "info", text: "Applying the approved plan…" };

@@ -213,7 +213,7 @@ impl<'a> Entry<'a> {
             Some(stage) if is_deployed && row.workspace.is_removed && row.apply.is_some() => stage,
             stage if is_deployed && (!is_open || stage == Some(Stage::Unchanged)) => Stage::StillDeployed,
             _ if row.revert.is_some() && !is_open => Stage::Reverted,
-            _ if row.is_not_applied => Stage::NotApplied,
+            _ if row.omission.is_certain() => Stage::NotApplied,
             Some(Stage::Unchanged) if row.proposes(ProposalKind::Moved) => Stage::Moved,
             None if is_open && !row.is_kept() => Stage::NotPlanned,
             None | Some(Stage::Unchanged) if row.workspace.is_removed => Stage::Removed,

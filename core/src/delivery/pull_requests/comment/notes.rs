@@ -4,6 +4,7 @@ use super::entries::{Entry, Stage};
 use super::groups::join;
 use super::markdown::{code, counted, prose};
 use crate::delivery::pull_requests::model::{Detail, Leftover, Report, Revert};
+use crate::delivery::pull_requests::omissions::Omission;
 use crate::delivery::runs::{CarryOver, EndReason, Run};
 use crate::formats::links;
 use crate::formats::notices::{MERGE_CONFLICT, Notice};
@@ -61,14 +62,24 @@ fn of_other_runs(report: &Report, entry: &Entry<'_>) -> Vec<String> {
     }
     if let Some((run, number)) = &row.later {
         let by = number.map_or_else(|| "a later commit".to_owned(), |number| report.reference(number));
-        notes.push(match Stage::of(run) {
-            Stage::Unchanged | Stage::Applied if entry.stage == Stage::NotApplied => {
+        notes.push(match (&row.omission, Stage::of(run)) {
+            (Omission::All, Stage::Unchanged | Stage::Applied) => {
                 format!("was not applied, because {by} took the change back: {}", link(run))
             }
+            (Omission::Part { addresses, count }, _) => {
+                let named = addresses.iter().map(|address| code(address, ITEM_CHARS_MAX));
+                let omitted = std::iter::repeat_n(String::new(), count - addresses.len());
+                let named = join(Vec::from_iter(named.chain(omitted)).into_iter(), addresses.len());
+                format!("was applied only in part, because {by} took back changes of {named}: {}", link(run))
+            }
+            (Omission::Unknown, _) => format!(
+                "shares the run of {by}: {}. That run **may not include this change**: a plan can no longer be read",
+                link(run)
+            ),
             _ if row.workspace.apply_run_id == Some(run.id) => {
                 format!("shares the run of {by}: {}", link(run))
             }
-            Stage::Applied => format!("was {} again by {by}", link(run)),
+            (_, Stage::Applied) => format!("was {} again by {by}", link(run)),
             _ => format!("has a later run for {by}: {}", link(run)),
         });
     }

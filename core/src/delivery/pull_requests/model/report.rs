@@ -7,6 +7,7 @@ use serde_json::Value;
 use super::{
     Listed, Proposal, ProposalKind, PullRequest, PullRequestWorkspace, RemovalChoice, UnplannedDirectory,
 };
+use crate::delivery::pull_requests::omissions::Omission;
 use crate::delivery::pull_requests::rules;
 use crate::delivery::repositories::ApplyMode;
 use crate::delivery::runs::decision::{History, Objection};
@@ -165,8 +166,8 @@ pub(crate) struct ReportRow {
     pub(crate) held_by: Option<i64>,
     /// Set while the pull request is open.
     pub(crate) held_apply: Option<HeldApply>,
-    /// Whether the pull request is merged, and no run applies the changes of its plan.
-    pub(crate) is_not_applied: bool,
+    /// What no run applies of a merged pull request's plan.
+    pub(crate) omission: Omission,
     /// Whether the plan failed only for lack of outputs that this pull request changes upstream.
     pub(crate) is_deferred: bool,
     pub(crate) removed_outputs: Option<RemovedOutputs>,
@@ -238,7 +239,7 @@ impl ReportRow {
             is_preview: false,
             held_by: None,
             held_apply: None,
-            is_not_applied: false,
+            omission: Omission::Nothing,
             is_deferred: false,
             removed_outputs: None,
             revert: None,

@@ -1,5 +1,8 @@
 //! SQL of automatic merges and of merged pull requests.
 
+use serde_json::{Value, json};
+
+use crate::delivery::pull_requests::omissions::Omission;
 use crate::formats::ids::{PullRequestId, RepositoryId, RunId, WorkspaceId};
 use crate::platform::db::{DbError, Query, Row, Tx, from_row};
 
@@ -182,37 +185,53 @@ pub(crate) async fn bind_new(tx: &Tx<'_>, plans: &[NewestPlan]) -> Result<(), Db
     tx.execute(BIND_NEW, &[&all, &replacing]).await.map(drop)
 }
 
-// A failed plan is reported as failed, and a destroy preview was never meant to be applied.
+/// A workspace of a merged pull request whose plan has changes that the merge's own run has not applied.
+pub(crate) struct Unapplied {
+    pub(crate) pull_request_id: PullRequestId,
+    pub(crate) workspace_id: WorkspaceId,
+    /// The newest plan of the merged change.
+    pub(crate) plan_run_id: RunId,
+    /// The applied run of a later change, which took the place of the merge's run.
+    pub(crate) later_run_id: Option<RunId>,
+    /// The runs that have applied changes since the plan, up to the later run.
+    pub(crate) applies: Vec<RunId>,
+    /// The stored result of comparing these with the plan.
+    pub(crate) omission: Option<Omission>,
+}
+
 const NOT_APPLIED: &str = concat!(
-    "SELECT p.id, listed.workspace_id, plan.id, CASE WHEN r.status = 'applied' AND r.has_changes THEN r.id END FROM (",
+    "WITH listed AS (",
     include_str!("../sql/workspaces.sql"),
-    ") listed
-    JOIN pull_requests p ON p.id = listed.pull_request_id AND p.is_landed
-    JOIN runs plan ON plan.id = listed.plan_run_id AND plan.has_changes AND NOT plan.plans_destroy
-    LEFT JOIN runs r ON r.id = listed.apply_run_id
-    WHERE NOT listed.is_removed AND plan.status_reason IS DISTINCT FROM 'error'
-      AND (r.id IS NULL OR r.pull_request_id = p.id AND r.status_reason = 'superseded'
-           -- A later change may have taken it back, unless a run in between has deployed it.
-           OR r.status = 'applied' AND EXISTS (
-               SELECT 1 FROM pull_request_runs e
-               WHERE e.pull_request_id = p.id AND e.workspace_id = r.workspace_id AND e.run_id = r.id AND e.role = 'later')
-           AND NOT EXISTS (
-               SELECT 1 FROM pull_request_runs e JOIN runs x ON x.workspace_id = e.workspace_id AND x.id > e.run_id AND x.id < r.id
-               WHERE e.pull_request_id = p.id AND e.workspace_id = r.workspace_id AND e.role = 'merge'
-                 AND x.has_changes AND has_applied(x)))
-      AND NOT EXISTS (
-          SELECT 1 FROM runs early
-          WHERE early.pull_request_id = p.id AND early.workspace_id = listed.workspace_id AND early.id > plan.id
-            AND early.status = 'applied')
-    ORDER BY listed.name, listed.workspace_id"
+    ") ",
+    include_str!("../sql/not_applied.sql")
 );
 
-/// The workspaces of merged pull requests whose plan has changes that no run applies, each with that plan. If a later run
-/// with changes has taken its place, that run may have applied them.
 pub(crate) async fn not_applied(
     query: &impl Query,
     pulls: Vec<PullRequestId>,
-) -> Result<Vec<((PullRequestId, WorkspaceId), RunId, Option<RunId>)>, DbError> {
-    let read = |row: &Row| ((row.get(0), row.get(1)), row.get(2), row.get(3));
+) -> Result<Vec<Unapplied>, DbError> {
+    let read = |row: &Row| {
+        let stored = row.get::<_, Option<Value>>("omission").and_then(|one| serde_json::from_value(one).ok());
+        from_row!(Unapplied {
+            pull_request_id,
+            workspace_id,
+            plan_run_id,
+            later_run_id,
+            applies,
+            omission: stored,
+            ..row
+        })
+    };
     Ok(query.query(NOT_APPLIED, &[&pulls]).await?.iter().map(read).collect())
+}
+
+const SET_OMISSION: &str = "UPDATE pull_request_workspaces SET compared_run_id = $3, omission = $4 WHERE pull_request_id = $1 AND workspace_id = $2";
+
+pub(crate) async fn set_omission(
+    query: &impl Query,
+    (pull, workspace): (PullRequestId, WorkspaceId),
+    later: RunId,
+    omission: &Omission,
+) -> Result<(), DbError> {
+    query.execute(SET_OMISSION, &[&pull, &workspace, &later, &json!(omission)]).await.map(drop)
 }

@@ -27,6 +27,8 @@ pub(crate) use self::creation::{bases, batches, ordered, repairs, state_checks};
 pub use self::creation::{scheduled, trigger};
 pub(crate) use self::decision::facts::find_obstacle;
 pub use self::decision::locks;
+#[doc(hidden)]
+pub use self::decision::windows::before_release;
 pub(crate) use self::decision::{automatic, carry_over, windows};
 pub use self::ending::cancellation::cancel;
 pub(crate) use self::ending::cancellation::{cancel_by, cancel_unless_ended};
@@ -43,7 +45,7 @@ pub use self::queries::{held, review, verdicts, watches};
 #[doc(hidden)]
 pub use self::records::access::operation_for;
 pub use self::records::access::permission_for;
-pub(crate) use self::records::plan_views::changed_addresses;
+pub(crate) use self::records::plan_views::visit_changes;
 pub use self::records::reading::get;
 pub use self::records::{artifacts, comments, logs, steps, variables};
 #[doc(hidden)]

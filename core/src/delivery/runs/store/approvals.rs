@@ -99,7 +99,8 @@ pub(crate) async fn find_rules(query: &impl Query, id: RunId) -> Result<Option<V
 
 // The reason contains the time.
 const SET_HOLD: &str = "
-    UPDATE runs SET window_reason = $2, window_opens_at = $3, was_held = was_held OR $2::text IS NOT NULL
+    UPDATE runs SET window_reason = $2, window_opens_at = $3, was_held = was_held OR $2::text IS NOT NULL,
+        sync_requested_at = CASE WHEN $2::text IS NULL THEN sync_requested_at END
     WHERE id = $1 AND window_reason IS DISTINCT FROM $2";
 
 /// Returns whether the hold has changed.
@@ -112,6 +113,37 @@ pub(crate) async fn set_hold(
         .execute(SET_HOLD, &[&id, &closed.map(ToString::to_string), &closed.map(ClosedWindow::until)])
         .await?
         == 1)
+}
+
+const AWAIT_SYNC: &str = "
+    UPDATE runs SET window_reason = $2, window_opens_at = plumbline_now() + make_interval(secs => $3),
+        sync_requested_at = coalesce(sync_requested_at, plumbline_now())
+    WHERE id = $1 AND window_reason IS DISTINCT FROM $2";
+
+/// Holds an apply for a sync, like [`set_hold`] for a window.
+pub(crate) async fn await_sync(
+    query: &impl Query,
+    id: RunId,
+    reason: &str,
+    delay: Duration,
+) -> Result<bool, DbError> {
+    Ok(query.execute(AWAIT_SYNC, &[&id, &reason, &delay.as_secs_f64()]).await? == 1)
+}
+
+const AWAITING_SYNC: &str = "SELECT id FROM runs WHERE id = ANY ($1) AND sync_requested_at IS NOT NULL";
+
+/// Those of these held runs that wait for a sync instead of a window.
+pub(crate) async fn awaiting_sync(query: &impl Query, ids: Vec<RunId>) -> Result<Vec<RunId>, DbError> {
+    if ids.is_empty() {
+        return Ok(ids);
+    }
+    Ok(query.query(AWAITING_SYNC, &[&ids]).await?.iter().map(|row| row.get(0)).collect())
+}
+
+const FORGET_SYNC: &str = "UPDATE runs SET sync_requested_at = NULL WHERE id = $1";
+
+pub(crate) async fn forget_sync(query: &impl Query, id: RunId) -> Result<(), DbError> {
+    query.execute(FORGET_SYNC, &[&id]).await.map(drop)
 }
 
 const IS_HELD: &str = "SELECT 1 FROM runs r WHERE id = $1 AND is_apply_held(r)";
@@ -129,8 +161,8 @@ pub(crate) async fn mark_held(query: &impl Query, id: RunId) -> Result<bool, DbE
 
 const UNMARKED: &str = "
     SELECT id FROM runs r
-    WHERE status = 'applying' AND apply_begun_at IS NULL AND NOT was_held AND is_apply_held(r)
-      AND ($1::uuid IS NULL OR business_unit_id = $1)";
+    WHERE status = 'applying' AND apply_begun_at IS NULL AND is_apply_held(r)
+      AND (NOT was_held OR sync_requested_at IS NOT NULL) AND ($1::uuid IS NULL OR business_unit_id = $1)";
 
 pub(crate) async fn unmarked(
     query: &impl Query,

@@ -301,36 +301,33 @@ pub(crate) async fn set_carry_over(query: &impl Query, id: RunId, result: &Carry
     query.execute(SET_CARRY_OVER, &[&id, &json!(result)]).await.map(drop)
 }
 
+// A repository that was never synced may be one that only agents can reach.
 const UNSYNCED_SOURCE: &str = "
-    SELECT r.business_unit_id, repository.id AS repository_id, r.pull_request_id, plumbline_now() AS now
+    SELECT repository.id AS repository_id, repository.last_error AS error, r.sync_requested_at AS requested_at, plumbline_now() AS now
     FROM runs r JOIN workspaces w ON w.id = r.workspace_id JOIN repositories repository ON repository.id = w.repository_id
-    WHERE r.id = $1 AND r.was_held AND r.apply_begun_at IS NULL AND r.command = 'apply' AND r.upload_id IS NULL
-      AND (NOT has_working_webhook(repository.id) OR EXISTS (
-          SELECT 1 FROM deliveries d
-          WHERE d.repository_id = repository.id AND d.branch = w.repo_ref AND d.created_at > repository.synced_at))";
+    LEFT JOIN pull_requests p ON p.id = r.pull_request_id
+    WHERE r.id = $1 AND r.was_held AND r.command = 'apply' AND r.upload_id IS NULL AND r.break_glass_at IS NULL
+      AND CASE WHEN has_working_webhook(repository.id)
+          THEN coalesce(p.needs_sync, EXISTS (
+              SELECT 1 FROM deliveries d
+              WHERE d.repository_id = repository.id AND d.branch = w.repo_ref AND d.created_at > repository.synced_at))
+          ELSE coalesce(p.synced_at, repository.synced_at) < coalesce(r.sync_requested_at, 'infinity') END";
 
-/// Where the code of a run comes from.
-pub(crate) struct Source {
-    pub(crate) business_unit_id: BusinessUnitId,
+/// The repository of an apply that was held, which may have commits that no sync has seen.
+pub(crate) struct UnsyncedSource {
     pub(crate) repository_id: RepositoryId,
-    pub(crate) pull_request_id: Option<PullRequestId>,
-    now: DateTime<Utc>,
+    /// Why its last sync failed.
+    pub(crate) error: Option<String>,
+    /// When the apply first asked for a sync.
+    pub(crate) requested_at: Option<DateTime<Utc>>,
+    pub(crate) now: DateTime<Utc>,
 }
 
-/// The source of an apply that was held, unless a webhook announces its pushes and all of them are synced.
-pub(crate) async fn find_unsynced_source(query: &impl Query, id: RunId) -> Result<Option<Source>, DbError> {
-    let read = |row: &Row| from_row!(Source { business_unit_id, repository_id, pull_request_id, now, ..row });
+/// `None` if a webhook announces the pushes and all of them are synced, or else once the requested sync has succeeded.
+pub(crate) async fn find_unsynced_source(
+    query: &impl Query,
+    id: RunId,
+) -> Result<Option<UnsyncedSource>, DbError> {
+    let read = |row: &Row| from_row!(UnsyncedSource { repository_id, error, requested_at, now, ..row });
     Ok(query.query_opt(UNSYNCED_SOURCE, &[&id]).await?.as_ref().map(read))
-}
-
-const IS_SYNCED: &str = "
-    SELECT 1 WHERE $3 <= coalesce(
-        (SELECT synced_at FROM pull_requests WHERE id = $2), (SELECT synced_at FROM repositories WHERE id = $1))";
-
-/// Whether the source was synced after it was found.
-pub(crate) async fn is_synced(query: &impl Query, source: &Source) -> Result<bool, DbError> {
-    Ok(query
-        .query_opt(IS_SYNCED, &[&source.repository_id, &source.pull_request_id, &source.now])
-        .await?
-        .is_some())
 }

@@ -42,6 +42,8 @@ pub enum Fault {
     SecondaryRateLimit,
     /// The next write is performed but answered with 502. The fault then clears.
     LostResponse,
+    /// Git refuses every login, and the API works.
+    GitRefused,
 }
 
 /// An API request and its response.

@@ -197,10 +197,10 @@ fn answer(model: &mut Model, call: &Call) -> Reply {
         Some(Fault::RateLimit) if is_github => return github::rate_limited(),
         Some(Fault::SecondaryRateLimit) if is_github => return github::secondary_rate_limited(),
         Some(Fault::RateLimit | Fault::SecondaryRateLimit) => return gitlab::rate_limited(),
-        Some(Fault::LostResponse) | None => {}
+        Some(Fault::LostResponse | Fault::GitRefused) | None => {}
     }
     let reply = if is_github { github::answer(model, call) } else { gitlab::answer(model, call) };
-    if is_write && model.fault.take().is_some() {
+    if is_write && model.fault.take_if(|fault| matches!(fault, Fault::LostResponse)).is_some() {
         return Reply::new(502, "Bad Gateway".into());
     }
     if call.method != "GET" || reply.status != 200 {
@@ -230,5 +230,7 @@ fn may_fetch(model: &Model, headers: &HeaderMap) -> bool {
         headers.get(header::AUTHORIZATION).and_then(|value| value.as_bytes().strip_prefix(b"Basic "));
     let login = String::from_utf8(STANDARD.decode(encoded.unwrap_or_default()).unwrap()).unwrap();
     let password = login.split_once(':').unwrap_or_default().1;
-    password == TOKEN || model.app_tokens.get(password).is_some_and(|granted| granted["contents"].is_string())
+    !matches!(model.fault, Some(Fault::GitRefused))
+        && (password == TOKEN
+            || model.app_tokens.get(password).is_some_and(|granted| granted["contents"].is_string()))
 }

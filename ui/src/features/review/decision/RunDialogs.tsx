@@ -26,7 +26,7 @@ export function CancelDialog({ run, onClose }: DialogProps): ReactNode {
       }
     >
       <p>
-        {run.status === "applying" && run.waiting_code !== "window"
+        {run.status === "applying" && !run.waiting
           ? "The apply is interrupted and the run fails. Changes that it has made are not rolled back."
           : "The run ends immediately. Nothing is applied."}
       </p>

@@ -1,29 +1,53 @@
 //! The merged plans with changes that no run has applied.
 
 use crate::Deps;
+use crate::delivery::pull_requests::omissions::{Effects, Omission};
 use crate::delivery::pull_requests::store;
-use crate::delivery::runs::service::changed_addresses;
+use crate::delivery::runs::RunError;
+use crate::delivery::runs::service::visit_changes;
 use crate::formats::ids::{PullRequestId, RunId, WorkspaceId};
 use crate::platform::db::DbError;
 
-/// The caller holds no database connection.
+/// The applies that are compared with one merged plan.
+const APPLIES_MAX: usize = 20;
+
+/// Plans are compared once, and the result is stored. The caller holds no database connection.
 pub(crate) async fn find(
     deps: &Deps,
     pulls: Vec<PullRequestId>,
-) -> Result<Vec<(PullRequestId, WorkspaceId)>, DbError> {
+) -> Result<Vec<((PullRequestId, WorkspaceId), Omission)>, DbError> {
     let candidates = store::merges::not_applied(&deps.db.conn().await?, pulls).await?;
     let mut found = Vec::new();
-    for (row, plan, later) in candidates {
-        match later {
-            Some(later) if is_disjoint(deps, plan, later).await != Some(true) => {}
-            _ => found.push(row),
-        }
+    for one in candidates {
+        let row = (one.pull_request_id, one.workspace_id);
+        let omission = match (one.later_run_id, one.omission) {
+            (None, _) => Omission::All,
+            (_, Some(stored)) => stored,
+            (Some(later), None) => match compare(deps, one.plan_run_id, &one.applies).await {
+                Ok(omission) => {
+                    store::merges::set_omission(&deps.db.conn().await?, row, later, &omission).await?;
+                    omission
+                }
+                Err(error) => {
+                    tracing::warn!(%error, run.id = %later, "a run could not be compared with a merged plan");
+                    Omission::Unknown
+                }
+            },
+        };
+        found.push((row, omission));
     }
     Ok(found)
 }
 
-/// Whether the later run has changed none of the plan's resources. `None` if a plan cannot be read.
-async fn is_disjoint(deps: &Deps, plan: RunId, later: RunId) -> Option<bool> {
-    let planned = changed_addresses(deps, plan).await.ok()??;
-    Some(!planned.is_empty() && planned.is_disjoint(&changed_addresses(deps, later).await.ok()??))
+async fn compare(deps: &Deps, plan: RunId, applies: &[RunId]) -> Result<Omission, RunError> {
+    if applies.is_empty() {
+        return Ok(Omission::All);
+    }
+    let (mut planned, mut applied) = (Effects::default(), Effects::default());
+    let mut is_read =
+        applies.len() <= APPLIES_MAX && visit_changes(deps, plan, |one| planned.add(one, false)).await?;
+    for run in applies {
+        is_read = is_read && visit_changes(deps, *run, |one| applied.add(one, true)).await?;
+    }
+    Ok(if is_read { planned.omitted_by(&applied) } else { Omission::Unknown })
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::standing::{self, Lapse, Verdict};
-use super::{branch_sync, end_reason, facts, windows};
+use super::{end_reason, facts, windows};
 use crate::Deps;
 use crate::delivery::runs::RunError;
 use crate::delivery::runs::decision::Objection;
@@ -19,7 +19,6 @@ use crate::platform::tasks::{self, FinishedOutcome};
 /// approve now, ends the run here. A closed time window only postpones it.
 #[plumbline_macros::boxed]
 pub async fn begin_apply(deps: &Deps, caller: &ExecutorCaller, begun: &ApplyBegun) -> Result<(), RunError> {
-    branch_sync::await_sync(deps, caller.run_id).await?;
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     let (run, workspace) = leases::lock_both(&tx, caller).await?;

@@ -3,11 +3,11 @@
 pub(crate) mod approvals;
 pub(crate) mod automatic;
 pub(crate) mod begin;
-mod branch_sync;
 pub(crate) mod carry_over;
 pub mod confirmations;
 pub(crate) mod facts;
 pub(crate) mod gate_settings;
+mod holds;
 pub mod locks;
 pub(crate) mod replacements;
 mod saved_plans;

@@ -4,9 +4,8 @@ use uuid::Uuid;
 
 use crate::Deps;
 use crate::delivery::approval_rules;
-use crate::delivery::runs::service::records::{followers, leases};
 use crate::delivery::runs::{Run, RunError, store};
-use crate::formats::ids::{ApprovalRuleId, BusinessUnitId, ScheduleId, WorkspaceId};
+use crate::formats::ids::{ApprovalRuleId, ScheduleId, WorkspaceId};
 use crate::formats::plans::RiskClass;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::page::{Page, PageRequest};
@@ -49,23 +48,4 @@ pub async fn list(deps: &Deps, ctx: &Ctx, holder: Holder, page: PageRequest) -> 
         page.items.retain(|run| covered.contains(&plan(run)));
     }
     Ok(page)
-}
-
-/// Records that the applies of a business unit, or of all, are held, before a freeze or a pause ends. The sweep misses a hold
-/// of less than a minute, and a newer commit stops only an apply that was held.
-#[plumbline_macros::boxed]
-pub async fn mark(deps: &Deps, ctx: &Ctx, unit: Option<BusinessUnitId>) -> Result<(), RunError> {
-    ctx.require(if unit.is_some() { Permission::AdministerGates } else { Permission::AdministerPlatform })?;
-    let mut conn = deps.db.conn().await?;
-    for id in store::approvals::unmarked(&conn, unit).await? {
-        let tx = conn.begin().await?;
-        leases::lock_subject(&tx, id).await?;
-        if let Some(run) = store::lock(&tx, None, id).await?
-            && store::approvals::mark_held(&tx, id).await?
-        {
-            followers::held(&tx, deps.ids, &run).await?;
-        }
-        tx.commit().await?;
-    }
-    Ok(())
 }

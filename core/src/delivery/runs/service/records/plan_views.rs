@@ -59,29 +59,47 @@ pub(in crate::delivery::runs) async fn all_changes<T: DeserializeOwned>(
     deps: &Deps,
     key: &str,
 ) -> Result<Vec<T>, RunError> {
-    let views = Views::open(deps, key.to_owned()).await?;
-    let (mut changes, mut cursor) = (Vec::new(), Some(0));
-    while cursor.is_some() {
-        let part = views.index.page(None, cursor, SEARCHED);
-        for line in part.lines(&views.read(deps, &part.range).await?) {
-            changes.push(parse(line)?);
-        }
-        cursor = part.next_cursor;
-    }
+    let mut changes = Vec::new();
+    visit(deps, key.to_owned(), |one| changes.push(one)).await?;
     Ok(changes)
 }
 
-/// The addresses of the resources that a plan changes, before and after a move. `None` if the plan has no views.
-pub(crate) async fn changed_addresses(deps: &Deps, id: RunId) -> Result<Option<BTreeSet<String>>, RunError> {
+async fn visit<T: DeserializeOwned>(
+    deps: &Deps,
+    key: String,
+    mut see: impl FnMut(T),
+) -> Result<(), RunError> {
+    let (views, mut cursor) = (Views::open(deps, key).await?, Some(0));
+    while cursor.is_some() {
+        let part = views.index.page(None, cursor, SEARCHED);
+        for line in part.lines(&views.read(deps, &part.range).await?) {
+            see(parse(line)?);
+        }
+        cursor = part.next_cursor;
+    }
+    Ok(())
+}
+
+/// Reads every entry of a run's plan, with the fields of `T`. False if the plan has no views.
+pub(crate) async fn visit_changes<T: DeserializeOwned>(
+    deps: &Deps,
+    id: RunId,
+    see: impl FnMut(T),
+) -> Result<bool, RunError> {
     let found = artifacts::find(&deps.db.conn().await?, id, ArtifactKind::PlanViews).await?;
-    let Some(found) = found else { return Ok(None) };
-    let mut changes: Vec<Placed> = all_changes(deps, &found.key).await?;
-    changes.retain(|one| {
-        one.kind == ChangeKind::Resource && !matches!(one.action, PlanAction::NoOp | PlanAction::Read)
-    });
-    Ok(Some(
-        changes.into_iter().flat_map(|one| one.previous_address.into_iter().chain([one.address])).collect(),
-    ))
+    let Some(found) = found else { return Ok(false) };
+    visit(deps, found.key, see).await.map(|()| true)
+}
+
+/// The addresses of the resources that a plan changes, before and after a move. `None` if the plan has no views.
+pub(super) async fn changed_addresses(deps: &Deps, id: RunId) -> Result<Option<BTreeSet<String>>, RunError> {
+    let mut addresses = BTreeSet::new();
+    let add = |one: Placed| {
+        if one.kind == ChangeKind::Resource && !matches!(one.action, PlanAction::NoOp | PlanAction::Read) {
+            addresses.extend(one.previous_address.into_iter().chain([one.address]));
+        }
+    };
+    Ok(visit_changes(deps, id, add).await?.then_some(addresses))
 }
 
 pub(in crate::delivery::runs) fn parse<T: DeserializeOwned>(line: &[u8]) -> Result<T, RunError> {

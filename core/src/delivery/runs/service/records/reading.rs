@@ -47,12 +47,15 @@ pub(crate) async fn explain_waits(
         }
     }
     let mut waits = tasks::service::find_waits(query, &subjects, limits).await?;
+    let held = runs.iter().filter(|run| run.status == RunStatus::Applying && run.waiting.is_some());
+    let unsynced = store::approvals::awaiting_sync(query, held.map(|run| run.id).collect()).await?;
     let explain = |run: &mut Run| match waits.remove(&run.id.0) {
         Some(wait) => {
             run.waiting =
                 Some(Waiting { position: wait.position, reason: wait.reason, blocking_run_id: None });
             Some(wait.code)
         }
+        None if unsynced.contains(&run.id) => Some("sync"),
         None if run.status == RunStatus::Applying => run.waiting.is_some().then_some("window"),
         None => run.waiting.is_some().then_some("workspace"),
     };
