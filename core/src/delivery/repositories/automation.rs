@@ -2,11 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{ApplyMode, ConnectedRepository, Repository, RepositoryChange, RepositoryError};
+use super::{ApplyMode, ConnectedRepository, Repository, RepositoryChange, RepositoryError, store};
 use crate::delivery::runs::batches::Batch;
 use crate::formats::fields::InvalidField;
 use crate::formats::forges::ForgeKind;
-use crate::formats::ids::{GitCredentialId, RepositoryId, TaskId, WorkspaceId};
+use crate::formats::ids::{GitCredentialId, TaskId, WorkspaceId};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::targets::workspaces::present;
 
@@ -92,22 +92,12 @@ impl From<RepositoryChange> for RepositoryEdit {
     }
 }
 
-// Rejected deliveries are not stored, because anyone can send them. An outdated secret shows in what polls find instead.
-const OF_ALL: &str = "
-    SELECT r.id, r.count_reviews_since IS NOT NULL AS count_reviews, r.auto_merge, r.atlantis_commands,
-      r.required_checks_only, r.non_approving_bots, r.default_apply_mode, EXISTS (
-        SELECT 1 FROM unit_config c
-        WHERE c.business_unit_id = r.business_unit_id AND c.key = 'webhook.secret' AND c.updated_at < r.unannounced_at
-          AND c.updated_at > (SELECT max(d.created_at) FROM deliveries d WHERE d.repository_id = r.id)) AS is_secret_outdated
-    FROM repositories r WHERE r.id = ANY ($1)";
-
 /// Adds the opt-ins and the webhook warning to repositories that the caller has read.
 pub(super) async fn views(query: &impl Query, all: Vec<Repository>) -> Result<Vec<RepositoryView>, DbError> {
-    let rows = query.query(OF_ALL, &[&Vec::from_iter(all.iter().map(|one| one.id))]).await?;
+    let mut opt_ins = store::list_opt_ins(query, all.iter().map(|one| one.id).collect()).await?;
     let view = |repository: Repository| {
-        let row = rows.iter().find(|row| row.get::<_, RepositoryId>(0) == repository.id);
-        let flag = |column: &str| row.is_some_and(|row| row.get(column));
-        let webhook_warning = flag("is_secret_outdated").then(|| {
+        let stored = opt_ins.remove(&repository.id).unwrap_or_default();
+        let webhook_warning = stored.is_secret_outdated.then(|| {
             format!(
                 "no valid delivery has arrived since the webhook secret was changed, although the repository has changed; \
                  run `plumb repo connect {}` to update the webhook",
@@ -116,13 +106,12 @@ pub(super) async fn views(query: &impl Query, all: Vec<Repository>) -> Result<Ve
         });
         RepositoryView {
             repository,
-            count_reviews: flag("count_reviews"),
-            auto_merge: flag("auto_merge"),
-            atlantis_commands: flag("atlantis_commands"),
-            required_checks_only: flag("required_checks_only"),
-            non_approving_bots: row.map_or_else(Vec::new, |row| row.get("non_approving_bots")),
-            default_apply_mode: row
-                .and_then(|row| ApplyMode::parse(row.get::<_, Option<&str>>("default_apply_mode")?)),
+            count_reviews: stored.count_reviews,
+            auto_merge: stored.auto_merge,
+            atlantis_commands: stored.atlantis_commands,
+            required_checks_only: stored.required_checks_only,
+            non_approving_bots: stored.non_approving_bots,
+            default_apply_mode: stored.default_apply_mode,
             webhook_warning,
         }
     };
@@ -143,13 +132,6 @@ pub async fn connected(
     let repository = view(query, repository).await?;
     Ok(ConnectedView { repository, task_id, webhook_url, workspace_ids, warnings })
 }
-
-const SET: &str = "
-    UPDATE repositories
-    SET count_reviews_since = CASE WHEN $2 THEN coalesce(count_reviews_since, plumbline_now()) END, auto_merge = $3,
-        atlantis_commands = $4, required_checks_only = $5, non_approving_bots = $6, default_apply_mode = $7
-    WHERE id = $1";
-const OPEN: &str = "SELECT id FROM pull_requests WHERE repository_id = $1 AND status = 'open'";
 
 /// Changes the opt-ins of a locked repository, and queues the reports that they change. Also returns whether any changed.
 pub(super) async fn set(
@@ -184,21 +166,8 @@ pub(super) async fn set(
         view.default_apply_mode = mode;
     }
     if is_changed {
-        let id = view.repository.id;
-        tx.execute(
-            SET,
-            &[
-                &id,
-                &view.count_reviews,
-                &view.auto_merge,
-                &view.atlantis_commands,
-                &view.required_checks_only,
-                &view.non_approving_bots,
-                &view.default_apply_mode.map(ApplyMode::as_str),
-            ],
-        )
-        .await?;
-        batch.report(tx.query(OPEN, &[&id]).await?.iter().map(|row| row.get(0)));
+        store::set_opt_ins(tx, &view).await?;
+        batch.report(store::list_open_pull_requests(tx, view.repository.id).await?);
     }
     Ok((view, is_changed))
 }

@@ -6,28 +6,22 @@ use serde_json::json;
 
 use super::RepositoryError;
 use super::push_runs::{self, Wanted};
+use super::store::dependencies as store;
+pub(crate) use super::store::dependencies::{closure, unordered_units};
 use super::tracked::{self, Tracked};
 use crate::Deps;
 use crate::delivery::runs::batches::{Batch, GitRun};
 use crate::delivery::runs::origin::Source;
+use crate::delivery::runs::service::blockers::{self, Blocker};
 use crate::delivery::runs::{self, Run, RunStatus};
-use crate::formats::ids::{BusinessUnitId, RunId, TaskId, WorkspaceId};
-use crate::formats::notices::Notice;
-use crate::formats::protocol::RunCommand;
+use crate::formats::ids::{RunId, TaskId, WorkspaceId};
 use crate::platform::access::Ctx;
 use crate::platform::audit::{Action, Entry};
 use crate::platform::business_units;
-use crate::platform::db::{DbError, Query, Row, Tx};
+use crate::platform::db::{DbError, Tx};
 use crate::platform::grants::{self, Operation};
 use crate::platform::sweep_failures;
 use crate::platform::tasks::{self, ClaimedTask, FinishedOutcome};
-
-const HELD: &str = "
-    SELECT DISTINCT business_unit_id, workspace_id FROM runs
-    WHERE waiting AND hold_reason IS NOT NULL AND ($1::uuid IS NULL OR business_unit_id = $1) ORDER BY business_unit_id";
-const BLOCKERS: &str = include_str!("sql/blockers.sql");
-const DEPENDENTS: &str =
-    "SELECT id FROM workspaces WHERE business_unit_id = $1 AND depends_on <> '{}' AND $2 = ANY (depends_on)";
 
 /// The hold with which a new apply run is created.
 pub(crate) fn initial_hold(workspace: &Tracked) -> Option<&'static str> {
@@ -46,10 +40,8 @@ pub async fn complete(deps: &Deps, task: &ClaimedTask) -> Result<(), RepositoryE
     let (unit, upstream) = (task.business_unit_id, WorkspaceId(task.subject_id));
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
-    let mut ids: Vec<WorkspaceId> = tx.query(HELD, &[&unit]).await?.iter().map(|row| row.get(1)).collect();
-    ids.extend(
-        tx.query(DEPENDENTS, &[&unit, &upstream]).await?.iter().map(|row| row.get::<_, WorkspaceId>(0)),
-    );
+    let mut ids = Vec::from_iter(store::list_held(&tx, Some(unit)).await?.into_iter().map(|(_, id)| id));
+    ids.extend(store::list_dependents(&tx, unit, upstream).await?);
     let locked = tracked::lock(&tx, ids).await?;
     let mut batch = Batch::new(deps.ids, unit);
     if task.payload["changes_outputs"] == true {
@@ -85,11 +77,10 @@ pub async fn complete(deps: &Deps, task: &ClaimedTask) -> Result<(), RepositoryE
 /// Releases held runs whose reason ended without a run ending, such as by an edit of `depends_on`.
 pub async fn sweep(deps: &Deps) -> Result<usize, DbError> {
     let mut conn = deps.db.conn().await?;
-    let held = conn.query(HELD, &[&None::<BusinessUnitId>]).await?;
-    let unit_of = |row: &Row| row.get::<_, BusinessUnitId>(0);
+    let held = store::list_held(&conn, None).await?;
     let units: Vec<(_, Vec<WorkspaceId>)> = held
-        .chunk_by(|one, other| unit_of(one) == unit_of(other))
-        .map(|rows| (unit_of(&rows[0]), rows.iter().map(|row| row.get(1)).collect()))
+        .chunk_by(|one, other| one.0 == other.0)
+        .map(|of_unit| (of_unit[0].0, of_unit.iter().map(|(_, id)| *id).collect()))
         .collect();
     let mut changed = 0;
     for (unit, ids) in units {
@@ -133,54 +124,6 @@ pub async fn release(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Run, Repositor
     Ok(runs::service::get(deps, ctx, id).await?)
 }
 
-/// The warning for the approver of an apply that would overtake an upstream workspace. Only runs from Git wait for one.
-#[doc(hidden)]
-pub async fn overtaking_notice(deps: &Deps, run: &Run) -> Result<Option<Notice>, DbError> {
-    if (run.status, run.command) != (RunStatus::AwaitingApproval, RunCommand::Apply) {
-        return Ok(None);
-    }
-    let conn = deps.db.conn().await?;
-    let row = conn.query_opt(BLOCKERS, &[&Vec::<WorkspaceId>::new(), &None::<TaskId>, &run.id]).await?;
-    // An applied run blocks only until its dependents are checked.
-    let row =
-        row.filter(|row| row.get::<_, Option<&str>>("status").is_some_and(|status| status != "applied"));
-    Ok(row.map(|row| {
-        let summary =
-            format!("Upstream workspace {} has not applied its latest change", row.get::<_, &str>("name"));
-        Notice::warning("upstream_unapplied", summary).remedy("To keep the order, apply that workspace first")
-    }))
-}
-
-const UPSTREAM: &str = "
-    WITH RECURSIVE upstream (id) AS (
-        SELECT unnest($1::uuid[]) UNION SELECT unnest(w.depends_on) FROM upstream JOIN workspaces w USING (id))
-    SELECT id FROM upstream JOIN workspaces USING (id) WHERE business_unit_id = $2 AND instance_id IS NULL AND proposed_by IS NULL";
-
-/// Those of the workspaces that exist in the unit, and all that they depend on.
-pub(super) async fn closure(
-    query: &impl Query,
-    unit: BusinessUnitId,
-    ids: &[WorkspaceId],
-) -> Result<Vec<WorkspaceId>, DbError> {
-    Ok(query.query(UPSTREAM, &[&ids.to_vec(), &unit]).await?.iter().map(|row| row.get(0)).collect())
-}
-
-const UNORDERED_UNITS: &str = "
-    WITH RECURSIVE upstream (id) AS (
-        SELECT $1::uuid UNION SELECT unnest(w.depends_on) FROM upstream JOIN workspaces w USING (id))
-    SELECT other.tf_working_dir, min(other.name)
-    FROM workspaces own JOIN workspaces other USING (business_unit_id, repo_url, repo_ref)
-    WHERE own.id = $1 AND other.wrapper IS NOT NULL AND other.proposed_by IS NULL
-    GROUP BY other.tf_working_dir HAVING NOT bool_or(other.id IN (SELECT id FROM upstream))";
-
-/// The Terragrunt units on a workspace's branch that it does not wait for: their names by working directory.
-pub(crate) async fn unordered_units(
-    query: &impl Query,
-    id: WorkspaceId,
-) -> Result<std::collections::BTreeMap<String, String>, DbError> {
-    Ok(query.query(UNORDERED_UNITS, &[&id]).await?.iter().map(|row| (row.get(0), row.get(1))).collect())
-}
-
 async fn refresh(
     tx: &Tx<'_>,
     batch: &mut Batch,
@@ -190,11 +133,10 @@ async fn refresh(
     if ids.is_empty() {
         return Ok(());
     }
-    let rows = tx.query(BLOCKERS, &[&ids, &check, &None::<RunId>]).await?;
-    let reason = |row: &Row| {
-        let name: String = row.get::<_, Option<_>>("name")?;
-        let reason = match row.get("status") {
-            _ if row.get("is_destroy") => {
+    let held = blockers::list(tx, ids, check).await?;
+    let reason = |Blocker { name, status, run_id, is_destroy }| {
+        let reason = match status.as_deref() {
+            _ if is_destroy => {
                 format!("waiting until dependent workspace {name} is destroyed or kept")
             }
             Some("failed" | "cancelled") => format!(
@@ -202,7 +144,7 @@ async fn refresh(
             ),
             _ => format!("waiting for upstream workspace {name} to apply"),
         };
-        Some((reason, row.get("run_id")))
+        (reason, run_id)
     };
-    batch.set_holds(tx, rows.iter().map(|row| (row.get("id"), reason(row))).collect()).await
+    batch.set_holds(tx, held.into_iter().map(|(id, blocker)| (id, blocker.map(reason))).collect()).await
 }

@@ -11,8 +11,6 @@ pub(crate) mod access;
 #[doc(hidden)]
 pub mod automation;
 #[cfg(feature = "store")]
-pub(crate) mod deliveries;
-#[cfg(feature = "store")]
 pub mod dependencies;
 #[cfg(feature = "store")]
 mod error;
@@ -32,8 +30,8 @@ pub mod settings;
 pub(crate) mod store;
 #[cfg(feature = "store")]
 pub mod sweeps;
-#[cfg(feature = "store")]
-pub(crate) mod tracked;
+#[doc(hidden)]
+pub mod warnings;
 
 #[cfg(feature = "store")]
 pub use error::RepositoryError;
@@ -43,3 +41,5 @@ pub use model::{
 };
 #[cfg(feature = "store")]
 pub use released::{observation, sync};
+#[cfg(feature = "store")]
+pub(crate) use store::{deliveries, tracked};

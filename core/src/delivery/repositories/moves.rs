@@ -10,13 +10,14 @@ use serde_json::json;
 
 use super::Repository;
 use super::access::{Access, Client};
+use super::store::moves as store;
 use crate::formats::forges::{ForgeKind, repository_key};
 use crate::formats::ids::WorkspaceId;
 use crate::formats::repositories::{LocalRepos, RepoUrl};
 use crate::formats::text::words;
 use crate::platform::access::Actor;
 use crate::platform::audit::{ActionName, Entry};
-use crate::platform::db::{DbError, Query, Tx};
+use crate::platform::db::{DbError, Tx};
 use crate::targets::forges::Identity;
 use crate::targets::git_credentials::{GitCredentialError, forge_apis, uses};
 use crate::targets::workspaces::lookups;
@@ -89,13 +90,12 @@ pub(crate) async fn follow(
     moved: &Move,
 ) -> Result<Result<Entry<ActionName>, String>, DbError> {
     let (id, unit) = (repository.id, repository.business_unit_id);
-    let members = members(tx, repository).await?;
-    let (old, new): (Vec<String>, Vec<String>) = moved.urls.clone().into_iter().unzip();
+    let members = store::members(tx, id).await?;
     let obstacle = if !moved.keeps_credentials {
         Some("different Git credentials apply there")
     } else if members.iter().any(|(_, url)| !moved.urls.contains_key(url)) {
         Some("a workspace changed during the sync")
-    } else if tx.query_one(IS_TAKEN, &[&unit, &moved.key, &new]).await?.get(0) {
+    } else if store::is_taken(tx, unit, &moved.key, moved.urls.values().cloned().collect()).await? {
         Some("the business unit already uses that repository")
     } else {
         None
@@ -104,9 +104,7 @@ pub(crate) async fn follow(
         return Ok(Err(refusal(tx, repository, moved, &members, why).await?));
     }
     let url = moved.url_for(&repository.url);
-    tx.execute(MOVE_REPOSITORY, &[&id, &moved.key, &url]).await?;
-    let count = tx.execute(MOVE_WORKSPACES, &[&id, &old, &new]).await?;
-    tx.execute(MOVE_PROPOSED, &[&id, &repository.url, &url]).await?;
+    let count = store::update(tx, repository, (&moved.key, url), &moved.urls).await?;
     let details = json!({ "from": repository.key, "to": moved.key, "url": url, "workspaces": count });
     Ok(Ok(Entry::new(Some(unit), Actor::System, MOVE, "repository", id, details)))
 }
@@ -117,40 +115,12 @@ impl Move {
     }
 }
 
-const MEMBERS: &str =
-    "SELECT id, repo_url FROM workspaces WHERE repository_id = $1 AND linked_url = repo_url ORDER BY id";
-const IS_TAKEN: &str = "
-    SELECT EXISTS (SELECT 1 FROM repositories WHERE business_unit_id = $1 AND key = $2)
-        OR EXISTS (SELECT 1 FROM workspaces WHERE business_unit_id = $1 AND repo_url = ANY ($3) AND instance_id IS NULL)";
-const MOVE_REPOSITORY: &str = "
-    UPDATE repositories
-    SET key = $2, url = $3, pull_requests_etag = NULL, version = version + 1, sync_version = sync_version + 1
-    WHERE id = $1";
-// `linked_url` changes too: linking the workspace again is not needed, and until then it would belong to no repository.
-const MOVE_WORKSPACES: &str = "
-    UPDATE workspaces w
-    SET repo_url = moved.new_url, linked_url = moved.new_url, version = w.version + 1, updated_at = plumbline_now()
-    FROM unnest($2::text[], $3::text[]) AS moved (old_url, new_url)
-    WHERE w.repo_url = moved.old_url
-      AND w.id IN (SELECT id FROM workspaces WHERE repository_id = $1 ORDER BY id FOR NO KEY UPDATE)";
-
-// New stacks belong to no repository until their merge, and the version of a hidden one cannot change.
-const MOVE_PROPOSED: &str = "
-    UPDATE workspaces SET repo_url = $3, linked_url = $3, proposed_with = jsonb_set(proposed_with, '{0}', to_jsonb($3::text))
-    WHERE repository_id IS NULL AND repo_url = $2 AND id IN (
-        SELECT p.workspace_id FROM pull_request_proposals p JOIN pull_requests pull ON pull.id = p.pull_request_id
-        WHERE pull.repository_id = $1)";
-
-async fn members(query: &impl Query, repository: &Repository) -> Result<Vec<(WorkspaceId, String)>, DbError> {
-    Ok(query.query(MEMBERS, &[&repository.id]).await?.iter().map(|row| (row.get(0), row.get(1))).collect())
-}
-
 async fn check(access: Access<'_>, path: &str) -> Result<Option<Move>, GitCredentialError> {
     let (deps, repository) = (access.deps, access.repository);
     let (unit, named) = (repository.business_unit_id, repository.api_credential_id);
     let conn = deps.db.conn().await?;
     let mut all: BTreeSet<String> =
-        members(&conn, repository).await?.into_iter().map(|(_, url)| url).collect();
+        store::members(&conn, repository.id).await?.into_iter().map(|(_, url)| url).collect();
     all.insert(repository.url.clone());
     let mut moved = Move { key: String::new(), urls: BTreeMap::new(), keeps_credentials: true };
     for text in all {

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::ApplyMode;
-use super::store::SeenBranch;
+use super::SeenBranch;
+use crate::delivery::repositories::ApplyMode;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{BusinessUnitId, PullRequestId, RepositoryId, RunId, WorkspaceId};
 use crate::formats::inputs::InputSpec;
@@ -107,7 +107,10 @@ const IS_PROPOSED: &str = "
         SELECT 1 FROM pull_request_proposals p JOIN pull_requests pull ON pull.id = p.pull_request_id
         WHERE p.workspace_id = w.id AND pull.status = 'open'))";
 
-pub(super) async fn is_proposed(query: &impl Query, id: WorkspaceId) -> Result<bool, DbError> {
+pub(in crate::delivery::repositories) async fn is_proposed(
+    query: &impl Query,
+    id: WorkspaceId,
+) -> Result<bool, DbError> {
     Ok(query.query_opt(IS_PROPOSED, &[&id]).await?.is_some())
 }
 
@@ -189,7 +192,7 @@ const SET_PUSH_RUNS: &str = "
     )
     UPDATE workspaces w SET push_run_id = new.run_id FROM new WHERE w.id = new.workspace_id";
 
-pub(super) async fn set_push_runs(
+pub(in crate::delivery::repositories) async fn set_push_runs(
     tx: &Tx<'_>,
     runs: Vec<(WorkspaceId, Option<RunId>)>,
 ) -> Result<(), DbError> {
@@ -205,7 +208,7 @@ const SETTLE_REMOVALS: &str = "
     RETURNING pull.id, (SELECT apply_run_id FROM pull_request_workspaces WHERE pull_request_id = pull.id AND workspace_id = p.workspace_id)";
 
 /// Returns the pull request and the destroy run of each removal.
-pub(super) async fn settle_removals(
+pub(in crate::delivery::repositories) async fn settle_removals(
     tx: &Tx<'_>,
     ids: Vec<WorkspaceId>,
 ) -> Result<Vec<(PullRequestId, Option<RunId>)>, DbError> {
@@ -226,7 +229,10 @@ const SET_SETTINGS: &str = "
         updated_at = plumbline_now(), held_by_pull_request_id = CASE WHEN $2 THEN held_by_pull_request_id END
     WHERE id = $1";
 
-pub(super) async fn set_settings(tx: &Tx<'_>, new: &Tracked) -> Result<(), DbError> {
+pub(in crate::delivery::repositories) async fn set_settings(
+    tx: &Tx<'_>,
+    new: &Tracked,
+) -> Result<(), DbError> {
     let mode = new.apply_mode.as_str();
     tx.execute(SET_SETTINGS, &[&new.id, &new.is_opted_in, &mode, &new.spec.trigger_paths, &new.depends_on])
         .await
@@ -242,7 +248,7 @@ const SWITCH_MODE: &str = "
     RETURNING id";
 
 /// Returns the workspaces whose mode has changed.
-pub(super) async fn switch_mode(
+pub(in crate::delivery::repositories) async fn switch_mode(
     tx: &Tx<'_>,
     ids: Vec<WorkspaceId>,
     mode: ApplyMode,
@@ -255,7 +261,7 @@ const PENDING_MODE: &str = "
     WHERE w.id = $1 AND w.linked_url IS NULL AND w.apply_mode = 'after_merge' AND w.instance_id IS NULL";
 
 /// The mode that [`link`] will give a new workspace of the repository with this key.
-pub(super) async fn pending_mode(
+pub(in crate::delivery::repositories) async fn pending_mode(
     query: &impl Query,
     id: WorkspaceId,
     key: &str,
@@ -269,7 +275,10 @@ const OPT_IN: &str = "
     WHERE id = ANY ($1) AND NOT webhook_enabled RETURNING name";
 
 /// Returns the names of the workspaces that were not opted in before.
-pub(super) async fn opt_in(tx: &Tx<'_>, ids: &[WorkspaceId]) -> Result<Vec<String>, DbError> {
+pub(in crate::delivery::repositories) async fn opt_in(
+    tx: &Tx<'_>,
+    ids: &[WorkspaceId],
+) -> Result<Vec<String>, DbError> {
     Ok(tx.query(OPT_IN, &[&ids.to_vec()]).await?.iter().map(|row| row.get(0)).collect())
 }
 
@@ -280,7 +289,7 @@ const UNLINKED: &str = "
 const UNLINKED_URLS_MAX: i64 = 1000;
 
 /// The workspaces that are new or have a new URL, by unit and URL.
-pub(super) async fn unlinked(
+pub(in crate::delivery::repositories) async fn unlinked(
     query: &impl Query,
     unit: Option<BusinessUnitId>,
 ) -> Result<Vec<(BusinessUnitId, String, Vec<WorkspaceId>)>, DbError> {
@@ -306,7 +315,7 @@ const FOLLOW_URL: &str = "
     UPDATE repositories r SET url = $2
     WHERE id = $1 AND version = 1 AND NOT EXISTS (SELECT 1 FROM workspaces WHERE repository_id = $1 AND repo_url = r.url)";
 
-pub(super) async fn link(
+pub(in crate::delivery::repositories) async fn link(
     tx: &Tx<'_>,
     ids: &[WorkspaceId],
     url: &str,
@@ -323,7 +332,7 @@ const AZURE_BEFORE_MERGE: &str = "
     ORDER BY a.subscription_id";
 
 /// The Azure subscriptions with workload identity of opted-in workspaces that apply before the merge.
-pub(super) async fn subscriptions_before_merge(
+pub(in crate::delivery::repositories) async fn subscriptions_before_merge(
     query: &impl Query,
     ids: &[WorkspaceId],
 ) -> Result<Vec<String>, DbError> {
@@ -338,7 +347,7 @@ const WITHOUT_PLAN_ROLE: &str = "
     ORDER BY a.account_id";
 
 /// The AWS accounts of opted-in workspaces in which a plan has the same access as an apply.
-pub(super) async fn accounts_without_plan_role(
+pub(in crate::delivery::repositories) async fn accounts_without_plan_role(
     query: &impl Query,
     ids: &[WorkspaceId],
 ) -> Result<Vec<String>, DbError> {

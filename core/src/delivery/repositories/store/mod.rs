@@ -1,13 +1,19 @@
 //! SQL of repositories.
 
+pub(crate) mod deliveries;
+pub(super) mod dependencies;
+pub(super) mod moves;
+pub(crate) mod tracked;
+
 use std::collections::BTreeMap;
 
 use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::Repository;
+use super::automation::RepositoryView;
 use super::moves::Displacement;
+use super::{ApplyMode, Repository};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::forges::ForgeKind;
 use crate::formats::ids::{BusinessUnitId, PullRequestId, RepositoryId, WorkspaceId};
@@ -204,7 +210,7 @@ pub(crate) struct Progress<'a> {
 /// Stores the progress of a sync, after its listing was noted.
 pub(crate) async fn synced(tx: &Tx<'_>, repository: &Stored, progress: &Progress<'_>) -> Result<(), DbError> {
     tx.execute(
-        include_str!("sql/synced.sql"),
+        include_str!("../sql/synced.sql"),
         &[
             &repository.shown.id,
             &json!(repository.branches),
@@ -228,7 +234,7 @@ pub(super) async fn claim_due(
     tx: &Tx<'_>,
     limit: i64,
 ) -> Result<Vec<(BusinessUnitId, RepositoryId)>, DbError> {
-    let rows = tx.query(include_str!("sql/claim_due.sql"), &[&limit]).await?;
+    let rows = tx.query(include_str!("../sql/claim_due.sql"), &[&limit]).await?;
     Ok(rows.iter().map(|row| (row.get(0), row.get(1))).collect())
 }
 
@@ -242,4 +248,77 @@ pub(super) async fn open_pull_requests(
     workspace: WorkspaceId,
 ) -> Result<Vec<PullRequestId>, DbError> {
     Ok(query.query(AFFECTING, &[&workspace]).await?.iter().map(|row| row.get(0)).collect())
+}
+
+/// A repository's opt-ins for pull requests.
+#[derive(Default)]
+pub(super) struct OptIns {
+    pub count_reviews: bool,
+    pub auto_merge: bool,
+    pub atlantis_commands: bool,
+    pub required_checks_only: bool,
+    pub non_approving_bots: Vec<String>,
+    pub default_apply_mode: Option<ApplyMode>,
+    /// Whether the webhook seems to have an earlier secret.
+    pub is_secret_outdated: bool,
+}
+
+// Rejected deliveries are not stored, because anyone can send them. An outdated secret shows in what polls find instead.
+const OPT_INS: &str = "
+    SELECT r.id, r.count_reviews_since IS NOT NULL AS count_reviews, r.auto_merge, r.atlantis_commands,
+      r.required_checks_only, r.non_approving_bots, r.default_apply_mode, EXISTS (
+        SELECT 1 FROM unit_config c
+        WHERE c.business_unit_id = r.business_unit_id AND c.key = 'webhook.secret' AND c.updated_at < r.unannounced_at
+          AND c.updated_at > (SELECT max(d.created_at) FROM deliveries d WHERE d.repository_id = r.id)) AS is_secret_outdated
+    FROM repositories r WHERE r.id = ANY ($1)";
+
+pub(super) async fn list_opt_ins(
+    query: &impl Query,
+    ids: Vec<RepositoryId>,
+) -> Result<BTreeMap<RepositoryId, OptIns>, DbError> {
+    let read = |row: &Row| {
+        from_row!(OptIns {
+            count_reviews,
+            auto_merge,
+            atlantis_commands,
+            required_checks_only,
+            non_approving_bots,
+            default_apply_mode: row.get::<_, Option<&str>>("default_apply_mode").and_then(ApplyMode::parse),
+            is_secret_outdated,
+            ..row
+        })
+    };
+    Ok(query.query(OPT_INS, &[&ids]).await?.iter().map(|row| (row.get("id"), read(row))).collect())
+}
+
+const SET_OPT_INS: &str = "
+    UPDATE repositories
+    SET count_reviews_since = CASE WHEN $2 THEN coalesce(count_reviews_since, plumbline_now()) END, auto_merge = $3,
+        atlantis_commands = $4, required_checks_only = $5, non_approving_bots = $6, default_apply_mode = $7
+    WHERE id = $1";
+
+pub(super) async fn set_opt_ins(tx: &Tx<'_>, view: &RepositoryView) -> Result<(), DbError> {
+    tx.execute(
+        SET_OPT_INS,
+        &[
+            &view.repository.id,
+            &view.count_reviews,
+            &view.auto_merge,
+            &view.atlantis_commands,
+            &view.required_checks_only,
+            &view.non_approving_bots,
+            &view.default_apply_mode.map(ApplyMode::as_str),
+        ],
+    )
+    .await
+    .map(drop)
+}
+
+const OPEN: &str = "SELECT id FROM pull_requests WHERE repository_id = $1 AND status = 'open'";
+
+pub(super) async fn list_open_pull_requests(
+    query: &impl Query,
+    id: RepositoryId,
+) -> Result<Vec<PullRequestId>, DbError> {
+    Ok(query.query(OPEN, &[&id]).await?.iter().map(|row| row.get(0)).collect())
 }

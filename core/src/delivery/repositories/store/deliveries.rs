@@ -2,7 +2,7 @@
 
 use chrono::{DateTime, Utc};
 
-use super::{Delivery, DeliveryVerdict};
+use crate::delivery::repositories::{Delivery, DeliveryVerdict};
 use crate::formats::forges::ForgeKind;
 use crate::formats::ids::{BusinessUnitId, RepositoryId};
 use crate::platform::db::{DbError, Query, Row, from_row};
@@ -15,7 +15,7 @@ const LIST: &str = "
       AND ($3::uuid IS NULL OR id < $3)
     ORDER BY id DESC LIMIT $4";
 
-pub(super) async fn list(
+pub(in crate::delivery::repositories) async fn list(
     query: &impl Query,
     unit: Option<BusinessUnitId>,
     repository: Option<RepositoryId>,
@@ -110,6 +110,6 @@ const PURGE: &str = "
     DELETE FROM deliveries
     WHERE id IN (SELECT id FROM deliveries WHERE created_at < plumbline_now() - interval '30 days' LIMIT 10000)";
 
-pub(super) async fn purge(query: &impl Query) -> Result<u64, DbError> {
+pub(in crate::delivery::repositories) async fn purge(query: &impl Query) -> Result<u64, DbError> {
     query.execute(PURGE, &[]).await
 }
