@@ -4,10 +4,6 @@ use super::stages::{files, imports, is_store};
 
 /// Files whose SQL has yet to move into a store. Never add one.
 const EXCEPTIONS: &[&str] = &[
-    "delivery/gates/baselines.rs",
-    "delivery/gates/charts.rs",
-    "delivery/gates/service.rs",
-    "delivery/gates/waivers.rs",
     "delivery/repository_syncs/activity.rs",
     "delivery/repository_syncs/quotas.rs",
     "delivery/source_uploads/configuration_versions.rs",

@@ -9,14 +9,14 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{BaselineFinding, GateError};
+pub(crate) use super::store::baseline_of as of_workspace;
+use super::{BaselineFinding, GateError, store};
 use crate::Deps;
 use crate::formats::ids::{RunId, UserId, WorkspaceId};
-use crate::formats::protocol::AcceptedFindings;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
-use crate::platform::db::{DbError, Query, Row, Tx, from_row};
+use crate::platform::db::Tx;
 use crate::platform::page::{Page, PageRequest};
 use crate::targets::workspaces::{self, Workspace};
 
@@ -42,11 +42,6 @@ pub struct BaselineEntry {
     pub created_at: DateTime<Utc>,
 }
 
-const LIST: &str = "
-    SELECT id, rule, resource, reason, run_id, created_by, created_at FROM gate_baseline_entries
-    WHERE business_unit_id = $1 AND workspace_id = $2 AND ($3::uuid IS NULL OR id < $3)
-    ORDER BY id DESC LIMIT $4";
-
 /// The entries of a workspace's baseline, newest first.
 pub async fn list(
     deps: &Deps,
@@ -58,11 +53,8 @@ pub async fn list(
     let conn = deps.db.conn().await?;
     let workspace = workspaces::service::find(&conn, ctx.scope, id).await?;
     let unit = workspace.ok_or(GateError::NotFound("workspace"))?.business_unit_id;
-    let rows = conn.query(LIST, &[&unit, &id, &page.cursor, &(page.limit + 1)]).await?;
-    Ok(Page::from_rows(rows.iter().map(entry).collect(), page.limit, |entry| entry.id))
+    Ok(Page::from_rows(store::list_baseline(&conn, unit, id, page).await?, page.limit, |entry| entry.id))
 }
-
-const CLEAR: &str = "DELETE FROM gate_baseline_entries WHERE business_unit_id = $1 AND workspace_id = $2";
 
 /// Removes every entry of a workspace's baseline.
 #[plumbline_macros::boxed]
@@ -71,7 +63,7 @@ pub async fn clear(deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<(), GateEr
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     let workspace = lock(&tx, ctx, id).await?;
-    let removed = tx.execute(CLEAR, &[&workspace.business_unit_id, &id]).await?;
+    let removed = store::clear_baseline(&tx, &workspace).await?;
     record(&tx, ctx, &workspace, Action::GateBaselineClear, None, json!({ "findings": removed })).await?;
     Ok(tx.commit().await?)
 }
@@ -84,11 +76,6 @@ pub(crate) struct Addition<'a> {
     pub(crate) findings: BTreeSet<BaselineFinding>,
     pub(crate) is_dry_run: bool,
 }
-
-const INSERT: &str = "
-    INSERT INTO gate_baseline_entries (id, rule, resource, business_unit_id, workspace_id, reason, run_id, created_by)
-    SELECT id, rule, resource, $4, $5, $6, $7, $8
-    FROM unnest($1::uuid[], $2::text[], $3::text[]) AS added (id, rule, resource)";
 
 /// Adds the findings that the baseline does not contain yet, and returns them. The caller has authorized the change.
 pub(crate) async fn add(
@@ -115,8 +102,8 @@ pub(crate) async fn add(
     }
     if !is_dry_run && !findings.is_empty() {
         let ids: Vec<Uuid> = rules.iter().map(|_| deps.ids.mint()).collect();
-        let (unit, by) = (workspace.business_unit_id, ctx.actor.user_id());
-        tx.execute(INSERT, &[&ids, &rules, &resources, &unit, &workspace_id, &reason, &run_id, &by]).await?;
+        let acceptance = (reason, run_id, ctx.actor.user_id());
+        store::insert_baseline(tx, &workspace, (ids, &rules, &resources), acceptance).await?;
         let mut per_rule = BTreeMap::<&str, u32>::new();
         for rule in &rules {
             *per_rule.entry(rule.as_str()).or_default() += 1;
@@ -127,34 +114,12 @@ pub(crate) async fn add(
     Ok(findings.into_iter().collect())
 }
 
-const OF_WORKSPACE: &str = "
-    SELECT reason, array_agg(rule ORDER BY id) AS rules, array_agg(resource ORDER BY id) AS resources
-    FROM gate_baseline_entries WHERE business_unit_id = $1 AND workspace_id = $2
-    GROUP BY reason ORDER BY reason";
-
-/// The baseline as an executor receives it.
-pub(crate) async fn of_workspace(
-    query: &impl Query,
-    workspace: &Workspace,
-) -> Result<Vec<AcceptedFindings>, DbError> {
-    let rows = query.query(OF_WORKSPACE, &[&workspace.business_unit_id, &workspace.id]).await?;
-    let group = |row: &Row| {
-        let (rules, resources): (Vec<String>, Vec<String>) = (row.get("rules"), row.get("resources"));
-        AcceptedFindings { reason: row.get("reason"), findings: rules.into_iter().zip(resources).collect() }
-    };
-    Ok(rows.iter().map(group).collect())
-}
-
 /// The lock serializes changes, which keeps entries unique.
 async fn lock(tx: &Tx<'_>, ctx: &Ctx, id: WorkspaceId) -> Result<Workspace, GateError> {
     let workspace = workspaces::service::lock(tx, ctx.scope, id).await?;
     let workspace = workspace.ok_or(GateError::NotFound("workspace"))?;
     business_units::service::require_in_use::<GateError>(tx, ctx, workspace.business_unit_id).await?;
     Ok(workspace)
-}
-
-fn entry(row: &Row) -> BaselineEntry {
-    from_row!(BaselineEntry { id, rule, resource, reason, run_id, created_by, created_at, ..row })
 }
 
 async fn record(

@@ -1,12 +1,9 @@
 //! The scan mode of Helm charts. An upgrade of Plumbline must not block charts that were never scanned before.
 
-use super::{GateMode, GateModes};
+use super::{GateMode, GateModes, store};
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
 use crate::platform::config::{self, registry};
 use crate::platform::db::{DbError, Query};
-
-const PREDATES_SCAN: &str =
-    "SELECT 1 FROM workspaces WHERE business_unit_id = $1 AND id = $2 AND predates_chart_scan";
 
 /// The business unit's `modes` as they apply to a workspace.
 pub(crate) async fn modes_of_workspace(
@@ -15,9 +12,7 @@ pub(crate) async fn modes_of_workspace(
     workspace: WorkspaceId,
     modes: GateModes,
 ) -> Result<GateModes, DbError> {
-    if modes.scan == GateMode::Enforce
-        && query.query_opt(PREDATES_SCAN, &[&unit, &workspace]).await?.is_some()
-    {
+    if modes.scan == GateMode::Enforce && store::predates_chart_scan(query, unit, workspace).await? {
         return modes_of_existing(query, unit, modes).await;
     }
     Ok(modes)

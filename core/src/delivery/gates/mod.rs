@@ -13,6 +13,8 @@ mod error;
 #[cfg(feature = "store")]
 pub mod service;
 #[cfg(feature = "store")]
+mod store;
+#[cfg(feature = "store")]
 pub mod waivers;
 
 pub use crate::formats::gates::*;

@@ -1,9 +1,8 @@
 //! How the gates of a unit are set.
 
-use chrono::{DateTime, Utc};
 use serde_json::json;
 
-use super::{GateError, GateMode, GateModes, Severity, baselines, waivers};
+use super::{GateError, GateMode, GateModes, Severity, baselines, store, waivers};
 use crate::Deps;
 use crate::delivery::policies;
 use crate::formats::ids::BusinessUnitId;
@@ -86,8 +85,6 @@ pub async fn for_attempt(
     Ok((GateSettings { modes, waivers, baseline, policies, ..off }, opened))
 }
 
-const CONTEXT: &str = "SELECT slug, plumbline_now() AS now FROM business_units WHERE id = $1";
-
 /// [`for_attempt`] for a Helm instance. `unit` is the catalog's business unit.
 pub(crate) async fn for_instance(
     tx: &Tx<'_>,
@@ -101,8 +98,7 @@ pub(crate) async fn for_instance(
         return Ok((settings, Vec::new()));
     }
     let values = config::service::of_unit(tx, unit, &SETTINGS).await?;
-    let row = tx.query_one(CONTEXT, &[&unit]).await?;
-    let (slug, now): (String, DateTime<Utc>) = (row.get("slug"), row.get("now"));
+    let (slug, now) = store::get_context(tx, unit).await?;
     let facts = |required_tags: &str| {
         json!({
             "command": "apply",
