@@ -7,10 +7,11 @@ use std::time::Duration;
 
 use chrono::{DateTime, TimeDelta, Utc};
 
+use super::store;
 use crate::Deps;
 use crate::delivery::repositories::access::Client;
 use crate::delivery::repositories::store::Stored;
-use crate::platform::db::{DbError, Query as _};
+use crate::platform::db::DbError;
 
 /// How far back a search looks.
 const WINDOW: Duration = Duration::from_secs(60 * 60);
@@ -19,22 +20,11 @@ const POLL_GAP_MAX: TimeDelta = TimeDelta::minutes(45);
 /// Every repository is listed this often, in case the search has missed an update.
 const LISTING_PERIOD_SECONDS: i64 = 4 * 60 * 60;
 
-const CLAIM: &str = "
-    INSERT INTO forge_activity AS a (business_unit_id, credential_id, owner) VALUES ($1, $2, $3)
-    ON CONFLICT (credential_id, owner) DO UPDATE SET claimed_at = plumbline_now()
-    WHERE a.claimed_at < plumbline_now() - interval '45 seconds'";
-const STORE: &str = "UPDATE forge_activity SET searched_at = claimed_at, repositories = $3 WHERE credential_id = $1 AND owner = $2";
-// While one poll searches, the others use the previous result. A failed search leaves NULL, which matches nothing.
-const IS_IDLE: &str = "
-    SELECT 1 FROM forge_activity
-    WHERE credential_id = $1 AND owner = $2 AND searched_at > plumbline_now() - interval '3 minutes'
-      AND $3::text <> ALL (repositories)";
-
 /// Whether a search shows that no pull request was updated since the last poll. Any doubt means no.
 pub(super) async fn is_idle(deps: &Deps, client: &Client, stored: &Stored) -> Result<bool, DbError> {
     let (repository, credential) = (&stored.shown, client.credential);
     let path = repository.key.split_once('/').unwrap_or_default().1.to_lowercase();
-    let owner = path.split('/').next().unwrap_or_default().to_owned();
+    let search = (credential, path.split('/').next().unwrap_or_default());
     // The end of an ID is random, which spreads the listings over the period.
     let phase =
         i64::from(u16::from_be_bytes([repository.id.0.as_bytes()[14], repository.id.0.as_bytes()[15]]));
@@ -50,15 +40,14 @@ pub(super) async fn is_idle(deps: &Deps, client: &Client, stored: &Stored) -> Re
     if !is_current {
         return Ok(false);
     }
-    let claimed =
-        deps.db.conn().await?.execute(CLAIM, &[&repository.business_unit_id, &credential, &owner]).await?;
-    if claimed > 0 {
+    let is_claimed = store::claim_search(&deps.db.conn().await?, repository.business_unit_id, search).await?;
+    if is_claimed {
         // Searches have their own rate limit, which must not pause the credential.
         let active = client.forge.active_repositories(WINDOW).await.unwrap_or_else(|error| {
             tracing::warn!(repository.id = %repository.id, %error, "failed to search for updated pull requests");
             None
         });
-        deps.db.conn().await?.execute(STORE, &[&credential, &owner, &active]).await?;
+        store::set_active(&deps.db.conn().await?, search, active).await?;
     }
-    Ok(deps.db.conn().await?.query_opt(IS_IDLE, &[&credential, &owner, &path]).await?.is_some())
+    store::is_idle(&deps.db.conn().await?, search, &path).await
 }

@@ -7,4 +7,5 @@ mod activity;
 mod listing;
 pub mod observation;
 mod quotas;
+mod store;
 pub mod sync;
