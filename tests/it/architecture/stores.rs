@@ -4,7 +4,6 @@ use super::stages::{files, imports, is_store};
 
 /// Files whose SQL has yet to move into a store. Never add one.
 const EXCEPTIONS: &[&str] = &[
-    "delivery/source_uploads/configuration_versions.rs",
     "identity/oidc_logins/settings.rs",
     "identity/oidc_logins/setup.rs",
     "orchestration/deployments.rs",

@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
+use super::configuration_versions::Purpose;
 use super::{SourceUpload, UploadStatus};
 use crate::formats::digest::Sha256Digest;
-use crate::formats::ids::{BusinessUnitId, RunId, SourceUploadId, UserId, WorkspaceId};
+use crate::formats::ids::{ApiKeyId, BusinessUnitId, RunId, SourceUploadId, UserId, WorkspaceId};
 use crate::platform::db::{DbError, Query, Row, from_row, word};
 use crate::targets::workspaces::Workspace;
 
@@ -123,4 +124,71 @@ pub(super) async fn retire(query: &impl Query, id: SourceUploadId) -> Result<(),
         query.execute(STOP_REVIEWS, &[&id]).await?;
     }
     Ok(())
+}
+
+// A regenerated key keeps its ID. The prefix identifies the token that created the upload.
+const SET_PURPOSE: &str = "
+    UPDATE source_uploads
+    SET is_speculative = $2, is_provisional = $3, queue_key_id = $4,
+        queue_token_prefix = (SELECT k.token_prefix FROM api_keys k WHERE k.id = $4)
+    WHERE id = $1";
+
+pub(super) async fn set_purpose(
+    query: &impl Query,
+    id: SourceUploadId,
+    purpose: Purpose,
+    key: Option<ApiKeyId>,
+) -> Result<(), DbError> {
+    query.execute(SET_PURPOSE, &[&id, &purpose.is_speculative, &purpose.is_provisional, &key]).await.map(drop)
+}
+
+const PURPOSE: &str = "SELECT is_speculative, is_provisional, queue_key_id IS NOT NULL FROM source_uploads
+     WHERE id = $1 AND workspace_id = $2";
+
+/// The default if the workspace has no such upload. It does not authorize.
+pub async fn purpose(
+    query: &impl Query,
+    workspace: WorkspaceId,
+    id: SourceUploadId,
+) -> Result<Purpose, DbError> {
+    let row = query.query_opt(PURPOSE, &[&id, &workspace]).await?;
+    Ok(row
+        .map(|row| Purpose { is_speculative: row.get(0), is_provisional: row.get(1), queues_run: row.get(2) })
+        .unwrap_or_default())
+}
+
+/// An upload whose arrival starts a run.
+pub(crate) struct Queued {
+    pub(crate) id: SourceUploadId,
+    pub(crate) workspace_id: WorkspaceId,
+    pub(crate) key_id: ApiKeyId,
+    pub(crate) token_prefix: String,
+}
+
+const QUEUED: &str = "
+    SELECT workspace_id, queue_key_id, queue_token_prefix FROM source_uploads
+    WHERE id = $1 AND queue_token_prefix IS NOT NULL";
+
+pub(super) async fn find_queued(query: &impl Query, id: SourceUploadId) -> Result<Option<Queued>, DbError> {
+    let row = query.query_opt(QUEUED, &[&id]).await?;
+    Ok(row.map(|row| Queued { id, workspace_id: row.get(0), key_id: row.get(1), token_prefix: row.get(2) }))
+}
+
+// An unfinished or refused upload counts, so that its run fails instead of using older code. The upload of `plumb run plan
+// --local-dir` is not marked as speculative.
+const CURRENT: &str = "
+    SELECT u.id FROM source_uploads u
+    CROSS JOIN LATERAL (
+        SELECT bool_or(has_applied(r)) AS is_applied, bool_and(r.command = 'plan' AND r.remote IS NULL) AS is_only_planned
+        FROM runs r WHERE r.workspace_id = $1 AND r.upload_id = u.id) used
+    WHERE u.workspace_id = $1 AND (u.status <> 'expired' OR u.sha256 IS NOT NULL)
+      AND (used.is_applied OR NOT (u.is_speculative OR u.is_provisional OR used.is_only_planned IS TRUE))
+    ORDER BY u.created_at DESC, u.id DESC LIMIT 1";
+
+/// The newest upload that was applied or is meant to be.
+pub(crate) async fn find_current(
+    query: &impl Query,
+    workspace: WorkspaceId,
+) -> Result<Option<SourceUploadId>, DbError> {
+    Ok(query.query_opt(CURRENT, &[&workspace]).await?.map(|row| row.get(0)))
 }
