@@ -4,8 +4,6 @@ use super::stages::{files, imports, is_store};
 
 /// Files whose SQL has yet to move into a store. Never add one.
 const EXCEPTIONS: &[&str] = &[
-    "identity/oidc_logins/settings.rs",
-    "identity/oidc_logins/setup.rs",
     "orchestration/deployments.rs",
     "orchestration/executors/profiles.rs",
     "orchestration/executors/self_tests.rs",

@@ -4,7 +4,7 @@ use std::fmt;
 
 use chrono::{DateTime, Utc};
 
-use super::{OidcError, RoleMapping};
+use super::{OidcError, RoleMapping, store};
 use crate::Deps;
 use crate::formats::text::words;
 use crate::platform::access::Role;
@@ -95,8 +95,6 @@ impl Settings {
     }
 }
 
-pub(super) const NOW: &str = "SELECT plumbline_now()";
-
 /// How people sign in now.
 pub async fn find(query: &impl Query, deps: &Deps) -> Result<Settings, OidcError> {
     let settings = [
@@ -112,7 +110,7 @@ pub async fn find(query: &impl Query, deps: &Deps) -> Result<Settings, OidcError
         &registry::OIDC_DEFAULT_BUSINESS_UNIT,
     ];
     let values = config::platform(query, &settings).await?;
-    let now = query.query_one(NOW, &[]).await?.get(0);
+    let now = store::now(query).await?;
     let given = Given { deps, values };
     let mode = Mode::of(&given.values, deps);
     let issuer = given.text(&registry::OIDC_ISSUER);

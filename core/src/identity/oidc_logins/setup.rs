@@ -10,12 +10,12 @@ use chrono::{DateTime, Utc};
 use serde::Serialize;
 use uuid::Uuid;
 
-use super::is_over;
-use super::settings::{CALLBACK, NOW};
+use super::settings::CALLBACK;
+use super::{is_over, store};
 use crate::Deps;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::config::{ConfigError, registry};
-use crate::platform::db::{DbError, Query as _};
+use crate::platform::db::DbError;
 use crate::platform::secrets::{Domain, Place, SecretText, exposed};
 
 const TICKET_AGE: Duration = Duration::from_secs(60);
@@ -38,7 +38,7 @@ pub struct SingleSignOnSetup {
 /// The setup, with a new ticket.
 pub async fn get(deps: &Deps, ctx: &Ctx) -> Result<SingleSignOnSetup, ConfigError> {
     ctx.require(Permission::AdministerPlatform)?;
-    let issued_at = now(deps).await?.to_rfc3339();
+    let issued_at = store::now(&deps.db.conn().await?).await?.to_rfc3339();
     let overridden = registry::SETTINGS.iter().filter(|setting| deps.overrides.has(setting));
     Ok(SingleSignOnSetup {
         default_redirect_uri: [&*deps.public_url, CALLBACK].concat(),
@@ -55,9 +55,5 @@ pub async fn is_valid_ticket(deps: &Deps, ticket: &SecretText) -> Result<bool, D
     let Some(issued_at) = opened.and_then(|text| text.expose().parse::<DateTime<Utc>>().ok()) else {
         return Ok(false);
     };
-    Ok(!is_over(issued_at, now(deps).await?, TICKET_AGE))
-}
-
-async fn now(deps: &Deps) -> Result<DateTime<Utc>, DbError> {
-    Ok(deps.db.conn().await?.query_one(NOW, &[]).await?.get(0))
+    Ok(!is_over(issued_at, store::now(&deps.db.conn().await?).await?, TICKET_AGE))
 }

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use chrono::{DateTime, Utc};
+
 use super::rules::CodeFacts;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{SessionId, UserId};
@@ -98,4 +100,10 @@ const FORGET: &str = "
 /// Removes what is over for good.
 pub(super) async fn forget(query: &impl Query, age: Duration) -> Result<u64, DbError> {
     query.execute(FORGET, &[&micros(age)]).await
+}
+
+const NOW: &str = "SELECT plumbline_now()";
+
+pub(super) async fn now(query: &impl Query) -> Result<DateTime<Utc>, DbError> {
+    Ok(query.query_one(NOW, &[]).await?.get(0))
 }
