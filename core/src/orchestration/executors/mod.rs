@@ -38,6 +38,8 @@ mod rules;
 #[doc(hidden)]
 pub mod self_tests;
 #[cfg(feature = "store")]
+mod self_tests_store;
+#[cfg(feature = "store")]
 pub mod service;
 #[cfg(feature = "store")]
 #[doc(hidden)]

@@ -8,10 +8,11 @@ use chrono::{DateTime, Utc};
 use serde::Serialize;
 
 use super::startup_rules::{Outlook, displayable};
+use super::store;
 use crate::Deps;
 use crate::formats::ids::ExecutorId;
 use crate::platform::access::{Ctx, Permission};
-use crate::platform::db::{DbError, Query, from_row};
+use crate::platform::db::{DbError, Query};
 use crate::platform::ports::{LaunchError, Launcher};
 use crate::platform::tasks::holds::PauseError;
 
@@ -32,23 +33,11 @@ pub struct ExecutorStartup {
     pub launched_at: Option<DateTime<Utc>>,
 }
 
-// A temporary cause is of no interest once its task has ended. The inner limit bounds the scan.
-const LATEST: &str = "
-    SELECT CASE WHEN x.traded_at IS NOT NULL THEN 'connected'
-                WHEN x.startup_outlook = 'permanent' OR t.id IS NULL THEN 'failed' ELSE 'waiting' END AS status,
-           CASE WHEN x.traded_at IS NULL THEN x.startup_reason END AS reason, x.launched_at
-    FROM (SELECT * FROM executors ORDER BY id DESC LIMIT 500) x LEFT JOIN tasks t ON t.id = x.task_id
-    WHERE x.agent_id IS NULL AND (x.traded_at IS NOT NULL OR x.startup_outlook <> 'temporary'
-                                  OR (x.startup_outlook = 'temporary' AND t.id IS NOT NULL))
-    ORDER BY x.id DESC LIMIT 1";
-
 /// Whether executors start. Superadmins only.
 pub async fn status(deps: &Deps, ctx: &Ctx) -> Result<ExecutorStartup, PauseError> {
     ctx.require(Permission::AdministerPlatform)?;
-    Ok(match deps.db.conn().await?.query_opt(LATEST, &[]).await? {
-        Some(row) => from_row!(ExecutorStartup { status, reason, launched_at, ..row }),
-        None => ExecutorStartup { status: "not_checked".into(), ..ExecutorStartup::default() },
-    })
+    let latest = store::find_latest_startup(&deps.db.conn().await?).await?;
+    Ok(latest.unwrap_or_else(|| ExecutorStartup { status: "not_checked".into(), ..Default::default() }))
 }
 
 /// Asks the platform why an executor that was launched `age` ago is still on its way.
@@ -98,14 +87,6 @@ pub(super) async fn record_refusal(
     }
 }
 
-// An executor may connect between the platform's answer and this statement. After Plumbline has asked it to stop, the
-// platform's reason would only repeat that request.
-const RECORD: &str = "
-    UPDATE executors SET startup_reason = $2, startup_outlook = $3
-    WHERE id = $1 AND status = 'launching' AND traded_at IS NULL AND stop_requested_at IS NULL
-      AND (startup_reason IS DISTINCT FROM $2 OR startup_outlook IS DISTINCT FROM $3)
-    RETURNING task_id";
-
 /// Stores and logs a reason, unless it is already stored or the executor has connected.
 pub(super) async fn record(
     query: &impl Query,
@@ -114,8 +95,7 @@ pub(super) async fn record(
     outlook: Outlook,
 ) -> Result<(), DbError> {
     let (reason, word) = (displayable(reason), outlook.as_str());
-    let Some(row) = query.query_opt(RECORD, &[&id, &reason, &word]).await? else { return Ok(()) };
-    let task: uuid::Uuid = row.get(0);
+    let Some(task) = store::set_startup(query, id, &reason, word).await? else { return Ok(()) };
     if outlook == Outlook::Temporary {
         tracing::info!(executor.id = %id, task.id = %task, reason, "an executor is waiting to start");
     } else {

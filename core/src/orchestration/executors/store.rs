@@ -1,6 +1,7 @@
 //! SQL of executors and tickets.
 
 use super::readers::RunReader;
+use super::startup::ExecutorStartup;
 use super::{InstanceCaller, InventoryCaller};
 use crate::delivery::runs;
 use crate::formats::ids::{BusinessUnitId, ExecutorId, RunId, TaskId, WorkspaceId};
@@ -326,4 +327,54 @@ const SEEN: &str = "UPDATE executors SET last_seen_at = plumbline_now() WHERE id
 pub(super) async fn seen(query: &impl Query, id: ExecutorId) -> Result<(), DbError> {
     query.execute(SEEN, &[&id]).await?;
     Ok(())
+}
+
+/// The executor profile that a run pinned, with its workspace's name and its business unit's slug.
+pub(super) struct Pinned {
+    pub(super) executor_profile: String,
+    pub(super) name: String,
+    pub(super) slug: String,
+}
+
+const PINNED: &str = "
+    SELECT r.executor_profile, w.name, u.slug
+    FROM runs r JOIN workspaces w ON w.id = r.workspace_id JOIN business_units u ON u.id = r.business_unit_id
+    WHERE r.id = $1 AND r.executor_profile IS NOT NULL";
+
+pub(super) async fn find_pinned(query: &impl Query, run: RunId) -> Result<Option<Pinned>, DbError> {
+    let row = query.query_opt(PINNED, &[&run]).await?;
+    Ok(row.map(|row| from_row!(Pinned { executor_profile, name, slug, ..row })))
+}
+
+// A temporary cause is of no interest once its task has ended. The inner limit bounds the scan.
+const LATEST_STARTUP: &str = "
+    SELECT CASE WHEN x.traded_at IS NOT NULL THEN 'connected'
+                WHEN x.startup_outlook = 'permanent' OR t.id IS NULL THEN 'failed' ELSE 'waiting' END AS status,
+           CASE WHEN x.traded_at IS NULL THEN x.startup_reason END AS reason, x.launched_at
+    FROM (SELECT * FROM executors ORDER BY id DESC LIMIT 500) x LEFT JOIN tasks t ON t.id = x.task_id
+    WHERE x.agent_id IS NULL AND (x.traded_at IS NOT NULL OR x.startup_outlook <> 'temporary'
+                                  OR (x.startup_outlook = 'temporary' AND t.id IS NOT NULL))
+    ORDER BY x.id DESC LIMIT 1";
+
+pub(super) async fn find_latest_startup(query: &impl Query) -> Result<Option<ExecutorStartup>, DbError> {
+    let row = query.query_opt(LATEST_STARTUP, &[]).await?;
+    Ok(row.map(|row| from_row!(ExecutorStartup { status, reason, launched_at, ..row })))
+}
+
+// An executor may connect between the platform's answer and this statement. After Plumbline has asked it to stop, the
+// platform's reason would only repeat that request.
+const SET_STARTUP: &str = "
+    UPDATE executors SET startup_reason = $2, startup_outlook = $3
+    WHERE id = $1 AND status = 'launching' AND traded_at IS NULL AND stop_requested_at IS NULL
+      AND (startup_reason IS DISTINCT FROM $2 OR startup_outlook IS DISTINCT FROM $3)
+    RETURNING task_id";
+
+/// Returns the executor's task, if the row has changed.
+pub(super) async fn set_startup(
+    query: &impl Query,
+    id: ExecutorId,
+    reason: &str,
+    outlook: &str,
+) -> Result<Option<TaskId>, DbError> {
+    Ok(query.query_opt(SET_STARTUP, &[&id, &reason, &outlook]).await?.map(|row| row.get(0)))
 }
