@@ -4,15 +4,14 @@ use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::store;
 use crate::Deps;
 use crate::delivery::runs::code;
-use crate::delivery::runs::pipeline::names;
 use crate::delivery::source_uploads::{self, SourceUpload};
 use crate::formats::costs::Decimal;
 use crate::formats::ids::{RunId, WorkspaceId};
-use crate::formats::repositories::CodeLinks;
 use crate::platform::access::Ctx;
-use crate::platform::db::{DbError, Query, Row, from_row};
+use crate::platform::db::{DbError, Query};
 use crate::targets::workspaces::{self, WorkspaceError};
 
 /// What a workspace has deployed.
@@ -88,53 +87,23 @@ pub struct InstalledRevision {
     pub object_count: u64,
 }
 
-const APPLIED: &str = "
-    SELECT r.id, r.completed_at, r.command = 'destroy' AS is_destroy, r.commit_sha, r.commit_subject,
-        coalesce(NOT is_whole_run(r.options), false) AS is_targeted, cost.summary AS cost
-    FROM last_successful_apply($1) a JOIN runs r ON r.id = a.run_id
-    LEFT JOIN run_steps cost ON cost.run_id = r.id AND cost.name = $2";
-const INCOMPLETE: &str = "
-    SELECT id FROM runs
-    WHERE workspace_id = $1 AND status IN ('failed', 'cancelled') AND apply_begun_at IS NOT NULL
-      AND completed_at > coalesce($2::timestamptz, '-infinity')
-    ORDER BY completed_at DESC LIMIT 1";
-// A run that skipped its apply left the release as it was.
-const INSTALLED: &str = "
-    SELECT helm_installed || jsonb_build_object('run_id', id, 'applied_at', completed_at) FROM runs
-    WHERE workspace_id = $1 AND status = 'applied' AND apply_begun_at IS NOT NULL
-    ORDER BY completed_at DESC LIMIT 1";
-
 /// What a workspace has deployed. Every reader of the workspace may know it.
 #[plumbline_macros::boxed]
 pub async fn get(deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<WorkspaceDeployment, WorkspaceError> {
     let workspace = workspaces::service::get(deps, ctx, id).await?;
     let conn = deps.db.conn().await?;
     let links = code::service::find_links(&conn, id).await?;
-    let applied = conn.query_opt(APPLIED, &[&workspace.id, &names::COST]).await?;
-    let mut applied = applied.map(|row| deployed_run(&row, links.as_ref()));
+    let mut applied = store::find_applied(&conn, workspace.id).await?.map(|(run, summary)| DeployedRun {
+        commit_url: links.zip(run.commit_sha.as_deref()).map(|(links, commit)| links.commit(commit)),
+        cost: summary.filter(|_| !run.is_targeted).as_ref().and_then(cost),
+        ..run
+    });
     if let Some(run) = applied.as_mut().filter(|run| run.commit_sha.is_none()) {
         run.upload = source_uploads::service::find_of_run(&conn, run.run_id).await?;
     }
     let since = applied.as_ref().and_then(|run| run.applied_at);
-    let incomplete_run_id = conn.query_opt(INCOMPLETE, &[&id, &since]).await?.map(|row| row.get(0));
+    let incomplete_run_id = store::find_incomplete(&conn, id, since).await?;
     Ok(WorkspaceDeployment { applied, incomplete_run_id, release: release(&conn, id).await? })
-}
-
-fn deployed_run(row: &Row, links: Option<&CodeLinks>) -> DeployedRun {
-    let commit_sha: Option<String> = row.get("commit_sha");
-    let is_targeted: bool = row.get("is_targeted");
-    from_row!(DeployedRun {
-        run_id: row.get("id"),
-        applied_at: row.get("completed_at"),
-        is_destroy,
-        is_targeted: is_targeted,
-        commit_url: links.zip(commit_sha.as_deref()).map(|(links, commit)| links.commit(commit)),
-        commit_sha: commit_sha,
-        upload: None,
-        commit_subject,
-        cost: row.get::<_, Option<Value>>("cost").filter(|_| !is_targeted).as_ref().and_then(cost),
-        ..row
-    })
 }
 
 /// Reads the summary of the cost step.
@@ -147,7 +116,7 @@ fn cost(summary: &Value) -> Option<DeployedCost> {
 
 async fn release(query: &impl Query, id: WorkspaceId) -> Result<Option<DeployedRelease>, DbError> {
     let Some(release) = workspaces::releases::find(query, id).await? else { return Ok(None) };
-    let stored: Option<Value> = query.query_opt(INSTALLED, &[&id]).await?.and_then(|row| row.get(0));
+    let stored = store::find_installed(query, id).await?;
     let stored = stored.filter(|stored| stored["release"] == serde_json::json!(release));
     let installed = stored.and_then(|stored| serde_json::from_value(stored).ok());
     Ok(Some(DeployedRelease { name: release.name, namespace: release.namespace, installed }))

@@ -50,6 +50,8 @@ pub mod self_tests;
 #[doc(hidden)]
 pub mod setups;
 #[cfg(feature = "store")]
+mod store;
+#[cfg(feature = "store")]
 #[doc(hidden)]
 pub mod stored_objects;
 #[cfg(feature = "store")]

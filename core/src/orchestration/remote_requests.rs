@@ -1,14 +1,12 @@
 //! Requests of the HCP Terraform API that lack part of their caller: an upload has no credentials, and a path with an ID
 //! names no business unit.
 
-use uuid::Uuid;
-
+pub use super::store::find_unit;
 use crate::Deps;
 use crate::delivery::runs::remote::RemoteRequest;
 use crate::delivery::runs::{self, RunError, RunOptions};
 use crate::delivery::source_uploads::configuration_versions;
 use crate::identity::api_keys;
-use crate::platform::db::{DbError, Query};
 
 /// Starts the run of a staging object that has arrived, if it has `auto-queue-runs`. Its API key is checked again.
 #[plumbline_macros::boxed]
@@ -33,18 +31,4 @@ pub async fn queue_run(deps: &Deps, object: &str) -> Result<(), RunError> {
         is_auto_queued: true,
     };
     runs::service::remote::create(deps, &ctx, request).await.map(drop)
-}
-
-const UNIT_OF: &str = "
-    SELECT slug FROM business_units WHERE id = (
-        SELECT business_unit_id FROM workspaces WHERE id = $1
-        UNION ALL SELECT business_unit_id FROM runs WHERE id = $1
-        UNION ALL SELECT business_unit_id FROM source_uploads WHERE id = $1
-        UNION ALL SELECT business_unit_id FROM state_versions WHERE id = $1
-        UNION ALL SELECT business_unit_id FROM staged_states WHERE id = $1
-        LIMIT 1)";
-
-/// The slug of the business unit that has an object with this ID. It does not authorize.
-pub async fn find_unit(query: &impl Query, id: Uuid) -> Result<Option<String>, DbError> {
-    Ok(query.query_opt(UNIT_OF, &[&id]).await?.map(|row| row.get(0)))
 }

@@ -4,9 +4,6 @@ use super::stages::{files, imports, is_store};
 
 /// Files whose SQL has yet to move into a store. Never add one.
 const EXCEPTIONS: &[&str] = &[
-    "orchestration/deployments.rs",
-    "orchestration/remote_requests.rs",
-    "orchestration/stored_objects.rs",
     "platform/rekeys/columns.rs",
     "platform/tasks/background.rs",
     "platform/tasks/pools.rs",
