@@ -4,7 +4,6 @@ use super::stages::{files, imports, is_store};
 
 /// Files whose SQL has yet to move into a store. Never add one.
 const EXCEPTIONS: &[&str] = &[
-    "platform/rekeys/columns.rs",
     "platform/tasks/background.rs",
     "platform/tasks/pools.rs",
     "provisioning/instances/gates.rs",

@@ -23,7 +23,7 @@ async fn every_sealed_column_of_the_schema_is_in_the_registry() {
     let registered = SEALED_COLUMNS.iter().filter(|column| !column.column.contains('.'));
     let registered: BTreeSet<String> =
         registered.map(|column| format!("{}.{}", column.table, column.column)).collect();
-    assert_eq!(named().await, registered, "the schema, and core/src/platform/rekeys/columns.rs");
+    assert_eq!(named().await, registered, "the schema, and core/src/platform/rekeys/columns_store.rs");
 
     // The check sees what it is for.
     conn.batch("CREATE TABLE planted (id uuid PRIMARY KEY, key_encrypted text)").await.unwrap();
@@ -46,5 +46,5 @@ fn every_sealed_field_in_the_sources_is_in_the_registry() {
         found.extend(sealed.filter(|word| !NO_VALUES.contains(word)).map(str::to_owned));
     }
     let found: BTreeSet<&str> = found.iter().map(String::as_str).collect();
-    assert_eq!(found, known, "names of sealed values in core, and core/src/platform/rekeys/columns.rs");
+    assert_eq!(found, known, "names of sealed values in core, and core/src/platform/rekeys/columns_store.rs");
 }

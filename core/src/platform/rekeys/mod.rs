@@ -8,7 +8,7 @@
 //! values is in [`SEALED_COLUMNS`]; a test compares that list with the schema.
 
 #[cfg(feature = "store")]
-mod columns;
+mod columns_store;
 mod error;
 mod model;
 #[cfg(feature = "store")]
@@ -19,6 +19,6 @@ mod store;
 pub mod sweeps;
 
 #[cfg(feature = "store")]
-pub use columns::{SEALED_COLUMNS, SealedColumn};
+pub use columns_store::{SEALED_COLUMNS, SealedColumn};
 pub use error::RekeyError;
 pub use model::{ColumnProgress, Rekey, RekeyStatus, Stranger};

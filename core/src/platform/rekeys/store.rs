@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use super::columns::{COUNT, SEALED_COLUMNS, STRANGERS, SealedColumn};
+use super::columns_store::{COUNT, SEALED_COLUMNS, STRANGERS, SealedColumn};
 use super::model::{ColumnProgress, Rekey, RekeyStatus, Stranger};
 use crate::formats::ids::UserId;
 use crate::platform::db::{DbError, Query, Row, from_row};
