@@ -3,8 +3,9 @@
 
 use uuid::Uuid;
 
+pub use super::background_store::lock;
 use super::urgency::Work;
-use super::{NewTask, TaskClass, TaskKind, service};
+use super::{NewTask, TaskClass, TaskKind, background_store, service};
 use crate::formats::ids::{BusinessUnitId, IdSource};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::limits::Limits;
@@ -21,18 +22,6 @@ pub async fn request_dispatch(tx: &Tx<'_>, ids: IdSource, unit: BusinessUnitId) 
     Ok(())
 }
 
-const LOCK: &str = "SELECT pg_advisory_xact_lock(hashtextextended('scan_dispatch:' || $1::text, 0))";
-
-/// Serialises the dispatches of a unit until the transaction ends, which keeps [`room`] exact.
-pub async fn lock(tx: &Tx<'_>, unit: BusinessUnitId) -> Result<(), DbError> {
-    tx.execute(LOCK, &[&unit]).await.map(drop)
-}
-
-const USAGE: &str = "
-    SELECT coalesce((SELECT running_max FROM queue_units WHERE business_unit_id = $1 AND class = $2), $3) AS cap,
-           count(*) FILTER (WHERE business_unit_id = $1) AS of_unit, count(*) AS of_all
-    FROM tasks WHERE class = $2 AND priority = $4";
-
 /// How many more scans of a class the unit may start. Executors are also limited to a quarter of the
 /// installation's. Busy units refill that quarter at once, so a unit without a scan may start one in a second quarter.
 pub async fn room(
@@ -41,26 +30,18 @@ pub async fn room(
     class: TaskClass,
     limits: &Limits,
 ) -> Result<i64, DbError> {
-    let default_cap = service::unit_max(class, limits);
-    let row = query.query_one(USAGE, &[&unit, &class.as_str(), &default_cap, &PRIORITY]).await?;
-    let left = |cap: i32, used: &str| (i64::from(cap) / SHARE).max(1) - row.get::<_, i64>(used);
-    let of_unit = left(row.get("cap"), "of_unit");
+    let usage = background_store::get_usage(query, unit, class, service::unit_max(class, limits)).await?;
+    let left = |cap: i32, used: i64| (i64::from(cap) / SHARE).max(1) - used;
+    let of_unit = left(usage.cap, usage.of_unit);
     Ok(match class {
         TaskClass::Executor => {
-            let is_first = row.get::<_, i64>("of_unit") == 0
-                && left(limits.executors_max.saturating_mul(2), "of_all") > 0;
-            of_unit.min(left(limits.executors_max, "of_all")).max(i64::from(is_first))
+            let is_first =
+                usage.of_unit == 0 && left(limits.executors_max.saturating_mul(2), usage.of_all) > 0;
+            of_unit.min(left(limits.executors_max, usage.of_all)).max(i64::from(is_first))
         }
         TaskClass::Short => of_unit.max(0),
     })
 }
-
-const POOL_USAGE: &str = "
-    SELECT p.pool_id,
-           least(coalesce(sum(p.slots) FILTER (WHERE p.is_online), 0),
-                 coalesce((SELECT running_max FROM queue_units WHERE business_unit_id = $1 AND class = 'agent'), $2)) AS cap,
-           (SELECT count(*) FROM tasks t WHERE t.pool_id = p.pool_id AND t.priority = $3) AS used
-    FROM pool_presence p WHERE p.business_unit_id = $1 GROUP BY p.pool_id ORDER BY p.pool_id";
 
 /// [`room`] in each of the unit's agent pools. Each has its own share, so an offline pool delays only its own scans.
 pub(crate) async fn pool_rooms(
@@ -68,7 +49,6 @@ pub(crate) async fn pool_rooms(
     unit: BusinessUnitId,
     limits: &Limits,
 ) -> Result<Vec<(Uuid, i64)>, DbError> {
-    let rows = query.query(POOL_USAGE, &[&unit, &limits.unit_executors_max, &PRIORITY]).await?;
-    let left = |cap: i64, used: i64| (cap / SHARE).max(1) - used;
-    Ok(rows.iter().map(|row| (row.get("pool_id"), left(row.get("cap"), row.get("used")))).collect())
+    let pools = background_store::list_pool_usage(query, unit, limits.unit_executors_max).await?;
+    Ok(pools.iter().map(|pool| (pool.pool_id, (pool.cap / SHARE).max(1) - pool.used)).collect())
 }

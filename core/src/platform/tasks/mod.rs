@@ -11,6 +11,8 @@
 #[cfg(feature = "store")]
 pub mod background;
 #[cfg(feature = "store")]
+mod background_store;
+#[cfg(feature = "store")]
 mod enqueue_store;
 #[cfg(feature = "store")]
 pub mod holds;
@@ -23,6 +25,8 @@ pub mod operators;
 #[cfg(feature = "store")]
 #[doc(hidden)]
 pub mod pools;
+#[cfg(feature = "store")]
+mod pools_store;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;

@@ -5,9 +5,11 @@ use std::time::Duration;
 use chrono::{DateTime, Utc};
 use uuid::Uuid;
 
+pub use super::pools_store::loads;
+pub(crate) use super::pools_store::renew_launch;
 use super::store::{self, Claim, ClaimTerms};
-use super::{ClaimedTask, Lease, TaskClass, service};
-use crate::platform::db::{DbError, Query, Row, Tx, from_row};
+use super::{ClaimedTask, TaskClass, service};
+use crate::platform::db::{DbError, Tx};
 use crate::platform::limits::Limits;
 
 /// An agent that has not synced for this long loses its unredeemed launches. The view `pool_presence` then shows it offline.
@@ -36,26 +38,6 @@ pub struct PoolLoad {
     pub last_seen_at: Option<DateTime<Utc>>,
 }
 
-/// The pools of all active business units.
-pub async fn loads(query: &impl Query) -> Result<Vec<PoolLoad>, DbError> {
-    let load = |row: &Row| {
-        from_row!(PoolLoad {
-            business_unit: row.get("slug"),
-            name,
-            agents_online,
-            free_slots,
-            has_workspaces,
-            queued,
-            due,
-            unserved_seconds,
-            last_seen_at,
-            ..row
-        })
-    };
-    let rows = query.query(include_str!("sql/pool_loads.sql"), &[]).await?;
-    Ok(rows.iter().map(load).collect())
-}
-
 /// Claims up to `batch` of a pool's tasks that need the default profile or one of the given profiles. The caller has
 /// locked the pool. `claimed_by` is the agent's ID.
 pub(crate) async fn claim(
@@ -71,17 +53,4 @@ pub(crate) async fn claim(
         Claim::Tasks(tasks) => tasks,
         Claim::Nothing | Claim::AllLocked(_) => Vec::new(),
     })
-}
-
-// A locked task is being redeemed or ended.
-const RENEW_LAUNCH: &str = "
-    UPDATE tasks
-    SET lease_expires_at = least(plumbline_now() + make_interval(secs => $3), claimed_at + make_interval(secs => $4))
-    WHERE id = (SELECT id FROM tasks WHERE id = $1 AND lease_token = $2 AND lease_phase = 'launching'
-                FOR NO KEY UPDATE SKIP LOCKED)";
-
-/// Renews the lease of an unredeemed launch, up to the launch lease of any other executor.
-pub(crate) async fn renew_launch(query: &impl Query, lease: Lease, limits: &Limits) -> Result<(), DbError> {
-    let (period, limit) = (OFFLINE_AFTER.as_secs_f64(), limits.launch_lease.as_secs_f64());
-    query.execute(RENEW_LAUNCH, &[&lease.task_id, &lease.token, &period, &limit]).await.map(drop)
 }
