@@ -2,7 +2,7 @@
 
 use super::tasks::lost;
 use super::wishes::Cause;
-use super::{InstanceError, store};
+use super::{InstanceError, gates_store, store};
 use crate::Deps;
 use crate::delivery::gates::{self, GateMode, GateModes};
 use crate::delivery::runs::RunError;
@@ -37,9 +37,6 @@ pub async fn settings(deps: &Deps, caller: &InstanceCaller) -> Result<InstanceGa
     Ok(InstanceGates { settings, scan })
 }
 
-const IS_REPORTED: &str =
-    "SELECT 1 FROM instance_events WHERE instance_id = $1 AND task_id = $2 AND message = $3 LIMIT 1";
-
 /// Stores the findings of an attempt: in its preview, or as an event for the tenant.
 #[plumbline_macros::boxed]
 pub async fn report(
@@ -60,7 +57,7 @@ pub async fn report(
     let message = lines.join("\n");
     if let Cause::Preview(preview) = Cause::of(&task) {
         previews::service::record_findings(&tx, preview, id, &lines).await?;
-    } else if !lines.is_empty() && tx.query_opt(IS_REPORTED, &[&id, &task_id, &message]).await?.is_none() {
+    } else if !lines.is_empty() && !gates_store::is_reported(&tx, id, task_id, &message).await? {
         let place = (caller.business_unit_id, id);
         store::add_event(&tx, deps.ids, place, ("gate_findings", &message), Some(task_id)).await?;
     }
@@ -78,12 +75,6 @@ pub(crate) async fn is_enforced(
     Ok(found.is_some_and(|(_, modes)| [modes.scan, modes.policy].contains(&GateMode::Enforce)))
 }
 
-// A service that an early version stored has no operator.
-const CATALOG_UNIT: &str = "
-    SELECT coalesce(s.operator_id, c.business_unit_id) AS unit, s.predates_chart_scan
-    FROM instances i JOIN services s ON s.name = i.service JOIN clusters c ON c.id = i.cluster_id
-    WHERE i.id = $1";
-
 /// The catalog's business unit and its modes. `None` for a deletion or health check, which no gate blocks.
 async fn find_modes(
     query: &impl Query,
@@ -94,10 +85,10 @@ async fn find_modes(
     if matches!(operation, Operation::Verify | Operation::Deprovision) {
         return Ok(None);
     }
-    let Some(row) = query.query_opt(CATALOG_UNIT, &[&id]).await? else { return Ok(None) };
-    let unit = row.get("unit");
+    let Some(catalog) = gates_store::find_catalog(query, id).await? else { return Ok(None) };
+    let unit = catalog.unit;
     let mut modes = GateModes { budget: GateMode::Off, ..gates::service::modes(query, unit, limits).await? };
-    if row.get("predates_chart_scan") {
+    if catalog.predates_chart_scan {
         modes = gates::charts::modes_of_existing(query, unit, modes).await?;
     }
     Ok(Some((unit, modes)))

@@ -38,6 +38,8 @@ mod fleet_store;
 #[doc(hidden)]
 pub mod gates;
 #[cfg(feature = "store")]
+mod gates_store;
+#[cfg(feature = "store")]
 mod health;
 #[cfg(feature = "store")]
 mod health_store;
