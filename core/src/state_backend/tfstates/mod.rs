@@ -24,8 +24,6 @@ mod tests;
 #[cfg(feature = "store")]
 mod error;
 #[cfg(feature = "store")]
-pub(crate) mod external;
-#[cfg(feature = "store")]
 mod released;
 #[cfg(feature = "store")]
 pub mod service;
@@ -53,3 +51,5 @@ pub use pins_view::{ExternalStateView, UnacceptedBackend};
 pub use rules::{
     HeldBy, Lock, QuarantineReason, RefuseReason, Verdict, Write, WriteFence, judge_content, judge_write,
 };
+#[cfg(feature = "store")]
+pub(crate) use store::external;

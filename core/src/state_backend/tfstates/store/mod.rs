@@ -2,6 +2,7 @@
 
 mod adoptions;
 mod consumers;
+pub(crate) mod external;
 mod history;
 mod quarantine;
 mod redacted_outputs;

@@ -5,11 +5,11 @@ use std::collections::HashMap;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use super::pins::{Found, Pin};
-use super::{ExternalStateView, UnacceptedBackend, store};
 use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
 use crate::formats::states::locations::BackendLocation;
 use crate::platform::db::{DbError, Query, Row, Tx, from_row};
+use crate::state_backend::tfstates::pins::{Found, Pin};
+use crate::state_backend::tfstates::{ExternalStateView, UnacceptedBackend};
 
 const FIND: &str = "SELECT location, lineage, confirmed_at FROM state_pins WHERE workspace_id = $1";
 
@@ -76,7 +76,7 @@ pub(crate) async fn find_owner(
     found: &Found,
 ) -> Result<Option<Owner>, DbError> {
     let Some((lineage, _)) = found.base() else { return Ok(None) };
-    let holders = store::lock_holders(tx, id, lineage).await?;
+    let holders = super::lock_holders(tx, id, lineage).await?;
     let here = holders.iter().find(|holder| {
         !holder.is_external || holder.location.as_ref().is_some_and(|pinned| pinned.is_same(&found.location))
     });
@@ -95,7 +95,7 @@ pub(crate) async fn find_rival(
     found: &Found,
 ) -> Result<Option<String>, DbError> {
     let key = found.location.settings.get("key").and_then(Value::as_str);
-    for row in query.query(include_str!("sql/claims.sql"), &[&id, &key]).await? {
+    for row in query.query(include_str!("../sql/claims.sql"), &[&id, &key]).await? {
         if read(&row, "location")?.is_none_or(|location| found.is_at(&location, row.get("lineage"))) {
             return Ok(Some(row.get("name")));
         }
@@ -127,7 +127,7 @@ const LOCATIONS: &str =
     "SELECT workspace_id, location FROM state_pins WHERE business_unit_id = $1 AND workspace_id <> $2";
 
 /// The pinned locations of a business unit, except for the reader's.
-pub(super) async fn list_locations(
+pub(in crate::state_backend::tfstates) async fn list_locations(
     query: &impl Query,
     unit: BusinessUnitId,
     reader: WorkspaceId,
