@@ -7,6 +7,7 @@ mod accounts;
 mod builds;
 mod declared;
 mod stacks;
+mod store;
 mod supplies;
 #[cfg(test)]
 mod tests;
