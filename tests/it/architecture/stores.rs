@@ -4,7 +4,6 @@ use super::stages::{files, imports, is_store};
 
 /// Files whose SQL has yet to move into a store. Never add one.
 const EXCEPTIONS: &[&str] = &[
-    "targets/git_credentials/allowances.rs",
     "targets/workspaces/aws_profiles.rs",
     "targets/workspaces/backends.rs",
     "targets/workspaces/drift.rs",

@@ -1,10 +1,10 @@
 //! The Git credentials that a run in an agent pool gets: the one that its repository selects, and those that the pool
 //! lists. Whoever holds a pool token can read them, so a GitHub App's key is replaced by a read-only token.
 
-use super::GitSecret;
 use super::app_tokens::{self, AppTokenError, InstallationToken};
 use super::places::{self, Place};
 use super::uses::{self, Opened};
+use super::{GitSecret, store};
 use crate::Deps;
 use crate::formats::ids::{GitCredentialId, RunId};
 use crate::formats::protocol::Source;
@@ -13,19 +13,14 @@ use crate::targets::workspaces::{RepoUrl, Transport};
 
 /// What a run's pool lists.
 pub(crate) struct Allowance {
-    pool: String,
-    names: Vec<String>,
+    pub(super) pool: String,
+    pub(super) names: Vec<String>,
 }
-
-// An outer join, so that a deleted pool lists nothing instead of lifting the limit.
-const OF_RUN: &str = "
-    SELECT coalesce(p.name, r.pool_name), coalesce(p.git_credentials, '{}')
-    FROM runs r LEFT JOIN agent_pools p ON p.id = r.pool_id WHERE r.id = $1 AND r.pool_id IS NOT NULL";
 
 impl Allowance {
     /// `None` if the run has no pool.
     pub(crate) async fn of_run(query: &impl Query, run: RunId) -> Result<Option<Self>, DbError> {
-        Ok(query.query_opt(OF_RUN, &[&run]).await?.map(|row| Self { pool: row.get(0), names: row.get(1) }))
+        store::find_allowance(query, run).await
     }
 
     /// Limits a source to the allowed credentials. `all` is what [`uses::find_for_run`] returned for it.

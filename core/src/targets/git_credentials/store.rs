@@ -3,9 +3,10 @@
 use serde_json::json;
 use uuid::Uuid;
 
+use super::allowances::Allowance;
 use super::model::{GitCredential, GitCredentialKind, MaskedSecret};
 use super::rules::Settings;
-use crate::formats::ids::{BusinessUnitId, GitCredentialId, UserId};
+use crate::formats::ids::{BusinessUnitId, GitCredentialId, RunId, UserId};
 use crate::platform::access::Scope;
 use crate::platform::db::{DbError, Query, Row, Tx, from_row};
 use crate::targets::workspaces::Transport;
@@ -214,4 +215,14 @@ const PAUSED: &str =
 /// Negative or `None` if the credential is not paused.
 pub(super) async fn paused_seconds(query: &impl Query, id: GitCredentialId) -> Result<Option<f64>, DbError> {
     Ok(query.query_opt(PAUSED, &[&id]).await?.and_then(|row| row.get(0)))
+}
+
+// An outer join, so that a deleted pool lists nothing instead of lifting the limit.
+const ALLOWANCE: &str = "
+    SELECT coalesce(p.name, r.pool_name), coalesce(p.git_credentials, '{}')
+    FROM runs r LEFT JOIN agent_pools p ON p.id = r.pool_id WHERE r.id = $1 AND r.pool_id IS NOT NULL";
+
+pub(super) async fn find_allowance(query: &impl Query, run: RunId) -> Result<Option<Allowance>, DbError> {
+    let row = query.query_opt(ALLOWANCE, &[&run]).await?;
+    Ok(row.map(|row| Allowance { pool: row.get(0), names: row.get(1) }))
 }
