@@ -2,6 +2,7 @@
 
 use http::StatusCode;
 use plumbline_core::platform::access::Role;
+use plumbline_core::targets::workspaces::option_table::TABLE;
 use plumbline_test_support::plane::slug;
 use plumbline_test_support::store::state_client::{Backend, state};
 use serde_json::{Value, json};
@@ -90,6 +91,49 @@ async fn a_setting_that_is_refused_leaves_nothing_of_the_write() {
     let external = json!({ "name": "shop", "description": "Storefront", "state_mode": "external" });
     assert_eq!(backend.call_as(&backend.token, "PUT", &path, external).await.1["field"], "state_mode");
     assert_eq!(stored().await, before);
+}
+
+#[tokio::test]
+async fn a_new_workspace_has_the_declared_default_of_every_option() {
+    let backend = start().await;
+    let created = backend.call_ok("POST", "workspaces", new_workspace(&json!({}))).await;
+    let path = format!("workspaces/{}", created["id"].as_str().unwrap());
+
+    let defaults = TABLE.iter().map(|option| (option.name, (option.default)())).collect();
+    let edited = backend.call_ok("PUT", &path, defaults).await;
+
+    for option in TABLE {
+        assert_eq!(edited.get(option.name), Some(&created[option.name]), "{}", option.name);
+    }
+    // The upload mode no longer depends on the repository.
+    assert_eq!(audited(&backend, "workspace.update").await[0]["changed"], json!(["uploads"]));
+}
+
+#[tokio::test]
+async fn an_unknown_or_mistyped_field_is_named_in_every_part_of_a_request() {
+    let backend = start().await;
+    let path = format!("workspaces/{}", backend.workspace);
+    let both = [("POST", "workspaces"), ("PUT", path.as_str())];
+    for (routes, fields, field, reason) in [
+        (&both[..], json!({ "early": true }), "early", "unknown field `early`, expected one of `name`, "),
+        (&both, json!({ "backend": {} }), "backend", "unknown field"),
+        (&both, json!({ "var_files": [1] }), "var_files[0]", "invalid type"),
+        (&both, json!({ "wrapper": "make" }), "wrapper", "unknown variant"),
+        (&both, json!({ "early_diff": "yes" }), "early_diff", "invalid type"),
+        (&both, json!({ "aws_profiles": { "dns": 1 } }), "aws_profiles.dns", "invalid type"),
+        (&both[..1], json!({ "confirm_access": true }), "confirm_access", "unknown field"),
+        (&both[1..], json!({ "kind": "helm" }), "kind", "unknown field"),
+        (&both[1..], json!({ "set_tags": null }), "set_tags", "invalid type"),
+    ] {
+        for (method, path) in routes {
+            let (status, problem) =
+                backend.call_as(&backend.token, method, path, new_workspace(&fields)).await;
+            assert_eq!((status.as_u16(), problem["field"].as_str()), (422, Some(field)), "{problem}");
+            assert!(problem["detail"].as_str().unwrap().contains(reason), "{problem}");
+        }
+    }
+    let (_, problem) = backend.call_as(&backend.token, "POST", "workspaces", json!({ "pool": "none" })).await;
+    assert_eq!(problem["field"], "name", "{problem}");
 }
 
 #[tokio::test]

@@ -2,8 +2,9 @@
 
 use chrono::{DateTime, Utc};
 use plumbline_core::delivery::drift::DriftVerdict;
+use plumbline_core::targets::workspaces::option_table;
 use serde::Deserialize;
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use crate::api::views::Workspace;
 use crate::api::{Document, Page, routes};
@@ -21,9 +22,6 @@ pub(super) struct Assessed {
     description: Option<String>,
     executor_profile: Option<String>,
     pool: Option<String>,
-    execution_mode: Option<String>,
-    #[serde(default)]
-    early_diff: bool,
     uploads: Option<String>,
     #[serde(flatten)]
     kept: super::backends::KeptBackend,
@@ -33,6 +31,9 @@ pub(super) struct Assessed {
     variant: serde_json::Value,
     #[serde(default)]
     aws_profiles: std::collections::BTreeMap<String, String>,
+    /// Includes the options that have no field above.
+    #[serde(flatten)]
+    others: Map<String, Value>,
 }
 
 #[derive(Deserialize)]
@@ -149,11 +150,10 @@ fn describe(app: &App, assessed: Assessed, cluster: Option<String>) -> String {
         aws_profiles,
         executor_profile,
         pool,
-        execution_mode,
-        early_diff,
         uploads,
         description,
         variant,
+        others,
     } = assessed;
     let is_helm = workspace.kind == "helm";
     let terraform_only = |value: Option<String>| value.filter(|_| !is_helm);
@@ -181,7 +181,8 @@ fn describe(app: &App, assessed: Assessed, cluster: Option<String>) -> String {
     }
     let repository = format!("{} at {}", workspace.repo_url, workspace.repo_ref);
     let stored_drift = || workspace.drift_status.as_ref().map(|status| drift(&workspace, status, now));
-    facts(&[
+    let options = Vec::from_iter(options(&others));
+    let mut lines = vec![
         ("workspace", Some(workspace.name.clone())),
         ("id", Some(workspace.id.clone())),
         ("selected by", variant.is_object().then(|| super::candidates::variant(&variant))),
@@ -200,8 +201,9 @@ fn describe(app: &App, assessed: Assessed, cluster: Option<String>) -> String {
         ("tool", tool),
         ("agent pool", pool),
         ("executor profile", executor_profile),
-        ("execution mode", execution_mode.filter(|mode| mode != "remote")),
-        ("early diff", early_diff.then(|| "on".to_owned())),
+    ];
+    lines.extend(options.iter().map(|(label, value)| (label.as_str(), Some(value.clone()))));
+    lines.extend([
         ("tags", (!tags.is_empty()).then(|| tags.join(", "))),
         ("wrapper", kept.wrapper.clone()),
         ("terragrunt version", kept.terragrunt_version.clone()),
@@ -220,5 +222,19 @@ fn describe(app: &App, assessed: Assessed, cluster: Option<String>) -> String {
         ("locked", locked),
         ("updated", Some(ago(workspace.updated_at, now))),
         ("url", Some(app.server().workspace_link(&workspace.id))),
-    ])
+    ]);
+    facts(&lines)
+}
+
+/// The label and value of each option that is not at its default. Lists and maps need their own line.
+fn options(fields: &Map<String, Value>) -> impl Iterator<Item = (String, String)> {
+    option_table::TABLE.iter().filter_map(|option| {
+        let text = match fields.get(option.name).filter(|value| **value != (option.default)())? {
+            Value::Bool(is_on) => if *is_on { "on" } else { "off" }.to_owned(),
+            Value::String(text) => text.clone(),
+            Value::Number(number) => number.to_string(),
+            Value::Null | Value::Array(_) | Value::Object(_) => return None,
+        };
+        Some((option.name.replace('_', " "), text))
+    })
 }

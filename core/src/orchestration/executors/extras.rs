@@ -29,12 +29,12 @@ pub(super) async fn load(tx: &Tx<'_>, deps: &Deps, bundle: &Bundle) -> Result<Ru
         runs::service::find_extras(tx, bundle.run_id).await?.ok_or(ExecutorError::TicketVoid)?;
     let workspace = workspaces::service::find(tx, Scope::All, bundle.workspace_id).await?;
     let workspace = workspace.ok_or(ExecutorError::TicketVoid)?;
-    let details =
-        workspaces::details_store::find(tx, workspace.id).await?.ok_or(ExecutorError::TicketVoid)?;
+    let options =
+        workspaces::options_store::find(tx, workspace.id).await?.ok_or(ExecutorError::TicketVoid)?.values;
     let mut variables = bundle.variables.iter().chain(&bundle.environment_variables);
     Ok(RunExtras {
         // Terraform plans an invoked action in refresh-only mode.
-        early_diff: details.early_diff
+        early_diff: options.early_diff
             && selection.invoke.is_none()
             && runs::service::early_diffs::is_useful(bundle.command, &bundle.options),
         scan,
@@ -51,11 +51,11 @@ pub(super) async fn load(tx: &Tx<'_>, deps: &Deps, bundle: &Bundle) -> Result<Ru
         upload: None,
         batches: Some(BatchTerms::new(bundle.phase, deps.limits.body_bytes_max)),
         applied_commit: runs::code::service::find_applied_commit(tx, bundle).await?,
-        aws_profiles: match details.aws_profiles.is_empty() {
+        aws_profiles: match options.aws_profiles.is_empty() {
             true => Vec::new(),
             false => aws_profiles(tx, deps, bundle, &workspace).await?,
         },
-        token_variables: details.identity_tokens.into_keys().collect(),
+        token_variables: options.identity_tokens.into_keys().collect(),
         tfe: tfe_hosts(tx, deps, &workspace).await?,
         has_secret_files: bundle.kind == WorkspaceKind::Terraform
             && variables.any(|one| files::is_file(&one.key)),

@@ -13,7 +13,7 @@ use crate::platform::access::{Ctx, Permission};
 use crate::platform::db::{DbError, Query};
 use crate::platform::grants;
 use crate::state_backend::tfstates::external;
-use crate::targets::workspaces::{WorkspaceError, WorkspaceSearch, details_store};
+use crate::targets::workspaces::{WorkspaceError, WorkspaceSearch, options_store};
 
 /// Adds their health and the caller's permissions to workspaces that the caller has already been allowed to read. Omits
 /// those that were deleted since.
@@ -102,7 +102,7 @@ async fn join(
 ) -> Result<Vec<AssessedWorkspace>, DbError> {
     let ids = Vec::from_iter(views.iter().map(|view| view.workspace.id));
     let mut permissions = grants::service::operations(query, ctx, &ids).await?;
-    let mut details = details_store::of_workspaces(query, &ids).await?;
+    let mut details = options_store::of_workspaces(query, &ids).await?;
     let kept = details.iter().filter(|(_, one)| one.backend.is_external()).map(|(id, _)| *id).collect();
     let mut external = external::views(query, kept).await?;
     let join = |view: WorkspaceView| {
@@ -110,17 +110,10 @@ async fn join(
         let details = details.remove(&id)?;
         Some(AssessedWorkspace {
             assessment: all.remove(&id)?,
-            description: details.description,
-            executor_profile: details.executor_profile,
-            pool: details.pool,
-            execution_mode: details.execution_mode,
-            uploads: details.uploads,
-            early_diff: details.early_diff,
+            options: details.values,
             backend: details.backend,
             external_state: external.remove(&id),
             variant: details.variant,
-            aws_profiles: details.aws_profiles,
-            identity_tokens: details.identity_tokens,
             environment_guessed: details.environment_guessed,
             environment_confirmable: details.environment_guessed && !details.is_proposed,
             permissions: permissions.remove(&id)?,

@@ -35,18 +35,10 @@ pub struct AssessedWorkspace {
     /// Its health.
     #[serde(flatten)]
     pub assessment: Assessment,
-    /// What the workspace is for, as plain text.
-    pub description: Option<String>,
-    /// Executor profile of new runs. Null for the default profile.
-    pub executor_profile: Option<String>,
-    /// Name of the agent pool of new runs. Null for the installation's own executors.
-    pub pool: Option<String>,
-    /// Where Terraform runs for a configuration with a `cloud` block.
-    pub execution_mode: crate::targets::workspaces::execution_modes::ExecutionMode,
-    /// What the workspace does with uploaded code.
-    pub uploads: crate::formats::uploads::UploadMode,
-    /// Whether runs first plan without a refresh, and show those changes until the full plan is ready.
-    pub early_diff: bool,
+    #[serde(flatten)]
+    #[schema(inline)]
+    #[expect(missing_docs, reason = "a description would wrap the inlined schema in a `oneOf`")]
+    pub options: crate::targets::workspaces::option_table::OptionValues,
     /// Where its state is stored.
     #[serde(flatten)]
     pub backend: Backend,
@@ -55,10 +47,6 @@ pub struct AssessedWorkspace {
     /// What selects its state among those of its directory. Only an import sets it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub variant: Option<crate::targets::workspaces::variants::Variant>,
-    /// IDs of the further AWS accounts whose credentials runs get, by profile name.
-    pub aws_profiles: std::collections::BTreeMap<String, String>,
-    /// Audiences for which runs get an identity token, by the name of the token's environment variable.
-    pub identity_tokens: std::collections::BTreeMap<String, String>,
     /// Whether the environment is a guess that no admin has confirmed. An update that specifies `environment` confirms it.
     pub environment_guessed: bool,
     /// Whether that guess can be confirmed now. It cannot while a pull request only proposes the workspace.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{InvalidField, Workspace, WorkspaceKind, details_store};
+use super::{InvalidField, Workspace, WorkspaceKind, options_store};
 use crate::Deps;
 use crate::formats::ids::WorkspaceId;
 use crate::formats::variables::environment::{INPUT_PREFIX, check_name};
@@ -37,5 +37,5 @@ pub(super) fn check(deps: &Deps, workspace: &Workspace, audiences: &Audiences) -
 }
 
 pub(crate) async fn find(query: &impl Query, id: WorkspaceId) -> Result<Audiences, DbError> {
-    Ok(details_store::find(query, id).await?.map(|details| details.identity_tokens).unwrap_or_default())
+    Ok(options_store::find(query, id).await?.map(|stored| stored.values.identity_tokens).unwrap_or_default())
 }

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{InvalidField, Workspace, WorkspaceError, WorkspaceKind, details_store};
+use super::{InvalidField, Workspace, WorkspaceError, WorkspaceKind, options_store};
 use crate::formats::ids::WorkspaceId;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::targets::cloud_accounts::aws::is_profile_name;
@@ -39,7 +39,7 @@ pub(super) async fn over(
 }
 
 pub(crate) async fn find(query: &impl Query, id: WorkspaceId) -> Result<AwsProfiles, DbError> {
-    Ok(details_store::find(query, id).await?.map(|details| details.aws_profiles).unwrap_or_default())
+    Ok(options_store::find(query, id).await?.map(|stored| stored.values.aws_profiles).unwrap_or_default())
 }
 
 /// Every AWS account that the workspace names or gets credentials of, sorted.

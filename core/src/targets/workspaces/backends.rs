@@ -19,7 +19,8 @@ const CONFIG_ENTRY_BYTES_MAX: usize = 1024;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BackendChange {
-    /// `external` requires that Plumbline has no state for the workspace. Only an adoption changes it back.
+    /// Who stores the state. Default for a new workspace: `managed`. `external` requires that Plumbline has no state
+    /// for the workspace. Only an adoption changes it back.
     #[serde(default)]
     pub state_mode: Option<StateMode>,
     /// Values of `-backend-config`: `NAME=VALUE`, or a file relative to the working directory. Secrets are rejected.
@@ -37,6 +38,9 @@ pub struct BackendChange {
 }
 
 impl BackendChange {
+    pub const FIELDS: [&str; 5] =
+        ["state_mode", "backend_config", "wrapper", "build_command", "terragrunt_version"];
+
     /// `None` if it names no setting.
     pub fn unless_empty(self) -> Option<Self> {
         (self != Self::default()).then_some(self)

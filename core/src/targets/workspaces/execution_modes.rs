@@ -1,6 +1,7 @@
 //! Where `terraform plan` and `terraform apply` run for a configuration with a `cloud` block. The mode only instructs
 //! the client: who can write state is decided by `state_writes`, and other runs are not affected.
 
+#[cfg(feature = "store")]
 use super::{InvalidField, StateWrites, Workspace, WorkspaceKind};
 use crate::formats::text::words;
 
@@ -14,6 +15,7 @@ words! {
     }
 }
 
+#[cfg(feature = "store")]
 impl ExecutionMode {
     /// Refuses local execution where its result could not be stored.
     pub(super) fn check(self, workspace: &Workspace) -> Result<(), InvalidField> {

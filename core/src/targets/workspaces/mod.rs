@@ -32,12 +32,9 @@ mod deletion_store;
 #[cfg(feature = "store")]
 pub(crate) mod descriptions;
 #[cfg(feature = "store")]
-pub(crate) mod details_store;
-#[cfg(feature = "store")]
 pub mod drift;
 #[cfg(feature = "store")]
 mod error;
-#[cfg(feature = "store")]
 #[doc(hidden)]
 pub mod execution_modes;
 #[cfg(feature = "store")]
@@ -60,11 +57,13 @@ pub mod lookups;
 #[cfg(feature = "store")]
 #[doc(hidden)]
 pub mod modes;
+#[doc(hidden)]
+pub mod option_table;
 #[cfg(feature = "store")]
 #[doc(hidden)]
 pub mod options;
 #[cfg(feature = "store")]
-mod options_store;
+pub(crate) mod options_store;
 #[cfg(feature = "store")]
 mod placement;
 #[cfg(feature = "store")]

@@ -1,7 +1,7 @@
 //! Where the runs of a workspace execute: its agent pool, and the risks of choosing one.
 
 use super::options_store::Stored;
-use super::{InvalidField, Workspace, WorkspaceError, upload_modes};
+use super::{InvalidField, Workspace, WorkspaceError};
 use crate::formats::ids::{BusinessUnitId, PoolId};
 use crate::formats::uploads::UploadMode;
 use crate::platform::db::{DbError, Query as _, Tx};
@@ -64,14 +64,14 @@ pub(super) async fn warnings(
              account to workload identity, or let it trust the agents' hosts and set PLUMBLINE_HOST_IDENTITY=on there"
         ));
     }
-    if let Some(profile) = &after.executor_profile
+    if let Some(profile) = &after.values.executor_profile
         && !admission::offers_profile(tx, pool, profile).await?
     {
         warnings.push(format!(
             "no agent of the pool offers the executor profile {profile}; runs wait until one does"
         ));
     }
-    if upload_modes::get(tx, workspace.id).await? != UploadMode::Off {
+    if after.values.uploads != UploadMode::Off {
         warnings.extend(admission::refusal(tx, pool, Untrusted::Upload).await?);
     }
     Ok(warnings)

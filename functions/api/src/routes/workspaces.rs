@@ -1,7 +1,6 @@
 //! Workspaces, and the short tasks that look into repositories.
 
-mod creation;
-mod edits;
+mod requests;
 
 use std::time::Duration;
 
@@ -30,8 +29,7 @@ use plumbline_core::targets::workspaces::{
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use self::creation::CreateWorkspace;
-use self::edits::UpdateWorkspace;
+use self::requests::{Creation, Update};
 use crate::body::{Body, Path, Query, decode, invalid_field};
 use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
@@ -150,7 +148,7 @@ async fn get_workspace_facets(
 }
 
 /// Create a workspace with all of its settings. `selectors` in the response lists the grants and rules that cover it.
-#[utoipa::path(post, path = "/workspaces", tag = "workspaces", request_body = CreateWorkspace,
+#[utoipa::path(post, path = "/workspaces", tag = "workspaces", request_body = Creation,
     params(("Idempotency-Key" = Option<String>, Header)),
     responses(
         (status = 201, body = AssessedWorkspace),
@@ -159,7 +157,7 @@ async fn get_workspace_facets(
 async fn create_workspace(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-    once: Once<CreateWorkspace>,
+    once: Once<Creation>,
 ) -> Result<Response, Problem> {
     once.answer(&deps, &ctx, async |tx, request| {
         let (new, options) = request.split();
@@ -192,7 +190,7 @@ async fn get_workspace(
 
 /// Update a workspace. Omitted fields are unchanged. `selectors` in the response lists the grants and rules that it
 /// gained or lost.
-#[utoipa::path(put, path = "/workspaces/{id}", tag = "workspaces", request_body = UpdateWorkspace,
+#[utoipa::path(put, path = "/workspaces/{id}", tag = "workspaces", request_body = Update,
     params(("id" = Uuid, Path), ("If-Match" = String, Header)),
     responses(
         (status = 200, body = AssessedWorkspace),
@@ -203,7 +201,7 @@ async fn update_workspace(
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
     seen: IfMatch,
-    Body(request): Body<UpdateWorkspace>,
+    Body(request): Body<Update>,
 ) -> Result<Response, Problem> {
     let Written { workspace, selectors, warnings, .. } =
         workspace_edits::edit(&deps, &ctx, id, request.into_edit(seen.version)).await?;
@@ -223,10 +221,10 @@ pub(crate) async fn dry_run(
     body: &[u8],
 ) -> Result<Vec<String>, Problem> {
     if let Some(id) = id {
-        let edit = decode::<UpdateWorkspace>(body)?.into_edit(None);
+        let edit = decode::<Update>(body)?.into_edit(None);
         return Ok(workspace_edits::dry_run(deps, ctx, id, edit).await?);
     }
-    let (new, options) = decode::<CreateWorkspace>(body)?.split();
+    let (new, options) = decode::<Creation>(body)?.split();
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     Ok(writes::create(&tx, deps, ctx, new, options).await?.warnings)

@@ -193,9 +193,7 @@ fn workspaces() -> Vec<Kind> {
         Kind {
             defaults: r#"{"kind": "terraform", "aws_account_id": "global", "region": "global", "repo_ref": "main",
                 "tf_working_dir": ".", "tool": "terraform", "state_writes": "runs_only", "state_backend": "automatic",
-                "state_mode": "managed", "build_command": "", "terragrunt_version": "", "description": "",
-                "execution_mode": "remote", "executor_profile": "default", "pool": "none", "uploads": "off",
-                "early_diff": false}"#,
+                "state_mode": "managed", "build_command": "", "terragrunt_version": ""}"#,
             without: "confirm_access set_tags remove_tags",
             words: "tf_working_dir=dir repo_ref=branch webhook_enabled=git_enabled executor_profile=profile",
             ..kind("workspaces", "workspace", "/workspaces", "/workspaces/{id}", "name environment")

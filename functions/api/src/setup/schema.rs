@@ -4,6 +4,7 @@
 //! `x-word` is its key in version 2.
 
 use plumbline_core::platform::limits::Limits;
+use plumbline_core::targets::workspaces::option_table;
 use serde_json::{Value, json};
 
 use super::entry::{items, pairs, remove, text};
@@ -56,6 +57,9 @@ pub(super) fn of_kind(api: &Value, kind: &Kind) -> Value {
             fields["secret"]["x-update"] = json!(true);
         }
         "workspace" => {
+            for option in option_table::TABLE {
+                fields[option.name]["default"] = (option.default)();
+            }
             fields["variable_sets"] =
                 json!({ "type": "array", "items": { "type": "string" }, "default": [] });
             let description = "Remove it to confirm the environment.";

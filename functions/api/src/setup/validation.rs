@@ -12,6 +12,7 @@ use plumbline_core::provisioning::instances;
 use plumbline_core::state_backend::inventory::ignore_rules;
 use plumbline_core::targets::cloud_accounts::{aws, azure, clusters, gcp};
 use plumbline_core::targets::variables::{NewVariable, check_room, sets};
+use plumbline_core::targets::workspaces::option_table;
 use plumbline_core::targets::{git_credentials, pools};
 use serde_json::{Value, json};
 
@@ -27,9 +28,6 @@ use crate::routes::workspaces;
 /// The sections with a quota per business unit. Their use cases lock the business unit first.
 const WITH_QUOTA: &str = "variable_sets policies teams approval_rules auto_apply_rules drift_repair_rules \
     inventory_ignore_rules instances";
-/// The settings of a workspace whose errors and warnings depend on other stored data.
-const WORKSPACE_OPTIONS: &str =
-    "state_mode execution_mode executor_profile pool uploads aws_profiles identity_tokens early_diff";
 /// No further workspace is tried after this time, which leaves room within API Gateway's 30 seconds.
 const TRY_TIME_MAX: Duration = Duration::from_secs(15);
 
@@ -63,7 +61,7 @@ pub(super) async fn run(plan: &mut Plan, errors: &mut Vec<Problem>) -> Result<()
     Ok(())
 }
 
-/// Tries the writes of workspaces that change one of [`WORKSPACE_OPTIONS`], or move to another AWS account.
+/// Tries the writes of workspaces that change a field that [`needs_trying`], or move to another AWS account.
 pub(super) async fn try_workspaces(plan: &mut Plan, errors: &mut Vec<Problem>) -> Result<(), Problem> {
     let pending: HashSet<(&str, &str)> =
         plan.writes().map(|step| (step.entry.kind.section, step.entry.name.as_str())).collect();
@@ -72,7 +70,7 @@ pub(super) async fn try_workspaces(plan: &mut Plan, errors: &mut Vec<Problem>) -
         let (entry, old) = (&step.entry, step.stored());
         let matters = |name: &str| match name {
             "state_mode" | "aws_account_id" => old.is_some(),
-            _ => has(WORKSPACE_OPTIONS, name),
+            _ => needs_trying(name),
         };
         if entry.kind.noun != "workspace" || !pairs(&step.changed).any(|(name, _)| matters(name)) {
             continue;
@@ -110,13 +108,19 @@ pub(super) async fn try_workspaces(plan: &mut Plan, errors: &mut Vec<Problem>) -
                 );
             }
             Err(error) if error.status >= 500 => return Err(error),
-            Err(error) if has(WORKSPACE_OPTIONS, field_of(&error)) => errors.push(entry.locate(error)),
+            Err(error) if needs_trying(field_of(&error)) => errors.push(entry.locate(error)),
             // An active run can end, and an earlier step can resolve a conflict.
             Err(_) => {}
         }
     }
     plan.warnings.extend(found);
     Ok(())
+}
+
+/// Whether the errors and warnings of a workspace's field can depend on other stored data.
+fn needs_trying(field: &str) -> bool {
+    field == "state_mode"
+        || (field != "description" && option_table::TABLE.iter().any(|row| row.name == field))
 }
 
 /// Creations under one quota share a transaction, so that each counts the earlier ones. Other steps have their own.

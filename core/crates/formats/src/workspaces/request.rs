@@ -113,26 +113,26 @@ pub struct NewWorkspace {
     pub cluster_id: Option<ClusterId>,
 }
 
-pub fn terraform_kind() -> WorkspaceKind {
+fn terraform_kind() -> WorkspaceKind {
     WorkspaceKind::Terraform
 }
 
-pub fn terraform_tool() -> Tool {
+fn terraform_tool() -> Tool {
     Tool::Terraform
 }
 
-pub fn runs_only() -> StateWrites {
+fn runs_only() -> StateWrites {
     StateWrites::RunsOnly
 }
 
-pub fn global() -> String {
+fn global() -> String {
     "global".into()
 }
 
-pub fn main_ref() -> String {
+fn main_ref() -> String {
     "main".into()
 }
 
-pub fn root_dir() -> String {
+fn root_dir() -> String {
     ".".into()
 }
