@@ -75,19 +75,14 @@ fn check(workspace: &Workspace, profiles: &AwsProfiles) -> Result<(), InvalidFie
     Err(InvalidField::new(FIELD, reason))
 }
 
-// The lock of a foreign key: a concurrent deletion waits, and then sees the link.
-const LOCK_ACCOUNTS: &str =
-    "SELECT account_id FROM aws_accounts WHERE business_unit_id = $1 AND account_id = ANY ($2) FOR KEY SHARE";
-
 async fn lock_accounts(
     tx: &Tx<'_>,
     workspace: &Workspace,
     profiles: &AwsProfiles,
 ) -> Result<(), WorkspaceError> {
     let wanted = Vec::from_iter(profiles.values().map(String::as_str));
-    let rows = tx.query(LOCK_ACCOUNTS, &[&workspace.business_unit_id, &wanted]).await?;
-    let registered: BTreeSet<&str> = rows.iter().map(|row| row.get(0)).collect();
-    let Some((name, _)) = profiles.iter().find(|(_, account)| !registered.contains(account.as_str())) else {
+    let registered = options_store::lock_aws_accounts(tx, workspace.business_unit_id, wanted).await?;
+    let Some((name, _)) = profiles.iter().find(|(_, account)| !registered.contains(account)) else {
         return Ok(());
     };
     let reason = format!("the account of the profile {name} is not registered in this business unit");

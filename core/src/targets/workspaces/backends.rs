@@ -1,14 +1,14 @@
 //! Where a workspace's state is stored, and what prepares its directory. A run pins these settings when it is created.
 
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
-use super::{InvalidField, Workspace, WorkspaceKind, check_var_files};
+use super::{InvalidField, Workspace, WorkspaceKind, backends_store, check_var_files};
 use crate::formats::ids::WorkspaceId;
 use crate::formats::states::locations::is_public_setting;
 use crate::formats::workspaces::backends::OLDEST_TERRAGRUNT;
-use crate::platform::db::{DbError, Query, Row, Tx};
+use crate::platform::db::{DbError, Tx};
 
+pub(crate) use super::backends_store::{find, read};
 pub use crate::formats::workspaces::backends::{Backend, StateMode, Wrapper};
 
 const COMMAND_BYTES_MAX: usize = 2000;
@@ -130,31 +130,8 @@ fn check_build(backend: &Backend) -> Result<(), InvalidField> {
     Err(InvalidField::new("terragrunt_version", reason))
 }
 
-const FIND: &str = "SELECT backend_of($1) AS backend";
-
-/// The current settings. The defaults if the workspace does not exist.
-pub(crate) async fn find(query: &impl Query, id: WorkspaceId) -> Result<Backend, DbError> {
-    read(&query.query_one(FIND, &[&id]).await?)
-}
-
-/// Reads the column `backend`, of a run or from `backend_of`.
-pub(crate) fn read(row: &Row) -> Result<Backend, DbError> {
-    let backend = row.get::<_, Option<Value>>("backend").map(serde_json::from_value).transpose();
-    Ok(backend
-        .map_err(|_| DbError::Row("the backend settings have an invalid format".into()))?
-        .unwrap_or_default())
-}
-
-const STORE: &str = "UPDATE workspaces SET state_mode = $2, backend_config = $3, wrapper = $4 WHERE id = $1";
-
-/// Stores validated settings of a new workspace, except its build command and Terragrunt version. The caller audits them.
-pub(crate) async fn store(tx: &Tx<'_>, id: WorkspaceId, backend: &Backend) -> Result<(), DbError> {
-    let (mode, wrapper) = (backend.state_mode.as_str(), backend.wrapper.map(Wrapper::as_str));
-    tx.execute(STORE, &[&id, &mode, &backend.backend_config, &wrapper]).await.map(drop)
-}
-
 /// Stores validated settings of an existing workspace that the caller has locked.
 pub(crate) async fn update(tx: &Tx<'_>, id: WorkspaceId, backend: &Backend) -> Result<(), DbError> {
-    store(tx, id, backend).await?;
+    backends_store::store(tx, id, backend).await?;
     super::store::touch(tx, id).await
 }

@@ -24,6 +24,8 @@ pub mod aws_profiles;
 #[doc(hidden)]
 pub mod backends;
 #[cfg(feature = "store")]
+mod backends_store;
+#[cfg(feature = "store")]
 mod consent;
 #[cfg(feature = "store")]
 pub mod deletion;
@@ -33,6 +35,8 @@ mod deletion_store;
 pub(crate) mod descriptions;
 #[cfg(feature = "store")]
 pub mod drift;
+#[cfg(feature = "store")]
+mod drift_store;
 #[cfg(feature = "store")]
 mod error;
 #[doc(hidden)]
@@ -46,6 +50,8 @@ pub(crate) mod former_states_store;
 #[cfg(feature = "store")]
 pub(crate) mod guesses;
 #[cfg(feature = "store")]
+mod guesses_store;
+#[cfg(feature = "store")]
 pub(crate) mod hidden;
 #[cfg(feature = "store")]
 pub mod imports;
@@ -55,8 +61,7 @@ mod imports_store;
 #[doc(hidden)]
 pub mod lookups;
 #[cfg(feature = "store")]
-#[doc(hidden)]
-pub mod modes;
+mod lookups_store;
 #[doc(hidden)]
 pub mod option_table;
 #[cfg(feature = "store")]
@@ -75,6 +80,8 @@ pub(crate) mod proposals_store;
 mod released;
 #[cfg(feature = "store")]
 pub(crate) mod releases;
+#[cfg(feature = "store")]
+mod releases_store;
 #[cfg(feature = "store")]
 pub mod search;
 #[cfg(feature = "store")]

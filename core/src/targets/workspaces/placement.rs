@@ -1,10 +1,10 @@
 //! Where the runs of a workspace execute: its agent pool, and the risks of choosing one.
 
-use super::options_store::Stored;
+use super::options_store::{self, Stored};
 use super::{InvalidField, Workspace, WorkspaceError};
 use crate::formats::ids::{BusinessUnitId, PoolId};
 use crate::formats::uploads::UploadMode;
-use crate::platform::db::{DbError, Query as _, Tx};
+use crate::platform::db::{DbError, Tx};
 use crate::targets::pools::admission::{self, Untrusted};
 use crate::targets::pools::{NONE, offline_warning};
 
@@ -23,17 +23,6 @@ pub(super) async fn check(
     }
 }
 
-const RUNS_ELSEWHERE: &str = "SELECT count(*) FROM runs WHERE workspace_id = $1 AND completed_at IS NULL AND pool_id IS DISTINCT FROM $2";
-
-// With neither keys nor workload identity, the executor assumes the account's roles with its own credentials.
-const TRUSTING_EXECUTOR_ROLE: &str = "
-    SELECT a.account_id FROM workspaces w JOIN aws_accounts a USING (business_unit_id)
-    WHERE w.id = $1 AND NOT a.has_keys AND a.oidc_audience IS NULL
-      AND (a.account_id = coalesce(w.state_aws_account_id, w.aws_account_id)
-           OR a.account_id IN (SELECT value FROM jsonb_each_text(w.aws_profiles))
-           OR a.account_id = (SELECT aws_account_id FROM clusters WHERE id = w.cluster_id))
-    ORDER BY 1";
-
 /// What may not work as the admin expects, now that `after` is stored.
 #[plumbline_macros::boxed]
 pub(super) async fn warnings(
@@ -44,7 +33,7 @@ pub(super) async fn warnings(
 ) -> Result<Vec<String>, DbError> {
     let mut warnings = Vec::new();
     if after.pool_id != before.pool_id {
-        let runs: i64 = tx.query_one(RUNS_ELSEWHERE, &[&workspace.id, &after.pool_id]).await?.get(0);
+        let runs = options_store::count_runs_elsewhere(tx, workspace.id, after.pool_id).await?;
         if runs > 0 {
             warnings.push(format!(
                 "unfinished runs ({runs}) keep the pool setting that they were created with, and still get the \
@@ -57,8 +46,7 @@ pub(super) async fn warnings(
         let (name, agents_online) = admission::count_online(tx, pool).await?;
         warnings.extend(offline_warning(&name, agents_online));
     }
-    for row in tx.query(TRUSTING_EXECUTOR_ROLE, &[&workspace.id]).await? {
-        let account: &str = row.get(0);
+    for account in options_store::accounts_trusting_executor(tx, workspace.id).await? {
         warnings.push(format!(
             "the AWS account {account} trusts the installation's executor role, which agents do not have; switch the \
              account to workload identity, or let it trust the agents' hosts and set PLUMBLINE_HOST_IDENTITY=on there"

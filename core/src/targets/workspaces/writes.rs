@@ -14,7 +14,7 @@ use super::options::{self, Applied, Options};
 use super::selections::{Selection, Selections, Shift};
 use super::{
     InvalidField, NewWorkspace, Settings, Workspace, WorkspaceChange, WorkspaceError, drift, guesses,
-    selections_store, service, store,
+    guesses_store, selections_store, service, store,
 };
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, InstanceId, WorkspaceId};
@@ -181,7 +181,7 @@ pub(super) async fn update_locked(
         let (environment, sets_name) = (change.environment.clone(), change.name.is_some());
         store_change(tx, deps, ctx, &before, change).await?;
         if environment.is_some() && guesses::is_guess(tx, id).await? {
-            guesses::confirm(tx, id).await?;
+            guesses_store::confirm(tx, id).await?;
             details["environment_confirmed"] =
                 json!({ "guess": before.environment, "environment": environment });
             confirmed.push("environment");

@@ -11,7 +11,7 @@ use plumbline_core::platform::page::PageRequest;
 use plumbline_core::targets::workspaces::execution_modes::ExecutionMode;
 use plumbline_core::targets::workspaces::lookups::{self, Criteria, Details};
 use plumbline_core::targets::workspaces::{
-    Workspace, WorkspaceKind, WorkspaceOrder, WorkspaceSearch, modes, search, service,
+    Workspace, WorkspaceKind, WorkspaceOrder, WorkspaceSearch, search, service,
 };
 use serde_json::{Value, json};
 
@@ -137,7 +137,7 @@ async fn resources(deps: &Deps, ctx: &Ctx, workspaces: &[Workspace]) -> Result<V
     let ids = Vec::from_iter(workspaces.iter().map(|workspace| workspace.id));
     let conn = deps.db.conn().await?;
     let details = lookups::details(&conn, &ids).await?;
-    let modes = modes::of_workspaces(&conn, &ids).await?;
+    let modes = lookups::modes(&conn, &ids).await?;
     let operations = grants::service::operations(&conn, ctx, &ids).await?;
     let described = workspaces.iter().filter_map(|workspace| {
         let id = &workspace.id;
