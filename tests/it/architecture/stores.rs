@@ -2,18 +2,6 @@
 
 use super::stages::{files, imports, is_store};
 
-/// Files whose SQL has yet to move into a store. Never add one.
-const EXCEPTIONS: &[&str] = &[
-    "targets/workspaces/aws_profiles.rs",
-    "targets/workspaces/backends.rs",
-    "targets/workspaces/drift.rs",
-    "targets/workspaces/guesses.rs",
-    "targets/workspaces/lookups.rs",
-    "targets/workspaces/modes.rs",
-    "targets/workspaces/placement.rs",
-    "targets/workspaces/releases.rs",
-    "targets/workspaces/upload_modes.rs",
-];
 const SQL_MARKERS: [&str; 10] = [
     "SELECT ",
     "INSERT INTO",
@@ -29,21 +17,16 @@ const SQL_MARKERS: [&str; 10] = [
 
 #[test]
 fn only_stores_contain_sql_or_read_rows() {
-    let (mut found, mut unneeded) = (Vec::new(), EXCEPTIONS.to_vec());
+    let mut found = Vec::new();
     for (file, code) in files("core/src") {
-        let name = file.trim_start_matches("core/src/");
-        if is_store(&file) || name.starts_with("platform/db/") {
+        if is_store(&file) || file.starts_with("core/src/platform/db/") {
             continue;
         }
         let row = imports(&file, &code).iter().any(|path| path == "platform::db::Row").then_some("Row");
         // Without arguments, it is the query of a URL.
         let code = code.replace(".query()", "");
-        match SQL_MARKERS.into_iter().find(|marker| code.contains(marker)).or(row) {
-            Some(_) if EXCEPTIONS.contains(&name) => unneeded.retain(|listed| *listed != name),
-            Some(marker) => found.push(format!("{file}: {marker}")),
-            None => {}
-        }
+        let marker = SQL_MARKERS.into_iter().find(|marker| code.contains(marker)).or(row);
+        found.extend(marker.map(|marker| format!("{file}: {marker}")));
     }
     assert!(found.is_empty(), "move this into a store: {found:#?}");
-    assert!(unneeded.is_empty(), "remove these from EXCEPTIONS: {unneeded:#?}");
 }
