@@ -132,7 +132,7 @@ pub async fn issue_requested(
     let branch = runs::service::find_branch(&conn, unit, caller.run_id).await?.unwrap_or_default();
     let placement = runs::service::get_placement(&conn, caller.run_id).await?;
     let sub = match runs::service::find_extras(&conn, caller.run_id).await? {
-        Some((.., Source::StateCheck, _)) => state_check_subject(unit),
+        Some(extras) if extras.source == Source::StateCheck => state_check_subject(unit),
         _ => subject(unit, workspace.id, caller.phase),
     };
     drop(conn);

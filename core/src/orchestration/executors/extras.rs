@@ -25,7 +25,7 @@ use crate::targets::workspaces::{self, Workspace, WorkspaceKind};
 
 /// Runs in the trade's transaction, which is undone if the executor lacks a required capability.
 pub(super) async fn load(tx: &Tx<'_>, deps: &Deps, bundle: &Bundle) -> Result<RunExtras, ExecutorError> {
-    let (backend, scan, selection, source, is_in_pool) =
+    let runs::service::Extras { backend, scan, selection, source, is_in_pool } =
         runs::service::find_extras(tx, bundle.run_id).await?.ok_or(ExecutorError::TicketVoid)?;
     let workspace = workspaces::service::find(tx, Scope::All, bundle.workspace_id).await?;
     let workspace = workspace.ok_or(ExecutorError::TicketVoid)?;

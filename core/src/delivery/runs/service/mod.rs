@@ -35,11 +35,11 @@ pub(crate) use self::ending::cancellation::{cancel_by, cancel_unless_ended};
 pub use self::ending::{retention, start_waiting, sweeps};
 pub(crate) use self::planning::policy_facts;
 pub use self::planning::{chart_logins, module_credentials, scan_results};
+pub(crate) use self::queries::{Extras, find_all, find_extras, get_placement};
 pub use self::queries::{
     baselines, costs, downloads, find_branch, find_last_applied, find_workspace_of, find_workspace_of_task,
     plans, search, steps, views,
 };
-pub(crate) use self::queries::{find_all, find_extras, get_placement};
 #[doc(hidden)]
 pub use self::queries::{held, review, verdicts, watches};
 #[doc(hidden)]
@@ -52,6 +52,7 @@ pub use self::records::{artifacts, comments, logs, steps, variables};
 pub use self::records::{early_diffs, expiry, external, notices, secrets};
 pub(crate) use self::records::{executor_stops, followers};
 pub use super::released::{list, repeat, search};
+pub(crate) use super::store::blockers;
 pub(crate) use super::store::deployments::{find_later_commit, has_failed_after_apply};
 pub(crate) use super::store::facts::effects_and_histories;
 pub(crate) use super::store::progress::reports as resource_reports;

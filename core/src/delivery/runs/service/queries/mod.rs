@@ -59,13 +59,22 @@ pub(crate) async fn get_placement(query: &impl Query, id: RunId) -> Result<Place
     store::get_placement(query, id).await
 }
 
-/// The backend settings, scan options and selection that a run pinned, what started it, and whether it has an agent pool.
-pub(crate) async fn find_extras(
-    query: &impl Query,
-    id: RunId,
-) -> Result<Option<(Backend, ScanOptions, RunSelection, Source, bool)>, DbError> {
-    Ok(store::find(query, None, id).await?.map(|stored| {
-        (stored.backend, stored.scan_options, stored.selection, stored.run.source(), stored.pool_id.is_some())
+/// The settings that a run pinned and that the released [`Run`] lacks.
+pub(crate) struct Extras {
+    pub(crate) backend: Backend,
+    pub(crate) scan: ScanOptions,
+    pub(crate) selection: RunSelection,
+    pub(crate) source: Source,
+    pub(crate) is_in_pool: bool,
+}
+
+pub(crate) async fn find_extras(query: &impl Query, id: RunId) -> Result<Option<Extras>, DbError> {
+    Ok(store::find(query, None, id).await?.map(|stored| Extras {
+        source: stored.run.source(),
+        is_in_pool: stored.pool_id.is_some(),
+        backend: stored.backend,
+        scan: stored.scan_options,
+        selection: stored.selection,
     }))
 }
 
