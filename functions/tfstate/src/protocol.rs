@@ -14,8 +14,10 @@ use plumbline_api::problem::{Problem, naming_rights};
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::platform::grants::Operation;
-use plumbline_core::state_backend::tfstates::service::{self, InlineWrite, StateActor, StateBody};
-use plumbline_core::state_backend::tfstates::{LockInfo, StateError};
+use plumbline_core::state_backend::tfstates::service::{
+    InlineWrite, StateActor, StateBody, locks, reads, writes,
+};
+use plumbline_core::state_backend::tfstates::{LockInfo, StateAccessError, StateError};
 use url::form_urlencoded;
 
 /// States below this are not worth compressing.
@@ -101,20 +103,20 @@ pub async fn answer(
                 Some(value) => Some(value.to_str().map_err(|_| StateError::DigestMismatch)?),
             };
             let write = InlineWrite { lock_id: lock_id.as_deref(), content_md5, body };
-            done(service::write_inline(deps, actor, workspace, &write).await.map(drop))
+            done(writes::write_inline(deps, actor, workspace, &write).await.map(drop))
         }
         Call::Lock => {
             let info = LockInfo::parse(&lock_body(body).await?).map_err(StateError::from)?;
-            done(service::lock(deps, actor, workspace, &info).await)
+            done(locks::lock(deps, actor, workspace, &info).await)
         }
         Call::Unlock => {
             let body = lock_body(body).await?;
             // Terraform's force-unlock sends no body at all: the id that the user typed stays with the client.
             if body.is_empty() {
-                return done(service::force_unlock(deps, actor, workspace).await);
+                return done(locks::force_unlock(deps, actor, workspace).await);
             }
             let info = LockInfo::parse(&body).map_err(StateError::from)?;
-            done(service::unlock(deps, actor, workspace, &info).await)
+            done(locks::unlock(deps, actor, workspace, &info).await)
         }
     }
 }
@@ -125,7 +127,7 @@ async fn read(
     workspace: WorkspaceId,
     headers: &HeaderMap,
 ) -> Result<Response, Problem> {
-    let state = service::read(deps, actor, workspace).await;
+    let state = reads::read(deps, actor, workspace).await;
     body(state.map_err(|error| naming_rights(error, &[Operation::ReadState]))?, headers)
 }
 
@@ -168,9 +170,9 @@ fn gzip(bytes: &[u8]) -> std::io::Result<Vec<u8>> {
 
 /// A held lock is answered with its holder's LockInfo as the whole body: clients print it, and read the id from its top
 /// level.
-pub(crate) fn refusal(error: StateError) -> Result<Response, Problem> {
+pub(crate) fn refusal(error: StateAccessError) -> Result<Response, Problem> {
     match error {
-        StateError::Locked { holder } => {
+        StateAccessError::Other(StateError::Locked { holder }) => {
             Ok((StatusCode::LOCKED, [(header::CONTENT_TYPE, "application/json")], holder).into_response())
         }
         other => Err(other.into()),
@@ -178,7 +180,7 @@ pub(crate) fn refusal(error: StateError) -> Result<Response, Problem> {
 }
 
 /// 200, because clients take 201 and 204 for errors on some calls; or the refusal.
-fn done(outcome: Result<(), StateError>) -> Result<Response, Problem> {
+fn done(outcome: Result<(), StateAccessError>) -> Result<Response, Problem> {
     match outcome {
         Ok(()) => Ok(StatusCode::OK.into_response()),
         Err(error) => refusal(error),

@@ -10,7 +10,7 @@ use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::{StateUploadId, WorkspaceId};
 use plumbline_core::formats::protocol::StateUploadBegin;
-use plumbline_core::state_backend::tfstates::service::{self, StateActor};
+use plumbline_core::state_backend::tfstates::service::{StateActor, uploads};
 
 use crate::protocol::{NO_STORE, refusal, wrong_method};
 
@@ -26,7 +26,7 @@ pub(crate) async fn begin(
 ) -> Result<Response, Problem> {
     require_post(&request)?;
     let JsonBody(begin) = JsonBody::<StateUploadBegin>::from_request(request, deps).await?;
-    match service::begin_upload(deps, actor, workspace, &begin).await {
+    match uploads::begin_upload(deps, actor, workspace, &begin).await {
         // The URL is a credential.
         Ok(answer) => Ok((NO_STORE, Json(answer)).into_response()),
         Err(error) => refusal(error),
@@ -41,7 +41,7 @@ pub(crate) async fn commit(
     request: Request<Body>,
 ) -> Result<Response, Problem> {
     require_post(&request)?;
-    match service::commit_upload(deps, actor, workspace, upload).await {
+    match uploads::commit_upload(deps, actor, workspace, upload).await {
         Ok(answer) => Ok(Json(answer).into_response()),
         Err(error) => refusal(error),
     }

@@ -8,9 +8,7 @@ use crate::platform::ports::BlobError;
 use crate::targets::state_stores::StateStoreError;
 use crate::targets::workspaces::Locked;
 
-/// The text of [`StateError::Invalid`] for what must not use the copy of an external state. The enum is released, so it
-/// cannot get a variant.
-pub const EXTERNAL_STATE: &str = "this workspace keeps its state in its own backend, and Plumbline has only a read-only \
+pub(super) const EXTERNAL_STATE: &str = "this workspace keeps its state in its own backend, and Plumbline has only a read-only \
      copy. Run Terraform against that backend, or move the state with `plumb workspace adopt`";
 
 /// What the use cases of the state can say went wrong.
@@ -197,6 +195,27 @@ pub enum AdoptionError {
 impl From<DbError> for AdoptionError {
     fn from(error: DbError) -> Self {
         Self::State(error.into())
+    }
+}
+
+/// Why a use case that needs a managed state failed. The released [`StateError`] has no variant for an external state.
+#[doc(hidden)]
+#[derive(Debug, thiserror::Error)]
+pub enum StateAccessError {
+    /// Plumbline has only a copy of the state.
+    #[error("{EXTERNAL_STATE}")]
+    External,
+    /// Any other cause.
+    #[error(transparent)]
+    Other(StateError),
+}
+
+impl<T> From<T> for StateAccessError
+where
+    StateError: From<T>,
+{
+    fn from(error: T) -> Self {
+        Self::Other(error.into())
     }
 }
 

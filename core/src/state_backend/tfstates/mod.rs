@@ -41,7 +41,7 @@ pub use contents::{Addresses, StateDiff, StateOutput, StateOutputs, Unreadable, 
 pub use error::StateError;
 #[cfg(feature = "store")]
 #[doc(hidden)]
-pub use error::{AdoptionError, EXTERNAL_STATE, StateHeld};
+pub use error::{AdoptionError, StateAccessError, StateHeld};
 pub use model::{
     BadLock, LockInfo, LockView, LockWaiter, QuarantinedStateView, StateConsumer, StateHead,
     StateVersionView, StateWrites,

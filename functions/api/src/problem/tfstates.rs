@@ -1,7 +1,7 @@
 //! Problems of the state.
 
 use axum::http::StatusCode;
-use plumbline_core::state_backend::tfstates::{AdoptionError, EXTERNAL_STATE, StateError, StateHeld};
+use plumbline_core::state_backend::tfstates::{AdoptionError, StateAccessError, StateError, StateHeld};
 
 use super::Problem;
 use crate::body::invalid_field;
@@ -34,10 +34,6 @@ impl From<StateError> for Problem {
             StateError::NotShared => {
                 Self::new(StatusCode::FORBIDDEN, "state-not-shared", "The outputs are not shared", detail)
             }
-            StateError::Invalid(EXTERNAL_STATE) => {
-                // Not 409, which Terraform takes for a held lock.
-                Self::new(StatusCode::FORBIDDEN, "state-external", "The state is in its own backend", detail)
-            }
             StateError::Invalid(reason) => invalid_field("body", reason),
             StateError::TooLarge { max_bytes } | StateError::OutputsTooLong { max_bytes } => {
                 Self::new(StatusCode::PAYLOAD_TOO_LARGE, "state-too-large", "The state is too large", detail)
@@ -62,6 +58,19 @@ impl From<StateError> for Problem {
             ),
             StateError::Store(error) => error.into(),
             StateError::Db(error) => error.into(),
+        }
+    }
+}
+
+impl From<StateAccessError> for Problem {
+    fn from(error: StateAccessError) -> Self {
+        match error {
+            // Not 409, which Terraform takes for a held lock.
+            StateAccessError::External => {
+                let detail = error.to_string();
+                Self::new(StatusCode::FORBIDDEN, "state-external", "The state is in its own backend", detail)
+            }
+            StateAccessError::Other(error) => error.into(),
         }
     }
 }

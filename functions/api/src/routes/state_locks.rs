@@ -38,7 +38,7 @@ async fn force_unlock_state(
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
 ) -> Result<StatusCode, Problem> {
-    service::force_unlock(&deps, &StateActor::Person(&ctx), id).await?;
+    service::locks::force_unlock(&deps, &StateActor::Person(&ctx), id).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -50,6 +50,6 @@ async fn accept_next_lineage(
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
 ) -> Result<StatusCode, Problem> {
-    service::accept_next_lineage(&deps, &ctx, id).await?;
+    service::quarantine::accept_next_lineage(&deps, &ctx, id).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -15,7 +15,7 @@ use plumbline_core::formats::protocol::{
     StateUploadCommit, UpstreamLocations,
 };
 use plumbline_core::orchestration::executors::ExecutorCaller;
-use plumbline_core::state_backend::tfstates::service::{self, StateActor};
+use plumbline_core::state_backend::tfstates::service::{self, StateActor, uploads};
 use plumbline_tfstate::{Call, METHODS};
 
 use super::{Route, any_at, post_at};
@@ -111,7 +111,7 @@ async fn begin_upload(
     Attempt(caller): Attempt,
     JsonBody(begin): JsonBody<StateUploadBegin>,
 ) -> Result<Json<StateUploadAnswer>, Problem> {
-    Ok(Json(service::begin_upload(&deps, &actor(&caller), caller.workspace_id, &begin).await?))
+    Ok(Json(uploads::begin_upload(&deps, &actor(&caller), caller.workspace_id, &begin).await?))
 }
 
 async fn commit_upload(
@@ -119,5 +119,5 @@ async fn commit_upload(
     Attempt(caller): Attempt,
     Path(id): Path<StateUploadId>,
 ) -> Result<Json<StateUploadCommit>, Problem> {
-    Ok(Json(service::commit_upload(&deps, &actor(&caller), caller.workspace_id, id).await?))
+    Ok(Json(uploads::commit_upload(&deps, &actor(&caller), caller.workspace_id, id).await?))
 }

@@ -13,12 +13,14 @@ mod copies;
 mod history;
 mod holders;
 mod instances;
-mod locks;
+#[doc(hidden)]
+pub mod locks;
 mod modes;
 mod outputs;
 #[doc(hidden)]
 pub mod quarantine;
-mod reads;
+#[doc(hidden)]
+pub mod reads;
 mod restores;
 mod retention;
 mod sharing;
@@ -26,18 +28,23 @@ mod sharing;
 pub mod tfe;
 mod units;
 mod unsaved;
-mod uploads;
+#[doc(hidden)]
+pub mod uploads;
 mod upstreams;
 #[doc(hidden)]
 pub mod versions;
-mod writes;
+#[doc(hidden)]
+pub mod writes;
 
 use serde_json::Value;
 
-pub use super::released::{commit_adoption, promote, rollback};
+pub use super::released::{
+    accept_next_lineage, begin_upload, commit_adoption, commit_upload, force_unlock, lock, promote, read,
+    rollback, unlock, write_inline,
+};
 use super::rules;
 use super::store::{self, StateRow};
-use super::{EXTERNAL_STATE, HeldBy, StateError, StateHead, StateWrites, WriteFence};
+use super::{HeldBy, StateAccessError, StateError, StateHead, StateWrites, WriteFence};
 use crate::formats::ids::{
     BusinessUnitId, ExecutorId, QuarantinedStateId, RunId, StateVersionId, WorkspaceId,
 };
@@ -59,13 +66,13 @@ pub(crate) use copies::{BegunCopy, StagedCopy, check_copy};
 #[doc(hidden)]
 pub use history::resource_history;
 pub(crate) use instances::{read_instance, read_instance_pair};
-pub use locks::{count_locks_of_people, force_unlock, get_lock, lock, unlock};
+pub use locks::{count_locks_of_people, get_lock};
 pub(crate) use modes::follow_mode;
 pub(crate) use outputs::{check_statuses, note_redacted_outputs, unmasked_outputs};
 pub use outputs::{version_outputs, workspace_outputs};
-pub use quarantine::{accept_next_lineage, discard, list_quarantined};
+pub use quarantine::{discard, list_quarantined};
 pub(crate) use reads::object_ids;
-pub use reads::{StateBody, addresses, download, download_link, read};
+pub use reads::{StateBody, addresses, download, download_link};
 #[doc(hidden)]
 pub use reads::{download_deleted, download_quarantined};
 pub(crate) use restores::{HeadCheck, check_head, recheck};
@@ -79,13 +86,13 @@ pub use sharing::{set_sharing, shares_with_unit, sharing_warning};
 pub use units::upstream_unit;
 pub(crate) use unsaved::{Receipt, StrayFile, quarantine_stray, receive_unsaved, resolve_recovered};
 pub(crate) use uploads::settle_uploads;
-pub use uploads::{begin_upload, commit_upload, sweep_uploads};
+pub use uploads::sweep_uploads;
 #[doc(hidden)]
 pub use upstreams::{adopted_outputs, adopted_upstreams};
 #[doc(hidden)]
 pub use versions::list_version_ids;
 pub use versions::{diff_versions, get_version, list_versions};
-pub use writes::{InlineWrite, WriteOutcome, write_inline};
+pub use writes::{InlineWrite, WriteOutcome};
 
 /// Who speaks the state protocol.
 #[derive(Clone, Copy, Debug)]
@@ -145,7 +152,7 @@ impl StateActor<'_> {
     ///
     /// An admin, who could also adopt it, may write the first state of a workspace without a repository. That is how
     /// `terraform init` moves a local state into the workspace that it has created.
-    fn require_writable(&self, row: &StateRow) -> Result<(), StateError> {
+    fn require_writable(&self, row: &StateRow) -> Result<(), StateAccessError> {
         require_managed(row)?;
         match (self, row.state_writes) {
             (Self::Person(ctx), StateWrites::RunsOnly) => {
@@ -153,7 +160,7 @@ impl StateActor<'_> {
                 if is_first && ctx.require(Permission::AdministerState).is_ok() {
                     Ok(())
                 } else {
-                    Err(StateError::RunsOnly)
+                    Err(StateError::RunsOnly.into())
                 }
             }
             (Self::Person(_), StateWrites::RunsAndPeople) | (Self::Executor { .. }, _) => Ok(()),
@@ -253,8 +260,8 @@ async fn require_read(query: &impl Query, ctx: &Ctx, workspace_id: WorkspaceId) 
 }
 
 /// Refuses what would use the copy of an external state as the state.
-fn require_managed(row: &StateRow) -> Result<(), StateError> {
-    if row.is_external { Err(StateError::Invalid(EXTERNAL_STATE)) } else { Ok(()) }
+fn require_managed(row: &StateRow) -> Result<(), StateAccessError> {
+    if row.is_external { Err(StateAccessError::External) } else { Ok(()) }
 }
 
 async fn find_row(

@@ -16,7 +16,7 @@ use crate::state_backend::resources;
 use crate::state_backend::tfstates::contents;
 use crate::state_backend::tfstates::store::{self, NewVersion, QuarantinedRow, StateRow};
 use crate::state_backend::tfstates::{
-    QuarantinedStateView, RefuseReason, StateError, StateHeld, StateVersionView, Unreadable,
+    QuarantinedStateView, RefuseReason, StateAccessError, StateError, StateHeld, StateVersionView, Unreadable,
 };
 
 const FORGOTTEN_NAMED_MAX: usize = 5;
@@ -45,7 +45,7 @@ pub async fn promote(
     deps: &Deps,
     ctx: &Ctx,
     id: QuarantinedStateId,
-) -> Result<Result<StateVersionView, StateHeld>, StateError> {
+) -> Result<Result<StateVersionView, StateHeld>, StateAccessError> {
     ctx.require(Permission::AdministerState)?;
     ctx.person()?;
     let quarantined = find_open(deps, ctx, id).await?;
@@ -60,7 +60,7 @@ pub async fn promote(
     let lowest = early.head.as_ref().map_or(0, |head| head.serial + 1);
     // The serial is also inside the encrypted data.
     if facts.opaque && facts.serial < lowest {
-        return Err(StateError::Opaque);
+        return Err(StateError::Opaque.into());
     }
     if let Some(refusal) = divergence(deps, &early, &quarantined, &body, facts.serial).await? {
         return Ok(Err(refusal));
@@ -103,7 +103,7 @@ pub async fn promote(
     if let Err(held) = committed? {
         return Ok(Err(held));
     }
-    super::get_version(deps, ctx, new_id).await.map(Ok)
+    Ok(Ok(super::get_version(deps, ctx, new_id).await?))
 }
 
 /// Refuses if the current state may have resources that the quarantined one lacks, unless the latter continues it: then
@@ -210,7 +210,7 @@ pub async fn accept_next_lineage(
     deps: &Deps,
     ctx: &Ctx,
     workspace_id: WorkspaceId,
-) -> Result<(), StateError> {
+) -> Result<(), StateAccessError> {
     ctx.require(Permission::AdministerState)?;
     ctx.person()?;
     let mut conn = deps.db.conn().await?;

@@ -15,7 +15,9 @@ use crate::platform::page::{Page, PageRequest};
 use crate::state_backend::resources;
 use crate::state_backend::tfstates::contents::{self, Comparison};
 use crate::state_backend::tfstates::store::{self, NewVersion, VersionRow};
-use crate::state_backend::tfstates::{StateDiff, StateError, StateHeld, StateVersionView, Unreadable};
+use crate::state_backend::tfstates::{
+    StateAccessError, StateDiff, StateError, StateHeld, StateVersionView, Unreadable,
+};
 
 /// Versions of a workspace's state, newest first.
 pub async fn list_versions(
@@ -110,12 +112,12 @@ pub async fn rollback(
     deps: &Deps,
     ctx: &Ctx,
     id: StateVersionId,
-) -> Result<Result<StateVersionView, StateHeld>, StateError> {
+) -> Result<Result<StateVersionView, StateHeld>, StateAccessError> {
     ctx.require(Permission::AdministerState)?;
     ctx.person()?;
     let old = get(deps, ctx, id).await?;
     if old.view.is_current {
-        return Err(StateError::AlreadyCurrent);
+        return Err(StateError::AlreadyCurrent.into());
     }
     let (workspace_id, unit) = (old.view.workspace_id, old.business_unit_id);
     let row = find_row(&deps.db.conn().await?, Some(unit), workspace_id).await?;
@@ -132,7 +134,7 @@ pub async fn rollback(
     let serial_at = facts.serial_at.as_ref().ok_or(Unreadable::NoState)?;
     // The serial is sealed inside, too.
     if facts.says.is_opaque {
-        return Err(StateError::Opaque);
+        return Err(StateError::Opaque.into());
     }
     let new_id: StateVersionId = deps.ids.mint();
     let key = key_of(&row, new_id.0);
@@ -163,7 +165,7 @@ pub async fn rollback(
     if let Err(held) = committed? {
         return Ok(Err(held));
     }
-    get_version(deps, ctx, new_id).await.map(Ok)
+    Ok(Ok(get_version(deps, ctx, new_id).await?))
 }
 
 async fn commit(
