@@ -9,7 +9,7 @@ use super::watch::reload;
 use crate::api::views::Task;
 use crate::api::{Document, routes};
 use crate::app::App;
-use crate::args::PageArgs;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, ago, facts};
 
@@ -54,7 +54,7 @@ pub async fn run(app: &App, command: TaskCommand) -> anyhow::Result<Outcome> {
         TaskCommand::Show { task } => {
             let task = app.client.call(routes::GET_TASK, [&task.to_string()]).send().await?;
             app.look_up(&task, &["subject_id"]).await;
-            app.show(&task, |screen, task: Task| screen.print(&describe(screen, &task)))
+            app.show(&task, |screen, task| screen.print(&describe(screen, task)))
         }
         TaskCommand::Replay { task } => {
             let call = app.client.call(routes::REPLAY_TASK, [&task.to_string()]).creates(None);
@@ -129,13 +129,22 @@ async fn poll(
     Ok((document, task))
 }
 
+/// A task with the field that the released [`Task`] lacks.
+#[derive(Deserialize)]
+struct TaskDetail {
+    #[serde(flatten)]
+    task: Task,
+    /// Servers up to 0.5.0 omit it.
+    job: Option<String>,
+}
+
 fn list(app: &App, tasks: &Document) -> anyhow::Result<Outcome> {
     let now = Utc::now();
-    let table = Table::new(&["ID", "KIND", "STATUS", "ATTEMPTS", "CREATED", "ERROR"]).shrinking("ERROR");
-    app.table(tasks, table, "No tasks.", |task: Task| {
+    let table = Table::new(&["ID", "JOB", "STATUS", "ATTEMPTS", "CREATED", "ERROR"]).shrinking("ERROR");
+    app.table(tasks, table, "No tasks.", |TaskDetail { task, job }| {
         [
             task.id,
-            task.kind,
+            job.unwrap_or(task.kind),
             app.screen.status(&task.status),
             format!("{}/{}", task.attempts, task.attempts_max),
             ago(task.created_at, now),
@@ -144,11 +153,12 @@ fn list(app: &App, tasks: &Document) -> anyhow::Result<Outcome> {
     })
 }
 
-fn describe(screen: &Screen, task: &Task) -> String {
+fn describe(screen: &Screen, TaskDetail { task, job }: TaskDetail) -> String {
     let now = Utc::now();
     let result = task.result.as_ref().and_then(|result| serde_json::to_string_pretty(result).ok());
     facts(&[
         ("task", Some(task.id.clone())),
+        ("job", job.filter(|job| *job != task.kind)),
         ("kind", Some(task.kind.clone())),
         ("subject", Some(screen.named(&task.subject_id))),
         ("status", Some(task.status.clone())),

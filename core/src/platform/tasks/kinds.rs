@@ -77,7 +77,10 @@ macro_rules! kinds {
         }
 
         impl Job {
-            /// The name in logs.
+            /// The kinds that more than one job is stored under.
+            pub(super) const SHARED_KINDS: &[TaskKind] = &[$(TaskKind::$shared,)*];
+
+            /// The name in logs and in the API.
             pub fn as_str(self) -> &'static str {
                 match self { $(Self::$kind => $word,)* $(Self::$job => $job_word,)* }
             }

@@ -27,6 +27,8 @@ pub mod operators;
 pub mod pools;
 #[cfg(feature = "store")]
 mod pools_store;
+#[cfg(feature = "store")]
+mod released;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;
@@ -48,6 +50,8 @@ pub use kinds::Job;
 #[cfg(feature = "store")]
 pub(crate) use kinds::Subject;
 pub use kinds::TaskKind;
+#[doc(hidden)]
+pub use model::TaskDetail;
 pub use model::{
     Backoff, ClaimedTask, Enqueued, FailedAttempt, FinishedOutcome, Lease, LeasePhase, LiveLease, NewTask,
     TaskClass, TaskError, TaskStatus, TaskView,

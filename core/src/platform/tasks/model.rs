@@ -244,6 +244,7 @@ pub enum Backoff {
 
 /// Background task.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
+#[schema(as = TaskRecord)]
 pub struct TaskView {
     /// Task ID.
     pub id: TaskId,
@@ -279,6 +280,20 @@ pub struct TaskView {
     pub created_at: DateTime<Utc>,
     /// Completion time.
     pub finished_at: Option<DateTime<Utc>>,
+}
+
+/// Background task.
+#[doc(hidden)]
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+#[schema(as = TaskView)]
+pub struct TaskDetail {
+    /// The task's other fields.
+    #[serde(flatten)]
+    pub task: TaskView,
+    /// The work that the task does: its `kind`, or else `module_sync`, `workspace_declarations`, `auto_approve` or
+    /// `self_test`. Later releases can add jobs. Servers up to 0.5.0 omit it.
+    #[schema(required = false)]
+    pub job: String,
 }
 
 /// What can go wrong with a task.

@@ -8,16 +8,13 @@ use uuid::Uuid;
 
 use super::urgency::{OVERTAKES_MAX, Work};
 use super::{
-    ClaimedTask, FinishedOutcome, Job, Lease, LeasePhase, LiveLease, NewTask, TaskClass, TaskKind,
-    TaskStatus, TaskView,
+    ClaimedTask, FinishedOutcome, Job, Lease, LeasePhase, LiveLease, NewTask, TaskClass, TaskDetail,
+    TaskKind, TaskStatus, TaskView,
 };
 use crate::formats::ids::{BusinessUnitId, TaskId, UserId};
 use crate::platform::access::TraceParent;
 use crate::platform::db::{DbError, Param, Query, Row, from_row};
 use crate::platform::page::PageRequest;
-
-/// The job that lists omit. Self-tests have their own route.
-const UNLISTED: Job = Job::SelfTest;
 
 /// How a class of tasks is claimed.
 #[derive(Debug)]
@@ -287,8 +284,9 @@ pub(super) async fn list(
     query: &impl Query,
     unit: Option<BusinessUnitId>,
     filter: &TaskFilter,
+    omitted: Option<Job>,
     page: PageRequest,
-) -> Result<Vec<TaskView>, DbError> {
+) -> Result<Vec<TaskDetail>, DbError> {
     let rows = query
         .query(
             include_str!("sql/list.sql"),
@@ -300,27 +298,39 @@ pub(super) async fn list(
                 &page.cursor,
                 &(page.limit + 1),
                 &None::<TaskId>,
-                &UNLISTED.as_str(),
+                &omitted.map(Job::as_str),
+                &shared_kinds(),
             ],
         )
         .await?;
-    rows.iter().map(view_from_row).collect()
+    rows.iter().map(detail_from_row).collect()
 }
 
 /// One task, live or finished.
 pub(super) async fn find(
     query: &impl Query,
     unit: Option<BusinessUnitId>,
+    omitted: Option<Job>,
     id: TaskId,
-) -> Result<Option<TaskView>, DbError> {
+) -> Result<Option<TaskDetail>, DbError> {
     let none = (None::<&str>, None::<Uuid>);
     let row = query
         .query_opt(
             include_str!("sql/list.sql"),
-            &[&unit, &none.0, &none.0, &none.1, &none.1, &1_i64, &Some(id), &UNLISTED.as_str()],
+            &[
+                &unit,
+                &none.0,
+                &none.0,
+                &none.1,
+                &none.1,
+                &1_i64,
+                &Some(id),
+                &omitted.map(Job::as_str),
+                &shared_kinds(),
+            ],
         )
         .await?;
-    row.as_ref().map(view_from_row).transpose()
+    row.as_ref().map(detail_from_row).transpose()
 }
 
 const FIND_RECENT_RESULT: &str = "
@@ -386,10 +396,14 @@ pub(crate) fn claimed_from_row(row: &Row) -> Result<ClaimedTask, DbError> {
     }))
 }
 
-fn view_from_row(row: &Row) -> Result<TaskView, DbError> {
+fn shared_kinds() -> Vec<&'static str> {
+    Job::SHARED_KINDS.iter().map(|kind| kind.as_str()).collect()
+}
+
+fn detail_from_row(row: &Row) -> Result<TaskDetail, DbError> {
     let kind = kind_from_row(row)?;
     let status: &str = row.get("status");
-    Ok(from_row!(TaskView {
+    let task = from_row!(TaskView {
         id,
         business_unit_id,
         kind: kind,
@@ -413,7 +427,9 @@ fn view_from_row(row: &Row) -> Result<TaskView, DbError> {
         created_at,
         finished_at,
         ..row
-    }))
+    });
+    let job = Job::parse(kind, &row.get::<_, Option<Value>>("payload").unwrap_or_default());
+    Ok(TaskDetail { task, job: job.as_str().to_owned() })
 }
 
 // Waits for nobody: callers hold what comes later in the order of locks, and a task that is missed only takes its time.

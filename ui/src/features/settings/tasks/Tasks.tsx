@@ -18,7 +18,7 @@ import { UserName } from "@/features/users/UserName";
 import { useWorkspaceName } from "@/features/workspaces/names";
 import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
 import styles from "../Settings.module.css";
-import { SUBJECTS, TASK_KINDS } from "./kinds";
+import { labelOf, SUBJECTS, TASK_KINDS } from "./kinds";
 
 type Task = Schema<"TaskView">;
 
@@ -76,9 +76,7 @@ export function Tasks(): ReactNode {
             header: "Task",
             cell: (task) => (
               <>
-                <Link href={path("settings/tasks", { ...search, task: task.id })}>
-                  {TASK_KINDS[task.kind].label}
-                </Link>
+                <Link href={path("settings/tasks", { ...search, task: task.id })}>{labelOf(task)}</Link>
                 {task.last_error && task.status !== "done" && (
                   <div className={`muted small ${styles.excerpt}`}>{task.last_error}</div>
                 )}
@@ -163,7 +161,7 @@ function Details({ id, onClose }: { id: string; onClose(): void }): ReactNode {
     { poll: (task) => (task && isActive(task) ? POLL_ACTIVE_MS : false) },
   );
   return (
-    <Dialog title={query.data ? TASK_KINDS[query.data.kind].label : "Task"} onClose={onClose}>
+    <Dialog title={query.data ? labelOf(query.data) : "Task"} onClose={onClose}>
       <Await query={query}>
         {(task) => (
           <>

@@ -67,3 +67,22 @@ export const TASK_KINDS: Record<Schema<"TaskKind">, TaskKind> = {
   inventory_keyless_scan: { label: "Keyless inventory scan" },
   inventory_classify: { label: "Inventory classification", replay: "replay_tasks" },
 };
+
+/** The jobs that are stored under another kind. */
+const JOBS: Partial<Record<string, string>> = {
+  module_sync: "Module sync",
+  workspace_declarations: "Variable listing",
+  auto_approve: "Automatic approval",
+  self_test: "Self-test",
+};
+
+/** The kinds whose label also covers one of these jobs. */
+const OWN_JOBS: Partial<Record<string, string>> = {
+  repository_discover: "Discovery",
+  workspace_branches: "Branch listing",
+};
+
+/** An older server sends no `job`. */
+export function labelOf({ kind, job = "" }: Schema<"TaskView">): string {
+  return JOBS[job] ?? OWN_JOBS[job] ?? TASK_KINDS[kind].label;
+}
