@@ -6,9 +6,9 @@ use std::sync::Arc;
 use serde::de::DeserializeOwned;
 
 use crate::api::{Client, Document, Page, Server};
-use crate::args::GlobalArgs;
 use crate::config;
 use crate::failure::Usage;
+use crate::flags::GlobalArgs;
 use crate::input::token_from_environment;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, confirm};
@@ -76,14 +76,6 @@ impl App {
             self.screen.document(document)?;
         }
         self.say(text)
-    }
-
-    /// Warns of what the fields of a successful write expose.
-    pub(crate) fn warn_of_risks(&self, noun: &str, fields: &serde_json::Value) {
-        crate::commands::runs::warn(
-            &self.screen,
-            plumbline_core::formats::risks::of_write(noun, fields).into_iter(),
-        );
     }
 
     /// Whether the user declined a deletion. Does not prompt if `yes` is set.

@@ -1,14 +1,14 @@
-//! Global flags, and the commands of the released library interface. `tree` adds the later commands.
+//! The commands of the released library interface. `tree` adds the later commands.
 
-use clap::{Args as ClapArgs, Parser, Subcommand};
+use clap::{Parser, Subcommand};
 
-use crate::api::Server;
 use crate::commands::{
     admin, api_keys, approval_rules, approvals, audit, backends, baselines, business_units, catalog,
     changelog, ci_logins, cloud_accounts, completions, config, drift, forge_identities, git_credentials,
     instances, integrations, inventory, logins, passwords, policies, repositories, runs, schedules, sessions,
     state_locks, tasks, terraform, tfstates, users, variable_sets, variables, waivers, workspaces,
 };
+pub use crate::flags::{GlobalArgs, PageArgs};
 use crate::tree::released::LaterCommands as _;
 
 /// Plan, review, approve and apply Terraform and Helm changes with Plumbline.
@@ -19,28 +19,6 @@ pub struct Args {
     pub global: GlobalArgs,
     #[command(subcommand)]
     pub command: Command,
-}
-
-/// Flags that every command takes.
-#[derive(Clone, Debug, ClapArgs)]
-#[command(next_help_heading = "Global options")]
-pub struct GlobalArgs {
-    /// Server URL (default: the server you last signed in to).
-    #[arg(long, global = true, env = "PLUMB_SERVER", value_name = "URL")]
-    pub server: Option<Server>,
-    /// Business unit slug (default: your only business unit). Superadmins can pass `all` to read across business
-    /// units.
-    #[arg(long, global = true, env = "PLUMB_BUSINESS_UNIT", value_name = "SLUG")]
-    pub business_unit: Option<String>,
-    /// Print the API's JSON response instead of text.
-    #[arg(long, global = true)]
-    pub json: bool,
-    /// Disable colored output (same as setting NO_COLOR).
-    #[arg(long, global = true)]
-    pub no_color: bool,
-    /// Suppress progress and hints, and print full run and instance IDs; errors are still printed.
-    #[arg(long, short, global = true)]
-    pub quiet: bool,
 }
 
 /// What to do. Adding one: `docs/contributing/extending.md`.
@@ -164,17 +142,6 @@ pub enum Command {
     Doctor(crate::commands::doctor::DoctorArgs),
     /// Print a shell completion script.
     Completions(completions::CompletionsArgs),
-}
-
-/// The part of a list to show.
-#[derive(Clone, Debug, ClapArgs)]
-pub struct PageArgs {
-    /// Maximum number of items per page (default: 50).
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
-    pub limit: Option<u32>,
-    /// Cursor of the page to fetch, as printed after the previous page.
-    #[arg(long, value_name = "CURSOR")]
-    pub cursor: Option<String>,
 }
 
 #[cfg(test)]

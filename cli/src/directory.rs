@@ -10,10 +10,10 @@ use uuid::Uuid;
 use crate::api::routes;
 use crate::api::views::{Run, Workspace};
 use crate::app::App;
-use crate::args::GlobalArgs;
 use crate::checkout::Checkout;
 use crate::commands::workspaces;
 use crate::failure::Usage;
+use crate::flags::GlobalArgs;
 use crate::output::{choose, is_interactive};
 use crate::tree::parse;
 

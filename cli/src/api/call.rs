@@ -2,8 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Document, Page};
-use crate::args::PageArgs;
+use plumbline_core::formats::notices::Notice;
 use reqwest::{RequestBuilder, Response, StatusCode};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
@@ -13,6 +12,9 @@ use super::client::Client;
 use super::problem::{ApiError, retry_after};
 use super::routes::Method;
 use super::throttling::Throttling;
+use super::{Document, Page};
+use crate::flags::PageArgs;
+use crate::output::plain;
 
 const ATTEMPTS_MAX: u32 = 4;
 const FIRST_PAUSE: Duration = Duration::from_millis(500);
@@ -31,6 +33,12 @@ pub struct Call<'c> {
     etag: Option<String>,
     business_unit: Option<String>,
     anonymous: bool,
+}
+
+/// The response to a write. Its warnings are printed here, so that no command can omit them.
+#[derive(Default, serde::Deserialize)]
+struct Warned {
+    notices: Vec<Notice>,
 }
 
 impl<'c> Call<'c> {
@@ -115,7 +123,12 @@ impl<'c> Call<'c> {
         let etag = response.headers().get(reqwest::header::ETAG);
         let etag = etag.and_then(|value| value.to_str().ok()).map(str::to_owned);
         let text = response.text().await.map_err(|error| self.unreachable(&error))?;
-        Ok(Document::new(text, etag))
+        let document = Document::new(text, etag);
+        if self.method != Method::Get {
+            let Warned { notices } = document.read().unwrap_or_default();
+            notices.iter().for_each(|notice| eprintln!("{}: {}", notice.label(), plain(&notice.summary)));
+        }
+        Ok(document)
     }
 
     /// The first matching item of a list. Later pages are not requested.

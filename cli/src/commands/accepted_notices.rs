@@ -8,7 +8,7 @@ use uuid::Uuid;
 use super::workspaces;
 use crate::api::{Document, routes};
 use crate::app::App;
-use crate::args::PageArgs;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::Table;
 

@@ -6,9 +6,9 @@ use serde_json::json;
 use crate::api::routes;
 use crate::api::views::JwtSecret;
 use crate::app::App;
-use crate::args::PageArgs;
 use crate::commands::rekeys::{self, RekeyArgs};
 use crate::commands::{issuer_keys, maintenance};
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 
 /// `plumb admin …`

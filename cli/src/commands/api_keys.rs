@@ -9,8 +9,8 @@ use uuid::Uuid;
 use crate::api::views::{ApiKey, MintedApiKey};
 use crate::api::{Document, routes};
 use crate::app::App;
-use crate::args::PageArgs;
-use crate::commands::{runs, workspaces};
+use crate::commands::workspaces;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Table, ago, confirm};
 
@@ -210,7 +210,7 @@ async fn create(app: &App, args: CreateArgs) -> anyhow::Result<Outcome> {
         "reads_audit": args.read_audit.then_some(true),
     });
     let made = app.client.call(routes::CREATE_API_KEY, []).fields(body).send().await?;
-    runs::warn(&app.screen, args.manage_access.then(|| MANAGE_ACCESS_WARNING.into()).into_iter());
+    app.screen.warn_all(args.manage_access.then_some(MANAGE_ACCESS_WARNING));
     tell(app, &made)
 }
 

@@ -16,10 +16,10 @@ use self::windows::{Hours, WindowArgs};
 use super::held_applies::Change;
 use crate::api::{Document, Page, given, routes};
 use crate::app::App;
-use crate::args::PageArgs;
 use crate::commands::lookups::APPROVAL_RULES;
 use crate::commands::selector::Selector;
 use crate::commands::users;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::Table;
 
@@ -127,11 +127,10 @@ impl ApprovalRule {
 
     fn warn(&self, app: &App) {
         if let Some(mismatch) = &self.mismatch {
-            app.screen
-                .note(&format!("Warning: approval rule {} matches no workspace: {mismatch}.", self.name));
+            app.screen.warn(&format!("approval rule {} matches no workspace: {mismatch}.", self.name));
         }
         if let Some(obstacle) = &self.obstacle {
-            app.screen.note(&format!("Warning: approval rule {} cannot be met: {obstacle}.", self.name));
+            app.screen.warn(&format!("approval rule {} cannot be met: {obstacle}.", self.name));
         }
     }
 }

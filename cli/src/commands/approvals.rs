@@ -71,17 +71,16 @@ pub async fn approve(app: &App, args: &ApproveArgs) -> anyhow::Result<Outcome> {
         plan = format!("{plan}\n\n{review}");
     }
     if app.screen.json {
-        app.screen.note(&plan);
+        app.screen.tell(&plan);
     } else {
         app.screen.print(&plan)?;
     }
     if let Some(code) = effects.code().filter(|_| run.pull_request_id.is_none()) {
-        app.screen.note(&format!("Note: {code}."));
+        app.screen.tell(&format!("Note: {code}."));
     }
     if let Some(reason) = document.read::<serde_json::Value>()?["break_glass"]["reason"].as_str() {
         let effect = "One approval applies it, despite approval rules and time windows";
-        app.screen
-            .note(&format!("Warning: this is a break-glass run. {effect}. Reason: {}", one_line(reason)));
+        app.screen.warn(&format!("this is a break-glass run. {effect}. Reason: {}", one_line(reason)));
     }
     let mut question = "Apply this plan?";
     if run.is_pull_request_plan() {
@@ -92,14 +91,14 @@ pub async fn approve(app: &App, args: &ApproveArgs) -> anyhow::Result<Outcome> {
         if args.break_glass.is_some() {
             app.screen.note("With --break-glass, the apply does not wait for the time window.");
         } else if let Some(reason) = refusal(&document.read()?, "approve") {
-            app.screen.note(&format!("You cannot approve it now. {reason}"));
+            app.screen.tell(&format!("You cannot approve it now. {reason}"));
         } else {
-            app.screen.note(&format!("Nothing is applied yet: {window}."));
+            app.screen.tell(&format!("Nothing is applied yet: {window}."));
             question = "Approve this plan?";
         }
     }
     if !args.yes && !confirm(question, "--yes").await? {
-        app.screen.note("Nothing was approved.");
+        app.screen.tell("Nothing was approved.");
         return Ok(Outcome::WaitsForApproval);
     }
     let body =
@@ -145,7 +144,7 @@ pub async fn reject(app: &App, args: &RejectArgs) -> anyhow::Result<Outcome> {
             run.status
         ))?;
         if run.pull_request_id.is_some() {
-            screen.note(
+            screen.tell(
                 "The pull request stays open. Approvals of this plan will not carry over to the merge.",
             );
         }

@@ -15,7 +15,7 @@ use super::{users, workspaces};
 use crate::api::routes;
 use crate::api::views::{AuditEntry, AuditVerdict};
 use crate::app::App;
-use crate::args::PageArgs;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, ago};
 use crate::short_ids;
@@ -150,7 +150,7 @@ fn show(screen: &Screen, verdict: AuditVerdict, restores: &[AcknowledgedRestore]
     let size = format!("{} entries in {} chains", verdict.entries, verdict.chains);
     if verdict.ok {
         if verdict.checkpoint.is_none() {
-            screen.note("No signed checkpoint exists yet, so only the hash chains were checked.");
+            screen.tell("No signed checkpoint exists yet, so only the hash chains were checked.");
         }
         if !restores.is_empty() {
             return screen.print(&format!(

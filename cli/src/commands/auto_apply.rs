@@ -15,8 +15,8 @@ use super::require_changes;
 use super::selector::{Selector, SelectorArgs};
 use crate::api::{Page, given, routes};
 use crate::app::App;
-use crate::args::PageArgs;
 use crate::failure::Usage;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, ago, facts};
 
@@ -203,10 +203,7 @@ impl Rule {
     }
 
     fn warn(&self, screen: &Screen) {
-        super::runs::warn(
-            screen,
-            self.warnings.iter().map(|text| format!("auto-apply rule {}: {text}.", self.name)),
-        );
+        screen.warn_all(self.warnings.iter().map(|text| format!("auto-apply rule {}: {text}.", self.name)));
     }
 }
 
@@ -350,7 +347,7 @@ async fn dry_run(app: &App, fields: Map<String, Value>) -> anyhow::Result<Outcom
             screen
                 .print(&format!("Runs that the rule would have applied: {applied} of {total}.{unknown}"))?;
         }
-        super::runs::warn(screen, warnings.into_iter());
+        screen.warn_all(warnings);
         screen.note("Nothing was saved.");
         Ok(())
     })

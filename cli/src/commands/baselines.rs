@@ -8,8 +8,8 @@ use uuid::Uuid;
 
 use crate::api::routes;
 use crate::app::App;
-use crate::args::PageArgs;
 use crate::commands::workspaces;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, confirm};
 

@@ -8,7 +8,7 @@ use super::held_applies::Change;
 use crate::api::views::BusinessUnit;
 use crate::api::{Document, routes};
 use crate::app::App;
-use crate::args::PageArgs;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Table, ago, confirm};
 

@@ -141,7 +141,7 @@ pub async fn run(app: &App, command: CatalogCommand) -> anyhow::Result<Outcome> 
     }
 }
 
-pub(super) fn validate(screen: &Screen, file: &Path) -> anyhow::Result<Outcome> {
+pub(crate) fn validate(screen: &Screen, file: &Path) -> anyhow::Result<Outcome> {
     let found = catalog::parse(&read_text(file)?).map_err(|error| anyhow::anyhow!(error.reason))?;
     if !screen.json {
         screen.print(&format!("The catalog is valid: {} services.", found.services.len()))?;
@@ -280,13 +280,13 @@ fn show_fleet(screen: &Screen, fleet: Fleet) -> anyhow::Result<()> {
     table.shrinking("REASON").print(screen, "No services.", None)?;
     show_attention(screen, &fleet.attention)?;
     for cluster in fleet.unseen_clusters {
-        screen.note(&format!("Cannot scan cluster {}: {}", cluster.cluster, cluster.error));
+        screen.tell(&format!("Cannot scan cluster {}: {}", cluster.cluster, cluster.error));
     }
     show_retained(screen, fleet.retained_volumes)?;
     if fleet.unknown_releases.is_empty() {
         return Ok(());
     }
-    screen.note("These Helm releases belong to no instance and must be removed manually:");
+    screen.tell("These Helm releases belong to no instance and must be removed manually:");
     let mut table = Table::new(&["CLUSTER", "RELEASE", "FIRST SEEN"]);
     for release in fleet.unknown_releases {
         let name = format!("{}/{}", release.namespace, release.release_name);

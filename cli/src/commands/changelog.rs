@@ -8,7 +8,7 @@ use super::{repositories, tasks};
 use crate::api::routes;
 use crate::api::views::ChangelogEntry;
 use crate::app::App;
-use crate::args::PageArgs;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::Table;
 

@@ -7,9 +7,9 @@ use uuid::Uuid;
 use crate::api::routes;
 use crate::api::views::CiTrustRule;
 use crate::app::App;
-use crate::args::PageArgs;
 use crate::commands::api_keys::{Capability, MANAGE_ACCESS_WARNING, WithAccess, describe_access};
-use crate::commands::{runs, workspaces};
+use crate::commands::workspaces;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Table, confirm, facts};
 
@@ -116,7 +116,7 @@ pub async fn run(app: &App, command: CiTrustCommand) -> anyhow::Result<Outcome> 
                     ("workspaces", Some(workspaces)),
                     ("keys", Some(format!("valid for {} minutes", rule.key_minutes))),
                 ]))?;
-                runs::warn(screen, shown.warnings.into_iter());
+                screen.warn_all(shown.warnings);
                 Ok(())
             })
         }
@@ -141,10 +141,7 @@ async fn create(app: &App, args: CreateArgs) -> anyhow::Result<Outcome> {
     let rule = app.client.call(routes::CREATE_CI_TRUST_RULE, []).fields(body).creates(None).send().await?;
     app.show(&rule, |screen, WithAccess { record: rule, warnings, .. }: WithAccess<CiTrustRule>| {
         screen.print(&format!("Created trust rule {}, id {}.", rule.name, rule.id))?;
-        runs::warn(
-            screen,
-            warnings.into_iter().chain(args.manage_access.then(|| MANAGE_ACCESS_WARNING.into())),
-        );
+        screen.warn_all(warnings.into_iter().chain(args.manage_access.then(|| MANAGE_ACCESS_WARNING.into())));
         Ok(())
     })
 }

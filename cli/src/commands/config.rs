@@ -10,8 +10,8 @@ use serde_json::{Value, json};
 use crate::api::views::{ConfigChange, Tunable};
 use crate::api::{Document, routes};
 use crate::app::App;
-use crate::args::PageArgs;
 use crate::failure::Usage;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, ago, facts, read_secret_line};
 

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 pub(super) use self::startup::is_unavailable_to_caller;
 use crate::api::{ApiError, routes};
 use crate::app::App;
-use crate::args::GlobalArgs;
+use crate::flags::GlobalArgs;
 use crate::outcome::Outcome;
 use crate::output::Screen;
 

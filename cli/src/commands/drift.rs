@@ -178,10 +178,10 @@ async fn scan_fleet(app: &App, no_wait: bool) -> anyhow::Result<Outcome> {
 
 fn note_some(app: &App, notes: &[String]) {
     for note in notes.iter().take(NOTES_MAX) {
-        app.screen.note(note);
+        app.screen.tell(note);
     }
     if notes.len() > NOTES_MAX {
         let more = notes.len() - NOTES_MAX;
-        app.screen.note(&format!("{more} more were not checked: plumb drift list --outcome not_checked"));
+        app.screen.tell(&format!("{more} more were not checked: plumb drift list --outcome not_checked"));
     }
 }

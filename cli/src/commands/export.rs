@@ -11,8 +11,8 @@ use tokio::time::Instant;
 
 use crate::api::{Call, Page};
 use crate::app::App;
-use crate::args::PageArgs;
 use crate::failure::Usage;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 
 /// Items per request when every page is read. The server reduces it to its own maximum.

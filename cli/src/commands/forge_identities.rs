@@ -8,7 +8,7 @@ use uuid::Uuid;
 use crate::api::routes;
 use crate::api::views::{ForgeIdentity, ForgeLinkCode};
 use crate::app::App;
-use crate::args::PageArgs;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::Table;
 

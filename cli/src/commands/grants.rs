@@ -8,10 +8,10 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::selector::{Selector, SelectorArgs};
-use super::{require_changes, runs, workspaces};
+use super::{require_changes, workspaces};
 use crate::api::{Document, given, routes};
 use crate::app::App;
-use crate::args::PageArgs;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table};
 
@@ -219,7 +219,7 @@ fn report(app: &App, verb: &str, document: &Document) -> anyhow::Result<Outcome>
             1 => screen.print(&format!("1 workspace matches now: {examples}"))?,
             count => screen.print(&format!("{count} workspaces match now: {examples}{more}"))?,
         }
-        runs::warn(screen, exposures(&grant.rights).chain(grant.warnings));
+        screen.warn_all(exposures(&grant.rights).chain(grant.warnings));
         Ok(())
     })
 }

@@ -31,7 +31,7 @@ impl Change<'_> {
         let mut runs: Vec<ListedRun> = call.all().await.unwrap_or_else(|error| {
             // An older server lacks the route, and the command itself reports any other refusal.
             if !matches!(error.downcast_ref(), Some(ApiError::Problem(problem)) if problem.status < 500) {
-                app.screen.note(&format!("Warning: cannot list the held applies: {error}"));
+                app.screen.warn(&format!("cannot list the held applies: {error}"));
             }
             Vec::new()
         });
@@ -41,13 +41,13 @@ impl Change<'_> {
         if runs.is_empty() {
             return false;
         }
-        app.screen.note(heading);
+        app.screen.tell(heading);
         for one in runs.iter().take(NAMED_MAX) {
             let line = format!("{} {} {} {}", one.run.id, one.workspace(), one.run.command, one.changes());
-            app.screen.note(&format!("  {}", one_line(line.trim_end())));
+            app.screen.tell(&format!("  {}", one_line(line.trim_end())));
         }
         if runs.len() > NAMED_MAX {
-            app.screen.note(&format!("  and {} more", runs.len() - NAMED_MAX));
+            app.screen.tell(&format!("  and {} more", runs.len() - NAMED_MAX));
         }
         true
     }

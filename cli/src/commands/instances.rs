@@ -28,7 +28,7 @@ use self::waits::{until_ready, until_repaired};
 use super::watch::Watch;
 use crate::api::routes;
 use crate::app::App;
-use crate::args::PageArgs;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{confirm, facts};
 
@@ -278,14 +278,11 @@ async fn order(app: &App, args: OrderArgs, name: Option<String>) -> anyhow::Resu
         "service_type": args.service, "size": args.size, "name": name, "inputs": inputs, "ttl": args.ttl,
         "deliver_to": super::replacement(&args.deliver_to, false), "deletion_protection": args.protect.then_some(true),
     });
-    let ordered = app.client.call(routes::CREATE_INSTANCE, []).fields(body).creates(None).send().await?;
-    // The order has been placed, so a failure to read the catalog must not fail the command.
     let services = super::catalog::service::entries(app).await.unwrap_or_default();
-    let is_halted =
-        services.iter().any(|one| one["name"] == args.service && one["rollout"]["state"] == "halted");
-    let halted =
-        "upgrades of this service are halted after a failure. The new instance still gets that version.";
-    super::runs::warn(&app.screen, is_halted.then(|| halted.to_owned()).into_iter());
+    let notices =
+        services.iter().filter(|one| one["name"] == args.service).filter_map(|one| one["notices"].as_array());
+    app.screen.warn_all(notices.flatten().filter_map(|notice| notice["summary"].as_str()));
+    let ordered = app.client.call(routes::CREATE_INSTANCE, []).fields(body).creates(None).send().await?;
     let instance: Instance = ordered.read()?;
     view::note_expiry(&app.screen, &instance);
     if args.wait {
@@ -305,7 +302,7 @@ async fn outputs(app: &App, id: Uuid, name: Option<&str>) -> anyhow::Result<Outc
     let document = app.client.call(routes::GET_INSTANCE_OUTPUTS, [&id.to_string()]).send().await?;
     let instance: Instance = view::get(app, id).await?.read()?;
     if let Some(problem) = instance.problem(&["outputs_outdated"]) {
-        app.screen.note(&format!("warning: {}", problem.text()));
+        app.screen.warn(&problem.text());
     }
     if let Some(name) = name {
         let revealed: Revealed = document.read()?;

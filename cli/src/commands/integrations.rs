@@ -12,8 +12,8 @@ use super::workspaces::pair;
 use crate::api::routes::{self, Route};
 use crate::api::{ApiError, Document};
 use crate::app::App;
-use crate::args::PageArgs;
 use crate::failure::Usage;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Table, confirm, facts, read_secret_line};
 
@@ -205,9 +205,8 @@ pub async fn run(app: &App, command: IntegrationCommand) -> anyhow::Result<Outco
             let calls = set.integration.calls();
             let seen = app.client.call(calls.get, []).send().await?;
             let body = Value::from(changes(&set, &seen.read()?)?);
-            let after = app.client.call(calls.update, []).if_match(&seen).body(body.clone()).send().await;
+            let after = app.client.call(calls.update, []).if_match(&seen).body(body).send().await;
             let after = after.map_err(|error| explain_rejection(&set, error))?;
-            app.warn_of_risks("integration", &body);
             show(app, &after)
         }
         IntegrationCommand::Unset { integration, fields, yes } => {

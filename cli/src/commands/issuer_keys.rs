@@ -6,7 +6,7 @@ use serde_json::json;
 use crate::api::routes;
 use crate::api::views::{IssuerKey, RotatedIssuerKey};
 use crate::app::App;
-use crate::args::PageArgs;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Table, ago};
 

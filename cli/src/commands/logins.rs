@@ -51,8 +51,7 @@ pub struct LoginArgs {
 pub async fn login(app: &App, args: &LoginArgs) -> anyhow::Result<Outcome> {
     let server = app.server();
     if server.is_readable_on_the_way() {
-        app.screen
-            .note(&format!("warning: {server} does not use HTTPS; your credentials are sent unencrypted"));
+        app.screen.warn(&format!("{server} does not use HTTPS; your credentials are sent unencrypted"));
     }
     if args.api_key_stdin {
         return with_key(app).await;
@@ -68,7 +67,7 @@ pub async fn login(app: &App, args: &LoginArgs) -> anyhow::Result<Outcome> {
     let known: Me = me.read()?;
     app.client.name_session(&known.email)?;
     if std::env::var_os("PLUMB_API_KEY").is_some() {
-        app.screen.note("PLUMB_API_KEY is set: other commands use that key, not this session.");
+        app.screen.tell("PLUMB_API_KEY is set: other commands use that key, not this session.");
     }
     app.show(&me, |screen, me: Me| {
         screen.print(&format!("Signed in to {} as {}.", app.server(), me.email))?;

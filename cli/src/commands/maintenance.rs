@@ -66,9 +66,9 @@ pub(super) async fn after_restore(app: &App, yes: bool) -> anyhow::Result<Outcom
         app.say("No apply was unfinished, and every state matches the object store.")?;
     }
     for kind in &kinds {
-        app.screen.note(&format!("{kind}: {}", advice(kind)));
+        app.screen.tell(&format!("{kind}: {}", advice(kind)));
     }
-    app.screen.note(
+    app.screen.tell(
         "The installation is paused, and all sessions, API keys and pool tokens are invalid. Run `plumb login`, review any \
          findings, then run `plumb admin resume`.",
     );

@@ -132,7 +132,7 @@ pub(crate) async fn run(app: &App, command: MigrateCommand) -> anyhow::Result<Ou
     report.print(&app.screen)?;
     if let Some(path) = args.secrets.as_ref().filter(|path| path.is_file()) {
         app.screen
-            .note(&format!("{} holds secrets in plain text. Delete it after the migration.", path.display()));
+            .tell(&format!("{} holds secrets in plain text. Delete it after the migration.", path.display()));
     }
     journal.record_conflicts()?;
     Ok(report.outcome())

@@ -16,7 +16,7 @@ use super::{read_text, tasks, watch};
 use crate::api::views::{Policy, PolicyTest, PolicyVerification};
 use crate::api::{Document, routes};
 use crate::app::App;
-use crate::args::PageArgs;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Table, ago};
 
@@ -201,7 +201,7 @@ async fn show(app: &App, policy: &str, version: Option<u32>) -> anyhow::Result<O
             screen.note(&applicability.describe());
         }
         if let Some(warning) = enforcement.describe() {
-            screen.note(&warning);
+            screen.tell(&warning);
         }
         Ok(())
     })

@@ -11,9 +11,9 @@ use super::lookups::POOLS;
 use super::require_changes;
 use crate::api::{Document, given, routes};
 use crate::app::App;
-use crate::args::PageArgs;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
-use crate::output::{Screen, Table, ago, confirm, facts, one_line, plain};
+use crate::output::{Screen, Table, ago, confirm, facts, one_line};
 
 /// Manage agent pools, which run plans and applies in your own network.
 #[derive(Debug, Parser)]
@@ -257,7 +257,7 @@ fn print_token(app: &App, token: &IssuedToken) -> anyhow::Result<()> {
     app.screen.note("Save the token in a file now; it is shown only once.");
     app.screen.print(&token.secret)?;
     // Printed even with --quiet: it is about who can use the workspaces' credentials.
-    eprintln!("warning: {}", plain(&token.warning));
+    app.screen.warn(&token.warning);
     let command = format!("plumbline-server agent --server {} --token-file FILE", app.server());
     app.screen.note(&format!("Start an agent: {command}"));
     Ok(())

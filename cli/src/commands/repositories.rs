@@ -16,7 +16,7 @@ use super::{git_credentials, replacement, require_changes, tasks};
 use crate::api::views::{Delivery, Repository, SyncResult};
 use crate::api::{Document, given, routes};
 use crate::app::App;
-use crate::args::PageArgs;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, ago, facts};
 
@@ -236,9 +236,8 @@ async fn edit(app: &App, args: &EditArgs) -> anyhow::Result<Outcome> {
     let body = require_changes(fields)?;
     let seen = get(app, &args.repo).await?;
     let current: Repository = seen.read()?;
-    let call = app.client.call(routes::UPDATE_REPOSITORY, [&current.id]).if_match(&seen).body(body.clone());
+    let call = app.client.call(routes::UPDATE_REPOSITORY, [&current.id]).if_match(&seen).body(body);
     let updated = call.send().await?;
-    app.warn_of_risks("repository", &body);
     show(app, &updated).await
 }
 

@@ -134,10 +134,10 @@ fn print_history(screen: &Screen, history: ResourceHistory) -> anyhow::Result<()
             next.address, next.state_version_id
         )),
         (ResourceHistoryEnd::OldestVersion, _) => {
-            screen.note("Older state versions have expired or were never stored.")
+            screen.tell("Older state versions have expired or were never stored.")
         }
         (ResourceHistoryEnd::Unreadable, _) => {
-            screen.note("The next older state version is encrypted or unreadable.")
+            screen.tell("The next older state version is encrypted or unreadable.")
         }
         (ResourceHistoryEnd::Complete | ResourceHistoryEnd::Limit, _) => {}
     }

@@ -9,7 +9,7 @@ use super::workspaces;
 use crate::api::routes;
 use crate::api::views::{Resource, StateOutputs};
 use crate::app::App;
-use crate::args::PageArgs;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, Tone};
 
@@ -61,7 +61,7 @@ pub(super) async fn search(app: &App, args: SearchArgs) -> anyhow::Result<Outcom
     let call = call.query("provider", args.provider).query("workspace_id", workspace_id);
     let found = call.page(&args.page).send().await?;
     if let Some(count @ 1..) = found.read::<Value>()?["unsearched_workspaces"].as_u64() {
-        app.screen.note(&format!(
+        app.screen.tell(&format!(
             "Workspaces that were not searched in full, because their state is not indexed yet or cannot be read: {count}."
         ));
     }
@@ -109,7 +109,7 @@ fn print_outputs(screen: &Screen, outputs: StateOutputs) -> anyhow::Result<()> {
     }
     table.print(screen, "", None)?;
     if outputs.truncated {
-        screen.note("The list of outputs is truncated.");
+        screen.tell("The list of outputs is truncated.");
     }
     Ok(())
 }

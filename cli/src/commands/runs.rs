@@ -30,14 +30,13 @@ use super::workspaces;
 use crate::api::views::{Artifact, Run, Step};
 use crate::api::{Page, routes, save};
 use crate::app::App;
-use crate::args::PageArgs;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 
 pub use follow::{Follow, Logs, finish};
 pub(super) use follow::{outcome_of, until_settled};
 pub(super) use notices::Review;
 pub(super) use trigger::{follow_started, secret, started};
-pub(crate) use view::warn;
 pub(super) use view::{ListedRun, NAMED_FIELDS, ending, refusal, subject};
 
 const FOLLOWS: &str =

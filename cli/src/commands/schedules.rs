@@ -9,8 +9,8 @@ use uuid::Uuid;
 use super::held_applies::Change;
 use crate::api::{Document, given, routes};
 use crate::app::App;
-use crate::args::PageArgs;
 use crate::commands::{require_changes, workspaces};
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Table, ago};
 
@@ -263,10 +263,6 @@ fn tell(app: &App, document: &Document) -> anyhow::Result<Outcome> {
             schedule.next_times.iter().map(|time| time.format("%Y-%m-%d %H:%M UTC").to_string()).collect();
         let when =
             if times.is_empty() { "is paused".into() } else { format!("runs at {}", times.join(", ")) };
-        screen.print(&format!("The schedule {} {when}; id {}.", schedule.name, schedule.id))?;
-        if !times.is_empty() {
-            app.warn_of_risks("schedule", &document.read()?);
-        }
-        Ok(())
+        screen.print(&format!("The schedule {} {when}; id {}.", schedule.name, schedule.id))
     })
 }

@@ -12,9 +12,9 @@ use serde_json::{Value, json};
 
 use crate::api::{Document, given, routes};
 use crate::app::App;
-use crate::args::PageArgs;
 use crate::commands::{watch, workspaces};
 use crate::failure::Usage;
+use crate::flags::PageArgs;
 use crate::input::read_text;
 use crate::outcome::Outcome;
 use crate::output::{Table, ago, confirm, plain};

@@ -11,7 +11,7 @@ use super::lookups::{TEAMS, first_of};
 use super::require_changes;
 use crate::api::{given, routes};
 use crate::app::App;
-use crate::args::PageArgs;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, ago, facts};
 

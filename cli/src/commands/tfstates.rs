@@ -13,7 +13,7 @@ use super::{resources, state_locks, workspaces};
 use crate::api::views::{QuarantinedState, StateDiff, StateVersion};
 use crate::api::{Page, routes, save};
 use crate::app::App;
-use crate::args::PageArgs;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, Tone, ago, bytes, confirm, facts};
 
@@ -290,7 +290,7 @@ fn print_diff(screen: &Screen, diff: &StateDiff) -> anyhow::Result<()> {
     }
     screen.print(&lines.join("\n"))?;
     if diff.truncated {
-        screen.note("The list of changes is truncated.");
+        screen.tell("The list of changes is truncated.");
     }
     Ok(())
 }

@@ -15,8 +15,8 @@ use super::{business_units, passwords};
 use crate::api::views::{Invite, User};
 use crate::api::{Document, Page, routes};
 use crate::app::App;
-use crate::args::PageArgs;
 use crate::failure::Usage;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Table, ago, confirm, facts};
 

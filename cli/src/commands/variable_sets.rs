@@ -8,7 +8,7 @@ use super::{require_changes, workspaces};
 use crate::api::views::{Attachment, VariableSet};
 use crate::api::{Page, given, routes};
 use crate::app::App;
-use crate::args::PageArgs;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Table, facts};
 

@@ -19,9 +19,9 @@ use crate::api::routes::{self, Route};
 use crate::api::views::{Effective, Variable};
 use crate::api::{Call, Document, Page, given};
 use crate::app::App;
-use crate::args::PageArgs;
 use crate::directory::choose_workspace;
 use crate::failure::Usage;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, ago};
 
@@ -278,7 +278,7 @@ async fn set(app: &App, args: &SetArgs) -> anyhow::Result<Outcome> {
     };
     if matches!(owner, Owner::Unit) {
         app.screen
-            .note("Set in the business unit, for all its workspaces. For one workspace, use --workspace.");
+            .tell("Set in the business unit, for all its workspaces. For one workspace, use --workspace.");
     }
     if let Some(advice) = advice.first() {
         warn(&app.screen, args, advice, is_hcl);
@@ -307,7 +307,7 @@ fn warn(screen: &Screen, args: &SetArgs, advice: &checks::Advice, is_hcl: bool) 
             "wrong_category" => " To set the environment variable, repeat the command with --env.",
             _ => "",
         };
-        screen.note(&format!("warning: {}: {message}{remedy}", args.key));
+        screen.warn(&format!("{}: {message}{remedy}", args.key));
     }
 }
 
@@ -353,10 +353,10 @@ fn value(app: &App, args: &SetArgs, is_secret: bool) -> anyhow::Result<Option<St
         return Err(Usage::error("the value exceeds the 64 KiB limit"));
     }
     if bytes.ends_with(b"\n") {
-        app.screen.note("The value ends with a newline, which is stored as part of it.");
+        app.screen.tell("The value ends with a newline, which is stored as part of it.");
     }
     if Encoding::of(&bytes) == Encoding::Utf8Bom {
-        app.screen.note("The value starts with a byte order mark, which is stored as part of it.");
+        app.screen.tell("The value starts with a byte order mark, which is stored as part of it.");
     }
     let text = String::from_utf8(bytes).map_err(|_| {
         Usage::error("the value is not valid UTF-8; save text as UTF-8, and encode binary data as base64")
@@ -368,7 +368,7 @@ fn file_value(app: &App, content: &[u8]) -> anyhow::Result<String> {
     let value = files::encode(content);
     files::decode(&value).map_err(Usage::error)?;
     if Encoding::of(content) != Encoding::Utf8 && files::text(&value).is_some() {
-        app.screen.note(
+        app.screen.tell(
             "The file is stored as it is, with a byte order mark or in UTF-16. Some programs reject that.",
         );
     }
@@ -429,24 +429,24 @@ pub(super) fn effective(screen: &Screen, detail: EffectiveDetail) -> anyhow::Res
     }
     table.print(screen, "No variables.", None)?;
     if !all.fits {
-        screen.note(
+        screen.tell(
             "These variables exceed the limit for a run. Remove some, or the next run will be rejected.",
         );
     }
     if all.removed_at.is_some() {
         let when = ago(all.removed_at, Utc::now());
-        screen.note(&format!(
+        screen.tell(&format!(
             "The run's variable values expired {when}. Values in the state are not affected."
         ));
     }
     if !copies.is_empty() {
         let copies = copies.join(", ");
         screen
-            .note(&format!("These artifacts may contain the values, and can still be downloaded: {copies}."));
+            .tell(&format!("These artifacts may contain the values, and can still be downloaded: {copies}."));
     }
     if all.pinned == Some(false) {
         screen
-            .note("The run has not started. Only its own variables are shown; the rest are added at start.");
+            .tell("The run has not started. Only its own variables are shown; the rest are added at start.");
     }
     Ok(())
 }

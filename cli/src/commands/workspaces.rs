@@ -32,7 +32,7 @@ use super::{clearable, require_changes};
 use crate::api::views::Workspace;
 use crate::api::{given, routes};
 use crate::app::App;
-use crate::args::PageArgs;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 
 pub(crate) use find::here_and_below;

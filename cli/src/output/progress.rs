@@ -41,6 +41,11 @@ impl Progress {
         }
     }
 
+    /// A warning above the moving line, also with `--quiet`.
+    pub(crate) fn warn(&self, text: &str) {
+        self.aside(|| eprintln!("Warning: {}", plain(text)));
+    }
+
     /// Does something to stdout while the moving line is away.
     pub fn aside<T>(&self, f: impl FnOnce() -> T) -> T {
         self.bar.suspend(f)

@@ -8,7 +8,7 @@ use super::Progress;
 use super::clean::filter;
 use super::names::Names;
 use crate::api::Document;
-use crate::args::GlobalArgs;
+use crate::flags::GlobalArgs;
 
 /// A command with one of these may be meant for a pull request comment, which takes no business unit.
 const COMMENT_VERBS: &str = "plan apply approve reject confirm destroy keep retry link cancel unlock help";
@@ -31,7 +31,7 @@ pub enum Tone {
 pub struct Screen {
     /// For scripts: documents, not tables.
     pub json: bool,
-    /// Errors only on stderr.
+    /// No progress or hints on stderr.
     pub quiet: bool,
     pub(super) color: bool,
     /// Stdout is redirected and `--no-color` was not requested.
@@ -124,8 +124,22 @@ impl Screen {
     /// A hint on stderr.
     pub fn note(&self, text: &str) {
         if !self.quiet {
-            eprintln!("{}", filter(&self.in_unit(text), self.color));
+            self.tell(text);
         }
+    }
+
+    /// A fact on stderr that `--quiet` does not hide, because the output misleads without it.
+    pub(crate) fn tell(&self, text: &str) {
+        eprintln!("{}", filter(&self.in_unit(text), self.color));
+    }
+
+    /// A warning on stderr, also with `--quiet`.
+    pub(crate) fn warn(&self, text: &str) {
+        self.tell(&format!("{} {text}", self.paint(Tone::Attention, "Warning:")));
+    }
+
+    pub(crate) fn warn_all(&self, warnings: impl IntoIterator<Item = impl AsRef<str>>) {
+        warnings.into_iter().for_each(|warning| self.warn(warning.as_ref()));
     }
 
     /// A line on stderr that moves while something takes long.

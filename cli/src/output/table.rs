@@ -134,7 +134,7 @@ mod tests {
     use super::*;
 
     fn screen(width: Option<usize>) -> Screen {
-        let flags = crate::args::GlobalArgs {
+        let flags = crate::flags::GlobalArgs {
             server: None,
             business_unit: None,
             json: false,

@@ -221,3 +221,15 @@ fn the_api_library_has_no_unit_test_that_would_never_run() {
     assert_eq!(found, [root().join("functions/api/src/stages.rs")], "see functions/api/Cargo.toml");
     assert!(code(&root().join("functions/console/src/main.rs")).contains("api/src/stages.rs"));
 }
+
+#[test]
+fn what_the_commands_of_the_cli_import_knows_no_command() {
+    const ROOTS: [&str; 6] = ["args.rs", "directory.rs", "dispatch.rs", "help.rs", "lib.rs", "tree/"];
+    for (file, code) in super::stages::files("cli/src") {
+        let name = file.trim_start_matches("cli/src/");
+        let above: &[&str] =
+            if name.starts_with("commands/") { &["args", "tree"] } else { &["args", "tree", "commands"] };
+        let is_root = ROOTS.iter().any(|root| name.starts_with(root));
+        assert!(is_root || !above.iter().any(|module| code.contains(&format!("crate::{module}"))), "{file}");
+    }
+}

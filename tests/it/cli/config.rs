@@ -172,25 +172,16 @@ async fn the_list_of_integrations_has_the_fields_that_are_set() {
 }
 
 #[tokio::test]
-async fn a_setting_that_exposes_credentials_or_data_says_so() {
+async fn the_warnings_of_a_write_are_printed_even_for_a_script() {
     let server = FakeServer::start().await;
     let plumb = Plumb::signed_in(&server).await;
-    let view = Reply::json(&json!({ "order": "before_plan" })).header("etag", "\"v1\"");
-    for (line, warning) in [
-        ("checkov order=beside_plan", Some("providers run with credentials")),
-        ("checkov order=before_plan", None),
-        ("infracost --secret api_key", Some("Infracost receives")),
-    ] {
-        let words = Vec::from_iter(["integration", "set"].into_iter().chain(line.split(' ')));
-        for method in ["GET", "PUT"] {
-            server.on(method, &format!("/integrations/{}", words[2]), [view.clone()]);
-        }
-        let ran = if words.contains(&"--secret") {
-            plumb.run_with(&words, "key\n").await
-        } else {
-            plumb.run(&words).await
-        };
-        assert_eq!((ran.code, ran.stderr.contains("Warning")), (0, warning.is_some()), "{ran:?}");
-        assert!(ran.stderr.contains(warning.unwrap_or_default()), "{ran:?}");
+    let notice = json!({ "code": "of_a_later_release", "severity": "warning", "summary": "It is exposed.", "count": 1 });
+    let view = Reply::json(&json!({ "order": "before_plan", "notices": [notice] })).header("etag", "\"v1\"");
+    for method in ["GET", "PUT"] {
+        server.on(method, "/integrations/checkov", [view.clone()]);
     }
+
+    let ran = plumb.run(&["integration", "set", "checkov", "order=beside_plan", "--json", "--quiet"]).await;
+
+    assert_eq!((ran.code, ran.stderr.as_str()), (0, "Warning: It is exposed.\n"));
 }

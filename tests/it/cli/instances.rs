@@ -279,7 +279,7 @@ async fn attention_is_shown_with_its_remedy_wherever_the_instance_is() {
         [Reply::json(&json!({ "outputs": { "user": "ada" } }))],
     );
     let ran = plumb.run(&["instance", "outputs", ID, "user"]).await;
-    assert!(ran.stdout == "ada\n" && ran.stderr.contains("warning: The cause."), "{ran:?}");
+    assert!(ran.stdout == "ada\n" && ran.stderr.contains("Warning: The cause."), "{ran:?}");
 }
 
 #[tokio::test]
@@ -301,11 +301,12 @@ async fn an_order_names_a_halted_rollout_and_every_way_to_expiry_names_the_delet
     for is_risky in [true, false] {
         let fields = json!({ "deletion_protection": !is_risky });
         let (server, plumb) = serving(&fields).await;
-        let rollout = json!({ "state": if is_risky { "halted" } else { "rolling" } });
+        let notices =
+            Vec::from_iter(is_risky.then(|| json!({ "summary": "Upgrades are halted after a failure." })));
         server.on(
             "GET",
             "/catalog",
-            [Reply::json(&json!({ "services": [{ "name": "web", "rollout": rollout }] }))],
+            [Reply::json(&json!({ "services": [{ "name": "web", "notices": notices }] }))],
         );
         for path in ["/instances".to_owned(), format!("/instances/{ID}/cancel-deletion")] {
             server.on("POST", &path, [Reply::json(&with(&fields))]);

@@ -137,9 +137,11 @@ async fn a_warning_says_how_the_checkout_differs_from_the_planned_code() {
     ] {
         scene.git(change);
 
-        let ran = scene.run("dev", "plan").await;
+        for line in ["plan", "run plan dev --json --quiet"] {
+            let ran = scene.run("dev", line).await;
 
-        let warning = format!("the run uses main as pushed to origin, but this checkout {difference}.");
-        assert!(ran.code == 0 && ran.stderr.contains(&warning), "{ran:?}");
+            let warning = format!("the run uses main as pushed to origin, but this checkout {difference}.");
+            assert!(ran.code == 0 && ran.stderr.contains(&warning), "{ran:?}");
+        }
     }
 }

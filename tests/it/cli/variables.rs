@@ -269,7 +269,7 @@ async fn set_prints_the_servers_warnings_also_if_the_code_cannot_be_read() {
     let warned = plumb.run(&["var", "set", "TOKEN", "v", "--env", "-w", WORKSPACE]).await;
     let intended = plumb.run(&["var", "set", "TOKEN", "v", "--no-secret", "-w", WORKSPACE]).await;
 
-    for part in ["warning: TOKEN: Viewers can read it.", "--secret", "not checked against the current code"] {
+    for part in ["Warning: TOKEN: Viewers can read it.", "--secret", "not checked against the current code"] {
         assert!(warned.code == 0 && warned.stderr.contains(part), "{part}: {warned:?}");
     }
     assert!(intended.code == 0 && !intended.stderr.contains("Viewers"), "{intended:?}");

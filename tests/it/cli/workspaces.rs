@@ -387,7 +387,7 @@ async fn an_older_server_gets_the_settings_that_it_rejects_at_their_own_routes()
         format!("workspace update {ID} --uploads apply"),
     ] {
         let ran = plumb.run(&Vec::from_iter(line.split(' '))).await;
-        assert!(ran.code == 0 && ran.stderr.contains("warning: no plan role"), "{ran:?}");
+        assert!(ran.code == 0 && ran.stderr.contains("Warning: no plan role"), "{ran:?}");
     }
 
     let basic = json!({ "name": "web", "environment": "prod", "repo_url": "" });

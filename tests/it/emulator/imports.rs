@@ -138,7 +138,7 @@ async fn backends_var_files_and_guesses_are_shown_and_a_corrected_guess_is_not_i
 
     let table = terminal.ok(&format!("plumb workspace discover {url}")).await;
     assert_has(&table.stdout, &["billing billing dev (guess)", backend, "cloud (organization=acme)"]);
-    assert_has(&table.stderr, &["skipped billing/outside.tf: unreadable file", "warning: billing:"]);
+    assert_has(&table.stderr, &["skipped billing/outside.tf: unreadable file", "Warning: billing:"]);
 
     let found = terminal.json(&format!("plumb workspace discover {url}")).await;
     let expected = ["app-dev@dev", "app-prod@prod", "billing@dev?", "hosted@dev?"];

@@ -33,6 +33,7 @@ mod redaction;
 mod reviews;
 mod shared_outputs;
 mod sign_in;
+mod skill;
 mod terminal;
 mod tofu;
 mod tools;

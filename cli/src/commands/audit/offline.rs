@@ -10,8 +10,8 @@ use plumbline_core::platform::audit::{ExportWalk, PublicKey, Verification};
 use serde::Serialize;
 
 use crate::api::views::AuditVerdict;
-use crate::args::GlobalArgs;
 use crate::failure::Usage;
+use crate::flags::GlobalArgs;
 use crate::input::read_text;
 use crate::outcome::Outcome;
 use crate::output::Screen;

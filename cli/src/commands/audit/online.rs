@@ -41,7 +41,7 @@ pub(crate) async fn verify(app: &App, resume: bool) -> anyhow::Result<Outcome> {
     };
     if file.exists() {
         app.screen
-            .note("The verification is incomplete. Continue it within 24 hours: plumb audit verify --resume");
+            .tell("The verification is incomplete. Continue it within 24 hours: plumb audit verify --resume");
     }
     let Some(document) = result? else { return Ok(Outcome::Interrupted) };
     app.show(&document, |screen, report: Report| super::show(screen, report.verdict, &report.restores))?;

@@ -11,11 +11,11 @@ use super::kind::{Kind, text};
 use super::trust::{self, TrustArgs};
 use crate::api::{given, routes};
 use crate::app::App;
-use crate::args::PageArgs;
 use crate::commands::clearable;
 use crate::commands::variables::checks::is_unsupported;
 use crate::commands::workspaces::import::rows;
 use crate::failure::Usage;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 
 const AWS: Kind = Kind {

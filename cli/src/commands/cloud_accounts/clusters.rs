@@ -9,8 +9,8 @@ use super::fields::read_file;
 use super::kind::{Kind, text};
 use crate::api::{given, routes};
 use crate::app::App;
-use crate::args::PageArgs;
 use crate::commands::clearable;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 
 const CLUSTER: Kind = Kind {

@@ -10,8 +10,8 @@ use super::kind::{Kind, text};
 use super::trust::{self, TrustArgs};
 use crate::api::{given, routes};
 use crate::app::App;
-use crate::args::PageArgs;
 use crate::commands::clearable;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 
 const GCP: Kind = Kind {

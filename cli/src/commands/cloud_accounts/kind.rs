@@ -5,8 +5,8 @@ use serde_json::{Map, Value};
 use crate::api::Document;
 use crate::api::routes::Route;
 use crate::app::App;
-use crate::args::PageArgs;
 use crate::commands::{require_changes, trials};
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, facts};
 
@@ -50,8 +50,7 @@ impl Kind {
     ) -> anyhow::Result<Outcome> {
         body.extend(number.map(|number| (self.known_by.into(), number.into())));
         let body = require_changes(body)?;
-        let made = app.client.call(self.create, []).body(body.clone()).creates(None).send().await?;
-        app.warn_of_risks(self.noun, &body);
+        let made = app.client.call(self.create, []).body(body).creates(None).send().await?;
         app.show(&made, |screen, one: Value| {
             screen.note(&format!("Registered {} {}.", self.noun, text(&one, "name")));
             self.describe(screen, &one)
@@ -67,9 +66,7 @@ impl Kind {
         let body = require_changes(body)?;
         let document = self.find(app, named).await?;
         let id = text(&document.read()?, "id");
-        let updated =
-            app.client.call(self.update, [&id]).if_match(&document).body(body.clone()).send().await?;
-        app.warn_of_risks(self.noun, &body);
+        let updated = app.client.call(self.update, [&id]).if_match(&document).body(body).send().await?;
         app.show(&updated, |screen, one: Value| self.describe(screen, &one))
     }
 

@@ -10,10 +10,10 @@ use serde_json::json;
 
 use crate::api::{ApiError, routes};
 use crate::app::App;
-use crate::args::PageArgs;
 use crate::commands::lookups::DRIFT_REPAIR_RULES;
 use crate::commands::selector::SelectorArgs;
 use crate::commands::{runs, workspaces};
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, ago, facts};
 
@@ -118,7 +118,7 @@ async fn repair(app: &App, workspace: &str, no_wait: bool) -> anyhow::Result<Out
     if outcome == Outcome::Done && ended.is_some_and(|run| run.status_reason.as_deref() == Some("no_changes"))
     {
         app.screen
-            .note(&format!("No drift was reverted. See whether it remains: plumb drift scan {workspace}"));
+            .tell(&format!("No drift was reverted. See whether it remains: plumb drift scan {workspace}"));
         return Ok(Outcome::Failed);
     }
     Ok(outcome)

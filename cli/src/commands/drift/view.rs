@@ -84,7 +84,7 @@ pub(super) fn summary(screen: &Screen, summary: Summary) -> anyhow::Result<()> {
     let has_unchecked =
         verdict.map_or(summary.workspaces_unknown + summary.workspaces_stale > 0, |all| all.not_checked > 0);
     if has_unchecked && checking == 0 {
-        screen.note("Workspaces without a current check may have drift. Check them: plumb drift scan");
+        screen.tell("Workspaces without a current check may have drift. Check them: plumb drift scan");
     }
     Ok(())
 }

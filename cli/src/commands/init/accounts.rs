@@ -12,7 +12,6 @@ use super::source::Source;
 use super::stacks::Stack;
 use crate::api::routes;
 use crate::app::App;
-use crate::commands::runs;
 use crate::commands::variables::checks::is_unsupported;
 use crate::commands::workspaces::import::{rows, text};
 use crate::failure::{Usage, sentence};
@@ -103,7 +102,7 @@ impl<'a> Accounts<'a> {
                 "The AWS account {} uses your login until {limit}{until}. `plumb init` renews it.",
                 login.account_id
             ));
-            runs::warn(screen, saved["warning"].as_str().map(str::to_owned).into_iter());
+            screen.warn_all(saved["warning"].as_str());
         }
         for body in self.new_accounts.drain(..) {
             let id = text(&body, "account_id");
@@ -198,10 +197,9 @@ impl<'a> Accounts<'a> {
             Err(error) => Some(sentence(error)),
         };
         let owner = profile.as_ref().map(|name| format!(" of the profile {name}")).unwrap_or_default();
-        runs::warn(
-            &self.app.screen,
-            problem.iter().map(|problem| format!("Cannot use your AWS login{owner}: {problem}")),
-        );
+        self.app
+            .screen
+            .warn_all(problem.iter().map(|problem| format!("Cannot use your AWS login{owner}: {problem}")));
         let login = found.ok().flatten();
         self.local.insert(profile, login.as_ref().map(|login| login.account_id.clone()));
         login

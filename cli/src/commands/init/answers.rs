@@ -58,7 +58,7 @@ impl<'a> Answers<'a> {
         let unused = self.unused.iter().map(|name| {
             format!("{name} was not set, because no stack lacks a value for it. Use `plumb var set`.")
         });
-        runs::warn(&app.screen, unused);
+        app.screen.warn_all(unused);
         Ok(())
     }
 

@@ -32,7 +32,7 @@ pub(super) async fn ensure(
         verdicts.iter().any(|one| one["name"] == stack.name && one["status"] == "differs")
     });
     for Stack { name, .. } in differing {
-        app.screen.note(&format!(
+        app.screen.tell(&format!(
             "Pushes stay off for {name}, which differs. To turn them on: plumb workspace git {name} --enable"
         ));
     }

@@ -33,8 +33,8 @@ pub(super) async fn offer(
         let (found, is_broken) = (Acceptable::of(&scan), scan.result.verdict == Verdict::Broken);
         if is_broken || found.not_acceptable > 0 || found.not_listed > 0 {
             let short = app.named(&id).await;
-            app.screen.note(&format!(
-                "warning: A scan is incomplete, which blocks later runs despite a baseline: plumb run findings {short}"
+            app.screen.warn(&format!(
+                "A scan is incomplete, which blocks later runs despite a baseline: plumb run findings {short}"
             ));
             passes = false;
         }

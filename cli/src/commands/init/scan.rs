@@ -5,7 +5,6 @@ use serde_json::{Value, json};
 use super::InitArgs;
 use crate::api::{Document, routes};
 use crate::app::App;
-use crate::commands::runs;
 
 pub(super) const BLOCK_ON: [&str; 2] = ["serious", "all"];
 pub(super) const ORDER: [&str; 2] = ["beside_plan", "before_plan"];
@@ -22,7 +21,7 @@ pub(super) async fn configure(app: &App, args: &InitArgs, seen: &Document) -> an
                 "The scan is already configured. To change it: plumb integration set checkov {field}={given}"
             ))
         });
-        runs::warn(&app.screen, ignored);
+        app.screen.warn_all(ignored);
         return Ok(());
     }
     if !args.yes && block_on.or(order).is_none() {
@@ -31,11 +30,9 @@ pub(super) async fn configure(app: &App, args: &InitArgs, seen: &Document) -> an
     let default = |[relaxed, strict]: [&'static str; 2]| if args.yes { relaxed } else { strict };
     let (block_on, order) = (block_on.unwrap_or(default(BLOCK_ON)), order.unwrap_or(default(ORDER)));
     let body = json!({ "block_on": block_on, "order": order });
-    app.client.call(routes::UPDATE_CHECKOV, []).if_match(seen).body(body.clone()).send().await?;
-    // Printed even with --quiet: it changes a safeguard of other workspaces too.
-    eprintln!(
+    app.client.call(routes::UPDATE_CHECKOV, []).if_match(seen).body(body).send().await?;
+    app.screen.tell(&format!(
         "Set the scan of the whole business unit: plumb integration set checkov block_on={block_on} order={order}"
-    );
-    app.warn_of_risks("integration", &body);
+    ));
     Ok(())
 }

@@ -9,7 +9,6 @@ use super::source::{Existing, Source};
 use super::stacks::Stack;
 use super::{InitArgs, local_states};
 use crate::app::App;
-use crate::commands::runs;
 use crate::commands::workspaces::import::{rows, text};
 use crate::output::plain;
 
@@ -73,7 +72,7 @@ pub(super) fn ask(
     stacks: &mut Vec<Stack>,
 ) -> anyhow::Result<Dropped> {
     let unknown = args.skip.iter().filter(|word| !stacks.iter().any(|stack| selects(word, stack)));
-    runs::warn(&app.screen, unknown.map(|word| format!("--skip {word} matches no stack so far.")));
+    app.screen.warn_all(unknown.map(|word| format!("--skip {word} matches no stack so far.")));
     let mut words = args.skip.clone();
     if questions.is_interactive()
         && stacks.len() > 1

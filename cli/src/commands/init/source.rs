@@ -18,7 +18,7 @@ use crate::api::views::GitCredential;
 use crate::app::App;
 use crate::checkout::{Checkout, Remote, is_same_repository};
 use crate::commands::repositories::parse_url;
-use crate::commands::{runs, tasks};
+use crate::commands::tasks;
 use crate::failure::{Usage, sentence};
 use crate::output::read_token_line;
 
@@ -113,9 +113,9 @@ impl Source {
             let warning = |difference| {
                 format!("Plumbline reads {read} from the remote, but this checkout {difference}.")
             };
-            runs::warn(&app.screen, checkout.differences(remote, read).await.into_iter().map(warning));
+            app.screen.warn_all(checkout.differences(remote, read).await.into_iter().map(warning));
         }
-        runs::warn(&app.screen, stacks.iter().filter_map(|stack| stack.branch_warning(&self.existing, read)));
+        app.screen.warn_all(stacks.iter().filter_map(|stack| stack.branch_warning(&self.existing, read)));
     }
 
     /// Whether a stored credential can call the Git provider's API.

@@ -74,7 +74,7 @@ pub(super) fn conclude(app: &App, args: &InitArgs, found: &Value, stacks: &mut [
             }
             Some("unchecked") if has_backend => {
                 let reason = text(&candidate["state_check"], "reason");
-                app.screen.note(&format!("warning: The state of {} was not checked: {reason}", stack.name));
+                app.screen.warn(&format!("The state of {} was not checked: {reason}", stack.name));
             }
             _ => {}
         }

@@ -12,7 +12,6 @@ use super::{InitArgs, local_states, var_files};
 use crate::api::routes;
 use crate::app::App;
 use crate::checkout::git;
-use crate::commands::runs;
 use crate::commands::tfstates::find_current;
 use crate::commands::workspaces::import::rows;
 use crate::failure::sentence;
@@ -133,7 +132,7 @@ pub(super) fn ask(
 ) -> anyhow::Result<()> {
     let mut list = String::new();
     for stack in stacks.iter_mut() {
-        runs::warn(&app.screen, stack.uploads.warnings.drain(..));
+        app.screen.warn_all(stack.uploads.warnings.drain(..));
         if !args.uses_existing_states() {
             (stack.uploads.tfstate, stack.uploads.backend_config, stack.omission) = Default::default();
         }

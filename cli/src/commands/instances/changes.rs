@@ -89,7 +89,7 @@ pub(super) async fn resize(app: &App, id: Uuid, size: &str, options: &Options) -
 /// Whether the user declined a side effect. Scripts only get a note, so that they keep working without `--yes`.
 async fn declines(app: &App, effect: &str, yes: bool) -> anyhow::Result<bool> {
     if yes || !std::io::stdin().is_terminal() {
-        app.screen.note(effect);
+        app.screen.tell(effect);
         return Ok(false);
     }
     let is_declined = !confirm(effect, "--yes").await?;

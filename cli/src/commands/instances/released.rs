@@ -7,8 +7,8 @@ use super::changes::Options;
 use super::deletions::Recovery;
 use super::{Command, OrderArgs};
 use crate::app::App;
-use crate::args::PageArgs;
 use crate::commands::watch::Watch;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 
 /// `plumb instance …`

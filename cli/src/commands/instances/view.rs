@@ -147,7 +147,7 @@ pub(crate) fn show_attention(screen: &Screen, instances: &[Instance]) -> anyhow:
 pub(super) fn note_expiry(screen: &Screen, instance: &Instance) {
     if let Some(at) = instance.expires_at.filter(|_| !instance.deletion_protection) {
         let (name, at) = (instance.name(), when(at));
-        screen.note(&format!(
+        screen.tell(&format!(
             "{name} will be deleted at {at}. To keep it longer: plumb instance extend {name} TTL"
         ));
     }
@@ -209,7 +209,7 @@ pub(crate) fn show_retained(screen: &Screen, volumes: Vec<RetainedVolume>) -> an
         return Ok(());
     }
     screen.print("")?;
-    screen.note(
+    screen.tell(
         "These volume claims were retained. Delete them with kubectl when their data is no longer needed:",
     );
     let mut table = Table::new(&["CLUSTER", "CLAIM", "STORAGE", "SERVICE", "INSTANCE", "RETAINED"]);

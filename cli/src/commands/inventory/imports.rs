@@ -46,7 +46,7 @@ pub(super) async fn print(app: &App, ImportArgs { assets, filters }: ImportArgs)
     app.show(&blocks, |screen, blocks: ImportBlocks| {
         screen.print_file(&blocks.hcl)?;
         for skipped in &blocks.skipped {
-            screen.note(&format!("Skipped {}: {}", skipped.asset_id, skipped.reason));
+            screen.tell(&format!("Skipped {}: {}", skipped.asset_id, skipped.reason));
         }
         screen.note(&format!(
             "Import blocks: {} written, {} skipped.",

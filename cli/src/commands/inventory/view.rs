@@ -82,13 +82,12 @@ pub(super) fn summary(screen: &Screen, summary: InventorySummary) -> anyhow::Res
 /// Reports on stderr that a selection of assets may be outdated or incomplete.
 pub(super) fn warn(screen: &Screen, summary: &InventorySummary) {
     if summary.is_stale {
-        let warning = screen.paint(Tone::Attention, "Warning:");
-        screen.note(&format!("{warning} the inventory is stale. See why: plumb inventory summary"));
+        screen.warn("the inventory is stale. See why: plumb inventory summary");
     } else if let Some(text) = unscanned(summary) {
-        screen.note(&text);
+        screen.tell(&text);
     }
     if let Some(text) = unadopted(summary) {
-        screen.note(&text);
+        screen.tell(&text);
     }
 }
 

@@ -28,7 +28,7 @@ impl Migration<'_> {
         let exists =
             aliases.iter().any(|it| it["host"] == host && it["organization"] == organization.as_str());
         if !exists {
-            self.progress.line(&crate::commands::modules::aliases::redirect_warning(host));
+            self.progress.warn(&crate::commands::modules::aliases::redirect_warning(host));
         }
         let field = Field::presence("", &format!("the alias {host}/{organization}"), exists);
         let body = json!({ "host": host, "organization": organization });

@@ -26,8 +26,7 @@ impl Migration<'_> {
             report.organization.attempted(result);
         }
         if !report.rewritten.is_empty() && !server.starts_with("https:") {
-            self.progress
-                .line(&format!("warning: Terraform needs HTTPS, and {server} has none; correct `hostname`"));
+            self.progress.warn(&format!("Terraform needs HTTPS, and {server} has none; correct `hostname`"));
         }
     }
 

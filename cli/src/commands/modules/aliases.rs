@@ -8,7 +8,7 @@ use serde_json::json;
 use super::{Pair, pair};
 use crate::api::routes;
 use crate::app::App;
-use crate::args::PageArgs;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::Table;
 
@@ -54,7 +54,7 @@ pub(super) async fn run(app: &App, command: AliasCommand) -> anyhow::Result<Outc
             let body = json!({ "host": alias.0, "organization": alias.1 });
             let document =
                 app.client.call(routes::CREATE_HOST_ALIAS, []).body(body).creates(None).send().await?;
-            app.screen.note(&redirect_warning(&alias.0));
+            app.screen.warn(&redirect_warning(&alias.0));
             app.report(&document, &format!("Runs now resolve {alias} to this business unit."))
         }
         AliasCommand::Remove { alias } => {
@@ -78,7 +78,7 @@ pub(super) async fn run(app: &App, command: AliasCommand) -> anyhow::Result<Outc
 /// Terraform selects a registry by its host alone.
 pub(crate) fn redirect_warning(host: &str) -> String {
     format!(
-        "warning: runs send every request for {host} to Plumbline, also those for other organizations. To exempt a \
+        "runs send every request for {host} to Plumbline, also those for other organizations. To exempt a \
          workspace, give it a TF_TOKEN_* or TFE_TOKEN variable for that host."
     )
 }

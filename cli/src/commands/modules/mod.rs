@@ -17,7 +17,7 @@ use super::require_changes;
 use super::watch::reload;
 use crate::api::{Document, given, routes};
 use crate::app::App;
-use crate::args::PageArgs;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::Progress;
 

@@ -157,12 +157,12 @@ fn print_versions(screen: &Screen, usage: &Usage) -> anyhow::Result<()> {
     );
     table.print(screen, &empty, None)?;
     if usage.is_truncated {
-        screen.note(
+        screen.tell(
             "More versions match. Narrow the list with --source or --kind, or list all with --workspaces.",
         );
     }
     if usage.unknown_count > 0 {
-        screen.note(&format!(
+        screen.tell(&format!(
             "Usage is unknown for {} of {} workspaces, which may use any version. A remote apply, or a drift check that finds no changes, records it.",
             usage.unknown_count, usage.workspace_count
         ));

@@ -176,7 +176,7 @@ pub(super) fn versions(screen: &Screen, all: Versions) -> anyhow::Result<()> {
     }
     table.print(screen, "No version is published.", None)?;
     if !with_warnings.is_empty() {
-        screen.note(&format!(
+        screen.tell(&format!(
             "These versions may be incomplete: {}. `plumb module show NAME/PROVIDER --at VERSION` prints the warnings.",
             with_warnings.join(", ")
         ));
@@ -199,7 +199,7 @@ pub(super) fn version(screen: &Screen, detail: Detail) -> anyhow::Result<()> {
     }
     outputs.print(screen, "No outputs.", None)?;
     for warning in &detail.warnings {
-        screen.note(warning);
+        screen.tell(warning);
     }
     Ok(())
 }

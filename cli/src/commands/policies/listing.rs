@@ -5,7 +5,7 @@ use serde::Deserialize;
 use super::{Applicability, Enforcement, Shown};
 use crate::api::{ApiError, Page, routes};
 use crate::app::App;
-use crate::args::PageArgs;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::Table;
 
@@ -38,7 +38,7 @@ pub(super) async fn list(app: &App, page: PageArgs) -> anyhow::Result<Outcome> {
         }
         table.shrinking("DESCRIPTION").print(screen, "No policies.", page.next_cursor.as_deref())?;
         if let Some(warning) = enforcement.describe() {
-            screen.note(&warning);
+            screen.tell(&warning);
         }
         Ok(())
     })

@@ -13,7 +13,7 @@ use super::{Forge, counted, credential_id, find, wait_for_sync};
 use crate::api::views::{ConnectedRepository, SyncResult};
 use crate::api::{Document, Server, routes};
 use crate::app::App;
-use crate::commands::{runs, workspaces};
+use crate::commands::workspaces;
 use crate::outcome::Outcome;
 use crate::output::facts;
 
@@ -101,7 +101,7 @@ async fn send(
     });
     let started = app.client.call(routes::CONNECT_REPOSITORY, []).fields(body).creates(None).send().await?;
     let connected: ConnectedRepository = started.read()?;
-    runs::warn(&app.screen, connected.warnings.iter().cloned().chain(loopback_warning(&connected)));
+    app.screen.warn_all(connected.warnings.iter().cloned().chain(loopback_warning(&connected)));
 
     let (task, result) = wait_for_sync(app, &started).await.context(STILL_CONNECTED)?;
     Ok((connected, task, result))

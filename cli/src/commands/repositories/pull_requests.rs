@@ -8,7 +8,7 @@ use super::{find_id, find_optional_id};
 use crate::api::routes;
 use crate::api::views::{PullRequest, PullRequestWorkspace};
 use crate::app::App;
-use crate::args::PageArgs;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, facts};
 

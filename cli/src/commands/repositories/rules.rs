@@ -117,17 +117,12 @@ pub(crate) async fn run(app: &App, extension: RuleExtension) -> anyhow::Result<O
     let RuleExtension::Rule { repo, command } = extension;
     let id = find_id_or_only(app, repo.as_deref(), "--repo").await?;
     let update = |change| app.client.call(routes::UPDATE_DIRECTORY_RULES, [&id]).body(change);
-    let mut rule = Value::Null;
     let call = match command {
         RuleCommand::List => app.client.call(routes::LIST_DIRECTORY_RULES, [&id]),
-        RuleCommand::Set(args) => {
-            rule = new_rule(app, *args).await?;
-            update(json!({ "set": [rule] }))
-        }
+        RuleCommand::Set(args) => update(json!({ "set": [new_rule(app, *args).await?] })),
         RuleCommand::Delete { pattern } => update(json!({ "remove": [pattern] })),
     };
     let rules = call.send().await?;
-    app.warn_of_risks("directory rule", &rule);
     app.show(&rules, print)
 }
 

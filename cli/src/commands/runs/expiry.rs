@@ -26,7 +26,7 @@ pub(super) async fn note(app: &App, run: &str) {
         && let Ok(run) = app.client.call(routes::GET_RUN, [run]).send().await
         && let Some(expired) = of(&run)
     {
-        app.screen.note(&expired.message);
+        app.screen.tell(&expired.message);
     }
 }
 

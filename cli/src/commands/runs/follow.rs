@@ -302,9 +302,9 @@ pub(in crate::commands) async fn until_settled(
     // Repeated beside the result: in the log they have scrolled away.
     let review: Review = watched.as_ref().map(Document::read).transpose()?.unwrap_or_default();
     if review.notices.is_none() {
-        view::warn(&app.screen, seen.into_values().flat_map(|step| step.warnings));
+        app.screen.warn_all(seen.into_values().flat_map(|step| step.warnings));
     } else if let Some(list) = review.list(&app.screen) {
-        app.screen.note(&list);
+        app.screen.tell(&list);
     }
     if watched.is_none() {
         let id = app.screen.named(&id);

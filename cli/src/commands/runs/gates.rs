@@ -94,7 +94,7 @@ fn print_table(screen: &Screen, reports: &[GateReport]) -> anyhow::Result<()> {
     }
     if !off.is_empty() {
         let names: Vec<&str> = off.iter().map(|report| report.gate.as_str()).collect();
-        screen.note(&format!("Gates that were off: {}.", names.join(", ")));
+        screen.tell(&format!("Gates that were off: {}.", names.join(", ")));
     }
     let left_out: u64 = reports
         .iter()
@@ -102,7 +102,7 @@ fn print_table(screen: &Screen, reports: &[GateReport]) -> anyhow::Result<()> {
         .map(|report| report.findings_left_out)
         .sum();
     if left_out > 0 {
-        screen.note(&format!("{left_out} more findings are not shown."));
+        screen.tell(&format!("{left_out} more findings are not shown."));
     }
     Ok(())
 }

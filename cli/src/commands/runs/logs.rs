@@ -74,7 +74,7 @@ async fn print_all(app: &App, id: &str) -> anyhow::Result<()> {
         app.screen.note(&format!("── {} {} ──", step.phase, step_label(step)));
         print_step(app, id, step.position, 0, Screen::print_log).await?;
         if step.log_truncated {
-            app.screen.note("(the log exceeded the size limit; its middle part was removed)");
+            app.screen.tell("(the log exceeded the size limit; its middle part was removed)");
         }
     }
     Ok(())

@@ -12,7 +12,7 @@ use super::{effects, expiry, releases};
 use crate::api::views::{AttributeChange, Plan, PlanChange, Run};
 use crate::api::{ApiError, Page, routes};
 use crate::app::App;
-use crate::args::PageArgs;
+use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Tone, one_line};
 

@@ -9,9 +9,10 @@ use serde_json::{Value, json};
 
 use super::NAMED_FIELDS;
 use super::follow::{Follow, Logs, outcome_of, watch_and_report};
-use crate::api::views::Run;
+use crate::api::views::{Run, Workspace};
 use crate::api::{Document, routes};
 use crate::app::App;
+use crate::checkout::Checkout;
 use crate::commands::held_applies::Change;
 use crate::commands::source_uploads;
 use crate::commands::workspaces::{self, pair};
@@ -23,15 +24,15 @@ use crate::outcome::Outcome;
 pub struct TriggerArgs {
     /// Workspace name or ID.
     #[arg(required = true)]
-    pub(super) workspace: Option<String>,
+    workspace: Option<String>,
     /// Branch, refs/tags/NAME or full commit ID to run (default: the workspace's branch; for a destroy, the last
     /// applied commit).
     #[arg(long, short)]
-    pub(super) branch: Option<String>,
+    branch: Option<String>,
     /// Upload and run the uncommitted code in this directory: the workspace's directory or the repository's root. Files
     /// that Git or .terraformignore ignores are left out.
     #[arg(long, value_name = "DIR", conflicts_with_all = ["branch", "idempotency_key"])]
-    pub(super) local_dir: Option<PathBuf>,
+    local_dir: Option<PathBuf>,
     /// Message that describes the run.
     #[arg(long, short)]
     message: Option<String>,
@@ -107,8 +108,7 @@ pub(super) async fn trigger(app: &App, command: &str, args: &TriggerArgs) -> any
     if args.with_dependents && command != "destroy" {
         return Err(Usage::error("--with-dependents applies only to `plumb run destroy`"));
     }
-    let workspace = args.workspace.as_deref().ok_or_else(|| Usage::error("specify a workspace"))?;
-    let workspace_id = workspaces::find_id(app, workspace).await?;
+    let workspace_id = Box::pin(select(app, command, args)).await?;
     let options = RunOptions {
         targets: args.targets.clone(),
         replace: args.replace.clone(),
@@ -140,6 +140,41 @@ pub(super) async fn trigger(app: &App, command: &str, args: &TriggerArgs) -> any
         return super::teardown::plan_all(app, workspace_id, &document).await;
     }
     started(app, &document, args.no_wait).await
+}
+
+/// The ID of the named workspace, or of the current directory's. Warns if the run will not use the code of this checkout.
+async fn select(app: &App, command: &str, args: &TriggerArgs) -> anyhow::Result<String> {
+    let (workspace, checkout): (Workspace, _) = match (&args.workspace, Checkout::current().await) {
+        (Some(name), None) => return workspaces::find_id(app, name).await,
+        (Some(name), Some(checkout)) => (workspaces::get(app, name).await?.read()?, checkout),
+        (None, Some(checkout)) => {
+            let found = workspaces::of_checkout(app, &checkout).await?;
+            app.screen.note(&format!("Workspace {}@{}", found.name, found.environment));
+            (found, checkout)
+        }
+        (None, None) => {
+            return Err(Usage::error(format!(
+                "this directory is not in a Git checkout; specify a workspace: plumb {command} WORKSPACE"
+            )));
+        }
+    };
+    // A destroy and a drift check are about what is deployed.
+    if matches!(command, "plan" | "apply")
+        && args.local_dir.is_none()
+        && let Some(remote) = checkout.remote_of(&workspace.repo_url)
+    {
+        let reference = args.branch.as_ref().unwrap_or(&workspace.repo_ref);
+        let differences = checkout.differences(remote, reference).await;
+        if !differences.is_empty() {
+            app.screen.warn(&format!(
+                "the run uses {reference} as pushed to {}, but this checkout {}.\n\
+                 To use your files, pass --local-dir . or push them; --branch selects another branch.",
+                remote.name,
+                differences.join(" and ")
+            ));
+        }
+    }
+    Ok(workspace.id)
 }
 
 /// What follows once a run exists.

@@ -149,10 +149,10 @@ pub(super) fn unrecorded(screen: &Screen, found: Unrecorded) -> anyhow::Result<(
                 reports, so this does not prove that it created no others.";
     table.print(screen, none, None)?;
     if !found.is_state_readable {
-        screen.note("The current state cannot be read, so all resources that the run created are listed.");
+        screen.tell("The current state cannot be read, so all resources that the run created are listed.");
     }
     if found.truncated {
-        screen.note("Only the first 1,000 resources are shown.");
+        screen.tell("Only the first 1,000 resources are shown.");
     }
     let commands: Vec<String> =
         found.items.into_iter().filter_map(|resource| resource.import_command).collect();
@@ -349,13 +349,6 @@ pub(super) fn apply_differences(screen: &Screen, run: &Run) -> Option<String> {
             screen.paint(Tone::Attention, "Warning: after the apply, the cluster differs from the plan:");
         format!("{heading}\n  {}", run.apply_differences.join("\n  "))
     })
-}
-
-/// Prints warnings to stderr.
-pub(crate) fn warn(screen: &Screen, warnings: impl Iterator<Item = String>) {
-    for warning in warnings {
-        screen.note(&format!("{} {warning}", screen.paint(Tone::Attention, "Warning:")));
-    }
 }
 
 pub(super) fn cancelled(run: &Run) -> String {

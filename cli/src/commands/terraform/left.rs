@@ -55,7 +55,7 @@ pub(super) async fn settle(
                 Err(_) => String::new(),
             };
             app.screen
-                .note(&format!("An earlier command left a state that was not uploaded: {path}{serial}"));
+                .tell(&format!("An earlier command left a state that was not uploaded: {path}{serial}"));
             anyhow::ensure!(
                 deliver || confirm("Upload it now?", "--deliver").await?,
                 "the state was not uploaded; run `plumb tf {workspace} --deliver`, or delete {} to discard it",
@@ -68,7 +68,7 @@ pub(super) async fn settle(
             let lock = app.client.call(routes::GET_STATE_LOCK, [&about.workspace_id]).send().await?;
             let lock: StateLock = lock.read()?;
             if lock.lock_id.as_deref() == Some(&id) {
-                app.screen.note(&format!(
+                app.screen.tell(&format!(
                     "An earlier command was killed while holding lock {id}. If Terraform is no longer running, release it: \
                      plumb state rm-lock {workspace}"
                 ));

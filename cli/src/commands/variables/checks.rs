@@ -50,7 +50,7 @@ pub(crate) async fn check(app: &App, owner: &Owner, items: Vec<Value>) -> anyhow
         match read_code(app, id).await {
             Ok(()) => checked = call.send().await?.read()?,
             Err(error) => {
-                app.screen.note(&format!("Variables were not checked against the current code: {error}"));
+                app.screen.tell(&format!("Variables were not checked against the current code: {error}"));
             }
         }
     }

@@ -145,7 +145,7 @@ fn print(screen: &Screen, imported: Imported) -> anyhow::Result<()> {
     let mut table = Table::new(&["KEY", "STATUS", "KIND", "VALUE"]).shrinking("VALUE");
     for item in imported.items {
         if let Some(warning) = item.warning {
-            screen.note(&format!("warning: {}: {warning}", item.key));
+            screen.warn(&format!("{}: {warning}", item.key));
         }
         let value = item.value.unwrap_or_else(|| "(secret)".into());
         let value = item.previous.map(|previous| format!("{previous} -> {value}")).unwrap_or(value);

@@ -108,7 +108,7 @@ pub(crate) async fn run(app: &App, command: AssignCommand) -> anyhow::Result<Out
         selectors.note(&app.screen, &format!("With this change, {name}"));
     }
     for pattern in &assigned.unmatched {
-        app.screen.note(&format!("warning: {pattern} selects no workspace"));
+        app.screen.warn(&format!("{pattern} selects no workspace"));
     }
     if asks {
         let question = format!("Change {} workspace(s)?", assigned.workspaces.len());

@@ -70,8 +70,8 @@ pub(super) fn print_discovered(screen: &Screen, result: &Value) -> anyhow::Resul
         screen.note("The import uses a proposed account or region only with --accept-proposed.");
     }
     for (row, moved) in candidates.iter().filter_map(|row| Some((row, row.get("moved_from")?))) {
-        screen.note(&format!(
-            "warning: workspace {} may have moved from {} to {}, which the import therefore skips. To keep its state:\n  {}\n\
+        screen.warn(&format!(
+            "workspace {} may have moved from {} to {}, which the import therefore skips. To keep its state:\n  {}\n\
              If the directory is unrelated, import it with an entry that sets \"ignore_move\": true.",
             text(moved, "name"),
             text(moved, "path"),
@@ -110,7 +110,7 @@ pub(super) fn print_imported(screen: &Screen, result: &Value) -> anyhow::Result<
     let (foreign, ready): (Vec<&Value>, Vec<&Value>) = created.iter().partition(|row| must_adopt(row));
     if !foreign.is_empty() {
         let lines = foreign.iter().map(|row| format!("  {}: {}\n", NAME.1(row), BACKEND.1(row)));
-        screen.note(&format!(
+        screen.tell(&format!(
             "These workspaces declare another backend. Their runs cannot be approved until the state is adopted:\n{}\
              To copy the existing state: plumb workspace adopt --all (or plumb workspace adopt NAME...)\n\
              To leave it in its backend: plumb workspace update NAME --keep-backend\n\
@@ -152,7 +152,7 @@ pub(crate) fn note_imported(screen: &Screen, result: &Value) {
     let guessed: Vec<String> =
         created.iter().filter(|row| is_guess(row)).map(|row| text(row, "name")).collect();
     if !guessed.is_empty() {
-        screen.note(&format!(
+        screen.tell(&format!(
             "The environment is a guess for: {}. Approval rules depend on it, so approvers see a warning until you \
              confirm or correct it:\n  plumb workspace assign 'PATTERN:environment=NAME'",
             guessed.join(", ")
@@ -199,7 +199,7 @@ pub(crate) fn note_skipped<'v>(screen: &Screen, skipped: impl Iterator<Item = &'
         return;
     }
     for entry in skipped {
-        screen.note(&format!("skipped {}: {}", text(entry, "path"), text(entry, "reason")));
+        screen.tell(&format!("skipped {}: {}", text(entry, "path"), text(entry, "reason")));
     }
     screen.note(
         "To import a skipped directory anyway, list it in a file for plumb workspace import --entries.",
@@ -213,7 +213,7 @@ fn note_settings(screen: &Screen, result: &Value, items: &[Value]) {
         screen
             .note(&format!("Project settings are from {path}. To ignore the file, pass --ignore-atlantis."));
         for warning in texts(file, "warnings") {
-            screen.note(&format!("warning: {path}: {warning}"));
+            screen.warn(&format!("{path}: {warning}"));
         }
     }
     for row in items {
@@ -238,7 +238,7 @@ fn note_warnings(screen: &Screen, items: &[Value]) {
         }
     }
     for (warning, names) in names {
-        screen.note(&format!("warning: {}: {warning}", names.join(", ")));
+        screen.warn(&format!("{}: {warning}", names.join(", ")));
     }
 }
 

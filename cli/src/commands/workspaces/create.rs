@@ -59,12 +59,10 @@ pub(super) async fn run(
     let settings = writes::Settings { basic: body, separate: fields.separate(fields.backend.initial()) };
     let mut created = writes::create(app, settings).await?;
     if let Err(error) = &kind {
-        // Printed even with --quiet: the default may be wrong, and it is permanent.
-        eprintln!(
-            "warning: created a Terraform workspace, because the kind could not be detected.\n\
-             For a Helm release, delete the workspace and create it with --kind helm."
-        );
-        app.screen.note(&format!("Cause: {error}"));
+        app.screen.warn(&format!(
+            "created a Terraform workspace, because the kind could not be detected.\n\
+             For a Helm release, delete the workspace and create it with --kind helm.\nCause: {error}"
+        ));
     }
     if has_repository && fields.repo_ref.is_none() {
         created = default_branch::select(app, created).await?;

@@ -26,8 +26,8 @@ pub(super) async fn select(app: &App, created: Document) -> anyhow::Result<Docum
             call.body(json!({ "repo_ref": branch })).send().await
         }
         Err(error) => {
-            app.screen.note(&format!(
-                "warning: {error}\nThe workspace uses the branch {}. To change it: plumb workspace update {} --repo-ref REF",
+            app.screen.warn(&format!(
+                "{error}\nThe workspace uses the branch {}. To change it: plumb workspace update {} --repo-ref REF",
                 workspace.repo_ref, app.named(&workspace.id).await
             ));
             Ok(created)

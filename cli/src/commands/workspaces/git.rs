@@ -9,7 +9,7 @@ use super::{find_id, find_ids};
 use crate::api::views::{PullRequest, Repository, Workspace, WorkspaceGit};
 use crate::api::{Page, given, routes};
 use crate::app::App;
-use crate::commands::{replacement, runs};
+use crate::commands::replacement;
 use crate::outcome::Outcome;
 use crate::output::{Screen, facts};
 
@@ -123,6 +123,6 @@ fn describe(screen: &Screen, git: WorkspaceGit) -> anyhow::Result<()> {
         ("latest push run", git.push_run_id),
         ("held by pull request", git.held_by_pull_request_id),
     ]))?;
-    runs::warn(screen, git.warnings.into_iter());
+    screen.warn_all(git.warnings);
     Ok(())
 }

@@ -169,14 +169,14 @@ async fn with_check(
         .await?;
     let (_, task) = tasks::wait(app, &started, "scanning the repository").await?;
     if task.result.unwrap_or_default()["state_probes"].is_array() {
-        app.screen.note(
+        app.screen.tell(
             "The check runs this repository's code with plan credentials and the business unit's variables.",
         );
         let more =
             json!({ "pool": args.pool, "backend_config": BTreeMap::from_iter(args.backend_config.clone()) });
         body.insert("state_check_id".into(), super::state_checks::run(app, &task.id, more).await?.into());
     } else {
-        app.screen.note("No state was checked: the server found no backend that it can list.");
+        app.screen.tell("No state was checked: the server found no backend that it can list.");
     }
     Ok(body)
 }

@@ -39,10 +39,10 @@ pub(crate) async fn run(app: &App, created: &[Value]) -> anyhow::Result<()> {
         ));
     }
     if !manual.is_empty() {
-        app.screen.note(&format!("Not opted in, because autoplan is disabled: {}", names(&manual)));
+        app.screen.tell(&format!("Not opted in, because autoplan is disabled: {}", names(&manual)));
     }
     for warning in warnings {
-        app.screen.note(&format!("warning: {warning}"));
+        app.screen.warn(&warning);
     }
     Ok(())
 }
@@ -55,7 +55,7 @@ pub(super) fn offer(screen: &Screen, result: &Value) {
     }
     let wanted = created.iter().filter(|row| row["autoplan_disabled"] != true);
     let commands = wanted.map(|row| format!("\n  plumb workspace git {} --enable", text(row, "name")));
-    screen.note(&format!(
+    screen.tell(&format!(
         "The repository is connected, but these workspaces are not opted in, so pushes and pull requests start no runs in \
          them: {}. Import with --opt-in, or opt them in now:{}",
         names(&created),

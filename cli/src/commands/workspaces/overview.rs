@@ -90,7 +90,7 @@ fn print(
     Deployment { applied, incomplete_run_id, release }: Deployment,
 ) -> anyhow::Result<()> {
     if let Some(run) = incomplete_run_id.map(|id| screen.named(&id)) {
-        screen.note(&format!("Run {run} stopped during its apply, and may have changed what is deployed."));
+        screen.tell(&format!("Run {run} stopped during its apply, and may have changed what is deployed."));
     }
     let Some(applied) = applied else { return screen.print("No apply has succeeded yet.") };
     let upload = applied.upload.as_ref().map(Upload::label);

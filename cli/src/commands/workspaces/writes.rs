@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 use crate::api::views::Workspace;
 use crate::api::{ApiError, Document, given, routes};
 use crate::app::App;
-use crate::output::{Screen, plain};
+use crate::output::Screen;
 
 /// The settings of a write, under the API's names.
 pub(super) struct Settings {
@@ -74,10 +74,7 @@ pub(super) async fn update(app: &App, current: &Document, settings: Settings) ->
 pub(crate) fn report(app: &App, document: Document) -> anyhow::Result<Document> {
     let Consequences { selectors, warnings } = document.read()?;
     selectors.note(&app.screen, "The workspace");
-    for warning in warnings {
-        // Printed even with --quiet: it is about who can use the workspace's credentials.
-        eprintln!("warning: {}", plain(&warning));
-    }
+    app.screen.warn_all(warnings);
     Ok(document)
 }
 
@@ -91,7 +88,7 @@ impl SelectorChanges {
         ] {
             let lines = Vec::from_iter(selections.iter().map(|one| one.summary.as_str()));
             if !lines.is_empty() {
-                screen.note(&format!("{subject} {what}:\n  {}", lines.join("\n  ")));
+                screen.tell(&format!("{subject} {what}:\n  {}", lines.join("\n  ")));
             }
         }
     }

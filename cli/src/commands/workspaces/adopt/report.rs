@@ -169,12 +169,12 @@ impl Report {
             screen.print(&format!("Not searched for readers, because it cannot be fetched: {url}"))?;
         }
         if self.items.iter().any(|item| item.source.is_some() && item.effect.is_some()) {
-            screen.note(
+            screen.tell(
                 "Adoption does not lock the old state. Stop everything that applies with it, and remove the backend block.",
             );
         }
         if self.items.iter().flat_map(|item| &item.readers).any(|reader| !reader.is_served) {
-            screen.note(
+            screen.tell(
                 "Runs do not update the old state. Allow each reader's workspace with `plumb workspace share-state`: its runs \
                  then get the current outputs. A tfe_outputs data source also needs `plumb module alias add HOST/ORG`. A \
                  reader that runs outside Plumbline must be changed to read the address that `plumb backend-config` prints.",
