@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use plumbline_formats::notices::Notice;
+use plumbline_formats::notices::{MISSING_ARCHIVE, Notice};
 use plumbline_formats::protocol::{ApplyBegun, ApplyDone, ArtifactKind, TouchedResource};
 use plumbline_formats::runs::step_names as names;
 use plumbline_state_proxy::{Backing, Child, Delivery, Live, MemoryFile, StateProxy, Upstream, check_file};
@@ -112,7 +112,7 @@ async fn prepare<'a>(session: &'a Session, proxy: &StateProxy, log: &Log) -> Res
         git::working_dir(&session.layout.repo, &session.bundle.source.working_dir)?
     } else {
         log.warning(Notice::warning(
-            "missing_archive",
+            MISSING_ARCHIVE,
             "this plan has no archived working directory, so its commit and modules are downloaded again",
         ));
         terraform::clone(session, log).await?.0

@@ -6,7 +6,7 @@
 use std::path::Path;
 
 use nix::sys::statvfs::statvfs;
-use plumbline_formats::notices::Notice;
+use plumbline_formats::notices::{DISK_FULL, Notice};
 
 use crate::error::StepError;
 use crate::logs::Log;
@@ -29,7 +29,7 @@ pub(crate) fn explain_step(error: StepError, log: &Log, directories: &[&Path]) -
         else {
             return text;
         };
-        log.notice(Notice::error("disk_full", cause).remedy(REMEDY));
+        log.notice(Notice::error(DISK_FULL, cause).remedy(REMEDY));
         with_cause(cause, text)
     })
 }

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use plumbline_formats::configurations::{Encryption, read_files};
-use plumbline_formats::notices::Notice;
+use plumbline_formats::notices::{Notice, UNUSED_VARIABLE};
 use plumbline_formats::protocol::{Bundle, Variable};
 use plumbline_formats::variables::environment::INPUT_PREFIX;
 use plumbline_formats::variables::hcl;
@@ -93,7 +93,7 @@ pub(crate) fn warn_if_ignored(bundle: &Bundle, tool: &str, log: &Log) {
             format!("{VARIABLE} has no effect with Terraform: the state and the plan are not encrypted");
         let remedy =
             "Select OpenTofu with `plumb workspace update WORKSPACE --tool tofu`, or remove the variable";
-        log.warning(Notice::warning("unused_variable", summary).remedy(remedy));
+        log.warning(Notice::warning(UNUSED_VARIABLE, summary).remedy(remedy));
     }
 }
 

@@ -9,7 +9,7 @@ use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use plumbline_formats::notices::{Notice, Notices};
+use plumbline_formats::notices::{LOG_TRUNCATED, Notice, Notices};
 
 use crate::backlog::Backlog;
 use crate::child::keep_end;
@@ -156,7 +156,7 @@ impl Log {
         let text = self.text();
         let mut notices = text.notices.clone();
         if text.left_out > 0 {
-            notices.push(Notice::warning("log_truncated", LOG_CUT));
+            notices.push(Notice::warning(LOG_TRUNCATED, LOG_CUT));
         }
         notices
     }

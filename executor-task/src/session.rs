@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use plumbline_formats::notices::{Notice, Notices};
+use plumbline_formats::notices::{Notice, Notices, POST_APPLY_FAILED};
 use plumbline_formats::protocol::batches::{BatchedReport, StepChange};
 use plumbline_formats::protocol::extras::RunExtras;
 use plumbline_formats::protocol::{Bundle, PlanReference, RunPhase, StepReport, StepStatus};
@@ -251,7 +251,7 @@ fn failure_after_apply(step: &str, outcome: &str, error: &StepError) -> Option<N
     let is_due =
         [names::AFTER_APPLY, names::OUTPUT, names::HELM_STATUS].contains(&step) && error.kind().is_some();
     let summary = format!("The changes were applied, but the step {step} {outcome}: {error}");
-    is_due.then(|| Notice::error("post_apply_failed", summary))
+    is_due.then(|| Notice::error(POST_APPLY_FAILED, summary))
 }
 
 /// A report with a status and nothing else.

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use plumbline_formats::configurations::Encryption;
-use plumbline_formats::notices::Notice;
+use plumbline_formats::notices::{IGNORED_SETTING, Notice};
 use plumbline_formats::protocol::{RunCommand, RunPhase};
 use plumbline_state_proxy::{Backing, StateProxy};
 use serde_json::Value;
@@ -140,7 +140,7 @@ pub(crate) fn load_configuration(
                 let remedy = line.map(|line| format!("Correct or remove line {line}"));
                 log.warning(Notice {
                     remedy,
-                    ..Notice::warning("ignored_setting", format!("{name}: {warning}"))
+                    ..Notice::warning(IGNORED_SETTING, format!("{name}: {warning}"))
                 });
             }
             Ok(Some(found))

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
 pub(crate) use checks::{Checked, check_downloads};
-use plumbline_formats::notices::Notice;
+use plumbline_formats::notices::{ASSUMED_VERSION, Notice};
 pub(crate) use releases::checksum_file;
 use semver::Version;
 pub(crate) use sources::Sources;
@@ -115,7 +115,7 @@ pub(crate) async fn provide(session: &Session, log: &Log, wish: &Wish) -> Result
                     "{host} has no version index with a match for {wanted}, so the run uses {name} {version}, which may \
                      not be the newest match; set an exact tool version, or add an index to the mirror"
                 );
-                log.warning(Notice::warning("assumed_version", summary));
+                log.warning(Notice::warning(ASSUMED_VERSION, summary));
             }
             return obtain(session, log, &wish.name, &version).await;
         }

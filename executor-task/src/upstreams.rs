@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use plumbline_formats::configurations::{Module, StateIdentity, read_files, tfe_readers, upstream_reads};
-use plumbline_formats::notices::{Notice, OUTDATED_UPSTREAM_OUTPUTS};
+use plumbline_formats::notices::{ADOPTED_UPSTREAM_STATE, Notice, OUTDATED_UPSTREAM_OUTPUTS};
 use plumbline_formats::protocol::{AdoptedUpstream, AdoptedUpstreams, RunCommand, UpstreamLocations};
 
 use crate::error::StepError;
@@ -110,7 +110,7 @@ fn notice(upstream: &AdoptedUpstream, address: &str) -> Notice {
     let (code, effect) = if *is_outdated {
         (OUTDATED_UPSTREAM_OUTPUTS, "whose outputs have changed since")
     } else {
-        ("adopted_upstream_state", "so it will miss the next change to the outputs")
+        (ADOPTED_UPSTREAM_STATE, "so it will miss the next change to the outputs")
     };
     let summary = format!(
         "{address} reads {location}, the state from before the adoption of workspace {workspace}, {effect}"

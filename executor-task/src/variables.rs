@@ -12,7 +12,7 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use plumbline_formats::notices::Notice;
+use plumbline_formats::notices::{Notice, UNUSED_VARIABLE};
 use plumbline_formats::protocol::{Bundle, RunPhase, Variable};
 use plumbline_formats::variables::{hcl, helm};
 
@@ -174,7 +174,6 @@ fn declared(session: &Session, tool: &str, directory: &Path) -> Option<BTreeSet<
 }
 
 /// Notice code of a variable that has no effect.
-const UNUSED: &str = "unused_variable";
 
 /// Warns of variables of the run or its workspace that have no effect.
 fn warn_of_unused(bundle: &Bundle, is_declared: impl Fn(&str) -> bool, log: &Log) {
@@ -182,7 +181,7 @@ fn warn_of_unused(bundle: &Bundle, is_declared: impl Fn(&str) -> bool, log: &Log
         bundle.variables.iter().filter(|one| one.warn_if_unused && !is_declared(&one.key))
     {
         let summary = format!("the variable {key} has no effect: the root module does not declare it");
-        log.warning(Notice::warning(UNUSED, summary).remedy(
+        log.warning(Notice::warning(UNUSED_VARIABLE, summary).remedy(
             "Correct its name, declare it, or set it as an environment variable if a provider reads it",
         ));
     }
@@ -195,7 +194,7 @@ fn warn_of_unused(bundle: &Bundle, is_declared: impl Fn(&str) -> bool, log: &Log
             continue;
         };
         log.warning(Notice::warning(
-            UNUSED,
+            UNUSED_VARIABLE,
             format!("the environment variable {key} has no effect: {reason}"),
         ));
     }
@@ -207,7 +206,7 @@ pub(crate) fn warn_of_helm(bundle: &Bundle, log: &Log) {
     let own = all.filter(|one| one.warn_if_unused).map(|one| one.key.as_str());
     let keys: Vec<&str> = own.filter(|key| !helm::is_value(key)).collect();
     if !keys.is_empty() {
-        log.warning(Notice::warning(UNUSED, format!(
+        log.warning(Notice::warning(UNUSED_VARIABLE, format!(
             "Terraform and environment variables have no effect in a Helm workspace ({}): to set a chart value, use a key \
              such as helm:auth.password",
             keys.join(", ")

@@ -9,7 +9,7 @@ use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
 use plumbline_formats::configurations::{read_files, set_workspace_name};
-use plumbline_formats::notices::Notice;
+use plumbline_formats::notices::{DEFAULT_WORKSPACE_NAME, Notice};
 
 use crate::error::StepError;
 use crate::files::read_left_by_child;
@@ -72,7 +72,7 @@ pub(crate) fn set(
         let workspace = session.workspace_argument();
         let remedy =
             format!("Set the name with `plumb workspace update {workspace} --terraform-workspace NAME`");
-        log.warning(Notice::warning("default_workspace_name", summary).remedy(remedy));
+        log.warning(Notice::warning(DEFAULT_WORKSPACE_NAME, summary).remedy(remedy));
     }
     let Some(name) = to_substitute(session).filter(|_| !users.is_empty()) else { return Ok(()) };
     // Several modules may link to one file.

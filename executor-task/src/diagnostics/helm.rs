@@ -1,6 +1,6 @@
 //! The notices of one call of Helm 3 or 4, from its masked standard error.
 
-use plumbline_formats::notices::Notice;
+use plumbline_formats::notices::{HELM_ERROR, HELM_WARNING, Notice};
 use plumbline_formats::releases::{ChartSource, ReleaseSettings};
 
 use super::{Directories, between, leading_number, unexplained};
@@ -45,7 +45,7 @@ pub(crate) fn warnings<'a>(sources: &'a Sources<'_>, output: &'a str) -> impl It
     texts.map(|text| {
         // Helm appends the value that it ignores, in parentheses.
         let summary = text.split(" (").next().unwrap_or_default();
-        let notice = Notice::warning("helm_warning", sources.shown(summary));
+        let notice = Notice::warning(HELM_WARNING, sources.shown(summary));
         if summary == text { notice } else { notice.detail(sources.shown(&text)) }
     })
 }
@@ -79,7 +79,7 @@ pub(crate) fn error(sources: &Sources<'_>, command: &str, ended: &mut Ended, out
 }
 
 fn failure(summary: &str) -> Notice {
-    Notice::error("helm_error", summary)
+    Notice::error(HELM_ERROR, summary)
 }
 
 /// Helm 3 and 4 and the Kubernetes client each have their own format.

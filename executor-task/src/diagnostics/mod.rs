@@ -13,7 +13,7 @@ mod tests;
 
 use std::path::{Path, PathBuf};
 
-use plumbline_formats::notices::Notice;
+use plumbline_formats::notices::{Notice, TOOL_FAILED, TOOL_KILLED};
 
 use crate::child::Ended;
 use crate::session::Session;
@@ -47,7 +47,7 @@ fn unexplained(command: &str, ended: &Ended, log: &str) -> Notice {
     let log = &log[log.ceil_char_boundary(log.len().saturating_sub(END_BYTES_MAX))..];
     let lines: Vec<&str> = log.lines().collect();
     let end = lines[lines.len().saturating_sub(END_LINES_MAX)..].join("\n");
-    let code = if ended.signal.is_some() { "tool_killed" } else { "tool_failed" };
+    let code = if ended.signal.is_some() { TOOL_KILLED } else { TOOL_FAILED };
     let notice = Notice::error(code, format!("{command} {}", ended.describe())).detail(end);
     if ended.may_lack_memory() { notice.remedy(remedies::MORE_MEMORY) } else { notice }
 }

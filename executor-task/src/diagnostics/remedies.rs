@@ -1,6 +1,6 @@
 //! What to do in Plumbline about a Terraform error whose own advice is missing or meant for a terminal.
 
-use plumbline_formats::notices::Notice;
+use plumbline_formats::notices::{DECRYPTION_FAILED, Notice, PROVIDER_KILLED, SHARED_OUTPUTS_WITHHELD};
 use plumbline_formats::variables::credentials::looks_secret;
 
 use super::terraform::{Diagnostic, Workspace};
@@ -82,7 +82,7 @@ pub(super) fn explain_failed_decryption(errors: &mut [Notice]) {
     for error in
         errors.iter_mut().filter(|error| error.detail.iter().chain([&error.summary]).any(is_about_key))
     {
-        "decryption_failed".clone_into(&mut error.code);
+        DECRYPTION_FAILED.clone_into(&mut error.code);
         "the state or plan cannot be decrypted with this passphrase or key".clone_into(&mut error.summary);
         error.remedy = Some(
             "Correct the variable that holds it. After a rotation, keep the old key as a fallback method."
@@ -100,7 +100,7 @@ pub(super) fn explain_lost_provider(errors: &mut [Notice]) {
         return;
     }
     for error in errors.iter_mut().filter(|error| mentions(error, LOST_PROVIDER)) {
-        "provider_killed".clone_into(&mut error.code);
+        PROVIDER_KILLED.clone_into(&mut error.code);
         error.summary += ": the provider was probably killed because the executor ran out of memory";
         error.remedy = Some(MORE_MEMORY.to_owned());
     }
@@ -110,7 +110,7 @@ pub(super) fn explain_lost_provider(errors: &mut [Notice]) {
 pub(super) fn explain_withheld_outputs(errors: &mut [Notice]) {
     // An error about the workspace's own state has a prefix.
     for error in errors.iter_mut().filter(|error| error.summary == "Unexpected HTTP response code 409") {
-        "shared_outputs_withheld".clone_into(&mut error.code);
+        SHARED_OUTPUTS_WITHHELD.clone_into(&mut error.code);
         error.summary += ": a terraform_remote_state read was refused, because the source workspace first wrote or shared \
                           its sensitive outputs after this run started, and the run cannot redact them";
         error.remedy = Some(

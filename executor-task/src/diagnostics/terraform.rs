@@ -3,7 +3,9 @@
 use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use plumbline_formats::notices::{Notice, NoticeSeverity, Notices};
+use plumbline_formats::notices::{
+    CHECK_FAILED, Notice, NoticeSeverity, Notices, TERRAFORM_ERROR, TERRAFORM_WARNING,
+};
 use plumbline_formats::protocol::Variable;
 use serde_json::Value;
 
@@ -158,7 +160,7 @@ impl<'a> Diagnostics<'a> {
         let end = self.workspace.directories.strip(&String::from_utf8_lossy(&self.collected().end));
         if errors.is_empty() {
             errors.extend(
-                state_error(&end).map(|line| Notice::error("terraform_error", line).detail(end.trim())),
+                state_error(&end).map(|line| Notice::error(TERRAFORM_ERROR, line).detail(end.trim())),
             );
         }
         remedies::explain_failed_decryption(&mut errors);
@@ -246,9 +248,9 @@ impl Workspace<'_> {
         let file = diagnostic.position.as_ref().map_or("", |(file, _)| file);
         let is_generated = Path::new(file).starts_with(&self.directories.generated);
         let code = match diagnostic.is_error {
-            true => "terraform_error",
-            false if diagnostic.summary == "Check block assertion failed" => "check_failed",
-            false => "terraform_warning",
+            true => TERRAFORM_ERROR,
+            false if diagnostic.summary == "Check block assertion failed" => CHECK_FAILED,
+            false => TERRAFORM_WARNING,
         };
         let mut notice = Notice::warning(code, &diagnostic.summary);
         notice.severity = if diagnostic.is_error { NoticeSeverity::Error } else { NoticeSeverity::Warning };

@@ -6,7 +6,7 @@ use std::io::BufReader;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
-use plumbline_formats::notices::Notice;
+use plumbline_formats::notices::{Notice, STATE_NOT_COPIED};
 use plumbline_formats::protocol::external::{ExternalReport, ExternalVerdict, StateContent};
 use plumbline_formats::protocol::{PlanDone, StateUploadAnswer, StateUploadBegin};
 use plumbline_state_proxy::{StateProxy, digests, transfers};
@@ -104,7 +104,7 @@ pub(crate) async fn copy_applied(
         Err(error) => error.to_string(),
     };
     log.warning(
-        Notice::warning("state_not_copied", "the state could not be verified after the apply").detail(why),
+        Notice::warning(STATE_NOT_COPIED, "the state could not be verified after the apply").detail(why),
     );
     false
 }
@@ -192,7 +192,7 @@ async fn send(session: &Session, report: &ExternalReport, log: &Log) -> Result<O
         }
     }
     let summary = "Plumbline's copy of the state was not updated, so search and the inventory are outdated";
-    log.warning(Notice::warning("state_not_copied", summary).detail(why));
+    log.warning(Notice::warning(STATE_NOT_COPIED, summary).detail(why));
     Ok(None)
 }
 

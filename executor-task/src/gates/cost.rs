@@ -6,7 +6,7 @@ use std::path::Path;
 
 use plumbline_formats::costs::{self, Catalogue, CostReport, PricedPlan, RunRegions, infracost};
 use plumbline_formats::gates::{GateKind, GateMode, conclude};
-use plumbline_formats::notices::Notice;
+use plumbline_formats::notices::{NO_COST_ESTIMATE, Notice};
 use plumbline_formats::protocol::ArtifactKind;
 use plumbline_formats::runs::step_names as names;
 use serde_json::{Value, json};
@@ -54,7 +54,7 @@ impl Gates<'_> {
                     Err(error) if error.is_stop() => return Err(error),
                     Err(error) => {
                         log.line(&format!("No cost estimate: {error}"));
-                        let notice = Notice::warning("no_cost_estimate", "The cost could not be estimated");
+                        let notice = Notice::warning(NO_COST_ESTIMATE, "The cost could not be estimated");
                         log.notice(notice.detail(error.to_string()));
                     }
                 }

@@ -8,7 +8,7 @@ mod scrubber;
 use std::path::Path;
 
 use plumbline_formats::gates::{Finding, GateKind, Severity};
-use plumbline_formats::notices::Notice;
+use plumbline_formats::notices::{Notice, POLICY_NOT_APPLIED, POLICY_PARTLY_APPLIED};
 use plumbline_formats::protocol::PolicyRepository;
 use plumbline_formats::runs::step_names as names;
 use plumbline_policy::{Engine, Limits, Policy, PolicyError, Request, Unapplied, UnappliedEffect, bundled};
@@ -161,13 +161,13 @@ fn is_skipped(package: &Unapplied) -> bool {
 fn notices(report: &plumbline_policy::Report) -> Vec<Notice> {
     let unapplied: Vec<&Unapplied> = report.unapplied.iter().filter(|one| !is_skipped(one)).collect();
     let whole = unapplied.iter().map(|Unapplied { policy, reason, .. }| {
-        Notice::warning("policy_not_applied", format!("Policy {policy} could not check this run: {reason}"))
+        Notice::warning(POLICY_NOT_APPLIED, format!("Policy {policy} could not check this run: {reason}"))
     });
     let partly = report.warnings.chunk_by(|one, other| one.policy == other.policy).filter_map(|warnings| {
         let policy = &warnings[0].policy;
         let summary = format!("Policy {policy} may not get the input or data that it reads");
         let texts: Vec<&str> = warnings.iter().map(|warning| warning.text.as_str()).collect();
-        let notice = Notice::warning("policy_partly_applied", summary).detail(texts.join("\n"));
+        let notice = Notice::warning(POLICY_PARTLY_APPLIED, summary).detail(texts.join("\n"));
         unapplied.iter().all(|one| one.policy != *policy).then_some(notice)
     });
     whole.chain(partly).map(|notice| notice.remedy(INPUT_REMEDY)).collect()

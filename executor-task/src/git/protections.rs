@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use plumbline_formats::notices::Notice;
+use plumbline_formats::notices::{NEWER_PROTECTION, Notice};
 use plumbline_formats::protocol::RunCommand;
 use plumbline_formats::terragrunt::{Origin, UNIT_FILE};
 
@@ -46,7 +46,7 @@ pub(super) async fn compare(session: &Session, log: &Log, commit: &str) -> Resul
         }
     };
     let remedy = format!("To destroy with the current code, start the run with --branch {branch}");
-    log.warning(Notice::warning("newer_protection", summary).remedy(remedy));
+    log.warning(Notice::warning(NEWER_PROTECTION, summary).remedy(remedy));
     Ok(())
 }
 

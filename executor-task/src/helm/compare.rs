@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use plumbline_formats::notices::{Notice, UNUSED_SETTING};
+use plumbline_formats::notices::{HELM_ERROR, Notice, UNUSED_SETTING};
 use plumbline_formats::protocol::RunCommand;
 use plumbline_formats::releases::{
     Action, ClaimDeletion, Evidence, Fact, History, HookObjects, LiveRelease, Manifest, Object, ObjectKey,
@@ -132,7 +132,7 @@ pub(super) async fn compare_render(
     let (rendered, last, interrupted) = manifests(renderer, finds_generated).await?;
     let compared = compare_manifests(client, api, release, history, rendered, last, interrupted).await;
     match &compared {
-        Err(CompareError::Refused(why)) => log.notice(Notice::error("helm_error", why)),
+        Err(CompareError::Refused(why)) => log.notice(Notice::error(HELM_ERROR, why)),
         Ok(Compared { rendered: Some(rendered), .. }) if finds_generated => {
             warn_of_unused(client, rendered, log)
         }

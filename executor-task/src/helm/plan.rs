@@ -2,7 +2,7 @@
 
 use plumbline_formats::effects::Effects;
 use plumbline_formats::gates::{GateKind, GateMode};
-use plumbline_formats::notices::{ABANDONED_CLAIM, Notice};
+use plumbline_formats::notices::{ABANDONED_CLAIM, HELM_LINT, HELM_OBJECT, Notice};
 use plumbline_formats::plans::{EffectBuilder, Sources};
 use plumbline_formats::protocol::{PlanDone, RunCommand};
 use plumbline_formats::releases::{
@@ -82,7 +82,7 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
             match client.guarded(&settings.release, Some(&package)).helm(log, args, Reach::Files).await {
                 // Lint has no cluster, and rejects charts that Helm installs. The dry run decides.
                 Err(StepError::Permanent(_)) => {
-                    log.warning(Notice::warning("helm_lint", "helm lint reported errors; see the step's log"))
+                    log.warning(Notice::warning(HELM_LINT, "helm lint reported errors; see the step's log"))
                 }
                 other => other?,
             }
@@ -196,7 +196,7 @@ async fn compare(
 
 fn warn(Compared { plan, claim_uses, evidence, .. }: &Compared, log: &Log) {
     for warning in plan.facts.iter().filter_map(Fact::as_warning) {
-        log.warning(Notice::warning("helm_object", warning));
+        log.warning(Notice::warning(HELM_OBJECT, warning));
     }
     for why in claim_uses.abandoned(plan) {
         log.warning(Notice::warning(ABANDONED_CLAIM, why));
@@ -206,7 +206,7 @@ fn warn(Compared { plan, claim_uses, evidence, .. }: &Compared, log: &Log) {
             && after["spec"]["replicas"].as_u64() < before["spec"]["replicas"].as_u64()
             && let Some(why) = scaled_away(&change.key, after, &evidence.claims)
         {
-            log.warning(Notice::warning("helm_object", why));
+            log.warning(Notice::warning(HELM_OBJECT, why));
         }
     }
 }

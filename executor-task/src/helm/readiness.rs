@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use plumbline_formats::notices::Notice;
+use plumbline_formats::notices::{HELM_ERROR, Notice};
 use plumbline_formats::releases::{Manifest, Object, ObjectKey, Patience, ReleaseName, failure, unready};
 use serde_json::Value;
 use tokio::sync::oneshot;
@@ -130,7 +130,7 @@ pub(super) async fn explained(
             if shown.len() > NAMED_MAX {
                 named = format!("{named} and {} more", shown.len() - NAMED_MAX);
             }
-            log.notice(Notice::error("helm_error", format!("not ready: {named}")));
+            log.notice(Notice::error(HELM_ERROR, format!("not ready: {named}")));
             // Before Helm's long message, so that a shortened error still has the cause.
             let (command, message) = cause.split_once(": ").unwrap_or((&cause, ""));
             Err(StepError::Permanent(format!("{command}: not ready: {named}; {message}")))

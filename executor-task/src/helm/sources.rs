@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use plumbline_formats::notices::Notice;
+use plumbline_formats::notices::{IGNORED_SETTING, Notice};
 use plumbline_formats::releases::{ChartSource, ReleaseSettings};
 use plumbline_formats::yaml::{self, Dialect};
 use serde::Deserialize;
@@ -77,7 +77,7 @@ fn warn_of_unlisted_values(repo: &Path, working_dir: &str, log: &Log) {
         && !exists("Chart.yaml")
     {
         let notice = Notice::warning(
-            "ignored_setting",
+            IGNORED_SETTING,
             format!("{name} is not used, because helm.values does not list it"),
         );
         log.warning(notice.remedy(format!("Add `values: [{name}]` to the helm block of plumbline.yaml.")));

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use plumbline_formats::notices::Notice;
+use plumbline_formats::notices::{MISSING_DEPENDENCY, Notice};
 
 use super::rendered::Rendered;
 use crate::links;
@@ -29,7 +29,7 @@ pub(super) fn missing(
         format!("The workspace does not depend on {names}, but its unit does, so it can apply too early");
     let remedy = "Once the tracked branch has the dependency, run `plumb workspace import` again. If its path is computed, \
                   use `plumb workspace git NAME --depends-on UPSTREAM`";
-    Some(Notice::warning("missing_dependency", summary).remedy(remedy))
+    Some(Notice::warning(MISSING_DEPENDENCY, summary).remedy(remedy))
 }
 
 #[cfg(test)]

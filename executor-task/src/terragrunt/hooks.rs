@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::ffi::OsString;
 
 use plumbline_formats::effects::{self, ApplyCommand};
-use plumbline_formats::notices::{Notice, TERRAGRUNT_HOOK};
+use plumbline_formats::notices::{Notice, TERRAGRUNT_HOOK, TOOL_FAILED};
 use plumbline_formats::terragrunt::commands::DEFERRED;
 use plumbline_state_proxy::StateProxy;
 use serde::{Deserialize, Serialize};
@@ -181,7 +181,7 @@ impl Shell<'_> {
         let ended = self.run(hook.working_dir.as_deref().unwrap_or("."), &command, variables, output).await?;
         ended.require_success(&format!("the Terragrunt hook {:?}", hook.name)).inspect_err(|error| {
             if ended.stop.is_none() && !ended.last_lines().is_empty() {
-                log.notice(Notice::error("tool_failed", error.to_string()).detail(ended.last_lines()));
+                log.notice(Notice::error(TOOL_FAILED, error.to_string()).detail(ended.last_lines()));
             }
         })
     }

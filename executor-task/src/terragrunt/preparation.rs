@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use nix::sys::signal::Signal;
-use plumbline_formats::notices::{MOCK_OUTPUTS, Notice, UNIT_EXCLUDED};
+use plumbline_formats::notices::{EXCLUDED_FROM_GROUP, IGNORED_SETTING, MOCK_OUTPUTS, Notice, UNIT_EXCLUDED};
 use plumbline_formats::protocol::RunCommand;
 use plumbline_formats::terragrunt::References;
 use plumbline_formats::variables::environment::INPUT_PREFIX;
@@ -242,7 +242,7 @@ impl<'a: 'b, 'b> Preparation<'a, 'b> {
         }
         let summary =
             format!("Pushes, schedules and `terragrunt run --all` skip this workspace, because {why}");
-        Ok(rendered.excludes(command, true).then(|| Notice::warning("excluded_from_group", summary)))
+        Ok(rendered.excludes(command, true).then(|| Notice::warning(EXCLUDED_FROM_GROUP, summary)))
     }
 
     /// Stops a run whose saved plan lacks what Terragrunt would apply. A plan-only run gets a warning.
@@ -267,7 +267,7 @@ impl<'a: 'b, 'b> Preparation<'a, 'b> {
             }
             warnings.push(why);
         }
-        Ok(warnings.into_iter().map(|summary| Notice::warning("ignored_setting", summary)).collect())
+        Ok(warnings.into_iter().map(|summary| Notice::warning(IGNORED_SETTING, summary)).collect())
     }
 
     /// Why there is no plan. Also notes the upstream units that may be the reason.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use plumbline_formats::notices::{Notice, UNUSED_SETTING};
+use plumbline_formats::notices::{DISABLED_DEPENDENCY, IGNORED_SETTING, Notice, UNUSED_SETTING};
 use plumbline_formats::terragrunt::mocks::MARKER;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
@@ -225,7 +225,7 @@ impl Rendered {
         let has =
             |commands: &Option<Vec<String>>, wanted: &str| commands.iter().flatten().any(|one| one == wanted);
         let notice = |is_harmless: bool, what: &str| {
-            let code = if is_harmless { UNUSED_SETTING } else { "ignored_setting" };
+            let code = if is_harmless { UNUSED_SETTING } else { IGNORED_SETTING };
             Notice::warning(code, format!("The run ignores {what}"))
         };
         // Error handling acts only after a command has failed.
@@ -249,7 +249,7 @@ impl Rendered {
         let constants = disabled.map(|(name, _)| {
             let summary =
                 format!("The dependency {name:?} is disabled, so its mock_outputs are applied as constants");
-            Notice::warning("disabled_dependency", summary)
+            Notice::warning(DISABLED_DEPENDENCY, summary)
         });
         ignored.into_iter().chain(constants).collect()
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use plumbline_formats::configurations::{VersionConstraint, is_configuration_file, tf_name, tool_versions};
-use plumbline_formats::notices::{Notice, UNUSED_SETTING};
+use plumbline_formats::notices::{IGNORED_SETTING, Notice, UNUSED_SETTING};
 use plumbline_formats::protocol;
 use semver::Version;
 
@@ -73,7 +73,7 @@ impl Wish {
             let summary = format!(
                 "{file} pins OpenTofu, but the run uses Terraform; run `plumb workspace update WORKSPACE --tool tofu`"
             );
-            log.warning(Notice::warning("ignored_setting", summary));
+            log.warning(Notice::warning(IGNORED_SETTING, summary));
         }
         let entries = std::fs::read_dir(directory)
             .map_err(StepError::machine("failed to list the working directory"))?;
@@ -89,7 +89,7 @@ impl Wish {
             if !names.contains(&twin) {
                 return Err(StepError::Permanent(summary));
             }
-            log.warning(Notice::warning("ignored_setting", summary));
+            log.warning(Notice::warning(IGNORED_SETTING, summary));
         }
         Ok(())
     }

@@ -12,6 +12,7 @@ pub mod guard;
 pub mod idempotency;
 mod lambda_payloads;
 pub mod layers;
+mod notices;
 pub mod openapi;
 pub mod problem;
 mod refresh_cookie;

@@ -24,6 +24,7 @@ use utoipa::openapi::{
 };
 use utoipa_axum::router::OpenApiRouter;
 
+use crate::notices::{self, WriteNotices};
 use crate::problem::Problem;
 use crate::routes::gates::RunFindings;
 use crate::routes::runs::RunDetail;
@@ -93,7 +94,13 @@ fn complete(document: &mut OpenApi) {
     components
         .schemas
         .extend(TaskResults::openapi().components.into_iter().flat_map(|results| results.schemas));
-    add_run_notices(components);
+    components
+        .schemas
+        .extend(RunDetails::openapi().components.into_iter().flat_map(|details| details.schemas));
+    add_fields(components, "Run", RunNotices::schema(), Some("Only in `GET /runs/{id}`."));
+    for name in notices::SCHEMAS {
+        add_fields(components, name, WriteNotices::schema(), None);
+    }
     for (path, item) in &mut document.paths.paths {
         if let Some(operation) = item.get.as_mut().filter(|_| etag::POLLED.contains(&path.as_str())) {
             let cached = ParameterBuilder::new()
@@ -109,17 +116,16 @@ fn complete(document: &mut OpenApi) {
     }
 }
 
-/// Generated clients know the response of `GET /runs/{id}` as `Run`, so its notices are optional fields of that schema.
-fn add_run_notices(components: &mut Components) {
-    components
-        .schemas
-        .extend(RunDetails::openapi().components.into_iter().flat_map(|details| details.schemas));
-    if let Some(RefOr::T(Schema::AllOf(run))) = components.schemas.get_mut("Run")
-        && let RefOr::T(Schema::Object(mut notices)) = RunNotices::schema()
-    {
-        notices.required.clear();
-        notices.description = Some("Only in `GET /runs/{id}`.".into());
-        run.items.push(RefOr::T(Schema::Object(notices)));
+/// Adds optional fields to a released schema, whose name generated clients know.
+fn add_fields(components: &mut Components, name: &str, fields: RefOr<Schema>, description: Option<&str>) {
+    let RefOr::T(Schema::Object(mut fields)) = fields else { unreachable!("the fields are a struct") };
+    match components.schemas.get_mut(name) {
+        Some(RefOr::T(Schema::AllOf(schema))) => {
+            (fields.required, fields.description) = (Vec::new(), description.map(Into::into));
+            schema.items.push(RefOr::T(Schema::Object(fields)));
+        }
+        Some(RefOr::T(Schema::Object(schema))) => schema.properties.extend(fields.properties),
+        _ => unreachable!("{name} is an object"),
     }
 }
 

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 pub(super) struct Admin<'a> {
     plane: &'a TestPlane,
     unit: BusinessUnitId,
-    token: String,
+    pub(super) token: String,
 }
 
 impl<'a> Admin<'a> {

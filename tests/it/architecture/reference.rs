@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use plumbline_core::formats::notices::CODES;
 use plumbline_core::platform::config::registry::SETTINGS;
 use plumbline_core::platform::config::{INTEGRATIONS, Level};
 use plumbline_test_sources::{root, shipped_sources};
@@ -54,17 +55,18 @@ fn every_key_of_a_file_is_listed() {
 
 #[test]
 fn every_notice_code_is_listed() {
-    let sources = ["core/src", "core/crates/formats/src", "executor-task/src"].map(shipped_sources).concat();
-    let mut codes = BTreeSet::new();
-    for (path, source) in sources.iter().filter(|(path, _)| !path.to_string_lossy().contains("/tests")) {
-        let constants = path.ends_with("formats/src/notices.rs").then_some(": &str =");
-        for start in ["Notice::warning(", "Notice::error("].into_iter().chain(constants) {
-            let literals = source.split(start).skip(1).filter_map(|rest| rest.trim_start().strip_prefix('"'));
-            codes.extend(literals.filter_map(|rest| rest.split('"').next()));
-        }
+    assert_lists("errors.md", CODES.iter().map(|(code, _)| *code));
+}
+
+#[test]
+fn no_notice_has_a_code_outside_the_table() {
+    let folders = ["core/src", "core/crates/formats/src", "executor-task/src", "functions/api/src"];
+    for (path, source) in folders.map(shipped_sources).concat() {
+        let mut calls =
+            ["Notice::warning(", "Notice::error("].into_iter().flat_map(|start| source.split(start).skip(1));
+        let is_test = path.to_string_lossy().contains("/tests");
+        assert!(is_test || !calls.any(|rest| rest.trim_start().starts_with('"')), "{}", path.display());
     }
-    assert!(codes.len() > 40, "too few codes were found: {codes:?}");
-    assert_lists("errors.md", codes);
 }
 
 #[test]

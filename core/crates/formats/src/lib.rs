@@ -21,8 +21,6 @@ pub mod plans;
 pub mod protocol;
 pub mod releases;
 pub mod repositories;
-#[doc(hidden)]
-pub mod risks;
 pub mod runs;
 pub mod scans;
 pub mod shapes;

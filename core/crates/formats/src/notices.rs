@@ -1,98 +1,12 @@
-//! Notices: the errors and warnings of a run, as one short list.
+//! Notices: the errors and warnings of a run or a request, as one short list.
+
+mod codes;
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+pub use self::codes::*;
 use crate::text::is_displayable;
-
-/// The stack's state is stored elsewhere, so the plan would create existing resources again.
-pub const UNADOPTED_STATE: &str = "unadopted_state";
-/// The run did not find the pinned state in the workspace's own backend.
-pub const UNACCEPTED_BACKEND: &str = "unaccepted_backend";
-/// The workspace's variables are no longer those of the plan.
-pub const VARIABLES_CHANGED: &str = "variables_changed";
-/// The plan read an adopted workspace's old state, whose outputs have changed since.
-pub const OUTDATED_UPSTREAM_OUTPUTS: &str = "outdated_upstream_outputs";
-/// Another workspace's shared outputs are no longer those that the plan read.
-pub const SHARED_OUTPUTS_CHANGED: &str = "shared_outputs_changed";
-/// The workspace's agent pool or executor profile is no longer that of the run.
-pub const PLACEMENT_CHANGED: &str = "placement_changed";
-/// The plan would undo changes that its base commit lacks. As an error, it is the executor's refusal to continue.
-pub const OUTDATED_BASE_CODE: &str = "outdated_base";
-/// The apply would drop installed Helm values that the workspace does not set.
-pub const DROPPED_VALUES: &str = "dropped_values";
-/// After the apply, a Helm release would no longer use one of its volume claims.
-#[doc(hidden)]
-pub const ABANDONED_CLAIM: &str = "abandoned_claim";
-/// The apply would delete, replace or re-create resources of a catalog instance.
-#[doc(hidden)]
-pub const RESOURCE_LOSS: &str = "resource_loss";
-/// Plumbline changed files in the checkout that the plan may read.
-#[doc(hidden)]
-pub const CHECKOUT_CHANGED: &str = "checkout_changed";
-/// The workspace's environment is a guess that no admin has confirmed.
-#[doc(hidden)]
-pub const GUESSED_ENVIRONMENT: &str = "guessed_environment";
-/// An input of the plan may be a Terragrunt mock output. Such a plan is never approved or applied.
-#[doc(hidden)]
-pub const MOCK_OUTPUTS: &str = "mock_outputs";
-/// A Terragrunt hook runs with the credentials of the apply.
-#[doc(hidden)]
-pub const TERRAGRUNT_HOOK: &str = "terragrunt_hook";
-/// An `exclude` block keeps a run that no user started away from its Terragrunt unit. The run is cancelled.
-#[doc(hidden)]
-pub const UNIT_EXCLUDED: &str = "unit_excluded";
-/// The executor is too old to generate Terragrunt stacks.
-#[doc(hidden)]
-pub const STACKS_IGNORED: &str = "stacks_ignored";
-/// A `-target` address matches no resource.
-#[doc(hidden)]
-pub const UNMATCHED_TARGET: &str = "unmatched_target";
-/// A setting has no effect in a run, and that cannot change what the plan applies. Otherwise it is `ignored_setting`.
-#[doc(hidden)]
-pub const UNUSED_SETTING: &str = "unused_setting";
-/// A pull request conflicts with its target branch. The summary names only the branch and files.
-#[doc(hidden)]
-pub const MERGE_CONFLICT: &str = "merge_conflict";
-/// A Helm apply stopped before it began, because the cluster is no longer as its plan found it.
-#[doc(hidden)]
-pub const CLUSTER_CHANGED: &str = "cluster_changed";
-/// A warning in the step summary of an executor up to 0.2.0.
-pub const STEP_WARNING: &str = "step_warning";
-
-/// Codes that put the plan itself in doubt.
-const DOUBTS: &[&str] = &[
-    UNADOPTED_STATE,
-    UNACCEPTED_BACKEND,
-    OUTDATED_UPSTREAM_OUTPUTS,
-    VARIABLES_CHANGED,
-    SHARED_OUTPUTS_CHANGED,
-    PLACEMENT_CHANGED,
-    OUTDATED_BASE_CODE,
-    DROPPED_VALUES,
-    ABANDONED_CLAIM,
-    RESOURCE_LOSS,
-    MOCK_OUTPUTS,
-    UNMATCHED_TARGET,
-];
-
-/// Codes that leave the plan's summary as reliable as it is without them.
-const ADVISORIES: &[&str] = &[
-    GUESSED_ENVIRONMENT,
-    "terraform_warning",
-    "helm_warning",
-    "helm_lint",
-    TERRAGRUNT_HOOK,
-    STACKS_IGNORED,
-    UNUSED_SETTING,
-    "unused_variable",
-    "adopted_upstream_state",
-    "assumed_version",
-    "no_cost_estimate",
-    "assumed_region",
-    "missing_archive",
-    "log_truncated",
-];
 
 /// Entries with the same severity, code and summary. Further ones are counted in the last of them.
 const LOCATIONS_MAX: usize = 5;
@@ -183,12 +97,12 @@ impl Notice {
 
     /// Whether the plan itself is in doubt, so that only a user may approve it.
     pub fn doubts_plan(&self) -> bool {
-        DOUBTS.contains(&self.code.as_str())
+        Class::of(&self.code) == Class::Doubt
     }
 
     /// Whether it qualifies the plan's summary without doubting the plan, as a failed or incomplete check does.
     pub fn is_caveat(&self) -> bool {
-        !self.doubts_plan() && !ADVISORIES.contains(&self.code.as_str())
+        matches!(Class::of(&self.code), Class::Caveat | Class::HarmlessCaveat)
     }
 
     /// Whether it is an error.

@@ -3,10 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::formats::fields::InvalidField;
-use crate::formats::notices::{Notice, Notices};
-
-/// Terraform gives every failed check block the same summary.
-const CHECK_FAILED: &str = "check_failed";
+use crate::formats::notices::{CHECK_FAILED, Notice, Notices};
 
 /// The summaries of a run's notices with this code, if they can be accepted.
 pub(super) fn acceptable<'a>(list: &'a Notices, code: &str) -> Result<BTreeSet<&'a str>, InvalidField> {
@@ -25,6 +22,7 @@ pub(super) fn acceptable<'a>(list: &'a Notices, code: &str) -> Result<BTreeSet<&
         Some(notice) if !notice.is_caveat() => {
             "this notice is advisory, and does not stop automatic approvals"
         }
+        // Terraform gives every failed check block the same summary.
         Some(_) if code == CHECK_FAILED => {
             "accepting it would accept every failed check block; fix or remove the check instead"
         }

@@ -13,7 +13,6 @@ use crate::formats::notices::Notices;
 use crate::platform::config;
 use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks::{self, NewTask, TaskKind};
-use crate::targets::workspaces::guesses;
 
 /// Whoever waits for a short task that they have asked for comes first.
 const PRIORITY: i32 = 200;
@@ -81,10 +80,9 @@ async fn enqueue(
         Event::Cancelled => Notices::default(),
         _ => rules::first_notices(notices::list_of(tx, run.id).await?),
     };
-    if matches!(event, Event::AwaitingApproval | Event::AutoApproved)
-        && let Some(guess) = guesses::notice(tx, run.workspace_id).await?
-    {
-        run_notices.push_ahead(guess);
+    if matches!(event, Event::AwaitingApproval | Event::AutoApproved) {
+        let computed = Box::pin(notices::computed(tx, &[run])).await?;
+        computed.into_values().flatten().for_each(|notice| run_notices.push_ahead(notice));
     }
     for integration in channels {
         let errand = Errand { integration, notice: Some(notice.clone()), service_notice: None };

@@ -87,4 +87,5 @@ pub(crate) async fn withdraw_removals(
     batch
         .supersede_unless_begun(tx, destroys.into_iter().flatten().collect(), "the stack is in use again")
         .await
+        .map(drop)
 }

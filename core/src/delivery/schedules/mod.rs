@@ -22,6 +22,8 @@ mod timing;
 #[cfg(feature = "store")]
 #[doc(hidden)]
 pub mod use_cases;
+#[doc(hidden)]
+pub mod warnings;
 
 #[cfg(feature = "store")]
 pub use error::ScheduleError;

@@ -26,6 +26,8 @@ mod tests;
 #[cfg(feature = "store")]
 mod values;
 mod views;
+#[doc(hidden)]
+pub mod warnings;
 
 pub use error::ConfigError;
 pub use integrations::{INTEGRATIONS, Integration};

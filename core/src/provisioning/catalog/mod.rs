@@ -32,6 +32,8 @@ pub mod service;
 pub(crate) mod store;
 #[cfg(test)]
 mod tests;
+#[doc(hidden)]
+pub mod warnings;
 
 pub use crate::formats::catalog::{ChartTarget, Module};
 #[cfg(feature = "store")]

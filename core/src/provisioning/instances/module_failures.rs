@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::ending::Ended;
 use crate::delivery::runs::{EndReason, Run, RunStatus};
 use crate::formats::catalog::{ID_VARIABLE, Module, NAME_VARIABLE};
-use crate::formats::notices::Notice;
+use crate::formats::notices::{Notice, TERRAFORM_ERROR};
 use crate::formats::protocol::RunCommand;
 
 /// How Terraform and the provider SDKs begin the summary of an error in the code or its values. They have no error codes.
@@ -87,7 +87,7 @@ pub(super) fn failure_of(run: &Run, module: &Module, notices: &[Notice]) -> Ende
     if let Some(why) = refusal(module, notices) {
         return lasting(why);
     }
-    let first = notices.iter().find(|notice| notice.code == "terraform_error");
+    let first = notices.iter().find(|notice| notice.code == TERRAFORM_ERROR);
     let reason = run.status_reason.unwrap_or(EndReason::Error);
     // The log stays with the unit that runs the catalog: it speaks of that unit's accounts.
     let error = run.error.as_deref().unwrap_or(reason.as_str());

@@ -6,6 +6,7 @@ use super::{InstanceError, health_store, module_failures};
 use crate::Deps;
 use crate::delivery::runs::{self, Run, RunError, RunStatus, StepPhase, notices, ordered, scheduled};
 use crate::formats::ids::{InstanceId, RunId};
+use crate::formats::notices::CHECK_FAILED;
 use crate::formats::protocol::instance_checks::Health;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::state_backend::tfstates;
@@ -88,7 +89,7 @@ async fn of_check_blocks(
 ) -> Result<Health, InstanceError> {
     // Unlike the messages in the state, these are redacted.
     let reported = notices::of_phase(&deps.db.conn().await?, run, phase).await?.0.notices;
-    let message = reported.iter().filter(|one| one.code == "check_failed").find_map(module_failures::message);
+    let message = reported.iter().filter(|one| one.code == CHECK_FAILED).find_map(module_failures::message);
     Ok(if message.is_some() || statuses.iter().any(|status| matches!(status.as_str(), "fail" | "error")) {
         Health::Down(message.unwrap_or_else(|| format!("a check block failed in run {run}")))
     } else if !statuses.is_empty() && statuses.iter().all(|status| status == "pass") {

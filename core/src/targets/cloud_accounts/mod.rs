@@ -13,6 +13,8 @@ mod model;
 mod rules;
 #[doc(hidden)]
 pub mod trust;
+#[doc(hidden)]
+pub mod warnings;
 
 #[cfg(feature = "store")]
 pub mod credentials;

@@ -6,14 +6,16 @@ use axum::http::StatusCode;
 use plumbline_core::Deps;
 use plumbline_core::provisioning::catalog::namespaces::{self, AssignedNamespace, NewAssignedNamespace};
 use plumbline_core::provisioning::catalog::{
-    Catalog, CatalogPlan, CatalogVersion, NewCatalog, Rollout, RolloutState, service,
+    Catalog, CatalogPlan, CatalogVersion, NewCatalog, Rollout, RolloutState, service, warnings,
 };
 use serde::Deserialize;
+use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::body::{Body, Path, Query};
 use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
+use crate::notices::warned;
 use crate::problem::Problem;
 
 /// This feature's routes.
@@ -33,8 +35,10 @@ pub(super) fn routes() -> Vec<Endpoint> {
 
 /// Get the service catalog. Lists the available services, their sizes and their rollout status.
 #[utoipa::path(get, path = "/catalog", tag = "catalog", responses((status = 200, body = Catalog)))]
-async fn get_catalog(State(deps): State<Deps>, Caller(ctx): Caller) -> Result<Json<Catalog>, Problem> {
-    Ok(Json(service::get(&deps, &ctx).await?))
+async fn get_catalog(State(deps): State<Deps>, Caller(ctx): Caller) -> Result<Json<Value>, Problem> {
+    let Catalog { version, services } = service::get(&deps, &ctx).await?;
+    let services = Vec::from_iter(services.iter().map(|one| warned(one, warnings::of_order(one))));
+    Ok(Json(json!({ "version": version, "services": services })))
 }
 
 /// Apply a catalog file. Instances are upgraded automatically, a few at a time, in their maintenance windows.

@@ -9,6 +9,7 @@ use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::{AwsAccountId, AzureSubscriptionId, ClusterId, GcpProjectId};
 use plumbline_core::platform::page::{Page, PageRequest};
+use plumbline_core::targets::cloud_accounts::warnings;
 use serde::Deserialize;
 use uuid::Uuid;
 
@@ -18,6 +19,7 @@ use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
 use crate::etag::{self, IfMatch};
 use crate::idempotency::{Created, Once, OnceByPath};
+use crate::notices::warned;
 use crate::problem::Problem;
 
 /// This feature's routes.
@@ -39,7 +41,7 @@ struct ListAccounts {
 macro_rules! account_routes {
     (
         $kind:ident($id:ident, $new:ident, $change:ident, $view:ident),
-        path: $path:tt, operation: $operation:tt, noun: $noun:tt, test: $test:tt $(, rename_conflict: $conflict:tt)?
+        path: $path:tt, operation: $operation:tt, noun: $noun:tt, test: $test:tt $(, storage: $storage:ident)? $(, rename_conflict: $conflict:tt)?
     ) => {
         mod $kind {
             use plumbline_core::targets::cloud_accounts::$kind::{$change, $new, $view, service};
@@ -76,8 +78,9 @@ macro_rules! account_routes {
                 once: Once<$new>,
             ) -> Result<Response, Problem> {
                 once.answer(&deps, &ctx, async |tx, new| {
+                    let warning = None$(.or(warnings::of_storage(new.$storage.as_ref())))?;
                     let created = service::create(tx, &deps, &ctx, new).await?;
-                    Ok(Created::at(format!("/api/v1/{}/{}", $path, created.id), created))
+                    Ok(Created::at(format!("/api/v1/{}/{}", $path, created.id), warned(created, warning)))
                 })
                 .await
             }
@@ -116,8 +119,9 @@ macro_rules! account_routes {
                 seen: IfMatch,
                 Body(change): Body<$change>,
             ) -> Result<Response, Problem> {
+                let warning = None$(.or(warnings::of_storage(change.$storage.as_ref())))?;
                 let updated = service::update(&deps, &ctx, id, seen.version, change).await?;
-                etag::respond(&HeaderMap::new(), &updated, Some(updated.version))
+                etag::respond(&HeaderMap::new(), &warned(&updated, warning), Some(updated.version))
             }
 
             #[utoipa::path(delete, path = concat!("/", $path, "/{id}"), tag = $path, params(("id" = Uuid, Path)),
@@ -161,17 +165,20 @@ account_routes! {
     aws(AwsAccountId, NewAwsAccount, AwsAccountChange, AwsAccount),
     path: "aws-accounts", operation: "aws_account", noun: "AWS account",
     test: "Calls STS GetCallerIdentity with the access keys and assumes each configured role. Without access keys, the \
-        outbound function assumes only the plan role, with its own role."
+        outbound function assumes only the plan role, with its own role.",
+    storage: state_bucket
 }
 account_routes! {
     azure(AzureSubscriptionId, NewAzureSubscription, AzureSubscriptionChange, AzureSubscription),
     path: "azure-subscriptions", operation: "azure_subscription", noun: "Azure subscription",
-    test: "Checks that the service principal can authenticate and read the subscription."
+    test: "Checks that the service principal can authenticate and read the subscription.",
+    storage: state_container
 }
 account_routes! {
     gcp(GcpProjectId, NewGcpProject, GcpProjectChange, GcpProject),
     path: "gcp-projects", operation: "gcp_project", noun: "GCP project",
-    test: "Checks that Google accepts the service account key."
+    test: "Checks that Google accepts the service account key.",
+    storage: state_bucket
 }
 account_routes! {
     clusters(ClusterId, NewCluster, ClusterChange, Cluster),

@@ -3,12 +3,13 @@
 use axum::Json;
 use axum::extract::State;
 use plumbline_core::Deps;
-use plumbline_core::delivery::directory_rules::{DirectoryRuleChange, DirectoryRules, service};
+use plumbline_core::delivery::directory_rules::{DirectoryRuleChange, DirectoryRules, service, warnings};
 use plumbline_core::formats::ids::RepositoryId;
 
 use crate::body::{Body, Path};
 use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
+use crate::notices::{Warned, warned};
 use crate::problem::Problem;
 
 /// This feature's routes.
@@ -35,6 +36,10 @@ async fn update_directory_rules(
     Caller(ctx): Caller,
     Path(id): Path<RepositoryId>,
     Body(change): Body<DirectoryRuleChange>,
-) -> Result<Json<DirectoryRules>, Problem> {
-    Ok(Json(service::update(&deps, &ctx, id, change).await?))
+) -> Result<Json<Warned<DirectoryRules>>, Problem> {
+    let warning = change.set.iter().filter_map(|rule| rule.workspace.as_ref()).find_map(|new| {
+        let accounts = [&new.aws_account_id, &new.azure_subscription_id, &new.gcp_project_id];
+        warnings::of_rule(accounts.map(Option::as_deref), new.variable_set_ids.len())
+    });
+    Ok(Json(warned(service::update(&deps, &ctx, id, change).await?, warning)))
 }

@@ -8,6 +8,7 @@ use plumbline_core::Deps;
 use plumbline_core::delivery::repositories::automation::{
     self, ConnectedView, RepositoryEdit, RepositoryView,
 };
+use plumbline_core::delivery::repositories::warnings::Written;
 use plumbline_core::delivery::repositories::{
     self, ConnectRepository, Delivery, WorkspaceGit, WorkspaceGitChange,
 };
@@ -23,6 +24,7 @@ use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
 use crate::etag::{self, IfMatch};
 use crate::idempotency::{Created, Once, OnceByPath};
+use crate::notices::warned;
 use crate::problem::Problem;
 
 /// This feature's routes.
@@ -88,7 +90,10 @@ async fn update_repository(
     seen: IfMatch,
     Body(change): Body<RepositoryEdit>,
 ) -> Result<Response, Problem> {
-    respond(&repositories::service::edit(&deps, &ctx, id, seen.version, change).await?)
+    let RepositoryEdit { allow_forks, show_diffs, required_checks_only, .. } = change;
+    let view = repositories::service::edit(&deps, &ctx, id, seen.version, change).await?;
+    let warnings = Written { allow_forks, show_diffs, required_checks_only }.warnings();
+    etag::respond(&HeaderMap::new(), &warned(&view, warnings), Some(view.repository.version))
 }
 
 /// Sync a repository now. Reads its branches and pull requests, and starts runs for changed workspaces.

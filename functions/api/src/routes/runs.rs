@@ -6,7 +6,6 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use chrono::{DateTime, Utc};
 use plumbline_core::Deps;
-use plumbline_core::delivery::repositories::dependencies;
 use plumbline_core::delivery::runs::code::{self, RunCode, RunTarget};
 use plumbline_core::delivery::runs::costs::{self, RunCosts};
 use plumbline_core::delivery::runs::downloads::Download;
@@ -254,11 +253,7 @@ async fn get_run(
         watches::wait_while(&deps, &ctx, id, &status, std::time::Duration::from_millis(wait.into())).await?;
     }
     let (run, waiting_code, selection) = runs::views::get_detailed(&deps, &ctx, id).await?;
-    let mut notices = notices::show(&deps, &ctx, &run.run).await?;
-    if let Some(overtaking) = dependencies::overtaking_notice(&deps, &run.run).await? {
-        notices.caveat_codes.push(overtaking.code.clone());
-        notices.notices.push(overtaking);
-    }
+    let notices = notices::show(&deps, &ctx, &run.run).await?;
     let (code, target) = code::service::show(&deps, &ctx, id, &notices.notices).await?;
     let upload = if run.run.branch == plumbline_core::formats::uploads::BRANCH {
         source_uploads::service::find_of_run(&deps.db.conn().await?, id).await?

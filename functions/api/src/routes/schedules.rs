@@ -6,6 +6,7 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::delivery::schedules::model::{NewSchedule, Schedule, ScheduleChange};
+use plumbline_core::delivery::schedules::warnings::Written;
 use plumbline_core::delivery::schedules::{ScheduleError, use_cases};
 use plumbline_core::formats::ids::{ScheduleId, WorkspaceId};
 use plumbline_core::platform::grants::Operation;
@@ -16,6 +17,7 @@ use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
 use crate::etag::{self, IfMatch};
 use crate::idempotency::{Created, Once};
+use crate::notices::{Warned, warned};
 use crate::problem::{Problem, naming_rights};
 
 /// This feature's routes.
@@ -68,7 +70,7 @@ async fn create_schedule(
 ) -> Result<Response, Problem> {
     once.answer(&deps, &ctx, async |tx, new| {
         let made = use_cases::create(tx, &deps, &ctx, id, &new).await.map_err(naming_apply)?;
-        Ok(Created::at(format!("/api/v1/schedules/{}", made.id), made))
+        Ok(Created::at(format!("/api/v1/schedules/{}", made.id), with_warning(made)))
     })
     .await
 }
@@ -94,7 +96,9 @@ async fn update_schedule(
     seen: IfMatch,
     Body(change): Body<ScheduleChange>,
 ) -> Result<Response, Problem> {
-    answer(&use_cases::update(&deps, &ctx, id, seen.version, change).await.map_err(naming_apply)?)
+    let updated = use_cases::update(&deps, &ctx, id, seen.version, change).await.map_err(naming_apply)?;
+    let version = updated.version;
+    etag::respond(&HeaderMap::new(), &with_warning(updated), Some(version))
 }
 
 /// Delete a schedule. Runs that it started continue, but an apply that it approved does not begin.
@@ -115,6 +119,11 @@ fn naming_apply(error: ScheduleError) -> Problem {
 }
 
 /// Never 304: its times go on while its version stays.
+fn with_warning(schedule: Schedule) -> Warned<Schedule> {
+    let Schedule { command, auto_approve, enabled, .. } = schedule;
+    warned(schedule, Written { command, auto_approve: Some(auto_approve), enabled: Some(enabled) }.warning())
+}
+
 fn answer(schedule: &Schedule) -> Result<Response, Problem> {
     etag::respond(&HeaderMap::new(), schedule, Some(schedule.version))
 }

@@ -4,9 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use plumbline_core::delivery::policies::enforcement::PolicyEnforcement;
 use plumbline_core::delivery::repositories::settings::plan_role_warning;
-use plumbline_core::formats::risks;
+use plumbline_core::delivery::{directory_rules, repositories, schedules};
+use plumbline_core::formats::notices::Notice;
 use plumbline_core::formats::variables::credentials::looks_secret;
-use plumbline_core::targets::pools;
+use plumbline_core::platform::config;
+use plumbline_core::targets::{cloud_accounts, pools};
+use serde::Deserialize as _;
 use serde_json::{Value, json};
 
 use super::entry::{Entry, items, text};
@@ -25,10 +28,8 @@ pub(super) async fn of_steps(plan: &Plan) -> Result<Vec<String>, Problem> {
                 .remark(GUESSED, "its environment was a guess, and creating the workspace confirms it."),
         );
     }
-    for Step { entry, changed, .. } in plan.writes() {
-        // A schedule's risk depends on two of its fields.
-        let fields = if entry.kind.section == "schedules" { &entry.fields } else { changed };
-        found.extend(risks::of_write(entry.kind.noun, fields).iter().map(|risk| entry.remark("", risk)));
+    for step in plan.writes() {
+        found.extend(of_write(step).iter().map(|warning| step.entry.remark("", &warning.summary)));
     }
     if plan.input.prune && !plan.file.is_version_1 {
         found.push("--prune has no effect: a version 2 file deletes exactly what has left it.".into());
@@ -42,6 +43,34 @@ pub(super) async fn of_steps(plan: &Plan) -> Result<Vec<String>, Problem> {
         );
     }
     Ok(found)
+}
+
+/// The warnings that the step's route will return. A value of the wrong type has its own error.
+fn of_write(Step { entry, changed, .. }: &Step) -> Vec<Notice> {
+    Vec::from_iter(match entry.kind.section {
+        "repositories" => {
+            return repositories::warnings::Written::deserialize(changed).unwrap_or_default().warnings();
+        }
+        "schedules" => {
+            schedules::warnings::Written::deserialize(&entry.fields).ok().and_then(|one| one.warning())
+        }
+        "directory_rules" => {
+            let new = &changed["workspace"];
+            let accounts =
+                ["aws_account_id", "azure_subscription_id", "gcp_project_id"].map(|name| new[name].as_str());
+            directory_rules::warnings::of_rule(
+                accounts,
+                items(&new["variable_sets"]).len() + items(&new["variable_set_ids"]).len(),
+            )
+        }
+        "aws_accounts" | "gcp_projects" => cloud_accounts::warnings::of_storage(changed.get("state_bucket")),
+        "azure_subscriptions" => cloud_accounts::warnings::of_storage(changed.get("state_container")),
+        _ => entry
+            .kind
+            .integration
+            .zip(changed.as_object())
+            .and_then(|(one, fields)| config::warnings::of_fields(one, fields)),
+    })
 }
 
 pub(super) fn of_response(entry: &Entry, response: &Value) -> Vec<String> {

@@ -166,3 +166,76 @@ async fn windows_that_the_whole_file_leaves_without_an_overlap_are_a_conflict() 
     apply(&admin, &with(file(["tue", "fri"]), "overwrite_objects", ["approval rule b"])).await;
     assert_eq!(diff(&admin, &file(["tue", "fri"])).await["conflicts"], json!([]));
 }
+
+#[tokio::test]
+async fn a_write_and_a_diff_have_the_same_warning() {
+    let plane = TestPlane::start().await;
+    let admin = prepare(&plane).await;
+    let repository = |fields: &str| {
+        format!(
+            "repositories: [{{ url: 'https://git.example.com/infra.git', forge: forgejo, api_credential: git, {fields} }}]"
+        )
+    };
+    let schedule = |fields: &str| {
+        one_workspace(&format!(
+            "name: web, environment: dev, schedules: [{{ name: night, cron: '0 2 * * *', {fields} }}]"
+        ))
+    };
+    apply(&admin, &request(EVERY_KIND)).await;
+    apply(&admin, &sections(&schedule("run: apply"))).await;
+    let infra = path_of(&admin, "repositories", "url", "https://git.example.com/infra.git").await;
+    let night = path_of(&admin, "schedules", "name", "night").await;
+    let account = path_of(&admin, "aws-accounts", "name", "payments").await;
+    let (rules, checkov, infracost) =
+        (format!("{infra}/rules"), "integrations/checkov".to_owned(), "integrations/infracost".to_owned());
+    let rule = json!({ "pattern": "apps/*", "workspace": { "environment": "dev", "aws_account_id": "012345678901" } });
+    let switch = |code, field: &str| {
+        (code, repository(&format!("{field}: true")), "PATCH", &infra, json!({ field: true }))
+    };
+    let bucket = "aws_accounts: [{ account_id: '012345678901', name: payments, state_bucket: other-states }]";
+    let key = "integrations: { infracost: { api_key: { from_env: SETUP_WEBHOOK_SECRET } } }";
+    let cases = [
+        switch("forks_allowed", "allow_forks"),
+        switch("diffs_shown", "show_diffs"),
+        switch("required_checks_only", "required_checks_only"),
+        (
+            "rule_gives_credentials",
+            repository(&format!("directory_rules: [{rule}]")),
+            "PATCH",
+            &rules,
+            json!({ "set": [rule] }),
+        ),
+        (
+            "plan_beside_scan",
+            "integrations: { checkov: { order: beside_plan } }".into(),
+            "PUT",
+            &checkov,
+            json!({ "order": "beside_plan" }),
+        ),
+        ("cost_data_shared", key.into(), "PUT", &infracost, json!({ "api_key": "ico-0123456789" })),
+        ("state_storage_changed", bucket.into(), "PUT", &account, json!({ "state_bucket": "other-states" })),
+        (
+            "unreviewed_apply",
+            schedule("run: apply, auto_approve: true"),
+            "PATCH",
+            &night,
+            json!({ "auto_approve": true }),
+        ),
+        (
+            "unreviewed_destroy",
+            schedule("run: destroy, auto_approve: true"),
+            "PATCH",
+            &night,
+            json!({ "command": "destroy", "auto_approve": true }),
+        ),
+    ];
+    for (code, file, method, path, body) in cases {
+        let shown = diff(&admin, &sections(&file)).await;
+
+        let (url, any) = (format!("/api/v1/{path}"), [("if-match", "*")]);
+        let (_, _, written) = plane.call_with(method, &url, admin.token.as_str(), body, &any).await;
+
+        assert_eq!(written["notices"][0]["code"], code, "{written}");
+        assert_has(&shown["warnings"], &[written["notices"][0]["summary"].as_str().unwrap()]);
+    }
+}

@@ -6,7 +6,7 @@ import { useUnit } from "@/app/user";
 import { FormDialog } from "@/components/Dialog";
 import type { FormValues } from "@/components/formValues";
 import { Notice } from "@/components/Status";
-import { schemaOf, sizesOf, versionOf } from "./catalog";
+import { schemaOf, sizesOf } from "./catalog";
 import { DeliveryField } from "./Deliveries";
 import { NameField, ProtectionField, SizeField, TtlField } from "./fields";
 import { InputFields } from "./InputFields";
@@ -17,7 +17,7 @@ interface Props {
   onClose(): void;
 }
 
-export function OrderDialog({ service: { name, definition, rollout }, onClose }: Props): ReactNode {
+export function OrderDialog({ service: { name, definition, notices }, onClose }: Props): ReactNode {
   const [api, unit, goTo] = [useApi(), useUnit(), useGoTo()];
   const [size, setSize] = useState(sizesOf(definition)[0]?.[0] ?? "");
   const schema = schemaOf(definition);
@@ -41,12 +41,11 @@ export function OrderDialog({ service: { name, definition, rollout }, onClose }:
   return (
     <FormDialog title={`Order ${name}`} submit="Order instance" onSubmit={order} onClose={onClose}>
       <p className="muted">{definition.description}</p>
-      {rollout.state === "halted" && (
-        <Notice tone="warning">
-          Upgrades of this service are halted after a failure. A new instance still gets version{" "}
-          {versionOf(definition)}.
+      {notices?.map(({ code, summary }) => (
+        <Notice key={code} tone="warning">
+          {summary}
         </Notice>
-      )}
+      ))}
       <NameField />
       <SizeField service={definition} value={size} onChange={setSize} />
       <TtlField service={definition} />

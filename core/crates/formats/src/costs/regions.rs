@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::decimal::Decimal;
 use super::model::{CostError, CostReport};
 use super::providers::ProviderKeys;
-use crate::notices::Notice;
+use crate::notices::{ASSUMED_REGION, Notice};
 use crate::plans::{self, PlanUnreadable};
 
 /// The clouds whose prices follow the provider's region, with the region that Infracost uses if it finds none.
@@ -111,7 +111,7 @@ impl PricedPlan {
         (!regions.is_empty()).then(|| {
             let summary =
                 format!("The cost estimate assumes {regions}, because the plan lacks a provider's region");
-            Notice::warning("assumed_region", summary).remedy(
+            Notice::warning(ASSUMED_REGION, summary).remedy(
                 "Set the provider's region to a literal, or to a root module variable that is not secret.",
             )
         })

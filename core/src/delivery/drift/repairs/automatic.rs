@@ -10,7 +10,7 @@ use crate::delivery::notifications::{self, News};
 use crate::delivery::runs::repairs::Starter;
 use crate::delivery::runs::{Run, RunError, notices};
 use crate::formats::ids::RunId;
-use crate::formats::notices::Notice;
+use crate::formats::notices::{DRIFT_REPAIR_REFUSED, Notice};
 use crate::platform::access::Actor;
 use crate::platform::audit::{self, ActionName, Entry};
 use crate::platform::db::{DbError, Tx};
@@ -47,8 +47,7 @@ pub(crate) async fn consider(
         Err(RunError::Db(error) | RunError::Variables(VariableError::Db(error))) => Err(error.into()),
         // A run is refused before anything of it is written, and the check keeps its result.
         Err(refusal) => {
-            let notice =
-                Notice::warning("drift_repair_refused", "The automatic drift repair could not start");
+            let notice = Notice::warning(DRIFT_REPAIR_REFUSED, "The automatic drift repair could not start");
             Ok(notices::add(tx, check.id, &[notice.detail(refusal.to_string())]).await?)
         }
     }

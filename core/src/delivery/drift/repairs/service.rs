@@ -11,7 +11,7 @@ use crate::Deps;
 use crate::delivery::runs::repairs::Starter;
 use crate::delivery::runs::{self, Run, RunError, notices};
 use crate::formats::ids::{BusinessUnitId, IdSource, WorkspaceId};
-use crate::formats::notices::Notice;
+use crate::formats::notices::{DRIFT_REPAIR_BASE, Notice};
 use crate::formats::plans::Restoration;
 use crate::formats::protocol::RunPhase;
 use crate::platform::access::{Ctx, Scope};
@@ -64,7 +64,7 @@ pub(super) async fn create(
     store::insert(tx, &run, starter.rule(), &facts.drift()).await?;
     if let Some(caveat) = applied.caveat {
         let notice =
-            Notice::warning("drift_repair_base", format!("This plan may revert more than drift: {caveat}"))
+            Notice::warning(DRIFT_REPAIR_BASE, format!("This plan may revert more than drift: {caveat}"))
                 .remedy("Review every change, or reject this run and start a normal apply");
         notices::add(tx, run.id, &[notice]).await?;
     }

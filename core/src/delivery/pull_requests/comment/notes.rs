@@ -145,7 +145,9 @@ fn of_run(report: &Report, entry: &Entry<'_>, run: &Run) -> Vec<String> {
             report.reference(number)
         ));
     }
-    if entry.stage == Stage::Superseded && run.error.as_deref() == Some(OUTDATED_BASE) {
+    // Releases up to 0.5.0 stored only the error of a run that the server superseded.
+    let has_outdated_base = entry.row.has_outdated_base || run.error.as_deref() == Some(OUTDATED_BASE);
+    if entry.stage == Stage::Superseded && has_outdated_base {
         notes.push(
             "was not applied: its inputs have changed on the target branch, and the apply would undo that"
                 .into(),

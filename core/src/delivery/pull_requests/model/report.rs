@@ -168,6 +168,8 @@ pub(crate) struct ReportRow {
     pub(crate) held_apply: Option<HeldApply>,
     /// What no run applies of a merged pull request's plan.
     pub(crate) omission: Omission,
+    /// Whether the current run was refused because the target branch has changed its inputs.
+    pub(crate) has_outdated_base: bool,
     /// Whether the plan failed only for lack of outputs that this pull request changes upstream.
     pub(crate) is_deferred: bool,
     pub(crate) removed_outputs: Option<RemovedOutputs>,
@@ -240,6 +242,7 @@ impl ReportRow {
             held_by: None,
             held_apply: None,
             omission: Omission::Nothing,
+            has_outdated_base: false,
             is_deferred: false,
             removed_outputs: None,
             revert: None,

@@ -13,7 +13,9 @@ use crate::delivery::runs::{CarryOver, EndReason, PlanSummary, Run, RunStatus, W
 use crate::formats::effects::{ApplyCommand, Caution, Effects};
 use crate::formats::forges::PullRequestStatus;
 use crate::formats::gates::{FindingCounts, GateKind, GateMode, GateResult, Verdict};
-use crate::formats::notices::{GUESSED_ENVIRONMENT, MERGE_CONFLICT, Notice, VARIABLES_CHANGED};
+use crate::formats::notices::{
+    GUESSED_ENVIRONMENT, MERGE_CONFLICT, Notice, TERRAFORM_WARNING, VARIABLES_CHANGED,
+};
 use crate::formats::plans::{AttributeChange, RiskClass};
 use crate::targets::changes::{Uncovered, UncoveredKind};
 
@@ -331,7 +333,7 @@ fn a_guessed_environment_is_shown_even_where_other_notices_are_only_counted() {
     let mut report = open(vec![row("db", Some(run(RunStatus::Planned)))]);
     report.detail = Detail::Counts;
     report.rows[0].notices.notices = vec![
-        Notice::warning("terraform_warning", "Deprecated"),
+        Notice::warning(TERRAFORM_WARNING, "Deprecated"),
         Notice::warning(GUESSED_ENVIRONMENT, "A guess"),
     ];
     assert_contains(&report, &["**Warning:** A guess", "has 1 notice in its run"]);

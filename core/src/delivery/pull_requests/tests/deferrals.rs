@@ -1,12 +1,12 @@
 //! Which errors the apply of an upstream workspace can resolve.
 
 use crate::delivery::pull_requests::deferrals::Awaited;
-use crate::formats::notices::{Notice, Notices};
+use crate::formats::notices::{Notice, Notices, TERRAFORM_ERROR};
 
 const OUTPUTS: &str = "data.terraform_remote_state.net.outputs";
 
 fn error(summary: &str, detail: &str) -> Notice {
-    Notice::error("terraform_error", summary).detail(detail)
+    Notice::error(TERRAFORM_ERROR, summary).detail(detail)
 }
 
 fn missing(object: &str, name: &str) -> Notice {

@@ -4,20 +4,9 @@ use super::Deviation;
 use super::outside_changes::OutsideChange;
 use super::{Facts, History, Objection, Plan, Readiness, Removal, Request, Revision, Undoing};
 use crate::formats::gates::Verdict;
-use crate::formats::notices::MOCK_OUTPUTS;
+use crate::formats::notices::{Class, MOCK_OUTPUTS};
 use crate::formats::protocol::RunCommand;
 use crate::targets::cloud_accounts::aws::LOGIN_MINUTES_TO_APPROVE;
-
-/// Caveats that are not about what the apply does, or that repeat a fact which is evaluated directly. Any other caveat
-/// needs a user, including one that a later release adds.
-const HARMLESS_CAVEATS: [&str; 6] = [
-    "approval_withheld",
-    "gate_incomplete",
-    "partial_plan",
-    "too_many_secrets",
-    "uncounted_changes",
-    "unmanaged_additions",
-];
 
 pub(crate) fn findings(facts: &Facts) -> Vec<Objection> {
     let Facts {
@@ -105,7 +94,7 @@ fn of_plan(found: &mut Vec<Objection>, plan: &Plan, is_targeted: bool) {
         }
     }
     found.extend(doubts.iter().filter(|code| *code != MOCK_OUTPUTS).cloned().map(Objection::Doubt));
-    let caveats = caveats.iter().filter(|code| !HARMLESS_CAVEATS.contains(&code.as_str()));
+    let caveats = caveats.iter().filter(|code| Class::of(code) != Class::HarmlessCaveat);
     found.extend(caveats.cloned().map(Objection::Notice));
     let mut unclassified = |holds: bool, why| found.extend(holds.then_some(Objection::Unclassified(why)));
     match summary.as_ref().filter(|summary| risk.is_some() && !summary.errored) {

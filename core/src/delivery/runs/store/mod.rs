@@ -3,6 +3,7 @@
 pub(super) mod approvals;
 pub(super) mod artifacts;
 pub(super) mod automatic;
+pub(crate) mod blockers;
 pub(super) mod comments;
 pub(super) mod compression;
 pub(super) mod deployments;

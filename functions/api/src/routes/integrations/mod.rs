@@ -18,6 +18,7 @@ use crate::body::{Body, PageQuery, Query};
 use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
 use crate::etag::{self, IfMatch};
+use crate::notices::warned;
 use crate::problem::Problem;
 use schema::{described_change, described_view};
 
@@ -152,5 +153,9 @@ async fn edit(
     fields: &Map<String, Value>,
 ) -> Result<Response, Problem> {
     let view = config::service::update_integration(deps, ctx, integration, seen.version, fields).await?;
-    etag::respond(&HeaderMap::new(), &view, Some(view.version))
+    etag::respond(
+        &HeaderMap::new(),
+        &warned(&view, config::warnings::of_fields(integration, fields)),
+        Some(view.version),
+    )
 }

@@ -9,7 +9,6 @@ use crate::delivery::runs::{self, EndReason, RunError, RunStatus, plans};
 use crate::formats::ids::{PullRequestId, RunId};
 use crate::formats::notices::{Notices, OUTDATED_BASE_CODE};
 use crate::platform::db::Query;
-use crate::targets::workspaces;
 
 /// Workspaces whose changes are read: as many as are planned automatically.
 const DETAILED_ROWS_MAX: usize = 50;
@@ -20,13 +19,16 @@ pub(super) async fn add_notices(
     rows: &mut [ReportRow],
     notices: &mut HashMap<RunId, Notices>,
 ) -> Result<(), RunError> {
-    let own = rows.iter().filter(|row| row.listed.is_none()).map(|row| row.workspace.workspace_id);
-    let mut guesses = workspaces::guesses::notices(query, &Vec::from_iter(own)).await?;
+    let mut computed =
+        runs::notices::computed(query, &Vec::from_iter(rows.iter().filter_map(ReportRow::current))).await?;
     for row in rows {
+        let current = row.current().and_then(|run| computed.remove(&run.id)).unwrap_or_default();
         row.notices = row.current().and_then(|run| notices.remove(&run.id)).unwrap_or_default();
-        row.notices.notices.extend(guesses.remove(&row.workspace.workspace_id));
+        row.notices.notices.extend(current);
         // The comment has its own notes about a hold and a refused base, which public repositories get too.
         let is_held = row.held_by.is_some();
+        row.has_outdated_base =
+            row.notices.notices.iter().any(|one| one.code == OUTDATED_BASE_CODE && one.is_error());
         row.notices
             .notices
             .retain(|notice| notice.code != OUTDATED_BASE_CODE || !(is_held || notice.is_error()));

@@ -4,9 +4,10 @@
 //! compares the base with the branch before it plans and before it applies.
 
 use super::batches::Batch;
-use crate::delivery::runs::store::git;
 pub(crate) use crate::delivery::runs::store::git::other_holders;
+use crate::delivery::runs::store::{git, notices};
 use crate::formats::ids::WorkspaceId;
+use crate::formats::notices::{Notice, OUTDATED_BASE_CODE};
 use crate::formats::protocol::OUTDATED_BASE;
 use crate::platform::db::{DbError, Tx};
 
@@ -26,6 +27,8 @@ pub(crate) async fn supersede_outdated(
     if runs.is_empty() {
         return Ok(());
     }
-    batch.supersede_unless_begun(tx, runs, OUTDATED_BASE).await?;
+    for id in batch.supersede_unless_begun(tx, runs, OUTDATED_BASE).await? {
+        notices::add(tx, id, &[Notice::error(OUTDATED_BASE_CODE, OUTDATED_BASE)]).await?;
+    }
     git::release_unused_holds(tx, workspaces, None).await
 }

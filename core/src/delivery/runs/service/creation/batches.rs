@@ -106,18 +106,18 @@ impl Batch {
         runs: Vec<RunId>,
         why: &str,
     ) -> Result<(), DbError> {
-        self.supersede_in(tx, runs, RunStatus::Cancelled, why).await
+        self.supersede_in(tx, runs, RunStatus::Cancelled, why).await.map(drop)
     }
 
-    /// [`Self::supersede`], and fails the approved runs whose apply has not begun.
+    /// [`Self::supersede`], and fails the approved runs whose apply has not begun. Returns the runs that have ended.
     pub(crate) async fn supersede_unless_begun(
         &mut self,
         tx: &Tx<'_>,
         runs: Vec<RunId>,
         why: &str,
-    ) -> Result<(), DbError> {
-        self.supersede(tx, runs.clone(), why).await?;
-        self.supersede_in(tx, runs, RunStatus::Failed, why).await
+    ) -> Result<Vec<RunId>, DbError> {
+        let cancelled = self.supersede_in(tx, runs.clone(), RunStatus::Cancelled, why).await?;
+        Ok([cancelled, self.supersede_in(tx, runs, RunStatus::Failed, why).await?].concat())
     }
 
     async fn supersede_in(
@@ -126,9 +126,9 @@ impl Batch {
         runs: Vec<RunId>,
         to: RunStatus,
         why: &str,
-    ) -> Result<(), DbError> {
+    ) -> Result<Vec<RunId>, DbError> {
         if runs.is_empty() {
-            return Ok(());
+            return Ok(runs);
         }
         let ended = git::supersede(tx, runs, to, why).await?;
         let subjects: Vec<_> = ended.iter().map(|(id, ..)| id.0).collect();
@@ -138,7 +138,7 @@ impl Batch {
             let details = json!({"from": from, "to": to, "reason": EndReason::Superseded, "error": why});
             self.note(id, workspace, &Actor::System, Action::RunCancel, details);
         }
-        Ok(())
+        Ok(subjects.into_iter().map(RunId).collect())
     }
 
     /// Inserts runs. They have no `triggered_by`: whoever asks for one in a comment did not write its change.

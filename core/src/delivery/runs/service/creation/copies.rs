@@ -8,7 +8,7 @@ use crate::delivery::runs::service::records::{check_break_glass, variables};
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{NewRun, Run, RunError};
 use crate::formats::ids::RunId;
-use crate::formats::notices::Notice;
+use crate::formats::notices::{Notice, VARIABLES_NOT_PROMOTED};
 use crate::formats::protocol::RunCommand;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::db::Tx;
@@ -35,7 +35,7 @@ pub async fn trigger_proven(
             "The source was applied with one-off variables that this run lacks: {}",
             names.join(", ")
         );
-        store::notices::add(tx, run.id, &[Notice::warning("variables_not_promoted", summary)]).await?;
+        store::notices::add(tx, run.id, &[Notice::warning(VARIABLES_NOT_PROMOTED, summary)]).await?;
     }
     Ok(run)
 }

@@ -19,7 +19,7 @@ use crate::delivery::runs::service::records::notices;
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{Run, RunError, RunStatus};
 use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
-use crate::formats::notices::Notice;
+use crate::formats::notices::{APPROVAL_WITHHELD, HOOKS_SKIPPED, Notice};
 use crate::formats::protocol::RunCommand;
 use crate::platform::access::Scope;
 use crate::platform::db::{DbError, Query, Tx};
@@ -73,7 +73,7 @@ async fn unless_withheld(
             // The decision lets an empty plan with commands pass only if its apply is skipped.
             if matches!(approver, Approver::NoChanges) && !facts.plan.commands.is_empty() {
                 let summary = "The plan has no changes, so the apply was skipped and its hooks did not run";
-                let notice = Notice::warning("hooks_skipped", summary)
+                let notice = Notice::warning(HOOKS_SKIPPED, summary)
                     .remedy("To run them, start an apply and approve it");
                 notices::add(tx, run.run.id, &[notice]).await?;
             }
@@ -86,8 +86,7 @@ async fn unless_withheld(
         matches!(one, Objection::Locked(_) | Objection::ApprovalRule(_) | Objection::LosesData)
     };
     if let Some(why) = objections.iter().find(|one| !is_shown(one)) {
-        let notice =
-            Notice::warning("approval_withheld", format!("Not approved automatically, because {why}"));
+        let notice = Notice::warning(APPROVAL_WITHHELD, format!("Not approved automatically, because {why}"));
         notices::add(tx, run.run.id, &[notice]).await?;
     }
     Ok(None)

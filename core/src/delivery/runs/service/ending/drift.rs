@@ -11,7 +11,7 @@ use crate::delivery::runs::service::records::{notices, reading, staleness};
 use crate::delivery::runs::store::{self, StoredRun, deployments};
 use crate::delivery::runs::{Run, RunError, RunStatus, rules};
 use crate::formats::ids::IdSource;
-use crate::formats::notices::Notice;
+use crate::formats::notices::{DRIFT_REPAIR_EMPTY, Notice, UNMANAGED_ADDITIONS};
 use crate::formats::protocol::{PlanDone, RunCommand};
 use crate::platform::access::Scope;
 use crate::platform::db::{Query, Tx};
@@ -122,7 +122,7 @@ pub(super) async fn ended(
 async fn note_empty_repair(tx: &Tx<'_>, run: &Run) -> Result<(), RunError> {
     let summary = "This repair reverted nothing, because the last applied commit plans no changes";
     let remedy = "A new check was requested. If it still finds drift, start a normal apply.";
-    Ok(notices::add(tx, run.id, &[Notice::warning("drift_repair_empty", summary).remedy(remedy)]).await?)
+    Ok(notices::add(tx, run.id, &[Notice::warning(DRIFT_REPAIR_EMPTY, summary).remedy(remedy)]).await?)
 }
 
 async fn note_additions(tx: &Tx<'_>, run: &Run, count: usize) -> Result<(), RunError> {
@@ -133,7 +133,7 @@ async fn note_additions(tx: &Tx<'_>, run: &Run, count: usize) -> Result<(), RunE
     };
     let workspace = workspaces::lookups::argument(tx, run.workspace_id).await?;
     let remedy = format!("Remove, codify or accept the additions that `plumb drift show {workspace}` lists.");
-    Ok(notices::add(tx, run.id, &[Notice::warning("unmanaged_additions", summary).remedy(remedy)]).await?)
+    Ok(notices::add(tx, run.id, &[Notice::warning(UNMANAGED_ADDITIONS, summary).remedy(remedy)]).await?)
 }
 
 /// Whether the run planned the tip of the tracked branch with the workspace's own variables. A promotion, repetition or

@@ -5,7 +5,9 @@ use crate::delivery::policies;
 use crate::delivery::runs::service::records::notices;
 use crate::delivery::runs::store::StoredRun;
 use crate::delivery::runs::{Run, store};
-use crate::formats::notices::{Notice, OUTDATED_BASE_CODE};
+use crate::formats::notices::{
+    GATE_INCOMPLETE, Notice, OUTDATED_BASE_CODE, PARTIAL_PLAN, POLICY_NOT_APPLIED, UNCOUNTED_CHANGES,
+};
 use crate::formats::plans::PlanSummary;
 use crate::formats::protocol::{PlanDone, PolicyText};
 use crate::platform::db::{DbError, Query};
@@ -28,11 +30,10 @@ pub(super) async fn add_invalid_policies(
     }
     let invalid = policies::service::without_valid_version(query, run.business_unit_id).await?;
     let found = invalid.iter().map(|PolicyText { name, .. }| {
-        Notice::warning(
-            "policy_not_applied",
-            format!("Policy {name} checked nothing: it has no valid version"),
-        )
-        .remedy(format!("See why with `plumb policy versions {name}`, then correct or disable the policy"))
+        Notice::warning(POLICY_NOT_APPLIED, format!("Policy {name} checked nothing: it has no valid version"))
+            .remedy(format!(
+                "See why with `plumb policy versions {name}`, then correct or disable the policy"
+            ))
     });
     notices::add(query, run.id, &Vec::from_iter(found)).await
 }
@@ -43,20 +44,20 @@ fn of_plan(stored: &StoredRun, summary: &PlanSummary) -> Vec<Notice> {
     let is_empty = !PlanSummary { complete: true, ..summary.clone() }.has_changes();
     if let Some(unexamined) = unexamined(stored).filter(|_| is_empty) {
         found.push(
-            Notice::warning("partial_plan", unexamined)
+            Notice::warning(PARTIAL_PLAN, unexamined)
                 .remedy("Start a run without this option to compare everything"),
         );
     }
     if summary.deferred > 0 {
         let text = format!("The plan is incomplete. Changes deferred to a later run: {}", summary.deferred);
-        found.push(Notice::warning("partial_plan", text).remedy("Start another run after the apply"));
+        found.push(Notice::warning(PARTIAL_PLAN, text).remedy("Start another run after the apply"));
     }
     let uncounted = summary.invoke.saturating_add(summary.unknown);
     if uncounted > 0 {
         let text =
             format!("Provider actions or unrecognized changes that the plan's counts leave out: {uncounted}");
         found.push(
-            Notice::warning("uncounted_changes", text).remedy("Read the full plan before you approve it"),
+            Notice::warning(UNCOUNTED_CHANGES, text).remedy("Read the full plan before you approve it"),
         );
     }
     found
@@ -81,7 +82,7 @@ fn unexamined(stored: &StoredRun) -> Option<&'static str> {
 fn of_gate(result: &GateResult) -> Option<Notice> {
     (result.verdict == Verdict::Broken).then(|| Notice {
         detail: result.reason.clone(),
-        ..Notice::warning("gate_incomplete", format!("The {} gate did not complete its check", result.gate))
+        ..Notice::warning(GATE_INCOMPLETE, format!("The {} gate did not complete its check", result.gate))
     })
 }
 

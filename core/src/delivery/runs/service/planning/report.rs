@@ -6,7 +6,7 @@ use crate::delivery::runs::store::plans::Assessed;
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{Run, RunError, rules};
 use crate::formats::effects::Effects;
-use crate::formats::notices::{MOCK_OUTPUTS, Notice, TERRAGRUNT_HOOK};
+use crate::formats::notices::{MOCK_OUTPUTS, Notice, OUTSIDE_CHANGE, TERRAGRUNT_HOOK};
 use crate::formats::plans::RiskClass;
 use crate::formats::protocol::{ArtifactKind, PlanDone, RunCommand};
 use crate::platform::attempts::ExecutorCaller;
@@ -34,7 +34,7 @@ pub(super) async fn keep(
     if run.run.command == RunCommand::Drift
         && let Some(change) = outside_change.as_ref().filter(|change| has_changes && change.is_undone())
     {
-        let notice = Notice::warning("outside_change", format!("An apply may undo {change}"));
+        let notice = Notice::warning(OUTSIDE_CHANGE, format!("An apply may undo {change}"));
         notices::add(tx, run.run.id, &[notice.remedy("To keep that change, commit it.")]).await?;
     }
     let plan = Assessed { has_changes, risk: done.risk.map(|risk| risk.max(least)), effects, outside_change };

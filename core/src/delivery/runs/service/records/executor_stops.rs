@@ -3,13 +3,11 @@
 use super::notices;
 use crate::delivery::runs::{Run, store};
 use crate::formats::ids::RunId;
-use crate::formats::notices::Notice;
+use crate::formats::notices::{EXECUTOR_STOPPED, Notice};
 use crate::formats::protocol::FailureKind;
 use crate::platform::db::{DbError, Query};
 use crate::platform::profiles::memory_remedy;
 use crate::platform::tasks::ClaimedTask;
-
-const CODE: &str = "executor_stopped";
 
 /// Records that the executor of a run's last attempt ended without a report. Returns the run's error, with the
 /// platform's reason if there is one. The caller has locked the workspace and the run.
@@ -25,7 +23,7 @@ pub(crate) async fn unreported(
         Some(reason) => format!("{error}; the executor stopped: {reason}"),
         None => error.to_owned(),
     };
-    let mut notice = Notice::error(CODE, &error);
+    let mut notice = Notice::error(EXECUTOR_STOPPED, &error);
     if ["out of memory", "OOMKilled", "OutOfMemory"].iter().any(|words| error.contains(words)) {
         notice = notice.remedy(format!(
             "Lower the run's parallelism, or give it more memory: {}",
@@ -50,5 +48,5 @@ pub(crate) async fn reported(
         }
         FailureKind::Cancelled | FailureKind::Permanent | FailureKind::Transient => return Ok(()),
     };
-    notices::add(query, run.id, &[Notice::error(CODE, summary)]).await
+    notices::add(query, run.id, &[Notice::error(EXECUTOR_STOPPED, summary)]).await
 }

@@ -10,9 +10,9 @@ use crate::Deps;
 use crate::delivery::auto_apply::{AutomaticApproval, AutomaticRefusal};
 use crate::delivery::runs::decision::again::CHANGED_INPUTS;
 pub use crate::delivery::runs::store::notices::add;
-use crate::delivery::runs::{Run, RunError, StepPhase, remote, store};
+use crate::delivery::runs::{Run, RunError, RunStatus, StepPhase, remote, store};
 use crate::formats::ids::RunId;
-use crate::formats::notices::{Notice, Notices};
+use crate::formats::notices::{Notice, Notices, UPSTREAM_UNAPPLIED};
 use crate::formats::protocol::RunCommand;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::attempts::{self, ExecutorCaller};
@@ -130,8 +130,9 @@ pub async fn show(deps: &Deps, ctx: &Ctx, run: &Run) -> Result<RunNotices, RunEr
     // Collected before the lists are merged, which can omit a caveat.
     let mut caveat_codes = BTreeSet::new();
     // Clients poll this while they follow a run, so these statements share one round trip.
-    let (guess, lists, pinned, (placement, agent, automatic_approval, automatic_refusal)) = futures::try_join!(
-        guesses::notice(&conn, run.workspace_id),
+    let runs = [run];
+    let (mut computed, lists, pinned, (placement, agent, automatic_approval, automatic_refusal)) = futures::try_join!(
+        computed(&conn, &runs),
         store::notices::of_runs(&conn, vec![run.id]),
         variables::pinned_variables(&conn, run.id),
         store::automatic::details(&conn, run.id)
@@ -146,8 +147,9 @@ pub async fn show(deps: &Deps, ctx: &Ctx, run: &Run) -> Result<RunNotices, RunEr
         all.merge(doubts::changed_inputs(&conn, deps, run).await?.into_iter().collect());
     }
     note_rename(&conn, run, &mut all.notices).await?;
-    if let Some(guess) = guess.filter(|_| run.command != RunCommand::Drift) {
-        all.push_ahead(guess);
+    for notice in computed.remove(&run.id).unwrap_or_default() {
+        caveat_codes.extend(notice.is_caveat().then(|| notice.code.clone()));
+        all.push_ahead(notice);
     }
     if !grants::service::allows(&conn, ctx, run.workspace_id, Operation::ReadLogs).await? {
         all = all.without_details();
@@ -165,6 +167,34 @@ pub async fn show(deps: &Deps, ctx: &Ctx, run: &Run) -> Result<RunNotices, RunEr
         automatic_approval,
         automatic_refusal,
     })
+}
+
+/// The notices that follow from today's facts instead of being stored, for the API, comments and notifications.
+pub(crate) async fn computed(
+    query: &impl Query,
+    runs: &[&Run],
+) -> Result<HashMap<RunId, Vec<Notice>>, DbError> {
+    let guesses = guesses::notices(query, &Vec::from_iter(runs.iter().map(|run| run.workspace_id))).await?;
+    let mut all = HashMap::new();
+    for run in runs {
+        let guess = guesses.get(&run.workspace_id).filter(|_| run.command != RunCommand::Drift);
+        all.insert(run.id, overtaking(query, run).await?.into_iter().chain(guess.cloned()).collect());
+    }
+    Ok(all)
+}
+
+/// The warning for the approver of an apply that would overtake an upstream workspace. Only runs from Git wait for one.
+async fn overtaking(query: &impl Query, run: &Run) -> Result<Option<Notice>, DbError> {
+    if (run.status, run.command) != (RunStatus::AwaitingApproval, RunCommand::Apply) {
+        return Ok(None);
+    }
+    let blocker = store::blockers::find(query, run.id).await?;
+    // An applied run blocks only until its dependents are checked.
+    let blocker = blocker.filter(|one| one.status.as_deref().is_some_and(|status| status != "applied"));
+    Ok(blocker.map(|blocker| {
+        let summary = format!("Upstream workspace {} has not applied its latest change", blocker.name);
+        Notice::warning(UPSTREAM_UNAPPLIED, summary).remedy("To keep the order, apply that workspace first")
+    }))
 }
 
 /// A stored remedy has the workspace's name of its time, which another workspace may have taken since.

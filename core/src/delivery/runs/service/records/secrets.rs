@@ -16,7 +16,7 @@ use crate::delivery::runs::store::secrets::Received;
 use crate::delivery::runs::{RunError, store};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
-use crate::formats::notices::Notice;
+use crate::formats::notices::{Notice, TOO_MANY_SECRETS};
 use crate::formats::plans::{is_common_word, secrets_in_variables};
 use crate::formats::protocol::{Bundle, DeployedSecrets, RedactedOutputs, RunPhase, Variable};
 use crate::formats::variables::helm;
@@ -154,7 +154,7 @@ async fn keep(
     if count > VALUES_MAX || bytes > VALUES_BYTES_MAX {
         let summary = "The workspace has more than 5,000 or 2 MiB of current and earlier secret values, so some earlier \
                        values are redacted only where Terraform marks them as sensitive";
-        notices::add(query, run, &[Notice::warning("too_many_secrets", summary)]).await?;
+        notices::add(query, run, &[Notice::warning(TOO_MANY_SECRETS, summary)]).await?;
     }
     Ok(others)
 }

@@ -11,7 +11,7 @@ use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{Run, RunError, RunVariable};
 use crate::formats::catalog::{ID_VARIABLE, NAME_VARIABLE};
 use crate::formats::ids::RunId;
-use crate::formats::notices::Notice;
+use crate::formats::notices::{Notice, UNUSED_VARIABLE};
 use crate::formats::protocol::{ArtifactKind, RunCommand, Variable};
 use crate::formats::variables::environment::{HCP_WORKSPACE_NAME, INPUT_PREFIX};
 use crate::formats::variables::helm;
@@ -174,7 +174,7 @@ fn unused_helm_values(pinned: &PinnedVariables) -> Option<Notice> {
     let own = pinned.pins.iter().filter(|pin| matches!(pin.source, Origin::Workspace | Origin::Run));
     let keys: Vec<&str> = own.map(|pin| pin.key.as_str()).filter(|key| helm::is_value(key)).collect();
     let summary = format!("Helm values have no effect in a Terraform workspace: {}", keys.join(", "));
-    (!keys.is_empty()).then(|| Notice::warning("unused_variable", summary))
+    (!keys.is_empty()).then(|| Notice::warning(UNUSED_VARIABLE, summary))
 }
 
 fn for_executor(variable: RunVariable, source: &Origin) -> Variable {

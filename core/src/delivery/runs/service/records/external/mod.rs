@@ -10,7 +10,7 @@ use crate::delivery::runs::RunError;
 use crate::delivery::runs::service::records::notices;
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::formats::ids::{RunId, StateVersionId};
-use crate::formats::notices::{Notice, OUTDATED_UPSTREAM_OUTPUTS};
+use crate::formats::notices::{Notice, OUTDATED_UPSTREAM_OUTPUTS, OUTPUTS_FROM_COPY};
 use crate::formats::protocol::RunPhase;
 use crate::platform::db::{DbError, Query};
 use crate::state_backend::tfstates::{external, pins};
@@ -93,7 +93,7 @@ pub(crate) async fn note_copies_read(query: &impl Query, run: RunId) -> Result<(
         match confirmed_at {
             Some(at) => {
                 let at = at.format("%Y-%m-%d %H:%M UTC");
-                Notice::warning("outputs_from_copy", format!("{read}, which may lack changes made elsewhere"))
+                Notice::warning(OUTPUTS_FROM_COPY, format!("{read}, which may lack changes made elsewhere"))
                     .remedy(format!(
                         "The copy was last confirmed at {at}. Point terraform_remote_state at that workspace's own backend"
                     ))

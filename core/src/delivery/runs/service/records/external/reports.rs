@@ -8,7 +8,7 @@ use crate::delivery::runs::service::records::{leases, notices, outside_changes, 
 use crate::delivery::runs::store::external::GitFacts;
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::formats::ids::StateUploadId;
-use crate::formats::notices::{Notice, UNACCEPTED_BACKEND};
+use crate::formats::notices::{NEW_STATE, Notice, UNACCEPTED_BACKEND};
 use crate::formats::protocol::external::{ExternalReport, ExternalVerdict};
 use crate::formats::protocol::{RunCommand, RunPhase};
 use crate::formats::states::locations::BackendLocation;
@@ -231,7 +231,7 @@ async fn find_problem(
     if summary.is_none() && git.is_added && found.is_empty && pinned.is_none() && run.apply_begun_at.is_none()
     {
         // As a caveat, it leaves the approval to a user.
-        let notice = Notice::warning("new_state", format!("The backend {at} has no state yet"));
+        let notice = Notice::warning(NEW_STATE, format!("The backend {at} has no state yet"));
         notices::add(tx, id, &[notice.remedy("Approving this plan accepts the stack as new")]).await?;
     }
     let Some(summary) = summary else { return Ok(None) };

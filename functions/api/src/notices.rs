@@ -1,0 +1,36 @@
+//! The warnings in a response.
+
+use plumbline_core::formats::notices::Notice;
+use serde::Serialize;
+
+/// The schemas of the responses that can have warnings. Generated clients know them by these names.
+pub(crate) const SCHEMAS: [&str; 9] = [
+    "AwsAccount",
+    "AzureSubscription",
+    "CheckovView",
+    "DirectoryRules",
+    "GcpProject",
+    "InfracostView",
+    "Repository",
+    "Schedule",
+    "ServiceView",
+];
+
+#[derive(Serialize, utoipa::ToSchema)]
+pub(crate) struct WriteNotices {
+    /// What a write exposes or endangers, in its response; for a service, what an order would. Absent without warnings.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    notices: Vec<Notice>,
+}
+
+#[derive(Serialize)]
+pub(crate) struct Warned<T> {
+    #[serde(flatten)]
+    body: T,
+    #[serde(flatten)]
+    notices: WriteNotices,
+}
+
+pub(crate) fn warned<T>(body: T, notices: impl IntoIterator<Item = Notice>) -> Warned<T> {
+    Warned { body, notices: WriteNotices { notices: notices.into_iter().collect() } }
+}
