@@ -176,11 +176,15 @@ async fn apply(
     Ok((differences, compared.rendered))
 }
 
-/// What the apply would now delete or revert, although the approved plan does not show it.
+/// What the apply would now delete, keep or revert, although the approved plan does not show it.
 fn find_unplanned(client: &Client<'_>, expected: &Expectation, now: &Compared) -> Option<String> {
     let deleted = expected.unplanned_deletions(&now.plan);
     if !deleted.is_empty() {
         return Some(format!("the apply would delete {}, which the plan does not", deleted.join(", ")));
+    }
+    let kept = expected.kept_deletions(&now.plan);
+    if !kept.is_empty() {
+        return Some(format!("the apply would keep {}, which the plan deletes", kept.join(", ")));
     }
     let autoscalers = Vec::from_iter(now.live.iter().chain(&now.autoscalers));
     let mut reverts =

@@ -97,7 +97,13 @@ fn complete(document: &mut OpenApi) {
     components
         .schemas
         .extend(RunDetails::openapi().components.into_iter().flat_map(|details| details.schemas));
-    add_fields(components, "Run", RunNotices::schema(), Some("Only in `GET /runs/{id}`."));
+    let RefOr::T(Schema::AllOf(detail)) = RunDetail::schema() else {
+        unreachable!("it has flattened fields")
+    };
+    let own = detail.items.into_iter().filter(|part| matches!(part, RefOr::T(_)));
+    for fields in own.chain([RunNotices::schema()]) {
+        add_fields(components, "Run", fields, Some("Only in `GET /runs/{id}`."));
+    }
     for name in notices::SCHEMAS {
         add_fields(components, name, WriteNotices::schema(), None);
     }

@@ -447,7 +447,7 @@ GRANT SELECT ON accepted_notices TO plumbline_callback, plumbline_worker, plumbl
 GRANT SELECT (id, is_superadmin, disabled_at) ON users TO plumbline_callback;
 GRANT SELECT (id, revoked_at) ON api_keys TO plumbline_callback;
 GRANT SELECT ON memberships, grants TO plumbline_callback;
-GRANT SELECT (id, branches, synced_at, unannounced_at, last_error) ON repositories TO plumbline_callback;
+GRANT SELECT (id, branches, synced_at, last_error) ON repositories TO plumbline_callback;
 
 -- An approval is decided again: by callback when the apply begins, and by the reconciler while it is held.
 GRANT SELECT ON run_approvals, approval_rule_teams TO plumbline_callback;
@@ -638,4 +638,4 @@ GRANT SELECT ON former_states TO plumbline_callback;
 -- An identity token names the pull request of a commit that is not merged.
 GRANT SELECT (head_sha) ON pull_requests TO plumbline_callback;
 -- An apply that was held waits for the sync of its pull request.
-GRANT SELECT (needs_sync, synced_at) ON pull_requests TO plumbline_callback;
+GRANT SELECT (synced_at) ON pull_requests TO plumbline_callback;

@@ -59,8 +59,20 @@ impl Flow {
         self.work().await;
     }
 
-    /// Runs tasks of both classes until none is due.
+    /// Runs tasks of both classes until none is due. An apply that waits for a sync gets another attempt after it.
     pub async fn drain(&self) {
+        const AWAITING_SYNC: &str = "
+            UPDATE tasks SET run_after = plumbline_now() WHERE kind = 'run_apply' AND run_after > plumbline_now()
+            AND subject_id IN (SELECT id FROM runs WHERE sync_requested_at IS NOT NULL)";
+        for _ in 0..3 {
+            self.drain_due().await;
+            if self.plane.db().conn().await.unwrap().execute(AWAITING_SYNC, &[]).await.unwrap() == 0 {
+                return;
+            }
+        }
+    }
+
+    async fn drain_due(&self) {
         self.work().await;
         while self.execute().await {
             while self.execute().await {}

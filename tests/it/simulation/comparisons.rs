@@ -1,6 +1,5 @@
 //! Compares the predicted objections with the API's, in both directions (property 10).
 
-use plumbline_test_support::forges::MAIN;
 use serde_json::Value;
 use uuid::Uuid;
 
@@ -121,23 +120,22 @@ impl World<'_> {
         let mut predicted = self.model.obstacles(id);
         predicted.retain(|code| !is_accepted || !PASS_TICKETS.contains(code));
         let run = &self.model.runs[&id];
-        let may_need_sync = run.was_held
+        let needs_sync = run.was_held
             && run.progress.command == "apply"
             && !run.origin.breaks_glass
             && run.plan().inputs.upload.is_none();
-        let is_behind = run.progress.pull.is_none()
-            && self.model.synced_commit.as_ref() != self.repository.tips.get(MAIN);
+        let is_synced = run.sync_requested_at.is_some_and(|at| self.model.synced_at > at);
         if !is_accepted && self.show(id).await["waiting_code"] == "sync" {
-            // Any event of a pull request asks for its sync.
-            let holds = may_need_sync && (is_behind || run.progress.pull.is_some());
-            self.model.compare(id, holds, "18: only a held apply waits for a sync", "");
+            self.model.compare(id, run.was_held, "18: only a held apply waits for a sync", "");
+            let now = self.model.tick();
+            self.model.run(id).sync_requested_at.get_or_insert(now);
             self.model.events.push(Event::AwaitedSync);
             // The simulation's clock moves in hours.
             let due = format!("UPDATE tasks SET run_after = plumbline_now() WHERE subject_id = '{id}'");
             self.plane.execute(&due).await.unwrap();
             return;
         }
-        predicted.extend((is_accepted && may_need_sync && is_behind).then_some("an unsynced push"));
+        predicted.extend((is_accepted && needs_sync && !is_synced).then_some("no sync since the hold"));
         self.compare_apply(id, predicted, is_accepted).await;
     }
 

@@ -83,8 +83,12 @@ impl Model {
     /// Whether the server has learned of another commit for the workspace since the run chose its own.
     pub fn is_overtaken(&self, run: &Run) -> bool {
         // Without push runs, the server cannot tell whether a commit changes the workspace.
-        if run.workspace.is_prod {
-            return Some(self.synced_at) > run.started_at && run.progress.commit != self.synced_commit;
+        let is_behind = Some(self.synced_at) > run.started_at && run.progress.commit != self.synced_commit;
+        let newest = self.runs_of(run.workspace).map(|(_, one)| one).rfind(|one| one.follows_branch());
+        let is_unseen =
+            run.has_unsynced_commit && newest.is_none_or(|one| one.progress.commit != run.progress.commit);
+        if run.workspace.is_prod || (is_unseen && is_behind) {
+            return is_behind;
         }
         let others = self.runs_of(run.workspace).map(|(_, other)| other);
         others.filter(|other| other.progress.commit != run.progress.commit).any(|other| {

@@ -139,7 +139,10 @@ impl World<'_> {
         if let Some(old) = replaced {
             self.model.replaced(old, id);
         }
+        let commit: Option<String> = row.get("commit_sha");
+        let is_unsynced = commit.is_some() && commit != self.model.synced_commit;
         let run = self.model.run(id);
+        run.has_unsynced_commit |= !is_new && run.progress.commit.is_none() && is_unsynced;
         run.has_window |= row.get::<_, bool>("is_delayed") || row.get("awaits_sync");
         run.was_held |= run.has_window;
         run.progress = Progress {

@@ -100,6 +100,9 @@ pub struct Run {
     /// Whether a window or a freeze has held its apply, and whether no sweep has seen that window open yet.
     pub was_held: bool,
     pub has_window: bool,
+    pub sync_requested_at: Option<Tick>,
+    /// It cloned another commit than the last sync had seen.
+    pub has_unsynced_commit: bool,
     /// The approved run that it plans again.
     pub replaces: Option<Uuid>,
     pub is_released: bool,

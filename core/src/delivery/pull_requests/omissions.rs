@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
-use crate::formats::plans::{ChangeKind, PlanAction, PlanChange};
+use crate::formats::plans::{AttributeChange, ChangeKind, PlanAction, PlanChange};
 
 /// The addresses that are stored for a change that was applied in part.
 const NAMED_MAX: usize = 10;
@@ -15,7 +16,7 @@ const NAMED_MAX: usize = 10;
 pub(crate) enum Omission {
     #[default]
     Nothing,
-    /// Some of the `count` resources whose change is missing or incomplete.
+    /// Some of the `count` resources and outputs whose change is missing or incomplete.
     Part {
         addresses: Vec<String>,
         count: usize,
@@ -31,43 +32,49 @@ impl Omission {
     }
 }
 
-/// The changes of resources that one or more plans make: by address and action, the attributes that get a known value.
+/// What one or more plans do, by address and action.
 #[derive(Default)]
-pub(crate) struct Effects(BTreeMap<(String, &'static str), Attributes>);
+pub(crate) struct Effects(BTreeMap<(String, &'static str), Values>);
 
+/// Each value is a path without indexes, and the JSON of a scalar or a line.
 #[derive(Default)]
-struct Attributes {
-    paths: BTreeSet<String>,
+struct Values {
+    added: BTreeSet<(String, String)>,
+    removed: BTreeSet<(String, String)>,
+    /// The paths whose value the plan does not show.
+    hidden: BTreeSet<String>,
     is_cut: bool,
 }
 
 impl Effects {
-    pub(crate) fn add(&mut self, change: PlanChange, is_applied: bool) {
-        if change.kind != ChangeKind::Resource || matches!(change.action, PlanAction::NoOp | PlanAction::Read)
-        {
+    pub(crate) fn add(&mut self, change: PlanChange) {
+        if !matches!(change.kind, ChangeKind::Resource | ChangeKind::Output) {
             return;
         }
-        let entry = self.0.entry((change.address, change.action.as_str())).or_default();
-        entry.is_cut |= change.attributes_left_out > 0;
-        // An unknown value follows from another change, and the attributes of a deleted resource say nothing.
-        let own = change.attributes.iter().filter(|one| is_applied || !one.known_after_apply);
+        let others = [("move", &change.previous_address), ("import", &change.import_id)];
+        for (action, _) in others.into_iter().filter(|(_, source)| source.is_some()) {
+            self.0.entry((change.address.clone(), action)).or_default();
+        }
+        if matches!(change.action, PlanAction::NoOp | PlanAction::Read) {
+            return;
+        }
+        let values = self.0.entry((change.address, change.action.as_str())).or_default();
+        values.is_cut |= change.attributes_left_out > 0;
         if !matches!(change.action, PlanAction::Delete | PlanAction::Forget) {
-            entry.paths.extend(own.map(|one| without_indexes(&one.path)));
+            values.add(&change.attributes);
         }
     }
 
-    /// What `applied` lacks of these changes. Another value for the same attribute is a further change, not a revert.
+    /// What `applied` lacks of these changes.
     pub(crate) fn omitted_by(&self, applied: &Self) -> Omission {
         let (mut missing, mut has_any) = (BTreeSet::new(), false);
         for ((address, action), planned) in &self.0 {
-            let find = |action: PlanAction| applied.0.get(&(address.clone(), action.as_str()));
-            // A new resource has every value of the code.
-            let is_recreated = *action == PlanAction::Update.as_str() && find(PlanAction::Replace).is_some();
-            let later = applied.0.get(&(address.clone(), *action));
-            let count = |later: &Attributes| planned.paths.iter().filter(|path| later.has(path)).count();
-            let made = later.map(count);
-            let is_whole = is_recreated || made == Some(planned.paths.len());
-            has_any |= is_whole || made.is_some_and(|made| made > 0);
+            let find = |action| applied.0.get(&(address.clone(), action));
+            let is_update = *action == PlanAction::Update.as_str();
+            let later = find(*action).or_else(|| find(PlanAction::Replace.as_str()).filter(|_| is_update));
+            let made = later.map(|later| planned.made_by(later)).unwrap_or_default();
+            let is_whole = later.is_some() && !made.contains(&false);
+            has_any |= is_whole || made.contains(&true) || (later.is_some() && !is_update);
             missing.extend((!is_whole).then_some(address));
         }
         match missing.len() {
@@ -80,24 +87,67 @@ impl Effects {
     }
 }
 
-impl Attributes {
-    fn has(&self, path: &str) -> bool {
-        let contains = |outer: &str, inner: &str| {
-            inner.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
+impl Values {
+    fn add(&mut self, attributes: &[AttributeChange]) {
+        let (mut before, mut after) = (BTreeSet::new(), BTreeSet::new());
+        for one in attributes {
+            let path = without_indexes(&one.path);
+            for (value, sign, found) in [(&one.before, "- ", &mut before), (&one.after, "+ ", &mut after)] {
+                let lines = one.lines.iter().filter_map(|line| line.strip_prefix(sign));
+                found.extend(lines.map(|line| (path.clone(), line.to_owned())));
+                // An unknown value follows from another change.
+                value
+                    .iter()
+                    .filter(|_| !one.known_after_apply)
+                    .for_each(|value| flatten(&path, value, found));
+            }
+            after.extend(one.sensitive.then(|| (path.clone(), String::new())));
+            self.hidden.extend((one.known_after_apply || one.sensitive).then_some(path));
+        }
+        self.added.extend(after.difference(&before).cloned());
+        self.removed.extend(before.difference(&after).cloned());
+    }
+
+    /// For each value that this change sets or only removes, whether the later one does so too.
+    fn made_by(&self, later: &Self) -> Vec<bool> {
+        let is_hidden = |path: &str| {
+            let contains = |outer: &String| {
+                path.strip_prefix(outer.as_str())
+                    .is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
+            };
+            later.is_cut || later.hidden.iter().any(contains)
         };
-        self.is_cut
-            || self.paths.contains(path)
-            || self.paths.iter().any(|own| contains(own, path) || contains(path, own))
+        let set = BTreeSet::from_iter(self.added.iter().map(|(path, _)| path));
+        let added = self.added.iter().map(|value| later.added.contains(value) || is_hidden(&value.0));
+        let removed = self.removed.iter().filter(|(path, _)| !set.contains(path));
+        added.chain(removed.map(|value| later.removed.contains(value) || is_hidden(&value.0))).collect()
     }
 }
 
-/// An element that another change adds to a list shifts the indexes after it.
+/// A plan lists a block as a whole or by its parts.
+fn flatten(path: &str, value: &Value, found: &mut BTreeSet<(String, String)>) {
+    match value {
+        Value::Null => {}
+        Value::Array(items) => items.iter().for_each(|item| flatten(&format!("{path}[]"), item, found)),
+        Value::Object(fields) => {
+            fields.iter().for_each(|(key, item)| flatten(&format!("{path}.{key}"), item, found))
+        }
+        scalar => _ = found.insert((path.to_owned(), scalar.to_string())),
+    }
+}
+
+/// An element that another change adds to a list shifts the indexes after it, and a key may be quoted or not.
 fn without_indexes(path: &str) -> String {
-    let is_index = |part: &str| part.split_once(']').is_some_and(|(index, _)| index.parse::<u32>().is_ok());
-    let parts = path
-        .split('[')
-        .map(|part| if is_index(part) { part.trim_start_matches(char::is_numeric) } else { part });
-    Vec::from_iter(parts).join("[")
+    let mut parts = path.split('[');
+    let mut plain = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        plain += &match part.split_once(']') {
+            Some((index, rest)) if index.parse::<u32>().is_ok() => format!("[]{rest}"),
+            Some((key, rest)) => format!(".{}{rest}", key.trim_matches('"')),
+            None => format!("[{part}"),
+        };
+    }
+    plain
 }
 
 #[cfg(test)]
@@ -106,17 +156,22 @@ mod tests {
 
     use super::*;
 
-    /// Each entry is `ADDRESS ACTION PATH…`. A path that ends in `?` is known only after the apply.
-    fn effects(entries: &[&str], is_applied: bool) -> Effects {
+    /// Each entry is `ADDRESS ACTION PATH=BEFORE>AFTER…`, with JSON values, or `?` for one that is known after the apply.
+    fn effects(entries: &str) -> Effects {
         let mut effects = Effects::default();
-        for entry in entries {
+        for entry in entries.split("; ") {
             let words = Vec::from_iter(entry.split(' '));
-            let attribute = |path: &&str| json!({ "path": path.trim_end_matches('?'), "known_after_apply": path.ends_with('?') });
+            let attribute = |text: &&str| {
+                let parts = Vec::from_iter(text.split(['=', '>']));
+                let [before, after] = [parts[1], parts[2]].map(|value| value.parse::<Value>().ok());
+                json!({ "path": parts[0], "before": before, "after": after, "known_after_apply": parts[2] == "?" })
+            };
             let change = json!({
-                "address": words[0], "kind": "resource", "action": words[1], "risk": [],
+                "address": words[0], "kind": if words[0] == "out" { "output" } else { "resource" }, "risk": [],
+                "action": words[1].replace("move", "no_op"), "previous_address": (words[1] == "move").then_some("old"),
                 "attributes": Vec::from_iter(words[2..].iter().map(attribute)),
             });
-            effects.add(serde_json::from_value(change).unwrap(), is_applied);
+            effects.add(serde_json::from_value(change).unwrap());
         }
         effects
     }
@@ -124,25 +179,26 @@ mod tests {
     #[test]
     fn a_later_run_omits_the_changes_that_its_plan_lacks() {
         let part = |address: &str| Omission::Part { addresses: vec![address.to_owned()], count: 1 };
-        let cases: [(&[&str], &[&str], Omission); 11] = [
-            (&["a create size"], &["a create size tags", "b create"], Omission::Nothing),
-            (&["a create size"], &["b create size"], Omission::All),
-            (&["a create", "b delete id"], &["a create"], part("b")),
-            (&["a update size tags.team"], &["a update size tags.owner"], part("a")),
-            (&["a update size"], &["a update image"], Omission::All),
-            (&["a delete size"], &["a update size"], Omission::All),
-            (&["a delete size"], &["a delete image"], Omission::Nothing),
-            (&["a update size"], &["a replace zone"], Omission::Nothing),
-            (&["a update size arn?"], &["a update size?"], Omission::Nothing),
-            (&["a update rule[0].port tags"], &["a update rule[12].port tags.team"], Omission::Nothing),
-            (&["a update size"], &["a update size_max"], Omission::All),
+        let cases = [
+            ("a create size=>1", "a create size=>1 zone=>2; b create", Omission::Nothing),
+            ("a create size=>1", "a create size=>2", part("a")),
+            ("a create", "b create", Omission::All),
+            ("a create; b delete id=1>", "a create", part("b")),
+            ("a create; out create", "a create", part("out")),
+            ("a move", "b create", Omission::All),
+            ("a update size=1>2 tags.team=>1", "a update size=1>2 tags.owner=>1", part("a")),
+            ("a update size=1>3", "a update size=1>2", Omission::All),
+            ("a update size=1>", "a update zone=1>2", Omission::All),
+            ("a update args=[1,2]>[1,3]", "a update args=[1,2]>[1,2,4]", Omission::All),
+            ("a update args[1]=2>3", "a update args=[1,2]>[4,1,3]", Omission::Nothing),
+            ("a delete size=1>", "a update size=1>2", Omission::All),
+            ("a delete size=1>", "a delete size=2>", Omission::Nothing),
+            ("a update size=1>2", "a replace size=1>2 zone=1>2", Omission::Nothing),
+            ("a update size=1>2 arn=1>?", "a update size=1>?", Omission::Nothing),
+            ("a update tags=>{\"a/b\":1}", "a update tags[\"a/b\"]=>1", Omission::Nothing),
         ];
         for (planned, applied, expected) in cases {
-            assert_eq!(
-                effects(planned, false).omitted_by(&effects(applied, true)),
-                expected,
-                "{planned:?} {applied:?}"
-            );
+            assert_eq!(effects(planned).omitted_by(&effects(applied)), expected, "{planned}, then {applied}");
         }
     }
 }

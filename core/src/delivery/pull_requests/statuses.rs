@@ -223,8 +223,8 @@ fn on_merge_commit(report: &Report) -> (StatusState, String) {
         return (StatusState::Pending, STILL_DEPLOYED.to_owned());
     }
     let applied = |row: &ReportRow| match &row.apply {
-        Some(run) if row.omission.is_certain() && run.status == RunStatus::Applied => Outcome::TakenBack,
-        _ if row.omission.is_certain() => Outcome::NotApplied,
+        Some(run) if row.is_not_applied() && run.status == RunStatus::Applied => Outcome::TakenBack,
+        _ if row.is_not_applied() => Outcome::NotApplied,
         Some(run) => outcome(run),
         None if row.needs_choice => Outcome::Undecided,
         None if row.workspace.is_removed => Outcome::Removed,
@@ -281,7 +281,7 @@ fn describe(outcomes: &[Outcome], done: &str, missing: &str) -> String {
         (Outcome::Unfinished, "unfinished"),
         (Outcome::Missing, missing),
         (Outcome::NotApplied, "not applied"),
-        (Outcome::TakenBack, "not applied because of a later change"),
+        (Outcome::TakenBack, "altered or reverted by a later change"),
         (Outcome::Undecided, "to destroy or keep"),
         (Outcome::Deferred, "deferred"),
         (Outcome::Done, done),

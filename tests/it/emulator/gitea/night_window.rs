@@ -105,7 +105,7 @@ async fn revert_a_removal(flow: &mut Flow<'_>) {
     flow.comment_with(&["Nothing to apply", "Nothing left to do."]).await;
 
     let revert = std::mem::replace(&mut flow.number, removal);
-    flow.comment_with(&["1 not applied", &format!("because #{revert} took the change back")]).await;
+    flow.comment_with(&["1 not applied", &format!("because #{revert} altered or reverted the change")]).await;
     assert_says(&flow.show(&held).await, "the branch has the newer commit");
 }
 

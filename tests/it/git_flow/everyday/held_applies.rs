@@ -27,13 +27,9 @@ async fn held_merge() -> (Flow, i64, Value) {
     (flow, number, held)
 }
 
-/// The second sweep releases an apply that has waited for a sync.
 async fn pass(flow: &Flow, time: Duration) {
-    for time in [time, Duration::ZERO] {
-        flow.sweep_after(time).await;
-        flow.drain().await;
-        flow.settle().await;
-    }
+    flow.sweep_after(time).await;
+    flow.settle().await;
 }
 
 async fn break_glass(flow: &Flow) -> Value {
@@ -80,7 +76,10 @@ async fn a_reverted_change_is_not_applied() {
     let ended = flow.get(&run_path(&held)).await;
     assert_eq!(ended["status_reason"], "superseded");
     assert_says(&ended["error"], "the branch has the newer commit");
-    assert_says(flow.comment(number).await.body, &format!("because #{revert} took the change back"));
+    assert_says(
+        flow.comment(number).await.body,
+        &format!("because #{revert} altered or reverted the change"),
+    );
     pass(&flow, UNTIL_THE_WINDOW).await;
     assert!(!has_users(&flow));
 }
@@ -98,7 +97,8 @@ async fn a_change_is_not_applied_by_a_run_that_reverts_it_and_makes_another() {
 
     assert_says(flow.comment(revert).await.body, "1 applied");
     let comment = flow.comment(number).await.body;
-    for phrase in ["1 not applied", &format!("because #{revert} took the change back"), "Nothing left to do."]
+    for phrase in
+        ["1 not applied", &format!("because #{revert} altered or reverted the change"), "Nothing left to do."]
     {
         assert_says(&comment, phrase);
     }
@@ -114,14 +114,15 @@ async fn a_change_that_is_reverted_in_part_names_what_was_not_applied() {
         flow.follow(number, "approve").await;
         flow.merge(number).await;
         let held = flow.latest("db").await;
-        let revert = flow.propose("revert", &[("db/users.tf", None)]).await;
-        flow.follow(revert, "approve").await;
-        flow.merge(revert).await;
-        pass(&flow, MINUTE).await;
         let expire = format!("DELETE FROM artifacts WHERE run_id = '{}'", held["id"].as_str().unwrap());
         if is_expired {
             flow.plane.execute(&expire).await.unwrap();
         }
+        let revert = flow.propose("revert", &[("db/users.tf", None)]).await;
+        flow.follow(revert, "approve").await;
+        flow.merge(revert).await;
+        pass(&flow, MINUTE).await;
+        assert_eq!(flow.comment(number).await.body.contains("**will be** applied only in part"), !is_expired);
 
         pass(&flow, UNTIL_THE_WINDOW).await;
 
@@ -133,7 +134,7 @@ async fn a_change_that_is_reverted_in_part_names_what_was_not_applied() {
         assert_says(
             &comment,
             &format!(
-                "was applied only in part, because #{revert} took back changes of `terraform_data.db_users`: "
+                "was applied only in part, because #{revert} altered or reverted `terraform_data.db_users`: "
             ),
         );
         flow.plane.execute(&expire).await.unwrap();
@@ -143,16 +144,15 @@ async fn a_change_that_is_reverted_in_part_names_what_was_not_applied() {
     }
 }
 
-/// The time passes without a poll, and the executor that arrives is turned away.
+/// The time passes without a delivery or a poll, and the executor that arrives is turned away.
 async fn arrive_unsynced(flow: &Flow, time: Duration) {
-    flow.plane.execute("DELETE FROM deliveries").await.unwrap();
     flow.plane.advance(time).await;
     assert!(!flow.execute().await);
     assert_eq!(flow.get(&run_path(&flow.latest("db").await)).await["waiting_code"], "sync");
 }
 
 #[tokio::test]
-async fn without_a_webhook_a_revert_since_the_last_poll_stops_a_held_apply() {
+async fn an_unannounced_revert_stops_a_held_apply() {
     let (flow, _, held) = held_merge().await;
     flow.forge.commit(BOB, MAIN, &[("db/users.tf", None)]).await;
     arrive_unsynced(&flow, UNTIL_THE_WINDOW).await;
@@ -162,6 +162,35 @@ async fn without_a_webhook_a_revert_since_the_last_poll_stops_a_held_apply() {
     flow.drain().await;
 
     assert_says(&flow.get(&run_path(&held)).await["error"], "the branch has the newer commit");
+    assert!(!has_users(&flow));
+}
+
+#[tokio::test]
+async fn an_unannounced_rejection_stops_a_held_apply() {
+    let (flow, number, _) = held_merge().await;
+    flow.forge.comment(BOB, number, "plumb reject").await;
+    flow.plane.advance(UNTIL_THE_WINDOW).await;
+
+    flow.drain().await;
+
+    assert_eq!((flow.last("db").await.as_str(), has_users(&flow)), ("push apply rejected", false));
+}
+
+#[tokio::test]
+async fn a_change_and_its_revert_between_two_syncs_stop_a_users_held_apply() {
+    let flow = with_operator().await;
+    add_later_window(&flow).await;
+    flow.forge.commit(BOB, MAIN, &[("db/users.tf", Some("locals { size = 1 }"))]).await;
+    flow.trigger("db", "apply").await;
+    flow.drain().await;
+    flow.approve("db").await;
+    let held = flow.latest("db").await;
+    flow.forge.commit(BOB, MAIN, &[("db/users.tf", None)]).await;
+    flow.plane.advance(UNTIL_THE_WINDOW).await;
+
+    flow.drain().await;
+
+    assert_eq!(flow.get(&run_path(&held)).await["status_reason"], "superseded");
     assert!(!has_users(&flow));
 }
 
@@ -202,7 +231,7 @@ async fn a_sync_before_a_freeze_does_not_count_after_it() {
 }
 
 #[tokio::test]
-async fn without_a_webhook_a_new_head_stops_the_held_apply_of_a_pull_request() {
+async fn an_unannounced_new_head_stops_the_held_apply_of_a_pull_request() {
     let flow = Flow::in_mode("before_merge").await;
     add_later_window(&flow).await;
     let number = flow.open("users", "db/users.tf").await;

@@ -14,7 +14,7 @@ use http::{HeaderMap, Method, StatusCode};
 use serde_json::{Value, json};
 use tokio::io::AsyncWriteExt as _;
 
-use super::contract::body_violation;
+use super::contract::{assert_response, body_violation};
 
 /// Who the fake server says is signed in.
 pub const EMAIL: &str = "ada@example.com";
@@ -28,15 +28,22 @@ pub struct Reply {
     status: u16,
     headers: Vec<(&'static str, String)>,
     body: Vec<u8>,
+    is_checked: bool,
 }
 
 impl Reply {
+    /// A reply that the OpenAPI document does not allow: that of a later or a broken server.
+    pub fn unchecked(body: &Value) -> Self {
+        Self { is_checked: false, ..Self::json(body) }
+    }
+
     pub fn json(body: &Value) -> Self {
         Self::status(200, body)
     }
 
     pub fn status(status: u16, body: &Value) -> Self {
         Self {
+            is_checked: true,
             status,
             headers: vec![("content-type", "application/json".into())],
             body: body.to_string().into(),
@@ -44,11 +51,11 @@ impl Reply {
     }
 
     pub fn empty(status: u16) -> Self {
-        Self { status, headers: Vec::new(), body: Vec::new() }
+        Self { status, headers: Vec::new(), body: Vec::new(), is_checked: false }
     }
 
     pub fn bytes(body: Vec<u8>) -> Self {
-        Self { status: 200, headers: Vec::new(), body }
+        Self { status: 200, headers: Vec::new(), body, is_checked: false }
     }
 
     pub fn problem(status: u16, slug: &str, detail: &str) -> Self {
@@ -103,8 +110,9 @@ impl FakeServer {
         let router = Router::new().fallback(answer).with_state(Arc::clone(&script));
         tokio::spawn(async move { axum::serve(listener, router).await });
         let server = Self { address, script };
-        server.on("POST", "/auth/token", [Reply::json(&tokens(1))]);
-        server.on("GET", "/me", [Reply::json(&me())]);
+        // Reading the document would slow down the tests that script nothing else.
+        server.on("POST", "/auth/token", [Reply::unchecked(&tokens(1))]);
+        server.on("GET", "/me", [Reply::unchecked(&me())]);
         server
     }
 
@@ -113,9 +121,14 @@ impl FakeServer {
     }
 
     /// Scripts a route; of several replies each is given once, the last for ever.
+    #[track_caller]
     pub fn on(&self, method: &str, path: &str, replies: impl IntoIterator<Item = Reply>) {
-        let method = method.parse().expect("a method");
         let path = if path.starts_with("/raw/") { path.into() } else { format!("/api/v1{path}") };
+        let replies = Vec::from_iter(replies);
+        for reply in replies.iter().filter(|reply| reply.is_checked) {
+            assert_response(method, &path, reply.status, &reply.body);
+        }
+        let method = method.parse().expect("a method");
         self.script
             .lock()
             .expect("not poisoned")

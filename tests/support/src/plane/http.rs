@@ -17,6 +17,7 @@ use serde_json::{Value, json};
 use tower::ServiceExt as _;
 
 use super::TestPlane;
+use crate::cli::contract::{assert_response, is_first_response};
 
 /// The first user of every plane that asks for one.
 pub const ADMIN_EMAIL: &str = "admin@plumbline.test";
@@ -41,7 +42,19 @@ impl TestPlane {
         } else {
             (Function::Api, plumbline_api::router)
         };
-        self.router(function, build).oneshot(request).await.expect("a router cannot fail")
+        let (method, path) = (request.method().to_string(), path.to_owned());
+        let response = self.router(function, build).oneshot(request).await.expect("a router cannot fail");
+        let status = response.status();
+        if !(status.is_success()
+            && path.starts_with("/api/v1/")
+            && is_first_response(&method, &path, status.as_u16()))
+        {
+            return response;
+        }
+        let (parts, body) = response.into_parts();
+        let bytes = body.collect().await.expect("a JSON body is in memory").to_bytes();
+        assert_response(&method, &path, status.as_u16(), &bytes);
+        Response::from_parts(parts, Body::from(bytes))
     }
 
     /// Building a router costs more than most requests, so it is reused until a test changes the dependencies.

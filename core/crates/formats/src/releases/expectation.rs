@@ -53,6 +53,15 @@ impl Expectation {
         deleted.filter(|key| !self.deleted.contains(key)).map(ToString::to_string).collect()
     }
 
+    /// The objects that the approved plan deletes and a later one keeps, for example for a new resource policy.
+    #[doc(hidden)]
+    pub fn kept_deletions(&self, later: &ReleasePlan) -> Vec<String> {
+        let kept = later.changes.iter().filter(|change| change.action != Action::Delete);
+        kept.filter(|change| self.deleted.contains(&change.key))
+            .map(|change| change.key.to_string())
+            .collect()
+    }
+
     /// What a plan made right before the apply changes beyond the approved one, ignoring no field.
     pub fn unplanned_changes(&self, later: &ReleasePlan) -> Vec<String> {
         self.unplanned_reverts(later, None, &[], &[]).into_iter().map(|(_, text)| text).collect()

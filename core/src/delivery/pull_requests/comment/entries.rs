@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::delivery::pull_requests::model::{
     Detail, ProposalKind, PullRequestRunRole as Role, Report, ReportRow, Revert,
 };
+use crate::delivery::pull_requests::omissions::Omission;
 use crate::delivery::runs::{EndReason, Run, RunStatus};
 use crate::formats::forges::PullRequestStatus;
 use crate::formats::plans::RiskClass;
@@ -21,6 +22,7 @@ pub(super) enum Stage {
     Rejected,
     Cancelled,
     NotApplied,
+    PartlyApplied,
     AwaitingApproval,
     Applying,
     Planning,
@@ -47,6 +49,7 @@ impl Stage {
             Self::Rejected => "rejected",
             Self::Cancelled => "cancelled",
             Self::NotApplied => "not applied",
+            Self::PartlyApplied => "partly applied",
             Self::AwaitingApproval => "awaiting approval",
             Self::Applying => "applying",
             Self::Planning => "planning",
@@ -175,7 +178,12 @@ impl<'a> Entry<'a> {
         self.run.is_some()
             && !matches!(
                 self.stage,
-                Stage::Superseded | Stage::Cancelled | Stage::Rejected | Stage::Deferred | Stage::NotApplied
+                Stage::Superseded
+                    | Stage::Cancelled
+                    | Stage::Rejected
+                    | Stage::Deferred
+                    | Stage::NotApplied
+                    | Stage::PartlyApplied
             )
     }
 
@@ -213,7 +221,8 @@ impl<'a> Entry<'a> {
             Some(stage) if is_deployed && row.workspace.is_removed && row.apply.is_some() => stage,
             stage if is_deployed && (!is_open || stage == Some(Stage::Unchanged)) => Stage::StillDeployed,
             _ if row.revert.is_some() && !is_open => Stage::Reverted,
-            _ if row.omission.is_certain() => Stage::NotApplied,
+            _ if row.is_not_applied() && row.omission != Omission::All => Stage::PartlyApplied,
+            _ if row.is_not_applied() => Stage::NotApplied,
             Some(Stage::Unchanged) if row.proposes(ProposalKind::Moved) => Stage::Moved,
             None if is_open && !row.is_kept() => Stage::NotPlanned,
             None | Some(Stage::Unchanged) if row.workspace.is_removed => Stage::Removed,

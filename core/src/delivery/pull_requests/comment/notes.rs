@@ -62,15 +62,21 @@ fn of_other_runs(report: &Report, entry: &Entry<'_>) -> Vec<String> {
     }
     if let Some((run, number)) = &row.later {
         let by = number.map_or_else(|| "a later commit".to_owned(), |number| report.reference(number));
+        let is_settled = row.is_not_applied();
         notes.push(match (&row.omission, Stage::of(run)) {
-            (Omission::All, Stage::Unchanged | Stage::Applied) => {
-                format!("was not applied, because {by} took the change back: {}", link(run))
+            (Omission::All, _) if row.workspace.apply_run_id == Some(run.id) => {
+                let outcome = if is_settled { "was not applied" } else { "**will not be applied**" };
+                format!("{outcome}, because {by} altered or reverted the change: {}", link(run))
             }
             (Omission::Part { addresses, count }, _) => {
-                let named = addresses.iter().map(|address| code(address, ITEM_CHARS_MAX));
-                let omitted = std::iter::repeat_n(String::new(), count - addresses.len());
-                let named = join(Vec::from_iter(named.chain(omitted)).into_iter(), addresses.len());
-                format!("was applied only in part, because {by} took back changes of {named}: {}", link(run))
+                let outcome = if is_settled { "was" } else { "**will be**" };
+                let mut named = join(addresses.iter().map(|address| code(address, ITEM_CHARS_MAX)), addresses.len());
+                if entry.detail == Detail::Counts {
+                    named = counted(*count, "change");
+                } else if *count > addresses.len() {
+                    named += &format!(" and {} more", count - addresses.len());
+                }
+                format!("{outcome} applied only in part, because {by} altered or reverted {named}: {}", link(run))
             }
             (Omission::Unknown, _) => format!(
                 "shares the run of {by}: {}. That run **may not include this change**: a plan can no longer be read",

@@ -83,7 +83,7 @@ pub(super) fn risk_label(risk: RiskClass) -> &'static str {
 }
 
 fn cells(entry: &Entry<'_>) -> [String; 6] {
-    let is_notable = entry.stage.is_unsuccessful() || entry.stage == Stage::NotApplied;
+    let is_notable = entry.stage.is_unsuccessful() || entry.row.is_not_applied();
     let status = bold_if(is_notable, entry.stage.label()) + &entry.labels();
     let Some(run) = entry.shown() else {
         let mut cells: [String; 6] = Default::default();

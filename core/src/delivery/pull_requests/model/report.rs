@@ -231,6 +231,11 @@ pub(crate) struct Attribution {
 }
 
 impl ReportRow {
+    /// Whether it is settled that all or a part of the merged change is not applied.
+    pub(crate) fn is_not_applied(&self) -> bool {
+        self.omission.is_certain() && self.apply.as_ref().is_none_or(|run| run.completed_at.is_some())
+    }
+
     pub(crate) fn new(workspace: PullRequestWorkspace, plan: Option<Run>, apply: Option<Run>) -> Self {
         Self {
             workspace,

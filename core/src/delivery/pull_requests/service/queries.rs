@@ -59,8 +59,8 @@ pub async fn views(deps: &Deps, pulls: Vec<PullRequest>) -> Result<Vec<PullReque
             .collect(),
         not_applied_workspace_ids: not_applied
             .iter()
-            .filter(|((id, _), omission)| *id == pull.id && omission.is_certain())
-            .map(|((_, one), _)| *one)
+            .filter(|one| one.pull == pull.id && one.omission.is_certain() && !one.is_pending)
+            .map(|one| one.workspace)
             .collect(),
         runs: runs.iter().filter(|(id, _)| *id == pull.id).map(|(_, one)| one.clone()).collect(),
         pull,

@@ -24,6 +24,9 @@ SELECT r.id, jsonb_build_object(
                 AND s.is_commit_pinned IS NOT TRUE AND s.trigger_source <> 'drift_repair'
               ORDER BY s.completed_at DESC LIMIT 1), '00000000-0000-0000-0000-000000000000')
           AND NOT EXISTS (
+              SELECT 1 FROM pull_request_workspaces l
+              WHERE l.pull_request_id = p.id AND l.compared_run_id = r.id AND l.omission ->> 'of' = 'all')
+          AND NOT EXISTS (
               SELECT 1 FROM runs early
               WHERE early.pull_request_id = p.id AND early.workspace_id = r.workspace_id AND early.status = 'applied'
                 AND early.commit_sha = p.head_sha)

@@ -191,9 +191,11 @@ pub(crate) struct Unapplied {
     pub(crate) workspace_id: WorkspaceId,
     /// The newest plan of the merged change.
     pub(crate) plan_run_id: RunId,
-    /// The applied run of a later change, which took the place of the merge's run.
+    /// The run of a later change that took the place of the merge's run, once it has a plan.
     pub(crate) later_run_id: Option<RunId>,
-    /// The runs that have applied changes since the plan, up to the later run.
+    /// Whether that run is not applied yet.
+    pub(crate) is_pending: bool,
+    /// The later run, and those that have applied changes between the plan and it.
     pub(crate) applies: Vec<RunId>,
     /// The stored result of comparing these with the plan.
     pub(crate) omission: Option<Omission>,
@@ -217,6 +219,7 @@ pub(crate) async fn not_applied(
             workspace_id,
             plan_run_id,
             later_run_id,
+            is_pending,
             applies,
             omission: stored,
             ..row

@@ -25,7 +25,9 @@ SELECT r.is_commit_pinned, r.was_released, r.effects, r.pinned_variables, r.pinn
         WHERE newer.workspace_id = w.id AND has_applied(newer) AND newer.commit_seen_at IS NULL
           AND newer.completed_at BETWEEN repository.synced_at AND moment.at AND newer.started_at > repository.synced_at
           AND newer.branch = r.branch AND newer.commit_sha <> r.commit_sha LIMIT 1) IS TRUE AS has_later_push,
-    w.webhook_enabled AND w.fingerprint IS NOT NULL AND w.path_status = 'ok' AS follows_pushes,
+    -- A change and its revert between two syncs start no run, although a user's run may have cloned the change.
+    w.webhook_enabled AND w.fingerprint IS NOT NULL AND w.path_status = 'ok' AND (NOT r.is_commit_unsynced OR EXISTS (
+        SELECT 1 FROM runs push WHERE push.id = w.push_run_id AND push.commit_sha = r.commit_sha)) AS follows_pushes,
     repository.branches -> w.repo_ref ->> 'commit' AS tip,
     coalesce(repository.synced_at >= r.started_at, false) AS is_synced_since_start,
     CASE WHEN r.pull_request_id IS NULL THEN (SELECT commit_sha FROM runs WHERE id = w.push_run_id AND id > r.id) END AS pushed_commit,

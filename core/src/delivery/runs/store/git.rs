@@ -303,31 +303,36 @@ pub(crate) async fn set_carry_over(query: &impl Query, id: RunId, result: &Carry
 
 // A repository that was never synced may be one that only agents can reach.
 const UNSYNCED_SOURCE: &str = "
-    SELECT repository.id AS repository_id, repository.last_error AS error, r.sync_requested_at AS requested_at, plumbline_now() AS now
+    SELECT repository.id AS repository_id, pulls.ids AS pull_request_ids, repository.last_error AS error,
+        r.sync_requested_at AS requested_at, plumbline_now() AS now
     FROM runs r JOIN workspaces w ON w.id = r.workspace_id JOIN repositories repository ON repository.id = w.repository_id
-    LEFT JOIN pull_requests p ON p.id = r.pull_request_id
-    WHERE r.id = $1 AND r.was_held AND r.command = 'apply' AND r.upload_id IS NULL AND r.break_glass_at IS NULL
-      AND CASE WHEN has_working_webhook(repository.id)
-          THEN coalesce(p.needs_sync, EXISTS (
-              SELECT 1 FROM deliveries d
-              WHERE d.repository_id = repository.id AND d.branch = w.repo_ref AND d.created_at > repository.synced_at))
-          ELSE coalesce(p.synced_at, repository.synced_at) < coalesce(r.sync_requested_at, 'infinity') END";
+    CROSS JOIN LATERAL (
+        SELECT ARRAY(
+            SELECT p.id FROM pull_request_runs e JOIN pull_requests p ON p.id = e.pull_request_id
+            WHERE e.workspace_id = w.id AND e.run_id = r.id AND e.role IN ('apply', 'merge', 'later')
+              AND p.repository_id = repository.id AND p.synced_at < coalesce(r.sync_requested_at, 'infinity')) AS ids) pulls
+    WHERE r.id = $1 AND r.was_held AND r.upload_id IS NULL AND r.break_glass_at IS NULL
+      AND (r.command = 'apply' AND repository.synced_at < coalesce(r.sync_requested_at, 'infinity') OR pulls.ids <> '{}')";
 
-/// The repository of an apply that was held, which may have commits that no sync has seen.
+/// Where the code and the approval of an apply that was held come from. A delivery can be late or lost, and a poll old.
 pub(crate) struct UnsyncedSource {
     pub(crate) repository_id: RepositoryId,
-    /// Why its last sync failed.
+    /// These can have a new head, or a comment that withdraws the approval.
+    pub(crate) pull_request_ids: Vec<PullRequestId>,
+    /// Why the repository's last sync failed.
     pub(crate) error: Option<String>,
     /// When the apply first asked for a sync.
     pub(crate) requested_at: Option<DateTime<Utc>>,
     pub(crate) now: DateTime<Utc>,
 }
 
-/// `None` if a webhook announces the pushes and all of them are synced, or else once the requested sync has succeeded.
+/// `None` once the requested syncs have succeeded.
 pub(crate) async fn find_unsynced_source(
     query: &impl Query,
     id: RunId,
 ) -> Result<Option<UnsyncedSource>, DbError> {
-    let read = |row: &Row| from_row!(UnsyncedSource { repository_id, error, requested_at, now, ..row });
+    let read = |row: &Row| {
+        from_row!(UnsyncedSource { repository_id, pull_request_ids, error, requested_at, now, ..row })
+    };
     Ok(query.query_opt(UNSYNCED_SOURCE, &[&id]).await?.as_ref().map(read))
 }

@@ -204,7 +204,10 @@ pub(crate) async fn exists(
 const PIN: &str = "
     UPDATE runs
     SET commit_sha = coalesce(commit_sha, $2), tool_version = coalesce(tool_version, $3), tool = coalesce(tool, $4),
-        commit_subject = coalesce(commit_subject, $5)
+        commit_subject = coalesce(commit_subject, $5),
+        is_commit_unsynced = is_commit_unsynced OR commit_sha IS NULL AND EXISTS (
+            SELECT 1 FROM workspaces w JOIN repositories repository ON repository.id = w.repository_id
+            WHERE w.id = runs.workspace_id AND repository.branches -> w.repo_ref ->> 'commit' <> $2)
     WHERE id = $1 AND coalesce(commit_sha = $2, true) AND coalesce(tool_version = $3, true)
       AND coalesce(tool = $4, true) AND (upload_id IS NULL OR $2 IS NULL)";
 

@@ -26,17 +26,17 @@ pub(super) struct Request<T>(T, Added);
 pub(super) trait Released: for<'de> Deserialize<'de> + ToSchema {
     /// The name of the whole request's schema.
     const SCHEMA: &str;
-    const IS_UPDATE: bool;
+    const UPDATES: bool;
 }
 
 impl Released for NewWorkspace {
     const SCHEMA: &str = "NewWorkspace";
-    const IS_UPDATE: bool = false;
+    const UPDATES: bool = false;
 }
 
 impl Released for WorkspaceChange {
     const SCHEMA: &str = "WorkspaceChange";
-    const IS_UPDATE: bool = true;
+    const UPDATES: bool = true;
 }
 
 #[derive(Default)]
@@ -80,7 +80,7 @@ impl<'de, T: Released> Deserialize<'de> for Request<T> {
     fn deserialize<D: Deserializer<'de>>(body: D) -> Result<Self, D::Error> {
         let mut fields =
             Vec::from_iter(BackendChange::FIELDS.into_iter().chain(TABLE.iter().map(|row| row.name)));
-        if T::IS_UPDATE {
+        if T::UPDATES {
             fields.extend(["set_tags", "remove_tags", "confirm_access"]);
         }
         split::deserialize(body, fields).map(|(released, added)| Self(released, added))
@@ -109,7 +109,7 @@ impl<T: Released> PartialSchema for Request<T> {
         let mut whole = T::schema();
         for part in [BackendChange::schema(), Options::schema()]
             .into_iter()
-            .chain(T::IS_UPDATE.then(UpdateOnly::schema))
+            .chain(T::UPDATES.then(UpdateOnly::schema))
         {
             if let (RefOr::T(Schema::Object(whole)), RefOr::T(Schema::Object(part))) = (&mut whole, part) {
                 whole.properties.extend(part.properties);

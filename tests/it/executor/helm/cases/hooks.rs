@@ -72,3 +72,21 @@ async fn an_apply_does_not_let_a_hook_delete_a_claim_that_was_created_after_the_
         assert_eq!(shop.object("pvc", "uploads")["metadata"]["uid"], uid);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_apply_stops_if_an_object_that_its_plan_deletes_is_now_kept() {
+    const SETTINGS: &str = "chart/templates/settings.yaml";
+    for helm in helms() {
+        let shop = HelmFixture::of_cases(helm, &["hook-claim"]);
+        shop.world.commit(&[(SETTINGS, "{apiVersion: v1, kind: ConfigMap, metadata: {name: settings}}")]);
+        shop.install_case();
+        shop.world.commit(&[(SETTINGS, "")]);
+        let planned = shop.plan().await;
+        shop.kubectl(&["annotate", "configmap", "settings", "helm.sh/resource-policy=keep"]);
+
+        let refused = shop.apply(&planned).await;
+
+        let error = refused.fake.told().failed.clone().expect("the apply failed").error;
+        assert_contains(&error, &["would keep", &shop.address("ConfigMap", "settings")]);
+    }
+}

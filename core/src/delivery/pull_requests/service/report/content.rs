@@ -54,8 +54,8 @@ pub(super) async fn gather(
     if pull.status == PullRequestStatus::Merged {
         let found = Box::pin(not_applied::find(deps, vec![pull.id])).await?;
         for row in &mut rows[..own] {
-            let own = found.iter().find(|((_, id), _)| *id == row.workspace.workspace_id);
-            row.omission = own.map(|(_, omission)| omission.clone()).unwrap_or_default();
+            let own = found.iter().find(|one| one.workspace == row.workspace.workspace_id);
+            row.omission = own.map(|one| one.omission.clone()).unwrap_or_default();
         }
     }
     deferrals::mark(deps, pull.id, &mut rows[..own], &notices).await?;

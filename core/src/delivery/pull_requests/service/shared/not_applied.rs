@@ -11,11 +11,16 @@ use crate::platform::db::DbError;
 /// The applies that are compared with one merged plan.
 const APPLIES_MAX: usize = 20;
 
+pub(crate) struct Found {
+    pub(crate) pull: PullRequestId,
+    pub(crate) workspace: WorkspaceId,
+    pub(crate) omission: Omission,
+    /// The later run has its plan, and is not applied yet.
+    pub(crate) is_pending: bool,
+}
+
 /// Plans are compared once, and the result is stored. The caller holds no database connection.
-pub(crate) async fn find(
-    deps: &Deps,
-    pulls: Vec<PullRequestId>,
-) -> Result<Vec<((PullRequestId, WorkspaceId), Omission)>, DbError> {
+pub(crate) async fn find(deps: &Deps, pulls: Vec<PullRequestId>) -> Result<Vec<Found>, DbError> {
     let candidates = store::merges::not_applied(&deps.db.conn().await?, pulls).await?;
     let mut found = Vec::new();
     for one in candidates {
@@ -34,7 +39,7 @@ pub(crate) async fn find(
                 }
             },
         };
-        found.push((row, omission));
+        found.push(Found { pull: row.0, workspace: row.1, omission, is_pending: one.is_pending });
     }
     Ok(found)
 }
@@ -45,9 +50,9 @@ async fn compare(deps: &Deps, plan: RunId, applies: &[RunId]) -> Result<Omission
     }
     let (mut planned, mut applied) = (Effects::default(), Effects::default());
     let mut is_read =
-        applies.len() <= APPLIES_MAX && visit_changes(deps, plan, |one| planned.add(one, false)).await?;
+        applies.len() <= APPLIES_MAX && visit_changes(deps, plan, |one| planned.add(one)).await?;
     for run in applies {
-        is_read = is_read && visit_changes(deps, *run, |one| applied.add(one, true)).await?;
+        is_read = is_read && visit_changes(deps, *run, |one| applied.add(one)).await?;
     }
     Ok(if is_read { planned.omitted_by(&applied) } else { Omission::Unknown })
 }

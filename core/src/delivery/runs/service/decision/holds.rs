@@ -1,4 +1,4 @@
-//! What an approved apply waits for: its time window, and then a sync, because the last poll can be older than a revert.
+//! What an approved apply waits for: its time window, and then a sync, because a revert may not have arrived.
 
 use std::time::Duration;
 
@@ -56,10 +56,8 @@ pub(super) async fn queue_sync(
     run: &StoredRun,
     source: &UnsyncedSource,
 ) -> Result<(), DbError> {
-    let (job, subject) = match run.run.pull_request_id {
-        Some(pull) => (Job::PullRequestSync, pull.0),
-        None => (Job::RepositorySync, source.repository_id.0),
-    };
-    let sync = NewTask::of_job(job, run.run.business_unit_id, subject);
-    tasks::service::enqueue_all(tx, deps.ids, &[sync]).await.map(drop)
+    let task = |job, subject| NewTask::of_job(job, run.run.business_unit_id, subject);
+    let pulls = source.pull_request_ids.iter().map(|pull| task(Job::PullRequestSync, pull.0));
+    let syncs = Vec::from_iter(pulls.chain([task(Job::RepositorySync, source.repository_id.0)]));
+    tasks::service::enqueue_all(tx, deps.ids, &syncs).await.map(drop)
 }
