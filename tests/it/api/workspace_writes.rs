@@ -307,8 +307,3 @@ async fn a_risky_setting_returns_its_warning_only_when_it_is_turned_on() {
         }
     }
 }
-
-#[test]
-fn temporary_dump() {
-    std::fs::write("/tmp/ws/openapi.json", plumbline_api::openapi::document_text()).unwrap();
-}
