@@ -104,6 +104,7 @@ fn complete(document: &mut OpenApi) {
     for fields in own.chain([RunNotices::schema()]) {
         add_fields(components, "Run", fields, Some("Only in `GET /runs/{id}`."));
     }
+    add_fields(components, "Items_GateReport", RunFindings::schema(), None);
     for name in notices::SCHEMAS {
         add_fields(components, name, WriteNotices::schema(), None);
     }

@@ -90,7 +90,8 @@ async fn every_field_of_every_integration_is_set_read_and_set_back() {
         let before = get(&plane, &admin, name).await;
         let fields = INTEGRATIONS.iter().find(|one| one.name == *name).unwrap().fields.len();
         assert_eq!(change.as_object().unwrap().len(), fields, "{name} has every field");
-        let (status, headers, after) = put(&plane, &admin, name, change.clone()).await;
+        let (status, headers, mut after) = put(&plane, &admin, name, change.clone()).await;
+        after.as_object_mut().unwrap().remove("notices");
         assert_eq!(status, StatusCode::OK, "{name}: {after}");
         assert_eq!(headers["etag"], format!("\"v{fields}\"").as_str());
         assert_eq!(after, get(&plane, &admin, name).await, "{name}");

@@ -411,12 +411,6 @@ async fn a_command_that_gives_access_says_what_it_exposes() {
             true,
         ),
         ("pool revoke-token dc K --yes", "also rotate", true),
-        ("repo edit O --allow-forks true", "same credentials", true),
-        ("repo edit O --show-diffs true", "Everyone who can read", true),
-        ("repo edit O --required-checks-only true", "without protection", true),
-        ("repo edit O --allow-forks false", "Warning", false),
-        ("repo rule set prod --environment prod --aws-account payments", "Anyone who can push", true),
-        ("repo rule set prod --environment prod", "Warning", false),
     ] {
         let ran = run(&server(line.split(' ').nth(1).unwrap()).await, line, &[]).await;
 

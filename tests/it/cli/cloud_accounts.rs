@@ -17,7 +17,7 @@ async fn secrets_come_from_stdin_or_files_and_stand_in_no_argument() {
     let server = FakeServer::start().await;
     let plumb = Plumb::signed_in(&server).await;
     for path in ["/aws-accounts", "/azure-subscriptions", "/gcp-projects", "/clusters"] {
-        server.on("POST", path, [Reply::status(201, &account("123456789012"))]);
+        server.on("POST", path, [Reply::status(201, &json!({ "id": ID, "name": "payments", "version": 7 }))]);
     }
     let file = plumb.home.path().join("secret");
     std::fs::write(&file, format!("{SECRET}\n")).unwrap();
@@ -106,23 +106,6 @@ async fn a_test_that_finds_something_wrong_fails() {
 }
 
 #[tokio::test]
-async fn only_a_change_of_the_state_bucket_says_what_to_keep() {
-    const ACCOUNT: &str = "0190f3c2-0000-7000-8000-0000000000a7";
-    let account = |bucket: &str| Reply::json(&json!({ "id": ACCOUNT, "version": 1, "state_bucket": bucket }));
-    for (option, warns) in [("--name", false), ("--state-bucket", true)] {
-        let server = FakeServer::start().await;
-        let plumb = Plumb::signed_in(&server).await;
-        server.on("GET", &format!("/aws-accounts/{ACCOUNT}"), [account("old-states")]);
-        server.on("PUT", &format!("/aws-accounts/{ACCOUNT}"), [account("new-states")]);
-
-        let ran = plumb.run(&["account", "aws", "update", ACCOUNT, option, "new-states"]).await;
-
-        let said = ["Keep each bucket", "lifecycle rule"].map(|text| ran.stderr.contains(text));
-        assert_eq!((ran.code, said), (0, [warns; 2]), "{ran:?}");
-    }
-}
-
-#[tokio::test]
 async fn trust_prints_every_snippet_or_only_the_policy_of_one_role() {
     let server = FakeServer::start().await;
     let plumb = Plumb::signed_in(&server).await;
@@ -167,7 +150,8 @@ async fn init_reports_an_unknown_expiry_and_an_account_that_takes_no_login() {
     let plumb = Plumb::signed_in(&server).await;
     let keys = sts.principal("arn:aws:sts::123456789012:assumed-role/admin/ada").keys;
     let items = |all: &[Value]| [Reply::json(&json!({ "items": all }))];
-    for path in ["/integrations/checkov", "/git-credentials", "/workspaces", "/aws-logins"] {
+    server.on("GET", "/integrations/checkov", [Reply::json(&json!({}))]);
+    for path in ["/git-credentials", "/workspaces", "/aws-logins"] {
         server.on("GET", path, items(&[]));
     }
     // The login is uploaded for the state check, which is not scripted and ends the command.

@@ -10,6 +10,7 @@ fn tunable(kind: &str, value: Value) -> Value {
             "configured": true, "masked_tail": "...1234", "version": 3, "updated_by": null, "updated_at": null })
 }
 
+/// A later server has fields of every type.
 fn slack() -> Value {
     json!({ "bot_token": { "configured": true, "masked_tail": "...1234" }, "channel_id": "C0123", "port": 1,
             "use": true, "team_name": null, "updated_by": null, "updated_at": null })
@@ -47,8 +48,8 @@ async fn a_secret_comes_from_stdin_or_a_file_and_never_from_the_command_line() {
     let path = "/runtime-config/auth.oidc.client_secret";
     server.on("GET", path, [Reply::json(&tunable("secret", Value::Null)).header("etag", "\"v3\"")]);
     server.on("PUT", path, [Reply::json(&tunable("secret", Value::Null))]);
-    server.on("GET", "/integrations/slack", [Reply::json(&slack()).header("etag", "\"v7\"")]);
-    server.on("PUT", "/integrations/slack", [Reply::json(&slack())]);
+    server.on("GET", "/integrations/slack", [Reply::unchecked(&slack()).header("etag", "\"v7\"")]);
+    server.on("PUT", "/integrations/slack", [Reply::unchecked(&slack())]);
     let file = plumb.config().join("secret");
     std::fs::write(&file, "planted-from-a-file\n").expect("written");
     let named = format!("bot_token={}", file.display());
@@ -85,11 +86,10 @@ async fn a_secret_comes_from_stdin_or_a_file_and_never_from_the_command_line() {
 async fn an_integration_is_shown_masked_and_its_fields_keep_their_types() {
     let server = FakeServer::start().await;
     let plumb = Plumb::signed_in(&server).await;
-    server.on("GET", "/integrations/slack", [Reply::json(&slack()).header("etag", "\"v7\"")]);
-    server.on("PUT", "/integrations/slack", [Reply::json(&slack())]);
+    server.on("GET", "/integrations/slack", [Reply::unchecked(&slack()).header("etag", "\"v7\"")]);
+    server.on("PUT", "/integrations/slack", [Reply::unchecked(&slack())]);
     server.on("DELETE", "/integrations/slack", [Reply::empty(204)]);
-    let change =
-        json!({ "key": "slack.bot_token", "change": "replaced", "changed_by": "ada", "changed_at": null });
+    let change = json!({ "key": "slack.bot_token", "change": "replaced", "changed_by": "ada" });
     server.on("GET", "/integrations/slack/history", [Reply::json(&json!({ "items": [change] }))]);
 
     let shown = plumb.run(&["integration", "show", "slack"]).await;
@@ -142,7 +142,7 @@ async fn a_rejected_empty_value_says_how_to_clear_the_field() {
         "type": "urn:plumbline:problem:invalid-field", "title": "Invalid field", "status": 422,
         "detail": "channel_id: must not be blank", "field": "channel_id",
     });
-    server.on("GET", "/integrations/slack", [Reply::json(&slack()).header("etag", "\"v7\"")]);
+    server.on("GET", "/integrations/slack", [Reply::unchecked(&slack()).header("etag", "\"v7\"")]);
     server.on("PUT", "/integrations/slack", [Reply::status(422, &problem)]);
 
     for (field, code) in [("channel_id", 1), ("port", 2)] {
@@ -159,7 +159,7 @@ async fn the_list_of_integrations_has_the_fields_that_are_set() {
     let settings = json!({ "mode": "warn", "host": null, "updated_by": "ada",
         "secret": { "configured": true, "masked_tail": "…1234" } });
     for name in names.split(' ') {
-        server.on("GET", &format!("/integrations/{name}"), [Reply::json(&settings)]);
+        server.on("GET", &format!("/integrations/{name}"), [Reply::unchecked(&settings)]);
     }
     let plumb = Plumb::signed_in(&server).await;
 

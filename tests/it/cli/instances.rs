@@ -15,8 +15,12 @@ pub(super) fn instance(size: &str, events: &[&str], is_upgrading: bool) -> Value
     let at = "2020-01-31T12:00:00Z";
     let events: Vec<Value> =
         events.iter().map(|kind| json!({ "kind": kind, "message": "no pod starts", "at": at })).collect();
-    json!({ "id": ID, "name": "shop", "service_type": "web", "size": size, "status": "ready", "release_name": "blue-web-1",
-        "expires_at": "2120-01-01T00:00:00Z", "created_at": at, "events": events, "is_upgrading": is_upgrading })
+    let mut instance = json!({ "id": ID, "name": "shop", "service_type": "web", "size": size, "status": "ready",
+        "release_name": "blue-web-1", "expires_at": "2120-01-01T00:00:00Z", "created_at": at, "is_upgrading": is_upgrading });
+    if !events.is_empty() {
+        instance["events"] = events.into();
+    }
+    instance
 }
 
 /// A ready instance with these fields replaced.

@@ -402,21 +402,10 @@ async fn an_early_diff_is_printed_once_beside_the_result_and_a_slow_plan_suggest
 }
 
 #[tokio::test]
-async fn a_cancelled_apply_and_an_approving_schedule_state_their_effects() {
+async fn a_cancelled_apply_states_its_effect() {
     let server = FakeServer::start().await;
     let plumb = Plumb::signed_in(&server).await;
     server.on("POST", &format!("/runs/{RUN}/cancel"), [Reply::json(&run("apply", "applying"))]);
     let cancelled = plumb.run(&["run", "cancel", RUN]).await;
     assert!(cancelled.stdout.contains("are not rolled back"), "{cancelled:?}");
-
-    for (command, effect) in [("destroy", "their data are destroyed"), ("apply", "tracked branch is applied")]
-    {
-        let schedule = json!({ "id": RUN, "name": "nightly", "workspace_id": WORKSPACE, "command": command,
-            "cron": "@daily", "time_zone": "UTC", "next_times": ["2027-01-31T00:00:00Z"], "auto_approve": true });
-        server.on("POST", &format!("/workspaces/{WORKSPACE}/schedules"), [Reply::json(&schedule)]);
-        let line =
-            format!("schedule create {WORKSPACE} nightly --run {command} --cron @daily --auto-approve");
-        let created = plumb.run(&Vec::from_iter(line.split(' '))).await;
-        assert!(created.stderr.contains(effect), "{created:?}");
-    }
 }

@@ -53,7 +53,10 @@ async fn anything_waiting_wrong_or_unknown_prevents_the_all_clear() {
         (json!({ "health": null, "attention": null, "blocked": web }), 0, &["not checked", "Blocked (11)"]),
         (json!({ "awaiting_approval": null }), 1, &[]),
     ] {
-        server.on("GET", "/overview", [Reply::json(&overview(&fields))]);
+        // A null stands for a field that an older or a broken server omits.
+        let is_current = !fields.as_object().unwrap().values().any(Value::is_null);
+        let reply = if is_current { Reply::json } else { Reply::unchecked };
+        server.on("GET", "/overview", [reply(&overview(&fields))]);
         let ran = plumb.run(&["status"]).await;
         assert!(ran.code == code && !ran.stdout.contains(ALL_CLEAR), "{fields}: {ran:?}");
         assert!(parts.iter().all(|part| ran.stdout.contains(part)), "{parts:?}: {ran:?}");

@@ -11,7 +11,7 @@ fn workspace(id: &str, name: &str, environment: &str) -> Value {
     json!({ "id": id, "name": name, "environment": environment, "region": "eu-west-1", "aws_account_id": "global",
             "repo_url": "https://git.example.com/infra.git", "repo_ref": "main", "tf_working_dir": "stacks/web",
             "kind": "terraform", "tags": { "team": "web" }, "state_writes": "runs_only", "version": 7,
-            "tool": null, "blocked": null, "updated_at": "2020-01-01T00:00:00Z" })
+            "blocked": null, "updated_at": "2020-01-01T00:00:00Z" })
 }
 
 #[tokio::test]

@@ -6,7 +6,7 @@ use chrono::{DateTime, Utc};
 use http::StatusCode;
 use plumbline_test_support::api::auto_apply::auto_apply_rule;
 use plumbline_test_support::executors::{ADDS_ONE, FakeExecutor, claim_and_prepare, nonce, trade};
-use plumbline_test_support::forges::MAIN;
+use plumbline_test_support::forges::{Host as _, MAIN};
 use serde_json::{Value, json};
 
 use super::harness::{Flow, assert_says, run_path};
@@ -42,7 +42,9 @@ async fn a_push_during_the_plan_needs_a_user_only_if_it_changes_the_workspace() 
         [("app", "README.md", "applying"), ("db", "db/users.tf", "awaiting_approval")]
     {
         let path = flow.trigger(name, "apply").await;
-        let executor = Box::pin(FakeExecutor::start(&flow.plane)).await;
+        let mut executor = Box::pin(FakeExecutor::start(&flow.plane)).await;
+        executor.bundle.source.commit = Some(flow.forge.tip(MAIN).await);
+        executor.pin().await;
         flow.push(MAIN, pushed, 1).await;
         flow.receive().await;
         assert_eq!(executor.plan(ADDS_ONE).await.0, StatusCode::NO_CONTENT);

@@ -146,7 +146,12 @@ pub(super) async fn trigger(app: &App, command: &str, args: &TriggerArgs) -> any
 async fn select(app: &App, command: &str, args: &TriggerArgs) -> anyhow::Result<String> {
     let (workspace, checkout): (Workspace, _) = match (&args.workspace, Checkout::current().await) {
         (Some(name), None) => return workspaces::find_id(app, name).await,
-        (Some(name), Some(checkout)) => (workspaces::get(app, name).await?.read()?, checkout),
+        (Some(name), Some(checkout)) => {
+            let id = workspaces::find_id(app, name).await?;
+            // Starting the run reports why the workspace cannot be read.
+            let Ok(found) = workspaces::get(app, &id).await else { return Ok(id) };
+            (found.read()?, checkout)
+        }
         (None, Some(checkout)) => {
             let found = workspaces::of_checkout(app, &checkout).await?;
             app.screen.note(&format!("Workspace {}@{}", found.name, found.environment));

@@ -43,7 +43,7 @@ fn is_in_other_cluster(deps: &Deps, owner: &Owner) -> bool {
     if !owner.is_in_other_pool {
         return false;
     }
-    let own = authorities(deps, owner.own_cluster_id, &owner.own_kubeconfig_sealed);
+    let own = authorities(deps, owner.own_cluster_id, &owner.own_kubeconfig);
     let other = authorities(deps, owner.cluster_id, &owner.kubeconfig_sealed);
     own.zip(other).is_some_and(|(own, other)| !own.iter().any(|one| other.contains(one)))
 }

@@ -37,7 +37,8 @@ pub(super) struct Owner {
     pub(super) cluster_id: Uuid,
     pub(super) kubeconfig_sealed: String,
     pub(super) own_cluster_id: Uuid,
-    pub(super) own_kubeconfig_sealed: String,
+    /// Sealed.
+    pub(super) own_kubeconfig: String,
 }
 
 /// The owners at the address of the workspace's cluster: instances first, then the oldest first.
@@ -55,7 +56,7 @@ pub(super) async fn owners(
             cluster_id,
             kubeconfig_sealed,
             own_cluster_id,
-            own_kubeconfig_sealed: row.get("own_kubeconfig"),
+            own_kubeconfig,
             ..row
         })
     };

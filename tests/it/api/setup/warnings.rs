@@ -238,4 +238,13 @@ async fn a_write_and_a_diff_have_the_same_warning() {
         assert_eq!(written["notices"][0]["code"], code, "{written}");
         assert_has(&shown["warnings"], &[written["notices"][0]["summary"].as_str().unwrap()]);
     }
+    for (method, path, body) in [
+        ("PATCH", &infra, json!({ "allow_forks": false })),
+        ("PUT", &account, json!({ "description": "Payments" })),
+        ("PATCH", &night, json!({ "enabled": false })),
+    ] {
+        let (url, any) = (format!("/api/v1/{path}"), [("if-match", "*")]);
+        let (status, _, written) = plane.call_with(method, &url, admin.token.as_str(), body, &any).await;
+        assert!(status.is_success() && written.get("notices").is_none(), "{written}");
+    }
 }

@@ -19,7 +19,7 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
         "findings_left_out": 4 });
     let state = json!({ "name": "two", "counted": 1, "needed": 2, "missing": "1 more approval required" });
     let entry = json!({ "rule": "CKV_1", "resource": "a.b", "reason": "known" });
-    let change = json!({ "run_id": id('R'), "branch": "main", "pull_request_id": null, "accepted": [entry],
+    let change = json!({ "run_id": id('R'), "branch": "main", "pull_request_id": null, "accepted": [{ "rule": "CKV_1", "resource": "a.b" }],
         "not_acceptable": 0, "not_listed": 7 });
     vec![
         ("GET /workspaces/W/baseline", 200, json!({ "items": [entry] })),

@@ -12,6 +12,7 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
     let module = json!({ "id": id('M'), "namespace": "default", "name": "vpc", "provider": "aws", "path": ".",
         "repo_url": "https://git.example.com/vpc.git", "tag_prefix": "", "shared": false, "latest_version": "1.0.0",
         "version_count": 1, "problem_count": 1, "syncing": false });
+    let shared = json!({ "namespace": "default", "name": "vpc", "provider": "aws", "latest_version": "1.0.0", "version_count": 1 });
     let versions = json!({ "versions": [{ "version": "1.0.0", "tag": "v1.0.0", "commit_sha": "abc" }],
         "problems": [{ "tag": "v1.0.0", "kind": "moved", "reason": "The tag was moved." }] });
     let version = json!({ "inputs": [{ "name": "cidr", "type_constraint": "string", "required": true }],
@@ -27,7 +28,7 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
         { "name": "db", "environment": "dev", "dependencies": null }] });
     vec![
         ("GET /modules", 200, json!({ "items": [module.clone()] })),
-        ("GET /shared-modules", 200, json!({ "items": [module.clone()] })),
+        ("GET /shared-modules", 200, json!({ "items": [shared] })),
         ("POST /modules", 201, module.clone()),
         ("GET /modules/M", 200, module.clone()),
         ("PATCH /modules/M", 200, module.clone()),

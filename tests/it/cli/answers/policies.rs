@@ -9,20 +9,24 @@ use super::world::id;
 pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
     let check = json!({ "status": "passed", "reason": null, "warnings": ["no plan has input.x"] });
     let applicability = json!({ "input": "scalr", "applies_to": "terraform", "is_overridden": true });
-    let version = json!({ "version": 2, "severity": "warn", "enabled": true, "check": check, "restored_from": 1,
-        "rego": "package main", "applicability": applicability });
+    let summary =
+        json!({ "version": 2, "severity": "warn", "enabled": true, "check": check, "restored_from": 1 });
+    let mut version = summary.clone();
+    (version["rego"], version["applicability"]) = (json!("package main"), applicability);
     let mut policy = version.clone();
     policy["id"] = json!(id('L'));
     policy["name"] = json!("tags");
     policy["version_in_use"] = json!(1);
+    let mut listed = policy.clone();
+    listed.as_object_mut().unwrap().remove("rego");
     let started = json!({ "task_id": id('T') });
     vec![
-        ("GET /policies", 200, json!({ "items": [policy.clone()] })),
+        ("GET /policies", 200, json!({ "items": [listed] })),
         ("POST /policies", 201, policy.clone()),
         ("GET /policies/L", 200, policy.clone()),
         ("PUT /policies/L", 200, policy.clone()),
         ("DELETE /policies/L", 204, Value::Null),
-        ("GET /policies/L/versions", 200, json!([version.clone()])),
+        ("GET /policies/L/versions", 200, json!([summary])),
         ("GET /policies/L/versions/12", 200, version),
         ("POST /policies/L/versions/12/restore", 201, policy),
         ("POST /policies/test", 202, started.clone()),

@@ -331,6 +331,9 @@ fn people() -> Vec<(&'static str, u16, Value)> {
     ]
 }
 
+const DOWNLOADS: [&str; 4] =
+    ["/download", "/deleted-workspaces/W/state", "/plan/text", "/artifacts/plan_text"];
+
 /// A server that answers all of it.
 pub(super) async fn server(command: &str) -> FakeServer {
     let server = FakeServer::start().await;
@@ -338,6 +341,9 @@ pub(super) async fn server(command: &str) -> FakeServer {
         let (method, place) = route.split_once(' ').expect("method and path");
         let reply = match body {
             Value::Null => Reply::empty(status),
+            body if DOWNLOADS.iter().any(|end| route.ends_with(end)) => {
+                Reply::bytes(body.to_string().into_bytes())
+            }
             body => Reply::status(status, &body).header("etag", "\"v7\""),
         };
         server.on(method, &path(place), [reply]);

@@ -43,21 +43,7 @@ pub fn assert_response(method: &str, path: &str, status: u16, body: &[u8]) {
     };
     let mut found = BTreeSet::new();
     compare(&[schema], &body, "", &mut found);
-    //TEMP
-    use std::io::Write as _;
-    let mut log = std::fs::OpenOptions::new().append(true).create(true).open("/tmp/w/contract.log").unwrap();
-    for one in found {
-        log.write_all(
-            format!(
-                "{}\t{}\t{}\n",
-                std::panic::Location::caller(),
-                operation(method, path).unwrap()["operationId"],
-                one
-            )
-            .as_bytes(),
-        )
-        .unwrap();
-    }
+    assert!(found.is_empty(), "{method} {path} differs from docs/openapi.json: {found:?}");
 }
 
 fn operation(method: &str, path: &str) -> Option<&'static Value> {

@@ -44,9 +44,11 @@ impl TestPlane {
         };
         let (method, path) = (request.method().to_string(), path.to_owned());
         let response = self.router(function, build).oneshot(request).await.expect("a router cannot fail");
-        let status = response.status();
+        // A downloaded state is JSON too, but the schema describes the link.
+        let (status, is_file) = (response.status(), path.ends_with("/download"));
         if !(status.is_success()
             && path.starts_with("/api/v1/")
+            && !is_file
             && is_first_response(&method, &path, status.as_u16()))
         {
             return response;
