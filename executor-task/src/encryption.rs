@@ -8,6 +8,7 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use plumbline_formats::actions::Action;
 use plumbline_formats::configurations::{Encryption, read_files};
 use plumbline_formats::notices::{Notice, UNUSED_VARIABLE};
 use plumbline_formats::protocol::{Bundle, Variable};
@@ -91,9 +92,10 @@ pub(crate) fn warn_if_ignored(bundle: &Bundle, tool: &str, log: &Log) {
     if tool != "tofu" && variable(bundle).is_some() {
         let summary =
             format!("{VARIABLE} has no effect with Terraform: the state and the plan are not encrypted");
-        let remedy =
-            "Select OpenTofu with `plumb workspace update WORKSPACE --tool tofu`, or remove the variable";
-        log.warning(Notice::warning(UNUSED_VARIABLE, summary).remedy(remedy));
+        let notice = Notice::warning(UNUSED_VARIABLE, summary);
+        log.warning(
+            notice.resolved_by("Remove the variable, or select OpenTofu.", Action::setting("tool", "tofu")),
+        );
     }
 }
 

@@ -9,6 +9,7 @@ use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use plumbline_formats::actions::Subject;
 use plumbline_formats::notices::{LOG_TRUNCATED, Notice, Notices};
 
 use crate::backlog::Backlog;
@@ -54,6 +55,8 @@ struct Text {
     is_queued: bool,
     warnings: Vec<String>,
     notices: Notices,
+    /// What the commands in remedies refer to.
+    subject: Subject,
 }
 
 impl Log {
@@ -94,8 +97,15 @@ impl Log {
             is_queued: false,
             warnings: Vec::new(),
             notices: Notices::default(),
+            subject: Subject::default(),
         };
         Ok(Self { shared: Arc::new(Shared { secrets, text: Mutex::new(text) }) })
+    }
+
+    /// Sets the workspace and the run for the commands in remedies.
+    pub(crate) fn about(self, subject: Subject) -> Self {
+        self.text().subject = subject;
+        self
     }
 
     /// Appends raw output of a child.
@@ -125,12 +135,14 @@ impl Log {
 
     /// Adds a notice to the run, redacted like the log. It writes no log line: use it for what a tool has printed.
     pub(crate) fn notice(&self, notice: Notice) {
+        let notice = notice.about(&self.text().subject);
         let notice = notice.map_text(|text| self.redact(text));
         self.text().notices.push(notice);
     }
 
     /// Adds a notice of Plumbline's own, and writes its summary and remedy to the log and the step's summary.
     pub(crate) fn warning(&self, notice: Notice) {
+        let notice = notice.about(&self.text().subject);
         let warning = match &notice.remedy {
             Some(remedy) => format!("{}. {remedy}", notice.summary),
             None => notice.summary.clone(),

@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use plumbline_formats::actions::Action;
 use plumbline_formats::configurations::Module;
 use plumbline_formats::notices::{Notice, UNADOPTED_STATE};
 use plumbline_formats::protocol::RunCommand;
@@ -73,21 +74,17 @@ fn declared(session: &Session, directory: &Path, module: &Module) -> Option<Stri
 }
 
 fn report(session: &Session, found: &str, log: &Log) -> Result<(), StepError> {
-    let workspace = session.workspace_argument();
     let problem = format!(
         "{found}, and Plumbline has no state for this workspace, so existing resources would be created again"
     );
-    let remedy = format!(
-        "Import the state with `plumb workspace adopt {workspace}` (or `plumb state push`), or leave it where it is with \
-         `plumb workspace update {workspace} --keep-backend`. For a new stack, run \
-         `plumb workspace adopt --start-empty {workspace}`"
-    );
+    let advice = "If the stack is deployed, an admin can import its state.";
     if session.bundle.command != RunCommand::Plan {
-        log.notice(Notice::error(UNADOPTED_STATE, &problem).remedy(&remedy));
+        log.notice(Notice::error(UNADOPTED_STATE, &problem).resolved_by(advice, Action::AdoptState));
+        let remedy = Action::AdoptState.remedy(advice, &session.subject());
         return Err(StepError::Permanent(format!("{problem}. {remedy}")));
     }
     IS_REPORTED.store(true, Ordering::Relaxed);
-    log.warning(Notice::warning(UNADOPTED_STATE, problem).remedy(remedy));
+    log.warning(Notice::warning(UNADOPTED_STATE, problem).resolved_by(advice, Action::AdoptState));
     Ok(())
 }
 

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use plumbline_formats::actions::Subject;
 use plumbline_formats::notices::{Notice, Notices, POST_APPLY_FAILED};
 use plumbline_formats::protocol::batches::{BatchedReport, StepChange};
 use plumbline_formats::protocol::extras::RunExtras;
@@ -270,6 +271,11 @@ impl Session {
         self.extras.workspace_argument.clone().unwrap_or_else(|| self.bundle.workspace_id.to_string())
     }
 
+    /// What the commands in remedies refer to.
+    pub(crate) fn subject(&self) -> Subject {
+        Subject::workspace(self.workspace_argument()).in_run(self.bundle.run_id, self.bundle.merge.is_some())
+    }
+
     /// Makes directories that no earlier call has seen.
     pub(crate) fn clean(&self) -> Result<Clean, StepError> {
         let beside = |path: &Path, prefix| {
@@ -305,7 +311,8 @@ impl Session {
             &self.layout.ours,
             self.bundle.log_bytes_max,
             Arc::clone(&self.secrets),
-        )?;
+        )?
+        .about(self.subject());
         let mut done = report(StepStatus::Succeeded);
         let span = tracing::info_span!("step", otel.name = name);
         let result = work(&log, &mut done).instrument(span.clone()).await;

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
+use plumbline_formats::actions::Action;
 use plumbline_formats::configurations::{Module, StateIdentity, read_files, tfe_readers, upstream_reads};
 use plumbline_formats::notices::{ADOPTED_UPSTREAM_STATE, Notice, OUTDATED_UPSTREAM_OUTPUTS};
 use plumbline_formats::protocol::{AdoptedUpstream, AdoptedUpstreams, RunCommand, UpstreamLocations};
@@ -26,6 +27,7 @@ pub(crate) async fn check(session: &Session, plan: &[u8], log: &Log) -> Result<(
     })?;
     let mut refusal = None;
     for notice in notices(session, &reads).await? {
+        let notice = notice.about(&session.subject());
         if notice.code == OUTDATED_UPSTREAM_OUTPUTS && bundle.command == RunCommand::Apply {
             let remedy = notice.remedy.as_deref().unwrap_or_default();
             refusal.get_or_insert(format!("{}. {remedy}", notice.summary));
@@ -115,20 +117,16 @@ fn notice(upstream: &AdoptedUpstream, address: &str) -> Notice {
     let summary = format!(
         "{address} reads {location}, the state from before the adoption of workspace {workspace}, {effect}"
     );
-    let share = format!(
-        "Add this workspace to the readers with `plumb workspace share-state {workspace} --with NAME`"
-    );
-    let edit =
-        format!("read the address that `plumb backend-config {workspace}` prints with the http backend");
-    let remedy = if address.contains("data.tfe_outputs.") {
-        format!(
-            "{share}. Then add the old host with `plumb module alias add HOST/ORG` and remove the workspace's token for \
-             it, or use terraform_remote_state to {edit}"
-        )
+    let first = if address.contains("data.tfe_outputs.") {
+        "Add the old host as an alias of the module registry and remove the workspace's token for it, or read the \
+         current state with terraform_remote_state and the http backend."
     } else {
-        format!("{share}. If it is one already, {edit}")
+        "Read the current state with the http backend."
     };
-    Notice::warning(code, summary).address(address).remedy(remedy)
+    let advice = format!("{first} This workspace must be among its readers.");
+    Notice::warning(code, summary)
+        .address(address)
+        .resolved_by(advice, Action::ShareState { source: workspace.clone() })
 }
 
 #[cfg(test)]

@@ -8,6 +8,7 @@ use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
+use plumbline_formats::actions::Action;
 use plumbline_formats::configurations::{read_files, set_workspace_name};
 use plumbline_formats::notices::{DEFAULT_WORKSPACE_NAME, Notice};
 
@@ -69,10 +70,11 @@ pub(crate) fn set(
         && terraform.selected_workspace().is_none()
     {
         let summary = "the configuration uses terraform.workspace, which is \"default\" in this run";
-        let workspace = session.workspace_argument();
-        let remedy =
-            format!("Set the name with `plumb workspace update {workspace} --terraform-workspace NAME`");
-        log.warning(Notice::warning(DEFAULT_WORKSPACE_NAME, summary).remedy(remedy));
+        let action = Action::setting("terraform-workspace", "NAME");
+        log.warning(
+            Notice::warning(DEFAULT_WORKSPACE_NAME, summary)
+                .resolved_by("An admin can set the name.", action),
+        );
     }
     let Some(name) = to_substitute(session).filter(|_| !users.is_empty()) else { return Ok(()) };
     // Several modules may link to one file.

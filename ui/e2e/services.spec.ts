@@ -24,7 +24,7 @@ function editResponses<Body>(page: Page, url: string | RegExp, edit: (body: Body
 const DOWN_REASON = `StatefulSet cache has 0 of 1 ready replicas ${MARKUP}`;
 const DOWN = {
   health: "down",
-  attention: [{ code: "down", summary: DOWN_REASON, remedy: "Run `plumb instance retry`." }],
+  attention: [{ code: "down", summary: DOWN_REASON, remedy: "Run `plumb instance retry`.", advice: "To install it again, retry.", action: { kind: "change_instance", instance: "cache", operations: ["retry"], arguments: [] } }],
   actions: ["retry", "delete"],
 } satisfies Partial<Schemas["Instance"]>;
 
@@ -358,7 +358,7 @@ test("a broken version halts a rollout until the catalog is fixed", async ({
 
     await rollout.getByRole("link", { name: "1 failed" }).click();
     await page.getByRole("link", { name: /^default-cache-/ }).click();
-    await expect(page.getByText("choose Retry").first()).toBeVisible();
+    await expect(page.getByText(/ retry\.$/).first()).toBeVisible();
     await inspect(page, "services-instance-failed");
     await button(page, "Retry").click();
     await button(page, "Reinstall instance").click();
@@ -395,7 +395,7 @@ test("a broken version halts a rollout until the catalog is fixed", async ({
     const instance = page.getByRole("table", { name: "Instances", exact: true }).getByRole("row").nth(1);
     await expect(instance).toContainText("Down");
     await instance.getByRole("link").click();
-    await expect(page.getByText("choose Retry")).toBeVisible();
+    await expect(page.getByText("To install it again, retry.")).toBeVisible();
     await expect(page.getByText(DOWN_REASON)).toBeVisible();
     await expect(button(page, "Retry")).toBeVisible();
     await button(page, "Delete").click();

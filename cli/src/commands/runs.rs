@@ -134,6 +134,9 @@ pub enum RunCommand {
         /// Use the original run's commit (default: the latest commit on its branch).
         #[arg(long)]
         same_commit: bool,
+        /// Confirm that the plan's deletions are intended, for policies that block them otherwise.
+        #[arg(long)]
+        allow_destroy: bool,
         /// Print the new run and exit without waiting for it.
         #[arg(long)]
         no_wait: bool,
@@ -238,8 +241,11 @@ pub async fn run(app: &App, command: RunCommand) -> anyhow::Result<Outcome> {
             let call = app.client.call(routes::PROMOTE_RUN, [&run.to_string()]).body(json!({}));
             trigger::started(app, &call.creates(None).send().await?, no_wait).await
         }
-        RunCommand::Repeat { run, same_commit, no_wait } => {
-            let body = json!({ "at_same_commit": same_commit });
+        RunCommand::Repeat { run, same_commit, allow_destroy, no_wait } => {
+            let mut body = json!({ "at_same_commit": same_commit });
+            if allow_destroy {
+                body["allow_destroy"] = true.into();
+            }
             let call = app.client.call(routes::REPEAT_RUN, [&run.to_string()]).body(body).creates(None);
             trigger::started(app, &call.send().await?, no_wait).await
         }

@@ -93,25 +93,12 @@ impl std::fmt::Debug for Profiles {
     }
 }
 
-/// What to do about a run that was killed for using too much memory. `None` is the default profile.
-pub fn memory_remedy(profile: Option<&str>, workspace_name: &str) -> String {
-    let profile = profile.unwrap_or(DEFAULT);
-    format!("the run used the executor profile `{profile}`; {}", change("a larger one", workspace_name))
-}
-
 /// The error of a run whose profile was removed from the deployment, or withdrawn from its business unit.
 pub fn withdrawn(profile: &str, slug: &str, workspace_name: &str) -> String {
     format!(
         "the executor profile `{profile}` is no longer available to the business unit `{slug}`; restore it in the \
-         deployment, or {}",
-        change("another", workspace_name)
-    )
-}
-
-fn change(wanted: &str, workspace_name: &str) -> String {
-    format!(
-        "select {wanted} from `plumb workspace profiles` with `plumb workspace update {} --profile NAME`, and start a \
-         new run",
+         deployment, or select another from `plumb workspace profiles` with `plumb workspace update {} --profile NAME`, \
+         and start a new run",
         shell_word(workspace_name)
     )
 }
@@ -163,20 +150,6 @@ mod tests {
         for profiles in named.into_iter().chain([json!([]), json!({ "large": {} })]) {
             assert!(parse(&profiles).unwrap_err().to_string().starts_with(VARIABLE), "{profiles}");
         }
-    }
-
-    #[test]
-    fn the_memory_remedy_names_the_profile_and_quotes_the_workspace() {
-        let remedy = memory_remedy(Some("large"), "web");
-        assert!(
-            remedy.contains("profile `large`") && remedy.contains("update web --profile NAME"),
-            "{remedy}"
-        );
-        let remedy = memory_remedy(None, "a b");
-        assert!(
-            remedy.contains("profile `default`") && remedy.contains("update 'a b' --profile"),
-            "{remedy}"
-        );
     }
 
     #[test]

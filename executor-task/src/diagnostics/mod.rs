@@ -49,7 +49,7 @@ fn unexplained(command: &str, ended: &Ended, log: &str) -> Notice {
     let end = lines[lines.len().saturating_sub(END_LINES_MAX)..].join("\n");
     let code = if ended.signal.is_some() { TOOL_KILLED } else { TOOL_FAILED };
     let notice = Notice::error(code, format!("{command} {}", ended.describe())).detail(end);
-    if ended.may_lack_memory() { notice.remedy(remedies::MORE_MEMORY) } else { notice }
+    if ended.may_lack_memory() { remedies::more_memory(notice) } else { notice }
 }
 
 /// The number at the start of a text, and the rest.

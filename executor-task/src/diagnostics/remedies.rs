@@ -1,79 +1,102 @@
 //! What to do in Plumbline about a Terraform error whose own advice is missing or meant for a terminal.
 
-use plumbline_formats::notices::{DECRYPTION_FAILED, Notice, PROVIDER_KILLED, SHARED_OUTPUTS_WITHHELD};
+use plumbline_formats::actions::{Action, VariableChange};
+use plumbline_formats::notices::{
+    DECRYPTION_FAILED, MISSING_AWS_PROFILE, Notice, PROVIDER_KILLED, SHARED_OUTPUTS_WITHHELD,
+};
+use plumbline_formats::protocol::Variable;
 use plumbline_formats::variables::credentials::looks_secret;
 
-use super::terraform::{Diagnostic, Workspace};
+use super::terraform::Diagnostic;
 
-pub(super) const MORE_MEMORY: &str = "Give the executor more memory, or use less: lower the run's parallelism, or split \
-                                      the workspace.";
-
-const CREDENTIALS: &str = "Check the cloud account that is linked to the workspace, or link one. A provider can also \
-                           read credentials from secret environment variables (`plumb var set NAME --env --secret`).";
 const PROVIDER: &str = "Check the spelling of the resource type, and the provider's source and version in \
                         required_providers. The executor must be able to reach its registry or mirror.";
-const SHARING: &str = "The source workspace does not share its outputs with this workspace. An admin can grant access \
-                       with `plumb workspace share-state`.";
-const PARENT_MODULE: &str = "Check the module's source. An upload includes parent directories only if the workspace \
-                             has a working directory, as in `plumb workspace update WORKSPACE --dir envs/dev`.";
+/// What to do about an error.
+type Remedy = fn(Notice) -> Notice;
 
 /// Words of an error, and its remedy.
-const REMEDIES: [(&str, &str); 12] = [
-    ("No valid credential sources", CREDENTIALS),
-    ("InvalidClientTokenId", CREDENTIALS),
-    ("UnrecognizedClientException", CREDENTIALS),
-    ("SignatureDoesNotMatch", CREDENTIALS),
-    ("ExpiredToken", CREDENTIALS),
-    ("AuthFailure", CREDENTIALS),
-    ("could not find default credentials", CREDENTIALS),
-    ("unable to build authorizer", CREDENTIALS),
-    ("Failed to query available provider packages", PROVIDER),
-    ("Failed to resolve provider packages", PROVIDER),
-    ("HTTP remote state endpoint invalid auth", SHARING),
-    ("directory symlink: lstat ..", PARENT_MODULE),
+const REMEDIES: [(&str, Remedy); 12] = [
+    ("No valid credential sources", credentials),
+    ("InvalidClientTokenId", credentials),
+    ("UnrecognizedClientException", credentials),
+    ("SignatureDoesNotMatch", credentials),
+    ("ExpiredToken", credentials),
+    ("AuthFailure", credentials),
+    ("could not find default credentials", credentials),
+    ("unable to build authorizer", credentials),
+    ("Failed to query available provider packages", |notice| notice.remedy(PROVIDER)),
+    ("Failed to resolve provider packages", |notice| notice.remedy(PROVIDER)),
+    ("HTTP remote state endpoint invalid auth", sharing),
+    ("directory symlink: lstat ..", parent_module),
 ];
 /// How the tool reports that a provider's process is gone.
 const LOST_PROVIDER: &str = "Plugin did not respond";
 /// How a type error says that it needs more than a string.
 const COLLECTIONS: [&str; 5] = ["list", "set", "map", "object", "tuple"];
 
-pub(super) fn for_error(Diagnostic { summary, detail, .. }: &Diagnostic) -> Option<&'static str> {
-    let found = REMEDIES.iter().find(|(words, _)| summary.contains(words) || detail.contains(words));
-    found.map(|(_, remedy)| *remedy)
+pub(super) fn more_memory(notice: Notice) -> Notice {
+    let advice = "Lower the run's parallelism, split the workspace, or give the executor more memory with another profile.";
+    notice.resolved_by(advice, Action::setting("profile", "NAME"))
 }
 
-/// The remedy for a missing or wrong value. `None` if the value comes from a file of the repository.
-pub(super) fn for_variable(workspace: &Workspace<'_>, name: &str, diagnostic: &Diagnostic) -> Option<String> {
-    let argument = &workspace.argument;
+fn credentials(notice: Notice) -> Notice {
+    let advice = "Check the cloud account that is linked to the workspace, or link one. A provider can also read credentials \
+                  from secret environment variables.";
+    let variable =
+        VariableChange { name: "NAME".into(), is_environment: true, is_secret: true, ..Default::default() };
+    notice.resolved_by(advice, Action::SetVariable { variable })
+}
+
+fn sharing(notice: Notice) -> Notice {
+    let advice =
+        "The source workspace does not share its outputs with this workspace. An admin can grant access.";
+    notice.resolved_by(advice, Action::ShareState { source: "SOURCE".into() })
+}
+
+fn parent_module(notice: Notice) -> Notice {
+    let advice = "Check the module's source. An upload includes parent directories only if the workspace has a working \
+                  directory.";
+    notice.resolved_by(advice, Action::setting("dir", "DIRECTORY"))
+}
+
+pub(super) fn for_error(notice: Notice, Diagnostic { summary, detail, .. }: &Diagnostic) -> Notice {
+    match REMEDIES.iter().find(|(words, _)| summary.contains(words) || detail.contains(words)) {
+        Some((_, remedy)) => remedy(notice),
+        None => notice,
+    }
+}
+
+/// Adds the remedy for a missing or wrong value, unless the value comes from a file of the repository.
+pub(super) fn for_variable(
+    notice: Notice,
+    variables: &[Variable],
+    name: &str,
+    diagnostic: &Diagnostic,
+) -> Notice {
+    let stored = variables.iter().find(|variable| variable.key == name);
+    let change = |is_secret| VariableChange { name: name.into(), is_secret, ..Default::default() };
     if diagnostic.summary == "No value for required variable" {
-        if workspace.variables.iter().any(|variable| variable.key == name && variable.is_secret) {
-            return Some(format!(
+        if stored.is_some_and(|variable| variable.is_secret) {
+            return notice.remedy(format!(
                 "A `const` variable cannot be secret. Delete {name}, and set it again without `--secret`."
             ));
         }
-        let value = if looks_secret(name, None, false) { "--secret --value-stdin" } else { "VALUE" };
-        return Some(format!(
-            "Set the variable: `plumb var set {name} {value} --workspace {argument}`. Add `--hcl` for a list, map or object."
-        ));
+        let variable = change(looks_secret(name, None, false));
+        return notice.resolved_by("Set the variable.", Action::SetVariable { variable });
     }
-    let variable = workspace.variables.iter().find(|variable| variable.key == name)?;
+    let Some(stored) = stored else { return notice };
     // As in `declared at main.tf:1,1-17: list of string required.`
     let reason = diagnostic.detail.split_once(": ").filter(|(start, _)| start.contains("not suitable"));
     let needs_collection = reason.is_some_and(|(_, reason)| {
         reason.split(' ').take(2).any(|word| COLLECTIONS.contains(&word)) && reason.contains("required")
     });
-    let advice = if needs_collection && !variable.is_hcl {
-        format!(
-            "The workspace variable {name} is set as a string. Mark it as HCL: `plumb var set {name} --hcl"
-        )
-    } else if variable.is_secret {
-        format!("Correct the workspace variable {name}: `plumb var set {name} --secret --value-stdin")
+    let (advice, variable) = if needs_collection && !stored.is_hcl {
+        let advice = format!("The workspace variable {name} is set as a string. Mark it as HCL.");
+        (advice, VariableChange { is_hcl: true, keeps_value: true, ..change(false) })
     } else {
-        format!("Correct the workspace variable {name}: `plumb var set {name} VALUE")
+        (format!("Correct the workspace variable {name}."), change(stored.is_secret))
     };
-    Some(format!(
-        "{advice} --workspace {argument}`. If it is set elsewhere, `plumb var effective {argument}` shows where."
-    ))
+    notice.resolved_by(advice, Action::SetVariable { variable })
 }
 
 /// OpenTofu reports a wrong key as part of another error, such as one about the lock.
@@ -84,9 +107,8 @@ pub(super) fn explain_failed_decryption(errors: &mut [Notice]) {
     {
         DECRYPTION_FAILED.clone_into(&mut error.code);
         "the state or plan cannot be decrypted with this passphrase or key".clone_into(&mut error.summary);
-        error.remedy = Some(
-            "Correct the variable that holds it. After a rotation, keep the old key as a fallback method."
-                .to_owned(),
+        *error = error.clone().remedy(
+            "Correct the variable that holds it. After a rotation, keep the old key as a fallback method.",
         );
     }
 }
@@ -102,7 +124,7 @@ pub(super) fn explain_lost_provider(errors: &mut [Notice]) {
     for error in errors.iter_mut().filter(|error| mentions(error, LOST_PROVIDER)) {
         PROVIDER_KILLED.clone_into(&mut error.code);
         error.summary += ": the provider was probably killed because the executor ran out of memory";
-        error.remedy = Some(MORE_MEMORY.to_owned());
+        *error = more_memory(error.clone());
     }
 }
 
@@ -130,10 +152,15 @@ pub(super) fn explain_missing_profile(errors: &mut [Notice]) {
             .map(|words| text.split_once(words));
         let Some((_, rest)) = found.into_iter().flatten().next() else { continue };
         let name = rest.split([' ', ')']).next().unwrap_or_default();
-        "missing_aws_profile".clone_into(&mut error.code);
-        error.summary = format!(
-            "the AWS profile {name} is not linked to this workspace; an admin can link a registered account with `plumb \
-             workspace aws-profiles WORKSPACE {name}=ACCOUNT_ID`"
-        );
+        MISSING_AWS_PROFILE.clone_into(&mut error.code);
+        error.summary = format!("the AWS profile {name} is not linked to this workspace");
+        let action = Action::LinkAccount {
+            cloud: "aws".into(),
+            account: "ACCOUNT_ID".into(),
+            profile: Some(name.into()),
+            is_registered: true,
+            is_linked: false,
+        };
+        *error = error.clone().resolved_by("An admin can link a registered account.", action);
     }
 }

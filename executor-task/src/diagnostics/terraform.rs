@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use plumbline_formats::notices::{
-    CHECK_FAILED, Notice, NoticeSeverity, Notices, TERRAFORM_ERROR, TERRAFORM_WARNING,
+    CHECK_FAILED, Notice, NoticeSeverity, Notices, PREVENT_DESTROY, TERRAFORM_ERROR, TERRAFORM_WARNING,
 };
 use plumbline_formats::protocol::Variable;
 use serde_json::Value;
@@ -73,8 +73,6 @@ impl Diagnostic {
 
 /// What a notice needs to know about the workspace.
 pub(super) struct Workspace<'a> {
-    /// How a `plumb` command refers to it.
-    pub(super) argument: String,
     pub(super) directories: Directories,
     /// From the root of the repository.
     pub(super) working_dir: &'a str,
@@ -103,7 +101,6 @@ struct Collected {
 impl<'a> Diagnostics<'a> {
     pub(crate) fn new(session: &'a Session, log: &'a Log, command: &'a str) -> Self {
         let workspace = Workspace {
-            argument: session.workspace_argument(),
             directories: Directories::of(session),
             working_dir: &session.bundle.source.working_dir,
             variables: &session.bundle.variables,
@@ -248,6 +245,9 @@ impl Workspace<'_> {
         let file = diagnostic.position.as_ref().map_or("", |(file, _)| file);
         let is_generated = Path::new(file).starts_with(&self.directories.generated);
         let code = match diagnostic.is_error {
+            true if diagnostic.summary.to_lowercase().ends_with("instance cannot be destroyed") => {
+                PREVENT_DESTROY
+            }
             true => TERRAFORM_ERROR,
             false if diagnostic.summary == "Check block assertion failed" => CHECK_FAILED,
             false => TERRAFORM_WARNING,
@@ -264,9 +264,10 @@ impl Workspace<'_> {
         notice.address = (diagnostic.address.clone())
             .or_else(|| variable.map(|name| format!("var.{name}")))
             .or_else(|| diagnostic.block_address().filter(|_| !file.contains('/')));
-        notice.remedy = match variable {
-            Some(name) => remedies::for_variable(self, name, &diagnostic),
-            None => remedies::for_error(&diagnostic).filter(|_| diagnostic.is_error).map(str::to_owned),
+        let notice = match variable {
+            Some(name) => remedies::for_variable(notice, self.variables, name, &diagnostic),
+            None if diagnostic.is_error => remedies::for_error(notice, &diagnostic),
+            None => notice,
         };
         // Users cannot pass `-var`, and have never seen the generated file.
         let detail = diagnostic.detail.split(" Use a -var or -var-file ").next().unwrap_or_default();

@@ -41,8 +41,7 @@ fn collect(command: &str, mut ended: Ended, feed: impl Fn(&Diagnostics<'_>)) -> 
         warn_if_unused: true,
     });
     let directories = Directories { repository: "/tmp/repo".into(), generated: "/tmp/run/given".into() };
-    let workspace =
-        Workspace { argument: "W".into(), directories, working_dir: "stacks/web", variables: &variables };
+    let workspace = Workspace { directories, working_dir: "stacks/web", variables: &variables };
     let diagnostics = Diagnostics::of(workspace, &secrets, &log, command);
     feed(&diagnostics);
     diagnostics.conclude(&mut ended);
@@ -110,7 +109,7 @@ fn a_missing_variable_names_the_command_that_sets_it() {
             .remedy
             .as_ref()
             .unwrap()
-            .contains("`plumb var set region VALUE --workspace W`. Add `--hcl`")
+            .contains("`plumb var set region VALUE --workspace WORKSPACE`. Add `--hcl`")
     );
     assert!(detail(&notices[0]).contains("no default value") && !detail(&notices[0]).contains("-var"));
 }
@@ -120,7 +119,10 @@ fn a_missing_secret_is_set_from_standard_input() {
     let output = include_str!("fixtures/terraform-missing-variable.txt").replace("region", "db_password");
     let (notices, _) = read("plan", 1, &output);
     let remedy = notices[0].remedy.as_ref().unwrap();
-    assert!(remedy.contains("`plumb var set db_password --secret --value-stdin --workspace W`"), "{remedy}");
+    assert!(
+        remedy.contains("`plumb var set db_password --secret --value-stdin --workspace WORKSPACE`"),
+        "{remedy}"
+    );
 }
 
 #[test]

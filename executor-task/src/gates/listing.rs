@@ -29,7 +29,7 @@ fn entries(report: &GateReport) -> Vec<Vec<String>> {
     for (count, kind) in [(advisory.len(), "advisory"), (waived, "accepted or waived")] {
         if count > 0 {
             let noun = if count == 1 { "finding" } else { "findings" };
-            entries.push(vec![format!("{count} {kind} {noun}; see `plumb run findings`")]);
+            entries.push(vec![format!("{count} {kind} {noun}; see the findings of the run")]);
         }
     }
     entries

@@ -114,6 +114,7 @@ impl<'a> Gates<'a> {
                 let report = gates::conclude_partly(gate, mode, findings, &errors);
                 listing::show(&report, None, log);
                 if report.result.is_closed() {
+                    policy::offer_allow_destroy(self.session, &report, log);
                     is_pending = deletions::awaits_plan(self.session, &report, log).await?;
                     told.status = if is_pending { StepStatus::Running } else { StepStatus::Failed };
                 }

@@ -7,8 +7,9 @@ mod scrubber;
 
 use std::path::Path;
 
-use plumbline_formats::gates::{Finding, GateKind, Severity};
-use plumbline_formats::notices::{Notice, POLICY_NOT_APPLIED, POLICY_PARTLY_APPLIED};
+use plumbline_formats::actions::Action;
+use plumbline_formats::gates::{Finding, GateKind, GateReport, Severity, is_blocking};
+use plumbline_formats::notices::{DESTROY_NOT_ALLOWED, Notice, POLICY_NOT_APPLIED, POLICY_PARTLY_APPLIED};
 use plumbline_formats::protocol::PolicyRepository;
 use plumbline_formats::runs::step_names as names;
 use plumbline_policy::{Engine, Limits, Policy, PolicyError, Request, Unapplied, UnappliedEffect, bundled};
@@ -23,6 +24,9 @@ use crate::session::Session;
 
 /// The policy name in the rule IDs of the policy repository.
 const REPOSITORY: &str = "repository";
+
+/// The bundled rule that `allow_destroy` satisfies.
+const DESTROY_RULE: &str = "bundled/destroy/plumbline.destroy.deny";
 
 const INPUT_REMEDY: &str = "Change the policy to read only fields that Plumbline supplies, or disable it";
 
@@ -68,6 +72,21 @@ impl Gates<'_> {
         .await?;
         self.estimate = estimate;
         Ok(())
+    }
+}
+
+/// Adds the remedy for intended deletions, if the bundled policy blocks some. A drift repair cannot be repeated.
+pub(super) fn offer_allow_destroy(session: &Session, report: &GateReport, log: &Log) {
+    let is_refused = |finding: &Finding| finding.rule == DESTROY_RULE && is_blocking(finding);
+    if report.findings.iter().any(is_refused) && !session.extras.is_drift_repair {
+        let notice =
+            Notice::warning(DESTROY_NOT_ALLOWED, "A policy blocks deletions that the run does not allow");
+        log.notice(
+            notice.resolved_by(
+                "If the deletions are intended, plan again and allow them.",
+                Action::AllowDestroy,
+            ),
+        );
     }
 }
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use plumbline_formats::actions::Action;
 use plumbline_formats::notices::{MISSING_DEPENDENCY, Notice};
 
 use super::rendered::Rendered;
@@ -27,9 +28,10 @@ pub(super) fn missing(
     let names = Some(Vec::from_iter(names).join(", ")).filter(|names| !names.is_empty())?;
     let summary =
         format!("The workspace does not depend on {names}, but its unit does, so it can apply too early");
-    let remedy = "Once the tracked branch has the dependency, run `plumb workspace import` again. If its path is computed, \
-                  use `plumb workspace git NAME --depends-on UPSTREAM`";
-    Some(Notice::warning(MISSING_DEPENDENCY, summary).remedy(remedy))
+    let advice = "Once the tracked branch has the dependency, import the repository again. If its path is computed, list \
+                  all upstream workspaces.";
+    let action = Action::SetUpstreams { upstreams: vec!["UPSTREAM".into()] };
+    Some(Notice::warning(MISSING_DEPENDENCY, summary).resolved_by(advice, action))
 }
 
 #[cfg(test)]

@@ -131,7 +131,11 @@ fn add_fields(components: &mut Components, name: &str, fields: RefOr<Schema>, de
             (fields.required, fields.description) = (Vec::new(), description.map(Into::into));
             schema.items.push(RefOr::T(Schema::Object(fields)));
         }
-        Some(RefOr::T(Schema::Object(schema))) => schema.properties.extend(fields.properties),
+        Some(RefOr::T(Schema::Object(schema))) => {
+            for (name, field) in fields.properties {
+                schema.properties.entry(name).or_insert(field);
+            }
+        }
         _ => unreachable!("{name} is an object"),
     }
 }

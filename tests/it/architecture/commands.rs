@@ -1,10 +1,13 @@
-//! Every `plumb` command in the documents exists, and those in fenced blocks are complete.
+//! Every `plumb` command in the documents and in messages exists, and those of fenced blocks and actions are complete.
 
 use std::ffi::OsString;
 
 use clap::Command;
+use plumbline_core::formats::actions::{Action, InstanceAction, Subject};
+use plumbline_core::formats::forges::COMMENT_VERBS;
 use plumbline_test_sources::documents::documents;
-use plumbline_test_sources::root;
+use plumbline_test_sources::{root, shipped_sources};
+use serde_json::{Value, json};
 
 /// The arguments of each `plumb` call in a line of shell, up to the end of that call.
 fn calls(code: &str) -> impl Iterator<Item = &str> {
@@ -157,4 +160,96 @@ fn every_command_in_a_fenced_block_parses() {
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
     assert!(shown > 20, "only {shown} commands were found");
+}
+
+/// An action of each kind from its schema, with all of its Booleans set alike.
+fn sample(schemas: &Value, schema: &Value, switch: bool) -> Value {
+    if let Some(name) = schema["$ref"].as_str() {
+        return sample(schemas, &schemas[name.rsplit('/').next().unwrap()], switch);
+    }
+    match schema["type"].as_str() {
+        _ if schema["enum"].is_array() => schema["enum"][0].clone(),
+        Some("object") => {
+            let fields = schema["properties"].as_object().unwrap().iter();
+            fields.map(|(name, field)| (name.clone(), sample(schemas, field, switch))).collect()
+        }
+        Some("array") => json!([sample(schemas, &schema["items"], switch)]),
+        Some("boolean") => json!(switch),
+        Some("string") => json!("it's a; $(name)"),
+        _ => Value::Null,
+    }
+}
+
+#[test]
+fn the_commands_of_every_action_parse() {
+    let document: Value =
+        serde_json::from_slice(&std::fs::read(root().join("docs/openapi.json")).unwrap()).unwrap();
+    let schemas = &document["components"]["schemas"];
+    let mut actions = Vec::new();
+    for (schema, switch) in schemas["RemedyAction"]["oneOf"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .flat_map(|one| [(one, false), (one, true)])
+    {
+        let mut action = sample(schemas, schema, switch);
+        // These are words of the command, not values.
+        let words =
+            json!({ "option": "dir", "cloud": "aws", "command": "plan", "arguments": ["--unprotect"] });
+        action.as_object_mut().unwrap().extend(words.as_object().unwrap().clone());
+        actions.push(serde_json::from_value::<Action>(action).unwrap());
+    }
+    for (operation, arguments) in [
+        (InstanceAction::Edit, &["TTL"][..]),
+        (InstanceAction::Update, &["--unset", "a.b"]),
+        (InstanceAction::Update, &["--input", "NAME=VALUE"]),
+        (InstanceAction::Retry, &[]),
+        (InstanceAction::Refresh, &[]),
+        (InstanceAction::Delete, &[]),
+        (InstanceAction::CancelDeletion, &[]),
+        (InstanceAction::Withdraw, &[]),
+        (InstanceAction::RemoveHold, &[]),
+    ] {
+        actions.push(Action::instance("db", operation, arguments));
+    }
+    actions.extend(["gcp", "azure"].map(|cloud| Action::LinkAccount {
+        cloud: cloud.into(),
+        account: "ID".into(),
+        profile: None,
+        is_registered: false,
+        is_linked: false,
+    }));
+    let (plumb, subject) = (with_any_values(plumbline_cli::command()), Subject::default());
+    for action in actions.iter().filter(|action| !action.is_comment(&subject)) {
+        let remedy = action.remedy("Advice.", &subject).replace("'\\''", "");
+        let lines = Vec::from_iter(remedy.split('`').skip(1).step_by(2)).join("\n");
+        let errors = usage_errors(&plumb, &format!("```\n{lines}\n```"));
+        assert!(errors.iter().all(Option::is_none), "{action:?}: {errors:?}");
+        assert!(
+            !errors.is_empty() || matches!(action, Action::LinkAccount { is_linked: true, .. }),
+            "{action:?}"
+        );
+    }
+}
+
+/// Errors, and warnings that a response shows once, name their commands in the text.
+#[test]
+fn every_command_and_flag_in_a_message_exists() {
+    let mut plumb = plumbline_cli::command();
+    plumb.build();
+    let mut wrong = Vec::new();
+    for (path, code) in ["core", "functions", "executor-task/src"].into_iter().flat_map(shipped_sources) {
+        let code = Vec::from_iter(code.split("\\\n").map(str::trim_start)).concat();
+        let commands = code.split('`').filter_map(|quoted| quoted.strip_prefix("plumb "));
+        let is_comment = |command: &&str| COMMENT_VERBS.split(' ').any(|verb| command.starts_with(verb));
+        let unknown = commands
+            .filter(|command| !is_comment(command) && !command.contains(['"', '\n']))
+            .filter_map(|command| {
+                unknown_word(&plumb, command)
+                    .filter(|word| !word.contains('{'))
+                    .map(|word| format!("{word} in {command}"))
+            });
+        wrong.extend(unknown.map(|problem| format!("{}: {problem}", path.display())));
+    }
+    assert!(wrong.is_empty(), "{wrong:#?}");
 }

@@ -92,7 +92,9 @@ async fn waiting_fails_if_the_recorded_size_may_not_be_installed_or_a_check_coul
         let (server, path) = (FakeServer::start().await, format!("/instances/{ID}"));
         let mut current = instance("small", &["given_up", "resized"], false);
         current["attention"] = json!([{ "code": problem, "summary": "A problem", "remedy": "Retry." }]);
-        for (method, below) in [("GET", ""), ("PATCH", ""), ("POST", "/refresh")] {
+        server.on("GET", &path, [Reply::json(&current)]);
+        current.as_object_mut().unwrap().remove("events");
+        for (method, below) in [("PATCH", ""), ("POST", "/refresh")] {
             server.on(method, &format!("{path}{below}"), [Reply::json(&current)]);
         }
         let ran =

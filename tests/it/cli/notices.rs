@@ -1,6 +1,6 @@
 //! Where `plumb` shows a run's notices.
 
-use plumbline_core::formats::notices::Notice;
+use plumbline_core::formats::notices::{CODES, Notice};
 use plumbline_test_support::cli::server::{FakeServer, Plumb, Reply};
 use serde_json::json;
 
@@ -112,5 +112,30 @@ async fn a_refused_apply_is_explained_once_and_lists_no_skipped_steps() {
             assert_eq!(text.matches(part).count(), 1, "{part}: {text}");
         }
         assert!(ran.code == 1 && !text.contains("Terraform Plan"), "{ran:?}");
+    }
+}
+
+#[tokio::test]
+async fn every_code_is_shown_with_its_remedy_also_with_quiet() {
+    let server = FakeServer::start().await;
+    let notice = |code: &str| Notice::warning(code, format!("Has {code}")).remedy(format!("Resolve {code}."));
+    let mut planned = run("plan", "planned");
+    planned["notices"] = CODES.iter().map(|(code, _)| json!(notice(code))).collect();
+    planned["plan_summary"] = json!(null);
+    server.on("GET", &format!("/runs/{RUN}"), [Reply::json(&planned)]);
+    server.on("GET", &format!("/runs/{RUN}/steps"), [Reply::json(&json!({ "items": [] }))]);
+    let plumb = Plumb::signed_in(&server).await;
+
+    for command in [&["run", "show", RUN][..], &["run", "logs", RUN, "--follow"]] {
+        for quiet in [&[][..], &["--quiet"]] {
+            let ran = plumb.run(&[command, quiet].concat()).await;
+            let text = format!("{}{}", ran.stdout, ran.stderr);
+            for (code, _) in CODES {
+                assert!(
+                    text.contains(&format!("Warning: Has {code}\n  Resolve {code}.")),
+                    "{code} {quiet:?}: {text}"
+                );
+            }
+        }
     }
 }

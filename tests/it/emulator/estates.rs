@@ -12,6 +12,7 @@ mod granted;
 mod inputs;
 mod overlays;
 mod profiles;
+mod remedies;
 mod repairs;
 mod stacks;
 mod state_checks;

@@ -1,12 +1,18 @@
 //! Notices in the comment of a pull request, and their effect on carry-over.
 
+use plumbline_core::formats::actions::Action;
+use plumbline_core::formats::ids::RunId;
+use plumbline_core::formats::notices::{
+    CODES, Class, Notice, Notices, PLACEMENT_CHANGED, SHARED_OUTPUTS_CHANGED, VARIABLES_CHANGED,
+};
 use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
 use plumbline_test_support::api::gates::fail_scan;
 use plumbline_test_support::executors::FakeExecutor;
 use plumbline_test_support::forges::{ALICE, BOB, Host as _, MergeStyle};
 use serde_json::json;
 
-use super::harness::{Flow, assert_says};
+use super::harness::{Flow, assert_says, run_path};
 
 #[tokio::test]
 async fn a_comment_shows_as_much_of_an_error_as_its_readers_may_know() {
@@ -76,5 +82,42 @@ async fn a_comment_lists_blocking_findings_only_where_it_shows_values() {
         let body = flow.comment(number).await.body;
         let finding = "violates `CKV_AWS_20` in `aws_s3_bucket.logs`: `everybody can read the bucket`";
         assert_eq!((body.contains(finding), body.contains("findings RUN")), (show_diffs, false), "{body}");
+    }
+}
+
+#[tokio::test]
+async fn every_code_of_a_run_reaches_the_api_and_the_comment_with_its_command() {
+    let flow = Flow::github().await;
+    flow.link(BOB, Role::Operator).await;
+    let number = flow.open("change", "net/new.tf").await;
+    flow.settle().await;
+    let run = flow.latest("net").await;
+    let id: RunId = serde_json::from_value(run["id"].clone()).unwrap();
+    let codes =
+        Vec::from_iter(CODES.iter().filter(|(_, class)| *class != Class::Request).map(|(code, _)| *code));
+    let remedy = "Resolve it: `plumb workspace unlock net`.";
+
+    // A comment lists five notices of a workspace.
+    for (round, codes) in codes.chunks(5).enumerate() {
+        let summary = |index| format!("Problem {round} {index} occurred");
+        let notice = |(index, code): (usize, &&str)| {
+            Notice::warning(*code, summary(index)).resolved_by("Resolve it.", Action::Unlock)
+        };
+        let stored = json!([Notices::from_iter(codes.iter().enumerate().map(notice))]);
+        let conn = flow.plane.db().conn().await.unwrap();
+        conn.execute("UPDATE runs SET notices = $2 WHERE id = $1", &[&id, &stored]).await.unwrap();
+        drop(conn);
+        flow.command(BOB, number, "help").await;
+
+        let (shown, comment) = (flow.get(&run_path(&run)).await, flow.comment(number).await.body);
+        // Those about changed inputs are computed again while the plan can be approved.
+        let is_computed =
+            |code| [VARIABLES_CHANGED, SHARED_OUTPUTS_CHANGED, PLACEMENT_CHANGED].contains(code);
+        for (index, code) in codes.iter().enumerate().filter(|(_, code)| !is_computed(code)) {
+            let found =
+                shown["notices"].as_array().unwrap().iter().find(|one| one["code"] == *code).expect(code);
+            assert_eq!((&found["summary"], &found["remedy"]), (&json!(summary(index)), &json!(remedy)));
+            assert_says(&comment, &format!("**Warning:** {}. {remedy}", summary(index)));
+        }
     }
 }

@@ -3,11 +3,13 @@
 //! Findings contain text from repositories and policies. It must not add lines, colors or shell syntax to the output.
 
 use plumbline_core::delivery::gates::{Finding, GateKind, baseline_key, is_blocking};
+use plumbline_core::formats::actions::Action;
 use plumbline_core::formats::scans::is_advisory;
 use plumbline_core::formats::text::is_line;
 use serde_json::Value;
 
 use super::gates::RunFindings;
+use super::notices::Review;
 use super::plans::plan;
 use crate::api::views::Run;
 use crate::api::{Document, routes};
@@ -71,6 +73,7 @@ pub(super) fn explain(document: &Document, found: &RunFindings) -> Option<String
             one_line(report.reason.as_deref().unwrap_or("unknown cause"))
         )
     } else {
+        ways.extend(allow_destroy(document));
         ways.extend(remedies(gate, &run.workspace_id, shown));
         format!("{total} blocking finding{}", if total == 1 { "" } else { "s" })
     };
@@ -97,6 +100,13 @@ pub(super) fn explain(document: &Document, found: &RunFindings) -> Option<String
     }
     parts.push(format!("To continue, do one of the following.\n  {}", ways.join("\n  ")));
     Some(parts.join("\n\n"))
+}
+
+/// The way past the policy against deletions that weakens no gate.
+fn allow_destroy(document: &Document) -> Option<String> {
+    let notices = document.read::<Review>().ok()?.notices?;
+    let notice = notices.into_iter().find(|notice| notice.action == Some(Action::AllowDestroy))?;
+    notice.remedy.as_deref().map(one_line)
 }
 
 fn describe(finding: &Finding) -> String {

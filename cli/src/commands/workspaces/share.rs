@@ -22,6 +22,9 @@ pub struct ShareArgs {
     /// Workspace (name or ID) allowed to read the outputs; repeat for more. Replaces the existing list.
     #[arg(long, value_name = "WORKSPACE")]
     with: Vec<String>,
+    /// Workspace to add to the existing list; repeat for more.
+    #[arg(long, value_name = "WORKSPACE", conflicts_with_all = ["with", "nobody", "all_workspaces"])]
+    add: Vec<String>,
     /// Stop sharing the outputs with any workspace.
     #[arg(long, conflicts_with = "with")]
     nobody: bool,
@@ -40,11 +43,17 @@ struct Sharing {
 
 pub(super) async fn run(app: &App, args: &ShareArgs) -> anyhow::Result<Outcome> {
     let id = find_id(app, &args.workspace).await?;
+    let mut consumers = find_ids(app, &[&args.with[..], &args.add].concat()).await?.unwrap_or_default();
     if args.with.is_empty() && !args.nobody && !args.all_workspaces {
         let list = app.client.call(routes::LIST_STATE_CONSUMERS, [&id]).send().await?;
-        return app.show(&list, show);
+        let current: Sharing = list.read()?;
+        let readers = Vec::from_iter(current.consumers.items.into_iter().map(|one| one.workspace_id));
+        consumers.retain(|added| !readers.contains(added));
+        if consumers.is_empty() || current.all_workspaces {
+            return app.show(&list, show);
+        }
+        consumers.extend(readers);
     }
-    let consumers = find_ids(app, &args.with).await?.unwrap_or_default();
     let fields = json!({ "workspace_ids": consumers, "all_workspaces": args.all_workspaces.then_some(true) });
     let call = app.client.call(routes::SHARE_STATE, [&id]).fields(fields);
     app.show(&writes::report(app, call.send().await?)?, show)

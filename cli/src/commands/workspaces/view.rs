@@ -2,6 +2,7 @@
 
 use chrono::{DateTime, Utc};
 use plumbline_core::delivery::drift::DriftVerdict;
+use plumbline_core::formats::actions::{Action, Subject};
 use plumbline_core::targets::workspaces::option_table;
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -47,6 +48,8 @@ pub(crate) struct Reason {
     code: String,
     pub(crate) summary: String,
     pub(crate) run_id: Option<String>,
+    #[serde(default, deserialize_with = "Action::if_known")]
+    action: Option<Action>,
 }
 
 impl Health {
@@ -66,11 +69,14 @@ impl Health {
         format!("{}{separator}{}", self.status(screen), codes.join(", "))
     }
 
-    /// The status, and a line for each reason.
-    fn lines(&self, screen: &Screen) -> String {
-        let line = |reason: &Reason| match &reason.run_id {
-            Some(run) => format!("{} (plumb run show {run})", reason.summary),
-            None => reason.summary.clone(),
+    /// The status, and each reason with the command that resolves it.
+    fn lines(&self, screen: &Screen, workspace: &str) -> String {
+        let line = |Reason { summary, run_id, action, .. }: &Reason| {
+            let mut subject = Subject::workspace(workspace);
+            subject.run = run_id.clone().unwrap_or(subject.run);
+            let show = run_id.as_ref().map(|run| format!(" (plumb run show {run})"));
+            let next = action.as_ref().map(|action| format!("\n  Next: {}", action.command(&subject)));
+            format!("{summary}{}{}", show.unwrap_or_default(), next.unwrap_or_default())
         };
         Vec::from_iter([self.status(screen)].into_iter().chain(self.reasons.iter().map(line))).join("\n")
     }
@@ -215,7 +221,7 @@ fn describe(app: &App, assessed: Assessed, cluster: Option<String>) -> String {
             terraform_only(workspace.state_writes.clone()).filter(|_| kept.external_state.is_none()),
         ),
         ("state backend", terraform_only(workspace.state_backend.clone())),
-        ("health", health.map(|health| screen.named(&health.lines(screen)))),
+        ("health", health.map(|health| screen.named(&health.lines(screen, &workspace.id)))),
         ("drift", drift_verdict.map(|verdict| verdict.summary).or_else(stored_drift)),
         ("active run", workspace.active_run_id.as_deref().map(|id| screen.named(id))),
         ("blocked", blocked),

@@ -32,6 +32,8 @@ pub mod yaml;
 mod evaluation;
 
 #[doc(hidden)]
+pub mod actions;
+#[doc(hidden)]
 pub mod atlantis;
 #[doc(hidden)]
 pub mod effects;

@@ -27,7 +27,7 @@ pub async fn repeat(
     id: RunId,
     at_same_commit: bool,
 ) -> Result<Run, RunError> {
-    copies::repeat(tx, deps, ctx, id, at_same_commit, None).await
+    copies::repeat(tx, deps, ctx, id, at_same_commit, None, false).await
 }
 
 /// Stores a plan without its effects, as older executors report it. See [`plan_result`].

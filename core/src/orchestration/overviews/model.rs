@@ -5,7 +5,9 @@ use serde::Serialize;
 
 use crate::delivery::drift::DriftVerdict;
 use crate::delivery::runs::{EndReason, Run, RunStatus};
+use crate::formats::actions::Action;
 use crate::formats::ids::RunId;
+use crate::formats::notices::{Notice, as_texts};
 use crate::formats::protocol::RunCommand;
 use crate::formats::text::words;
 use crate::formats::workspaces::backends::Backend;
@@ -57,8 +59,9 @@ pub struct AssessedWorkspace {
     #[serde(skip_serializing_if = "Shift::is_empty")]
     pub selectors: Shift,
     /// Only in the response to a write: risks of the new settings, if any.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub warnings: Vec<String>,
+    #[serde(serialize_with = "as_texts", skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<String>)]
+    pub warnings: Vec<Notice>,
 }
 
 /// The verdicts of a workspace.
@@ -107,6 +110,9 @@ pub struct HealthReason {
     /// The run that shows the problem.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub run_id: Option<RunId>,
+    /// What resolves it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub action: Option<Action>,
 }
 
 /// The health of a set of workspaces.

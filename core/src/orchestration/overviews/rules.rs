@@ -2,6 +2,7 @@
 
 use super::{FleetHealth, Health, HealthReason, HealthStatus};
 use crate::delivery::drift::{DriftOutcome, DriftVerdict, MATCHED_AT_LAST_APPLY};
+use crate::formats::actions::Action;
 use crate::formats::gates::GateResult;
 use crate::formats::ids::RunId;
 use crate::formats::text::truncate;
@@ -50,7 +51,9 @@ pub(super) struct Evidence {
 /// The health of one workspace.
 pub(super) fn evaluate(evidence: &Evidence, drift: &DriftVerdict) -> Health {
     let mut reasons = Vec::new();
-    let mut add = |code, summary: String, run_id| reasons.push(HealthReason { code, summary, run_id });
+    let mut add = |code, summary: String, run_id| {
+        reasons.push(HealthReason { code, summary, run_id, action: Action::of_code(code) });
+    };
     if let Some((reason, run_id)) = &evidence.blocked {
         add("blocked", quoting("The workspace is blocked", Some(reason)), *run_id);
     }

@@ -3,8 +3,11 @@
 use super::activity_store::Activity;
 use super::store::StoredInstance;
 use super::{InstanceAction, InstanceAttention, InstanceOverview, InstanceStatus, actions};
+use crate::formats::actions::{Action, Subject};
 use crate::platform::access::Ctx;
 use crate::provisioning::catalog::find_unknown;
+
+const INPUT: [&str; 2] = ["--input", "NAME=VALUE"];
 
 pub(super) fn overview(ctx: &Ctx, found: &StoredInstance, activity: Activity) -> InstanceOverview {
     InstanceOverview {
@@ -32,109 +35,115 @@ fn describe(
     code: &str,
     detail: &str,
 ) -> InstanceAttention {
-    let run = |verb: &str, options: &str| command(ctx, found, activity, verb, options);
-    let unless_refused = |action, remedy: String| match actions::check(action, found, activity) {
-        Ok(()) => remedy,
-        Err(why) => format!("Blocked, because {why}."),
+    use InstanceAction::{CancelDeletion, Delete, Edit, Refresh, RemoveHold, Retry, Update, Withdraw};
+    let by = |advice: &str, operations: &[InstanceAction], arguments: &[&str]| {
+        let action = Action::ChangeInstance {
+            instance: found.name.clone(),
+            // Another unit can have an instance of the same name.
+            business_unit: ctx.scope.unit().is_none().then(|| activity.business_unit.clone()),
+            operations: operations.to_vec(),
+            arguments: arguments.iter().map(|&argument| argument.into()).collect(),
+        };
+        (advice.to_owned(), Some(action))
     };
-    let retry = |first: &str| unless_refused(InstanceAction::Retry, format!("{first} {}.", run("retry", "")));
-    let refresh = match actions::check(InstanceAction::Refresh, found, activity) {
-        Ok(()) => format!("Correct the cause, then run {}.", run("refresh", "")),
-        Err(_) => "Correct the cause. It is retried automatically.".to_owned(),
+    let unless_refused = |operation, step| match actions::check(operation, found, activity) {
+        Ok(()) => step,
+        Err(why) => (format!("Blocked, because {why}."), None),
     };
-    let (summary, remedy) = match code {
+    let retry = |advice| unless_refused(Retry, by(advice, &[Retry], &[]));
+    let correct = unless_refused(
+        Retry,
+        by("Update its size or inputs, or correct the cause and retry.", &[Retry, Update], &[]),
+    );
+    let refresh = match actions::check(Refresh, found, activity) {
+        Ok(()) => by("Correct the cause, then refresh it.", &[Refresh], &[]),
+        Err(_) => ("Correct the cause. It is retried automatically.".to_owned(), None),
+    };
+    let (summary, (advice, action)) = match code {
         "data_lost" => (
             format!("Volume claims in use were deleted, are being deleted, or were replaced: {detail}"),
-            retry("Restore the data. To continue with the present or empty volumes, run"),
+            retry("Restore the data. To continue with the present or empty volumes, retry."),
         ),
         "deletion_failed" => {
-            (format!("The deletion failed: {detail}"), deletion_remedy(found, activity, &run("delete", "")))
+            let (advice, operations) = deletion(found, activity);
+            (format!("The deletion failed: {detail}"), by(advice, &operations, &[]))
         }
-        "failed" => {
-            (format!("The installation failed: {detail}"), retry("Update its size or inputs, or run"))
-        }
+        "failed" => (format!("The installation failed: {detail}"), correct),
         "blocked" => (
             "An apply was interrupted, so its state may be incomplete".to_owned(),
-            format!(
-                "An admin of the catalog can review `plumb workspace show {detail}`, and then run `plumb workspace unblock {detail}`."
+            (
+                "An admin of the catalog can review its workspace, and then unblock it.".into(),
+                Some(Action::Unblock),
             ),
         ),
         "drifted" => (
             format!("Its resources were changed outside of Terraform, as run {detail} shows"),
-            retry("To undo that, run"),
+            retry("To undo that, retry."),
         ),
-        "down" => (format!("It is down: {detail}"), retry("To install it again, run")),
-        "upgrade_failed" => (format!("The upgrade failed: {detail}"), retry("To install it again, run")),
+        "down" => (format!("It is down: {detail}"), retry("To install it again, retry.")),
+        "upgrade_failed" => (format!("The upgrade failed: {detail}"), retry("To install it again, retry.")),
         "held" => {
-            let remedy = format!("Run {}.", run("update", &options_to_match(found)));
+            let schema = found.service.inputs.as_ref().unwrap_or_default();
+            let unknown = find_unknown(schema, &found.inputs.given);
+            let arguments = match &unknown {
+                _ if !found.service.sizes.contains_key(&found.instance.size) => ["--size", "SIZE"],
+                Some(name) => ["--unset", name],
+                None => INPUT,
+            };
             (
                 format!("It does not match the catalog and gets no upgrades: {detail}"),
-                unless_refused(InstanceAction::Update, remedy),
+                unless_refused(Update, by("Update it to match the catalog.", &[Update], &arguments)),
             )
         }
         "awaiting_approval" => {
-            let undo = if found.instance.status == InstanceStatus::Deleting {
-                run("delete", " --cancel")
-            } else {
-                run("withdraw", "")
-            };
-            (detail.to_owned(), format!("Wait for the decision, or run {undo}."))
+            let undo =
+                if found.instance.status == InstanceStatus::Deleting { CancelDeletion } else { Withdraw };
+            (detail.to_owned(), by("Wait for the decision, or withdraw the request.", &[undo], &[]))
         }
-        "upgrade_refused" => (
-            format!("It keeps its version, because the upgrade was refused: {detail}"),
-            retry("Update its size or inputs, or correct the cause and run"),
-        ),
+        "upgrade_refused" => {
+            (format!("It keeps its version, because the upgrade was refused: {detail}"), correct)
+        }
         "operator_hold" => (
             format!("A catalog operator holds it at its version: {detail}"),
-            format!("A superadmin can run {}.", run("hold", " --remove")),
+            by("A superadmin can remove the hold.", &[RemoveHold], &[]),
         ),
         "health_check_failed" => (format!("Its health could not be checked in run {detail}"), refresh),
         "outputs_outdated" => (format!("Its outputs may be outdated: {detail}"), refresh),
         "delivery_failed" => (format!("A delivered Secret is not current: {detail}"), refresh),
         "storage_differs" => (
             format!("Its storage differs from the request: {detail}"),
-            format!(
-                "Request what exists with {}, or delete unused claims and refresh.",
-                run("update", " --input NAME=VALUE")
-            ),
+            by("Delete unused claims and refresh, or request what exists.", &[Update, Refresh], &INPUT),
         ),
         "expired" => (
             "Its TTL has expired, and deletion protection keeps it".to_owned(),
-            format!("Run {} or {}.", run("extend", " TTL"), run("update", " --unprotect")),
+            by("Turn off its deletion protection, or extend it.", &[Edit], &["TTL"]),
         ),
         _ => (
             format!("The service {detail} is retired and gets no upgrades"),
-            format!("Move to another service, then run {}.", run("delete", "")),
+            by("Move to another service, then delete this instance.", &[Delete], &[]),
         ),
     };
-    InstanceAttention { code: code.to_owned(), summary, remedy }
-}
-
-fn command(ctx: &Ctx, found: &StoredInstance, activity: &Activity, verb: &str, options: &str) -> String {
-    // Another unit can have an instance of the same name.
-    let unit = ctx
-        .scope
-        .unit()
-        .map_or_else(|| format!(" --business-unit {}", activity.business_unit), |_| String::new());
-    format!("`plumb instance {verb} {}{unit}{options}`", found.name)
-}
-
-fn deletion_remedy(found: &StoredInstance, activity: &Activity, delete: &str) -> String {
-    let force = if found.cluster_id.is_some() { "--skip-hooks" } else { "--current-version" };
-    let cancel = if activity.may_have_destroyed { "" } else { ", or add --cancel to keep the instance" };
-    let first = if found.cluster_id.is_none() {
-        "If a destroy has run, other resources, such as access controls, may be gone. "
-    } else {
-        ""
+    // Only a block concerns a workspace, which its detail names.
+    let remedy = action.as_ref().map(|action| action.remedy(&advice, &Subject::workspace(detail)));
+    let (remedy, advice) = match remedy {
+        Some(remedy) => (remedy, Some(advice)),
+        None => (advice, None),
     };
-    format!("{first}Retry with {delete}{cancel}. A superadmin can add {force} or --forget.")
+    InstanceAttention { code: code.to_owned(), summary, remedy, advice, action }
 }
 
-fn options_to_match(found: &StoredInstance) -> String {
-    let schema = found.service.inputs.as_ref().unwrap_or_default();
-    match find_unknown(schema, &found.inputs.given) {
-        _ if !found.service.sizes.contains_key(&found.instance.size) => " --size SIZE".to_owned(),
-        Some(name) => format!(" --unset {name} [--input NAME=VALUE]"),
-        None => " --input NAME=VALUE".to_owned(),
-    }
+fn deletion(found: &StoredInstance, activity: &Activity) -> (&'static str, Vec<InstanceAction>) {
+    let (advice, force) = match found.cluster_id {
+        Some(_) => ("Correct the cause, and delete it again.", InstanceAction::SkipHooks),
+        None => (
+            "If a destroy has run, other resources, such as access controls, may be gone. Correct the cause, and delete \
+             it again.",
+            InstanceAction::CurrentVersion,
+        ),
+    };
+    let cancel = (!activity.may_have_destroyed).then_some(InstanceAction::CancelDeletion);
+    (
+        advice,
+        [InstanceAction::Delete].into_iter().chain(cancel).chain([force, InstanceAction::Forget]).collect(),
+    )
 }

@@ -4,6 +4,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use super::{Instance, InstanceDetail, InstanceStatus};
+use crate::formats::actions::Action;
+pub use crate::formats::actions::InstanceAction;
 use crate::formats::catalog::VolumePolicy;
 use crate::formats::text::words;
 use crate::targets::workspaces::present;
@@ -68,6 +70,12 @@ pub struct InstanceAttention {
     pub summary: String,
     /// The next step.
     pub remedy: String,
+    /// `remedy` without its command, to show beside the buttons for `action`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub advice: Option<String>,
+    /// What resolves it. Absent if the instance refuses that now; `remedy` then says why.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub action: Option<Action>,
 }
 
 /// A Kubernetes Secret with an instance's outputs and endpoint.
@@ -83,36 +91,6 @@ pub struct SecretDelivery {
     pub status: String,
     /// Why the last attempt failed.
     pub error: Option<String>,
-}
-
-words! {
-    /// Something that a user can do to an instance.
-    InstanceAction {
-        /// Change the name, TTL, protection or deliveries.
-        Edit => "edit",
-        /// Change the size or inputs.
-        Update => "update",
-        /// Install it again.
-        Retry => "retry",
-        /// Read and deliver the outputs again.
-        Refresh => "refresh",
-        /// Delete it, or retry a failed deletion.
-        Delete => "delete",
-        /// Cancel its deletion.
-        CancelDeletion => "cancel_deletion",
-        /// Force the deletion with `skip_hooks`.
-        SkipHooks => "skip_hooks",
-        /// Force the deletion with `current_version`.
-        CurrentVersion => "current_version",
-        /// Force the deletion with `forget`.
-        Forget => "forget",
-        /// Withdraw the plan that awaits approval.
-        Withdraw => "withdraw",
-        /// Keep it at its version.
-        Hold => "hold",
-        /// Let the rollout upgrade it again.
-        RemoveHold => "remove_hold",
-    }
 }
 
 words! {

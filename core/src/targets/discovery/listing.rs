@@ -8,8 +8,8 @@ use super::selectors::{Selectors, WORKSPACE};
 use super::tree::Tree;
 use super::var_files::Deployment;
 use super::{Candidate, CandidateDetail, Found, Oddity, SkippedEntry, atlantis, moves, names, unit_edges};
+use crate::formats::actions::{Action, Subject};
 use crate::formats::ids::WorkspaceId;
-use crate::formats::text::shell_word;
 use crate::targets::workspaces::WorkspaceKind;
 use crate::targets::workspaces::imports::Existing;
 
@@ -182,8 +182,8 @@ fn unused_var_files(found: &[String], workspace: &Existing) -> Option<String> {
 }
 
 pub(super) fn set_var_files(workspace: &str, files: &[String]) -> String {
-    let options = Vec::from_iter(files.iter().map(|file| format!("--var-file {}", shell_word(file))));
-    format!("plumb workspace update {workspace} {}", options.join(" "))
+    Action::ChangeSetting { option: "var-file".into(), values: files.to_vec() }
+        .command(&Subject::workspace(workspace))
 }
 
 /// Surveys a repository with the values that a request gives. Other variables also keep the values of earlier imports.

@@ -9,7 +9,7 @@ use super::listing::{Known, Listing, set_var_files};
 use super::rules::{Survey, key};
 use super::tree::{Tree, split};
 use super::{CandidateDetail, MovedWorkspace, Oddity};
-use crate::formats::text::shell_word;
+use crate::formats::actions::{Action, Subject};
 use crate::targets::workspaces::imports::Existing;
 
 pub(super) fn mark(survey: &Survey<'_>, tree: &Tree, existing: &[Known], listing: &mut Listing) {
@@ -47,7 +47,7 @@ pub(super) fn mark(survey: &Survey<'_>, tree: &Tree, existing: &[Known], listing
             listing.errors.push(Oddity { path: path.clone(), reason });
         }
         for one in likely {
-            let command = format!("plumb workspace update {name} --dir {}", shell_word(&one.candidate.path));
+            let command = Action::setting("dir", &one.candidate.path).command(&Subject::workspace(name));
             one.moved_from.get_or_insert(MovedWorkspace { name: name.clone(), path: path.clone(), command });
         }
     }

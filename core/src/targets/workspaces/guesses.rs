@@ -4,6 +4,7 @@
 use std::collections::HashMap;
 
 use super::guesses_store::{self, Guess};
+use crate::formats::actions::{Action, Subject};
 use crate::formats::ids::WorkspaceId;
 use crate::formats::notices::{GUESSED_ENVIRONMENT, Notice};
 use crate::formats::text::shell_word;
@@ -31,12 +32,9 @@ pub(crate) async fn notices(
             "The workspace's environment, {environment}, is a guess, so the approval rules and policies of another \
              environment may be missing{withheld}"
         );
-        let command = if is_proposed { "the comment `plumb confirm -w" } else { "`plumb workspace update" };
-        let remedy = format!(
-            "An admin can confirm or correct it with {command} {} --environment ENVIRONMENT`",
-            shell_word(&name)
-        );
-        (id, Notice::warning(GUESSED_ENVIRONMENT, summary).remedy(remedy))
+        let notice = Notice::warning(GUESSED_ENVIRONMENT, summary)
+            .resolved_by("An admin can confirm or correct it.", Action::ConfirmEnvironment { is_proposed });
+        (id, notice.about(&Subject::workspace(shell_word(&name))))
     };
     Ok(guesses_store::among(query, ids).await?.into_iter().map(notice).collect())
 }

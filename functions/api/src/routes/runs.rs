@@ -322,6 +322,9 @@ struct RepeatRun {
     /// Justification for an emergency override of policies, budget and approval rules in the new run. Admins only.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     break_glass: Option<String>,
+    /// Confirm that the new run's deletions are intended, also if those of the original run were not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    allow_destroy: bool,
 }
 
 /// Repeat a finished run. Plans against the current state with the same command, branch, variables and options.
@@ -337,10 +340,12 @@ async fn repeat_run(
     once: Once<RepeatRun>,
 ) -> Result<Response, Problem> {
     once.answer_and_wake(&deps, &ctx, async |tx, request| {
-        let RepeatRun { at_same_commit, break_glass } = request;
+        let RepeatRun { at_same_commit, break_glass, allow_destroy } = request;
         // No grant allows break-glass, so its refusal must not suggest one.
         let is_ordinary = break_glass.is_none();
-        let run = runs::service::copies::repeat(tx, &deps, &ctx, id, at_same_commit, break_glass).await;
+        let run =
+            runs::service::copies::repeat(tx, &deps, &ctx, id, at_same_commit, break_glass, allow_destroy)
+                .await;
         let run =
             run.map_err(
                 |error| if is_ordinary { naming_rights(error, &[Operation::Apply]) } else { error.into() },

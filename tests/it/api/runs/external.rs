@@ -1,6 +1,7 @@
 //! Workspaces that keep their backend: settings, the pin, staleness and the read-only copy.
 
 use plumbline_core::formats::ids::StateVersionId;
+use plumbline_core::formats::notices::Notice;
 use plumbline_core::formats::protocol::PinnedState;
 use plumbline_core::formats::protocol::units::outputs_digest;
 use plumbline_test_support::executors::{external_report, external_tfstate, send};
@@ -206,8 +207,9 @@ async fn an_old_run_does_not_settle_what_a_later_one_found_and_points_out_a_rena
     plan(&world, json!({ "command": "plan" }), "app", Some(1)).await;
     let (old, _) = plan(&world, json!({ "command": "plan" }), "moved", Some(1)).await;
     let (later, problem) = plan(&world, json!({ "command": "plan" }), "typo", Some(1)).await;
+    let old_text = Notice::warning("of_release_0_5_0", "Old").remedy("Run `plumb run plan net`.");
     let (conn, reported) =
-        (world.plane.db().conn().await.unwrap(), [serde_json::from_value(problem).unwrap()]);
+        (world.plane.db().conn().await.unwrap(), [serde_json::from_value(problem).unwrap(), old_text]);
     plumbline_core::delivery::runs::notices::add(&conn, later.parse().unwrap(), &reported).await.unwrap();
     drop(conn);
 
@@ -217,7 +219,9 @@ async fn an_old_run_does_not_settle_what_a_later_one_found_and_points_out_a_rena
     let remedy = async || world.run(&later).await["notices"].to_string();
     assert!(!remedy().await.contains("renamed"));
     world.run_sql("UPDATE workspaces SET former_names = ARRAY[name], name = 'edge'").await;
-    assert!(remedy().await.contains("`net` has been renamed: use `edge` instead"), "{}", remedy().await);
+    for text in ["accept-backend edge --run", "use `edge` instead. Run `plumb run plan net`"] {
+        assert!(remedy().await.contains(text), "{}", remedy().await);
+    }
 }
 
 #[tokio::test]

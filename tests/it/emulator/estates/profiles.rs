@@ -60,7 +60,7 @@ async fn each_profile_has_its_own_account_and_the_role_of_the_phase_with_the_rea
     estate.create("app", "--aws-account-id 111111111111 --region eu-west-1").await;
     estate.plumb(&format!("var set AWS_ENDPOINT_URL {moto_url} --env --workspace app"), 0).await;
     estate.plumb("workspace aws-profiles app workload=111111111111", 0).await;
-    estate.expect("run plan app", 1, &["plumb workspace aws-profiles WORKSPACE dns=ACCOUNT_ID"]).await;
+    estate.expect("run plan app", 1, &["plumb workspace aws-profiles app dns=ACCOUNT_ID"]).await;
 
     estate.expect("workspace aws-profiles app dns=222222222222", 0, &["workload", "222222222222"]).await;
 

@@ -74,7 +74,10 @@ fn compare(schemas: &[&'static Value], value: &Value, at: &str, found: &mut BTre
         Value::Array(_) => &["array"],
         Value::Object(_) => &["object"],
     };
-    if parts.iter().any(|part| part.get("type").is_none()) {
+    // The released schemas of an output's type and value say `object` for any JSON.
+    let is_any = [".type", ".value"].iter().any(|field| at.ends_with(field))
+        && parts.iter().all(|part| part["type"] == "object" && part.get("properties").is_none());
+    if is_any || parts.iter().any(|part| part.get("type").is_none()) {
         return;
     }
     let is_named = |name: &Value| names.iter().any(|own| name == own);

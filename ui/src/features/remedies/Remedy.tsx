@@ -15,21 +15,21 @@ import { SelectorChanges } from "@/features/workspaces/SelectorChanges";
 import { UnblockButton } from "@/features/workspaces/UnblockDialog";
 import { UnlockButton } from "@/features/workspaces/UnlockButton";
 import { sentence } from "@/text/format";
-import { type Action, isAvailable, type Problem, remedyOf } from "./rules";
+import { type ButtonName, buttonOf, isAvailable, type Problem, remedyText } from "./rules";
 
 type Props = { workspace: Schema<"Workspace"> };
 type Run = { id: string; workspace_id: string };
 
 /** The button that resolves a workspace's problem, if the console has one and the user may use it. */
 export function RemedyButton({ problem, workspace }: Props & { problem: Problem }): ReactNode {
-  const [action] = remedyOf(problem) ?? [];
-  const Button = action && BUTTONS[action];
+  const name = buttonOf(problem);
+  const Button = name && BUTTONS[name];
   return Button && <Button workspace={workspace} />;
 }
 
 /** The same for a problem of a run. */
 export function RunRemedyButton({ problem, run }: { problem: Problem; run: Run }): ReactNode {
-  const [action] = remedyOf(problem) ?? [];
+  const action = buttonOf(problem);
   const workspace = useWorkspace(run, Boolean(action)).data;
   if (!workspace || (action === "accept_backend" && !isAvailable(action, workspace, run.id))) return null;
   if (
@@ -41,24 +41,20 @@ export function RunRemedyButton({ problem, run }: { problem: Problem; run: Run }
   return <RemedyButton {...{ problem, workspace }} />;
 }
 
-/** A notice's remedy, without the command that its button replaces. */
-export function RemedyText({ notice, run }: { notice: Schema<"Notice">; run: Run }): ReactNode {
-  const [action, text] = remedyOf(notice) ?? [];
-  const { data: workspace, isLoading } = useWorkspace(run, Boolean(text));
-  if (!notice.remedy || (text && isLoading)) return null;
-  const isReplaced = action && text && workspace && isAvailable(action, workspace, run.id);
-  return (
-    <p>
-      <Message text={isReplaced ? text : sentence(notice.remedy)} />
-    </p>
-  );
+/** The remedy of a run's problem, without the command that its button replaces. */
+export function RemedyText({ problem, run }: { problem: Problem; run: Run }): ReactNode {
+  const name = problem.advice ? buttonOf(problem) : undefined;
+  const { data: workspace, isLoading } = useWorkspace(run, Boolean(name));
+  if (name && isLoading) return null;
+  const text = remedyText(problem, Boolean(name && workspace && isAvailable(name, workspace, run.id)));
+  return text && <Message text={sentence(text)} />;
 }
 
 function useWorkspace(run: Run, enabled: boolean): UseQueryResult<Schema<"Workspace">> {
   return useRead("/api/v1/workspaces/{id}", { path: { id: run.workspace_id } }, { enabled });
 }
 
-const BUTTONS: Record<Action, (props: Props) => ReactNode> = {
+const BUTTONS: Record<ButtonName, (props: Props) => ReactNode> = {
   accept_backend: AcceptBackendButton,
   adopt_state: AdoptStateButton,
   confirm_environment: Confirmation,

@@ -1,11 +1,14 @@
 import { expect, test } from "vitest";
 import type { Schema } from "@/api/types";
-import { instanceRemedyOf, isAvailable, remedyOf } from "./rules";
+import { buttonOf, instanceRemedyOf, isAvailable, type Problem, remedyText } from "./rules";
 
-test("the code selects the action, and any other problem with a variable opens the variables", () => {
-  expect(remedyOf({ code: "unadopted_state" })?.[0]).toBe("adopt_state");
-  expect(remedyOf({ code: "terraform_error", address: "var.zones" })).toEqual(["open_variables"]);
-  expect(remedyOf({ code: "terraform_error", address: "aws_vpc.main" })).toBeUndefined();
+test("a known action has a button, beside which its remedy has no command", () => {
+  const problem: Problem = { action: { kind: "unlock" }, advice: "Unlock it.", remedy: "Unlock it: `plumb`." };
+  expect(buttonOf(problem)).toBe("unlock");
+  expect(remedyText(problem, true)).toBe(problem.advice);
+  expect(remedyText(problem, false)).toBe(problem.remedy);
+  expect(remedyText({ ...problem, advice: undefined }, true)).toBe(problem.remedy);
+  expect(buttonOf({ action: { kind: "of_a_later_release" } } as unknown as Problem)).toBeUndefined();
 });
 
 test("the server's command stays where the console has no action", () => {
@@ -18,12 +21,13 @@ test("the server's command stays where the console has no action", () => {
 });
 
 test("an instance offers only the allowed actions that resolve its problem", () => {
-  const problem = { code: "failed", summary: "", remedy: "From the server." };
-  const [actions, text] = instanceRemedyOf(problem, ["delete", "retry"]);
-  expect(actions).toEqual(["retry"]);
-  expect(text).toContain("Retry");
+  const problem: Problem = {
+    action: { kind: "change_instance", instance: "db", operations: ["retry", "update"], arguments: [] },
+    advice: "Retry.",
+    remedy: "From the server.",
+  };
+  expect(instanceRemedyOf(problem, ["delete", "retry"])).toEqual([["retry"], problem.advice]);
   expect(instanceRemedyOf(problem, ["delete"])).toEqual([[], problem.remedy]);
-  expect(instanceRemedyOf({ ...problem, code: "new" }, ["retry"])).toEqual([[], problem.remedy]);
 });
 
 test("no command that the console prints contains an ID", () => {

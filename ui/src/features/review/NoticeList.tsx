@@ -5,9 +5,10 @@ import { Message } from "@/components/Message";
 import { Notice } from "@/components/Status";
 import { LongText } from "@/components/Value";
 import { RemedyText, RunRemedyButton } from "@/features/remedies/Remedy";
-import { remedyOf } from "@/features/remedies/rules";
+import { buttonOf } from "@/features/remedies/rules";
 import { revealHidden } from "@/text/diff";
 import { capitalize, count, number } from "@/text/format";
+import { AllowDestroyButton } from "./decision/RunDialogs";
 import styles from "./NoticeList.module.css";
 import type { Run } from "./queries";
 
@@ -44,6 +45,7 @@ interface EntryProps {
 
 function Entry({ notice, run, isFolded }: EntryProps): ReactNode {
   const { severity, summary, detail, address, file, line, remedy, count: repeats } = notice;
+  const isRepeatable = notice.action?.kind === "allow_destroy" && run.actions?.repeat.allowed;
   const place = file && (line ? `${file}:${line}` : file);
   const location = (place || address) && (
     <code className="muted">
@@ -55,7 +57,7 @@ function Entry({ notice, run, isFolded }: EntryProps): ReactNode {
   return (
     <Notice
       tone={severity === "error" ? "danger" : "warning"}
-      actions={remedyOf(notice) && <RunRemedyButton problem={notice} run={run} />}
+      actions={isRepeatable ? <AllowDestroyButton run={run} /> : buttonOf(notice) && <RunRemedyButton problem={notice} run={run} />}
       title={
         <>
           {notice.code === "unadopted_state" ? "State not adopted" : capitalize(severity)}
@@ -75,7 +77,7 @@ function Entry({ notice, run, isFolded }: EntryProps): ReactNode {
             ) : (
               <LongText text={detail} />
             ))}
-          <RemedyText notice={notice} run={run} />
+          {remedy && <p>{isRepeatable ? notice.advice : <RemedyText problem={notice} run={run} />}</p>}
         </div>
       )}
     </Notice>

@@ -16,7 +16,9 @@ interface Props {
   /** The address of a page of the business unit. */
   path(page: string): string;
   /** The button that resolves an objection. */
-  button?(objection: { code: string }): ReactNode;
+  button?(objection: Schema<"RunObjection">): ReactNode;
+  /** Its remedy beside that button. */
+  remedy?(objection: Schema<"RunObjection">): ReactNode;
 }
 
 /** In a longer list, further entries start folded. */
@@ -44,7 +46,7 @@ export function hasEffects(review?: Review): boolean {
 }
 
 /** What the apply does beyond its changes, cautions first, and what must be resolved before it. */
-export function PlanEffects({ runId, review, path, button }: Props): ReactNode {
+export function PlanEffects({ runId, review, path, button, remedy }: Props): ReactNode {
   if (!review || !hasEffects(review)) return null;
   return (
     <ul className={styles.list} aria-label="Effects of the plan">
@@ -88,12 +90,12 @@ export function PlanEffects({ runId, review, path, button }: Props): ReactNode {
         ))}
       </Group>
       <Group title="To resolve before the apply">
-        {obstacles(review).map(({ code, message, remedy }, index) => (
+        {obstacles(review).map((objection, index) => (
           <div key={index} className="row">
             <p className="prose">
-              <Message text={`${sentence(message)} ${remedy ?? ""}`} />
+              <Message text={sentence(objection.message)} /> {remedy?.(objection) ?? objection.remedy}
             </p>
-            {button?.({ code })}
+            {button?.(objection)}
           </div>
         ))}
       </Group>

@@ -6,7 +6,7 @@ import { NotFound } from "@/app/NotFound";
 import { useUnit } from "@/app/user";
 import { Await, Loading } from "@/components/Await";
 import { Tabs } from "@/components/Tabs";
-import { RunRemedyButton } from "@/features/remedies/Remedy";
+import { RemedyText, RunRemedyButton } from "@/features/remedies/Remedy";
 import { number } from "@/text/format";
 import { useApply } from "./apply";
 import { ChangesTab } from "./changes/ChangesTab";
@@ -78,6 +78,7 @@ function Review({ run, steps, approvals }: Progress): ReactNode {
         review={review}
         path={path}
         button={(problem) => <RunRemedyButton problem={problem} run={run} />}
+        remedy={(problem) => <RemedyText problem={problem} run={run} />}
       />
       <NoticeList run={run} />
       <RunNotices run={run} seen={seen} />

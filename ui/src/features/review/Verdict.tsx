@@ -6,7 +6,7 @@ import { Icon, type IconName } from "@/components/Icon";
 import { Link } from "@/components/Link";
 import { Message } from "@/components/Message";
 import { Tag, type Tone } from "@/components/Status";
-import { remedyOf } from "@/features/remedies/rules";
+import { buttonOf } from "@/features/remedies/rules";
 import { costAmount, stepLabel } from "@/features/runs/labels";
 import { count, number } from "@/text/format";
 import { type Apply, ApplyCounts } from "./apply";
@@ -60,8 +60,8 @@ export function Verdict({
   const isDriftCheck = run.command === "drift";
   const { tone, text } = outcome ?? effect;
   const missing = run.status === "awaiting_approval" && approvals ? approvalsMissing(approvals) : 0;
-  // The errors of a gate and of these notices explain CLI commands; the page has buttons for both.
-  const hasButton = run.notices.some((notice) => notice.severity === "error" && remedyOf(notice)?.[1]);
+  // The error of a gate or of such a notice is shown below, with a button in place of its command.
+  const hasButton = run.notices.some((notice) => notice.severity === "error" && notice.advice && buttonOf(notice));
   const error = !run.gates.some((gate) => isBlocking(gate, run)) && !hasButton && run.error;
   return (
     <section className={styles.verdict} data-tone={tone} aria-label="Verdict">

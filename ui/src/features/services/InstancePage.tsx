@@ -47,13 +47,13 @@ export default function InstancePage(): ReactNode {
       <Await query={query}>
         {(instance) => (
           <>
-            {instance.attention.map(({ code, summary, remedy }) => (
+            {instance.attention.map(({ code, summary, ...problem }) => (
               <Notice key={code + summary} tone="warning" title={words(code)}>
                 <p className="prose">
                   <WithRunLinks text={summary} instance={instance} />
                 </p>
                 <p className="prose">
-                  <Message text={instanceRemedyOf({ code, summary, remedy }, instance.actions)[1]} />
+                  <Message text={instanceRemedyOf(problem, instance.actions)[1]} />
                 </p>
               </Notice>
             ))}

@@ -80,6 +80,8 @@ notice_codes! {
         UNUSED_SETTING = "unused_setting", Advisory;
         /// A pull request conflicts with its target branch. The summary names only the branch and files.
         MERGE_CONFLICT = "merge_conflict", Caveat;
+        /// Terraform refused a plan that destroys a resource with `prevent_destroy`.
+        PREVENT_DESTROY = "prevent_destroy", Caveat;
         /// A Helm apply stopped before it began, because the cluster is no longer as its plan found it.
         CLUSTER_CHANGED = "cluster_changed", Caveat;
 
@@ -90,11 +92,13 @@ notice_codes! {
         CHECK_FAILED = "check_failed", Caveat;
         DECRYPTION_FAILED = "decryption_failed", Caveat;
         DEFAULT_WORKSPACE_NAME = "default_workspace_name", Caveat;
+        DESTROY_NOT_ALLOWED = "destroy_not_allowed", Advisory;
         DISABLED_DEPENDENCY = "disabled_dependency", Caveat;
         DISK_FULL = "disk_full", Caveat;
         DRIFT_REPAIR_BASE = "drift_repair_base", Caveat;
         DRIFT_REPAIR_EMPTY = "drift_repair_empty", Caveat;
         DRIFT_REPAIR_REFUSED = "drift_repair_refused", Caveat;
+        DRIFT_REPAIR_STOPPED = "drift_repair_stopped", Caveat;
         EXCLUDED_FROM_GROUP = "excluded_from_group", Caveat;
         EXECUTOR_STOPPED = "executor_stopped", Caveat;
         GATE_INCOMPLETE = "gate_incomplete", HarmlessCaveat;
@@ -106,6 +110,7 @@ notice_codes! {
         IGNORED_SETTING = "ignored_setting", Caveat;
         LOG_TRUNCATED = "log_truncated", Advisory;
         MISSING_ARCHIVE = "missing_archive", Advisory;
+        MISSING_AWS_PROFILE = "missing_aws_profile", Caveat;
         MISSING_DEPENDENCY = "missing_dependency", Caveat;
         NEW_STATE = "new_state", Caveat;
         NEWER_PROTECTION = "newer_protection", Caveat;
@@ -140,5 +145,29 @@ notice_codes! {
         UNREVIEWED_APPLY = "unreviewed_apply", Request;
         UNREVIEWED_DESTROY = "unreviewed_destroy", Request;
         ROLLOUT_HALTED = "rollout_halted", Request;
+        UPLOADS_ALLOWED = "uploads_allowed", Request;
+        LOCAL_EXECUTION = "local_execution", Request;
+        BUILD_GETS_SECRETS = "build_gets_secrets", Request;
+        NO_PLAN_ROLE = "no_plan_role", Request;
+        APPLY_IDENTITY_BEFORE_MERGE = "apply_identity_before_merge", Request;
+        UNREGISTERED_ACCOUNT = "unregistered_account", Request;
+        OUTDATED_BRANCH_TRUST = "outdated_branch_trust", Request;
+        RUNS_KEEP_POOL = "runs_keep_pool", Request;
+        POOL_OFFLINE = "pool_offline", Request;
+        AGENTS_NOT_TRUSTED = "agents_not_trusted", Request;
+        PROFILE_NOT_OFFERED = "profile_not_offered", Request;
+        POOL_REFUSES_UPLOADS = "pool_refuses_uploads", Request;
+        SENSITIVE_OUTPUTS_SHARED = "sensitive_outputs_shared", Request;
+        WORKSPACES_OPTED_IN = "workspaces_opted_in", Request;
+        UNUSED_REPOSITORY = "unused_repository", Request;
+        UNREVIEWED_CI_CODE = "unreviewed_ci_code", Request;
+        SHORT_LOGIN = "short_login", Request;
+        ALLOW_WAIVES = "allow_waives", Request;
+        COMMANDS_WAIVED = "commands_waived", Request;
+        KEPT_STATE_GAP = "kept_state_gap", Request;
+        UNMATCHED_SELECTOR = "unmatched_selector", Request;
+        GUESSES_LEFT_OUT = "guesses_left_out", Request;
+        INEFFECTIVE_GRANT = "ineffective_grant", Request;
+        CLOUD_BLOCK_RIGHTS = "cloud_block_rights", Request;
     }
 }

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 pub use self::codes::*;
+use crate::actions::{Action, Subject};
 use crate::text::is_displayable;
 
 /// Entries with the same severity, code and summary. Further ones are counted in the last of them.
@@ -50,6 +51,12 @@ pub struct Notice {
     pub line: Option<u32>,
     /// What to do about it.
     pub remedy: Option<String>,
+    /// `remedy` without its command, to show beside a button for `action`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub advice: Option<String>,
+    /// What resolves it.
+    #[serde(default, deserialize_with = "Action::if_known", skip_serializing_if = "Option::is_none")]
+    pub action: Option<Action>,
     /// How many repeats this entry stands for, itself included.
     pub count: u32,
 }
@@ -71,6 +78,8 @@ impl Notice {
             file: None,
             line: None,
             remedy: None,
+            advice: None,
+            action: None,
             count: 1,
         }
     }
@@ -85,9 +94,23 @@ impl Notice {
         Self { address: Some(address.into()), ..self }
     }
 
-    /// Sets what to do about it.
+    /// Sets what to do about it, if no command does that.
     pub fn remedy(self, remedy: impl Into<String>) -> Self {
-        Self { remedy: Some(remedy.into()), ..self }
+        Self { remedy: Some(remedy.into()), advice: None, action: None, ..self }
+    }
+
+    /// Sets what resolves it. The last sentence of `advice` leads to the action's command.
+    pub fn resolved_by(self, advice: impl Into<String>, action: Action) -> Self {
+        let advice = advice.into();
+        Self { remedy: Some(advice.clone()), advice: Some(advice), action: Some(action), ..self }
+    }
+
+    /// Writes the action's command for this workspace and run into the remedy.
+    pub fn about(mut self, subject: &Subject) -> Self {
+        if let (Some(advice), Some(action)) = (&self.advice, &self.action) {
+            self.remedy = Some(action.remedy(advice, subject));
+        }
+        self
     }
 
     /// Sets the file and the line: a number, or `None` for the whole file.
@@ -134,7 +157,7 @@ impl Notice {
         }
     }
 
-    /// Replaces every text but the code, for redaction.
+    /// Replaces every text but the code, for redaction. An action whose command would change is dropped.
     pub fn map_text(self, map: impl Fn(String) -> String) -> Self {
         Self {
             summary: map(self.summary),
@@ -142,6 +165,8 @@ impl Notice {
             address: self.address.map(&map),
             file: self.file.map(&map),
             remedy: self.remedy.map(&map),
+            advice: self.advice.map(&map),
+            action: self.action.filter(|action| survives(action, &map)),
             ..self
         }
     }
@@ -158,6 +183,8 @@ impl Notice {
             address: optional(self.address, LOCATION_BYTES_MAX),
             file: optional(self.file, LOCATION_BYTES_MAX),
             remedy: optional(self.remedy, SUMMARY_BYTES_MAX),
+            advice: optional(self.advice, SUMMARY_BYTES_MAX),
+            action: self.action.filter(|action| survives(action, |text| line(&text, SUMMARY_BYTES_MAX))),
             count: self.count.max(1),
             ..self
         }
@@ -175,6 +202,23 @@ impl Notice {
             _ => self.location() == other.location() && self.detail == other.detail,
         }
     }
+}
+
+fn survives(action: &Action, map: impl Fn(String) -> String) -> bool {
+    let command = action.command(&Subject::default());
+    map(command.clone()) == command
+}
+
+/// The released `warnings` field that has these notices as text.
+#[doc(hidden)]
+pub fn texts(notices: &[Notice]) -> Vec<String> {
+    notices.iter().map(|notice| notice.summary.clone()).collect()
+}
+
+/// Serializes notices as their [`texts`].
+#[doc(hidden)]
+pub fn as_texts<S: serde::Serializer>(notices: &[Notice], serializer: S) -> Result<S::Ok, S::Error> {
+    texts(notices).serialize(serializer)
 }
 
 fn bounded(text: &str, bytes_max: usize) -> String {
@@ -328,6 +372,20 @@ mod tests {
         let mut merged = Notices::default();
         merged.merge(list.clone());
         assert_eq!(merged, list);
+    }
+
+    #[test]
+    fn an_action_is_dropped_if_it_is_unknown_or_has_a_secret_or_a_control_character() {
+        let with = |name: &str| Notice::warning("a", "b").resolved_by("Set it", Action::setting("dir", name));
+        let mut later = serde_json::json!(with("x").about(&Subject::default()));
+        later["action"]["kind"] = "of_a_later_release".into();
+        let later: Notice = serde_json::from_value(later).unwrap();
+        assert_eq!(later.remedy.unwrap(), "Set it: `plumb workspace update WORKSPACE --dir x`.");
+        assert_eq!(later.action, None);
+
+        assert_eq!(with("hunter2").map_text(|text| text.replace("hunter2", "***")).action, None);
+        assert_eq!(with("a\nb").bounded().action, None);
+        assert_eq!(with("a b").bounded().map_text(|text| text), with("a b"));
     }
 
     #[test]

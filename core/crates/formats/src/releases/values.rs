@@ -7,8 +7,10 @@ use serde_json::{Value, json};
 use super::generated::Generated;
 use super::manifest::Manifest;
 use super::settings::ReleaseName;
+use crate::actions::{Action, InstalledValue, Subject, VariableChange};
 use crate::notices::{DROPPED_VALUES, Notice};
 use crate::protocol::Variable;
+use crate::text::abridge;
 use crate::variables::helm::{PREFIX, Step, ValuePath, has_large_integer, is_value, parse_value};
 use crate::yaml::{self, Dialect};
 
@@ -121,8 +123,7 @@ pub fn dropped_notice(
     workspace: &str,
     is_secret: impl Fn(&ValuePath, &Value) -> bool,
 ) -> Option<Notice> {
-    let quoted = |text: String| format!("'{}'", text.replace('\'', "'\\''"));
-    let command = |(path, value): &(ValuePath, &Value)| {
+    let action = |(path, value): &(ValuePath, &Value)| {
         let steps = path.0.iter().map(|step| match step {
             Step::Key(name) => json!(name),
             Step::Index(index) => json!(index),
@@ -130,25 +131,22 @@ pub fn dropped_notice(
         let is_secret = is_secret(path, value);
         // Only a string keeps the digits of a number that was passed with `--set`.
         let is_text = value.is_string() || (is_secret && value.is_number()) || has_large_integer(value);
-        format!(
-            "helm get values {} -n {} -o json | jq -j {} | plumb var set {}{}{} --value-stdin --workspace {workspace}",
-            release.name,
-            release.namespace,
-            quoted(format!("getpath({})", steps.collect::<Value>())),
-            quoted(format!("{PREFIX}{path}")),
-            if is_text { "" } else { " --hcl" },
-            if is_secret { " --secret" } else { "" },
-        )
+        let installed = Some(InstalledValue {
+            release: release.name.to_string(),
+            namespace: release.namespace.to_string(),
+            filter: format!("getpath({})", steps.collect::<Value>()),
+        });
+        let name = format!("{PREFIX}{path}");
+        let variable = VariableChange { name, is_hcl: !is_text, is_secret, installed, ..Default::default() };
+        Action::SetVariable { variable }
     };
-    let first = command(dropped.first()?);
-    let mut keys = Vec::from_iter(dropped.iter().take(KEYS_MAX).map(|(path, _)| path.to_string())).join(", ");
-    if dropped.len() > KEYS_MAX {
-        let _ = write!(keys, " and {} more", dropped.len() - KEYS_MAX);
-    }
+    let (first, subject) = (action(dropped.first()?), Subject::workspace(workspace));
+    let keys = abridge(&Vec::from_iter(dropped.iter().map(|(path, _)| path.to_string())), KEYS_MAX);
     let summary =
         format!("An apply drops installed values of {release} that the workspace does not set: {keys}");
     let notice = Notice::warning(DROPPED_VALUES, summary)
-        .remedy(format!("To keep a value, add it to a values file or set it as a variable: `{first}`"));
-    let all = Vec::from_iter(dropped.iter().map(command)).join("\n");
+        .resolved_by("To keep a value, add it to a values file or set it as a variable.", first)
+        .about(&subject);
+    let all = Vec::from_iter(dropped.iter().map(|one| action(one).command(&subject))).join("\n");
     Some(if dropped.len() > 1 { notice.detail(all) } else { notice })
 }

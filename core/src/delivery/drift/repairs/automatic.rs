@@ -2,20 +2,21 @@
 
 use serde_json::json;
 
+use super::rules;
 use super::service::{create, rules_of};
 use super::store::repairs as store;
-use super::{STOPPED, rules};
 use crate::Deps;
 use crate::delivery::notifications::{self, News};
 use crate::delivery::runs::repairs::Starter;
 use crate::delivery::runs::{Run, RunError, notices};
+use crate::formats::actions::Action;
 use crate::formats::ids::RunId;
-use crate::formats::notices::{DRIFT_REPAIR_REFUSED, Notice};
+use crate::formats::notices::{DRIFT_REPAIR_REFUSED, DRIFT_REPAIR_STOPPED, Notice};
 use crate::platform::access::Actor;
 use crate::platform::audit::{self, ActionName, Entry};
 use crate::platform::db::{DbError, Tx};
 use crate::targets::variables::VariableError;
-use crate::targets::workspaces::{Workspace, lookups};
+use crate::targets::workspaces::Workspace;
 
 const STOP: ActionName = ActionName("drift.repair_stop");
 
@@ -56,11 +57,12 @@ pub(crate) async fn consider(
 async fn stop(tx: &Tx<'_>, deps: &Deps, check: &Run, reason: &str) -> Result<(), RunError> {
     let (unit, id) = (check.business_unit_id, check.workspace_id);
     store::stop(tx, id, reason).await?;
-    let workspace = lookups::argument(tx, id).await?;
     let notice =
-        Notice::warning(STOPPED, format!("Automatic drift repair has stopped: {reason}")).remedy(format!(
-            "Someone may be handling an incident. When it is over, run `plumb drift resume {workspace}`."
-        ));
+        Notice::warning(DRIFT_REPAIR_STOPPED, format!("Automatic drift repair has stopped: {reason}"))
+            .resolved_by(
+                "Someone may be handling an incident. When it is over, resume the repair.",
+                Action::ResumeRepair,
+            );
     notices::add(tx, check.id, &[notice]).await?;
     notifications::service::announce(tx, deps.ids, check, News::Drifted).await?;
     let entry = Entry::new(Some(unit), Actor::System, STOP, "workspace", id, json!({ "reason": reason }));

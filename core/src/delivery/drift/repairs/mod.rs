@@ -21,6 +21,3 @@ mod store;
 mod tests;
 
 pub use model::{DriftRepair, DriftRepairRule, DriftRepairRun, DriftRepairStop, NewDriftRepairRule};
-
-/// The code of the notice that a check gets when it stops automatic repair.
-pub(crate) const STOPPED: &str = "drift_repair_stopped";

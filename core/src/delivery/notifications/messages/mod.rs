@@ -12,10 +12,10 @@ pub mod webhook;
 
 use super::model::{RuleDecision, UploadFacts};
 use super::{DriftFacts, DriftedResource, Event, Notice};
-use crate::delivery::drift::repairs;
 use crate::delivery::runs::EndReason;
+use crate::formats::actions::{Action, Subject};
 use crate::formats::links;
-use crate::formats::notices::Notices;
+use crate::formats::notices::{DRIFT_REPAIR_STOPPED, Notices};
 use crate::formats::plans::DriftType;
 use crate::formats::protocol::RunCommand;
 use crate::formats::text::is_displayable;
@@ -91,7 +91,7 @@ impl Message {
     /// Lists a run's notices below its error, without the one that the error repeats.
     pub(crate) fn add_notices(&mut self, list: &Notices) {
         // The events are fixed, so a stop of automatic drift repair is a `drifted` event with a notice.
-        if let Some(stop) = list.notices.iter().find(|notice| notice.code == repairs::STOPPED) {
+        if let Some(stop) = list.notices.iter().find(|notice| notice.code == DRIFT_REPAIR_STOPPED) {
             self.title = self.title.replacen(heading(Event::Drifted).1, "Drift repair stopped", 1);
             self.note = stop.remedy.as_deref().map(displayable);
         }
@@ -177,18 +177,17 @@ fn is_about_additions(drift: &DriftFacts) -> bool {
 
 fn remedy(drift: &DriftFacts, name: &str, environment: &str) -> String {
     // A stored notification does not know whether the name is ambiguous.
-    let workspace = format!("{name}@{environment}");
+    let subject = Subject::workspace(format!("{name}@{environment}"));
     if is_about_additions(drift) {
-        return format!(
-            "Access was added outside Terraform, and no apply removes it. To see it, run `plumb drift show {workspace}`."
-        );
+        let advice = "Access was added outside Terraform, and no apply removes it. See the drift report.";
+        return Action::ShowDrift.remedy(advice, &subject);
     }
     let has_deleted = drift.new_resources.iter().any(|resource| resource.drift_type == DriftType::Deleted);
     let removal = if has_deleted { " and remove deleted resources from it" } else { "" };
-    let command = if drift.modified > 0 || drift.deleted > 0 { "drift repair" } else { "run apply" };
-    format!(
-        "To revert the drift, run `plumb {command} {workspace}`. To accept it, change the code to match{removal}."
-    )
+    let apply = Action::StartRun { command: "apply".into(), workspace: None };
+    let action = if drift.modified > 0 || drift.deleted > 0 { Action::RepairDrift } else { apply };
+    let command = action.command(&subject);
+    format!("To revert the drift, run `{command}`. To accept it, change the code to match{removal}.")
 }
 
 fn headline(notice: &Notice) -> (&'static str, String) {

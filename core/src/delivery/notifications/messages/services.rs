@@ -3,6 +3,7 @@
 use super::outages::time;
 use super::{Message, displayable, heading};
 use crate::delivery::notifications::{Event, InstanceFacts, InstanceFailure, ServiceNotice};
+use crate::formats::actions::{Action, InstanceAction, Subject};
 use crate::formats::links;
 
 impl Message {
@@ -48,11 +49,16 @@ impl Message {
 
 fn next_step(event: Event, instance: &InstanceFacts) -> Option<String> {
     let short = crate::formats::text::short_id(instance.id.0);
+    let command =
+        |operation, arguments| Action::instance(&short, operation, arguments).command(&Subject::default());
     match instance.failure {
         Some(InstanceFailure::Resize) => Some("The instance returns to its previous size.".to_owned()),
-        Some(_) => Some(format!("To install it again, run `plumb instance retry {short}`.")),
+        Some(_) => Some(format!("To install it again, run `{}`.", command(InstanceAction::Retry, &[]))),
         None => (event == Event::InstanceExpiring).then(|| {
-            format!("It is deleted when it expires. To keep it, run `plumb instance extend {short} TTL`.")
+            format!(
+                "It is deleted when it expires. To keep it, run `{}`.",
+                command(InstanceAction::Edit, &["TTL"])
+            )
         }),
     }
 }

@@ -5,6 +5,7 @@ use std::fmt;
 use super::outside_changes::OutsideChange;
 use super::{Change, Deviation, Login, Revision};
 use crate::delivery::approval_rules::windows::ClosedWindow;
+use crate::formats::actions::{Action, InstanceAction, Subject};
 use crate::formats::effects::{ApplyCommand, Caution};
 use crate::formats::gates::{GateResult, Refused, Verdict};
 use crate::formats::ids::RunId;
@@ -139,8 +140,35 @@ impl Objection {
         }
     }
 
+    /// What resolves it, if a command does.
+    pub(crate) fn action(&self) -> Option<Action> {
+        Some(match self {
+            Self::Locked(_) => Action::Unlock,
+            Self::Blocked(_) => Action::Unblock,
+            Self::ProtectedInstance(path) => {
+                let (unit, name) = path.split_once('/')?;
+                Action::ChangeInstance {
+                    instance: name.into(),
+                    business_unit: Some(unit.into()),
+                    operations: vec![InstanceAction::Edit],
+                    arguments: vec!["--unprotect".into()],
+                }
+            }
+            Self::Notice(code) => Action::AcceptNotice { code: code.clone() },
+            Self::GuessedEnvironment => Action::ConfirmEnvironment { is_proposed: false },
+            Self::UploadsDisallowed(_) => Action::setting("uploads", "apply"),
+            _ => return None,
+        })
+    }
+
+    /// [`Self::advice`] with the command of [`Self::action`].
+    pub(crate) fn remedy(&self, subject: &Subject) -> Option<String> {
+        let advice = self.advice()?;
+        Some(self.action().map(|action| action.remedy(&advice, subject)).unwrap_or(advice))
+    }
+
     /// What resolves it, other than a user's review.
-    pub(crate) fn remedy(&self) -> Option<String> {
+    pub(crate) fn advice(&self) -> Option<String> {
         let waive = |kind: &str, attribute: Option<&str>| {
             let entry = attribute.map_or_else(|| kind.to_owned(), |path| format!("{kind}:{path}"));
             format!("An auto-apply rule needs `--waive '{entry}'` for this.")
@@ -153,7 +181,7 @@ impl Objection {
             Self::Locked(_) => "Unlock the workspace.".into(),
             Self::Blocked(_) => "Check the state, and unblock the workspace.".into(),
             Self::DependentFirst(_) => "Approve or cancel that destroy first.".into(),
-            Self::ProtectedInstance(_) => "Its owner can remove the protection with `plumb instance update NAME --unprotect`.".into(),
+            Self::ProtectedInstance(_) => "Its owner can remove the protection.".into(),
             Self::ShortLogin(_) => {
                 "Sign in to AWS and run `plumb init` again, or give the account roles with `plumb account aws update`.".into()
             }
@@ -161,11 +189,7 @@ impl Objection {
             Self::ApprovalRule(_) | Self::MissingApprovals { .. } => {
                 "Get the approvals that the rule requires.".into()
             }
-            Self::Notice(code) => {
-                format!(
-                    "An admin can accept it for the workspace with `plumb auto-apply accept-notice RUN {code}`."
-                )
-            }
+            Self::Notice(_) => "An admin can accept it for the workspace.".into(),
             Self::Command(command) => waive(&command.resource_type, command.attribute.as_deref()),
             Self::Caution(caution) => waive(&caution.resource_type, caution.attribute.as_deref()),
             Self::UnknownProvider(kind) => waive(kind, None),

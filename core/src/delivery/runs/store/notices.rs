@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::delivery::runs::StepPhase;
-use crate::formats::ids::RunId;
+use crate::formats::ids::{RunId, WorkspaceId};
 use crate::formats::notices::{Notice, Notices, STEP_WARNING, UNADOPTED_STATE};
 use crate::platform::attempts::ExecutorCaller;
 use crate::platform::db::{DbError, Param, Query, Row};
@@ -112,6 +112,14 @@ pub(crate) async fn of_phase(
     phase: StepPhase,
 ) -> Result<Vec<StoredList>, DbError> {
     query.query(OF_PHASE, &[&run, &phase.as_str()]).await?.iter().map(stored_list).collect()
+}
+
+const ORIGIN: &str = "SELECT workspace_id, pull_request_id IS NOT NULL FROM runs WHERE id = $1";
+
+/// A run's workspace, and whether the run belongs to a pull request.
+pub(crate) async fn find_origin(query: &impl Query, run: RunId) -> Result<(WorkspaceId, bool), DbError> {
+    let row = query.query_one(ORIGIN, &[&run]).await?;
+    Ok((row.get(0), row.get(1)))
 }
 
 fn stored_list(row: &Row) -> Result<StoredList, DbError> {

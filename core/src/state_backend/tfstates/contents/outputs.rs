@@ -33,10 +33,12 @@ pub struct StateOutput {
     pub name: String,
     /// Type in Terraform's JSON notation, such as `"string"` or `["list","string"]`.
     #[serde(rename = "type")]
+    #[schema(value_type = Object)]
     pub kind: Value,
     /// Whether the configuration marks it as sensitive, or a run has found a secret in it.
     pub sensitive: bool,
-    /// Output value. `null` if it is withheld.
+    /// Output value, of any JSON type. `null` if it is withheld.
+    #[schema(value_type = Object)]
     pub value: Value,
     /// Reason the value is withheld, if it is.
     pub withheld: Option<Withheld>,

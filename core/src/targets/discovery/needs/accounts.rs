@@ -5,48 +5,37 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::stacks::Stack;
 use super::supplies::{Supplied, Supplies, Variables};
 use super::{LISTED_MAX, Need, ProposedSettings};
+use crate::formats::actions::Action;
 use crate::formats::configurations::{Argument, Cloud, Provider};
-use crate::formats::text::{is_line, shell_word};
+use crate::formats::text::is_line;
 use crate::targets::discovery::{NeedInput, NeededAccount};
 use crate::targets::workspaces::assignments::check_link;
 use crate::targets::workspaces::{check_account, check_region};
 
 const PROFILE_CHARS_MAX: usize = 64;
 
-/// How a cloud's account is named, linked and registered.
+/// How a cloud's account is named.
 struct Terms {
     noun: &'static str,
-    flag: &'static str,
-    /// The subcommand of `plumb account`, and its options.
-    register: (&'static str, &'static str),
+    /// The cloud in the API.
+    cloud: &'static str,
     /// Environment variables that replace a linked account.
     credentials: &'static [&'static str],
 }
 
 fn terms(cloud: Cloud) -> Terms {
     match cloud {
-        Cloud::Aws => Terms {
-            noun: "AWS account",
-            flag: "--aws-account-id",
-            register: ("aws", "--plan-role ARN --apply-role ARN"),
-            credentials: &["AWS_ACCESS_KEY_ID"],
-        },
+        Cloud::Aws => Terms { noun: "AWS account", cloud: "aws", credentials: &["AWS_ACCESS_KEY_ID"] },
         Cloud::Google => Terms {
             noun: "GCP project",
-            flag: "--gcp-project-id",
-            register: ("gcp", "--key-file FILE"),
+            cloud: "gcp",
             credentials: &[
                 "GOOGLE_CREDENTIALS",
                 "GOOGLE_APPLICATION_CREDENTIALS",
                 "GOOGLE_OAUTH_ACCESS_TOKEN",
             ],
         },
-        Cloud::Azure => Terms {
-            noun: "Azure subscription",
-            flag: "--azure-subscription-id",
-            register: ("azure", "--tenant-id TENANT --client-id CLIENT --secret-stdin"),
-            credentials: &["ARM_CLIENT_ID"],
-        },
+        Cloud::Azure => Terms { noun: "Azure subscription", cloud: "azure", credentials: &["ARM_CLIENT_ID"] },
     }
 }
 
@@ -93,14 +82,17 @@ pub(super) fn needs(
             }
             None => format!("credentials for its {}, which the code does not name", terms.noun),
         };
-        let link =
-            format!("plumb workspace update {name} {} {}", terms.flag, account.as_deref().unwrap_or("ID"));
-        let register = registering(cloud, Some(account.as_deref().unwrap_or("ID")), supplies);
-        // Only an AWS account can be linked before it is registered.
-        let is_linked = cloud == Cloud::Aws && linked.is_some();
-        let command = if is_linked { register.trim_end_matches(" && ").to_owned() } else { register + &link };
-        let input = NeededAccount { cloud: terms.register.0.to_owned(), account_id: account, profile: None };
-        needs.push(Need::new("account", summary, command).with_input(NeedInput::Account(input)));
+        let id = account.as_deref().unwrap_or("ID");
+        let action = Action::LinkAccount {
+            cloud: terms.cloud.into(),
+            account: id.into(),
+            profile: None,
+            is_registered: supplies.is_registered(cloud, id),
+            // Only an AWS account can be linked before it is registered.
+            is_linked: cloud == Cloud::Aws && linked.is_some(),
+        };
+        let input = NeededAccount { cloud: terms.cloud.to_owned(), account_id: account, profile: None };
+        needs.push(Need::new("account", summary, action, name).with_input(NeedInput::Account(input)));
     }
     needs.extend(profile_needs(stack, has, supplies, name));
     if has.region.is_none() && default(stack, Cloud::Aws).is_some_and(|it| it.region == Argument::Unknown) {
@@ -158,22 +150,19 @@ fn profile_needs(stack: &Stack, has: &Supplied, supplies: &Supplies, name: &str)
         }
     }
     let need = |(profile, account): (&str, Option<String>)| {
-        let link = format!("{}={}", shell_word(profile), account.as_deref().unwrap_or("ID"));
-        let register = registering(Cloud::Aws, account.as_deref(), supplies);
-        let command = format!("{register}plumb workspace aws-profiles {name} {link}");
+        let action = Action::LinkAccount {
+            cloud: "aws".into(),
+            account: account.as_deref().unwrap_or("ID").into(),
+            profile: Some(profile.into()),
+            is_registered: account.as_deref().is_none_or(|id| supplies.is_registered(Cloud::Aws, id)),
+            is_linked: false,
+        };
         let input = NeededAccount { cloud: "aws".into(), account_id: account, profile: Some(profile.into()) };
-        Need::new("account", format!("an AWS account for the profile {profile}"), command)
+        Need::new("account", format!("an AWS account for the profile {profile}"), action, name)
             .with_input(NeedInput::AwsProfile(input))
     };
     let open = open.into_iter().map(|summary| Need::undetermined("account", summary));
     missing.into_iter().take(LISTED_MAX).map(need).chain(open).collect()
-}
-
-/// The beginning of a command line that registers the account, unless it is unknown or registered.
-fn registering(cloud: Cloud, account: Option<&str>, supplies: &Supplies) -> String {
-    let (kind, options) = terms(cloud).register;
-    let new = account.filter(|id| !supplies.is_registered(cloud, id));
-    new.map(|id| format!("plumb account {kind} create {id} --name NAME {options} && ")).unwrap_or_default()
 }
 
 /// The provider without an alias, or else the only one.

@@ -26,6 +26,7 @@ use super::places::{GLOBAL, clouds_of};
 use super::rules::Survey;
 use super::tree::Tree;
 use super::{CandidateDetail, NeedInput, NeededAccount, NeededState, NeededVariable, Oddity};
+use crate::formats::actions::{Action, Subject, VariableChange};
 use crate::formats::configurations::Program;
 use crate::formats::ids::WorkspaceId;
 use crate::formats::states::locations::can_keep;
@@ -61,6 +62,9 @@ pub struct Need {
     pub summary: String,
     /// The command that supplies it once the workspace exists. Words in capitals are placeholders.
     pub command: Option<String>,
+    /// The same as data.
+    #[serde(default, deserialize_with = "Action::if_known", skip_serializing_if = "Option::is_none")]
+    pub action: Option<Action>,
     /// Whether discovery could not determine if anything is needed.
     pub is_undetermined: bool,
     /// What to ask the user for. Absent if only the command supplies the need.
@@ -93,8 +97,10 @@ impl Readiness {
 }
 
 impl Need {
-    fn new(kind: &str, summary: String, command: String) -> Self {
-        Self { kind: kind.into(), summary, command: Some(command), is_undetermined: false, input: None }
+    /// `workspace` is a quoted argument.
+    fn new(kind: &str, summary: String, action: Action, workspace: &str) -> Self {
+        let command = Some(action.command(&Subject::workspace(workspace)));
+        Self { command, action: Some(action), is_undetermined: false, ..Self::undetermined(kind, summary) }
     }
 
     fn with_input(self, input: NeedInput) -> Self {
@@ -102,7 +108,14 @@ impl Need {
     }
 
     fn undetermined(kind: &str, summary: impl Into<String>) -> Self {
-        Self { kind: kind.into(), summary: summary.into(), command: None, is_undetermined: true, input: None }
+        Self {
+            kind: kind.into(),
+            summary: summary.into(),
+            command: None,
+            action: None,
+            is_undetermined: true,
+            input: None,
+        }
     }
 }
 
@@ -238,18 +251,18 @@ fn variable_needs(stack: &Stack, name: &str) -> Vec<Need> {
         variable_need(format!("a value for the variable {}", variable.name), input, name)
     }));
     if !rest.is_empty() {
-        let command = format!("plumb workspace update {name} --var-file FILE");
-        needs.push(Need::new("variable", format!("values for {} more variables", rest.len()), command));
+        let summary = format!("values for {} more variables", rest.len());
+        needs.push(Need::new("variable", summary, Action::setting("var-file", "FILE"), name));
     }
     needs
 }
 
 fn variable_need(summary: String, input: NeededVariable, name: &str) -> Need {
-    let value = if input.is_secret { "--secret --value-stdin" } else { "VALUE" };
-    let env = if input.is_environment { " --env" } else { "" };
-    let hcl = if input.is_hcl { " --hcl" } else { "" };
-    let command = format!("plumb var set {} {value}{env}{hcl} --workspace {name}", shell_word(&input.name));
-    Need::new("variable", summary, command).with_input(NeedInput::Variable(input))
+    let NeededVariable { is_environment, is_secret, is_hcl, .. } = input;
+    let variable =
+        VariableChange { name: input.name.clone(), is_environment, is_secret, is_hcl, ..Default::default() };
+    Need::new("variable", summary, Action::SetVariable { variable }, name)
+        .with_input(NeedInput::Variable(input))
 }
 
 fn program_needs(stack: &Stack, has: &Supplied, name: &str) -> Vec<Need> {
@@ -276,8 +289,8 @@ fn program_needs(stack: &Stack, has: &Supplied, name: &str) -> Vec<Need> {
             ));
         }
         None => {
-            let command = format!("plumb workspace update {name} --profile EXECUTOR_PROFILE");
-            needs.push(Need::new("program", format!("an executor image with {list}"), command));
+            let action = Action::setting("profile", "EXECUTOR_PROFILE");
+            needs.push(Need::new("program", format!("an executor image with {list}"), action, name));
         }
     }
     needs
@@ -285,9 +298,9 @@ fn program_needs(stack: &Stack, has: &Supplied, name: &str) -> Vec<Need> {
 
 fn build_need(stack: &Stack, has: &Supplied, name: &str) -> Option<Need> {
     let reasons = Vec::from_iter(stack.builds.iter().take(LISTED_MAX).map(String::as_str)).join("; ");
-    let command = format!("plumb workspace update {name} --build-command COMMAND");
+    let action = Action::setting("build-command", "COMMAND");
     (!reasons.is_empty() && !has.has_build_command)
-        .then(|| Need::new("build", format!("a build step, probably: {reasons}"), command))
+        .then(|| Need::new("build", format!("a build step, probably: {reasons}"), action, name))
 }
 
 fn state_need(detail: &CandidateDetail, stack: &Stack, has: &Supplied, name: &str) -> Option<Need> {
@@ -304,20 +317,17 @@ fn state_need(detail: &CandidateDetail, stack: &Stack, has: &Supplied, name: &st
         None if stack.is_unit => "the backend that Terragrunt configures",
         None if stack.has_state_file => "the committed terraform.tfstate",
         None => {
-            let summary = "whether a state exists, because the code has no backend; if it is deployed, run plumb workspace \
-                           adopt in the checkout that has the state";
+            let summary = "whether a state exists, because the code has no backend; if it is deployed, adopt it in the \
+                           checkout that has the state";
             return Some(Need::undetermined("state", summary));
         }
     };
+    let keep = Action::ChangeSetting { option: "keep-backend".into(), values: Vec::new() };
     let choice = match is_keepable {
-        true => format!("keep it there with plumb workspace update {name} --keep-backend, or adopt it"),
+        true => format!("keep it there with {}, or adopt it", keep.command(&Subject::workspace(name))),
         false => "adopt it".to_owned(),
     };
-    Some(Need::new(
-        "state",
-        format!("its state from {place}: {choice}"),
-        format!("plumb workspace adopt {name}"),
-    ))
+    Some(Need::new("state", format!("its state from {place}: {choice}"), Action::AdoptState, name))
 }
 
 fn state_input(

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 
 use super::{LISTED_MAX, Need, Supplies};
+use crate::formats::actions::Action;
 use crate::formats::configurations::{StateIdentity, parse_literals};
 use crate::formats::text::shell_word;
 use crate::targets::discovery::listing::Known;
@@ -66,13 +67,11 @@ pub(super) fn add_needs(
         if !missing.is_empty() {
             // The command replaces the list.
             let all = has.iter().map(String::as_str).chain(missing.iter().copied());
-            let options = String::from_iter(all.map(|name| format!(" --depends-on {}", shell_word(name))));
+            let action = Action::SetUpstreams { upstreams: all.map(str::to_owned).collect() };
             let names = Vec::from_iter(missing.into_iter().map(str::to_owned));
             let summary = format!("a dependency on {}, whose state it reads", names.join(", "));
-            let command = format!("plumb workspace git {}{options}", shell_word(&candidate.name));
-            readiness
-                .needs
-                .push(Need::new(KIND, summary, command).with_input(NeedInput::Upstreams { names }));
+            let need = Need::new(KIND, summary, action, &shell_word(&candidate.name));
+            readiness.needs.push(need.with_input(NeedInput::Upstreams { names }));
         }
         readiness.needs.extend(in_code.into_iter().map(|name| Need {
             is_undetermined: false,

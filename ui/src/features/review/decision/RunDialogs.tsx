@@ -3,7 +3,7 @@ import { useApi } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useGoTo } from "@/app/location";
 import { useUnit } from "@/app/user";
-import { FormDialog } from "@/components/Dialog";
+import { DialogButton, FormDialog } from "@/components/Dialog";
 import { Checkbox, TextArea, TextField } from "@/components/Fields";
 import { isUploaded } from "@/features/runs/labels";
 import { shortSha } from "@/text/format";
@@ -35,14 +35,25 @@ export function CancelDialog({ run, onClose }: DialogProps): ReactNode {
   );
 }
 
-export function RepeatDialog({ run, onClose }: DialogProps): ReactNode {
+/** Repeats a run whose deletions a policy blocked. */
+export function AllowDestroyButton({ run }: Pick<DialogProps, "run">): ReactNode {
+  return (
+    <DialogButton small label="Plan again with deletions">
+      {(close) => <RepeatDialog run={run} onClose={close} allowsDestroy />}
+    </DialogButton>
+  );
+}
+
+type RepeatProps = Pick<DialogProps, "run" | "onClose"> & { allowsDestroy?: boolean };
+
+export function RepeatDialog({ run, onClose, allowsDestroy }: RepeatProps): ReactNode {
   const api = useApi();
   const open = useOpenRun();
   const path = { id: run.id };
   async function repeat(at_same_commit: boolean): Promise<void> {
     const reason = run.is_stale ? "Stale plan" : "Variables changed since the plan";
     if (!run.completed_at) await api.post("/api/v1/runs/{id}/cancel", { path, body: { reason } });
-    open(await api.post("/api/v1/runs/{id}/repeat", { path, body: { at_same_commit } }));
+    open(await api.post("/api/v1/runs/{id}/repeat", { path, body: { at_same_commit, allow_destroy: allowsDestroy } }));
   }
   return (
     <FormDialog
@@ -55,6 +66,7 @@ export function RepeatDialog({ run, onClose }: DialogProps): ReactNode {
         {run.completed_at ? "Starts" : "Cancels this run and starts"} a new {run.command} run of{" "}
         {isUploaded(run) ? "the same uncommitted code" : <code>{run.branch}</code>} against the current state,
         with the current workspace variables. It keeps this run’s options and one-off variables.
+        {allowsDestroy && " The policy against deletions does not block it."}
       </p>
       {run.commit_sha && (
         <Checkbox

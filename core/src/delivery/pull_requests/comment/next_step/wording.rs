@@ -1,18 +1,17 @@
-//! The last paragraph of the comment.
+//! The end of the comment: the next step, with its command in a code block.
 
 use super::{Step, decide};
 use crate::delivery::pull_requests::auto_merge::{self, Obstacle};
 use crate::delivery::pull_requests::comment::entries::{Entry, Stage};
-use crate::delivery::pull_requests::comment::markdown::{code, prose};
-use crate::delivery::pull_requests::comment::{MESSAGE_CHARS_MAX, groups};
-use crate::delivery::pull_requests::directories::argument;
+use crate::delivery::pull_requests::comment::markdown::{code, command_block, prose};
+use crate::delivery::pull_requests::comment::{MESSAGE_CHARS_MAX, groups, proposals};
 use crate::delivery::pull_requests::model::{Detail, ProposalKind, PullRequestRunRole as Role, Report};
 use crate::delivery::repositories::ApplyMode;
 use crate::delivery::runs::decision::Objection;
 use crate::formats::forges::PullRequestStatus;
-use crate::formats::notices::UNADOPTED_STATE;
+use crate::formats::notices::{MERGE_CONFLICT, PREVENT_DESTROY, UNADOPTED_STATE};
 
-const COMMAND_CHARS_MAX: usize = 1100;
+const ITEM_CHARS_MAX: usize = 200;
 const NAMES_MAX: usize = 5;
 
 /// A review counts only if the comment `is_whole`.
@@ -22,40 +21,39 @@ pub(in crate::delivery::pull_requests::comment) fn render(
     is_whole: bool,
 ) -> String {
     let (pull, is_open) = (&report.pull, report.pull.status == PullRequestStatus::Open);
-    let plan = if pull.is_fork { command("plan", &pull.head_sha) } else { "`plumb plan`".to_owned() };
+    let plan = command("plan", if pull.is_fork { &pull.head_sha } else { "" });
     let step = decide(report, entries);
     let may_expect_merge = is_open && matches!(step, Step::Merge | Step::Approve(_) | Step::AddWorkspaces);
     let text = match step {
         Step::Decide(_, plans) if !report.forge_obstacles.is_empty() => apply(report, plans),
         Step::Decide(entry, plans) => decision(report, entries, entry, plans),
         Step::Resolve(entry, obstacle) => resolution(entry, obstacle),
-        Step::Retry(entry) => retry(report, entry, &plan),
+        Step::Recover(entry) => recovery(report, entry, &plan),
         Step::Approve(plans) if is_whole && report.automation.reviews_since.is_some() => {
-            format!("Approve these plans with a review, or comment {}.", command("approve", plans))
+            format!("Approve these plans with a review, or comment{}", command("approve", plans))
         }
-        Step::Approve(plans) => format!("Comment {} to approve these plans.", command("approve", plans)),
+        Step::Approve(plans) => format!("To approve these plans, comment{}", command("approve", plans)),
         Step::Apply(plans) => apply(report, plans),
         Step::Plan if pull.is_fork => {
-            format!(
-                "If forks are allowed, a user who may plan can review this commit and comment {plan} to plan it."
-            )
+            format!("If forks are allowed, a user who may plan can review this commit and comment{plan}")
         }
-        Step::Plan => format!("Comment {plan} to start planning."),
-        Step::AddWorkspaces if is_open => {
-            format!("Resolve what is listed as not planned, then comment {plan}.")
-        }
+        Step::Plan => format!("To start planning, comment{plan}"),
+        Step::AddWorkspaces if is_open => unplanned(report, &plan),
         Step::AddWorkspaces => "Resolve what is listed as not planned, then start a run.".to_owned(),
         Step::Unlock => {
-            "Comment `plumb unlock` to start a run that reverts the change that is still deployed.".to_owned()
+            format!(
+                "To plan the revert of the change that is still deployed, comment{}",
+                command("unlock", "")
+            )
         }
         Step::Choose(removed) if report.rows.iter().any(|row| row.proposes(ProposalKind::Added)) => format!(
-            "{} **The new stack does not take over these resources.** A move keeps the code and the backend key unchanged.",
-            choice(&removed)
+            "{}**The new stack does not take over these resources.** A move keeps the code and the backend key unchanged.",
+            choice(report, &removed)
         ),
-        Step::Choose(removed) => choice(&removed),
+        Step::Choose(removed) => choice(report, &removed),
         Step::EndPreview(entry) => {
             format!(
-                "Comment {plan} to replace the destroy preview of {}. To destroy that stack, delete its code.",
+                "To destroy {}, delete its code. To replace its destroy preview, comment{plan}",
                 entry.name(code)
             )
         }
@@ -80,69 +78,113 @@ pub(in crate::delivery::pull_requests::comment) fn render(
         Step::Reopen => "Reopen the pull request to plan it again.".to_owned(),
         Step::Nothing => "Nothing left to do.".to_owned(),
     };
-    format!(
-        "**Next:** {text}{}\n",
-        merge_obstacle(report, entries).filter(|_| may_expect_merge).unwrap_or_default()
-    )
+    let obstacle = merge_obstacle(report, entries).filter(|_| may_expect_merge).unwrap_or_default();
+    format!("**Next:** {}\n", (text + &obstacle).trim_end())
+}
+
+fn unplanned(report: &Report, plan: &str) -> String {
+    if let Some(file) = report.invalid_file() {
+        format!("Fix `{file}`, and push.")
+    } else if let Some(skipped) = report.unplanned.iter().find(|one| one.is_skipped()) {
+        format!(
+            "If the repository has an `atlantis.yaml`, add {} to its projects, and push.",
+            code(&skipped.directory, ITEM_CHARS_MAX)
+        )
+    } else {
+        format!("Resolve what is listed as not planned, then comment{plan}")
+    }
 }
 
 /// The step after a run that did not succeed, or whose plan cannot be applied.
-fn retry(report: &Report, entry: &Entry<'_>, plan: &str) -> String {
-    let (row, name) = (entry.row, entry.name(code));
+fn recovery(report: &Report, entry: &Entry<'_>, plan: &str) -> String {
+    let (row, name, retry) = (entry.row, entry.name(code), command("retry", ""));
     let is_open = report.pull.status == PullRequestStatus::Open && entry.role().is_none();
-    let is_unadopted = row.notices.notices.iter().any(|notice| notice.code == UNADOPTED_STATE);
     let step = match &row.obstacle {
         Some(obstacle) if entry.stage == Stage::AwaitingApproval => {
-            format!("{} Comment `plumb retry` for a new plan.", refusal(entry, obstacle))
+            format!("{} For a new plan, comment{retry}", refusal(entry, obstacle))
         }
-        _ if row.is_backend_refused() && is_open && row.proposes(ProposalKind::Added) && is_unadopted => {
+        _ if is_open && row.has_notice(MERGE_CONFLICT) => {
+            return format!(
+                "Resolve the conflict with {}, and push.",
+                code(&report.pull.base_branch, ITEM_CHARS_MAX)
+            );
+        }
+        _ if is_protected(entry) => return protection(report, entry),
+        _ if entry.stage == Stage::AwaitingConfirmation => "If the code has an error, push a fix.".to_owned(),
+        _ if row.is_backend_refused()
+            && is_open
+            && row.proposes(ProposalKind::Added)
+            && row.has_notice(UNADOPTED_STATE) =>
+        {
             format!(
                 "Plumbline would store the state of {name}, but its code declares another. Remove that from the code if the stack \
              is new, or ask an admin for a directory rule with `--keep-backend`."
             )
         }
         _ if row.is_backend_refused() => format!(
-            "The backend of {name} is not accepted, as its run explains. {} {} once an admin has accepted it.",
-            if row.workspace.is_removed { "Comment" } else { "Correct the backend in the code, or comment" },
-            if is_open { plan } else { "`plumb retry`" }
+            "The backend of {name} is not accepted, as its run explains. {} an admin has accepted it, comment{}",
+            if row.workspace.is_removed { "Once" } else { "Correct it in the code. Or, once" },
+            if is_open { plan } else { &retry }
         ),
-        _ if is_open && report.pull.is_fork => format!("Push a fix, or comment {plan} to try again."),
+        _ if is_open && report.pull.is_fork => format!("Push a fix, or comment{plan}"),
         // It runs the code from before the removal, which no push changes.
         _ if row.workspace.is_removed => {
-            format!("The destroy of {name} did not succeed. Resolve the cause, then comment `plumb retry`.")
+            let run = if row.apply.is_some() { "destroy" } else { "destroy plan" };
+            format!("The {run} of {name} did not succeed. Resolve the cause, then comment{retry}")
         }
         _ if is_open && row.current().is_some_and(|run| !run.options.replace.is_empty()) => {
             format!(
-                "Comment {} again, with `--replace ADDRESS` if you still need it.",
-                command("plan", &selection(&[entry]))
+                "Plan again, and add `--replace ADDRESS` if you still need it{}",
+                command("plan", &entry.selector())
             )
         }
-        _ if is_open => "Push a fix, or comment `plumb retry` for a new plan.".to_owned(),
+        _ if is_open => format!("Push a fix, or comment{retry}"),
         _ if entry.stage == Stage::Rejected
             && entry.role().is_none()
             && report.is_landed
             && row.later.is_none() =>
         {
             format!(
-                "The run of {name} was rejected, but the branch still has its change. Merge a fix or a revert, or comment `plumb retry`."
+                "The run of {name} was rejected, but the branch still has its change. Merge a fix or a revert, or comment{retry}"
             )
         }
         _ if entry.stage == Stage::Superseded => format!(
-            "The run of {name} was superseded before its apply began. Unless a later run applies its change, comment `plumb retry`."
+            "The run of {name} was superseded before its apply began. Unless a later run applies its change, comment{retry}"
         ),
-        _ => format!("The run of {name} did not succeed. Merge a fix, or comment `plumb retry`."),
+        _ => format!("The run of {name} did not succeed. Merge a fix, or comment{retry}"),
     };
     if row.proposes(ProposalKind::Removed) {
-        format!("{step} To keep its resources instead, comment {}.", command("keep", &selection(&[entry])))
-    } else if row.needs_confirmation() && entry.stage == Stage::Failed && !row.is_backend_refused() {
-        let confirm = command(
-            "confirm",
-            &format!("{} --like WORKSPACE --environment ENVIRONMENT", selection(&[entry])),
-        );
-        format!("If {name} needs credentials or secrets, an admin must comment {confirm}. Otherwise: {step}")
+        format!("{step}To keep its resources instead, comment{}", command("keep", &entry.selector()))
+    } else if row.may_lack_credentials() {
+        format!(
+            "To give {name} the credentials of another workspace, an admin reviews its code and comments{}{step}",
+            command_block(&proposals::confirmation(entry))
+        )
     } else {
         step
     }
+}
+
+fn is_protected(entry: &Entry<'_>) -> bool {
+    entry.row.proposes(ProposalKind::Removed) && entry.row.has_notice(PREVENT_DESTROY)
+}
+
+/// A destroy runs the code from before the removal, so no retry succeeds while that code has `prevent_destroy`.
+fn protection(report: &Report, entry: &Entry<'_>) -> String {
+    let is_on_branch = entry.row.proposal.iter().all(|one| one.stack.is_none());
+    let lift = if report.pull.status == PullRequestStatus::Open && is_on_branch {
+        format!(
+            "remove it on {} first, then rebase this pull request",
+            code(&report.pull.base_branch, ITEM_CHARS_MAX)
+        )
+    } else {
+        "push the code without it to a branch, and start a destroy run of that branch".to_owned()
+    };
+    format!(
+        "`prevent_destroy` protects resources of {}. To destroy them, {lift}. To keep them, comment{}",
+        entry.name(code),
+        command("keep", &entry.selector())
+    )
 }
 
 fn start_run(entry: &Entry<'_>) -> String {
@@ -158,31 +200,24 @@ fn start_run(entry: &Entry<'_>) -> String {
     }
 }
 
-fn choice(removed: &[&Entry<'_>]) -> String {
-    let (plan_only, others): (Vec<_>, Vec<_>) =
-        removed.iter().partition(|entry| entry.row.workspace.apply_mode == ApplyMode::PlanOnly);
-    if others.is_empty() {
-        return format!(
-            "Comment {} to keep the resources, because a plan-only workspace destroys nothing.",
-            command("keep", &selection(&plan_only))
-        );
+fn choice(report: &Report, removed: &[&Entry<'_>]) -> String {
+    if let Some(entry) = removed.iter().find(|entry| is_protected(entry)) {
+        return protection(report, entry);
     }
-    let [destroy, keep] = ["destroy", "keep"].map(|verb| command(verb, &selection(&others)));
-    format!("Comment {destroy} to destroy the resources once that plan is approved, or {keep} to keep them.")
-}
-
-/// The options that select the first of these workspaces.
-fn selection(entries: &[&Entry<'_>]) -> String {
-    let option = |entry: &&Entry<'_>| {
-        let workspace = &entry.row.workspace;
-        let id = workspace.workspace_id.to_string();
-        format!("-w {}", if entry.has_namesake { &id } else { argument(&workspace.name, &id) })
-    };
-    Vec::from_iter(entries.iter().take(NAMES_MAX).map(option)).join(" ")
+    let (plan_only, others): (Vec<&Entry<'_>>, Vec<_>) =
+        removed.iter().partition(|entry| entry.row.workspace.apply_mode == ApplyMode::PlanOnly);
+    let selected = if others.is_empty() { &plan_only } else { &others };
+    let selection = Vec::from_iter(selected.iter().take(NAMES_MAX).map(|entry| entry.selector())).join(" ");
+    let [destroy, keep] = ["destroy", "keep"].map(|verb| command(verb, &selection));
+    if others.is_empty() {
+        return format!("A plan-only workspace destroys nothing. To keep the resources, comment{keep}");
+    }
+    format!(
+        "To destroy the resources once that plan is approved, comment{destroy}To keep them, comment{keep}"
+    )
 }
 
 fn decision(report: &Report, entries: &[Entry<'_>], entry: &Entry<'_>, plans: &str) -> String {
-    let (approve, reject) = (command("approve", plans), command("reject", plans));
     let named = Vec::from_iter(entries.iter().filter(|one| one.row.code.as_deref() == Some(plans)));
     let names = groups::join(named.iter().map(|one| one.name(code)), NAMES_MAX);
     let instead = match (entry.role(), report.pull.status) {
@@ -192,22 +227,22 @@ fn decision(report: &Report, entries: &[Entry<'_>], entry: &Entry<'_>, plans: &s
         (Some(Role::Revert), PullRequestStatus::Open) if report.leftovers.is_empty() => {
             "merge to keep the change".to_owned()
         }
-        _ => reject,
+        _ => format!("comment {}", code(&format!("plumb reject {plans}"), ITEM_CHARS_MAX)),
     };
-    format!("Review {names}, then comment {approve} to apply, or {instead}.")
+    format!("Review {names}. To apply, comment{}Otherwise, {instead}.", command("approve", plans))
 }
 
 /// Unlocking a workspace queues no report, so the step includes what follows.
 fn resolution(entry: &Entry<'_>, obstacle: &Objection) -> String {
-    let (refusal, remedy) = (refusal(entry, obstacle), obstacle.remedy().unwrap_or_default());
+    let (refusal, remedy) = (refusal(entry, obstacle), obstacle.advice().unwrap_or_default());
     match (obstacle, &entry.row.code) {
         (_, None) => format!("{refusal} {remedy}"),
         (Objection::Locked(_) | Objection::Blocked(_) | Objection::ShortLogin(_), Some(plans)) => {
-            format!("{refusal} {remedy} Once that is resolved, comment {}.", command("approve", plans))
+            format!("{refusal} {remedy} Once that is resolved, comment{}", command("approve", plans))
         }
         (_, Some(plans)) => {
             format!(
-                "{refusal} Comment {}.",
+                "{refusal} Comment{}",
                 command("reject", &format!("{plans} -w {}", entry.row.workspace.workspace_id))
             )
         }
@@ -227,10 +262,10 @@ fn apply(report: &Report, plans: &str) -> String {
         Vec::from_iter(draft.into_iter().chain(report.forge_obstacles.iter().map(String::as_str)));
     let apply = command("apply", plans);
     if obstacles.is_empty() {
-        return format!("Comment {apply} to apply before merging.");
+        return format!("To apply before merging, comment{apply}");
     }
     format!(
-        "This pull request cannot be applied yet: {}. Once that is resolved, comment {apply}.",
+        "This pull request cannot be applied yet: {}. Once that is resolved, comment{apply}",
         prose(&obstacles.join("; "), MESSAGE_CHARS_MAX)
     )
 }
@@ -273,5 +308,5 @@ fn merge_obstacle(report: &Report, entries: &[Entry<'_>]) -> Option<String> {
 }
 
 fn command(verb: &str, argument: &str) -> String {
-    code(&format!("plumb {verb} {argument}"), COMMAND_CHARS_MAX)
+    command_block(format!("plumb {verb} {argument}").trim_end())
 }

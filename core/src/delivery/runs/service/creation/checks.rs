@@ -7,6 +7,7 @@ use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::service::records::variables;
 use crate::delivery::runs::store::{ordered, waiting};
 use crate::delivery::runs::{Run, RunError, RunStatus};
+use crate::formats::actions::Subject;
 use crate::formats::ids::RunId;
 use crate::formats::protocol::RunCommand;
 use crate::platform::db::Query;
@@ -27,7 +28,10 @@ pub(crate) async fn admit(
         && let Some(instance) = ordered::find_protected(query, workspace.id).await?
     {
         let objection = Objection::ProtectedInstance(instance);
-        let reason = format!("cannot start, because {objection}. {}", objection.remedy().unwrap_or_default());
+        let reason = format!(
+            "cannot start, because {objection}. {}",
+            objection.remedy(&Subject::default()).unwrap_or_default()
+        );
         return Err(RunError::Invalid { field: "run".into(), reason });
     }
     let waiting =

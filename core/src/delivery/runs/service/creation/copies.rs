@@ -66,7 +66,7 @@ pub async fn promote(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: RunId) -> Result<R
 }
 
 /// Plans an ended run's command, branch, variables and options again on the current state, at the same commit or at the
-/// newest. `break_glass` is the reason for an emergency override.
+/// newest. `break_glass` is the reason for an emergency override, and `allow_destroy` allows deletions.
 #[plumbline_macros::boxed]
 pub async fn repeat(
     tx: &Tx<'_>,
@@ -75,6 +75,7 @@ pub async fn repeat(
     id: RunId,
     at_same_commit: bool,
     break_glass: Option<String>,
+    allow_destroy: bool,
 ) -> Result<Run, RunError> {
     let from = store::lock(tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
     let workspace = from.run.workspace_id;
@@ -85,6 +86,7 @@ pub async fn repeat(
     check_break_glass(break_glass.as_deref())?;
     checks::check_repeatable(&from.run)?;
     let mut new = NewRun { break_glass, ..as_asked(tx, deps, &from).await? };
+    new.allow_destroy |= allow_destroy;
     if new.auto_approve_if_no_changes {
         new.auto_approve_if_no_changes =
             grants::service::allows(tx, ctx, workspace, Operation::Approve).await?;

@@ -27,6 +27,7 @@ use crate::delivery::runs::store::approvals::Given;
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{EndReason, Run, RunError, RunStatus};
 use crate::delivery::source_uploads::service::MODE_FIELD;
+use crate::formats::actions::Subject;
 use crate::formats::ids::{RunId, UserId};
 use crate::formats::protocol::StepStatus;
 use crate::platform::access::{Actor, Scope};
@@ -168,7 +169,10 @@ pub(crate) fn refusal(facts: &Facts, objection: Objection) -> RunError {
         Objection::GateClosed { refused, .. } => RunError::GateClosed(refused),
         Objection::ShortLogin(_) | Objection::ProtectedInstance(_) => invalid(
             "run",
-            format!("cannot be applied, because {objection}. {}", objection.remedy().unwrap_or_default()),
+            format!(
+                "cannot be applied, because {objection}. {}",
+                objection.remedy(&Subject::default()).unwrap_or_default()
+            ),
         ),
         needs_users => RunError::NotCounted(needs_users.to_string()),
     }

@@ -10,6 +10,7 @@ use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::service::records::{notices, reading, staleness};
 use crate::delivery::runs::store::{self, StoredRun, deployments};
 use crate::delivery::runs::{Run, RunError, RunStatus, rules};
+use crate::formats::actions::Action;
 use crate::formats::ids::IdSource;
 use crate::formats::notices::{DRIFT_REPAIR_EMPTY, Notice, UNMANAGED_ADDITIONS};
 use crate::formats::protocol::{PlanDone, RunCommand};
@@ -131,9 +132,9 @@ async fn note_additions(tx: &Tx<'_>, run: &Run, count: usize) -> Result<(), RunE
         1 => "1 rule or policy was added outside Terraform, and no apply removes it".to_owned(),
         _ => format!("{count} rules or policies were added outside Terraform, and no apply removes them"),
     };
-    let workspace = workspaces::lookups::argument(tx, run.workspace_id).await?;
-    let remedy = format!("Remove, codify or accept the additions that `plumb drift show {workspace}` lists.");
-    Ok(notices::add(tx, run.id, &[Notice::warning(UNMANAGED_ADDITIONS, summary).remedy(remedy)]).await?)
+    let advice = "Remove, codify or accept the additions that the drift report lists.";
+    let notice = Notice::warning(UNMANAGED_ADDITIONS, summary).resolved_by(advice, Action::ShowDrift);
+    Ok(notices::add(tx, run.id, &[notice]).await?)
 }
 
 /// Whether the run planned the tip of the tracked branch with the workspace's own variables. A promotion, repetition or

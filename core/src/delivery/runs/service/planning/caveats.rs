@@ -5,6 +5,7 @@ use crate::delivery::policies;
 use crate::delivery::runs::service::records::notices;
 use crate::delivery::runs::store::StoredRun;
 use crate::delivery::runs::{Run, store};
+use crate::formats::actions::Action;
 use crate::formats::notices::{
     GATE_INCOMPLETE, Notice, OUTDATED_BASE_CODE, PARTIAL_PLAN, POLICY_NOT_APPLIED, UNCOUNTED_CHANGES,
 };
@@ -31,9 +32,10 @@ pub(super) async fn add_invalid_policies(
     let invalid = policies::service::without_valid_version(query, run.business_unit_id).await?;
     let found = invalid.iter().map(|PolicyText { name, .. }| {
         Notice::warning(POLICY_NOT_APPLIED, format!("Policy {name} checked nothing: it has no valid version"))
-            .remedy(format!(
-                "See why with `plumb policy versions {name}`, then correct or disable the policy"
-            ))
+            .resolved_by(
+                "Correct or disable the policy. Its versions show the cause.",
+                Action::ShowPolicy { policy: Some(name.clone()) },
+            )
     });
     notices::add(query, run.id, &Vec::from_iter(found)).await
 }
@@ -92,6 +94,6 @@ pub(super) async fn warn_of_hold(query: &impl Query, run: &Run) -> Result<(), Db
     let holders = store::git::other_holders(query, vec![run.workspace_id], pull_request).await?;
     let Some((_, number)) = holders.first() else { return Ok(()) };
     let summary = format!("This plan would undo pull request {number}, which was applied but is not merged");
-    let remedy = format!("Wait until pull request {number} is merged or closed, then comment `plumb plan`.");
+    let remedy = format!("Wait until pull request {number} is merged or closed, then plan again.");
     notices::add(query, run.id, &[Notice::warning(OUTDATED_BASE_CODE, summary).remedy(remedy)]).await
 }

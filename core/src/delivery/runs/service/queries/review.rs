@@ -8,9 +8,10 @@ use crate::delivery::runs::decision::again::ANY_USER;
 use crate::delivery::runs::decision::{Approver, Ballot, Facts, Objection, Undoing, findings, stops};
 use crate::delivery::runs::remote::is_confirmable;
 use crate::delivery::runs::service::decision::facts::{self, Moment};
-use crate::delivery::runs::service::records::reading;
+use crate::delivery::runs::service::records::{reading, remedies};
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{RunError, RunStatus};
+use crate::formats::actions::{Action, Subject};
 use crate::formats::effects::{ApplyCommand, Caution};
 use crate::formats::ids::{RunId, WorkspaceId};
 use crate::formats::protocol::RunCommand;
@@ -71,6 +72,12 @@ pub struct RunObjection {
     pub overruled_by: Overruler,
     /// What resolves it.
     pub remedy: Option<String>,
+    /// `remedy` without its command, to show beside a button for `action`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub advice: Option<String>,
+    /// What resolves it, as data.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub action: Option<Action>,
 }
 
 /// Who can approve a plan despite an objection.
@@ -153,11 +160,15 @@ async fn of(query: &impl Query, deps: &Deps, stored: &StoredRun) -> Result<RunRe
         _ => None,
     });
     let is_pending = !matches!(moment, Moment::Past { .. });
+    let has_action = is_pending && found.iter().any(|objection| objection.action().is_some());
+    let subject = if has_action { remedies::subject(query, run.id).await? } else { Subject::default() };
     let objections = found.iter().filter(|_| is_pending).map(|objection| RunObjection {
         code: objection.code(),
         message: objection.to_string(),
         overruled_by: overruler(objection, &facts),
-        remedy: objection.remedy(),
+        remedy: objection.remedy(&subject),
+        advice: objection.action().and_then(|_| objection.advice()),
+        action: objection.action(),
     });
     let effects = facts.plan.effects.as_ref();
     Ok(RunReview {

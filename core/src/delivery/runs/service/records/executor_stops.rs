@@ -2,11 +2,12 @@
 
 use super::notices;
 use crate::delivery::runs::{Run, store};
+use crate::formats::actions::Action;
 use crate::formats::ids::RunId;
 use crate::formats::notices::{EXECUTOR_STOPPED, Notice};
 use crate::formats::protocol::FailureKind;
 use crate::platform::db::{DbError, Query};
-use crate::platform::profiles::memory_remedy;
+use crate::platform::profiles;
 use crate::platform::tasks::ClaimedTask;
 
 /// Records that the executor of a run's last attempt ended without a report. Returns the run's error, with the
@@ -25,10 +26,12 @@ pub(crate) async fn unreported(
     };
     let mut notice = Notice::error(EXECUTOR_STOPPED, &error);
     if ["out of memory", "OOMKilled", "OutOfMemory"].iter().any(|words| error.contains(words)) {
-        notice = notice.remedy(format!(
-            "Lower the run's parallelism, or give it more memory: {}",
-            memory_remedy(executor.profile.as_deref(), &executor.workspace_name)
-        ));
+        let profile = executor.profile.as_deref().unwrap_or(profiles::DEFAULT);
+        let advice = format!(
+            "Lower the run's parallelism, or give it more memory. The run used the executor profile `{profile}`; select a \
+             larger one."
+        );
+        notice = notice.resolved_by(advice, Action::setting("profile", "NAME"));
     }
     notices::add(query, RunId(task.subject_id), &[notice]).await?;
     Ok(error)

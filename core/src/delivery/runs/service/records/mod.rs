@@ -20,6 +20,7 @@ pub mod notices;
 pub(crate) mod outside_changes;
 pub(crate) mod plan_views;
 pub(crate) mod reading;
+pub(crate) mod remedies;
 #[doc(hidden)]
 pub mod secrets;
 pub(crate) mod staleness;

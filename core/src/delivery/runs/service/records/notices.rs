@@ -5,6 +5,7 @@ use std::collections::{BTreeSet, HashMap};
 use serde::Serialize;
 
 use super::leases::{require_lease, step_phase};
+use super::remedies::with_remedies;
 use super::{doubts, reading, variables};
 use crate::Deps;
 use crate::delivery::auto_apply::{AutomaticApproval, AutomaticRefusal};
@@ -18,7 +19,7 @@ use crate::platform::access::{Ctx, Permission};
 use crate::platform::attempts::{self, ExecutorCaller};
 use crate::platform::db::{DbError, Query};
 use crate::platform::grants::{self, Operation};
-use crate::targets::workspaces::{guesses, lookups};
+use crate::targets::workspaces::guesses;
 
 /// Replaces the notices of a step with those that its executor reports.
 pub async fn report(
@@ -53,7 +54,7 @@ pub(crate) async fn list_of(query: &impl Query, run: RunId) -> Result<Notices, D
 /// The stored notices of the runs that have any.
 pub(crate) async fn of_all(query: &impl Query, runs: &[RunId]) -> Result<HashMap<RunId, Notices>, DbError> {
     let mut all: HashMap<RunId, Notices> = HashMap::new();
-    for (run, stored) in store::notices::of_runs(query, runs.to_vec()).await? {
+    for (run, stored) in with_remedies(query, store::notices::of_runs(query, runs.to_vec()).await?).await? {
         all.entry(run).or_default().merge_step(stored.list);
     }
     Ok(all)
@@ -66,7 +67,8 @@ pub(crate) async fn of_phase(
     phase: StepPhase,
 ) -> Result<(Notices, Vec<Notice>), DbError> {
     let (mut of_steps, mut added) = (Notices::default(), Vec::new());
-    for stored in store::notices::of_phase(query, run, phase).await? {
+    let lists = store::notices::of_phase(query, run, phase).await?;
+    for (_, stored) in with_remedies(query, lists.into_iter().map(|list| (run, list)).collect()).await? {
         match stored.position {
             Some(_) => of_steps.merge_step(stored.list),
             None => added.extend(stored.list.notices),
@@ -137,7 +139,7 @@ pub async fn show(deps: &Deps, ctx: &Ctx, run: &Run) -> Result<RunNotices, RunEr
         variables::pinned_variables(&conn, run.id),
         store::automatic::details(&conn, run.id)
     )?;
-    for (_, stored) in lists {
+    for (_, stored) in with_remedies(&conn, lists).await? {
         caveat_codes.extend(codes(&stored.list, Notice::is_caveat));
         steps_with_notices.extend(stored.position.filter(|_| !stored.list.is_empty()));
         all.merge_step(stored.list);
@@ -146,7 +148,6 @@ pub async fn show(deps: &Deps, ctx: &Ctx, run: &Run) -> Result<RunNotices, RunEr
         all.notices.retain(|notice| !CHANGED_INPUTS.contains(&notice.code.as_str()));
         all.merge(doubts::changed_inputs(&conn, deps, run).await?.into_iter().collect());
     }
-    note_rename(&conn, run, &mut all.notices).await?;
     for notice in computed.remove(&run.id).unwrap_or_default() {
         caveat_codes.extend(notice.is_caveat().then(|| notice.code.clone()));
         all.push_ahead(notice);
@@ -195,23 +196,6 @@ async fn overtaking(query: &impl Query, run: &Run) -> Result<Option<Notice>, DbE
         let summary = format!("Upstream workspace {} has not applied its latest change", blocker.name);
         Notice::warning(UPSTREAM_UNAPPLIED, summary).remedy("To keep the order, apply that workspace first")
     }))
-}
-
-/// A stored remedy has the workspace's name of its time, which another workspace may have taken since.
-async fn note_rename(query: &impl Query, run: &Run, notices: &mut [Notice]) -> Result<(), DbError> {
-    let mut remedies = Vec::from_iter(notices.iter_mut().filter_map(|notice| notice.remedy.as_mut()));
-    remedies.retain(|remedy| remedy.contains("plumb "));
-    if remedies.is_empty() {
-        return Ok(());
-    }
-    let former = lookups::former_names(query, run.workspace_id).await?;
-    for remedy in remedies {
-        if let Some(old) = former.iter().find(|old| remedy.split([' ', '`', '@']).any(|word| word == *old)) {
-            let now = lookups::argument(query, run.workspace_id).await?;
-            *remedy = format!("This run's workspace `{old}` has been renamed: use `{now}` instead. {remedy}");
-        }
-    }
-    Ok(())
 }
 
 fn codes(list: &Notices, is_wanted: fn(&Notice) -> bool) -> BTreeSet<String> {

@@ -9,6 +9,7 @@ mod reports;
 use crate::delivery::runs::RunError;
 use crate::delivery::runs::service::records::notices;
 use crate::delivery::runs::store::{self, StoredRun};
+use crate::formats::actions::Action;
 use crate::formats::ids::{RunId, StateVersionId};
 use crate::formats::notices::{Notice, OUTDATED_UPSTREAM_OUTPUTS, OUTPUTS_FROM_COPY};
 use crate::formats::protocol::RunPhase;
@@ -99,7 +100,10 @@ pub(crate) async fn note_copies_read(query: &impl Query, run: RunId) -> Result<(
                     ))
             }
             None => Notice::warning(OUTDATED_UPSTREAM_OUTPUTS, format!("{read}, which may be outdated"))
-                .remedy(format!("Refresh the copy with `plumb run plan {name}`, then start a new run")),
+                .resolved_by(
+                    "Before you start a new run, refresh the copy with a plan of that workspace.",
+                    Action::StartRun { command: "plan".into(), workspace: Some(name) },
+                ),
         }
     });
     notices::add(query, run, &Vec::from_iter(found)).await

@@ -4,15 +4,18 @@ use serde_json::json;
 
 use crate::Deps;
 use crate::delivery::runs::RunError;
-use crate::delivery::runs::service::records::{leases, notices, outside_changes, reading, variables};
+use crate::delivery::runs::service::records::{
+    leases, notices, outside_changes, reading, remedies, variables,
+};
 use crate::delivery::runs::store::external::GitFacts;
 use crate::delivery::runs::store::{self, StoredRun};
+use crate::formats::actions::Action;
 use crate::formats::ids::StateUploadId;
 use crate::formats::notices::{NEW_STATE, Notice, UNACCEPTED_BACKEND};
 use crate::formats::protocol::external::{ExternalReport, ExternalVerdict};
 use crate::formats::protocol::{RunCommand, RunPhase};
 use crate::formats::states::locations::BackendLocation;
-use crate::formats::text::{abridge, short_id};
+use crate::formats::text::abridge;
 use crate::platform::access::{Actor, Scope};
 use crate::platform::attempts::ExecutorCaller;
 use crate::platform::audit::{self, ActionName, Entry};
@@ -214,12 +217,12 @@ async fn find_problem(
             "{before}the workspace {rival} is configured for the same state in {at}, and only one can manage it"
         ));
     }
-    let mut otherwise = "correct the backend configuration or move the state";
+    let mut otherwise = "Correct the backend configuration or move the state";
     if summary.is_none() && is_new && run.apply_begun_at.is_none() {
         summary = find_lifted_rules(tx, run, found).await?;
         if summary.is_some() {
             otherwise =
-                "an admin can give the workspace the tags, name or environment that those rules select";
+                "An admin can give the workspace the tags, name or environment that those rules select";
         }
     }
     let will_apply = run.run.pull_request_id.is_some() && git.applies_before_merge && !git.is_unmerged;
@@ -235,13 +238,11 @@ async fn find_problem(
         notices::add(tx, id, &[notice.remedy("Approving this plan accepts the stack as new")]).await?;
     }
     let Some(summary) = summary else { return Ok(None) };
-    let (name, short) = (workspaces::lookups::argument(tx, workspace).await?, short_id(id.0));
     let case = if found.is_empty { "If the stack is new" } else { "If this is the right state" };
-    let remedy = format!(
-        "{case}, an admin can run `plumb workspace accept-backend {name} --run {short}`. Otherwise, {otherwise}"
-    );
+    let advice = format!("{otherwise}. {case}, an admin can accept it instead.");
     let notice = if run.run.command == RunCommand::Plan { Notice::warning } else { Notice::error };
-    Ok(Some(notice(UNACCEPTED_BACKEND, summary).remedy(remedy)))
+    let notice = notice(UNACCEPTED_BACKEND, summary).resolved_by(advice, Action::AcceptBackend);
+    Ok(Some(notice.about(&remedies::subject(tx, id).await?)))
 }
 
 /// Names the approval rules that cover the state's last workspace, and not the run's.
