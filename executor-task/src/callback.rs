@@ -188,19 +188,21 @@ impl Callback {
         self.backlog.settle().await?;
         let mut pauses = Pauses::up_to(RETRY_PAUSE_MAX);
         loop {
-            match make().send().await {
+            let cause = match make().send().await {
                 Ok(response) if response.status().is_success() || response.status().is_redirection() => {
                     return Ok(Ok(response));
                 }
                 Ok(response) if !is_passing(response.status()) => return Ok(Err(refusal(response).await)),
                 Ok(response) => {
-                    tracing::warn!(status = %response.status(), "callback failed; retrying")
+                    let Refusal { status, slug, .. } = refusal(response).await;
+                    format!("it returned {status} {slug}").trim_end().to_owned()
                 }
-                Err(error) => tracing::warn!(error = %error.without_url(), "callback unreachable; retrying"),
-            }
+                Err(error) => plumbline_http::root_cause(&error),
+            };
             if pauses.would_pass(self.deadline) {
-                return Err(StepError::Transient("the control plane could not be reached".into()));
+                return Err(StepError::Transient(format!("the control plane could not be reached: {cause}")));
             }
+            tracing::warn!(cause, "a callback failed; retrying");
             pauses.pause().await;
         }
     }
@@ -393,6 +395,21 @@ async fn refusal(response: Response) -> Refusal {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test]
+    async fn a_call_that_fails_until_the_deadline_has_the_last_cause() {
+        let problem = r#"{"type": "urn:plumbline:problem:store-unusable"}"#;
+        let server = axum::Router::new().fallback(async move || (StatusCode::FAILED_DEPENDENCY, problem));
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let base = format!("http://{}", listener.local_addr().unwrap());
+        tokio::spawn(async { axum::serve(listener, server).await });
+        let (http, deadline, backlog) = (client(&base).unwrap(), Instant::now(), Backlog::default());
+        let callback = Callback { http, base: base.into(), token: "".into(), deadline, backlog };
+
+        let error = callback.find::<Value>("artifacts/plan_file").await.unwrap_err().to_string();
+
+        assert!(error.ends_with("reached: it returned 424 Failed Dependency store-unusable"), "{error}");
+    }
 
     #[test]
     fn a_report_has_no_nul() {

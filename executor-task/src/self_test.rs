@@ -225,8 +225,8 @@ mod tests {
         ));
         for (requests, expected) in [
             (Err("no credentials".to_owned()), "cannot sign a URL: no credentials"),
-            (both("denied", "same"), "the upload failed: the object store returned 403"),
-            (both("same", "denied"), "the download failed: the object store returned 403"),
+            (both("denied", "same"), "the upload failed: 127.0.0.1 returned 403"),
+            (both("same", "denied"), "the download failed: 127.0.0.1 returned 403"),
             (both("same", "other"), "differs"),
         ] {
             let error = round_trip(&http, &requests, directory.path()).await.unwrap_err();

@@ -64,9 +64,17 @@ async fn a_task_whose_executors_never_start_is_tried_ever_more_rarely_and_then_g
     for launch in 1..=UNSTARTED_MAX {
         let attempt = launched(&plane, &launcher).await;
         assert_eq!(attempt.attempts, 1, "none of them counts");
-        launcher.end(&format!("handle-{launch}"));
-        plane.sweep(&launcher).await;
-        plane.advance(plane.deps.limits.backoff_max).await;
+        if launch < UNSTARTED_MAX {
+            launcher.end(&format!("handle-{launch}"));
+            plane.sweep(&launcher).await;
+            plane.advance(plane.deps.limits.backoff_max).await;
+        }
+    }
+    // The last launch has no cause of its own: its lease expires.
+    let limits = &plane.deps.limits;
+    for _ in 0..2 * limits.launch_lease.as_secs() / limits.lease.as_secs() + 4 {
+        plane.advance(limits.lease / 2).await;
+        leases::judge_silent(&plane.as_function(Function::Reconciler)).await.unwrap();
     }
     assert_eq!(plane.count("SELECT count(*) FROM tasks").await, 0);
     let error = plane.text("SELECT last_error FROM finished_tasks WHERE outcome = 'dead'").await.unwrap();

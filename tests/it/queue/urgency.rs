@@ -129,6 +129,8 @@ async fn a_run_without_an_executor_says_what_it_waits_for() {
     assert_eq!(wait(&world, &plan).await, json!(["installation_limit", 0]));
     executor.fail("transient", "the network is down").await;
     assert_eq!(wait(&world, &id).await, json!(["retry_backoff", 0]));
+    let reason = &world.run(&id).await["waiting"]["reason"];
+    assert!(reason.as_str().unwrap().ends_with("did not complete: the network is down"), "{reason}");
 }
 
 /// The model of one business unit's queue.

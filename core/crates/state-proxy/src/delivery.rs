@@ -50,10 +50,12 @@ struct Progress {
 }
 
 type BeforeSend = Box<dyn Fn(PathBuf, Sha256Digest) -> BoxFuture<'static, ()> + Send + Sync>;
+type OnRetry = Box<dyn Fn(&str) + Send + Sync>;
 
 struct Shared {
     upstream: Arc<dyn Upstream>,
     before_send: OnceLock<BeforeSend>,
+    on_retry: OnceLock<OnRetry>,
     directory: PathBuf,
     queue: Mutex<Queue>,
     more: Notify,
@@ -87,6 +89,7 @@ impl Delivery {
         let shared = Shared {
             upstream,
             before_send: OnceLock::new(),
+            on_retry: OnceLock::new(),
             directory: directory.to_owned(),
             queue: Mutex::default(),
             more: Notify::new(),
@@ -104,6 +107,11 @@ impl Delivery {
         action: impl Fn(PathBuf, Sha256Digest) -> BoxFuture<'static, ()> + Send + Sync + 'static,
     ) {
         self.shared.before_send.get_or_init(|| Box::new(action));
+    }
+
+    /// Calls `action` with each new reason why a body must be sent again. Only the first action is kept.
+    pub(crate) fn on_retry(&self, action: impl Fn(&str) + Send + Sync + 'static) {
+        self.shared.on_retry.get_or_init(|| Box::new(action));
     }
 
     /// A fresh file for a body. Nothing counts as settled until it is delivered or dropped.
@@ -246,7 +254,7 @@ async fn send_all(delivery: Delivery) {
         if let Some(action) = delivery.shared.before_send.get() {
             action(next.path.clone(), next.digests.sha256).await;
         }
-        let result = send(&*delivery.shared.upstream, &next).await;
+        let result = send(&delivery.shared, &next).await;
         refused.extend_from_slice(&next.older_files);
         // Before terraform is told: what lies here is what the control plane does not have.
         match &result {
@@ -271,11 +279,18 @@ fn remove(path: &Path) {
 }
 
 /// A state is worth more than anybody's time limit: only the end of the process stops the sending.
-async fn send(upstream: &dyn Upstream, body: &Waiting) -> Result<(), Unsent> {
+async fn send(shared: &Shared, body: &Waiting) -> Result<(), Unsent> {
+    let mut last = String::new();
     loop {
-        match send_file(upstream, &body.path, &body.digests, body.lock_id.as_deref()).await {
+        match send_file(&*shared.upstream, &body.path, &body.digests, body.lock_id.as_deref()).await {
             Ok(_) => return Ok(()),
-            Err(Unsent::Away(reason)) => tracing::warn!(%reason, "failed to upload the state; retrying"),
+            Err(Unsent::Away(reason)) => {
+                tracing::warn!(%reason, "failed to upload the state; retrying");
+                if let Some(action) = shared.on_retry.get().filter(|_| reason != last) {
+                    action(&reason);
+                }
+                last = reason;
+            }
             Err(unsent) => return Err(unsent),
         }
         tokio::time::sleep(RETRY_PAUSE).await;
@@ -335,6 +350,26 @@ mod tests {
             [1],
             "only whole bodies are kept"
         );
+        waiting.abort();
+    }
+
+    #[tokio::test]
+    async fn the_proxy_reports_why_an_upload_is_retried() {
+        let directory = tempfile::tempdir().expect("a directory");
+        let delivery = delivery(directory.path());
+        let (upstream, child) = (Arc::clone(&delivery.shared.upstream), crate::Child::Run);
+        let live = crate::Live { upstream, delivery: delivery.clone(), child, unlock_patience: None };
+        let proxy = crate::StateProxy::start(crate::Backing::Live(live), "").await.expect("a port");
+        let (sender, mut said) = tokio::sync::mpsc::unbounded_channel();
+        proxy.tell(move |line| _ = sender.send(line.to_owned()));
+        let body = delivery.spool();
+        std::fs::write(&body.path, r#"{"version":4,"serial":1,"lineage":"l"}"#).expect("written");
+        let found = digests(&body.path).expect("readable");
+        let waiting = tokio::spawn(body.deliver(found, Some("lock".into())));
+
+        let line = tokio::time::timeout(PATIENCE * 6, said.recv()).await.expect("a line");
+
+        assert_eq!(line.as_deref(), Some("failed to upload the state, retrying: nobody is there"));
         waiting.abort();
     }
 

@@ -99,6 +99,14 @@ impl StateProxy {
             was_locked: AtomicBool::new(false),
             findings: Mutex::default(),
         });
+        if let Backing::Live(live) = &shared.backing {
+            let proxy = Arc::downgrade(&shared);
+            live.delivery.on_retry(move |reason| {
+                proxy
+                    .upgrade()
+                    .inspect(|proxy| proxy.say(&format!("failed to upload the state, retrying: {reason}")));
+            });
+        }
         let router = Router::new().fallback(answers::answer).with_state(Arc::clone(&shared));
         // Otherwise the second half of an answer waits until terraform acknowledges the first: 40 ms.
         let listener = listener.tap_io(|socket| {

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use plumbline_formats::protocol::Presigned;
-use reqwest::{Client, Method, RequestBuilder, StatusCode};
+use reqwest::{Client, Method, RequestBuilder, Response, StatusCode};
 use tokio::io::AsyncWriteExt as _;
 use tokio_util::io::ReaderStream;
 
@@ -30,25 +30,31 @@ pub async fn put_file(
     if !to.headers.keys().any(|name| name.eq_ignore_ascii_case("content-length")) {
         request = request.header("content-length", size_bytes);
     }
-    let response = request.send().await.map_err(|error| error.without_url().to_string())?;
-    if response.status().is_success() {
-        Ok(())
-    } else {
-        Err(format!("the object store returned {}", response.status()))
-    }
+    send(request, to, |status| status.is_success()).await.map(drop)
 }
 
 /// Reads a signed URL into a file.
 pub async fn get(http: &Client, from: &Presigned, to: &Path) -> Result<(), String> {
-    let response = signed(http, from)?.send().await.map_err(|error| error.without_url().to_string())?;
-    if response.status() != StatusCode::OK {
-        return Err(format!("the object store returned {}", response.status()));
+    save(send(signed(http, from)?, from, |status| status == StatusCode::OK).await?, to).await
+}
+
+/// The error names the host, because a proxy may respond instead of the object store. The rest of the URL is secret.
+async fn send(
+    request: RequestBuilder,
+    to: &Presigned,
+    is_good: fn(StatusCode) -> bool,
+) -> Result<Response, String> {
+    let url = url::Url::parse(&to.url).ok();
+    let host = url.as_ref().and_then(url::Url::host_str).unwrap_or("an invalid URL");
+    match request.send().await {
+        Ok(response) if is_good(response.status()) => Ok(response),
+        Ok(response) => Err(format!("{host} returned {}", response.status())),
+        Err(error) => Err(format!("the request to {host} failed: {}", plumbline_http::root_cause(&error))),
     }
-    save(response, to).await
 }
 
 /// Writes a body to a file that only its owner can read.
-pub async fn save(mut response: reqwest::Response, to: &Path) -> Result<(), String> {
+pub async fn save(mut response: Response, to: &Path) -> Result<(), String> {
     let mut file = create_private(to).await.map_err(|error| error.to_string())?;
     while let Some(chunk) = response.chunk().await.map_err(|error| error.without_url().to_string())? {
         file.write_all(&chunk).await.map_err(|error| error.to_string())?;

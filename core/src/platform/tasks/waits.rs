@@ -2,12 +2,15 @@
 
 use chrono::{DateTime, Utc};
 
+use crate::formats::text::truncate;
+
 /// The code of the wait that every task has, however idle the queue is.
 pub(crate) const STARTING: &str = "executor_starting";
 /// How many queued tasks of a business unit are read to find a position.
 pub(super) const POSITION_MAX: i64 = 1_000;
 /// How long a claimable task can wait for a worker before that is reported.
 const UNCLAIMED_SECONDS_MAX: f64 = 60.0;
+const CAUSE_CHARS_MAX: usize = 300;
 
 /// A task that is queued or launching, and the state of the queue.
 pub(super) struct Facts {
@@ -19,6 +22,8 @@ pub(super) struct Facts {
     pub(super) pause: Option<String>,
     /// Why the platform has not started the executor.
     pub(super) startup_reason: Option<String>,
+    /// Why the last attempt ended. Executors redact it, as they do a run's error.
+    pub(super) last_error: Option<String>,
     /// The unit's claimable tasks that come first, up to [`POSITION_MAX`].
     pub(super) ahead: i64,
     pub(super) unit_max: i32,
@@ -70,8 +75,11 @@ pub(super) fn explain(facts: &Facts) -> Option<Wait> {
         return Some(wait(code, reason));
     }
     if facts.due_seconds < 0.0 {
-        let reason = "the last attempt did not complete, and the next starts after a delay";
-        return delay.or_else(|| Some(wait("retry_backoff", reason.into())));
+        let cause = facts.last_error.as_ref().and_then(|error| error.lines().next());
+        let cause = cause.map(|line| format!(": {}", truncate(line, CAUSE_CHARS_MAX))).unwrap_or_default();
+        let reason =
+            format!("the next attempt starts after a delay, because the last did not complete{cause}");
+        return delay.or_else(|| Some(wait("retry_backoff", reason)));
     }
     let is_overdue = facts.pool.is_none() && facts.due_seconds > UNCLAIMED_SECONDS_MAX;
     capacity(facts)

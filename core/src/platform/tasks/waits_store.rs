@@ -30,6 +30,7 @@ fn facts(row: &Row) -> Facts {
         freeze: row.get("frozen"),
         pause: row.get("paused"),
         startup_reason,
+        last_error,
         ahead,
         unit_max,
         unit_room,

@@ -14,7 +14,11 @@ SELECT t.id, t.lease_token, t.kind, t.business_unit_id, t.subject_id, t.payload,
            AS is_host_silent,
        (SELECT count(*) FROM executors u
         WHERE u.task_id = t.id AND u.handle IS NOT NULL AND u.traded_at IS NULL) AS unstarted,
-       coalesce(CASE WHEN x.traded_at IS NULL THEN x.startup_reason END,
+       -- A launch whose lease merely expires has no reason of its own.
+       coalesce(CASE WHEN x.id IS NOT NULL AND x.traded_at IS NULL THEN (
+                    SELECT u.startup_reason FROM executors u
+                    WHERE u.task_id = t.id AND u.traded_at IS NULL AND u.startup_reason IS NOT NULL
+                    ORDER BY u.lease_token DESC LIMIT 1) END,
                 CASE WHEN x.status = 'stopped' AND x.traded_at IS NOT NULL THEN x.stop_reason END) AS reason,
        coalesce(t.lease_phase = 'launching' AND x.startup_outlook = 'permanent', false) AS cannot_start,
        (SELECT count(*) FROM executors u

@@ -4,7 +4,7 @@ WITH clock AS MATERIALIZED (
     SELECT plumbline_now() AS now
 ), waiting AS MATERIALIZED (
     SELECT t.id, t.subject_id, t.business_unit_id, t.kind, t.status, t.run_after, q.held_kinds, q.running,
-           coalesce(q.running_max, $2) AS unit_max, t.class, t.pool_id, t.profile, t.attempts
+           coalesce(q.running_max, $2) AS unit_max, t.class, t.pool_id, t.profile, t.attempts, t.last_error
     FROM tasks t JOIN queue_units q ON q.business_unit_id = t.business_unit_id AND q.class = t.class
     WHERE t.subject_id = ANY ($1) AND t.class <> 'short' AND (t.status = 'queued' OR t.lease_phase = 'launching')
 ), lines AS MATERIALIZED (
@@ -24,7 +24,7 @@ WITH clock AS MATERIALIZED (
     JOIN pool_presence a ON a.pool_id = w.pool_id
     GROUP BY w.pool_id, w.profile, a.name
 )
-SELECT w.subject_id, w.status = 'running' AS is_launching, w.unit_max,
+SELECT w.subject_id, w.status = 'running' AS is_launching, w.unit_max, w.last_error,
        pools.name AS pool, w.profile, pools.last_seen_at, pools.is_online,
        pools.room - CASE WHEN pools.room > 0 AND w.attempts > 0 THEN (
            SELECT coalesce(sum(a.free_slots), 0) FROM pool_presence a
