@@ -33,7 +33,8 @@ impl App {
                 Usage::error("no server is configured; run `plumb login --server URL` or set PLUMB_SERVER")
             })?,
         };
-        let client = Client::new(server, business_unit(global), store, api_key(), global.quiet)?;
+        let mut client = Client::new(server, business_unit(global), store, api_key(), global.quiet)?;
+        client.screen = Some(Screen::new(global));
         Ok(Self { client: Arc::new(client), screen: Screen::new(global) })
     }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use plumbline_core::formats::notices::Notice;
+use plumbline_core::formats::notices::{Notice, texts};
 use reqwest::{RequestBuilder, Response, StatusCode};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
@@ -14,7 +14,6 @@ use super::routes::Method;
 use super::throttling::Throttling;
 use super::{Document, Page};
 use crate::flags::PageArgs;
-use crate::output::plain;
 
 const ATTEMPTS_MAX: u32 = 4;
 const FIRST_PAUSE: Duration = Duration::from_millis(500);
@@ -33,6 +32,7 @@ pub struct Call<'c> {
     etag: Option<String>,
     business_unit: Option<String>,
     anonymous: bool,
+    prints_notices: bool,
 }
 
 /// The response to a write. Its warnings are printed here, so that no command can omit them.
@@ -53,6 +53,7 @@ impl<'c> Call<'c> {
             etag: None,
             business_unit: client.business_unit.clone(),
             anonymous: false,
+            prints_notices: method != Method::Get,
         }
     }
 
@@ -101,6 +102,11 @@ impl<'c> Call<'c> {
         self
     }
 
+    /// For a command that lists the warnings in its own report.
+    pub(crate) fn without_notices(self) -> Self {
+        Self { prints_notices: false, ..self }
+    }
+
     /// Needs no session.
     pub(super) fn anonymous(mut self) -> Self {
         self.anonymous = true;
@@ -124,9 +130,9 @@ impl<'c> Call<'c> {
         let etag = etag.and_then(|value| value.to_str().ok()).map(str::to_owned);
         let text = response.text().await.map_err(|error| self.unreachable(&error))?;
         let document = Document::new(text, etag);
-        if self.method != Method::Get {
+        if let Some(screen) = self.client.screen.as_ref().filter(|_| self.prints_notices) {
             let Warned { notices } = document.read().unwrap_or_default();
-            notices.iter().for_each(|notice| eprintln!("{}: {}", notice.label(), plain(&notice.summary)));
+            screen.warn_all(texts(&notices));
         }
         Ok(document)
     }

@@ -22,6 +22,8 @@ pub struct Client {
     pub(super) server: Server,
     pub(super) business_unit: Option<String>,
     pub(super) quiet: bool,
+    /// Prints the notices of writes.
+    pub(crate) screen: Option<crate::output::Screen>,
     store: SessionStore,
     session: Mutex<Option<Session>>,
     /// Sent instead of a session's token.
@@ -61,6 +63,7 @@ impl Client {
             server,
             business_unit,
             quiet,
+            screen: None,
             store,
             session: Mutex::new(session),
             api_key: Mutex::new(api_key),

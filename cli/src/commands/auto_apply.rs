@@ -188,6 +188,9 @@ struct Rule {
     window: Hours,
     #[serde(default, skip_serializing)]
     warnings: Vec<String>,
+    /// The warnings of a write, which the client has printed.
+    #[serde(default, skip_serializing)]
+    notices: Vec<serde::de::IgnoredAny>,
 }
 
 impl Rule {
@@ -203,7 +206,12 @@ impl Rule {
     }
 
     fn warn(&self, screen: &Screen) {
-        screen.warn_all(self.warnings.iter().map(|text| format!("auto-apply rule {}: {text}.", self.name)));
+        screen.warn_all(
+            self.warnings
+                .iter()
+                .skip(self.notices.len())
+                .map(|text| format!("auto-apply rule {}: {text}.", self.name)),
+        );
     }
 }
 

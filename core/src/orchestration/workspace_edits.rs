@@ -2,6 +2,7 @@
 
 use crate::Deps;
 use crate::formats::ids::WorkspaceId;
+use crate::formats::notices::Notice;
 use crate::platform::access::Ctx;
 use crate::platform::db::Tx;
 use crate::state_backend::tfstates;
@@ -21,7 +22,7 @@ pub async fn edit(deps: &Deps, ctx: &Ctx, id: WorkspaceId, edit: Edit) -> Result
 
 /// The warnings or the error that an [`edit`] would have. Nothing is stored.
 #[plumbline_macros::boxed]
-pub async fn dry_run(deps: &Deps, ctx: &Ctx, id: WorkspaceId, edit: Edit) -> Result<Vec<String>, WriteError> {
+pub async fn dry_run(deps: &Deps, ctx: &Ctx, id: WorkspaceId, edit: Edit) -> Result<Vec<Notice>, WriteError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     Ok(edit_in(&tx, deps, ctx, id, edit).await?.warnings)

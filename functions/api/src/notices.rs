@@ -4,16 +4,25 @@ use plumbline_core::formats::notices::Notice;
 use serde::Serialize;
 
 /// The schemas of the responses that can have warnings. Generated clients know them by these names.
-pub(crate) const SCHEMAS: [&str; 9] = [
+pub(crate) const SCHEMAS: [&str; 18] = [
+    "AutoApplyRule",
     "AwsAccount",
+    "AwsLogin",
     "AzureSubscription",
     "CheckovView",
+    "ConnectedRepository",
     "DirectoryRules",
     "GcpProject",
+    "Grant",
     "InfracostView",
     "Repository",
     "Schedule",
     "ServiceView",
+    "StateConsumers",
+    "TrustRuleView",
+    "UploadModeResult",
+    "Workspace",
+    "WorkspaceGit",
 ];
 
 #[derive(Serialize, utoipa::ToSchema)]

@@ -307,3 +307,49 @@ async fn a_risky_setting_returns_its_warning_only_when_it_is_turned_on() {
         }
     }
 }
+
+#[tokio::test]
+async fn the_text_warnings_of_a_write_are_its_notices() {
+    let backend = Backend::start().await;
+    let workspace = format!("workspaces/{}", backend.workspace);
+    let rule = json!({ "name": "dev", "selector": { "names": ["*"] }, "max_risk": "additive", "allow": ["aws_route"] });
+    for (method, path, body, codes) in [
+        (
+            "PUT",
+            workspace.clone(),
+            json!({ "state_writes": "runs_and_people", "build_command": "make" }),
+            &["build_gets_secrets"][..],
+        ),
+        (
+            "PUT",
+            format!("{workspace}/execution-mode"),
+            json!({ "execution_mode": "local" }),
+            &["local_execution"],
+        ),
+        (
+            "PUT",
+            format!("{workspace}/upload-mode"),
+            json!({ "uploads": "plan" }),
+            &["no_plan_role", "uploads_allowed"],
+        ),
+        (
+            "PUT",
+            format!("{workspace}/state-consumers"),
+            json!({ "workspace_ids": [], "all_workspaces": true }),
+            &["sensitive_outputs_shared"],
+        ),
+        (
+            "POST",
+            "repositories".into(),
+            json!({ "url": "https://git.test/a/unused.git", "forge": "none" }),
+            &["unused_repository"],
+        ),
+        ("POST", "auto-apply-rules".into(), rule, &["allow_waives"]),
+    ] {
+        let written = backend.call_ok(method, &path, body).await;
+        let all = |field| {
+            Value::from_iter(written["notices"].as_array().unwrap().iter().map(|one| one[field].clone()))
+        };
+        assert_eq!((all("code"), &all("summary")), (json!(codes), &written["warnings"]), "{path}");
+    }
+}

@@ -380,14 +380,17 @@ async fn an_older_server_gets_the_settings_that_it_rejects_at_their_own_routes()
     server.on("PUT", &path, [rejection()]);
     server.on("GET", &path, [Reply::json(&web)]);
     let uploads = format!("{path}/upload-mode");
-    server.on("PUT", &uploads, [Reply::json(&json!({ "warnings": ["no plan role"] }))]);
+    let notice =
+        json!({ "code": "no_plan_role", "severity": "warning", "summary": "no plan role", "count": 1 });
+    let coded = json!({ "warnings": ["no plan role"], "notices": [notice] });
+    server.on("PUT", &uploads, [Reply::json(&json!({ "warnings": ["no plan role"] })), Reply::json(&coded)]);
 
     for line in [
         "workspace create web --environment prod --uploads plan".to_owned(),
         format!("workspace update {ID} --uploads apply"),
     ] {
         let ran = plumb.run(&Vec::from_iter(line.split(' '))).await;
-        assert!(ran.code == 0 && ran.stderr.contains("Warning: no plan role"), "{ran:?}");
+        assert!(ran.code == 0 && ran.stderr.matches("Warning: no plan role").count() == 1, "{ran:?}");
     }
 
     let basic = json!({ "name": "web", "environment": "prod", "repo_url": "" });

@@ -88,7 +88,7 @@ impl Migration<'_> {
         if !source.repo_url().is_empty() && source.vcs("tags-regex").is_empty() {
             let call =
                 client.call(routes::UPDATE_WORKSPACE_GIT, [&id]).body(json!({ "webhook_enabled": true }));
-            let git: Value = call.send().await?.read()?;
+            let git: Value = call.without_notices().send().await?.read()?;
             item.warnings.extend(texts(&git["warnings"]).into_iter().map(str::to_owned));
         }
         if is_locked_by_us {

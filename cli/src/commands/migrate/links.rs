@@ -46,7 +46,7 @@ impl Migration<'_> {
         } else {
             (json!({ "workspace_ids": wanted }), wanted)
         };
-        let call = app.client.call(routes::SHARE_STATE, [&id]).body(body);
+        let call = app.client.call(routes::SHARE_STATE, [&id]).body(body).without_notices();
         let field = Field::new(&id, "the list of state consumers", wanted, current).initially(json!([]));
         let result = self.journal.copy(notes, field, call).await;
         notes.unless_invalid(result)?;

@@ -1,7 +1,5 @@
 //! Opts imported workspaces in to runs from pushes and pull requests.
 
-use std::collections::BTreeSet;
-
 use anyhow::Context as _;
 use serde_json::{Value, json};
 
@@ -14,7 +12,6 @@ use crate::output::Screen;
 pub(crate) async fn run(app: &App, created: &[Value]) -> anyhow::Result<()> {
     let (manual, wanted): (Vec<&Value>, Vec<&Value>) =
         created.iter().partition(|row| row["autoplan_disabled"] == true);
-    let mut warnings = BTreeSet::new();
     for (at, row) in wanted.iter().enumerate() {
         let id = text(row, "id");
         let call =
@@ -22,15 +19,7 @@ pub(crate) async fn run(app: &App, created: &[Value]) -> anyhow::Result<()> {
         let settings = call.send().await.with_context(|| {
             format!("the import succeeded, but these workspaces are not opted in: {}", names(&wanted[at..]))
         })?;
-        let settings: Value = settings.read()?;
-        warnings.extend(
-            settings["warnings"]
-                .as_array()
-                .into_iter()
-                .flatten()
-                .filter_map(Value::as_str)
-                .map(str::to_owned),
-        );
+        super::writes::report(app, settings)?;
     }
     if !wanted.is_empty() {
         app.screen.note(&format!(
@@ -40,9 +29,6 @@ pub(crate) async fn run(app: &App, created: &[Value]) -> anyhow::Result<()> {
     }
     if !manual.is_empty() {
         app.screen.tell(&format!("Not opted in, because autoplan is disabled: {}", names(&manual)));
-    }
-    for warning in warnings {
-        app.screen.warn(&warning);
     }
     Ok(())
 }

@@ -7,6 +7,7 @@ use uuid::Uuid;
 
 use crate::delivery::approval_rules::{OtherHours, Window};
 use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
+use crate::formats::notices::{Notice, as_texts};
 use crate::formats::plans::RiskClass;
 use crate::formats::runs::RunStatus;
 use crate::platform::selectors::Selector;
@@ -82,7 +83,9 @@ pub struct AutoApplyRule {
     /// Further hours in which `window` is open.
     pub other_hours: Vec<OtherHours>,
     /// Ways in which the rule may approve more than intended.
-    pub warnings: Vec<String>,
+    #[serde(serialize_with = "as_texts")]
+    #[schema(value_type = Vec<String>)]
+    pub warnings: Vec<Notice>,
     /// Incremented by every update.
     pub version: i32,
     /// When the rule was created.
@@ -228,7 +231,9 @@ pub struct AutomaticRefusal {
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct AutoApplyDryRun {
     /// Reasons why the rule may not do what was intended.
-    pub warnings: Vec<String>,
+    #[serde(serialize_with = "as_texts")]
+    #[schema(value_type = Vec<String>)]
+    pub warnings: Vec<Notice>,
     /// The last 100 planned apply and destroy runs of the covered workspaces, newest first.
     pub runs: Vec<AutoApplyVerdict>,
 }

@@ -4,6 +4,7 @@ use super::NewAutoApplyRule;
 use super::allowances::{self, is_command, split};
 use crate::delivery::approval_rules::Hours;
 use crate::formats::fields::InvalidField;
+use crate::formats::notices::{ALLOW_WAIVES, COMMANDS_WAIVED, Notice};
 use crate::formats::text::{find_time_zone, is_line};
 use crate::platform::selectors::{Selector, Subject};
 
@@ -56,22 +57,23 @@ pub fn check(rule: &NewAutoApplyRule) -> Result<(), InvalidField> {
 }
 
 /// Warns of the `allow` entries that look like a limit, and also waive.
-pub fn warnings(allow: &[String]) -> Vec<String> {
+pub fn warnings(allow: &[String]) -> Vec<Notice> {
     let waives = |entry: &&str| !is_command(&split(entry)) && !split(entry).0.contains('*');
     let entries = Vec::from_iter(allow.iter().map(String::as_str).filter(waives)).join(", ");
     let warning = format!(
         "`allow` also waives any caution about exactly {entries}; use `only` to limit the rule, and `waive` to waive a caution"
     );
-    Vec::from_iter((!entries.is_empty()).then_some(warning))
+    Vec::from_iter((!entries.is_empty()).then(|| Notice::warning(ALLOW_WAIVES, warning)))
 }
 
 /// Warns of the entries that let an apply run commands.
-pub(crate) fn command_warning(rule: &NewAutoApplyRule) -> Option<String> {
+pub(crate) fn command_warning(rule: &NewAutoApplyRule) -> Option<Notice> {
     let entries = rule.waivers.iter().chain(&rule.allow).map(String::as_str);
     let commands = Vec::from_iter(entries.filter(|entry| is_command(&split(entry)))).join(", ");
-    (!commands.is_empty()).then(|| {
-        format!("waiving {commands} allows any command there, so anyone who can push to the branch can run code in the apply")
-    })
+    let warning = format!(
+        "waiving {commands} allows any command there, so anyone who can push to the branch can run code in the apply"
+    );
+    (!commands.is_empty()).then(|| Notice::warning(COMMANDS_WAIVED, warning))
 }
 
 /// Whether a selector is meant for a workspace. A guessed environment counts here, so that the run can say that the

@@ -12,6 +12,7 @@ use crate::delivery::approval_rules::windows::ClosedWindow;
 use crate::delivery::runs::automatic;
 use crate::formats::fields::InvalidField;
 use crate::formats::ids::BusinessUnitId;
+use crate::formats::notices::{KEPT_STATE_GAP, Notice};
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::audit::{self, ActionName, Entry};
 use crate::platform::business_units;
@@ -136,11 +137,14 @@ async fn kept_state_warning(
     query: &impl Query,
     unit: BusinessUnitId,
     rule: &NewAutoApplyRule,
-) -> Result<Option<String>, DbError> {
+) -> Result<Option<Notice>, DbError> {
     let kept = selectors::store::subjects(query, &store::with_kept_state(query, unit).await?).await?;
     let warning = "in a kept backend, another user's write just after an apply can be mistaken for part of that apply, and \
                    this rule could revert it; a managed state has no such gap";
-    Ok(kept.values().any(|subject| rules::concerns(&rule.selector, subject)).then(|| warning.into()))
+    Ok(kept
+        .values()
+        .any(|subject| rules::concerns(&rule.selector, subject))
+        .then(|| Notice::warning(KEPT_STATE_GAP, warning)))
 }
 
 /// The rules that are meant for a workspace, with their IDs, ordered by name.

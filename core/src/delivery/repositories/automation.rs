@@ -2,11 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{ApplyMode, ConnectedRepository, Repository, RepositoryChange, RepositoryError, store};
+use super::{ApplyMode, Repository, RepositoryChange, RepositoryError, store};
 use crate::delivery::runs::batches::Batch;
 use crate::formats::fields::InvalidField;
 use crate::formats::forges::ForgeKind;
 use crate::formats::ids::{GitCredentialId, TaskId, WorkspaceId};
+use crate::formats::notices::{Notice, as_texts};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::targets::workspaces::present;
 
@@ -47,7 +48,9 @@ pub struct ConnectedView {
     /// The workspaces that are opted in.
     pub workspace_ids: Vec<WorkspaceId>,
     /// Risks that the caller should know about.
-    pub warnings: Vec<String>,
+    #[serde(serialize_with = "as_texts")]
+    #[schema(value_type = Vec<String>)]
+    pub warnings: Vec<Notice>,
 }
 
 /// Request to update a repository. Omitted fields are unchanged.
@@ -121,16 +124,6 @@ pub(super) async fn views(query: &impl Query, all: Vec<Repository>) -> Result<Ve
 /// [`views`] for one repository.
 pub(super) async fn view(query: &impl Query, repository: Repository) -> Result<RepositoryView, DbError> {
     Ok(views(query, vec![repository]).await?.remove(0))
-}
-
-/// Adds the opt-ins to the result of connecting.
-pub async fn connected(
-    query: &impl Query,
-    result: ConnectedRepository,
-) -> Result<ConnectedView, RepositoryError> {
-    let ConnectedRepository { repository, task_id, webhook_url, workspace_ids, warnings } = result;
-    let repository = view(query, repository).await?;
-    Ok(ConnectedView { repository, task_id, webhook_url, workspace_ids, warnings })
 }
 
 /// Changes the opt-ins of a locked repository, and queues the reports that they change. Also returns whether any changed.

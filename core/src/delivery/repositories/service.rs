@@ -4,17 +4,17 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::automation::{self, RepositoryEdit, RepositoryView};
-pub use super::released::update;
+use super::automation::{self, ConnectedView, RepositoryEdit, RepositoryView};
+pub use super::released::{connect, update};
 use super::{
-    ConnectRepository, ConnectedRepository, Delivery, Repository, RepositoryError, deliveries, requests,
-    settings, store, tracked,
+    ConnectRepository, Delivery, Repository, RepositoryError, deliveries, requests, settings, store, tracked,
 };
 use crate::Deps;
 use crate::delivery::runs::batches::Batch;
 use crate::formats::fields::InvalidField;
 use crate::formats::forges::{ForgeKind, host_of_key, repository_key};
 use crate::formats::ids::{BusinessUnitId, RepositoryId, TaskId};
+use crate::formats::notices::{Notice, UNUSED_REPOSITORY, WORKSPACES_OPTED_IN};
 use crate::formats::repositories::{LocalRepos, RepoUrl, Transport};
 use crate::formats::text::abridge;
 use crate::formats::text::is_line;
@@ -35,13 +35,14 @@ const NOT_FOUND: RepositoryError = RepositoryError::NotFound("repository");
 
 /// Sets a repository's forge, opts its workspaces in, and queues the task that registers the webhook and runs the first sync.
 /// Repeating it is safe. Wake the worker after the commit.
+#[doc(hidden)]
 #[plumbline_macros::boxed]
-pub async fn connect(
+pub async fn connect_view(
     tx: &Tx<'_>,
     deps: &Deps,
     ctx: &Ctx,
     request: &ConnectRepository,
-) -> Result<ConnectedRepository, RepositoryError> {
+) -> Result<ConnectedView, RepositoryError> {
     ctx.require(Permission::AdministerWorkspaces)?;
     let unit = ctx.unit()?;
     let url = RepoUrl::parse(&request.url, deps.local_repos())
@@ -83,10 +84,11 @@ pub async fn connect(
     let opted_in = tracked::opt_in(tx, &workspace_ids).await?;
     let mut warnings = settings::warnings(tx, &workspace_ids).await?;
     if was_connected && request.workspace_ids.is_none() {
-        warnings.extend(opt_in_warning(opted_in));
+        warnings.extend(opt_in_warning(opted_in).map(|text| Notice::warning(WORKSPACES_OPTED_IN, text)));
     }
     if members.is_empty() {
-        warnings.push("no workspace uses this repository yet; import some, then connect it again".into());
+        let summary = "no workspace uses this repository yet; import some, then connect it again";
+        warnings.push(Notice::warning(UNUSED_REPOSITORY, summary));
     }
     let webhook_url = match request.poll_only || forge == ForgeKind::None {
         true => None,
@@ -96,7 +98,8 @@ pub async fn connect(
     let details =
         json!({ "repository": repository, "webhook_url": webhook_url, "workspaces": workspace_ids.len() });
     record(tx, ctx, &repository, Action::RepositoryConnect, details).await?;
-    Ok(ConnectedRepository { repository, task_id, webhook_url, workspace_ids, warnings })
+    let repository = automation::view(tx, repository).await?;
+    Ok(ConnectedView { repository, task_id, webhook_url, workspace_ids, warnings })
 }
 
 /// An admin who connects again, for example to repair the webhook, may not expect that to opt workspaces in.

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use serde_json::json;
 
+pub use super::released::update_settings as update;
 use super::tracked::{self, Tracked};
 use super::{RepositoryError, WorkspaceGit, WorkspaceGitChange, dependencies, requests};
 use crate::Deps;
@@ -13,6 +14,7 @@ use crate::formats::fields::InvalidField;
 use crate::formats::forges::repository_key;
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
 use crate::formats::inputs::check_trigger_paths;
+use crate::formats::notices::{APPLY_IDENTITY_BEFORE_MERGE, NO_PLAN_ROLE, Notice, texts};
 use crate::formats::repositories::{LocalRepos, RepoUrl};
 use crate::platform::access::{AccessError, Ctx, Permission};
 use crate::platform::audit::{self, Action};
@@ -36,18 +38,19 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<WorkspaceGit
         found.apply_mode =
             tracked::pending_mode(&conn, id, &repository_key(&url)).await?.unwrap_or(found.apply_mode);
     }
-    Ok(view(&conn, workspace.business_unit_id, found).await?)
+    Ok(view(&conn, workspace.business_unit_id, found).await?.0)
 }
 
 /// Changes them. Operators may only opt the workspace in or out. No grant allows that, because opting in lets everyone
 /// who can push a branch run code with the workspace's credentials.
+#[doc(hidden)]
 #[plumbline_macros::boxed]
-pub async fn update(
+pub async fn edit(
     deps: &Deps,
     ctx: &Ctx,
     id: WorkspaceId,
     change: WorkspaceGitChange,
-) -> Result<WorkspaceGit, RepositoryError> {
+) -> Result<(WorkspaceGit, Vec<Notice>), RepositoryError> {
     let WorkspaceGitChange { webhook_enabled, apply_mode, trigger_paths, depends_on } = change;
     let is_toggle = apply_mode.is_none() && trigger_paths.is_none() && depends_on.is_none();
     ctx.require(if is_toggle { Permission::ApplyRuns } else { Permission::AdministerWorkspaces })?;
@@ -96,7 +99,7 @@ pub async fn update(
     if webhook_enabled == Some(false) {
         requests::sync_affecting(&tx, deps.ids, unit, id).await?;
     }
-    let shown = view(&tx, unit, new).await?;
+    let (shown, notices) = view(&tx, unit, new).await?;
     batch.finish(&tx).await?;
     let details = json!({
         "webhook_enabled": shown.webhook_enabled, "apply_mode": shown.apply_mode, "trigger_paths": shown.trigger_paths,
@@ -109,18 +112,21 @@ pub async fn update(
     .await?;
     tx.commit().await?;
     deps.waker.wake(Duration::ZERO).await;
-    Ok(shown)
+    Ok((shown, notices))
 }
 
 /// What an admin should know about opted-in workspaces.
-pub(super) async fn warnings(query: &impl Query, ids: &[WorkspaceId]) -> Result<Vec<String>, DbError> {
+pub(super) async fn warnings(query: &impl Query, ids: &[WorkspaceId]) -> Result<Vec<Notice>, DbError> {
     let accounts = tracked::accounts_without_plan_role(query, ids).await?;
-    let mut warnings = Vec::from_iter(accounts.iter().map(|account| plan_role_warning(account)));
+    let mut warnings = Vec::from_iter(
+        accounts.iter().map(|account| Notice::warning(NO_PLAN_ROLE, plan_role_warning(account))),
+    );
     warnings.extend(tracked::subscriptions_before_merge(query, ids).await?.iter().map(|subscription| {
-        format!(
+        let summary = format!(
             "Azure subscription {subscription} cannot limit its apply identity to a branch, so an approved pull request \
              gets that identity before it is merged"
-        )
+        );
+        Notice::warning(APPLY_IDENTITY_BEFORE_MERGE, summary)
     }));
     Ok(warnings)
 }
@@ -161,11 +167,12 @@ async fn view(
     query: &impl Query,
     unit: BusinessUnitId,
     mut workspace: Tracked,
-) -> Result<WorkspaceGit, DbError> {
+) -> Result<(WorkspaceGit, Vec<Notice>), DbError> {
     let existing = dependencies::closure(query, unit, &workspace.depends_on).await?;
     workspace.depends_on.retain(|id| existing.contains(id));
-    Ok(WorkspaceGit {
-        warnings: warnings(query, &[workspace.id]).await?,
+    let notices = warnings(query, &[workspace.id]).await?;
+    let shown = WorkspaceGit {
+        warnings: texts(&notices),
         workspace_id: workspace.id,
         repository_id: workspace.repository_id,
         webhook_enabled: workspace.is_opted_in,
@@ -174,5 +181,6 @@ async fn view(
         depends_on: workspace.depends_on,
         push_run_id: workspace.push_run_id,
         held_by_pull_request_id: workspace.held_by,
-    })
+    };
+    Ok((shown, notices))
 }

@@ -5,6 +5,7 @@ use url::Url;
 
 use super::CiLoginError;
 use super::model::{CiClaims, NewTrustRule, TrustRuleView};
+use crate::formats::notices::{Notice, UNREVIEWED_CI_CODE};
 use crate::formats::text::{is_line, matches_wildcard};
 use crate::platform::access::Capability;
 
@@ -88,7 +89,7 @@ fn check_subject(subject: &str) -> Result<(), CiLoginError> {
 }
 
 /// Internal. The warning for a rule that gives more than `plan` to jobs whose code nobody has reviewed.
-pub fn unreviewed_code_warning(rule: &TrustRuleView, reads_audit: bool) -> Option<String> {
+pub fn unreviewed_code_warning(rule: &TrustRuleView, reads_audit: bool) -> Option<Notice> {
     let repository = Vec::from_iter(rule.subject.split(':').take(2)).join(":");
     let is_open =
         UNREVIEWED_SUBJECTS.iter().any(|rest| matches(&rule.subject, &format!("{repository}:{rest}")));
@@ -97,7 +98,8 @@ pub fn unreviewed_code_warning(rule: &TrustRuleView, reads_audit: bool) -> Optio
     });
     let warning = "The subject matches pull requests or any branch, so anyone who can open a pull request or push a \
                    branch gets this access before any review. Name a protected branch, or give the rule at most plan access.";
-    (is_open && !is_narrowed && (rule.capability > Capability::Plan || reads_audit)).then(|| warning.into())
+    (is_open && !is_narrowed && (rule.capability > Capability::Plan || reads_audit))
+        .then(|| Notice::warning(UNREVIEWED_CI_CODE, warning))
 }
 
 /// Refuses a token whose time has not come or is over.

@@ -8,6 +8,7 @@ use super::{Grant, GrantChange, GrantError, GrantView, NewGrant, Right, store};
 use crate::Deps;
 use crate::formats::fields::InvalidField;
 use crate::formats::ids::{BusinessUnitId, TeamId, UserId, WorkspaceId};
+use crate::formats::notices::{CLOUD_BLOCK_RIGHTS, INEFFECTIVE_GRANT, Notice};
 use crate::platform::access::{AccessError, Ctx};
 use crate::platform::audit::{self, ActionName, Entry};
 use crate::platform::db::{DbError, Query, Tx};
@@ -213,11 +214,12 @@ async fn views(
     let with_uploads = Vec::from_iter(workspaces.iter().filter(|one| with_uploads.contains(&one.id)));
     let view = |grant: Grant| {
         let mut coverage = grant.selector.coverage(&workspaces);
-        coverage
-            .warnings
-            .extend(grantee_warning(grant.team.is_some(), grantees.remove(&grant.id).unwrap_or_default()));
+        let ineffective =
+            grantee_warning(grant.team.is_some(), grantees.remove(&grant.id).unwrap_or_default());
+        coverage.warnings.extend(ineffective.map(|text| Notice::warning(INEFFECTIVE_GRANT, text)));
         if with_uploads.iter().any(|one| grant.selector.matches(&one.subject)) {
-            coverage.warnings.extend(cloud_block_warning(&grant.rights));
+            let missing = cloud_block_warning(&grant.rights);
+            coverage.warnings.extend(missing.map(|text| Notice::warning(CLOUD_BLOCK_RIGHTS, text)));
         }
         GrantView { grant, coverage }
     };

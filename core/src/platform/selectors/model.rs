@@ -8,6 +8,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;
 
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
+use crate::formats::notices::{Notice, as_texts};
 
 /// The glob that matches every workspace.
 const EVERY_NAME: &str = "*";
@@ -58,7 +59,9 @@ pub struct Coverage {
     /// Names of the first five, as `name@environment` if workspaces share the name.
     pub examples: Vec<String>,
     /// Reasons why the selector may not cover what was intended.
-    pub warnings: Vec<String>,
+    #[serde(serialize_with = "as_texts")]
+    #[schema(value_type = Vec<String>)]
+    pub warnings: Vec<Notice>,
 }
 
 impl Selector {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::model::{Candidate, Coverage, Selector, Subject};
 use crate::formats::fields::InvalidField;
+use crate::formats::notices::{GUESSES_LEFT_OUT, Notice, UNMATCHED_SELECTOR};
 use crate::formats::text::{abridge, matches_wildcard, truncate};
 use crate::formats::workspaces::check_environment;
 
@@ -90,24 +91,27 @@ impl Selector {
         }
         let mut warnings = Vec::new();
         if matched.is_empty() {
-            warnings.push("No workspace matches the selector now.".to_owned());
+            warnings.push(Notice::warning(UNMATCHED_SELECTOR, "No workspace matches the selector now."));
         }
         let used = || workspaces.iter().map(|one| one.subject.environment.as_str());
         let wanted = self.environments.iter().map(String::as_str);
         let unused = Vec::from_iter(wanted.filter(|wanted| !used().any(|one| one == *wanted)));
         if !unused.is_empty() && !workspaces.is_empty() {
-            warnings.push(format!(
-                "No workspace has the environment {}. Environments in use: {}.",
-                unused.join(" or "),
-                abridge(&Vec::from_iter(BTreeSet::from_iter(used())), EXAMPLES_MAX)
+            warnings.push(Notice::warning(
+                UNMATCHED_SELECTOR,
+                format!(
+                    "No workspace has the environment {}. Environments in use: {}.",
+                    unused.join(" or "),
+                    abridge(&Vec::from_iter(BTreeSet::from_iter(used())), EXAMPLES_MAX)
+                ),
             ));
         }
         if !guessed.is_empty() {
-            warnings.push(format!(
+            warnings.push(Notice::warning(GUESSES_LEFT_OUT, format!(
                 "Left out because their environment is a guess: {}. Confirm it with `plumb workspace update WORKSPACE \
                  --environment ENVIRONMENT`.",
                 abridge(&Vec::from_iter(guessed.iter().map(String::as_str)), EXAMPLES_MAX)
-            ));
+            )));
         }
         let examples = matched.iter().take(EXAMPLES_MAX).cloned().collect();
         Coverage { workspace_count: matched.len(), examples, warnings }

@@ -81,10 +81,10 @@ fn coverage_warns_about_no_match_an_unused_environment_and_guesses() {
 
     let dev = selector(json!({ "environments": ["dev"] })).coverage(&all);
     assert_eq!((dev.workspace_count, dev.examples, dev.warnings.len()), (1, vec!["a".to_owned()], 1));
-    assert!(dev.warnings[0].starts_with("Left out because their environment is a guess: b."));
+    assert!(dev.warnings[0].summary.starts_with("Left out because their environment is a guess: b."));
 
     assert_eq!(
-        selector(json!({ "environments": ["prd"] })).coverage(&all).warnings,
+        crate::formats::notices::texts(&selector(json!({ "environments": ["prd"] })).coverage(&all).warnings),
         [
             "No workspace matches the selector now.",
             "No workspace has the environment prd. Environments in use: dev, prod."

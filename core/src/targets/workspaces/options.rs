@@ -15,6 +15,7 @@ use super::{
     placement, profiles, upload_modes,
 };
 use crate::Deps;
+use crate::formats::notices::{self, Notice};
 use crate::formats::uploads::UploadMode;
 use crate::platform::access::{AccessError, Ctx, Permission};
 use crate::platform::db::Tx;
@@ -38,7 +39,7 @@ pub(super) struct Applied {
     pub(super) changed: Vec<&'static str>,
     /// For the audit entry.
     pub(super) details: Map<String, Value>,
-    pub(super) warnings: Vec<String>,
+    pub(super) warnings: Vec<Notice>,
     pub(super) new_state_mode: Option<StateMode>,
 }
 
@@ -177,7 +178,8 @@ impl Write<'_> {
         self.applied
             .warnings
             .extend(upload_modes::warnings(self.tx, self.workspace.id, mode, profiles).await?);
-        self.applied.warnings.extend((from == UploadMode::Off && mode != from).then(|| UPLOADS.to_owned()));
+        let is_allowed = from == UploadMode::Off && mode != from;
+        self.applied.warnings.extend(is_allowed.then(|| Notice::warning(notices::UPLOADS_ALLOWED, UPLOADS)));
         self.after.is_upload_mode_set = true;
         self.audit(json!({ "from": from, "to": mode }));
         Ok(mode)
@@ -201,14 +203,18 @@ impl Write<'_> {
 }
 
 /// The warnings of the settings that a write turns on.
-fn new_risks(before: &Stored, after: &Stored) -> Vec<String> {
+fn new_risks(before: &Stored, after: &Stored) -> Vec<Notice> {
     let is_local = |stored: &Stored| stored.values.execution_mode == ExecutionMode::Local;
     let builds = |stored: &Stored| stored.backend.build_command.is_some();
     let risks = [
-        (is_local(after) && !is_local(before), LOCAL_EXECUTION),
-        (builds(after) && !builds(before), BUILD_COMMAND),
+        (is_local(after) && !is_local(before), notices::LOCAL_EXECUTION, LOCAL_EXECUTION),
+        (builds(after) && !builds(before), notices::BUILD_GETS_SECRETS, BUILD_COMMAND),
     ];
-    risks.into_iter().filter(|(is_new, _)| *is_new).map(|(_, text)| text.to_owned()).collect()
+    risks
+        .into_iter()
+        .filter(|(is_new, ..)| *is_new)
+        .map(|(_, code, text)| Notice::warning(code, text))
+        .collect()
 }
 
 /// What the copy of a workspace inherits. `backend_config` selects the source's state, and AWS profiles its accounts.

@@ -3,6 +3,7 @@
 use super::options_store::{self, Stored};
 use super::{InvalidField, Workspace, WorkspaceError};
 use crate::formats::ids::{BusinessUnitId, PoolId};
+use crate::formats::notices::{self, Notice};
 use crate::formats::uploads::UploadMode;
 use crate::platform::db::{DbError, Tx};
 use crate::targets::pools::admission::{self, Untrusted};
@@ -30,37 +31,47 @@ pub(super) async fn warnings(
     workspace: &Workspace,
     before: &Stored,
     after: &Stored,
-) -> Result<Vec<String>, DbError> {
+) -> Result<Vec<Notice>, DbError> {
     let mut warnings = Vec::new();
+    let mut warn = |code, text: String| warnings.push(Notice::warning(code, text));
     if after.pool_id != before.pool_id {
         let runs = options_store::count_runs_elsewhere(tx, workspace.id, after.pool_id).await?;
         if runs > 0 {
-            warnings.push(format!(
-                "unfinished runs ({runs}) keep the pool setting that they were created with, and still get the \
+            warn(
+                notices::RUNS_KEEP_POOL,
+                format!(
+                    "unfinished runs ({runs}) keep the pool setting that they were created with, and still get the \
                  workspace's credentials; to move them, cancel them and start them again"
-            ));
+                ),
+            );
         }
     }
     let Some(pool) = after.pool_id else { return Ok(warnings) };
     if after.pool_id != before.pool_id {
         let (name, agents_online) = admission::count_online(tx, pool).await?;
-        warnings.extend(offline_warning(&name, agents_online));
+        offline_warning(&name, agents_online).into_iter().for_each(|text| warn(notices::POOL_OFFLINE, text));
     }
     for account in options_store::accounts_trusting_executor(tx, workspace.id).await? {
-        warnings.push(format!(
-            "the AWS account {account} trusts the installation's executor role, which agents do not have; switch the \
+        warn(
+            notices::AGENTS_NOT_TRUSTED,
+            format!(
+                "the AWS account {account} trusts the installation's executor role, which agents do not have; switch the \
              account to workload identity, or let it trust the agents' hosts and set PLUMBLINE_HOST_IDENTITY=on there"
-        ));
+            ),
+        );
     }
     if let Some(profile) = &after.values.executor_profile
         && !admission::offers_profile(tx, pool, profile).await?
     {
-        warnings.push(format!(
-            "no agent of the pool offers the executor profile {profile}; runs wait until one does"
-        ));
+        warn(
+            notices::PROFILE_NOT_OFFERED,
+            format!("no agent of the pool offers the executor profile {profile}; runs wait until one does"),
+        );
     }
-    if after.values.uploads != UploadMode::Off {
-        warnings.extend(admission::refusal(tx, pool, Untrusted::Upload).await?);
+    if after.values.uploads != UploadMode::Off
+        && let Some(text) = admission::refusal(tx, pool, Untrusted::Upload).await?
+    {
+        warn(notices::POOL_REFUSES_UPLOADS, text);
     }
     Ok(warnings)
 }

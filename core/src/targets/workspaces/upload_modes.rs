@@ -3,6 +3,7 @@
 use super::aws_profiles::AwsProfiles;
 use super::options_store;
 use crate::formats::ids::WorkspaceId;
+use crate::formats::notices::{self, Notice};
 use crate::formats::uploads::UploadMode;
 use crate::platform::db::{DbError, Query};
 
@@ -20,8 +21,9 @@ pub(super) async fn warnings(
     id: WorkspaceId,
     mode: UploadMode,
     profiles: &AwsProfiles,
-) -> Result<Vec<String>, DbError> {
+) -> Result<Option<Notice>, DbError> {
     let accounts = Vec::from_iter(profiles.values().map(String::as_str));
     let has_plan_role = options_store::has_plan_role(query, id, accounts).await?;
-    Ok(Vec::from_iter((mode != UploadMode::Off && !has_plan_role).then(|| NO_PLAN_ROLE.to_owned())))
+    Ok((mode != UploadMode::Off && !has_plan_role)
+        .then(|| Notice::warning(notices::NO_PLAN_ROLE, NO_PLAN_ROLE)))
 }

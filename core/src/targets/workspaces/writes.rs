@@ -18,6 +18,7 @@ use super::{
 };
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, InstanceId, WorkspaceId};
+use crate::formats::notices::{Notice, OUTDATED_BRANCH_TRUST, UNREGISTERED_ACCOUNT};
 use crate::platform::access::{AccessError, Ctx, Permission};
 use crate::platform::audit::{self, Action};
 use crate::platform::business_units;
@@ -63,8 +64,8 @@ impl TagEdit {
 pub struct Written {
     pub workspace: Workspace,
     pub selectors: Shift,
-    /// Risks of the new settings, as text.
-    pub warnings: Vec<String>,
+    /// Risks of the new settings.
+    pub warnings: Vec<Notice>,
     /// The state backend must agree to it before the commit.
     pub(crate) new_state_mode: Option<StateMode>,
     pub(super) details: Value,
@@ -212,17 +213,17 @@ pub(super) async fn update_locked(
     let mut written = Written::new(Action::WorkspaceUpdate, after, shift, details, applied);
     let account = &written.workspace.aws_account_id;
     if *account != before.aws_account_id && store::lacks_aws_account(tx, id).await? {
-        written.warnings.push(format!(
+        written.warnings.push(Notice::warning(UNREGISTERED_ACCOUNT, format!(
             "the AWS account {account} is not registered, so runs get no credentials from it; register it with \
              `plumb account aws create {account}`"
-        ));
+        )));
     }
     if written.workspace.repo_ref != before.repo_ref && has_branch_trust(tx, &written.workspace).await? {
-        written.warnings.push(format!(
+        written.warnings.push(Notice::warning(OUTDATED_BRANCH_TRUST, format!(
             "AWS, GCP or Vault may still trust only the branch {}; update them with the output of `plumb account aws trust`, \
              `plumb account gcp trust` or `plumb workspace identity-tokens --trust`",
             before.repo_ref
-        ));
+        )));
     }
     edit.consent.check(&written.workspace, &written.selectors)?;
     Ok(written)

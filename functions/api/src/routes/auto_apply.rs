@@ -16,6 +16,7 @@ use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
 use crate::etag::{self, IfMatch};
 use crate::idempotency::{Created, Once};
+use crate::notices::warned;
 use crate::problem::Problem;
 
 /// This feature's routes.
@@ -51,7 +52,8 @@ async fn create_auto_apply_rule(
 ) -> Result<Response, Problem> {
     once.answer(&deps, &ctx, async |tx, new| {
         let rule = service::create(tx, &deps, &ctx, &new).await?;
-        Ok(Created::at(format!("/api/v1/auto-apply-rules/{}", rule.id), rule))
+        let notices = rule.warnings.clone();
+        Ok(Created::at(format!("/api/v1/auto-apply-rules/{}", rule.id), warned(rule, notices)))
     })
     .await
 }
@@ -75,7 +77,8 @@ async fn get_auto_apply_rule(
     Caller(ctx): Caller,
     Path(id): Path<Uuid>,
 ) -> Result<Response, Problem> {
-    answer(&service::get(&deps, &ctx, id).await?)
+    let rule = service::get(&deps, &ctx, id).await?;
+    etag::respond(&HeaderMap::new(), &rule, Some(rule.version))
 }
 
 /// Update an auto-apply rule. Omitted fields are unchanged. The update also applies to runs that are still planning.
@@ -88,7 +91,8 @@ async fn update_auto_apply_rule(
     seen: IfMatch,
     Body(change): Body<AutoApplyRuleChange>,
 ) -> Result<Response, Problem> {
-    answer(&service::update(&deps, &ctx, id, seen.version, change).await?)
+    let rule = service::update(&deps, &ctx, id, seen.version, change).await?;
+    etag::respond(&HeaderMap::new(), &warned(&rule, rule.warnings.clone()), Some(rule.version))
 }
 
 /// Delete an auto-apply rule. Runs that it has approved end, unless their apply has begun.
@@ -101,8 +105,4 @@ async fn delete_auto_apply_rule(
 ) -> Result<StatusCode, Problem> {
     service::delete(&deps, &ctx, id).await?;
     Ok(StatusCode::NO_CONTENT)
-}
-
-fn answer(rule: &AutoApplyRule) -> Result<Response, Problem> {
-    etag::respond(&HeaderMap::new(), rule, Some(rule.version))
 }

@@ -9,6 +9,7 @@ use super::runs::Items;
 use crate::body::Body;
 use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
+use crate::notices::{Warned, warned};
 use crate::problem::Problem;
 
 /// This feature's routes.
@@ -35,6 +36,7 @@ async fn save_aws_login(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Body(new): Body<NewAwsLogin>,
-) -> Result<Json<AwsLogin>, Problem> {
-    Ok(Json(logins::save(&deps, &ctx, new).await?))
+) -> Result<Json<Warned<AwsLogin>>, Problem> {
+    let (login, notice) = logins::save(&deps, &ctx, new).await?;
+    Ok(Json(warned(login, notice)))
 }

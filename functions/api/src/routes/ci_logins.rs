@@ -8,6 +8,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::{TrustRuleId, WorkspaceId};
+use plumbline_core::formats::notices::{Notice, as_texts};
 use plumbline_core::identity::ci_logins::{self, CiKey, CiLogin, NewTrustRule, TrustRuleView};
 use plumbline_core::platform::access::Capability;
 use plumbline_core::platform::page::Page;
@@ -18,6 +19,7 @@ use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::{Caller, Client};
 use crate::endpoint::{Endpoint, endpoints};
 use crate::idempotency::{Created, Once};
+use crate::notices::warned;
 use crate::problem::Problem;
 
 /// Request to create a trust rule.
@@ -72,7 +74,9 @@ struct ShownRule {
     /// Whether issued keys can list, export and verify the audit log, whatever their capability.
     reads_audit: bool,
     /// Risks of the rule.
-    warnings: Vec<String>,
+    #[serde(serialize_with = "as_texts")]
+    #[schema(value_type = Vec<String>)]
+    warnings: Vec<Notice>,
 }
 
 impl ShownRule {
@@ -152,7 +156,9 @@ async fn create_trust_rule(
         let new =
             NewTrustRule { name, issuer, audience, subject, claims, capability, workspace_ids, key_minutes };
         let record = ci_logins::service::create_with_access(tx, &deps, &ctx, &new, rights).await?;
-        Ok(Created::at(format!("/api/v1/ci-trust-rules/{}", record.id), ShownRule::new(record, rights)))
+        let rule = ShownRule::new(record, rights);
+        let notices = rule.warnings.clone();
+        Ok(Created::at(format!("/api/v1/ci-trust-rules/{}", rule.record.id), warned(rule, notices)))
     })
     .await
 }

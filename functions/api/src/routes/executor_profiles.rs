@@ -2,7 +2,6 @@
 
 use axum::Json;
 use axum::extract::State;
-use axum::http::HeaderMap;
 use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::WorkspaceId;
@@ -14,7 +13,7 @@ use plumbline_core::targets::workspaces::profiles::{self, ExecutorProfile};
 use plumbline_core::targets::workspaces::writes::WriteError;
 use serde::{Deserialize, Serialize};
 
-use super::workspaces::answer;
+use super::workspaces::answer_write;
 use crate::body::{Body, Path, invalid_field};
 use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
@@ -65,7 +64,7 @@ async fn select_executor_profile(
 ) -> Result<Response, Problem> {
     let options = Options { executor_profile: Some(request.profile), ..Options::default() };
     match workspace_edits::set(&deps, &ctx, id, options).await {
-        Ok(written) => answer(&deps, &ctx, &HeaderMap::new(), written.workspace).await,
+        Ok(written) => answer_write(&deps, &ctx, written).await,
         // This route has another name for the field.
         Err(WriteError::Workspace(WorkspaceError::Invalid(wrong))) => {
             Err(invalid_field("profile", &wrong.reason))

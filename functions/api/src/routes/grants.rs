@@ -18,6 +18,7 @@ use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
 use crate::etag::{self, IfMatch};
 use crate::idempotency::{Created, Once};
+use crate::notices::warned;
 use crate::problem::Problem;
 
 /// This feature's routes.
@@ -68,7 +69,8 @@ async fn create_grant(
 ) -> Result<Response, Problem> {
     once.answer(&deps, &ctx, async |tx, new| {
         let created = administration::create(tx, &deps, &ctx, new).await?;
-        Ok(Created::at(format!("/api/v1/grants/{}", created.grant.id), created))
+        let notices = created.coverage.warnings.clone();
+        Ok(Created::at(format!("/api/v1/grants/{}", created.grant.id), warned(created, notices)))
     })
     .await
 }
@@ -155,7 +157,8 @@ async fn explain_access(
 }
 
 fn answer(headers: &HeaderMap, view: &GrantView) -> Result<Response, Problem> {
-    let response = etag::respond(headers, view, Some(view.grant.version))?;
+    let response =
+        etag::respond(headers, &warned(view, view.coverage.warnings.clone()), Some(view.grant.version))?;
     // The version does not cover the matching workspaces, so a browser must not revalidate with it.
     Ok(([(header::CACHE_CONTROL, "no-store")], response).into_response())
 }

@@ -5,9 +5,7 @@ use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::Response;
 use plumbline_core::Deps;
-use plumbline_core::delivery::repositories::automation::{
-    self, ConnectedView, RepositoryEdit, RepositoryView,
-};
+use plumbline_core::delivery::repositories::automation::{ConnectedView, RepositoryEdit, RepositoryView};
 use plumbline_core::delivery::repositories::warnings::Written;
 use plumbline_core::delivery::repositories::{
     self, ConnectRepository, Delivery, WorkspaceGit, WorkspaceGitChange,
@@ -24,7 +22,7 @@ use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
 use crate::etag::{self, IfMatch};
 use crate::idempotency::{Created, Once, OnceByPath};
-use crate::notices::warned;
+use crate::notices::{Warned, warned};
 use crate::problem::Problem;
 
 /// This feature's routes.
@@ -62,9 +60,10 @@ async fn connect_repository(
     once: Once<ConnectRepository>,
 ) -> Result<Response, Problem> {
     once.answer_and_wake(&deps, &ctx, async |tx, request| {
-        let connected = repositories::service::connect(tx, &deps, &ctx, &request).await?;
-        let location = format!("/api/v1/repositories/{}", connected.repository.id);
-        Ok(Created::at(location, automation::connected(tx, connected).await?))
+        let connected = repositories::service::connect_view(tx, &deps, &ctx, &request).await?;
+        let location = format!("/api/v1/repositories/{}", connected.repository.repository.id);
+        let notices = connected.warnings.clone();
+        Ok(Created::at(location, warned(connected, notices)))
     })
     .await
 }
@@ -157,8 +156,9 @@ async fn update_workspace_git(
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
     Body(change): Body<WorkspaceGitChange>,
-) -> Result<Json<WorkspaceGit>, Problem> {
-    Ok(Json(repositories::settings::update(&deps, &ctx, id, change).await?))
+) -> Result<Json<Warned<WorkspaceGit>>, Problem> {
+    let (settings, notices) = repositories::settings::edit(&deps, &ctx, id, change).await?;
+    Ok(Json(warned(settings, notices)))
 }
 
 /// Release a run that is waiting for an upstream workspace. It starts although that workspace has not applied its change.

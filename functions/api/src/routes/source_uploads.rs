@@ -11,6 +11,7 @@ use plumbline_core::delivery::runs::RunError;
 use plumbline_core::delivery::source_uploads::{SourceUpload, UploadStatus, service};
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::ids::{SourceUploadId, WorkspaceId};
+use plumbline_core::formats::notices::{Notice, as_texts};
 use plumbline_core::formats::protocol::Presigned;
 use plumbline_core::formats::uploads::UploadMode;
 use plumbline_core::orchestration::workspace_edits;
@@ -23,6 +24,7 @@ use super::downloads::{DownloadLink, DownloadQuery};
 use crate::body::{Body, Path, Query};
 use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
+use crate::notices::{Warned, warned};
 use crate::problem::{Problem, naming_rights};
 
 /// This feature's routes.
@@ -44,7 +46,9 @@ struct UploadModeResult {
     /// The setting.
     uploads: UploadMode,
     /// Risks of the setting in this workspace, as text.
-    warnings: Vec<String>,
+    #[serde(serialize_with = "as_texts")]
+    #[schema(value_type = Vec<String>)]
+    warnings: Vec<Notice>,
 }
 
 /// Allow or disallow uploaded code in a workspace. It can read the workspace's secrets, state and plan credentials.
@@ -55,13 +59,11 @@ async fn set_workspace_upload_mode(
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
     Body(request): Body<SetUploadMode>,
-) -> Result<Json<UploadModeResult>, Problem> {
+) -> Result<Json<Warned<UploadModeResult>>, Problem> {
     let uploads = request.uploads;
     let options = Options { uploads: Some(uploads), ..Options::default() };
-    Ok(Json(UploadModeResult {
-        uploads,
-        warnings: workspace_edits::set(&deps, &ctx, id, options).await?.warnings,
-    }))
+    let warnings = workspace_edits::set(&deps, &ctx, id, options).await?.warnings;
+    Ok(Json(warned(UploadModeResult { uploads, warnings: warnings.clone() }, warnings)))
 }
 
 /// An empty object.

@@ -4,12 +4,14 @@ use axum::Json;
 use axum::extract::State;
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::WorkspaceId;
+use plumbline_core::formats::notices::{Notice, as_texts};
 use plumbline_core::state_backend::tfstates::{StateConsumer, service};
 use serde::{Deserialize, Serialize};
 
 use crate::body::{Body, Path};
 use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
+use crate::notices::{Warned, warned};
 use crate::problem::Problem;
 
 /// This feature's routes.
@@ -25,8 +27,9 @@ struct StateConsumers {
     /// Whether every other workspace of the business unit can read them too.
     all_workspaces: bool,
     /// Risks of the new list, such as sensitive outputs. Only in the response to a change.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    warnings: Vec<String>,
+    #[serde(serialize_with = "as_texts", skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<String>)]
+    warnings: Vec<Notice>,
 }
 
 /// The complete new list of state consumers.
@@ -67,7 +70,7 @@ async fn set_state_consumers(
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
     Body(ShareState { workspace_ids, all_workspaces }): Body<ShareState>,
-) -> Result<Json<StateConsumers>, Problem> {
+) -> Result<Json<Warned<StateConsumers>>, Problem> {
     let shared = deps
         .db
         .transaction(async |tx| service::set_sharing(tx, &ctx, id, &workspace_ids, all_workspaces).await);
@@ -75,5 +78,5 @@ async fn set_state_consumers(
     if all_workspaces || !items.is_empty() {
         warnings.extend(service::sharing_warning(&deps, &ctx, id).await);
     }
-    Ok(Json(StateConsumers { items, all_workspaces, warnings }))
+    Ok(Json(warned(StateConsumers { items, all_workspaces, warnings: warnings.clone() }, warnings)))
 }

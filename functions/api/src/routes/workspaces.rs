@@ -11,6 +11,7 @@ use axum::response::{IntoResponse, Response};
 use plumbline_core::Deps;
 use plumbline_core::delivery::workspace_locks;
 use plumbline_core::formats::ids::{TaskId, WorkspaceId};
+use plumbline_core::formats::notices::Notice;
 use plumbline_core::orchestration::overviews::{
     self, AssessedWorkspace, HealthStatus, WorkspaceView, health,
 };
@@ -35,6 +36,7 @@ use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
 use crate::etag::{self, IfMatch};
 use crate::idempotency::{Created, Once, OnceByPath};
+use crate::notices::warned;
 use crate::problem::Problem;
 
 /// This feature's routes.
@@ -165,10 +167,12 @@ async fn create_workspace(
             writes::create(tx, &deps, &ctx, new, options).await?;
         let location = format!("/api/v1/workspaces/{}", workspace.id);
         let view = WorkspaceView { workspace, last_run: None, resource_count: None };
-        Ok(Created::at(
-            location,
-            AssessedWorkspace { selectors, warnings, ..health::add_one(tx, &ctx, view).await? },
-        ))
+        let shown = AssessedWorkspace {
+            selectors,
+            warnings: warnings.clone(),
+            ..health::add_one(tx, &ctx, view).await?
+        };
+        Ok(Created::at(location, warned(shown, warnings)))
     })
     .await
 }
@@ -203,14 +207,8 @@ async fn update_workspace(
     seen: IfMatch,
     Body(request): Body<Update>,
 ) -> Result<Response, Problem> {
-    let Written { workspace, selectors, warnings, .. } =
-        workspace_edits::edit(&deps, &ctx, id, request.into_edit(seen.version)).await?;
-    // A workspace-scoped key cannot read grants and rules.
-    let selectors = if ctx.workspaces().is_some() { Default::default() } else { selectors };
-    respond(
-        &HeaderMap::new(),
-        &AssessedWorkspace { selectors, warnings, ..assess(&deps, &ctx, workspace).await? },
-    )
+    let written = workspace_edits::edit(&deps, &ctx, id, request.into_edit(seen.version)).await?;
+    answer_write(&deps, &ctx, written).await
 }
 
 /// The warnings or the error of a request that updates the workspace `id`, or else creates one. Nothing is stored.
@@ -219,7 +217,7 @@ pub(crate) async fn dry_run(
     ctx: &Ctx,
     id: Option<WorkspaceId>,
     body: &[u8],
-) -> Result<Vec<String>, Problem> {
+) -> Result<Vec<Notice>, Problem> {
     if let Some(id) = id {
         let edit = decode::<Update>(body)?.into_edit(None);
         return Ok(workspace_edits::dry_run(deps, ctx, id, edit).await?);
@@ -458,8 +456,17 @@ pub(super) async fn set(
     id: WorkspaceId,
     options: Options,
 ) -> Result<Response, Problem> {
-    let written = workspace_edits::set(deps, ctx, id, options).await?;
-    answer(deps, ctx, &HeaderMap::new(), written.workspace).await
+    answer_write(deps, ctx, workspace_edits::set(deps, ctx, id, options).await?).await
+}
+
+pub(super) async fn answer_write(deps: &Deps, ctx: &Ctx, written: Written) -> Result<Response, Problem> {
+    let Written { workspace, selectors, warnings, .. } = written;
+    // A workspace-scoped key cannot read grants and rules.
+    let selectors = if ctx.workspaces().is_some() { Default::default() } else { selectors };
+    respond(
+        &HeaderMap::new(),
+        &AssessedWorkspace { selectors, warnings, ..assess(deps, ctx, workspace).await? },
+    )
 }
 
 async fn assess(deps: &Deps, ctx: &Ctx, workspace: Workspace) -> Result<AssessedWorkspace, Problem> {
@@ -468,7 +475,11 @@ async fn assess(deps: &Deps, ctx: &Ctx, workspace: Workspace) -> Result<Assessed
 }
 
 fn respond(headers: &HeaderMap, workspace: &AssessedWorkspace) -> Result<Response, Problem> {
-    let response = etag::respond(headers, workspace, Some(workspace.view.workspace.version))?;
+    let response = etag::respond(
+        headers,
+        &warned(workspace, workspace.warnings.clone()),
+        Some(workspace.view.workspace.version),
+    )?;
     // The version covers only the settings: a browser that revalidated with it would keep an outdated `last_run`.
     Ok(([(header::CACHE_CONTROL, "no-store")], response).into_response())
 }

@@ -5,6 +5,7 @@
 use std::collections::{BTreeSet, HashMap};
 
 use plumbline_core::delivery::approval_rules::{Hours, TimedRule};
+use plumbline_core::formats::notices::texts;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::grants::administration::{cloud_block_warning, grantee_warning};
 use plumbline_core::platform::grants::{Grantees, Right};
@@ -85,7 +86,7 @@ pub(super) fn disjoint_windows(plan: &Plan) -> Vec<Conflict> {
 impl<'a> Outcome<'a> {
     fn of_access(&self, entry: &'a Entry) -> Vec<String> {
         let selector = selector(&entry.fields).unwrap_or_default();
-        let mut found = selector.coverage(&self.sorted).warnings;
+        let mut found = texts(&selector.coverage(&self.sorted).warnings);
         let Ok(rights) = serde_json::from_value::<Vec<Right>>(entry.fields["rights"].clone()) else {
             return found;
         };
@@ -111,7 +112,8 @@ impl<'a> Outcome<'a> {
         let mut found = Vec::new();
         if restriction.selector != Selector::default() {
             let only = self.workspaces.get(text(&rule.fields["workspace"]));
-            found = restriction.coverage(only.map_or(&self.sorted[..], std::slice::from_ref)).warnings;
+            found =
+                texts(&restriction.coverage(only.map_or(&self.sorted[..], std::slice::from_ref)).warnings);
         }
         let needed = rule.fields["approvers_min"].as_u64().unwrap_or_default();
         if let Some(able) = self.fewest_approvers(rule, &covered).filter(|able| (*able as u64) < needed) {

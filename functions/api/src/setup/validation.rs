@@ -6,6 +6,7 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use plumbline_core::delivery::drift::repairs;
 use plumbline_core::delivery::{approval_rules, auto_apply, policies, repositories, schedules};
+use plumbline_core::formats::notices::POOL_OFFLINE;
 use plumbline_core::platform::db::Tx;
 use plumbline_core::platform::{config, teams};
 use plumbline_core::provisioning::instances;
@@ -101,11 +102,9 @@ pub(super) async fn try_workspaces(plan: &mut Plan, errors: &mut Vec<Problem>) -
         match workspaces::dry_run(&plan.client.deps, &plan.client.ctx, id, body.to_string().as_bytes()).await
         {
             Ok(all) => {
-                // It is reported once for each pool.
-                let offline = pools::offline_warning(text(&entry.fields["pool"]), 0);
-                found.extend(
-                    all.iter().filter(|one| Some(*one) != offline.as_ref()).map(|one| entry.remark("", one)),
-                );
+                // An offline pool is reported once.
+                let others = all.iter().filter(|one| one.code != POOL_OFFLINE);
+                found.extend(others.map(|one| entry.remark("", &one.summary)));
             }
             Err(error) if error.status >= 500 => return Err(error),
             Err(error) if needs_trying(field_of(&error)) => errors.push(entry.locate(error)),
@@ -265,7 +264,7 @@ fn dry_run<'a>(
             }
             "drift_repair_rules" => _ = repairs::admin::create(tx, deps, ctx, &decode(body)?).await?,
             "inventory_ignore_rules" => _ = ignore_rules::create(tx, deps, ctx, &decode(body)?).await?,
-            "repositories" => _ = repositories::service::connect(tx, deps, ctx, &decode(body)?).await?,
+            "repositories" => _ = repositories::service::connect_view(tx, deps, ctx, &decode(body)?).await?,
             "instances" => _ = instances::service::order(tx, deps, ctx, decode(body)?).await?,
             _ => {}
         }

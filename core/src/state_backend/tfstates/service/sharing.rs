@@ -12,6 +12,7 @@ use super::{Author, find_head, find_row};
 use crate::Deps;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{BusinessUnitId, StateVersionId, WorkspaceId};
+use crate::formats::notices::{Notice, SENSITIVE_OUTPUTS_SHARED};
 use crate::formats::plans::secrets_in_state;
 use crate::formats::protocol::units;
 use crate::platform::access::{Actor, Ctx, Permission};
@@ -101,16 +102,19 @@ pub async fn set_sharing(
 /// The warning for an admin who shares the outputs. `None` if a readable state shows that none is sensitive.
 #[doc(hidden)]
 #[plumbline_macros::boxed]
-pub async fn sharing_warning(deps: &Deps, ctx: &Ctx, workspace_id: WorkspaceId) -> Option<String> {
+pub async fn sharing_warning(deps: &Deps, ctx: &Ctx, workspace_id: WorkspaceId) -> Option<Notice> {
+    let warning = |text| Notice::warning(SENSITIVE_OUTPUTS_SHARED, text);
     let Ok(Some((_, outputs))) = super::workspace_outputs(deps, ctx, workspace_id, false).await else {
-        return Some("the readers also get any sensitive outputs, and store them in their own states".into());
+        return Some(warning(String::from(
+            "the readers also get any sensitive outputs, and store them in their own states",
+        )));
     };
     let names = Vec::from_iter(outputs.items.iter().filter(|one| one.sensitive).map(|one| one.name.as_str()));
     (!names.is_empty()).then(|| {
-        format!(
+        warning(format!(
             "the readers also get these sensitive outputs, and store them in their own states: {}",
             names.join(", ")
-        )
+        ))
     })
 }
 

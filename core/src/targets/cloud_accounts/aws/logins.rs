@@ -14,6 +14,7 @@ use super::NewAwsAccount;
 use super::rules::{LOGIN_MINUTES_TO_APPROVE, check_account_id};
 use super::service::{Aws, seal};
 use crate::Deps;
+use crate::formats::notices::{Notice, SHORT_LOGIN};
 use crate::formats::protocol::AwsKeys;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::audit::{self, Action};
@@ -88,7 +89,11 @@ pub async fn list(deps: &Deps, ctx: &Ctx) -> Result<Vec<AwsLogin>, CloudAccountE
 
 /// Registers the account with the login, or renews its login.
 #[plumbline_macros::boxed]
-pub async fn save(deps: &Deps, ctx: &Ctx, new: NewAwsLogin) -> Result<AwsLogin, CloudAccountError> {
+pub async fn save(
+    deps: &Deps,
+    ctx: &Ctx,
+    new: NewAwsLogin,
+) -> Result<(AwsLogin, Option<Notice>), CloudAccountError> {
     ctx.require(Permission::AdministerCloudAccounts)?;
     let unit = ctx.unit()?;
     let mut conn = deps.db.conn().await?;
@@ -134,7 +139,8 @@ pub async fn save(deps: &Deps, ctx: &Ctx, new: NewAwsLogin) -> Result<AwsLogin, 
         )
     });
     let warning = shortened.into_iter().chain(short).reduce(|first, second| format!("{first} {second}"));
-    Ok(AwsLogin { account_id: account.key, expires_at, is_expired: false, warning })
+    let notice = warning.as_ref().map(|text| Notice::warning(SHORT_LOGIN, text));
+    Ok((AwsLogin { account_id: account.key, expires_at, is_expired: false, warning }, notice))
 }
 
 /// A login can consist of long-term access keys, which stay valid at AWS.
