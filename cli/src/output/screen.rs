@@ -1,7 +1,10 @@
 //! Stdout and stderr of one call, and how they may be used.
 
+use std::collections::BTreeSet;
 use std::io::{IsTerminal as _, Write as _};
+use std::sync::{Mutex, PoisonError};
 
+use plumbline_core::formats::forges::COMMENT_VERBS;
 use plumbline_core::formats::text::shell_word;
 
 use super::Progress;
@@ -9,9 +12,6 @@ use super::clean::filter;
 use super::names::Names;
 use crate::api::Document;
 use crate::flags::GlobalArgs;
-
-/// A command with one of these may be meant for a pull request comment, which takes no business unit.
-const COMMENT_VERBS: &str = "plan apply approve reject confirm destroy keep retry link cancel unlock help";
 
 /// How a word is meant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,6 +68,7 @@ impl Screen {
         let mut out = parts.next().unwrap_or_default().to_owned();
         for rest in parts {
             let verb = rest.split(|c: char| !c.is_ascii_lowercase()).next().unwrap_or_default();
+            // A pull request comment takes no business unit.
             let is_command =
                 out.ends_with([' ', '`', '\n']) && !COMMENT_VERBS.split(' ').any(|one| one == verb);
             out += &if is_command {
@@ -133,9 +134,12 @@ impl Screen {
         eprintln!("{}", filter(&self.in_unit(text), self.color));
     }
 
-    /// A warning on stderr, also with `--quiet`.
+    /// A warning on stderr, also with `--quiet`. It is printed once: a response can have it in `notices` and in `warnings`.
     pub(crate) fn warn(&self, text: &str) {
-        self.tell(&format!("{} {text}", self.paint(Tone::Attention, "Warning:")));
+        static PRINTED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+        if PRINTED.lock().unwrap_or_else(PoisonError::into_inner).insert(text.to_owned()) {
+            self.tell(&format!("{} {text}", self.paint(Tone::Attention, "Warning:")));
+        }
     }
 
     pub(crate) fn warn_all(&self, warnings: impl IntoIterator<Item = impl AsRef<str>>) {

@@ -4,6 +4,7 @@
 use plumbline_formats::notices::{MERGE_CONFLICT, Notice};
 use plumbline_formats::protocol::Merge;
 use plumbline_formats::repositories::is_commit_id;
+use plumbline_formats::text::abridge;
 
 use super::{Git, NO_SUCH_REF};
 use crate::child::Output;
@@ -114,11 +115,7 @@ impl Git<'_> {
 }
 
 fn conflict(branch: &str, files: &[&str]) -> String {
-    let (shown, more) = files.split_at(files.len().min(CONFLICTS_SHOWN_MAX));
-    let mut list = shown.iter().map(|file| format!("{file:?}")).collect::<Vec<_>>().join(", ");
-    if !more.is_empty() {
-        list += &format!(" and {} more", more.len());
-    }
+    let list = abridge(&Vec::from_iter(files.iter().map(|file| format!("{file:?}"))), CONFLICTS_SHOWN_MAX);
     format!(
         "the pull request conflicts with {branch} in {list}; merge or rebase on {branch}, resolve the conflicts and push"
     )

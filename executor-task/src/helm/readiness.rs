@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use plumbline_formats::notices::{HELM_ERROR, Notice};
 use plumbline_formats::releases::{Manifest, Object, ObjectKey, Patience, ReleaseName, failure, unready};
+use plumbline_formats::text::abridge;
 use serde_json::Value;
 use tokio::sync::oneshot;
 
@@ -126,10 +127,7 @@ pub(super) async fn explained(
         {
             let shown: Vec<String> = waiting.iter().map(|why| client.masked_text(why)).collect();
             shown.iter().for_each(|why| log.line(&format!("Not ready: {why}")));
-            let mut named = shown[..shown.len().min(NAMED_MAX)].join(", ");
-            if shown.len() > NAMED_MAX {
-                named = format!("{named} and {} more", shown.len() - NAMED_MAX);
-            }
+            let named = abridge(&shown, NAMED_MAX);
             log.notice(Notice::error(HELM_ERROR, format!("not ready: {named}")));
             // Before Helm's long message, so that a shortened error still has the cause.
             let (command, message) = cause.split_once(": ").unwrap_or((&cause, ""));

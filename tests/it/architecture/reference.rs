@@ -70,6 +70,12 @@ fn no_notice_has_a_code_outside_the_table() {
 }
 
 #[test]
+fn the_console_knows_every_comment_verb() {
+    let verbs = plumbline_core::formats::forges::COMMENT_VERBS.replace(' ', "|");
+    assert!(read("ui/src/components/commands.ts").contains(&format!("({verbs})")));
+}
+
+#[test]
 fn every_status_and_right_is_listed() {
     let document: serde_json::Value = read("docs/openapi.json").parse().expect("JSON");
     for (page, schemas) in [

@@ -3,6 +3,11 @@
 use crate::repositories::RepoUrl;
 use crate::text::words;
 
+/// The verbs of the commands that users post as pull request comments.
+#[doc(hidden)]
+pub const COMMENT_VERBS: &str =
+    "plan apply approve reject confirm destroy keep retry link cancel unlock help";
+
 words! {
     /// The product that hosts a repository.
     ForgeKind {

@@ -1,7 +1,7 @@
 //! Parses the commands that users post as comments.
 
 use super::model::{Command, PlanOptions, RemovalChoice, Verb};
-use crate::formats::forges::unfenced;
+use crate::formats::forges::{COMMENT_VERBS, unfenced};
 use crate::formats::protocol::RunCommand;
 use crate::formats::repositories::is_commit_id;
 use crate::formats::runs::RunOptions;
@@ -54,7 +54,7 @@ fn command<'a>(mut words: impl Iterator<Item = &'a str>) -> Result<Command, Stri
     let name = words.next().ok_or("The command is missing. Comment `plumb help` to list the commands.")?;
     let verb = name.to_ascii_lowercase();
     let mut arguments = Arguments::parse(words);
-    let verb = match verb.as_str() {
+    let verb = match COMMENT_VERBS.split(' ').find(|known| *known == verb).unwrap_or_default() {
         "plan" => Verb::Plan { commit_sha: arguments.commit_sha()?, options: arguments.plan_options()? },
         "approve" => Verb::Approve { code: arguments.code("approve")? },
         "apply" if arguments.values.is_empty() => Verb::Apply { code: None },

@@ -1,6 +1,7 @@
 //! Errors of team use cases.
 
 use crate::formats::fields::InvalidField;
+use crate::formats::text::abridge;
 use crate::platform::access::AccessError;
 use crate::platform::db::DbError;
 
@@ -67,9 +68,5 @@ pub enum TeamError {
 }
 
 fn list(names: &[String]) -> String {
-    match names.len() {
-        0 => "none".into(),
-        count if count <= NAMES_MAX => names.join(", "),
-        count => format!("{} and {} more", names[..NAMES_MAX].join(", "), count - NAMES_MAX),
-    }
+    if names.is_empty() { "none".into() } else { abridge(names, NAMES_MAX) }
 }

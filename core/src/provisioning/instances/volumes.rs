@@ -7,7 +7,7 @@ use chrono::{DateTime, Utc};
 use super::{store, volumes_store};
 use crate::formats::ids::{BusinessUnitId, ClusterId, IdSource, InstanceId, TaskId};
 use crate::formats::protocol::VolumeReport;
-use crate::formats::text::is_line;
+use crate::formats::text::{abridge, is_line};
 use crate::platform::db::{DbError, Tx};
 
 /// Retained claims that are stored for one instance, and listed in one response.
@@ -68,8 +68,5 @@ pub(super) async fn forget_gone(
 }
 
 pub(super) fn listed(claims: &[&str]) -> String {
-    match claims.split_at_checked(NAMED_MAX) {
-        Some((named, rest)) if !rest.is_empty() => format!("{} and {} more", named.join(", "), rest.len()),
-        _ => claims.join(", "),
-    }
+    abridge(claims, NAMED_MAX)
 }

@@ -121,14 +121,10 @@ pub(super) fn known<T>(
 
 /// A short list on one line; `None` if there are no names.
 pub(super) fn names(all: &BTreeSet<&str>) -> Option<String> {
-    let shown: Vec<String> = all
-        .iter()
-        .take(NAMES_MAX)
-        .map(|name| name.chars().filter(|c| !c.is_control()).take(NAME_CHARS_MAX).collect())
-        .collect();
-    let rest =
-        if all.len() > NAMES_MAX { format!(" and {} more", all.len() - NAMES_MAX) } else { String::new() };
-    (!all.is_empty()).then(|| format!("{}{rest}", shown.join(", ")))
+    let clean =
+        |name: &&str| String::from_iter(name.chars().filter(|c| !c.is_control()).take(NAME_CHARS_MAX));
+    (!all.is_empty())
+        .then(|| crate::formats::text::abridge(&Vec::from_iter(all.iter().map(clean)), NAMES_MAX))
 }
 
 #[cfg(test)]

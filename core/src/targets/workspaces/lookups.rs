@@ -53,13 +53,18 @@ pub fn project_of(workspace: &Workspace) -> &str {
 /// The workspace as an argument of a suggested `plumb` command: `NAME`, or `NAME@ENVIRONMENT` if the name is ambiguous.
 /// It is the ID only if neither identifies the workspace.
 pub async fn argument(query: &impl Query, id: WorkspaceId) -> Result<String, DbError> {
-    Ok(match store::find_namesakes(query, id).await? {
-        Some(found) if found.with_name == 1 && found.name.parse::<uuid::Uuid>().is_err() => {
-            shell_word(&found.name)
-        }
-        Some(found) if found.with_both == 1 => {
-            format!("{}@{}", shell_word(&found.name), shell_word(&found.environment))
-        }
-        _ => id.to_string(),
-    })
+    Ok(arguments(query, &[id]).await?.remove(&id).unwrap_or_else(|| id.to_string()))
+}
+
+/// [`argument`] for many workspaces. Omits those that only their ID identifies.
+pub(crate) async fn arguments(
+    query: &impl Query,
+    ids: &[WorkspaceId],
+) -> Result<BTreeMap<WorkspaceId, String>, DbError> {
+    let found = store::list_namesakes(query, ids).await?.into_iter().filter(|one| one.with_both == 1);
+    Ok(BTreeMap::from_iter(found.map(|one| {
+        let is_unique = one.with_name == 1 && one.name.parse::<uuid::Uuid>().is_err();
+        let name = shell_word(&one.name);
+        (one.id, if is_unique { name } else { format!("{name}@{}", shell_word(&one.environment)) })
+    })))
 }

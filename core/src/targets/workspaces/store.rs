@@ -383,33 +383,36 @@ pub(super) async fn lacks_aws_account(query: &impl Query, id: WorkspaceId) -> Re
 
 // The comparison in lower case selects the index `workspaces_by_name`.
 const NAMESAKES: &str = r#"
-    SELECT w.name, w.environment, count(*) AS namesakes, count(*) FILTER (WHERE o.environment = w.environment) AS twins
+    SELECT w.id, w.name, w.environment, count(*) AS namesakes, count(*) FILTER (WHERE o.environment = w.environment) AS twins
     FROM workspaces w JOIN workspaces o ON o.business_unit_id = w.business_unit_id
          AND lower(o.name) COLLATE "C" = lower(w.name) COLLATE "C" AND o.name = w.name
          AND o.instance_id IS NULL AND o.proposed_by IS NULL
-    WHERE w.id = $1 AND w.instance_id IS NULL AND w.proposed_by IS NULL
-    GROUP BY w.name, w.environment"#;
+    WHERE w.id = ANY ($1) AND w.instance_id IS NULL AND w.proposed_by IS NULL
+    GROUP BY w.id, w.name, w.environment"#;
 
 /// A workspace's name and environment, and how many workspaces have them, itself included.
 pub(super) struct Namesakes {
+    pub(super) id: WorkspaceId,
     pub(super) name: String,
     pub(super) environment: String,
     pub(super) with_name: i64,
     pub(super) with_both: i64,
 }
 
-/// `None` for a workspace that cannot be found by name.
-pub(super) async fn find_namesakes(
+/// Omits the workspaces that cannot be found by name.
+pub(super) async fn list_namesakes(
     query: &impl Query,
-    id: WorkspaceId,
-) -> Result<Option<Namesakes>, DbError> {
-    Ok(query.query_opt(NAMESAKES, &[&id]).await?.map(|row| {
+    ids: &[WorkspaceId],
+) -> Result<Vec<Namesakes>, DbError> {
+    let rows = query.query(NAMESAKES, &[&ids.to_vec()]).await?;
+    Ok(Vec::from_iter(rows.iter().map(|row| {
         from_row!(Namesakes {
+            id,
             name,
             environment,
             with_name: row.get("namesakes"),
             with_both: row.get("twins"),
             ..row
         })
-    }))
+    })))
 }

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use plumbline_core::formats::ids::{BusinessUnitId, WorkspaceId};
+use plumbline_core::formats::text::abridge;
 use plumbline_core::platform::selectors::{Candidate, Restriction, Subject};
 use plumbline_core::targets::pools;
 use serde_json::Value;
@@ -169,9 +170,5 @@ fn joined(old: &Value, new: &Value) -> Option<String> {
 }
 
 fn summary(workspaces: &[&str]) -> String {
-    match workspaces.len() {
-        0 => "no workspace yet".to_owned(),
-        1..=NAMED_MAX => workspaces.join(", "),
-        count => format!("{} and {} more", workspaces[..NAMED_MAX].join(", "), count - NAMED_MAX),
-    }
+    if workspaces.is_empty() { "no workspace yet".to_owned() } else { abridge(workspaces, NAMED_MAX) }
 }

@@ -8,6 +8,7 @@ use plumbline_core::Deps;
 use plumbline_core::delivery::runs::service::watches;
 use plumbline_core::delivery::runs::{gates, progress, reports, touched};
 use plumbline_core::formats::effects::PlanResult;
+use plumbline_core::formats::ids::RunId;
 use plumbline_core::formats::progress::ProgressReport;
 use plumbline_core::formats::protocol::{
     ApplyBegun, ApplyDone, AttemptFailed, PlanBlocked, PlanDone, TouchedReport,
@@ -22,8 +23,7 @@ pub(crate) async fn plan_blocked(
     Body(blocked): Body<PlanBlocked>,
 ) -> Result<StatusCode, Problem> {
     gates::blocked(&deps, &caller, &blocked).await?;
-    watches::announce(caller.run_id);
-    Ok(StatusCode::NO_CONTENT)
+    Ok(ended(caller.run_id))
 }
 
 pub(crate) async fn plan_complete(
@@ -32,8 +32,7 @@ pub(crate) async fn plan_complete(
     Body(done): Body<PlanDone>,
 ) -> Result<StatusCode, Problem> {
     executors::reports::plan_result(&deps, &caller, &done, None).await?;
-    watches::announce(caller.run_id);
-    Ok(StatusCode::NO_CONTENT)
+    Ok(ended(caller.run_id))
 }
 
 pub(crate) async fn plan_result(
@@ -42,8 +41,7 @@ pub(crate) async fn plan_result(
     Body(result): Body<PlanResult>,
 ) -> Result<StatusCode, Problem> {
     executors::reports::plan_result(&deps, &caller, &result.done, result.effects.as_ref()).await?;
-    watches::announce(caller.run_id);
-    Ok(StatusCode::NO_CONTENT)
+    Ok(ended(caller.run_id))
 }
 
 pub(crate) async fn apply_begin(
@@ -79,8 +77,7 @@ pub(crate) async fn apply_complete(
     Body(done): Body<ApplyDone>,
 ) -> Result<StatusCode, Problem> {
     reports::apply_done(&deps, &caller, &done).await?;
-    watches::announce(caller.run_id);
-    Ok(StatusCode::NO_CONTENT)
+    Ok(ended(caller.run_id))
 }
 
 pub(crate) async fn fail(
@@ -89,6 +86,11 @@ pub(crate) async fn fail(
     Body(failed): Body<AttemptFailed>,
 ) -> Result<StatusCode, Problem> {
     reports::attempt_failed(&deps, &caller, &failed).await?;
-    watches::announce(caller.run_id);
-    Ok(StatusCode::NO_CONTENT)
+    Ok(ended(caller.run_id))
+}
+
+/// The response to a report that has ended an attempt.
+fn ended(run: RunId) -> StatusCode {
+    watches::announce(run);
+    StatusCode::NO_CONTENT
 }

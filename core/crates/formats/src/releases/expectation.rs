@@ -13,6 +13,7 @@ use super::model::{Action, ObjectChange, ReleasePlan};
 use super::objects::{Object, ObjectKey};
 use super::secrets::settled;
 use super::tolerance::is_autoscaled;
+use crate::text::abridge;
 
 /// Fields that one difference names.
 const PATHS_MAX: usize = 5;
@@ -177,9 +178,5 @@ fn updates(plan: &ReleasePlan) -> impl Iterator<Item = (&ObjectChange, Fields)> 
 }
 
 fn list(paths: impl IntoIterator<Item = String>) -> String {
-    let paths: Vec<String> = paths.into_iter().collect();
-    match paths.len().saturating_sub(PATHS_MAX) {
-        0 => paths.join(", "),
-        more => format!("{} and {more} more", paths[..PATHS_MAX].join(", ")),
-    }
+    abridge(&Vec::from_iter(paths), PATHS_MAX)
 }

@@ -8,6 +8,7 @@ use super::writes::{accept, discard_body, home_of};
 use super::{Author, StateActor, find_row, key_of, lock_row, require_managed};
 use crate::Deps;
 use crate::formats::ids::{QuarantinedStateId, StateVersionId, WorkspaceId};
+use crate::formats::text::abridge;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::audit::{self, Action, Draft};
 use crate::platform::business_units;
@@ -129,13 +130,8 @@ async fn divergence(
     let (current, kept) =
         (super::addresses(deps, Some(head)).await?, stream(body, contents::addresses).await?);
     let (Some(current), Ok(kept)) = (current, kept) else { return Ok(Some(StateHeld::Incomparable)) };
-    let mut lost = current.difference(&kept).map(String::as_str);
-    let named = Vec::from_iter(lost.by_ref().take(FORGOTTEN_NAMED_MAX)).join(", ");
-    Ok(match lost.count() {
-        0 if named.is_empty() => None,
-        0 => Some(StateHeld::Diverged(named)),
-        more => Some(StateHeld::Diverged(format!("{named} and {more} more"))),
-    })
+    let lost = Vec::from_iter(current.difference(&kept));
+    Ok((!lost.is_empty()).then(|| StateHeld::Diverged(abridge(&lost, FORGOTTEN_NAMED_MAX))))
 }
 
 async fn commit_promotion(

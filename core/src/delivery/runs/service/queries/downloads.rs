@@ -6,7 +6,7 @@
 use serde_json::json;
 
 use crate::Deps;
-use crate::delivery::runs::service::records::{self, access, artifacts, reading};
+use crate::delivery::runs::service::records::{self, access, artifacts};
 use crate::delivery::runs::{ArtifactName, ArtifactView, RunError, store};
 use crate::formats::ids::{BusinessUnitId, RunId};
 use crate::formats::protocol::{ArtifactKind, Presigned};
@@ -104,13 +104,7 @@ async fn log(deps: &Deps, ctx: &Ctx, id: RunId, position: i16) -> Result<Downloa
     let conn = deps.db.conn().await?;
     let run = access::get(&conn, ctx, id, Operation::ReadLogs).await?;
     let step = store::logs::find_whole(&conn, id, position, LIVE_LOG_BYTES_MAX).await?;
-    if step.as_ref().is_none_or(|step| step.length == 0) {
-        records::expiry::check_logs(&conn, &run.run).await?;
-    }
-    if step.is_none() {
-        store::steps::find_unstarted(&conn, &run.run, position).await?.ok_or(RunError::NotFound("log"))?;
-    }
-    reading::record(&conn, &run.run, ctx, json!({ "log": position })).await?;
+    records::logs::begin_read(&conn, ctx, &run.run, position, step.as_ref().map(|step| step.length)).await?;
     drop(conn);
     let Some(step) = step else { return Ok(Download::Log(Vec::new())) };
     if let Some(key) = step.key {

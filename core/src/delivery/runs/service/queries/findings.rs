@@ -27,10 +27,9 @@ pub async fn findings(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Vec<GateRepor
     let Some(found) = found.filter(|_| is_final) else { return Ok(Vec::new()) };
     reading::record(&conn, &run.run, ctx, json!({ "artifact": ArtifactKind::GateResults })).await?;
     drop(conn);
-    let bytes = deps.blobs.get(&found.key).await?;
     // An executor wrote it: what cannot be read is its fault, and the artifact can be downloaded as it is.
-    let mut reports: Vec<GateReport> = serde_json::from_slice(&bytes)
-        .map_err(|_| RunError::Artifact { kind: "gate_results", reason: "has an invalid format" })?;
+    let invalid = RunError::Artifact { kind: "gate_results", reason: "has an invalid format" };
+    let mut reports = read(deps, &found.key).await?.ok_or(invalid)?;
     if let Some(report) = reports.iter_mut().find(|report| report.result.is_unscanned_pass())
         && let Some(corrected) = run.run.gates.into_iter().find(|result| result.gate == GateKind::Scan)
     {
@@ -43,10 +42,14 @@ pub async fn findings(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Vec<GateRepor
 pub(crate) async fn blocking_findings(deps: &Deps, id: RunId) -> Result<Vec<Finding>, RunError> {
     let found = artifacts::find(&deps.db.conn().await?, id, ArtifactKind::GateResults).await?;
     let Some(found) = found else { return Ok(Vec::new()) };
-    let reports: Vec<GateReport> =
-        serde_json::from_slice(&deps.blobs.get(&found.key).await?).unwrap_or_default();
+    let reports = read(deps, &found.key).await?.unwrap_or_default();
     let violated = reports.into_iter().filter(|report| report.result.verdict == Verdict::Violated);
     Ok(violated.flat_map(|report| report.findings).filter(is_blocking).collect())
+}
+
+/// `None` if the artifact has an invalid format.
+async fn read(deps: &Deps, key: &str) -> Result<Option<Vec<GateReport>>, RunError> {
+    Ok(serde_json::from_slice(&deps.blobs.get(key).await?).ok())
 }
 
 fn without_findings(result: GateResult) -> GateReport {

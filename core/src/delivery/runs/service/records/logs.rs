@@ -5,7 +5,7 @@ use serde_json::json;
 use super::{access, leases, reading};
 use crate::Deps;
 use crate::delivery::runs::store::logs::{NewChunk, StoredLog};
-use crate::delivery::runs::{LogPage, RunError, store};
+use crate::delivery::runs::{LogPage, Run, RunError, store};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{BlobId, RunId};
 use crate::formats::protocol::batches::LogChunk;
@@ -90,6 +90,23 @@ fn check(deps: &Deps, caller: &ExecutorCaller, chunk: NewChunk<'_>) -> Result<i6
     Ok(end)
 }
 
+/// Audits the read of a log, unless it has expired or the run has no such step. `length` is `None` before the step starts.
+pub(crate) async fn begin_read(
+    query: &impl Query,
+    ctx: &Ctx,
+    run: &Run,
+    position: i16,
+    length: Option<i64>,
+) -> Result<(), RunError> {
+    if length.is_none_or(|length| length == 0) {
+        super::expiry::check_logs(query, run).await?;
+    }
+    if length.is_none() {
+        store::steps::find_unstarted(query, run, position).await?.ok_or(RunError::NotFound("step"))?;
+    }
+    Ok(reading::record(query, run, ctx, json!({ "log": position })).await?)
+}
+
 /// A piece of a step's log from an offset on: only what is new.
 #[plumbline_macros::boxed]
 pub async fn read(
@@ -103,19 +120,13 @@ pub async fn read(
     let conn = deps.db.conn().await?;
     let run = access::get(&conn, ctx, id, Operation::ReadLogs).await?;
     let step = store::logs::find(&conn, id, position).await?;
-    if step.as_ref().is_none_or(|step| step.length == 0) {
-        super::expiry::check_logs(&conn, &run.run).await?;
-    }
-    let step = match step {
-        Some(step) => step,
-        None => {
-            store::steps::find_unstarted(&conn, &run.run, position)
-                .await?
-                .ok_or(RunError::NotFound("step"))?;
-            StoredLog { attempt: 0, length: 0, is_closed: run.run.completed_at.is_some(), key: None }
-        }
-    };
-    reading::record(&conn, &run.run, ctx, json!({ "log": position })).await?;
+    begin_read(&conn, ctx, &run.run, position, step.as_ref().map(|step| step.length)).await?;
+    let step = step.unwrap_or(StoredLog {
+        attempt: 0,
+        length: 0,
+        is_closed: run.run.completed_at.is_some(),
+        key: None,
+    });
     let (length, closed) = (step.length, step.is_closed);
     let from = offset.clamp(0, length);
     let to = length.min(from + limit.unwrap_or(PAGE_BYTES_MAX).clamp(1, PAGE_BYTES_MAX));
