@@ -2447,6 +2447,7 @@ CREATE TABLE pull_requests (
     announced_run_ids uuid[] DEFAULT '{}'::uuid[] NOT NULL,
     compared_additions bigint DEFAULT 0 NOT NULL,
     overtaken_destroys text[] DEFAULT '{}'::text[] NOT NULL,
+    import_warnings jsonb DEFAULT '[]'::jsonb NOT NULL,
     CONSTRAINT pull_requests_business_unit_id_repository_id_fkey FOREIGN KEY (business_unit_id, repository_id) REFERENCES repositories(business_unit_id, id) ON DELETE CASCADE,
     CONSTRAINT pull_requests_number UNIQUE (repository_id, number),
     CONSTRAINT pull_requests_pkey PRIMARY KEY (id),

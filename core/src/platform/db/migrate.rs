@@ -189,6 +189,7 @@ migrations! {
     1215 "state_baseline";
     1216 "has_working_webhook";
     1217 "held_apply_syncs";
+    1219 "import_warnings";
 }
 
 const CREATE_TABLE: &str = "
