@@ -34,6 +34,7 @@ impl Remote<'_> {
         let (before, after) = (read_tree(&clone, &commit).await?, read_tree(&clone, &after).await?);
         let (tip, scope) = (read_tree(&clone, &clone.commit_sha).await?, (estate, self.url, branch));
         let mut changes = Box::pin(compare(self.deps, scope, &clone, (&before, &after), None)).await?;
+        changes.warnings.clear();
         if tip != after && changes != StackChanges::default() {
             changes = Box::pin(compare(self.deps, scope, &clone, (&before, &tip), Some(changes))).await?;
         }

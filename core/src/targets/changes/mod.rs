@@ -22,7 +22,9 @@ use crate::targets::discovery::comparison::service::compare;
 use crate::targets::discovery::key;
 
 #[doc(hidden)]
-pub use crate::targets::discovery::comparison::model::{Estate, Move, NewStack, Relocation, StackChanges};
+pub use crate::targets::discovery::comparison::model::{
+    Estate, ImportWarning, Move, NewStack, Relocation, StackChanges,
+};
 #[doc(hidden)]
 pub use uncovered::{Uncovered, UncoveredKind};
 

@@ -17,6 +17,8 @@ use crate::targets::workspaces::{Tool, WorkspaceKind};
 
 const NO_CODE: &str = "the directory does not exist or has no Terraform code";
 const LISTED_TWICE: &str = "it is listed twice; give each project its own name";
+pub(super) const AUTOPLAN_DISABLED: &str = "autoplan is disabled, so the import does not opt it in; plumb repo connect \
+    does, unless --workspace lists only other workspaces";
 
 pub(super) struct File {
     config: Config,
@@ -188,9 +190,7 @@ fn candidate(
     };
     let mut detail = CandidateDetail { settings, ..candidate.into() };
     if detail.settings.autoplan_disabled {
-        let warning = "autoplan is disabled, so the import does not opt it in; plumb repo connect does, unless \
-                       --workspace lists only other workspaces";
-        detail.candidate.warnings.push(warning.into());
+        detail.candidate.warnings.push(AUTOPLAN_DISABLED.into());
     }
     defer_to_settings_file(tree, project, &mut detail);
     Some(detail)

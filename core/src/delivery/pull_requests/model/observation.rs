@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Command, UnplannedDirectory};
 use crate::formats::ids::WorkspaceId;
-use crate::targets::changes::{Impact, StackChanges};
+use crate::targets::changes::{Impact, ImportWarning, StackChanges};
 use crate::targets::forges::{Account, ForgePullRequest, ForgeReview};
 
 /// Commands that one sync executes; the rest wait for the next.
@@ -74,6 +74,9 @@ pub(crate) struct Changes {
     pub(crate) unplanned: Vec<UnplannedDirectory>,
     #[serde(default)]
     pub(crate) stacks: StackChanges,
+    /// `None` keeps those of the last comparison.
+    #[serde(default)]
+    pub(crate) import_warnings: Option<Vec<ImportWarning>>,
 }
 
 impl Changes {

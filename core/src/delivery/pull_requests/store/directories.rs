@@ -6,10 +6,13 @@ use crate::delivery::directory_rules::DirectoryRule;
 use crate::delivery::pull_requests::directories::opt_in_command;
 use crate::delivery::pull_requests::model::UnplannedDirectory;
 use crate::formats::ids::{PullRequestId, RepositoryId};
-use crate::platform::db::{DbError, Query, Row, Tx};
+use crate::platform::db::{DbError, Query, Tx};
+use crate::targets::changes::ImportWarning;
+use crate::targets::workspaces::lookups;
 
-const SET: &str =
-    "UPDATE pull_requests SET unplanned_directories = $2, directory_rule_ids = $3 WHERE id = $1";
+const SET: &str = "
+    UPDATE pull_requests SET unplanned_directories = $2, directory_rule_ids = $3, import_warnings = coalesce($4, import_warnings)
+    WHERE id = $1";
 
 /// Stores the directories, including those with a proposed workspace, and the rules that were applied to them.
 pub(crate) async fn set(
@@ -17,10 +20,11 @@ pub(crate) async fn set(
     id: PullRequestId,
     all: &[UnplannedDirectory],
     rules: &[DirectoryRule],
+    warnings: Option<Vec<ImportWarning>>,
 ) -> Result<(), DbError> {
     let mut rules = Vec::from_iter(rules.iter().map(|rule| rule.id));
     rules.sort();
-    tx.execute(SET, &[&id, &json!(all), &rules]).await.map(drop)
+    tx.execute(SET, &[&id, &json!(all), &rules, &warnings.map(|all| json!(all))]).await.map(drop)
 }
 
 const ADD_OVERTAKEN: &str = "
@@ -42,9 +46,7 @@ pub(crate) async fn add_overtaken(
 
 // A directory whose proposed workspace was deleted is unplanned again.
 const OF_ALL: &str = "
-    SELECT p.id, found.entry, named.name, named.environment, EXISTS (
-        SELECT 1 FROM workspaces o WHERE o.business_unit_id = named.business_unit_id AND o.id <> named.id
-          AND lower(o.name) COLLATE \"C\" = lower(named.name) COLLATE \"C\" AND o.proposed_by IS NULL) AS has_namesake
+    SELECT p.id, found.entry, named.name
     FROM pull_requests p CROSS JOIN jsonb_array_elements(p.unplanned_directories) WITH ORDINALITY AS found (entry, number)
     LEFT JOIN workspaces named ON named.id = (found.entry ->> 'workspace_id')::uuid AND found.entry ->> 'workspace_name' IS NOT NULL
     WHERE p.id = ANY ($1) AND NOT (found.entry @> '{\"is_new\": true}' AND found.entry ->> 'moved_from' IS NULL AND EXISTS (
@@ -60,18 +62,23 @@ pub(crate) async fn of_all(
     query: &impl Query,
     ids: Vec<PullRequestId>,
 ) -> Result<Vec<(PullRequestId, UnplannedDirectory)>, DbError> {
-    let read = |row: &Row| {
+    let mut all = Vec::new();
+    for row in query.query(OF_ALL, &[&ids]).await? {
         let mut entry: UnplannedDirectory = parse(row.get("entry"))?;
-        if let Some(name) =
-            row.get::<_, Option<&str>>("name").filter(|_| !entry.is_new && !entry.commands.is_empty())
-        {
-            let qualified = format!("{name}@{}", row.get::<_, &str>("environment"));
-            entry.commands = vec![opt_in_command(if row.get("has_namesake") { &qualified } else { name })];
-            entry.workspace_name = Some(name.to_owned());
+        let name =
+            row.get::<_, Option<String>>("name").filter(|_| !entry.is_new && !entry.commands.is_empty());
+        let opted_out = entry.workspace_id.filter(|_| name.is_some());
+        entry.workspace_name = name.or(entry.workspace_name);
+        all.push((row.get("id"), entry, opted_out));
+    }
+    let opted_out = Vec::from_iter(all.iter().filter_map(|(.., id)| *id));
+    if !opted_out.is_empty() {
+        let arguments = lookups::arguments(query, &opted_out).await?;
+        for (entry, id) in all.iter_mut().filter_map(|(_, entry, id)| Some((entry, (*id)?))) {
+            entry.commands = vec![opt_in_command(arguments.get(&id).unwrap_or(&id.to_string()))];
         }
-        Ok((row.get("id"), entry))
-    };
-    query.query(OF_ALL, &[&ids]).await?.iter().map(read).collect()
+    }
+    Ok(all.into_iter().map(|(id, entry, _)| (id, entry)).collect())
 }
 
 const MERGED_ADDITIONS: &str = "SELECT count(*) FROM merged_additions($1, $2)";

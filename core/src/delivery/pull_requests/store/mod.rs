@@ -25,6 +25,7 @@ use crate::formats::forges::PullRequestStatus;
 use crate::formats::ids::{BusinessUnitId, PullRequestId, RepositoryId};
 use crate::platform::db::{DbError, Param, Query, Row, Tx, from_row};
 use crate::platform::page::PageRequest;
+use crate::targets::changes::ImportWarning;
 use crate::targets::forges::ForgePullRequest;
 
 pub(super) use workspaces::*;
@@ -39,6 +40,7 @@ pub(crate) struct Stored {
     pub(crate) queue_commit_sha: Option<String>,
     pub(crate) is_landed: bool,
     pub(crate) is_unplanned: bool,
+    pub(crate) import_warnings: Vec<ImportWarning>,
     pub(crate) sync_version: i64,
     pub(crate) comment_id: Option<i64>,
     pub(crate) published: Value,
@@ -52,7 +54,7 @@ macro_rules! select {
     ($rest:literal) => {
         concat!("SELECT id, business_unit_id, repository_id, number, status, title, url, author, is_draft, is_fork, head_branch, head_sha,
                     base_branch, merge_commit_sha, queue_commit_sha, notice, is_landed, is_unplanned, sync_version, comment_id,
-                    published, reported_at, report_error, progress_reports, plumbline_now() AS now
+                    published, reported_at, report_error, progress_reports, import_warnings, plumbline_now() AS now
              FROM pull_requests WHERE ($1::uuid IS NULL OR business_unit_id = $1) ", $rest)
     };
 }
@@ -87,6 +89,7 @@ fn stored(row: &Row) -> Stored {
         queue_commit_sha,
         is_landed,
         is_unplanned,
+        import_warnings: serde_json::from_value(row.get("import_warnings")).unwrap_or_default(),
         sync_version,
         comment_id,
         published,

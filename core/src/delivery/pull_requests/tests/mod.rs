@@ -116,6 +116,7 @@ fn open(rows: Vec<ReportRow>) -> Report {
         code: None,
         replies: Vec::new(),
         unplanned: Vec::new(),
+        import_warnings: Vec::new(),
         dropped_approvals: Vec::new(),
         automation: super::model::Automation::default(),
     }

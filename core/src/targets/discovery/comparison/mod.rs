@@ -11,3 +11,4 @@ mod relocations;
 pub(super) mod rules;
 pub(crate) mod service;
 mod sides;
+mod warnings;

@@ -30,6 +30,21 @@ pub struct StackChanges {
     pub dangling: Vec<WorkspaceId>,
     /// A path and the reason for the user, which quotes no code.
     pub problems: Vec<(String, String)>,
+    #[serde(default)]
+    pub warnings: Vec<ImportWarning>,
+}
+
+/// What an import would warn about in an Atlantis project, or in the rest of `atlantis.yaml`.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ImportWarning {
+    /// The name of the project, or of the file.
+    pub subject: String,
+    /// The project's directory, or the file.
+    pub path: String,
+    /// Empty for a new project, and for the file.
+    pub workspaces: Vec<WorkspaceId>,
+    pub text: String,
 }
 
 /// The settings that an import would give a new stack, without any account or cluster.

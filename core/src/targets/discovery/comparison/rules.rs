@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::model::{Move, Relocation, StackChanges};
 use super::pairs;
 use super::sides::{Side, Stack, projects};
-use crate::formats::atlantis::FILES;
+use crate::formats::atlantis::{Config, FILES};
 use crate::formats::ids::WorkspaceId;
 use crate::targets::discovery::listing::Known;
 use crate::targets::discovery::matching::pair;
@@ -15,8 +15,6 @@ use crate::targets::discovery::{atlantis, key, var_files};
 use crate::targets::workspaces::{Tool, WorkspaceKind};
 
 pub(super) const UNREADABLE: &str = "a file of this stack cannot be parsed; fix its syntax";
-const INVALID_ATLANTIS: &str =
-    "the file is not a valid Atlantis configuration; discovery of this branch shows the error";
 
 /// The workspaces of a business unit, seen from one branch of a repository.
 #[derive(Default)]
@@ -70,8 +68,12 @@ pub(in crate::targets::discovery) fn compare(
     let (old, new) = match (atlantis::read(before), atlantis::read(after)) {
         (Ok(_), Err(_)) => {
             // The parser's message can quote the file.
-            let path = FILES.iter().find(|path| after.contents.contains_key(**path));
-            let problems = Vec::from_iter(path.map(|path| ((*path).into(), INVALID_ATLANTIS.into())));
+            let file = FILES.iter().find_map(|path| Some((*path, after.contents.get(*path)?)));
+            let problems = Vec::from_iter(file.map(|(path, bytes)| {
+                let line = bytes.as_ref().ok().and_then(|bytes| Config::parse(bytes).err()?.line());
+                let place = line.map(|line| format!(" in line {line}")).unwrap_or_default();
+                (path.into(), format!("it has an error{place}, which discovery of this branch shows"))
+            }));
             return StackChanges { problems, ..StackChanges::default() };
         }
         (Ok(old), Ok(new @ Some(_))) if has_projects(after, &new) || !has_projects(before, &old) => {
@@ -91,12 +93,14 @@ pub(in crate::targets::discovery) fn compare(
     let edges = comparison.update_dependencies();
     comparison.add(within, &edges);
 
-    let mut changes = comparison.changes;
+    let warnings = new.map(|new| comparison.warnings(old.as_ref(), &new)).unwrap_or_default();
+    let mut changes = StackChanges { warnings, ..comparison.changes };
     if let Some(within) = within {
         changes.moved.retain(|one| within.moved.iter().any(|other| other.workspace == one.workspace));
         changes.removed.retain(|id| within.removed.contains(id));
         changes.restored.retain(|id| within.restored.contains(id));
         changes.problems.retain(|problem| within.problems.contains(problem));
+        changes.warnings.retain(|warning| within.warnings.contains(warning));
     }
     changes.moved.sort_by_key(|one| one.workspace);
     changes.removed.sort();
@@ -265,15 +269,10 @@ impl<'t> Comparison<'t> {
     fn has_lost_project(&self, known: &Known, old: &Stack) -> bool {
         // A project that is no candidate, for example because of a typo in its `dir`, is still listed.
         let is_listed = || {
-            self.head.projects.iter().any(|project| match &project.name {
-                Some(_) => {
-                    project.name == old.project
-                        && !self.head.stacks.iter().any(|new| old.is_same_project(new))
-                }
-                None => {
-                    project.dir.matches(&old.directory)
-                        && project.workspace() == old.workspace.as_deref().unwrap_or("default")
-                }
+            self.head.projects.iter().any(|project| {
+                old.is_of(project)
+                    && (project.name.is_none()
+                        || !self.head.stacks.iter().any(|new| old.is_same_project(new)))
             })
         };
         old.project.is_some() && old.workspace == known.workspace.terraform_workspace && !is_listed()

@@ -60,6 +60,16 @@ impl Stack {
     pub(super) fn is_same_project(&self, other: &Self) -> bool {
         self.project.is_some() && self.project == other.project
     }
+
+    pub(super) fn is_of(&self, project: &Project) -> bool {
+        match &project.name {
+            Some(_) => project.name == self.project,
+            None => {
+                project.dir.matches(&self.directory)
+                    && project.workspace() == self.workspace.as_deref().unwrap_or("default")
+            }
+        }
+    }
 }
 
 impl<'t> Side<'t> {

@@ -112,7 +112,7 @@ pub(super) async fn compare(
     let (workspaces, others): (Vec<_>, Vec<_>) =
         all.into_iter().partition(|one| one.branch == pull.base_branch);
     if workspaces.is_empty() {
-        return Ok(Changes { merged_additions, ..Changes::default() });
+        return Ok(Changes { merged_additions, import_warnings: Some(Vec::new()), ..Changes::default() });
     }
     let specs = Vec::from_iter(workspaces.iter().map(|one| one.spec.clone()));
     let known = Vec::from_iter(
@@ -167,7 +167,9 @@ pub(super) async fn compare(
     }
     changes.unplanned.extend(examined.uncovered.iter().map(directories::uncovered));
     keep_opted_in(&mut stacks, &workspaces);
-    Ok(Changes { stacks, merged_additions, keeps_proposals: is_current && examined.may_be_merged, ..changes })
+    let keeps_proposals = is_current && examined.may_be_merged;
+    let import_warnings = Some(std::mem::take(&mut stacks.warnings)).filter(|_| !keeps_proposals);
+    Ok(Changes { stacks, merged_additions, keeps_proposals, import_warnings, ..changes })
 }
 
 /// A workspace that is moved or removed is affected, and one that loses its directory without a move is removed.
@@ -195,6 +197,7 @@ fn keep_opted_in(stacks: &mut StackChanges, workspaces: &[Tracked]) {
     let is_opted_in = |id: &WorkspaceId| workspaces.iter().any(|one| one.id == *id && one.is_opted_in);
     stacks.moved.retain(|one| is_opted_in(&one.workspace));
     stacks.removed.retain(is_opted_in);
+    stacks.warnings.retain(|one| one.workspaces.is_empty() || one.workspaces.iter().any(is_opted_in));
     stacks.restored.retain(|id| workspaces.iter().any(|one| one.id == *id && one.is_retired));
     stacks.added.iter_mut().for_each(|stack| stack.dependents.retain(is_opted_in));
 }

@@ -82,6 +82,7 @@ pub(super) async fn gather(
         code,
         replies,
         unplanned,
+        import_warnings: stored.import_warnings.clone(),
         dropped_approvals,
         automation,
     })

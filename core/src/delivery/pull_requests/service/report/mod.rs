@@ -240,6 +240,7 @@ async fn write_comment(
     // A pull request that concerns no workspace gets statuses only.
     if report.rows.is_empty()
         && report.unchecked() == 0
+        && report.import_warnings.is_empty()
         && report.replies.is_empty()
         && stored.comment_id.is_none()
     {

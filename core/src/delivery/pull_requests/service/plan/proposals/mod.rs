@@ -120,7 +120,11 @@ impl Proposer<'_, '_> {
         // The entries of deleted proposals keep the head of a closed pull request from counting as planned.
         if pull.status != PullRequestStatus::Closed {
             self.add_overtaken(seen, &mut outcome).await?;
-            store::directories::set(tx, id, &outcome.entries, &rules).await?;
+            let mut warnings = seen.changes.as_mut().and_then(|changes| changes.import_warnings.take());
+            if let Some(all) = &mut warnings {
+                all.retain(|one| !one.workspaces.is_empty() || ignoring(&rules, &one.path).is_none());
+            }
+            store::directories::set(tx, id, &outcome.entries, &rules, warnings).await?;
         }
         if let Some(changes) = &mut seen.changes {
             let is_missing =
