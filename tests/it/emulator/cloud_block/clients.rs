@@ -204,7 +204,9 @@ impl Directory<'_> {
     /// The newest run of the workspace; null if it has none.
     pub(super) async fn last_run(&self) -> Value {
         let runs = self.installation.admin.get(&format!("runs?workspace_id={}", self.id().await)).await;
-        runs["items"][0].clone()
+        // A deployment's scheduled drift check can follow an apply at once.
+        let mut runs = runs["items"].as_array().unwrap().iter();
+        runs.find(|run| run["command"] != "drift").cloned().unwrap_or_default()
     }
 
     pub(super) async fn last_run_id(&self) -> String {
