@@ -57,7 +57,7 @@ async fn on_a_real_gitea_an_approval_survives_the_merge_only_if_the_plan_is_equi
 async fn merge_an_equivalent_plan(flow: &mut Flow<'_>) {
     let head = flow.add_resource("web", "web").await;
     flow.number = flow.repository.open(NewPull::of("web")).await;
-    let first = flow.comment_with(&["1 planned", "1 to add", "terraform_data.web"]).await;
+    let first = flow.comment_with(&["| planned", "1 to add", "terraform_data.web"]).await;
     assert_matches_the_manual(&first.body, flow.terminal.emulator.url());
     flow.wait_for_success(&head, "plan", "1 planned").await;
 
@@ -66,7 +66,7 @@ async fn merge_an_equivalent_plan(flow: &mut Flow<'_>) {
     flow.comment_with(&["Your account is linked."]).await;
 
     let head = flow.add_resource("web", "queue").await;
-    let updated = flow.comment_with(&[&head[..7], "1 planned", "2 to add", "terraform_data.queue"]).await;
+    let updated = flow.comment_with(&[&head[..7], "| planned", "2 to add", "terraform_data.queue"]).await;
     flow.wait_for_success(&head, "plan", "1 planned").await;
     flow.approve(&updated).await;
     flow.comment_with(&["Merge to apply the approved plans."]).await;
@@ -82,13 +82,13 @@ async fn merge_an_equivalent_plan(flow: &mut Flow<'_>) {
 async fn merge_after_another_change(flow: &mut Flow<'_>) {
     flow.add_resource("cache", "cache").await;
     flow.number = flow.repository.open(NewPull::of("cache")).await;
-    flow.approve(&flow.comment_with(&["1 planned", "terraform_data.cache"]).await).await;
+    flow.approve(&flow.comment_with(&["| planned", "terraform_data.cache"]).await).await;
     flow.comment_with(&["Merge to apply the approved plans."]).await;
 
     let other = set_size(&flow.repository, "large").await;
     let run = flow.run_of(&other, "awaiting_approval").await;
     flow.terminal.ok(&format!("plumb approve {run} --yes")).await;
-    flow.comment_with(&["1 planned", "differs from the approved plan"]).await;
+    flow.comment_with(&["| planned", "differs from the approved plan"]).await;
 
     let merge = flow.repository.merge(ALICE, flow.number, MergeStyle::Squash).await;
     let waiting = flow.comment_with(&["1 awaiting approval", "differs from the approved plan"]).await;
@@ -126,7 +126,7 @@ fn assert_matches_the_manual(comment: &str, server: &str) {
     let mask = |text: &str| {
         let is_id =
             |part: &str| part.len() > 7 && part.chars().all(|c| c.is_ascii_hexdigit() || "-`)".contains(c));
-        let parts = text.trim_end().split_once('\n').unwrap().1.split_inclusive([' ', '`', '/']);
+        let parts = text.trim_end().split_once('\n').unwrap().1.split_inclusive([' ', '`', '/', '\n']);
         String::from_iter(parts.map(|part| if is_id(part.trim_end()) { "ID" } else { part }))
     };
     assert_eq!(mask(comment), mask(&shown));

@@ -123,7 +123,7 @@ async fn another_change_in_between_needs_a_new_approval_and_drops_allow_destroy(
         let sql = format!("SELECT count(*) FROM runs WHERE id = '{id}' AND allow_destroy");
         assert_eq!(flow.count(&sql).await, allows_destroy, "{name}");
     }
-    let differences = "differs from the approved plan in `configuration`, `terraform_data.net_other`";
+    let differences = "differs from the approved plan in its configuration, `terraform_data.net_other`";
     assert_says(flow.comment(overtaken).await.body, differences);
     assert_eq!(flow.status(&commit, "apply").await, Some(Pending));
 

@@ -195,9 +195,9 @@ async fn a_pull_request_follows_the_runs_that_its_outputs_cause_in_dependents() 
     flow.settle().await;
     assert_eq!(flow.last("db").await, "dependency apply awaiting_approval");
     let comment = flow.comment(number).await.body;
-    assert_says(&comment, "1 applied; dependents: 1 awaiting approval");
+    assert_says(&comment, "; dependents: 1 awaiting approval");
     assert_says(&comment, &run_path(&flow.latest("db").await));
-    assert_says(&comment, "**Next:** Review `db` (dependent), then");
+    assert_says(&comment, "**Next:** Review `db` (dependent). To apply");
     assert_eq!(flow.verdict(MAIN, "apply").await.0, Pending);
 
     flow.approve("db").await;

@@ -45,7 +45,7 @@ async fn a_new_directory_is_planned_and_its_approval_applies_it_after_the_merge(
     let flow = Flow::with_directory_rule().await;
     let number = flow.open_module("queue", "prod/queue").await;
     assert_eq!(flow.verdict("queue", "plan").await.0, Success);
-    assert_says(flow.say(BOB, number, "plumb plan -d prod/queue").await, "1 planned");
+    assert_says(flow.say(BOB, number, "plumb plan -d prod/queue").await, "| planned");
     assert_eq!(flow.workspace_names().await, ["app", "db", "net"]);
     let id = flow.proposed_workspace().await;
 
@@ -156,7 +156,7 @@ async fn a_fork_creates_its_workspace_at_the_merge_and_a_draft_waits_for_a_comma
     let draft = flow.forge.open(NewPull { is_draft: true, ..NewPull::of("draft") }).await;
     flow.settle().await;
     assert_eq!(flow.count("SELECT count(*) FROM runs").await, 0);
-    assert_says(flow.say(BOB, draft, "plumb plan").await, "1 planned");
+    assert_says(flow.say(BOB, draft, "plumb plan").await, "| planned");
 
     flow.merge(fork).await;
     assert_says(flow.comment(fork).await.body, "1 awaiting approval");
@@ -214,7 +214,7 @@ async fn changing_the_rules_updates_open_pull_requests_and_the_most_specific_rul
     assert_eq!(audited["details"]["rules_set"][0]["pattern"], "sandbox");
 
     flow.set_directory_rule("sandbox/o*", json!({ "environment": "dev" })).await;
-    assert_says(flow.comment(number).await.body, "1 planned");
+    assert_says(flow.comment(number).await.body, "| planned");
     let unconfirmed = format!("{PROPOSED} AND is_unconfirmed");
     assert_eq!((flow.count(PROPOSED).await, flow.count(&unconfirmed).await), (2, 1));
 
@@ -267,5 +267,5 @@ async fn no_rule_hides_a_move_or_decides_a_removal() {
 
     assert_eq!(flow.verdict("hide", "plan").await.1, "Workspaces: 1 moved");
     assert_eq!(flow.verdict("rename", "plan").await.0, Pending);
-    assert_says(flow.comment(number).await.body, "`plumb destroy -w db`");
+    assert_says(flow.comment(number).await.body, "\nplumb destroy -w db\n");
 }

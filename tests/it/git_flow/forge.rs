@@ -40,7 +40,7 @@ impl Flow {
     /// Posts the first command of the next step as Bob. It must have this verb, and be accepted.
     pub async fn follow(&self, number: i64, verb: &str) -> String {
         let before = self.comment(number).await.body;
-        let command = next_in(&before).split('`').find(|text| text.starts_with("plumb ")).unwrap_or_default();
+        let command = command_in(&before).unwrap_or_default();
         assert_eq!(command.split(' ').nth(1), Some(verb), "{before}");
         let after = self.say(BOB, number, command).await;
         assert!(!after.contains("> Reply"), "{after}");
@@ -86,7 +86,12 @@ pub fn code_in(comment: &str) -> Option<String> {
     comment.split_once("Plan code: `")?.1.split('`').next().map(str::to_owned)
 }
 
-/// The last paragraph of a comment.
+/// The first command in a code block of the next step.
+pub fn command_in(comment: &str) -> Option<&str> {
+    next_in(comment).lines().find(|line| line.starts_with("plumb "))
+}
+
+/// The end of a comment.
 pub fn next_in(comment: &str) -> &str {
     comment.rsplit_once("**Next:** ").unwrap().1.trim_end()
 }

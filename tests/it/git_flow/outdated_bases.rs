@@ -115,7 +115,7 @@ async fn an_apply_whose_executor_finds_the_base_outdated_is_superseded_and_ends_
 
     assert_eq!(flow.get(&run).await["status_reason"], "superseded");
     assert_eq!(flow.holder("net").await, Value::Null);
-    assert_says(flow.comment(number).await.body, "Comment `plumb plan`");
+    assert_says(flow.comment(number).await.body, "\nplumb plan\n");
     let overview = flow.get("overview").await;
     assert_eq!([&overview["failed"]["total"], &overview["attention"]["total"]], [0, 0], "{overview}");
 }

@@ -220,7 +220,7 @@ async fn polls_leave_the_end_of_the_quota_to_pull_requests() {
 
     let number = flow.open("vpc", "net/vpc.tf").await;
     flow.settle().await;
-    assert_says(flow.comment(number).await.body, "1 planned");
+    assert_says(flow.comment(number).await.body, "| planned");
 
     flow.forge.set_quota(5000, 5000);
     poll_after(&flow, MINUTE * 61).await;
@@ -266,7 +266,7 @@ async fn a_delivery_under_a_new_name_is_followed_without_a_poll() {
         flow.settle().await;
 
         assert_eq!(flow.get(&flow.repository).await["url"], url, "{kind}");
-        assert_says(flow.comment(number).await.body, "1 planned");
+        assert_says(flow.comment(number).await.body, "| planned");
         assert_eq!(flow.count("SELECT count(*) FROM deliveries WHERE verdict = 'queued'").await, 0);
     }
 }

@@ -38,7 +38,7 @@ async fn a_pull_request_is_planned_without_a_lock_and_keeps_one_comment() {
     assert_eq!((edited.id, flow.status(&second, "plan").await), (created.id, Some(Success)));
     assert_says(&edited.body, &second[..7]);
     assert_says(&edited.body, "terraform_data.net_vpc");
-    assert_says(&edited.body, "Planned in total: 1 to add.");
+    assert_says(&edited.body, "### Plumbline: 1 to add\n");
     assert!(!edited.body.contains("size = 2"), "values are hidden: {}", edited.body);
 
     let plan = flow.latest("net").await;
@@ -126,7 +126,7 @@ async fn an_outage_or_a_rate_limit_delays_reports_but_no_run() {
         );
         flow.poll().await;
         assert_eq!(flow.status(&head, "plan").await, Some(Success), "{fault:?}");
-        assert_says(flow.comment(number).await.body, "1 planned");
+        assert_says(flow.comment(number).await.body, "| planned");
     }
 }
 
@@ -146,7 +146,7 @@ async fn updates_are_batched_and_statuses_reach_merge_queues_and_unrelated_pull_
     let queued = flow.push(&format!("gh-readonly-queue/main/pr-{number}-c0ffee"), "net/vpc.tf", 1).await;
     flow.plane.advance(gap).await;
     flow.receive().await;
-    assert_says(flow.comment(number).await.body, "1 planned");
+    assert_says(flow.comment(number).await.body, "| planned");
     assert_eq!(flow.status(&queued, "plan").await, Some(Success));
     assert_eq!(flow.list("runs").await.len(), 1);
 }

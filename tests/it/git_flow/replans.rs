@@ -193,7 +193,7 @@ async fn a_module_change_over_ten_workspaces_has_one_row_one_note_and_one_diff()
 
     let comment = flow.comment(number).await.body;
     let counts =
-        ["/runs/", "| planned |", "approval rule", "<details>"].map(|text| comment.matches(text).count());
+        ["/runs/", "| planned |", "approval rule", "</details>"].map(|text| comment.matches(text).count());
     assert!(counts == [10, 1, 1, 1] && comment.len() < 2_500, "{} bytes:\n{comment}", comment.len());
 }
 

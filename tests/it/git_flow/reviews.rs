@@ -216,7 +216,7 @@ async fn a_failed_apply_is_not_merged_until_it_is_retried_as_the_comment_says() 
 
     assert!(!is_merged(&flow).await);
     let comment = flow.comment(number).await.body;
-    assert_says(&comment, "Push a fix, or comment `plumb retry`");
+    assert_says(&comment, "Push a fix, or comment");
     assert!(!comment.contains("plumb approve"), "{comment}");
 
     flow.follow(number, "retry").await;

@@ -45,7 +45,7 @@ async fn an_apply_before_the_merge_stays_in_the_comment() {
     flow.merge(number).await;
 
     let comment = flow.comment(number).await.body;
-    for phrase in [": 1 applied\n", &apply, "| `bob` |", "terraform_data.net_new", "Nothing left to do"] {
+    for phrase in [": 1 applied (", &apply, "| `bob` |", "terraform_data.net_new", "Nothing left to do"] {
         assert_says(&comment, phrase);
     }
     assert_eq!(roles(&flow, number).await, ["plan", "apply", "plan", "merge"]);
@@ -63,10 +63,10 @@ async fn a_failure_is_announced_once_and_outlasts_the_pull_request_that_fixes_it
 
     let comments = flow.own_comments(number).await;
     let [summary, alert] = &comments[..] else { panic!("{comments:#?}") };
-    for phrase in ["@alice, ", &failed, "quota exceeded", "`plumb retry`"] {
+    for phrase in ["@alice, ", &failed, "quota exceeded", "\nplumb retry\n"] {
         assert_says(&alert.body, phrase);
     }
-    for phrase in [": 1 failed\n", &failed, &format!(") again by #{fix}"), "Nothing left to do"] {
+    for phrase in [": 1 failed (", &failed, &format!(") again by #{fix}"), "Nothing left to do"] {
         assert_says(&summary.body, phrase);
     }
     assert!(!summary.body.contains("net_fix"), "{}", summary.body);
@@ -143,12 +143,12 @@ async fn an_apply_overtakes_the_dependent_run_that_its_pull_request_caused() {
     assert_says(next_in(&flow.comment(number).await.body), "cannot be applied yet: it has no approval");
     flow.forge.review(BOB, number, Verdict::Approve).await;
     flow.settle().await;
-    assert_says(next_in(&flow.comment(number).await.body), "to apply before merging");
+    assert_says(next_in(&flow.comment(number).await.body), "To apply before merging");
 
     flow.follow(number, "apply").await;
     assert_eq!(flow.last("db").await, "dependency apply awaiting_approval");
     flow.poll().await;
-    assert_says(flow.follow(number, "apply").await, ": 2 applied\n");
+    assert_says(flow.follow(number, "apply").await, ": 2 applied (");
     let commit = flow.merge(number).await;
     assert_eq!(flow.status(&commit, "apply").await, Some(Success));
     assert_eq!(flow.count("SELECT count(*) FROM runs WHERE completed_at IS NULL").await, 0);

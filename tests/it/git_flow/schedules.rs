@@ -63,7 +63,7 @@ async fn play_rivals(seed: u64) {
 
     let first = flow.open("a", "net/a.tf").await;
     forge.review(BOB, first, Verdict::Approve).await;
-    schedule.command(first, "1 planned", "apply").await;
+    schedule.command(first, "| planned", "apply").await;
     schedule.wait(first, |comment| comment.contains("applied (held)").then_some(())).await;
 
     let head = flow.push("x", "db/y.tf", 1).await;
@@ -121,14 +121,14 @@ async fn story(flow: &Flow, schedule: &mut Schedule<'_>) -> Vec<String> {
     let merged = forge.merge(BOB, equivalent, MergeStyle::Commit).await;
     schedule.pass().await;
 
-    schedule.command(overtaken, "1 planned", "approve").await;
+    schedule.command(overtaken, "| planned", "approve").await;
     flow.push(MAIN, "db/main.tf", 2).await;
     schedule.pass().await;
     let squashed = forge.merge(BOB, overtaken, MergeStyle::Squash).await;
     schedule.pass().await;
     schedule.command(overtaken, "differs from the approved plan", "approve").await;
 
-    schedule.command(abandoned, "1 planned", "approve").await;
+    schedule.command(abandoned, "| planned", "approve").await;
     forge.close(abandoned).await;
     schedule.pass().await;
     flow.push(MAIN, "app/notes.md", 1).await;

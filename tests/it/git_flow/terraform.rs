@@ -149,7 +149,15 @@ impl Flow {
                 .filter(|rest| rest.starts_with('/'))
                 .map_or(path.clone(), |rest| format!("{first}{rest}"))
         };
-        let wanted = configuration(&files, now).into_iter().filter(|_| bundle.command != RunCommand::Destroy);
+        let (code, is_destroy) = (configuration(&files, now), bundle.command == RunCommand::Destroy);
+        let is_protected = is_destroy && code.values().any(|text| text.contains("prevent_destroy = true"));
+        if is_protected {
+            executor
+                .report_notices(&[Notice::error("prevent_destroy", "Instance cannot be destroyed")])
+                .await;
+            return accepted(executor.fail("permanent", "terraform plan failed").await);
+        }
+        let wanted = code.into_iter().filter(|_| !is_destroy);
         let wanted = Files::from_iter(wanted.map(|(path, text)| (address(path), text)));
         let is_unadopted =
             bundle.state.is_none() && wanted.values().any(|text| text.contains("backend \"s3\""));

@@ -93,7 +93,7 @@ impl World<'_> {
         } else if next.starts_with("Wait for the new plans") {
             Step::AwaitPlans
         } else {
-            let command = between(next, "`plumb ", "`")?;
+            let command = between(next, "\nplumb ", "\n")?;
             let word = Word::ALL.into_iter().find(|word| command.starts_with(&word.text()))?;
             Step::Post(word, format!("plumb {command}"))
         };
@@ -193,7 +193,7 @@ impl World<'_> {
 }
 
 pub fn offered_code(comment: &str) -> Option<&str> {
-    between(next_step(comment), "`plumb approve ", "`").or(own_code(comment))
+    between(next_step(comment), "\nplumb approve ", "\n").or(own_code(comment))
 }
 
 fn next_step(comment: &str) -> &str {

@@ -86,7 +86,7 @@ impl World<'_> {
                 run.progress.status == "applied" && run.plan.iter().any(|plan| !plan.changes.is_empty());
             let is_result = ["apply", "merge"].contains(&role.as_str()) && (has_failed || has_changed);
             let is_failure = role == "merge" && has_failed && !self.is_retried(id);
-            let shows_failure = |line: &str| line.contains(&link) && line.contains("| **failed**");
+            let shows_failure = |line: &str| line.contains(&link) && line.contains("| ❌ **failed**");
             let mention = format!("@{},", pull.author.login());
             let lines = announcements.iter().flat_map(|text| text.lines());
             let mentions = lines.filter(|line| line.starts_with(&mention) && line.contains(&link)).count();

@@ -37,6 +37,8 @@ pub(crate) struct Tally {
     pub(crate) uncounted: Vec<(Vote, String)>,
     pub(crate) rules: Vec<RuleStanding>,
     pub(crate) are_rules_known: bool,
+    /// Whether a rule needs one more approval, because any approver might be the author.
+    pub(crate) has_unknown_author: bool,
     /// The fewest approvals that would still be required after the reader's.
     pub(crate) missing_after_reader: i16,
 }
@@ -173,7 +175,16 @@ pub(crate) async fn tally(
             None => counted.push(vote),
         }
     }
-    Ok(Tally { counted, uncounted, rules: standings, are_rules_known: true, missing_after_reader })
+    let has_unknown_author =
+        demands.authors.contains(&None) && demands.views().any(|view| view.rule.asked.not_author);
+    Ok(Tally {
+        counted,
+        uncounted,
+        rules: standings,
+        are_rules_known: true,
+        has_unknown_author,
+        missing_after_reader,
+    })
 }
 
 /// The votes for a plan that are recent enough and count now.

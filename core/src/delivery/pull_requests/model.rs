@@ -171,6 +171,19 @@ pub struct UnplannedDirectory {
     pub rule_obstacle: Option<String>,
 }
 
+impl UnplannedDirectory {
+    /// Whether it is the Atlantis configuration file, which is listed only when it is invalid.
+    pub(crate) fn is_atlantis_file(&self) -> bool {
+        self.ignored_by.is_none() && crate::formats::atlantis::FILES.contains(&self.directory.as_str())
+    }
+
+    /// Whether it is new code that discovery does not list as a stack.
+    pub(crate) fn is_skipped(&self) -> bool {
+        let has_reason = self.ignored_by.is_some() || self.rule_obstacle.is_some();
+        self.is_new && !has_reason && self.workspace_id.is_none() && self.commands.is_empty()
+    }
+}
+
 /// A workspace that a pull request affects.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct PullRequestWorkspace {

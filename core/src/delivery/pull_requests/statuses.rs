@@ -1,7 +1,7 @@
 //! Decides the commit statuses of a pull request.
 
 use super::comment::pull_request_url;
-use super::model::{FollowUpProgress, ProposalKind, Report, ReportRow};
+use super::model::{FollowUpProgress, Report, ReportRow};
 use crate::delivery::repositories::ApplyMode;
 use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::{EndReason, Run, RunStatus};
@@ -27,6 +27,8 @@ enum Outcome {
     TakenBack,
     /// The stack is removed, and no user has chosen what happens to its resources.
     Undecided,
+    /// The stack is new, and has no credentials for its plan.
+    Unconfirmed,
     Deferred,
     Done,
     Moved,
@@ -114,13 +116,14 @@ pub(super) fn decide(report: &Report) -> Vec<CommitStatus> {
 
 fn plan_status(report: &Report) -> (StatusState, String) {
     let plan = |row: &ReportRow| match plan_outcome(row) {
-        Outcome::Unchanged if row.proposes(ProposalKind::Moved) => Outcome::Moved,
+        Outcome::Unchanged if row.is_moved() => Outcome::Moved,
         Outcome::Missing if report.is_landed => merged_plan_outcome(row),
         other => other,
     };
     let plans = Vec::from_iter(report.rows.iter().map(plan));
     let (state, mut counts) = on_head(report, &plans, "planned");
-    if state == StatusState::Success && report.rows.iter().any(|row| row.removed_outputs.is_some()) {
+    let mut removed = report.rows.iter().flat_map(|row| &row.removed_outputs);
+    if state == StatusState::Success && removed.any(|outputs| !outputs.names.is_empty()) {
         counts += ". Removes outputs that other workspaces may read";
     }
     let unchecked = match report.unchecked() {
@@ -128,6 +131,7 @@ fn plan_status(report: &Report) -> (StatusState, String) {
             return (state, "Only ignored directories are affected".to_owned());
         }
         0 => return (state, counts.chars().take(DESCRIPTION_CHARS_MAX).collect()),
+        _ if let Some(file) = report.invalid_file() => format!("{file} is invalid"),
         1 => "1 changed directory is not planned".to_owned(),
         count => format!("{count} changed directories are not planned"),
     };
@@ -161,6 +165,7 @@ fn plan_outcome(row: &ReportRow) -> Outcome {
         Some(_) if row.is_preview => Outcome::Missing,
         Some(_) if row.is_deferred => Outcome::Deferred,
         Some(_) if row.is_backend_refused() => Outcome::Failed,
+        Some(_) if row.apply.is_none() && row.may_lack_credentials() => Outcome::Unconfirmed,
         Some(plan) => outcome(plan),
         None => Outcome::Missing,
     }
@@ -200,6 +205,7 @@ fn on_head(report: &Report, outcomes: &[Outcome], done: &str) -> (StatusState, S
     let is_incomplete = report.is_unplanned
         || outcomes.contains(&Outcome::Unfinished)
         || outcomes.contains(&Outcome::Undecided)
+        || outcomes.contains(&Outcome::Unconfirmed)
         || outcomes.contains(&Outcome::Missing);
     let counts = describe(outcomes, done, &format!("not {done}"));
     let state = final_state(outcomes);
@@ -283,6 +289,7 @@ fn describe(outcomes: &[Outcome], done: &str, missing: &str) -> String {
         (Outcome::NotApplied, "not applied"),
         (Outcome::TakenBack, "altered or reverted by a later change"),
         (Outcome::Undecided, "to destroy or keep"),
+        (Outcome::Unconfirmed, "awaiting confirmation"),
         (Outcome::Deferred, "deferred"),
         (Outcome::Done, done),
         (Outcome::Moved, "moved"),

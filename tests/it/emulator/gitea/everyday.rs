@@ -51,7 +51,7 @@ async fn add_a_directory_under_a_rule(flow: &mut Flow<'_>, gitea: &Gitea) {
     let files = [("prod/iam/main.tf", Some(code)), ("policies/read.json", Some("{}"))];
     let head = flow.repository.commit(ALICE, "iam", &files).await;
     flow.number = flow.repository.open(NewPull::of("iam")).await;
-    flow.comment_with(&["1 planned", "**new stack** in `prod/iam`", "has no credentials"]).await;
+    flow.comment_with(&["| planned", "**new stack** in `prod/iam`", "has no credentials"]).await;
 
     flow.terminal.ok("plumb variable-set create defaults").await;
     flow.terminal
@@ -59,7 +59,7 @@ async fn add_a_directory_under_a_rule(flow: &mut Flow<'_>, gitea: &Gitea) {
         .await;
     let rules = flow.terminal.ok("plumb repo rule list").await.stdout;
     assert!(rules.contains("defaults") && rules.contains("team=iam"), "{rules}");
-    flow.comment_with(&["1 planned", "environment `dev`", "terraform_data.policy"]).await;
+    flow.comment_with(&["| planned", "environment `dev`", "terraform_data.policy"]).await;
 
     flow.repository.close(flow.number).await;
     flow.comment_with(&["Closed without merging"]).await;
@@ -67,7 +67,7 @@ async fn add_a_directory_under_a_rule(flow: &mut Flow<'_>, gitea: &Gitea) {
 
     let path = format!("pulls/{}", flow.number);
     assert_eq!(flow.call(gitea, Method::PATCH, &path, &json!({ "state": "open" })).await, 201);
-    let comment = flow.comment_with(&["1 planned", "terraform_data.policy"]).await;
+    let comment = flow.comment_with(&["| planned", "terraform_data.policy"]).await;
     let link = flow.terminal.ok(&format!("plumb forge link 127.0.0.1 {BOB}")).await.stdout;
     flow.repository.comment(BOB, flow.number, link.trim()).await;
     flow.comment_with(&["Your account is linked."]).await;
@@ -84,7 +84,7 @@ async fn add_a_directory_under_a_rule(flow: &mut Flow<'_>, gitea: &Gitea) {
 async fn change_a_file_that_is_read_by_path(flow: &mut Flow<'_>) {
     let head = flow.repository.commit(ALICE, "policy", &[("policies/read.json", Some("[]"))]).await;
     flow.number = flow.repository.open(NewPull::of("policy")).await;
-    flow.comment_with(&["1 planned", "prod-iam", "terraform_data.policy"]).await;
+    flow.comment_with(&["| planned", "prod-iam", "terraform_data.policy"]).await;
     flow.wait_for_success(&head, "plan", "1 planned").await;
     let merge = flow.repository.merge(ALICE, flow.number, MergeStyle::Squash).await;
     flow.run_of(&merge, "awaiting_approval").await;
@@ -115,13 +115,13 @@ async fn queue_behind_a_hold(flow: &mut Flow<'_>) -> String {
     flow.add_resource("a", "a").await;
     let first = flow.repository.open(NewPull::of("a")).await;
     flow.number = first;
-    flow.apply(&flow.comment_with(&["1 planned"]).await).await;
+    flow.apply(&flow.comment_with(&["| planned"]).await).await;
     flow.comment_with(&["applied (held)"]).await;
 
     flow.add_resource("b", "b").await;
     flow.number = flow.repository.open(NewPull::of("b")).await;
     let warning = format!("would undo #{first}");
-    flow.apply(&flow.comment_with(&["1 planned", "1 to destroy", &warning]).await).await;
+    flow.apply(&flow.comment_with(&["| planned", "1 to destroy", &warning]).await).await;
     flow.comment_with(&["1 waiting"]).await;
 
     let merge = flow.repository.merge(ALICE, first, MergeStyle::Commit).await;
@@ -130,7 +130,7 @@ async fn queue_behind_a_hold(flow: &mut Flow<'_>) -> String {
 }
 
 async fn close_after_applying(flow: &Flow<'_>, tip: &str) {
-    flow.apply(&flow.comment_with(&["1 planned", "in total: 1 to add."]).await).await;
+    flow.apply(&flow.comment_with(&["| planned", ": 1 to add\n"]).await).await;
     flow.comment_with(&["applied (held)"]).await;
 
     flow.repository.close(flow.number).await;

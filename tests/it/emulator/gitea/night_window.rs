@@ -79,7 +79,7 @@ async fn merge_twice_without_a_window(flow: &mut Flow<'_>) {
     flow.propose("a", "app/a.tf", Some(&resource("a", "1"))).await;
     let first = flow.number;
     flow.propose("b", "app/b.tf", Some(&resource("b", "1"))).await;
-    flow.comment_with(&["1 planned"]).await;
+    flow.comment_with(&["| planned"]).await;
 
     let merge = flow.repository.merge(ALICE, first, MergeStyle::Commit).await;
     let is_approved = |run: &Value| run["commit_sha"] == merge && run["approved_at"].is_string();
@@ -169,7 +169,7 @@ async fn withdraw_an_approval(flow: &mut Flow<'_>) {
 async fn break_glass(flow: &mut Flow<'_>) {
     flow.hold("logs", "outage/logs.tf", Some(&resource("logs", "1"))).await;
     flow.propose("fix", "outage/ledger.tf", Some(&resource("ledger", "2"))).await;
-    flow.comment_with(&["1 planned"]).await;
+    flow.comment_with(&["| planned"]).await;
     flow.merge().await;
     flow.comment_with(&["1 awaiting approval"]).await;
 
@@ -242,7 +242,7 @@ impl Flow<'_> {
     /// Proposes, approves and merges a change, and returns the ID of its held run.
     async fn hold(&mut self, branch: &str, path: &str, code: Option<&str>) -> String {
         self.propose(branch, path, code).await;
-        self.approve(&self.comment_with(&["1 planned"]).await).await;
+        self.approve(&self.comment_with(&["| planned"]).await).await;
         self.comment_with(&["**Next:** Merge"]).await;
         let merge = self.merge().await;
         self.comment_with(&HELD).await;

@@ -82,7 +82,7 @@ async fn change_production(reader: &mut Reader<'_>, aws: &Aws) {
     let code = stack().replace("= 30", "= 90");
     let head = reader.flow.repository.commit(ALICE, "logs", &[("envs/prod/main.tf", Some(&*code))]).await;
     reader.flow.number = reader.flow.repository.open(NewPull::of("logs")).await;
-    let comment = reader.flow.comment_with(&["1 planned"]).await;
+    let comment = reader.flow.comment_with(&["| planned"]).await;
     assert!(!comment.body.contains("may undo"), "{}", comment.body);
     reader.shows(&comment.body);
 
@@ -94,7 +94,7 @@ async fn change_production(reader: &mut Reader<'_>, aws: &Aws) {
     }
     reader.flow.approve(&comment).await;
     reader.ran.push(format!("plumb approve {}", plan_code(&comment)));
-    reader.flow.comment_with(&["1 more approval required"]).await;
+    reader.flow.comment_with(&["`bob`; 1 of 2"]).await;
     reader.flow.wait_for_success(&head, "plan", "1 planned").await;
 
     let merge = reader.flow.repository.merge(ALICE, reader.flow.number, MergeStyle::Commit).await;

@@ -39,7 +39,7 @@ async fn a_workspace_that_is_not_opted_in_is_named() {
 
     flow.configure("db", json!({ "webhook_enabled": true })).await;
     let comment = flow.say(BOB, number, "plumb plan").await;
-    assert!(comment.contains("1 planned") && !comment.contains("opted in"), "{comment}");
+    assert!(comment.contains("| planned") && !comment.contains("opted in"), "{comment}");
 }
 
 #[tokio::test]

@@ -27,7 +27,7 @@ async fn a_retargeted_pull_request_waits_for_the_revert_of_what_it_applied() {
     assert_eq!(flow.verdict("net", "apply").await.0, Pending);
     let comment = flow.comment(number).await.body;
     assert_says(&comment, "1 still deployed");
-    assert_says(&comment, "Comment `plumb unlock`");
+    assert_says(&comment, "\nplumb unlock\n");
 
     let comment = flow.say(BOB, number, "plumb unlock").await;
     assert_says(comment, &run_path(&flow.latest("net").await));

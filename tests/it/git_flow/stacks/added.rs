@@ -11,7 +11,7 @@ use crate::git_flow::harness::{Flow, assert_says};
 
 const QUEUE: [(&str, Option<&str>); 1] =
     [("queue/main.tf", Some("resource \"terraform_data\" \"queue\" {}\n"))];
-const KEYED: Option<&str> =
+pub(super) const KEYED: Option<&str> =
     Some("terraform {\n backend \"s3\" {\n bucket = \"b\"\n key = \"queue\"\n }\n}\n");
 const PARTIAL: &str = "terraform {\n  backend \"http\" {}\n}\nvariable \"cidr\" {}\n";
 
@@ -80,6 +80,7 @@ async fn a_new_environment_gets_the_settings_of_an_import_and_its_approval_accep
         let commit = flow.merge(number).await;
         assert_eq!(flow.status(&commit, "apply").await, Some(Success), "{}", flow.comment(number).await.body);
         assert_eq!(flow.applied().len(), 3);
+        assert!(!flow.comment(number).await.body.contains("has no state yet"));
         flow.find("api-staging").await;
         assert_eq!(flow.get(&format!("{}/git", flow.workspace("api-staging"))).await["apply_mode"], mode);
     }
@@ -136,6 +137,7 @@ async fn an_edit_of_atlantis_yaml_adds_a_project_and_changes_another_at_the_merg
     let comment = flow.comment(number).await.body;
     assert_says(&comment, "`app` gets **new settings** from the merge: tool version `1.11.4`");
     assert_says(&comment, "Terraform workspace `eu`");
+    assert!(!comment.contains("moved"), "{comment}");
     assert!(flow.get(&flow.workspace("app")).await["tool_version"].is_null());
 
     flow.accept(number, "after_merge").await;
@@ -144,6 +146,39 @@ async fn an_edit_of_atlantis_yaml_adds_a_project_and_changes_another_at_the_merg
     assert_eq!(flow.last("app").await, "push apply no_changes");
     assert_eq!(flow.workspace_names().await, ["app", "db", "net", "db-eu"]);
     assert_eq!(flow.applied(), ["db/main.tf=1"]);
+}
+
+#[tokio::test]
+async fn the_comment_has_the_import_warnings_of_new_and_edited_atlantis_projects_only() {
+    let flow = Flow::in_mode("after_merge").await;
+    let before = "version: 3\nautomerge: true\ncolor: red\nprojects:\n- {name: app, dir: app, workflow: gold}\n\
+                  - {name: net, dir: net, apply_requirements: [approved], owner: ada}\n\
+                  - {name: db, dir: db, workflow: gold}\n\
+                  workflows:\n  gold: {plan: {steps: [init, {plan: {extra_args: [-var, tier=gold]}}]}}\n";
+    flow.forge.commit(ALICE, MAIN, &[("atlantis.yaml", Some(before))]).await;
+    flow.configure("db", json!({ "webhook_enabled": false })).await;
+    let listed = async |number| {
+        let comment = flow.comment(number).await.body;
+        let list = comment.split_once("**Check these Atlantis settings:**\n\n").map(|(_, rest)| rest);
+        list.map(|rest| rest.split("\n\n").next().unwrap().to_owned())
+    };
+    let warning = "workflow `gold` passes `-var`, which is not translated.";
+
+    let added = before.replace("projects:\n", "projects:\n- {name: invoices, dir: queue, workflow: gold}\n");
+    let added = format!("# Every line moves.\n{added}");
+    let number = flow.propose("invoices", &[("atlantis.yaml", Some(&added)), QUEUE[0]]).await;
+    assert_eq!(listed(number).await, Some(format!("- `invoices`: {warning}")));
+
+    let edited = before.replace("tier=gold", "tier=silver") + "parallel_plan: false\n";
+    let number = flow.propose("silver", &[("atlantis.yaml", Some(&edited))]).await;
+    let of_file = "- `atlantis.yaml`: `parallel_plan` is not translated: workspaces plan in parallel.";
+    assert_eq!(listed(number).await, Some(format!("{of_file}\n- `app`: {warning}")));
+    let comment = flow.comment(number).await.body;
+    assert!(!comment.contains("silver"), "{comment}");
+
+    flow.forge.commit(ALICE, "silver", &[("atlantis.yaml", Some(&format!("# Reverted.\n{before}")))]).await;
+    flow.poll().await;
+    assert_eq!(listed(number).await, None);
 }
 
 #[tokio::test]

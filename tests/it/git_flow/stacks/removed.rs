@@ -252,7 +252,7 @@ async fn a_destroy_waits_for_the_choice_of_its_removed_dependent() {
         let number = flow.propose("remove", &[("app/main.tf", None), WITHOUT_DB[0]]).await;
         flow.command(BOB, number, "approve").await;
         flow.merge(number).await;
-        assert_says(next_in(&flow.say(BOB, number, "plumb destroy -w app").await), "`plumb keep -w db`");
+        assert_says(next_in(&flow.say(BOB, number, "plumb destroy -w app").await), "\nplumb keep -w db\n");
         assert!(flow.applied().is_empty());
 
         flow.say(BOB, number, &format!("plumb {choice} -w db")).await;

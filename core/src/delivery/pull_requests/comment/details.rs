@@ -1,4 +1,4 @@
-//! The collapsed lists of changes. Workspaces that change the same attributes of the same addresses share one.
+//! The lists of changes, collapsed unless they are short. Workspaces that change the same attributes of the same addresses share one.
 //!
 //! Every line in a code block starts with a sign or an indent of ours, so user text can neither close the block nor
 //! become a GitLab quick action.
@@ -13,7 +13,9 @@ use crate::formats::plans::{AttributeChange, ChangeKind, PlanAction, PlanChange,
 
 /// The smallest share of the room that a block gets, so that the first lists stay useful when there are many.
 const BLOCK_BYTES_MIN: usize = 2_000;
-/// Room for the count of omitted changes and the end of the block.
+/// Up to this many lines of changes in all blocks together are shown unfolded.
+const UNFOLDED_LINES_MAX: usize = 30;
+/// Room for the tags of a block and the count of omitted changes.
 const ENDING_BYTES_MAX: usize = 120;
 const PRELIMINARY: &str = "# Planned without a refresh. The full plan follows, and can differ.\n";
 
@@ -26,6 +28,8 @@ pub(super) fn render(entries: &[&Entry<'_>], bytes_max: usize) -> (String, bool)
         group_by(listed, |one, other| are_alike(one, other)).iter().map(|group| Block::new(group)),
     );
     let mut later_bytes: usize = blocks.iter().map(Block::bytes).sum();
+    let lines: usize = blocks.iter().flat_map(Block::texts).map(|text| text.lines().count()).sum();
+    let tag = if lines <= UNFOLDED_LINES_MAX { "<details open>" } else { "<details>" };
     let mut text = String::new();
     for (at, block) in blocks.iter().enumerate() {
         later_bytes -= block.bytes();
@@ -33,7 +37,7 @@ pub(super) fn render(entries: &[&Entry<'_>], bytes_max: usize) -> (String, bool)
         let share = (room / (blocks.len() - at)).max(room.saturating_sub(later_bytes));
         let share = share.max(BLOCK_BYTES_MIN).min(room);
         is_cut |= block.bytes() > share;
-        text.extend(block.fit(share));
+        text.extend(block.fit(tag, share));
     }
     (text, is_cut)
 }
@@ -62,20 +66,23 @@ impl Block {
         let (noun, caveat) =
             if row.is_preliminary { ("preliminary change", PRELIMINARY) } else { ("change", "") };
         let count = counted(total, noun);
-        let opening = format!("<details><summary>{names}: {count}{each}</summary>\n\n```diff\n{caveat}");
+        let opening = format!("<summary>{names}: {count}{each}</summary>\n\n```diff\n{caveat}");
         Self { opening, changes: changes.collect(), total }
+    }
+
+    fn texts(&self) -> impl Iterator<Item = &String> {
+        self.changes.iter().flat_map(|(heading, values)| values.iter().chain([heading]))
     }
 
     /// The room in which nothing is omitted.
     fn bytes(&self) -> usize {
-        let texts = self.changes.iter().flat_map(|(heading, values)| values.iter().chain([heading]));
-        self.opening.len() + texts.map(String::len).sum::<usize>() + ENDING_BYTES_MAX
+        self.opening.len() + self.texts().map(String::len).sum::<usize>() + ENDING_BYTES_MAX
     }
 
     /// Drops attribute values first and then the last addresses. `None` if not even the frame fits.
-    fn fit(&self, bytes_max: usize) -> Option<String> {
-        let mut text = self.opening.clone();
-        let mut room = bytes_max.checked_sub(text.len() + ENDING_BYTES_MAX)?;
+    fn fit(&self, tag: &str, bytes_max: usize) -> Option<String> {
+        let mut text = format!("{tag}{}", self.opening);
+        let mut room = bytes_max.checked_sub(self.opening.len() + ENDING_BYTES_MAX)?;
         let mut reserve = |part: &str| room.checked_sub(part.len()).inspect(|rest| room = *rest).is_some();
         let shown = self.changes.iter().take_while(|(heading, _)| reserve(heading)).count();
         let mut has_omitted_values = false;

@@ -34,7 +34,8 @@ fn explanation(one: &UnplannedDirectory) -> String {
         return format!("is ignored by the rule {}.", code(ignored, PATH_CHARS_MAX));
     }
     if let Some(obstacle) = &one.rule_obstacle {
-        return format!("is not proposed: {}.", prose(obstacle.trim_end_matches('.'), COMMAND_CHARS_MAX));
+        let result = if one.is_atlantis_file() { "is invalid" } else { "is not proposed" };
+        return format!("{result}: {}.", prose(obstacle.trim_end_matches('.'), COMMAND_CHARS_MAX));
     }
     let noun = match one.kind {
         DirectoryKind::Terraform => "root module",
@@ -53,9 +54,7 @@ fn explanation(one: &UnplannedDirectory) -> String {
                 code(command, COMMAND_CHARS_MAX)
             )
         }
-        _ if one.is_new => format!(
-            "is a new {noun} that an import would skip, for example because `atlantis.yaml` does not list it"
-        ),
+        _ if one.is_new => format!("is a new {noun} that an import would skip"),
         _ => format!("is a {noun} without a workspace. An admin can import it from the target branch"),
     };
     let rule = format!("plumb repo rule set {} --ignore", argument(&one.directory, "DIRECTORY"));

@@ -3,12 +3,12 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::delivery::pull_requests::model::{
-    Detail, ProposalKind, PullRequestRunRole as Role, Report, ReportRow, Revert,
-};
+use crate::delivery::pull_requests::directories::argument;
+use crate::delivery::pull_requests::model::{Detail, PullRequestRunRole as Role, Report, ReportRow, Revert};
 use crate::delivery::pull_requests::omissions::Omission;
 use crate::delivery::runs::{EndReason, Run, RunStatus};
 use crate::formats::forges::PullRequestStatus;
+use crate::formats::notices::MOCK_OUTPUTS;
 use crate::formats::plans::RiskClass;
 
 const NAME_CHARS_MAX: usize = 120;
@@ -23,6 +23,7 @@ pub(super) enum Stage {
     Cancelled,
     NotApplied,
     PartlyApplied,
+    AwaitingConfirmation,
     AwaitingApproval,
     Applying,
     Planning,
@@ -50,6 +51,7 @@ impl Stage {
             Self::Cancelled => "cancelled",
             Self::NotApplied => "not applied",
             Self::PartlyApplied => "partly applied",
+            Self::AwaitingConfirmation => "awaiting confirmation",
             Self::AwaitingApproval => "awaiting approval",
             Self::Applying => "applying",
             Self::Planning => "planning",
@@ -99,7 +101,7 @@ pub(super) struct Entry<'a> {
     pub(super) detail: Detail,
     pub(super) is_outdated: bool,
     pub(super) is_provisional: bool,
-    pub(super) has_namesake: bool,
+    has_namesake: bool,
     is_anonymous: bool,
 }
 
@@ -155,7 +157,8 @@ impl<'a> Entry<'a> {
         let labels = [
             (self.is_outdated, "outdated"),
             (self.is_provisional, "provisional"),
-            (self.uses_mock_outputs(), "uses mock outputs"),
+            (self.row.has_notice(MOCK_OUTPUTS), "uses mock outputs"),
+            (self.is_applying_earlier_commit(), "still applying an earlier commit"),
             (self.row.workspace.is_held, "held"),
             (self.row.is_preview && self.row.apply.is_none(), "destroy preview"),
             (
@@ -168,9 +171,19 @@ impl<'a> Entry<'a> {
         if labels.is_empty() { String::new() } else { format!(" ({})", labels.join(", ")) }
     }
 
-    /// Whether the plan was made from Terragrunt's mock outputs, and so accepts no votes.
-    pub(super) fn uses_mock_outputs(&self) -> bool {
-        self.row.notices.notices.iter().any(|notice| notice.code == crate::formats::notices::MOCK_OUTPUTS)
+    /// Whether a push has arrived during an apply.
+    pub(super) fn is_applying_earlier_commit(&self) -> bool {
+        self.row.earlier.iter().any(|run| Stage::of(run) == Stage::Applying)
+    }
+
+    /// The option that selects the workspace in a command.
+    pub(super) fn selector(&self) -> String {
+        format!("-w {}", self.argument())
+    }
+
+    pub(super) fn argument(&self) -> String {
+        let id = self.row.workspace.workspace_id.to_string();
+        if self.has_namesake { id } else { argument(&self.row.workspace.name, &id).to_owned() }
     }
 
     /// Whether it has a run that is neither withdrawn nor replaced.
@@ -223,13 +236,16 @@ impl<'a> Entry<'a> {
             _ if row.revert.is_some() && !is_open => Stage::Reverted,
             _ if row.is_not_applied() && row.omission != Omission::All => Stage::PartlyApplied,
             _ if row.is_not_applied() => Stage::NotApplied,
-            Some(Stage::Unchanged) if row.proposes(ProposalKind::Moved) => Stage::Moved,
+            Some(Stage::Unchanged) if row.is_moved() => Stage::Moved,
             None if is_open && !row.is_kept() => Stage::NotPlanned,
             None | Some(Stage::Unchanged) if row.workspace.is_removed => Stage::Removed,
             None if is_landed => Stage::Unchanged,
             _ if is_merged && row.apply.is_none() && !is_landed => Stage::Waiting,
             None => Stage::NotPlanned,
             Some(Stage::Failed) if row.is_deferred && row.apply.is_none() => Stage::Deferred,
+            Some(Stage::Failed) if is_open && row.apply.is_none() && row.may_lack_credentials() => {
+                Stage::AwaitingConfirmation
+            }
             Some(Stage::Planned | Stage::AwaitingApproval) if row.is_carrying_over => Stage::Planning,
             Some(stage) => stage,
         };

@@ -1,7 +1,7 @@
 //! Renders the comment that tells the author of a failure after the merge.
 
 use super::entries::{Entry, Stage};
-use super::markdown::code;
+use super::markdown::{code, command_block};
 use super::{COMMENT_BYTES_MAX, NAME_CHARS_MAX, all_notes, fit, groups, marker, table};
 use crate::delivery::pull_requests::model::{PullRequestRunRole as Role, Report};
 use crate::formats::ids::RunId;
@@ -30,8 +30,8 @@ pub(crate) fn render(report: &Report, announced: &[RunId]) -> Option<Failure> {
     let names = groups::join(entries.iter().map(|entry| table::linked_name(report, entry)), NAMES_MAX);
     let (notes, _) = fit(&all_notes(report, &entries), "errors and warnings", COMMENT_BYTES_MAX / 2);
     let advice = match entries.iter().any(|entry| entry.row.is_retryable) {
-        true => "Merge a fix, or comment `plumb retry`.\n",
-        false => "",
+        true => format!("Merge a fix, or comment{}", command_block("plumb retry")),
+        false => String::new(),
     };
     let text = format!(
         "{marker}\n{}, the run of {names} **failed**.\n\n{notes}{advice}",

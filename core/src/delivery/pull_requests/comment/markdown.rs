@@ -1,17 +1,23 @@
 //! Puts untrusted text into Markdown.
 //!
 //! Forges resolve mentions, references and emoji codes after parsing Markdown, so backslashes and entities do not stop
-//! them. All of them skip code, so anything but a plain word is shown as code. The results are single lines, which
-//! callers must not put at the start of a line.
+//! them. All of them skip code, so anything but a plain word is shown as code. Except for a block, the results are single
+//! lines, which callers must not put at the start of a line.
 
 /// The shortest hexadecimal word that forges turn into a commit link.
 const SHA_CHARS_MIN: usize = 7;
+const COMMAND_CHARS_MAX: usize = 1100;
 
 /// A code span that is also safe in a table cell.
 pub(super) fn code(text: &str, chars_max: usize) -> String {
     // Forges disagree about escaped pipes in code spans, so a lookalike replaces them.
     let text = line(text, chars_max).replace('`', "'").replace('|', "¦");
     format!("`{}`", if text.is_empty() { " " } else { text.as_str() })
+}
+
+/// Ends a sentence with a `plumb` command in a code block, for which forges show a copy button.
+pub(super) fn command_block(command: &str) -> String {
+    format!(":\n\n```text\n{}\n```\n\n", line(command, COMMAND_CHARS_MAX))
 }
 
 /// Code inside an HTML element, where Markdown is not parsed.

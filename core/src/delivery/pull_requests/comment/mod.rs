@@ -10,6 +10,7 @@ mod effects;
 mod entries;
 pub(super) mod failure;
 mod groups;
+mod imports;
 mod markdown;
 mod next_step;
 mod notes;
@@ -75,6 +76,7 @@ pub(super) fn render(report: &Report) -> Comment {
         + &notes::leftovers(report)
         + &legend(&entries)
         + &directories::render(report)
+        + &imports::render(report)
         + &dropped_approvals(report);
     let ending = |is_whole| replies(report) + &next_step::render(report, &entries, is_whole);
     let url = pull_request_url(report);
@@ -137,17 +139,27 @@ pub(super) fn pull_request_url(report: &Report) -> String {
     links::pull_request(&report.public_url, report.pull.id)
 }
 
-/// The marker, the headline, the totals and the notice.
+/// The marker, the headline, the commit and the notice.
 fn opening(report: &Report, entries: &[Entry<'_>]) -> String {
     let pull = &report.pull;
     let left = report.leftovers.iter().map(|_| Stage::StillDeployed);
-    let mut stages = count_stages(entries.iter().map(|entry| entry.stage).chain(left));
+    let all = entries.iter().map(|entry| entry.stage).chain(left);
+    let is_only_planned = report.unchecked() == 0
+        && all.clone().all(|stage| matches!(stage, Stage::Planned | Stage::Unchanged));
+    let mut stages = count_stages(all);
     match report.unchecked() {
         0 => {}
+        _ if let Some(file) = report.invalid_file() => stages.push(format!("`{file}` is invalid")),
         1 => stages.push("1 directory not planned".to_owned()),
         count => stages.push(format!("{count} directories not planned")),
     }
-    let headline = if stages.is_empty() { "no workspace is affected".to_owned() } else { stages.join(", ") };
+    let summaries: Vec<_> = entries.iter().filter_map(|entry| entry.shown()?.plan_summary.as_ref()).collect();
+    let headline = match (stages.join(", "), table::counts(&summaries)) {
+        (stages, _) if stages.is_empty() => "no workspace is affected".to_owned(),
+        (stages, totals) if totals.is_empty() => stages,
+        (_, totals) if is_only_planned => totals,
+        (stages, totals) => format!("{stages} ({totals})"),
+    };
     let following = count_stages(report.follow_ups.iter().filter_map(dependents::stage)).join(", ");
     let headline =
         if following.is_empty() { headline } else { format!("{headline}; dependents: {following}") };
@@ -160,18 +172,18 @@ fn opening(report: &Report, entries: &[Entry<'_>]) -> String {
         }
         PullRequestStatus::Closed => format!("Closed without merging at {}", short(&pull.head_sha)),
     };
-    let summaries: Vec<_> = entries.iter().filter_map(|entry| entry.shown()?.plan_summary.as_ref()).collect();
-    let totals = table::counts(&summaries);
-    let totals = if totals.is_empty() { totals } else { format!(" Planned in total: {totals}.") };
     let plans = report.code.as_ref().filter(|_| pull.status != PullRequestStatus::Closed);
     let plans =
         plans.map(|plans| format!(" Plan code: {}.", code(plans, NAME_CHARS_MAX))).unwrap_or_default();
     let notice = pull.notice.as_deref().filter(|_| pull.status == PullRequestStatus::Open);
     let notice = notice.map(|notice| format!("**Note:** {}\n\n", prose(notice, MESSAGE_CHARS_MAX)));
+    let unit = match report.unit_slug.as_str() {
+        "default" => String::new(),
+        slug => format!(" {}", code(slug, NAME_CHARS_MAX)),
+    };
     format!(
-        "{}\n### Plumbline {}: {headline}\n\n{commit}.{totals}{plans}\n\n{}",
+        "{}\n### Plumbline{unit}: {headline}\n\n{commit}.{plans}\n\n{}",
         marker(&report.unit_slug),
-        code(&report.unit_slug, NAME_CHARS_MAX),
         notice.unwrap_or_default()
     )
 }

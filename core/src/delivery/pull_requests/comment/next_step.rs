@@ -18,7 +18,8 @@ pub(super) enum Step<'a> {
     Decide(&'a Entry<'a>, &'a str),
     /// The run can neither start nor be approved, and no command repeats it.
     Resolve(&'a Entry<'a>, &'a Objection),
-    Retry(&'a Entry<'a>),
+    /// The run did not succeed, or its plan cannot be applied. The step depends on the reason.
+    Recover(&'a Entry<'a>),
     Approve(&'a str),
     Apply(&'a str),
     Plan,
@@ -53,7 +54,7 @@ pub(super) fn decide<'a>(report: &'a Report, entries: &'a [Entry<'a>]) -> Step<'
     }
     match report.pull.status {
         PullRequestStatus::Open if auto_merge::is_due(report) => Step::AwaitMerge,
-        PullRequestStatus::Open => of_open(report, own)
+        PullRequestStatus::Open => of_open(report, own, related)
             .or_else(|| {
                 of_runs(
                     related
@@ -81,14 +82,14 @@ fn of_runs<'a>(entries: impl Iterator<Item = &'a Entry<'a>>) -> Option<Step<'a>>
     let steps = entries.filter_map(|entry| {
         let row = entry.row;
         match (entry.stage, &row.obstacle, &row.code) {
-            (Stage::AwaitingApproval, Some(_), _) if row.is_retryable => Some((0, Step::Retry(entry))),
+            (Stage::AwaitingApproval, Some(_), _) if row.is_retryable => Some((0, Step::Recover(entry))),
             (Stage::AwaitingApproval, Some(obstacle), _) => Some((1, Step::Resolve(entry, obstacle))),
             (Stage::Waiting, Some(obstacle), _) => Some((4, Step::Resolve(entry, obstacle))),
             (Stage::AwaitingApproval, None, Some(code)) => Some((2, Step::Decide(entry, code))),
             (Stage::AwaitingApproval, None, None) => {
                 Some((4, Step::AwaitPullRequest(row.listed.as_ref()?.owner?)))
             }
-            _ => (row.apply.is_some() && row.is_retryable).then_some((3, Step::Retry(entry))),
+            _ => (row.apply.is_some() && row.is_retryable).then_some((3, Step::Recover(entry))),
         }
     });
     steps.min_by_key(|(rank, _)| *rank).map(|(_, step)| step)
@@ -109,12 +110,12 @@ fn of_progress<'a>(entries: &[Entry<'_>]) -> Option<Step<'a>> {
     Some(unfinished.map(|entry| entry.row.held_by).max()?.map_or(step, Step::AwaitPullRequest))
 }
 
-fn of_open<'a>(report: &'a Report, own: &'a [Entry<'a>]) -> Option<Step<'a>> {
+fn of_open<'a>(report: &'a Report, own: &'a [Entry<'a>], related: &'a [Entry<'a>]) -> Option<Step<'a>> {
     let manual = || own.iter().filter(|entry| !entry.row.is_replanned);
-    if let Some(entry) =
-        manual().find(|entry| entry.stage.is_unsuccessful() || entry.row.is_backend_refused())
+    let failed = manual().find(|entry| entry.stage.is_unsuccessful() || entry.row.is_backend_refused());
+    if let Some(entry) = failed.or_else(|| manual().find(|entry| entry.stage == Stage::AwaitingConfirmation))
     {
-        return Some(Step::Retry(entry));
+        return Some(Step::Recover(entry));
     } else if let Some(entry) = own.iter().find(|entry| entry.row.is_preview && !entry.stage.is_in_progress())
     {
         return Some(Step::EndPreview(entry));
@@ -127,6 +128,9 @@ fn of_open<'a>(report: &'a Report, own: &'a [Entry<'a>]) -> Option<Step<'a>> {
     } else if own.iter().any(|entry| entry.row.is_replanned) {
         return Some(Step::AwaitNewPlans);
     }
+    if own.iter().any(Entry::is_applying_earlier_commit) {
+        return Some(Step::AwaitRuns);
+    }
     let is_void = |entry: &Entry<'_>| {
         entry.is_outdated
             || entry.stage == Stage::Superseded
@@ -136,7 +140,15 @@ fn of_open<'a>(report: &'a Report, own: &'a [Entry<'a>]) -> Option<Step<'a>> {
         return Some(Step::Plan);
     }
     let is_left_over = report.leftovers.iter().any(|one| one.revert.is_none());
+    // The apply of a new plan takes the place of its workspace's revert.
+    let is_planned =
+        |id| own.iter().any(|one| one.row.workspace.workspace_id == id && one.stage == Stage::Planned);
+    let reverts = related.iter().filter(|entry| {
+        (entry.role(), entry.stage) == (Some(Role::Revert), Stage::AwaitingApproval)
+            && !is_planned(entry.row.workspace.workspace_id)
+    });
     (of_runs(own.iter()).or_else(|| of_progress(own)))
+        .or_else(|| of_runs(reverts))
         .or_else(|| of_removals(own))
         .or(is_left_over.then_some(Step::Unlock))
         .or_else(|| of_plans(report, own))

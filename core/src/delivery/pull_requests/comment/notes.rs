@@ -3,7 +3,7 @@
 use super::entries::{Entry, Stage};
 use super::groups::join;
 use super::markdown::{code, counted, prose};
-use crate::delivery::pull_requests::model::{Detail, Leftover, Report, Revert};
+use crate::delivery::pull_requests::model::{Detail, Leftover, Report, Revert, UnmetRule};
 use crate::delivery::pull_requests::omissions::Omission;
 use crate::delivery::runs::{CarryOver, EndReason, Run};
 use crate::formats::links;
@@ -180,12 +180,13 @@ fn of_run(report: &Report, entry: &Entry<'_>, run: &Run) -> Vec<String> {
     }
     let has_votes = !entry.row.attribution.approvers.is_empty();
     if entry.stage == Stage::AwaitingApproval || (entry.stage == Stage::Planned && !has_votes) {
-        // Votes that were kept but are too few have the note of their rule.
+        // Votes that were kept but are too few are counted in the table.
         let lacks_votes = has_votes && !missing_approvals(entry).is_empty();
         let carry_over = run.carry_over.as_ref().filter(|one| !(lacks_votes && one.differences.is_empty()));
         notes.extend(carry_over.and_then(|carry_over| comparison(report, entry, carry_over)));
     }
-    for (rule, missing) in missing_approvals(entry).iter().take(RULES_MAX) {
+    for UnmetRule { name: rule, explanation, .. } in missing_approvals(entry) {
+        let Some(missing) = explanation else { continue };
         let rule = if detail == Detail::Counts {
             "an approval rule".to_owned()
         } else {
@@ -204,10 +205,10 @@ fn of_run(report: &Report, entry: &Entry<'_>, run: &Run) -> Vec<String> {
     notes
 }
 
-/// The unmet approval rules, while the plan can still be approved.
-pub(super) fn missing_approvals<'a>(entry: &Entry<'a>) -> &'a [(String, String)] {
+/// The first unmet approval rules, while the plan can still be approved.
+pub(super) fn missing_approvals<'a>(entry: &Entry<'a>) -> &'a [UnmetRule] {
     if matches!(entry.stage, Stage::Planned | Stage::AwaitingApproval) {
-        &entry.row.missing_approvals
+        &entry.row.missing_approvals[..RULES_MAX.min(entry.row.missing_approvals.len())]
     } else {
         &[]
     }
@@ -270,8 +271,13 @@ fn comparison(report: &Report, entry: &Entry<'_>, carry_over: &CarryOver) -> Opt
     let is_category =
         |text: &str| text.bytes().all(|byte| byte.is_ascii_lowercase() || b" _".contains(&byte));
     let visible = carry_over.differences.iter().filter(|text| detail != Detail::Counts || is_category(text));
-    let mut shown: Vec<String> =
-        visible.take(DIFFERENCES_MAX).map(|text| code(text, ITEM_CHARS_MAX)).collect();
+    let describe = |text: &String| match text.as_str() {
+        "files" => "its source files".to_owned(),
+        "options" => "its directory, var files or plan options".to_owned(),
+        text if is_category(text) => format!("its {}", prose(text, ITEM_CHARS_MAX)),
+        text => code(text, ITEM_CHARS_MAX),
+    };
+    let mut shown = Vec::from_iter(visible.take(DIFFERENCES_MAX).map(describe));
     let hidden = carry_over.differences.len() - shown.len();
     if hidden > 0 {
         shown.push(counted(hidden, if shown.is_empty() { "item" } else { "more item" }));

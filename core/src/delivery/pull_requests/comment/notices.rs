@@ -3,7 +3,7 @@
 //! Every line of a detail starts with a bar of ours, so user text can neither close its code block nor become a GitLab
 //! quick action.
 
-use super::entries::Entry;
+use super::entries::{Entry, Stage};
 use super::markdown::{code, counted, line, prose};
 use crate::delivery::pull_requests::model::Detail;
 use crate::formats::notices::{GUESSED_ENVIRONMENT, Notice};
@@ -14,7 +14,8 @@ const TEXT_CHARS_MAX: usize = 400;
 const DETAIL_LINES_MAX: usize = 15;
 
 pub(super) fn notes(entry: &Entry<'_>) -> Vec<String> {
-    if !entry.is_current() {
+    // The note about a new stack has the first error. No remedy applies before the confirmation.
+    if !entry.is_current() || entry.stage == Stage::AwaitingConfirmation {
         return Vec::new();
     }
     let (detail, list) = (entry.detail, &entry.row.notices);

@@ -13,6 +13,7 @@ const NAME_CHARS_MAX: usize = 64;
 /// Empty if no such output is removed.
 pub(super) fn render(detail: Detail, entries: &[Entry<'_>]) -> String {
     let removing = entries.iter().filter_map(|entry| Some((entry, entry.row.removed_outputs.as_ref()?)));
+    let removing = removing.filter(|(_, removed)| !removed.names.is_empty());
     let items = Vec::from_iter(
         removing.map(|(entry, removed)| format!("- {} {}\n", entry.name(code), describe(detail, removed))),
     );
@@ -33,17 +34,20 @@ pub(super) fn render(detail: Detail, entries: &[Entry<'_>]) -> String {
     )
 }
 
-fn describe(detail: Detail, removed: &RemovedOutputs) -> String {
-    let (outputs, dependents) = if detail == Detail::Counts {
-        (counted(removed.names.len(), "output"), counted(removed.dependents.len(), "workspace"))
-    } else {
-        let dependent = |one: &Dependent| {
-            code(&one.name, NAME_CHARS_MAX) + if one.is_affected { " (also changed here)" } else { "" }
-        };
-        (
-            join(removed.names.iter().map(|name| code(name, NAME_CHARS_MAX)), NAMES_MAX),
-            join(removed.dependents.iter().map(dependent), NAMES_MAX),
-        )
+pub(super) fn dependents(detail: Detail, removed: &RemovedOutputs) -> String {
+    let dependent = |one: &Dependent| {
+        code(&one.name, NAME_CHARS_MAX) + if one.is_affected { " (also changed here)" } else { "" }
     };
-    format!("removes {outputs}, which {dependents} may read")
+    match detail {
+        Detail::Counts => counted(removed.dependents.len(), "workspace"),
+        _ => join(removed.dependents.iter().map(dependent), NAMES_MAX),
+    }
+}
+
+fn describe(detail: Detail, removed: &RemovedOutputs) -> String {
+    let outputs = match detail {
+        Detail::Counts => counted(removed.names.len(), "output"),
+        _ => join(removed.names.iter().map(|name| code(name, NAME_CHARS_MAX)), NAMES_MAX),
+    };
+    format!("removes {outputs}, which {} may read", dependents(detail, removed))
 }

@@ -3,26 +3,49 @@
 use super::entries::{Entry, Stage};
 use super::groups::join;
 use super::markdown::code;
-use crate::delivery::pull_requests::model::{Proposal, ProposalKind, RemovalChoice};
+use super::outputs::dependents;
+use crate::delivery::pull_requests::directories::argument;
+use crate::delivery::pull_requests::model::{Detail, Proposal, ProposalKind, RemovalChoice};
 
 const VALUE_CHARS_MAX: usize = 200;
 const VALUES_MAX: usize = 10;
-const UNCONFIRMED: &str = "has no credentials or shared secrets, and its environment is a guess. An admin can comment \
-    `plumb confirm -w NAME`, with `--like WORKSPACE` for that workspace's credentials and `--environment ENVIRONMENT` to correct it";
 
 pub(super) fn notes(entry: &Entry<'_>) -> Vec<String> {
     let Some(proposal) = &entry.row.proposal else { return Vec::new() };
-    let mut notes = vec![match proposal.shown.kind {
-        ProposalKind::Added => added(entry, proposal),
+    vec![match proposal.shown.kind {
+        ProposalKind::Added => added(entry, proposal) + &unconfirmed(entry).unwrap_or_default(),
         ProposalKind::Moved => moved(proposal),
         ProposalKind::Removed => removed(entry, proposal),
-    }];
-    notes.extend(entry.row.needs_confirmation().then(|| UNCONFIRMED.to_owned()));
-    notes
+    }]
+}
+
+/// The command that gives a new stack credentials. Those of another environment take an explicit choice of both.
+pub(super) fn confirmation(entry: &Entry<'_>) -> String {
+    let like = match entry.row.proposal.as_ref().and_then(|one| one.sibling.as_deref()) {
+        Some(name) => argument(name, "WORKSPACE"),
+        None => "WORKSPACE --environment ENVIRONMENT",
+    };
+    format!("plumb confirm {} --like {like}", entry.selector())
+}
+
+/// Where the next step has the command, the note does not.
+fn unconfirmed(entry: &Entry<'_>) -> Option<String> {
+    let error = entry.row.notices.notices.iter().find(|notice| notice.is_error());
+    let rest = match error
+        .filter(|_| entry.stage == Stage::AwaitingConfirmation && entry.detail != Detail::Counts)
+    {
+        Some(error) => format!(", and its plan stopped: {}", value(&error.headline())),
+        None if entry.row.may_lack_credentials() => String::new(),
+        None => format!(". If it needs them, an admin comments {}", code(&confirmation(entry), usize::MAX)),
+    };
+    entry.row.needs_confirmation().then(|| format!(". It has no credentials or shared secrets yet{rest}"))
 }
 
 fn added(entry: &Entry<'_>, proposal: &Proposal) -> String {
-    let mut parts = vec![format!("environment {}", value(&entry.row.workspace.environment))];
+    let is_guess =
+        proposal.shown.is_unconfirmed && proposal.stack.iter().any(|one| one.is_environment_guessed);
+    let guess = if is_guess { " (a guess)" } else { "" };
+    let mut parts = vec![format!("environment {}{guess}", value(&entry.row.workspace.environment))];
     if let Some(stack) = &proposal.stack {
         let lists = [
             ("Terraform workspace", stack.terraform_workspace.as_slice()),
@@ -74,7 +97,13 @@ fn removed(entry: &Entry<'_>, proposal: &Proposal) -> String {
         }
         Some(RemovalChoice::Destroy) => "A user chose to **destroy** its resources",
     };
-    format!("{change}. {result}")
+    // With outputs, the list of removed outputs names them.
+    match entry.row.removed_outputs.as_ref().filter(|removed| removed.names.is_empty()) {
+        Some(removed) => {
+            format!("{change}. {result}. It is upstream of {}", dependents(entry.detail, removed))
+        }
+        None => format!("{change}. {result}"),
+    }
 }
 
 fn setting((name, values): (&str, &[String])) -> String {

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::entries::{Entry, Stage};
-use super::markdown::{code, counted, prose};
+use super::markdown::{code, prose};
 use super::{NAME_CHARS_MAX, groups, notes};
 use crate::delivery::pull_requests::model::{Detail, Report};
 use crate::formats::gates::{GateResult, Verdict};
@@ -84,7 +84,8 @@ pub(super) fn risk_label(risk: RiskClass) -> &'static str {
 
 fn cells(entry: &Entry<'_>) -> [String; 6] {
     let is_notable = entry.stage.is_unsuccessful() || entry.row.is_not_applied();
-    let status = bold_if(is_notable, entry.stage.label()) + &entry.labels();
+    let symbol = if entry.stage == Stage::Failed { "❌ " } else { "" };
+    let status = format!("{symbol}{}{}", bold_if(is_notable, entry.stage.label()), entry.labels());
     let Some(run) = entry.shown() else {
         let mut cells: [String; 6] = Default::default();
         cells[0] = status;
@@ -149,8 +150,10 @@ fn approvals(entry: &Entry<'_>) -> String {
     let mut parts = vec![groups::join(names, APPROVERS_MAX)];
     parts.retain(|names| !names.is_empty());
     parts.extend(attribution.is_auto_applied.then(|| "auto-apply rule".to_owned()));
-    let unmet = notes::missing_approvals(entry).len();
-    parts.extend((unmet > 0).then(|| format!("{} unmet", counted(unmet, "rule"))));
+    parts.extend(notes::missing_approvals(entry).iter().map(|rule| match entry.detail {
+        Detail::Counts => format!("{} of {}", rule.counted, rule.needed),
+        _ => format!("{} of {} for {}", rule.counted, rule.needed, code(&rule.name, NAME_CHARS_MAX)),
+    }));
     parts.join("; ")
 }
 

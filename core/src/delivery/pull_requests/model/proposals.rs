@@ -63,6 +63,10 @@ pub(crate) struct Proposal {
     /// What the settings were derived from, until the workspace is confirmed or accepted.
     pub(crate) source: Option<Value>,
     pub(crate) working_dir: String,
+    /// Differs from `working_dir` if an abandoned stack was renamed after the apply of `commit_sha`.
+    pub(crate) code_dir: String,
+    /// For an unconfirmed stack, the nearest opted-in workspace of its environment.
+    pub(crate) sibling: Option<String>,
     pub(crate) branch: String,
     pub(crate) is_listed: bool,
     /// False if no branch has had the stack.

@@ -14,6 +14,7 @@ use crate::delivery::runs::decision::{History, Objection};
 use crate::delivery::runs::{EndReason, Run};
 use crate::formats::effects::Effects;
 use crate::formats::ids::{RunId, UserId};
+use crate::formats::notices::MERGE_CONFLICT;
 use crate::formats::plans::PlanChange;
 
 /// How much of a plan a comment shows.
@@ -56,6 +57,7 @@ pub(crate) struct Report {
     /// Replies to the latest commands as login and plain text, oldest first.
     pub(crate) replies: Vec<(String, String)>,
     pub(crate) unplanned: Vec<UnplannedDirectory>,
+    pub(crate) import_warnings: Vec<crate::targets::changes::ImportWarning>,
     /// Names of the workspaces that lost their approvals and have none since, each with the reason.
     pub(crate) dropped_approvals: Vec<(String, String)>,
     pub(crate) automation: Automation,
@@ -85,6 +87,11 @@ impl Report {
             || self.rows.iter().any(|row| matches!(row.revert, Some(Revert::Outstanding(_))))
     }
 
+    /// The Atlantis configuration file, if the pull request makes it invalid.
+    pub(crate) fn invalid_file(&self) -> Option<&str> {
+        self.unplanned.iter().find(|one| one.is_atlantis_file()).map(|one| one.directory.as_str())
+    }
+
     /// The number of changed directories that need a plan and cannot have one yet.
     pub(crate) fn unchecked(&self) -> usize {
         let needed = self.unplanned.iter().filter(|one| one.ignored_by.is_none());
@@ -109,7 +116,7 @@ pub(crate) struct Leftover {
     pub(crate) revert: Option<Revert>,
 }
 
-/// Outputs that a plan deletes, and the workspaces that may read them. Neither list is empty.
+/// Outputs that a plan deletes, and the workspaces that may read them. Only a removed stack can have no `names`.
 #[derive(Clone, Debug)]
 pub(crate) struct RemovedOutputs {
     pub(crate) names: Vec<String>,
@@ -180,7 +187,7 @@ pub(crate) struct ReportRow {
     pub(crate) record: Option<Run>,
     /// The last run of a later change that took over, with the number of its pull request.
     pub(crate) later: Option<(Run, Option<i64>)>,
-    /// The other listed applies in the workspace that changed something, failed or were rejected.
+    /// The other listed applies in the workspace that are running, changed something, failed or were rejected.
     pub(crate) earlier: Vec<Run>,
     /// The code that approves or rejects the plan.
     pub(crate) code: Option<String>,
@@ -196,8 +203,7 @@ pub(crate) struct ReportRow {
     /// The findings that have stopped its run, if the comment may show values.
     pub(crate) findings: Vec<crate::formats::gates::Finding>,
     pub(crate) attribution: Attribution,
-    /// Names of unmet approval rules, each with what is missing.
-    pub(crate) missing_approvals: Vec<(String, String)>,
+    pub(crate) missing_approvals: Vec<UnmetRule>,
     /// For each approval that no longer counts, the reason.
     pub(crate) uncounted_approvals: Vec<String>,
     /// The summary of the cost step.
@@ -212,6 +218,16 @@ pub(crate) struct ReportRow {
     pub(crate) effects: Option<Effects>,
     /// The earlier decisions that the plan found. `None` without a plan.
     pub(crate) history: Option<History>,
+}
+
+/// An approval rule that lacks approvals.
+#[derive(Clone, Debug)]
+pub(crate) struct UnmetRule {
+    pub(crate) name: String,
+    pub(crate) counted: i16,
+    pub(crate) needed: i16,
+    /// `None` if the counts say everything.
+    pub(crate) explanation: Option<String>,
 }
 
 /// The users and the other pull requests behind a plan. The field names are those of `sql/attribution.sql`.
@@ -282,6 +298,23 @@ impl ReportRow {
     /// Whether the stack is new, and has neither credentials nor shared secrets.
     pub(crate) fn needs_confirmation(&self) -> bool {
         self.proposal.as_ref().is_some_and(|one| one.is(ProposalKind::Added) && one.shown.is_unconfirmed)
+    }
+
+    /// Whether the current run has failed in a way that missing credentials can explain.
+    pub(crate) fn may_lack_credentials(&self) -> bool {
+        self.needs_confirmation()
+            && self.current().is_some_and(|run| run.status_reason == Some(EndReason::Error))
+            && !(self.is_deferred || self.is_backend_refused() || self.has_notice(MERGE_CONFLICT))
+    }
+
+    /// Whether the stack gets another directory, and not only other settings.
+    pub(crate) fn is_moved(&self) -> bool {
+        self.proposal.iter().flat_map(|one| &one.relocation).any(|to| to.tf_working_dir.is_some())
+    }
+
+    /// Whether the current run has a notice with this code.
+    pub(crate) fn has_notice(&self, code: &str) -> bool {
+        self.notices.notices.iter().any(|notice| notice.code == code)
     }
 
     /// Whether the stack is removed without a destroy. Up to 0.4.0, every removal was.

@@ -6,7 +6,9 @@ use super::{HEAD, change, empty_plan, ended, landed, open, row, run};
 use crate::delivery::pull_requests::commands::HELP;
 use crate::delivery::pull_requests::comment::{self, marker};
 use crate::delivery::pull_requests::directories;
-use crate::delivery::pull_requests::model::{Dependent, Detail, RemovedOutputs, Report, ReportRow};
+use crate::delivery::pull_requests::model::{
+    Dependent, Detail, RemovedOutputs, Report, ReportRow, UnmetRule,
+};
 use crate::delivery::repositories::ApplyMode;
 use crate::delivery::runs::decision::Deviation;
 use crate::delivery::runs::{CarryOver, EndReason, PlanSummary, Run, RunStatus, Waiting};
@@ -20,22 +22,20 @@ use crate::formats::plans::{AttributeChange, RiskClass};
 use crate::targets::changes::{Uncovered, UncoveredKind};
 
 const TYPICAL: &str = "<!-- plumbline:default -->
-### Plumbline `default`: 2 planned, 1 unchanged
+### Plumbline: 2 to add, 1 to destroy
 
-Commit `0123456`. Planned in total: 2 to add, 1 to destroy. Plan code: `ab12`.
+Commit `0123456`. Plan code: `ab12`.
 
 | Workspace | Status | Changes | Risk | Gates | Monthly cost | Approvals |
 | --- | --- | --- | --- | --- | --- | --- |
-| [`db` in `prod`](RUN) | planned | 1 to add, 1 to destroy | **destroys data** | policy: 2 warnings | +12.41 USD | `bob`; 1 rule unmet |
+| [`db` in `prod`](RUN) | planned | 1 to add, 1 to destroy | **destroys data** | policy: 2 warnings | +12.41 USD | `bob`; 1 of 2 for `DBAs` |
 | [`app`](RUN) | planned (provisional) | 1 to add | additive |  |  |  |
-
-- `db` in `prod` does not meet the approval rule `DBAs`: 1 more approval required
 
 No changes: `db` in `staging`.
 
 **Provisional:** the plan may change once an upstream workspace is applied.
 
-<details><summary><code>db</code> in <code>prod</code>: 1 change</summary>
+<details open><summary><code>db</code> in <code>prod</code>: 1 change</summary>
 
 ```diff
 - replace aws_db_instance.main (destroys data)
@@ -45,7 +45,11 @@ No changes: `db` in `staging`.
 
 > Reply to `ada`: Unknown command `aprove`. Comment `plumb help` to list the commands.
 
-**Next:** Comment `plumb approve ab12` to approve these plans.
+**Next:** To approve these plans, comment:
+
+```text
+plumb approve ab12
+```
 ";
 
 fn assert_contains(report: &Report, expected: &[&str]) {
@@ -125,7 +129,8 @@ fn filled_with(text: &str) -> Report {
     let rows = runs.map(|run| {
         let mut row = row(text, Some(run));
         row.workspace.environment = owned();
-        row.missing_approvals = vec![(owned(), owned())];
+        row.missing_approvals =
+            vec![UnmetRule { name: owned(), counted: 0, needed: 1, explanation: Some(owned()) }];
         row.attribution.approvers = vec![(uuid::Uuid::nil().into(), None, Some(owned()))];
         row.completed = vec![owned()];
         row.uncounted_approvals = vec![owned()];
@@ -166,7 +171,8 @@ fn a_typical_comment_lists_the_most_dangerous_workspace_first_and_ends_with_the_
     let url = format!("https://plumbline.test/runs/{}", plan.id);
     let mut db = row("db", Some(plan));
     db.attribution.approvers = vec![(uuid::Uuid::nil().into(), Some("bob".to_owned()), None)];
-    db.missing_approvals = vec![("DBAs".to_owned(), "1 more approval required".to_owned())];
+    db.missing_approvals =
+        vec![UnmetRule { name: "DBAs".to_owned(), counted: 1, needed: 2, explanation: None }];
     db.cost = Some(json!({"currency": "USD", "delta": "12.412", "unpriced": 0}));
     db.changes = vec![change("replace", "aws_db_instance.main")];
     db.changes[0].risk = vec![RiskClass::StatefulDestroy, RiskClass::Replace];
@@ -179,6 +185,17 @@ fn a_typical_comment_lists_the_most_dangerous_workspace_first_and_ends_with_the_
     report.replies = vec![("ada".to_owned(), reply.to_owned())];
 
     assert_eq!(render(&report), TYPICAL.replace("RUN", &url));
+}
+
+#[test]
+fn the_headline_has_a_failure_before_the_totals_and_any_business_unit_but_the_default() {
+    let failed = Run { plan_summary: None, ..ended(RunStatus::Failed, EndReason::Error, "") };
+    let rows = vec![row("a", Some(run(RunStatus::Planned))), row("b", Some(failed))];
+    let report = Report { unit_slug: "pay".to_owned(), ..open(rows) };
+    assert_contains(
+        &report,
+        &["### Plumbline `pay`: 1 failed, 1 planned (1 to add)\n", ") | ❌ **failed** |"],
+    );
 }
 
 #[test]
@@ -200,9 +217,12 @@ fn hostile_text_in_every_field_stays_text() {
         assert!(!outside.contains("evil") && !outside.contains("123"), "{outside}");
         assert_eq!(outside.matches("</details>").count(), 1, "{comment}");
         assert_eq!(comment.rfind(&marker("default")), Some(0));
-        assert_eq!(comment.matches("```").count(), 2, "{comment}");
+        assert_eq!(comment.matches("```").count(), 4, "{comment}");
         assert_eq!(comment.lines().count(), benign.lines().count(), "{comment}");
-        assert!(comment.chars().all(|c| matches!(c, '\n' | ' '..='~' | '…' | '¦' | '\u{fffd}')), "{comment}");
+        assert!(
+            comment.chars().all(|c| matches!(c, '\n' | ' '..='~' | '…' | '¦' | '❌' | '\u{fffd}')),
+            "{comment}"
+        );
         assert!(comment.lines().all(|line| !line.trim_start().starts_with('/')), "{comment}");
         let mut table = comment.lines().filter(|line| line.starts_with('|'));
         assert!(table.all(|line| line.matches('|').count() == 8), "{comment}");
@@ -216,14 +236,17 @@ fn each_detail_level_shows_only_what_its_readers_may_see() {
     report.pull.head_sha = HEAD.to_owned();
     for row in &mut report.rows {
         (row.workspace.name, row.workspace.environment) = ("a".to_owned(), "b".to_owned());
-        row.missing_approvals[0].1 = "1 more approval required".to_owned();
+        row.missing_approvals[0].explanation = Some("too few users can approve".to_owned());
     }
     report.rows.push(row("c", Some(ended(RunStatus::Failed, EndReason::Error, "from a log"))));
     report.rows.push(row(
         "d",
         Some(ended(RunStatus::Failed, EndReason::Error, "the pull request conflicts with main")),
     ));
-    assert_contains(&report, &["from a log", r#"private.text = "private.text" -> ["private.text"]"#]);
+    assert_contains(
+        &report,
+        &["from a log", "\n-     private.text = \"private.text\"\n+     private.text = [\"private.text\"]\n"],
+    );
 
     report.detail = Detail::Addresses;
     assert_contains(
@@ -246,7 +269,7 @@ fn a_large_report_loses_details_and_then_rows_but_never_its_totals_or_next_step(
     for (count, omission) in [(100, "Some changes did not fit"), (5_000, "more workspaces did not fit")] {
         let comment = render(&open((0..count).map(distinct).collect()));
         assert!(comment.len() <= 60_000, "{}", comment.len());
-        assert!(comment.contains(omission) && comment.contains(&format!("in total: {count} to add.")));
+        assert!(comment.contains(omission) && comment.contains(&format!(": {count} to add\n")));
         assert_eq!(comment.contains("<details>"), count == 100);
         assert!(comment.ends_with("**Next:** Merge when ready.\n"));
     }
@@ -268,14 +291,14 @@ fn a_merged_pull_request_reports_its_apply_runs() {
     report.code = Some("ab12".to_owned());
     let expected = [
         "2 awaiting approval, 1 applied, 1 unchanged",
-        "`b` differs from the approved plan in `state`, `aws_vpc.main`",
+        "`b` differs from the approved plan in its state, `aws_vpc.main`",
         "`c` did not keep its approval: the approval expired",
         "Nothing to apply: `d`.",
-        "comment `plumb approve ab12` to apply, or `plumb reject ab12`",
+        "\nplumb approve ab12\n```\n\nOtherwise, comment `plumb reject ab12`.\n",
     ];
     assert_contains(&report, &expected);
     report.detail = Detail::Counts;
-    assert_contains(&report, &["in `state`, 1 more item"]);
+    assert_contains(&report, &["in its state, 1 more item"]);
     report.is_landed = false;
     assert_contains(&report, &[") | waiting |"]);
 }
@@ -285,7 +308,7 @@ fn the_next_step_matches_the_pull_request() {
     let mut fork = open(vec![row("a", None)]);
     fork.pull.is_fork = true;
     fork.pull.notice = Some(format!("Comment plumb plan {HEAD}."));
-    let (notice, command) = (format!("Comment plumb plan `{HEAD}`."), format!("`plumb plan {HEAD}`"));
+    let (notice, command) = (format!("Comment plumb plan `{HEAD}`."), format!("\nplumb plan {HEAD}\n"));
     assert_contains(&fork, &["| Workspace | Status |\n", "| not planned |", &notice, &command]);
 
     let mut report = open(vec![row("a", Some(run(RunStatus::Planned))), row("b", None)]);
@@ -293,11 +316,11 @@ fn the_next_step_matches_the_pull_request() {
     report.rows[0].workspace.apply_mode = ApplyMode::BeforeMerge;
     report.rows[0].workspace.is_outdated = true;
     report.rows[1].workspace.is_removed = true;
-    assert_contains(&report, &["**Next:** Comment `plumb plan` to start planning.\n", "| removed |"]);
+    assert_contains(&report, &["To start planning, comment:\n\n```text\nplumb plan\n", "| removed |"]);
     report.rows[0].is_replanned = true;
     assert_contains(&report, &["**Next:** Wait for the new plans, which start automatically.\n"]);
     (report.rows[0].is_replanned, report.rows[0].workspace.is_outdated) = (false, false);
-    assert_contains(&report, &["**Next:** Comment `plumb apply ab12` to apply before merging.\n"]);
+    assert_contains(&report, &["To apply before merging, comment:\n\n```text\nplumb apply ab12\n"]);
 
     report.pull.status = PullRequestStatus::Closed;
     assert_contains(&report, &["Closed without merging", "**Next:** Reopen"]);
@@ -325,7 +348,7 @@ fn a_suggested_command_repeats_no_shell_syntax_from_a_path() {
     let unplanned = vec![directories::uncovered(&found)];
     let report = Report { unplanned, ..open(Vec::new()) };
     assert_contains(&report, &["`plumb repo rule set DIRECTORY --ignore`"]);
-    assert_eq!(render(&report).matches("touch").count(), 1);
+    assert!(render(&report).split('`').all(|span| !span.starts_with("plumb") || !span.contains("touch")));
 }
 
 #[test]

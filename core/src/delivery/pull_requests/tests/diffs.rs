@@ -28,7 +28,7 @@ fn update(before: impl Into<Value>, after: impl Into<Value>) -> Value {
 fn details(rows: Vec<ReportRow>) -> (String, bool) {
     let comment = comment::render(&Report { detail: Detail::Diffs, ..open(rows) });
     let text = &comment.text;
-    (text[text.find("<details>").unwrap()..text.rfind("</details>").unwrap()].to_owned(), comment.is_cut)
+    (text[text.find("<details").unwrap()..text.rfind("</details>").unwrap()].to_owned(), comment.is_cut)
 }
 
 fn whole(rows: Vec<ReportRow>) -> String {
@@ -52,7 +52,7 @@ fn the_end_of_a_long_value_path_and_address_is_shown() {
     );
 
     (row.changes[0].address, row.changes[0].attributes[0].path) = (ranges.clone(), ranges.clone());
-    assert_eq!(whole(vec![row]).matches(&ranges).count(), 2);
+    assert_eq!(whole(vec![row]).matches(&ranges).count(), 3);
 }
 
 #[test]
@@ -63,6 +63,14 @@ fn a_new_document_is_shown_line_by_line_unless_it_is_sensitive() {
     change["after_sensitive"] = json!({ "input": true });
     let text = whole(vec![planned("a", &change)]);
     assert!(text.contains("input = (sensitive value)") && !text.contains("s3"), "{text}");
+}
+
+#[test]
+fn only_a_short_diff_is_unfolded() {
+    for (lines, tag) in [(3, "<details open>"), (40, "<details>")] {
+        let text = whole(vec![planned("a", &update(Value::Null, "line\n".repeat(lines)))]);
+        assert!(text.starts_with(tag), "{text}");
+    }
 }
 
 #[test]
@@ -78,20 +86,23 @@ fn escaping_keeps_different_texts_different() {
 #[test]
 fn equal_changes_share_a_block_that_names_their_workspaces() {
     let text = whole(ten(|_| update("v1", "v2")));
-    assert_eq!((text.matches("<code>prod-app").count(), text.matches("input").count()), (10, 1));
+    assert_eq!((text.matches("<code>prod-app").count(), text.matches("input").count()), (10, 2));
     assert!(text.contains(": 1 change each</summary>") && text.len() < 400, "{text}");
 }
 
 #[test]
 fn values_that_differ_only_in_the_workspace_name_are_shown_once() {
     let text = whole(ten(|name| update(format!("{name}-v1"), format!("{name}-v2"))));
-    assert!(text.contains(r#""‹workspace name›-v1" -> "‹workspace name›-v2""#) && text.len() < 500, "{text}");
+    assert!(
+        text.contains("\"‹workspace name›-v1\"\n+     input = \"‹workspace name›-v2\"") && text.len() < 500,
+        "{text}"
+    );
 }
 
 #[test]
 fn a_workspace_with_another_value_is_listed_with_it() {
     let text = whole(ten(|name| update("v1", if name == "prod-app7" { "v3" } else { "v2" })));
-    assert!(text.contains("#   prod-app7:\n!     input = \"v1\" -> \"v3\"\n"), "{text}");
+    assert!(text.contains("#   prod-app7:\n-     input = \"v1\"\n+     input = \"v3\"\n"), "{text}");
     assert!(text.contains("with different values") && text.matches("v2").count() == 1, "{text}");
 }
 
@@ -107,7 +118,7 @@ fn incomplete_changes_are_never_grouped_and_make_the_comment_cut() {
         let mut rows = ten(|_| update("v1", "v2"));
         rows.iter_mut().for_each(omit);
         let (text, is_cut) = details(rows);
-        assert!(is_cut && text.matches("<details>").count() == 10, "{text}");
+        assert!(is_cut && text.matches("</summary>").count() == 10, "{text}");
     }
 }
 
@@ -141,7 +152,7 @@ fn a_long_value_that_becomes_unknown_does_not_fill_the_comment() {
     let mut change = update("x".repeat(30_000), Value::Null);
     change["after_unknown"] = json!({ "input": true });
     let text = whole(vec![planned("a", &change)]);
-    assert!(text.len() < 400 && text.contains("… -> (known after apply)"), "{text}");
+    assert!(text.len() < 400 && text.contains("…\n+     input = (known after apply)"), "{text}");
 }
 
 #[test]

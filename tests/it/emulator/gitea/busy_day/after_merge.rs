@@ -39,7 +39,7 @@ pub(super) async fn three_in_one_workspace(day: &Day<'_>) {
     pulls[0].finish(1).await;
     for (earlier, pull) in pulls.iter().zip(&pulls[1..]) {
         pull.shows(&["**same resource changes**", "after the apply of", &earlier.to_string(), APPROVE]).await;
-        pull.finish(2).await.has(&["1 applied", "in total: 1 to add."]);
+        pull.finish(2).await.has(&["1 applied (1 to add)"]);
     }
 }
 
@@ -67,7 +67,7 @@ pub(super) async fn rebase_over_a_bot(day: &Day<'_>) {
     let (old, path) = (pull.head().await, format!("/pulls/{}/update?style=rebase", pull.number));
     day.repository.send(ALICE, Method::POST, &path, Value::Null).await;
     let head = pull.wait("the rebase", async || Some(pull.head().await).filter(|head| *head != old)).await;
-    let rebased = pull.shows(&[&head[..7], "1 planned", MERGE]).await;
+    let rebased = pull.shows(&[&head[..7], "| planned", MERGE]).await;
     rebased.has(&["`bob`"]).lacks(&["Approvals dropped", approved.link("prod-rebase")]);
 
     // No step asks for this plan. It keeps the approval too.

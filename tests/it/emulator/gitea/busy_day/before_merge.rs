@@ -50,7 +50,7 @@ pub(super) async fn dependent_workspace(day: &Day<'_>) {
     let upstream = day.write(OUTPUTS, &three).await;
     upstream.follow_until(DECIDE).await.has(&["[`prod-db` (dependent)](", "terraform_data.db"]);
     // The run of the automatic merge may still be planning.
-    upstream.shows(&[": 1 applied; dependents: 1 awaiting approval"]).await;
+    upstream.shows(&[": 1 applied (", "; dependents: 1 awaiting approval"]).await;
     upstream.finish(2).await.has(&["dependents: 1 applied"]);
 }
 
@@ -90,7 +90,7 @@ pub(super) async fn branch_protection(day: &Day<'_>) {
     blocked.has(&["1 of the 2 approvals"]).lacks(&["optional/lint"]);
 
     day.repository.comment(ALICE, pull.number, blocked.offer("apply")).await;
-    pull.shows(&["Reply to `alice`: This pull request cannot be applied", "1 planned"]).await;
+    pull.shows(&["Reply to `alice`: This pull request cannot be applied", "| planned"]).await;
 
     pull.review(CAROL).await;
     pull.shows(&[APPLY]).await;

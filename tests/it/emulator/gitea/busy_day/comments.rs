@@ -15,7 +15,7 @@ pub(super) async fn first_pull_request(day: &Day<'_>) {
     let planned = pull.follow_until(APPROVE).await;
     let applied = pull.finish(1).await;
     eprintln!("After the plan:\n{}\nAfter the apply:\n{}", planned.0, applied.0);
-    planned.has(&["1 planned", "1 to add", "terraform_data.logs"]);
+    planned.has(&["| planned", "1 to add", "terraform_data.logs"]);
     applied.has(&["1 applied", "1 to add", "terraform_data.logs", "`bob`"]);
 }
 
@@ -23,7 +23,7 @@ pub(super) async fn module_change(day: &Day<'_>) {
     let code = resource("logs", "{ bucket = \"${var.name}-logs\", retention_days = 30 }");
     let pull = day.write("modules/service/logs.tf", &code).await;
     let planned = pull.follow_until(APPROVE).await;
-    let approve = planned.has(&["10 planned"]).offer("approve");
+    let approve = planned.has(&[": 10 to add\n"]).offer("approve");
     for (selection, count) in [("-d dev/*", 3), ("-p prod-svc3 -p prod-svc4", 5)] {
         pull.command(BOB, &format!("{approve} {selection}")).await;
         let text = pull.shows(&["`bob`"]).await.0;
@@ -38,11 +38,11 @@ pub(super) async fn module_change(day: &Day<'_>) {
     other.finish(0).await.has(&["3 applied", "auto-apply rule"]);
 
     let replanned = pull.shows(&[&format!("after the apply of {other}"), APPROVE]).await;
-    replanned.lacks(&["unmet", planned.link("dev-svc0")]);
+    replanned.lacks(&["0 of ", planned.link("dev-svc0")]);
     replanned.has(&Vec::from_iter((3..10).map(|at| planned.link(&format!("prod-svc{at}")))));
     let applied = pull.finish(2).await;
 
-    assert_eq!(planned.0.matches("does not meet").count(), 1, "{}", planned.0);
+    assert_eq!(planned.0.matches("| 0 of ").count(), 1, "{}", planned.0);
     for text in [&planned.0, &applied.has(&["10 applied"]).0] {
         eprintln!("The comment of ten workspaces has {} bytes.", text.len());
         assert!(text.len() < MODULE_COMMENT_BYTES_MAX, "{text}");

@@ -14,11 +14,11 @@ use serde_json::Value;
 use super::{CAROL, Day, UNLINKED, resource};
 
 pub(super) const APPROVE: &str = "Approve these plans with a review";
-pub(super) const APPLY: &str = "to apply before merging";
+pub(super) const APPLY: &str = "To apply before merging";
 pub(super) const MERGE: &str = "Merge to apply the approved plans";
-pub(super) const DECIDE: &str = "then comment `plumb approve";
-pub(super) const RETRY: &str = "`plumb retry`";
-pub(super) const CHOOSE: &str = "`plumb keep ";
+pub(super) const DECIDE: &str = "To apply, comment";
+pub(super) const RETRY: &str = "\nplumb retry\n";
+pub(super) const CHOOSE: &str = "\nplumb keep ";
 pub(super) const READY: &str = "Merge when ready";
 const DONE: &str = "Nothing left to do";
 const WAITS: [&str; 3] = ["Wait ", "Everything is applied", "The automatic merge has not happened yet"];
@@ -188,10 +188,10 @@ impl Pull<'_> {
     async fn act(&self, comment: &Comment, goal: &str) {
         let next = comment.next();
         eprintln!("{self}: {next}");
-        let approver = if comment.0.contains("`bob`; 1 rule unmet") { CAROL } else { BOB };
+        let approver = if comment.0.contains("`bob`; 1 of 2") { CAROL } else { BOB };
         let needs_review = next.contains(APPROVE) || next.contains("it has no approval of its current head");
         self.approvals
-            .set(self.approvals.get() + usize::from(needs_review || next.contains("`plumb approve ")));
+            .set(self.approvals.get() + usize::from(needs_review || next.contains("\nplumb approve ")));
         if needs_review {
             self.review(approver).await;
             let mentions = |comment: &Comment| comment.0.matches(approver).count();
@@ -227,7 +227,7 @@ impl Comment {
 
     /// The command with this verb in the next step.
     pub(super) fn offer(&self, verb: &str) -> &str {
-        self.next().split('`').find(|span| span.starts_with(&format!("plumb {verb}"))).expect(&self.0)
+        self.next().lines().find(|line| line.starts_with(&format!("plumb {verb}"))).expect(&self.0)
     }
 
     /// The Markdown link to a workspace's run.

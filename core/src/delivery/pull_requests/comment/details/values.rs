@@ -84,18 +84,15 @@ fn attribute(name: &str, stored: &AttributeChange) -> String {
     let unknown = attribute.known_after_apply.then(|| "(known after apply)".to_owned());
     let after = unknown.or_else(|| attribute.after.as_ref().map(show));
     let (sign, value) = match (attribute.before.as_ref().map(show), after) {
-        // There is nothing to compare the old value with.
-        (Some(before), Some(after)) if attribute.known_after_apply => {
-            ('!', format!(" = {} -> {after}", line(&before, REPLACED_CHARS_MAX)))
+        // Gitea colors only `-` and `+`. One above the other, the values also line up at their first difference.
+        (Some(before), Some(after)) if attribute.lines.is_empty() => {
+            // An unknown value leaves nothing to compare the old one with.
+            let before = if attribute.known_after_apply { line(&before, REPLACED_CHARS_MAX) } else { before };
+            return format!("-     {path} = {before}\n+     {path} = {after}{remark}\n");
         }
-        // One above the other, excerpts line up at their first difference.
-        (Some(before), Some(after)) if attribute.is_excerpt() => {
-            return format!("!     {path}:{remark}\n-       {before}\n+       {after}\n");
-        }
-        (Some(before), Some(after)) => ('!', format!(" = {before} -> {after}")),
         (Some(before), None) => ('-', format!(" = {before}")),
         (None, Some(after)) => ('+', format!(" = {after}")),
-        (None, None) => ('!', String::new()),
+        _ => ('!', String::new()),
     };
     let lines: String = attribute.lines.iter().map(|line| diff_line(line)).collect();
     format!("{sign}     {path}{}{remark}\n{lines}", if lines.is_empty() { &value } else { ":" })

@@ -8,8 +8,9 @@ use crate::delivery::pull_requests::comment::{MESSAGE_CHARS_MAX, groups, proposa
 use crate::delivery::pull_requests::model::{Detail, ProposalKind, PullRequestRunRole as Role, Report};
 use crate::delivery::repositories::ApplyMode;
 use crate::delivery::runs::decision::Objection;
+use crate::formats::actions::{Action, Subject};
 use crate::formats::forges::PullRequestStatus;
-use crate::formats::notices::{MERGE_CONFLICT, PREVENT_DESTROY, UNADOPTED_STATE};
+use crate::formats::notices::{DESTROY_NOT_ALLOWED, MERGE_CONFLICT, PREVENT_DESTROY, UNADOPTED_STATE};
 
 const ITEM_CHARS_MAX: usize = 200;
 const NAMES_MAX: usize = 5;
@@ -126,6 +127,11 @@ fn recovery(report: &Report, entry: &Entry<'_>, plan: &str) -> String {
             if row.workspace.is_removed { "Once" } else { "Correct it in the code. Or, once" },
             if is_open { plan } else { &retry }
         ),
+        _ if is_open && !report.pull.is_fork && row.has_notice(DESTROY_NOT_ALLOWED) => {
+            let subject = Subject { is_in_pull_request: true, ..Subject::workspace(entry.argument()) };
+            let allow = command_block(&Action::AllowDestroy.command(&subject));
+            format!("Push a fix, or if the deletions of {name} are intended, comment{allow}")
+        }
         _ if is_open && report.pull.is_fork => format!("Push a fix, or comment{plan}"),
         // It runs the code from before the removal, which no push changes.
         _ if row.workspace.is_removed => {

@@ -7,7 +7,7 @@ use crate::delivery::pull_requests::model::{Detail, ReportRow};
 use crate::delivery::pull_requests::store;
 use crate::delivery::runs::{self, EndReason, RunError, RunStatus, plans};
 use crate::formats::ids::{PullRequestId, RunId};
-use crate::formats::notices::{Notices, OUTDATED_BASE_CODE};
+use crate::formats::notices::{NEW_STATE, Notices, OUTDATED_BASE_CODE};
 use crate::platform::db::Query;
 
 /// Workspaces whose changes are read: as many as are planned automatically.
@@ -32,6 +32,9 @@ pub(super) async fn add_notices(
         row.notices
             .notices
             .retain(|notice| notice.code != OUTDATED_BASE_CODE || !(is_held || notice.is_error()));
+        if row.current().is_some_and(|run| run.approved_at.is_some()) {
+            row.notices.notices.retain(|notice| notice.code != NEW_STATE);
+        }
     }
     Ok(())
 }

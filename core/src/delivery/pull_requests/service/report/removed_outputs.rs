@@ -11,7 +11,7 @@ use crate::formats::ids::{PullRequestId, RunId};
 
 /// Sets `removed_outputs`.
 pub(super) async fn mark(deps: &Deps, id: PullRequestId, rows: &mut [ReportRow]) -> Result<(), RunError> {
-    let changing = rows.iter().filter(|row| output_plan(row).is_some());
+    let changing = rows.iter().filter(|row| row.workspace.is_removed || output_plan(row).is_some());
     let changing = Vec::from_iter(changing.map(|row| row.workspace.workspace_id));
     if changing.is_empty() {
         return Ok(());
@@ -22,9 +22,13 @@ pub(super) async fn mark(deps: &Deps, id: PullRequestId, rows: &mut [ReportRow])
         let dependents = Vec::from_iter(
             own.map(|pair| Dependent { name: pair.name.clone(), is_affected: pair.is_affected }),
         );
-        let Some(plan) = output_plan(row).filter(|_| !dependents.is_empty()) else { continue };
-        let names = plans::deleted_outputs(deps, plan).await?;
-        row.removed_outputs = (!names.is_empty()).then_some(RemovedOutputs { names, dependents });
+        let names = match output_plan(row) {
+            _ if dependents.is_empty() => continue,
+            Some(plan) => plans::deleted_outputs(deps, plan).await?,
+            None => Vec::new(),
+        };
+        let is_notable = row.workspace.is_removed || !names.is_empty();
+        row.removed_outputs = is_notable.then_some(RemovedOutputs { names, dependents });
     }
     Ok(())
 }

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use crate::Deps;
 use crate::delivery::approval_rules::RuleStanding;
 use crate::delivery::pull_requests::model::{
-    Detail, Listed, PullRequest, PullRequestRunRole as Role, PullRequestWorkspace, ReportRow,
+    Detail, Listed, PullRequest, PullRequestRunRole as Role, PullRequestWorkspace, ReportRow, UnmetRule,
 };
 use crate::delivery::pull_requests::service::shared::snapshot::Snapshot;
 use crate::delivery::pull_requests::{freshness, store};
@@ -104,6 +104,7 @@ fn own(snapshot: &Snapshot, pull: &PullRequest, workspace: &PullRequestWorkspace
 
     let is_notable = |run: &&Run| match run.status {
         RunStatus::Applied => has_changes(run),
+        RunStatus::Applying => is_open,
         RunStatus::Failed => run.status_reason != Some(EndReason::Superseded),
         _ => run.status_reason == Some(EndReason::Rejected),
     };
@@ -159,22 +160,27 @@ pub(super) async fn add_decisions(
                 .approvers
                 .retain(|(user, ..)| tally.uncounted.iter().all(|(vote, _)| vote.user_id != *user));
             row.uncounted_approvals = tally.uncounted.into_iter().map(|(_, reason)| reason).collect();
-            row.missing_approvals =
-                tally.rules.into_iter().filter_map(|rule| missing(rule, detail)).collect();
+            let unmet = |rule| unmet(rule, detail, tally.has_unknown_author);
+            row.missing_approvals = tally.rules.into_iter().filter_map(unmet).collect();
         }
         row.is_retryable = row.current().is_some_and(|run| snapshot.is_retryable(run, row.obstacle.as_ref()));
     }
     Ok(())
 }
 
-/// The name of an unmet rule, and what it lacks. Public comments name no teams.
-fn missing(rule: RuleStanding, detail: Detail) -> Option<(String, String)> {
+/// `None` if the rule is met. Public comments name no teams.
+fn unmet(rule: RuleStanding, detail: Detail, has_unknown_author: bool) -> Option<UnmetRule> {
     let (missing, is_public) = (rule.state.missing?, detail == Detail::Counts);
-    let text = match rule.obstacle {
-        Some(_) if is_public => "too few users can approve".to_owned(),
-        Some(obstacle) => format!("{missing}; it cannot be met: {obstacle}"),
-        None if is_public && !rule.teams.is_empty() => "an approval from a team is required".to_owned(),
-        None => missing,
+    let explanation = match rule.obstacle {
+        Some(_) if is_public => Some("too few users can approve".to_owned()),
+        Some(obstacle) => Some(format!("{missing}; it cannot be met: {obstacle}")),
+        None if is_public && !rule.teams.is_empty() => Some("an approval from a team is required".to_owned()),
+        None => (has_unknown_author || !rule.teams.is_empty() || !rule.users.is_empty()).then_some(missing),
     };
-    Some((rule.state.name, text))
+    Some(UnmetRule {
+        name: rule.state.name,
+        counted: rule.state.counted,
+        needed: rule.state.needed,
+        explanation,
+    })
 }

@@ -16,23 +16,23 @@ pub(super) async fn new_environment(estate: &Estate<'_>) {
     let files =
         [("api/env/staging.tfvars", Some("size = 2\n")), ("api/backends/staging.tfbackend", Some(&address))];
     let pull = day.open(ALICE, &files).await;
-    let failed = pull.follow_until("`plumb confirm").await;
-    failed.has(&[
-        "1 failed",
+    let waiting = pull.follow_until("\nplumb confirm").await;
+    waiting.has(&[
+        "1 awaiting confirmation",
         "requires auth",
         "**new stack**",
         "`env/common.tfvars`",
         "`backends/staging.tfbackend`",
     ]);
-    pull.plan_status_is(StatusState::Failure).await;
+    pull.plan_status_is(StatusState::Pending).await;
 
-    let confirm = failed.offer("confirm").replace("WORKSPACE", "api-prod").replace("ENVIRONMENT", "staging");
+    let confirm = waiting.offer("confirm").replace("WORKSPACE", "api-prod").replace("ENVIRONMENT", "staging");
     day.repository.comment(ALICE, pull.number, &confirm).await;
     pull.wait("the refusal", async || pull.find("Only an admin").await).await;
     pull.command(CAROL, &confirm).await;
 
     let approved = pull.follow_until(estate.last_step()).await;
-    approved.has(&["1 planned", "10.0.0.0/8"]).lacks(&["0.0.0.0/0", "has no credentials", PASSWORD]);
+    approved.has(&["| planned", "10.0.0.0/8"]).lacks(&["0.0.0.0/0", "has no credentials", PASSWORD]);
     assert_eq!(backends.resources("api-staging"), None);
     pull.finish(1).await.has(&["Merged as", "1 applied"]);
 }
