@@ -19,6 +19,7 @@ use crate::formats::runs::RunOptions;
 use crate::platform::access::Actor;
 use crate::platform::audit::{Action, Entry};
 use crate::platform::db::{DbError, Tx};
+use crate::targets::changes::Relocation;
 use crate::targets::forges::ForgePullRequest;
 
 /// One sync's transaction, with the pull request, its workspaces and its runs locked.
@@ -141,6 +142,10 @@ impl Session<'_, '_> {
                 self.workspaces.iter().find(|one| one.id == workspace_id).and_then(dependencies::initial_hold)
             }
         };
+        // A push can rename a new stack, so its runs record the directory that their commit has.
+        let new_stack = proposal.filter(|one| one.stack.is_some());
+        let pinned = new_stack
+            .map(|one| Relocation { tf_working_dir: Some(one.code_dir.clone()), ..Relocation::default() });
         GitRun {
             id: self.deps.ids.mint(),
             workspace_id,
@@ -156,7 +161,7 @@ impl Session<'_, '_> {
             allow_destroy: options.allow_destroy || is_destroy,
             plans_destroy,
             options: RunOptions { replace: options.replace.clone(), ..RunOptions::default() },
-            relocation: proposal.and_then(|one| one.relocation.clone()),
+            relocation: pinned.or_else(|| proposal?.relocation.clone()),
             authors: vec![format!("account/{}", account_key(&self.repository.key, pull.author.id))],
             hold_reason: hold.filter(|_| command.mutates()),
             replaces: None,
