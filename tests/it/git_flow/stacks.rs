@@ -2,6 +2,7 @@
 
 mod added;
 mod moved;
+mod next_steps;
 mod removed;
 
 use plumbline_core::platform::access::Role;

@@ -101,6 +101,13 @@ impl Hosted {
         model.commit(pusher, branch, &parent, files)
     }
 
+    /// Replaces a branch with one commit on top of the default branch.
+    pub fn rebase(&self, pusher: &str, branch: &str, files: &Files<'_>) {
+        let mut model = self.model();
+        let parent = model.branches[super::MAIN].clone();
+        model.commit(pusher, branch, &parent, files);
+    }
+
     /// The files of a commit by path, after merging it into `base` if that is given.
     pub fn files(&self, commit: &str, base: Option<&str>) -> BTreeMap<String, String> {
         let model = self.model();
