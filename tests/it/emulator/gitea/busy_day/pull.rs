@@ -227,7 +227,7 @@ impl Comment {
 
     /// The command with this verb in the next step.
     pub(super) fn offer(&self, verb: &str) -> &str {
-        self.next().lines().find(|line| line.starts_with(&format!("plumb {verb}"))).expect(&self.0)
+        self.next().split(['`', '\n']).find(|span| span.starts_with(&format!("plumb {verb}"))).expect(&self.0)
     }
 
     /// The Markdown link to a workspace's run.
