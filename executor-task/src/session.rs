@@ -273,7 +273,8 @@ impl Session {
 
     /// What the commands in remedies refer to.
     pub(crate) fn subject(&self) -> Subject {
-        Subject::workspace(self.workspace_argument()).in_run(self.bundle.run_id, self.bundle.merge.is_some())
+        let in_pull_request = self.bundle.merge.is_some().then_some(self.bundle.workspace_id);
+        Subject::workspace(self.workspace_argument()).in_run(self.bundle.run_id, in_pull_request)
     }
 
     /// Makes directories that no earlier call has seen.

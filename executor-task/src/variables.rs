@@ -173,8 +173,6 @@ fn declared(session: &Session, tool: &str, directory: &Path) -> Option<BTreeSet<
     module.unreadable.is_empty().then_some(module.variables)
 }
 
-/// Notice code of a variable that has no effect.
-
 /// Warns of variables of the run or its workspace that have no effect.
 fn warn_of_unused(bundle: &Bundle, is_declared: impl Fn(&str) -> bool, log: &Log) {
     for Variable { key, .. } in

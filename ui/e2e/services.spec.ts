@@ -24,7 +24,15 @@ function editResponses<Body>(page: Page, url: string | RegExp, edit: (body: Body
 const DOWN_REASON = `StatefulSet cache has 0 of 1 ready replicas ${MARKUP}`;
 const DOWN = {
   health: "down",
-  attention: [{ code: "down", summary: DOWN_REASON, remedy: "Run `plumb instance retry`.", advice: "To install it again, retry.", action: { kind: "change_instance", instance: "cache", operations: ["retry"], arguments: [] } }],
+  attention: [
+    {
+      code: "down",
+      summary: DOWN_REASON,
+      remedy: "Run `plumb instance retry`.",
+      advice: "To install it again, retry.",
+      action: { kind: "change_instance", instance: "cache", operations: ["retry"], arguments: [] },
+    },
+  ],
   actions: ["retry", "delete"],
 } satisfies Partial<Schemas["Instance"]>;
 

@@ -134,9 +134,6 @@ pub enum RunCommand {
         /// Use the original run's commit (default: the latest commit on its branch).
         #[arg(long)]
         same_commit: bool,
-        /// Confirm that the plan's deletions are intended, for policies that block them otherwise.
-        #[arg(long)]
-        allow_destroy: bool,
         /// Print the new run and exit without waiting for it.
         #[arg(long)]
         no_wait: bool,
@@ -211,6 +208,30 @@ pub struct ListArgs {
     page: PageArgs,
 }
 
+#[derive(Subcommand)]
+pub(crate) enum Added {
+    Repeat {
+        /// ID or short ID of the finished run.
+        run: Uuid,
+        /// Use the original run's commit (default: the latest commit on its branch).
+        #[arg(long)]
+        same_commit: bool,
+        /// Confirm that the plan's deletions are intended, for policies that block them otherwise.
+        #[arg(long)]
+        allow_destroy: bool,
+        /// Print the new run and exit without waiting for it.
+        #[arg(long)]
+        no_wait: bool,
+    },
+}
+
+pub(crate) async fn repeat(app: &App, command: Added) -> anyhow::Result<Outcome> {
+    let Added::Repeat { run, same_commit, allow_destroy, no_wait } = command;
+    let fields = json!({ "at_same_commit": same_commit, "allow_destroy": allow_destroy.then_some(true) });
+    let call = app.client.call(routes::REPEAT_RUN, [&run.to_string()]).fields(fields).creates(None);
+    trigger::started(app, &call.send().await?, no_wait).await
+}
+
 /// Runs one of them.
 pub async fn run(app: &App, command: RunCommand) -> anyhow::Result<Outcome> {
     match command {
@@ -241,13 +262,8 @@ pub async fn run(app: &App, command: RunCommand) -> anyhow::Result<Outcome> {
             let call = app.client.call(routes::PROMOTE_RUN, [&run.to_string()]).body(json!({}));
             trigger::started(app, &call.creates(None).send().await?, no_wait).await
         }
-        RunCommand::Repeat { run, same_commit, allow_destroy, no_wait } => {
-            let mut body = json!({ "at_same_commit": same_commit });
-            if allow_destroy {
-                body["allow_destroy"] = true.into();
-            }
-            let call = app.client.call(routes::REPEAT_RUN, [&run.to_string()]).body(body).creates(None);
-            trigger::started(app, &call.send().await?, no_wait).await
+        RunCommand::Repeat { run, same_commit, no_wait } => {
+            repeat(app, Added::Repeat { run, same_commit, allow_destroy: false, no_wait }).await
         }
         RunCommand::Variables { run } => {
             let variables = app.client.call(routes::LIST_RUN_VARIABLES, [&run.to_string()]).send().await?;

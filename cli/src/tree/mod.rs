@@ -53,6 +53,8 @@ enum Command {
     #[command(subcommand)]
     Audit(Extended<commands::audit::AuditCommand, Audit>),
     #[command(subcommand)]
+    Run(Extended<runs::RunCommand, runs::Added>),
+    #[command(subcommand)]
     Drift(Extended<drift::DriftCommand, Drift>),
     #[command(subcommand)]
     Repo(Extended<repositories::RepoCommand, repositories::rules::RuleExtension>),
@@ -218,6 +220,8 @@ impl Command {
             }
             Self::Var(Released(command)) => variables::run(app, command).await,
             Self::Var(Added(command)) => variables::import::run(app, command).await,
+            Self::Run(Released(command)) => Box::pin(runs::run(app, command)).await,
+            Self::Run(Added(command)) => Box::pin(runs::repeat(app, command)).await,
             Self::Drift(Released(command)) => drift::run(app, command).await,
             Self::Drift(Added(Drift::Repairs(command))) => drift::repairs::run(app, command).await,
             Self::Drift(Added(Drift::Additions(command))) => drift::additions::run(app, command).await,

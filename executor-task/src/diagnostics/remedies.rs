@@ -1,6 +1,6 @@
 //! What to do in Plumbline about a Terraform error whose own advice is missing or meant for a terminal.
 
-use plumbline_formats::actions::{Action, VariableChange};
+use plumbline_formats::actions::{Action, RemedyVariable};
 use plumbline_formats::notices::{
     DECRYPTION_FAILED, MISSING_AWS_PROFILE, Notice, PROVIDER_KILLED, SHARED_OUTPUTS_WITHHELD,
 };
@@ -43,7 +43,7 @@ fn credentials(notice: Notice) -> Notice {
     let advice = "Check the cloud account that is linked to the workspace, or link one. A provider can also read credentials \
                   from secret environment variables.";
     let variable =
-        VariableChange { name: "NAME".into(), is_environment: true, is_secret: true, ..Default::default() };
+        RemedyVariable { name: "NAME".into(), is_environment: true, is_secret: true, ..Default::default() };
     notice.resolved_by(advice, Action::SetVariable { variable })
 }
 
@@ -74,7 +74,7 @@ pub(super) fn for_variable(
     diagnostic: &Diagnostic,
 ) -> Notice {
     let stored = variables.iter().find(|variable| variable.key == name);
-    let change = |is_secret| VariableChange { name: name.into(), is_secret, ..Default::default() };
+    let change = |is_secret| RemedyVariable { name: name.into(), is_secret, ..Default::default() };
     if diagnostic.summary == "No value for required variable" {
         if stored.is_some_and(|variable| variable.is_secret) {
             return notice.remedy(format!(
@@ -92,7 +92,7 @@ pub(super) fn for_variable(
     });
     let (advice, variable) = if needs_collection && !stored.is_hcl {
         let advice = format!("The workspace variable {name} is set as a string. Mark it as HCL.");
-        (advice, VariableChange { is_hcl: true, keeps_value: true, ..change(false) })
+        (advice, RemedyVariable { is_hcl: true, keeps_value: true, ..change(false) })
     } else {
         (format!("Correct the workspace variable {name}."), change(stored.is_secret))
     };

@@ -197,6 +197,7 @@ fn the_commands_of_every_action_parse() {
         let words =
             json!({ "option": "dir", "cloud": "aws", "command": "plan", "arguments": ["--unprotect"] });
         action.as_object_mut().unwrap().extend(words.as_object().unwrap().clone());
+        action["variable"]["is_environment"] = (!switch).into();
         actions.push(serde_json::from_value::<Action>(action).unwrap());
     }
     for (operation, arguments) in [

@@ -5,9 +5,10 @@ use plumbline_test_support::git::git;
 use super::terminal::Terminal;
 
 /// These need more than a `plan` key, as the skill says.
-const REFUSED: [&str; 5] = ["run apply", "var set", "instance order", "setup export", "setup diff"];
-/// These name an object that the test does not create.
-const NOT_FOUND: [&str; 6] = [
+const REFUSED: [&str; 3] = ["run apply", "var set", "instance order"];
+/// These name an object that the test does not create, or a tool that its PATH lacks.
+const NOT_FOUND: [&str; 7] = [
+    "doctor",
     "repo pull",
     "inventory import-blocks",
     "catalog show postgres",

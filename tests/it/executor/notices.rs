@@ -40,7 +40,7 @@ async fn a_server_without_the_route_gets_the_warnings_in_the_summary() {
 
     let told = planned.fake.told();
     assert!(told.plan_done.is_some(), "{:?}", told.failed);
-    assert!(format!("{:?}", told.steps).contains("created again. Import the state"), "{:?}", told.steps);
+    assert!(format!("{:?}", told.steps).contains("its state: `plumb workspace adopt"), "{:?}", told.steps);
 }
 
 #[tokio::test]

@@ -3,7 +3,8 @@
 use plumbline_core::formats::actions::Action;
 use plumbline_core::formats::ids::RunId;
 use plumbline_core::formats::notices::{
-    CODES, Class, Notice, Notices, PLACEMENT_CHANGED, SHARED_OUTPUTS_CHANGED, VARIABLES_CHANGED,
+    CODES, Class, DESTROY_NOT_ALLOWED, Notice, Notices, PLACEMENT_CHANGED, SHARED_OUTPUTS_CHANGED,
+    VARIABLES_CHANGED,
 };
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
@@ -107,7 +108,7 @@ async fn every_code_of_a_run_reaches_the_api_and_the_comment_with_its_command() 
         let conn = flow.plane.db().conn().await.unwrap();
         conn.execute("UPDATE runs SET notices = $2 WHERE id = $1", &[&id, &stored]).await.unwrap();
         drop(conn);
-        flow.command(BOB, number, "help").await;
+        flow.say(BOB, number, "plumb help").await;
 
         let (shown, comment) = (flow.get(&run_path(&run)).await, flow.comment(number).await.body);
         // Those about changed inputs are computed again while the plan can be approved.
@@ -120,4 +121,27 @@ async fn every_code_of_a_run_reaches_the_api_and_the_comment_with_its_command() 
             assert_says(&comment, &format!("**Warning:** {}. {remedy}", summary(index)));
         }
     }
+}
+
+#[tokio::test]
+async fn the_next_step_after_blocked_deletions_is_the_command_of_their_notice() {
+    let flow = Flow::github().await;
+    flow.link(BOB, Role::Operator).await;
+    let number = flow.open("change", "net/new.tf").await;
+    flow.receive().await;
+    let executor = Box::pin(FakeExecutor::start(&flow.plane)).await;
+    let notice =
+        Notice::warning(DESTROY_NOT_ALLOWED, "Blocked").resolved_by("Allow them.", Action::AllowDestroy);
+    executor.report_notices(&[notice]).await;
+    executor.fail("permanent", "the policy gate failed").await;
+    flow.settle().await;
+
+    let run = flow.get(&run_path(&flow.latest("net").await)).await;
+    assert_eq!(run["notices"][0]["remedy"], "Allow them: comment `plumb plan -w net --allow-destroy`.");
+    assert_says(
+        flow.comment(number).await.body,
+        "comment:\n\n```text\nplumb plan -w net --allow-destroy\n```",
+    );
+    flow.follow(number, "plan").await;
+    assert_eq!(flow.count("SELECT count(*) FROM runs WHERE allow_destroy AND status = 'planned'").await, 1);
 }

@@ -1,5 +1,7 @@
 //! Provokes every action, runs the command that Plumbline prints for it, and sees the cause end.
 
+use plumbline_core::formats::actions::{Action, Subject};
+use plumbline_core::platform::db::Query as _;
 use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
@@ -7,6 +9,7 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use plumbline_test_support::emulator::session::Session;
+use plumbline_test_support::git::git;
 use plumbline_test_support::polling::poll;
 use plumbline_test_support::receiver::Receiver;
 use reqwest::Method;
@@ -168,6 +171,10 @@ impl Trial {
         self.estate.plumb("run apply kept", 3).await;
         self.estate.plumb("approve RUN --yes", 1).await;
         self.bucket.send(Method::DELETE, "kept.tflock", String::new()).await;
+        // As after an apply whose state could not be copied.
+        let conn = self.estate.terminal.emulator.deps.db.conn().await.unwrap();
+        conn.execute("UPDATE state_pins SET confirmed_at = NULL", &[]).await.unwrap();
+        drop(conn);
         self.resolves("start_run", &[], async || self.run("plan copy").await).await;
         self.follow_health("unblock", "kept").await;
         assert_eq!(self.estate.json("workspace show kept").await["blocked"], Value::Null);
@@ -228,9 +235,10 @@ impl Trial {
         })
         .await;
 
-        let commit = self.estate.terminal.commit("module", &[("main.tf", PLAIN)]);
-        let module = json!({ "repo": self.estate.url_of("module"), "version": commit });
-        let catalog = json!({ "services": { "thing": { "terraform": module, "sizes": { "small": {} } } } });
+        self.estate.terminal.commit("module", &[("main.tf", PLAIN)]);
+        git(&self.estate.repository.root.join("module.git"), &["tag", "v1", "master"]);
+        let module = json!({ "repo": self.estate.url_of("module"), "version": "v1" });
+        let catalog = json!({ "services": { "thing": { "description": "A thing", "terraform": module, "sizes": { "small": {} } } } });
         std::fs::write(self.estate.terminal.checkout.join("catalog.yaml"), catalog.to_string()).unwrap();
         self.estate.plumb("catalog apply catalog.yaml", 0).await;
         self.estate.plumb("instance order thing --name one --size small --wait", 0).await;
@@ -262,7 +270,6 @@ impl Trial {
 
 /// The command of an action that only the console shows, because its notice's remedy needs none.
 fn command_of(response: &Value, kind: &str, workspace: &str) -> String {
-    use plumbline_core::formats::actions::{Action, Subject};
     let problem = find(response, kind).unwrap_or_else(|| panic!("no {kind} in {response:#}"));
     serde_json::from_value::<Action>(problem["action"].clone())
         .unwrap()
@@ -286,15 +293,12 @@ async fn the_command_of_every_action_ends_its_cause() {
     let session = Session::sign_in(&estate.terminal.emulator.facts).await;
     let trial = Trial { estate, session, bucket, followed: Mutex::default() };
 
-    //TEMP
-    use futures::FutureExt as _;
-    let _ = std::panic::AssertUnwindSafe(trial.settings_and_variables()).catch_unwind().await;
-    let _ = std::panic::AssertUnwindSafe(trial.states()).catch_unwind().await;
-    let _ = std::panic::AssertUnwindSafe(trial.kept_backends()).catch_unwind().await;
-    let _ = std::panic::AssertUnwindSafe(trial.drift(&file)).catch_unwind().await;
-    let _ = std::panic::AssertUnwindSafe(trial.environments_and_instances()).catch_unwind().await;
-    let _ = std::panic::AssertUnwindSafe(trial.policies()).catch_unwind().await;
-    //END
+    Box::pin(trial.settings_and_variables()).await;
+    Box::pin(trial.states()).await;
+    Box::pin(trial.kept_backends()).await;
+    Box::pin(trial.drift(&file)).await;
+    Box::pin(trial.environments_and_instances()).await;
+    Box::pin(trial.policies()).await;
 
     let document = std::fs::read(plumbline_test_sources::root().join("docs/openapi.json")).unwrap();
     let document: Value = serde_json::from_slice(&document).unwrap();
@@ -302,5 +306,4 @@ async fn the_command_of_every_action_ends_its_cause() {
     let kinds = kinds.map(|variant| variant["properties"]["kind"]["enum"][0].as_str().unwrap().to_owned());
     assert_eq!(trial.followed.into_inner().unwrap(), kinds.collect());
     trial.estate.stop().await;
-    panic!("TEMP");
 }

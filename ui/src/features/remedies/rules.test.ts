@@ -3,7 +3,11 @@ import type { Schema } from "@/api/types";
 import { buttonOf, instanceRemedyOf, isAvailable, type Problem, remedyText } from "./rules";
 
 test("a known action has a button, beside which its remedy has no command", () => {
-  const problem: Problem = { action: { kind: "unlock" }, advice: "Unlock it.", remedy: "Unlock it: `plumb`." };
+  const problem: Problem = {
+    action: { kind: "unlock" },
+    advice: "Unlock it.",
+    remedy: "Unlock it: `plumb`.",
+  };
   expect(buttonOf(problem)).toBe("unlock");
   expect(remedyText(problem, true)).toBe(problem.advice);
   expect(remedyText(problem, false)).toBe(problem.remedy);

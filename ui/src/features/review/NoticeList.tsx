@@ -57,7 +57,13 @@ function Entry({ notice, run, isFolded }: EntryProps): ReactNode {
   return (
     <Notice
       tone={severity === "error" ? "danger" : "warning"}
-      actions={isRepeatable ? <AllowDestroyButton run={run} /> : buttonOf(notice) && <RunRemedyButton problem={notice} run={run} />}
+      actions={
+        isRepeatable ? (
+          <AllowDestroyButton run={run} />
+        ) : (
+          buttonOf(notice) && <RunRemedyButton problem={notice} run={run} />
+        )
+      }
       title={
         <>
           {notice.code === "unadopted_state" ? "State not adopted" : capitalize(severity)}

@@ -61,7 +61,9 @@ export function Verdict({
   const { tone, text } = outcome ?? effect;
   const missing = run.status === "awaiting_approval" && approvals ? approvalsMissing(approvals) : 0;
   // The error of a gate or of such a notice is shown below, with a button in place of its command.
-  const hasButton = run.notices.some((notice) => notice.severity === "error" && notice.advice && buttonOf(notice));
+  const hasButton = run.notices.some(
+    (notice) => notice.severity === "error" && notice.advice && buttonOf(notice),
+  );
   const error = !run.gates.some((gate) => isBlocking(gate, run)) && !hasButton && run.error;
   return (
     <section className={styles.verdict} data-tone={tone} aria-label="Verdict">

@@ -76,7 +76,12 @@ export function Notices({ workspace }: Props): ReactNode {
         <Notice
           tone="warning"
           title="The working directory is missing"
-          actions={<RemedyButton problem={workspace.health.reasons.find(({ code }) => code === "directory_missing") ?? {}} workspace={workspace} />}
+          actions={
+            <RemedyButton
+              problem={workspace.health.reasons.find(({ code }) => code === "directory_missing") ?? {}}
+              workspace={workspace}
+            />
+          }
         >
           <code>{workspace.tf_working_dir}</code> no longer exists on <code>{workspace.repo_ref}</code>.
           Nothing was destroyed. If the code moved, change the directory. Otherwise start a destroy run, which

@@ -1,7 +1,7 @@
 //! The command of each action.
 
-use super::{Action, InstalledValue, InstanceAction, VariableChange};
-use crate::ids::RunId;
+use super::{Action, InstalledValue, InstanceAction, RemedyVariable};
+use crate::ids::{RunId, WorkspaceId};
 use crate::text::{shell_word, short_id};
 
 /// What the command of an action refers to.
@@ -27,10 +27,13 @@ impl Subject {
         Self { workspace: argument.into(), run: "RUN".into(), is_in_pull_request: false }
     }
 
-    /// A run of that workspace.
+    /// A run of that workspace. `in_pull_request` is the workspace's ID if the run belongs to a pull request.
     #[must_use]
-    pub fn in_run(self, run: RunId, is_in_pull_request: bool) -> Self {
-        Self { run: short_id(run.0), is_in_pull_request, ..self }
+    pub fn in_run(self, run: RunId, in_pull_request: Option<WorkspaceId>) -> Self {
+        // A comment cannot select a workspace by its environment, or read a shell's quotes.
+        let id = in_pull_request.filter(|_| self.workspace.contains(['@', '\'']));
+        let workspace = id.map_or(self.workspace, |id| id.to_string());
+        Self { workspace, run: short_id(run.0), is_in_pull_request: in_pull_request.is_some() }
     }
 }
 
@@ -56,8 +59,7 @@ impl Action {
             Self::AcceptNotice { code } => format!("plumb auto-apply accept-notice {run} {}", word(code)),
             Self::AdoptState => format!("plumb workspace adopt {workspace}"),
             Self::AllowDestroy if subject.is_in_pull_request => {
-                // A comment takes no environment.
-                format!("plumb plan -w {} --allow-destroy", workspace.split('@').next().unwrap_or_default())
+                format!("plumb plan -w {workspace} --allow-destroy")
             }
             Self::AllowDestroy => format!("plumb run repeat {run} --allow-destroy"),
             Self::ChangeInstance { instance, business_unit, operations, arguments } => {
@@ -167,7 +169,7 @@ fn instance_verb(operation: Option<InstanceAction>, arguments: &[String]) -> (&'
     }
 }
 
-fn set_variable(variable: &VariableChange, workspace: &str) -> String {
+fn set_variable(variable: &RemedyVariable, workspace: &str) -> String {
     let flag = |is_set: bool, flag: &'static str| if is_set { flag } else { "" };
     let kind = [flag(variable.is_environment, " --env"), flag(variable.is_hcl, " --hcl")].concat();
     let set = format!("plumb var set {}", word(&variable.name));

@@ -75,7 +75,7 @@ pub enum Action {
     /// Set a variable of the workspace.
     SetVariable {
         /// The variable.
-        variable: VariableChange,
+        variable: RemedyVariable,
     },
     /// Let the workspace read the outputs of another.
     ShareState {
@@ -107,7 +107,7 @@ pub enum Action {
 /// How to set a variable.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[expect(clippy::struct_excessive_bools, reason = "independent options of one command")]
-pub struct VariableChange {
+pub struct RemedyVariable {
     /// Name of the variable.
     pub name: String,
     /// Whether it is an environment variable.

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::generated::Generated;
 use super::manifest::Manifest;
 use super::settings::ReleaseName;
-use crate::actions::{Action, InstalledValue, Subject, VariableChange};
+use crate::actions::{Action, InstalledValue, RemedyVariable, Subject};
 use crate::notices::{DROPPED_VALUES, Notice};
 use crate::protocol::Variable;
 use crate::text::abridge;
@@ -137,7 +137,7 @@ pub fn dropped_notice(
             filter: format!("getpath({})", steps.collect::<Value>()),
         });
         let name = format!("{PREFIX}{path}");
-        let variable = VariableChange { name, is_hcl: !is_text, is_secret, installed, ..Default::default() };
+        let variable = RemedyVariable { name, is_hcl: !is_text, is_secret, installed, ..Default::default() };
         Action::SetVariable { variable }
     };
     let (first, subject) = (action(dropped.first()?), Subject::workspace(workspace));

@@ -26,7 +26,7 @@ use super::places::{GLOBAL, clouds_of};
 use super::rules::Survey;
 use super::tree::Tree;
 use super::{CandidateDetail, NeedInput, NeededAccount, NeededState, NeededVariable, Oddity};
-use crate::formats::actions::{Action, Subject, VariableChange};
+use crate::formats::actions::{Action, RemedyVariable, Subject};
 use crate::formats::configurations::Program;
 use crate::formats::ids::WorkspaceId;
 use crate::formats::states::locations::can_keep;
@@ -260,7 +260,7 @@ fn variable_needs(stack: &Stack, name: &str) -> Vec<Need> {
 fn variable_need(summary: String, input: NeededVariable, name: &str) -> Need {
     let NeededVariable { is_environment, is_secret, is_hcl, .. } = input;
     let variable =
-        VariableChange { name: input.name.clone(), is_environment, is_secret, is_hcl, ..Default::default() };
+        RemedyVariable { name: input.name.clone(), is_environment, is_secret, is_hcl, ..Default::default() };
     Need::new("variable", summary, Action::SetVariable { variable }, name)
         .with_input(NeedInput::Variable(input))
 }

@@ -53,7 +53,12 @@ export function RepeatDialog({ run, onClose, allowsDestroy }: RepeatProps): Reac
   async function repeat(at_same_commit: boolean): Promise<void> {
     const reason = run.is_stale ? "Stale plan" : "Variables changed since the plan";
     if (!run.completed_at) await api.post("/api/v1/runs/{id}/cancel", { path, body: { reason } });
-    open(await api.post("/api/v1/runs/{id}/repeat", { path, body: { at_same_commit, allow_destroy: allowsDestroy } }));
+    open(
+      await api.post("/api/v1/runs/{id}/repeat", {
+        path,
+        body: { at_same_commit, allow_destroy: allowsDestroy },
+      }),
+    );
   }
   return (
     <FormDialog

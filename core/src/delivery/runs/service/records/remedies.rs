@@ -12,7 +12,8 @@ use crate::targets::workspaces::lookups;
 /// What the commands about a run refer to.
 pub(crate) async fn subject(query: &impl Query, run: RunId) -> Result<Subject, DbError> {
     let (workspace, is_in_pull_request) = find_origin(query, run).await?;
-    Ok(Subject::workspace(lookups::argument(query, workspace).await?).in_run(run, is_in_pull_request))
+    Ok(Subject::workspace(lookups::argument(query, workspace).await?)
+        .in_run(run, is_in_pull_request.then_some(workspace)))
 }
 
 pub(super) async fn with_remedies(
