@@ -90,8 +90,12 @@ pub(super) async fn send_directory(
     command: &str,
     directory: &Path,
 ) -> anyhow::Result<String> {
-    let target: Target = app.client.call(routes::GET_WORKSPACE, [workspace_id]).send().await?.read()?;
-    target.require_uploads(command)?;
+    let mut target: Target = app.client.call(routes::GET_WORKSPACE, [workspace_id]).send().await?.read()?;
+    if target.require_uploads(command).is_err() {
+        // The refusal has a command, in which the name alone may be ambiguous.
+        target.name = app.argument(workspace_id, &target.name).await;
+        target.require_uploads(command)?;
+    }
     let progress = app.screen.progress();
     progress.now("packing the directory");
     let Selection { root, files, omitted } = roots::select(directory, &target)?;

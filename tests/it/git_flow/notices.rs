@@ -6,6 +6,7 @@ use plumbline_core::formats::notices::{
     CODES, Class, DESTROY_NOT_ALLOWED, Notice, Notices, PLACEMENT_CHANGED, SHARED_OUTPUTS_CHANGED,
     VARIABLES_CHANGED,
 };
+use plumbline_core::formats::text::short_id;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
 use plumbline_test_support::api::gates::fail_scan;
@@ -128,13 +129,16 @@ async fn the_next_step_after_blocked_deletions_is_the_command_of_their_notice() 
     let flow = Flow::github().await;
     flow.link(BOB, Role::Operator).await;
     let number = flow.open("change", "net/new.tf").await;
-    flow.receive().await;
-    let executor = Box::pin(FakeExecutor::start(&flow.plane)).await;
-    let notice =
-        Notice::warning(DESTROY_NOT_ALLOWED, "Blocked").resolved_by("Allow them.", Action::AllowDestroy);
-    executor.report_notices(&[notice]).await;
-    executor.fail("permanent", "the policy gate failed").await;
-    flow.settle().await;
+    let block = async || {
+        flow.receive().await;
+        let executor = Box::pin(FakeExecutor::start(&flow.plane)).await;
+        let notice =
+            Notice::warning(DESTROY_NOT_ALLOWED, "Blocked").resolved_by("Allow them.", Action::AllowDestroy);
+        executor.report_notices(&[notice]).await;
+        executor.fail("permanent", "the policy gate failed").await;
+        flow.settle().await;
+    };
+    block().await;
 
     let run = flow.get(&run_path(&flow.latest("net").await)).await;
     assert_eq!(run["notices"][0]["remedy"], "Allow them: comment `plumb plan -w net --allow-destroy`.");
@@ -144,4 +148,13 @@ async fn the_next_step_after_blocked_deletions_is_the_command_of_their_notice() 
     );
     flow.follow(number, "plan").await;
     assert_eq!(flow.count("SELECT count(*) FROM runs WHERE allow_destroy AND status = 'planned'").await, 1);
+
+    flow.forge.merge(BOB, number, MergeStyle::Commit).await;
+    block().await;
+    let id = flow.latest("net").await["id"].take();
+    let repeat = format!(
+        "run:\n\n```text\nplumb run repeat {} --allow-destroy\n```",
+        short_id(serde_json::from_value(id).unwrap())
+    );
+    assert_says(flow.comment(number).await.body, &repeat);
 }

@@ -9,7 +9,8 @@ const WORDS: [&str; 9] =
     ["password", "passphrase", "secret", "token", "key", "credential", "kubeconfig", "private", "value"];
 
 /// Texts that are called so and are none, and why.
-const HARMLESS: [(&str, &str); 45] = [
+const HARMLESS: [(&str, &str); 46] = [
+    ("RemedyAction.values", "names and placeholders in a suggested command"),
     ("Pool.git_credentials", "names"),
     ("NewPool.git_credentials", "names"),
     ("PoolChange.git_credentials", "names"),

@@ -15,6 +15,7 @@ use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::service::blockers::{self, Blocker};
 use crate::delivery::runs::{self, Run, RunStatus};
 use crate::formats::ids::{RunId, TaskId, WorkspaceId};
+use crate::formats::text::short_id;
 use crate::platform::access::Ctx;
 use crate::platform::audit::{Action, Entry};
 use crate::platform::business_units;
@@ -134,17 +135,23 @@ async fn refresh(
         return Ok(());
     }
     let held = blockers::list(tx, ids, check).await?;
-    let reason = |Blocker { name, status, run_id, is_destroy }| {
+    let reason = |id: RunId, Blocker { name, status, run_id, is_destroy }| {
         let reason = match status.as_deref() {
             _ if is_destroy => {
                 format!("waiting until dependent workspace {name} is destroyed or kept")
             }
             Some("failed" | "cancelled") => format!(
-                "upstream workspace {name} did not apply its latest change; apply it, or start this run with `plumb run release`"
+                "upstream workspace {name} did not apply its latest change; apply it, or start this run with `plumb run release {}`",
+                short_id(id.0)
             ),
             _ => format!("waiting for upstream workspace {name} to apply"),
         };
         (reason, run_id)
     };
-    batch.set_holds(tx, held.into_iter().map(|(id, blocker)| (id, blocker.map(reason))).collect()).await
+    batch
+        .set_holds(
+            tx,
+            held.into_iter().map(|(id, blocker)| (id, blocker.map(|blocker| reason(id, blocker)))).collect(),
+        )
+        .await
 }

@@ -76,7 +76,7 @@ async fn a_stack_whose_state_is_elsewhere_does_not_reach_approval() {
     }
     estate.expect("run drift s3", 1, &["plumb workspace adopt"]).await;
     estate
-        .expect("run plan in-git", 0, &["Warning: the repository contains terraform.tfstate", "state push"])
+        .expect("run plan in-git", 0, &["Warning: the repository contains terraform.tfstate", "adopt in-git"])
         .await;
 
     estate.plumb("workspace adopt --start-empty cloud", 0).await;

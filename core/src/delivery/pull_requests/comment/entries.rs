@@ -102,7 +102,7 @@ pub(super) struct Entry<'a> {
     pub(super) is_outdated: bool,
     pub(super) is_provisional: bool,
     has_namesake: bool,
-    is_anonymous: bool,
+    pub(super) is_anonymous: bool,
 }
 
 impl<'a> Entry<'a> {
@@ -178,12 +178,8 @@ impl<'a> Entry<'a> {
 
     /// The option that selects the workspace in a command.
     pub(super) fn selector(&self) -> String {
-        format!("-w {}", self.argument())
-    }
-
-    pub(super) fn argument(&self) -> String {
         let id = self.row.workspace.workspace_id.to_string();
-        if self.has_namesake { id } else { argument(&self.row.workspace.name, &id).to_owned() }
+        format!("-w {}", if self.has_namesake { &id } else { argument(&self.row.workspace.name, &id) })
     }
 
     /// Whether it has a run that is neither withdrawn nor replaced.

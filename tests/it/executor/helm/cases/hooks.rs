@@ -75,18 +75,18 @@ async fn an_apply_does_not_let_a_hook_delete_a_claim_that_was_created_after_the_
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_apply_stops_if_an_object_that_its_plan_deletes_is_now_kept() {
-    const SETTINGS: &str = "chart/templates/settings.yaml";
+    const EXTRA: &str = "chart/templates/extra.yaml";
     for helm in helms() {
         let shop = HelmFixture::of_cases(helm, &["hook-claim"]);
-        shop.world.commit(&[(SETTINGS, "{apiVersion: v1, kind: ConfigMap, metadata: {name: settings}}")]);
+        shop.world.commit(&[(EXTRA, "{apiVersion: v1, kind: ConfigMap, metadata: {name: extra}}")]);
         shop.install_case();
-        shop.world.commit(&[(SETTINGS, "")]);
+        shop.world.commit(&[(EXTRA, "")]);
         let planned = shop.plan().await;
-        shop.kubectl(&["annotate", "configmap", "settings", "helm.sh/resource-policy=keep"]);
+        shop.kubectl(&["annotate", "configmap", "extra", "helm.sh/resource-policy=keep"]);
 
         let refused = shop.apply(&planned).await;
 
         let error = refused.fake.told().failed.clone().expect("the apply failed").error;
-        assert_contains(&error, &["would keep", &shop.address("ConfigMap", "settings")]);
+        assert_contains(&error, &["would keep", &shop.address("ConfigMap", "extra")]);
     }
 }

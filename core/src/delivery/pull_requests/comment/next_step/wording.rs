@@ -8,9 +8,9 @@ use crate::delivery::pull_requests::comment::{MESSAGE_CHARS_MAX, groups, proposa
 use crate::delivery::pull_requests::model::{Detail, ProposalKind, PullRequestRunRole as Role, Report};
 use crate::delivery::repositories::ApplyMode;
 use crate::delivery::runs::decision::Objection;
-use crate::formats::actions::{Action, Subject};
+use crate::formats::actions::Action;
 use crate::formats::forges::PullRequestStatus;
-use crate::formats::notices::{DESTROY_NOT_ALLOWED, MERGE_CONFLICT, PREVENT_DESTROY, UNADOPTED_STATE};
+use crate::formats::notices::{MERGE_CONFLICT, PREVENT_DESTROY, UNADOPTED_STATE};
 
 const ITEM_CHARS_MAX: usize = 200;
 const NAMES_MAX: usize = 5;
@@ -100,6 +100,11 @@ fn unplanned(report: &Report, plan: &str) -> String {
 fn recovery(report: &Report, entry: &Entry<'_>, plan: &str) -> String {
     let (row, name, retry) = (entry.row, entry.name(code), command("retry", ""));
     let is_open = report.pull.status == PullRequestStatus::Open && entry.role().is_none();
+    // A retry would be blocked again. Only a comment on an open pull request repeats one of its own runs.
+    let is_in_pull_request = row.current().is_some_and(|run| run.pull_request_id.is_some());
+    let allowance = (row.notices.notices.iter().find(|notice| notice.action == Some(Action::AllowDestroy)))
+        .filter(|_| !entry.is_anonymous && (!is_in_pull_request || (is_open && !report.pull.is_fork)))
+        .and_then(|notice| notice.command.as_deref());
     let step = match &row.obstacle {
         Some(obstacle) if entry.stage == Stage::AwaitingApproval => {
             format!("{} For a new plan, comment{retry}", refusal(entry, obstacle))
@@ -127,10 +132,11 @@ fn recovery(report: &Report, entry: &Entry<'_>, plan: &str) -> String {
             if row.workspace.is_removed { "Once" } else { "Correct it in the code. Or, once" },
             if is_open { plan } else { &retry }
         ),
-        _ if is_open && !report.pull.is_fork && row.has_notice(DESTROY_NOT_ALLOWED) => {
-            let subject = Subject { is_in_pull_request: true, ..Subject::workspace(entry.argument()) };
-            let allow = command_block(&Action::AllowDestroy.command(&subject));
-            format!("Push a fix, or if the deletions of {name} are intended, comment{allow}")
+        _ if allowance.is_some() => {
+            let (first, how) =
+                if is_in_pull_request { ("Push a fix", "comment") } else { ("Merge a fix", "run") };
+            let allow = command_block(allowance.unwrap_or_default());
+            format!("{first}, or if the deletions of {name} are intended, {how}{allow}")
         }
         _ if is_open && report.pull.is_fork => format!("Push a fix, or comment{plan}"),
         // It runs the code from before the removal, which no push changes.
