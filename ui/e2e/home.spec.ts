@@ -115,7 +115,7 @@ test("a new business unit shows a checklist until its first apply", async ({ pag
   // A real block needs a killed executor, and a real halt changes the catalog that all tests share.
   const overview = await data(unit.admin.api.GET("/api/v1/overview"));
   const reasons = [
-    { code: "blocked", summary: MARKUP, run_id: run.id },
+    { code: "blocked", summary: MARKUP, run_id: run.id, action: { kind: "unblock" } },
     { code: "run_failed", summary: "The scan gate failed.", run_id: run.id },
   ];
   const blocked = { reason: MARKUP, at: run.created_at, run_id: run.id };
