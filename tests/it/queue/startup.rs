@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use plumbline_core::delivery::runs::notices;
+use plumbline_core::formats::ids::RunId;
 use plumbline_core::platform::tasks::{TaskClass, TaskKind};
 use plumbline_ecs::EcsLauncher;
 use plumbline_test_support::executors::FakeExecutor;
@@ -136,5 +138,6 @@ async fn a_memory_kill_of_the_container_reaches_the_run_with_its_remedy() {
 
     let error = plane.text("SELECT error FROM runs").await.unwrap();
     assert!(error.ends_with("exited; OutOfMemoryError: Container killed (exit code 137)"), "{error}");
-    assert!(plane.text("SELECT notices::text FROM runs").await.unwrap().contains("--profile NAME"));
+    let found = notices::of(&plane.db().conn().await.unwrap(), RunId(task.subject_id)).await.unwrap();
+    assert!(found[0].remedy.as_ref().unwrap().contains("--profile NAME"), "{found:?}");
 }
