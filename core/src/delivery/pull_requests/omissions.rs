@@ -22,7 +22,7 @@ pub(crate) enum Omission {
         count: usize,
     },
     All,
-    /// A plan can no longer be read.
+    /// A plan can no longer be read, or hides values that may differ.
     Unknown,
 }
 
@@ -44,10 +44,13 @@ struct Values {
     /// The paths whose value the plan does not show.
     hidden: BTreeSet<String>,
     is_cut: bool,
+    /// Of the unredacted changes, so equal ones prove what hidden values cannot.
+    digests: BTreeSet<String>,
 }
 
 impl Effects {
-    pub(crate) fn add(&mut self, change: PlanChange) {
+    /// `parts` are those of the plan's [`crate::formats::protocol::Effect`].
+    pub(crate) fn add(&mut self, change: PlanChange, parts: &BTreeMap<String, String>) {
         if !matches!(change.kind, ChangeKind::Resource | ChangeKind::Output) {
             return;
         }
@@ -58,26 +61,31 @@ impl Effects {
         if matches!(change.action, PlanAction::NoOp | PlanAction::Read) {
             return;
         }
+        let digest = parts.get(if change.kind == ChangeKind::Output { "outputs" } else { &change.address });
         let values = self.0.entry((change.address, change.action.as_str())).or_default();
-        values.is_cut |= change.attributes_left_out > 0;
+        values.digests.extend(digest.cloned());
         if !matches!(change.action, PlanAction::Delete | PlanAction::Forget) {
+            values.is_cut |= change.attributes_left_out > 0;
             values.add(&change.attributes);
         }
     }
 
     /// What `applied` lacks of these changes.
     pub(crate) fn omitted_by(&self, applied: &Self) -> Omission {
-        let (mut missing, mut has_any) = (BTreeSet::new(), false);
+        let (mut missing, mut has_any, mut is_unknown) = (BTreeSet::new(), false, false);
         for ((address, action), planned) in &self.0 {
             let find = |action| applied.0.get(&(address.clone(), action));
             let is_update = *action == PlanAction::Update.as_str();
             let later = find(*action).or_else(|| find(PlanAction::Replace.as_str()).filter(|_| is_update));
             let made = later.map(|later| planned.made_by(later)).unwrap_or_default();
-            let is_whole = later.is_some() && !made.contains(&false);
-            has_any |= is_whole || made.contains(&true) || (later.is_some() && !is_update);
+            let is_whole = later.is_some() && !made.contains(&Some(false));
+            has_any |=
+                is_whole || made.iter().any(|one| *one != Some(false)) || (later.is_some() && !is_update);
+            is_unknown |= made.contains(&None);
             missing.extend((!is_whole).then_some(address));
         }
         match missing.len() {
+            0 if is_unknown => Omission::Unknown,
             0 => Omission::Nothing,
             _ if !has_any => Omission::All,
             count => {
@@ -101,15 +109,19 @@ impl Values {
                     .filter(|_| !one.known_after_apply)
                     .for_each(|value| flatten(&path, value, found));
             }
-            after.extend(one.sensitive.then(|| (path.clone(), String::new())));
+            after.extend((one.sensitive && !one.known_after_apply).then(|| (path.clone(), String::new())));
             self.hidden.extend((one.known_after_apply || one.sensitive).then_some(path));
         }
         self.added.extend(after.difference(&before).cloned());
         self.removed.extend(before.difference(&after).cloned());
     }
 
-    /// For each value that this change sets or only removes, whether the later one does so too.
-    fn made_by(&self, later: &Self) -> Vec<bool> {
+    /// For each value that this change sets or only removes, whether the later one does so too. `None` where a plan
+    /// does not show that.
+    fn made_by(&self, later: &Self) -> Vec<Option<bool>> {
+        if !self.digests.is_disjoint(&later.digests) {
+            return Vec::new();
+        }
         let is_hidden = |path: &str| {
             let contains = |outer: &String| {
                 path.strip_prefix(outer.as_str())
@@ -117,10 +129,17 @@ impl Values {
             };
             later.is_cut || later.hidden.iter().any(contains)
         };
+        let find = |all: &BTreeSet<_>, value: &(String, String)| {
+            let is_made = all.contains(value) && !(value.1.is_empty() && self.hidden.contains(&value.0));
+            (is_made || !is_hidden(&value.0)).then_some(is_made)
+        };
         let set = BTreeSet::from_iter(self.added.iter().map(|(path, _)| path));
-        let added = self.added.iter().map(|value| later.added.contains(value) || is_hidden(&value.0));
+        let added = self.added.iter().map(|value| find(&later.added, value));
         let removed = self.removed.iter().filter(|(path, _)| !set.contains(path));
-        added.chain(removed.map(|value| later.removed.contains(value) || is_hidden(&value.0))).collect()
+        added
+            .chain(removed.map(|value| find(&later.removed, value)))
+            .chain(self.is_cut.then_some(None))
+            .collect()
     }
 }
 
@@ -156,7 +175,8 @@ mod tests {
 
     use super::*;
 
-    /// Each entry is `ADDRESS ACTION PATH=BEFORE>AFTER…`, with JSON values, or `?` for one that is known after the apply.
+    /// Each entry is `ADDRESS ACTION PATH=BEFORE>AFTER…`, with JSON values, `?` for one that is known after the apply, or `*`
+    /// for a sensitive one. The word `cut` stands for attributes that are left out, and `#DIGEST` for the change's digest.
     fn effects(entries: &str) -> Effects {
         let mut effects = Effects::default();
         for entry in entries.split("; ") {
@@ -164,14 +184,18 @@ mod tests {
             let attribute = |text: &&str| {
                 let parts = Vec::from_iter(text.split(['=', '>']));
                 let [before, after] = [parts[1], parts[2]].map(|value| value.parse::<Value>().ok());
-                json!({ "path": parts[0], "before": before, "after": after, "known_after_apply": parts[2] == "?" })
+                json!({ "path": parts[0], "before": before, "after": after, "known_after_apply": parts[2] == "?",
+                    "sensitive": parts[2] == "*" })
             };
             let change = json!({
                 "address": words[0], "kind": if words[0] == "out" { "output" } else { "resource" }, "risk": [],
                 "action": words[1].replace("move", "no_op"), "previous_address": (words[1] == "move").then_some("old"),
-                "attributes": Vec::from_iter(words[2..].iter().map(attribute)),
+                "attributes": Vec::from_iter(words.iter().filter(|word| word.contains('=')).map(attribute)),
+                "attributes_left_out": u32::from(words.contains(&"cut")),
             });
-            effects.add(serde_json::from_value(change).unwrap());
+            let digest = words.iter().find(|word| word.starts_with('#'));
+            let parts = BTreeMap::from_iter(digest.map(|digest| (words[0].to_owned(), (*digest).to_owned())));
+            effects.add(serde_json::from_value(change).unwrap(), &parts);
         }
         effects
     }
@@ -194,7 +218,17 @@ mod tests {
             ("a delete size=1>", "a update size=1>2", Omission::All),
             ("a delete size=1>", "a delete size=2>", Omission::Nothing),
             ("a update size=1>2", "a replace size=1>2 zone=1>2", Omission::Nothing),
-            ("a update size=1>2 arn=1>?", "a update size=1>?", Omission::Nothing),
+            ("a update size=1>2 arn=1>?", "a update size=1>2", Omission::Nothing),
+            ("a update size=1>2", "a update size=1>?", Omission::Unknown),
+            ("a update size=1>2 zone=1>2", "a update size=1>2 cut", Omission::Unknown),
+            ("a update size=1>2", "a update size=1>2 cut", Omission::Nothing),
+            ("a update size=1>2 cut #1", "a update size=1>2 #2", Omission::Unknown),
+            ("a update size=1>2 cut #1", "a update size=1>2 cut #1", Omission::Nothing),
+            ("a update key=>* #1", "a update key=>* #2", Omission::Unknown),
+            ("a update key=>* #1", "a update key=>* #1", Omission::Nothing),
+            ("a update key=>*", "a update size=1>2", Omission::All),
+            ("a update key=>* size=1>2", "a update key=>*", part("a")),
+            ("a delete cut", "a delete cut", Omission::Nothing),
             ("a update tags=>{\"a/b\":1}", "a update tags[\"a/b\"]=>1", Omission::Nothing),
         ];
         for (planned, applied, expected) in cases {

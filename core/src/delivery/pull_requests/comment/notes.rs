@@ -79,7 +79,7 @@ fn of_other_runs(report: &Report, entry: &Entry<'_>) -> Vec<String> {
                 format!("{outcome} applied only in part, because {by} altered or reverted {named}: {}", link(run))
             }
             (Omission::Unknown, _) => format!(
-                "shares the run of {by}: {}. That run **may not include this change**: a plan can no longer be read",
+                "shares the run of {by}: {}. That run **may not include this change**: the plans have expired, or hide values that may differ",
                 link(run)
             ),
             _ if row.workspace.apply_run_id == Some(run.id) => {

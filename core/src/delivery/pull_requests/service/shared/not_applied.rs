@@ -4,7 +4,7 @@ use crate::Deps;
 use crate::delivery::pull_requests::omissions::{Effects, Omission};
 use crate::delivery::pull_requests::store;
 use crate::delivery::runs::RunError;
-use crate::delivery::runs::service::visit_changes;
+use crate::delivery::runs::service::{effect, visit_changes};
 use crate::formats::ids::{PullRequestId, RunId, WorkspaceId};
 use crate::platform::db::DbError;
 
@@ -49,10 +49,15 @@ async fn compare(deps: &Deps, plan: RunId, applies: &[RunId]) -> Result<Omission
         return Ok(Omission::All);
     }
     let (mut planned, mut applied) = (Effects::default(), Effects::default());
-    let mut is_read =
-        applies.len() <= APPLIES_MAX && visit_changes(deps, plan, |one| planned.add(one)).await?;
+    let mut is_read = applies.len() <= APPLIES_MAX && read(deps, plan, &mut planned).await?;
     for run in applies {
-        is_read = is_read && visit_changes(deps, *run, |one| applied.add(one)).await?;
+        is_read = is_read && read(deps, *run, &mut applied).await?;
     }
     Ok(if is_read { planned.omitted_by(&applied) } else { Omission::Unknown })
+}
+
+/// False if the plan has expired.
+async fn read(deps: &Deps, run: RunId, effects: &mut Effects) -> Result<bool, RunError> {
+    let parts = effect(&deps.db.conn().await?, run).await?.map(|effect| effect.parts).unwrap_or_default();
+    visit_changes(deps, run, |one| effects.add(one, &parts)).await
 }
