@@ -2397,6 +2397,9 @@ CREATE TABLE pull_request_workspaces (
     is_replan_requested boolean DEFAULT false NOT NULL,
     compared_run_id uuid,
     omission jsonb,
+    added_inputs text,
+    planned_inputs text,
+    compared_tip text,
     CONSTRAINT pull_request_workspaces_business_unit_id_pull_request_id_fkey FOREIGN KEY (business_unit_id, pull_request_id) REFERENCES pull_requests(business_unit_id, id) ON DELETE CASCADE,
     CONSTRAINT pull_request_workspaces_business_unit_id_workspace_id_fkey FOREIGN KEY (business_unit_id, workspace_id) REFERENCES workspaces(business_unit_id, id) ON DELETE CASCADE,
     CONSTRAINT pull_request_workspaces_pkey PRIMARY KEY (pull_request_id, workspace_id)

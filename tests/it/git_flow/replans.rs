@@ -104,6 +104,22 @@ async fn an_outdated_plan_is_replaced_once_and_names_what_came_between_until_the
 }
 
 #[tokio::test]
+async fn a_plan_is_replaced_when_a_module_changes_that_only_its_pull_request_calls() {
+    const CALL: Option<&str> = Some("module \"label\" { source = \"../modules/label\" }");
+    const PLANS: &str = "SELECT count(*) FROM runs WHERE command = 'plan' AND pull_request_id IS NOT NULL";
+    let flow = Flow::github().await;
+    flow.push(MAIN, "modules/label/main.tf", 1).await;
+    flow.propose("existing", &[("net/label.tf", CALL)]).await;
+    flow.propose("new", &[("queue/main.tf", CALL)]).await;
+    for (path, size, plans) in [("README.md", 2, 2), ("modules/label/main.tf", 2, 4), ("README.md", 3, 4)] {
+        flow.push(MAIN, path, size).await;
+        flow.poll().await;
+        flow.poll().await;
+        assert_eq!(flow.count(PLANS).await, plans, "{path}");
+    }
+}
+
+#[tokio::test]
 async fn ten_merges_under_twenty_pull_requests_queue_at_most_one_plan_for_each() {
     const MOST: &str = "
         SELECT coalesce(max(count), 0) FROM (

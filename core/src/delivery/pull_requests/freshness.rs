@@ -20,6 +20,8 @@ pub(crate) struct Facts {
     /// Of the inputs on the target branch, in hex. Empty if the directory is missing, and `None` if no sync has read it.
     fingerprint: Option<String>,
     base_fingerprint: String,
+    /// The hash of the inputs that only the merge adds, if it has changed since the plan.
+    changed_inputs: Option<String>,
     is_state_managed: bool,
     state_version_id: Option<StateVersionId>,
     base_state_version_id: Option<StateVersionId>,
@@ -45,6 +47,8 @@ pub(super) fn decide(facts: &Facts) -> Freshness {
     let has_new_state = facts.has_other_serial
         && (facts.is_state_managed || facts.state_version_id != facts.base_state_version_id);
     let has_changed = facts.fingerprint.as_ref().is_some_and(|now| *now != facts.base_fingerprint)
+        // Code that cannot be parsed has the whole repository as its input, so every push would repeat its plan.
+        || (!facts.has_failed && facts.changed_inputs.is_some())
         || facts.upstream_run_id.is_some()
         // Only the next plan shows whether an edit matters. If not, it keeps the approvals.
         || facts.variables_edited_at.is_some()
@@ -74,6 +78,7 @@ fn cause(facts: &Facts) -> String {
         facts.upstream_run_id.map(|id| id.0.to_string()),
         facts.variables_edited_at.clone(),
         facts.removed_variables.clone(),
+        facts.changed_inputs.clone(),
     ];
     parts.into_iter().flatten().collect()
 }

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::observation::{Branches, Observation};
 use crate::Deps;
-use crate::delivery::pull_requests::{merge, polling};
+use crate::delivery::pull_requests::{merge, polling, requests};
 use crate::delivery::repositories::deliveries::{self, Subject};
 use crate::delivery::repositories::moves::Displacement;
 use crate::delivery::repositories::push_runs::{self, Wanted};
@@ -181,6 +181,9 @@ async fn follow(
     });
     push_runs::queue(tx, batch, Vec::from_iter(wanted)).await?;
     merge::bind(tx, batch, repository.business_unit_id, &landed, &before).await?;
+    if !git.read.is_empty() {
+        requests::sync_outdated(tx, batch.ids, (repository.business_unit_id, id)).await?;
+    }
 
     for name in git.read.keys() {
         let count = |all: &[&Tracked]| all.iter().filter(|one| one.branch == *name).count();

@@ -190,6 +190,7 @@ migrations! {
     1216 "has_working_webhook";
     1217 "held_apply_syncs";
     1219 "import_warnings";
+    1220 "added_inputs";
 }
 
 const CREATE_TABLE: &str = "

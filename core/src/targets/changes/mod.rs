@@ -74,6 +74,9 @@ pub struct Examined {
     pub stacks: StackChanges,
     /// Whether the base branch has changed every path that the pull request changes, as its merge would.
     pub may_be_merged: bool,
+    /// By working directory, the hash of the base branch's files that become inputs by the merge, such as a module that gets a
+    /// new caller. No fingerprint of the base branch covers them.
+    pub added_inputs: BTreeMap<String, Sha256Digest>,
 }
 
 /// How a pull request affects one workspace.
@@ -205,8 +208,39 @@ impl Remote<'_> {
             .await?;
             omit_stacks(&mut uncovered, &stacks);
         }
-        Ok(Examined { comparison, base_fingerprints, uncovered, stacks, may_be_merged })
+        let affected = specs.iter().enumerate().filter(|(at, _)| comparison.impacts[*at].is_some());
+        let mut added_inputs = hash_added(&after_merge, Some(&at_base), affected, &changed);
+        if !stacks.added.is_empty() {
+            let new = Vec::from_iter(stacks.added.iter().map(spec_of));
+            let inputs = resolve(&clone, &merged, &new, &mut contents).await?;
+            added_inputs.extend(hash_added(&inputs, None, new.iter().enumerate(), &changed));
+        }
+        Ok(Examined { comparison, base_fingerprints, uncovered, stacks, may_be_merged, added_inputs })
     }
+}
+
+fn spec_of(stack: &NewStack) -> InputSpec {
+    InputSpec {
+        kind: stack.kind,
+        working_dir: stack.directory.clone(),
+        var_files: stack.var_files.clone(),
+        trigger_paths: stack.trigger_paths.clone(),
+        nested: Vec::new(),
+    }
+}
+
+fn hash_added<'s, 't>(
+    merged: &Inputs<'t>,
+    base: Option<&Inputs<'t>>,
+    specs: impl Iterator<Item = (usize, &'s InputSpec)>,
+    changed: &[String],
+) -> BTreeMap<String, Sha256Digest> {
+    let mut directories = BTreeMap::<&String, Vec<usize>>::new();
+    specs.for_each(|(at, spec)| directories.entry(&spec.working_dir).or_default().push(at));
+    let hash = |(directory, all): (&String, Vec<_>)| {
+        Some((directory.clone(), merged.added_since(base, &all, changed)?))
+    };
+    directories.into_iter().filter_map(hash).collect()
 }
 
 fn omit_stacks(uncovered: &mut Vec<Uncovered>, stacks: &StackChanges) {

@@ -1,6 +1,6 @@
 //! The inputs of workspaces in one tree: their fingerprints, and whether they contain changed paths.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::ops::Range;
 
 use super::Tree;
@@ -78,6 +78,30 @@ impl<'a> Inputs<'a> {
             positions.get(first).is_some_and(|at| *at < range.end)
         };
         self.workspaces.iter().map(|ranges| ranges.iter().flatten().any(has_any)).collect()
+    }
+
+    /// The hash of the inputs of the specs at `positions`, without the sorted `changed` paths and without the inputs that the
+    /// same specs have in `base`. `None` if no input remains.
+    #[doc(hidden)]
+    pub fn added_since(
+        &self,
+        base: Option<&Self>,
+        positions: &[usize],
+        changed: &[String],
+    ) -> Option<Sha256Digest> {
+        let of = |inputs: &Self| {
+            let ranges = positions.iter().filter_map(|at| inputs.workspaces[*at].as_ref()).flatten();
+            BTreeSet::from_iter(ranges.cloned().flatten())
+        };
+        let known = BTreeSet::from_iter(
+            base.into_iter().flat_map(|base| of(base).into_iter().map(|at| &base.tree.entries[at].path)),
+        );
+        let is_added = |at: &usize| {
+            let path = &self.tree.entries[*at].path;
+            !known.contains(path) && changed.binary_search(path).is_err()
+        };
+        let added = Vec::from_iter(of(self).into_iter().filter(is_added).map(|at| at..at + 1));
+        (!added.is_empty()).then(|| self.hash(&added))
     }
 
     /// Fingerprints are stored: a change of this encoding starts a run in every workspace.

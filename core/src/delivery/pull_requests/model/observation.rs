@@ -1,9 +1,12 @@
 //! What the first half of a sync passes to the second.
 
+use std::collections::BTreeMap;
+
 use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
 
 use super::{Command, UnplannedDirectory};
+use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::WorkspaceId;
 use crate::targets::changes::{Impact, ImportWarning, StackChanges};
 use crate::targets::forges::{Account, ForgePullRequest, ForgeReview};
@@ -77,6 +80,9 @@ pub(crate) struct Changes {
     /// `None` keeps those of the last comparison.
     #[serde(default)]
     pub(crate) import_warnings: Option<Vec<ImportWarning>>,
+    /// See [`crate::targets::changes::Examined::added_inputs`].
+    #[serde(default)]
+    pub(crate) added_inputs: BTreeMap<String, Sha256Digest>,
 }
 
 impl Changes {

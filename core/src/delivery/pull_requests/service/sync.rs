@@ -228,6 +228,7 @@ async fn record(
     // A workspace may have been deleted since it was compared.
     impacts.retain(|(id, _)| session.workspaces.iter().any(|one| one.id == *id));
     store::put_workspaces(tx, session.repository.business_unit_id, id, &impacts).await?;
+    store::set_added_inputs(tx, id, changes).await?;
     if plans {
         let mut rows = store::workspaces_of(tx, id).await?;
         rows.retain(|row| row.plan_run_id.is_none() && impacts.iter().any(|(id, _)| *id == row.workspace_id));

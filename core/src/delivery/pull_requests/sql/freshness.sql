@@ -2,6 +2,7 @@
 SELECT l.pull_request_id, l.workspace_id, l.plan_run_id, plan.status = 'failed' AS has_failed, p.is_fork,
     (l.replans_until > plumbline_now()) IS TRUE AS is_active, l.is_replan_requested, l.replanned_for,
     encode(w.fingerprint, 'hex') AS fingerprint, encode(coalesce(l.base_fingerprint, ''), 'hex') AS base_fingerprint,
+    CASE WHEN l.planned_inputs <> coalesce(l.added_inputs, '') THEN coalesce(l.added_inputs, '') END AS changed_inputs,
     w.state_mode = 'managed' AS is_state_managed, s.head_version_id AS state_version_id, plan.base_state_version_id,
     (s.head_lineage, s.head_serial) IS DISTINCT FROM (plan.base_lineage, plan.base_serial) AS has_other_serial,
     l.released_at IS NOT NULL AND EXISTS (SELECT 1 FROM runs r WHERE r.id = w.active_run_id AND r.status = 'applying') AS is_reverting,

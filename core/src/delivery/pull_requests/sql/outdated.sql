@@ -14,5 +14,10 @@ SELECT p.id, own.is_outdated FROM pull_requests p, LATERAL (
             JOIN workspaces w ON w.id = (entry ->> 'workspace_id')::uuid AND w.proposed_by <> p.id))
 ) AS own (is_outdated)
 WHERE p.repository_id = $1 AND ($2::uuid IS NULL OR p.id = $2) AND p.status = 'open'
-  AND (own.is_outdated OR p.compared_additions <> (SELECT count(*) FROM merged_additions($1, p.base_branch)))
+  AND (own.is_outdated OR p.compared_additions <> (SELECT count(*) FROM merged_additions($1, p.base_branch))
+       -- Only a comparison shows whether a push has changed the inputs that the pull request adds.
+       OR EXISTS (
+           SELECT 1 FROM pull_request_workspaces l JOIN repositories r ON r.id = $1
+           WHERE l.pull_request_id = p.id AND l.added_inputs IS NOT NULL
+             AND l.compared_tip IS DISTINCT FROM r.branches -> p.base_branch ->> 'commit'))
 ORDER BY p.id

@@ -105,7 +105,7 @@ const OUTDATED: &str = include_str!("../sql/outdated.sql");
 pub(crate) enum Outdated {
     /// Its head, or the rules or workspaces of its directories.
     Own,
-    /// Only that the target branch has new stacks.
+    /// Only the target branch.
     Others,
 }
 

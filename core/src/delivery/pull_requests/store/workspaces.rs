@@ -1,9 +1,9 @@
 //! SQL of a pull request's workspaces.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::delivery::pull_requests::freshness;
-use crate::delivery::pull_requests::model::PullRequestWorkspace;
+use crate::delivery::pull_requests::model::{Changes, PullRequestWorkspace};
 use crate::delivery::pull_requests::selection::Named;
 use crate::delivery::repositories::ApplyMode;
 use crate::formats::ids::{BusinessUnitId, PullRequestId, RepositoryId, RunId, WorkspaceId};
@@ -101,9 +101,28 @@ pub(crate) async fn put_workspaces(
     tx.execute(PUT, &[&unit, &id, &ids, &bases, &removed]).await.map(drop)
 }
 
+// A comparison after the forge has pushed the merge ($4) finds no change, so its hashes say nothing.
+const SET_ADDED_INPUTS: &str = "
+    UPDATE pull_request_workspaces l
+    SET added_inputs = CASE WHEN $4 THEN l.added_inputs ELSE $2::jsonb ->> w.tf_working_dir END, compared_tip = $3
+    FROM workspaces w
+    WHERE l.pull_request_id = $1 AND w.id = l.workspace_id AND (l.added_inputs IS NOT NULL OR $2 ? w.tf_working_dir)";
+
+pub(crate) async fn set_added_inputs(
+    tx: &Tx<'_>,
+    id: PullRequestId,
+    changes: &Changes,
+) -> Result<(), DbError> {
+    let hashes = json!(changes.added_inputs);
+    tx.execute(SET_ADDED_INPUTS, &[&id, &hashes, &changes.synced_sha, &changes.keeps_proposals])
+        .await
+        .map(drop)
+}
+
 // Automatic plans ($5) stop in a pull request that nobody works on.
 const SET_PLANS: &str = "
     UPDATE pull_request_workspaces l SET plan_run_id = new.run_id, apply_run_id = NULL, base_fingerprint = new.base,
+        planned_inputs = added_inputs,
         replans_until = CASE WHEN $5 THEN replans_until ELSE plumbline_now() + interval '14 days' END
     FROM unnest($2, $3, $4) AS new (workspace_id, run_id, base)
     WHERE l.pull_request_id = $1 AND l.workspace_id = new.workspace_id";

@@ -25,6 +25,8 @@ fn a_change_outdates_a_plan_and_replaces_it_once() {
         (json!({ "fingerprint": null }), false, false),
         (json!({ "fingerprint": "", "base_fingerprint": "" }), false, false),
         (json!({ "fingerprint": "bb" }), true, true),
+        (json!({ "changed_inputs": "bb" }), true, true),
+        (json!({ "changed_inputs": "bb", "has_failed": true }), false, false),
         (json!({ "upstream_run_id": ID }), true, true),
         (json!({ "variables_edited_at": "1.5" }), true, true),
         (json!({ "removed_variables": "cc" }), true, true),

@@ -169,7 +169,14 @@ pub(super) async fn compare(
     keep_opted_in(&mut stacks, &workspaces);
     let keeps_proposals = is_current && examined.may_be_merged;
     let import_warnings = Some(std::mem::take(&mut stacks.warnings)).filter(|_| !keeps_proposals);
-    Ok(Changes { stacks, merged_additions, keeps_proposals, import_warnings, ..changes })
+    Ok(Changes {
+        stacks,
+        merged_additions,
+        keeps_proposals,
+        import_warnings,
+        added_inputs: examined.added_inputs,
+        ..changes
+    })
 }
 
 /// A workspace that is moved or removed is affected, and one that loses its directory without a move is removed.
