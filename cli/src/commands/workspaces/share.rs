@@ -43,18 +43,14 @@ struct Sharing {
 
 pub(super) async fn run(app: &App, args: &ShareArgs) -> anyhow::Result<Outcome> {
     let id = find_id(app, &args.workspace).await?;
-    let mut consumers = find_ids(app, &[&args.with[..], &args.add].concat()).await?.unwrap_or_default();
-    if args.with.is_empty() && !args.nobody && !args.all_workspaces {
-        let list = app.client.call(routes::LIST_STATE_CONSUMERS, [&id]).send().await?;
-        let current: Sharing = list.read()?;
-        let readers = Vec::from_iter(current.consumers.items.into_iter().map(|one| one.workspace_id));
-        consumers.retain(|added| !readers.contains(added));
-        if consumers.is_empty() || current.all_workspaces {
-            return app.show(&list, show);
-        }
-        consumers.extend(readers);
+    let consumers = find_ids(app, &[&args.with[..], &args.add].concat()).await?.unwrap_or_default();
+    if args.with.is_empty() && args.add.is_empty() && !args.nobody && !args.all_workspaces {
+        return app.show(&app.client.call(routes::LIST_STATE_CONSUMERS, [&id]).send().await?, show);
     }
-    let fields = json!({ "workspace_ids": consumers, "all_workspaces": args.all_workspaces.then_some(true) });
+    let fields = json!({
+        "workspace_ids": consumers, "all_workspaces": args.all_workspaces.then_some(true),
+        "add": (!args.add.is_empty()).then_some(true),
+    });
     let call = app.client.call(routes::SHARE_STATE, [&id]).fields(fields);
     app.show(&writes::report(app, call.send().await?)?, show)
 }

@@ -32,7 +32,7 @@ struct StateConsumers {
     warnings: Vec<Notice>,
 }
 
-/// The complete new list of state consumers.
+/// The new list of state consumers.
 #[derive(Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 struct ShareState {
@@ -42,6 +42,9 @@ struct ShareState {
     /// Also share with every present and future workspace of the business unit. Default: false.
     #[serde(default)]
     all_workspaces: bool,
+    /// Add `workspace_ids` to the current list instead of replacing it. Default: false.
+    #[serde(default)]
+    add: bool,
 }
 
 /// List the workspaces that can read this workspace's outputs.
@@ -69,12 +72,15 @@ async fn set_state_consumers(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
-    Body(ShareState { workspace_ids, all_workspaces }): Body<ShareState>,
+    Body(ShareState { workspace_ids, all_workspaces, add }): Body<ShareState>,
 ) -> Result<Json<Warned<StateConsumers>>, Problem> {
-    let shared = deps
-        .db
-        .transaction(async |tx| service::set_sharing(tx, &ctx, id, &workspace_ids, all_workspaces).await);
-    let (items, mut warnings) = (shared.await?, Vec::new());
+    let shared = deps.db.transaction(async |tx| {
+        if add {
+            return service::add_consumers(tx, &ctx, id, &workspace_ids, all_workspaces).await;
+        }
+        Ok((service::set_sharing(tx, &ctx, id, &workspace_ids, all_workspaces).await?, all_workspaces))
+    });
+    let ((items, all_workspaces), mut warnings) = (shared.await?, Vec::new());
     if all_workspaces || !items.is_empty() {
         warnings.extend(service::sharing_warning(&deps, &ctx, id).await);
     }

@@ -78,10 +78,10 @@ pub use reads::{download_deleted, download_quarantined};
 pub(crate) use restores::{HeadCheck, check_head, recheck};
 pub(crate) use retention::expire_versions;
 pub use retention::sweep_versions;
+#[doc(hidden)]
+pub use sharing::{add_consumers, set_sharing, shares_with_unit, sharing_warning};
 pub(crate) use sharing::{digest_shared, pin_shared};
 pub use sharing::{list_consumers, read_shared, share};
-#[doc(hidden)]
-pub use sharing::{set_sharing, shares_with_unit, sharing_warning};
 #[doc(hidden)]
 pub use units::upstream_unit;
 pub(crate) use unsaved::{Receipt, StrayFile, quarantine_stray, receive_unsaved, resolve_recovered};

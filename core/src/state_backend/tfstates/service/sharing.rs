@@ -99,6 +99,24 @@ pub async fn set_sharing(
     Ok(after)
 }
 
+/// Shares the outputs with further workspaces. Returns the readers, and whether the whole business unit can read them too.
+#[doc(hidden)]
+#[plumbline_macros::boxed]
+pub async fn add_consumers(
+    tx: &Tx<'_>,
+    ctx: &Ctx,
+    workspace_id: WorkspaceId,
+    added: &[WorkspaceId],
+    all_workspaces: bool,
+) -> Result<(Vec<StateConsumer>, bool), StateError> {
+    ctx.require(Permission::AdministerState)?;
+    workspaces::service::lock(tx, ctx.scope, workspace_id).await?.ok_or(StateError::NotFound("workspace"))?;
+    let current = store::list_consumers(tx, workspace_id).await?.into_iter().map(|one| one.workspace_id);
+    let all = Vec::from_iter(current.chain(added.iter().copied()));
+    let all_workspaces = all_workspaces || store::shares_with_unit(tx, workspace_id).await?;
+    Ok((set_sharing(tx, ctx, workspace_id, &all, all_workspaces).await?, all_workspaces))
+}
+
 /// The warning for an admin who shares the outputs. `None` if a readable state shows that none is sensitive.
 #[doc(hidden)]
 #[plumbline_macros::boxed]
