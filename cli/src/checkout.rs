@@ -68,7 +68,9 @@ impl Checkout {
             Some(("0", _)) => found.push(format!("is behind {branch}")),
             Some(_) => found.push("has unpushed commits".to_owned()),
         }
-        let changes = git(&self.root, &["--no-optional-locks", "status", "--porcelain"]).await;
+        let changes =
+            git(&self.root, &["--no-optional-locks", "status", "--porcelain", "--untracked-files=normal"])
+                .await;
         if changes.is_ok_and(|changes| !changes.is_empty()) {
             found.push("has uncommitted changes".to_owned());
         }

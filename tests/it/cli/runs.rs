@@ -14,6 +14,7 @@ pub(super) fn run(command: &str, status: &str) -> Value {
     json!({ "id": RUN, "workspace_id": WORKSPACE, "command": command, "status": status, "branch": "main",
             "plan_summary": if planned { summary } else { Value::Null },
             "has_changes": if planned { json!(true) } else { Value::Null },
+            "commit_sha": planned.then(|| "cd".repeat(20)),
             "approval_digest": "ab".repeat(32), "error": (status == "failed").then_some("the provider said no") })
 }
 

@@ -128,8 +128,12 @@ async fn a_run_starts_only_if_one_workspace_has_the_remote_and_the_directory() {
 #[tokio::test]
 async fn a_warning_says_how_the_checkout_differs_from_the_planned_code() {
     let scene = Scene::start().await;
+    let waited = ran(scene.command("dev", "plan --quiet").output().await.unwrap());
+    assert!(waited.stderr.contains("which this checkout has not fetched"), "{waited:?}");
+
     std::fs::write(scene.checkout.path().join("main.tf"), "").unwrap();
     for (change, difference) in [
+        ("config status.showUntrackedFiles no", "has uncommitted changes"),
         ("add main.tf", "has uncommitted changes"),
         ("commit -m second", "has unpushed commits"),
         ("checkout -b feature", "is on branch feature"),

@@ -12,7 +12,7 @@ use super::follow::{Follow, Logs, outcome_of, watch_and_report};
 use crate::api::views::{Run, Workspace};
 use crate::api::{Document, routes};
 use crate::app::App;
-use crate::checkout::Checkout;
+use crate::checkout::{Checkout, git};
 use crate::commands::held_applies::Change;
 use crate::commands::source_uploads;
 use crate::commands::workspaces::{self, pair};
@@ -108,7 +108,7 @@ pub(super) async fn trigger(app: &App, command: &str, args: &TriggerArgs) -> any
     if args.with_dependents && command != "destroy" {
         return Err(Usage::error("--with-dependents applies only to `plumb run destroy`"));
     }
-    let workspace_id = Box::pin(select(app, command, args)).await?;
+    let (workspace_id, head) = Box::pin(select(app, command, args)).await?;
     let options = RunOptions {
         targets: args.targets.clone(),
         replace: args.replace.clone(),
@@ -139,17 +139,27 @@ pub(super) async fn trigger(app: &App, command: &str, args: &TriggerArgs) -> any
     if args.with_dependents {
         return super::teardown::plan_all(app, workspace_id, &document).await;
     }
-    started(app, &document, args.no_wait).await
+    if args.no_wait {
+        return started(app, &document, true).await;
+    }
+    let run = follow_started(app, &document).await?;
+    if let Some((head, used)) = head.zip(run.as_ref().and_then(|run| run.commit_sha.as_ref()))
+        && head != *used
+    {
+        app.screen.warn(&format!("the run used commit {used}, which this checkout has not fetched."));
+    }
+    Ok(outcome_of(run.as_ref()))
 }
 
-/// The ID of the named workspace, or of the current directory's. Warns if the run will not use the code of this checkout.
-async fn select(app: &App, command: &str, args: &TriggerArgs) -> anyhow::Result<String> {
+/// The ID of the named workspace, or of the current directory's. Warns if the run will not use the code of this checkout, and
+/// otherwise returns its commit too: only the run shows whether the remote has moved since the last fetch.
+async fn select(app: &App, command: &str, args: &TriggerArgs) -> anyhow::Result<(String, Option<String>)> {
     let (workspace, checkout): (Workspace, _) = match (&args.workspace, Checkout::current().await) {
-        (Some(name), None) => return workspaces::find_id(app, name).await,
+        (Some(name), None) => return Ok((workspaces::find_id(app, name).await?, None)),
         (Some(name), Some(checkout)) => {
             let id = workspaces::find_id(app, name).await?;
             // Starting the run reports why the workspace cannot be read.
-            let Ok(found) = workspaces::get(app, &id).await else { return Ok(id) };
+            let Ok(found) = workspaces::get(app, &id).await else { return Ok((id, None)) };
             (found.read()?, checkout)
         }
         (None, Some(checkout)) => {
@@ -170,16 +180,17 @@ async fn select(app: &App, command: &str, args: &TriggerArgs) -> anyhow::Result<
     {
         let reference = args.branch.as_ref().unwrap_or(&workspace.repo_ref);
         let differences = checkout.differences(remote, reference).await;
-        if !differences.is_empty() {
-            app.screen.warn(&format!(
-                "the run uses {reference} as pushed to {}, but this checkout {}.\n\
-                 To use your files, pass --local-dir . or push them; --branch selects another branch.",
-                remote.name,
-                differences.join(" and ")
-            ));
+        if differences.is_empty() {
+            return Ok((workspace.id, git(&checkout.root, &["rev-parse", "HEAD"]).await.ok()));
         }
+        app.screen.warn(&format!(
+            "the run uses {reference} as pushed to {}, but this checkout {}.\n\
+                 To use your files, pass --local-dir . or push them; --branch selects another branch.",
+            remote.name,
+            differences.join(" and ")
+        ));
     }
-    Ok(workspace.id)
+    Ok((workspace.id, None))
 }
 
 /// What follows once a run exists.
