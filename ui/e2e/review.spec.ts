@@ -182,6 +182,24 @@ test("a viewer sees the changes without values, and no control", async ({ page, 
   expect(refused).toEqual([]);
 });
 
+test("deletions that a policy blocked are allowed by a button, and again for the apply", async ({ page, unit }) => {
+  const workspace = await unit.workspace({ files: { "main.tf": 'resource "terraform_data" "site" {}' } });
+  await unit.run(workspace, "applied");
+  const body = { mode: "enforce" } as const;
+  await unit.admin.api.PUT("/api/v1/integrations/opa", { params: { header: anyVersion }, body });
+  const options = { replace: ["terraform_data.site"] };
+  const run = await unit.run(workspace, "failed", { command: "plan", options });
+
+  await signIn(page, unit.admin);
+  await page.goto(unit.path(`runs/${run.id}`));
+  await button(page, "Plan again with deletions").click();
+  await button(page, "Start run").click();
+  await button(page, "Start an apply").click();
+  await expect(page.getByLabel("Deletions are intended")).toBeChecked();
+  await button(page, "Start run").click();
+  await expect(region(page, "Decision")).toContainText("0 of 1 approval");
+});
+
 test("a blocked plan is waived, planned again and applied; markup stays text", async ({ page, unit }) => {
   const { api } = unit.admin;
   const body = { name: "no-public", severity: "block", rego: NO_PUBLIC } as const;

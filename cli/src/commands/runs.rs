@@ -210,6 +210,16 @@ pub struct ListArgs {
 
 #[derive(Subcommand)]
 pub(crate) enum Added {
+    Promote {
+        /// ID or short ID of the plan-only run.
+        run: Uuid,
+        /// Confirm that the plan's deletions are intended, for policies that block them otherwise.
+        #[arg(long)]
+        allow_destroy: bool,
+        /// Print the new run and exit without waiting for it.
+        #[arg(long)]
+        no_wait: bool,
+    },
     Repeat {
         /// ID or short ID of the finished run.
         run: Uuid,
@@ -225,11 +235,17 @@ pub(crate) enum Added {
     },
 }
 
-pub(crate) async fn repeat(app: &App, command: Added) -> anyhow::Result<Outcome> {
-    let Added::Repeat { run, same_commit, allow_destroy, no_wait } = command;
+/// Starts a run from an earlier one.
+pub(crate) async fn copy(app: &App, command: Added) -> anyhow::Result<Outcome> {
+    let (Added::Promote { run, allow_destroy, no_wait } | Added::Repeat { run, allow_destroy, no_wait, .. }) =
+        &command;
+    let (route, same_commit) = match &command {
+        Added::Promote { .. } => (routes::PROMOTE_RUN, None),
+        Added::Repeat { same_commit, .. } => (routes::REPEAT_RUN, Some(same_commit)),
+    };
     let fields = json!({ "at_same_commit": same_commit, "allow_destroy": allow_destroy.then_some(true) });
-    let call = app.client.call(routes::REPEAT_RUN, [&run.to_string()]).fields(fields).creates(None);
-    trigger::started(app, &call.send().await?, no_wait).await
+    let call = app.client.call(route, [&run.to_string()]).fields(fields).creates(None);
+    trigger::started(app, &call.send().await?, *no_wait).await
 }
 
 /// Runs one of them.
@@ -259,11 +275,10 @@ pub async fn run(app: &App, command: RunCommand) -> anyhow::Result<Outcome> {
             app.report(&released, &app.named(&text).await)
         }
         RunCommand::Promote { run, no_wait } => {
-            let call = app.client.call(routes::PROMOTE_RUN, [&run.to_string()]).body(json!({}));
-            trigger::started(app, &call.creates(None).send().await?, no_wait).await
+            copy(app, Added::Promote { run, allow_destroy: false, no_wait }).await
         }
         RunCommand::Repeat { run, same_commit, no_wait } => {
-            repeat(app, Added::Repeat { run, same_commit, allow_destroy: false, no_wait }).await
+            copy(app, Added::Repeat { run, same_commit, allow_destroy: false, no_wait }).await
         }
         RunCommand::Variables { run } => {
             let variables = app.client.call(routes::LIST_RUN_VARIABLES, [&run.to_string()]).send().await?;

@@ -221,7 +221,7 @@ impl Command {
             Self::Var(Released(command)) => variables::run(app, command).await,
             Self::Var(Added(command)) => variables::import::run(app, command).await,
             Self::Run(Released(command)) => Box::pin(runs::run(app, command)).await,
-            Self::Run(Added(command)) => Box::pin(runs::repeat(app, command)).await,
+            Self::Run(Added(command)) => Box::pin(runs::copy(app, command)).await,
             Self::Drift(Released(command)) => drift::run(app, command).await,
             Self::Drift(Added(Drift::Repairs(command))) => drift::repairs::run(app, command).await,
             Self::Drift(Added(Drift::Additions(command))) => drift::additions::run(app, command).await,

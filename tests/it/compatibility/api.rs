@@ -126,6 +126,10 @@ impl<'a> Reader<'a> {
                 return self.schema(subject, target, side);
             }
             self.surface.add(subject, name);
+            // An object without properties is recorded by its type, and may gain optional ones.
+            if side == Side::Request && target["type"] == "object" {
+                self.surface.add(subject, "object");
+            }
             let named = format!("{} {name}", if side == Side::Request { "request" } else { "response" });
             if !self.surface.contains(&named) {
                 self.schema(&named, target, side);

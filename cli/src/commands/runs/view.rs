@@ -311,7 +311,9 @@ pub(in crate::commands) async fn ending(app: &App, document: &Document) -> anyho
         }
         "planned" if run.has_changes == Some(false) => reviewed().await?,
         "planned" => {
-            let promote = next("promote", "Start an apply, which plans this commit again:", "run promote");
+            let command =
+                if whole["allow_destroy"] == true { "run promote --allow-destroy" } else { "run promote" };
+            let promote = next("promote", "Start an apply, which plans this commit again:", command);
             format!("{}\n\n{promote}", reviewed().await?)
         }
         "applied" => {

@@ -30,6 +30,13 @@ pub async fn repeat(
     copies::repeat(tx, deps, ctx, id, at_same_commit, None, false).await
 }
 
+/// Turns a finished plan-only run into a run that can be applied: the same commit and variables, planned again on
+/// the current state.
+#[plumbline_macros::boxed]
+pub async fn promote(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Run, RunError> {
+    copies::promote(tx, deps, ctx, id, false).await
+}
+
 /// Stores a plan without its effects, as older executors report it. See [`plan_result`].
 pub async fn plan_done(deps: &Deps, caller: &ExecutorCaller, done: &PlanDone) -> Result<(), RunError> {
     plan_result(deps, caller, done, None).await

@@ -217,6 +217,9 @@ pub(crate) struct RunDetail {
     /// The excluded resources or the invoked action. Absent if the run has neither.
     #[serde(skip_serializing_if = "Option::is_none")]
     selection: Option<RunSelection>,
+    /// Whether the run's deletions are confirmed as intended. Absent if they are not.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    allow_destroy: bool,
     /// The details that retention has removed. Absent if it has removed none.
     #[serde(skip_serializing_if = "Option::is_none")]
     expired: Option<ExpiredDetails>,
@@ -252,7 +255,8 @@ async fn get_run(
     if let Some((status, wait)) = query.while_status.zip(query.wait_ms) {
         watches::wait_while(&deps, &ctx, id, &status, std::time::Duration::from_millis(wait.into())).await?;
     }
-    let (run, waiting_code, selection) = runs::views::get_detailed(&deps, &ctx, id).await?;
+    let runs::views::Detailed { view: run, waiting_code, selection, allow_destroy } =
+        runs::views::get_detailed(&deps, &ctx, id).await?;
     let notices = notices::show(&deps, &ctx, &run.run).await?;
     let (code, target) = code::service::show(&deps, &ctx, id, &notices.notices).await?;
     let upload = if run.run.branch == plumbline_core::formats::uploads::BRANCH {
@@ -263,7 +267,18 @@ async fn get_run(
     let expired = expiry::show(&deps, &run.run).await?;
     let selection = Some(selection).filter(|selection| !selection.is_empty());
     let early_diff = early_diffs::status(&deps, &ctx, &run.run).await?;
-    Ok(Json(RunDetail { run, early_diff, expired, waiting_code, notices, code, target, upload, selection }))
+    Ok(Json(RunDetail {
+        run,
+        early_diff,
+        expired,
+        waiting_code,
+        notices,
+        code,
+        target,
+        upload,
+        selection,
+        allow_destroy,
+    }))
 }
 
 /// Request to cancel a run.
@@ -290,10 +305,14 @@ async fn cancel_run(
     view(&deps, run.map_err(|error| naming_rights(error, &[Operation::Apply]))?).await
 }
 
-/// An empty object.
+/// Request to promote a run.
 #[derive(Debug, Deserialize, Serialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
-struct PromoteRun {}
+struct PromoteRun {
+    /// Confirm that the new run's deletions are intended. The plan-only run's confirmation does not count.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    allow_destroy: bool,
+}
 
 /// Promote a finished plan-only run to a run that can be applied.
 #[utoipa::path(post, path = "/runs/{id}/promote", tag = "runs", request_body = PromoteRun,
@@ -305,8 +324,8 @@ async fn promote_run(
     Path(id): Path<RunId>,
     once: Once<PromoteRun>,
 ) -> Result<Response, Problem> {
-    once.answer_and_wake(&deps, &ctx, async |tx, PromoteRun {}| {
-        let run = runs::service::promote(tx, &deps, &ctx, id).await?;
+    once.answer_and_wake(&deps, &ctx, async |tx, PromoteRun { allow_destroy }| {
+        let run = runs::service::copies::promote(tx, &deps, &ctx, id, allow_destroy).await?;
         Ok(Created::at(format!("/api/v1/runs/{}", run.id), runs::views::of(tx, run).await?))
     })
     .await

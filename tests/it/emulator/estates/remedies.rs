@@ -265,6 +265,11 @@ impl Trial {
             (&repeated["status"], &repeated["plan_summary"]["destroy"]),
             (&json!("awaiting_approval"), &json!(1))
         );
+
+        self.estate.plumb(&format!("run cancel {}", repeated["id"].as_str().unwrap()), 0).await;
+        let printed = self.estate.plumb("run plan web --branch master --allow-destroy", 0).await;
+        let promote = printed.lines().find_map(|line| line.split_once("again: plumb ")).expect(&printed).1;
+        self.estate.plumb(promote, 3).await;
     }
 }
 

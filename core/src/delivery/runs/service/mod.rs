@@ -20,7 +20,7 @@ pub use self::applying::touched;
 pub(crate) use self::creation::checks::check_releasable;
 #[doc(hidden)]
 pub use self::creation::copies;
-pub use self::creation::copies::{promote, trigger_proven};
+pub use self::creation::copies::trigger_proven;
 #[doc(hidden)]
 pub use self::creation::{StartOptions, start};
 pub(crate) use self::creation::{bases, batches, ordered, repairs, state_checks};
@@ -51,10 +51,11 @@ pub use self::records::{artifacts, comments, logs, steps, variables};
 #[doc(hidden)]
 pub use self::records::{early_diffs, expiry, external, notices, secrets};
 pub(crate) use self::records::{executor_stops, followers};
-pub use super::released::{list, repeat, search};
+pub use super::released::{list, promote, repeat, search};
 pub(crate) use super::store::blockers;
 pub(crate) use super::store::deployments::{find_later_commit, has_failed_after_apply};
 pub(crate) use super::store::facts::effects_and_histories;
+pub(crate) use super::store::git::effect;
 pub(crate) use super::store::progress::reports as resource_reports;
 
 /// Approvals and rejections by users.

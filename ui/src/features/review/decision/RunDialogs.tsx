@@ -126,14 +126,16 @@ export function PromoteDialog({ run, onClose }: DialogProps): ReactNode {
       title="Start an apply"
       submit="Start run"
       onClose={onClose}
-      onSubmit={async () =>
-        open(await api.post("/api/v1/runs/{id}/promote", { path: { id: run.id }, body: {} }))
-      }
+      onSubmit={async (values) => {
+        const body = { allow_destroy: values.flag("allow_destroy") };
+        open(await api.post("/api/v1/runs/{id}/promote", { path: { id: run.id }, body }));
+      }}
     >
       <p>
         Starts an apply run with this {isUploaded(run) ? "uncommitted code" : "commit"} and these run
         variables. It plans again and waits for approval.
       </p>
+      {run.allow_destroy && <Checkbox name="allow_destroy" label="Deletions are intended" defaultChecked />}
     </FormDialog>
   );
 }

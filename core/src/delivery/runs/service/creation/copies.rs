@@ -41,9 +41,15 @@ pub async fn trigger_proven(
 }
 
 /// Turns a finished plan-only run into a run that can be applied: the same commit and variables, planned again on
-/// the current state.
+/// the current state. Whoever promotes it decides about `allow_destroy`, because a plan needs fewer rights.
 #[plumbline_macros::boxed]
-pub async fn promote(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Run, RunError> {
+pub async fn promote(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    id: RunId,
+    allow_destroy: bool,
+) -> Result<Run, RunError> {
     let from = store::lock(tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
     grants::service::require::<RunError>(tx, ctx, from.run.workspace_id, Operation::Apply).await?;
     checks::check_promotable(&from.run)?;
@@ -51,7 +57,7 @@ pub async fn promote(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: RunId) -> Result<R
         command: RunCommand::Apply,
         auto_approve_if_no_changes: false,
         auto_approve_skip_apply: false,
-        allow_destroy: false,
+        allow_destroy,
         ..as_asked(tx, deps, &from).await?
     };
     let commit = from.run.commit_sha.as_deref();

@@ -89,17 +89,21 @@ pub async fn of(query: &impl Query, run: Run) -> Result<RunView, RunError> {
 /// One run, with its staleness and what the caller can do with it.
 #[plumbline_macros::boxed]
 pub async fn get(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<RunView, RunError> {
-    Ok(get_detailed(deps, ctx, id).await?.0)
+    Ok(get_detailed(deps, ctx, id).await?.view)
 }
 
-/// [`get`], the code of the run's `waiting`, and its selection.
+/// A run with the fields that [`RunView`] lacks.
+#[doc(hidden)]
+pub struct Detailed {
+    pub view: RunView,
+    pub waiting_code: Option<String>,
+    pub selection: RunSelection,
+    pub allow_destroy: bool,
+}
+
 #[doc(hidden)]
 #[plumbline_macros::boxed]
-pub async fn get_detailed(
-    deps: &Deps,
-    ctx: &Ctx,
-    id: RunId,
-) -> Result<(RunView, Option<String>, RunSelection), RunError> {
+pub async fn get_detailed(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Detailed, RunError> {
     ctx.require(Permission::Read)?;
     let conn = deps.db.conn().await?;
     let mut stored = store::find(&conn, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
@@ -108,7 +112,8 @@ pub async fn get_detailed(
     let is_stale = actions::is_stale(&conn, &stored).await?;
     let actions = Some(actions::available(&conn, deps, ctx, &stored).await?);
     let view = RunView { is_stale, actions, ..of(&conn, stored.run).await? };
-    Ok((view, codes.pop().flatten().map(str::to_owned), stored.selection))
+    let waiting_code = codes.pop().flatten().map(str::to_owned);
+    Ok(Detailed { view, waiting_code, selection: stored.selection, allow_destroy: stored.allow_destroy })
 }
 
 /// Who has approved a run's plan, by name, which votes no longer count, and what its rules still require.
