@@ -60,6 +60,7 @@ async fn a_failure_is_announced_once_and_outlasts_the_pull_request_that_fixes_it
     flow.settle().await;
     assert_says(flow.follow(fix, "approve").await, &format!("the unapplied change of #{number}"));
     flow.merge(fix).await;
+    assert_says(flow.comment(fix).await.body, &format!("**also applied** the change of #{number}"));
 
     let comments = flow.own_comments(number).await;
     let [summary, alert] = &comments[..] else { panic!("{comments:#?}") };

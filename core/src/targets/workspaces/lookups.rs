@@ -68,3 +68,8 @@ pub(crate) async fn arguments(
         (one.id, if is_unique { name } else { format!("{name}@{}", shell_word(&one.environment)) })
     })))
 }
+
+/// Those whose name alone does not identify them.
+pub(crate) async fn with_namesakes(query: &impl Query, ids: &[WorkspaceId]) -> Result<Vec<WorkspaceId>, DbError> {
+    Ok(store::list_namesakes(query, ids).await?.into_iter().filter(|one| one.with_name > 1).map(|one| one.id).collect())
+}

@@ -101,6 +101,7 @@ async fn only_an_admin_gives_a_new_stack_secrets() {
     let given = "SELECT jsonb_array_length(pinned_variables)::bigint FROM runs ORDER BY id DESC LIMIT 1";
 
     let number = flow.propose("queue", &[("prod/queue/main.tf", QUEUE[0].1)]).await;
+    assert_says(flow.comment(number).await.body, "environment `prod` (a guess)");
     for (login, options, reply) in [
         (BOB, "", "Only an admin"),
         (ADMIN, "--like net", "exactly one opted-in workspace"),
@@ -179,6 +180,10 @@ async fn the_comment_has_the_import_warnings_of_new_and_edited_atlantis_projects
     flow.forge.commit(ALICE, "silver", &[("atlantis.yaml", Some(&format!("# Reverted.\n{before}")))]).await;
     flow.poll().await;
     assert_eq!(listed(number).await, None);
+
+    let moved = before.replace("dir: app, workflow: gold", "dir: app, workflow: gold, branch: /release/");
+    let number = flow.propose("release", &[("atlantis.yaml", Some(&moved))]).await;
+    assert_says(listed(number).await.unwrap(), "- `app`: `branch` no longer matches this branch");
 }
 
 #[tokio::test]

@@ -162,7 +162,7 @@ async fn a_new_stack_without_credentials_awaits_confirmation_with_one_note_and_o
     assert_says(&comment, ": 1 awaiting confirmation\n");
     let counts =
         ["\n- ", "plumb ", "credential sources", "failed", "guess"].map(|text| comment.matches(text).count());
-    assert_eq!(counts, [1, 1, 1, 0, 0], "{comment}");
+    assert_eq!(counts, [1, 1, 1, 0, 1], "{comment}");
     assert_eq!(
         flow.verdict("failing", "plan").await,
         (Pending, "Workspaces: 1 awaiting confirmation".to_owned())

@@ -124,7 +124,7 @@ fn everything_else_in_a_workflow_is_named_without_its_values() {
             "workflow `w` runs `terramate`, which Plumbline does not run; see hooks",
             "workflow `w` sets KEY, which is not translated; add environment variables",
             "workflow `w` passes `-backend-config`, `-var`, which is not translated",
-            "workflow `w` passes a var file whose path is computed or absolute; add it with --var-file",
+            "workflow `w` passes a var file whose path is computed or absolute; write a relative path, or add it to the workspace with --var-file",
             "the var file env/gone.tfvars is not in the repository; plans fail until it is added",
         ]
     );

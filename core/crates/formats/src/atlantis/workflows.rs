@@ -137,7 +137,7 @@ impl Workflow {
         if found.has_computed_var_file {
             found
                 .notes
-                .push("passes a var file whose path is computed or absolute; add it with --var-file".into());
+                .push("passes a var file whose path is computed or absolute; write a relative path, or add it to the workspace with --var-file".into());
         }
         found
     }
@@ -238,7 +238,7 @@ impl Translation {
         let chosen = longest.cloned().unwrap_or_else(|| self.inherited.concat());
         // A command that only mentions a plan, such as `terraform show plan`, has just the inherited files.
         if !self.plans.iter().all(|files| chosen.starts_with(files)) {
-            self.notes.push("plans with different var files; set the right ones with --var-file".into());
+            self.notes.push("plans with different var files; pass only the project's own, or set them on the workspace with --var-file".into());
             return;
         }
         for file in chosen {

@@ -57,9 +57,6 @@ pub struct Notice {
     /// What resolves it.
     #[serde(default, deserialize_with = "Action::if_known", skip_serializing_if = "Option::is_none")]
     pub action: Option<Action>,
-    /// The command in `remedy`, after [`Self::about`].
-    #[serde(skip)]
-    pub command: Option<String>,
     /// How many repeats this entry stands for, itself included.
     pub count: u32,
 }
@@ -83,7 +80,6 @@ impl Notice {
             remedy: None,
             advice: None,
             action: None,
-            command: None,
             count: 1,
         }
     }
@@ -113,7 +109,6 @@ impl Notice {
     pub fn about(mut self, subject: &Subject) -> Self {
         if let (Some(advice), Some(action)) = (&self.advice, &self.action) {
             self.remedy = Some(action.remedy(advice, subject));
-            self.command = Some(action.command(subject));
         }
         self
     }

@@ -62,16 +62,16 @@ fn of_history(report: &Report, entry: &Entry<'_>, history: &History) -> Vec<Stri
         )),
         _ => Some(format!("**may undo** an {}{}", link("earlier run", run), why(how))),
     });
+    let (verb, unapplied) = match entry.stage {
+        Stage::Applied => ("**also applied**", ""),
+        _ => ("has a plan that **also contains**", "unapplied "),
+    };
     let contained =
-        [(false, "unapplied"), (true, "**rejected**")].into_iter().filter_map(|(is_rejected, kind)| {
+        [(false, unapplied), (true, "**rejected** ")].into_iter().filter_map(|(is_rejected, kind)| {
             let numbers = contains.iter().filter(|(_, was_rejected)| *was_rejected == is_rejected);
             let numbers = Vec::from_iter(numbers.map(|(number, _)| report.reference(*number)));
-            (!numbers.is_empty()).then(|| {
-                format!(
-                    "has a plan that **also contains** the {kind} change of {}",
-                    join(numbers.into_iter(), REFERENCES_MAX)
-                )
-            })
+            (!numbers.is_empty())
+                .then(|| format!("{verb} the {kind}change of {}", join(numbers.into_iter(), REFERENCES_MAX)))
         });
     let rejected = rejection.map(|run| format!("**may repeat** a {}", link("rejected plan", run)));
     let is_own =

@@ -178,8 +178,12 @@ impl<'a> Entry<'a> {
 
     /// The option that selects the workspace in a command.
     pub(super) fn selector(&self) -> String {
+        format!("-w {}", self.argument())
+    }
+
+    pub(super) fn argument(&self) -> String {
         let id = self.row.workspace.workspace_id.to_string();
-        format!("-w {}", if self.has_namesake { &id } else { argument(&self.row.workspace.name, &id) })
+        if self.has_namesake { id } else { argument(&self.row.workspace.name, &id).to_owned() }
     }
 
     /// Whether it has a run that is neither withdrawn nor replaced.
@@ -253,7 +257,8 @@ impl<'a> Entry<'a> {
             is_outdated: is_preview && row.workspace.is_outdated,
             is_provisional: is_preview && row.workspace.is_provisional && stage != Stage::Deferred,
             detail: row.detail(report.detail),
-            has_namesake,
+            // A proposed workspace is no namesake in the business unit yet.
+            has_namesake: has_namesake || row.has_namesake,
             is_anonymous: report.detail == Detail::Counts
                 && row.listed.as_ref().is_some_and(|one| !one.is_local),
         }

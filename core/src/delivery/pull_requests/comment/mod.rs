@@ -149,6 +149,8 @@ fn opening(report: &Report, entries: &[Entry<'_>]) -> String {
     let mut stages = count_stages(all);
     match report.unchecked() {
         0 => {}
+        // Closing deletes the proposed workspaces, whose directories did have plans.
+        _ if pull.status == PullRequestStatus::Closed => {}
         _ if let Some(file) = report.invalid_file() => stages.push(format!("`{file}` is invalid")),
         1 => stages.push("1 directory not planned".to_owned()),
         count => stages.push(format!("{count} directories not planned")),

@@ -42,9 +42,7 @@ fn unconfirmed(entry: &Entry<'_>) -> Option<String> {
 }
 
 fn added(entry: &Entry<'_>, proposal: &Proposal) -> String {
-    let is_guess =
-        proposal.shown.is_unconfirmed && proposal.stack.iter().any(|one| one.is_environment_guessed);
-    let guess = if is_guess { " (a guess)" } else { "" };
+    let guess = if proposal.shown.is_unconfirmed { " (a guess)" } else { "" };
     let mut parts = vec![format!("environment {}{guess}", value(&entry.row.workspace.environment))];
     if let Some(stack) = &proposal.stack {
         let lists = [

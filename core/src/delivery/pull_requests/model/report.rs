@@ -162,6 +162,8 @@ pub(crate) struct HeldApply {
 #[derive(Clone, Debug)]
 pub(crate) struct ReportRow {
     pub(crate) workspace: PullRequestWorkspace,
+    /// Whether another workspace of the business unit has its name.
+    pub(crate) has_namesake: bool,
     pub(crate) plan: Option<Run>,
     pub(crate) apply: Option<Run>,
     pub(crate) proposal: Option<Proposal>,
@@ -226,6 +228,7 @@ pub(crate) struct UnmetRule {
     pub(crate) name: String,
     pub(crate) counted: i16,
     pub(crate) needed: i16,
+    pub(crate) can_be_met: bool,
     /// `None` if the counts say everything.
     pub(crate) explanation: Option<String>,
 }
@@ -255,6 +258,7 @@ impl ReportRow {
     pub(crate) fn new(workspace: PullRequestWorkspace, plan: Option<Run>, apply: Option<Run>) -> Self {
         Self {
             workspace,
+            has_namesake: false,
             plan,
             apply,
             proposal: None,

@@ -20,7 +20,9 @@ SELECT r.id, jsonb_build_object(
               WHERE l.pull_request_id = p.id AND l.workspace_id = r.workspace_id), true)
           AND e.run_id <= r.id AND e.run_id > coalesce((
               SELECT s.id FROM runs s
-              WHERE s.workspace_id = r.workspace_id AND is_whole_apply(s) AND s.completed_at <= r.started_at AND s.branch = r.branch
+              WHERE s.workspace_id = r.workspace_id AND is_whole_apply(s) AND s.branch = r.branch
+                -- An apply run plans alone, but the transaction that starts it can begin before the previous run has ended.
+                AND s.id <> r.id AND s.completed_at <= CASE r.command WHEN 'plan' THEN r.started_at ELSE r.planned_at END
                 AND s.is_commit_pinned IS NOT TRUE AND s.trigger_source <> 'drift_repair'
               ORDER BY s.completed_at DESC LIMIT 1), '00000000-0000-0000-0000-000000000000')
           AND NOT EXISTS (

@@ -129,8 +129,13 @@ fn filled_with(text: &str) -> Report {
     let rows = runs.map(|run| {
         let mut row = row(text, Some(run));
         row.workspace.environment = owned();
-        row.missing_approvals =
-            vec![UnmetRule { name: owned(), counted: 0, needed: 1, explanation: Some(owned()) }];
+        row.missing_approvals = vec![UnmetRule {
+            name: owned(),
+            counted: 0,
+            needed: 1,
+            can_be_met: true,
+            explanation: Some(owned()),
+        }];
         row.attribution.approvers = vec![(uuid::Uuid::nil().into(), None, Some(owned()))];
         row.completed = vec![owned()];
         row.uncounted_approvals = vec![owned()];
@@ -171,8 +176,13 @@ fn a_typical_comment_lists_the_most_dangerous_workspace_first_and_ends_with_the_
     let url = format!("https://plumbline.test/runs/{}", plan.id);
     let mut db = row("db", Some(plan));
     db.attribution.approvers = vec![(uuid::Uuid::nil().into(), Some("bob".to_owned()), None)];
-    db.missing_approvals =
-        vec![UnmetRule { name: "DBAs".to_owned(), counted: 1, needed: 2, explanation: None }];
+    db.missing_approvals = vec![UnmetRule {
+        name: "DBAs".to_owned(),
+        counted: 1,
+        needed: 2,
+        can_be_met: true,
+        explanation: None,
+    }];
     db.cost = Some(json!({"currency": "USD", "delta": "12.412", "unpriced": 0}));
     db.changes = vec![change("replace", "aws_db_instance.main")];
     db.changes[0].risk = vec![RiskClass::StatefulDestroy, RiskClass::Replace];
@@ -349,6 +359,27 @@ fn a_suggested_command_repeats_no_shell_syntax_from_a_path() {
     let report = Report { unplanned, ..open(Vec::new()) };
     assert_contains(&report, &["`plumb repo rule set DIRECTORY --ignore`"]);
     assert!(render(&report).split('`').all(|span| !span.starts_with("plumb") || !span.contains("touch")));
+}
+
+#[test]
+fn a_rule_that_nobody_can_meet_asks_for_an_admin_first() {
+    let mut db = ReportRow {
+        code: Some("ab12".to_owned()),
+        has_namesake: true,
+        ..row("db", Some(run(RunStatus::Planned)))
+    };
+    db.missing_approvals = vec![UnmetRule {
+        name: "DBAs".to_owned(),
+        counted: 0,
+        needed: 2,
+        can_be_met: false,
+        explanation: None,
+    }];
+    let report = Report { code: Some("ab12".to_owned()), ..open(vec![db]) };
+    assert_contains(
+        &report,
+        &["**Next:** Too few users can approve `db` in `", "Once an admin has added approvers"],
+    );
 }
 
 #[test]

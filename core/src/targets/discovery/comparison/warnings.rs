@@ -7,8 +7,11 @@ use super::rules::Comparison;
 use super::sides::Side;
 use crate::formats::yaml::{self, Dialect};
 use crate::targets::discovery::atlantis::{AUTOPLAN_DISABLED, File};
+use crate::targets::discovery::listing::Known;
 
 const ALWAYS_PLANNED: &str = "disabling `autoplan` is not translated: every opted-in workspace is planned";
+const LEFT_BRANCH: &str = "`branch` no longer matches this branch, but the workspace still follows it; an admin can change that with \
+                           `plumb workspace update NAME --repo-ref BRANCH`";
 
 impl Comparison<'_> {
     /// A warning never quotes a value, so an edit can leave it as it was. The definitions are compared instead.
@@ -43,6 +46,7 @@ impl Comparison<'_> {
                 }
             }));
         }
+        all.extend(self.workspaces.own.iter().filter_map(|known| self.left_branch(known)));
         // An edit moves the line numbers in them.
         let wording = |text: &String| text.replace(char::is_numeric, "");
         let earlier = Vec::from_iter(old.iter().flat_map(|file| &file.summary.warnings).map(wording));
@@ -54,6 +58,19 @@ impl Comparison<'_> {
             text: text.clone(),
         }));
         all
+    }
+
+    /// An import skips a project whose `branch` does not match, but a workspace that exists keeps following the branch.
+    fn left_branch(&self, known: &Known) -> Option<ImportWarning> {
+        let stack = &self.base.stacks[self.origin(known).filter(|_| known.kind_on_branch.is_some())?];
+        let mut projects = self.head.projects.iter().filter(|one| stack.is_of(one)).peekable();
+        projects.peek()?;
+        projects.all(|one| one.other_branches(&self.workspaces.branch).is_some()).then_some(ImportWarning {
+            subject: stack.project.clone()?,
+            path: stack.directory.clone(),
+            workspaces: vec![known.id],
+            text: LEFT_BRANCH.to_owned(),
+        })
     }
 }
 

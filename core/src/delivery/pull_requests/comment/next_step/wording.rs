@@ -4,11 +4,11 @@ use super::{Step, decide};
 use crate::delivery::pull_requests::auto_merge::{self, Obstacle};
 use crate::delivery::pull_requests::comment::entries::{Entry, Stage};
 use crate::delivery::pull_requests::comment::markdown::{code, command_block, prose};
-use crate::delivery::pull_requests::comment::{MESSAGE_CHARS_MAX, groups, proposals};
+use crate::delivery::pull_requests::comment::{MESSAGE_CHARS_MAX, groups, notes, proposals};
 use crate::delivery::pull_requests::model::{Detail, ProposalKind, PullRequestRunRole as Role, Report};
 use crate::delivery::repositories::ApplyMode;
 use crate::delivery::runs::decision::Objection;
-use crate::formats::actions::Action;
+use crate::formats::actions::{Action, Subject};
 use crate::formats::forges::PullRequestStatus;
 use crate::formats::notices::{MERGE_CONFLICT, PREVENT_DESTROY, UNADOPTED_STATE};
 
@@ -25,7 +25,16 @@ pub(in crate::delivery::pull_requests::comment) fn render(
     let plan = command("plan", if pull.is_fork { &pull.head_sha } else { "" });
     let step = decide(report, entries);
     let may_expect_merge = is_open && matches!(step, Step::Merge | Step::Approve(_) | Step::AddWorkspaces);
+    let unmeetable = |plans: &str| {
+        let rules = |entry: &&Entry<'_>| notes::missing_approvals(entry).iter().any(|rule| !rule.can_be_met);
+        entries.iter().filter(|entry| entry.row.code.as_deref() == Some(plans)).find(rules)
+    };
     let text = match step {
+        Step::Decide(_, plans) | Step::Approve(plans) if let Some(entry) = unmeetable(plans) => format!(
+            "Too few users can approve {}. Once an admin has added approvers or changed the rule, comment{}",
+            entry.name(code),
+            command("approve", plans)
+        ),
         Step::Decide(_, plans) if !report.forge_obstacles.is_empty() => apply(report, plans),
         Step::Decide(entry, plans) => decision(report, entries, entry, plans),
         Step::Resolve(entry, obstacle) => resolution(entry, obstacle),
@@ -101,10 +110,12 @@ fn recovery(report: &Report, entry: &Entry<'_>, plan: &str) -> String {
     let (row, name, retry) = (entry.row, entry.name(code), command("retry", ""));
     let is_open = report.pull.status == PullRequestStatus::Open && entry.role().is_none();
     // A retry would be blocked again. Only a comment on an open pull request repeats one of its own runs.
-    let is_in_pull_request = row.current().is_some_and(|run| run.pull_request_id.is_some());
-    let allowance = (row.notices.notices.iter().find(|notice| notice.action == Some(Action::AllowDestroy)))
-        .filter(|_| !entry.is_anonymous && (!is_in_pull_request || (is_open && !report.pull.is_fork)))
-        .and_then(|notice| notice.command.as_deref());
+    let is_blocked = row.notices.notices.iter().any(|notice| notice.action == Some(Action::AllowDestroy));
+    let allowance = (row.current().filter(|_| is_blocked && !entry.is_anonymous))
+        .map(|run| {
+            Subject::workspace(entry.argument()).in_run(run.id, run.pull_request_id.map(|_| run.workspace_id))
+        })
+        .filter(|subject| !Action::AllowDestroy.is_comment(subject) || (is_open && !report.pull.is_fork));
     let step = match &row.obstacle {
         Some(obstacle) if entry.stage == Stage::AwaitingApproval => {
             format!("{} For a new plan, comment{retry}", refusal(entry, obstacle))
@@ -132,10 +143,10 @@ fn recovery(report: &Report, entry: &Entry<'_>, plan: &str) -> String {
             if row.workspace.is_removed { "Once" } else { "Correct it in the code. Or, once" },
             if is_open { plan } else { &retry }
         ),
-        _ if allowance.is_some() => {
-            let (first, how) =
-                if is_in_pull_request { ("Push a fix", "comment") } else { ("Merge a fix", "run") };
-            let allow = command_block(allowance.unwrap_or_default());
+        _ if let Some(subject) = &allowance => {
+            let is_comment = Action::AllowDestroy.is_comment(subject);
+            let (first, how) = if is_comment { ("Push a fix", "comment") } else { ("Merge a fix", "run") };
+            let allow = command_block(&Action::AllowDestroy.command(subject));
             format!("{first}, or if the deletions of {name} are intended, {how}{allow}")
         }
         _ if is_open && report.pull.is_fork => format!("Push a fix, or comment{plan}"),

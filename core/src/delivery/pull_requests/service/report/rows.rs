@@ -27,7 +27,8 @@ pub(super) async fn list(
 ) -> Result<Vec<ReportRow>, RunError> {
     let mut rows = Vec::from_iter(snapshot.rows.iter().map(|workspace| own(snapshot, pull, workspace)));
     rows.extend(snapshot.related().into_iter().map(|(listed, run)| related(listed, run)));
-    let ids = rows.iter().map(|row| row.workspace.workspace_id).collect();
+    let ids = Vec::from_iter(rows.iter().map(|row| row.workspace.workspace_id));
+    let ambiguous = workspaces::lookups::with_namesakes(query, &ids).await?;
     let holders = runs::bases::other_holders(query, ids, pull.id).await?;
     let replanned = freshness::replanned(&store::replans::facts(query, pull.id).await?);
     let previews = store::reports::previews(query, pull.id).await?;
@@ -47,6 +48,7 @@ pub(super) async fn list(
             let blocked = workspace.blocked.map(|blocked| Objection::Blocked(blocked.reason));
             row.obstacle = blocked.or(workspace.locked.map(Objection::Locked));
         }
+        row.has_namesake = ambiguous.contains(&id);
         row.is_carrying_over = row.current().is_some_and(|run| undecided.contains(&run.id));
         row.held_apply = held.get(&id).copied().filter(|_| is_own);
         row.is_preview = is_own && previews.contains(&id);
@@ -171,6 +173,7 @@ pub(super) async fn add_decisions(
 /// `None` if the rule is met. Public comments name no teams.
 fn unmet(rule: RuleStanding, detail: Detail, has_unknown_author: bool) -> Option<UnmetRule> {
     let (missing, is_public) = (rule.state.missing?, detail == Detail::Counts);
+    let can_be_met = rule.obstacle.is_none();
     let explanation = match rule.obstacle {
         Some(_) if is_public => Some("too few users can approve".to_owned()),
         Some(obstacle) => Some(format!("{missing}; it cannot be met: {obstacle}")),
@@ -181,6 +184,7 @@ fn unmet(rule: RuleStanding, detail: Detail, has_unknown_author: bool) -> Option
         name: rule.state.name,
         counted: rule.state.counted,
         needed: rule.state.needed,
+        can_be_met,
         explanation,
     })
 }
