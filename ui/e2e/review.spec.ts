@@ -182,7 +182,10 @@ test("a viewer sees the changes without values, and no control", async ({ page, 
   expect(refused).toEqual([]);
 });
 
-test("deletions that a policy blocked are allowed by a button, and again for the apply", async ({ page, unit }) => {
+test("deletions that a policy blocked are allowed by a button, and again for the apply", async ({
+  page,
+  unit,
+}) => {
   const workspace = await unit.workspace({ files: { "main.tf": 'resource "terraform_data" "site" {}' } });
   await unit.run(workspace, "applied");
   const body = { mode: "enforce" } as const;
@@ -195,7 +198,7 @@ test("deletions that a policy blocked are allowed by a button, and again for the
   await button(page, "Plan again with deletions").click();
   await button(page, "Start run").click();
   await button(page, "Start an apply").click();
-  await expect(page.getByLabel("Deletions are intended")).toBeChecked();
+  await expect(page.getByLabel("Deletions are intended", { exact: true })).toBeChecked();
   await button(page, "Start run").click();
   await expect(region(page, "Decision")).toContainText("0 of 1 approval");
 });

@@ -70,6 +70,14 @@ pub(crate) async fn arguments(
 }
 
 /// Those whose name alone does not identify them.
-pub(crate) async fn with_namesakes(query: &impl Query, ids: &[WorkspaceId]) -> Result<Vec<WorkspaceId>, DbError> {
-    Ok(store::list_namesakes(query, ids).await?.into_iter().filter(|one| one.with_name > 1).map(|one| one.id).collect())
+pub(crate) async fn with_namesakes(
+    query: &impl Query,
+    ids: &[WorkspaceId],
+) -> Result<Vec<WorkspaceId>, DbError> {
+    Ok(store::list_namesakes(query, ids)
+        .await?
+        .into_iter()
+        .filter(|one| one.with_name > 1)
+        .map(|one| one.id)
+        .collect())
 }
