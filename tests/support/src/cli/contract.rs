@@ -47,13 +47,18 @@ pub fn assert_response(method: &str, path: &str, status: u16, body: &[u8]) {
 }
 
 fn operation(method: &str, path: &str) -> Option<&'static Value> {
+    // Every request of a test comes here, so most templates are ruled out by their text before the first parameter.
+    static TEMPLATES: LazyLock<Vec<(&str, &str, &Value)>> = LazyLock::new(|| {
+        let paths = DOCUMENT["paths"].as_object().unwrap().iter();
+        paths.map(|(path, item)| (path.split('{').next().unwrap(), path.as_str(), item)).collect()
+    });
     let is_match = |template: &str| {
         let (mut parts, mut given) = (template.split('/'), path.split('/'));
         parts.all(|part| given.next().is_some_and(|given| part == given || part.starts_with('{')))
             && given.next().is_none()
     };
-    let items = DOCUMENT["paths"].as_object()?.iter().filter(|(template, _)| is_match(template));
-    items.min_by_key(|(template, _)| template.matches('{').count())?.1.get(method.to_lowercase())
+    let items = TEMPLATES.iter().filter(|(start, template, _)| path.starts_with(start) && is_match(template));
+    items.min_by_key(|(_, template, _)| template.matches('{').count())?.2.get(method.to_lowercase())
 }
 
 fn response_schema(method: &str, path: &str, status: u16) -> Option<&'static Value> {
