@@ -211,7 +211,10 @@ impl Remote<'_> {
         let affected = specs.iter().enumerate().filter(|(at, _)| comparison.impacts[*at].is_some());
         let mut added_inputs = hash_added(&after_merge, Some(&at_base), affected, &changed);
         if !stacks.added.is_empty() {
-            let new = Vec::from_iter(stacks.added.iter().map(spec_of));
+            let existing = specs.iter().map(|spec| &spec.working_dir);
+            let directories =
+                existing.chain(stacks.added.iter().map(|one| &one.directory)).cloned().collect();
+            let new = Vec::from_iter(stacks.added.iter().map(|stack| spec_of(stack, &directories)));
             let inputs = resolve(&clone, &merged, &new, &mut contents).await?;
             added_inputs.extend(hash_added(&inputs, None, new.iter().enumerate(), &changed));
         }
@@ -219,13 +222,13 @@ impl Remote<'_> {
     }
 }
 
-fn spec_of(stack: &NewStack) -> InputSpec {
+fn spec_of(stack: &NewStack, directories: &BTreeSet<String>) -> InputSpec {
     InputSpec {
         kind: stack.kind,
         working_dir: stack.directory.clone(),
         var_files: stack.var_files.clone(),
         trigger_paths: stack.trigger_paths.clone(),
-        nested: Vec::new(),
+        nested: InputSpec::nested_in(&stack.directory, directories),
     }
 }
 
