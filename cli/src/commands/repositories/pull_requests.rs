@@ -6,7 +6,7 @@ use serde::Deserialize;
 
 use super::{find_id, find_optional_id};
 use crate::api::routes;
-use crate::api::views::{PullRequest, PullRequestWorkspace};
+use crate::api::views::PullRequest;
 use crate::app::App;
 use crate::flags::PageArgs;
 use crate::outcome::Outcome;
@@ -37,6 +37,8 @@ struct Described {
     runs: Vec<ListedRun>,
     #[serde(default)]
     not_applied_workspace_ids: Vec<String>,
+    #[serde(default)]
+    uncertain_workspace_ids: Vec<String>,
 }
 
 #[derive(Default, Deserialize)]
@@ -96,10 +98,8 @@ pub(super) async fn show(app: &App, repo: &str, number: i64) -> anyhow::Result<O
     app.show(&pull, describe)
 }
 
-fn describe(
-    screen: &Screen,
-    Described { pull, unplanned_directories, proposals, runs, not_applied_workspace_ids }: Described,
-) -> anyhow::Result<()> {
+fn describe(screen: &Screen, described: Described) -> anyhow::Result<()> {
+    let Described { pull, unplanned_directories, proposals, runs, .. } = described;
     let status = status(&pull);
     screen.print(&facts(&[
         ("pull request", Some(format!("#{} {}", pull.number, pull.title))),
@@ -117,11 +117,16 @@ fn describe(
         Table::new(&["WORKSPACE", "ENVIRONMENT", "PLAN RUN", "APPLY RUN", "NOTES"]).shrinking("NOTES");
     for workspace in pull.workspaces {
         // The released view of a workspace has no ID, but its plan is on the list of runs.
-        let is_not_applied = runs.iter().any(|run| {
-            workspace.plan_run_id.as_ref() == Some(&run.run_id)
-                && not_applied_workspace_ids.contains(&run.workspace_id)
-        });
-        let notes = notes(&workspace, is_not_applied);
+        let plan = runs.iter().find(|run| workspace.plan_run_id.as_ref() == Some(&run.run_id));
+        let is_in = |ids: &[String]| plan.is_some_and(|run| ids.contains(&run.workspace_id));
+        let notes = words(&[
+            (is_in(&described.not_applied_workspace_ids), "not applied"),
+            (is_in(&described.uncertain_workspace_ids), "possibly not applied"),
+            (workspace.is_removed, "stack removed"),
+            (workspace.is_outdated, "outdated"),
+            (workspace.is_provisional, "provisional"),
+            (workspace.is_held, "held"),
+        ]);
         let [plan, apply] =
             [workspace.plan_run_id, workspace.apply_run_id].map(|id| id.unwrap_or_else(|| "-".into()));
         table.row([workspace.name, workspace.environment, plan, apply, notes]);
@@ -179,16 +184,6 @@ fn unplanned(one: &Unplanned) -> String {
 
 fn status(pull: &PullRequest) -> String {
     words(&[(true, pull.status.as_str()), (pull.is_draft, "draft"), (pull.is_fork, "fork")])
-}
-
-fn notes(workspace: &PullRequestWorkspace, is_not_applied: bool) -> String {
-    words(&[
-        (is_not_applied, "not applied"),
-        (workspace.is_removed, "stack removed"),
-        (workspace.is_outdated, "outdated"),
-        (workspace.is_provisional, "provisional"),
-        (workspace.is_held, "held"),
-    ])
 }
 
 fn words(flags: &[(bool, &str)]) -> String {

@@ -72,6 +72,9 @@ pub struct PullRequestView {
     pub proposals: Vec<StackProposal>,
     /// After the merge, the workspaces whose plan has changes that no run applies.
     pub not_applied_workspace_ids: Vec<WorkspaceId>,
+    /// After the merge, the workspaces where a later run was applied instead, and may not include the change: the plans
+    /// have expired, or hide values that may differ.
+    pub uncertain_workspace_ids: Vec<WorkspaceId>,
     /// The runs that it has caused or waited for, oldest first. Beyond 200, the oldest plans are left out first.
     pub runs: Vec<PullRequestRun>,
 }

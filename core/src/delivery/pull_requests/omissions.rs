@@ -5,10 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::formats::plans::{AttributeChange, ChangeKind, PlanAction, PlanChange};
+use crate::formats::plans::{AttributeChange, ChangeKind, OUTPUTS_PART, PlanAction, PlanChange};
 
 /// The addresses that are stored for a change that was applied in part.
 const NAMED_MAX: usize = 10;
+/// Stands for a sensitive value. It is not JSON, and a line has no line break.
+const SENSITIVE: &str = "\n";
 
 /// How much of a merged change was not applied. It is stored.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -61,7 +63,8 @@ impl Effects {
         if matches!(change.action, PlanAction::NoOp | PlanAction::Read) {
             return;
         }
-        let digest = parts.get(if change.kind == ChangeKind::Output { "outputs" } else { &change.address });
+        let digest =
+            parts.get(if change.kind == ChangeKind::Output { OUTPUTS_PART } else { &change.address });
         let values = self.0.entry((change.address, change.action.as_str())).or_default();
         values.digests.extend(digest.cloned());
         if !matches!(change.action, PlanAction::Delete | PlanAction::Forget) {
@@ -109,7 +112,9 @@ impl Values {
                     .filter(|_| !one.known_after_apply)
                     .for_each(|value| flatten(&path, value, found));
             }
-            after.extend((one.sensitive && !one.known_after_apply).then(|| (path.clone(), String::new())));
+            after.extend(
+                (one.sensitive && !one.known_after_apply).then(|| (path.clone(), SENSITIVE.to_owned())),
+            );
             self.hidden.extend((one.known_after_apply || one.sensitive).then_some(path));
         }
         self.added.extend(after.difference(&before).cloned());
@@ -130,7 +135,7 @@ impl Values {
             later.is_cut || later.hidden.iter().any(contains)
         };
         let find = |all: &BTreeSet<_>, value: &(String, String)| {
-            let is_made = all.contains(value) && !(value.1.is_empty() && self.hidden.contains(&value.0));
+            let is_made = all.contains(value) && value.1 != SENSITIVE;
             (is_made || !is_hidden(&value.0)).then_some(is_made)
         };
         let set = BTreeSet::from_iter(self.added.iter().map(|(path, _)| path));

@@ -25,6 +25,8 @@ enum Outcome {
     NotApplied,
     /// A later change took the plan's changes back before their apply.
     TakenBack,
+    /// A later change may have done so.
+    Uncertain,
     /// The stack is removed, and no user has chosen what happens to its resources.
     Undecided,
     /// The stack is new, and has no credentials for its plan.
@@ -231,6 +233,7 @@ fn on_merge_commit(report: &Report) -> (StatusState, String) {
     let applied = |row: &ReportRow| match &row.apply {
         Some(run) if row.is_not_applied() && run.status == RunStatus::Applied => Outcome::TakenBack,
         _ if row.is_not_applied() => Outcome::NotApplied,
+        _ if row.is_uncertain() => Outcome::Uncertain,
         Some(run) => outcome(run),
         None if row.needs_choice => Outcome::Undecided,
         None if row.workspace.is_removed => Outcome::Removed,
@@ -288,6 +291,7 @@ fn describe(outcomes: &[Outcome], done: &str, missing: &str) -> String {
         (Outcome::Missing, missing),
         (Outcome::NotApplied, "not applied"),
         (Outcome::TakenBack, "altered or reverted by a later change"),
+        (Outcome::Uncertain, "possibly altered by a later change"),
         (Outcome::Undecided, "to destroy or keep"),
         (Outcome::Unconfirmed, "awaiting confirmation"),
         (Outcome::Deferred, "deferred"),

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::Flow;
 
-const NIGHTLY: [&str; 6] = ["revert", "second", "secret", "edit", "withdrawn", "outage"];
+const NIGHTLY: [&str; 7] = ["revert", "second", "hidden", "secret", "edit", "withdrawn", "outage"];
 const HOURS_UNTIL_NIGHT: u32 = 4;
 /// What the comment of a held apply says.
 const HELD: [&str; 3] = ["1 waiting", "the time window of approval rule", "**Next:** No action is needed."];
@@ -24,6 +24,8 @@ async fn on_a_real_gitea_each_held_apply_ends_at_night_as_its_users_were_told_by
     Box::pin(merge_twice_without_a_window(&mut flow)).await;
     Box::pin(revert_a_removal(&mut flow)).await;
     let mut approved = Box::pin(add_a_second_change(&mut flow)).await.to_vec();
+    let [replaced, replacing] = Box::pin(replace_a_sensitive_value(&mut flow)).await;
+    approved.push(replacing);
     approved.push(Box::pin(rotate_secrets(&mut flow)).await);
     approved.push(Box::pin(edit_a_comment(&mut flow)).await);
     Box::pin(withdraw_an_approval(&mut flow)).await;
@@ -32,6 +34,7 @@ async fn on_a_real_gitea_each_held_apply_ends_at_night_as_its_users_were_told_by
     let mut expected = json!({
         "app": { "a": 1, "b": 1 }, "revert": { "ledger": 1 }, "second": { "ledger": 1 }, "secret": { "ledger": 1 },
         "edit": { "ledger": 1 }, "withdrawn": { "ledger": 1 }, "outage": { "ledger": 2, "logs": 1 },
+        "hidden": { "ledger": 1 },
     });
     assert_eq!(flow.inputs().await, expected);
 
@@ -40,7 +43,10 @@ async fn on_a_real_gitea_each_held_apply_ends_at_night_as_its_users_were_told_by
         flow.number = number;
         flow.comment_with(&["1 applied", "Nothing left to do."]).await;
     }
+    flow.number = replaced;
+    flow.comment_with(&["1 possibly not applied", "**Next:** Check that"]).await;
 
+    expected["hidden"]["key"] = json!(2);
     expected["second"] = json!({ "ledger": 1, "one": 1, "two": 1 });
     expected["secret"]["db"] = json!("new-password");
     expected["edit"]["cache"] = json!(1);
@@ -109,9 +115,9 @@ async fn revert_a_removal(flow: &mut Flow<'_>) {
     assert_says(&flow.show(&held).await, "the branch has the newer commit");
 }
 
-/// Returns both pull requests.
+/// Returns both pull requests. The value of the first is sensitive, so only its digest shows that it is applied.
 async fn add_a_second_change(flow: &mut Flow<'_>) -> [i64; 2] {
-    flow.hold("one", "second/one.tf", Some(&resource("one", "1"))).await;
+    flow.hold("one", "second/one.tf", Some(&resource("one", "sensitive(1)"))).await;
     let first = flow.number;
     flow.hold("two", "second/two.tf", Some(&resource("two", "1"))).await;
     flow.comment_with(&["2 to add", &format!("the unapplied change of #{first}")]).await;
@@ -119,6 +125,14 @@ async fn add_a_second_change(flow: &mut Flow<'_>) -> [i64; 2] {
     let second = std::mem::replace(&mut flow.number, first);
     flow.held_comment_with(&format!("shares the run of #{second}")).await;
     [first, second]
+}
+
+/// Returns both pull requests.
+async fn replace_a_sensitive_value(flow: &mut Flow<'_>) -> [i64; 2] {
+    flow.hold("first-key", "hidden/key.tf", Some(&resource("key", "sensitive(1)"))).await;
+    let first = flow.number;
+    flow.hold("second-key", "hidden/key.tf", Some(&resource("key", "sensitive(2)"))).await;
+    [first, flow.number]
 }
 
 /// The plan does not depend on the token, but on the password. Returns the pull request.

@@ -127,20 +127,27 @@ async fn a_change_that_is_reverted_in_part_names_what_was_not_applied() {
         pass(&flow, UNTIL_THE_WINDOW).await;
 
         let comment = flow.comment(number).await.body;
+        flow.plane.execute(&expire).await.unwrap();
+        let listed = flow.list("pull-requests").await;
+        let first = listed.iter().find(|pull| pull["number"] == number).unwrap();
+        let found = [&first["not_applied_workspace_ids"], &first["uncertain_workspace_ids"]];
+        let (db, none) = (json!([flow.workspaces["db"]]), json!([]));
         if is_expired {
-            assert_says(comment, "**may not include this change**");
+            assert_eq!(found, [&none, &db]);
+            for phrase in
+                ["1 possibly not applied", "**may not include this change**", "**Next:** Check that `main`"]
+            {
+                assert_says(&comment, phrase);
+            }
             continue;
         }
+        assert_eq!(found, [&db, &none]);
         assert_says(
             &comment,
             &format!(
                 "was applied only in part, because #{revert} altered or reverted `terraform_data.db_users`: "
             ),
         );
-        flow.plane.execute(&expire).await.unwrap();
-        let listed = flow.list("pull-requests").await;
-        let first = listed.iter().find(|pull| pull["number"] == number).unwrap();
-        assert_eq!(first["not_applied_workspace_ids"], json!([flow.workspaces["db"]]));
     }
 }
 

@@ -263,6 +263,14 @@ function Workspaces({ pull }: { pull: PullRequest }): ReactNode {
               if (pull.not_applied_workspace_ids.includes(workspace)) {
                 return <Tag tone="warning">Not applied</Tag>;
               }
+              if (pull.uncertain_workspace_ids.includes(workspace)) {
+                return (
+                  <p className="muted small">
+                    <Tag tone="warning">Possibly not applied</Tag> A later run was applied instead. The change
+                    is applied if {pull.base_branch} still has it.
+                  </p>
+                );
+              }
               return id ? (
                 summary(id)
               ) : (

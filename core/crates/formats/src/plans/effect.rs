@@ -22,7 +22,8 @@ const PART_DIGEST_BYTES: usize = 8;
 const JSON_DEPTH_MAX: usize = 256;
 
 const RESOURCE_CHANGES: &str = "resource changes";
-const OUTPUTS: &str = "outputs";
+/// The part of an effect that covers its outputs.
+pub const OUTPUTS_PART: &str = "outputs";
 /// Members of the plan JSON that differ between runs, or that also describe resources which the plan leaves alone.
 const IGNORED: [&str; 6] =
     ["timestamp", "terraform_version", "prior_state", "planned_values", "relevant_attributes", "checks"];
@@ -96,7 +97,7 @@ impl EffectBuilder {
     }
 
     fn add_members(&mut self, plan: &str, is_refresh_only: bool) -> serde_json::Result<()> {
-        self.parts.entry(OUTPUTS).or_default();
+        self.parts.entry(OUTPUTS_PART).or_default();
         for (name, value) in serde_json::from_str::<Members<'_>>(plan)? {
             match name.as_str() {
                 ignored if IGNORED.contains(&ignored) => {}
@@ -135,8 +136,8 @@ impl EffectBuilder {
         for (name, change) in serde_json::from_str::<Option<Members<'_>>>(outputs.get())?.unwrap_or_default()
         {
             if !serde_json::from_str::<Change>(change.get())?.is_no_op() {
-                self.add(OUTPUTS, name);
-                self.add(OUTPUTS, digest(change)?.0);
+                self.add(OUTPUTS_PART, name);
+                self.add(OUTPUTS_PART, digest(change)?.0);
             }
         }
         Ok(())

@@ -38,6 +38,8 @@ pub use drift::{Restoration, RestoredAttribute, additions, find_restoration, is_
 pub use early::{EarlyActions, EarlyDiff, REASON_REFRESH};
 pub use effect::EffectBuilder;
 #[doc(hidden)]
+pub use effect::OUTPUTS_PART;
+#[doc(hidden)]
 pub use examination::Sources;
 pub use graph::{EdgeKind, GraphEdge, GraphNode, PlanGraph};
 #[doc(hidden)]

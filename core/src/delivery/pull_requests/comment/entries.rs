@@ -23,6 +23,8 @@ pub(super) enum Stage {
     Cancelled,
     NotApplied,
     PartlyApplied,
+    /// A later run took the place of its own, and the plans do not show whether it included the change.
+    Uncertain,
     AwaitingConfirmation,
     AwaitingApproval,
     Applying,
@@ -51,6 +53,7 @@ impl Stage {
             Self::Cancelled => "cancelled",
             Self::NotApplied => "not applied",
             Self::PartlyApplied => "partly applied",
+            Self::Uncertain => "possibly not applied",
             Self::AwaitingConfirmation => "awaiting confirmation",
             Self::AwaitingApproval => "awaiting approval",
             Self::Applying => "applying",
@@ -197,6 +200,7 @@ impl<'a> Entry<'a> {
                     | Stage::Deferred
                     | Stage::NotApplied
                     | Stage::PartlyApplied
+                    | Stage::Uncertain
             )
     }
 
@@ -236,6 +240,7 @@ impl<'a> Entry<'a> {
             _ if row.revert.is_some() && !is_open => Stage::Reverted,
             _ if row.is_not_applied() && row.omission != Omission::All => Stage::PartlyApplied,
             _ if row.is_not_applied() => Stage::NotApplied,
+            _ if row.is_uncertain() => Stage::Uncertain,
             Some(Stage::Unchanged) if row.is_moved() => Stage::Moved,
             None if is_open && !row.is_kept() => Stage::NotPlanned,
             None | Some(Stage::Unchanged) if row.workspace.is_removed => Stage::Removed,

@@ -4,8 +4,8 @@ mod wording;
 
 pub(super) use wording::render;
 
-use super::dependents;
 use super::entries::{Entry, Stage};
+use super::{dependents, notes};
 use crate::delivery::pull_requests::auto_merge;
 use crate::delivery::pull_requests::model::{PullRequestRunRole as Role, Report};
 use crate::delivery::repositories::ApplyMode;
@@ -31,6 +31,10 @@ pub(super) enum Step<'a> {
     EndPreview(&'a Entry<'a>),
     /// The merge is not applied, and the workspace no longer follows the branch.
     StartRun(&'a Entry<'a>),
+    /// The branch is applied, but a later commit may have altered the merged change.
+    Compare(&'a Entry<'a>),
+    /// Too few users can meet an approval rule of these plans.
+    AddApprovers(&'a Entry<'a>, &'a str),
     AwaitPullRequest(i64),
     AwaitNewPlans,
     AwaitRuns,
@@ -43,6 +47,16 @@ pub(super) enum Step<'a> {
 }
 
 pub(super) fn decide<'a>(report: &'a Report, entries: &'a [Entry<'a>]) -> Step<'a> {
+    let step = of_pull_request(report, entries);
+    let (Step::Decide(_, plans) | Step::Approve(plans)) = step else { return step };
+    let is_unmeetable = |entry: &&Entry<'_>| {
+        entry.row.code.as_deref() == Some(plans)
+            && notes::missing_approvals(entry).iter().any(|rule| !rule.can_be_met)
+    };
+    entries.iter().find(is_unmeetable).map_or(step, |entry| Step::AddApprovers(entry, plans))
+}
+
+fn of_pull_request<'a>(report: &'a Report, entries: &'a [Entry<'a>]) -> Step<'a> {
     let (own, related) = entries.split_at(report.rows.len());
     // The codes change with each approval that is carried over.
     if entries.iter().any(|entry| entry.row.is_carrying_over && entry.stage == Stage::Planning) {
@@ -184,7 +198,9 @@ fn of_remains<'a>(report: &Report, own: &'a [Entry<'a>]) -> Step<'a> {
         Step::AwaitRuns
     } else if report.unchecked() > 0 {
         Step::AddWorkspaces
+    } else if let Some(entry) = own.iter().find(is_unapplied) {
+        Step::StartRun(entry)
     } else {
-        own.iter().find(is_unapplied).map_or(Step::Nothing, Step::StartRun)
+        own.iter().find(|entry| entry.stage == Stage::Uncertain).map_or(Step::Nothing, Step::Compare)
     }
 }

@@ -83,7 +83,7 @@ pub(super) fn risk_label(risk: RiskClass) -> &'static str {
 }
 
 fn cells(entry: &Entry<'_>) -> [String; 6] {
-    let is_notable = entry.stage.is_unsuccessful() || entry.row.is_not_applied();
+    let is_notable = entry.stage.is_unsuccessful() || entry.row.is_not_applied() || entry.row.is_uncertain();
     let symbol = if entry.stage == Stage::Failed { "❌ " } else { "" };
     let status = format!("{symbol}{}{}", bold_if(is_notable, entry.stage.label()), entry.labels());
     let Some(run) = entry.shown() else {

@@ -252,7 +252,16 @@ pub(crate) struct Attribution {
 impl ReportRow {
     /// Whether it is settled that all or a part of the merged change is not applied.
     pub(crate) fn is_not_applied(&self) -> bool {
-        self.omission.is_certain() && self.apply.as_ref().is_none_or(|run| run.completed_at.is_some())
+        self.omission.is_certain() && self.has_ended()
+    }
+
+    /// Whether a later run was applied in place of its own, and may have left out the merged change.
+    pub(crate) fn is_uncertain(&self) -> bool {
+        self.omission == Omission::Unknown && self.has_ended()
+    }
+
+    fn has_ended(&self) -> bool {
+        self.apply.as_ref().is_none_or(|run| run.completed_at.is_some())
     }
 
     pub(crate) fn new(workspace: PullRequestWorkspace, plan: Option<Run>, apply: Option<Run>) -> Self {

@@ -2,6 +2,7 @@
 
 use crate::Deps;
 use crate::delivery::pull_requests::model::{PullRequest, PullRequestView};
+use crate::delivery::pull_requests::omissions::Omission;
 use crate::delivery::pull_requests::store::{self, run_list};
 use crate::delivery::repositories::RepositoryError;
 use crate::formats::forges::PullRequestStatus;
@@ -46,6 +47,10 @@ pub async fn views(deps: &Deps, pulls: Vec<PullRequest>) -> Result<Vec<PullReque
     let found = store::directories::of_all(&conn, ids.clone()).await?;
     let proposals = store::proposals::of_all(&conn, ids.clone()).await?;
     let runs = run_list::shown(&conn, ids).await?;
+    let omitted = |pull: PullRequestId, is_wanted: fn(&Omission) -> bool| {
+        let settled = not_applied.iter().filter(|one| one.pull == pull && !one.is_pending);
+        settled.filter(|one| is_wanted(&one.omission)).map(|one| one.workspace).collect()
+    };
     let view = |pull: PullRequest| PullRequestView {
         unplanned_directories: found
             .iter()
@@ -57,11 +62,8 @@ pub async fn views(deps: &Deps, pulls: Vec<PullRequest>) -> Result<Vec<PullReque
             .filter(|(id, _)| *id == pull.id)
             .map(|(_, one)| one.shown.clone())
             .collect(),
-        not_applied_workspace_ids: not_applied
-            .iter()
-            .filter(|one| one.pull == pull.id && one.omission.is_certain() && !one.is_pending)
-            .map(|one| one.workspace)
-            .collect(),
+        not_applied_workspace_ids: omitted(pull.id, Omission::is_certain),
+        uncertain_workspace_ids: omitted(pull.id, |omission| *omission == Omission::Unknown),
         runs: runs.iter().filter(|(id, _)| *id == pull.id).map(|(_, one)| one.clone()).collect(),
         pull,
     };

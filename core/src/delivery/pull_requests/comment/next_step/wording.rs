@@ -4,7 +4,7 @@ use super::{Step, decide};
 use crate::delivery::pull_requests::auto_merge::{self, Obstacle};
 use crate::delivery::pull_requests::comment::entries::{Entry, Stage};
 use crate::delivery::pull_requests::comment::markdown::{code, command_block, prose};
-use crate::delivery::pull_requests::comment::{MESSAGE_CHARS_MAX, groups, notes, proposals};
+use crate::delivery::pull_requests::comment::{MESSAGE_CHARS_MAX, groups, proposals};
 use crate::delivery::pull_requests::model::{Detail, ProposalKind, PullRequestRunRole as Role, Report};
 use crate::delivery::repositories::ApplyMode;
 use crate::delivery::runs::decision::Objection;
@@ -25,12 +25,8 @@ pub(in crate::delivery::pull_requests::comment) fn render(
     let plan = command("plan", if pull.is_fork { &pull.head_sha } else { "" });
     let step = decide(report, entries);
     let may_expect_merge = is_open && matches!(step, Step::Merge | Step::Approve(_) | Step::AddWorkspaces);
-    let unmeetable = |plans: &str| {
-        let rules = |entry: &&Entry<'_>| notes::missing_approvals(entry).iter().any(|rule| !rule.can_be_met);
-        entries.iter().filter(|entry| entry.row.code.as_deref() == Some(plans)).find(rules)
-    };
     let text = match step {
-        Step::Decide(_, plans) | Step::Approve(plans) if let Some(entry) = unmeetable(plans) => format!(
+        Step::AddApprovers(entry, plans) => format!(
             "Too few users can approve {}. Once an admin has added approvers or changed the rule, comment{}",
             entry.name(code),
             command("approve", plans)
@@ -68,6 +64,11 @@ pub(in crate::delivery::pull_requests::comment) fn render(
             )
         }
         Step::StartRun(entry) => start_run(entry),
+        Step::Compare(entry) => format!(
+            "Check that {} still has this change to {}. If it does, the change is applied.",
+            code(&pull.base_branch, ITEM_CHARS_MAX),
+            entry.name(code)
+        ),
         Step::AwaitPullRequest(number) => {
             format!("Wait until {} is merged or closed.", report.reference(number))
         }
