@@ -22,6 +22,7 @@ pub mod loopback;
 mod names;
 pub mod outcome;
 pub mod output;
+mod references;
 pub mod session;
 mod short_ids;
 mod tree;
@@ -37,21 +38,21 @@ use crate::app::App;
 use crate::directory::Omitted;
 use crate::flags::GlobalArgs;
 use crate::outcome::Outcome;
-use crate::short_ids::ShortIds;
+use crate::references::References;
 use crate::tree::Plumb;
 #[doc(hidden)]
 pub use crate::tree::{command, parse};
 
 /// The whole program: parses the arguments, runs one command, says how it went.
 pub fn main() -> ExitCode {
-    let short_ids = ShortIds::default();
+    let references = References::default();
     let words = Vec::from_iter(std::env::args_os());
-    let (parsed, global) = read_arguments(&short_ids, &words).unwrap_or_else(|error| error.exit());
+    let (parsed, global) = read_arguments(&references, &words).unwrap_or_else(|error| error.exit());
     let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => return failure::report(&error.into(), global.no_color),
     };
-    let result = runtime.block_on(Box::pin(run(parsed, words, &short_ids, &global)));
+    let result = runtime.block_on(Box::pin(run(parsed, words, &references, &global)));
     // A prompt or a blocked read of stdin must not keep a finished command alive.
     runtime.shutdown_background();
     match result {
@@ -66,8 +67,8 @@ enum Parsed {
     Incomplete(Omitted, clap::Error),
 }
 
-fn read_arguments(short_ids: &ShortIds, words: &[OsString]) -> Result<(Parsed, GlobalArgs), clap::Error> {
-    let definition = || short_ids.accept(command());
+fn read_arguments(references: &References, words: &[OsString]) -> Result<(Parsed, GlobalArgs), clap::Error> {
+    let definition = || references.accept(command());
     let error = match parse(definition, words) {
         Ok(matches) => {
             return GlobalArgs::from_arg_matches(&matches).map(|global| (Parsed::Complete(matches), global));
@@ -86,11 +87,11 @@ fn read_arguments(short_ids: &ShortIds, words: &[OsString]) -> Result<(Parsed, G
 async fn run(
     parsed: Parsed,
     mut words: Vec<OsString>,
-    short_ids: &ShortIds,
+    references: &References,
     global: &GlobalArgs,
 ) -> anyhow::Result<Outcome> {
     let parse_again = |words: &[OsString]| {
-        parse(|| short_ids.accept(command()), words).unwrap_or_else(|error| error.exit())
+        parse(|| references.accept(command()), words).unwrap_or_else(|error| error.exit())
     };
     let mut matches = match parsed {
         Parsed::Complete(matches) => matches,
@@ -99,8 +100,8 @@ async fn run(
             parse_again(&words)
         }
     };
-    if !short_ids.is_empty() {
-        short_ids.resolve(&App::new(global)?).await?;
+    if !references.is_empty() {
+        references.resolve(&App::new(global)?, &matches).await?;
         matches = parse_again(&words);
     }
     let plumb = Plumb::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());

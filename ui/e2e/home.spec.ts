@@ -7,6 +7,7 @@ test("home lists what needs attention, and a viewer can filter the runs", async 
   await page.goto("/u/default");
   const rowOf = (table: string, text: string) =>
     page.getByRole("table", { name: table }).getByRole("row").filter({ hasText: text });
+  await expect(page.getByRole("table").first()).toHaveAccessibleName("Awaiting approval");
   const orders = rowOf("Awaiting approval", "orders-prod");
   await expect(orders).toContainText("+$32.41");
   await expect(orders).toContainText("±1 replace");

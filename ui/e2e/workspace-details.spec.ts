@@ -9,6 +9,23 @@ async function choose(page: Page, object: string, action: string): Promise<void>
   await page.getByRole("menuitem", { name: action }).click();
 }
 
+test("a Helm workspace's tab adds a value, and a Terraform workspace's offers none", async ({ page, unit }) => {
+  const [chart, stack] = [await unit.workspace({ kind: "helm", name: "chart" }), await unit.workspace()];
+  await signIn(page, unit.admin);
+  await page.goto(unit.path(`workspaces/${chart.id}`));
+  await openTab(page, "Variables");
+  await button(page, "Add variable").click();
+  await field(page, "Key").fill("replicaCount");
+  await field(page, "Value").fill("3");
+  await field(page, "JSON").check();
+  await submit(page, "Save variable");
+  await expect(page.getByRole("table", { name: "Variables" })).toContainText(/helm:replicaCount.*3/);
+
+  await page.goto(unit.path(`workspaces/${stack.id}?tab=variables`));
+  await button(page, "Add variable").click();
+  await expect(field(page, "Category").getByRole("option")).toHaveText([/Terraform/, /Environment/]);
+});
+
 test("a viewer reads every tab and can change nothing", async ({ page, seeded }) => {
   const refused: string[] = [];
   page.on("response", (response) => response.status() === 403 && refused.push(response.url()));

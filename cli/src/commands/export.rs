@@ -16,7 +16,7 @@ use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 
 /// Items per request when every page is read. The server reduces it to its own maximum.
-pub(super) const PAGE_ITEMS: u32 = 200;
+pub(crate) const PAGE_ITEMS: u32 = 200;
 /// Keeps an export below the default rate limit of 50 requests per second.
 const REQUEST_GAP_MIN: Duration = Duration::from_millis(25);
 /// Without it, Excel reads the file in the system's legacy encoding.

@@ -29,7 +29,7 @@ pub mod integrations;
 pub mod inventory;
 pub mod issuer_keys;
 pub mod logins;
-mod lookups;
+pub(crate) mod lookups;
 mod maintenance;
 pub(crate) mod migrate;
 pub(crate) mod modules;

@@ -107,6 +107,79 @@ async fn a_short_id_without_exactly_one_match_does_nothing() {
     }
 }
 
+fn workspace_web(server: &FakeServer) {
+    server.on("GET", "/workspaces", list(json!([{ "id": WORKSPACE, "name": "web" }])));
+}
+
+#[tokio::test]
+async fn a_workspace_stands_for_its_latest_run_or_its_only_candidate() {
+    let server = server_with("apply", &["awaiting_approval"]).await;
+    let plumb = Plumb::signed_in(&server).await;
+    workspace_web(&server);
+    let waiting = run("apply", "awaiting_approval");
+    server.on("GET", "/runs", list(json!([waiting])));
+
+    let shown = plumb.run(&["run", "show", "web", "--json"]).await;
+    assert_eq!(shown.json()["id"], RUN, "{shown:?}");
+    for (line, problem) in [
+        ("approve web --yes", "--yes needs the ID of the run"),
+        // The server returns its run for each of the statuses.
+        ("run cancel web", "web has several such runs"),
+    ] {
+        let ran = plumb.run(&Vec::from_iter(line.split(' '))).await;
+        assert!(ran.code == 2 && ran.stderr.contains(problem) && ran.stderr.contains(RUN), "{ran:?}");
+    }
+    server.on("GET", "/runs", [list(json!([waiting])), list(json!([]))].into_iter().flatten());
+    plumb.run(&["reject", "web"]).await;
+    assert_eq!(server.asked("POST", &format!("/approvals/{RUN}/reject")).len(), 1);
+
+    for (line, problem) in
+        [("approve web", "no run of web is awaiting approval"), ("run logs we", "did you mean")]
+    {
+        let ran = plumb.run(&Vec::from_iter(line.split(' '))).await;
+        assert!(ran.code == 2 && ran.stderr.contains(problem), "{ran:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_state_version_is_named_by_its_workspace_and_serial() {
+    let server = FakeServer::start().await;
+    let plumb = Plumb::signed_in(&server).await;
+    workspace_web(&server);
+    let versions = json!([{ "id": RUN, "serial": 7, "is_current": true }, { "id": TWIN, "serial": 5 }]);
+    server.on("GET", &format!("/workspaces/{WORKSPACE}/state-versions"), list(versions));
+
+    plumb.run(&["state", "show", "web:5"]).await;
+    assert_eq!(server.asked("GET", &format!("/state-versions/{TWIN}")).len(), 1);
+    plumb.run(&["state", "diff", "web", "--against", "5"]).await;
+    assert!(format!("{:?}", server.asked("GET", &format!("/state-versions/{RUN}/diff"))).contains(TWIN));
+    for (line, problem) in
+        [("state rollback web --yes", "specify web:SERIAL"), ("state show web:6", "no such state version")]
+    {
+        let ran = plumb.run(&Vec::from_iter(line.split(' '))).await;
+        assert!(ran.code == 2 && ran.stderr.contains(problem), "{ran:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_schedule_is_found_by_its_name_within_a_workspace_or_its_short_id() {
+    let server = FakeServer::start().await;
+    let plumb = Plumb::signed_in(&server).await;
+    workspace_web(&server);
+    let nightly = |id, workspace| json!({ "id": id, "name": "nightly", "workspace_id": workspace });
+    server.on("GET", "/schedules", list(json!([nightly(RUN, WORKSPACE), nightly(TWIN, USER)])));
+
+    let ambiguous = plumb.run(&["schedule", "delete", "nightly", "--yes"]).await;
+    assert!(
+        ambiguous.code == 2 && [RUN, TWIN].iter().all(|id| ambiguous.stderr.contains(id)),
+        "{ambiguous:?}"
+    );
+    for (text, id) in [("web:nightly", RUN), ("1000000D1", TWIN)] {
+        plumb.run(&["schedule", "delete", text, "--yes"]).await;
+        assert_eq!(server.asked("DELETE", &format!("/schedules/{id}")).len(), 1, "{text}");
+    }
+}
+
 #[tokio::test]
 async fn only_an_approver_is_told_to_approve_again() {
     for (reason, is_hinted) in [(Value::Null, true), (json!("Your role is too low."), false)] {

@@ -55,11 +55,17 @@ const environment: Column<Workspace> = {
   cell: (row) => row.environment,
 };
 
-/** One section for each kind of thing that is waiting or wrong, most urgent first. */
+/** One section for each kind of thing that is waiting or wrong. Approvals are first, because others wait for them. */
 export function Attention({ overview }: { overview: Overview }): ReactNode {
   const { path } = useUnit();
   return (
     <>
+      <Group
+        title="Awaiting approval"
+        sample={overview.awaiting_approval}
+        more={["All runs awaiting approval", path("runs", { status: "awaiting_approval" })]}
+        columns={[run, workspace, risk, changes, cost, started]}
+      />
       {overview.halted_rollouts.length > 0 && (
         <div className="stack tight">
           {overview.halted_rollouts.map(({ service, reason }) => (
@@ -80,12 +86,6 @@ export function Attention({ overview }: { overview: Overview }): ReactNode {
         sample={overview.attention}
         more={["All that need attention", path("workspaces", { health: "attention" })]}
         columns={[name, environment, { header: "Problem", cell: (row) => <Problems workspace={row} /> }]}
-      />
-      <Group
-        title="Awaiting approval"
-        sample={overview.awaiting_approval}
-        more={["All runs awaiting approval", path("runs", { status: "awaiting_approval" })]}
-        columns={[run, workspace, risk, changes, cost, started]}
       />
       <Group
         title="In progress"

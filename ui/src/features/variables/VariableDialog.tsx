@@ -23,10 +23,10 @@ const CATEGORIES = [
   ["helm", "Helm value"],
 ] as const;
 
-export function AddVariable({ scope, declared }: Pick<Props, "scope" | "declared">): ReactNode {
+export function AddVariable(props: Pick<Props, "scope" | "declared" | "kind">): ReactNode {
   return (
     <DialogButton label="Add variable" icon="plus">
-      {(close) => <VariableDialog scope={scope} declared={declared} onClose={close} />}
+      {(close) => <VariableDialog {...props} onClose={close} />}
     </DialogButton>
   );
 }
@@ -39,6 +39,8 @@ interface Props {
   inherited?: Schema<"EffectiveVariable">;
   /** The variables of the workspace's code. The fields are checked again when they change. */
   declared?: Declared[];
+  /** The kind of the workspace, whose runs read only some categories. */
+  kind?: Schema<"Workspace">["kind"];
   /** The key that a new variable starts with. */
   name?: string;
   onClose(): void;
@@ -49,6 +51,7 @@ export function VariableDialog({
   variable,
   inherited,
   declared,
+  kind,
   name: proposed = "",
   onClose,
 }: Props): ReactNode {
@@ -63,7 +66,7 @@ export function VariableDialog({
           is_hcl: initial.is_hcl,
           is_secret: initial.is_secret,
         }
-      : {},
+      : { category: kind === "helm" ? "helm" : undefined },
   );
   const [typedValue, setTypedValue] = useState<string>();
   const isHelm = chosen.category === "helm";
@@ -145,13 +148,15 @@ export function VariableDialog({
             mono
             autoFocus={!proposed}
           />
-          <SelectField
-            name="category"
-            label="Category"
-            options={CATEGORIES}
-            value={category}
-            onChange={(event) => setChosen({ ...chosen, category: event.target.value as Category })}
-          />
+          {kind !== "helm" && (
+            <SelectField
+              name="category"
+              label="Category"
+              options={CATEGORIES.filter(([value]) => !kind || value !== "helm")}
+              value={category}
+              onChange={(event) => setChosen({ ...chosen, category: event.target.value as Category })}
+            />
+          )}
           {!isHelm && (
             <Checkbox
               name="is_file"

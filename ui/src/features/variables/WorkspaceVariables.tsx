@@ -23,7 +23,7 @@ type Effective = Schema<"EffectiveVariable">;
 export function WorkspaceVariables({ workspace }: { workspace: Schema<"Workspace"> }): ReactNode {
   return (
     <div className="stack loose">
-      {workspace.repo_url && <DeclaredVariables workspace={workspace} />}
+      {workspace.kind === "terraform" && workspace.repo_url && <DeclaredVariables workspace={workspace} />}
       <StoredVariables workspace={workspace} />
     </div>
   );
@@ -31,12 +31,12 @@ export function WorkspaceVariables({ workspace }: { workspace: Schema<"Workspace
 
 /** The values that the workspace's next run gets. */
 function StoredVariables({ workspace }: { workspace: Schema<"Workspace"> }): ReactNode {
-  const { id } = workspace;
+  const { id, kind } = workspace;
   const scope = { kind: "workspace", id } as const;
   const canEdit = useAccess(workspace).may("edit_variables");
   const effective = useRead("/api/v1/workspaces/{id}/variables/effective", { path: { id } });
   const own = useAll("/api/v1/workspaces/{id}/variables", { path: { id } });
-  const declared = useDeclarations(id).data?.variables;
+  const declared = useDeclarations(id, kind === "terraform").data?.variables;
   const ownOf = (row: Effective) =>
     own.data?.find(({ key, category }) => key === row.key && category === row.category);
 
@@ -66,8 +66,8 @@ function StoredVariables({ workspace }: { workspace: Schema<"Workspace"> }): Rea
       actions={
         canEdit ? (
           <>
-            {workspace.kind !== "helm" && <ImportVariablesButton scope={scope} />}
-            <AddVariable scope={scope} declared={declared} />
+            {kind !== "helm" && <ImportVariablesButton scope={scope} />}
+            <AddVariable scope={scope} declared={declared} kind={kind} />
           </>
         ) : (
           <AccessLink workspaceId={id}>Why can’t I edit variables?</AccessLink>
@@ -90,7 +90,7 @@ function StoredVariables({ workspace }: { workspace: Schema<"Workspace"> }): Rea
               empty={
                 <Empty
                   title="No variables"
-                  command={`plumb var set KEY VALUE --workspace ${commandName(workspace)}`}
+                  command={`plumb var set ${kind === "helm" ? "helm:PATH" : "KEY"} VALUE --workspace ${commandName(workspace)}`}
                 />
               }
               columns={[

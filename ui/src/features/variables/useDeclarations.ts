@@ -10,7 +10,7 @@ export type Code = UseQueryResult<Schema<"Declarations">>;
 const FRESH_MS = 5_000;
 
 /** What the workspace's code declares. It contacts the Git server, so it reloads when a view opens, not after each change. */
-export function useDeclarations(id: string): Code {
+export function useDeclarations(id: string, enabled = true): Code {
   const unit = use(UnitSlug);
   const code = useLoad(
     ["declarations", id],
@@ -23,7 +23,7 @@ export function useDeclarations(id: string): Code {
       void queryClient.invalidateQueries({ queryKey: [unit, "/api/v1/workspaces/{id}"] });
       return found;
     },
-    { immutable: true },
+    { immutable: true, enabled },
   );
   const { refetch } = code;
   useEffect(() => {

@@ -95,7 +95,7 @@ function Content(props: Props): ReactNode {
           },
           isTerraform && { id: "outputs", label: "Outputs", content: <OutputsTab {...props} /> },
           isTerraform && { id: "state", label: "State", content: <StateTab {...props} /> },
-          isTerraform && { id: "variables", label: "Variables", content: <WorkspaceVariables {...props} /> },
+          { id: "variables", label: "Variables", content: <WorkspaceVariables {...props} /> },
           { id: "drift", label: "Drift", content: <WorkspaceDrift {...props} /> },
           { id: "schedules", label: "Schedules", content: <SchedulesTab {...props} /> },
           { id: "access", label: "Access", content: <WorkspaceAccess {...props} /> },
