@@ -45,8 +45,8 @@ test("an admin imports Atlantis projects, opts them in and sets directory rules"
   await expect(page.getByText("This leaves out 1 workspace with autoplan disabled.")).toBeVisible();
   await expect(page.getByText("Accept Atlantis comments")).toBeVisible();
   await inspect(page, "import-opt-in");
-  await page.getByRole("button", { name: "Opt in 1 workspace" }).click();
-  await expect(page.getByText("Opted in 1 workspace")).toBeVisible();
+  await page.getByRole("button", { name: "Turn on for 1 workspace" }).click();
+  await expect(page.getByText("Runs from Git are on for 1 workspace")).toBeVisible();
   const { items } = await data(api.GET("/api/v1/workspaces"));
   const optedIn = items.filter((workspace) => workspace.webhook_enabled);
   expect(optedIn).toMatchObject([{ name: "network" }]);
@@ -122,7 +122,7 @@ test("an admin enables reviews and merging, and links an account in a pull reque
     await page.goto(unit.path("repositories"));
     await page.getByRole("button", { name: "Connect repository" }).click();
     await dialog.getByLabel("Repository URL", { exact: true }).fill(url);
-    await dialog.getByLabel("Git provider", { exact: true }).selectOption("Forgejo or Gitea");
+    await dialog.getByLabel("Git host", { exact: true }).selectOption("Forgejo or Gitea");
     await dialog.getByRole("button", { name: "Connect", exact: true }).click();
     await expect(dialog).toContainText("Comments show attribute diffs");
     await dialog.getByRole("button", { name: "Done", exact: true }).click();
@@ -180,8 +180,8 @@ test("an admin enables reviews and merging, and links an account in a pull reque
       return items[0]?.unplanned_directories.find(({ workspace_id }) => workspace_id === app.id);
     });
     await page.goto(new URL(link).pathname);
-    await page.getByRole("button", { name: `Opt in app@${app.environment}` }).click();
-    await dialog.getByRole("button", { name: "Opt in" }).click();
+    await page.getByRole("button", { name: `Run app@${app.environment} from Git` }).click();
+    await dialog.getByRole("button", { name: "Turn on" }).click();
     await expect(dialog).toHaveCount(0);
     expect((await data(api.GET(GIT, byId(app.id)))).webhook_enabled).toBe(true);
   });

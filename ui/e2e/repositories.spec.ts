@@ -37,13 +37,13 @@ test("an admin connects a repository, and a delivery signed with the secret star
   const other = await unit.workspace({ kind: "helm", name: "other", environment: "prod", repository });
   await page.getByRole("button", { name: "Connect repository" }).click();
   await dialog.getByLabel("Repository URL", { exact: true }).fill(repository.url);
-  await dialog.getByLabel("Workspaces to opt in", { exact: true }).selectOption("Only those that I select");
+  await dialog.getByLabel("Runs from Git", { exact: true }).selectOption("Only those that I select");
   await dialog.getByLabel("app (dev)", { exact: true }).check();
   await dialog.getByRole("button", { name: "Connect", exact: true }).click();
-  await expect(dialog.getByLabel("Git provider", { exact: true })).toHaveAccessibleDescription(
+  await expect(dialog.getByLabel("Git host", { exact: true })).toHaveAccessibleDescription(
     /required for this host/,
   );
-  await dialog.getByLabel("Git provider", { exact: true }).selectOption("Forgejo or Gitea");
+  await dialog.getByLabel("Git host", { exact: true }).selectOption("Forgejo or Gitea");
   await inspect(page, "repositories-connect", { filled: false });
   await dialog.getByRole("button", { name: "Connect", exact: true }).click();
 
@@ -57,7 +57,7 @@ test("an admin connects a repository, and a delivery signed with the secret star
   await inspect(page, "repositories-list");
 
   await choose(page, "Connect again");
-  await expect(dialog).toContainText("1 workspace is already opted in");
+  await expect(dialog).toContainText("already on for 1 workspace");
   await dialog.getByRole("button", { name: "Connect", exact: true }).click();
   await expect(dialog).toContainText("existing webhook secret");
   await expect(page.getByText(secret)).toHaveCount(0);
@@ -67,7 +67,7 @@ test("an admin connects a repository, and a delivery signed with the secret star
   );
 
   await choose(page, "Settings");
-  await dialog.getByLabel("Git provider", { exact: true }).selectOption("Plain Git");
+  await dialog.getByLabel("Git host", { exact: true }).selectOption("Plain Git");
   await dialog.getByLabel("Trusted bots", { exact: true }).fill("renovate\ndependabot");
   await dialog.getByRole("button", { name: "Save", exact: true }).click();
   await expect(page.getByRole("row", { name: "Plain Git" })).toContainText("2 trusted bots");
@@ -128,7 +128,7 @@ test("a viewer follows a real pull request from its commit status to its runs", 
     await admin.goto(unit.path("repositories"));
     await choose(admin, "Connect");
     const dialog = admin.getByRole("dialog");
-    await dialog.getByLabel("Git provider", { exact: true }).selectOption("Forgejo or Gitea");
+    await dialog.getByLabel("Git host", { exact: true }).selectOption("Forgejo or Gitea");
     await dialog.getByRole("button", { name: "Connect", exact: true }).click();
     await expect(dialog).toContainText("The webhook is registered");
     await expect(dialog).toContainText("Synced.");

@@ -96,7 +96,7 @@ const RESOURCES: Record<string, [noun: string, verbs: Record<string, string>]> =
   jwt_secret: ["Access token secret", { create: "created", rotate: "rotated" }],
   membership: ["Role", { grant: "granted", revoke: "revoked" }],
   module: ["Module", { ...CHANGES, publish: "version published" }],
-  notice: ["Notice", { accept: "accepted", revoke: "acceptance revoked" }],
+  notice: ["Warning", { accept: "accepted", revoke: "acceptance revoked" }],
   policy: ["Policy", { ...TESTED, restore: "restored" }],
   pool: ["Agent pool", CHANGES],
   pool_token: ["Pool token", { create: "created", revoke: "revoked" }],

@@ -13,7 +13,7 @@ export function ResumeButton({ id }: { id: string }): ReactNode {
           onClose={close}
           onSubmit={() => api.post("/api/v1/drift/{id}/resume", { path: { id } })}
         >
-          <p>Drift that a rule allows is checked again now, and reverted without approval.</p>
+          <p>Drift that a rule allows is checked again now, and repaired without approval.</p>
         </FormDialog>
       )}
     </DialogButton>

@@ -4,7 +4,7 @@ import { describeRepair, isRepairing } from "./repairs";
 test("a repair is described by its status and its rule", () => {
   const run = { rule: null, is_empty: false };
   expect(describeRepair({ ...run, status: "pending" })).toBe("A repair is being planned");
-  expect(describeRepair({ ...run, status: "applied", is_empty: true })).toBe("A repair reverted nothing");
+  expect(describeRepair({ ...run, status: "applied", is_empty: true })).toBe("A repair repaired nothing");
   expect(describeRepair({ ...run, status: "awaiting_approval", rule: "tags" })).toBe(
     "A repair by rule tags awaits approval",
   );

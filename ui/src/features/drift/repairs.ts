@@ -23,6 +23,6 @@ export function isRepairing({ repair: { last_run: run }, is_checking, checked_at
 
 /** It never says "repaired": only the check after a repair shows that the drift is gone. */
 export function describeRepair({ status, rule, is_empty }: Run): string {
-  const outcome = is_empty ? "reverted nothing" : (STATUSES[status] ?? "is being planned");
+  const outcome = is_empty ? "repaired nothing" : (STATUSES[status] ?? "is being planned");
   return `A repair${rule ? ` by rule ${rule}` : ""} ${outcome}`;
 }

@@ -77,7 +77,7 @@ export function ConnectDialog({
       />
       <SelectField
         name="forge"
-        label="Git provider"
+        label="Git host"
         hint="Choose one for a self-hosted server. With plain Git, pushes start runs and there are no pull requests."
         options={[["", "Detect from the host"], ...Object.entries(FORGES)]}
         defaultValue={known?.forge}
@@ -86,11 +86,11 @@ export function ConnectDialog({
       <Checkbox
         name="poll_only"
         label="Poll only, without a webhook"
-        hint="For a Git provider that cannot reach Plumbline. Changes are found within a minute."
+        hint="For a Git host that cannot reach Plumbline. Changes are found within a minute."
       />
       <SelectField
         name="workspace_ids"
-        label="Workspaces to opt in"
+        label="Runs from Git"
         hint="Their plans run a pull request’s code with their variables and cloud credentials, before any review."
         options={[
           ["all", "All workspaces of this repository"],
@@ -120,7 +120,7 @@ function WorkspaceChoice({ url }: { url: string }): ReactNode {
               ))}
             {workspaces.length === 0 && <p className="muted">No workspace uses this repository.</p>}
             {optedIn > 0 && (
-              <p className="muted">{count(optedIn, "workspace is", "workspaces are")} already opted in.</p>
+              <p className="muted">Runs from Git is already on for {count(optedIn, "workspace")}.</p>
             )}
           </div>
         );
@@ -144,8 +144,8 @@ function Connected({
       <Facts
         items={[
           ["Repository", repository.key],
-          ["Git provider", FORGES[forge]],
-          ["Opted in", ids.length > 0 && count(ids.length, "workspace")],
+          ["Git host", FORGES[forge]],
+          ["Runs from Git", ids.length > 0 && count(ids.length, "workspace")],
           ["Webhook", !url && "None. Changes are found by polling."],
         ]}
       />
@@ -154,9 +154,7 @@ function Connected({
           <h3>Webhook URL</h3>
           <Command text={url} label="Copy webhook URL" />
           {isLoopback && (
-            <p className="muted small">
-              A Git provider on another machine cannot reach this loopback address.
-            </p>
+            <p className="muted small">A Git host on another machine cannot reach this loopback address.</p>
           )}
           {!secret && <p className="muted small">It uses this business unit’s existing webhook secret.</p>}
         </div>

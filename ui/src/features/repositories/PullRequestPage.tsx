@@ -86,7 +86,7 @@ function Details({ pull }: { pull: PullRequest }): ReactNode {
       )}
       <Facts
         items={[
-          ["On the Git provider", <ExternalLink href={pull.url}>{pull.url}</ExternalLink>],
+          ["On the Git host", <ExternalLink href={pull.url}>{pull.url}</ExternalLink>],
           ["Author", pull.author],
           [
             "Branch",
@@ -169,21 +169,21 @@ function OptInButton({ id }: { id: string }): ReactNode {
   if (!workspace) return null;
   const name = commandName(workspace);
   if (!workspace.webhook_enabled && !can("apply_runs")) {
-    return <p className="muted">An operator or admin can opt it in.</p>;
+    return <p className="muted">An operator or admin can turn on Runs from Git.</p>;
   }
   const optIn = () =>
     api.patch("/api/v1/workspaces/{id}/git", { path: { id }, body: { webhook_enabled: true } });
   return (
     <div>
       <DialogButton
-        label={workspace.webhook_enabled ? "Opted in: comment “plumb plan”" : `Opt in ${name}`}
+        label={workspace.webhook_enabled ? "Runs from Git: comment “plumb plan”" : `Run ${name} from Git`}
         isDisabled={workspace.webhook_enabled}
         small
       >
         {(close) => (
           <FormDialog
-            title={`Opt ${name} in?`}
-            submit="Opt in"
+            title={`Turn on Runs from Git for ${name}?`}
+            submit="Turn on"
             onSubmit={optIn}
             onClose={close}
             {...showingWarnings}
@@ -203,7 +203,7 @@ function reason(one: Unplanned): string {
   if (one.moved_from) return `Moved from ${one.moved_from}`;
   if (one.ignored_by) return `Ignored by the rule ${one.ignored_by}`;
   if (one.rule_obstacle) return `Not proposed: ${one.rule_obstacle}`;
-  if (one.workspace_name) return `Workspace ${one.workspace_name} is not opted in`;
+  if (one.workspace_name) return `Workspace ${one.workspace_name} does not run from Git`;
   return one.is_new ? "New, without a workspace" : "No workspace";
 }
 
@@ -235,7 +235,7 @@ function Workspaces({ pull }: { pull: PullRequest }): ReactNode {
         label="Affected workspaces"
         rows={pull.workspaces}
         rowKey={(workspace) => workspace.workspace_id}
-        empty={<Empty title="No opted-in workspace is affected" />}
+        empty={<Empty title="No workspace that runs from Git is affected" />}
         columns={[
           {
             header: "Workspace",

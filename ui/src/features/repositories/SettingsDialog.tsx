@@ -48,8 +48,8 @@ export function SettingsDialog({
     >
       <SelectField
         name="forge"
-        label="Git provider"
-        hint="Plain Git stops all use of the Git provider’s API, including pull requests."
+        label="Git host"
+        hint="Plain Git stops all use of the Git host’s API, including pull requests."
         options={Object.entries(FORGES)}
         defaultValue={repository.forge}
       />

@@ -22,7 +22,7 @@ export function WebhookSettings(): ReactNode {
           rows={Object.keys(WEBHOOK_EVENTS) as (keyof typeof WEBHOOK_EVENTS)[]}
           rowKey={(forge) => forge}
           columns={[
-            { header: "Git provider", cell: (forge) => FORGES[forge] },
+            { header: "Git host", cell: (forge) => FORGES[forge] },
             {
               header: "URL",
               cell: (forge) => (

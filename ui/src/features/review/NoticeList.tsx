@@ -32,7 +32,7 @@ export function NoticeList({ run }: { run: Run }): ReactNode {
           />
         </li>
       ))}
-      {omitted > 0 && <li className="muted">{count(omitted, "more notice")} not shown. See the logs.</li>}
+      {omitted > 0 && <li className="muted">{count(omitted, "more warning")} not shown. See the logs.</li>}
     </ul>
   );
 }

@@ -15,7 +15,7 @@ import { UncommittedCode } from "./UncommittedCode";
 const TRIGGERS: Partial<Record<string, string>> = {
   user: "Started",
   promotion: "Promoted",
-  repetition: "Repeated",
+  repetition: "Planned again",
   schedule: "Scheduled",
   instance: "Ordered from the catalog",
   push: "Pushed",

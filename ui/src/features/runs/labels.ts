@@ -43,7 +43,7 @@ export const TRIGGERS: Record<string, string> = {
   dependency: "Upstream workspace",
   instance: "Service instance",
   promotion: "Promotion",
-  repetition: "Repeated run",
+  repetition: "Planned again",
 };
 
 const STEPS: Partial<Record<string, string>> = {

@@ -6,7 +6,7 @@ import { Status, type Tone } from "@/components/Status";
 type Finding = Schema<"Finding">;
 
 const SEVERITIES: Record<Schema<"Severity"> | "waived", [string, Tone, IconName?]> = {
-  block: ["Violation", "danger", "blocked"],
+  block: ["Blocking", "danger", "blocked"],
   warn: ["Warning", "warning"],
   info: ["Note", "neutral", "info"],
   waived: ["Waived", "neutral", "dash"],

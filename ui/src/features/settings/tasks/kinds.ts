@@ -60,7 +60,7 @@ export const TASK_KINDS: Record<Schema<"TaskKind">, TaskKind> = {
   dependency_check: { label: "Dependency check", subject: "workspace", replay: "replay_tasks" },
   repository_sync: { label: "Repository sync", replay: "replay_tasks" },
   pull_request_sync: { label: "Pull request sync", subject: "pullRequest", replay: "replay_tasks" },
-  forge_report: { label: "Report to the Git provider", subject: "pullRequest", replay: "replay_tasks" },
+  forge_report: { label: "Report to the Git host", subject: "pullRequest", replay: "replay_tasks" },
   approval_carry_over: { label: "Approval carry-over", subject: "run", replay: "replay_tasks" },
   scan_dispatch: { label: "Scan scheduling", replay: "replay_tasks" },
   inventory_scan: { label: "Inventory scan" },

@@ -28,18 +28,20 @@ export function OptIn({ created }: { created: Schema<"ImportedWorkspaceDetail">[
   return (
     <Notice
       tone={done?.warnings.length === 0 ? "good" : "warning"}
-      title={done ? `Opted in ${label}` : "The import does not opt workspaces in"}
+      title={done ? `Runs from Git are on for ${label}` : "Runs from Git are off for the new workspaces"}
       actions={
         !done &&
         wanted.length > 0 && (
           <Button variant="primary" isPending={optIn.isPending} onPress={() => optIn.run()}>
-            Opt in {label}
+            Turn on for {label}
           </Button>
         )
       }
     >
       <div className="stack tight">
-        <p>The repository is connected. Pushes and pull requests start runs only in opted-in workspaces.</p>
+        <p>
+          The repository is connected. Pushes and pull requests start runs only where Runs from Git is on.
+        </p>
         {!done && wanted.length > 0 && (
           <p>
             Their plans run a pull request’s code with their variables and cloud credentials, before any
