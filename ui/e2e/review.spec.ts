@@ -46,7 +46,7 @@ test("a Terraform plan shows what is dangerous, why, its cost and the missing ap
   await expect(verdict).toContainText("Destroys 1 resource, replaces 1 and widens access.");
   await expect(verdict).toContainText("+$32.41");
   await expect(verdict).toContainText("Replace terraform_data.database");
-  await expect(verdict).toContainText("1 violation");
+  await expect(verdict).toContainText("1 finding");
   await expect(page.getByText(/^Target: AWS account .*eu-west-1$/)).toBeVisible();
 
   await expect(region(page, "Resources").getByRole("listitem").first()).toContainText("Widens access");
@@ -78,7 +78,7 @@ test("a Terraform plan shows what is dangerous, why, its cost and the missing ap
   await expect(row(page, "terraform_data.read_replica")).toContainText('"db.t3.medium"');
 
   await page.getByRole("tab", { name: "Gates" }).click();
-  await expect(region(page, "Scan")).toContainText("1 violation, not enforced");
+  await expect(region(page, "Scan")).toContainText("1 finding, not enforced");
   await expect(region(page, "Policy")).toContainText("Waived: Serves the public orders API");
   await inspect(page, "review-checks");
 });

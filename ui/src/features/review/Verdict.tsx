@@ -1,4 +1,5 @@
 import type { ReactNode } from "react";
+import { useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import type { Search } from "@/app/location";
 import { useUnit } from "@/app/user";
@@ -7,7 +8,7 @@ import { Link } from "@/components/Link";
 import { Message } from "@/components/Message";
 import { Tag, type Tone } from "@/components/Status";
 import { buttonOf } from "@/features/remedies/rules";
-import { costAmount, stepLabel } from "@/features/runs/labels";
+import { costAmount, isUploaded, stepLabel } from "@/features/runs/labels";
 import { count, number } from "@/text/format";
 import { type Apply, ApplyCounts } from "./apply";
 import { Dangers } from "./changes/Dangers";
@@ -28,6 +29,8 @@ const ICONS: Record<Tone, IconName> = {
 };
 
 const APPLY_STEPS = ["Terraform Apply", "Helm Upgrade"];
+
+const TOOL_ERRORS = ["terraform_error", "helm_error"];
 
 const ENDINGS: Partial<Record<Schema<"EndReason">, string>> = {
   rejected: "The plan was rejected.",
@@ -64,7 +67,11 @@ export function Verdict({
   const hasButton = run.notices.some(
     (notice) => notice.severity === "error" && notice.advice && buttonOf(notice),
   );
-  const error = !run.gates.some((gate) => isBlocking(gate, run)) && !hasButton && run.error;
+  // So is the tool's own error, unless the run ended for another reason.
+  const isQuoted =
+    !(run.status_reason && ENDINGS[run.status_reason]) &&
+    run.notices.some(({ code }) => TOOL_ERRORS.includes(code));
+  const error = !run.gates.some((gate) => isBlocking(gate, run)) && !hasButton && !isQuoted && run.error;
   return (
     <section className={styles.verdict} data-tone={tone} aria-label="Verdict">
       <Icon name={run.status === "pending" ? "clock" : ICONS[tone]} />
@@ -77,6 +84,7 @@ export function Verdict({
             <Message text={error} />
           </p>
         )}
+        <OtherBranch run={run} />
         {apply && <ApplyCounts counts={apply.counts} />}
         {outcome && hasPlan(run) && <p className="muted">Plan: {effect.text}</p>}
         <div className={styles.counts}>
@@ -147,6 +155,19 @@ function outcomeOf(run: Run, steps: Schema<"Step">[], apply?: Apply | null): Sen
   return { tone: "neutral", text: run.waiting ? "This run is queued." : "Waiting for an executor." };
 }
 
+/** Says so if the run would deploy other code than the workspace tracks. */
+function OtherBranch({ run }: { run: Run }): ReactNode {
+  const enabled = run.command === "apply" && !run.completed_at && !isUploaded(run);
+  const tracked = useRead("/api/v1/workspaces/{id}", { path: { id: run.workspace_id } }, { enabled }).data
+    ?.repo_ref;
+  if (!enabled || !tracked || tracked === run.branch) return null;
+  return (
+    <p className="prose">
+      This run applies <code>{run.branch}</code>, not the tracked branch <code>{tracked}</code>.
+    </p>
+  );
+}
+
 /** Each count links to its changes. */
 function Counts({ run, summary }: { run: Run; summary: Schema<"PlanSummary"> }): ReactNode {
   const { path } = useUnit();
@@ -185,7 +206,7 @@ function Counts({ run, summary }: { run: Run; summary: Schema<"PlanSummary"> }):
           <strong className="toned" data-tone="warning">
             {number(violated)}
           </strong>{" "}
-          {violated === 1 ? "violation" : "violations"}
+          {violated === 1 ? "finding" : "findings"}
         </Link>
       )}
     </>
@@ -212,7 +233,7 @@ function NoticeCounts({ run }: { run: Run }): ReactNode {
   return (
     <>
       {amounts}
-      {run.notices_omitted > 0 && <span>{count(run.notices_omitted, "more notice")}</span>}
+      {run.notices_omitted > 0 && <span>{count(run.notices_omitted, "more warning")}</span>}
     </>
   );
 }

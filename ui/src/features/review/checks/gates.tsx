@@ -29,7 +29,7 @@ export function GatesOff(): ReactNode {
   return (
     <>
       No scan, policy or budget gate was on for this run.{" "}
-      {can("read_integrations") && <Link href={path("policies", { tab: "gates" })}>Open Gates</Link>}
+      {can("read_integrations") && <Link href={path("rules", { tab: "gates" })}>Open Gates</Link>}
     </>
   );
 }
@@ -41,7 +41,7 @@ export function GateStatus({ gate, run }: { gate: Gate; run: Run }): ReactNode {
     return <Status tone="good">Passed{counts.waived > 0 && `, ${number(counts.waived)} waived`}</Status>;
   }
   if (verdict === "warned") return <Status tone="warning">{count(counts.warn, "warning")}</Status>;
-  const problem = verdict === "broken" ? "Did not complete" : count(counts.block, "violation");
+  const problem = verdict === "broken" ? "Did not complete" : count(counts.block, "finding");
   return isBlocking(gate, run) ? (
     <Status tone="danger" icon="blocked">
       {problem}
