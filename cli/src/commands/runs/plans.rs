@@ -3,14 +3,15 @@
 use std::collections::BTreeSet;
 
 use clap::Args;
-use serde_json::Value;
+use plumbline_core::formats::plans::REASON_REFRESH;
+use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::notices::Review;
 use super::view::summary;
 use super::{effects, expiry, releases};
 use crate::api::views::{AttributeChange, Plan, PlanChange, Run};
-use crate::api::{ApiError, Page, routes};
+use crate::api::{ApiError, Document, Page, routes};
 use crate::app::App;
 use crate::flags::PageArgs;
 use crate::outcome::Outcome;
@@ -40,6 +41,9 @@ pub struct ChangesArgs {
     /// Filter by resource address.
     #[arg(long)]
     address: Option<String>,
+    /// Show all changes instead of one page.
+    #[arg(long, conflicts_with = "cursor")]
+    all: bool,
     #[command(flatten)]
     page: PageArgs,
 }
@@ -49,7 +53,13 @@ pub(super) async fn changes(app: &App, args: ChangesArgs) -> anyhow::Result<Outc
     let id = args.run.to_string();
     let call = app.client.call(routes::LIST_PLAN_CHANGES, [&id]).query("risk", args.risk);
     let call = call.query("action", args.action).query("address", args.address);
-    let changes = match call.page(&args.page).send().await {
+    let call = call.page(&args.page);
+    let changes = if args.all {
+        call.all::<Value>().await.map(|items| Document::of(&json!({ "items": items })))
+    } else {
+        call.send().await
+    };
+    let changes = match changes {
         Err(error) if expiry::is_cause(&error) && !app.screen.json => {
             let run: Run = app.client.call(routes::GET_RUN, [&id]).send().await?.read()?;
             if run.plan_summary.is_some() {
@@ -78,7 +88,7 @@ pub(super) async fn changes(app: &App, args: ChangesArgs) -> anyhow::Result<Outc
             screen.print(&format!("\n{}", described(screen, &change, outside_change)))?;
         }
         if let Some(next) = page.next_cursor {
-            screen.note(&format!("Next page: --cursor {next}"));
+            screen.note(&format!("Next page: --cursor {next}. All pages: --all"));
         }
         Ok(())
     })
@@ -105,7 +115,8 @@ async fn list_changes(app: &App, run: &Run, depth: Depth) -> anyhow::Result<Stri
     let found_drift = run.command == "drift" && !run.is_clean_drift_check();
     let call =
         app.client.call(routes::LIST_PLAN_CHANGES, [&run.id]).query("risk", found_drift.then_some("no_op"));
-    let changes: Page<PlanChange> = call.send().await?.read()?;
+    let document = call.send().await?;
+    let changes: Page<PlanChange> = document.read()?;
     let mut listed: Vec<&PlanChange> = changes.items.iter().collect();
     let tolerated = if found_drift {
         listed.retain(|change| change.kind == "drift");
@@ -133,13 +144,35 @@ async fn list_changes(app: &App, run: &Run, depth: Depth) -> anyhow::Result<Stri
         count => format!("{verdict} {count} differences below are tolerated."),
     }];
     lines.extend(listed.into_iter().map(|change| match depth {
-        Depth::Addresses => headline(&app.screen, change, &dangers(change)),
+        Depth::Addresses => {
+            let refresh = change.reason.as_deref().filter(|reason| *reason == REASON_REFRESH).map(words);
+            let notes = dangers(change).into_iter().chain(origins(change)).chain(refresh);
+            headline(&app.screen, change, &Vec::from_iter(notes))
+        }
         Depth::Values => described(&app.screen, change, run.outside_change()),
     }));
-    if changes.next_cursor.is_some() {
-        lines.push(format!("  and more: plumb run changes {}", app.named(&run.id).await));
-    }
+    lines.extend(rest(app, run, &document).await?);
     Ok(lines.join("\n"))
+}
+
+/// The line that ends the first page of changes, if more follow. Older servers do not count them.
+pub(super) async fn rest(app: &App, run: &Run, page: &Document) -> anyhow::Result<Option<String>> {
+    let page: Value = page.read()?;
+    if page["next_cursor"].is_null() {
+        return Ok(None);
+    }
+    let shown = page["items"].as_array().map_or(0, Vec::len) as u64;
+    let left =
+        page["total"].as_u64().map(|total| format!("{} ", total.saturating_sub(shown))).unwrap_or_default();
+    Ok(Some(format!("  and {left}more: plumb run changes {} --all", app.named(&run.id).await)))
+}
+
+/// Where an imported or moved resource comes from.
+fn origins(change: &PlanChange) -> impl Iterator<Item = String> {
+    let imported = change.import_id.as_ref().map(|id| format!("imported from {id}"));
+    imported
+        .into_iter()
+        .chain(change.previous_address.as_ref().map(|address| format!("moved from {address}")))
 }
 
 /// The plan's summary. A drift check whose plan is in doubt cannot rule drift out.
@@ -218,8 +251,7 @@ pub(super) fn described(screen: &Screen, change: &PlanChange, outside_change: &s
         "invocation" => Some("invoked".to_owned()),
         _ => None,
     });
-    notes.extend(change.import_id.as_ref().map(|id| format!("imported from {id}")));
-    notes.extend(change.previous_address.as_ref().map(|address| format!("moved from {address}")));
+    notes.extend(origins(change));
     notes.extend(change.deposed.as_ref().map(|key| format!("deposed object {key}")));
     notes.extend(change.reason.as_deref().map(words));
     [vec![headline(screen, change, &notes)], values(screen, change)].concat().join("\n")

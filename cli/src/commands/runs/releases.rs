@@ -1,6 +1,6 @@
 //! The overview of a Helm run's plan: the release with its hooks and warnings, then a line for each object.
 
-use super::plans::{Depth, dangers, download_text, heading, headline, values};
+use super::plans::{Depth, dangers, download_text, heading, headline, rest, values};
 use super::view::summary;
 use crate::api::views::{PlanChange, Run};
 use crate::api::{Page, routes};
@@ -8,8 +8,8 @@ use crate::app::App;
 
 /// Hooks, warnings and tolerated manual edits come from the plan text. Without access to it, changes are only named.
 pub(super) async fn plan(app: &App, run: &Run, depth: Depth) -> anyhow::Result<String> {
-    let page: Page<PlanChange> =
-        app.client.call(routes::LIST_PLAN_CHANGES, [&run.id]).send().await?.read()?;
+    let document = app.client.call(routes::LIST_PLAN_CHANGES, [&run.id]).send().await?;
+    let page: Page<PlanChange> = document.read()?;
     let text = download_text(app, run).await;
     let mut listed = Vec::new();
     for change in &page.items {
@@ -23,9 +23,7 @@ pub(super) async fn plan(app: &App, run: &Run, depth: Depth) -> anyhow::Result<S
             listed.extend(values(&app.screen, change));
         }
     }
-    if page.next_cursor.is_some() {
-        listed.push(format!("  and more: plumb run changes {}", app.named(&run.id).await));
-    }
+    listed.extend(rest(app, run, &document).await?);
     let release = match &text {
         Ok(text) => {
             let edits = text.lines().filter(|line| line.starts_with("  ! "));
