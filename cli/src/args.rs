@@ -28,7 +28,7 @@ pub enum Command {
     Login(logins::LoginArgs),
     /// Sign out and remove the saved credentials.
     Logout(sessions::LogoutArgs),
-    /// Show the signed-in user and their roles.
+    /// Show the signed-in user and their roles, or the API key in use.
     Whoami,
     /// Change your password.
     Password(passwords::PasswordArgs),
@@ -66,10 +66,10 @@ pub enum Command {
     #[command(subcommand)]
     Repo(repositories::RepoCommand),
     /// Link your GitHub, GitLab or Forgejo account to use pull request commands.
-    #[command(subcommand)]
+    #[command(subcommand, name = "git-host", alias = "forge")]
     Forge(forge_identities::ForgeCommand),
     /// Manage the changelog of merged pull requests and manual entries.
-    #[command(subcommand)]
+    #[command(subcommand, hide = true)]
     Changelog(changelog::ChangelogCommand),
     /// Manage rules for who must approve plans.
     #[command(subcommand)]
@@ -78,10 +78,10 @@ pub enum Command {
     #[command(subcommand)]
     Policy(policies::PolicyCommand),
     /// Temporarily waive security scan or policy findings.
-    #[command(subcommand)]
+    #[command(subcommand, hide = true)]
     Waiver(waivers::WaiverCommand),
     /// Accept existing security scan findings, so that only new ones block.
-    #[command(subcommand)]
+    #[command(subcommand, hide = true)]
     Baseline(baselines::BaselineCommand),
     /// Order and manage instances of catalog services.
     #[command(subcommand)]
@@ -96,7 +96,11 @@ pub enum Command {
     #[command(subcommand)]
     State(tfstates::StateCommand),
     /// Show or force-release a Terraform state lock.
-    #[command(subcommand)]
+    #[command(
+        subcommand,
+        subcommand_negates_reqs = true,
+        about = "Lock a workspace to hold back applies and destroys"
+    )]
     Lock(state_locks::LockCommand),
     /// Run Terraform or OpenTofu locally with a workspace's state.
     Tf(terraform::TerraformArgs),
@@ -117,13 +121,13 @@ pub enum Command {
     /// Manage rules that let CI jobs exchange OIDC tokens for API keys.
     #[command(subcommand)]
     CiTrust(ci_logins::CiTrustCommand),
-    /// Manage business units (tenants).
+    /// Manage and freeze business units (tenants).
     #[command(subcommand, visible_aliases = ["unit", "bu"])]
     BusinessUnit(business_units::BusinessUnitCommand),
-    /// Manage users and their roles.
+    /// Invite and manage users.
     #[command(subcommand)]
     User(users::UserCommand),
-    /// Configure scans, cost estimates, notifications and webhooks.
+    /// Configure notifications, cost estimates, webhooks and scheduled checks.
     #[command(subcommand)]
     Integration(integrations::IntegrationCommand),
     /// View and change server settings.

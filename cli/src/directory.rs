@@ -34,7 +34,11 @@ impl Omitted {
             let is_subject = match omitted {
                 // A command that declares `--workspace` uses it as a filter or a setting.
                 Self::Workspace => definition().try_get_matches_from(&words).is_err(),
-                Self::Run => matches!(matches.subcommand_name(), Some("approve" | "reject")),
+                Self::Run => {
+                    let group =
+                        matches.subcommand().filter(|(name, _)| *name == "run").map_or(&matches, |run| run.1);
+                    matches!(group.subcommand_name(), Some("approve" | "reject"))
+                }
             };
             is_subject.then_some((omitted, clap::FromArgMatches::from_arg_matches(&matches).ok()?))
         })
@@ -118,6 +122,8 @@ mod tests {
             ("state push -- saved.tfstate", Some(Omitted::Workspace)),
             ("run destroy --no-wait", Some(Omitted::Workspace)),
             ("reject --comment no", Some(Omitted::Run)),
+            ("run approve", Some(Omitted::Run)),
+            ("lock --reason x", Some(Omitted::Workspace)),
             ("state push", None),
             ("var set", None),
             ("run cancel", None),

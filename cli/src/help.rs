@@ -1,42 +1,69 @@
-//! The top-level help: it describes the daily commands, and names the others by task.
+//! The top-level help: it describes the daily commands, and names the others by task. `plumb help admin` has the rest.
 
 use clap::Command;
 
-const DAILY: [&str; 9] = ["login", "init", "plan", "apply", "approve", "status", "run", "workspace", "var"];
+const DAILY: [&str; 10] =
+    ["login", "init", "status", "plan", "apply", "approve", "logs", "run", "workspace", "var"];
 
 /// Each heading and its commands, in display order.
-const GROUPS: [(&str, &[&str]); 9] = [
-    ("Runs", &["reject", "schedule", "variable-set", "drift", "inventory", "pool"]),
-    ("Code", &["repo", "forge", "module", "changelog"]),
-    ("State", &["state", "resource", "lock", "tf", "backend-config", "migrate"]),
-    ("Policies", &["policy", "waiver", "baseline", "approval-rule", "auto-apply"]),
-    ("Services", &["catalog", "instance", "fleet"]),
-    ("Credentials", &["account", "cluster", "git-credential", "api-key", "ci-trust"]),
-    ("Access", &["business-unit", "user", "team", "grant", "access", "audit"]),
-    ("Settings", &["setup", "integration", "config", "tasks", "admin", "doctor"]),
-    ("You", &["whoami", "logout", "password", "session", "accept-invite", "completions"]),
+const GROUPS: [(&str, &[&str]); 8] = [
+    ("Runs", &["reject", "destroy", "lock", "unlock", "schedule", "variable-set"]),
+    ("Resources", &["output", "resource", "drift", "inventory"]),
+    ("State", &["state", "tf", "backend-config"]),
+    ("Rules", &["rule", "gate", "policy", "approval-rule", "auto-apply", "exception"]),
+    ("Code", &["repo", "git-host", "module"]),
+    ("Services", &["catalog", "instance"]),
+    ("Access", &["access", "user", "team", "api-key", "audit"]),
+    ("You", &["whoami", "logout", "password", "session", "accept-invite", "doctor", "completions"]),
+];
+
+/// The commands that the help of `plumb admin` describes.
+const ADMINISTRATION: [(&str, &[&str]); 2] = [
+    (
+        "Commands for business unit admins",
+        &[
+            "account",
+            "cluster",
+            "git-credential",
+            "ci-trust",
+            "integration",
+            "pool",
+            "business-unit",
+            "setup",
+            "migrate",
+        ],
+    ),
+    ("Other commands for installation operators", &["config", "tasks", "fleet"]),
 ];
 
 const FOOTER: &str = "\
 Run `plumb help COMMAND` for a command's subcommands, options and examples.
+Run `plumb help admin` for credentials, notifications, freezes and server settings.
 Exit codes: 0 success, 1 failure, 2 usage error, 3 run awaiting approval,
 4 changes found, 130 interrupted.";
 
-/// Replaces the list of all commands. None is hidden, so completions and suggestions still have them.
+/// Replaces the list of all commands. Completions and suggestions still have them.
 pub(crate) fn summarize(root: Command) -> Command {
     let (header, literal) = (root.get_styles().get_header(), root.get_styles().get_literal());
-    let mut template = String::from("{about-with-newline}\n{usage-heading} {usage}\n");
-    template += &format!("\n{header}Daily commands:{header:#}\n");
-    for name in DAILY {
-        let about = root.find_subcommand(name).and_then(Command::get_about).expect("a described command");
-        template += &format!("  {literal}{name:11}{literal:#}  {about}\n");
-    }
+    let describe = |heading: &str, names: &[&str], width: usize| {
+        let line = |name: &&str| {
+            let about = root.find_subcommand(name).and_then(Command::get_about).expect("a described command");
+            format!("  {literal}{name:width$}{literal:#}  {about}\n")
+        };
+        format!("{header}{heading}:{header:#}\n{}", String::from_iter(names.iter().map(line)))
+    };
+    let admin = ADMINISTRATION.map(|(heading, names)| describe(heading, names, 14)).join("\n");
+    let admin = format!("{admin}\nRun these as `plumb COMMAND`, without `admin`.");
+    let mut template = String::from("{about-with-newline}\n{usage-heading} {usage}\n\n");
+    template += &describe("Daily commands", &DAILY, 11);
     template += &format!("\n{header}More commands:{header:#}\n");
     for (heading, names) in GROUPS {
         template += &format!("  {heading:11}  {literal}{}{literal:#}\n", names.join(", "));
     }
     template += &format!("\n{header}Global options:{header:#}\n{{options}}{{after-help}}");
-    root.help_template(template).after_help(FOOTER)
+    root.help_template(template)
+        .after_help(FOOTER)
+        .mut_subcommand("admin", |command| command.before_help(admin))
 }
 
 #[cfg(test)]
@@ -45,11 +72,12 @@ mod tests {
     use crate::tree::command;
 
     #[test]
-    fn the_help_lists_every_command_once() {
+    fn the_help_lists_every_visible_command_once() {
         let root = command();
-        let mut all = Vec::from_iter(root.get_subcommands().map(Command::get_name));
-        let mut listed = DAILY.to_vec();
-        listed.extend(GROUPS.into_iter().flat_map(|(_, names)| names.iter().copied()));
+        let mut all =
+            Vec::from_iter(root.get_subcommands().filter(|one| !one.is_hide_set()).map(Command::get_name));
+        let mut listed = [&DAILY[..], &["admin"]].concat();
+        listed.extend(GROUPS.into_iter().chain(ADMINISTRATION).flat_map(|(_, names)| names.iter().copied()));
         all.sort_unstable();
         listed.sort_unstable();
         assert_eq!(listed, all);

@@ -41,8 +41,8 @@ impl Target {
     /// `command` has the words below `plumb`.
     fn of(command: &[&str], argument: &str) -> Option<Self> {
         Some(match (command, argument) {
-            (["approve"], "run") => Self::Run(&["awaiting_approval"]),
-            (["reject"], "run") => Self::Run(&["awaiting_approval", "applying"]),
+            ([.., "approve"], "run") => Self::Run(&["awaiting_approval"]),
+            ([.., "reject"], "run") => Self::Run(&["awaiting_approval", "applying"]),
             (["run", "cancel"], "run") => Self::Run(UNFINISHED),
             (["run", "release"], "run") => Self::Run(&["pending"]),
             (["run", "promote"], "run") => Self::Run(&["planned"]),
@@ -52,6 +52,7 @@ impl Target {
                     "show" | "changes" | "findings" | "approvals" | "comments" | "variables" | "steps"
                     | "logs" | "unrecorded" | "artifacts" | "download",
                 ]
+                | ["logs"]
                 | ["audit", "list"]
                 | ["policy", "test"],
                 "run",
@@ -61,11 +62,13 @@ impl Target {
             (["state" | "resource", verb], "version" | "against") => {
                 Self::StateVersion { has_default: *verb != "rollback" }
             }
+            (["output"], "version") => Self::StateVersion { has_default: true },
             (["api-key", _], "id") => Self::Listed(&lookups::API_KEYS),
             (["auto-apply", "revoke-notice"], "id") => Self::Listed(&lookups::ACCEPTED_NOTICES),
             (["changelog", _], "id") => Self::Listed(&lookups::CHANGELOG),
             (["ci-trust", _], "id") => Self::Listed(&lookups::TRUST_RULES),
-            (["grant", _], "id") => Self::Listed(&lookups::GRANTS),
+            (["exception", _], "id") => Self::Listed(&lookups::EXCEPTIONS),
+            ([.., "grant", _], "id") => Self::Listed(&lookups::GRANTS),
             (["inventory", "ignore", _], "rule") => Self::Listed(&lookups::IGNORE_RULES),
             (["schedule", _], "id") => Self::Listed(&lookups::SCHEDULES),
             (["session", _], "session") => Self::Listed(&lookups::SESSIONS),
@@ -241,7 +244,10 @@ async fn state_version(
         (Ok(serial), Some(name)) => (name, Some(serial)),
         _ => split(text),
     };
-    anyhow::ensure!(serial.is_some() || has_default, "specify {name}:SERIAL; see plumb state list {name}");
+    anyhow::ensure!(
+        serial.is_some() || has_default,
+        "specify {name}:SERIAL; see plumb state versions {name}"
+    );
     let workspace = workspaces::find_id(app, name).await?;
     let call =
         app.client.call(routes::LIST_STATE_VERSIONS, [&workspace]).query("limit", Some(lookups::PAGE_ITEMS));
@@ -251,11 +257,11 @@ async fn state_version(
     all.retain(|one| serial.map_or(one.is_current, |serial| one.serial == serial));
     anyhow::ensure!(
         all.len() < 2,
-        "several state versions have that serial; take the ID from plumb state list {name}"
+        "several state versions have that serial; take the ID from plumb state versions {name}"
     );
     Ok(all
         .pop()
-        .with_context(|| format!("{name} has no such state version; see plumb state list {name}"))?
+        .with_context(|| format!("{name} has no such state version; see plumb state versions {name}"))?
         .id)
 }
 

@@ -63,6 +63,10 @@ impl<'c> Call<'c> {
         self
     }
 
+    pub(crate) fn has_query(&self) -> bool {
+        !self.query.is_empty()
+    }
+
     /// Requests one page of a list.
     pub fn page(self, page: &PageArgs) -> Self {
         self.query("limit", page.limit).query("cursor", page.cursor.as_ref())

@@ -23,5 +23,6 @@ pub(crate) use client::http_client;
 pub use document::{Document, Page};
 pub use download::save;
 pub use problem::{ApiError, Problem};
+pub(crate) use problem::{is_unsupported, or_too_old};
 pub use server::Server;
 pub use state_upstream::StateUpstream;

@@ -61,7 +61,7 @@ impl Problem {
                 "See the cause: plumb workspace show WORKSPACE; after fixing it: plumb workspace unblock WORKSPACE --note TEXT"
             }
             ("workspace-locked", _) => {
-                "Ask the lock holder or an admin to unlock the workspace: plumb workspace unlock WORKSPACE"
+                "Ask the lock holder or an admin to unlock the workspace: plumb unlock WORKSPACE"
             }
             ("digest-mismatch", _) => {
                 "The plan has changed since you reviewed it. Review it again: plumb run show RUN"
@@ -192,6 +192,19 @@ impl ApiError {
             }
             _ => Self::NotPlumbline { server: server.into(), status },
         }
+    }
+}
+
+/// Whether the server lacks the route or a query parameter. Only for a call whose path and values are known to be valid.
+pub(crate) fn is_unsupported(error: &anyhow::Error) -> bool {
+    let Some(ApiError::Problem(problem)) = error.downcast_ref() else { return false };
+    problem.status == 404 || problem.facts.get("field").is_some_and(|field| field == "query")
+}
+
+/// Replaces such an error. `advice` continues "this server is too old".
+pub(crate) fn or_too_old(advice: &str) -> impl FnOnce(anyhow::Error) -> anyhow::Error {
+    move |error| {
+        if is_unsupported(&error) { anyhow::anyhow!("this server is too old {advice}") } else { error }
     }
 }
 

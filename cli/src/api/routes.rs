@@ -154,6 +154,7 @@ routes! {
 
     LIST_API_KEYS: 0 = Get "/api/v1/api-keys";
     CREATE_API_KEY: 0 = Post "/api/v1/api-keys";
+    GET_CURRENT_API_KEY: 0 = Get "/api/v1/api-keys/current";
     GET_API_KEY: 1 = Get "/api/v1/api-keys/{id}";
     REVOKE_API_KEY: 1 = Delete "/api/v1/api-keys/{id}";
     REGENERATE_API_KEY: 1 = Post "/api/v1/api-keys/{id}/regenerate";
@@ -269,6 +270,9 @@ routes! {
     GET_AZURE_SUBSCRIPTION_TRUST: 1 = Get "/api/v1/azure-subscriptions/{id}/trust";
     GET_GCP_PROJECT_TRUST: 1 = Get "/api/v1/gcp-projects/{id}/trust";
     GET_WORKSPACE_TRUST: 1 = Get "/api/v1/workspaces/{id}/trust";
+    LIST_RULES: 0 = Get "/api/v1/rules";
+    GET_WORKSPACE_RULES: 1 = Get "/api/v1/workspaces/{id}/rules";
+    LIST_EXCEPTIONS: 0 = Get "/api/v1/exceptions";
     LIST_WAIVERS: 0 = Get "/api/v1/gate-waivers";
     CREATE_WAIVER: 0 = Post "/api/v1/gate-waivers";
     END_WAIVER: 1 = Delete "/api/v1/gate-waivers/{id}";

@@ -1,6 +1,6 @@
-//! The `plumb auto-apply` commands for notices that do not stop automatic approvals.
+//! Warnings that do not stop automatic approvals. The API calls them accepted notices.
 
-use clap::Subcommand;
+use clap::{Args, Subcommand};
 use serde::Deserialize;
 use serde_json::json;
 use uuid::Uuid;
@@ -15,20 +15,10 @@ use crate::output::Table;
 #[derive(Debug, Subcommand)]
 pub(crate) enum NoticeCommand {
     /// Accept a run's warnings for its workspace, so that they no longer stop automatic approvals (admin only).
-    #[command(
-        after_help = "A warning with the same code and another summary still needs a user. Runs that already await
-approval keep waiting.
-
-Example:
-  plumb auto-apply accept-notice 3f9a1c2e ignored_setting"
-    )]
-    AcceptNotice {
-        /// ID of a run that has the warnings.
-        run: Uuid,
-        /// Notice code, such as `ignored_setting`. A rule's refusal shows it in parentheses, with spaces for underscores.
-        code: String,
-    },
-    /// List accepted notices.
+    #[command(hide = true)]
+    AcceptNotice(AcceptArgs),
+    /// List accepted warnings.
+    #[command(hide = true)]
     Notices {
         /// List only those of this workspace (name or ID).
         #[arg(long, short)]
@@ -36,11 +26,27 @@ Example:
         #[command(flatten)]
         page: PageArgs,
     },
-    /// Revoke an accepted notice (admin only). This also ends the runs that a rule approved despite it, unless their apply has begun.
+    /// Revoke an accepted warning (admin only). This also ends the runs that a rule approved despite it, unless their apply has begun.
+    #[command(hide = true)]
     RevokeNotice {
-        /// ID of the accepted notice.
+        /// ID of the accepted warning.
         id: Uuid,
     },
+}
+
+#[derive(Debug, Args)]
+#[command(
+    after_help = "A warning with the same code and another summary still needs a user. Runs that already await
+approval keep waiting.
+
+Example:
+  plumb exception accept-warning 3f9a1c2e ignored_setting"
+)]
+pub(crate) struct AcceptArgs {
+    /// ID of a run that has the warnings.
+    run: Uuid,
+    /// Warning code, such as `ignored_setting`. A rule's refusal shows it in parentheses, with spaces for underscores.
+    code: String,
 }
 
 #[derive(Deserialize)]
@@ -53,13 +59,7 @@ struct AcceptedNotice {
 
 pub(super) async fn run(app: &App, command: NoticeCommand) -> anyhow::Result<Outcome> {
     match command {
-        NoticeCommand::AcceptNotice { run, code } => {
-            let call =
-                app.client.call(routes::ACCEPT_NOTICES, []).body(json!({ "run_id": run, "code": code }));
-            let outcome = print(app, &call.send().await?).await?;
-            app.screen.note("Accepted for future plans. Runs that already await approval keep waiting.");
-            Ok(outcome)
-        }
+        NoticeCommand::AcceptNotice(args) => accept(app, args).await,
         NoticeCommand::Notices { workspace, page } => {
             let id = workspaces::find_optional_id(app, workspace.as_deref()).await?;
             let call = app.client.call(routes::LIST_ACCEPTED_NOTICES, []).query("workspace_id", id);
@@ -67,15 +67,22 @@ pub(super) async fn run(app: &App, command: NoticeCommand) -> anyhow::Result<Out
         }
         NoticeCommand::RevokeNotice { id } => {
             app.client.call(routes::REVOKE_ACCEPTED_NOTICE, [&id.to_string()]).send().await?;
-            app.say("Revoked the accepted notice.")
+            app.say("Revoked the accepted warning.")
         }
     }
+}
+
+pub(super) async fn accept(app: &App, AcceptArgs { run, code }: AcceptArgs) -> anyhow::Result<Outcome> {
+    let call = app.client.call(routes::ACCEPT_NOTICES, []).body(json!({ "run_id": run, "code": code }));
+    let outcome = print(app, &call.send().await?).await?;
+    app.screen.note("Accepted for future plans. Runs that already await approval keep waiting.");
+    Ok(outcome)
 }
 
 async fn print(app: &App, notices: &Document) -> anyhow::Result<Outcome> {
     app.look_up(notices, &["workspace_id"]).await;
     let table = Table::new(&["ID", "WORKSPACE", "CODE", "SUMMARY"]);
-    app.table(notices, table, "No accepted notices.", |notice: AcceptedNotice| {
+    app.table(notices, table, "No accepted warnings.", |notice: AcceptedNotice| {
         [notice.id, notice.workspace_id, notice.code, notice.summary]
     })
 }

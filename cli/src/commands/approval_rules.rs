@@ -18,7 +18,7 @@ use crate::api::{Document, Page, given, routes};
 use crate::app::App;
 use crate::commands::lookups::APPROVAL_RULES;
 use crate::commands::selector::Selector;
-use crate::commands::users;
+use crate::commands::{rules, users};
 use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::Table;
@@ -137,6 +137,8 @@ impl ApprovalRule {
 
 #[derive(Subcommand)]
 pub(crate) enum Added {
+    /// Show what an approval rule requires, and the workspaces that it covers.
+    Show(rules::ShowArgs),
     #[command(flatten)]
     Update(UpdateCommand),
     Delete {
@@ -151,6 +153,7 @@ pub(crate) enum Added {
 impl Added {
     pub(crate) async fn run(self, app: &App) -> anyhow::Result<Outcome> {
         match self {
+            Self::Show(args) => rules::show(app, &args, Some("approval_rule")).await,
             Self::Update(command) => update::run(app, command).await,
             Self::Delete { rule, yes } => {
                 let id = APPROVAL_RULES.id(app, &rule).await?;

@@ -29,7 +29,7 @@ pub(crate) enum AutoApplyCommand {
         #[command(flatten)]
         page: PageArgs,
     },
-    /// Show an auto-apply rule.
+    /// Show an auto-apply rule, and the workspaces that it covers.
     Show {
         /// Rule name or ID.
         rule: String,
@@ -108,7 +108,7 @@ pub(crate) struct Settings {
     waive: Vec<String>,
     /// Both limit the rule and waive a command or caution; prefer --only and --waive.
     /// Repeat it for more. An update replaces the whole list, and `none` empties it (the default).
-    #[arg(long, value_name = "TYPE[:ATTRIBUTE]")]
+    #[arg(long, hide = true, value_name = "TYPE[:ATTRIBUTE]")]
     allow: Vec<String>,
     #[command(flatten)]
     window: WindowArgs,
@@ -269,7 +269,14 @@ pub(crate) async fn run(app: &App, command: AutoApplyCommand) -> anyhow::Result<
         }
         AutoApplyCommand::Show { rule } => {
             let id = AUTO_APPLY_RULES.id(app, &rule).await?;
-            app.show(&app.client.call(routes::GET_AUTO_APPLY_RULE, [&id]).send().await?, print_rule)
+            app.show(&app.client.call(routes::GET_AUTO_APPLY_RULE, [&id]).send().await?, print_rule)?;
+            // Older servers do not list a rule's workspaces.
+            if !app.screen.json
+                && let Ok(found) = super::rules::find(app, &id, None).await
+            {
+                app.screen.print(&format!("\nCovers now: {}", found.covered(usize::MAX)))?;
+            }
+            Ok(Outcome::Done)
         }
         AutoApplyCommand::Create { name, max_risk, settings } => {
             let fields = settings.fields(Some(name), Some(max_risk), Some(settings.selector.required()?))?;

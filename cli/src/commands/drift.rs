@@ -59,7 +59,7 @@ pub struct ListArgs {
     /// Filter by the result of the latest successful check.
     #[arg(long, value_parser = ["clean", "drifted", "unknown"])]
     status: Option<String>,
-    /// Filter by the verdict, which also considers the age of the result and changes to its inputs.
+    /// Filter by the result, considering also its age and later changes to its inputs.
     #[arg(long, value_parser = ["confirmed", "problem", "not_checked"])]
     outcome: Option<String>,
     #[command(flatten)]

@@ -12,14 +12,14 @@ use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::Table;
 
-/// `plumb forge …`
+/// `plumb git-host …`
 #[derive(Debug, Subcommand)]
 pub enum ForgeCommand {
     /// Link your Git account, and print the comment that confirms the link. Replaces your link on that host.
     #[command(after_help = "Example:
-  plumb forge link github.com ada")]
+  plumb git-host link github.com ada")]
     Link {
-        /// Host name of the Git provider, such as github.com.
+        /// Name of the Git host, such as github.com.
         host: String,
         /// Your username on that host.
         login: String,
@@ -42,7 +42,7 @@ struct Caller {
     id: String,
 }
 
-/// Runs a `plumb forge` command.
+/// Runs a `plumb git-host` command.
 pub async fn run(app: &App, command: ForgeCommand) -> anyhow::Result<Outcome> {
     match command {
         ForgeCommand::Link { host, login } => {
@@ -82,7 +82,7 @@ async fn find_id(app: &App, text: &str) -> anyhow::Result<String> {
     let mut links: Vec<ForgeIdentity> = app.client.call(routes::LIST_FORGE_IDENTITIES, []).all().await?;
     links.retain(|link| link.user_id == caller.id && link.host.eq_ignore_ascii_case(text));
     match links.as_slice() {
-        [] => anyhow::bail!("you have no linked account on {text}; see plumb forge list"),
+        [] => anyhow::bail!("you have no linked account on {text}; see plumb git-host list"),
         [only] => Ok(only.id.clone()),
         _ => anyhow::bail!(
             "you have links to {text} in several business units; pass --business-unit or a link ID"

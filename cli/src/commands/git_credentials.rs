@@ -116,7 +116,7 @@ pub struct Fields {
     /// Use the credential only for repositories under this path, such as `org` or `group/team`.
     #[arg(long, value_name = "PATH")]
     path_prefix: Option<String>,
-    /// Username to send with the token (default: the Git provider's standard token username).
+    /// Username to send with the token (default: the Git host's standard token username).
     #[arg(long)]
     username: Option<String>,
     /// Trusted SSH host key, as a `known_hosts` line or a SHA256:… fingerprint; repeat for more.
@@ -171,7 +171,7 @@ pub async fn run(app: &App, command: GitCredentialCommand) -> anyhow::Result<Out
             app.show(&made, |screen, made: GitCredential| {
                 screen.print(&format!("Stored Git credential {}, id {}.", made.name, made.id))?;
                 if let Some(key) = &made.public_key {
-                    screen.note(&format!("Add this public key to your Git provider: {key}"));
+                    screen.note(&format!("Add this public key to your Git host: {key}"));
                 }
                 screen.note(&format!("Next: plumb git-credential test {} URL", made.name));
                 Ok(())

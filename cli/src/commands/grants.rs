@@ -1,4 +1,4 @@
-//! Grants to teams and users, and explanations of a user's access.
+//! `plumb access`: roles, grants to teams and users, and explanations of a user's access.
 
 use clap::builder::PossibleValuesParser;
 use clap::{ArgGroup, Args, Subcommand};
@@ -8,6 +8,7 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::selector::{Selector, SelectorArgs};
+use super::users::{self, Role, UserCommand};
 use super::{require_changes, workspaces};
 use crate::api::{Document, given, routes};
 use crate::app::App;
@@ -24,16 +25,16 @@ const RIGHTS_HELP: &str = "Rights:
 plan, apply and approve include reading logs and plan text, and commenting.
 
 Examples:
-  plumb grant create --team web --rights apply,approve --environment dev
-  plumb grant create --user ada@example.com --rights plan --workspace 'web-*' --tag team=web";
+  plumb access grant create --team web --rights apply,approve --environment dev
+  plumb access grant create --user ada@example.com --rights plan --workspace 'web-*' --tag team=web";
 
 // Not doc comments on these enums: they would replace the help of their parent commands.
 #[derive(Debug, Subcommand)]
 pub(crate) enum GrantExtension {
     /// Give teams and users more than their role on selected workspaces.
-    #[command(subcommand)]
+    #[command(subcommand, hide = true)]
     Grant(GrantCommand),
-    /// Explain what a user can do on a workspace, and why.
+    /// Manage roles and grants, and explain what a user can do.
     #[command(subcommand)]
     Access(AccessCommand),
 }
@@ -71,6 +72,41 @@ pub(crate) enum AccessCommand {
         user: String,
         /// Workspace name or ID.
         workspace: String,
+    },
+    /// Set and remove roles, which apply to every workspace. `plumb user list` shows them.
+    #[command(subcommand)]
+    Role(RoleCommand),
+    /// Give teams and users more than their role on selected workspaces.
+    #[command(subcommand)]
+    Grant(GrantCommand),
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum RoleCommand {
+    /// Give a user a role in a business unit, or superadmin status.
+    Set {
+        /// User's email address or ID.
+        user: String,
+        /// Role in the business unit.
+        #[arg(required_unless_present = "superadmin")]
+        role: Option<Role>,
+        /// Business unit (slug or ID; default: the selected or your only business unit).
+        #[arg(long, requires = "role")]
+        unit: Option<String>,
+        /// Give superadmin status (superadmin only).
+        #[arg(long)]
+        superadmin: bool,
+    },
+    /// Remove a user's role in a business unit, or their superadmin status.
+    Delete {
+        /// User's email address or ID.
+        user: String,
+        /// Business unit (slug or ID; default: the selected or your only business unit).
+        #[arg(long)]
+        unit: Option<String>,
+        /// Remove superadmin status (superadmin only).
+        #[arg(long)]
+        superadmin: bool,
     },
 }
 
@@ -146,7 +182,20 @@ struct Reason {
 
 pub(crate) async fn run(app: &App, command: GrantExtension) -> anyhow::Result<Outcome> {
     match command {
-        GrantExtension::Grant(command) => manage(app, command).await,
+        GrantExtension::Grant(command) | GrantExtension::Access(AccessCommand::Grant(command)) => {
+            manage(app, command).await
+        }
+        GrantExtension::Access(AccessCommand::Role(command)) => {
+            let command = match command {
+                RoleCommand::Set { user, role, unit, superadmin } => {
+                    UserCommand::Grant { user, unit, role, superadmin }
+                }
+                RoleCommand::Delete { user, unit, superadmin } => {
+                    UserCommand::Revoke { user, unit, superadmin }
+                }
+            };
+            users::run(app, command).await
+        }
         GrantExtension::Access(AccessCommand::Explain { user, workspace }) => {
             let workspace = workspaces::find_id(app, &workspace).await?;
             let call = app.client.call(routes::EXPLAIN_ACCESS, [&workspace]).query("user", Some(user));

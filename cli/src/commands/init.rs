@@ -81,8 +81,14 @@ pub(crate) struct InitArgs {
     /// Store a Git token for this repository, from the first line of stdin. Runs can read it.
     #[arg(long)]
     token_stdin: bool,
-    /// Git provider, for pull requests on a self-hosted one.
-    #[arg(long, value_enum, hide_possible_values = true, value_name = "github|gitlab|gitea|forgejo|none")]
+    /// Product of a self-hosted Git host, for pull requests.
+    #[arg(
+        long = "git-host",
+        alias = "forge",
+        value_enum,
+        hide_possible_values = true,
+        value_name = "github|gitlab|gitea|forgejo|none"
+    )]
     forge: Option<Forge>,
     /// Poll for changes instead of registering a webhook (default if the server is on this machine).
     #[arg(long)]

@@ -29,7 +29,7 @@ pub enum IntegrationCommand {
     /// Change an integration's settings (admin only). Omitted fields keep their values. Secrets are read from stdin
     /// or files.
     #[command(after_help = "Examples:
-  plumb integration set checkov mode=warn
+  plumb integration set drift interval_hours=24
   pass show slack | plumb integration set slack channel_id=C0123 --secret bot_token
   plumb integration set smtp host=mail.example.com --secret-file password=/run/secrets/smtp")]
     Set(SetArgs),
@@ -68,16 +68,16 @@ pub enum IntegrationCommand {
 pub struct SetArgs {
     /// Integration name.
     #[arg(value_enum)]
-    integration: Name,
+    pub(super) integration: Name,
     /// Non-secret fields to set.
     #[arg(value_name = "FIELD=VALUE", value_parser = pair)]
-    fields: Vec<(String, String)>,
+    pub(super) fields: Vec<(String, String)>,
     /// Secret field to read from the first line of stdin.
     #[arg(long, value_name = "FIELD")]
-    secret: Option<String>,
+    pub(super) secret: Option<String>,
     /// Secret field to read from a file; repeat for more.
     #[arg(long, value_name = "FIELD=PATH", value_parser = pair)]
-    secret_file: Vec<(String, String)>,
+    pub(super) secret_file: Vec<(String, String)>,
 }
 
 /// Which integration.
@@ -99,7 +99,7 @@ pub enum Name {
     Teams,
     /// Email notifications.
     Smtp,
-    /// Incoming webhooks from Git providers.
+    /// Incoming webhooks from Git hosts.
     Webhook,
     /// The business unit's infrastructure repository.
     InfraRepo,
@@ -219,12 +219,19 @@ pub async fn run(app: &App, command: IntegrationCommand) -> anyhow::Result<Outco
     }
 }
 
-/// With `--json`, each item has the `name` and the `settings` that `plumb integration show` prints.
 pub(crate) async fn list(app: &App) -> anyhow::Result<Outcome> {
+    let named = |one: &Name| Some((one.to_possible_value()?.get_name().to_owned(), *one));
+    list_as(app, Name::value_variants().iter().filter_map(named)).await
+}
+
+/// With `--json`, each item has its `name` and the `settings` that `plumb integration show` prints.
+pub(super) async fn list_as(
+    app: &App,
+    integrations: impl IntoIterator<Item = (String, Name)>,
+) -> anyhow::Result<Outcome> {
     let mut items = Vec::new();
-    for integration in Name::value_variants() {
+    for (name, integration) in integrations {
         let settings: Value = app.client.call(integration.calls().get, []).send().await?.read()?;
-        let name = integration.to_possible_value().map(|name| name.get_name().to_owned());
         items.push(json!({ "name": name, "settings": settings }));
     }
     let table = Table::new(&["NAME", "SETTINGS"]).shrinking("SETTINGS");
@@ -233,7 +240,10 @@ pub(crate) async fn list(app: &App) -> anyhow::Result<Outcome> {
             let text = field(value);
             (!name.starts_with("updated_") && !text.is_empty()).then(|| format!("{name}={text}"))
         });
-        [shown(&item["name"]), Vec::from_iter(pairs).join(" ")]
+        let mut pairs = Vec::from_iter(pairs);
+        // A narrow terminal cuts the end.
+        pairs.sort_by_key(|pair| !pair.starts_with("mode="));
+        [shown(&item["name"]), pairs.join(" ")]
     })
 }
 

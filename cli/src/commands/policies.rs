@@ -326,7 +326,7 @@ async fn test(app: &App, args: &TestArgs) -> anyhow::Result<Outcome> {
         app.screen.print(&format!("Not evaluated: {policy}: {}", error.reason))?;
     }
     if tested.findings.is_empty() && tested.ok {
-        app.screen.print(&format!("{} rules evaluated, no violations.", tested.rules_evaluated))?;
+        app.screen.print(&format!("{} rules evaluated, no findings.", tested.rules_evaluated))?;
     }
     let mut table = Table::new(&["SEVERITY", "POLICY", "RESOURCE", "MESSAGE"]);
     let left_out = tested.findings_total.saturating_sub(tested.findings.len());

@@ -71,12 +71,12 @@ pub struct EditArgs {
     /// Repository ID, URL or OWNER/NAME.
     repo: String,
     /// Product that hosts the repository.
-    #[arg(long, value_enum)]
+    #[arg(long = "git-host", alias = "forge", value_enum, value_name = "PRODUCT")]
     forge: Option<Forge>,
-    /// Git credential for the Git provider's API.
+    /// Git credential for the Git host's API.
     #[arg(long, value_name = "NAME_OR_ID")]
     api_credential: Option<String>,
-    /// Use the repository's HTTPS clone credential for the Git provider's API.
+    /// Use the repository's HTTPS clone credential for the Git host's API.
     #[arg(long, conflicts_with = "api_credential")]
     no_api_credential: bool,
     /// Apply mode of the repository's current and future workspaces. Plan-only workspaces keep their mode.
@@ -199,7 +199,7 @@ fn describe(screen: &Screen, described: Described) -> anyhow::Result<()> {
         ("repository", Some(repo.key)),
         ("id", Some(repo.id)),
         ("url", Some(repo.url)),
-        ("provider", Some(repo.forge)),
+        ("Git host", Some(repo.forge)),
         ("api credential", repo.api_credential_id.map(|id| screen.named(&id))),
         ("default apply mode", described.default_apply_mode.map(|mode| mode.replace('_', "-"))),
         ("allow forks", Some(repo.allow_forks.to_string())),
@@ -269,7 +269,7 @@ async fn deliveries(app: &App, repo: Option<&str>, page: &PageArgs) -> anyhow::R
     let id = find_optional_id(app, repo).await?;
     let call = app.client.call(routes::LIST_DELIVERIES, []).query("repository_id", id);
     let found = call.page(page).send().await?;
-    let table = Table::new(&["RECEIVED", "EVENT", "BRANCH OR PR", "VERDICT", "REASON"]).shrinking("REASON");
+    let table = Table::new(&["RECEIVED", "EVENT", "BRANCH OR PR", "RESULT", "REASON"]).shrinking("REASON");
     let now = Utc::now();
     app.table(&found, table, "No webhook deliveries in the last 30 days.", |delivery: Delivery| {
         let subject = delivery.pull_request_number.map(|number| format!("#{number}")).or(delivery.branch);

@@ -1,4 +1,4 @@
-//! `plumb resource`: the attributes and the history of one resource.
+//! `plumb resource`: the resources in states, and the attributes and the history of one.
 
 use anyhow::Context as _;
 use chrono::Utc;
@@ -9,16 +9,28 @@ use serde::Deserialize;
 use serde_json::Value;
 use uuid::Uuid;
 
+use super::resources::{self, SearchArgs};
 use super::workspaces;
-use crate::api::routes;
+use crate::api::Document;
+use crate::api::routes::{self, Route};
 use crate::app::App;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, Tone, ago, facts};
 
-/// Show a resource's attributes and history.
+/// List and search resources, and show their attributes and history.
 #[derive(Debug, Parser)]
 #[command(name = "resource")]
 pub(crate) enum ResourceCommand {
+    /// List or search the resources in the current state of one workspace, or of all.
+    #[command(
+        mut_arg("query", |arg| arg.long("search").short('s').value_name("TEXT").num_args(1).display_order(0)),
+        mut_arg("workspace", |arg| arg.long(None::<&'static str>).help("Workspace name or ID (default: all workspaces)")),
+        after_help = "Examples:
+  plumb resource list web-prod
+  plumb resource list --type aws_instance --provider aws
+  plumb resource list --search i-0123456789abcdef0"
+    )]
+    List(SearchArgs),
     /// Show a resource's attributes and dependencies. Secrets are masked, and the read is audited.
     Show(ResourceArgs),
     /// List the state versions that created, changed, moved or replaced a resource.
@@ -49,28 +61,33 @@ struct Resource {
 }
 
 pub(crate) async fn run(app: &App, command: ResourceCommand) -> anyhow::Result<Outcome> {
-    let (ResourceCommand::Show(args) | ResourceCommand::History(args)) = &command;
-    let version = match args.version {
-        Some(version) => version.to_string(),
-        None => current_version(app, &args.workspace).await?,
-    };
-    let read = |route| app.client.call(route, [&version]).query("address", Some(&args.address));
     match command {
-        ResourceCommand::Show(_) => app.show(&read(routes::GET_STATE_RESOURCE).send().await?, print_resource),
-        ResourceCommand::History(_) => {
-            let history = read(routes::GET_RESOURCE_HISTORY).send().await?;
+        ResourceCommand::List(args) => resources::search(app, args).await,
+        ResourceCommand::Show(args) => {
+            app.show(&read(app, routes::GET_STATE_RESOURCE, &args).await?, print_resource)
+        }
+        ResourceCommand::History(args) => {
+            let history = read(app, routes::GET_RESOURCE_HISTORY, &args).await?;
             let ResourceHistory { events, end, .. } = history.read()?;
             let is_exhausted =
                 matches!(end, ResourceHistoryEnd::Complete | ResourceHistoryEnd::OldestVersion);
             anyhow::ensure!(
                 !(is_exhausted && events.is_empty()),
-                "resource {} is in no stored state version; find its address with `plumb state search`",
+                "resource {} is in no stored state version; find its address with `plumb resource list`",
                 args.address
             );
             app.look_up(&history, &["run_id"]).await;
             app.show(&history, print_history)
         }
     }
+}
+
+async fn read(app: &App, route: Route<1>, args: &ResourceArgs) -> anyhow::Result<Document> {
+    let version = match args.version {
+        Some(version) => version.to_string(),
+        None => current_version(app, &args.workspace).await?,
+    };
+    app.client.call(route, [&version]).query("address", Some(&args.address)).send().await
 }
 
 async fn current_version(app: &App, workspace: &str) -> anyhow::Result<String> {

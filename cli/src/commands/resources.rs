@@ -1,22 +1,23 @@
 //! What states contain: resources of all workspaces, and outputs.
 
+use anyhow::{Context as _, bail};
 use clap::Args;
 use serde::Deserialize;
 use serde_json::Value;
 use uuid::Uuid;
 
 use super::workspaces;
-use crate::api::routes;
 use crate::api::views::{Resource, StateOutputs};
+use crate::api::{Document, routes};
 use crate::app::App;
 use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, Tone};
 
-/// `plumb state search`
+/// `plumb resource list`
 #[derive(Debug, Args)]
 pub struct SearchArgs {
-    /// Search terms. Each must appear in the resource's address, ID, ARN, provider or names.
+    /// Search term; repeat for more. Each must appear in the resource's address, ID, ARN, provider or names.
     query: Vec<String>,
     /// Filter by resource type, such as aws_instance.
     #[arg(long = "type", value_name = "TYPE")]
@@ -31,11 +32,16 @@ pub struct SearchArgs {
     page: PageArgs,
 }
 
-/// `plumb state outputs`
+/// `plumb output`
 #[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  plumb output web-prod
+  plumb output web-prod url")]
 pub struct OutputsArgs {
     /// Workspace name or ID.
     workspace: String,
+    /// Print only the value of this output: a string as it is, and other types as JSON.
+    name: Option<String>,
     /// State version ID (default: the current version).
     #[arg(long, value_name = "ID")]
     version: Option<Uuid>,
@@ -81,7 +87,7 @@ pub(super) async fn search(app: &App, args: SearchArgs) -> anyhow::Result<Outcom
 }
 
 /// Shows the outputs of a state.
-pub(super) async fn outputs(app: &App, args: OutputsArgs) -> anyhow::Result<Outcome> {
+pub(crate) async fn outputs(app: &App, args: OutputsArgs) -> anyhow::Result<Outcome> {
     let call = match args.version {
         Some(version) => app.client.call(routes::VERSION_OUTPUTS, [&version.to_string()]),
         None => {
@@ -90,7 +96,16 @@ pub(super) async fn outputs(app: &App, args: OutputsArgs) -> anyhow::Result<Outc
         }
     };
     let outputs = call.query("sensitive", args.sensitive.then_some(true)).send().await?;
-    app.show(&outputs, print_outputs)
+    let Some(name) = args.name else { return app.show(&outputs, print_outputs) };
+    let found = outputs.read::<StateOutputs>()?.items.into_iter().find(|output| output.name == name);
+    let output = found.with_context(|| format!("output `{name}` not found; omit the name to list all"))?;
+    match output.withheld.as_deref() {
+        None if app.screen.json => app.screen.document(&Document::of(&output.value))?,
+        None => app.screen.print_file(&format!("{}\n", plain(&output.value)))?,
+        Some("sensitive") => bail!("output `{name}` is sensitive; pass --sensitive to print it"),
+        Some(_) => bail!("output `{name}` is too long to show; download the state with plumb state pull"),
+    }
+    Ok(Outcome::Done)
 }
 
 fn print_outputs(screen: &Screen, outputs: StateOutputs) -> anyhow::Result<()> {

@@ -23,10 +23,11 @@ use std::path::PathBuf;
 
 use chrono::{DateTime, NaiveDate, NaiveTime, Utc};
 use clap::{Args, Subcommand};
+use plumbline_core::delivery::runs::RunStatus;
 use serde_json::json;
 use uuid::Uuid;
 
-use super::workspaces;
+use super::{approvals, workspaces};
 use crate::api::views::{Artifact, Run, Step};
 use crate::api::{Page, routes, save};
 use crate::app::App;
@@ -39,6 +40,8 @@ pub(super) use notices::Review;
 pub(super) use trigger::{follow_started, secret, started};
 pub(super) use view::{ListedRun, NAMED_FIELDS, ending, refusal, subject};
 
+const STATUSES: &str =
+    "pending, running, planning, planned, awaiting_approval, applying, applied, failed or cancelled";
 const FOLLOWS: &str =
     "Streams the run's logs until it finishes. Ctrl-C stops the output but does not cancel the run.
 Exit codes: 0 success, 1 failure, 3 plan awaiting approval.
@@ -127,7 +130,7 @@ pub enum RunCommand {
         #[arg(long)]
         no_wait: bool,
     },
-    /// Start a new run with the same command, branch, variables and options as a finished run.
+    /// Plan again: start a new run with the same command, branch, variables and options as a finished run.
     Repeat {
         /// ID or short ID of the finished run.
         run: Uuid,
@@ -186,8 +189,7 @@ pub struct ListArgs {
     /// Filter by workspace (name or ID).
     #[arg(long, short)]
     workspace: Option<String>,
-    /// Filter by status, such as `awaiting_approval`.
-    #[arg(long)]
+    #[arg(long, help = format!("Filter by status: {STATUSES}. Separate several with commas"))]
     status: Option<String>,
     /// Filter by command: plan, apply, destroy or drift.
     #[arg(long)]
@@ -210,6 +212,10 @@ pub struct ListArgs {
 
 #[derive(Subcommand)]
 pub(crate) enum Added {
+    /// Review a run's plan and approve it.
+    Approve(approvals::ApproveArgs),
+    /// Reject a run's plan.
+    Reject(approvals::RejectArgs),
     Promote {
         /// ID or short ID of the plan-only run.
         run: Uuid,
@@ -220,6 +226,7 @@ pub(crate) enum Added {
         #[arg(long)]
         no_wait: bool,
     },
+    #[command(visible_alias = "retry")]
     Repeat {
         /// ID or short ID of the finished run.
         run: Uuid,
@@ -235,17 +242,22 @@ pub(crate) enum Added {
     },
 }
 
-/// Starts a run from an earlier one.
-pub(crate) async fn copy(app: &App, command: Added) -> anyhow::Result<Outcome> {
-    let (Added::Promote { run, allow_destroy, no_wait } | Added::Repeat { run, allow_destroy, no_wait, .. }) =
-        &command;
-    let (route, same_commit) = match &command {
-        Added::Promote { .. } => (routes::PROMOTE_RUN, None),
-        Added::Repeat { same_commit, .. } => (routes::REPEAT_RUN, Some(same_commit)),
-    };
-    let fields = json!({ "at_same_commit": same_commit, "allow_destroy": allow_destroy.then_some(true) });
-    let call = app.client.call(route, [&run.to_string()]).fields(fields).creates(None);
-    trigger::started(app, &call.send().await?, *no_wait).await
+impl Added {
+    pub(crate) async fn run(self, app: &App) -> anyhow::Result<Outcome> {
+        let (route, run, same_commit, allow_destroy, no_wait) = match self {
+            Self::Approve(args) => return Box::pin(approvals::approve(app, &args)).await,
+            Self::Reject(args) => return approvals::reject(app, &args).await,
+            Self::Promote { run, allow_destroy, no_wait } => {
+                (routes::PROMOTE_RUN, run, None, allow_destroy, no_wait)
+            }
+            Self::Repeat { run, same_commit, allow_destroy, no_wait } => {
+                (routes::REPEAT_RUN, run, Some(same_commit), allow_destroy, no_wait)
+            }
+        };
+        let fields = json!({ "at_same_commit": same_commit, "allow_destroy": allow_destroy.then_some(true) });
+        let call = app.client.call(route, [&run.to_string()]).fields(fields).creates(None);
+        trigger::started(app, &call.send().await?, no_wait).await
+    }
 }
 
 /// Runs one of them.
@@ -275,10 +287,10 @@ pub async fn run(app: &App, command: RunCommand) -> anyhow::Result<Outcome> {
             app.report(&released, &app.named(&text).await)
         }
         RunCommand::Promote { run, no_wait } => {
-            copy(app, Added::Promote { run, allow_destroy: false, no_wait }).await
+            Added::Promote { run, allow_destroy: false, no_wait }.run(app).await
         }
         RunCommand::Repeat { run, same_commit, no_wait } => {
-            copy(app, Added::Repeat { run, same_commit, allow_destroy: false, no_wait }).await
+            Added::Repeat { run, same_commit, allow_destroy: false, no_wait }.run(app).await
         }
         RunCommand::Variables { run } => {
             let variables = app.client.call(routes::LIST_RUN_VARIABLES, [&run.to_string()]).send().await?;
@@ -358,6 +370,10 @@ fn date_or_time(text: &str) -> Result<DateTime<Utc>, &'static str> {
 }
 
 async fn list(app: &App, args: ListArgs) -> anyhow::Result<Outcome> {
+    let mut statuses = args.status.iter().flat_map(|list| list.split(','));
+    if let Some(unknown) = statuses.find(|word| RunStatus::parse(word).is_none()) {
+        anyhow::bail!("unknown run status `{unknown}`; use {STATUSES}");
+    }
     let workspace = workspaces::find_optional_id(app, args.workspace.as_deref()).await?;
     let call = app.client.call(routes::LIST_RUNS, []).query("workspace_id", workspace);
     let call = call.query("status", args.status).query("command", args.command);

@@ -11,19 +11,21 @@ use crate::app::App;
 use crate::outcome::Outcome;
 use crate::output::{ago, confirm, facts};
 
-/// `plumb lock …`
+pub(super) const RELEASE_HELP: &str =
+    "The lock holder may still be writing. State written after the release is quarantined, not lost:
+see plumb state quarantine list WORKSPACE.";
+
+/// `plumb lock show` and `plumb lock release`, the earlier names of two `plumb state` commands.
 #[derive(Debug, Subcommand)]
 pub enum LockCommand {
     /// Show who holds a workspace's state lock.
+    #[command(hide = true)]
     Show {
         /// Workspace name or ID.
         workspace: String,
     },
     /// Force-release a state lock (admin only). Fails if the executor that holds the lock may still be running.
-    #[command(
-        after_help = "The lock holder may still be writing. State written after the release is quarantined, not lost:
-see plumb state quarantine list WORKSPACE."
-    )]
+    #[command(hide = true, after_help = RELEASE_HELP)]
     Release {
         /// Workspace name or ID.
         workspace: String,

@@ -3,9 +3,10 @@
 use chrono::Utc;
 use serde::Deserialize;
 
+use super::exceptions::Exception;
 use super::instances::{Instance, show_attention};
 use super::runs::ListedRun;
-use super::workspaces::Health;
+use super::workspaces::Assessment;
 use crate::api::routes;
 use crate::app::App;
 use crate::outcome::Outcome;
@@ -14,6 +15,9 @@ use crate::output::{Screen, Table, Tone, ago};
 /// No list has a default: a missing list must not look empty.
 #[derive(Deserialize)]
 struct Overview {
+    /// Servers up to 0.5.0 send neither this nor `ending_exceptions`.
+    statuses: Option<Vec<StatusCount>>,
+    ending_exceptions: Option<Vec<Exception>>,
     /// Servers up to 0.2.0 send neither this nor `attention`.
     health: Option<FleetHealth>,
     attention: Option<Sample<Workspace>>,
@@ -25,6 +29,12 @@ struct Overview {
     halted_rollouts: Vec<HaltedRollout>,
     /// Older servers do not send it.
     instances: Option<Vec<Instance>>,
+}
+
+#[derive(Deserialize)]
+struct StatusCount {
+    code: String,
+    count: usize,
 }
 
 #[derive(Deserialize)]
@@ -44,7 +54,8 @@ struct Sample<T> {
 struct Workspace {
     name: String,
     environment: String,
-    health: Option<Health>,
+    #[serde(flatten)]
+    assessment: Assessment,
 }
 
 #[derive(Deserialize)]
@@ -55,12 +66,18 @@ struct HaltedRollout {
 
 pub(crate) async fn run(app: &App) -> anyhow::Result<Outcome> {
     let overview = app.client.call(routes::GET_OVERVIEW, []).send().await?;
-    app.look_up(&overview, &["id", "run_id", "summary"]).await;
+    app.look_up(&overview, &["id", "summary", "reason"]).await;
     app.show(&overview, print)
 }
 
 fn print(screen: &Screen, overview: Overview) -> anyhow::Result<()> {
     screen.print(&headline(screen, &overview))?;
+    let all = "plumb run list --status awaiting_approval";
+    let has_approvals = overview.awaiting_approval.total > 0;
+    runs(screen, "Awaiting approval", overview.awaiting_approval, all)?;
+    if has_approvals {
+        screen.print("Review one: plumb approve RUN")?;
+    }
     for HaltedRollout { service, reason } in overview.halted_rollouts {
         let title = screen.paint(Tone::Bad, &format!("The rollout of {service} has halted:"));
         screen.print(&format!("\n{title} {}", reason.as_deref().unwrap_or("an upgrade failed.")))?;
@@ -70,53 +87,62 @@ fn print(screen: &Screen, overview: Overview) -> anyhow::Result<()> {
         screen.print("List all: plumb instance list --attention")?;
     }
     if let Some(attention) = overview.attention {
-        problems(screen, attention)?;
+        let option = if overview.statuses.is_some() { "--sort status" } else { "--health attention" };
+        problems(screen, attention, &format!("plumb workspace list {option}"))?;
     } else {
         runs(screen, "Latest run failed", overview.failed, "plumb run list --status failed")?;
         workspaces(screen, "Blocked", overview.blocked, "plumb workspace list")?;
         workspaces(screen, "Drifted", overview.drifted, "plumb drift list --status drifted")?;
     }
-    runs(
-        screen,
-        "Awaiting approval",
-        overview.awaiting_approval,
-        "plumb run list --status awaiting_approval",
-    )?;
-    runs(
-        screen,
-        "In progress",
-        overview.active,
-        "plumb run list --status pending,running,planning,applying",
-    )?;
-    match overview.health.map(|health| health.not_checked) {
-        None | Some(0) => Ok(()),
-        Some(count) => screen.print(&format!(
-            "\nNot checked ({count})\nList them:  plumb workspace list --health not_checked\nCheck them: plumb drift scan"
-        )),
+    let all = "plumb run list --status pending,running,planning,applying";
+    runs(screen, "In progress", overview.active, all)?;
+    if let Some(ending) = overview.ending_exceptions.filter(|ending| !ending.is_empty()) {
+        screen.print(&format!("\n{}", screen.paint(Tone::Attention, "Exceptions that end soon")))?;
+        let mut table = Exception::table();
+        ending.into_iter().for_each(|one| table.row(one.row(screen)));
+        table.print(screen, "", None)?;
+    }
+    match (overview.statuses, overview.health.map(|health| health.not_checked)) {
+        (Some(counts), _) if counts.iter().any(|one| one.code != "in_sync") => screen.print(
+            "\nAll reasons: plumb workspace list --sort status\nNext step:   plumb workspace show WORKSPACE",
+        ),
+        (None, Some(count @ 1..)) => {
+            screen.print(&format!("\nNot checked ({count})\nCheck them: plumb drift scan"))
+        }
+        _ => Ok(()),
     }
 }
 
 fn headline(screen: &Screen, overview: &Overview) -> String {
     let is_waiting = overview.awaiting_approval.total > 0
         || !overview.halted_rollouts.is_empty()
-        || overview.instances.as_ref().is_some_and(|instances| !instances.is_empty());
-    match &overview.health {
-        None => {
-            screen.paint(Tone::Attention, "Workspace health is not checked: this server does not report it.")
+        || overview.attention.as_ref().is_some_and(|attention| attention.total > 0)
+        || overview.instances.as_ref().is_some_and(|instances| !instances.is_empty())
+        || overview.ending_exceptions.as_ref().is_some_and(|ending| !ending.is_empty());
+    let all_clear = screen.paint(Tone::Good, "Nothing needs attention.");
+    match (overview.statuses.as_deref(), &overview.health) {
+        (Some([]), _) => "No workspaces. To set some up, run plumb init in a Git checkout.".into(),
+        (Some(counts), _) => {
+            let count = |one: &StatusCount| format!("{} {}", one.count, screen.status(&one.code));
+            let line = format!("Workspaces: {}", Vec::from_iter(counts.iter().map(count)).join(", "));
+            let is_clear = !is_waiting && counts.iter().all(|one| one.code == "in_sync");
+            if is_clear { format!("{all_clear}\n{line}") } else { line }
         }
-        Some(health) if health.status != "ok" => screen.paint(Tone::Attention, &health.summary),
-        Some(health) if is_waiting => health.summary.clone(),
-        Some(_) => screen.paint(Tone::Good, "Nothing needs attention."),
+        (None, None) => screen
+            .paint(Tone::Attention, "Workspaces are not checked: this server does not report their status."),
+        (None, Some(health)) if health.status != "ok" => screen.paint(Tone::Attention, &health.summary),
+        (None, Some(health)) if is_waiting => health.summary.clone(),
+        (None, Some(_)) => all_clear,
     }
 }
 
-/// One row for each problem of a workspace.
-fn problems(screen: &Screen, sample: Sample<Workspace>) -> anyhow::Result<()> {
-    let (title, all) = ("Workspaces that need attention", "plumb workspace list --health attention");
-    section(screen, title, sample, all, &["WORKSPACE", "RUN", "PROBLEM"], |table, one| {
-        for reason in one.health.into_iter().flat_map(|health| health.reasons) {
-            let run = reason.run_id.unwrap_or_else(|| "-".into());
-            table.row([format!("{}@{}", one.name, one.environment), run, reason.summary]);
+/// One row for a workspace's status, and one for each other condition.
+fn problems(screen: &Screen, sample: Sample<Workspace>, all: &str) -> anyhow::Result<()> {
+    let title = "Workspaces that need attention";
+    section(screen, title, sample, all, &["WORKSPACE", "STATUS", "REASON"], |table, one| {
+        let mut name = format!("{}@{}", one.name, one.environment);
+        for condition in one.assessment.conditions() {
+            table.row([std::mem::take(&mut name), screen.status(&condition.code), condition.reason]);
         }
     })
 }
@@ -154,7 +180,7 @@ fn section<T>(
         return Ok(());
     }
     screen.print(&format!("\n{title} ({total})"))?;
-    let (shown, mut table) = (items.len(), Table::new(columns).shrinking("PROBLEM"));
+    let (shown, mut table) = (items.len(), Table::new(columns).shrinking("REASON"));
     items.into_iter().for_each(|item| add_rows(&mut table, item));
     table.print(screen, "", None)?;
     if shown < total {

@@ -21,7 +21,7 @@ use crate::output::{Screen, Table, Tone, ago, bytes, confirm, facts};
 #[derive(Debug, Subcommand)]
 pub enum StateCommand {
     /// List the versions of a workspace's state, newest first.
-    #[command(visible_alias = "history")]
+    #[command(name = "versions", aliases = ["list", "history"])]
     List {
         /// Workspace name or ID.
         workspace: String,
@@ -49,7 +49,8 @@ pub enum StateCommand {
     },
     /// Upload a state file of any size as a workspace's current state.
     Push(push::PushArgs),
-    /// Force-release a state lock (admin only). Same as `plumb lock release`.
+    /// Force-release a state lock (admin only). Fails if the executor that holds the lock may still be running.
+    #[command(name = "force-unlock", alias = "rm-lock", after_help = state_locks::RELEASE_HELP)]
     RmLock {
         /// Workspace name or ID.
         workspace: String,
@@ -58,6 +59,9 @@ pub enum StateCommand {
         yes: bool,
     },
     /// Show the resources and outputs that changed in a state version.
+    #[command(after_help = "Examples:
+  plumb state diff web-prod                # the last two versions
+  plumb state diff web-prod:12 --against 9")]
     Diff {
         /// State version ID.
         version: Uuid,
@@ -66,15 +70,10 @@ pub enum StateCommand {
         against: Option<Uuid>,
     },
     /// Show a workspace's Terraform outputs. Sensitive values are hidden by default.
-    #[command(after_help = "Examples:
-  plumb state outputs web-prod
-  plumb state outputs web-prod --json | jq '.items[] | {name, value}'")]
+    #[command(hide = true)]
     Outputs(resources::OutputsArgs),
     /// Search for resources in the current state of all workspaces.
-    #[command(after_help = "Examples:
-  plumb state search web eu-central-1
-  plumb state search --type aws_instance --provider aws
-  plumb state search i-0123456789abcdef0")]
+    #[command(hide = true)]
     Search(resources::SearchArgs),
     /// Roll back to an earlier state version. The infrastructure is not changed.
     Rollback {

@@ -98,6 +98,7 @@ Example:
         password_stdin: bool,
     },
     /// Grant a user a business unit role or superadmin status.
+    #[command(hide = true)]
     Grant {
         /// User's email address or ID.
         user: String,
@@ -111,6 +112,7 @@ Example:
         superadmin: bool,
     },
     /// Revoke a user's business unit role or superadmin status.
+    #[command(hide = true)]
     Revoke {
         /// User's email address or ID.
         user: String,
@@ -331,7 +333,7 @@ async fn invite(app: &App, text: &str, new: &NewUserArgs) -> anyhow::Result<Outc
         Some(id) if new.name.is_none() && new.members.is_empty() && !new.superadmin => id,
         Some(_) => {
             return Err(Usage::error(format!(
-                "user {text} already exists; invite them without --name, --member and --superadmin, and change roles with plumb user grant"
+                "user {text} already exists; invite them without --name, --member and --superadmin, and change roles with plumb access role set"
             )));
         }
         None => create(app, text, new, None).await?.read::<User>()?.id,

@@ -13,6 +13,12 @@ use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::Table;
 
+pub(super) const EXAMPLES: &str = "The waiver starts with the next plan.
+
+Examples:
+  plumb exception waive scan CKV_AWS_26 --reason 'no secrets in this topic' --resource aws_sns_topic.news
+  plumb exception waive policy 'own/main.*' --reason 'until the migration' --days 14 --workspace web-prod";
+
 /// `plumb waiver …`
 #[derive(Debug, Subcommand)]
 pub enum WaiverCommand {
@@ -22,9 +28,7 @@ pub enum WaiverCommand {
         page: PageArgs,
     },
     /// Waive findings of a security scan or policy rule, starting with the next plan (admin only).
-    #[command(after_help = "Examples:
-  plumb waiver create scan CKV_AWS_26 --reason 'no secrets in this topic' --resource aws_sns_topic.news
-  plumb waiver create policy 'own/main.*' --reason 'until the migration' --days 14 --workspace web-prod")]
+    #[command(after_help = EXAMPLES)]
     Create(CreateArgs),
     /// End a waiver early, starting with the next plan (admin only).
     #[command(name = "delete", visible_alias = "end")]

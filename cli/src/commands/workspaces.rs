@@ -11,6 +11,7 @@ mod find;
 pub(super) mod git;
 pub(crate) mod identity_tokens;
 pub(super) mod import;
+pub(crate) mod locks;
 pub(super) mod needs;
 pub(super) mod opt_in;
 pub(crate) mod overview;
@@ -18,6 +19,7 @@ pub(crate) mod profiles;
 mod promote;
 mod share;
 pub(crate) mod state_checks;
+mod status;
 pub(crate) mod unblock;
 pub(crate) mod verdicts;
 mod view;
@@ -27,10 +29,9 @@ use clap::{Args, Subcommand};
 use serde_json::{Map, Value, json};
 
 use super::cloud_accounts::find_cluster_id;
-use super::held_applies::Change;
-use super::{clearable, require_changes};
+use super::{clearable, require_changes, rules};
 use crate::api::views::Workspace;
-use crate::api::{given, routes};
+use crate::api::{given, or_too_old, routes};
 use crate::app::App;
 use crate::flags::PageArgs;
 use crate::outcome::Outcome;
@@ -38,14 +39,14 @@ use crate::outcome::Outcome;
 pub(crate) use find::here_and_below;
 pub use find::{find_id, get};
 pub(super) use find::{find_ids, find_optional_id, of_checkout};
-pub(super) use view::Health;
+pub(super) use status::Assessment;
 
 /// `plumb workspace …`
 #[derive(Debug, Subcommand)]
 pub enum WorkspaceCommand {
-    /// List workspaces.
+    /// List workspaces, each with its status.
     List(ListArgs),
-    /// Show a workspace.
+    /// Show a workspace's status, settings and rules.
     Show {
         /// Workspace name or ID.
         workspace: String,
@@ -82,7 +83,7 @@ pub enum WorkspaceCommand {
         #[command(flatten)]
         fields: Box<Fields>,
     },
-    /// Delete a workspace. This does not destroy its infrastructure; run `plumb run destroy` first.
+    /// Delete a workspace. This does not destroy its infrastructure; run `plumb destroy` first.
     Delete {
         /// Workspace name or ID.
         workspace: String,
@@ -110,6 +111,7 @@ pub enum WorkspaceCommand {
     /// the admin role.
     ShareState(share::ShareArgs),
     /// Lock a workspace to hold back apply and destroy runs. Plan-only runs are still allowed.
+    #[command(hide = true)]
     Lock {
         /// Workspace name or ID.
         workspace: String,
@@ -150,11 +152,23 @@ pub struct ListArgs {
     /// Filter by tag.
     #[arg(long, value_name = "KEY=VALUE", value_parser = pair)]
     tag: Option<(String, String)>,
+    /// Filter by status; separate several with commas.
+    #[arg(long, value_delimiter = ',', value_parser = status::CODES)]
+    status: Vec<String>,
+    /// List only locked workspaces.
+    #[arg(long)]
+    locked: bool,
+    /// List only the workspaces that this rule covers (name or ID, from `plumb rule list`).
+    #[arg(long, value_name = "NAME")]
+    rule: Option<String>,
+    /// Sort order (default: newest). With `status`, the most urgent workspaces come first.
+    #[arg(long, value_name = "ORDER", value_parser = ["newest", "name", "status", "last_run"])]
+    sort: Option<String>,
     /// Filter by health status.
-    #[arg(long, value_parser = ["ok", "attention", "not_checked"])]
+    #[arg(long, hide = true, value_parser = ["ok", "attention", "not_checked"])]
     health: Option<String>,
     /// Filter by the latest run's status or status reason, such as `failed` or `gate_closed`; `none` for no run.
-    #[arg(long, value_name = "STATUS")]
+    #[arg(long, hide = true, value_name = "STATUS")]
     last_run: Option<String>,
     #[command(flatten)]
     page: PageArgs,
@@ -325,7 +339,8 @@ pub async fn run(app: &App, command: WorkspaceCommand) -> anyhow::Result<Outcome
         WorkspaceCommand::List(args) => list(app, args).await,
         WorkspaceCommand::Show { workspace } => {
             let document = get(app, &workspace).await?;
-            view::show(app, &document).await
+            view::show(app, &document).await?;
+            rules::append_answers(app, &document.read::<Workspace>()?.id).await
         }
         WorkspaceCommand::Create { name, kind, fields } => create::run(app, name, kind, &fields).await,
         WorkspaceCommand::Discover(args) => import::discover(app, &args).await,
@@ -337,27 +352,14 @@ pub async fn run(app: &App, command: WorkspaceCommand) -> anyhow::Result<Outcome
         WorkspaceCommand::Branches { workspace, no_wait } => import::branches(app, &workspace, no_wait).await,
         WorkspaceCommand::Git(args) => git::run(app, &args).await,
         WorkspaceCommand::ShareState(args) => share::run(app, &args).await,
-        WorkspaceCommand::Lock { workspace, reason } => {
-            let id = find_id(app, &workspace).await?;
-            let call = app.client.call(routes::LOCK_WORKSPACE, [&id]).body(json!({ "reason": reason }));
-            app.show(&call.send().await?, |screen, workspace: Workspace| {
-                screen.print(&format!("Locked {}. Only plans and drift checks can start.", workspace.name))
-            })
+        WorkspaceCommand::Lock { workspace, reason } => locks::lock(app, &workspace, &reason).await,
+        WorkspaceCommand::Unlock { workspace } => {
+            locks::unlock(app, locks::UnlockArgs { workspace, yes: true }).await
         }
-        WorkspaceCommand::Unlock { workspace } => unlock(app, &workspace, true).await,
         WorkspaceCommand::Unblock { workspace, note } => {
             unblock::run(app, unblock::UnblockArgs { workspace, note, discard_newer_state: false }).await
         }
     }
-}
-
-pub(crate) async fn unlock(app: &App, workspace: &str, yes: bool) -> anyhow::Result<Outcome> {
-    let id = find_id(app, workspace).await?;
-    if Change::Unlock(&id).is_declined(app, yes).await? {
-        return Ok(Outcome::Failed);
-    }
-    let document = app.client.call(routes::UNLOCK_WORKSPACE, [&id]).send().await?;
-    app.show(&document, |screen, workspace: Workspace| screen.print(&format!("Unlocked {}.", workspace.name)))
 }
 
 async fn list(app: &App, args: ListArgs) -> anyhow::Result<Outcome> {
@@ -366,8 +368,22 @@ async fn list(app: &App, args: ListArgs) -> anyhow::Result<Outcome> {
     let call = call.query("aws_account_id", args.aws_account_id).query("health", args.health);
     let call = call.query("last_run", args.last_run);
     let call = call.query("tag", args.tag.map(|(key, value)| format!("{key}:{value}")));
-    let page = call.page(&args.page).send().await?;
-    app.show(&page, view::table)
+    let rule = match &args.rule {
+        Some(name) => rules::find(app, name, None).await?.filter(),
+        None => None,
+    };
+    let call = call.query("status", (!args.status.is_empty()).then(|| args.status.join(",")));
+    let call = call.query("locked", args.locked.then_some(true)).query("rule", rule);
+    let empty = if call.has_query() {
+        "No matching workspaces."
+    } else {
+        "No workspaces. To import some: plumb workspace import URL"
+    };
+    let page = call.query("order", args.sort).page(&args.page).send().await;
+    let page =
+        page.map_err(or_too_old("for one of these options; try without --status, --locked and --sort"))?;
+    app.look_up(&page, &["reason"]).await;
+    app.show(&page, |screen, page| view::table(screen, page, empty))
 }
 
 async fn update(app: &App, text: &str, name: Option<String>, fields: &Fields) -> anyhow::Result<Outcome> {

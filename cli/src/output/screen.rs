@@ -168,9 +168,9 @@ impl Screen {
     /// A status word in the colour of what it means.
     pub fn status(&self, word: &str) -> String {
         let tone = match word {
-            "applied" | "succeeded" | "done" | "planned" => Tone::Good,
+            "applied" | "succeeded" | "done" | "planned" | "in_sync" => Tone::Good,
             "failed" | "dead" => Tone::Bad,
-            "awaiting_approval" | "blocked" => Tone::Attention,
+            "awaiting_approval" | "blocked" | "drifted" | "not_applied" => Tone::Attention,
             "cancelled" | "skipped" | "superseded" => Tone::Faint,
             _ => return word.into(),
         };

@@ -10,11 +10,13 @@ use self::extended::Extended::{self, Added, Released};
 pub use self::spellings::parse;
 use crate::app::App;
 use crate::args::{self, GlobalArgs};
-use crate::commands::workspaces::{assign, aws_profiles, backends, identity_tokens, overview, profiles};
+use crate::commands::workspaces::{
+    assign, aws_profiles, backends, identity_tokens, locks, overview, profiles,
+};
 use crate::commands::{
-    self, approval_rules, auto_apply, business_units, catalog, drift, grants, init, instances, integrations,
-    migrate, modules, pools, repositories, resource_details, runs, schedules, setup, status, teams, tfstates,
-    users, variables, workspaces,
+    self, approval_rules, auto_apply, business_units, catalog, drift, exceptions, gates, grants, init,
+    instances, integrations, migrate, modules, pools, repositories, resource_details, resources, rules, runs,
+    schedules, setup, state_locks, status, teams, tfstates, users, variables, workspaces,
 };
 use crate::help;
 use crate::outcome::Outcome;
@@ -39,6 +41,19 @@ enum Command {
     /// Show what needs attention, such as approvals and drift.
     #[command(after_help = "Exits with 0 whatever it finds, and with 1 if the status cannot be read.")]
     Status,
+    Lock(locks::LockArgs),
+    /// Unlock a workspace that you locked. Admins can unlock any workspace.
+    #[command(after_help = "For Terraform's state lock, see `plumb state force-unlock`.")]
+    Unlock(locks::UnlockArgs),
+    /// Show a workspace's Terraform outputs. Sensitive values are hidden by default.
+    #[command(alias = "outputs")]
+    Output(resources::OutputsArgs),
+    #[command(subcommand)]
+    Rule(rules::RuleCommand),
+    #[command(subcommand)]
+    Gate(gates::GateCommand),
+    #[command(subcommand)]
+    Exception(exceptions::ExceptionCommand),
     /// Export, compare and apply a business unit's setup as a YAML file.
     #[command(subcommand)]
     Setup(setup::SetupCommand),
@@ -101,13 +116,8 @@ enum Workspace {
     /// List, set or remove the audiences, such as Vault, for which runs get an identity token.
     IdentityTokens(identity_tokens::TokenArgs),
     Unblock(workspaces::unblock::UnblockArgs),
-    Unlock {
-        /// Workspace name or ID.
-        workspace: String,
-        /// Skip the confirmation prompt, which appears only at a terminal and if applies are held.
-        #[arg(long, short)]
-        yes: bool,
-    },
+    #[command(hide = true)]
+    Unlock(locks::UnlockArgs),
     /// Plan workspaces, and show whether each matches its state, differs, or is new.
     Verdict(workspaces::verdicts::VerdictArgs),
     /// List the executor profiles that this business unit's workspaces can use.
@@ -120,6 +130,11 @@ enum State {
     Quarantine(Extended<tfstates::QuarantineCommand, tfstates::pulls::PullCommand>),
     /// Download the last state of a deleted workspace, until retention removes it (admin only).
     PullDeleted(tfstates::pulls::DeletedArgs),
+    /// Show who holds a workspace's state lock.
+    ShowLock {
+        /// Workspace name or ID.
+        workspace: String,
+    },
 }
 
 #[derive(Subcommand)]
@@ -191,6 +206,14 @@ impl Command {
             Self::Init(args) => Box::pin(init::run(app, args)).await,
             Self::Shortcut(command) => Box::pin(runs::shortcuts::run(app, command)).await,
             Self::Status => status::run(app).await,
+            Self::Lock(args) => locks::run(app, args).await,
+            Self::Unlock(args) | Self::Workspace(Added(Workspace::Unlock(args))) => {
+                locks::unlock(app, args).await
+            }
+            Self::Output(args) => resources::outputs(app, args).await,
+            Self::Rule(command) => rules::run(app, command).await,
+            Self::Gate(command) => gates::run(app, command).await,
+            Self::Exception(command) => exceptions::run(app, command).await,
             Self::Setup(command) => Box::pin(setup::run(app, command)).await,
             Self::Workspace(Released(command)) => workspaces::run(app, command).await,
             Self::Workspace(Added(Workspace::Assign(command))) => assign::run(app, command).await,
@@ -200,9 +223,6 @@ impl Command {
             Self::Workspace(Added(Workspace::Backend(command))) => backends::run(app, command).await,
             Self::Workspace(Added(Workspace::Profiles)) => profiles::list(app).await,
             Self::Workspace(Added(Workspace::Unblock(args))) => workspaces::unblock::run(app, args).await,
-            Self::Workspace(Added(Workspace::Unlock { workspace, yes })) => {
-                workspaces::unlock(app, &workspace, yes).await
-            }
             Self::Workspace(Added(Workspace::IdentityTokens(args))) => identity_tokens::run(app, args).await,
             Self::State(Released(command)) => tfstates::run(app, command).await,
             Self::State(Added(State::Quarantine(Released(command)))) => {
@@ -212,6 +232,9 @@ impl Command {
                 tfstates::pulls::quarantined(app, command).await
             }
             Self::State(Added(State::PullDeleted(args))) => tfstates::pulls::deleted(app, args).await,
+            Self::State(Added(State::ShowLock { workspace })) => {
+                state_locks::run(app, state_locks::LockCommand::Show { workspace }).await
+            }
             Self::Admin(Released(command)) => commands::admin::run(app, command).await,
             Self::Admin(Added(Admin::Retention(args))) => commands::retention::preview(app, &args).await,
             Self::Audit(Released(command)) => commands::audit::run(app, command).await,
@@ -221,7 +244,7 @@ impl Command {
             Self::Var(Released(command)) => variables::run(app, command).await,
             Self::Var(Added(command)) => variables::import::run(app, command).await,
             Self::Run(Released(command)) => Box::pin(runs::run(app, command)).await,
-            Self::Run(Added(command)) => Box::pin(runs::copy(app, command)).await,
+            Self::Run(Added(command)) => Box::pin(command.run(app)).await,
             Self::Drift(Released(command)) => drift::run(app, command).await,
             Self::Drift(Added(Drift::Repairs(command))) => drift::repairs::run(app, command).await,
             Self::Drift(Added(Drift::Additions(command))) => drift::additions::run(app, command).await,

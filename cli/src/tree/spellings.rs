@@ -32,7 +32,9 @@ pub fn parse(definition: impl Fn() -> Command, words: &[OsString]) -> Result<Arg
 
 /// Adds the synonyms of each verb, and `-w` to each `--workspace`.
 pub(super) fn add_aliases(mut command: Command) -> Command {
-    let verb = VERBS.into_iter().find(|(verb, _)| *verb == command.get_name());
+    let verb = VERBS
+        .into_iter()
+        .find(|(verb, _)| command.get_all_aliases().chain([command.get_name()]).any(|name| name == *verb));
     for synonym in verb.into_iter().flat_map(|(_, synonyms)| synonyms.iter().copied()) {
         if !command.get_all_aliases().any(|alias| alias == synonym) {
             command = command.alias(synonym);
@@ -86,7 +88,7 @@ mod tests {
         let mut groups = vec![&root];
         while let Some(group) = groups.pop() {
             for (verb, synonyms) in VERBS {
-                let expected = group.get_subcommands().map(Command::get_name).find(|name| *name == verb);
+                let expected = group.find_subcommand(verb).map(Command::get_name);
                 for synonym in synonyms {
                     let found = group.find_subcommand(synonym).map(Command::get_name);
                     assert_eq!(found, expected, "{group} {synonym}");
@@ -104,6 +106,14 @@ mod tests {
             "state list --workspace=web",
             "state push saved.tfstate -w web",
             "state search -w web",
+            "state ls web",
+            "resource list web -s vpc",
+            "resource list -w web",
+            "lock web --reason x",
+            "lock -w web --reason x",
+            "lock --json show web",
+            "lock release -w web",
+            "output -w web url",
             "run list web --status failed",
             "run list -w web",
             "run apply -w web",

@@ -50,8 +50,11 @@ fn unknown_word<'a>(plumb: &Command, arguments: &'a str) -> Option<&'a str> {
             if !word.chars().all(|c| c.is_ascii_lowercase() || c == '-') {
                 return None;
             }
-            let Some(subcommand) = command.find_subcommand(word) else { return Some(word) };
-            command = subcommand;
+            match command.find_subcommand(word) {
+                Some(subcommand) => command = subcommand,
+                None if has_workspace => {}
+                None => return Some(word),
+            }
         }
     }
     None

@@ -14,6 +14,7 @@ mod people;
 mod policies;
 mod pools;
 mod repositories;
+mod rules;
 mod schedules;
 mod services;
 mod settings;
@@ -48,6 +49,37 @@ const WEB: &str = "workspace web\nid W\nkind terraform\nenvironment prod\nregion
     state writes runs_only\nupdated -\nurl SERVER/workspaces/W";
 const PLAN: &str = "Plan: 2 to add, 1 to change, 0 to destroy.\n+ terraform_data.web (iam widening)";
 
+/// Commands with two spellings. The first row that starts with the left one also runs with the right one.
+const SPELLINGS: [(&str, &str); 24] = [
+    ("approve", "run approve"),
+    ("reject", "run reject"),
+    ("run logs", "logs"),
+    ("run repeat", "run retry"),
+    ("workspace lock", "lock"),
+    ("workspace unlock", "unlock"),
+    ("lock show", "state show-lock"),
+    ("state rm-lock", "state force-unlock"),
+    ("state list", "state versions"),
+    ("state outputs", "output"),
+    ("state search main vpc", "resource list -s main -s vpc"),
+    ("waiver create", "exception waive"),
+    ("baseline show", "exception baseline show"),
+    ("baseline accept", "exception baseline accept"),
+    ("baseline clear", "exception baseline clear"),
+    ("auto-apply accept-notice", "exception accept-warning"),
+    ("integration set checkov mode=warn", "gate set scan warn"),
+    ("grant list", "access grant list"),
+    ("grant create", "access grant create"),
+    ("grant update", "access grant update"),
+    ("grant delete", "access grant delete"),
+    ("user grant P default admin", "access role set P admin"),
+    ("user revoke P default", "access role remove P --unit default"),
+    (
+        "repo connect https://github.com/acme/infra --forge",
+        "repo connect https://github.com/acme/infra --git-host",
+    ),
+];
+
 fn rows() -> Vec<Row> {
     let mut rows = sessions_and_workspaces();
     rows.extend(variables::rows());
@@ -71,6 +103,11 @@ fn rows() -> Vec<Row> {
     rows.extend(services::rows());
     rows.extend(accounts::rows());
     rows.extend(ci_logins::rows());
+    rows.extend(rules::rows());
+    for (earlier, current) in SPELLINGS {
+        let row = *rows.iter().find(|row| row.0.starts_with(earlier)).expect(earlier);
+        rows.push((row.0.replacen(earlier, current, 1).leak(), row.1, row.2, row.3));
+    }
     rows
 }
 
@@ -95,7 +132,7 @@ fn sessions_and_workspaces() -> Vec<Row> {
             "workspace list --search w --last-run failed --limit 7",
             "GET /workspaces?q=w&last_run=failed&limit=7",
             Get("GET /workspaces"),
-            "ID NAME ENVIRONMENT REGION DIRECTORY STATUS HEALTH UPDATED\nW web prod eu-west-1 stacks/web idle - -",
+            "ID NAME ENVIRONMENT REGION DIRECTORY STATUS REASON\nW web prod eu-west-1 stacks/web -",
         ),
         ("workspace show W", "GET /workspaces/W", Get("GET /workspaces/W"), WEB),
         (
@@ -220,6 +257,12 @@ fn runs() -> Vec<Row> {
         ),
         (
             "run destroy W --no-wait",
+            r#"POST /runs {"allow_destroy":true,"auto_approve_if_no_changes":false,"auto_approve_skip_apply":false,"command":"destroy","variables":[],"workspace_id":"W"}"#,
+            Get("POST /runs"),
+            "Started run R (destroy).",
+        ),
+        (
+            "destroy W --no-wait",
             r#"POST /runs {"allow_destroy":true,"auto_approve_if_no_changes":false,"auto_approve_skip_apply":false,"command":"destroy","variables":[],"workspace_id":"W"}"#,
             Get("POST /runs"),
             "Started run R (destroy).",
@@ -366,7 +409,8 @@ async fn run(server: &FakeServer, line: &str, more: &[&str]) -> Ran {
 async fn every_command_asks_the_server_and_shows_the_answer_to_people_and_to_scripts() {
     assert!(rows()[0].0.contains(EMAIL) && rows().iter().any(|row| row.3.ends_with(PLAN)));
     for (line, call, scripts, people) in rows() {
-        let kind = line.split(' ').nth(1).unwrap_or_default();
+        let kind =
+            if line.starts_with("destroy") { "destroy" } else { line.split(' ').nth(1).unwrap_or_default() };
         let server = server(kind).await;
 
         let shown = run(&server, line, &[]).await;

@@ -65,7 +65,7 @@ async fn a_scan_shows_the_report_and_fails_unless_its_result_was_recorded() {
     let drifted = report(drifted, &[finding("aws_vpc.a", "tolerated"), finding("aws_vpc.b", "modified")]);
     let stale = report(workspace("web", "clean", Some("an apply overlapped the check")), &[]);
     let in_order =
-        ["aws_vpc.b", "tags.team", "Tolerated", "aws_vpc.a", "plumb run changes", "Revert:", "Accept:"];
+        ["aws_vpc.b", "tags.team", "Tolerated", "aws_vpc.a", "plumb run changes", "Repair:", "Accept:"];
     for (status, report, code, parts) in [
         ("planned", &drifted, 0, &in_order[..]),
         ("planned", &stale, 1, &["stale", "an apply overlapped the check"]),
@@ -260,11 +260,17 @@ async fn the_drift_and_inventory_commands_work_against_the_real_server() {
         format!("--status ghost --provider aws --account 1 --region r --type t -w {workspace} --tag k=v");
     for (line, code, expected) in [
         ("drift list --outcome not_checked", 0, "Matched at the last apply"),
-        ("drift list", 0, "untracked unknown"),
-        ("workspace list --health ok", 0, " ok "),
+        ("drift list", 0, "unmanaged unknown"),
+        ("workspace list --health ok", 0, "Matched at the last apply"),
+        ("rule list", 0, "gate  scan"),
+        (&format!("rule list {workspace}"), 0, "Who must approve"),
+        ("gate set scan warn", 0, "warn"),
+        ("exception waive scan CKV_1 --reason known --days 2", 0, "Waived"),
+        ("exception list", 0, "(soon)"),
+        ("status", 0, "Exceptions that end soon"),
         ("drift scan", 0, "1 drifted"),
-        ("workspace list", 0, "attention: drifted"),
-        (&format!("workspace show {workspace}"), 0, "1 with unapplied changes. (plumb run show"),
+        ("workspace list --status not_applied --sort status", 0, "Changes are not deployed"),
+        (&format!("workspace show {workspace}"), 0, "Next: plumb run apply"),
         ("integration set drift interval_hours=0", 0, "interval_hours  0"),
         ("drift list", 0, "Scheduled drift checks are off"),
         (&format!("drift show {workspace}"), 0, "mismatch  terraform_data.web"),

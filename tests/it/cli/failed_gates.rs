@@ -44,10 +44,10 @@ async fn a_failed_scan_prints_its_first_findings_with_commands_that_are_safe_to_
             "file:      main.tf:3\n    guideline: https://docs.example.com/1",
             "and 1 more",
             "#checkov:skip=CKV_1:REASON",
-            r#"plumb waiver create scan 'CKV_1' --resource 'a.b["it'\''s $(id)"]' --workspace"#,
-            "plumb waiver create scan 'CKV_1' --resource ADDRESS --workspace",
-            format!("plumb baseline accept {WORKSPACE} --reason TEXT").as_str(),
-            "plumb integration set checkov mode=warn",
+            r#"plumb exception waive scan 'CKV_1' --resource 'a.b["it'\''s $(id)"]' --workspace"#,
+            "plumb exception waive scan 'CKV_1' --resource ADDRESS --workspace",
+            format!("plumb exception baseline accept {WORKSPACE} --reason TEXT").as_str(),
+            "plumb gate set scan warn",
         ] {
             assert!(text.contains(expected), "{expected}: {text}");
         }
@@ -62,14 +62,19 @@ async fn each_gate_suggests_only_what_applies_to_it() {
     let found = [finding("a.b")];
     let break_glass = "--branch 'main' --break-glass REASON";
     for (gate, findings, expected, unexpected) in [
-        ("policy", report("policy", "violated", &found), ["waiver create policy", break_glass], "baseline"),
-        ("budget", report("budget", "violated", &found), ["monthly_increase_max", break_glass], "waiver"),
-        ("policy", report("policy", "broken", &[]), ["conftest is not installed", "opa mode=warn"], "waiver"),
+        ("policy", report("policy", "violated", &found), ["exception waive policy", break_glass], "baseline"),
+        ("budget", report("budget", "violated", &found), ["monthly_increase_max", break_glass], "waive "),
+        (
+            "policy",
+            report("policy", "broken", &[]),
+            ["conftest is not installed", "gate set policy warn"],
+            "waive ",
+        ),
         (
             "scan",
             Reply::problem(403, "forbidden", "no"),
             ["the server's summary", "plumb run logs"],
-            "waiver",
+            "waive ",
         ),
     ] {
         let ran = against(gate, findings, &["run", "apply", WORKSPACE]).await;

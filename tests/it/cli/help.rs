@@ -9,16 +9,16 @@ async fn every_way_to_ask_for_help_works_without_a_server() {
         let ran = plumb.run(words).await;
         assert_eq!(ran.code, 0, "{ran:?}");
         for part in
-            ["Daily commands:\n  login ", "state, resource", "plumb help COMMAND", "--server", "Exit codes:"]
+            ["Daily commands:\n  login ", "rule, gate", "plumb help COMMAND", "--server", "Exit codes:"]
         {
             assert!(ran.stdout.contains(part), "{part}: {ran:?}");
         }
         assert!(ran.stdout.lines().count() <= 45, "{}", ran.stdout);
         assert!(!ran.stdout.contains('\u{1b}'), "no colors in a pipe: {ran:?}");
     }
-    for words in [["help", "lock"], ["lock", "-h"]] {
+    for words in [["help", "rule"], ["rule", "-h"]] {
         let ran = plumb.run(&words).await;
-        assert!(ran.code == 0 && ran.stdout.contains("Commands:\n  show "), "{ran:?}");
+        assert!(ran.code == 0 && ran.stdout.contains("Commands:\n  list "), "{ran:?}");
         assert!(!ran.stdout.contains("Daily commands:"), "{ran:?}");
     }
 }
@@ -32,4 +32,22 @@ async fn suggestions_and_completions_have_the_commands_that_the_help_only_names(
 
     assert!(mistyped.code == 2 && mistyped.stderr.contains("'auto-apply'"), "{mistyped:?}");
     assert!(script.contains("auto-apply") && script.contains("--attention"));
+}
+
+#[tokio::test]
+async fn replaced_commands_are_hidden_and_those_of_admins_are_listed_apart() {
+    let plumb = Plumb::new(&FakeServer::start().await.url());
+    for (words, shown, hidden) in [
+        (&["help"][..], "plumb help admin", &["changelog", "waiver", "forge", "fleet"][..]),
+        (&["help", "admin"], "git-credential", &[]),
+        (&["help", "lock"], "--reason", &["release", "Commands:"]),
+        (&["help", "state"], "versions", &["  list ", "rm-lock"]),
+        (&["help", "workspace", "list"], "--status", &["--health", "--last-run"]),
+    ] {
+        let ran = plumb.run(words).await;
+        assert!(
+            ran.stdout.contains(shown) && !hidden.iter().any(|part| ran.stdout.contains(part)),
+            "{ran:?}"
+        );
+    }
 }

@@ -28,6 +28,7 @@ mod policies;
 mod problems;
 mod pull_requests;
 mod repositories;
+mod rules;
 mod runs;
 mod saved_files;
 mod sessions;

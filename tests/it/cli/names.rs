@@ -123,6 +123,7 @@ async fn a_workspace_stands_for_its_latest_run_or_its_only_candidate() {
     assert_eq!(shown.json()["id"], RUN, "{shown:?}");
     for (line, problem) in [
         ("approve web --yes", "--yes needs the ID of the run"),
+        ("run approve web --yes", "--yes needs the ID of the run"),
         // The server returns its run for each of the statuses.
         ("run cancel web", "web has several such runs"),
     ] {
@@ -134,7 +135,7 @@ async fn a_workspace_stands_for_its_latest_run_or_its_only_candidate() {
     assert_eq!(server.asked("POST", &format!("/approvals/{RUN}/reject")).len(), 1);
 
     for (line, problem) in
-        [("approve web", "no run of web is awaiting approval"), ("run logs we", "did you mean")]
+        [("approve web", "no run of web is awaiting approval"), ("logs we", "did you mean")]
     {
         let ran = plumb.run(&Vec::from_iter(line.split(' '))).await;
         assert!(ran.code == 2 && ran.stderr.contains(problem), "{ran:?}");
@@ -278,5 +279,21 @@ async fn a_suggested_command_keeps_a_business_unit_that_overrides_the_environmen
         let mut command = plumb.command(&["variable-set", "create", "shared", "--business-unit", "pay"]);
         let ran = command.env("PLUMB_BUSINESS_UNIT", usual).output().await.unwrap();
         assert!(String::from_utf8_lossy(&ran.stderr).contains(next), "{ran:?}");
+    }
+}
+
+#[tokio::test]
+async fn one_output_is_printed_alone_unless_it_is_withheld() {
+    let server = FakeServer::start().await;
+    let plumb = Plumb::signed_in(&server).await;
+    let outputs = json!({ "serial": 4, "truncated": false, "items": [
+        { "name": "url", "type": "string", "value": "https://x" },
+        { "name": "key", "type": "string", "value": null, "withheld": "sensitive" },
+    ] });
+    server.on("GET", &format!("/workspaces/{WORKSPACE}/outputs"), [Reply::json(&outputs)]);
+
+    for (name, code, printed) in [("url", 0, "https://x\n"), ("key", 1, ""), ("other", 1, "")] {
+        let ran = plumb.run(&["output", WORKSPACE, name]).await;
+        assert_eq!((ran.code, ran.stdout.as_str()), (code, printed), "{ran:?}");
     }
 }

@@ -146,6 +146,7 @@ async fn a_repetition_waits_for_the_first_sending_of_its_key() {
 async fn wrong_usage_is_exit_code_2() {
     let server = FakeServer::start().await;
     let plumb = Plumb::signed_in(&server).await;
+    server.on("GET", "/workspaces", [Reply::json(&json!({ "items": [] }))]);
     for arguments in [
         &["run", "show", "not-an-id"][..],
         &["run", "plan"],

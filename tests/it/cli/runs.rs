@@ -338,7 +338,7 @@ async fn a_drift_repair_that_reverts_nothing_fails() {
 
         let ran = plumb.run(&["drift", "repair", WORKSPACE]).await;
 
-        assert_eq!((ran.code, ran.stderr.contains("No drift was reverted")), (code, code == 1), "{ran:?}");
+        assert_eq!((ran.code, ran.stderr.contains("No drift was repaired")), (code, code == 1), "{ran:?}");
         assert_eq!(server.asked("GET", &format!("/runs/{RUN}")).len(), 1);
     }
 }
@@ -409,4 +409,33 @@ async fn a_cancelled_apply_states_its_effect() {
     server.on("POST", &format!("/runs/{RUN}/cancel"), [Reply::json(&run("apply", "applying"))]);
     let cancelled = plumb.run(&["run", "cancel", RUN]).await;
     assert!(cancelled.stdout.contains("are not rolled back"), "{cancelled:?}");
+}
+
+#[tokio::test]
+async fn a_summary_labels_its_changes_and_counts_the_rest() {
+    let server = server_with("apply", &["awaiting_approval"]).await;
+    let plumb = Plumb::signed_in(&server).await;
+    let first = json!({ "total": 5, "next_cursor": "3", "items": [
+        { "address": "a.imported", "action": "no_op", "import_id": "i-1" },
+        { "address": "a.moved", "action": "no_op", "previous_address": "a.old" },
+        { "address": "a.edited", "action": "update", "reason": "found_only_by_refresh" },
+    ] });
+    let last = json!({ "items": [{ "address": "a.last", "action": "create" }] });
+    server.on("GET", &format!("/runs/{RUN}/plan/changes"), [&first, &first, &last].map(Reply::json));
+
+    let shown = plumb.run(&["run", "show", RUN]).await;
+    let all = plumb.run(&["run", "changes", RUN, "--all", "--json"]).await;
+
+    let rest = format!("and 2 more: plumb run changes {RUN} --all");
+    for part in ["(imported from i-1)", "(moved from a.old)", "(found only by refresh)", &rest] {
+        assert!(shown.stdout.contains(part), "{part}: {shown:?}");
+    }
+    assert_eq!(all.json()["items"][3]["address"], "a.last", "{all:?}");
+}
+
+#[tokio::test]
+async fn an_unknown_status_is_answered_with_the_known_ones() {
+    let plumb = Plumb::signed_in(&FakeServer::start().await).await;
+    let ran = plumb.run(&["run", "list", "--status", "failed,bogus"]).await;
+    assert!(ran.code == 1 && ran.stderr.contains("`bogus`; use pending, "), "{ran:?}");
 }

@@ -65,3 +65,29 @@ async fn anything_waiting_wrong_or_unknown_prevents_the_all_clear() {
     let ran = plumb.run(&["status"]).await;
     assert_eq!((ran.code, ran.stdout.as_str()), (1, ""));
 }
+
+#[tokio::test]
+async fn statuses_are_counted_and_approvals_come_first() {
+    let server = FakeServer::start().await;
+    let plumb = Plumb::signed_in(&server).await;
+    let count = |code: &str| json!([{ "code": code, "count": 2 }]);
+    let status = json!({ "code": "failed", "reason": "It broke.", "others": [] });
+    let attention =
+        json!({ "total": 1, "items": [{ "name": "web", "environment": "prod", "status": status }] });
+    let waiting = json!({ "total": 1, "items": [run("apply", "awaiting_approval")] });
+    let ending = json!([{ "id": RUN, "kind": "waiver", "subject": "CKV_1", "ends_soon": true }]);
+    for (fields, parts) in [
+        (json!({ "statuses": count("in_sync") }), &[ALL_CLEAR, "Workspaces: 2 in_sync"][..]),
+        (json!({ "statuses": count("unknown") }), &["2 unknown", "--sort status"]),
+        (json!({ "statuses": count("in_sync"), "ending_exceptions": ending }), &["end soon", "CKV_1"]),
+        (
+            json!({ "statuses": count("failed"), "attention": attention, "awaiting_approval": waiting }),
+            &["Awaiting approval (1)", "web@prod", "failed", "It broke."],
+        ),
+    ] {
+        server.on("GET", "/overview", [Reply::json(&overview(&fields))]);
+        let ran = plumb.run(&["status"]).await;
+        let rest = parts.iter().try_fold(ran.stdout.as_str(), |rest, part| Some(rest.split_once(part)?.1));
+        assert!(rest.is_some() && ran.stdout.contains(ALL_CLEAR) == (parts[0] == ALL_CLEAR), "{ran:?}");
+    }
+}

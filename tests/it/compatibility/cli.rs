@@ -64,25 +64,32 @@ fn read_command(surface: &mut Surface, path: &str, command: &Command) {
     surface.facts(path).extend(command.get_all_aliases().map(|alias| format!("alias={alias}")));
     for arg in command.get_arguments() {
         let position = || format!("#{}", arg.get_index().unwrap_or_default());
-        let values = arg.get_possible_values().iter().map(|value| value.get_name().to_owned()).collect();
+        let values =
+            Vec::from_iter(arg.get_possible_values().iter().map(|value| value.get_name().to_owned()));
         // A flag whose optional value needs `=` still works as a switch.
         let is_switch =
             arg.is_require_equals_set() && arg.get_num_args().is_some_and(|count| count.min_values() == 0);
-        let argument = Argument {
-            name: arg.get_long().map_or_else(position, |long| format!("--{long}")),
+        let aliases =
+            Vec::from_iter(arg.get_all_aliases().into_iter().flatten().map(|alias| format!("--{alias}")));
+        let argument = |name| Argument {
+            name,
             short: arg.get_short(),
-            aliases: arg.get_all_aliases().into_iter().flatten().map(|alias| format!("--{alias}")).collect(),
+            aliases: aliases.clone(),
             env: arg.get_env().map(|name| name.to_string_lossy().into_owned()),
-            values: (arg.get_action().takes_values() && !is_switch).then_some(values),
-            required: arg.is_required_set(),
+            values: (arg.get_action().takes_values() && !is_switch).then(|| values.clone()),
+            // The released forms of such a command all have a subcommand.
+            required: arg.is_required_set() && !command.is_subcommand_negates_reqs_set(),
             repeats: matches!(arg.get_action(), ArgAction::Append),
             global: arg.is_global_set(),
         };
-        argument.add_to(surface, path);
+        // A renamed flag or command keeps its released name as an alias.
+        argument(arg.get_long().map_or_else(position, |long| format!("--{long}"))).add_to(surface, path);
+        for alias in &aliases {
+            argument(alias.clone()).add_to(surface, path);
+        }
     }
     for subcommand in command.get_subcommands() {
-        // A renamed command keeps its released name as a visible alias.
-        for name in subcommand.get_name_and_visible_aliases() {
+        for name in subcommand.get_all_aliases().chain([subcommand.get_name()]) {
             read_command(surface, &format!("{path} {name}"), subcommand);
         }
     }

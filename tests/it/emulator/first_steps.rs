@@ -32,7 +32,7 @@ async fn the_commands_of_the_readme_work_as_printed() {
     assert_eq!(run.len(), 8, "the hint has the short ID: {run}");
     assert_eq!(terminal.json(&format!("plumb run show {run}")).await["status"], "applied");
     let status = terminal.ok("plumb status").await;
-    assert!(status.stdout.contains("attention") || status.stdout.contains("Not checked"), "{status:?}");
+    assert!(status.stdout.contains("Workspaces: "), "{status:?}");
     terminal.emulator.stop().await.expect("it stops");
 }
 

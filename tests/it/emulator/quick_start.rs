@@ -93,7 +93,7 @@ async fn the_quick_start_applies_a_repository_without_a_failed_run() {
 
     let again = terminal.ok("cd git/demo && plumb init --no-plan < /dev/null").await;
     assert!(
-        again.stderr.contains("--forge gitea --token-stdin") && !again.stderr.contains("Imported"),
+        again.stderr.contains("--git-host gitea --token-stdin") && !again.stderr.contains("Imported"),
         "{again:?}"
     );
 

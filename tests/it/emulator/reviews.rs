@@ -129,9 +129,7 @@ async fn the_scan_covers_called_modules_only_names_next_steps_and_lets_a_destroy
     ];
     review.commit(&files).await;
     let failed = review.plumb("run plan stack", 1).await;
-    for words in
-        ["the scan gate failed", "plumb waiver create scan", "plumb integration set checkov mode=warn"]
-    {
+    for words in ["the scan gate failed", "plumb exception waive scan", "plumb gate set scan warn"] {
         assert!(failed.contains(words), "{words}: {failed}");
     }
     let found: serde_json::Value =

@@ -19,7 +19,8 @@ use crate::output::{Screen, Table, ago};
 pub(crate) enum AdditionCommand {
     /// Accept access that was added outside Terraform, so that it is no longer drift (admin only).
     #[command(
-        after_help = "In a pattern, * matches any characters. `plumb drift show` lists additions and acceptances.
+        after_help = "In a pattern, * matches any characters. `plumb drift show` lists additions and acceptances,
+and `plumb exception remove` ends an acceptance.
 
 Examples:
   plumb drift accept web-prod 0199c5a2-7b1e-7c3d-9f00-5d2f6a1b8c4e --reason 'Vendor access, ticket 4711'
@@ -27,6 +28,7 @@ Examples:
     )]
     Accept(AcceptArgs),
     /// Revoke an acceptance, so that its additions are drift again (admin only).
+    #[command(hide = true)]
     Revoke {
         /// Workspace name or ID.
         workspace: String,

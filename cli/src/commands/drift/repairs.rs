@@ -12,7 +12,7 @@ use crate::api::{ApiError, routes};
 use crate::app::App;
 use crate::commands::lookups::DRIFT_REPAIR_RULES;
 use crate::commands::selector::SelectorArgs;
-use crate::commands::{runs, workspaces};
+use crate::commands::{rules, runs, workspaces};
 use crate::flags::PageArgs;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, ago, facts};
@@ -20,9 +20,9 @@ use crate::output::{Screen, Table, ago, facts};
 // Not a doc comment: it would replace the help of `plumb drift`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum RepairCommand {
-    /// Start a run that reverts a workspace's drift. It plans the last applied commit, and needs approval as usual.
+    /// Start a run that repairs a workspace's drift. It plans the last applied commit, and needs approval as usual.
     #[command(after_help = "Ctrl-C stops waiting but does not cancel the run.
-Exit codes: 0 the plan was applied; 1 the run failed, could not start or reverted nothing; 3 the plan awaits approval.")]
+Exit codes: 0 the plan was applied; 1 the run failed, could not start or repaired nothing; 3 the plan awaits approval.")]
     Repair {
         /// Workspace name or ID.
         workspace: String,
@@ -47,6 +47,8 @@ pub(crate) enum RuleCommand {
         #[command(flatten)]
         page: PageArgs,
     },
+    /// Show what a drift repair rule allows, and the workspaces that it covers.
+    Show(rules::ShowArgs),
     /// Allow drift in some attributes to be repaired without approval (admin only).
     #[command(after_help = "Helm workspaces are never repaired automatically.
 
@@ -93,6 +95,7 @@ pub(crate) async fn run(app: &App, command: RepairCommand) -> anyhow::Result<Out
                 [rule.id.to_string(), rule.name, rule.selector.to_string(), types, attributes]
             })
         }
+        RepairCommand::Rule(RuleCommand::Show(args)) => rules::show(app, &args, Some("drift_repair")).await,
         RepairCommand::Rule(RuleCommand::Create(args)) => create(app, *args).await,
         RepairCommand::Rule(RuleCommand::Delete { rule }) => {
             let id = DRIFT_REPAIR_RULES.id(app, &rule).await?;
@@ -106,7 +109,7 @@ async fn repair(app: &App, workspace: &str, no_wait: bool) -> anyhow::Result<Out
     let id = workspaces::find_id(app, workspace).await?;
     let started = match app.client.call(routes::START_DRIFT_REPAIR, [&id]).creates(None).send().await {
         Err(error) if is_unrepairable(&error) => {
-            bail!("{error}\nSee the drift and how to revert it: plumb drift show {workspace}")
+            bail!("{error}\nSee the drift and how to repair it: plumb drift show {workspace}")
         }
         started => started?,
     };
@@ -118,7 +121,7 @@ async fn repair(app: &App, workspace: &str, no_wait: bool) -> anyhow::Result<Out
     if outcome == Outcome::Done && ended.is_some_and(|run| run.status_reason.as_deref() == Some("no_changes"))
     {
         app.screen
-            .tell(&format!("No drift was reverted. See whether it remains: plumb drift scan {workspace}"));
+            .tell(&format!("No drift was repaired. See whether it remains: plumb drift scan {workspace}"));
         return Ok(Outcome::Failed);
     }
     Ok(outcome)
@@ -176,7 +179,7 @@ pub(super) fn next_step(report: &WorkspaceDrift, repair: Option<&DriftRepair>) -
     match (running, &repair.unavailable_reason, &repair.warning) {
         (Some(run), ..) => format!("a repair has started: plumb run show {}", run.id),
         (None, Some(why), _) => format!("plumb drift repair {workspace} (not now: {why})"),
-        (None, None, Some(why)) => format!("plumb drift repair {workspace} (it may revert more: {why})"),
+        (None, None, Some(why)) => format!("plumb drift repair {workspace} (it may change more: {why})"),
         (None, None, None) => format!("plumb drift repair {workspace}"),
     }
 }

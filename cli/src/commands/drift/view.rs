@@ -46,7 +46,7 @@ pub(super) fn summary(screen: &Screen, summary: Summary) -> anyhow::Result<()> {
     };
     let (total, checking) = (summary.workspaces_total, summary.workspaces_checking);
     screen.print(&facts(&[
-        ("verdict", verdict.map(|all| all.summary.clone())),
+        ("summary", verdict.map(|all| all.summary.clone())),
         ("workspaces", Some(format!("{total} total, {statuses}, {checking} being checked"))),
         ("resources", Some(totals(summary.totals, summary.is_untracked_known))),
         ("schedule", verdict.and_then(|all| all.schedule_notice.clone())),
@@ -59,7 +59,7 @@ pub(super) fn summary(screen: &Screen, summary: Summary) -> anyhow::Result<()> {
         "MODIFIED",
         "DELETED",
         "MISMATCH",
-        "UNTRACKED",
+        "UNMANAGED",
         "CHECKED",
         "NOTE",
     ];
@@ -107,7 +107,7 @@ pub(super) fn report(screen: &Screen, report: Report) -> anyhow::Result<()> {
     screen.print(&facts(&[
         ("workspace", Some(workspace.workspace_name.clone())),
         ("status", Some(status(screen, &row))),
-        ("verdict", row.verdict.as_ref().map(|verdict| verdict.summary.clone())),
+        ("summary", row.verdict.as_ref().map(|verdict| verdict.summary.clone())),
         ("stale reason", stored(workspace.stale_reason.clone())),
         ("checked", stored(Some(checked))),
         ("commit", examined.and_then(|examined| examined.commit_sha.clone())),
@@ -143,7 +143,7 @@ fn why_tolerated(finding: &DriftFinding) -> &'static str {
         (true, "no_op") => "added outside of Helm and kept by an apply",
         (true, _) => "generated on every render, or rendered differently from the same chart and values",
         _ if is_local_file(&finding.kind) => "local files, which every new checkout lacks",
-        (false, "no_op") => "not reverted by an apply",
+        (false, "no_op") => "not repaired by an apply",
         (false, _) => "caused by other drift, or by writing a local file again",
     }
 }
@@ -183,10 +183,10 @@ fn next_steps(row: &Row, has_additions: bool, revert: String) -> String {
             "See the values:",
             workspace.run_id.filter(|_| is_drifted).map(|run| format!("plumb run changes {run}")),
         ),
-        ("Revert:", is_drifted.then_some(revert)),
+        ("Repair:", is_drifted.then_some(revert)),
         ("Accept:", is_drifted.then(|| "change the configuration to match, then commit and apply it".into())),
         ("Check now:", needs_check.then(|| format!("plumb drift scan {id}"))),
-        ("Untracked assets:", has_untracked.then(|| "plumb inventory list --status unmanaged".into())),
+        ("Unmanaged assets:", has_untracked.then(|| "plumb inventory list --status unmanaged".into())),
     ])
 }
 
@@ -205,10 +205,10 @@ fn totals(counts: DriftCounts, is_untracked_known: Option<bool>) -> String {
     let DriftCounts { modified, deleted, mismatch, untracked } = counts;
     let untracked = match is_untracked_known {
         Some(false) => {
-            "untracked unknown (no known region, or an incomplete inventory: plumb inventory summary)"
+            "unmanaged unknown (no known region, or an incomplete inventory: plumb inventory summary)"
                 .to_owned()
         }
-        _ => format!("{untracked} untracked"),
+        _ => format!("{untracked} unmanaged"),
     };
     format!("{modified} modified, {deleted} deleted, {mismatch} with unapplied changes, {untracked}")
 }

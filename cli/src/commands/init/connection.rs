@@ -1,4 +1,4 @@
-//! Lets pushes start runs, and pull requests too if the Git provider and a token are known.
+//! Lets pushes start runs, and pull requests too if the Git host and a token are known.
 //!
 //! Neither starts an apply: the first sync after an opt-in only records the branch.
 
@@ -55,12 +55,12 @@ pub(super) async fn ensure(
         let poll_only = args.poll_only || app.server().is_loopback();
         connect::without_opt_in(app, &source.url, args.forge, poll_only).await?;
         app.screen.note(&format!("Connected {key}."));
-        let link = format!("To use comment commands: plumb forge link {} LOGIN", host_of_key(&key));
+        let link = format!("To use comment commands: plumb git-host link {} LOGIN", host_of_key(&key));
         return Ok(vec![open, link]);
     }
     let token = if source.has_token() { "" } else { " --token-stdin < token.txt" };
     let (forge, others) =
-        if is_known { ("", "") } else { (" --forge gitea", "   # or github, gitlab, forgejo") };
+        if is_known { ("", "") } else { (" --git-host gitea", "   # or github, gitlab, forgejo") };
     let setup = format!(
         "For pull request comments, connect with a Git token that can write to the repository:\n     \
          plumb init --no-plan{forge}{token}{others}"

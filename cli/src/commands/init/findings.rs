@@ -52,7 +52,7 @@ pub(super) async fn offer(
         let body = json!({ "reason": REASON, "run_id": run["id"] });
         app.client.call(routes::ACCEPT_BASELINE, [&text(run, "workspace_id")]).body(body).send().await?;
     }
-    app.screen.note("Accepted the findings. To list them: plumb baseline show NAME");
+    app.screen.note("Accepted the findings. To list them: plumb exception baseline show NAME");
     Ok(passes)
 }
 

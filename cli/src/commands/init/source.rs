@@ -118,7 +118,7 @@ impl Source {
         app.screen.warn_all(stacks.iter().filter_map(|stack| stack.branch_warning(&self.existing, read)));
     }
 
-    /// Whether a stored credential can call the Git provider's API.
+    /// Whether a stored credential can call the Git host's API.
     pub(super) fn has_token(&self) -> bool {
         is_covered(&self.stored, &over_http(&self.url))
     }

@@ -14,7 +14,7 @@ const CONCURRENT_READS_MAX: usize = 4;
 /// The organization's lists that are only reported: the path, what its objects are, and their replacement.
 const NOT_COPIED: [(&str, &str, &str); 6] = [
     ("policy-sets", "Sentinel and OPA policy sets", "add Rego policies with `plumb policy`"),
-    ("teams", "teams and their access", "use `plumb team` and `plumb grant`"),
+    ("teams", "teams and their access", "use `plumb team` and `plumb access`"),
     ("tasks", "run tasks", "use hooks or policies"),
     ("agent-pools", "agent pools", "use `plumb pool`, and replace their agents"),
     ("ssh-keys", "SSH keys", "use `plumb git-credential`"),

@@ -26,22 +26,22 @@ const STILL_CONNECTED: &str = "the repository is connected and polling continues
 
 Examples:
   plumb repo connect https://github.com/acme/infra
-  plumb repo connect git@git.example.com:acme/infra.git --forge gitea --api-credential bot
+  plumb repo connect git@git.example.com:acme/infra.git --git-host gitea --api-credential bot
   plumb repo connect https://github.com/acme/infra --poll-only --workspace web-prod"
 )]
 pub struct ConnectArgs {
     /// Git repository URL.
     url: String,
-    /// Product that hosts the repository. Required for a self-hosted Git provider.
-    #[arg(long, value_enum)]
+    /// Product that hosts the repository. Required for a self-hosted Git host.
+    #[arg(long = "git-host", alias = "forge", value_enum, value_name = "PRODUCT")]
     forge: Option<Forge>,
-    /// Git credential for the Git provider's API (default: the repository's HTTPS clone credential).
+    /// Git credential for the Git host's API (default: the repository's HTTPS clone credential).
     #[arg(long, value_name = "NAME_OR_ID")]
     api_credential: Option<String>,
     /// Poll for changes every minute instead of registering a webhook.
     #[arg(long)]
     poll_only: bool,
-    /// Workspace (name or ID) to opt in; repeat for more (default: all workspaces of the repository).
+    /// Workspace (name or ID) that gets runs from Git; repeat for more (default: all workspaces of the repository).
     #[arg(long = "workspace", short, value_name = "WORKSPACE")]
     workspaces: Vec<String>,
 }
@@ -153,7 +153,7 @@ async fn ensure_secret(app: &App) -> anyhow::Result<()> {
 
 fn loopback_warning(connected: &ConnectedRepository) -> Option<String> {
     let url: Server = connected.webhook_url.as_ref()?.parse().ok()?;
-    let warning = "the webhook URL is a loopback address, which a Git provider on another machine cannot reach; \
+    let warning = "the webhook URL is a loopback address, which a Git host on another machine cannot reach; \
                    use --poll-only to connect without a webhook";
     url.is_loopback().then(|| warning.into())
 }
@@ -166,9 +166,9 @@ fn summary(connected: &ConnectedRepository, result: &SyncResult) -> String {
     };
     facts(&[
         ("repository", Some(connected.repository.key.clone())),
-        ("provider", Some(connected.repository.forge.clone())),
+        ("Git host", Some(connected.repository.forge.clone())),
         ("webhook", Some(webhook)),
-        ("opted in", Some(counted(connected.workspace_ids.len(), "workspace"))),
+        ("runs from Git", Some(counted(connected.workspace_ids.len(), "workspace"))),
         ("started", (result.runs_started > 0).then(|| counted(result.runs_started, "run"))),
     ])
 }
@@ -181,7 +181,7 @@ fn next_step(connected: &ConnectedRepository, url: &str) -> String {
         "Next: push a change, then see plumb run list".into()
     } else {
         let host = host_of_key(&repository.key);
-        format!("Next: open a pull request. To use comment commands: plumb forge link {host} LOGIN")
+        format!("Next: open a pull request. To use comment commands: plumb git-host link {host} LOGIN")
     }
 }
 

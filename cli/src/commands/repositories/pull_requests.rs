@@ -109,7 +109,7 @@ fn describe(screen: &Screen, described: Described) -> anyhow::Result<()> {
         ("branch", Some(format!("{} into {}", pull.head_branch, pull.base_branch))),
         ("commit", Some(pull.head_sha)),
         ("merge commit", pull.merge_commit_sha),
-        ("notice", pull.notice),
+        ("warning", pull.notice),
         ("report error", pull.report_error),
     ]))?;
     screen.print("")?;
@@ -131,7 +131,7 @@ fn describe(screen: &Screen, described: Described) -> anyhow::Result<()> {
             [workspace.plan_run_id, workspace.apply_run_id].map(|id| id.unwrap_or_else(|| "-".into()));
         table.row([workspace.name, workspace.environment, plan, apply, notes]);
     }
-    table.print(screen, "It affects no opted-in workspace.", None)?;
+    table.print(screen, "It affects no workspace with runs from Git.", None)?;
     if !proposals.is_empty() {
         screen.print("\nStack changes:")?;
     }
@@ -172,7 +172,7 @@ fn unplanned(one: &Unplanned) -> String {
         (Some(parent), ..) => format!("ignored with {parent}"),
         (_, Some(obstacle), ..) => format!("not proposed: {obstacle}"),
         (.., Some(from), _) => format!("moved from {from}"),
-        (.., Some(name)) => format!("workspace {name} is not opted in"),
+        (.., Some(name)) => format!("runs from Git are off in workspace {name}"),
         _ if one.is_new => "new, no workspace".to_owned(),
         _ => "no workspace".to_owned(),
     };

@@ -58,7 +58,7 @@ pub(crate) struct SetArgs {
     /// Environment of new workspaces.
     #[arg(long, required_unless_present = "ignore")]
     environment: Option<String>,
-    /// Target branch of the pull requests (default: the only branch that opted-in workspaces track).
+    /// Target branch of the pull requests (default: the only branch that the workspaces with runs from Git track).
     #[arg(long)]
     branch: Option<String>,
     /// AWS account of new workspaces.

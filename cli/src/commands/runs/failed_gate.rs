@@ -80,7 +80,7 @@ pub(super) fn explain(document: &Document, found: &RunFindings) -> Option<String
     if gate == GateKind::Scan && blocking.iter().any(|finding| baseline_key(finding).is_some()) {
         ways.push(format!(
             "Accept the findings on the workspace's branch, so that only new ones block (admin):\n    \
-             plumb baseline accept {} --reason TEXT",
+             plumb exception baseline accept {} --reason TEXT",
             run.workspace_id
         ));
     }
@@ -88,7 +88,7 @@ pub(super) fn explain(document: &Document, found: &RunFindings) -> Option<String
     if advisory > 0 {
         ways.push(format!(
             "Block only on serious checks in the whole business unit, which resolves {advisory} of {total} (admin):\n    \
-             plumb integration set checkov block_on=serious"
+             plumb gate set scan enforce block_on=serious"
         ));
     }
     ways.extend(overrides(gate, run));
@@ -126,7 +126,7 @@ fn remedies(gate: GateKind, workspace: &str, findings: &[&Finding]) -> Vec<Strin
     if gate == GateKind::Budget {
         return vec![
             "Reduce the cost and start a new run.".into(),
-            "Raise the budget (admin):\n    plumb integration set budget monthly_increase_max=AMOUNT".into(),
+            "Raise the budget (admin):\n    plumb gate set budget enforce monthly_increase_max=AMOUNT".into(),
         ];
     }
     let mut ways = vec!["Fix the code and start a new run.".to_owned()];
@@ -159,18 +159,13 @@ fn waiver(gate: GateKind, workspace: &str, finding: &Finding) -> String {
     let resource =
         finding.resource.as_deref().map(|address| format!(" --resource {}", argument(address, "ADDRESS")));
     let resource = resource.unwrap_or_default();
-    format!("plumb waiver create {gate} {rule}{resource} --workspace {workspace} --reason TEXT")
+    format!("plumb exception waive {gate} {rule}{resource} --workspace {workspace} --reason TEXT")
 }
 
 /// The ways past the gate as a whole.
 fn overrides(gate: GateKind, run: &Run) -> Vec<String> {
-    let integration = match gate {
-        GateKind::Scan => "checkov",
-        GateKind::Policy => "opa",
-        GateKind::Budget => "budget",
-    };
     let mut ways = vec![format!(
-        "Stop enforcing the gate in the whole business unit (admin):\n    plumb integration set {integration} mode=warn"
+        "Stop enforcing the gate in the whole business unit (admin):\n    plumb gate set {gate} warn"
     )];
     let applies = matches!(run.command.as_str(), "apply" | "destroy") && run.pull_request_id.is_none();
     if gate != GateKind::Scan && applies {

@@ -17,8 +17,9 @@ use crate::output::Screen;
 /// `plumb run logs`
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
-  plumb run logs 6a1b8c4e --follow        # stream logs; exit with the run's result
-  plumb run logs 6a1b8c4e --step 4        # print one step's raw log
+  plumb logs web-prod                 # the workspace's latest run
+  plumb logs 6a1b8c4e --follow        # stream logs; exit with the run's result
+  plumb logs 6a1b8c4e --step 4        # print one step's raw log
 
 With --json, prints one chunk of a step's log and its offsets: --step N [--offset BYTES] [--limit BYTES].")]
 pub struct LogsArgs {

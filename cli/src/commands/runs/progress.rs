@@ -86,7 +86,7 @@ fn outputs(screen: &Screen, progress: RunProgress) -> anyhow::Result<()> {
         lines.push(format!("  {} = {}", output.name, output.text.as_deref().unwrap_or("(sensitive)")));
     }
     if outputs.omitted > 0 {
-        lines.push(format!("  … and {} more: plumb state outputs WORKSPACE", outputs.omitted));
+        lines.push(format!("  … and {} more: plumb output WORKSPACE", outputs.omitted));
     }
     screen.print(&lines.join("\n"))
 }

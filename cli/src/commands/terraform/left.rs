@@ -20,7 +20,7 @@ pub(super) fn explain(spool: &Spool, workspace: &str, reason: Option<&str>) -> a
         eprintln!("The state was not uploaded. It is saved in {}", body.path.display());
         eprintln!("Upload it: plumb tf {workspace} --deliver");
     } else if let Some(id) = spool.lock_id() {
-        eprintln!("The lock {id} may still be held. See: plumb lock show {workspace}");
+        eprintln!("The lock {id} may still be held. See: plumb state show-lock {workspace}");
     }
     Ok(())
 }
@@ -70,7 +70,7 @@ pub(super) async fn settle(
             if lock.lock_id.as_deref() == Some(&id) {
                 app.screen.tell(&format!(
                     "An earlier command was killed while holding lock {id}. If Terraform is no longer running, release it: \
-                     plumb state rm-lock {workspace}"
+                     plumb state force-unlock {workspace}"
                 ));
                 continue;
             }
@@ -96,7 +96,10 @@ async fn unlock(upstream: &dyn Upstream, spool: &Spool, workspace: &str) -> anyh
     let Some(info) = spool.lock() else { return Ok(()) };
     if let Err(refusal) = give_lock_back(upstream, info).await? {
         // It was taken away meanwhile, or somebody else has another by now.
-        eprintln!("Cannot release the lock: {}. See: plumb lock show {workspace}", plain(&refusal.reason()));
+        eprintln!(
+            "Cannot release the lock: {}. See: plumb state show-lock {workspace}",
+            plain(&refusal.reason())
+        );
     }
     Ok(())
 }

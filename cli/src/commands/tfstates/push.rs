@@ -78,7 +78,7 @@ pub(super) async fn push(app: &App, args: &PushArgs) -> anyhow::Result<Outcome> 
     let unlocked = unlocked.with_context(|| {
         format!(
             "lock {id} is still held; retry with `plumb state push {} {} --lock-id {id}`, or release it with \
-             `plumb state rm-lock {}`",
+             `plumb state force-unlock {}`",
             args.workspace,
             args.file.display(),
             args.workspace

@@ -114,7 +114,7 @@ async fn replace_ids(app: &App, git: &mut WorkspaceGit) {
 fn describe(screen: &Screen, git: WorkspaceGit) -> anyhow::Result<()> {
     let lines = |values: &[String]| (!values.is_empty()).then(|| values.join("\n"));
     screen.print(&facts(&[
-        ("enabled", Some(git.webhook_enabled.to_string())),
+        ("runs from Git", Some(if git.webhook_enabled { "on" } else { "off" }.into())),
         ("repository", git.repository_id),
         // As --apply-mode takes it.
         ("apply mode", Some(git.apply_mode.replace('_', "-"))),

@@ -93,7 +93,7 @@ pub struct ImportArgs {
     #[arg(long, requires = "check")]
     include_new: bool,
     /// Let pushes and pull requests start runs in the new workspaces.
-    #[arg(long, conflicts_with = "no_wait")]
+    #[arg(long = "runs-from-git", alias = "opt-in", conflicts_with = "no_wait")]
     opt_in: bool,
 }
 

@@ -17,18 +17,18 @@ pub(crate) async fn run(app: &App, created: &[Value]) -> anyhow::Result<()> {
         let call =
             app.client.call(routes::UPDATE_WORKSPACE_GIT, [&id]).body(json!({ "webhook_enabled": true }));
         let settings = call.send().await.with_context(|| {
-            format!("the import succeeded, but these workspaces are not opted in: {}", names(&wanted[at..]))
+            format!("the import succeeded, but runs from Git are off in: {}", names(&wanted[at..]))
         })?;
         super::writes::report(app, settings)?;
     }
     if !wanted.is_empty() {
         app.screen.note(&format!(
-            "Opted in: {}. Pushes now start runs. Pull requests do too if the repository is connected.",
+            "Runs from Git are on in: {}. Pushes now start runs. Pull requests do too if the repository is connected.",
             names(&wanted)
         ));
     }
     if !manual.is_empty() {
-        app.screen.tell(&format!("Not opted in, because autoplan is disabled: {}", names(&manual)));
+        app.screen.tell(&format!("Runs from Git are off, because autoplan is disabled: {}", names(&manual)));
     }
     Ok(())
 }
@@ -42,8 +42,8 @@ pub(super) fn offer(screen: &Screen, result: &Value) {
     let wanted = created.iter().filter(|row| row["autoplan_disabled"] != true);
     let commands = wanted.map(|row| format!("\n  plumb workspace git {} --enable", text(row, "name")));
     screen.tell(&format!(
-        "The repository is connected, but these workspaces are not opted in, so pushes and pull requests start no runs in \
-         them: {}. Import with --opt-in, or opt them in now:{}",
+        "The repository is connected, but runs from Git are off, so pushes and pull requests start no runs in: \
+         {}. Import with --runs-from-git, or turn them on now:{}",
         names(&created),
         commands.collect::<String>()
     ));

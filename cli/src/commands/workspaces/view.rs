@@ -2,23 +2,24 @@
 
 use chrono::{DateTime, Utc};
 use plumbline_core::delivery::drift::DriftVerdict;
-use plumbline_core::formats::actions::{Action, Subject};
 use plumbline_core::targets::workspaces::option_table;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
+use super::Assessment;
 use crate::api::views::Workspace;
 use crate::api::{Document, Page, routes};
 use crate::app::App;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, Tone, ago, facts};
 
-/// A workspace with its verdicts, which servers up to 0.2.0 do not send.
+/// A workspace with the fields that not all servers send.
 #[derive(Deserialize)]
 pub(super) struct Assessed {
     #[serde(flatten)]
     workspace: Workspace,
-    health: Option<Health>,
+    #[serde(flatten)]
+    assessment: Assessment,
     drift_verdict: Option<DriftVerdict>,
     description: Option<String>,
     executor_profile: Option<String>,
@@ -37,87 +38,27 @@ pub(super) struct Assessed {
     others: Map<String, Value>,
 }
 
-#[derive(Deserialize)]
-pub(crate) struct Health {
-    status: String,
-    pub(crate) reasons: Vec<Reason>,
-}
-
-#[derive(Deserialize)]
-pub(crate) struct Reason {
-    code: String,
-    pub(crate) summary: String,
-    pub(crate) run_id: Option<String>,
-    #[serde(default, deserialize_with = "Action::if_known")]
-    action: Option<Action>,
-}
-
-impl Health {
-    fn status(&self, screen: &Screen) -> String {
-        let tone = match self.status.as_str() {
-            "ok" => Tone::Good,
-            "attention" => Tone::Bad,
-            _ => Tone::Attention,
-        };
-        screen.paint(tone, &self.status.replace('_', " "))
-    }
-
-    /// The status and the codes of its reasons.
-    fn cell(&self, screen: &Screen) -> String {
-        let codes = Vec::from_iter(self.reasons.iter().map(|reason| reason.code.replace('_', " ")));
-        let separator = if codes.is_empty() { "" } else { ": " };
-        format!("{}{separator}{}", self.status(screen), codes.join(", "))
-    }
-
-    /// The status, and each reason with the command that resolves it.
-    fn lines(&self, screen: &Screen, workspace: &str) -> String {
-        let line = |Reason { summary, run_id, action, .. }: &Reason| {
-            let mut subject = Subject::workspace(workspace);
-            subject.run = run_id.clone().unwrap_or(subject.run);
-            let show = run_id.as_ref().map(|run| format!(" (plumb run show {run})"));
-            let next = action.as_ref().map(|action| format!("\n  Next: {}", action.command(&subject)));
-            format!("{summary}{}{}", show.unwrap_or_default(), next.unwrap_or_default())
-        };
-        Vec::from_iter([self.status(screen)].into_iter().chain(self.reasons.iter().map(line))).join("\n")
-    }
-}
-
-pub(super) fn table(screen: &Screen, page: Page<Assessed>) -> anyhow::Result<()> {
-    let mut table =
-        Table::new(&["ID", "NAME", "ENVIRONMENT", "REGION", "DIRECTORY", "STATUS", "HEALTH", "UPDATED"])
-            .shrinking("DIRECTORY");
-    let now = Utc::now();
-    for Assessed { workspace, health, environment_guessed, .. } in page.items {
-        let status = if workspace.blocked.is_some() {
-            screen.status("blocked")
-        } else if workspace.locked.is_some() {
-            screen.status("locked")
-        } else if workspace.active_run_id.is_some() {
-            "busy".into()
-        } else {
-            "idle".into()
-        };
-        let updated = ago(workspace.updated_at, now);
-        table.row([
+/// At a terminal, the reason gets the room of the columns that scripts read.
+pub(super) fn table(screen: &Screen, page: Page<Assessed>, empty: &str) -> anyhow::Result<()> {
+    const HEADERS: [&str; 7] = ["ID", "NAME", "ENVIRONMENT", "REGION", "DIRECTORY", "STATUS", "REASON"];
+    let columns: &[usize] = if screen.width.is_some() { &[1, 2, 5, 6] } else { &[0, 1, 2, 3, 4, 5, 6] };
+    let mut table = Table::new(&Vec::from_iter(columns.iter().map(|at| HEADERS[*at]))).shrinking("REASON");
+    for Assessed { workspace, assessment, environment_guessed, .. } in page.items {
+        let first = assessment.conditions().into_iter().next();
+        let (status, reason) =
+            first.map_or_else(|| ("-".into(), String::new()), |one| (one.code, one.reason));
+        let cells = [
             workspace.id,
             workspace.name,
-            if environment_guessed {
-                format!("{} (guess)", workspace.environment)
-            } else {
-                workspace.environment
-            },
+            workspace.environment + if environment_guessed { " (guess)" } else { "" },
             workspace.region,
             workspace.tf_working_dir,
-            status,
-            health.map_or_else(|| "-".into(), |health| health.cell(screen)),
-            updated,
-        ]);
+            screen.status(&status) + if workspace.locked.is_some() { " (locked)" } else { "" },
+            reason,
+        ];
+        table.row(columns.iter().map(|at| cells[*at].clone()));
     }
-    table.print(
-        screen,
-        "No workspaces. To import some: plumb workspace import URL",
-        page.next_cursor.as_deref(),
-    )
+    table.print(screen, empty, page.next_cursor.as_deref())
 }
 
 /// For a server that sends no verdict.
@@ -129,7 +70,7 @@ fn drift(workspace: &Workspace, status: &str, now: DateTime<Utc>) -> String {
 
 /// Prints one workspace.
 pub(super) async fn show(app: &App, document: &Document) -> anyhow::Result<Outcome> {
-    app.look_up(document, &["run_id", "active_run_id", "summary", "reason"]).await;
+    app.look_up(document, &["id", "run_id", "active_run_id", "summary", "reason"]).await;
     let mut cluster = None;
     if !app.screen.json
         && let Some(id) = document.read::<Workspace>()?.cluster_id
@@ -150,7 +91,7 @@ fn describe(app: &App, assessed: Assessed, cluster: Option<String>) -> String {
     let Assessed {
         workspace,
         kept,
-        health,
+        assessment,
         environment_guessed,
         drift_verdict,
         aws_profiles,
@@ -168,18 +109,9 @@ fn describe(app: &App, assessed: Assessed, cluster: Option<String>) -> String {
     let tool = if is_helm { Some("helm") } else { workspace.tool.as_deref() };
     let tool = tool
         .map(|tool| format!("{tool} {}", workspace.tool_version.as_deref().unwrap_or("(newest available)")));
-    let tags: Vec<String> = workspace.tags.iter().map(|(key, value)| format!("{key}={value}")).collect();
+    let tags = Vec::from_iter(workspace.tags.iter().map(|(key, value)| format!("{key}={value}")));
     let profiles = Vec::from_iter(aws_profiles.iter().map(|(name, account)| format!("{name}={account}")));
-    let blocked = workspace.blocked.as_ref().map(|blocked| {
-        let run = blocked.run_id.as_ref().map(|run| format!(", run {run}")).unwrap_or_default();
-        let text = format!("{} ({}{run})", blocked.reason, ago(blocked.at, now));
-        let hint = blocked.run_id.as_ref().map(|run| format!("; see plumb run unrecorded {run}"));
-        screen.named(&[screen.paint(Tone::Attention, &text), hint.unwrap_or_default()].concat())
-    });
-    let locked = workspace.locked.as_ref().map(|locked| {
-        let text = format!("by {}: {} ({})", locked.who, locked.reason, ago(locked.at, now));
-        screen.paint(Tone::Attention, &text)
-    });
+    let [blocked, locked] = holds(screen, &workspace, now);
     let mut environment = workspace.environment.clone();
     if environment_guessed {
         let hint = " (a guess; confirm or correct it with plumb workspace update --environment)";
@@ -188,8 +120,16 @@ fn describe(app: &App, assessed: Assessed, cluster: Option<String>) -> String {
     let repository = format!("{} at {}", workspace.repo_url, workspace.repo_ref);
     let stored_drift = || workspace.drift_status.as_ref().map(|status| drift(&workspace, status, now));
     let options = Vec::from_iter(options(&others));
-    let mut lines = vec![
-        ("workspace", Some(workspace.name.clone())),
+    // The status replaces these facts.
+    let is_older = !assessment.has_status();
+    let mut conditions = assessment.conditions().into_iter().map(|one| one.describe(screen, &workspace.id));
+    let mut lines = vec![("workspace", Some(workspace.name.clone())), ("status", conditions.next())];
+    lines.extend(conditions.map(|text| ("also", Some(text))));
+    lines.extend([
+        ("blocked", blocked),
+        ("locked", locked),
+        ("drift", drift_verdict.map(|verdict| verdict.summary).or_else(stored_drift).filter(|_| is_older)),
+        ("active run", workspace.active_run_id.as_deref().map(|id| screen.named(id)).filter(|_| is_older)),
         ("id", Some(workspace.id.clone())),
         ("selected by", variant.is_object().then(|| super::candidates::variant(&variant))),
         ("description", description),
@@ -207,7 +147,7 @@ fn describe(app: &App, assessed: Assessed, cluster: Option<String>) -> String {
         ("tool", tool),
         ("agent pool", pool),
         ("executor profile", executor_profile),
-    ];
+    ]);
     lines.extend(options.iter().map(|(label, value)| (label.as_str(), Some(value.clone()))));
     lines.extend([
         ("tags", (!tags.is_empty()).then(|| tags.join(", "))),
@@ -221,15 +161,25 @@ fn describe(app: &App, assessed: Assessed, cluster: Option<String>) -> String {
             terraform_only(workspace.state_writes.clone()).filter(|_| kept.external_state.is_none()),
         ),
         ("state backend", terraform_only(workspace.state_backend.clone())),
-        ("health", health.map(|health| screen.named(&health.lines(screen, &workspace.id)))),
-        ("drift", drift_verdict.map(|verdict| verdict.summary).or_else(stored_drift)),
-        ("active run", workspace.active_run_id.as_deref().map(|id| screen.named(id))),
-        ("blocked", blocked),
-        ("locked", locked),
         ("updated", Some(ago(workspace.updated_at, now))),
         ("url", Some(app.server().workspace_link(&workspace.id))),
     ]);
     facts(&lines)
+}
+
+/// The workspace's block and its lock.
+fn holds(screen: &Screen, workspace: &Workspace, now: DateTime<Utc>) -> [Option<String>; 2] {
+    let blocked = workspace.blocked.as_ref().map(|blocked| {
+        let run = blocked.run_id.as_ref().map(|run| format!(", run {run}")).unwrap_or_default();
+        let text = format!("{} ({}{run})", blocked.reason, ago(blocked.at, now));
+        let hint = blocked.run_id.as_ref().map(|run| format!("; see plumb run unrecorded {run}"));
+        screen.named(&[screen.paint(Tone::Attention, &text), hint.unwrap_or_default()].concat())
+    });
+    let locked = workspace.locked.as_ref().map(|locked| {
+        let text = format!("by {}: {} ({})", locked.who, locked.reason, ago(locked.at, now));
+        screen.paint(Tone::Attention, &text)
+    });
+    [blocked, locked]
 }
 
 /// The label and value of each option that is not at its default. Lists and maps need their own line.

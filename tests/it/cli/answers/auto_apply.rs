@@ -106,7 +106,12 @@ pub(super) fn rows() -> Vec<Row> {
             Get("GET /accepted-notices"),
             NOTICES,
         ),
-        ("auto-apply revoke-notice L", "DELETE /accepted-notices/L", Nothing, "Revoked the accepted notice."),
+        (
+            "auto-apply revoke-notice L",
+            "DELETE /accepted-notices/L",
+            Nothing,
+            "Revoked the accepted warning.",
+        ),
         ("auto-apply delete dev", "DELETE /auto-apply-rules/L", Nothing, "Deleted the auto-apply rule."),
     ]
 }

@@ -32,8 +32,10 @@ fn no_command_is_without_its_row() {
     // `tests/it/cli/doctor.rs` covers it.
     assert!(all.remove("doctor"));
     // They read a checkout or a file, or combine several responses, and have their own tests.
-    all.retain(|words| !["init", "plan", "apply", "integration list"].contains(&words.as_str()));
+    all.retain(|words| !["init", "plan", "apply", "integration list", "gate list"].contains(&words.as_str()));
     all.retain(|words| !words.starts_with("setup ") && words != "workspace verdict");
+    // They print one item of a list: `tests/it/cli/rules.rs` covers them.
+    all.retain(|words| !words.ends_with("rule show"));
     for row in rows() {
         // A row can use an alias.
         let path = row.0.split(' ').scan(&plumb, |command, word| {

@@ -62,8 +62,8 @@ fn drift() -> Vec<Row> {
             "GET /drift/summary?drift_status=unknown&limit=7",
             Get("GET /drift/summary"),
             "workspaces 1 total, 0 drifted, 1 unknown, 1 stale, 0 being checked\n\
-             resources 0 modified, 0 deleted, 0 with unapplied changes, 0 untracked\n\n\
-             WORKSPACE ENVIRONMENT STATUS MODIFIED DELETED MISMATCH UNTRACKED CHECKED NOTE\n\
+             resources 0 modified, 0 deleted, 0 with unapplied changes, 0 unmanaged\n\n\
+             WORKSPACE ENVIRONMENT STATUS MODIFIED DELETED MISMATCH UNMANAGED CHECKED NOTE\n\
              web prod unknown - - - 0 - never applied",
         ),
         (

@@ -82,7 +82,7 @@ pub(super) fn rows() -> Vec<Row> {
             "policy test --run R --bundled",
             r#"POST /policies/test {"bundled":true,"run_id":"R"}"#,
             Get("GET /tasks/T"),
-            "3 rules evaluated, no violations.",
+            "3 rules evaluated, no findings.",
         ),
         (
             "policy verify /proc/sys/kernel/ostype /proc/sys/kernel/ostype",

@@ -6,7 +6,7 @@ use super::Row;
 use super::Scripts::{Get, Nothing};
 use super::world::id;
 
-const REPOSITORY: &str = "repository github.com/acme/infra\nid O\nurl https://github.com/acme/infra\nprovider github\n\
+const REPOSITORY: &str = "repository github.com/acme/infra\nid O\nurl https://github.com/acme/infra\nGit host github\n\
     allow forks false\ntrusted bots renovate\nshow diffs false\nsynced -";
 
 pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
@@ -62,8 +62,8 @@ fn repositories() -> Vec<Row> {
             "repo connect https://github.com/acme/infra --forge gitea --api-credential forge --poll-only --workspace web",
             r#"POST /repositories {"api_credential_id":"G","forge":"forgejo","poll_only":true,"url":"https://github.com/acme/infra","workspace_ids":["W"]}"#,
             Get("GET /tasks/T"),
-            "repository github.com/acme/infra\nprovider github\nwebhook none; changes are found by polling\n\
-             opted in 1 workspace\nstarted 2 runs",
+            "repository github.com/acme/infra\nGit host github\nwebhook none; changes are found by polling\n\
+             runs from Git 1 workspace\nstarted 2 runs",
         ),
         (
             "repo list",
@@ -95,7 +95,7 @@ fn repositories() -> Vec<Row> {
             "repo deliveries O",
             "GET /deliveries?repository_id=O",
             Get("GET /deliveries"),
-            "RECEIVED EVENT BRANCH OR PR VERDICT REASON\n- push main started started 1 run\n\
+            "RECEIVED EVENT BRANCH OR PR RESULT REASON\n- push main started started 1 run\n\
              - pull_request #7 no_run draft",
         ),
         (
@@ -137,7 +137,7 @@ fn directory_rules() -> Vec<Row> {
 }
 
 fn workspaces_and_runs() -> Vec<Row> {
-    let git = "enabled true\nrepository github.com/acme/infra\napply mode before-merge\ntrigger paths scripts/**\n\
+    let git = "runs from Git on\nrepository github.com/acme/infra\napply mode before-merge\ntrigger paths scripts/**\n\
         depends on web@prod\nheld by pull request #7 Add a cache";
     vec![
         ("workspace git W", "GET /workspaces/W/git", Get("GET /workspaces/W/git"), git),

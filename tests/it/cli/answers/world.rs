@@ -300,6 +300,7 @@ pub(super) fn replies(command: &str) -> Vec<(&'static str, u16, Value)> {
     .chain(super::schedules::replies())
     .chain(super::services::replies())
     .chain(super::settings::replies())
+    .chain(super::rules::replies())
     .chain(super::teams::replies())
     .chain(super::pools::replies())
     .collect()

@@ -87,7 +87,7 @@ async fn change_production(reader: &mut Reader<'_>, aws: &Aws) {
     reader.shows(&comment.body);
 
     for user in [ALICE, BOB] {
-        let printed = reader.through("plumb forge link").await;
+        let printed = reader.through("plumb git-host link").await;
         let link = printed.lines().find(|line| line.starts_with("plumb link ")).expect(&printed);
         reader.flow.repository.comment(user, reader.flow.number, link).await;
         reader.flow.comment_with(&[&format!("`{user}`: Your account is linked.")]).await;
