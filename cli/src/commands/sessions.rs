@@ -1,15 +1,16 @@
 //! Signing out, and what is signed in.
 
-use chrono::Utc;
+use chrono::{DateTime, Utc};
 use clap::{Args, Subcommand};
+use serde::Deserialize;
 use uuid::Uuid;
 
-use crate::api::routes;
 use crate::api::views::{Me, Session};
+use crate::api::{ApiError, routes};
 use crate::app::App;
 use crate::flags::PageArgs;
 use crate::outcome::Outcome;
-use crate::output::{Table, ago};
+use crate::output::{Table, ago, facts};
 
 /// `plumb logout`
 #[derive(Debug, Args)]
@@ -71,6 +72,9 @@ pub async fn logout(app: &App, args: &LogoutArgs) -> anyhow::Result<Outcome> {
 
 /// Who is signed in, with which roles.
 pub async fn whoami(app: &App) -> anyhow::Result<Outcome> {
+    if !app.client.has_session() {
+        return describe_key(app).await;
+    }
     let me = app.client.call(routes::GET_ME, []).send().await?;
     app.show(&me, |screen, me: Me| {
         let name = me.display_name.filter(|name| !name.is_empty()).map(|name| format!(" ({name})"));
@@ -81,5 +85,42 @@ pub async fn whoami(app: &App) -> anyhow::Result<Outcome> {
             table.row([membership.slug, membership.name, membership.role]);
         }
         table.print(screen, "No role in any business unit.", None)
+    })
+}
+
+#[derive(Deserialize)]
+struct CurrentKey {
+    name: String,
+    capability: String,
+    business_unit: String,
+    owner: Option<String>,
+    workspace_ids: Option<Vec<String>>,
+    expires_at: Option<DateTime<Utc>>,
+}
+
+async fn describe_key(app: &App) -> anyhow::Result<Outcome> {
+    let key = match app.client.call(routes::GET_CURRENT_API_KEY, []).send().await {
+        // An older server reads `current` as the ID of a key.
+        Err(error) if matches!(error.downcast_ref(), Some(ApiError::Problem(it)) if [400, 403, 404, 422].contains(&it.status)) =>
+        {
+            anyhow::bail!(
+                "you are using an API key, and this server is too old to describe it; to test the key, run plumb status"
+            )
+        }
+        key => key?,
+    };
+    app.look_up(&key, &["workspace_ids"]).await;
+    app.show(&key, |screen, key: CurrentKey| {
+        screen.print(&format!("API key {} at {}", key.name, app.server()))?;
+        screen.print(&facts(&[
+            ("capability", Some(key.capability)),
+            ("business unit", Some(key.business_unit)),
+            (
+                "workspaces",
+                Some(key.workspace_ids.map_or_else(|| "all".into(), |ids| screen.named(&ids.join(", ")))),
+            ),
+            ("owner", key.owner),
+            ("expires", key.expires_at.map(|at| at.format("%Y-%m-%d %H:%M UTC").to_string())),
+        ]))
     })
 }
