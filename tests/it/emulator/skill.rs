@@ -7,14 +7,13 @@ use super::terminal::Terminal;
 /// These need more than a `plan` key, as the skill says.
 const REFUSED: [&str; 3] = ["run apply", "var set", "instance order"];
 /// These name an object that the test does not create, or a tool that its PATH lacks.
-const NOT_FOUND: [&str; 7] = [
+const NOT_FOUND: [&str; 6] = [
     "doctor",
     "repo pull",
     "inventory import-blocks",
     "catalog show postgres",
     "instance status",
     "instance update",
-    "run logs RUN --step",
 ];
 
 #[tokio::test]
