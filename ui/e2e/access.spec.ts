@@ -37,7 +37,8 @@ test("a viewer in a team plans only where its grant applies", async ({ page, pag
   });
 
   await test.step("the admin previews and creates automation rules", async () => {
-    await link(page, "Auto-apply").click();
+    await link(page, "Rules").click();
+    await openTab(page, "Auto-apply");
     await button(page, "New rule").click();
     await field(page, "Name").fill("small-changes");
     await field(page, "Environments").fill("dev");
@@ -83,9 +84,10 @@ test("a viewer in a team plans only where its grant applies", async ({ page, pag
     await expect(button(viewer, /^Check (web-prod|all workspaces)$/)).toHaveCount(0);
 
     await link(viewer, "Workspaces").click();
-    await expect(button(viewer, "Start run in web-dev")).toBeVisible();
-    await expect(button(viewer, "Start run in web-prod")).toHaveCount(0);
-    await button(viewer, "Start run in web-dev").click();
+    await expect(row(viewer, "web-dev")).toContainText("Awaiting approval");
+    await expect(button(viewer, / in web-prod$/)).toHaveCount(0);
+    await link(viewer, "web-dev").click();
+    await button(viewer, "Start run").click();
     await expect(dialog(viewer)).toContainText("You cannot start an apply or a destroy");
     await expect(dialog(viewer).getByRole("radio", { name: /Apply|Destroy/ })).toHaveCount(0);
     await submit(viewer, "Start plan");

@@ -38,7 +38,7 @@ test("bulk actions on 200 workspaces show progress and the result for each", asy
     await expect(bar).toContainText("2 selected");
     await page.keyboard.press("Space");
     await expect(bar).toContainText("50 selected");
-    await page.getByLabel("Last run", { exact: true }).selectOption("Never run");
+    await page.getByLabel("Status", { exact: true }).selectOption("Not applied");
     await expect(bar.getByLabel("Select the 50 shown", { exact: true })).not.toBeChecked();
     await bar.getByRole("button", { name: "Select all that match (up to 1,000)" }).click();
     await expect(bar).toContainText("200 selected, 150 not shown");

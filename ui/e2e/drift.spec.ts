@@ -76,5 +76,5 @@ test("a viewer sees the attributes that drifted, without values or actions", asy
   await workspace.click();
   await expect(page.getByRole("region", { name: "Modified" })).toContainText("Attributes:");
   await expect(page.getByText("Values are hidden")).toBeVisible();
-  await expect(page.getByRole("button", { name: /Check now|Revert drift/ })).toHaveCount(0);
+  await expect(page.getByRole("button", { name: /Check now|Repair/ })).toHaveCount(0);
 });

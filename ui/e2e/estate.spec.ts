@@ -5,7 +5,7 @@ test("an admin surveys the estate and finds approvals in every business unit", a
   await signIn(page, seeded.users.admin);
   await page.goto("/u/default/estate");
   const graph = page.getByRole("group", { name: "Workspace dependencies" });
-  await expect(graph.getByRole("link", { name: "cdn-prod (prod): Run failed" })).toBeVisible();
+  await expect(graph.getByRole("link", { name: "cdn-prod (prod): Failed" })).toBeVisible();
   await inspect(page, "estate-graph");
   await graph.getByRole("link", { name: /^search-staging/ }).focus();
   await page.keyboard.press("Enter");

@@ -82,8 +82,8 @@ test("code with a backend and required variables gets from import to applied wit
     await page.getByRole("link", { name: "View workspaces" }).click();
     // The import result has the same rows, and stays on screen while the list's code loads.
     const list = page.getByRole("table", { name: "Workspaces", exact: true });
-    await expect(row(list, "dev/web")).toContainText("State not adopted");
-    await expect(row(list, "dev/dns")).not.toContainText("State not adopted");
+    await expect(row(list, "dev/web")).toContainText(/Blocked.*The state has not been adopted/);
+    await expect(row(list, "dev/dns")).not.toContainText("Blocked");
     await page.getByRole("link", { name: "web", exact: true }).click();
     await expect(page.getByRole("heading", { name: "web", level: 1 })).toBeVisible();
     await button(page, "Start run").click();
@@ -101,7 +101,7 @@ test("code with a backend and required variables gets from import to applied wit
     await dialog(page).getByRole("radio", { name: "Start empty" }).check();
     await expect(dialog(page)).toContainText("The next apply creates every resource");
     await submit(page, "Start empty");
-    await expect(page.getByText("State not adopted")).toHaveCount(0);
+    await expect(page.getByRole("region", { name: "Status" })).not.toContainText("Blocked");
   });
 
   await test.step("a variable of a new commit is asked for before the run starts", async () => {
@@ -134,7 +134,7 @@ test("code with a backend and required variables gets from import to applied wit
     await expect(page.getByText("The baseline now contains these scan findings.")).toBeVisible();
     await expect(button(page, "Accept as baseline")).toHaveCount(0);
     await page.getByRole("link", { name: "web", exact: true }).first().click();
-    const runLink = page.getByRole("link", { name: "Open the run" }).first();
+    const runLink = page.getByRole("link", { name: "Read the error" }).first();
     await expect(runLink).toBeVisible();
     await expect(page.getByText("Resolved; plan again")).toBeVisible();
     await expect(button(page, "Accept as baseline")).toHaveCount(0);

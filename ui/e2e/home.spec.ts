@@ -15,12 +15,20 @@ test("home lists what needs attention, and a viewer can filter the runs", async 
     "href",
     `/u/default/runs/${seeded.runs.flagship}`,
   );
-  await expect(rowOf("Workspaces that need attention", "cdn-prod")).toContainText(/Run failed.*precondition/);
+  await expect(rowOf("Workspaces that need attention", "cdn-prod")).toContainText(
+    /Failed.*precondition.*Read the error/,
+  );
   await expect(rowOf("Workspaces that need attention", "storefront-staging")).toContainText("Drifted");
   await expect(page.getByRole("main").getByRole("button")).toHaveCount(0);
   await inspect(page, "home");
 
+  const heading = await page.getByRole("heading", { name: /^Awaiting approval/ }).innerText();
   await page.getByRole("link", { name: "All runs awaiting approval" }).click();
+  await expect(
+    page.getByText(new RegExp(`^${/\d+/.exec(heading)?.[0]} runs? awaiting approval`)),
+  ).toBeVisible();
+
+  await page.goto("/u/default/runs?status=awaiting_approval");
   await expect(rowOf("Runs", "orders-prod")).toHaveCount(1);
   await expect(rowOf("Runs", "cdn-prod")).toHaveCount(0);
   await page.getByRole("button", { name: "Status: Awaiting approval" }).click();
@@ -115,34 +123,34 @@ test("a new business unit shows a checklist until its first apply", async ({ pag
 
   // A real block needs a killed executor, and a real halt changes the catalog that all tests share.
   const overview = await data(unit.admin.api.GET("/api/v1/overview"));
-  const reasons = [
-    { code: "blocked", summary: MARKUP, run_id: run.id, action: { kind: "unblock" } },
-    { code: "run_failed", summary: "The scan gate failed.", run_id: run.id },
-  ];
+  const status = { code: "blocked", reason: MARKUP, run_id: run.id, action: { kind: "unblock" }, others: [] };
   const blocked = { reason: MARKUP, at: run.created_at, run_id: run.id };
-  const health = { status: "attention", summary: MARKUP, reasons };
   const json = {
     ...overview,
-    health: { ...overview.health, status: "attention" },
-    attention: { total: 12, items: [{ ...workspace, health, blocked }] },
+    statuses: [{ code: "blocked", count: 12 }],
     active: { total: 1, items: [{ ...run, status: "applying", status_reason: null }] },
     halted_rollouts: [{ service: "web" }],
   };
-  await page.route("**/api/v1/overview", (route) => route.fulfill({ json }));
+  async function fake(target: typeof page) {
+    await target.route("**/api/v1/overview", (route) => route.fulfill({ json }));
+    await target.route("**/api/v1/workspaces?*", (route) =>
+      route.fulfill({ json: { items: [{ ...workspace, status, blocked }] } }),
+    );
+  }
+  await fake(page);
   await page.reload();
   await expect(page.getByText("The rollout of web has halted")).toBeVisible();
   await expect(remaining).toHaveCount(0);
   await expect(page.getByRole("table", { name: "Workspaces that need attention" })).toContainText(MARKUP);
-  await expect(page.getByText("Showing the newest 1 of 12.")).toBeVisible();
+  await expect(page.getByText("Showing 10 of 12.")).toBeVisible();
   await expect(page.getByRole("table", { name: "In progress" })).toContainText("Applying");
   await expect(page.getByText("Nothing needs attention")).toHaveCount(0);
-  await expect(page.getByText("The scan gate failed.")).toBeVisible();
   await inspect(page, "home-blocked", { filled: false });
   await page.getByRole("button", { name: "Unblock", exact: true }).click();
   await expect(page.getByRole("dialog")).toContainText(`Unblock ${workspace.name}?`);
 
-  await viewer.route("**/api/v1/overview", (route) => route.fulfill({ json }));
+  await fake(viewer);
   await viewer.reload();
-  await expect(viewer.getByText("The scan gate failed.")).toBeVisible();
+  await expect(viewer.getByText("Showing 10 of 12.")).toBeVisible();
   await expect(viewer.getByRole("button", { name: /unblock/i })).toHaveCount(0);
 });

@@ -85,8 +85,8 @@ test("an admin scans an account, ignores some assets and imports others", async 
   await expect(page.getByTitle(/^Unmanaged: /).first()).toHaveCSS("background-color", "rgba(0, 0, 0, 0)");
 
   await test.step("a rule is created after a dry run of its final pattern", async () => {
-    await openTab("Ignore rules");
-    await page.getByRole("button", { name: "New rule" }).click();
+    await page.getByRole("link", { name: "Ignore rules" }).click();
+    await page.getByRole("button", { name: "New ignore rule" }).click();
     await dialog.getByLabel("Match by", { exact: true }).selectOption("Tag");
     const preview = async (pattern: string) => {
       await dialog.getByLabel("Pattern", { exact: true }).fill(pattern);
@@ -106,6 +106,7 @@ test("an admin scans an account, ignores some assets and imports others", async 
     await dialog.getByRole("button", { name: "Create rule" }).click();
     await expect(page.getByRole("row", { name: "team=sand*" })).toContainText(MARKUP);
     await inspect(page, "inventory-rules");
+    await page.goBack();
   });
 
   await test.step("the charts show its effect and lead to the assets", async () => {
@@ -152,9 +153,11 @@ test("an admin scans an account, ignores some assets and imports others", async 
   });
 
   await test.step("a deleted rule no longer applies", async () => {
-    await openTab("Ignore rules");
-    await page.getByRole("button", { name: "Delete team=sand*" }).click();
-    await dialog.getByRole("button", { name: "Delete rule" }).click();
+    await page.goto(`${own.url}/u/default/inventory?tab=rules`);
+    await page.getByRole("button", { name: "Remove tag team=sand*" }).click();
+    await dialog.getByRole("button", { name: "Remove exception" }).click();
+    await expect(dialog).toHaveCount(0);
+    await page.goBack();
     await openTab("Coverage");
     await page.getByRole("link", { name: "4 Unmanaged" }).click();
     await expect(assets).toHaveCount(4);
@@ -177,7 +180,6 @@ test("without a cloud account, every tab says what to do", async ({ page, unit }
     ["Coverage", "No cloud account has been scanned"],
     ["Assets", "No cloud account has been scanned"],
     ["State resources", "No resources in any state"],
-    ["Ignore rules", "No ignore rules"],
     ["Scans", "No cloud account has been scanned"],
     ["Settings", "Minutes between scans"],
   ] as const) {

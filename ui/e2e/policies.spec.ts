@@ -125,9 +125,9 @@ test("an admin creates and removes a waiver and an approval rule", async ({ page
   await expect(waiver).toContainText(`No secrets ${MARKUP}`);
   await expect(waiver.getByRole("link", { name: "app", exact: true })).toBeVisible();
   await inspect(page, "policies-waivers");
-  await press("Revoke the waiver of CKV_AWS_26");
-  await press("Revoke waiver");
-  await expect(page.getByText("No active waivers")).toBeVisible();
+  await press("Remove scan rule CKV_AWS_26");
+  await press("Remove exception");
+  await expect(page.getByText("No exceptions")).toBeVisible();
 
   await page.getByRole("tab", { name: "Approval rules" }).click();
   await inspect(page, "policies-rules-empty", { filled: false });
@@ -203,8 +203,15 @@ test("the seeded policies and gates are readable, and a viewer can change nothin
   const forbidden: string[] = [];
   viewer.on("response", (response) => response.status() === 403 && forbidden.push(response.url()));
   await viewer.goto("/u/default/policies");
-  await expect(viewer.getByRole("tab")).toHaveText(["Policies", "Waivers", "Approval rules"]);
-  for (const tab of ["Waivers", "Approval rules", "Policies"]) {
+  await expect(viewer.getByRole("tab")).toHaveText([
+    "Overview",
+    "Policies",
+    "Approval rules",
+    "Auto-apply",
+    "Drift repair",
+    "Exceptions",
+  ]);
+  for (const tab of ["Exceptions", "Approval rules", "Policies"]) {
     await viewer.getByRole("tab", { name: tab }).click();
     await expect(viewer.getByRole("table", { name: tab })).toBeVisible();
     await expect(viewer.getByRole("tabpanel").getByRole("button")).toHaveCount(0);

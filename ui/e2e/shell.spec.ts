@@ -1,12 +1,15 @@
 import type { Page } from "@playwright/test";
-import { NAVIGATION } from "../src/app/navigation";
+import { navigationOf } from "../src/app/navigation";
 import { expect, signIn, test } from "./harness";
 import { inspect } from "./inspect";
 
-const PAGES = NAVIGATION.flat();
+/** The entries of a business unit. */
+const PAGES = navigationOf(false)
+  .flat()
+  .filter(({ page }) => !page.startsWith("/"));
 /** The verbs of controls that change something. */
 const CHANGES =
-  /^(accept|add|apply|approve|archive|break|cancel|check (all|now)|comment|connect|create|delete|disable|discard|edit|extend|force|freeze|ignore|import|invite|lock|new|order|pause|plan again|promote|reject|release|remove|replay|reset|restore|resume|retry|revoke|roll back|rotate|save|scan|set up|start|sync|unblock|unlock|waive)\b/i;
+  /^(accept|add|apply|approve|archive|break|cancel|change|check (all|now)|comment|connect|create|delete|disable|discard|edit|extend|force|freeze|ignore|import|invite|lock|new|order|pause|plan again|promote|reject|release|remove|repair|replay|reset|restore|resume|retry|revoke|roll back|rotate|save|scan|set up|start|sync|unblock|unlock|waive)\b/i;
 /** Requests that every viewer can make. Reading declarations is a POST because it starts a task. */
 const READ_ONLY_POSTS = /\/(refresh|presence|variables\/check|workspaces\/[\da-f-]{36}\/declarations)$/;
 
@@ -36,7 +39,8 @@ test("a viewer is offered no change and is refused no request", async ({ page, s
   });
   await signIn(page, seeded.users.viewer);
   for (const path of [
-    ...PAGES.map(({ page }) => page),
+    ...PAGES.flatMap(({ page, peers = [] }) => [page, ...peers.map((peer) => peer.page)]),
+    "audit",
     "modules/usage",
     `runs/${seeded.runs.flagship}`,
     `runs/${seeded.runs.policyBlocked}`,
@@ -73,11 +77,18 @@ test("two units never show each other's data", async ({ page, pageAs, seeded }) 
   await expect(page.getByRole("link", { name: "orders-prod" })).toBeVisible();
   const visit = (label: string) =>
     page.getByRole("navigation", { name: "Main" }).getByRole("link", { name: label, exact: true }).click();
-  // Fills the cache with this unit's data.
-  for (const { label } of PAGES) {
-    await visit(label);
-    await settle(page);
+  async function visitAll() {
+    for (const { label, peers = [] } of PAGES) {
+      await visit(label);
+      await settle(page);
+      for (const peer of peers) {
+        await page.getByRole("main").getByRole("link", { name: peer.label, exact: true }).click();
+        await settle(page);
+      }
+    }
   }
+  // Fills the cache with this unit's data.
+  await visitAll();
 
   // Records any moment at which a page of one unit shows a name of the other.
   await page.evaluate(() => {
@@ -89,10 +100,7 @@ test("two units never show each other's data", async ({ page, pageAs, seeded }) 
   });
   await page.getByRole("button", { name: /^Business unit:/ }).click();
   await page.getByRole("menuitem", { name: /payments/ }).click();
-  for (const { label } of PAGES) {
-    await visit(label);
-    await settle(page);
-  }
+  await visitAll();
   await visit("Workspaces");
   await expect(page.getByRole("link", { name: "ledger-prod" })).toBeVisible();
   expect(await page.locator("body").getAttribute("data-leak")).toBeNull();

@@ -98,7 +98,7 @@ resource "terraform_data" "db" { input = var.name }
       await accept.click();
       await expect(dialog(page)).toContainText("no state");
       await submit(page, "Accept backend");
-      await expect(page.getByText("Backend not accepted")).toHaveCount(0);
+      await expect(accept).toHaveCount(0);
     });
   } finally {
     s3.stop();

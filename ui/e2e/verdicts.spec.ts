@@ -81,11 +81,11 @@ test("a partial apply shows each result, and needs attention even after a later 
 
   await unit.run(workspace, "planned");
   await page.goto(unit.path());
-  await expect(row(page, "partial")).toContainText(/Apply failed.*local-exec provisioner error/);
+  await expect(row(page, "partial")).toContainText(/Failed.*An apply failed.*local-exec provisioner error/);
   await expect(page.getByText("Nothing needs attention")).toHaveCount(0);
   await page.getByRole("link", { name: "All that need attention" }).click();
   const rows = page.getByRole("table", { name: "Workspaces", exact: true }).locator("tbody tr");
-  await expect(rows).toHaveText([/partial.*Apply failed.*Planned/]);
+  await expect(rows).toHaveText([/partial.*Failed.*An apply failed/]);
   await rows.getByRole("link", { name: "partial", exact: true }).click();
   await expect(page.getByText("An apply failed and may be incomplete")).toBeVisible();
   await openTab(page, "Resources");
@@ -188,7 +188,7 @@ test("an apply is no drift check, and an admin accepts added access", async ({ p
   await unit.run(workspace, "applied");
   await signIn(page, unit.admin);
   await page.goto(unit.path("drift"));
-  await expect(row(page, /^app/)).toContainText(/Matched at the last apply (just now|\d+ min ago)—{5}/);
+  await expect(row(page, /^app/)).toContainText(/Not checked.*last apply.*—{5}/);
   await expect(page.getByRole("link", { name: "— Unmanaged" })).toBeVisible();
   await expect(page.getByRole("link", { name: "0 No drift" })).toBeVisible();
   await inspect(page, "drift-checks-off");

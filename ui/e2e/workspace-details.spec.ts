@@ -9,7 +9,10 @@ async function choose(page: Page, object: string, action: string): Promise<void>
   await page.getByRole("menuitem", { name: action }).click();
 }
 
-test("a Helm workspace's tab adds a value, and a Terraform workspace's offers none", async ({ page, unit }) => {
+test("a Helm workspace's tab adds a value, and a Terraform workspace's offers none", async ({
+  page,
+  unit,
+}) => {
   const [chart, stack] = [await unit.workspace({ kind: "helm", name: "chart" }), await unit.workspace()];
   await signIn(page, unit.admin);
   await page.goto(unit.path(`workspaces/${chart.id}`));
@@ -37,7 +40,8 @@ test("a viewer reads every tab and can change nothing", async ({ page, seeded })
     ["search-staging", "state", "Current"],
     ["orders-prod", "variables", "Overrides production-defaults"],
     ["network-prod", "schedules", "Drift check"],
-    ["network-staging", "settings", "Enabled"],
+    ["network-staging", "settings", "Runs from GitOn"],
+    ["orders-prod", "rules", "needs 2 approvers"],
     ["storefront-staging", "release", "Revision\\d.*(ConfigMap|Deployment) "],
     ["storefront-staging", "drift", "ConfigMap|Deployment"],
   ] as const;
@@ -45,16 +49,17 @@ test("a viewer reads every tab and can change nothing", async ({ page, seeded })
     await page.goto(`/u/default/workspaces/${seeded.workspaces[name]}?tab=${tab}`);
     await expect(page.getByRole("tabpanel")).toContainText(new RegExp(text));
     const changes =
-      /^(Start|Lock|Add|Edit|Delete|Actions|Reveal|Roll|Download|Accept|Allow|Share|Pause|Promote)/;
+      /^(Start|Lock|Add|Edit|Delete|Actions|Reveal|Roll|Download|Accept|Allow|Share|Pause|Promote|Apply|Remove)/;
     await expect(page.getByRole("main").getByRole("button", { name: changes })).toHaveCount(0);
     await inspect(page, `workspace-${tab}`);
   }
   await expect(page.getByRole("tab")).toHaveText([
     "Runs",
     "Release",
+    "Variables",
     "Drift",
     "Schedules",
-    "Access",
+    "Rules",
     "Settings",
   ]);
   expect(refused).toEqual([]);
@@ -88,15 +93,23 @@ test("an admin sets up, shares, promotes and deletes a new workspace", async ({ 
   await submit(page, "Done");
   await expect(page.getByRole("region", { name: "Shared outputs" }).getByRole("link")).toHaveText("reader");
 
+  await openTab(page, "Rules");
+  await button(page, "Accept scan findings").click();
+  await expect(page.getByRole("dialog").getByRole("alert")).toContainText("scan");
+  await submit(page, "Close");
+
   await openTab(page, "Settings");
+  await expect(page.getByRole("heading", { level: 2 })).toHaveText([
+    "General",
+    "Triggers",
+    "Execution",
+    "Deletion",
+  ]);
   await inspect(page, "workspace-settings-empty", { filled: false });
   await button(page, "Edit settings").click();
   await field(page, "Tags").fill("team=web");
   await submit(page, "Save settings");
   await expect(page.getByText("team=web")).toBeVisible();
-  await button(page, "Accept findings").click();
-  await expect(page.getByRole("dialog").getByRole("alert")).toContainText("scan");
-  await submit(page, "Close");
   await button(page, "Edit triggers").click();
   await field(page, "Trigger paths").fill("scripts/**");
   await submit(page, "Save triggers");

@@ -13,15 +13,15 @@ test("a viewer finds workspaces by filter and by location", async ({ page, seede
   await inspect(page, "workspaces");
 
   await expect(page.getByRole("group", { name: "Bulk actions" })).toHaveCount(0);
-  await page.getByLabel("Last run", { exact: true }).selectOption("Failed");
+  await page.getByLabel("Status", { exact: true }).selectOption("Failed");
   await expect(rows.filter({ hasText: "global/dns" })).toHaveCount(0);
   await expect(rows.filter({ hasText: "cdn-prod" })).toBeVisible();
   await page.getByRole("button", { name: "Clear filters" }).click();
   await page.getByLabel("Kind", { exact: true }).selectOption("Helm");
   await expect(rows).toHaveText([/storefront-prod/, /storefront-staging/]);
-  await page.getByLabel("Drift", { exact: true }).selectOption("Drifted");
+  await page.getByLabel("Status", { exact: true }).selectOption("Drifted");
   await expect(rows).toHaveText([/storefront-staging/]);
-  await page.getByLabel("Blocked", { exact: true }).click();
+  await page.getByLabel("Locked", { exact: true }).click();
   await expect(page.getByText("No workspace matches these filters")).toBeVisible();
   await page.getByRole("button", { name: "Clear filters" }).click();
   await page.getByLabel("Search by name", { exact: true }).fill("NETWORK");
@@ -101,10 +101,11 @@ test("an admin creates workspaces and starts a run with a secret variable", asyn
   await page.getByLabel("Tag", { exact: true }).selectOption(`team:${MARKUP}`);
   await expect(page.getByRole("link", { name: /chart/i })).toHaveCount(0);
   await expect(page.getByRole("cell", { name: `team=${MARKUP}` })).toBeVisible();
-  await page.getByRole("button", { name: "Start run in app" }).click();
+  await page.getByRole("button", { name: "Apply in app" }).click();
   const dialog = page.getByRole("dialog");
   // The notice moves the fields below it, and would make a click miss.
   await expect(dialog).toContainText("1 required variable has no value");
+  await dialog.getByRole("radio", { name: "Plan", exact: true }).check();
   await dialog.getByLabel("Message", { exact: true }).fill(MARKUP);
   await dialog.getByRole("button", { name: "Add variable" }).click();
   await dialog.getByLabel("Name", { exact: true }).fill("not a name");

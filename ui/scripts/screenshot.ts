@@ -39,7 +39,14 @@ for (const name of ["network-prod", "network-staging", "orders-prod"]) {
 await page.mouse.move(0, 0);
 await capture("workspaces", page.getByText("3 selected"));
 
+await open("workspaces?order=status");
+await capture("workspace-list", page.getByText("In sync", { exact: true }).and(page.locator("span")));
+await open("rules");
+await capture("rules", page.getByText("production-destroy"));
+
 const orders = `workspaces/${workspaces["orders-prod"]}`;
+await open(`${orders}?tab=rules`);
+await capture("workspace-rules", page.getByText("Who must approve?"));
 await open(`${orders}?tab=variables`);
 await capture("variables", page.getByRole("table", { name: "Declarations" }));
 await open(`${orders}/resource?address=terraform_data.database`);

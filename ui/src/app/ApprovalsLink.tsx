@@ -8,7 +8,7 @@ import styles from "./Shell.module.css";
 const POLL_MS = 60_000;
 
 /** The numbers of runs that await approval in all of the user's business units. */
-export const approvalCountsQuery = loadQuery(
+const approvalCountsQuery = loadQuery(
   undefined,
   ["approval-counts"],
   (api, signal) => api.get("/api/v1/approvals", { query: { limit: 1 }, signal }),

@@ -8,6 +8,7 @@ import menuStyles from "@/components/Dialog.module.css";
 import formStyles from "@/components/Form.module.css";
 import { useSettled } from "@/components/useSettled";
 import { branchLabel, COMMANDS } from "@/features/runs/labels";
+import { STATUSES } from "@/features/workspaces/statuses";
 import { count, shortSha, words } from "@/text/format";
 import { findPages } from "./destinations";
 import { unitQuery } from "./UnitGate";
@@ -103,9 +104,9 @@ function useObjects(slug: string, q: string) {
   const more = (cursor: unknown, noun: string, page: string, tab?: string): Target[] =>
     cursor ? [{ label: `All matching ${noun}`, note: "Page", href: unitPath(slug, page, { tab, q }) }] : [];
   const targets: Target[] = [
-    ...(workspaces.data?.items ?? []).map(({ id, name, environment }) => ({
+    ...(workspaces.data?.items ?? []).map(({ id, name, environment, status }) => ({
       label: name,
-      note: `Workspace · ${environment}`,
+      note: `Workspace · ${environment} · ${STATUSES[status.code].label}`,
       href: unitPath(slug, `workspaces/${id}`),
     })),
     ...more(workspaces.data?.next_cursor, "workspaces", "workspaces"),

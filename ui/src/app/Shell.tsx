@@ -12,7 +12,7 @@ import { Menu } from "@/components/Menu";
 import { SignOutDialog } from "@/features/signin/SignOutDialog";
 import { ApprovalsLink } from "./ApprovalsLink";
 import { useParam } from "./location";
-import { NAVIGATION } from "./navigation";
+import { isCurrent, navigationOf, sectionOf } from "./navigation";
 import { Presence } from "./Presence";
 import styles from "./Shell.module.css";
 import { UnitGate, unitQuery, usePreferredUnit } from "./UnitGate";
@@ -74,7 +74,6 @@ export function Shell({ children }: { children: ReactNode }): ReactNode {
 
 function Sidebar({ slug, path }: { slug?: string; path: string }): ReactNode {
   const { me, units } = useUser();
-  const section = path.startsWith("/u/") ? (path.split("/")[3] ?? "") : undefined;
   const unitName = units.find((unit) => unit.slug === slug)?.name ?? slug;
   const userName = me.display_name ?? me.email;
   const link = (label: string, href: string, isCurrent: boolean) => (
@@ -95,26 +94,28 @@ function Sidebar({ slug, path }: { slug?: string; path: string }): ReactNode {
             entries={units.map((unit) => ({
               label: unit.name,
               note: unit.slug,
-              href: unitPath(unit.slug, section),
+              href: unitPath(unit.slug, sectionOf(path)),
             }))}
           />
           <Jump slug={slug} />
         </>
       )}
       <nav aria-label="Main">
-        {slug &&
-          NAVIGATION.map((group, index) => (
-            <ul key={index}>
-              {group.map(({ label, page }) => link(label, unitPath(slug, page), page === section))}
-              {index === 0 && (
-                <li>
-                  <ApprovalsLink isCurrent={path === "/approvals"} />
+        {navigationOf(me.is_superadmin, Boolean(slug)).map((group, index) => (
+          <ul key={index}>
+            {group.map((entry) => {
+              const { label, page } = entry;
+              return page === "/approvals" ? (
+                <li key={page}>
+                  <ApprovalsLink isCurrent={isCurrent(entry, path)} />
                 </li>
-              )}
-            </ul>
-          ))}
+              ) : (
+                link(label, page.startsWith("/") ? page : unitPath(slug ?? "", page), isCurrent(entry, path))
+              );
+            })}
+          </ul>
+        ))}
         <ul>
-          {me.is_superadmin && link("Administration", "/admin", path === "/admin")}
           {link("Manual", "/manual", path.startsWith("/manual"))}
           {link("API reference", "/api-reference", false)}
         </ul>

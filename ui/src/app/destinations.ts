@@ -1,7 +1,7 @@
 // The pages that Ctrl-K finds, with the other words that users search them by.
 
 import type { Schema } from "@/api/types";
-import { NAVIGATION } from "./navigation";
+import { navigationOf } from "./navigation";
 
 type Permission = Schema<"Permission">;
 type Entry = [label: string, page: string, synonyms: string, needs?: Permission];
@@ -13,8 +13,8 @@ const SYNONYMS: Partial<Record<string, string>> = {
   services: "catalog, orders",
   inventory: "assets, unmanaged, coverage",
   modules: "registry",
-  policies: "OPA, Rego",
-  audit: "events, activity",
+  estate: "dependencies, graph, trends",
+  "/approvals": "waiting for me",
 };
 
 const SECTIONS: Record<string, Entry[]> = {
@@ -34,23 +34,23 @@ const SECTIONS: Record<string, Entry[]> = {
     ["Teams", "settings/teams", "groups", "administer_users"],
     ["Grants", "settings/grants", "permissions, access, RBAC", "administer_users"],
     ["API keys", "settings/api-keys", "tokens, CI, trust rules, OIDC", "administer_keys"],
+    ["Audit log", "audit", "events, activity"],
     ["Setup files", "settings/setup", "YAML, managed objects"],
     ["Change freeze", "settings/freeze", "stop applies"],
     ["Tasks", "settings/tasks", "queue, jobs, dead letters", "read_tasks"],
     ["Changelog", "settings/changelog", "release notes"],
   ],
-  Policies: [
-    ["Approval rules", "policies?tab=approval-rules", "approvers, reviewers"],
-    ["Waivers", "policies?tab=waivers", "exceptions"],
-    ["Gates", "policies?tab=gates", "security scan, Checkov, budget, cost limit", "read_integrations"],
+  Rules: [
+    ["Gates", "rules?tab=gates", "security scan, Checkov, budget, cost limit", "read_integrations"],
+    ["Policies", "rules?tab=policies", "OPA, Rego"],
+    ["Approval rules", "rules?tab=approval-rules", "approvers, reviewers, time windows"],
+    ["Auto-apply", "rules?tab=auto-apply", "automatic approval"],
+    ["Drift repair", "rules?tab=repair", "repair rules, remediation"],
+    ["Exceptions", "rules?tab=exceptions", "waivers, baselines, accepted warnings, ignore rules"],
   ],
-  Drift: [
-    ["Repair rules", "drift?tab=repair", "remediation"],
-    ["Scheduled drift checks", "drift?tab=settings", "drift settings", "read_integrations"],
-  ],
+  Drift: [["Scheduled drift checks", "drift?tab=settings", "drift settings", "read_integrations"]],
   Inventory: [
     ["State resources", "inventory?tab=resources", ""],
-    ["Ignore rules", "inventory?tab=rules", ""],
     ["Scheduled inventory scans", "inventory?tab=settings", "inventory settings", "read_integrations"],
   ],
   Repositories: [
@@ -62,7 +62,6 @@ const SECTIONS: Record<string, Entry[]> = {
   Workspaces: [["Import from Git", "workspaces/import", "add workspaces", "administer_workspaces"]],
 };
 
-const APPROVALS: Entry = ["Approvals", "/approvals", "waiting for me"];
 const ACCOUNT: Entry = ["Account", "/account", "profile, password, sessions, Terraform logins, Git accounts"];
 const ADMINISTRATION: Entry[] = [
   ["Business units", "/admin?tab=units", "tenants, organizations"],
@@ -88,9 +87,12 @@ export function findPages(
   can: (needs: Permission) => boolean,
   isSuperadmin: boolean,
 ): Destination[] {
-  const main = NAVIGATION.flat().map(({ label, page }): Entry => [label, page, SYNONYMS[page] ?? ""]);
+  const main = navigationOf(isSuperadmin)
+    .flat()
+    .flatMap((entry) => [entry, ...(entry.peers ?? [])])
+    .map(({ label, page }): Entry => [label, page, SYNONYMS[page] ?? ""]);
   const groups: Record<string, Entry[]> = text
-    ? { Page: [...main, APPROVALS, ACCOUNT], ...SECTIONS, Administration: isSuperadmin ? ADMINISTRATION : [] }
+    ? { Page: [...main, ACCOUNT], ...SECTIONS, Administration: isSuperadmin ? ADMINISTRATION : [] }
     : { Page: main };
   const [byLabel, bySynonym]: [Destination[], Destination[]] = [[], []];
   for (const [note, entries] of Object.entries(groups)) {

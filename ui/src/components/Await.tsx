@@ -4,9 +4,7 @@ import type { ReactNode } from "react";
 import { ApiError, hasStatus } from "@/api/errors";
 import styles from "./Await.module.css";
 import { Button } from "./Button";
-import { Command } from "./Code";
 import { Icon } from "./Icon";
-import { Link } from "./Link";
 import { Message } from "./Message";
 import { Notice } from "./Status";
 
@@ -86,24 +84,14 @@ interface EmptyProps {
   title: string;
   children?: ReactNode;
   action?: ReactNode;
-  /** The `plumb` command that creates the first item. */
-  command?: string;
 }
 
-export function Empty({ title, children, action, command }: EmptyProps): ReactNode {
+export function Empty({ title, children, action }: EmptyProps): ReactNode {
   return (
     <div className={styles.empty}>
       <strong>{title}</strong>
       {children && <p className="muted">{children}</p>}
       {action}
-      {command && (
-        <>
-          <Command text={command} />
-          <p className="muted small">
-            See the manual for <Link href="/manual/reference/cli#install">installing the CLI</Link>.
-          </p>
-        </>
-      )}
     </div>
   );
 }

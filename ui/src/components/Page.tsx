@@ -14,9 +14,19 @@ interface Heading {
 interface PageProps extends Heading {
   /** The pages above this one, as labels and paths. */
   crumbs?: [label: string, href: string][];
+  /** The pages that share this page's navigation entry, including itself. */
+  peers?: [label: string, href: string][];
 }
 
-export function Page({ title, crumbs, status, description, actions, children }: PageProps): ReactNode {
+export function Page({
+  title,
+  crumbs,
+  peers = [[title, ""]],
+  status,
+  description,
+  actions,
+  children,
+}: PageProps): ReactNode {
   useDocumentTitle(title);
   return (
     <div className={styles.page}>
@@ -32,7 +42,17 @@ export function Page({ title, crumbs, status, description, actions, children }: 
             </nav>
           )}
           <div className="row">
-            <h1>{title}</h1>
+            <div className={styles.titles}>
+              {peers.map(([label, href]) =>
+                label === title ? (
+                  <h1 key={href}>{title}</h1>
+                ) : (
+                  <Link key={href} href={href}>
+                    {label}
+                  </Link>
+                ),
+              )}
+            </div>
             {status}
           </div>
           {description && <div className={styles.description}>{description}</div>}
@@ -58,6 +78,20 @@ export function Section({ title, status, description, actions, children }: Headi
         {actions && <div className="row">{actions}</div>}
       </div>
       {children}
+    </section>
+  );
+}
+
+/** One setting of a section, as a row with its value and its button. */
+export function Setting({ title, description, actions, children }: Heading): ReactNode {
+  return (
+    <section className={styles.setting} aria-label={title}>
+      <div>
+        <h3>{title}</h3>
+        {description && <p className="muted small">{description}</p>}
+      </div>
+      <div className="stack tight">{children}</div>
+      <div>{actions}</div>
     </section>
   );
 }

@@ -3,6 +3,7 @@ import type { Pages } from "@/api/queries";
 import { number } from "@/text/format";
 import { Await } from "./Await";
 import { Button } from "./Button";
+import { Icon } from "./Icon";
 import { type ManagedScope, ManagedTag } from "./Managed";
 import styles from "./Table.module.css";
 
@@ -15,6 +16,10 @@ export interface Column<Row> {
   align?: "end";
   /** Hidden on narrow screens. */
   secondary?: boolean;
+  /** Takes the rest of its line in a stacked table. */
+  wide?: boolean;
+  /** Makes the header a button that sorts by this column. */
+  sort?: { order?: "ascending" | "descending"; onSort(): void };
 }
 
 interface TableProps<Row> {
@@ -41,9 +46,10 @@ export function Table<Row>({
 }: TableProps<Row> & { rows: Row[] }): ReactNode {
   if (rows.length === 0 && empty) return empty;
   const shown = columns.filter((column) => column !== false);
-  const attributes = ({ header, align, secondary }: Column<Row>) => ({
+  const attributes = ({ header, align, secondary, wide }: Column<Row>) => ({
     "data-align": header ? align : "end",
     "data-secondary": secondary || undefined,
+    "data-wide": wide || undefined,
   });
   return (
     <Scroller>
@@ -51,8 +57,14 @@ export function Table<Row>({
         <thead>
           <tr>
             {shown.map((column) => (
-              <th key={column.header} scope="col" {...attributes(column)}>
-                {column.header || <span className="visually-hidden">Actions</span>}
+              <th key={column.header} scope="col" aria-sort={column.sort?.order} {...attributes(column)}>
+                {column.sort ? (
+                  <button className={styles.sort} onClick={column.sort.onSort}>
+                    {column.header} <Icon name="down" />
+                  </button>
+                ) : (
+                  column.header || <span className="visually-hidden">Actions</span>
+                )}
               </th>
             ))}
           </tr>

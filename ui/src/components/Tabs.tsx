@@ -6,6 +6,8 @@ import styles from "./Tabs.module.css";
 
 interface TabItem {
   id: string;
+  /** An ID that old links use. */
+  formerId?: string;
   label: string;
   badge?: ReactNode;
   /** Mounted only while the tab is selected. */
@@ -25,7 +27,9 @@ export function Tabs({ label, tabs, initial }: Props): ReactNode {
   const [search, setSearch] = useSearch();
   const shown = tabs.filter((tab) => tab !== false);
   const selected =
-    shown.find(({ id }) => id === search.tab) ?? shown.find(({ id }) => id === initial) ?? shown[0];
+    shown.find(({ id, formerId = id }) => search.tab === id || search.tab === formerId) ??
+    shown.find(({ id }) => id === initial) ??
+    shown[0];
   const choose = (tab: string) =>
     setSearch({ tab }, { clear: tab !== selected?.id, push: tab !== selected?.id });
   return (

@@ -10,7 +10,7 @@ interface Props {
 
 /** Leads to the explanation of what the user can do in a workspace. */
 export function AccessLink({ workspaceId, children = "View your access" }: Props): ReactNode {
-  return <Link href={useUnit().path(`workspaces/${workspaceId}`, { tab: "access" })}>{children}</Link>;
+  return <Link href={useUnit().path(`workspaces/${workspaceId}`, { tab: "rules" })}>{children}</Link>;
 }
 
 /** Takes the place of content that the user cannot read. */

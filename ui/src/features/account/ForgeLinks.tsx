@@ -63,7 +63,11 @@ export function ForgeLinks(): ReactNode {
             label="Git accounts"
             rows={links.filter(isOwn)}
             rowKey={({ id }) => id}
-            empty={<Empty title="No linked accounts" command="plumb forge link HOST LOGIN" />}
+            empty={
+              <Empty title="No linked accounts">
+                Link your Git host account, so that your comments and reviews there count as yours.
+              </Empty>
+            }
             columns={[
               { header: "Host", cell: ({ host }) => host },
               { header: "Login", cell: ({ login }) => login },

@@ -6,10 +6,12 @@ import { Log } from "./Log";
 import { VerifyButton } from "./Verification";
 
 export default function AuditPage(): ReactNode {
-  const canAdminister = useUnit().can("read_audit");
+  const { can, path } = useUnit();
+  const canAdminister = can("read_audit");
   return (
     <Page
       title="Audit log"
+      crumbs={[["Settings", path("settings")]]}
       description={`Who did what in this business unit, newest first.${canAdminister ? "" : " Admins see more details."}`}
       actions={
         canAdminister && (

@@ -1,6 +1,9 @@
 import type { ReactNode } from "react";
 import { useApi } from "@/api/queries";
 import type { Schema } from "@/api/types";
+import { useSearch } from "@/app/location";
+import { usePeers } from "@/app/navigation";
+import { Redirect } from "@/app/Redirect";
 import { useUnit } from "@/app/user";
 import { Await, Empty } from "@/components/Await";
 import { LinkButton } from "@/components/Button";
@@ -13,14 +16,17 @@ import { IntegrationSection } from "@/features/settings/IntegrationSection";
 import { capitalize, count, number } from "@/text/format";
 import { DriftCharts } from "./DriftCharts";
 import { DriftTable } from "./DriftTable";
-import { RepairRules } from "./RepairRules";
 import { useDriftSummary } from "./summary";
 
 export default function DriftPage(): ReactNode {
   const unit = useUnit();
+  const peers = usePeers("drift");
+  const [{ tab }] = useSearch();
+  if (tab === "repair") return <Redirect to={unit.path("rules", { tab })} />;
   return (
     <Page
       title="Drift"
+      peers={peers}
       description="A drift check plans a workspace to find what differs from its configuration. It changes nothing."
       actions={
         unit.can("plan_runs") && (
@@ -34,7 +40,6 @@ export default function DriftPage(): ReactNode {
         label="Drift"
         tabs={[
           { id: "summary", label: "Summary", content: <Summary /> },
-          { id: "repair", label: "Repair rules", content: <RepairRules /> },
           unit.can("read_integrations") && {
             id: "settings",
             label: "Settings",
@@ -61,7 +66,6 @@ function Summary(): ReactNode {
           <Empty
             title="No workspaces to check"
             action={<LinkButton href={unit.path("workspaces")}>Go to workspaces</LinkButton>}
-            command="plumb drift scan"
           >
             Create and apply a workspace, then check it for drift.
           </Empty>

@@ -20,7 +20,7 @@ interface Props {
 }
 
 /** Starts a repair. Without applied code, or if nothing was changed outside Plumbline, it starts a normal apply. */
-export function RevertButton({ workspace, report: { repair, counts } }: Props): ReactNode {
+export function RepairButton({ workspace, report: { repair, counts } }: Props): ReactNode {
   const [api, unit, goTo] = [useApi(), useUnit(), useGoTo()];
   const code = counts.modified + counts.deleted > 0 && (repair.commit_sha ?? repair.upload_sha256);
 
@@ -30,16 +30,16 @@ export function RevertButton({ workspace, report: { repair, counts } }: Props): 
   }
 
   return (
-    <DialogButton label="Revert drift">
+    <DialogButton label="Repair">
       {(close) =>
         code ? (
-          <FormDialog title="Revert drift" submit="Start repair" onSubmit={start} onClose={close}>
+          <FormDialog title="Repair drift" submit="Start repair" onSubmit={start} onClose={close}>
             <p>
               The run plans the last applied {repair.commit_sha ? "commit" : "upload of uncommitted code"},{" "}
               <code>{shortSha(code)}</code>, and then waits for approval. Newer commits are not applied.
             </p>
             {repair.warning && (
-              <Notice tone="warning" title="The plan may revert more than drift">
+              <Notice tone="warning" title="The plan may change more than drift">
                 {sentence(repair.warning)}
               </Notice>
             )}
@@ -90,7 +90,7 @@ export function RepairStatus({ workspace, report }: Props): ReactNode {
       )}
       {rules.length > 0 && (
         <p className="muted">
-          Repair rules: <Link href={unit.path("drift", { tab: "repair" })}>{rules.join(", ")}</Link>
+          Repair rules: <Link href={unit.path("rules", { tab: "repair" })}>{rules.join(", ")}</Link>
         </p>
       )}
     </>

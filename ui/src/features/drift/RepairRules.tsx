@@ -10,15 +10,13 @@ import { SelectorFields } from "@/features/access/SelectorFields";
 import { readSelector } from "@/features/access/selectors";
 import { SelectorSummary } from "@/features/access/SelectorSummary";
 
-const EXAMPLE = "plumb drift rule create tags --environment dev --type 'aws_*' --attribute tags";
-
 export function RepairRules(): ReactNode {
   const api = useApi();
   const canEdit = useUnit().can("administer_gates");
   return (
     <Section
       title="Repair rules"
-      description="Drift in these attributes is reverted without approval, if the plan does nothing else. Helm workspaces are never repaired automatically."
+      description="Drift in these attributes is repaired without approval, if the plan does nothing else. Helm workspaces are never repaired automatically."
       actions={
         canEdit && (
           <DialogButton variant="primary" icon="plus" label="New rule">
@@ -33,11 +31,7 @@ export function RepairRules(): ReactNode {
         query={usePages("/api/v1/drift-repair-rules", {})}
         rowKey={({ id }) => id}
         managed={{ section: "drift_repair_rules" }}
-        empty={
-          <Empty title="No repair rules" command={canEdit ? EXAMPLE : undefined}>
-            Every repair waits for approval.
-          </Empty>
-        }
+        empty={<Empty title="No repair rules">Every repair waits for approval.</Empty>}
         columns={[
           { header: "Rule", cell: ({ name }) => <strong className="prose">{name}</strong> },
           { header: "Workspaces", cell: ({ selector }) => <SelectorSummary selector={selector} /> },

@@ -9,12 +9,11 @@ import { Link } from "@/components/Link";
 import { Facts } from "@/components/Page";
 import { Notice } from "@/components/Status";
 import { UNCOMMITTED } from "@/features/runs/labels";
-import { commandName } from "@/features/workspace-details/commandName";
 import { count, number, shortSha } from "@/text/format";
 import { Additions } from "./Additions";
 import { COUNTED_KINDS, DriftResult } from "./DriftResult";
 import { Findings } from "./Findings";
-import { RepairStatus, RevertButton } from "./Repair";
+import { RepairStatus, RepairButton } from "./Repair";
 import { isRepairing } from "./repairs";
 
 /** A workspace's latest drift report. */
@@ -44,7 +43,7 @@ export function WorkspaceDrift({ workspace }: { workspace: Schema<"Workspace"> }
               <DriftResult drift={report} />
             </div>
             <div className="row">
-              {isRevertible(report) && may("apply") && <RevertButton workspace={workspace} report={report} />}
+              {isRepairable(report) && may("apply") && <RepairButton workspace={workspace} report={report} />}
               {may("plan") && (
                 <ActionButton
                   label="Check now"
@@ -56,7 +55,7 @@ export function WorkspaceDrift({ workspace }: { workspace: Schema<"Workspace"> }
           </div>
           <RepairStatus workspace={workspace} report={report} />
           {report.drift_status === "unknown" ? (
-            <Empty title="No drift report yet" command={`plumb drift scan ${commandName(workspace)}`}>
+            <Empty title="No drift report yet">
               A drift check plans this workspace to find what differs from its configuration. It changes
               nothing.
             </Empty>
@@ -71,7 +70,7 @@ export function WorkspaceDrift({ workspace }: { workspace: Schema<"Workspace"> }
 }
 
 /** An apply removes no unmanaged addition, and only one repair runs at a time. */
-function isRevertible(report: Schema<"DriftReport">): boolean {
+function isRepairable(report: Schema<"DriftReport">): boolean {
   return !isRepairing(report) && COUNTED_KINDS.some((kind) => report.counts[kind] > 0);
 }
 
@@ -111,10 +110,10 @@ function Report({
               : hasAccount(workspace) &&
                 "Unknown: the inventory does not cover its account and regions completely.",
           ],
-          ["To revert", isRevertible(report) && "Start a run with Revert drift, and approve its plan."],
+          ["To repair", isRepairable(report) && "Choose Repair, and approve the plan."],
           [
             "To accept",
-            isRevertible(report) && "Change the configuration to match, then commit and apply it.",
+            isRepairable(report) && "Change the configuration to match, then commit and apply it.",
           ],
         ]}
       />

@@ -6,35 +6,42 @@ import { useUnit } from "@/app/user";
 import { Await, Empty } from "@/components/Await";
 import { type Box, Diagram, Label } from "@/components/Diagram";
 import { ClearFilters, SelectFilter } from "@/components/Filters";
-import { type IconName, IconShape } from "@/components/Icon";
+import { IconShape } from "@/components/Icon";
 import { Link } from "@/components/Link";
 import { Notice } from "@/components/Status";
 import { Table } from "@/components/Table";
 import { None } from "@/components/Time";
-import { HEALTH, HealthStatus, lookOfReason } from "@/features/workspaces/HealthStatus";
+import { StatusLink } from "@/features/remedies/Remedy";
+import { STATUS_OPTIONS, type StatusCode, STATUSES } from "@/features/workspaces/statuses";
 import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
 import { WorkspaceFilter } from "@/features/workspaces/WorkspacePicker";
+import { WorkspaceStatus } from "@/features/workspaces/WorkspaceStatus";
 import { count, number } from "@/text/format";
 
 type Graph = Schema<"EstateGraph">;
 type Node = Schema<"EstateNode">;
-type Status = Node["health"]["status"];
 
 const POLL_MS = 60_000;
 /** The characters that fit into a node's lines. */
 const NAME_LENGTH = 26;
 const STATUS_LENGTH = 27;
-const ICONS: Record<Status, IconName> = { attention: "warning", not_checked: "dash", ok: "check" };
 
 export default function DependenciesTab(): ReactNode {
-  const [{ workspace, environment, health, view }] = useSearch();
+  const [{ workspace, environment, status, health, view }] = useSearch();
   const query = useRead(
     "/api/v1/estate/graph",
-    { query: { workspace_id: workspace, environment, health: health as Status | undefined } },
+    {
+      query: {
+        workspace_id: workspace,
+        environment,
+        status: status as StatusCode | undefined,
+        health: health as Node["health"]["status"] | undefined,
+      },
+    },
     { poll: POLL_MS },
   );
   const environments = useRead("/api/v1/workspaces/facets", {}).data?.environments ?? [];
-  const isFiltered = Boolean(workspace ?? environment ?? health);
+  const isFiltered = Boolean(workspace ?? environment ?? status ?? health);
   const View = view === "table" ? DependencyTable : WorkspaceDiagram;
   return (
     <>
@@ -45,11 +52,7 @@ export default function DependenciesTab(): ReactNode {
           label="Environment"
           options={environments.map(({ value }) => value)}
         />
-        <SelectFilter
-          name="health"
-          label="Health"
-          options={Object.entries(HEALTH).map(([status, [label]]) => [status, label] as const)}
-        />
+        <SelectFilter name="status" label="Status" options={STATUS_OPTIONS} />
         <SelectFilter name="view" label="View" any="Diagram" options={[["table", "Table"]]} />
         {isFiltered && <ClearFilters keep={["tab", "view"]} />}
       </div>
@@ -62,7 +65,7 @@ export default function DependenciesTab(): ReactNode {
             </>
           ) : (
             <Empty title={isFiltered ? "No workspace matches these filters" : "No workspaces yet"}>
-              The graph shows the health of each workspace, and the workspaces that it depends on.
+              The graph shows the status of each workspace, and the workspaces that it depends on.
             </Empty>
           )
         }
@@ -126,21 +129,20 @@ function WorkspaceDiagram({ graph: { nodes, edges } }: { graph: Graph }): ReactN
   );
 }
 
-function boxOf({ name, environment, health, omitted_edges: omitted }: Node, href: string): Box {
-  const [reason] = health.reasons;
-  const [status, tone] = reason ? lookOfReason(reason) : HEALTH[health.status];
+function boxOf({ name, environment, status: { code }, omitted_edges: omitted }: Node, href: string): Box {
+  const { label: status, tone, icon } = STATUSES[code];
   const more = omitted > 0 ? ` +${number(omitted)}` : "";
   const notShown = omitted > 0 ? `, ${count(omitted, "dependency", "dependencies")} not shown` : "";
   return {
     title: `${name} (${environment}): ${status}${notShown}`,
     href,
     tone,
-    isHollow: health.status === "not_checked",
+    isHollow: code === "unknown",
     content: (
       <>
         <Label kind="name" line={1} length={NAME_LENGTH - more.length} text={name} />
         {more && <Label kind="note" line={1} x="end" text={more} />}
-        <IconShape name={ICONS[health.status]} x={9} y={25} />
+        <IconShape name={icon} x={9} y={25} />
         <Label kind="status" line={2} x={27} text={status} />
         <Label kind="note" line={2} x="end" length={STATUS_LENGTH - status.length} text={environment} />
       </>
@@ -150,6 +152,7 @@ function boxOf({ name, environment, health, omitted_edges: omitted }: Node, href
 
 function DependencyTable({ graph: { nodes, edges } }: { graph: Graph }): ReactNode {
   const focusLink = useFocusLink();
+  const { path } = useUnit();
   const byId = new Map(nodes.map((node) => [node.id, node]));
   function related({ id }: Node, own: "from" | "to", other: "from" | "to"): ReactNode {
     const found = edges.filter((edge) => edge[own] === id);
@@ -179,7 +182,15 @@ function DependencyTable({ graph: { nodes, edges } }: { graph: Graph }): ReactNo
             </>
           ),
         },
-        { header: "Health", cell: ({ health }) => <HealthStatus health={health} /> },
+        {
+          header: "Status",
+          cell: ({ id, status }) => (
+            <>
+              <WorkspaceStatus status={status} />
+              <StatusLink {...{ id, status, path }} />
+            </>
+          ),
+        },
         { header: "Depends on", cell: (node) => related(node, "from", "to") },
         { header: "Needed by", secondary: true, cell: (node) => related(node, "to", "from") },
         {

@@ -1,4 +1,5 @@
 import { lazy, type ReactNode } from "react";
+import { usePeers } from "@/app/navigation";
 import { Page } from "@/components/Page";
 import { Tabs } from "@/components/Tabs";
 
@@ -7,7 +8,7 @@ const TrendsTab = lazy(() => import("./TrendsTab"));
 
 export default function EstatePage(): ReactNode {
   return (
-    <Page title="Estate">
+    <Page title="Estate" peers={usePeers("estate")}>
       <Tabs
         label="Estate"
         tabs={[

@@ -1,8 +1,6 @@
-import { useQuery } from "@tanstack/react-query";
 import type { ReactNode } from "react";
-import { usePages } from "@/api/queries";
+import { POLL_LIST_MS, usePages, useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
-import { approvalCountsQuery } from "@/app/ApprovalsLink";
 import { useSearch } from "@/app/location";
 import { unitPath, useUser } from "@/app/user";
 import { Empty } from "@/components/Await";
@@ -62,7 +60,11 @@ export default function ApprovalsPage(): ReactNode {
   const { me, units } = useUser();
   const [{ show, unit }] = useSearch();
   const showsAll = show === "all";
-  const counts = useQuery(approvalCountsQuery).data;
+  const counts = useRead(
+    "/api/v1/approvals",
+    { query: { business_unit: unit, limit: 1 } },
+    { poll: POLL_LIST_MS },
+  ).data;
   const query = usePages("/api/v1/approvals", {
     query: { business_unit: unit, for_me: showsAll ? undefined : true },
   });
@@ -71,7 +73,7 @@ export default function ApprovalsPage(): ReactNode {
       title="Approvals"
       description={
         counts &&
-        `${count(counts.total, "run")} awaiting approval, ${number(counts.for_me)} for you${unit ? ", in all business units" : ""}`
+        `${count(counts.total, "run")} awaiting approval, ${number(counts.for_me)} for you${!unit && units.length > 1 ? ", in all business units" : ""}`
       }
     >
       <div className="row">

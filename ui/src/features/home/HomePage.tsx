@@ -6,7 +6,6 @@ import { Await } from "@/components/Await";
 import { PlumbBob } from "@/components/Icon";
 import { Link } from "@/components/Link";
 import { Page, Section } from "@/components/Page";
-import { Notice } from "@/components/Status";
 import { Table } from "@/components/Table";
 import { POLL_BUSY_MS } from "@/features/runs/activity";
 import { RUN_COLUMNS } from "@/features/runs/RunsTable";
@@ -38,7 +37,7 @@ export default function HomePage(): ReactNode {
       <Await query={query}>
         {(overview) => (
           <div className="stack loose">
-            {overview.applied && <Health overview={overview} />}
+            {overview.applied && <AllClear overview={overview} />}
             <Attention overview={overview} />
             {!overview.applied && <Checklist overview={overview} />}
             {overview.applied && <RemainingSteps overview={overview} />}
@@ -50,31 +49,17 @@ export default function HomePage(): ReactNode {
   );
 }
 
-function Health({ overview }: { overview: Schema<"Overview"> }): ReactNode {
-  const { path } = useUnit();
-  const { health, awaiting_approval: awaiting, halted_rollouts: halted, instances } = overview;
-  if (health.status === "not_checked") {
-    return (
-      <Notice
-        tone="neutral"
-        icon="dash"
-        actions={
-          health.not_checked > 0 && <Link href={path("drift", { status: "unknown" })}>View drift checks</Link>
-        }
-      >
-        {health.summary}
-      </Notice>
-    );
-  }
-  if (health.status !== "ok" || awaiting.total + halted.length + instances.length > 0) return null;
+function AllClear({ overview }: { overview: Schema<"Overview"> }): ReactNode {
+  const { statuses, awaiting_approval: awaiting, halted_rollouts, instances, ending_exceptions } = overview;
+  const isInSync = statuses.length === 1 && statuses[0]?.code === "in_sync";
+  if (!isInSync || awaiting.total + [...halted_rollouts, ...instances, ...ending_exceptions].length > 0)
+    return null;
   return (
     <div className={styles.allClear}>
       <PlumbBob size={32} />
       <div className="stack tight">
         <h2>Nothing needs attention</h2>
-        <p className="muted">
-          No run awaits approval, and every workspace matched its code in a recent drift check or apply.
-        </p>
+        <p className="muted">No run awaits approval, and every workspace is in sync.</p>
       </div>
     </div>
   );

@@ -12,7 +12,7 @@ import styles from "./Inventory.module.css";
 
 type Match = Schema<"IgnoreMatch">;
 
-export const MATCHES: Record<Match, { label: string; example: string }> = {
+const MATCHES: Record<Match, { label: string; example: string }> = {
   arn_glob: { label: "ARN or resource ID", example: "arn:aws:s3:::scratch-*" },
   asset_type: { label: "Asset type", example: "ec2:snapshot" },
   tag: { label: "Tag", example: "team=sandbox" },

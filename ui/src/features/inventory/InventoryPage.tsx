@@ -1,15 +1,18 @@
 import type { ReactNode } from "react";
 import { POLL_ACTIVE_MS, POLL_LIST_MS, useLoad } from "@/api/queries";
 import type { Schema } from "@/api/types";
+import { useSearch } from "@/app/location";
+import { usePeers } from "@/app/navigation";
+import { Redirect } from "@/app/Redirect";
 import { useUnit } from "@/app/user";
 import { Await } from "@/components/Await";
+import { LinkButton } from "@/components/Button";
 import { Page } from "@/components/Page";
 import { Status } from "@/components/Status";
 import { Tabs } from "@/components/Tabs";
 import { IntegrationSection } from "@/features/settings/IntegrationSection";
 import { Assets } from "./Assets";
 import { Coverage } from "./Coverage";
-import { IgnoreRules } from "./IgnoreRules";
 import { ResourceSearch } from "./ResourceSearch";
 import { ScanButton, Scans } from "./Scans";
 
@@ -29,12 +32,17 @@ export default function InventoryPage(): ReactNode {
     }),
     { poll: (inventory) => (activityOf(inventory) ? POLL_ACTIVE_MS : POLL_LIST_MS) },
   );
+  const peers = usePeers("inventory");
+  const [{ tab }] = useSearch();
+  const ignoreRules = unit.path("rules", { tab: "exceptions", kind: "ignore_rule" });
+  if (tab === "rules") return <Redirect to={ignoreRules} />;
   const activity = activityOf(query.data);
   const failed = query.data?.scopes.filter((scope) => scope.stale_reason).length;
   const loaded = (view: (inventory: Inventory) => ReactNode) => <Await query={query}>{view}</Await>;
   return (
     <Page
       title="Inventory"
+      peers={peers}
       description="What exists in your cloud accounts, and how much of it the workspaces manage."
       status={
         <span role="status">
@@ -45,7 +53,12 @@ export default function InventoryPage(): ReactNode {
           )}
         </span>
       }
-      actions={unit.can("plan_runs") && <ScanButton />}
+      actions={
+        <>
+          <LinkButton href={ignoreRules}>Ignore rules</LinkButton>
+          {unit.can("plan_runs") && <ScanButton />}
+        </>
+      }
     >
       <Tabs
         label="Inventory"
@@ -57,7 +70,6 @@ export default function InventoryPage(): ReactNode {
           },
           { id: "assets", label: "Assets", content: loaded(({ summary }) => <Assets summary={summary} />) },
           { id: "resources", label: "State resources", content: <ResourceSearch /> },
-          { id: "rules", label: "Ignore rules", content: <IgnoreRules /> },
           {
             id: "scans",
             label: "Scans",

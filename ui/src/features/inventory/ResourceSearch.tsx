@@ -50,7 +50,7 @@ export function ResourceSearch(): ReactNode {
           Object.values(filter).some(Boolean) ? (
             <Empty title="No matching resources" />
           ) : (
-            <Empty title="No resources in any state" command="plumb run apply WORKSPACE">
+            <Empty title="No resources in any state">
               The resources of every workspace’s latest state appear here within a minute of an apply.
             </Empty>
           )

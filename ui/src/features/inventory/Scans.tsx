@@ -106,7 +106,6 @@ export function NothingScanned(): ReactNode {
   return (
     <Empty
       title="No cloud account has been scanned"
-      command="plumb inventory scan"
       action={
         unit.can("administer_cloud_accounts") && (
           <LinkButton href={unit.path("settings/accounts")}>Go to cloud accounts</LinkButton>

@@ -1,5 +1,6 @@
 import type { ReactNode } from "react";
 import { POLL_ACTIVE_MS, POLL_LIST_MS, useApi, usePages } from "@/api/queries";
+import { usePeers } from "@/app/navigation";
 import { useUnit } from "@/app/user";
 import { Empty } from "@/components/Await";
 import { LinkButton } from "@/components/Button";
@@ -19,6 +20,7 @@ export default function ModulesPage(): ReactNode {
   return (
     <Page
       title="Modules"
+      peers={usePeers("modules")}
       description="Terraform modules that this business unit publishes from Git tags."
       actions={
         <>
@@ -43,13 +45,12 @@ function Registry(): ReactNode {
     {},
     { poll: (all) => (all?.some(({ syncing }) => syncing) ? POLL_ACTIVE_MS : POLL_LIST_MS) },
   );
-  const command = unit.can("administer_workspaces") ? "plumb module add NAME/PROVIDER URL" : undefined;
   return (
     <PagedTable
       label="Modules"
       query={modules}
       rowKey={({ id }) => id}
-      empty={<Empty title="No modules" command={command} />}
+      empty={<Empty title="No modules">Publish a Terraform module from its Git repository.</Empty>}
       columns={[
         {
           header: "Module",

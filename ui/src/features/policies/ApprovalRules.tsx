@@ -37,14 +37,7 @@ export function ApprovalRules(): ReactNode {
         rowKey={({ id }) => id}
         managed={{ section: "approval_rules" }}
         empty={
-          <Empty
-            title="No approval rules"
-            command={
-              canEdit ? "plumb approval-rule create two-for-destroy --risk destroy --approvers 2" : undefined
-            }
-          >
-            Operators can approve any run alone, including their own.
-          </Empty>
+          <Empty title="No approval rules">Operators can approve any run alone, including their own.</Empty>
         }
         columns={[
           { header: "Rule", cell: (rule) => <Sentences rule={rule} /> },

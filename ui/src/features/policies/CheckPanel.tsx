@@ -96,9 +96,7 @@ function RunChooser({
         query={runs}
         rowKey={({ id }) => id}
         empty={
-          <Empty title="No runs" command="plumb run plan WORKSPACE">
-            A dry run evaluates the policy against the plan of an earlier run.
-          </Empty>
+          <Empty title="No runs">A dry run evaluates the policy against the plan of an earlier run.</Empty>
         }
         columns={[
           { header: "Workspace", cell: (run) => run.workspace_name },

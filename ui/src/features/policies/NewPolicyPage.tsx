@@ -7,7 +7,7 @@ import { PolicyEditor } from "./PolicyEditor";
 export default function NewPolicyPage(): ReactNode {
   const unit = useUnit();
   return (
-    <Page title="New policy" crumbs={[["Policies", unit.path("policies")]]}>
+    <Page title="New policy" crumbs={[["Policies", unit.path("rules", { tab: "policies" })]]}>
       {unit.can("administer_gates") ? (
         <PolicyEditor />
       ) : (

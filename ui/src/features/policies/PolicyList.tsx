@@ -38,11 +38,7 @@ export function PolicyList(): ReactNode {
           query={policies}
           rowKey={({ id }) => id}
           managed={{ section: "policies" }}
-          empty={
-            <Empty title="No policies" command={canEdit ? "plumb policy save NAME policy.rego" : undefined}>
-              A policy can block a plan, or warn its reviewers.
-            </Empty>
-          }
+          empty={<Empty title="No policies">A policy can block a plan, or warn its reviewers.</Empty>}
           columns={[
             {
               header: "Name",

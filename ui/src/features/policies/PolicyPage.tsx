@@ -31,7 +31,7 @@ export default function PolicyPage(): ReactNode {
   return (
     <Page
       title={policy?.name ?? (isDeleted ? "Deleted policy" : "Policy")}
-      crumbs={[["Policies", unit.path("policies")]]}
+      crumbs={[["Policies", unit.path("rules", { tab: "policies" })]]}
       status={
         policy && (
           <>

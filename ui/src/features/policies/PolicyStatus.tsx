@@ -54,7 +54,7 @@ export function GateNotice(): ReactNode {
       tone={gate.is_evaluated ? "info" : "warning"}
       actions={
         unit.can("read_integrations") && (
-          <LinkButton small href={unit.path("policies", { tab: "gates" })}>
+          <LinkButton small href={unit.path("rules", { tab: "gates" })}>
             Gate settings
           </LinkButton>
         )

@@ -46,7 +46,7 @@ export function PoolsPage(): ReactNode {
       <Await query={query}>
         {(pools) =>
           pools.length === 0 ? (
-            <Empty title="No agent pools" command="plumb pool create datacenter" />
+            <Empty title="No agent pools">A pool executes runs on your own machines.</Empty>
           ) : (
             pools.map((pool) => <Pool key={pool.id} pool={pool} isAdmin={isAdmin} />)
           )

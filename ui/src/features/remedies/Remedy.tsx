@@ -3,11 +3,12 @@ import { type ReactNode, useState } from "react";
 import { useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useAccess } from "@/app/access";
-import { useUnit } from "@/app/user";
+import { type Unit, useUnit } from "@/app/user";
 import { LinkButton } from "@/components/Button";
 import { Message } from "@/components/Message";
 import { Status } from "@/components/Status";
 import { ResumeButton } from "@/features/drift/ResumeButton";
+import { StartRunButton } from "@/features/runs/StartRunButton";
 import { AdoptStateButton } from "@/features/state/AdoptStateButton";
 import { AcceptBackendButton } from "@/features/state/KeptBackend";
 import { ConfirmEnvironmentButton } from "@/features/workspaces/ConfirmEnvironmentButton";
@@ -15,13 +16,47 @@ import { SelectorChanges } from "@/features/workspaces/SelectorChanges";
 import { UnblockButton } from "@/features/workspaces/UnblockDialog";
 import { UnlockButton } from "@/features/workspaces/UnlockButton";
 import { sentence } from "@/text/format";
-import { type ButtonName, buttonOf, isAvailable, type Problem, remedyText } from "./rules";
+import { type ButtonName, buttonOf, isAvailable, linkOf, type Problem, remedyText, startOf } from "./rules";
 
 type Props = { workspace: Schema<"Workspace"> };
 type Run = { id: string; workspace_id: string };
+type Condition = Schema<"WorkspaceCondition">;
+
+/** The action of a workspace's status, or of another of its conditions. */
+export function StatusAction({
+  workspace,
+  status = workspace.status,
+}: Props & { status?: Condition }): ReactNode {
+  const { path } = useUnit();
+  const start = startOf(status);
+  if (start) return <StartRunButton small workspace={workspace} {...start} />;
+  if (buttonOf(status) && !linkOf(workspace.id, status))
+    return <RemedyButton problem={status} workspace={workspace} />;
+  return <StatusLink id={workspace.id} {...{ status, path }} />;
+}
+
+/** Only an action that leads to a page, for lists that lack what a dialog needs. */
+export function StatusLink({
+  id,
+  status,
+  path,
+}: {
+  id: string;
+  status: Condition;
+  path: Unit["path"];
+}): ReactNode {
+  const link = linkOf(id, status);
+  return (
+    link && (
+      <LinkButton small href={path(link.page, { tab: link.tab })}>
+        {link.label}
+      </LinkButton>
+    )
+  );
+}
 
 /** The button that resolves a workspace's problem, if the console has one and the user may use it. */
-export function RemedyButton({ problem, workspace }: Props & { problem: Problem }): ReactNode {
+function RemedyButton({ problem, workspace }: Props & { problem: Problem }): ReactNode {
   const name = buttonOf(problem);
   const Button = name && BUTTONS[name];
   return Button && <Button workspace={workspace} />;
@@ -85,7 +120,7 @@ function OpenPolicies(): ReactNode {
   const { can, path } = useUnit();
   return (
     can("administer_gates") && (
-      <LinkButton small href={path("policies")}>
+      <LinkButton small href={path("rules", { tab: "policies" })}>
         Open policies
       </LinkButton>
     )

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Schema } from "@/api/types";
-import { buttonOf, instanceRemedyOf, isAvailable, type Problem, remedyText } from "./rules";
+import { buttonOf, instanceRemedyOf, isAvailable, linkOf, type Problem, remedyText, startOf } from "./rules";
 
 test("a known action has a button, beside which its remedy has no command", () => {
   const problem: Problem = {
@@ -22,6 +22,16 @@ test("the server's command stays where the console has no action", () => {
   expect(isAvailable("accept_backend", workspace, "other")).toBe(false);
   expect(isAvailable("confirm_environment", workspace)).toBe(false);
   expect(isAvailable("confirm_environment", { ...workspace, environment_confirmable: true })).toBe(true);
+});
+
+test("the action of a status opens a page or starts a run", () => {
+  const status = { code: "failed", reason: "", run_id: "r", action: { kind: "show_run" } } as const;
+  expect(linkOf("w", status)).toEqual({ label: "Read the error", page: "runs/r" });
+  expect(linkOf("w", { ...status, code: "waiting" })?.label).toBe("Open the run");
+  expect(linkOf("w", { ...status, action: { kind: "show_quarantine" } })?.tab).toBe("state");
+  expect(linkOf("w", { ...status, action: { kind: "unblock" } })).toBeUndefined();
+  expect(startOf({ action: { kind: "start_run", command: "plan" } })?.label).toBe("Check");
+  expect(startOf(status)).toBeUndefined();
 });
 
 test("an instance offers only the allowed actions that resolve its problem", () => {

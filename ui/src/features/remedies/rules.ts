@@ -2,7 +2,7 @@
 
 import type { Schema } from "@/api/types";
 
-/** A health reason, a notice of a run, an objection to its apply, or a problem of an instance. */
+/** A workspace's status, a notice of a run, an objection to its apply, or a problem of an instance. */
 export interface Problem {
   action?: Schema<"RemedyAction"> | null;
   advice?: string | null;
@@ -32,6 +32,35 @@ export function buttonOf({ action }: Problem): ButtonName | undefined {
   if (action?.kind === "set_variable" && action.variable.installed) return undefined;
   const buttons: Partial<Record<string, ButtonName>> = BUTTONS;
   return action ? buttons[action.kind] : undefined;
+}
+
+interface PageLink {
+  label: string;
+  page: string;
+  tab?: string;
+}
+
+/** The page that the action of a workspace's status leads to. Undefined if the action needs a dialog. */
+export function linkOf(
+  id: string,
+  { code, action, run_id }: Schema<"WorkspaceCondition">,
+): PageLink | undefined {
+  const [run, workspace] = [`runs/${run_id}`, `workspaces/${id}`];
+  const links: Partial<Record<Schema<"RemedyAction">["kind"], PageLink>> = {
+    review_run: { label: "Review", page: run },
+    show_run: { label: code === "failed" ? "Read the error" : "Open the run", page: run },
+    show_drift: { label: "Open the report", page: workspace, tab: "drift" },
+    show_quarantine: { label: "Resolve", page: workspace, tab: "state" },
+  };
+  return action ? links[action.kind] : undefined;
+}
+
+/** The run that the action of a workspace's status starts. */
+export function startOf({ action }: Problem): { label: string; command: "apply" | "plan" } | undefined {
+  if (action?.kind !== "start_run") return undefined;
+  return action.command === "apply"
+    ? { label: "Apply", command: "apply" }
+    : { label: "Check", command: "plan" };
 }
 
 type Facts = Pick<Schema<"Workspace">, "environment_confirmable" | "external_state">;

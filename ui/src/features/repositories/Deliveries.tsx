@@ -38,9 +38,9 @@ export function Deliveries(): ReactNode {
         query={query}
         rowKey={(delivery) => delivery.id}
         empty={
-          <Empty title="No webhook deliveries" command="plumb repo deliveries">
-            If you expected one, check the Git provider’s delivery log, the webhook’s URL and its secret.
-            Polling finds changes without a delivery.
+          <Empty title="No webhook deliveries">
+            If you expected one, check the Git host’s delivery log, the webhook’s URL and its secret. Polling
+            finds changes without a delivery.
           </Empty>
         }
         columns={[

@@ -10,7 +10,6 @@ import { Section } from "@/components/Page";
 import { Status, Tag } from "@/components/Status";
 import { LongTable } from "@/components/Table";
 import { TOOLS } from "@/features/workspaces/WorkspaceFields";
-import { shellWord } from "@/text/format";
 import { DirectoryRuleDialog } from "./DirectoryRuleDialog";
 
 type Rule = Schema<"DirectoryRule">;
@@ -74,10 +73,7 @@ function Rules({ id, name }: { id: string; name: string }): ReactNode {
             rowKey={(rule) => rule.id}
             managed={{ section: "repositories.directory_rules" }}
             empty={
-              <Empty
-                title="No directory rules"
-                command={`plumb repo rule set prod --environment prod --repo ${shellWord(name)}`}
-              />
+              <Empty title="No directory rules">A rule sets how new directories become workspaces.</Empty>
             }
             columns={[
               { header: "Pattern", cell: (rule) => <code>{rule.pattern}</code> },

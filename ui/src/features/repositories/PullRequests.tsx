@@ -46,7 +46,7 @@ export function PullRequests(): ReactNode {
           (repository ?? status) ? (
             <Empty title="No matching pull requests" />
           ) : (
-            <Empty title="No pull requests" command="plumb repo connect https://github.com/acme/infra.git">
+            <Empty title="No pull requests">
               Open a pull request in a connected repository, and Plumbline plans the workspaces that it
               affects.
             </Empty>

@@ -1,4 +1,5 @@
 import type { ReactNode } from "react";
+import { usePeers } from "@/app/navigation";
 import { useUnit } from "@/app/user";
 import { DialogButton } from "@/components/Dialog";
 import { Page } from "@/components/Page";
@@ -15,6 +16,7 @@ export default function RepositoriesPage(): ReactNode {
   return (
     <Page
       title="Repositories"
+      peers={usePeers("repositories")}
       description="In a connected repository, pull requests are planned and pushes start runs."
       actions={
         unit.can("administer_workspaces") && (

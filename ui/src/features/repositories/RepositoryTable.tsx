@@ -21,7 +21,7 @@ export function RepositoryTable(): ReactNode {
       rowKey={(repository) => repository.id}
       managed={{ section: "repositories" }}
       empty={
-        <Empty title="No repositories" command="plumb repo connect https://github.com/acme/infra.git">
+        <Empty title="No repositories">
           The repositories of your workspaces appear here. An admin connects them to Plumbline.
         </Empty>
       }
@@ -37,7 +37,7 @@ export function RepositoryTable(): ReactNode {
         },
         { header: "Status", cell: (repository) => <SyncStatus repository={repository} /> },
         {
-          header: "Git provider",
+          header: "Git host",
           secondary: true,
           cell: (repository) => (isConnected(repository) ? <Forge repository={repository} /> : <None />),
         },
@@ -119,7 +119,7 @@ function SyncDialog({ repository, onClose }: { repository: Repository; onClose()
     >
       <p>
         Reads the branches and pull requests without waiting for the next poll, and starts a run in each
-        opted-in workspace whose code has changed.
+        workspace that runs from Git and whose code has changed.
       </p>
     </FormDialog>
   );

@@ -157,11 +157,6 @@ function NoEstimate({ run }: { run: Run }): ReactNode {
                 <LinkButton href={unit.path("settings/integrations")}>Set up Infracost</LinkButton>
               )
             }
-            command={
-              unit.can("administer_integrations")
-                ? "plumb integration set infracost --secret api_key"
-                : undefined
-            }
           >
             No source of prices was configured. An admin can add an Infracost API key or a price catalog.
           </Empty>

@@ -5,7 +5,7 @@ import { Status, type Tone } from "@/components/Status";
 import { isSavedPlan, waitsToApply } from "./labels";
 
 type Run = Pick<Schema<"Run">, "status" | "status_reason"> &
-  Partial<Pick<Schema<"Run">, "command" | "has_changes" | "waiting">>;
+  Partial<Pick<Schema<"Run">, "command" | "has_changes" | "waiting" | "doubt_codes" | "caveat_codes">>;
 type Look = [label: string, tone: Tone, icon?: IconName];
 
 export const STATUSES: Record<Schema<"RunStatus">, Look> = {
@@ -21,7 +21,7 @@ export const STATUSES: Record<Schema<"RunStatus">, Look> = {
 };
 
 /** The reasons that say more than their status. */
-export const REASONS: Partial<Record<Schema<"EndReason">, Look>> = {
+const REASONS: Partial<Record<Schema<"EndReason">, Look>> = {
   rejected: ["Rejected", "neutral", "cross"],
   expired: ["Expired", "neutral", "dash"],
   superseded: ["Superseded", "neutral", "dash"],
@@ -32,12 +32,21 @@ export const REASONS: Partial<Record<Schema<"EndReason">, Look>> = {
   timed_out: ["Timed out", "danger"],
 };
 
-function lookOf({ command, status, status_reason: reason, has_changes, waiting }: Run): Look {
+function lookOf({
+  command,
+  status,
+  status_reason: reason,
+  has_changes,
+  waiting,
+  doubt_codes,
+  caveat_codes,
+}: Run): Look {
   if (waitsToApply({ status, waiting })) return ["Waiting to apply", "neutral", "clock"];
   if (command && isSavedPlan({ command, status })) return ["Saved plan", "neutral", "clock"];
   if (command === "drift" && status === "planned" && typeof has_changes === "boolean") {
-    // Only the workspace's verdict can rule drift out.
-    return has_changes ? ["Drift found", "warning"] : ["No changes", "good"];
+    if (has_changes) return ["Drifted", "warning"];
+    // A check with such warnings does not rule drift out.
+    return doubt_codes?.length || caveat_codes?.length ? ["Checked", "neutral"] : ["No drift", "good"];
   }
   return (reason && REASONS[reason]) ?? STATUSES[status];
 }

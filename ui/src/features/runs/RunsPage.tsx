@@ -1,7 +1,6 @@
 import type { ReactNode } from "react";
 import { usePages, useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
-import { useAccess } from "@/app/access";
 import { useSearch } from "@/app/location";
 import { useUser } from "@/app/user";
 import { Empty } from "@/components/Await";
@@ -17,7 +16,6 @@ import { StartRunButton } from "./StartRunButton";
 import { StatusFilter } from "./StatusFilter";
 
 export default function RunsPage(): ReactNode {
-  const { may } = useAccess();
   const { me } = useUser();
   const [search, setSearch] = useSearch();
   const environments = useRead("/api/v1/workspaces/facets", {}).data?.environments.map(({ value }) => value);
@@ -81,7 +79,7 @@ export default function RunsPage(): ReactNode {
                 "The search matches the start of words in a message, commit, branch or pull request title."}
             </Empty>
           ) : (
-            <Empty title="No runs yet" command={may("plan") ? "plumb run plan WORKSPACE" : undefined}>
+            <Empty title="No runs yet">
               A run plans a change to a workspace, and applies it once it is approved.
             </Empty>
           )

@@ -16,8 +16,8 @@ import { IncompleteBackend, isUnpinned } from "@/features/state/KeptBackend";
 import { UnadoptedState } from "@/features/state/UnadoptedState";
 import { MissingVariables } from "@/features/variables/MissingVariables";
 import { runCommand } from "@/features/workspace-details/commandName";
-import { isUnadopted } from "@/features/workspaces/HealthStatus";
 import { MissingAccounts } from "@/features/workspaces/MissingAccounts";
+import { isUnadopted } from "@/features/workspaces/statuses";
 import { SuggestingField } from "@/features/workspaces/WorkspaceFields";
 import { WorkspacePicker } from "@/features/workspaces/WorkspacePicker";
 import { COMMANDS } from "./labels";
@@ -71,7 +71,7 @@ export function StartRunDialog({
     const branch = values.optional("branch");
     // Another branch may have no backend block.
     const isTracked = !branch || branch === workspace?.repo_ref;
-    if (workspace && isUnadopted(workspace.health) && command !== "plan" && isTracked) {
+    if (workspace && isUnadopted(workspace) && command !== "plan" && isTracked) {
       throw new Error(
         "This run would fail, because the state is not adopted. Until then, only a plan can run.",
       );

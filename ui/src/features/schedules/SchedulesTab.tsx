@@ -14,7 +14,6 @@ import { PagedTable } from "@/components/Table";
 import { None, Time } from "@/components/Time";
 import { HeldApplies } from "@/features/runs/HeldApplies";
 import { COMMANDS } from "@/features/runs/labels";
-import { commandName } from "@/features/workspace-details/commandName";
 import { ScheduleDialog } from "./ScheduleDialog";
 
 type Props = { schedule: Schema<"Schedule"> };
@@ -23,7 +22,6 @@ export function SchedulesTab({ workspace }: { workspace: Schema<"Workspace"> }):
   const { may } = useAccess(workspace);
   const canEdit = may("plan");
   const query = usePages("/api/v1/workspaces/{id}/schedules", { path: { id: workspace.id } });
-  const command = `plumb schedule create ${commandName(workspace)} nightly --run drift --cron '0 3 * * *'`;
   return (
     <Section
       title="Schedules"
@@ -41,7 +39,7 @@ export function SchedulesTab({ workspace }: { workspace: Schema<"Workspace"> }):
         query={query}
         rowKey={({ id }) => id}
         managed={{ within: workspace.id }}
-        empty={<Empty title="No schedules" command={command} />}
+        empty={<Empty title="No schedules">A schedule starts runs at times that you choose.</Empty>}
         columns={[
           { header: "Name", cell: (row) => row.name },
           {

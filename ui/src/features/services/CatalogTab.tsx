@@ -51,7 +51,6 @@ export function EmptyCatalog({ title }: { title: string }): ReactNode {
   return (
     <Empty
       title={title}
-      command="plumb catalog apply catalog.yaml"
       action={
         <LinkButton variant="primary" href={unit.path("services/catalog")}>
           Publish a service

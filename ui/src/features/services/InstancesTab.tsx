@@ -11,7 +11,7 @@ import { PagedTable } from "@/components/Table";
 import { None, Time } from "@/components/Time";
 import { UserName } from "@/features/users/UserName";
 import { words } from "@/text/format";
-import { sizesOf, useCatalog } from "./catalog";
+import { useCatalog } from "./catalog";
 import { ExportInstances } from "./ExportInstances";
 import { INSTANCE_STATUSES, InstanceStatus, InstanceVersion, isChanging } from "./statuses";
 
@@ -48,19 +48,13 @@ export function InstancesTab(): ReactNode {
         </UnitSlug>
       </div>
       <UnitSlug value={slug}>
-        <InstancesTable showsAll={showsAll} example={services[0]} />
+        <InstancesTable showsAll={showsAll} hasServices={services.length > 0} />
       </UnitSlug>
     </>
   );
 }
 
-function InstancesTable({
-  showsAll,
-  example,
-}: {
-  showsAll: boolean;
-  example?: Schema<"ServiceView">;
-}): ReactNode {
+function InstancesTable({ showsAll, hasServices }: { showsAll: boolean; hasServices: boolean }): ReactNode {
   const unit = useUnit();
   const [{ service, status, attention }, setSearch] = useSearch();
   const query = usePages(
@@ -74,7 +68,7 @@ function InstancesTable({
     },
     { poll: (rows) => (rows?.some(isChanging) ? POLL_ACTIVE_MS : POLL_LIST_MS) },
   );
-  const canOrder = example && unit.can("order_instances");
+  const canOrder = hasServices && unit.can("order_instances");
   return (
     <PagedTable
       label="Instances"
@@ -127,11 +121,6 @@ function InstancesTable({
         ) : (
           <Empty
             title="No instances"
-            command={
-              canOrder
-                ? `plumb instance order ${example.name} --size ${sizesOf(example.definition)[0]?.[0]}`
-                : undefined
-            }
             action={
               canOrder && (
                 <LinkButton variant="primary" href={unit.path("services", { tab: "catalog" })}>

@@ -46,7 +46,7 @@ export function PreviewsTab(): ReactNode {
         { header: "Instances", align: "end", cell: (row) => number(detailsOf(row).instances) },
       ]}
       empty={
-        <Empty title="No previews" command="plumb catalog diff catalog.yaml --fleet">
+        <Empty title="No previews">
           A preview shows what a catalog change would do to each live instance. To start one, edit the catalog
           and review your changes.
         </Empty>

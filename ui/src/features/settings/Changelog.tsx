@@ -39,9 +39,7 @@ export function Changelog(): ReactNode {
         label="Changelog"
         query={entries}
         rowKey={({ id }) => id}
-        empty={
-          <Empty title="No changelog entries" command={canEdit ? "plumb changelog add TITLE" : undefined} />
-        }
+        empty={<Empty title="No changelog entries">Entries tell your team what changed.</Empty>}
         columns={[
           {
             header: "Date (UTC)",
@@ -146,7 +144,7 @@ function SyncDialog({ onClose }: { onClose(): void }): ReactNode {
         <Await query={repositories}>
           {() => (
             <Empty
-              title="No repository is connected to a Git provider"
+              title="No repository is connected to a Git host"
               action={<LinkButton href={path("repositories")}>Go to repositories</LinkButton>}
             />
           )}

@@ -33,7 +33,7 @@ function Settings({ name }: Props): ReactNode {
   const canEdit = useUnit().can("administer_integrations");
   const { title, description, fields, tested, state: stateOf } = INTEGRATIONS[name] as Integration;
   const path = pathOf(name);
-  const query = useLoad([path, "etag"], (api, signal) => api.getWithEtag(path, { signal }));
+  const query = useIntegration(name);
   const view = query.data?.data;
   const version = query.data?.etag ?? "*";
   const state = view && stateOf?.(view);
@@ -55,22 +55,7 @@ function Settings({ name }: Props): ReactNode {
       )}
       {canEdit && (
         <DialogButton label={state?.isUnset ? "Set up" : "Edit"}>
-          {(close) => (
-            <FormDialog
-              title={title}
-              submit="Save"
-              version={version}
-              onClose={close}
-              onSubmit={(values) =>
-                api.put(path, {
-                  body: bodyOf<Schema<"SlackChange">>(fields, values, view),
-                  version: values.version,
-                })
-              }
-            >
-              <SpecFields fields={fields} current={view} />
-            </FormDialog>
-          )}
+          {(close) => <IntegrationDialog name={name} onClose={close} />}
         </DialogButton>
       )}
       <Menu
@@ -119,6 +104,41 @@ function Settings({ name }: Props): ReactNode {
         }
       </Await>
     </Section>
+  );
+}
+
+function useIntegration(name: IntegrationName) {
+  const path = pathOf(name);
+  return useLoad([path, "etag"], (api, signal) => api.getWithEtag(path, { signal }));
+}
+
+export function IntegrationDialog({ name, onClose }: Props & { onClose(): void }): ReactNode {
+  const api = useApi();
+  const { title, fields } = INTEGRATIONS[name] as Integration;
+  const query = useIntegration(name);
+  if (!query.data) {
+    return (
+      <Dialog title={title} onClose={onClose}>
+        <Await query={query}>{() => null}</Await>
+      </Dialog>
+    );
+  }
+  const { data: view, etag } = query.data;
+  return (
+    <FormDialog
+      title={title}
+      submit="Save"
+      version={etag ?? "*"}
+      onClose={onClose}
+      onSubmit={(values) =>
+        api.put(pathOf(name), {
+          body: bodyOf<Schema<"SlackChange">>(fields, values, view),
+          version: values.version,
+        })
+      }
+    >
+      <SpecFields fields={fields} current={view} />
+    </FormDialog>
   );
 }
 

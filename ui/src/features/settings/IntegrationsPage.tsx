@@ -12,7 +12,7 @@ export function Integrations(): ReactNode {
       title="Integrations"
       description={
         <p>
-          See also the settings of <Link href={path("policies", { tab: "gates" })}>gates</Link>,{" "}
+          See also the settings of <Link href={path("rules", { tab: "gates" })}>gates</Link>,{" "}
           <Link href={path("drift", { tab: "settings" })}>drift checks</Link> and{" "}
           <Link href={path("inventory", { tab: "settings" })}>inventory scans</Link>, and the{" "}
           <Link href={path("repositories", { tab: "webhook" })}>Git webhook URLs</Link>.

@@ -78,6 +78,11 @@ export default function SettingsPage(): ReactNode {
             ))}
           </ul>
         ))}
+        <ul>
+          <li>
+            <Link href={path("audit")}>Audit log</Link>
+          </li>
+        </ul>
       </nav>
       {can(section.needs) ? (
         <section.Content />

@@ -1,6 +1,7 @@
 import type { ReactNode } from "react";
 import { usePages } from "@/api/queries";
 import { Empty } from "@/components/Await";
+import { Command } from "@/components/Code";
 import { NameCell } from "@/components/NameCell";
 import { Page } from "@/components/Page";
 import { PagedTable } from "@/components/Table";
@@ -17,7 +18,11 @@ export function SetupFiles(): ReactNode {
         label="Managed objects"
         query={query}
         rowKey={({ object_id }) => object_id}
-        empty={<Empty title="No managed objects" command="plumb setup export > setup.yaml" />}
+        empty={
+          <Empty title="No managed objects" action={<Command text="plumb setup export > setup.yaml" />}>
+            Setup files are exported and applied with the CLI.
+          </Empty>
+        }
         columns={[
           { header: "Object", cell: ({ object }) => <NameCell>{object}</NameCell> },
           { header: "File", cell: ({ file }) => file },

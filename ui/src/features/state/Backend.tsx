@@ -6,7 +6,7 @@ import { Command } from "@/components/Code";
 import { DialogButton, FormDialog } from "@/components/Dialog";
 import { Section } from "@/components/Page";
 import { commandName } from "@/features/workspace-details/commandName";
-import { isUnadopted } from "@/features/workspaces/HealthStatus";
+import { isUnadopted } from "@/features/workspaces/statuses";
 import { AdoptStateButton } from "./AdoptStateButton";
 
 export function stateAddress(id: string): string {
@@ -56,7 +56,7 @@ export function Backend({ workspace }: { workspace: Schema<"Workspace"> }): Reac
       </details>
       {can("administer_state") && (
         <div className="row">
-          {!isUnadopted(workspace.health) && <AdoptStateButton workspace={workspace} replaces />}
+          {!isUnadopted(workspace) && <AdoptStateButton workspace={workspace} replaces />}
           <DialogButton label="Allow a different state to replace this one" small>
             {(close) => (
               <FormDialog

@@ -12,8 +12,7 @@ import { Section } from "@/components/Page";
 import { Notice, Status, Tag } from "@/components/Status";
 import { PagedTable } from "@/components/Table";
 import { None, Time } from "@/components/Time";
-import { commandName } from "@/features/workspace-details/commandName";
-import { isUnadopted } from "@/features/workspaces/HealthStatus";
+import { isUnadopted } from "@/features/workspaces/statuses";
 import { bytes } from "@/text/format";
 import { AdoptStateButton } from "./AdoptStateButton";
 import { Author } from "./Author";
@@ -51,8 +50,7 @@ export function History({ workspace }: { workspace: Schema<"Workspace"> }): Reac
           ) : (
             <Empty
               title="No state yet"
-              action={!isUnadopted(workspace.health) && <AdoptStateButton workspace={workspace} />}
-              command={`plumb workspace adopt ${commandName(workspace)}`}
+              action={!isUnadopted(workspace) && <AdoptStateButton workspace={workspace} />}
             >
               The first apply creates the state. If this code already has a state in another backend, adopt it
               first.

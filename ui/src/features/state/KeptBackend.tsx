@@ -3,12 +3,11 @@ import { useApi, useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useUnit } from "@/app/user";
 import { Await } from "@/components/Await";
-import { LinkButton } from "@/components/Button";
 import { DialogButton, FormDialog } from "@/components/Dialog";
 import { Checkbox, SelectField } from "@/components/Fields";
 import type { FormValues } from "@/components/formValues";
 import { Message } from "@/components/Message";
-import { Facts, Section } from "@/components/Page";
+import { Facts, Section, Setting } from "@/components/Page";
 import { Notice } from "@/components/Status";
 import { Time } from "@/components/Time";
 import { loadedCode, useDeclarations } from "@/features/variables/useDeclarations";
@@ -29,7 +28,7 @@ const code = (text?: string | null) => text && <code className="prose">{text}</c
 export function BackendSettings({ workspace }: Props): ReactNode {
   const { state_mode, backend_config, wrapper } = workspace;
   return (
-    <Section title="Backend" actions={<ChangeBackendButton workspace={workspace} label="Change backend" />}>
+    <Setting title="Backend" actions={<ChangeBackendButton workspace={workspace} label="Change backend" />}>
       <Facts
         items={[
           ["State stored by", MODES[state_mode]],
@@ -37,7 +36,7 @@ export function BackendSettings({ workspace }: Props): ReactNode {
           ["Prepared with", wrapper && "Terragrunt"],
         ]}
       />
-    </Section>
+    </Setting>
   );
 }
 
@@ -138,30 +137,6 @@ export function KeptBackend({ state }: { state: Schema<"ExternalStateView"> }): 
         ]}
       />
     </Section>
-  );
-}
-
-/** The tracked branch found another state than the pinned one, or none. */
-export function UnacceptedBackend({ workspace }: Props): ReactNode {
-  const { path } = useUnit();
-  const found = workspace.external_state?.unaccepted;
-  if (!found) return null;
-  return (
-    <Notice
-      tone="warning"
-      title={found.is_empty ? "The backend has no state" : "The backend has another state"}
-      actions={
-        <>
-          <LinkButton small href={path(`runs/${found.run_id}`)}>
-            Open the run
-          </LinkButton>
-          <AcceptBackendButton workspace={workspace} />
-        </>
-      }
-    >
-      Nothing is applied to {code(found.location)} until an admin accepts it, or the backend configuration is
-      corrected.
-    </Notice>
   );
 }
 

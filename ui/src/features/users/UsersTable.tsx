@@ -32,10 +32,7 @@ export function UsersTable({ unit, actions }: { unit?: UnitRef; actions?: ReactN
           q ? (
             <Empty title="No user’s name or email address contains this text" />
           ) : (
-            <Empty
-              title="No members"
-              command={`plumb user invite EMAIL --member ${unit?.slug ?? "UNIT"}=operator`}
-            />
+            <Empty title="No members">A member can open this business unit.</Empty>
           )
         }
         columns={[

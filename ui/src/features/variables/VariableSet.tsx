@@ -10,7 +10,6 @@ import { Facts, Section } from "@/components/Page";
 import { PagedTable } from "@/components/Table";
 import { Time } from "@/components/Time";
 import { WorkspacePicker } from "@/features/workspaces/WorkspacePicker";
-import { shellWord } from "@/text/format";
 import { ImportVariablesButton } from "./ImportVariables";
 import { AddVariable } from "./VariableDialog";
 import { VariableSetDialog } from "./VariableSetDialog";
@@ -85,10 +84,9 @@ function Summary({ set }: Props): ReactNode {
   );
 }
 
-function SetVariables({ set: { id, name } }: Props): ReactNode {
+function SetVariables({ set: { id } }: Props): ReactNode {
   const scope = { kind: "set", id } as const;
   const query = useAll("/api/v1/variable-sets/{id}/variables", { path: { id } });
-  const command = `plumb var set KEY VALUE --variable-set ${shellWord(name)}`;
   return (
     <Section
       title="Variables in this set"
@@ -101,7 +99,11 @@ function SetVariables({ set: { id, name } }: Props): ReactNode {
         )
       }
     >
-      <VariablesTable scope={scope} query={query} empty={<Empty title="No variables" command={command} />} />
+      <VariablesTable
+        scope={scope}
+        query={query}
+        empty={<Empty title="No variables">Runs get these values in addition to those in the code.</Empty>}
+      />
     </Section>
   );
 }
@@ -140,10 +142,7 @@ function Attachments({ set: { id, name, all_workspaces } }: Props): ReactNode {
         query={query}
         rowKey={(row) => row.workspace_id}
         empty={
-          <Empty
-            title="No attached workspaces"
-            command={`plumb variable-set attach ${shellWord(name)} WORKSPACE`}
-          />
+          <Empty title="No attached workspaces">Attached workspaces get the variables of this set.</Empty>
         }
         columns={[
           {

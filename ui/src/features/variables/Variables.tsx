@@ -44,7 +44,7 @@ function Overview(): ReactNode {
         <VariablesTable
           scope={UNIT}
           query={variables}
-          empty={<Empty title="No business unit variables" command="plumb var set KEY VALUE" />}
+          empty={<Empty title="No business unit variables">Every workspace gets these variables.</Empty>}
         />
       </Section>
       <Section
@@ -63,7 +63,7 @@ function Overview(): ReactNode {
           query={sets}
           rowKey={({ id }) => id}
           managed={{ section: "variable_sets" }}
-          empty={<Empty title="No variable sets" command="plumb variable-set create NAME" />}
+          empty={<Empty title="No variable sets">A set shares variables among several workspaces.</Empty>}
           columns={[
             {
               header: "Name",

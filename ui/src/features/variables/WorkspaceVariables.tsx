@@ -9,7 +9,6 @@ import { Section } from "@/components/Page";
 import { Notice } from "@/components/Status";
 import { Table } from "@/components/Table";
 import { AccessLink } from "@/features/access/AccessLink";
-import { commandName } from "@/features/workspace-details/commandName";
 import { bytes, count } from "@/text/format";
 import { DeclaredVariables } from "./DeclaredVariables";
 import { ImportVariablesButton } from "./ImportVariables";
@@ -88,10 +87,7 @@ function StoredVariables({ workspace }: { workspace: Schema<"Workspace"> }): Rea
               rows={items}
               rowKey={(row) => `${row.category} ${row.key}`}
               empty={
-                <Empty
-                  title="No variables"
-                  command={`plumb var set ${kind === "helm" ? "helm:PATH" : "KEY"} VALUE --workspace ${commandName(workspace)}`}
-                />
+                <Empty title="No variables">Runs get these values in addition to those in the code.</Empty>
               }
               columns={[
                 {

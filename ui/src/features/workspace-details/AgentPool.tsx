@@ -6,7 +6,7 @@ import { DialogButton, FormDialog } from "@/components/Dialog";
 import { SelectField } from "@/components/Fields";
 import type { FormValues } from "@/components/formValues";
 import { Link } from "@/components/Link";
-import { Facts, Section } from "@/components/Page";
+import { Facts, Setting } from "@/components/Page";
 import { Notice } from "@/components/Status";
 import { NO_POOL, NO_POOL_LABEL } from "@/features/pools/pools";
 import { sentence } from "@/text/format";
@@ -27,7 +27,7 @@ export function AgentPool({
     setWarnings(saved.warnings ?? []);
   }
   return (
-    <Section
+    <Setting
       title="Agent pool"
       description="Where this workspace's runs and drift checks are executed."
       actions={
@@ -65,6 +65,6 @@ export function AgentPool({
           ["Agents online", pools.find(({ name }) => name === pool)?.agents_online],
         ]}
       />
-    </Section>
+    </Setting>
   );
 }

@@ -5,7 +5,7 @@ import { useUnit } from "@/app/user";
 import { DialogButton, FormDialog } from "@/components/Dialog";
 import { TextArea } from "@/components/Fields";
 import type { FormValues } from "@/components/formValues";
-import { Facts, Section } from "@/components/Page";
+import { Facts, Setting } from "@/components/Page";
 
 export function AwsProfiles({ workspace }: { workspace: Schema<"Workspace"> }): ReactNode {
   const api = useApi();
@@ -20,7 +20,7 @@ export function AwsProfiles({ workspace }: { workspace: Schema<"Workspace"> }): 
     });
   }
   return (
-    <Section
+    <Setting
       title="AWS profiles"
       description="Further AWS accounts, which providers and backends select by profile name."
       actions={
@@ -41,7 +41,7 @@ export function AwsProfiles({ workspace }: { workspace: Schema<"Workspace"> }): 
         )
       }
     >
-      {linked.length > 0 ? <Facts items={linked} /> : <p className="muted">No AWS profiles.</p>}
-    </Section>
+      {linked.length > 0 ? <Facts items={linked} /> : <p className="muted">None</p>}
+    </Setting>
   );
 }

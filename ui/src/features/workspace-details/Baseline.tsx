@@ -3,11 +3,10 @@ import { useApi, useLoad, usePages } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useUnit } from "@/app/user";
 import { Await } from "@/components/Await";
-import { Dialog, DialogButton, FormDialog } from "@/components/Dialog";
+import { Dialog, DialogButton } from "@/components/Dialog";
 import { TextArea } from "@/components/Fields";
 import { Form } from "@/components/Form";
 import { Link } from "@/components/Link";
-import { Section } from "@/components/Page";
 import { Notice } from "@/components/Status";
 import { PagedTable, Table } from "@/components/Table";
 import { Time } from "@/components/Time";
@@ -22,42 +21,14 @@ const FINDING_COLUMNS = [
   { header: "Resource", cell: (row: Finding) => <code className="prose">{row.resource}</code> },
 ];
 
-export function Baseline({ id }: { id: string }): ReactNode {
-  const api = useApi();
-  const { can, path } = useUnit();
-  const query = usePages(ROUTE, { path: { id }, query: { limit: 20 } });
+export function BaselineDialog({ id, onClose }: { id: string; onClose(): void }): ReactNode {
+  const { path } = useUnit();
   return (
-    <Section
-      title="Scan baseline"
-      description="Accept the scan findings of existing code, so that only new findings block a run."
-      actions={
-        can("administer_gates") && (
-          <>
-            <AcceptFindingsButton id={id} label="Accept findings" />
-            {Boolean(query.data?.length) && (
-              <DialogButton label="Clear baseline">
-                {(close) => (
-                  <FormDialog
-                    title="Clear the baseline?"
-                    submit="Clear baseline"
-                    danger
-                    onSubmit={() => api.delete(ROUTE, { path: { id } })}
-                    onClose={close}
-                  >
-                    <p>All accepted findings block again, starting with the next plan.</p>
-                  </FormDialog>
-                )}
-              </DialogButton>
-            )}
-          </>
-        )
-      }
-    >
+    <Dialog title="Scan baseline" wide onClose={onClose}>
       <PagedTable<Schema<"BaselineEntry">>
         label="Accepted findings"
-        query={query}
+        query={usePages(ROUTE, { path: { id } })}
         rowKey={(row) => row.id}
-        empty={<p>No findings are accepted.</p>}
         columns={[
           ...FINDING_COLUMNS,
           { header: "Reason", secondary: true, cell: (row) => row.reason },
@@ -71,7 +42,7 @@ export function Baseline({ id }: { id: string }): ReactNode {
           },
         ]}
       />
-    </Section>
+    </Dialog>
   );
 }
 

@@ -11,7 +11,6 @@ import { LongTable } from "@/components/Table";
 import { None, Time } from "@/components/Time";
 import { UNCOMMITTED } from "@/features/runs/labels";
 import { count, money, number, shortSha } from "@/text/format";
-import { runCommand } from "./commandName";
 
 type Workspace = Schema<"Workspace">;
 type Deployment = Schema<"WorkspaceDeployment">;
@@ -79,11 +78,7 @@ export function ReleaseTab({ workspace }: { workspace: Workspace }): ReactNode {
     <Await query={useDeployment(workspace)}>
       {({ release, incomplete_run_id: incomplete }) => {
         if (!release) {
-          return (
-            <Empty title="No release" command={runCommand("apply", workspace)}>
-              The release appears here after an apply.
-            </Empty>
-          );
+          return <Empty title="No release">The release appears here after an apply.</Empty>;
         }
         const { installed } = release;
         return (

@@ -3,7 +3,7 @@ import { useApi } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useUnit } from "@/app/user";
 import { ActionButton } from "@/components/Dialog";
-import { Facts, Section } from "@/components/Page";
+import { Setting } from "@/components/Page";
 
 export function EarlyDiffSetting({ workspace }: { workspace: Schema<"Workspace"> }): ReactNode {
   const api = useApi();
@@ -12,7 +12,7 @@ export function EarlyDiffSetting({ workspace }: { workspace: Schema<"Workspace">
   const toggle = () =>
     api.put("/api/v1/workspaces/{id}", { path: { id }, body: { early_diff: !isOn }, version });
   return (
-    <Section
+    <Setting
       title="Early diff"
       description="Runs first plan without a refresh, and show those changes until the full plan is ready."
       actions={
@@ -21,7 +21,7 @@ export function EarlyDiffSetting({ workspace }: { workspace: Schema<"Workspace">
         )
       }
     >
-      <Facts items={[["Early diff", isOn ? "On" : "Off"]]} />
-    </Section>
+      {isOn ? "On" : "Off"}
+    </Setting>
   );
 }

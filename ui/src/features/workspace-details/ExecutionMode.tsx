@@ -5,7 +5,7 @@ import { useUnit } from "@/app/user";
 import { DialogButton, FormDialog } from "@/components/Dialog";
 import { SelectField } from "@/components/Fields";
 import type { FormValues } from "@/components/formValues";
-import { Facts, Section } from "@/components/Page";
+import { Setting } from "@/components/Page";
 
 const MODES: Record<Schema<"ExecutionMode">, string> = {
   remote: "Remote: in a run, with gates and approvals",
@@ -22,7 +22,7 @@ export function ExecutionMode({ workspace }: { workspace: Schema<"Workspace"> })
     });
   }
   return (
-    <Section
+    <Setting
       title="Execution mode"
       description="Where terraform plan and terraform apply run for a configuration with a cloud block."
       actions={
@@ -43,7 +43,7 @@ export function ExecutionMode({ workspace }: { workspace: Schema<"Workspace"> })
         )
       }
     >
-      <Facts items={[["Mode", MODES[workspace.execution_mode]]]} />
-    </Section>
+      {MODES[workspace.execution_mode]}
+    </Setting>
   );
 }

@@ -6,7 +6,7 @@ import { Await } from "@/components/Await";
 import { DialogButton, FormDialog } from "@/components/Dialog";
 import { SelectField } from "@/components/Fields";
 import type { FormValues } from "@/components/formValues";
-import { Facts, Section } from "@/components/Page";
+import { Facts, Setting } from "@/components/Page";
 import { Notice } from "@/components/Status";
 import { offeredProfiles } from "@/features/pools/pools";
 
@@ -31,7 +31,7 @@ export function ExecutorProfile({ workspace }: { workspace: Schema<"Workspace"> 
     });
   }
   return (
-    <Section
+    <Setting
       title="Executor profile"
       description="The image, size and network of this workspace's runs and drift checks."
       actions={
@@ -76,6 +76,6 @@ export function ExecutorProfile({ workspace }: { workspace: Schema<"Workspace"> 
           </>
         )}
       </Await>
-    </Section>
+    </Setting>
   );
 }

@@ -7,7 +7,7 @@ import { DialogButton, FormDialog } from "@/components/Dialog";
 import { Checkbox, SelectField, TextArea } from "@/components/Fields";
 import type { FormValues } from "@/components/formValues";
 import { Link } from "@/components/Link";
-import { Facts, Section } from "@/components/Page";
+import { Facts, Setting } from "@/components/Page";
 import { Notice, Status } from "@/components/Status";
 import { APPLY_MODES } from "@/features/repositories/repositories";
 import { WorkspaceList } from "./WorkspaceList";
@@ -28,7 +28,7 @@ export function GitSettings({ id }: { id: string }): ReactNode {
     return {};
   }
   return (
-    <Section
+    <Setting
       title="Git triggers"
       description="A change to the directory, its local modules or charts, or a trigger path starts a run."
       actions={
@@ -52,11 +52,7 @@ export function GitSettings({ id }: { id: string }): ReactNode {
               items={[
                 [
                   "Runs from Git",
-                  git.webhook_enabled ? (
-                    <Status tone="good">Enabled</Status>
-                  ) : (
-                    <Status icon="dash">Disabled</Status>
-                  ),
+                  git.webhook_enabled ? <Status tone="good">On</Status> : <Status icon="dash">Off</Status>,
                 ],
                 ["Apply mode", APPLY_MODES[git.apply_mode]],
                 [
@@ -95,7 +91,7 @@ export function GitSettings({ id }: { id: string }): ReactNode {
           </>
         )}
       </Await>
-    </Section>
+    </Setting>
   );
 }
 
@@ -120,7 +116,7 @@ function GitDialog({ git, onClose }: { git: Git; onClose(): void }): ReactNode {
     <FormDialog title="Edit Git triggers" submit="Save triggers" onSubmit={save} onClose={onClose}>
       <Checkbox
         name="webhook_enabled"
-        label="Start runs on pushes and pull requests"
+        label="Runs from Git: start runs on pushes and pull requests"
         defaultChecked={initial.webhook_enabled}
         hint="A plan runs a pull request's code with this workspace's variables and credentials, before any review."
       />

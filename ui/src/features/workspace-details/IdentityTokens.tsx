@@ -5,7 +5,7 @@ import { useUnit } from "@/app/user";
 import { DialogButton, FormDialog } from "@/components/Dialog";
 import { TextArea } from "@/components/Fields";
 import type { FormValues } from "@/components/formValues";
-import { Facts, Section } from "@/components/Page";
+import { Facts, Setting } from "@/components/Page";
 
 export function IdentityTokens({ workspace }: { workspace: Schema<"Workspace"> }): ReactNode {
   const api = useApi();
@@ -20,7 +20,7 @@ export function IdentityTokens({ workspace }: { workspace: Schema<"Workspace"> }
     });
   }
   return (
-    <Section
+    <Setting
       title="Identity tokens"
       description="Plans and applies get an OIDC token for each audience, such as Vault, in an environment variable."
       actions={
@@ -47,7 +47,7 @@ export function IdentityTokens({ workspace }: { workspace: Schema<"Workspace"> }
         )
       }
     >
-      {tokens.length > 0 ? <Facts items={tokens} /> : <p className="muted">No identity tokens.</p>}
-    </Section>
+      {tokens.length > 0 ? <Facts items={tokens} /> : <p className="muted">None</p>}
+    </Setting>
   );
 }

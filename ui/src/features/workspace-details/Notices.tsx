@@ -9,40 +9,76 @@ import { TextArea } from "@/components/Fields";
 import { Message } from "@/components/Message";
 import { Notice } from "@/components/Status";
 import { Time } from "@/components/Time";
-import { RemedyButton } from "@/features/remedies/Remedy";
+import { StatusAction } from "@/features/remedies/Remedy";
 import { isBlocking } from "@/features/review/checks/gates";
 import { type Run, useFindings } from "@/features/review/queries";
-import { IncompleteBackend, isUnpinned, UnacceptedBackend } from "@/features/state/KeptBackend";
-import { UnadoptedState } from "@/features/state/UnadoptedState";
+import { IncompleteBackend, isUnpinned } from "@/features/state/KeptBackend";
 import { MissingVariables } from "@/features/variables/MissingVariables";
 import { ConfirmEnvironmentButton } from "@/features/workspaces/ConfirmEnvironmentButton";
-import { lookOfReason } from "@/features/workspaces/HealthStatus";
 import { MissingAccounts } from "@/features/workspaces/MissingAccounts";
 import { SelectorChanges } from "@/features/workspaces/SelectorChanges";
-import { UnblockButton } from "@/features/workspaces/UnblockDialog";
+import { STATUSES } from "@/features/workspaces/statuses";
 import { UnlockButton } from "@/features/workspaces/UnlockButton";
 import { AcceptFindingsButton } from "./Baseline";
 
 type Props = { workspace: Schema<"Workspace"> };
 
-/** Health reasons that have a notice of their own, or a tab. */
-const SHOWN_ELSEWHERE = ["blocked", "directory_missing", "drifted", "unaccepted_backend", "unadopted_state"];
+/** What the server's reason leaves out, by the kind of its action. */
+const HINTS: Partial<Record<string, string>> = {
+  unblock: "Plans still run. Applies and destroys wait until an admin unblocks the workspace.",
+  adopt_state: "An admin can upload the existing state, keep the backend or start empty.",
+  change_setting:
+    "Nothing was destroyed. If the code moved, change the directory. Otherwise start a destroy run, which uses the commit that was applied last.",
+};
 
-/** Health reasons whose run may have failed a gate. */
-const FAILURES = ["gate_failed", "run_failed"];
+/** The status, the conditions that rank below it, and the lock. */
+export function Conditions({ workspace }: Props): ReactNode {
+  const { status, locked } = workspace;
+  return (
+    <section className="stack tight" aria-label="Status">
+      {[status, ...status.others].map((condition, index) => (
+        <Condition key={`${condition.action?.kind} ${index}`} workspace={workspace} status={condition} />
+      ))}
+      {locked && <Locked workspace={workspace} locked={locked} />}
+    </section>
+  );
+}
 
-/** What is wrong with the workspace or keeps it from being changed, each with its remedy. */
-export function Notices({ workspace }: Props): ReactNode {
+function Condition({ workspace, status }: Props & { status: Schema<"WorkspaceCondition"> }): ReactNode {
   const { path } = useUnit();
-  const { id, blocked, locked } = workspace;
+  const { code, reason, run_id, action } = status;
+  const { label, ...look } = STATUSES[code];
+  const hint = action && HINTS[action.kind];
+  return (
+    <Notice
+      {...look}
+      title={label}
+      actions={
+        <>
+          {code === "blocked" && run_id && (
+            <LinkButton small href={path(`runs/${run_id}`)}>
+              {action?.kind === "unblock" ? "View recovery steps" : "Open the run"}
+            </LinkButton>
+          )}
+          <StatusAction {...{ workspace, status }} />
+          {code === "failed" && run_id && <FailedScan runId={run_id} />}
+        </>
+      }
+    >
+      <p className="prose">
+        <Message text={reason} />
+      </p>
+      {hint && <p className="muted">{hint}</p>}
+    </Notice>
+  );
+}
+
+/** What the workspace's setup lacks, each with its remedy. */
+export function Notices({ workspace }: Props): ReactNode {
   const [{ tab }] = useSearch();
   const isNew = workspace.kind === "terraform" && !workspace.last_run;
   return (
     <>
-      {blocked && <Blocked workspace={workspace} blocked={blocked} />}
-      {locked && <Locked workspace={workspace} locked={locked} />}
-      <UnacceptedBackend workspace={workspace} />
-      <UnadoptedState workspace={workspace} />
       {isUnpinned(workspace) && <IncompleteBackend workspace={workspace} />}
       {isNew && Boolean(workspace.resource_count) && (
         <Notice tone="good" title="The state is stored">
@@ -51,43 +87,7 @@ export function Notices({ workspace }: Props): ReactNode {
       )}
       {isNew && workspace.repo_url && tab !== "variables" && <MissingVariables workspace={workspace} quiet />}
       {workspace.repo_url && (isNew || isUnpinned(workspace)) && <MissingAccounts workspace={workspace} />}
-      <GuessedEnvironment key={id} workspace={workspace} />
-      {workspace.health.reasons
-        .filter(({ code }) => !SHOWN_ELSEWHERE.includes(code))
-        .map((reason) => (
-          <Notice
-            key={reason.code}
-            tone={lookOfReason(reason)[1]}
-            actions={
-              reason.run_id && (
-                <>
-                  <LinkButton small href={path(`runs/${reason.run_id}`)}>
-                    Open the run
-                  </LinkButton>
-                  {FAILURES.includes(reason.code) && <FailedScan runId={reason.run_id} />}
-                </>
-              )
-            }
-          >
-            <Message text={reason.summary} />
-          </Notice>
-        ))}
-      {workspace.path_status === "orphaned" && (
-        <Notice
-          tone="warning"
-          title="The working directory is missing"
-          actions={
-            <RemedyButton
-              problem={workspace.health.reasons.find(({ code }) => code === "directory_missing") ?? {}}
-              workspace={workspace}
-            />
-          }
-        >
-          <code>{workspace.tf_working_dir}</code> no longer exists on <code>{workspace.repo_ref}</code>.
-          Nothing was destroyed. If the code moved, change the directory. Otherwise start a destroy run, which
-          uses the commit that was applied last.
-        </Notice>
-      )}
+      <GuessedEnvironment key={workspace.id} workspace={workspace} />
     </>
   );
 }
@@ -157,7 +157,7 @@ function GuessedEnvironment({ workspace }: Props): ReactNode {
 function Locked({ workspace, locked }: Props & { locked: Schema<"Locked"> }): ReactNode {
   return (
     <Notice
-      tone="warning"
+      tone="neutral"
       icon="lock"
       title={
         <>
@@ -168,36 +168,6 @@ function Locked({ workspace, locked }: Props & { locked: Schema<"Locked"> }): Re
     >
       <p className="prose">{locked.reason}</p>
       <p className="muted">Applies and destroys wait until the holder or an admin unlocks the workspace.</p>
-    </Notice>
-  );
-}
-
-function Blocked({ workspace, blocked }: Props & { blocked: Schema<"Blocked"> }): ReactNode {
-  const { path } = useUnit();
-  return (
-    <Notice
-      tone="danger"
-      icon="blocked"
-      title={
-        <>
-          Blocked <Time at={blocked.at} />
-        </>
-      }
-      actions={
-        <>
-          {blocked.run_id && (
-            <LinkButton small href={path(`runs/${blocked.run_id}`)}>
-              View recovery steps
-            </LinkButton>
-          )}
-          <UnblockButton workspace={workspace} />
-        </>
-      }
-    >
-      <p className="prose">{blocked.reason}</p>
-      <p className="muted">
-        Plans still run. Applies and destroys wait until an admin unblocks the workspace.
-      </p>
     </Notice>
   );
 }

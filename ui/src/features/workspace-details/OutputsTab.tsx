@@ -14,7 +14,6 @@ import { Table } from "@/components/Table";
 import { Value } from "@/components/Value";
 import { AccessLink } from "@/features/access/AccessLink";
 import { bytes } from "@/text/format";
-import { runCommand } from "./commandName";
 import styles from "./OutputsTab.module.css";
 
 type Output = Schema<"StateOutput">;
@@ -67,9 +66,7 @@ export function OutputsTab({ workspace }: { workspace: Schema<"Workspace"> }): R
             />
           </>
         ) : (
-          <Empty title="No outputs" command={version ? undefined : runCommand("apply", workspace)}>
-            The root module's outputs appear here after an apply.
-          </Empty>
+          <Empty title="No outputs">The root module's outputs appear here after an apply.</Empty>
         )
       }
     </Await>

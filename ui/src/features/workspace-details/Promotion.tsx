@@ -2,12 +2,10 @@ import type { ReactNode } from "react";
 import { useAll, useApi, useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useUnit } from "@/app/user";
-import { Await } from "@/components/Await";
 import { LinkButton } from "@/components/Button";
 import { DialogButton, FormDialog } from "@/components/Dialog";
 import { SelectField, TextArea, TextField } from "@/components/Fields";
 import type { FormValues } from "@/components/formValues";
-import { Section } from "@/components/Page";
 import { Notice } from "@/components/Status";
 import { SelectorChanges, useAccessConfirmation } from "@/features/workspaces/SelectorChanges";
 
@@ -23,33 +21,18 @@ const TARGET_FIELDS = [
   ["terraform_workspace", "Terraform workspace"],
 ] as const;
 
-export function Promotion({ workspace }: Props): ReactNode {
-  const query = useRead("/api/v1/integrations/promotion", {});
-  const chain = query.data?.environments.split(",").map((name) => name.trim()) ?? [];
+/** Shown if the promotion order has an environment after the workspace's. */
+export function PromoteButton({ workspace }: Props): ReactNode {
+  const order = useRead("/api/v1/integrations/promotion", {}).data?.environments;
+  const chain = order?.split(",").map((name) => name.trim()) ?? [];
   const position = chain.indexOf(workspace.environment);
   const next = position < 0 ? undefined : chain[position + 1];
   return (
-    <Section
-      title="Promotion"
-      description="Plan the commit that was last applied here in the next environment. The run waits for approval."
-      actions={
-        next && (
-          <DialogButton label={`Promote to ${next}`}>
-            {(close) => <PromotionDialog workspace={workspace} next={next} onClose={close} />}
-          </DialogButton>
-        )
-      }
-    >
-      <Await query={query}>
-        {() => (
-          <p>
-            The order is {chain.join(" → ")}.{" "}
-            {!next &&
-              `This workspace cannot be promoted, because ${workspace.environment} is ${position < 0 ? "not in it" : "the last"}.`}
-          </p>
-        )}
-      </Await>
-    </Section>
+    next && (
+      <DialogButton label={`Promote to ${next}`}>
+        {(close) => <PromotionDialog workspace={workspace} next={next} onClose={close} />}
+      </DialogButton>
+    )
   );
 }
 
@@ -88,6 +71,7 @@ function PromotionDialog({ workspace, next, onClose }: Props & { next: string; o
       result={(promotion) => <Result promotion={promotion} />}
       onClose={onClose}
     >
+      <p>Plans the commit that was last applied here in {next}. The run waits for approval.</p>
       <p>
         The target is the {next} workspace of this repository whose directory or name differs at most by the
         environment. If there is none, this workspace is copied without its state, secrets and variable sets.

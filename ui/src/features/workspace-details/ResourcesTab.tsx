@@ -9,7 +9,6 @@ import { LoadMore, Table } from "@/components/Table";
 import { None } from "@/components/Time";
 import { ExportResources } from "@/features/inventory/ExportResources";
 import { ResourceLink } from "@/features/state/ResourceLink";
-import { runCommand } from "./commandName";
 
 // The API lists the most recently indexed first, so only a complete list can be sorted.
 const ORDER = new Intl.Collator("en", { numeric: true });
@@ -56,9 +55,7 @@ export function ResourcesTab({ workspace }: { workspace: Schema<"Workspace"> }):
               ) : workspace.resource_count ? (
                 <Empty title="The state is being indexed">Its resources appear here within a minute.</Empty>
               ) : (
-                <Empty title="No resources" command={runCommand("apply", workspace)}>
-                  The resources of the current state appear here.
-                </Empty>
+                <Empty title="No resources">The resources of the current state appear here.</Empty>
               )
             }
             columns={[

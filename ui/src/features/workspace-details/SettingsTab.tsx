@@ -16,13 +16,11 @@ import { WorkspaceFields, workspaceValues } from "@/features/workspaces/Workspac
 import { count } from "@/text/format";
 import { AgentPool } from "./AgentPool";
 import { AwsProfiles } from "./AwsProfiles";
-import { Baseline } from "./Baseline";
 import { EarlyDiffSetting } from "./EarlyDiffSetting";
 import { ExecutionMode } from "./ExecutionMode";
 import { ExecutorProfile } from "./ExecutorProfile";
 import { GitSettings } from "./GitSettings";
 import { IdentityTokens } from "./IdentityTokens";
-import { Promotion } from "./Promotion";
 import styles from "./SettingsTab.module.css";
 import { Uploads } from "./Uploads";
 
@@ -41,17 +39,23 @@ export function SettingsTab({ workspace }: Props): ReactNode {
   return (
     <div className={styles.sections}>
       <General workspace={workspace} />
-      {workspace.repo_url && <GitSettings id={workspace.id} />}
-      <Uploads workspace={workspace} />
-      {workspace.kind === "terraform" && <EarlyDiffSetting workspace={workspace} />}
-      {workspace.kind === "terraform" && <ExecutionMode workspace={workspace} />}
-      {workspace.kind === "terraform" && <AwsProfiles workspace={workspace} />}
-      {workspace.kind === "terraform" && <IdentityTokens workspace={workspace} />}
-      {workspace.kind === "terraform" && <BackendSettings workspace={workspace} />}
-      <AgentPool workspace={workspace} />
-      <ExecutorProfile workspace={workspace} />
-      {workspace.kind === "terraform" && <Baseline id={workspace.id} />}
-      {isAdmin && workspace.repo_url && <Promotion workspace={workspace} />}
+      <Section title="Triggers">
+        {workspace.repo_url && <GitSettings id={workspace.id} />}
+        <Uploads workspace={workspace} />
+      </Section>
+      <Section title="Execution">
+        {workspace.kind === "terraform" && (
+          <>
+            <BackendSettings workspace={workspace} />
+            <ExecutionMode workspace={workspace} />
+            <EarlyDiffSetting workspace={workspace} />
+            <AwsProfiles workspace={workspace} />
+            <IdentityTokens workspace={workspace} />
+          </>
+        )}
+        <AgentPool workspace={workspace} />
+        <ExecutorProfile workspace={workspace} />
+      </Section>
       {isAdmin && <Deletion workspace={workspace} />}
     </div>
   );

@@ -5,7 +5,7 @@ import { useUnit } from "@/app/user";
 import { DialogButton, FormDialog } from "@/components/Dialog";
 import { SelectField } from "@/components/Fields";
 import type { FormValues } from "@/components/formValues";
-import { Facts, Section } from "@/components/Page";
+import { Setting } from "@/components/Page";
 import { Notice } from "@/components/Status";
 import { UNCOMMITTED } from "@/features/runs/labels";
 import { sentence } from "@/text/format";
@@ -27,7 +27,7 @@ export function Uploads({ workspace }: { workspace: Schema<"Workspace"> }): Reac
     setWarnings((await api.put("/api/v1/workspaces/{id}/upload-mode", { path: { id }, body })).warnings);
   }
   return (
-    <Section
+    <Setting
       title={UNCOMMITTED}
       description="Code that a user uploads from their machine with plumb or Terraform."
       actions={
@@ -53,17 +53,10 @@ export function Uploads({ workspace }: { workspace: Schema<"Workspace"> }): Reac
           {sentence(warning)}
         </Notice>
       ))}
-      <Facts
-        items={[
-          ["Uploads", MODES[uploads]],
-          [
-            "Command",
-            uploads !== "off" && (
-              <code className="prose">{`plumb run plan ${commandName(workspace)} --local-dir .`}</code>
-            ),
-          ],
-        ]}
-      />
-    </Section>
+      <p>{MODES[uploads]}</p>
+      {uploads !== "off" && (
+        <code className="prose">{`plumb run plan ${commandName(workspace)} --local-dir .`}</code>
+      )}
+    </Setting>
   );
 }

@@ -1,10 +1,11 @@
 import type { ReactNode } from "react";
-import { POLL_ACTIVE_MS, POLL_LIST_MS, usePages, useRead } from "@/api/queries";
+import { usePages, useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useAccess } from "@/app/access";
 import { useParam } from "@/app/location";
 import { useUnit } from "@/app/user";
 import { Await, Empty } from "@/components/Await";
+import { Command } from "@/components/Code";
 import { DialogButton } from "@/components/Dialog";
 import { Link } from "@/components/Link";
 import { ManagedTag } from "@/components/Managed";
@@ -12,34 +13,37 @@ import { Page } from "@/components/Page";
 import { Tag } from "@/components/Status";
 import { Tabs } from "@/components/Tabs";
 import { AccessLink } from "@/features/access/AccessLink";
-import { WorkspaceAccess } from "@/features/access/grants/WorkspaceAccess";
 import { WorkspaceDrift } from "@/features/drift/WorkspaceDrift";
+import { WorkspaceRules } from "@/features/rules/WorkspaceRules";
+import { ACTIVE_STATUSES } from "@/features/runs/activity";
 import { RunsTable } from "@/features/runs/RunsTable";
 import { StartRunDialog } from "@/features/runs/StartRunDialog";
 import { SchedulesTab } from "@/features/schedules/SchedulesTab";
 import { StateTab } from "@/features/state/StateTab";
 import { WorkspaceVariables } from "@/features/variables/WorkspaceVariables";
+import { POLL_STATUS_MS, pollWorkspaces } from "@/features/workspaces/statuses";
 import { number } from "@/text/format";
 import { runCommand } from "./commandName";
 import { ReleaseTab } from "./Deployment";
 import { Description } from "./Description";
-import { LockButton, Notices } from "./Notices";
+import { Conditions, LockButton, Notices } from "./Notices";
 import { OutputsTab } from "./OutputsTab";
+import { PromoteButton } from "./Promotion";
 import { ResourcesTab } from "./ResourcesTab";
 import { SettingsTab } from "./SettingsTab";
 import { Summary } from "./Summary";
 
 type Props = { workspace: Schema<"Workspace"> };
 
-const isWorking = (run?: { status: Schema<"RunStatus"> } | null): boolean =>
-  ["running", "planning", "applying"].includes(run?.status ?? "");
+const isUnfinished = ({ status }: Schema<"Run">): boolean =>
+  status === "awaiting_approval" || ACTIVE_STATUSES.includes(status);
 
 export default function WorkspacePage(): ReactNode {
   const { path } = useUnit();
   const query = useRead(
     "/api/v1/workspaces/{id}",
     { path: { id: useParam("id") } },
-    { poll: (workspace) => (isWorking(workspace?.last_run) ? POLL_ACTIVE_MS : POLL_LIST_MS) },
+    { poll: (workspace) => pollWorkspaces(workspace && [workspace]) },
   );
   const workspace = query.data;
   return (
@@ -63,10 +67,12 @@ export default function WorkspacePage(): ReactNode {
 }
 
 function Actions({ workspace }: Props): ReactNode {
+  const { can } = useUnit();
   const { may } = useAccess(workspace);
   if (!may("plan")) return <AccessLink workspaceId={workspace.id}>Why can’t I start a run?</AccessLink>;
   return (
     <>
+      {can("administer_workspaces") && workspace.repo_url && <PromoteButton workspace={workspace} />}
       {!workspace.locked && may("apply") && <LockButton workspace={workspace} />}
       <DialogButton label="Start run" variant="primary">
         {(close) => <StartRunDialog workspace={workspace} onClose={close} />}
@@ -80,8 +86,9 @@ function Content(props: Props): ReactNode {
   const isTerraform = kind === "terraform";
   return (
     <>
-      <Summary {...props} />
+      <Conditions {...props} />
       <Notices {...props} />
+      <Summary {...props} />
       <Tabs
         label="Workspace"
         tabs={[
@@ -98,7 +105,7 @@ function Content(props: Props): ReactNode {
           { id: "variables", label: "Variables", content: <WorkspaceVariables {...props} /> },
           { id: "drift", label: "Drift", content: <WorkspaceDrift {...props} /> },
           { id: "schedules", label: "Schedules", content: <SchedulesTab {...props} /> },
-          { id: "access", label: "Access", content: <WorkspaceAccess {...props} /> },
+          { id: "rules", formerId: "access", label: "Rules", content: <WorkspaceRules {...props} /> },
           { id: "settings", label: "Settings", content: <SettingsTab {...props} /> },
         ]}
       />
@@ -111,14 +118,17 @@ function Runs({ workspace }: Props): ReactNode {
   const query = usePages(
     "/api/v1/runs",
     { query: { workspace_id: workspace.id } },
-    { poll: (runs) => (runs?.some(isWorking) ? POLL_ACTIVE_MS : POLL_LIST_MS) },
+    { poll: (runs) => (runs?.some(isUnfinished) ? POLL_STATUS_MS : pollWorkspaces([workspace])) },
   );
   return (
     <>
       <RunsTable
         query={query}
         empty={
-          <Empty title="No runs yet" command={runCommand("plan", workspace)}>
+          <Empty
+            title="No runs yet"
+            action={!workspace.repo_url && <Command text={runCommand("plan", workspace)} />}
+          >
             Start with a plan. It shows what would change and changes nothing.
           </Empty>
         }

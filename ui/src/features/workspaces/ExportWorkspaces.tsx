@@ -23,6 +23,9 @@ const COLUMNS: CsvSource<Schema<"Workspace">>["columns"] = {
   "Last run (UTC)": (row) => csvTime(row.last_run?.created_at),
   Resources: (row) => row.resource_count,
   "Workspace ID": (row) => row.id,
+  Status: (row) => row.status.code,
+  "Status reason": (row) => row.status.reason,
+  "Status action": (row) => row.status.action?.kind,
 };
 
 export function ExportWorkspaces({ filter }: { filter: Options<"/api/v1/workspaces">["query"] }): ReactNode {

@@ -1,46 +1,37 @@
 import type { ReactNode } from "react";
 import { pollAllWorkspaces, usePages, useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
-import { useAccess } from "@/app/access";
 import { type Search, useSearch } from "@/app/location";
+import { usePeers } from "@/app/navigation";
 import { useUnit } from "@/app/user";
 import { Await, Empty } from "@/components/Await";
 import { Button } from "@/components/Button";
 import { Checkbox, type Option } from "@/components/Fields";
 import { ClearFilters, MoreFilters, SearchFilter, SelectFilter } from "@/components/Filters";
 import { Page } from "@/components/Page";
-import { pollRuns } from "@/features/runs/activity";
-import { REASONS, STATUSES } from "@/features/runs/RunStatus";
-import { count, number } from "@/text/format";
+import { count, number, words } from "@/text/format";
 import { AddWorkspaceButtons } from "./AddWorkspaceButtons";
 import { BulkBar, useBulkActions } from "./bulk/BulkBar";
 import { useSelection } from "./bulk/selection";
 import { ExportWorkspaces } from "./ExportWorkspaces";
-import { HEALTH } from "./HealthStatus";
 import { LocationTree } from "./LocationTree";
+import { NEEDS_ATTENTION, pollWorkspaces, STATUS_OPTIONS } from "./statuses";
 import { KINDS } from "./WorkspaceFields";
 import styles from "./Workspaces.module.css";
-import { WorkspacesTable } from "./WorkspacesTable";
+import { orderOf, WorkspacesTable } from "./WorkspacesTable";
 
-/** The last result, whatever its age. */
-const DRIFT: Record<Schema<"DriftStatus">, string> = {
-  drifted: "Drifted",
-  clean: "Last matched",
-  unknown: "No result",
-};
+/** Filters of earlier releases, which show only while a link sets them. */
+const RELEASED_FILTERS = { health: "Health", drift: "Drift", last_run: "Last run", blocked: "Blocked" };
 
-const LAST_RUNS: Option[] = [
-  ...Object.entries({ ...STATUSES, ...REASONS }).map(([value, [label]]): Option => [value, label]),
-  ["drift_found", "Drift found"],
-  ["none", "Never run"],
-];
-
-export function filtersOf(search: Search) {
+function filtersOf(search: Search) {
   return {
     q: search.q?.trim() || undefined,
     environment: search.environment,
     tag: search.tag,
-    health: search.health as keyof typeof HEALTH | undefined,
+    status: search.status,
+    locked: search.locked ? search.locked === "true" : undefined,
+    rule: search.rule,
+    health: search.health as Schema<"WorkspaceHealth">["status"] | undefined,
     drift: search.drift as Schema<"DriftStatus"> | undefined,
     last_run: search.last_run,
     kind: search.kind as Schema<"WorkspaceKind"> | undefined,
@@ -51,28 +42,29 @@ export function filtersOf(search: Search) {
   };
 }
 
-export default function WorkspacesPage(): ReactNode {
-  const unit = useUnit();
-  const { may } = useAccess();
+/** The workspaces that the page's URL selects. */
+export function useWorkspaceList() {
   const [search] = useSearch();
   const facets = useRead("/api/v1/workspaces/facets", {});
   const filters = filtersOf(search);
-  const query = { ...filters, order: search.order === "newest" ? "newest" : "name" } as const;
+  const query = { ...filters, order: orderOf(search) };
+  const readsAll = Boolean(filters.status ?? filters.health) || ["status", "last_run"].includes(query.order);
   const workspaces = usePages(
     "/api/v1/workspaces",
     { query },
-    {
-      poll: (items) =>
-        pollAllWorkspaces(
-          pollRuns(items?.map(({ last_run }) => last_run)),
-          filters.health ? facets.data?.total : 0,
-        ),
-    },
+    { poll: (items) => pollAllWorkspaces(pollWorkspaces(items), readsAll ? facets.data?.total : 0) },
   );
+  const isFiltered = Object.values(filters).some((value) => value !== undefined);
+  return { facets, filters, query, workspaces, isFiltered };
+}
+
+export default function WorkspacesPage(): ReactNode {
+  const unit = useUnit();
+  const [search] = useSearch();
+  const { facets, filters, query, workspaces, isFiltered } = useWorkspaceList();
   const rows = workspaces.data ?? [];
   const selection = useSelection(rows, JSON.stringify(filters));
   const canSelect = useBulkActions().length > 0;
-  const isFiltered = Object.values(filters).some((value) => value !== undefined);
   // A location is never an invisible filter.
   const isTree = search.view === "tree" || Boolean(search.account ?? search.region ?? search.folder);
   const total = facets.data?.total;
@@ -83,18 +75,12 @@ export default function WorkspacesPage(): ReactNode {
         selection={canSelect ? selection : undefined}
         query={workspaces}
         unitOf={() => unit}
-        canStart={may("plan")}
-        showLocation={!isTree}
+        compact={isTree}
         empty={
           isFiltered ? (
             <Empty title="No workspace matches these filters" />
           ) : (
-            <Empty
-              title="No workspaces yet"
-              command={
-                unit.can("administer_workspaces") ? "plumb workspace import REPOSITORY_URL" : undefined
-              }
-            >
+            <Empty title="No workspaces yet">
               A workspace is one Terraform root module or Helm chart in a Git repository. An admin can import
               all those of a repository at once.
             </Empty>
@@ -106,6 +92,7 @@ export default function WorkspacesPage(): ReactNode {
   return (
     <Page
       title="Workspaces"
+      peers={usePeers("workspaces")}
       description={total ? count(total, "workspace") : undefined}
       actions={
         <>
@@ -151,27 +138,53 @@ export function Filters({ facets }: { facets?: Schema<"WorkspaceFacets"> }): Rea
   return (
     <>
       <SearchFilter label="Search by name" />
-      <MoreFilters names={["environment", "tag", "health", "last_run", "drift", "kind", "blocked"]}>
+      <SelectFilter
+        name="status"
+        label="Status"
+        options={[[NEEDS_ATTENTION.join(","), "Needs attention"], ...STATUS_OPTIONS]}
+      />
+      {search.rule && <RuleFilter />}
+      {Object.entries(RELEASED_FILTERS).map(([name, label]) => {
+        const value = search[name];
+        return (
+          value && (
+            <SelectFilter key={name} {...{ name, label }} options={[[value, `${label}: ${words(value)}`]]} />
+          )
+        );
+      })}
+      <MoreFilters names={["environment", "tag", "kind", "locked"]}>
         <SelectFilter name="environment" label="Environment" options={environments?.sort() ?? []} />
         <SelectFilter name="tag" label="Tag" options={tags?.sort() ?? []} />
-        <SelectFilter
-          name="health"
-          label="Health"
-          options={Object.entries(HEALTH).map(([value, [label]]) => [value, label])}
-        />
-        <SelectFilter name="last_run" label="Last run" options={LAST_RUNS} />
-        <SelectFilter name="drift" label="Drift" options={Object.entries(DRIFT)} />
         <SelectFilter name="kind" label="Kind" options={Object.entries(KINDS)} />
-        <SelectFilter name="order" label="Order" any="By name" options={[["newest", "Newest first"]]} />
+        <span className={styles.order}>
+          <SelectFilter
+            name="order"
+            label="Order"
+            any="By name"
+            options={[
+              ["status", "By status"],
+              ["last_run", "By last run"],
+              ["newest", "Newest first"],
+            ]}
+          />
+        </span>
         <Checkbox
-          name="blocked"
-          label="Blocked"
-          checked={search.blocked === "true"}
-          onChange={({ target }) => setSearch({ blocked: target.checked ? "true" : "" })}
+          name="locked"
+          label="Locked"
+          checked={search.locked === "true"}
+          onChange={({ target }) => setSearch({ locked: target.checked ? "true" : "" })}
         />
       </MoreFilters>
     </>
   );
+}
+
+function RuleFilter(): ReactNode {
+  const rules = useRead("/api/v1/rules", {}).data?.items ?? [];
+  const options = rules.flatMap(({ id, kind, name }): Option[] =>
+    id && kind !== "policy" ? [[id, `Rule: ${name}`]] : [],
+  );
+  return <SelectFilter name="rule" label="Rule" options={options} />;
 }
 
 function ViewSwitch({ isTree }: { isTree: boolean }): ReactNode {

@@ -1,32 +1,37 @@
 import type { ReactNode } from "react";
 import type { Pages } from "@/api/queries";
 import type { Schema } from "@/api/types";
+import { type Search, useSearch } from "@/app/location";
 import { unitPath } from "@/app/user";
 import { Link } from "@/components/Link";
-import { Status, Tag } from "@/components/Status";
+import { Tag } from "@/components/Status";
 import { PagedTable } from "@/components/Table";
 import { None, Time } from "@/components/Time";
+import { StatusAction, StatusLink } from "@/features/remedies/Remedy";
 import { COMMANDS } from "@/features/runs/labels";
-import { RunStatus } from "@/features/runs/RunStatus";
 import { StartRunButton } from "@/features/runs/StartRunButton";
-import { AdoptStateButton } from "@/features/state/AdoptStateButton";
-import { firstSentence, number } from "@/text/format";
+import { number } from "@/text/format";
+import { queryString } from "@/text/urls";
 import { RowCheckbox, type Selection } from "./bulk/selection";
-import { detailOf, HealthStatus, isUnadopted } from "./HealthStatus";
 import { KINDS, TOOLS } from "./WorkspaceFields";
 import styles from "./Workspaces.module.css";
+import { WorkspaceStatus } from "./WorkspaceStatus";
 
 type Workspace = Schema<"Workspace">;
 
 const TAGS_MAX = 3;
+const ORDERS = ["name", "status", "last_run", "newest"] as const;
+type Order = (typeof ORDERS)[number];
+
+export const orderOf = (search: Search): Order => ORDERS.find((order) => order === search.order) ?? "name";
 
 interface Props {
   query: Pages<Workspace>;
   unitOf(workspace: Workspace): { slug: string; name: string } | undefined;
-  /** The list spans business units. It then has no buttons, which act in the current unit. */
+  /** The list spans business units. It then has no dialogs, which act in the current unit. */
   showUnit?: boolean;
-  showLocation?: boolean;
-  canStart?: boolean;
+  /** Leaves out the location, the tags and the resource count, to fit beside the tree. */
+  compact?: boolean;
   selection?: Selection;
   empty: ReactNode;
 }
@@ -35,25 +40,31 @@ export function WorkspacesTable({
   query,
   unitOf,
   showUnit = false,
-  showLocation = false,
-  canStart = false,
+  compact = false,
   selection,
   empty,
 }: Props): ReactNode {
   // A unit that is newer than the list of units is found through the workspace's own link.
-  const path = (row: Workspace, page: string) => {
+  const path = (row: Workspace, page?: string, search?: Search) => {
     const unit = unitOf(row);
-    return unit ? unitPath(unit.slug, page) : `/${page}`;
+    return unit ? unitPath(unit.slug, page, search) : `/${page}${queryString(search ?? {})}`;
   };
+  const [search, setSearch] = useSearch();
+  const sort = (by: Order, order: "ascending" | "descending" = "ascending") => ({
+    order: orderOf(search) === by ? order : undefined,
+    onSort: () => void setSearch({ order: by === "name" ? "" : by }),
+  });
   return (
     <PagedTable
       label="Workspaces"
+      stacked
       query={query}
       rowKey={({ id }) => id}
       empty={empty}
       columns={[
         {
           header: "Workspace",
+          sort: sort("name"),
           cell: (row) => (
             <div className={styles.selectable}>
               {selection && <RowCheckbox {...{ row, selection }} />}
@@ -61,6 +72,7 @@ export function WorkspacesTable({
             </div>
           ),
         },
+        { header: "Status", wide: true, sort: sort("status"), cell: (row) => <WorkspaceStatus {...row} /> },
         showUnit && {
           header: "Business unit",
           cell: (row) => {
@@ -80,44 +92,37 @@ export function WorkspacesTable({
           secondary: true,
           cell: (row) => (row.environment_guessed ? `${row.environment} (guess)` : row.environment),
         },
-        showLocation && {
-          header: "Location",
-          secondary: true,
-          cell: ({ region, aws_account_id: account }) => (
-            <>
-              <span className="nowrap">{region}</span>
-              {account !== "global" && <div className="muted small">{account}</div>}
-            </>
-          ),
-        },
-        { header: "Tags", secondary: true, cell: (row) => <Tags tags={row.tags} /> },
-        {
-          header: "Health",
-          cell: ({ id, name, health }) => (
-            <>
-              <HealthStatus health={health} />
-              <div className={`muted small ${styles.reason}`} title={health.summary}>
-                {firstSentence(detailOf(health.summary))}
-              </div>
-              {!showUnit && isUnadopted(health) && <AdoptStateButton workspace={{ id, name }} />}
-            </>
-          ),
-        },
+        !compact &&
+          !showUnit && {
+            header: "Location",
+            secondary: true,
+            cell: ({ region, aws_account_id: account }) => (
+              <>
+                <span className="nowrap">{region}</span>
+                {account !== "global" && <div className="muted small">{account}</div>}
+              </>
+            ),
+          },
+        !compact && { header: "Tags", secondary: true, cell: (row) => <Tags tags={row.tags} /> },
         {
           header: "Last run",
           secondary: true,
+          sort: sort("last_run", "descending"),
           cell: (row) => <LastRun run={row.last_run} path={(page) => path(row, page)} />,
         },
-        {
+        !compact && {
           header: "Resources",
           secondary: true,
           align: "end",
           cell: ({ resource_count: amount }) => (typeof amount === "number" ? number(amount) : <None />),
         },
-        canStart && {
+        {
           header: "",
-          secondary: true,
-          cell: (row) => <StartRunButton workspace={row} variant="quiet" />,
+          cell: (row) => {
+            if (showUnit) return <StatusLink {...row} path={(...to) => path(row, ...to)} />;
+            if (row.status.action) return <StatusAction workspace={row} />;
+            return <StartRunButton workspace={row} variant="quiet" small />;
+          },
         },
       ]}
     />
@@ -125,19 +130,10 @@ export function WorkspacesTable({
 }
 
 function Name({ workspace, href }: { workspace: Workspace; href: string }): ReactNode {
-  const { name, kind, tool, tf_working_dir, locked } = workspace;
+  const { name, kind, tool, tf_working_dir } = workspace;
   return (
     <div className={styles.name}>
-      <div className="row">
-        <Link href={href}>{name}</Link>
-        {locked && (
-          <span title={`${locked.who}: ${locked.reason}`}>
-            <Status tone="warning" icon="lock">
-              Locked
-            </Status>
-          </span>
-        )}
-      </div>
+      <Link href={href}>{name}</Link>
       <div className="muted small">
         {kind === "helm" ? KINDS.helm : TOOLS[tool]}
         {tf_working_dir !== "." && ` · ${tf_working_dir}`}
@@ -168,11 +164,9 @@ function LastRun({ run, path }: { run: Workspace["last_run"]; path(page: string)
   return (
     <>
       <Link href={path(`runs/${run.id}`)}>
-        <RunStatus run={run} />
+        <Time at={run.created_at} />
       </Link>
-      <div className="muted small nowrap">
-        {COMMANDS[run.command]} · <Time at={run.created_at} />
-      </div>
+      <div className="muted small nowrap">{COMMANDS[run.command]}</div>
     </>
   );
 }

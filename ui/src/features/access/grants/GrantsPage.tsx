@@ -29,11 +29,7 @@ export function GrantsPage(): ReactNode {
         query={usePages("/api/v1/grants", {})}
         rowKey={({ id }) => id}
         managed={{ section: "grants" }}
-        empty={
-          <Empty title="No grants" command="plumb grant create --team web --rights apply --environment dev">
-            Every member has exactly their role, on all workspaces.
-          </Empty>
-        }
+        empty={<Empty title="No grants">Every member has exactly their role, on all workspaces.</Empty>}
         columns={[
           { header: "Grantee", cell: granteeOf },
           { header: "Rights", cell: ({ rights }) => rights.map((right) => RIGHTS[right].label).join(", ") },

@@ -74,7 +74,7 @@ function Members({ team }: { team: Team }): ReactNode {
         label="Members"
         rows={team.members}
         rowKey={(member) => member.user_id}
-        empty={<Empty title="No members" command={`plumb team add-member ${team.name} ada@example.com`} />}
+        empty={<Empty title="No members">Members get the grants of this team.</Empty>}
         columns={[
           {
             header: "User",
@@ -133,7 +133,7 @@ function Groups({ team }: { team: Team }): ReactNode {
         label="Groups"
         rows={team.groups}
         rowKey={(group) => group.name}
-        empty={<Empty title="No groups" command={`plumb team add-group ${team.name} GROUP`} />}
+        empty={<Empty title="No groups">Users of a linked single sign-on group belong to this team.</Empty>}
         columns={[
           { header: "Group", cell: (group) => <code>{group.name}</code> },
           {

@@ -35,7 +35,7 @@ function TeamList(): ReactNode {
         query={query}
         rowKey={(team) => team.id}
         managed={{ section: "teams" }}
-        empty={<Empty title="No teams" command="plumb team create dba --member ada@example.com" />}
+        empty={<Empty title="No teams">A team names users for grants and approval rules.</Empty>}
         columns={[
           {
             header: "Name",

@@ -45,7 +45,7 @@ function Remedies({ run, gates, onAccept }: Props & { onAccept(): void }): React
     run.command !== "plan" &&
     run.actions?.repeat.allowed &&
     gates.every(({ gate }) => gate !== "scan");
-  const settings = <Link href={path("policies", { tab: "gates" })}>gate settings</Link>;
+  const settings = <Link href={path("rules", { tab: "gates" })}>gate settings</Link>;
   return (
     <Notice title="To continue, do one of these and plan again">
       <ul className={styles.steps}>
@@ -53,10 +53,10 @@ function Remedies({ run, gates, onAccept }: Props & { onAccept(): void }): React
           <li>Fix the cause of the incomplete check. The log of its step has the error.</li>
         )}
         {gates.some(({ verdict }) => verdict === "violated") && (
-          <li>Fix the violations in the code and push.</li>
+          <li>Fix the findings in the code and push.</li>
         )}
         {(violates("scan") || violates("policy")) && (
-          <li>{isAdmin ? "Waive each violation below" : "Ask an admin to waive the violations"}.</li>
+          <li>{isAdmin ? "Waive each finding below" : "Ask an admin to waive the findings"}.</li>
         )}
         {violates("scan") && isAdmin && (
           <li>
@@ -123,7 +123,7 @@ function BaselineDialog({ run, onClose }: { run: Run; onClose(): void }): ReactN
     >
       <IncompleteScan findings={scan?.findings ?? []} />
       <p>
-        This run's scan violations stop blocking {run.workspace_name}, without an expiry date. New findings
+        This run's scan findings stop blocking {run.workspace_name}, without an expiry date. New findings
         still block.
       </p>
       <TextField name="reason" label="Reason" required autoFocus />

@@ -70,7 +70,7 @@ function AccountsTable({ kind }: { kind: Kind }): ReactNode {
         query={accounts}
         rowKey={({ id }) => id}
         managed={{ section: kind.route.replace("-", "_") }}
-        empty={<Empty title={`No ${kind.noun}s`} command={canEdit ? kind.command : undefined} />}
+        empty={<Empty title={`No ${kind.noun}s`} />}
         columns={[
           {
             header: "Name",

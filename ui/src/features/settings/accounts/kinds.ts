@@ -16,7 +16,6 @@ export interface Kind<View = Account, Field = AnyField> {
   /** Also the URL parameter that selects an account. */
   route: "aws-accounts" | "azure-subscriptions" | "gcp-projects" | "clusters";
   noun: string;
-  command: string;
   /** The ID in the cloud, which cannot be changed. */
   identifier?: Field;
   fields: Field[];
@@ -78,7 +77,6 @@ const AWS_ROLES: AwsField[] = [
 export const AWS: Kind<Schema<"AwsAccount">, AwsField> = {
   route: "aws-accounts",
   noun: "AWS account",
-  command: "plumb account aws create ACCOUNT_ID --name NAME --plan-role ARN --apply-role ARN",
   identifier: {
     name: "account_id",
     label: "Account ID",
@@ -167,8 +165,6 @@ export const AWS: Kind<Schema<"AwsAccount">, AwsField> = {
 export const AZURE: Kind<Schema<"AzureSubscription">, FieldOf<Schema<"NewAzureSubscription">>> = {
   route: "azure-subscriptions",
   noun: "Azure subscription",
-  command:
-    "plumb account azure create SUBSCRIPTION --name NAME --tenant-id TENANT --client-id CLIENT --secret-stdin",
   identifier: { name: "subscription_id", label: "Subscription ID", required: true, mono: true },
   fields: [
     NAME,
@@ -216,7 +212,6 @@ export const AZURE: Kind<Schema<"AzureSubscription">, FieldOf<Schema<"NewAzureSu
 export const GCP: Kind<Schema<"GcpProject">, FieldOf<Schema<"NewGcpProject">>> = {
   route: "gcp-projects",
   noun: "GCP project",
-  command: "plumb account gcp create PROJECT --name NAME --key-file key.json",
   identifier: { name: "project_id", label: "Project ID", required: true, mono: true },
   fields: [
     NAME,
@@ -278,7 +273,6 @@ export function clusterKind(
   return {
     route: "clusters",
     noun: "cluster",
-    command: "plumb cluster create --name NAME --kubeconfig FILE",
     fields: [
       NAME,
       DESCRIPTION,

@@ -52,16 +52,7 @@ export function GitCredentials(): ReactNode {
         query={credentials}
         rowKey={({ id }) => id}
         managed={{ section: "git_credentials" }}
-        empty={
-          <Empty
-            title="No Git credentials"
-            command={
-              canEdit ? "plumb git-credential create NAME --kind token --host HOST < token.txt" : undefined
-            }
-          >
-            Public repositories need none.
-          </Empty>
-        }
+        empty={<Empty title="No Git credentials">Public repositories need none.</Empty>}
         columns={[
           {
             header: "Name",

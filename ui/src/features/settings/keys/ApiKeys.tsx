@@ -49,7 +49,7 @@ function Keys(): ReactNode {
         label="API keys"
         query={keys}
         rowKey={({ id }) => id}
-        empty={<Empty title="No API keys" command="plumb api-key create NAME --capability plan" />}
+        empty={<Empty title="No API keys">An API key lets a script or CI job call Plumbline.</Empty>}
         columns={[
           {
             header: "Name",

@@ -44,10 +44,7 @@ export function TrustRules(): ReactNode {
         query={rules}
         rowKey={({ id }) => id}
         empty={
-          <Empty
-            title="No CI trust rules"
-            command="plumb ci-trust create NAME --issuer URL --audience AUDIENCE --subject SUBJECT"
-          >
+          <Empty title="No CI trust rules">
             With a rule, your CI system does not need to store an API key.
           </Empty>
         }

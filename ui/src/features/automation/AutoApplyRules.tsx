@@ -5,24 +5,21 @@ import { useUnit } from "@/app/user";
 import { Empty } from "@/components/Await";
 import { Dialog, DialogButton, FormDialog } from "@/components/Dialog";
 import { Message } from "@/components/Message";
-import { Page } from "@/components/Page";
+import { Section } from "@/components/Page";
 import { Notice } from "@/components/Status";
 import { PagedTable } from "@/components/Table";
 import { SelectorSummary } from "@/features/access/SelectorSummary";
 import { describeWindow } from "@/features/policies/windows";
 import { HeldApplies } from "@/features/runs/HeldApplies";
-import { AcceptedNotices } from "./AcceptedNotices";
 import { AutoApplyDialog } from "./AutoApplyDialog";
 import { DryRun } from "./DryRun";
 import { describeLimits, LISTS, MAX_RISKS, settingsOf } from "./sentences";
 
-const EXAMPLE = "plumb auto-apply create dev --environment dev --max-risk additive --dry-run";
-
-export default function AutoApplyPage(): ReactNode {
+export function AutoApplyRules(): ReactNode {
   const canEdit = useUnit().can("administer_gates");
   return (
-    <Page
-      title="Auto-apply"
+    <Section
+      title="Auto-apply rules"
       description="A plan of the tracked branch that stays within a rule's limits is applied without approval."
       actions={
         canEdit && (
@@ -38,11 +35,7 @@ export default function AutoApplyPage(): ReactNode {
         query={usePages("/api/v1/auto-apply-rules", {})}
         rowKey={({ id }) => id}
         managed={{ section: "auto_apply_rules" }}
-        empty={
-          <Empty title="No auto-apply rules" command={canEdit ? EXAMPLE : undefined}>
-            Plans with changes wait for a user's approval.
-          </Empty>
-        }
+        empty={<Empty title="No auto-apply rules">Plans with changes wait for a user's approval.</Empty>}
         columns={[
           { header: "Rule", cell: ({ name }) => <strong className="prose">{name}</strong> },
           { header: "Workspaces", cell: ({ selector }) => <SelectorSummary selector={selector} /> },
@@ -69,8 +62,7 @@ export default function AutoApplyPage(): ReactNode {
           canEdit && { header: "", cell: (rule) => <Actions rule={rule} /> },
         ]}
       />
-      <AcceptedNotices />
-    </Page>
+    </Section>
   );
 }
 
