@@ -46,7 +46,7 @@ test("a Terraform plan shows what is dangerous, why, its cost and the missing ap
   await expect(verdict).toContainText("Destroys 1 resource, replaces 1 and widens access.");
   await expect(verdict).toContainText("+$32.41");
   await expect(verdict).toContainText("Replace terraform_data.database");
-  await expect(verdict).toContainText("1 finding");
+  await expect(verdict).toContainText("3 findings");
   await expect(page.getByText(/^Target: AWS account .*eu-west-1$/)).toBeVisible();
 
   await expect(region(page, "Resources").getByRole("listitem").first()).toContainText("Widens access");
@@ -178,7 +178,7 @@ test("a viewer sees the changes without values, and no control", async ({ page, 
   await expect(page.getByRole("main").getByRole("button")).toHaveCount(0);
   await inspect(page, "review-viewer", { filled: false });
   await page.getByRole("tab", { name: "Gates" }).click();
-  await expect(region(page, "Policy")).toContainText("2 warnings");
+  await expect(region(page, "Policy")).toContainText("2 findings, not blocking");
   expect(refused).toEqual([]);
 });
 

@@ -95,7 +95,7 @@ test("a new unit's sections are empty, and each role sees only its own", async (
     "Change freeze",
     "Changelog",
   ];
-  await expect(sections(viewer)).toHaveText(visible);
+  await expect(sections(viewer)).toHaveText([...visible, "Audit log"]);
   for (const section of visible) {
     await open(viewer, section);
     await expect(viewer.getByText("Loading…")).toHaveCount(0);

@@ -10,6 +10,7 @@ import { RemedyText, RunRemedyButton } from "@/features/remedies/Remedy";
 import { number } from "@/text/format";
 import { useApply } from "./apply";
 import { ChangesTab } from "./changes/ChangesTab";
+import { countFindings } from "./checks/gates";
 import { Comments } from "./decision/Comments";
 import { DecisionPanel } from "./decision/DecisionPanel";
 import { LogsTab } from "./logs/LogsTab";
@@ -67,7 +68,7 @@ function Review({ run, steps, approvals }: Progress): ReactNode {
       plan.changes.reduce((sum, { changes }) => sum + changes, -reads),
       0,
     );
-  const findings = run.gates.reduce((sum, { counts }) => sum + counts.block + counts.warn, 0);
+  const findings = countFindings(run);
   const isWide = search.tab === "logs" && search.width === "full";
   if (isPending) return <Loading />;
   return (

@@ -12,10 +12,10 @@ import { costAmount, isUploaded, stepLabel } from "@/features/runs/labels";
 import { count, number } from "@/text/format";
 import { type Apply, ApplyCounts } from "./apply";
 import { Dangers } from "./changes/Dangers";
-import { GATES, isBlocking } from "./checks/gates";
+import { countFindings, GATES, isBlocking } from "./checks/gates";
 import { approvalsMissing } from "./decision/standing";
 import { hasPlan, type Progress, type Run } from "./queries";
-import { planSentence, type Sentence, violations } from "./sentences";
+import { planSentence, type Sentence } from "./sentences";
 import styles from "./Verdict.module.css";
 
 const AWAITED: Record<string, string> = { window: "its time window", sync: "a sync of its repository" };
@@ -181,7 +181,7 @@ function Counts({ run, summary }: { run: Run; summary: Schema<"PlanSummary"> }):
     [summary.drift, "drifted", { kind: "drift" }],
     [summary.deferred, "deferred", { kind: "deferred" }],
   ];
-  const violated = violations(run.gates);
+  const findings = countFindings(run);
   const rest = (["import", "move", "forget"] as const).filter((name) => summary[name] > 0);
   return (
     <>
@@ -201,12 +201,12 @@ function Counts({ run, summary }: { run: Run; summary: Schema<"PlanSummary"> }):
           <strong>{number(summary[name])}</strong> {name}
         </span>
       ))}
-      {violated > 0 && (
+      {findings > 0 && (
         <Link href={path(`runs/${run.id}`, { tab: "checks" })}>
           <strong className="toned" data-tone="warning">
-            {number(violated)}
+            {number(findings)}
           </strong>{" "}
-          {violated === 1 ? "finding" : "findings"}
+          {findings === 1 ? "finding" : "findings"}
         </Link>
       )}
     </>

@@ -17,8 +17,8 @@ type Plan = Pick<Schema<"PlanView">, "changes" | "risk">;
 
 const LIST = new Intl.ListFormat("en-GB");
 
-/** Waived violations are not counted. */
-export function violations(gates: Run["gates"] = []): number {
+/** Waived findings are not counted. */
+export function blockingFindings(gates: Run["gates"] = []): number {
   return gates.reduce((sum, { counts }) => sum + counts.block, 0);
 }
 
@@ -102,7 +102,7 @@ function effectOf(run: Facts, plan: Plan | undefined, leading: Schema<"PlanChang
   if (effects.length === 0) effects.push(...clause("change", summary.outputs, "output"));
   if (effects.length === 0) return { tone: "warning", text: "The plan is not empty, but lists no changes." };
   // Not green before the apply: a plan without a known danger can still do harm.
-  const tone = isPast ? "good" : violations(run.gates) > 0 ? "warning" : "neutral";
+  const tone = isPast ? "good" : blockingFindings(run.gates) > 0 ? "warning" : "neutral";
   return { tone, text: `${sentence(effects)}. Nothing ${isPast ? "was" : "is"} destroyed.` };
 }
 

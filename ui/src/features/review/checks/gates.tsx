@@ -34,13 +34,19 @@ export function GatesOff(): ReactNode {
   );
 }
 
+/** Waived findings and notes are not counted. */
+export function countFindings({ gates }: Run): number {
+  return gates.reduce((sum, { counts }) => sum + counts.block + counts.warn, 0);
+}
+
 export function GateStatus({ gate, run }: { gate: Gate; run: Run }): ReactNode {
   const { verdict, counts, mode } = gate;
   if (verdict === "off") return <Status icon="dash">Off</Status>;
   if (verdict === "passed") {
     return <Status tone="good">Passed{counts.waived > 0 && `, ${number(counts.waived)} waived`}</Status>;
   }
-  if (verdict === "warned") return <Status tone="warning">{count(counts.warn, "warning")}</Status>;
+  if (verdict === "warned")
+    return <Status tone="warning">{count(counts.warn, "finding")}, not blocking</Status>;
   const problem = verdict === "broken" ? "Did not complete" : count(counts.block, "finding");
   return isBlocking(gate, run) ? (
     <Status tone="danger" icon="blocked">

@@ -14,7 +14,7 @@ import { isUnchecked } from "../checks/gates";
 import { NoticeList } from "../NoticeList";
 import { hasEffects, PlanEffects, windowOf } from "../PlanEffects";
 import { hasNotice, type Run } from "../queries";
-import { planSentence, violations } from "../sentences";
+import { blockingFindings, planSentence } from "../sentences";
 import { targetText } from "../target";
 import { UncommittedCode } from "../UncommittedCode";
 import type { DialogProps } from "./Actions";
@@ -131,7 +131,7 @@ function confirmTextOf(run: Run): string | undefined {
 function Effect({ run, plan, leading, review, seen }: DialogProps): ReactNode {
   const { path } = useUnit();
   const { tone, text } = planSentence(run, plan, leading);
-  const unenforced = violations(run.gates.filter(({ mode }) => mode !== "enforce"));
+  const unenforced = blockingFindings(run.gates.filter(({ mode }) => mode !== "enforce"));
   const cost = run.cost_change;
   const target = targetText(run.target);
   if (seen.hasChanged) {
@@ -146,7 +146,7 @@ function Effect({ run, plan, leading, review, seen }: DialogProps): ReactNode {
       <Notice tone={tone} title={text}>
         {target && <p className="prose">Target: {target}</p>}
         <Dangers plan={plan} leading={leading} />
-        {unenforced > 0 && <p>{count(unenforced, "violation")}, not enforced</p>}
+        {unenforced > 0 && <p>{count(unenforced, "finding")}, not enforced</p>}
         {isUnchecked(run) && <p>No gates ran</p>}
         {cost && <p>Monthly cost change: {costText(cost)}</p>}
       </Notice>
