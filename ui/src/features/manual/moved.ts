@@ -5,7 +5,6 @@ import { loadPage } from "./pages";
 
 const MOVED = new Map([
   ["guides/adopt-existing-state", "guides/state-location#adopt-existing-state"],
-  ["guides/auto-apply", "guides/approvals#apply-plans-automatically"],
   ["guides/change-detection", "guides/pull-requests"],
   ["guides/ci-authentication", "guides/access#authenticate-ci-jobs"],
   ["guides/cloud-block", "guides/local-code#use-a-cloud-block"],
@@ -22,7 +21,6 @@ const MOVED = new Map([
   ["guides/promotions", "guides/related-workspaces#promote-to-the-next-environment"],
   ["guides/run-existing-terraform", "guides/import-a-repository#how-existing-code-runs"],
   ["guides/runs-and-approvals", "guides/runs"],
-  ["guides/schedules", "guides/runs#schedules"],
   ["guides/shared-outputs", "guides/related-workspaces#share-outputs"],
   ["guides/single-sign-on", "guides/access#single-sign-on"],
   ["guides/state-buckets", "guides/state-location#state-buckets"],
@@ -30,7 +28,7 @@ const MOVED = new Map([
   ["guides/teams-and-grants", "guides/access#grant-access-to-some-workspaces"],
   ["guides/uncommitted-code", "guides/local-code#upload-a-directory"],
   ["guides/users-and-business-units", "guides/access"],
-  ["guides/web-console", "guides/runs#web-console"],
+  ["guides/web-console", "guides/console"],
   ["guides/workload-identity", "guides/cloud-credentials#workload-identity"],
   ["operations/audit-log", "operations/security#audit-log"],
   ["operations/faults", "operations/runbook#lost-apply"],
