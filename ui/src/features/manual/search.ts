@@ -1,6 +1,7 @@
 // Full-text search. The manual is small enough to scan for each query.
 
 import { type Block, parseSpans, rowAnchor } from "./markdown";
+import { termsOf } from "./terms";
 
 const EXCERPT_CHARS = 200;
 const LEAD_CHARS = 40;
@@ -34,18 +35,31 @@ export function sectionsOf(path: string, [heading, ...blocks]: Block[]): Section
   return sections;
 }
 
-/** The sections that have every word, each cut to an excerpt. Matches in titles rank first, then whole phrases. */
+/** The sections that have every word or a synonym, each cut to an excerpt. Matches in headings rank first. */
 export function search(sections: Section[], query: string): Section[] {
   // The tables list errors and limits without their prefixes.
   const bare = query.toLowerCase().replace(/(?:urn:plumbline:problem:|plumbline_limit_)(?=\w)/g, "");
-  const words = bare.split(/\s+/).filter(Boolean);
+  const words = bare
+    .replace(/\?\s*$/, "")
+    .split(/\s+/)
+    .filter(Boolean);
   if (words.length === 0) return [];
+  const phrase = words.join(" ");
+  const terms = termsOf(words);
   const matches = sections.flatMap((section) => {
     const [title, text] = [section.title.toLowerCase(), section.text.toLowerCase()];
-    if (!words.every((word) => title.includes(word) || text.includes(word))) return [];
-    const phrase = words.join(" ");
-    const score = 2 * words.filter((word) => title.includes(word)).length + Number(text.includes(phrase));
-    const position = [phrase, ...words].map((word) => text.indexOf(word)).find((index) => index >= 0);
+    const heading = title.split(" › ").at(-1) ?? "";
+    const scores = terms.map((forms) => {
+      const weigh = (part: string) =>
+        part.includes(forms[0]) ? 1 : forms.some((form) => part.includes(form)) ? 0.75 : 0;
+      return Math.max(4 * weigh(heading), 2.5 * weigh(title), weigh(text));
+    });
+    if (scores.includes(0)) return [];
+    // A guide explains a task, and the reference only has its details.
+    const isGuide = !section.href.includes("/reference/");
+    const bonus = Number(heading.includes(phrase)) + Number(text.includes(phrase)) + Number(isGuide);
+    const score = scores.reduce((sum, one) => sum + one, bonus);
+    const position = [phrase, ...terms.flat()].map((word) => text.indexOf(word)).find((index) => index >= 0);
     return [{ score, section: { ...section, text: excerpt(section.text, position ?? 0) } }];
   });
   return matches.sort((a, b) => b.score - a.score).map(({ section }) => section);
