@@ -235,6 +235,35 @@ BEGIN
 END $function$
 ;
 
+CREATE OR REPLACE FUNCTION public.branch_runs(workspace uuid, url text, ref text)
+ RETURNS TABLE(id uuid, command text, status text, status_reason text, has_changes boolean, started_at timestamp with time zone, planned_at timestamp with time zone, apply_begun_at timestamp with time zone)
+ LANGUAGE sql
+ STABLE
+AS $function$
+    SELECT r.id, r.command, r.status, r.status_reason, r.has_changes, r.started_at, r.planned_at, r.apply_begun_at
+    FROM public.runs r
+    WHERE r.workspace_id = workspace AND r.pull_request_id IS NULL
+      AND public.is_whole_run(r.options) AND NOT r.options @> '{"refresh": false}'
+      -- These plans have changes whatever the code says.
+      AND (r.apply_begun_at IS NOT NULL OR CASE WHEN r.command = 'destroy' THEN r.status = 'failed' AND r.planned_at IS NULL
+          ELSE NOT (r.options ? 'replace' OR r.plans_destroy OR coalesce(r.remote @> '{"plans_destroy": true}', false)) END)
+      AND CASE
+          WHEN url = '' AND r.command <> 'drift' THEN r.approved_at IS NOT NULL
+          WHEN url <> '' AND r.branch <> ref THEN false
+          -- Retention removes the values of one-off variables, but not this list.
+          WHEN r.variables_sealed IS NULL AND NOT coalesce(r.pinned_variables @> '[{"source": {"scope": "run"}}]', false) THEN true
+          -- A check reuses the variables of the applied upload. The catalog chooses those of its instances.
+          ELSE r.trigger_source = 'instance'
+               OR url = '' AND (SELECT true FROM public.drift_reports d WHERE d.workspace_id = workspace AND d.run_id = r.id) END
+      -- A repeated commit counts until a run has found another one on the branch. A destroy ignores the code.
+      AND (r.is_commit_pinned IS NOT TRUE OR r.command = 'destroy' OR (
+          SELECT tip.commit_sha = r.commit_sha OR tip.created_at < r.commit_seen_at FROM public.runs tip
+          WHERE tip.workspace_id = workspace AND tip.id < r.id AND tip.branch = ref AND tip.pull_request_id IS NULL
+            AND tip.is_commit_pinned IS NOT TRUE AND tip.commit_sha IS NOT NULL
+          ORDER BY tip.id DESC LIMIT 1) IS NOT FALSE)
+$function$
+;
+
 CREATE OR REPLACE FUNCTION public.causes_of(run uuid)
  RETURNS SETOF uuid
  LANGUAGE sql
@@ -3563,6 +3592,7 @@ CREATE TABLE workspaces (
     is_retired boolean DEFAULT false NOT NULL,
     identity_tokens jsonb DEFAULT '{}'::jsonb NOT NULL,
     early_diff boolean DEFAULT false NOT NULL,
+    seen_changed_at timestamp with time zone,
     CONSTRAINT workspaces_active_run FOREIGN KEY (business_unit_id, active_run_id) REFERENCES runs(business_unit_id, id) DEFERRABLE INITIALLY DEFERRED,
     CONSTRAINT workspaces_azure_subscription FOREIGN KEY (business_unit_id, azure_subscription_id) REFERENCES azure_subscriptions(business_unit_id, subscription_id),
     CONSTRAINT workspaces_blocked CHECK (((blocked_at IS NULL) = (blocked_reason IS NULL))),
@@ -3955,6 +3985,8 @@ CREATE TRIGGER release_objects AFTER DELETE ON public.module_archives FOR EACH R
 
 CREATE TRIGGER pool_tokens_revoke_tickets AFTER UPDATE OF revoked_at ON public.pool_tokens FOR EACH ROW WHEN ((new.revoked_at IS NOT NULL)) EXECUTE FUNCTION revoke_agent_tickets();
 
+CREATE TRIGGER quarantined_states_evidence AFTER INSERT OR DELETE OR UPDATE OF workspace_id, resolved_at ON public.quarantined_states FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
+
 CREATE TRIGGER quarantined_states_not_proposed BEFORE INSERT ON public.quarantined_states FOR EACH ROW EXECUTE FUNCTION refuse_if_proposed();
 
 CREATE TRIGGER release_objects AFTER DELETE ON public.quarantined_states FOR EACH ROW EXECUTE FUNCTION release_objects_of_row();
@@ -3982,6 +4014,8 @@ CREATE TRIGGER runs_evidence AFTER UPDATE OF id, workspace_id, command, status, 
 CREATE TRIGGER runs_evidence_deleted AFTER DELETE ON public.runs REFERENCING OLD TABLE AS changed FOR EACH STATEMENT EXECUTE FUNCTION record_evidence_change();
 
 CREATE TRIGGER runs_evidence_inserted AFTER INSERT ON public.runs REFERENCING NEW TABLE AS changed FOR EACH STATEMENT EXECUTE FUNCTION record_evidence_change();
+
+CREATE TRIGGER runs_evidence_status AFTER UPDATE OF waiting, hold_reason, window_reason, variables_sealed, trigger_source, plans_destroy, is_commit_pinned, commit_seen_at, is_commit_unsynced, settings_md5, plan_summary, outside_change ON public.runs FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
 
 CREATE TRIGGER runs_keep_agent_name BEFORE UPDATE OF status ON public.runs FOR EACH ROW WHEN ((new.pool_id IS NOT NULL)) EXECUTE FUNCTION keep_agent_name();
 
@@ -4011,7 +4045,7 @@ CREATE TRIGGER state_uploads_not_proposed BEFORE INSERT ON public.state_uploads 
 
 CREATE TRIGGER release_objects AFTER DELETE ON public.state_versions FOR EACH ROW EXECUTE FUNCTION release_objects_of_row();
 
-CREATE TRIGGER state_versions_evidence AFTER INSERT OR DELETE OR UPDATE OF id, created_at, outputs_sha256 ON public.state_versions FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
+CREATE TRIGGER state_versions_evidence AFTER INSERT OR DELETE OR UPDATE OF id, created_at, outputs_sha256, run_id ON public.state_versions FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
 
 CREATE TRIGGER tasks_route_to_pool BEFORE INSERT ON public.tasks FOR EACH ROW WHEN ((new.kind = ANY (ARRAY['run_plan'::text, 'run_apply'::text]))) EXECUTE FUNCTION route_to_pool();
 
@@ -4027,7 +4061,7 @@ CREATE TRIGGER variables_evidence AFTER INSERT OR DELETE OR UPDATE OF owner_id, 
 
 CREATE TRIGGER workspaces_evidence AFTER INSERT OR DELETE ON public.workspaces FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
 
-CREATE TRIGGER workspaces_evidence_updated AFTER UPDATE OF id, business_unit_id, kind, repo_url, repo_ref, state_mode, declares_state ON public.workspaces FOR EACH ROW WHEN ((((((((old.id IS DISTINCT FROM new.id) OR (old.business_unit_id IS DISTINCT FROM new.business_unit_id)) OR (old.kind IS DISTINCT FROM new.kind)) OR (old.repo_url IS DISTINCT FROM new.repo_url)) OR (old.repo_ref IS DISTINCT FROM new.repo_ref)) OR (old.state_mode IS DISTINCT FROM new.state_mode)) OR (old.declares_state IS DISTINCT FROM new.declares_state))) EXECUTE FUNCTION record_evidence_change();
+CREATE TRIGGER workspaces_evidence_updated AFTER UPDATE OF id, business_unit_id, kind, repo_ref, declares_state, repo_url, tf_working_dir, var_files, terraform_workspace, variant, state_mode, backend_config, wrapper, tool, tool_version, terragrunt_version, build_command, aws_account_id, state_aws_account_id, aws_profiles, region, azure_subscription_id, gcp_project_id, cluster_id ON public.workspaces FOR EACH ROW WHEN (((((((((((((((((((((((((old.id IS DISTINCT FROM new.id) OR (old.business_unit_id IS DISTINCT FROM new.business_unit_id)) OR (old.kind IS DISTINCT FROM new.kind)) OR (old.repo_ref IS DISTINCT FROM new.repo_ref)) OR (old.declares_state IS DISTINCT FROM new.declares_state)) OR (old.repo_url IS DISTINCT FROM new.repo_url)) OR (old.tf_working_dir IS DISTINCT FROM new.tf_working_dir)) OR (old.var_files IS DISTINCT FROM new.var_files)) OR (old.terraform_workspace IS DISTINCT FROM new.terraform_workspace)) OR (old.variant IS DISTINCT FROM new.variant)) OR (old.state_mode IS DISTINCT FROM new.state_mode)) OR (old.backend_config IS DISTINCT FROM new.backend_config)) OR (old.wrapper IS DISTINCT FROM new.wrapper)) OR (old.tool IS DISTINCT FROM new.tool)) OR (old.tool_version IS DISTINCT FROM new.tool_version)) OR (old.terragrunt_version IS DISTINCT FROM new.terragrunt_version)) OR (old.build_command IS DISTINCT FROM new.build_command)) OR (old.aws_account_id IS DISTINCT FROM new.aws_account_id)) OR (old.state_aws_account_id IS DISTINCT FROM new.state_aws_account_id)) OR (old.aws_profiles IS DISTINCT FROM new.aws_profiles)) OR (old.region IS DISTINCT FROM new.region)) OR (old.azure_subscription_id IS DISTINCT FROM new.azure_subscription_id)) OR (old.gcp_project_id IS DISTINCT FROM new.gcp_project_id)) OR (old.cluster_id IS DISTINCT FROM new.cluster_id))) EXECUTE FUNCTION record_evidence_change();
 
 CREATE TRIGGER workspaces_not_proposed BEFORE UPDATE OF version, locked_at ON public.workspaces FOR EACH ROW WHEN ((new.proposed_by IS NOT NULL)) EXECUTE FUNCTION refuse_if_proposed();
 

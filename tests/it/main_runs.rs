@@ -16,4 +16,5 @@ mod api {
     mod runs;
     mod workspace_health;
     mod workspace_locks;
+    mod workspace_status;
 }

@@ -25,6 +25,9 @@ pub mod dispatch;
 #[doc(hidden)]
 pub mod estate;
 #[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod exceptions;
+#[cfg(feature = "store")]
 pub mod leases;
 #[cfg(feature = "store")]
 pub mod overviews;
@@ -41,6 +44,9 @@ mod restores_store;
 #[cfg(feature = "store")]
 #[doc(hidden)]
 pub mod retention;
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod rulebook;
 #[cfg(feature = "store")]
 pub mod scan_dispatch;
 #[cfg(feature = "store")]

@@ -53,6 +53,7 @@ mod repositories;
 mod resource_details;
 mod restores;
 mod retention;
+mod rules;
 pub(crate) mod schedules;
 mod selected_settings;
 mod sessions;

@@ -31,7 +31,7 @@ async fn codes(world: &WorkspaceFixture) -> String {
     words.collect::<Vec<_>>().join(" ")
 }
 
-async fn start<'w>(world: &'w WorkspaceFixture, mut run: Value) -> (String, FakeExecutor<'w>) {
+pub(super) async fn start<'w>(world: &'w WorkspaceFixture, mut run: Value) -> (String, FakeExecutor<'w>) {
     run["workspace_id"] = json!(world.workspace);
     let (status, run) = world.post("runs", run).await;
     assert_eq!(status, StatusCode::CREATED, "{run}");
@@ -39,7 +39,7 @@ async fn start<'w>(world: &'w WorkspaceFixture, mut run: Value) -> (String, Fake
 }
 
 /// Completes a run with this plan, and applies it if it awaits approval.
-async fn complete(world: &WorkspaceFixture, run: Value, plan: &str) -> String {
+pub(super) async fn complete(world: &WorkspaceFixture, run: Value, plan: &str) -> String {
     let (id, executor) = start(world, run).await;
     assert_eq!(executor.plan(plan).await.0, StatusCode::NO_CONTENT);
     if world.status(&id).await == "awaiting_approval" {

@@ -276,7 +276,7 @@ async fn another_persons_terraform_meets_a_lock_info_that_says_who_and_why() {
     assert_eq!((status, slug(&problem)), (StatusCode::LOCKED, "state-locked"), "{problem}");
     let (status, _, forced) = backend.send_as(&backend.token, "UNLOCK", &backend.path(), "").await;
     assert_eq!(status, StatusCode::CONFLICT);
-    assert!(String::from_utf8_lossy(&forced).contains("plumb workspace unlock"), "{forced:?}");
+    assert!(String::from_utf8_lossy(&forced).contains("plumb unlock"), "{forced:?}");
 
     let own = state_client::lock_info("l-2");
     let (status, ..) = backend.send_as(&holder, "LOCK", &backend.path(), own.clone()).await;

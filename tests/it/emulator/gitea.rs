@@ -61,7 +61,7 @@ async fn merge_an_equivalent_plan(flow: &mut Flow<'_>) {
     assert_matches_the_manual(&first.body, flow.terminal.emulator.url());
     flow.wait_for_success(&head, "plan", "1 planned").await;
 
-    let link = flow.terminal.ok(&format!("plumb forge link 127.0.0.1 {BOB}")).await.stdout;
+    let link = flow.terminal.ok(&format!("plumb git-host link 127.0.0.1 {BOB}")).await.stdout;
     flow.repository.comment(BOB, flow.number, link.trim()).await;
     flow.comment_with(&["Your account is linked."]).await;
 

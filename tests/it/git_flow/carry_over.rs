@@ -239,7 +239,7 @@ async fn not_author_excludes_the_author_or_pusher_and_needs_one_more_approver_if
         flow.merge(number).await;
     }
     assert_eq!(flow.applied(), ["net/vpc.tf=1"]);
-    assert_says(&flow.latest("db").await["carry_over"]["reason"], "no linked forge account");
+    assert_says(&flow.latest("db").await["carry_over"]["reason"], "no linked Git host account");
 
     flow.command(ALICE, unlinked, "approve").await;
     assert_eq!(flow.applied(), ["net/vpc.tf=1", "db/users.tf=1"]);

@@ -97,7 +97,7 @@ async fn every_code_of_a_run_reaches_the_api_and_the_comment_with_its_command() 
     let id: RunId = serde_json::from_value(run["id"].clone()).unwrap();
     let codes =
         Vec::from_iter(CODES.iter().filter(|(_, class)| *class != Class::Request).map(|(code, _)| *code));
-    let remedy = "Resolve it: `plumb workspace unlock net`.";
+    let remedy = "Resolve it: `plumb unlock net`.";
 
     // A comment lists five notices of a workspace.
     for (round, codes) in codes.chunks(5).enumerate() {

@@ -109,7 +109,7 @@ async fn a_reviewer_needs_a_link_and_a_role_and_starts_no_apply() {
     flow.link("erin", Role::Viewer).await;
     let number = planned(&flow).await;
 
-    let command = "plumb forge link 127.0.0.1 dave --business-unit default";
+    let command = "plumb git-host link 127.0.0.1 dave --business-unit default";
     assert_says(review(&flow, "dave", number, Verdict::Approve).await, command);
     assert_says(review(&flow, "erin", number, Verdict::Approve).await, "may not approve runs");
     assert_eq!(votes(&flow).await, 0);

@@ -109,6 +109,12 @@ impl Cloud {
         self.values.get(&item).copied().unwrap_or_default()
     }
 
+    /// Whether its state has no resources.
+    pub fn is_empty(&self) -> bool {
+        self.serial == 0
+            || self.values.iter().all(|(item, value)| item.resource_type().and(value.content).is_none())
+    }
+
     /// Returns false if there is no service, or if it has drifted already.
     pub fn tamper(&mut self, content: u32) -> bool {
         let is_intact = self.value(Item::Service).content.is_some() && self.tampered.is_none();

@@ -23,6 +23,11 @@ pub enum Event {
         is_applied: bool,
     },
     StoredVerdict,
+    /// The model predicted exactly this status.
+    Status(&'static str),
+    StatusAfterExperiment(&'static str),
+    /// The model allowed two statuses.
+    UndecidedStatus,
     Accepted(Word),
     AcceptedWithOptions,
     AcceptedAsOffered,

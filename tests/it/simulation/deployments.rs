@@ -103,7 +103,7 @@ impl Model {
     }
 
     /// Whether the plan changes the service as a laptop left it (property 19).
-    fn follows_laptop(&self, run: &Run) -> bool {
+    pub fn follows_laptop(&self, run: &Run) -> bool {
         let history = &self.histories[&run.workspace];
         let written_at = history.laptop_writes.iter().rfind(|at| **at < run.attempted_at);
         let is_replaced =

@@ -22,6 +22,7 @@
 //! 18. When an apply begins, its approver could approve it then. A sweep ends exactly the held applies that could not begin.
 //! 19. A warning of an undone change appears exactly when the plan touches a resource that was changed elsewhere.
 //! 20. An approved plan with changes is applied, or is reported as not applied. A merge starts a run for every such plan.
+//! 21. Every workspace has the status that the model predicts, which no experiment changes unless it is applied.
 //!
 //! Operations come from two sources. `generator` draws random sequences. `rounds` starts from a plan that a rule would
 //! approve, and adds one or two `disturbances`. Every kind of objection must be the only one in some round, because
@@ -84,6 +85,7 @@ mod shrinking;
 mod stacks;
 mod standing;
 mod state_checks;
+mod statuses;
 mod triggers;
 mod unsaved;
 mod verdicts;
@@ -233,6 +235,8 @@ async fn the_author_of_an_unapplied_change_cannot_approve_another_plan_that_cont
 async fn no_pool_seed_breaks_a_property() {
     let mut events = POOL_ACTIONS.map(|(_, action)| Event::Pool(action)).to_vec();
     events.extend([Event::PoolApply, Event::LaunchAfterReassignment, Event::WarmLaunch]);
+    events.extend(statuses::STATUSES.map(Event::Status));
+    events.extend(["failed", "in_sync"].map(Event::StatusAfterExperiment));
     // The inverted seed gives other sequences than the test without pools has.
     simulate(&events, async |episode, seed| episode.play(!seed, Theme::Runs, &POOL_ACTIONS).await).await;
 }

@@ -90,6 +90,7 @@ pub struct History {
     pub laptop_writes: Vec<Tick>,
     pub service_writes: Vec<Tick>,
     pub has_accepted_notice: bool,
+    pub checks: super::statuses::Checks,
     pub locked_by: Option<User>,
     pub is_blocked: bool,
     pub undecided_states: usize,

@@ -20,6 +20,8 @@ pub struct Origin {
     pub authors: BTreeSet<User>,
     /// Whether it has another branch, an upload, one-off variables or options.
     pub is_customized: bool,
+    /// Whether it has one-off variables or covers only some resources.
+    pub is_experiment: bool,
     /// If it follows the branch: its commit, the revision of its code, and the pull requests whose merge it applies.
     pub commit_number: usize,
     pub revision: u32,
@@ -45,6 +47,9 @@ pub struct Progress {
     pub commit: Option<String>,
     /// The number of the pull request that it plans, or applies before the merge.
     pub pull: Option<i64>,
+    /// Whether it names the tracked branch, and one commit of it.
+    pub is_on_branch: bool,
+    pub is_pinned: bool,
     pub is_cancel_requested: bool,
     pub is_waiting: bool,
     pub is_held: bool,

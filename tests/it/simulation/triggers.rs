@@ -66,6 +66,7 @@ impl World<'_> {
             is_customized: source != Source::Tracked
                 || matches!(extra, Extra::Variable | Extra::Partial(_))
                 || destroyed.is_some_and(|run| run.plan().inputs.position.is_none()),
+            is_experiment: matches!(extra, Extra::Variable | Extra::Partial(_)),
             is_pinned: destroyed.is_some(),
             skips_empty_apply: extra == Extra::SkipIfNoChanges || matches!(source, Source::Upload(_)),
             breaks_glass: extra == Extra::BreakGlass,

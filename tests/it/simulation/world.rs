@@ -107,6 +107,7 @@ impl World<'_> {
             self.compare_reviews().await;
         }
         Box::pin(self.check_verdicts()).await;
+        Box::pin(self.check_statuses()).await;
         outcome
     }
 

@@ -2,7 +2,9 @@
 
 use anyhow::ensure;
 use plumbline_core::delivery::evidence;
+use plumbline_core::platform::page::Page;
 use reqwest::Method;
+use serde::de::IgnoredAny;
 use serde_json::Value;
 
 use crate::harness::{CpuBudget, Report};
@@ -25,6 +27,14 @@ const ADD_RUNS: &str = "
         FROM workspaces WHERE name LIKE 'net-%' RETURNING business_unit_id, id)
     INSERT INTO run_steps (business_unit_id, run_id, position, phase, name, status, completed_at)
     SELECT business_unit_id, id, n, 'plan', 'Step ' || n, 'skipped', now() FROM added, generate_series(1, 11) n";
+// The newest run of each workspace becomes a drift check that found nothing.
+pub(crate) const ADD_CHECKS: &str = "
+    WITH checks AS (
+        UPDATE runs SET command = 'drift', has_changes = false, started_at = planned_at
+        WHERE id IN (SELECT DISTINCT ON (workspace_id) id FROM runs ORDER BY workspace_id, id DESC)
+        RETURNING id, business_unit_id, workspace_id),
+    reports AS (INSERT INTO drift_reports (business_unit_id, workspace_id, run_id) SELECT business_unit_id, workspace_id, id FROM checks)
+    UPDATE workspaces SET drift_status = 'clean', drift_checked_at = now()";
 
 pub(crate) async fn run(server: &Server, report: &mut Report) -> anyhow::Result<()> {
     server.execute(ADD_WORKSPACES).await?;
@@ -69,4 +79,22 @@ pub(crate) async fn page(server: &Server, what: &str) -> anyhow::Result<Cost> {
     let body: Value = serde_json::from_slice(&server.api(Method::GET, &path, None).await?)?;
     ensure!(body["items"].as_array().is_some_and(|items| items.len() >= 50), "a full page of {what}");
     server.measure(PAGES, async |_| server.api(Method::GET, &path, None).await.map(drop)).await
+}
+
+/// Reads 1,000 workspaces in the largest pages.
+pub(crate) async fn all_workspaces(server: &Server) -> anyhow::Result<Cost> {
+    let list = async |_| {
+        let (mut cursor, mut count) = (String::new(), 0);
+        loop {
+            let body =
+                server.api(Method::GET, &format!("/api/v1/workspaces?limit=200{cursor}"), None).await?;
+            let page: Page<IgnoredAny> = serde_json::from_slice(&body)?;
+            count += page.items.len();
+            let Some(next) = page.next_cursor else { break };
+            cursor = format!("&cursor={next}");
+        }
+        ensure!(count == 1000, "the list has {count} workspaces");
+        Ok(())
+    };
+    server.measure(20, list).await
 }

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use plumbline_core::platform::db::Query as _;
 use serde_json::json;
 
 use crate::git::pushes::Installation;
@@ -38,7 +39,32 @@ pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
         let beside = format!("{:.2} ms; {:.2} ms in the last release", now[at], before[at]);
         report.holds(case, &goal, figure(ratio, UNIT), beside, ratio <= allowed);
     }
+    let before = list_all(&emulator()?).await?;
+    let now = list_all(&plumbline_tests::bin("plumbline-emulator")).await?;
+    for (at, when) in
+        ["just after their creation", "after 3 plans and a drift check each"].into_iter().enumerate()
+    {
+        let beside = format!("{:.1} ms; {:.1} ms in the last release", now[at], before[at]);
+        report.at_most(&format!("all of 1,000 workspaces, {when}"), UNIT, 0.5, now[at] / before[at], beside);
+    }
     Ok(())
+}
+
+/// Milliseconds to list every workspace, before any sweep and after the program's own sweep has stored their evidence.
+async fn list_all(program: &Path) -> anyhow::Result<[f64; 2]> {
+    let server = Server::start_program(program, &[], &[]).await?;
+    server.execute(lists::ADD_WORKSPACES).await?;
+    server.execute("VACUUM ANALYZE").await?;
+    let new = lists::all_workspaces(&server).await?.total();
+    lists::add_runs(&server, 4).await?;
+    server.execute(lists::ADD_CHECKS).await?;
+    let server = server.restart_program(program, &["--sweep-seconds", "1"]).await?;
+    while server.db.conn().await?.query_opt("SELECT FROM evidence_changes LIMIT 1", &[]).await?.is_some() {
+        tokio::time::sleep(std::time::Duration::from_millis(200)).await;
+    }
+    let server = server.restart_program(program, &[]).await?;
+    server.execute("VACUUM ANALYZE").await?;
+    Ok([new, lists::all_workspaces(&server).await?.total()])
 }
 
 /// Milliseconds for each of [`CASES`].

@@ -92,10 +92,15 @@ impl Server {
     }
 
     /// Stops the server with its Postgres, and starts it on the same data and other ports.
-    pub(crate) async fn restart(mut self, more: &[&str]) -> anyhow::Result<Self> {
+    pub(crate) async fn restart(self, more: &[&str]) -> anyhow::Result<Self> {
+        self.restart_program(&emulator(), more).await
+    }
+
+    /// The same, with an emulator in another directory.
+    pub(crate) async fn restart_program(mut self, program: &Path, more: &[&str]) -> anyhow::Result<Self> {
         let kept = std::mem::replace(&mut self.scratch, scratch()?);
         drop(self);
-        Self::start_in(&emulator(), kept, more, &[]).await
+        Self::start_in(program, kept, more, &[]).await
     }
 
     async fn start_in(

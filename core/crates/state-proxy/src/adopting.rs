@@ -36,7 +36,7 @@ async fn send(upstream: &dyn Upstream, call: &Call) -> Result<AdoptionAnswer, Un
     let response = upstream.send(call).await?.map_err(|refusal| {
         Unsent::Refused(match refusal.status {
             StatusCode::LOCKED => {
-                "the state or the workspace is locked; see `plumb lock show`, and retry later".into()
+                "the state or the workspace is locked; see `plumb state show-lock`, and retry later".into()
             }
             StatusCode::FORBIDDEN => format!("adoption requires the admin role: {}", refusal.reason()),
             _ => refusal.reason(),

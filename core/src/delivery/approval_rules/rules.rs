@@ -82,7 +82,8 @@ pub(super) fn standing_with(rule: &ApprovalRule, votes: &[Vote], authors: &[Opti
     let counted = i16::try_from(counted).unwrap_or(i16::MAX);
     let is_unknown = asked.not_author && authors.contains(&None);
     let needed = asked.approvers_min + i16::from(is_unknown);
-    let why = if is_unknown { ", because the author is unknown or has no linked forge account" } else { "" };
+    let why =
+        if is_unknown { ", because the author is unknown or has no linked Git host account" } else { "" };
     let missing = match needed - counted {
         ..=0 => None,
         1 => Some(format!("1 more approval required{why}")),

@@ -173,6 +173,22 @@ pub async fn list_views(
     Ok(page)
 }
 
+/// All rules of a business unit by name, each with whether it can be met.
+pub(crate) async fn of_unit(
+    query: &impl Query,
+    unit: BusinessUnitId,
+) -> Result<Vec<ApprovalRuleView>, DbError> {
+    let all = PageRequest { limit: i32::MAX.into(), cursor: None };
+    let mut views =
+        Vec::from_iter(store::list(query, Some(unit), None, all).await?.into_iter().map(|(_, view)| view));
+    views.sort_by(|one, other| one.rule.asked.name.cmp(&other.rule.asked.name));
+    let mut approvers = Approvers::load(query, unit).await?;
+    for view in &mut views {
+        approvers.assess(query, view).await?;
+    }
+    Ok(views)
+}
+
 /// Whether the database, whose clock decides, knows a zone.
 pub(crate) async fn knows_zone(query: &impl Query, zone: &str) -> Result<bool, DbError> {
     store::knows_zone(query, zone).await

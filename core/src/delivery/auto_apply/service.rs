@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+pub(crate) use super::store::of_unit;
 use super::{
     AutoApplyDryRun, AutoApplyError, AutoApplyRule, AutoApplyRuleChange, NewAutoApplyRule, rules, store,
 };

@@ -52,7 +52,7 @@ fn rule(row: &Row) -> Result<AutoApplyRule, DbError> {
 
 const OF_UNIT: &str = select!("WHERE business_unit_id = $1 ORDER BY name");
 
-pub(super) async fn of_unit(query: &impl Query, unit: BusinessUnitId) -> Result<Vec<AutoApplyRule>, DbError> {
+pub(crate) async fn of_unit(query: &impl Query, unit: BusinessUnitId) -> Result<Vec<AutoApplyRule>, DbError> {
     query.query(OF_UNIT, &[&unit]).await?.iter().map(rule).collect()
 }
 

@@ -110,7 +110,7 @@ async fn check(
         workspace.branch = Some(only.clone());
     }
     if !workspace.branch.as_ref().is_some_and(|branch| branches.contains(branch)) {
-        let why = format!("must be a branch that an opted-in workspace tracks ({})", choices(&branches));
+        let why = format!("must be the branch of a workspace that runs from Git ({})", choices(&branches));
         return Err(InvalidField::new("branch", why).into());
     }
     let mut accounts = workspace.azure_subscription_id.iter().chain(&workspace.gcp_project_id);

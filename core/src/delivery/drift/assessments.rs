@@ -3,6 +3,7 @@
 use std::collections::{HashMap, HashSet};
 
 use super::store::evidence as store;
+pub(crate) use super::store::evidence::verdict_in;
 use super::verdicts::{Evidence, evaluate, evaluate_fleet};
 use super::{
     AssessedDrift, AssessedReport, AssessedSummary, DriftAssessment, DriftFilter, DriftOutcome, DriftVerdict,

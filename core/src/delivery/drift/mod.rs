@@ -32,7 +32,7 @@ pub use model::{
     FleetDriftScan, WorkspaceDrift,
 };
 #[cfg(feature = "store")]
-pub(crate) use verdicts::MATCHED_AT_LAST_APPLY;
+pub(crate) use verdicts::{ChangedInput, MATCHED_AT_LAST_APPLY, age};
 #[doc(hidden)]
 pub use views::{
     AssessedDrift, AssessedReport, AssessedSummary, DriftAssessment, DriftBasis, DriftExamined, DriftOutcome,

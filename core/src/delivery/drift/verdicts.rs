@@ -43,24 +43,28 @@ impl Obstacle {
 }
 
 /// What shows that a result no longer describes its workspace.
-#[derive(Clone, Copy, Debug)]
-pub(super) enum ChangedInput {
+#[derive(Clone, Copy, Debug, serde::Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum ChangedInput {
+    Deployment,
     State,
     Code,
     Variables,
+    Settings,
     SharedOutputs,
     Plan,
 }
 
 impl ChangedInput {
-    pub(super) fn parse(word: &str) -> Option<Self> {
-        match word {
-            "state" => Some(Self::State),
-            "code" => Some(Self::Code),
-            "variables" => Some(Self::Variables),
-            "shared_outputs" => Some(Self::SharedOutputs),
-            "plan" => Some(Self::Plan),
-            _ => None,
+    pub(crate) fn clause(self) -> &'static str {
+        match self {
+            Self::Deployment => "a later apply deployed other code, one-off variables or only some resources",
+            Self::State => "the state has changed",
+            Self::Code => "the branch has new commits",
+            Self::Variables => "the variables have changed",
+            Self::Settings => "the settings have changed",
+            Self::SharedOutputs => "the outputs that it reads from another workspace have changed",
+            Self::Plan => "a later plan has changes",
         }
     }
 }
@@ -191,14 +195,7 @@ fn doubt(evidence: &Evidence) -> Option<(&'static str, String)> {
         ));
     }
     if let Some(changed) = evidence.changed_input {
-        let why = match changed {
-            ChangedInput::State => "the state has changed",
-            ChangedInput::Code => "the branch has new commits",
-            ChangedInput::Variables => "the variables have changed",
-            ChangedInput::SharedOutputs => "the outputs that it reads from another workspace have changed",
-            ChangedInput::Plan => "a later plan has changes",
-        };
-        return Some(("inputs_changed", why.to_owned()));
+        return Some(("inputs_changed", changed.clause().to_owned()));
     }
     // A block means that the state which was checked may be incomplete.
     if evidence.examined.is_some() && evidence.obstacle.is_some_and(|obstacle| obstacle.code == "blocked") {
@@ -219,7 +216,7 @@ fn doubt(evidence: &Evidence) -> Option<(&'static str, String)> {
     Some(("too_old", why))
 }
 
-fn age(elapsed: TimeDelta) -> String {
+pub(crate) fn age(elapsed: TimeDelta) -> String {
     match elapsed.num_minutes() {
         ..=1 => "moments ago".to_owned(),
         minutes @ 2..120 => format!("{minutes} minutes ago"),

@@ -10,6 +10,7 @@ mod store;
 mod sweeps;
 
 pub use model::Selection;
+pub(crate) use model::Tip;
 pub use store::DEFINITIONS;
-pub(crate) use store::version;
+pub(crate) use store::{read, version};
 pub use sweeps::refresh;

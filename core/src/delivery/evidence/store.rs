@@ -1,16 +1,23 @@
-//! SQL that keeps the stored evidence up to date.
+//! SQL that reads the evidence, and keeps what is stored of it up to date.
 
 use std::sync::LazyLock;
 
+use uuid::Uuid;
+
+use super::{Selection, Tip};
 use crate::formats::digest::Sha256Digest;
+use crate::formats::ids::BusinessUnitId;
 use crate::formats::plans::additions::parent_types;
-use crate::platform::db::{DbError, MIGRATIONS, Query, Tx};
+use crate::platform::db::{DbError, MIGRATIONS, Query, Row, Tx, from_row};
 
 macro_rules! definitions {
     () => {
         concat!(
-            "WITH ",
             include_str!("../runs/sql/outdated_reads.sql"),
+            ", settings AS NOT MATERIALIZED (SELECT w.id,\n",
+            include_str!("../runs/sql/settings.sql"),
+            " FROM workspaces w),",
+            include_str!("sql/run_inputs.sql"),
             ",",
             include_str!("sql/drift.sql"),
             ",",
@@ -22,7 +29,67 @@ macro_rules! definitions {
 }
 
 /// The CTEs whose rows are stored.
-pub const DEFINITIONS: &str = definitions!();
+pub const DEFINITIONS: &str = concat!("WITH ", definitions!());
+
+macro_rules! read {
+    ($view:literal, $wanted:literal) => {
+        concat!(
+            "WITH stored AS (SELECT workspace_id, drift, health FROM ",
+            $view,
+            // IS TRUE keeps the planner from expecting few matches.
+            " WHERE (version = $4) IS TRUE)",
+            include_str!("../drift/sql/facts.sql"),
+            ",",
+            definitions!(),
+            ", wanted AS (",
+            $wanted,
+            ")",
+            include_str!("sql/read.sql")
+        )
+    };
+}
+
+// The subquery hides the array's length, so that one cached plan serves every page size. OFFSET keeps the join order.
+const OF_IDS: &str = read!(
+    "evidence_lookup",
+    "SELECT f.* FROM unnest((SELECT $5::uuid[])) AS ids (id), LATERAL (SELECT * FROM facts WHERE id = ids.id OFFSET 0) f"
+);
+// With OFFSET, each fact is evaluated once.
+const OF_LISTED: &str =
+    read!("current_evidence", "SELECT * FROM facts WHERE is_listed AND ($5 OR is_unit_active) OFFSET 0");
+
+/// One row of `sql/read.sql` for each of the workspaces that exists.
+pub(crate) async fn read(
+    query: &impl Query,
+    selection: &Selection,
+    with_health: bool,
+) -> Result<Vec<Row>, DbError> {
+    let types = parent_types();
+    let version = (!matches!(selection, Selection::Ids(_))).then(version);
+    match selection {
+        Selection::Ids(ids) | Selection::Page(ids) => {
+            let (unit, only) = (None::<BusinessUnitId>, None::<Vec<Uuid>>);
+            query.query(OF_IDS, &[&unit, &only, &types, &version, ids, &with_health]).await
+        }
+        Selection::Listed { unit, only, has_archived } => {
+            query.query(OF_LISTED, &[unit, only, &types, &version, has_archived, &with_health]).await
+        }
+    }
+}
+
+impl Tip {
+    /// `None` until the repository has been synced.
+    pub(crate) fn read(row: &Row) -> Option<Self> {
+        let commit = row.get::<_, Option<_>>("tip")?;
+        Some(from_row!(Self {
+            commit: commit,
+            changed_at: row.get("tip_changed_at"),
+            synced_at,
+            same_inputs_commit,
+            ..row
+        }))
+    }
+}
 
 /// Identifies how this build computes evidence, so that no release reads what another one stored. Migrations count
 /// because they can replace a function that the SQL calls.
@@ -60,7 +127,7 @@ pub(super) async fn discard(tx: &Tx<'_>) -> Result<(), DbError> {
     Ok(())
 }
 
-const FILL: &str = concat!(definitions!(), include_str!("sql/fill.sql"));
+const FILL: &str = concat!("WITH ", definitions!(), include_str!("sql/fill.sql"));
 
 /// Returns how many workspaces got evidence.
 pub(super) async fn fill(tx: &Tx<'_>, limit: u16) -> Result<usize, DbError> {

@@ -5,8 +5,10 @@ use serde::Serialize;
 use super::{CheckStatus, Policy, PolicyError};
 use crate::Deps;
 use crate::delivery::gates::{self, GateMode, Severity};
+use crate::formats::ids::BusinessUnitId;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::config::{self, Values, registry};
+use crate::platform::db::{DbError, Query};
 use crate::platform::limits::Limits;
 
 /// Whether runs evaluate a policy.
@@ -35,7 +37,7 @@ impl PolicyEnforcement {
             }
         };
         let remedy = "To enforce all policies, including the bundled ones unless use_bundled=false: \
-            plumb integration set opa mode=enforce";
+            plumb gate set policy enforce";
         Self {
             code,
             is_evaluated: mode != GateMode::Off,
@@ -71,9 +73,17 @@ pub async fn gate(deps: &Deps, ctx: &Ctx) -> Result<(GateMode, Option<Severity>)
     ctx.require(Permission::Read)?;
     let (unit, conn) = (ctx.unit()?, deps.db.conn().await?);
     let mode = gates::service::modes(&conn, unit, &deps.limits).await?.policy;
+    Ok((mode, find_bundled_severity(&conn, unit, &deps.limits).await?))
+}
+
+/// `None` if the business unit has turned the bundled policies off.
+pub(crate) async fn find_bundled_severity(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    limits: &Limits,
+) -> Result<Option<Severity>, DbError> {
     let settings = [&registry::OPA_USE_BUNDLED, &registry::OPA_BUNDLED_SEVERITY];
-    let values = config::service::of_unit(&conn, unit, &settings).await?;
-    Ok((mode, bundled_severity(&values, &deps.limits)))
+    Ok(bundled_severity(&config::service::of_unit(query, unit, &settings).await?, limits))
 }
 
 /// `None` if the bundled policies are turned off.

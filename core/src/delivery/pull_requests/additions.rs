@@ -92,7 +92,7 @@ impl<'a> Addition<'a> {
     pub(super) fn obstacle(&self, pull: &ForgePullRequest, branch: &Branch, count: usize) -> Option<String> {
         let (rule, is_merged) = (self.rule.map(|(rule, _)| rule), pull.status == PullRequestStatus::Merged);
         Some(if rule.is_none() && branch.modes.is_empty() {
-            "no opted-in workspace tracks the target branch".into()
+            "no workspace that runs from Git tracks the target branch".into()
         } else if rule.is_some_and(|rule| rule.broken_field.is_some()) {
             "a cloud account or variable set of the rule was deleted".into()
         } else if pull.is_fork && !is_merged {

@@ -14,7 +14,7 @@ pub(super) const HELP: &str = "Put a command in the first line of a new comment.
     `plumb cancel` cancels unfinished ones, and `plumb unlock` releases held workspaces. For a removed stack, choose \
     `plumb destroy` or `plumb keep`. An admin gives a new one credentials with `plumb confirm --like WORKSPACE`. Select \
     workspaces with `-w NAME`, `-p NAME` or `-d DIR`, also repeated or with `*`. \
-    To link your account, run `plumb forge link HOST LOGIN` and post `plumb link CODE` here.";
+    To link your account, run `plumb git-host link HOST LOGIN` and post `plumb link CODE` here.";
 
 const OPTIONS_MAX: usize = 50;
 const CODE_CHARS_MAX: usize = 64;

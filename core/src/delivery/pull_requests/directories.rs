@@ -45,7 +45,7 @@ pub(super) fn refused(path: &str, why: String) -> UnplannedDirectory {
 
 /// Why a stack that returns is not planned. Its workspace still has credentials.
 pub(super) fn retired(name: &str) -> String {
-    format!("its earlier workspace {name} is opted out; an admin can opt it in again")
+    format!("its earlier workspace {name} does not run from Git; an admin can enable that again")
 }
 
 /// The text if it is safe to paste into a shell, and otherwise a placeholder. The author of a pull request chooses its paths.

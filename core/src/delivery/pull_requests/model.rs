@@ -162,7 +162,7 @@ pub struct UnplannedDirectory {
     pub is_file: bool,
     /// The working directory that the pull request moves here.
     pub moved_from: Option<String>,
-    /// The workspace that is moved here, or else the directory's workspace, which is not opted in.
+    /// The workspace that is moved here, or else the directory's workspace, which does not run from Git.
     pub workspace_id: Option<WorkspaceId>,
     /// Name of that workspace.
     pub workspace_name: Option<String>,

@@ -257,7 +257,7 @@ fn on_merge_commit(report: &Report) -> (StatusState, String) {
     if outcomes.is_empty() && report.unchecked() > 0 {
         return (
             StatusState::Success,
-            "Nothing was applied: no opted-in workspace has the changed code".to_owned(),
+            "Nothing was applied: no workspace that runs from Git has the changed code".to_owned(),
         );
     }
     let state = if outcomes.contains(&Outcome::Unfinished) || outcomes.contains(&Outcome::Undecided) {
@@ -275,7 +275,8 @@ fn on_merge_commit(report: &Report) -> (StatusState, String) {
             .is_some_and(|run| run.status == RunStatus::Planned && run.has_changes != Some(false))
     };
     if report.unchecked() > 0 || report.rows.iter().any(is_only_planned) {
-        description = format!("Not applied where a workspace is plan-only or not opted in. {description}");
+        description =
+            format!("Not applied where a workspace is plan-only or does not run from Git. {description}");
     }
     (state, description.chars().take(DESCRIPTION_CHARS_MAX).collect())
 }

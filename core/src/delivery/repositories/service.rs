@@ -107,7 +107,7 @@ fn opt_in_warning(mut names: Vec<String>) -> Option<String> {
     names.sort();
     (!names.is_empty()).then(|| {
         format!(
-            "connecting again opted in {}, which pushes and pull requests now plan; to undo that, run \
+            "connecting again enabled runs from Git for {}, which pushes and pull requests now plan; to undo that, run \
              `plumb workspace git NAME --disable`",
             abridge(&names, NAMES_MAX)
         )

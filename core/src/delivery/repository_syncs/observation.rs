@@ -162,8 +162,9 @@ async fn read_git(access: Access<'_>, stored: &Stored, workspaces: &[Tracked]) -
         let Some(commit) = tips.get(name) else {
             // Tags and commit IDs end here too. They start no runs.
             if members.iter().any(|one| one.is_opted_in) {
-                let why =
-                    format!("opted-in workspaces track {name:?}, which is not a branch of the repository");
+                let why = format!(
+                    "workspaces that run from Git track {name:?}, which is not a branch of the repository"
+                );
                 branches.failed.insert(name.to_owned(), why);
             }
             continue;

@@ -188,7 +188,9 @@ async fn follow(
     for name in git.read.keys() {
         let count = |all: &[&Tracked]| all.iter().filter(|one| one.branch == *name).count();
         let (verdict, reason) = match (count(&changed), count(&removed)) {
-            (0, 0) => (DeliveryVerdict::NoRun, "no input of an opted-in workspace has changed".into()),
+            (0, 0) => {
+                (DeliveryVerdict::NoRun, "no input of a workspace that runs from Git has changed".into())
+            }
             (0, _) => {
                 (DeliveryVerdict::NoRun, "a working directory was removed; its workspace is orphaned".into())
             }

@@ -44,6 +44,23 @@ pub struct ApiKeyView {
     pub superseded_by_id: Option<ApiKeyId>,
 }
 
+/// The API key of a request.
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+pub struct CurrentApiKey {
+    /// Name of the key.
+    pub name: String,
+    /// Its access level.
+    pub capability: Capability,
+    /// Slug of its business unit.
+    pub business_unit: String,
+    /// Email address of the user for whom it acts. Null for the key of a CI trust rule.
+    pub owner: Option<String>,
+    /// The workspaces that it is restricted to. Null for all.
+    pub workspace_ids: Option<Vec<WorkspaceId>>,
+    /// When it expires. Null for never.
+    pub expires_at: Option<DateTime<Utc>>,
+}
+
 /// Request to create an API key.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]

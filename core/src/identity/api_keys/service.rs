@@ -59,6 +59,13 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: ApiKeyId) -> Result<ApiKeyView, Api
     store::find(&conn, ctx.scope.unit(), id).await?.ok_or(ApiKeyError::NotFound)
 }
 
+/// The key that the caller uses.
+#[doc(hidden)]
+pub async fn current(deps: &Deps, ctx: &Ctx) -> Result<super::CurrentApiKey, ApiKeyError> {
+    let id = ctx.actor.api_key_id().ok_or(ApiKeyError::NotFound)?;
+    store::find_current(&deps.db.conn().await?, id).await?.ok_or(ApiKeyError::NotFound)
+}
+
 /// Makes a key that acts for the caller.
 #[doc(hidden)]
 #[plumbline_macros::boxed]

@@ -257,6 +257,31 @@ pub(super) async fn find(
     Ok(query.query_opt(FIND, &[&unit, &id]).await?.as_ref().map(view))
 }
 
+const FIND_CURRENT: &str = concat!(
+    "SELECT ",
+    columns!(),
+    ", (SELECT slug FROM business_units WHERE id = key.business_unit_id) AS business_unit,
+       (SELECT email FROM users WHERE id = key.user_id) AS owner
+     FROM api_keys key WHERE key.id = $1"
+);
+
+pub(super) async fn find_current(
+    query: &impl Query,
+    id: ApiKeyId,
+) -> Result<Option<super::CurrentApiKey>, DbError> {
+    Ok(query.query_opt(FIND_CURRENT, &[&id]).await?.map(|row| {
+        let ApiKeyView { name, capability, workspace_ids, expires_at, .. } = view(&row);
+        super::CurrentApiKey {
+            name,
+            capability,
+            business_unit: row.get("business_unit"),
+            owner: row.get("owner"),
+            workspace_ids,
+            expires_at,
+        }
+    }))
+}
+
 const LIST: &str = concat!(
     "SELECT ",
     columns!(),

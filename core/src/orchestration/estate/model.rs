@@ -4,7 +4,7 @@ use chrono::NaiveDate;
 use serde::Serialize;
 
 use crate::formats::ids::WorkspaceId;
-use crate::orchestration::overviews::{Health, HealthStatus};
+use crate::orchestration::overviews::{Health, HealthStatus, WorkspaceStatus, WorkspaceStatusCode};
 
 /// Which workspaces the graph shows. All conditions must hold.
 #[derive(Clone, Debug, Default)]
@@ -15,6 +15,8 @@ pub struct GraphFilter {
     pub environment: Option<String>,
     /// The health status.
     pub health: Option<HealthStatus>,
+    /// The status.
+    pub status: Option<WorkspaceStatusCode>,
 }
 
 /// Workspaces and the dependencies between them.
@@ -39,6 +41,8 @@ pub struct EstateNode {
     pub name: String,
     /// Its environment.
     pub environment: String,
+    /// Its status.
+    pub status: WorkspaceStatus,
     /// Its health.
     pub health: Health,
     /// Number of its dependencies, in either direction, that a filter or a limit left out.

@@ -33,6 +33,7 @@ pub(super) fn select(
         let node = &all[*at];
         filter.focus == Some(node.id)
             || (filter.health.is_none_or(|status| status == node.health.status)
+                && filter.status.is_none_or(|status| status == node.status.first.code)
                 && filter.environment.as_ref().is_none_or(|environment| *environment == node.environment))
     };
     let mut order = match filter.focus {

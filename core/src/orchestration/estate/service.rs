@@ -12,7 +12,7 @@ use crate::delivery::drift::{DriftOutcome, assessments};
 use crate::delivery::evidence::Selection;
 use crate::formats::fields::InvalidField;
 use crate::formats::ids::BusinessUnitId;
-use crate::orchestration::overviews::health;
+use crate::orchestration::overviews::{Assessment, health};
 use crate::platform::access::{AccessError, Ctx, Permission};
 use crate::platform::db::{DbError, Query};
 use crate::state_backend::inventory::{self, AssetFilter};
@@ -25,7 +25,8 @@ pub async fn graph(deps: &Deps, ctx: &Ctx, filter: &GraphFilter) -> Result<Estat
     let conn = deps.db.conn().await?;
     let names = store::names(&conn, ctx.scope.unit()).await?;
     let all = Vec::from_iter(names.into_iter().filter_map(|(id, name, environment)| {
-        Some(EstateNode { id, name, environment, health: assessed.remove(&id)?.health, omitted_edges: 0 })
+        let Assessment { status, health, .. } = assessed.remove(&id)?;
+        Some(EstateNode { id, name, environment, status, health, omitted_edges: 0 })
     }));
     let edges = store::edges(&conn, ctx.scope.unit()).await?;
     rules::select(&all, edges, filter).ok_or(WorkspaceError::NotFound)

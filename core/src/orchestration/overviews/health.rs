@@ -3,10 +3,10 @@
 use std::collections::HashMap;
 
 use super::{
-    AssessedWorkspace, Assessment, FleetHealth, HealthStatus, Sample, WorkspaceView, rules, service, store,
+    AssessedWorkspace, Assessment, FleetHealth, HealthStatus, Sample, WorkspaceStatusCode, WorkspaceView,
+    rules, service, status, store,
 };
 use crate::Deps;
-use crate::delivery::drift::assessments as drift;
 use crate::delivery::evidence::Selection;
 use crate::formats::ids::WorkspaceId;
 use crate::platform::access::{Ctx, Permission};
@@ -35,26 +35,42 @@ pub async fn add_one(
     add(query, ctx, vec![view]).await?.pop().ok_or(WorkspaceError::NotFound)
 }
 
-/// The workspaces with this health status that the caller can access.
-#[plumbline_macros::boxed]
-pub async fn find(deps: &Deps, ctx: &Ctx, status: HealthStatus) -> Result<Vec<WorkspaceId>, WorkspaceError> {
-    Ok(with_status(&reached(deps, ctx).await?, status))
+/// How the workspaces that a caller can access stand.
+pub struct Fleet {
+    pub health: FleetHealth,
+    /// The statuses that occur, most urgent first.
+    pub statuses: Vec<StatusCount>,
+    /// The newest of those that need attention.
+    pub attention: Sample<AssessedWorkspace>,
 }
 
-/// The health of all workspaces that the caller can access, and the newest of those that need attention.
+/// How many workspaces have a status.
+#[derive(Clone, Debug, serde::Serialize, utoipa::ToSchema)]
+pub struct StatusCount {
+    /// The status.
+    pub code: WorkspaceStatusCode,
+    /// Number of workspaces.
+    pub count: usize,
+}
+
 #[plumbline_macros::boxed]
-pub async fn overview(
-    deps: &Deps,
-    ctx: &Ctx,
-) -> Result<(FleetHealth, Sample<AssessedWorkspace>), WorkspaceError> {
+pub async fn overview(deps: &Deps, ctx: &Ctx) -> Result<Fleet, WorkspaceError> {
     let mut all = reached(deps, ctx).await?;
-    let fleet = rules::evaluate_fleet(&Vec::from_iter(all.values().map(|one| one.health.status)));
+    let health = rules::evaluate_fleet(&Vec::from_iter(all.values().map(|one| one.health.status)));
+    let mut codes = Vec::from_iter(all.values().map(|one| one.status.first.code));
+    codes.sort_by_key(|code| code.rank());
+    let statuses =
+        codes.chunk_by(PartialEq::eq).map(|same| StatusCount { code: same[0], count: same.len() }).collect();
     let ids = with_status(&all, HealthStatus::Attention);
     let total = i64::try_from(ids.len()).unwrap_or(i64::MAX);
     let newest = service::newest(deps, ctx, WorkspaceSearch { ids: Some(ids), ..Default::default() }).await?;
     let views = service::views(deps, newest).await?;
     let conn = deps.db.conn().await?;
-    Ok((fleet, Sample { total, items: join(&conn, ctx, views, &mut all).await? }))
+    Ok(Fleet {
+        health,
+        statuses,
+        attention: Sample { total, items: join(&conn, ctx, views, &mut all).await? },
+    })
 }
 
 /// The assessments of the workspaces of all active business units, for metrics.
@@ -82,19 +98,19 @@ pub async fn assess(
     if matches!(selection, Selection::Ids(ids) | Selection::Page(ids) if ids.is_empty()) {
         return Ok(HashMap::new());
     }
-    let mut verdicts = drift::verdicts(query, selection).await?;
-    let assess = |(id, evidence): (WorkspaceId, rules::Evidence)| {
-        let drift_verdict = verdicts.remove(&id)?;
-        Some((id, Assessment { health: rules::evaluate(&evidence, &drift_verdict), drift_verdict }))
+    let assess = |(id, evidence, drift_verdict)| {
+        let health = rules::evaluate(&evidence, &drift_verdict);
+        let status = status::evaluate(&evidence, &drift_verdict, &health);
+        (id, Assessment { status, health, drift_verdict })
     };
-    Ok(store::health_evidence(query, selection).await?.into_iter().filter_map(assess).collect())
+    Ok(store::evidence_of(query, selection).await?.into_iter().map(assess).collect())
 }
 
 fn with_status(all: &HashMap<WorkspaceId, Assessment>, status: HealthStatus) -> Vec<WorkspaceId> {
     all.iter().filter(|(_, one)| one.health.status == status).map(|(id, _)| *id).collect()
 }
 
-async fn join(
+pub(super) async fn join(
     query: &impl Query,
     ctx: &Ctx,
     views: Vec<WorkspaceView>,

@@ -6,15 +6,21 @@
 
 #[doc(hidden)]
 pub mod approvals;
+mod evidence;
 #[doc(hidden)]
 pub mod health;
 #[doc(hidden)]
 pub mod last_runs;
+#[doc(hidden)]
+pub mod lists;
 mod model;
 mod rules;
 pub mod service;
+mod status;
 mod store;
 
 #[doc(hidden)]
 pub use model::{AssessedWorkspace, Assessment, FleetHealth, Health, HealthReason, HealthStatus};
 pub use model::{HaltedRollout, LastRun, OverviewCounts, Sample, UnitOverview, WorkspaceView};
+#[doc(hidden)]
+pub use status::{WorkspaceCondition, WorkspaceStatus, WorkspaceStatusCode};

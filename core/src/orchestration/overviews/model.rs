@@ -68,6 +68,8 @@ pub struct AssessedWorkspace {
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 #[schema(as = WorkspaceAssessment)]
 pub struct Assessment {
+    /// Its status, with one reason and one action.
+    pub status: super::WorkspaceStatus,
     /// Whether the workspace needs attention.
     pub health: Health,
     /// What is known about its drift now. Unlike `drift_status`, it considers the age of the result and changes to its
@@ -102,8 +104,9 @@ pub struct Health {
 /// A problem of a workspace.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct HealthReason {
-    /// `blocked`, `apply_failed`, `post_apply_failed`, `unadopted_state`, `unaccepted_backend`, `directory_missing`,
-    /// `drifted`, `run_failed`, `gate_failed` or `check_failed`. Later releases can add codes.
+    /// `blocked`, `quarantined_state`, `apply_failed`, `post_apply_failed`, `unadopted_state`, `unaccepted_backend`,
+    /// `directory_missing`, `drifted`, `outside_write`, `outside_change`, `run_failed`, `gate_failed` or `check_failed`.
+    /// Later releases can add codes.
     pub code: &'static str,
     /// The problem as text.
     pub summary: String,

@@ -2,16 +2,17 @@
 
 use std::collections::HashMap;
 
-use serde_json::Value;
+use tokio_postgres::types::Json;
 use uuid::Uuid;
 
-use super::rules::{Evidence, Failure};
+use super::evidence::Evidence;
 use super::{HaltedRollout, LastRun, OverviewCounts, Sample, WorkspaceView};
 use crate::delivery::approval_rules::service::WaitingPlan;
-use crate::delivery::evidence::{Selection, version};
+use crate::delivery::drift::DriftVerdict;
+use crate::delivery::drift::assessments::verdict_in;
+use crate::delivery::evidence::{self, Selection, Tip, version};
 use crate::delivery::runs::{EndReason, RunStatus};
 use crate::formats::ids::{BusinessUnitId, RunId, UserId, WorkspaceId};
-use crate::formats::notices::Notice;
 use crate::formats::plans::RiskClass;
 use crate::formats::protocol::RunCommand;
 use crate::platform::db::{DbError, Query, Row, from_row, word};
@@ -66,65 +67,36 @@ fn last_run(row: &Row) -> Result<Option<LastRun>, DbError> {
     })))
 }
 
-// The subquery hides the array's length, so that one cached plan serves every page size.
-const HEALTH_OF_IDS: &str = concat!(
-    "WITH wanted AS (
-         SELECT w.*, (SELECT health FROM evidence_lookup WHERE workspace_id = w.id AND version = $2) AS health
-         FROM unnest((SELECT $1::uuid[])) AS ids (id), LATERAL (SELECT * FROM workspaces WHERE id = ids.id OFFSET 0) w),",
-    include_str!("../../delivery/evidence/sql/health.sql"),
-    include_str!("sql/health.sql")
-);
-
-const HEALTH_OF_UNITS: &str = concat!(
-    include_str!("sql/wanted.sql"),
-    include_str!("../../delivery/evidence/sql/health.sql"),
-    include_str!("sql/health.sql"),
-    "WHERE w.instance_id IS NULL AND w.proposed_by IS NULL"
-);
-
-/// Omits workspaces that no longer exist, but never those of archived business units.
-pub(super) async fn health_evidence(
+/// Omits workspaces that no longer exist.
+pub(super) async fn evidence_of(
     query: &impl Query,
     selection: &Selection,
-) -> Result<Vec<(WorkspaceId, Evidence)>, DbError> {
-    let rows = match selection {
-        Selection::Ids(ids) => query.query(HEALTH_OF_IDS, &[ids, &None::<&str>]).await?,
-        Selection::Page(ids) => query.query(HEALTH_OF_IDS, &[ids, &Some(version())]).await?,
-        Selection::Listed { unit, only, .. } => {
-            query.query(HEALTH_OF_UNITS, &[unit, only, &version()]).await?
-        }
-    };
-    Ok(rows.iter().map(|row| (row.get("id"), evidence(row))).collect())
+) -> Result<Vec<(WorkspaceId, Evidence, DriftVerdict)>, DbError> {
+    let rows = evidence::read(query, selection, true).await?;
+    rows.iter().map(|row| Ok((row.get("id"), read_evidence(row)?, verdict_in(row)?))).collect()
 }
 
-fn evidence(row: &Row) -> Evidence {
-    let failure = |id: &str, error: &str| {
-        row.get::<_, Option<RunId>>(id).map(|run_id| Failure { run_id, error: row.get(error) })
-    };
+fn read_evidence(row: &Row) -> Result<Evidence, DbError> {
+    let count = |column: &str| row.get::<_, i32>(column);
     let blocked_reason: Option<String> = row.get("blocked_reason");
-    let failed_check = row.get::<_, Option<Value>>("failed_check").map(|notice| Failure {
-        run_id: row.get("checked_id"),
-        error: serde_json::from_value::<Notice>(notice).ok().and_then(|notice| notice.location()),
-    });
-    from_row!(Evidence {
-        failed_check: failed_check,
-        blocked: blocked_reason.map(|reason| (reason, row.get("blocked_run_id"))),
-        failed_apply: failure("failed_apply_id", "failed_apply_error"),
-        failed_after_apply,
-        failed_gate: failure("failed_gate_id", "failed_gate_error"),
-        unadopted_in: row.get::<_, Option<RunId>>("latest_id").filter(|_| row.get("is_unadopted")),
-        has_accepted_findings,
-        gate_results: row
-            .get::<_, Option<Value>>("gate_results")
-            .and_then(|results| serde_json::from_value(results).ok())
+    Ok(from_row!(Evidence {
+        history: row
+            .try_get::<_, Option<Json<_>>>("health")?
+            .map(|Json(history)| history)
             .unwrap_or_default(),
-        has_failed_unadopted,
-        lacks_declared_state,
+        now,
+        blocked: blocked_reason.map(|reason| (reason, row.get("blocked_run_id"))),
         unaccepted_in: row.get("unaccepted_run_id"),
         is_directory_missing,
-        failed_latest: failure("latest_id", "latest_error").filter(|_| row.get("has_latest_failed")),
+        is_locked,
+        has_repository,
+        is_state_empty,
+        tip: Tip::read(row),
+        is_drift_only_unapplied: count("mismatch") > 0
+            && ["modified", "deleted", "additions"].into_iter().all(|column| count(column) == 0),
+        drift_doubt,
         ..row
-    })
+    }))
 }
 
 pub(super) async fn totals(query: &impl Query, reach: &Reach, runs_max: i64) -> Result<Totals, DbError> {

@@ -191,6 +191,7 @@ migrations! {
     1217 "held_apply_syncs";
     1219 "import_warnings";
     1220 "added_inputs";
+    1221 "branch_runs";
 }
 
 const CREATE_TABLE: &str = "

@@ -43,7 +43,7 @@ pub enum AdoptionRefusal {
     )]
     AdoptedElsewhere,
     /// Starting empty would lose track of resources.
-    #[error("the workspace already has a state, so it cannot start empty. See `plumb state list`")]
+    #[error("the workspace already has a state, so it cannot start empty. See `plumb state versions`")]
     HasState,
 }
 

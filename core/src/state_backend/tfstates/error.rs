@@ -52,9 +52,7 @@ pub enum StateError {
     #[error("the state is not locked")]
     NotLocked,
     /// It is the workspace that is locked, not the state.
-    #[error(
-        "the state is not locked, but the {0}. The lock holder or an admin can run `plumb workspace unlock`"
-    )]
+    #[error("the state is not locked, but the {0}. The lock holder or an admin can run `plumb unlock`")]
     WorkspaceLocked(Locked),
     /// A body of this lock is still on its way.
     #[error("a state upload under this lock has not been committed; commit it, then unlock")]

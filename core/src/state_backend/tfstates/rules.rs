@@ -147,7 +147,7 @@ pub enum RefuseReason {
 pub(super) fn lock_info_of(workspace_id: WorkspaceId, locked: &Locked) -> String {
     serde_json::json!({
         "ID": format!("workspace-{workspace_id}"),
-        "Operation": "manual lock of the workspace: plumb workspace unlock",
+        "Operation": "manual lock of the workspace: plumb unlock",
         "Info": locked.reason,
         "Who": locked.who,
         "Version": "",

@@ -17,7 +17,7 @@ use crate::targets::workspaces::{Tool, WorkspaceKind};
 
 const NO_CODE: &str = "the directory does not exist or has no Terraform code";
 const LISTED_TWICE: &str = "it is listed twice; give each project its own name";
-pub(super) const AUTOPLAN_DISABLED: &str = "autoplan is disabled, so the import does not opt it in; plumb repo connect \
+pub(super) const AUTOPLAN_DISABLED: &str = "autoplan is disabled, so it does not run from Git after the import; plumb repo connect \
     does, unless --workspace lists only other workspaces";
 
 pub(super) struct File {

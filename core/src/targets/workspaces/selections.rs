@@ -94,7 +94,7 @@ impl Selection {
         matches!(&self.reach, Reach::Restricts(rule) if rule.selector.environments.is_empty())
     }
 
-    fn covers(&self, workspace: &Candidate) -> bool {
+    pub(crate) fn covers(&self, workspace: &Candidate) -> bool {
         match &self.reach {
             Reach::Permits(selector) => selector.matches(&workspace.subject),
             Reach::Restricts(restriction) => restriction.covers(workspace),
@@ -110,6 +110,14 @@ impl Selections {
     /// Only the approval rules, which more database roles can read than the grants.
     pub(crate) async fn approval_rules(query: &impl Query, unit: BusinessUnitId) -> Result<Self, DbError> {
         selections_store::approval_rules(query, unit).await.map(Self)
+    }
+
+    pub(crate) fn find(&self, id: Uuid) -> Option<&Selection> {
+        self.0.iter().find(|one| one.id == id)
+    }
+
+    pub(crate) fn covering(&self, workspace: &Candidate) -> Vec<Selection> {
+        self.0.iter().filter(|one| one.covers(workspace)).cloned().collect()
     }
 
     /// Whether an approval rule covers the workspace that might not cover another workspace of the same resources.

@@ -85,7 +85,27 @@ impl IssuedKey {
 }
 
 pub(super) fn routes() -> Vec<Endpoint> {
-    endpoints![list_api_keys, create_api_key, get_api_key, revoke_api_key, regenerate_api_key, rotate_api_key]
+    endpoints![
+        list_api_keys,
+        create_api_key,
+        get_current_api_key,
+        get_api_key,
+        revoke_api_key,
+        regenerate_api_key,
+        rotate_api_key
+    ]
+}
+
+/// Get the API key of the request. Any key can read itself.
+#[utoipa::path(get, path = "/api-keys/current", tag = "api-keys", responses(
+    (status = 200, body = api_keys::CurrentApiKey),
+    (status = 404, description = "The request uses a session, which `GET /me` describes."),
+))]
+async fn get_current_api_key(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+) -> Result<Json<api_keys::CurrentApiKey>, Problem> {
+    Ok(Json(api_keys::service::current(&deps, &ctx).await?))
 }
 
 /// List API keys. Returns the business unit's keys, newest first, including revoked and expired keys.

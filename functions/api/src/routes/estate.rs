@@ -4,7 +4,7 @@ use axum::Json;
 use axum::extract::State;
 use plumbline_core::Deps;
 use plumbline_core::orchestration::estate::{EstateGraph, EstateTrends, GraphFilter, service};
-use plumbline_core::orchestration::overviews::HealthStatus;
+use plumbline_core::orchestration::overviews::{HealthStatus, WorkspaceStatusCode};
 use serde::Deserialize;
 use uuid::Uuid;
 
@@ -32,6 +32,9 @@ struct EstateGraphQuery {
     /// Show only workspaces with this health status.
     #[param(inline)]
     health: Option<HealthStatus>,
+    /// Show only workspaces with this status.
+    #[param(inline)]
+    status: Option<WorkspaceStatusCode>,
 }
 
 /// Get the workspace dependency graph. Returns workspaces with their health, linked by `depends_on` and shared outputs.
@@ -42,8 +45,8 @@ async fn get_estate_graph(
     Caller(ctx): Caller,
     Query(query): Query<EstateGraphQuery>,
 ) -> Result<Json<EstateGraph>, Problem> {
-    let EstateGraphQuery { workspace_id, environment, health } = query;
-    let filter = GraphFilter { focus: workspace_id.map(Into::into), environment, health };
+    let EstateGraphQuery { workspace_id, environment, health, status } = query;
+    let filter = GraphFilter { focus: workspace_id.map(Into::into), environment, health, status };
     Ok(Json(service::graph(&deps, &ctx, &filter).await?))
 }
 

@@ -54,6 +54,7 @@ mod pull_requests;
 mod rekeys;
 mod repositories;
 mod resources;
+mod rules;
 mod run_comments;
 mod run_statuses;
 pub(crate) mod runs;
@@ -124,6 +125,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         pools::routes(),
         rekeys::routes(),
         repositories::routes(),
+        rules::routes(),
         names::routes(),
         overviews::routes(),
         plans::routes(),

@@ -4,6 +4,7 @@ use axum::Json;
 use axum::extract::State;
 use plumbline_core::Deps;
 use plumbline_core::delivery::runs::{Run, RunView};
+use plumbline_core::orchestration::exceptions::{self, Exception};
 use plumbline_core::orchestration::overviews::{
     self, AssessedWorkspace, FleetHealth, HaltedRollout, OverviewCounts, Sample, WorkspaceView, health,
 };
@@ -29,6 +30,8 @@ struct Overview {
     /// How much is set up.
     #[serde(flatten)]
     counts: OverviewCounts,
+    /// How many workspaces have each status, most urgent first. Omits the statuses that none has.
+    statuses: Vec<health::StatusCount>,
     /// The health of all workspaces.
     health: FleetHealth,
     /// Workspaces whose health status is `attention`.
@@ -47,15 +50,18 @@ struct Overview {
     halted_rollouts: Vec<HaltedRollout>,
     /// The newest 10 service instances that need attention. For a superadmin, of all business units.
     instances: Vec<NamedInstance>,
+    /// Up to 10 exceptions that end within seven days, the soonest first.
+    ending_exceptions: Vec<Exception>,
 }
 
 /// Get an overview of the business unit. Lists the runs, workspaces and rollouts that need attention.
 #[utoipa::path(get, path = "/overview", tag = "workspaces", responses((status = 200, body = Overview)))]
 async fn get_overview(State(deps): State<Deps>, Caller(ctx): Caller) -> Result<Json<Overview>, Problem> {
     let found = overviews::service::get(&deps, &ctx).await?;
-    let (health, attention) = health::overview(&deps, &ctx).await?;
+    let health::Fleet { health, statuses, attention } = health::overview(&deps, &ctx).await?;
     Ok(Json(Overview {
         counts: found.counts,
+        statuses,
         health,
         attention,
         awaiting_approval: with_views(&deps, &ctx, found.awaiting_approval).await?,
@@ -65,6 +71,7 @@ async fn get_overview(State(deps): State<Deps>, Caller(ctx): Caller) -> Result<J
         drifted: with_health(&deps, &ctx, found.drifted).await?,
         halted_rollouts: found.halted_rollouts,
         instances: instances::service::needing_attention(&deps, &ctx, INSTANCES_MAX).await?,
+        ending_exceptions: exceptions::ending(&deps, &ctx).await?,
     }))
 }
 

@@ -12,8 +12,9 @@ use plumbline_core::Deps;
 use plumbline_core::delivery::workspace_locks;
 use plumbline_core::formats::ids::{TaskId, WorkspaceId};
 use plumbline_core::formats::notices::Notice;
+use plumbline_core::orchestration::overviews::lists::{self, WorkspaceListOrder};
 use plumbline_core::orchestration::overviews::{
-    self, AssessedWorkspace, HealthStatus, WorkspaceView, health,
+    self, AssessedWorkspace, HealthStatus, WorkspaceStatusCode, WorkspaceView, health,
 };
 use plumbline_core::orchestration::{unblocking, workspace_edits};
 use plumbline_core::platform::access::Ctx;
@@ -24,8 +25,7 @@ use plumbline_core::targets::workspaces::facets::{self, WorkspaceFacets};
 use plumbline_core::targets::workspaces::options::Options;
 use plumbline_core::targets::workspaces::writes::{self, Written};
 use plumbline_core::targets::workspaces::{
-    self, DriftStatus, TagFilter, Workspace, WorkspaceFilter, WorkspaceKind, WorkspaceOrder, WorkspaceSearch,
-    deletion,
+    self, DriftStatus, TagFilter, Workspace, WorkspaceFilter, WorkspaceKind, WorkspaceSearch, deletion,
 };
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -74,6 +74,12 @@ struct ListWorkspaces {
     q: Option<String>,
     /// Filter by tag, as `key:value`.
     tag: Option<String>,
+    /// Filter by status: one or more values of `status.code`, separated by commas.
+    status: Option<String>,
+    /// List only locked workspaces, or only unlocked ones.
+    locked: Option<bool>,
+    /// List only the workspaces that the approval, auto-apply or drift repair rule with this ID covers.
+    rule: Option<Uuid>,
     /// Filter by drift status.
     drift: Option<DriftStatus>,
     /// Filter by health status.
@@ -92,14 +98,14 @@ struct ListWorkspaces {
     ids: Option<String>,
     /// Sort order. Default: `newest`.
     #[param(inline)]
-    order: Option<WorkspaceOrder>,
+    order: Option<WorkspaceListOrder>,
     /// Maximum number of items per page.
     limit: Option<i64>,
     /// The `next_cursor` value from the previous page.
     cursor: Option<Uuid>,
 }
 
-/// List workspaces, newest first or by name.
+/// List workspaces, newest first unless `order` is set.
 #[utoipa::path(get, path = "/workspaces", tag = "workspaces", params(ListWorkspaces),
     responses((status = 200, body = Page<AssessedWorkspace>)))]
 async fn list_workspaces(
@@ -116,27 +122,26 @@ async fn list_workspaces(
     };
     let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
     let ids = query.ids.map(|list| list.split(',').map(|id| Uuid::parse_str(id).map(WorkspaceId)).collect());
-    let mut search = WorkspaceSearch {
+    let search = WorkspaceSearch {
         filter,
         drift: query.drift,
         kind: query.kind,
         blocked: query.blocked,
         folder: query.folder,
         ids: ids.transpose().map_err(|_| invalid_field("ids", "must be UUIDs separated by commas"))?,
-        order: query.order.unwrap_or_default(),
+        ..Default::default()
     };
-    if let Some(status) = query.health {
-        let mut matching = health::find(&deps, &ctx, status).await?;
-        matching.retain(|id| search.ids.as_ref().is_none_or(|ids| ids.contains(id)));
-        search.ids = Some(matching);
-    }
-    if let Some(word) = &query.last_run {
-        search.ids = Some(overviews::last_runs::find(&deps, &ctx, word, search.ids.take()).await?);
-    }
-    let Page { items, next_cursor } = workspaces::search::list(&deps, &ctx, search, page).await?;
-    let views = overviews::service::views(&deps, items).await?;
-    let conn = deps.db.conn().await?;
-    Ok(Json(Page { items: health::add(&conn, &ctx, views).await?, next_cursor }))
+    let statuses = query.status.iter().flat_map(|list| list.split(',')).map(WorkspaceStatusCode::parse);
+    let known = "must be blocked, awaiting_approval, running, waiting, failed, drifted, not_applied, in_sync or unknown";
+    let wanted = lists::Wanted {
+        statuses: statuses.collect::<Option<_>>().ok_or_else(|| invalid_field("status", known))?,
+        health: query.health,
+        last_run: query.last_run,
+        locked: query.locked,
+        rule: query.rule,
+        order: query.order.unwrap_or(WorkspaceListOrder::Newest),
+    };
+    Ok(Json(lists::list(&deps, &ctx, search, wanted, page).await?))
 }
 
 /// Count workspaces by environment, tag and location.

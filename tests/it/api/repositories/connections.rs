@@ -47,7 +47,10 @@ async fn connecting_again_names_the_workspaces_that_it_opts_in() {
 
     let (_, again) = world.post("repositories", request).await;
 
-    assert!(again["warnings"].to_string().contains("connecting again opted in net,"), "{again}");
+    assert!(
+        again["warnings"].to_string().contains("connecting again enabled runs from Git for net,"),
+        "{again}"
+    );
 }
 
 #[tokio::test]

@@ -23,6 +23,11 @@ const NAMED: &str =
     "variable \"size\" {}\nresource \"terraform_data\" \"it\" { input = terraform.workspace }\n";
 const KILLED: &str =
     "resource \"terraform_data\" \"it\" {\n  provisioner \"local-exec\" { command = \"kill -9 $PPID\" }\n}\n";
+/// As after an apply that had lost its lock.
+const QUARANTINE: &str = "
+    INSERT INTO quarantined_states (id, business_unit_id, workspace_id, reason, serial, lineage, md5, sha256, size_bytes, key)
+    SELECT gen_random_uuid(), business_unit_id, workspace_id, 'lock_lost', 4, lineage, md5, sha256('4'), size_bytes, key || '.4'
+    FROM state_versions WHERE lineage = 'network' LIMIT 1";
 
 struct Trial {
     estate: Estate,
@@ -104,6 +109,9 @@ impl Trial {
     async fn settings_and_variables(&self) {
         self.stack("app", NAMED, "").await;
         let failed = self.run("plan app").await;
+        let shown = command_of(&self.estate.json("workspace show app").await, "show_run", "app");
+        assert!(self.estate.terminal.run(&shown).await.stdout.contains("size"), "{shown}");
+        self.followed.lock().unwrap().insert("show_run".to_owned());
         // The stored remedy follows a rename.
         self.estate.plumb("workspace update app --name web", 0).await;
         let renamed = self.session.get(&format!("runs/{}", failed["id"].as_str().unwrap())).await;
@@ -113,7 +121,10 @@ impl Trial {
         self.resolves("accept_notice", &[], async || self.newest("/review").await).await;
         self.estate.plumb("workspace lock web --reason incident", 0).await;
         self.resolves("unlock", &[], async || self.newest("/review").await).await;
-        self.estate.plumb("approve RUN --yes", 0).await;
+        let shown = self.estate.json("workspace show web").await;
+        let review = command_of(&shown, "review_run", "web") + " --yes";
+        self.follow_text("review_run", &review, &[]).await;
+        assert_eq!(self.estate.json("workspace show web").await["status"]["code"], "in_sync");
         self.resolves("change_setting", &[("NAME", "prod")], async || self.run("plan web").await).await;
 
         let unused = self.run("plan web --var sise=3").await;
@@ -132,6 +143,16 @@ impl Trial {
         self.estate.commit(&[("network/terraform.tfstate", &state.to_string())]);
         self.stack("network", OUTPUT, "").await;
         self.resolves("adopt_state", &[], async || self.run("plan network").await).await;
+
+        let conn = self.estate.terminal.emulator.deps.db.conn().await.unwrap();
+        conn.execute(QUARANTINE, &[]).await.unwrap();
+        drop(conn);
+        let list =
+            command_of(&self.estate.json("workspace show network").await, "show_quarantine", "network");
+        self.follow_text("show_quarantine", &list, &[]).await;
+        let id = self.estate.json(list.trim_start_matches("plumb ")).await["items"][0]["id"].take();
+        self.estate.plumb(&format!("state quarantine discard {} --yes", id.as_str().unwrap()), 0).await;
+        assert_ne!(self.estate.json("workspace show network").await["status"]["code"], "blocked");
 
         self.stack("reader", &reader("local", "path = \"../network/terraform.tfstate\""), "").await;
         self.estate.plumb("workspace share-state network --with web", 0).await;
@@ -273,12 +294,14 @@ impl Trial {
     }
 }
 
-/// The command of an action that only the console shows, because its notice's remedy needs none.
+/// The command of an action for which the response has none.
 fn command_of(response: &Value, kind: &str, workspace: &str) -> String {
     let problem = find(response, kind).unwrap_or_else(|| panic!("no {kind} in {response:#}"));
-    serde_json::from_value::<Action>(problem["action"].clone())
-        .unwrap()
-        .command(&Subject::workspace(workspace))
+    let subject = Subject {
+        run: problem["run_id"].as_str().unwrap_or("RUN").to_owned(),
+        ..Subject::workspace(workspace)
+    };
+    serde_json::from_value::<Action>(problem["action"].clone()).unwrap().command(&subject)
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -68,7 +68,7 @@ async fn add_a_directory_under_a_rule(flow: &mut Flow<'_>, gitea: &Gitea) {
     let path = format!("pulls/{}", flow.number);
     assert_eq!(flow.call(gitea, Method::PATCH, &path, &json!({ "state": "open" })).await, 201);
     let comment = flow.comment_with(&["| planned", "terraform_data.policy"]).await;
-    let link = flow.terminal.ok(&format!("plumb forge link 127.0.0.1 {BOB}")).await.stdout;
+    let link = flow.terminal.ok(&format!("plumb git-host link 127.0.0.1 {BOB}")).await.stdout;
     flow.repository.comment(BOB, flow.number, link.trim()).await;
     flow.comment_with(&["Your account is linked."]).await;
     flow.approve(&comment).await;
@@ -99,7 +99,7 @@ async fn share_a_failing_head(flow: &mut Flow<'_>, gitea: &Gitea) {
     flow.comment_with(&["1 failed", "Reference to undeclared input variable", "app/x.tf:1"]).await;
 
     flow.number = flow.repository.open(NewPull { base: "release", ..NewPull::of("x") }).await;
-    let link = flow.terminal.ok(&format!("plumb forge link 127.0.0.1 {BOB}")).await.stdout;
+    let link = flow.terminal.ok(&format!("plumb git-host link 127.0.0.1 {BOB}")).await.stdout;
     let command = flow.repository.comment(BOB, flow.number, link.trim()).await;
     // A report reacts after it has written the statuses.
     flow.wait("a reaction", async || flow.repository.reactions(command).await.pop()).await;

@@ -74,7 +74,7 @@ async fn set_up(flow: &mut Flow<'_>) {
     flow.plumb(&format!("approval-rule create night --environment prod {window} --early-votes")).await;
 
     flow.propose("link", "app/link.tf", Some("# Link your account here.\n")).await;
-    let link = flow.terminal.ok(&format!("plumb forge link 127.0.0.1 {BOB}")).await.stdout;
+    let link = flow.terminal.ok(&format!("plumb git-host link 127.0.0.1 {BOB}")).await.stdout;
     flow.repository.comment(BOB, flow.number, link.trim()).await;
     flow.comment_with(&["Your account is linked."]).await;
     flow.repository.close(flow.number).await;

@@ -28,8 +28,11 @@ async fn a_workspace_that_is_not_opted_in_is_named() {
     let number = flow.open("users", "db/users.tf").await;
     flow.settle().await;
     assert_eq!(flow.verdict("users", "plan").await.0, Pending);
-    assert_says(flow.comment(number).await.body, "not opted in. Run `plumb workspace git db --enable`");
-    assert_says(flow.say(BOB, number, "plumb plan -w db").await, "That workspace is not opted in");
+    assert_says(
+        flow.comment(number).await.body,
+        "does not run from Git. Run `plumb workspace git db --enable`",
+    );
+    assert_says(flow.say(BOB, number, "plumb plan -w db").await, "That workspace does not run from Git");
     assert!(flow.runs("db").await.is_empty());
     flow.ok("PUT", &flow.workspace("db"), json!({ "name": "data" })).await;
     assert_says(
@@ -39,7 +42,7 @@ async fn a_workspace_that_is_not_opted_in_is_named() {
 
     flow.configure("db", json!({ "webhook_enabled": true })).await;
     let comment = flow.say(BOB, number, "plumb plan").await;
-    assert!(comment.contains("| planned") && !comment.contains("opted in"), "{comment}");
+    assert!(comment.contains("| planned") && !comment.contains("run from Git"), "{comment}");
 }
 
 #[tokio::test]

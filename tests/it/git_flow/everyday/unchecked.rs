@@ -78,7 +78,7 @@ async fn a_workspace_that_is_opted_out_loses_its_plan() {
         flow.verdict("users", "plan").await,
         (Pending, "1 changed directory is not planned".to_owned())
     );
-    assert_says(flow.say(BOB, number, "plumb plan").await, "affects no opted-in workspace");
+    assert_says(flow.say(BOB, number, "plumb plan").await, "affects no workspace that runs from Git");
 }
 
 #[tokio::test]

@@ -104,7 +104,7 @@ async fn only_an_admin_gives_a_new_stack_secrets() {
     assert_says(flow.comment(number).await.body, "environment `prod` (a guess)");
     for (login, options, reply) in [
         (BOB, "", "Only an admin"),
-        (ADMIN, "--like net", "exactly one opted-in workspace"),
+        (ADMIN, "--like net", "exactly one workspace that runs from"),
         (ADMIN, "--like db", "Add `--environment ENVIRONMENT`"),
     ] {
         assert_says(flow.say(login, number, &format!("plumb confirm -w queue {options}")).await, reply);

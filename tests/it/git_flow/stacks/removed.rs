@@ -132,7 +132,7 @@ async fn a_kept_stack_stays_listed_if_its_return_could_lift_an_approval_rule() {
         let revert = flow.propose("revert", &files).await;
         assert_says(
             flow.comment(revert).await.body,
-            if is_listed { "is opted out" } else { "**new stack**" },
+            if is_listed { "does not run from Git" } else { "**new stack**" },
         );
         let archived = flow.count("SELECT count(*) FROM former_states WHERE location IS NOT NULL").await;
         assert_eq!(archived, i64::from(!is_listed));
@@ -234,7 +234,7 @@ async fn a_removed_environment_concerns_only_the_pull_request_that_restores_it()
     assert_eq!(flow.verdict("other", "plan").await.0, Success);
     flow.merge(other).await;
     let revert = flow.propose("revert", &files).await;
-    assert_says(flow.comment(revert).await.body, "is opted out");
+    assert_says(flow.comment(revert).await.body, "does not run from Git");
     assert_eq!(flow.last("api-qa").await, "push destroy awaiting_approval");
 
     let commit = flow.merge(revert).await;

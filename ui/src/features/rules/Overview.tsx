@@ -61,7 +61,7 @@ function Rule({ rule }: Props): ReactNode {
   return (
     <li>
       <strong>
-        {rule.kind === "policy" ? <Link href={path(`policies/${rule.id}`)}>{name}</Link> : name}
+        {rule.kind === "policy" && rule.id ? <Link href={path(`policies/${rule.id}`)}>{name}</Link> : name}
       </strong>
       <p>{rule.summary}</p>
       <div className="row spread">

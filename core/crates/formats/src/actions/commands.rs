@@ -56,7 +56,7 @@ impl Action {
         let Subject { workspace, run, .. } = subject;
         match self {
             Self::AcceptBackend => format!("plumb workspace accept-backend {workspace} --run {run}"),
-            Self::AcceptNotice { code } => format!("plumb auto-apply accept-notice {run} {}", word(code)),
+            Self::AcceptNotice { code } => format!("plumb exception accept-warning {run} {}", word(code)),
             Self::AdoptState => format!("plumb workspace adopt {workspace}"),
             Self::AllowDestroy if subject.is_in_pull_request => {
                 format!("plumb plan -w {workspace} --allow-destroy")
@@ -102,6 +102,7 @@ impl Action {
             }
             Self::RepairDrift => format!("plumb drift repair {workspace}"),
             Self::ResumeRepair => format!("plumb drift resume {workspace}"),
+            Self::ReviewRun => format!("plumb approve {run}"),
             Self::SetUpstreams { upstreams } => {
                 format!("plumb workspace git {workspace}{}", repeated("depends-on", upstreams))
             }
@@ -112,6 +113,8 @@ impl Action {
             Self::ShowDrift => format!("plumb drift show {workspace}"),
             Self::ShowPolicy { policy: Some(name) } => format!("plumb policy versions {}", word(name)),
             Self::ShowPolicy { policy: None } => "plumb policy list".into(),
+            Self::ShowQuarantine => format!("plumb state quarantine list {workspace}"),
+            Self::ShowRun => format!("plumb run show {run}"),
             Self::ShowVariables => format!("plumb var effective {workspace}"),
             Self::StartRun { command, workspace: other } => {
                 format!(
@@ -121,7 +124,7 @@ impl Action {
                 )
             }
             Self::Unblock => format!("plumb workspace unblock {workspace} --note TEXT"),
-            Self::Unlock => format!("plumb workspace unlock {workspace}"),
+            Self::Unlock => format!("plumb unlock {workspace}"),
         }
     }
 

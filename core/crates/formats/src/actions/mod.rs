@@ -67,6 +67,8 @@ pub enum Action {
     RepairDrift,
     /// Resume automatic drift repair.
     ResumeRepair,
+    /// Review the run's plan, and approve or reject it.
+    ReviewRun,
     /// Replace the workspace's list of upstream workspaces.
     SetUpstreams {
         /// Their names.
@@ -89,6 +91,10 @@ pub enum Action {
         /// Name of the policy, if it is known.
         policy: Option<String>,
     },
+    /// Read the workspace's quarantined states, to promote or discard each.
+    ShowQuarantine,
+    /// Read the run.
+    ShowRun,
     /// Read which variables the workspace's runs get, and where each is set.
     ShowVariables,
     /// Start a run.
@@ -189,6 +195,7 @@ impl Action {
             notices::DRIFT_REPAIR_STOPPED => Self::ResumeRepair,
             "drifted" | notices::UNMANAGED_ADDITIONS => Self::ShowDrift,
             notices::POLICY_NOT_APPLIED => Self::ShowPolicy { policy: None },
+            "quarantined_state" => Self::ShowQuarantine,
             notices::UNACCEPTED_BACKEND => Self::AcceptBackend,
             notices::UNADOPTED_STATE => Self::AdoptState,
             notices::UNUSED_VARIABLE => Self::ShowVariables,

@@ -142,23 +142,18 @@ fn next_steps(result: &GateResult) -> String {
         (Verdict::Broken, _) => "Fix the cause and start a new run".to_owned(),
         (_, GateKind::Budget) => {
             "See the findings with `plumb run findings RUN`. Reduce the cost, raise the budget \
-                                  (`plumb integration set budget monthly_increase_max=AMOUNT`)"
+                                  (`plumb gate set budget enforce monthly_increase_max=AMOUNT`)"
                 .to_owned()
         }
         (_, GateKind::Scan) => "See them with `plumb run findings RUN`. Fix them, accept existing ones \
-             (`plumb baseline accept WORKSPACE --reason TEXT`), add a waiver \
-             (`plumb waiver create scan RULE --reason TEXT`)"
+             (`plumb exception baseline accept WORKSPACE --reason TEXT`), add a waiver \
+             (`plumb exception waive scan RULE --reason TEXT`)"
             .to_owned(),
         (_, GateKind::Policy) => "See them with `plumb run findings RUN`. Fix them, add a waiver \
-             (`plumb waiver create policy RULE --reason TEXT`)"
+             (`plumb exception waive policy RULE --reason TEXT`)"
             .to_owned(),
     };
-    let integration = match gate {
-        GateKind::Scan => "checkov",
-        GateKind::Policy => "opa",
-        GateKind::Budget => "budget",
-    };
-    format!("{remedy}, or change the gate mode (`plumb integration set {integration} mode=warn`)")
+    format!("{remedy}, or change the gate mode (`plumb gate set {gate} warn`)")
 }
 
 /// Marks what does not count because a person said so. Findings that the code itself waives stay as they are.

@@ -147,23 +147,23 @@ fn a_failed_gate_names_waivers_only_where_they_help_and_always_its_mode() {
     let broken = results(GateMode::Enforce, || Err("it crashed".into()));
     let only_policy = GateModes { policy: GateMode::Enforce, ..GateModes::OFF };
     let only_budget = GateModes { budget: GateMode::Enforce, ..GateModes::OFF };
-    for (modes, results, start, has_waiver, integration) in [
-        (modes(GateMode::Enforce), &violated, "the scan gate failed: 1 blocking finding. ", true, "checkov"),
-        (only_policy, &violated, "the policy gate failed: 1 blocking finding. ", true, "opa"),
+    for (modes, results, start, has_waiver, gate) in [
+        (modes(GateMode::Enforce), &violated, "the scan gate failed: 1 blocking finding. ", true, "scan"),
+        (only_policy, &violated, "the policy gate failed: 1 blocking finding. ", true, "policy"),
         (only_budget, &violated, "the budget gate failed: 1 blocking finding. ", false, "budget"),
         (
             only_policy,
             &broken,
             "the policy gate failed: the check did not complete: it crashed. ",
             false,
-            "opa",
+            "policy",
         ),
     ] {
         let message = refused(modes, results, false).unwrap().to_string();
         assert!(message.starts_with(start), "{message}");
-        assert_eq!(message.contains("plumb waiver create"), has_waiver, "{message}");
-        assert_eq!(message.contains("plumb baseline accept"), integration == "checkov", "{message}");
-        assert!(message.contains(&format!("plumb integration set {integration} mode=warn")), "{message}");
+        assert_eq!(message.contains("plumb exception waive"), has_waiver, "{message}");
+        assert_eq!(message.contains("plumb exception baseline accept"), gate == "scan", "{message}");
+        assert!(message.contains(&format!("plumb gate set {gate} warn")), "{message}");
     }
 }
 

@@ -5,7 +5,8 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::rules::{Applied, Facts};
-use super::store::{repair_rules, repairs as store};
+pub(crate) use super::store::repair_rules::of_unit;
+use super::store::repairs as store;
 use super::{DriftRepair, DriftRepairRule};
 use crate::Deps;
 use crate::delivery::runs::repairs::Starter;
@@ -130,7 +131,7 @@ pub(super) async fn rules_of(
     query: &impl Query,
     workspace: &Workspace,
 ) -> Result<Vec<DriftRepairRule>, DbError> {
-    let mut rules = repair_rules::of_unit(query, workspace.business_unit_id).await?;
+    let mut rules = of_unit(query, workspace.business_unit_id).await?;
     if !rules.is_empty() {
         let subject = selectors::store::subject(query, workspace.id).await?;
         rules.retain(|rule| subject.as_ref().is_some_and(|subject| rule.selector.matches(subject)));

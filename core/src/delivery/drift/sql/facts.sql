@@ -1,8 +1,14 @@
 -- The drift status of workspaces: $1 business unit or NULL, $2 workspace IDs or NULL. Statements continue after this CTE.
--- It follows the CTE `stored` of the macro `facts!`.
+-- It follows the CTE `stored`, which has the current rows of `workspace_evidence` or none.
 , facts AS (
     SELECT w.id, w.business_unit_id, w.name, w.kind, w.environment, w.region, w.aws_account_id, w.azure_subscription_id,
            w.gcp_project_id, w.drift_status, w.drift_checked_at, e.drift AS stored,
+           -- For evidence/sql/read.sql.
+           e.health AS stored_health, w.repo_url, w.repo_ref, w.repository_id, w.linked_url, w.fingerprint, w.path_status,
+           w.path_checked_at, w.seen_commit, w.seen_changed_at, w.same_inputs_commit, w.unaccepted_run_id,
+           w.blocked_reason, w.blocked_run_id, r.stale_reason AS drift_doubt, w.locked_at, w.state_mode,
+           w.declares_state, t.workspace_id IS NOT NULL AS has_tfstate,
+           w.id IN (SELECT workspace_id FROM schedules WHERE command = 'drift') AS has_any_schedule,
            r.run_id, r.requested_at, r.partly_checked,
            -- The first apply of an instance checks it.
            coalesce(r.attempted_at, CASE WHEN w.instance_id IS NOT NULL THEN w.created_at END) AS attempted_at,

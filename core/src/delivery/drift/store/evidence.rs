@@ -5,72 +5,28 @@ use std::collections::HashSet;
 use chrono::{DateTime, TimeDelta, Utc};
 use uuid::Uuid;
 
-use crate::delivery::drift::verdicts::{ChangedInput, Evidence, Obstacle};
-use crate::delivery::drift::{DriftBasis, DriftExamined};
-use crate::delivery::evidence::{Selection, version};
+use crate::delivery::drift::verdicts::{ChangedInput, Evidence, Obstacle, evaluate};
+use crate::delivery::drift::{DriftBasis, DriftExamined, DriftVerdict};
+use crate::delivery::evidence::{self, Selection, Tip};
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
-use crate::formats::plans::additions::parent_types;
 use crate::platform::db::{DbError, Query, Row, from_row, word};
 use crate::targets::workspaces::DriftStatus;
-
-macro_rules! evidence_of {
-    ($facts:expr, $wanted:literal) => {
-        concat!(
-            $facts,
-            ",",
-            include_str!("../../runs/sql/outdated_reads.sql"),
-            ",",
-            include_str!("../../evidence/sql/drift.sql"),
-            ", wanted AS (",
-            $wanted,
-            ")",
-            include_str!("../sql/evidence.sql")
-        )
-    };
-}
-
-// The subquery hides the array's length, so that one cached plan serves every page size. OFFSET keeps the join order.
-macro_rules! of_ids {
-    ($facts:expr) => {
-        evidence_of!(
-            $facts,
-            "SELECT f.* FROM unnest((SELECT $4::uuid[])) AS ids (id), LATERAL (SELECT * FROM facts WHERE id = ids.id OFFSET 0) f"
-        )
-    };
-}
-
-const OF_IDS: &str = of_ids!(facts!());
-const OF_PAGE: &str = of_ids!(facts!("$5", "evidence_lookup"));
-
-// With OFFSET, each fact is evaluated once.
-const OF_LISTED: &str = evidence_of!(
-    facts!("$4", "current_evidence"),
-    "SELECT * FROM facts WHERE is_listed AND ($5 OR is_unit_active) OFFSET 0"
-);
 
 /// Omits workspaces that no longer exist.
 pub(in crate::delivery::drift) async fn of(
     query: &impl Query,
     selection: &Selection,
 ) -> Result<Vec<Evidence>, DbError> {
-    let types = parent_types();
-    let rows = match selection {
-        Selection::Ids(ids) => {
-            query.query(OF_IDS, &[&None::<BusinessUnitId>, &None::<Vec<Uuid>>, &types, ids]).await?
-        }
-        Selection::Page(ids) => {
-            query
-                .query(OF_PAGE, &[&None::<BusinessUnitId>, &None::<Vec<Uuid>>, &types, ids, &version()])
-                .await?
-        }
-        Selection::Listed { unit, only, has_archived } => {
-            query.query(OF_LISTED, &[unit, only, &types, &version(), has_archived]).await?
-        }
-    };
-    rows.iter().map(evidence).collect()
+    evidence::read(query, selection, false).await?.iter().map(read).collect()
 }
 
-fn evidence(row: &Row) -> Result<Evidence, DbError> {
+/// The verdict of a row of [`evidence::read`].
+pub(crate) fn verdict_in(row: &Row) -> Result<DriftVerdict, DbError> {
+    Ok(evaluate(&read(row)?))
+}
+
+fn read(row: &Row) -> Result<Evidence, DbError> {
+    let status = word(row, "drift_status", DriftStatus::parse)?;
     let examined = row.get::<_, Option<DateTime<Utc>>>("drift_checked_at").map(|at| {
         from_row!(DriftExamined {
             by: if row.get("is_apply") { DriftBasis::Apply } else { DriftBasis::Check },
@@ -88,7 +44,7 @@ fn evidence(row: &Row) -> Result<Evidence, DbError> {
     Ok(from_row!(Evidence {
         workspace_id: row.get("id"),
         now,
-        status: word(row, "drift_status", DriftStatus::parse)?,
+        status: status,
         found: vec![
             count("modified"),
             count("deleted"),
@@ -98,15 +54,37 @@ fn evidence(row: &Row) -> Result<Evidence, DbError> {
         additions: additions,
         partly_checked: row.get::<_, Option<Vec<String>>>("partly_checked").unwrap_or_default(),
         predates_additions,
+        changed_input: examined
+            .as_ref()
+            .filter(|_| status == DriftStatus::Clean)
+            .and_then(|one| changed_input(row, one)),
         examined: examined,
         stale_reason: row.get("stored_reason"),
         obstacle: row.get::<_, Option<&str>>("obstacle").and_then(Obstacle::parse),
         is_skipped,
         is_unfinished,
         period: row.get::<_, Option<i64>>("period_seconds").map(TimeDelta::seconds),
-        changed_input: row.get::<_, Option<&str>>("changed_input").and_then(ChangedInput::parse),
         ..row
     }))
+}
+
+fn changed_input(row: &Row, examined: &DriftExamined) -> Option<ChangedInput> {
+    let is_set = |column: &str| row.get::<_, Option<bool>>(column) == Some(true);
+    let seen_at = row.get::<_, Option<_>>("examined_commit_seen_at")?;
+    [
+        (is_set("has_new_state"), ChangedInput::State),
+        (
+            Tip::read(row).is_some_and(|tip| {
+                tip.has_left(examined.commit_sha.as_deref(), seen_at, is_set("is_commit_unsynced"))
+            }),
+            ChangedInput::Code,
+        ),
+        (is_set("has_new_variables"), ChangedInput::Variables),
+        (is_set("has_new_outputs"), ChangedInput::SharedOutputs),
+        (is_set("has_new_plan"), ChangedInput::Plan),
+    ]
+    .into_iter()
+    .find_map(|(has_changed, input)| has_changed.then_some(input))
 }
 
 const SCANNED: &str = concat!(

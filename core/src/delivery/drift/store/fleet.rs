@@ -18,7 +18,7 @@ const ALL: Option<Vec<Uuid>> = None;
 
 macro_rules! fleet {
     (@stored $($version:literal)?; $($rest:expr),+) => {
-        concat!(facts!($($version, "current_evidence")?), include_str!("../sql/fleet.sql"), $($rest),+)
+        concat!(facts!($($version)?), include_str!("../sql/fleet.sql"), $($rest),+)
     };
     ($rest:literal) => {
         fleet!(@stored; $rest)

@@ -4,17 +4,15 @@
 macro_rules! facts {
     () => {
         concat!(
-            "WITH stored AS (SELECT NULL::uuid AS workspace_id, NULL::jsonb AS drift WHERE false)",
+            "WITH stored AS (SELECT NULL::uuid AS workspace_id, NULL::jsonb AS drift, NULL::jsonb AS health WHERE false)",
             include_str!("../sql/facts.sql")
         )
     };
-    ($version:literal, $view:literal) => {
+    ($version:literal) => {
         concat!(
-            "WITH stored AS (SELECT workspace_id, CASE WHEN version = ",
+            "WITH stored AS (SELECT workspace_id, drift, health FROM current_evidence WHERE (version = ",
             $version,
-            " THEN drift END AS drift FROM ",
-            $view,
-            ")",
+            ") IS TRUE)",
             include_str!("../sql/facts.sql")
         )
     };

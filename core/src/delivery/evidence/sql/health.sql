@@ -1,67 +1,94 @@
--- A CTE: what the health of each workspace needs from its history. Without a repository, drift checks and approved runs
--- take the place of the runs of the workspace's branch: a plan of some upload says nothing about what is deployed.
+-- A CTE after run_inputs.sql and `settings`: what the health and the status of each workspace need from its history.
 live_health AS NOT MATERIALIZED (
-SELECT w.id, failed.id AS failed_apply_id, failed.error AS failed_apply_error,
+SELECT w.id, inputs.upstreams, failed.id AS failed_apply_id, failed.error AS failed_apply_error,
        (SELECT run_id FROM failed_after_apply(w.id, 'infinity')) AS failed_after_apply,
-       latest.id AS latest_id, latest.error AS latest_error,
-       coalesce(latest.has_failed, false) AS has_latest_failed,
+       latest.id AS latest_id, CASE WHEN result.has_failed THEN latest.error END AS latest_error,
+       nullif(result.has_failed, false) AS has_latest_failed,
        gated.id AS failed_gate_id, gated.error AS failed_gate_error,
-       CASE WHEN gated.id IS NULL THEN false
-            ELSE (SELECT true FROM gate_baseline_entries b WHERE b.workspace_id = w.id AND b.run_id = gated.id LIMIT 1)
-                 IS TRUE END AS has_accepted_findings,
+       (SELECT true FROM gate_baseline_entries b
+        WHERE gated.id IS NOT NULL AND b.workspace_id = w.id AND b.run_id = gated.id LIMIT 1) AS has_accepted_findings,
        -- With break-glass, a failed result may have been overridden.
        CASE WHEN gated.break_glass_at IS NULL THEN gated.gate_results END AS gate_results,
        -- A plan only warns of an unadopted state, so it failed for another reason.
-       CASE WHEN latest.has_failed AND latest.command <> 'plan'
-            THEN (SELECT bool_or(s.notices @> '{"notices": [{"code": "unadopted_state"}]}')
-                  FROM run_steps s WHERE s.run_id = latest.id) IS TRUE
-            ELSE false END AS has_failed_unadopted,
+       nullif(result.has_failed AND latest.command <> 'plan' AND steps.codes ? 'unadopted_state', false) AS has_failed_unadopted,
        checked.id AS checked_id,
        -- With LIMIT, Postgres would expect an early match, and read the steps of all runs.
        (SELECT (array_remove(array_agg(jsonb_path_query_first(s.notices, '$.notices[*] ? (@.code == "check_failed")')), NULL))[1]
         FROM run_steps s WHERE s.run_id = checked.id AND s.phase = checked.phase AND s.notices IS NOT NULL) AS failed_check,
        -- A run that planned has read the code itself, and reports an unadopted state below.
-       CASE WHEN w.declares_state AND w.state_mode = 'managed' AND latest.has_failed IS NOT FALSE
-            THEN (SELECT t.head_version_id FROM tfstates t WHERE t.workspace_id = w.id) IS NULL
-            ELSE false END AS lacks_declared_state,
-       CASE WHEN latest.id IS NULL OR w.kind = 'helm' OR w.state_mode = 'external'
-                 OR (SELECT t.head_version_id FROM tfstates t WHERE t.workspace_id = w.id) IS NOT NULL THEN false
-            -- Executors up to 0.2.0 report no notices, only a warning in the step's summary.
-            ELSE (SELECT bool_or(s.notices @> '{"notices": [{"code": "unadopted_state"}]}'
-                                 OR s.summary ->> 'warnings' LIKE '%Plumbline has no state for this workspace%')
-                  FROM run_steps s WHERE s.run_id = latest.id) IS TRUE END AS is_unadopted
+       nullif(w.declares_state AND w.state_mode = 'managed' AND result.has_failed IS NOT FALSE AND head.id IS NULL, false)
+           AS lacks_declared_state,
+       nullif(w.kind <> 'helm' AND w.state_mode <> 'external' AND head.id IS NULL
+              AND (steps.codes ? 'unadopted_state' OR steps.has_released_warning), false) AS is_unadopted,
+       (SELECT true FROM quarantined_states q WHERE q.workspace_id = w.id AND q.resolved_at IS NULL LIMIT 1) AS has_quarantine,
+       nullif(applied.id IS NOT NULL, false) AS has_applied,
+       -- Since the last apply, and since the last run of the branch that compared the state with the code.
+       nullif(head.run_id IS NULL AND head.created_at > applied.completed_at
+              AND head.created_at > coalesce(checked.planned_at, '-infinity'), false) AS has_outside_write,
+       nullif(latest.apply_begun_at IS NULL AND jsonb_array_length(latest.outside_change -> 'undone') > 0
+              AND coalesce(applied.completed_at < latest.started_at, true), false) AS undoes_outside_change,
+       -- The fields of `Comparison`, and of `OpenRun` below.
+       CASE WHEN compared.id IS NOT NULL THEN jsonb_build_object(
+           'run_id', compared.id, 'command', compared.command, 'is_applied', compared.status = 'applied',
+           'has_changes', compared.has_changes, 'commit', compared.commit_sha, 'at', compared.planned_at,
+           'commit_seen_at', least(compared.created_at, compared.commit_seen_at),
+           'is_commit_unsynced', compared.is_commit_unsynced, 'is_promoted', compared.trigger_source = 'promotion',
+           'is_incomplete', NOT compared.plan_summary @> '{"complete": true}' OR (compared.plan_summary -> 'deferred')::int > 0,
+           'codes', CASE WHEN compared.status <> 'applied' THEN steps.codes END,
+           'changed_input', CASE
+               WHEN applied.id <> compared.id AND applied.completed_at > compared.started_at THEN 'deployment'
+               WHEN inputs.has_new_state THEN 'state'
+               WHEN inputs.has_new_variables THEN 'variables'
+               WHEN compared.settings_md5 <> (SELECT md5 FROM settings WHERE id = w.id) THEN 'settings'
+               WHEN inputs.has_new_outputs IS NOT FALSE THEN 'shared_outputs' END) END AS comparison,
+       (SELECT jsonb_build_object(
+                   'id', r.id, 'command', r.command, 'status', r.status, 'is_queued', r.waiting,
+                   'hold', CASE WHEN r.waiting THEN r.hold_reason WHEN r.apply_begun_at IS NULL THEN r.window_reason END,
+                   'changes', CASE WHEN r.status = 'awaiting_approval' THEN r.plan_summary END)
+        FROM runs r
+        WHERE r.workspace_id = w.id AND r.status IN ('pending', 'running', 'planning', 'awaiting_approval', 'applying')
+          AND (r.command IN ('apply', 'destroy')
+               OR (SELECT true FROM branch_runs(w.id, w.repo_url, w.repo_ref) b WHERE b.id = r.id))
+        ORDER BY r.status <> 'awaiting_approval', r.waiting, r.command NOT IN ('apply', 'destroy'), r.id LIMIT 1) AS open_run
 FROM workspaces w
--- The latest run of the workspace's branch that has a result.
+LEFT JOIN LATERAL (SELECT v.id, v.run_id, v.created_at FROM tfstates t JOIN state_versions v ON v.id = t.head_version_id
+                   WHERE t.workspace_id = w.id OFFSET 0) head ON true
+-- The last apply of any code.
 LEFT JOIN LATERAL (
-    SELECT id, command, error, has_failed
+    SELECT id, commit_sha, completed_at FROM runs
+    WHERE workspace_id = w.id AND apply_begun_at IS NOT NULL AND completed_at IS NOT NULL
+    ORDER BY completed_at DESC LIMIT 1) applied ON true
+-- The latest run of the branch that has a result.
+LEFT JOIN LATERAL (
+    SELECT id, has_failed
     -- A run that is cancelled, rejected or superseded after its approval also has the status `failed`.
-    FROM runs, LATERAL (SELECT status = 'failed' AND coalesce(status_reason, '') NOT IN ('cancelled', 'rejected', 'superseded')
-                       ) AS result (has_failed)
-    WHERE workspace_id = w.id AND pull_request_id IS NULL
-      AND (branch = w.repo_ref OR (w.repo_url = '' AND (command = 'drift' OR approved_at IS NOT NULL)))
-      AND (planned_at IS NOT NULL OR has_failed)
-    ORDER BY id DESC LIMIT 1) latest ON true
--- The latest run of the workspace's branch that reached its gates, if one failed. Drift checks run no gates.
+    FROM branch_runs(w.id, w.repo_url, w.repo_ref),
+         LATERAL (SELECT status = 'failed' AND coalesce(status_reason, '') NOT IN ('cancelled', 'rejected', 'superseded')
+                 ) AS outcome (has_failed)
+    WHERE planned_at IS NOT NULL OR has_failed
+    ORDER BY id DESC LIMIT 1) result ON true
+LEFT JOIN runs latest ON latest.id = result.id
 LEFT JOIN LATERAL (
-    SELECT id, error, status_reason, gate_results, break_glass_at
-    FROM runs
-    WHERE workspace_id = w.id AND command <> 'drift' AND pull_request_id IS NULL
-      AND (branch = w.repo_ref OR (w.repo_url = '' AND (command = 'drift' OR approved_at IS NOT NULL)))
-      AND (planned_at IS NOT NULL OR status_reason = 'gate_closed')
-    ORDER BY id DESC LIMIT 1) gated ON gated.status_reason = 'gate_closed'
--- The latest run of the workspace's branch that evaluated every `check` block. An apply evaluates them again.
+    SELECT jsonb_path_query_array(jsonb_agg(s.notices), '$[*].notices[*].code') AS codes,
+           -- Executors up to 0.2.0 report no notices, only a warning in the step's summary.
+           bool_or(s.summary ->> 'warnings' LIKE '%Plumbline has no state for this workspace%') AS has_released_warning
+    FROM run_steps s WHERE s.run_id = latest.id) steps ON true
+-- That run, unless it has failed. An earlier run of the same commit knows more if it was applied later.
+LEFT JOIN runs compared ON compared.id = CASE
+    WHEN result.has_failed THEN NULL
+    WHEN applied.completed_at > latest.started_at AND applied.commit_sha IS NOT DISTINCT FROM latest.commit_sha
+    THEN coalesce((SELECT id FROM branch_runs(w.id, w.repo_url, w.repo_ref) WHERE id = applied.id), latest.id)
+    ELSE latest.id END
+LEFT JOIN LATERAL (SELECT * FROM run_inputs WHERE run_id = compared.id OFFSET 0) inputs ON true
+-- The latest run of the branch that reached its gates, if one failed. Drift checks run no gates.
+LEFT JOIN runs gated ON gated.id = (
+    SELECT CASE WHEN status_reason = 'gate_closed' THEN id END FROM branch_runs(w.id, w.repo_url, w.repo_ref)
+    WHERE command <> 'drift' AND (planned_at IS NOT NULL OR status_reason = 'gate_closed')
+    ORDER BY id DESC LIMIT 1)
+-- The latest run of the branch that evaluated every `check` block. An apply evaluates them again.
 LEFT JOIN LATERAL (
-    SELECT id, phase
-    FROM runs, LATERAL (SELECT CASE WHEN status = 'applied' AND apply_begun_at IS NOT NULL THEN 'apply' ELSE 'plan' END
-                       ) AS result (phase)
-    WHERE workspace_id = w.id AND pull_request_id IS NULL
-      AND (branch = w.repo_ref OR (w.repo_url = '' AND (command = 'drift' OR approved_at IS NOT NULL))) AND planned_at IS NOT NULL
-      AND (command <> 'destroy' OR phase = 'apply')
-      AND is_whole_run(options) AND NOT options @> '{"refresh": false}'
-      -- The run variables of an applied upload describe what is deployed. So do those of the check that reused them.
-      AND (NOT coalesce(pinned_variables @> '[{"source": {"scope": "run"}}]', false)
-           OR (w.repo_url = '' AND (command <> 'drift'
-                                    OR id = (SELECT d.run_id FROM drift_reports d WHERE d.workspace_id = w.id))))
+    SELECT id, planned_at, CASE WHEN status = 'applied' AND apply_begun_at IS NOT NULL THEN 'apply' ELSE 'plan' END AS phase
+    FROM branch_runs(w.id, w.repo_url, w.repo_ref) WHERE planned_at IS NOT NULL
     ORDER BY id DESC LIMIT 1) checked ON true
 -- The latest failed apply, unless a later run that covers every resource has resolved it.
 LEFT JOIN LATERAL (
@@ -76,11 +103,6 @@ LEFT JOIN LATERAL (
                  -- An apply of another branch or a pull request resolves only its own failure.
                  THEN (x.branch = w.repo_ref AND x.pull_request_id IS NULL)
                       OR (x.branch, x.pull_request_id) IS NOT DISTINCT FROM (f.branch, f.pull_request_id)
-                 ELSE NOT x.has_changes AND x.pull_request_id IS NULL
-                      AND (x.branch = w.repo_ref OR (w.repo_url = '' AND (x.command = 'drift' OR x.approved_at IS NOT NULL)))
-                      AND x.command <> 'destroy' AND NOT x.options @> '{"refresh": false}'
-                      AND (NOT coalesce(x.pinned_variables @> '[{"source": {"scope": "run"}}]', false)
-                           OR (w.repo_url = '' AND (x.command <> 'drift'
-                               OR x.id = (SELECT d.run_id FROM drift_reports d WHERE d.workspace_id = w.id)))) END
+                 ELSE NOT x.has_changes AND (SELECT true FROM branch_runs(w.id, w.repo_url, w.repo_ref) b WHERE b.id = x.id) END
            ORDER BY x.id DESC LIMIT 1) IS NULL) failed ON true
 )

@@ -49,7 +49,7 @@ fn explanation(one: &UnplannedDirectory) -> String {
         }
         (Some(name), Some(command)) => {
             format!(
-                "belongs to {}, which is not opted in. Run {}",
+                "belongs to {}, which does not run from Git. Run {}",
                 code(name, PATH_CHARS_MAX),
                 code(command, COMMAND_CHARS_MAX)
             )

@@ -247,10 +247,10 @@ fn why_no_run(seen: &Seen, notice: Option<String>) -> String {
         (PullRequestStatus::Open, Some(changes))
             if changes.impacts.is_empty() && !changes.unplanned.is_empty() =>
         {
-            "the pull request changes only directories without an opted-in workspace".into()
+            "the pull request changes only directories without a workspace that runs from Git".into()
         }
         (PullRequestStatus::Open, Some(changes)) if changes.impacts.is_empty() => {
-            "the pull request changes no input of an opted-in workspace that tracks its base branch".into()
+            "the pull request changes no input of a workspace that runs from its base branch".into()
         }
         (PullRequestStatus::Open, _) => {
             notice.unwrap_or_else(|| "an earlier sync has already handled this head".into())

@@ -166,6 +166,7 @@ const NOTE_INPUTS: &str = "
     )
     UPDATE workspaces w
     SET seen_commit = $3, seen_fingerprint = seen.fingerprint,
+        seen_changed_at = coalesce(CASE WHEN w.seen_fingerprint = seen.fingerprint THEN w.seen_changed_at END, plumbline_now()),
         same_inputs_commit = CASE WHEN w.seen_fingerprint = seen.fingerprint THEN
             CASE WHEN seen.checked = w.seen_commit THEN seen.checked ELSE w.same_inputs_commit END END
     FROM seen WHERE w.id = seen.id";

@@ -93,8 +93,16 @@ pub(crate) async fn sample_due(
     Ok((row.get(0), row.get(1)))
 }
 
-const NEEDED: &str =
-    concat!("WITH ", include_str!("../../evidence/sql/health.sql"), include_str!("../sql/needed_runs.sql"));
+const NEEDED: &str = concat!(
+    "WITH ",
+    include_str!("../sql/outdated_reads.sql"),
+    // The runs that health refers to do not depend on the settings.
+    ", settings AS (SELECT NULL::uuid AS id, NULL::text AS md5),",
+    include_str!("../../evidence/sql/run_inputs.sql"),
+    ",",
+    include_str!("../../evidence/sql/health.sql"),
+    include_str!("../sql/needed_runs.sql")
+);
 
 /// Splits due runs into those that are still needed and those that can expire.
 pub(crate) async fn split_needed(

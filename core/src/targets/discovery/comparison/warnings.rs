@@ -9,7 +9,8 @@ use crate::formats::yaml::{self, Dialect};
 use crate::targets::discovery::atlantis::{AUTOPLAN_DISABLED, File};
 use crate::targets::discovery::listing::Known;
 
-const ALWAYS_PLANNED: &str = "disabling `autoplan` is not translated: every opted-in workspace is planned";
+const ALWAYS_PLANNED: &str =
+    "disabling `autoplan` is not translated: every workspace that runs from Git is planned";
 const LEFT_BRANCH: &str = "`branch` no longer matches this branch, but the workspace still follows it; an admin can change that with \
                            `plumb workspace update NAME --repo-ref BRANCH`";
 

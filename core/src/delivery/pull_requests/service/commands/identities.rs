@@ -112,7 +112,7 @@ pub(super) async fn caller(
     let Some(user) = store::identities::find_user(query, unit, &account).await? else {
         let slug = business_units::service::find_slug(query, unit).await?.unwrap_or_default();
         return Ok(Err(format!(
-            "Your account is not linked to a Plumbline user. Run `plumb forge link {} {} --business-unit {slug}`, or \
+            "Your account is not linked to a Plumbline user. Run `plumb git-host link {} {} --business-unit {slug}`, or \
              choose Link account on your account page in the console, and post the comment that you get here.",
             directories::argument(host_of_key(&repository.key), "HOST"),
             directories::argument(&author.login, "LOGIN"),

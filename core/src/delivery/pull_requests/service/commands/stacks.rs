@@ -139,7 +139,7 @@ impl Session<'_, '_> {
                 Ok(found)
             }
             _ => refuse(format!(
-                "{} is not the name or ID of exactly one opted-in workspace of this repository.",
+                "{} is not the name or ID of exactly one workspace that runs from this repository.",
                 commands::echo(name)
             )),
         }

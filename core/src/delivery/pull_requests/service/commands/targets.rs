@@ -22,7 +22,7 @@ impl Session<'_, '_> {
             let snapshot = Snapshot::load(self.tx, self.id, self.takes_votes).await?;
             if snapshot.rows.is_empty() && snapshot.listed.is_empty() && command.verb != Verb::Unlock {
                 return refuse(
-                    "This pull request affects no opted-in workspace. To plan one anyway, use `plumb plan -w NAME`.",
+                    "This pull request affects no workspace that runs from Git. To plan one anyway, use `plumb plan -w NAME`.",
                 );
             }
             return Ok((snapshot, ids));
@@ -50,7 +50,7 @@ impl Session<'_, '_> {
         if !ids.is_empty() || permits.has_left_out() {
             Ok((snapshot, ids))
         } else if !named.iter().any(|one| one.is_opted_in) {
-            refuse("That workspace is not opted in. Run `plumb workspace git NAME --enable` first.")
+            refuse("That workspace does not run from Git. Run `plumb workspace git NAME --enable` first.")
         } else if is_plan && named.iter().any(|one| command.names(one)) {
             refuse(
                 "That workspace tracks another branch, or its directory does not exist on the target branch.",
