@@ -216,7 +216,7 @@ async fn irrelevant_deliveries_are_stored_with_a_reason_and_queue_nothing() {
         assert_ignored(&world, event, body, reason).await;
     }
     execute(&world, "UPDATE repositories SET forge = 'none'").await;
-    assert_ignored(&world, "pull_request", &pull_request("opened", 4), "not connected to a forge").await;
+    assert_ignored(&world, "pull_request", &pull_request("opened", 4), "not connected to a Git host").await;
     execute(&world, "UPDATE workspaces SET webhook_enabled = false").await;
     assert_ignored(&world, "push", &main, "has its webhook enabled").await;
 

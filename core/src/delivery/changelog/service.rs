@@ -72,7 +72,7 @@ pub async fn request_sync(
     let unit = repository.business_unit_id;
     business_units::service::require_in_use::<RepositoryError>(tx, ctx, unit).await?;
     if repository.forge == ForgeKind::None {
-        let reason = "the repository is not connected to a forge, so it has no pull requests";
+        let reason = "the repository is not connected to a Git host, so it has no pull requests";
         return Err(InvalidField::new("repository_id", reason).into());
     }
     let mut task = NewTask::new(TaskKind::ChangelogSync, unit, id, format!("changelog_sync:{id}"));

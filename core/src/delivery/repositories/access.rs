@@ -77,7 +77,7 @@ impl Access<'_> {
         };
         match found.await.map_err(|error| unusable(error, ForgeError::Unavailable, ForgeError::Refused))? {
             None => Err(ForgeError::Refused(
-                "no Git credential can call the forge's API; add a token or a GitHub App for the repository's host".into(),
+                "no Git credential can call the Git host's API; add a token or a GitHub App for the repository's host".into(),
             )),
             Some((_, _, Some(pause))) => Err(ForgeError::RateLimited(pause)),
             Some((opened, url, None)) => Ok((opened, url)),

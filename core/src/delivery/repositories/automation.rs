@@ -144,7 +144,7 @@ pub(super) async fn set(
         let Some(wanted) = wanted.filter(|wanted| *wanted != *is_on) else { continue };
         if wanted && view.repository.forge == ForgeKind::None {
             return Err(
-                InvalidField::new(field, "needs a forge, because plain Git has no pull requests").into()
+                InvalidField::new(field, "needs a Git host, because plain Git has no pull requests").into()
             );
         }
         *is_on = wanted;

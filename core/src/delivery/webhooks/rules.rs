@@ -68,7 +68,7 @@ pub(super) fn decide(
             Decision::SyncPullRequest(target.id, *number)
         }
         (Hint::PullRequest(_), Some(_)) => Decision::Ignore(
-            "The repository is not connected to a forge. Run `plumb repo connect` to plan pull requests.".into(),
+            "The repository is not connected to a Git host. Run `plumb repo connect` to plan pull requests.".into(),
         ),
     }
 }

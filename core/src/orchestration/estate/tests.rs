@@ -5,7 +5,9 @@ use uuid::Uuid;
 use super::rules::{EDGES_MAX, NODES_MAX, select};
 use super::{EstateEdge, EstateGraph, EstateNode, GraphFilter};
 use crate::formats::ids::WorkspaceId;
-use crate::orchestration::overviews::{Health, HealthStatus};
+use crate::orchestration::overviews::{
+    Health, HealthStatus, WorkspaceCondition, WorkspaceStatus, WorkspaceStatusCode,
+};
 
 fn id(number: u128) -> WorkspaceId {
     Uuid::from_u128(number).into()
@@ -14,7 +16,14 @@ fn id(number: u128) -> WorkspaceId {
 fn workspaces(count: u128, needs_attention: impl Fn(u128) -> bool) -> Vec<EstateNode> {
     let node = |number| {
         let status = if needs_attention(number) { HealthStatus::Attention } else { HealthStatus::NotChecked };
+        let first = WorkspaceCondition {
+            code: WorkspaceStatusCode::Unknown,
+            reason: String::new(),
+            run_id: None,
+            action: None,
+        };
         EstateNode {
+            status: WorkspaceStatus { first, others: Vec::new() },
             id: id(number),
             name: number.to_string(),
             environment: "prod".into(),

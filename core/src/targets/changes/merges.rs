@@ -75,6 +75,6 @@ fn check_commits(commits: [&str; 2]) -> Result<(), GitError> {
     if commits.into_iter().all(is_commit_id) {
         Ok(())
     } else {
-        Err(GitError::Refused("the forge reported an invalid commit ID".into()))
+        Err(GitError::Refused("the Git host reported an invalid commit ID".into()))
     }
 }

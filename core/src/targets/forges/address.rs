@@ -54,7 +54,7 @@ pub(super) fn moved(known: &str, current: String) -> Option<String> {
 fn split(url: &RepoUrl) -> Result<(String, Vec<&str>), ForgeError> {
     let parsed = Url::parse(url.as_str()).ok().filter(|_| url.transport() == Transport::Http);
     let parsed = parsed
-        .ok_or_else(|| ForgeError::Refused("the forge's API needs the repository's HTTPS URL".into()))?;
+        .ok_or_else(|| ForgeError::Refused("the Git host's API needs the repository's HTTPS URL".into()))?;
     let path = url.path();
     let segments: Vec<&str> = path.strip_suffix(".git").unwrap_or(path).split('/').collect();
     if !segments.iter().copied().all(is_name) {

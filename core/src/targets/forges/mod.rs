@@ -43,9 +43,11 @@ pub async fn connect(
 
     let refused = |why: &str| ForgeError::Refused(why.to_owned());
     let forge: Box<dyn Forge> = match (kind, secret) {
-        (ForgeKind::None, _) => return Err(refused("the repository has no forge, and therefore no API")),
+        (ForgeKind::None, _) => return Err(refused("the repository has no Git host, and therefore no API")),
         (_, GitSecret::SshKey { .. }) => {
-            return Err(refused("an SSH key cannot call the forge's API; add a token for this repository"));
+            return Err(refused(
+                "an SSH key cannot call the Git host's API; add a token for this repository",
+            ));
         }
         (ForgeKind::Forgejo | ForgeKind::Gitlab, GitSecret::GithubApp(_)) => {
             return Err(refused("a GitHub App works only with GitHub; add a token for this repository"));

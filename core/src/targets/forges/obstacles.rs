@@ -10,7 +10,7 @@ use super::{Account, ForgeError, ForgeReview};
 /// The pull request moved on while it was being checked.
 pub(super) const HEAD_CHANGED: &str = "its head commit has changed";
 pub(super) const CONFLICTS: &str = "it has merge conflicts";
-pub(super) const NOT_COMPUTED: &str = "the forge has not finished checking whether it can be merged";
+pub(super) const NOT_COMPUTED: &str = "the Git host has not finished checking whether it can be merged";
 pub(super) const BEHIND: &str = "it must be updated with the latest commits of its target branch";
 pub(super) const UNRESOLVED: &str = "it has unresolved conversations";
 const NOT_APPROVED: &str = "it has no approval of its current head";

@@ -20,7 +20,7 @@ pub enum ForgeError {
     #[error("{0}")]
     Unavailable(String),
     /// The credential must not be used for this long.
-    #[error("the forge's rate limit is reached; retrying in {} s", .0.as_secs())]
+    #[error("the Git host's rate limit is reached; retrying in {} s", .0.as_secs())]
     RateLimited(Duration),
 }
 
@@ -143,13 +143,13 @@ pub trait Forge: Send + Sync {
     /// The present time on the forge's clock, at which the comment has its latest text.
     #[doc(hidden)]
     async fn comment_time(&self, _number: i64, _id: i64) -> Result<DateTime<Utc>, ForgeError> {
-        Err(ForgeError::Refused("this forge does not report the time of a comment".into()))
+        Err(ForgeError::Refused("this Git host does not report the time of a comment".into()))
     }
 
     /// Merges a pull request with a method that the repository allows, unless it has another head.
     #[doc(hidden)]
     async fn merge(&self, _pull: &ForgePullRequest) -> Result<(), ForgeError> {
-        Err(ForgeError::Refused("this forge cannot merge pull requests".into()))
+        Err(ForgeError::Refused("this Git host cannot merge pull requests".into()))
     }
 
     /// [`Self::merge`], through the target branch's merge queue if it has one.

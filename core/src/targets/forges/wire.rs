@@ -144,7 +144,7 @@ pub(super) fn optional_commit_id(id: Option<&str>) -> Result<Option<String>, For
 
 /// Forges report no head commit while they prepare a pull request, or when its commits are lost.
 pub(super) fn no_head(number: i64) -> ForgeError {
-    ForgeError::Unavailable(format!("the forge reports no head commit for pull request {number}"))
+    ForgeError::Unavailable(format!("the Git host reports no head commit for pull request {number}"))
 }
 
 /// The pull requests updated at or after `since`, newest first. Those without a head commit (`None`) are left out, so

@@ -41,7 +41,7 @@ const UNTRANSLATED: [(&str, &str, &str); 16] = [
     ("apply_requirements", "", "use approval rules and branch protection"),
     ("automerge", "false", "run `plumb repo update REPO --auto-merge true`"),
     ("custom_policy_check", "false", "use Rego policies"),
-    ("delete_source_branch_on_merge", "false", "use the forge's setting"),
+    ("delete_source_branch_on_merge", "false", "use the Git host's setting"),
     ("emoji_reaction", "", "the reactions are fixed"),
     ("import_requirements", "", "import blocks are approved like any change"),
     ("parallel_apply", "true", "workspaces apply in parallel unless they have dependencies"),

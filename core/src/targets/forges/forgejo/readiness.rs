@@ -11,7 +11,7 @@ use crate::formats::text::percent_encode;
 use crate::targets::forges::obstacles::{self, Check, Review};
 use crate::targets::forges::{ForgeError, ForgePullRequest, wire};
 
-const NOT_MERGEABLE: &str = "it has merge conflicts, or the forge has not finished checking for them";
+const NOT_MERGEABLE: &str = "it has merge conflicts, or the Git host has not finished checking for them";
 
 #[derive(Deserialize)]
 struct Branch {

@@ -70,7 +70,7 @@ impl Http {
         token: &str,
     ) -> Result<Self, ForgeError> {
         let url =
-            Url::parse(base).map_err(|_| ForgeError::Refused("the forge's API URL is invalid".into()))?;
+            Url::parse(base).map_err(|_| ForgeError::Refused("the Git host's API URL is invalid".into()))?;
         let host = url.host_str().unwrap_or_default().to_owned();
         if url.scheme() != "https" && !(deps.allow_private_addresses && url.scheme() == "http") {
             return Err(ForgeError::Refused(format!("the URL for {host} must use HTTPS")));
@@ -279,7 +279,9 @@ impl Http {
 
     fn unexpected(&self, path: &str) -> ForgeError {
         let name = self.name(path);
-        ForgeError::Refused(format!("{name} returned an unexpected response; check the forge type and URL"))
+        ForgeError::Refused(format!(
+            "{name} returned an unexpected response; check the Git host type and URL"
+        ))
     }
 
     /// The URL for error texts, without its query.

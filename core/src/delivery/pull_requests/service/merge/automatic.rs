@@ -32,7 +32,7 @@ pub(crate) async fn attempt(
         true => match merge(deps, forge, &report.pull, report.automation.required_checks_only).await {
             Ok(None | Some(MergeProgress::Merged)) => (None, false),
             Ok(Some(MergeProgress::Queued)) => (Some("it is in the merge queue".to_owned()), false),
-            Ok(Some(MergeProgress::Pending)) => (Some("the forge is working on it".to_owned()), false),
+            Ok(Some(MergeProgress::Pending)) => (Some("the Git host is working on it".to_owned()), false),
             Err(ForgeError::Refused(why) | ForgeError::NotFound(why)) => (Some(why), true),
             Err(passing) => return Err(passing),
         },

@@ -42,7 +42,7 @@ pub async fn observe(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtt
     let access = Access { deps, task, repository: &repository, is_audited: true, is_replaced };
     let seen = async {
         if repository.forge == ForgeKind::None {
-            return Err(ForgeError::NotFound("the repository is not connected to a forge".into()));
+            return Err(ForgeError::NotFound("the repository is not connected to a Git host".into()));
         }
         let client = access.forge().await?;
         client.settle(deps, read(access, &*client.forge, &stored, &executed, &rows).await).await
