@@ -30,6 +30,9 @@ $$;
 -- When a sync last found another `seen_fingerprint`.
 ALTER TABLE workspaces ADD COLUMN seen_changed_at timestamptz;
 
+-- The branches that the last sync could not read, although it reached the repository.
+ALTER TABLE repositories ADD COLUMN failed_branches text[] NOT NULL DEFAULT '{}';
+
 -- The further columns that the evidence of a workspace's status reads.
 CREATE TRIGGER runs_evidence_status
     AFTER UPDATE OF waiting, hold_reason, window_reason, variables_sealed, trigger_source, plans_destroy, is_commit_pinned,

@@ -2629,6 +2629,7 @@ CREATE TABLE repositories (
     required_checks_only boolean DEFAULT false NOT NULL,
     non_approving_bots text[] DEFAULT '{}'::text[] NOT NULL,
     default_apply_mode text,
+    failed_branches text[] DEFAULT '{}'::text[] NOT NULL,
     CONSTRAINT repositories_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
     CONSTRAINT repositories_forge_check CHECK ((forge = ANY (ARRAY['github'::text, 'forgejo'::text, 'gitlab'::text, 'none'::text]))),
     CONSTRAINT repositories_key UNIQUE (business_unit_id, key),

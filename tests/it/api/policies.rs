@@ -255,7 +255,10 @@ async fn a_policy_reports_whether_runs_evaluate_it() {
     let world = WorkspaceFixture::new().await;
     let viewer = world.plane.user(Role::Viewer).await;
     let policy = world.saved("no-databases", DENIES).await;
-    assert!(policy["enforcement"]["remedy"].as_str().unwrap().ends_with("opa mode=enforce"), "{policy}");
+    assert!(
+        policy["enforcement"]["remedy"].as_str().unwrap().ends_with("gate set policy enforce"),
+        "{policy}"
+    );
 
     for (mode, code, bundled) in
         [("warn", "gate_warns", 0), ("off", "gate_off", 5), ("enforce", "enforced", 5)]

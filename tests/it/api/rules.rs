@@ -54,7 +54,7 @@ async fn a_workspace_has_the_rules_that_list_it() {
         "at most 5 resources are applied automatically. A plan that an approval rule matches is not."
     ));
     assert_eq!(of(&world.workspace, "time").await, "As soon as it is approved.");
-    assert_eq!(of(&world.workspace, "automation").await, "Nothing. Every change needs a user's approval.");
+    assert_eq!(of(&world.workspace, "automation").await, "Nothing. Every apply run needs a user's approval.");
 
     let all = world.read_as(&world.token, "rules").await;
     assert_eq!(column(&all, "name"), ["scan", "policy", "budget", "bundled", "two", "small"]);
@@ -66,6 +66,22 @@ async fn a_workspace_has_the_rules_that_list_it() {
         column(&world.read_as(&world.token, &format!("workspaces?rule={rule}")).await, "name"),
         ["db"]
     );
+}
+
+#[tokio::test]
+async fn the_answers_say_what_overrides_a_rule() {
+    let world = WorkspaceFixture::new().await;
+    create(
+        &world,
+        "auto-apply-rules",
+        json!({ "name": "all", "selector": { "names": ["*"] }, "max_risk": "additive" }),
+    )
+    .await;
+    world.run_sql("UPDATE workspaces SET state_writes = 'runs_and_people', environment_guessed = true").await;
+    let of = async |topic| answer(&world, &world.token, &world.workspace, topic).await;
+
+    assert!(of("approval").await.ends_with("from their own machine, without a run, gates or approval."));
+    assert!(of("automation").await.starts_with("Nothing is applied automatically until an admin confirms"));
 }
 
 #[tokio::test]

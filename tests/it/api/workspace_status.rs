@@ -24,13 +24,17 @@ async fn status(world: &WorkspaceFixture) -> String {
     format!("{code}, {}: {}", action.unwrap_or("-"), status["reason"].as_str().unwrap())
 }
 
+fn matched(run: &str) -> String {
+    format!("in_sync, -: Matched commit c0ffee0 at the last {run}, moments ago.")
+}
+
 async fn in_sync() -> WorkspaceFixture {
     let world = WorkspaceFixture::new().await;
     world.move_state(1).await;
     world.run_sql("UPDATE tfstates SET head_resource_count = 1").await;
     assert_eq!(status(&world).await, "unknown, plan: The tracked branch has not been planned.");
     complete(&world, json!({ "command": "apply" }), ADDS_ONE).await;
-    assert_eq!(status(&world).await, "in_sync, -: Matched at the last apply, moments ago.");
+    assert_eq!(status(&world).await, matched("apply"));
     world
 }
 
@@ -62,7 +66,7 @@ async fn an_experiment_neither_causes_nor_clears_a_failure() {
         assert_eq!(status(&world).await, "failed, show_run: The latest run failed: no such type", "{run}");
     }
     complete(&world, json!({ "command": "plan" }), NO_CHANGES).await;
-    assert_eq!(status(&world).await, "in_sync, -: Matched at the last plan, moments ago.");
+    assert_eq!(status(&world).await, matched("plan"));
 }
 
 #[tokio::test]
@@ -87,6 +91,7 @@ async fn a_rejected_change_is_not_applied_and_a_lock_holds_the_next_run() {
     let pending = "not_applied, apply: Changes are not deployed, according to the last plan, moments ago.";
     assert_eq!(status(&world).await, pending);
 
+    complete(&world, json!({ "command": "apply", "options": { "refresh_only": true } }), NO_CHANGES).await;
     world.post(&format!("workspaces/{}/lock", world.workspace), json!({ "reason": "migration" })).await;
     assert_eq!(status(&world).await, pending);
     world.trigger("apply").await;
@@ -123,7 +128,7 @@ async fn a_write_from_elsewhere_is_drift_until_a_plan_matches() {
     );
 
     complete(&world, json!({ "command": "plan" }), NO_CHANGES).await;
-    assert_eq!(status(&world).await, "in_sync, -: Matched at the last plan, moments ago.");
+    assert_eq!(status(&world).await, matched("plan"));
 }
 
 #[tokio::test]

@@ -229,7 +229,7 @@ async fn a_rule_names_only_what_exists_and_creates_nothing_once_its_variable_set
     let unknown = "01890000-0000-7000-8000-000000000000";
     for (workspace, error) in [
         (json!({ "environment": "prd" }), "approval rule (dev)"),
-        (json!({ "environment": "dev", "branch": "other" }), "tracks (main)"),
+        (json!({ "environment": "dev", "branch": "other" }), "runs from Git (main)"),
         (json!({ "environment": "dev", "aws_account_id": "123456789012" }), "aws_account_id names"),
         (json!({ "environment": "dev", "variable_set_ids": [unknown] }), "variable_set_ids names"),
         (Value::Null, "either workspace settings or ignore"),

@@ -25,4 +25,5 @@ mod reviews;
 mod run_lists;
 mod schedules;
 mod stacks;
+mod statuses;
 mod vendors;

@@ -161,10 +161,8 @@ async fn read_git(access: Access<'_>, stored: &Stored, workspaces: &[Tracked]) -
     for (name, members) in by_branch {
         let Some(commit) = tips.get(name) else {
             // Tags and commit IDs end here too. They start no runs.
-            if members.iter().any(|one| one.is_opted_in) {
-                let why = format!(
-                    "workspaces that run from Git track {name:?}, which is not a branch of the repository"
-                );
+            if members.iter().any(|one| one.is_opted_in) || stored.branches.contains_key(name) {
+                let why = format!("workspaces track {name:?}, which is not a branch of the repository");
                 branches.failed.insert(name.to_owned(), why);
             }
             continue;

@@ -120,6 +120,7 @@ async fn note(
         has_read_git: git.is_some(),
         has_listed_pulls: listed.is_some_and(|listed| !listed.is_empty()),
         new_tips: git.map(|git| git.new_tips(stored)).unwrap_or_default(),
+        failed_branches: git.into_iter().flat_map(|git| git.failed.keys()).map(String::as_str).collect(),
         error,
     };
     let read = git.into_iter().flat_map(|git| &git.read);

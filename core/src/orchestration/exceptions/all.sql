@@ -8,8 +8,8 @@ FROM (
     UNION ALL
     SELECT 'baseline', (array_agg(id ORDER BY id DESC))[1], business_unit_id, workspace_id,
            CASE WHEN count(*) = 1 THEN concat('scan rule ', min(rule), ' on ', min(resource)) ELSE count(*) || ' scan findings' END,
-           reason, created_by, max(created_at), NULL
-    FROM gate_baseline_entries GROUP BY business_unit_id, workspace_id, run_id, reason, created_by
+           string_agg(DISTINCT reason, '; '), (array_agg(created_by ORDER BY id DESC))[1], max(created_at), NULL
+    FROM gate_baseline_entries GROUP BY business_unit_id, workspace_id
     UNION ALL
     SELECT 'accepted_notice', id, business_unit_id, workspace_id, concat(code, ': ', summary), NULL, accepted_by, accepted_at, NULL
     FROM accepted_notices

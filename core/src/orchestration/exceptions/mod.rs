@@ -20,7 +20,7 @@ words! {
     ExceptionKind {
         /// The findings of one rule of a gate, until a set time. `DELETE /gate-waivers/{id}` ends it.
         Waiver => "waiver",
-        /// The scan findings that were accepted together. `DELETE /workspaces/{workspace_id}/baseline` ends all of a workspace.
+        /// All accepted scan findings of a workspace. `DELETE /workspaces/{workspace_id}/baseline` ends it.
         Baseline => "baseline",
         /// A warning that stops no automatic approval. `DELETE /accepted-notices/{id}` ends it.
         AcceptedNotice => "accepted_notice",
@@ -46,7 +46,7 @@ pub struct Exception {
     pub subject: String,
     /// Why. Null if none was recorded.
     pub reason: Option<String>,
-    /// ID of the user who made it.
+    /// ID of the user who made it, or last added to a baseline.
     pub created_by: Option<UserId>,
     /// That user's name, or else email address.
     pub created_by_name: Option<String>,

@@ -25,6 +25,8 @@ pub(super) struct Evidence {
     /// Plumbline stores the state, and it has no resources.
     pub(super) is_state_empty: bool,
     pub(super) tip: Option<Tip>,
+    /// When the last sync started, if it could not read the branch.
+    pub(super) unreadable_at: Option<DateTime<Utc>>,
     /// The last drift check found only changes of the code.
     pub(super) is_drift_only_unapplied: bool,
     /// Why that check's result may be outdated.

@@ -10,7 +10,9 @@ use crate::formats::actions::Action;
 use crate::formats::ids::RunId;
 use crate::formats::notices::Class;
 use crate::formats::protocol::RunCommand;
-use crate::formats::text::words;
+use crate::formats::text::{truncate, words};
+
+const SHORT_COMMIT_CHARS: usize = 7;
 
 words! {
     /// How a workspace stands. The first that applies is its status.
@@ -160,10 +162,9 @@ fn of_deployment(evidence: &Evidence, drift: &DriftVerdict) -> WorkspaceConditio
     let (code, reason) = match last {
         Some(last) => compare(evidence, drift, last),
         None if evidence.is_state_empty => (Code::NotApplied, "Nothing is deployed.".to_owned()),
-        None if evidence.history.has_applied => (
-            Code::Unknown,
-            "The last apply deployed other code, one-off variables or only some resources.".to_owned(),
-        ),
+        None if evidence.history.has_applied => {
+            (Code::Unknown, "No run has compared all of the tracked branch with what was applied.".to_owned())
+        }
         None if evidence.has_repository => {
             (Code::Unknown, "The tracked branch has not been planned.".to_owned())
         }
@@ -201,7 +202,9 @@ fn compare(evidence: &Evidence, drift: &DriftVerdict, last: &Comparison) -> (Cod
         return (Code::NotApplied, "Nothing is deployed.".to_owned());
     }
     if let Some(changed) = changed {
-        return (Code::Unknown, format!("Since {when}, {}.", changed.clause()));
+        let had_changes = !is_check && !last.is_applied && last.has_changes == Some(true);
+        let pending = if had_changes { " That plan had changes, and was not applied." } else { "" };
+        return (Code::Unknown, format!("Since {when}, {}.{pending}", changed.clause()));
     }
     // A check also has changes if it finds additions, which an admin can accept afterwards.
     let is_pending = if is_check {
@@ -214,6 +217,9 @@ fn compare(evidence: &Evidence, drift: &DriftVerdict, last: &Comparison) -> (Cod
         Some(doubt) if is_check => Some(doubt.trim_end_matches('.')),
         _ if is_check && !is_recorded => Some("its result was not recorded"),
         _ if is_pending => None,
+        _ if evidence.unreadable_at.is_some_and(|at| at > last.commit_seen_at) => {
+            Some("the last sync could not read the branch")
+        }
         _ if last.is_promoted && evidence.has_repository && evidence.tip.is_none() => {
             Some("its commit was promoted, and the branch has not been read since")
         }
@@ -227,7 +233,11 @@ fn compare(evidence: &Evidence, drift: &DriftVerdict, last: &Comparison) -> (Cod
     match doubt {
         Some(doubt) => (Code::Unknown, format!("Not confirmed by {when}: {doubt}.")),
         None if is_pending => (Code::NotApplied, format!("Changes are not deployed, according to {when}.")),
-        None => (Code::InSync, format!("Matched at {when}.")),
+        None => {
+            let code =
+                last.commit.as_ref().map(|commit| format!("commit {}", truncate(commit, SHORT_COMMIT_CHARS)));
+            (Code::InSync, format!("Matched {} at {when}.", code.as_deref().unwrap_or("the uploaded code")))
+        }
     }
 }
 

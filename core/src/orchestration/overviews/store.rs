@@ -92,6 +92,7 @@ fn read_evidence(row: &Row) -> Result<Evidence, DbError> {
         has_repository,
         is_state_empty,
         tip: Tip::read(row),
+        unreadable_at,
         is_drift_only_unapplied: count("mismatch") > 0
             && ["modified", "deleted", "additions"].into_iter().all(|column| count(column) == 0),
         drift_doubt,

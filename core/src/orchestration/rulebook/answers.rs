@@ -13,7 +13,9 @@ use crate::platform::access::Ctx;
 use crate::platform::selectors::{self, Candidate};
 use crate::platform::teams;
 use crate::targets::workspaces::selections::{Selection, SelectionKind};
-use crate::targets::workspaces::{self, Workspace, WorkspaceError, options_store};
+use crate::targets::workspaces::{
+    self, StateWrites, Workspace, WorkspaceError, WorkspaceKind, options_store,
+};
 
 /// The rules that govern a workspace. Only a caller who manages grants sees whom they are for.
 #[plumbline_macros::boxed]
@@ -44,7 +46,21 @@ pub async fn of_workspace(deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<Wor
         ("time", "When is a change applied?", time(&workspace, &facts, &rules)),
         ("automation", "What is applied automatically?", automation(&workspace, &candidate, &facts, &rules)),
     ];
-    let answer = |(topic, question, statements)| RuleAnswer { topic, question, statements };
+    // The state's own backend has its own access control.
+    let bypass = match (facts.is_state_external, workspace.state_writes) {
+        _ if workspace.kind == WorkspaceKind::Helm => None,
+        (true, _) => {
+            Some("Whoever can write to the state's own backend can apply without a run, gates or approval.")
+        }
+        (_, StateWrites::RunsAndPeople) => {
+            Some("Operators can also apply from their own machine, without a run, gates or approval.")
+        }
+        (_, StateWrites::RunsOnly) => None,
+    };
+    let answer = |(topic, question, mut statements): (_, _, Vec<_>)| {
+        statements.extend(bypass.filter(|_| matches!(topic, "access" | "approval")).map(plain));
+        RuleAnswer { topic, question, statements }
+    };
     Ok(WorkspaceRules { answers: answers.map(answer).into() })
 }
 
@@ -125,7 +141,7 @@ fn automation(
     let least = rules.approvals.iter().map(|view| view.rule.asked.risk_min).min();
     let mut all = Vec::new();
     for rule in &rules.auto_applies {
-        let text = if !rule.selector.matches(&candidate.subject) {
+        let text = if candidate.subject.is_environment_guessed {
             "Nothing is applied automatically until an admin confirms the guessed environment.".to_owned()
         } else if least.is_some_and(|least| least <= RiskClass::TagOnly) {
             "This rule approves nothing here, because an approval rule matches every change.".to_owned()
@@ -149,7 +165,7 @@ fn automation(
         schedules
             .map(|(name, command)| plain(format!("The schedule {name} approves its own {command} runs."))),
     );
-    all.extend(all.is_empty().then(|| plain("Nothing. Every change needs a user's approval.")));
+    all.extend(all.is_empty().then(|| plain("Nothing. Every apply run needs a user's approval.")));
     all
 }
 

@@ -96,6 +96,11 @@ pub async fn list(deps: &Deps, ctx: &Ctx) -> Result<RuleSummaries, WorkspaceErro
         Vec::from(GATES.map(|gate| {
             general(RuleKind::Gate, None, gate.as_str(), wording::gate(gate, rules.modes.of(gate)))
         }));
+    if let Some(chart) = store::find_earlier_chart(&conn, unit).await?
+        && gates::charts::modes_of_workspace(&conn, unit, chart, rules.modes).await? != rules.modes
+    {
+        items[0].summary += " In Helm workspaces that predate the scan of charts, they do not.";
+    }
     if let Some(severity) = enforcement::find_bundled_severity(&conn, unit, &deps.limits).await? {
         let summary = wording::policy(Some(severity.as_str()), rules.modes.policy);
         items.push(general(RuleKind::Policy, None, "bundled", summary));

@@ -24,6 +24,17 @@ pub(super) async fn policies(
         .collect())
 }
 
+const WITH_EARLIER_CHART: &str =
+    "SELECT id FROM workspaces WHERE business_unit_id = $1 AND predates_chart_scan LIMIT 1";
+
+/// Any Helm workspace that was created before charts were scanned.
+pub(super) async fn find_earlier_chart(
+    query: &impl Query,
+    unit: BusinessUnitId,
+) -> Result<Option<WorkspaceId>, DbError> {
+    Ok(query.query_opt(WITH_EARLIER_CHART, &[&unit]).await?.map(|row| row.get(0)))
+}
+
 const NAMES: &str = "SELECT id, coalesce(display_name, email) FROM users WHERE id = ANY ($1)";
 
 pub(super) async fn names(
@@ -36,6 +47,7 @@ pub(super) async fn names(
 pub(super) struct Circumstances {
     pub(super) apply_mode: ApplyMode,
     pub(super) is_instance: bool,
+    pub(super) is_state_external: bool,
     pub(super) is_frozen: bool,
     pub(super) freeze_reason: Option<String>,
     /// The names of the active schedules that approve their own runs, and their commands.
@@ -44,7 +56,8 @@ pub(super) struct Circumstances {
 }
 
 const CIRCUMSTANCES: &str = "
-    SELECT w.apply_mode, w.instance_id IS NOT NULL AS is_instance, u.frozen_at IS NOT NULL AS is_frozen, u.freeze_reason,
+    SELECT w.apply_mode, w.instance_id IS NOT NULL AS is_instance, w.state_mode = 'external' AS is_state_external,
+           u.frozen_at IS NOT NULL AS is_frozen, u.freeze_reason,
            coalesce(s.schedules, '{}') AS schedules, coalesce(s.commands, '{}') AS commands
     FROM workspaces w JOIN business_units u ON u.id = w.business_unit_id,
     LATERAL (SELECT array_agg(name ORDER BY id) AS schedules, array_agg(command ORDER BY id) AS commands FROM schedules
@@ -60,6 +73,7 @@ pub(super) async fn circumstances(
         Ok(from_row!(Circumstances {
             apply_mode: apply_mode,
             is_instance,
+            is_state_external,
             is_frozen,
             freeze_reason,
             schedules,

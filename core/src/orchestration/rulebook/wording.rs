@@ -69,7 +69,9 @@ pub(super) fn approvers(view: &ApprovalRuleView, names: &HashMap<UserId, String>
     let from = Vec::from_iter(teams.chain(view.users.iter().filter_map(|user| names.get(user).cloned())));
     let from = if from.is_empty() { String::new() } else { format!(" from {}", from.join(" or ")) };
     let noun = if rule.approvers_min == 1 { "approver" } else { "approvers" };
-    let author = if rule.not_author { ", and its author cannot approve" } else { "" };
+    let author =
+        ", and its author cannot approve. A push whose author has no linked Git host account needs one more";
+    let author = if rule.not_author { author } else { "" };
     let obstacle =
         view.obstacle.as_ref().map(|why| format!(" This cannot be met: {}.", why.trim_end_matches('.')));
     format!(

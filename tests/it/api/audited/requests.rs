@@ -471,6 +471,9 @@ async fn others(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -> 
             let made = stage.plane().call_with("POST", "/api/v1/api-keys", token, key, &headers).await.2;
             let id = text(&made["id"]);
             let request = by_admin(&path.replace("{id}", &id));
+            if path.ends_with("current") {
+                return Request { token: Some(text(&made["token"])), ..request };
+            }
             if path.ends_with("rotate") { request.with(json!({})) } else { request }
         }
         ("POST", "business-units") => {

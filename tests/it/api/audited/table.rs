@@ -154,6 +154,7 @@ rows! {
     "GET /api/v1/admin/status"                                         nothing NAMES;
     "GET /api/v1/api-keys"                                             nothing NAMES;
     "POST /api/v1/api-keys"                                            unit ApiKeyCreate;
+    "GET /api/v1/api-keys/current"                                     nothing OWN;
     "GET /api/v1/api-keys/{id}"                                        nothing NAMES;
     "DELETE /api/v1/api-keys/{id}"                                     unit ApiKeyRevoke;
     "POST /api/v1/api-keys/{id}/regenerate"                            unit ApiKeyRegenerate;
@@ -252,6 +253,7 @@ rows! {
     "POST /api/v1/environments/{id}/promote"                           unit RunTrigger WorkspaceCreate WorkspacePromote;
     "GET /api/v1/estate/graph"                                         nothing NAMES;
     "GET /api/v1/estate/trends"                                        nothing FINDINGS;
+    "GET /api/v1/exceptions"                                           nothing NAMES;
     "GET /api/v1/executor-profiles"                                    nothing NAMES;
     "GET /api/v1/fleet"                                                nothing NAMES;
     "GET /api/v1/forge-identities"                                     nothing NAMES;
@@ -418,6 +420,7 @@ rows! {
     "GET /api/v1/repositories/{id}/rules"                              nothing NAMES;
     "PATCH /api/v1/repositories/{id}/rules"                            unit RepositoryUpdate;
     "GET /api/v1/resources"                                            nothing NAMES;
+    "GET /api/v1/rules"                                                nothing NAMES;
     "GET /api/v1/runs"                                                 nothing RUNS;
     "POST /api/v1/runs"                                                unit RunTrigger;
     "GET /api/v1/runs/{id}"                                            nothing RUNS;
@@ -550,6 +553,7 @@ rows! {
     "GET /api/v1/workspaces/{id}/outputs"                              nothing OUTPUTS;
     "POST /api/v1/workspaces/{id}/lock"                                unit WorkspaceLock;
     "GET /api/v1/workspaces/{id}/quarantined-states"                   nothing NAMES;
+    "GET /api/v1/workspaces/{id}/rules"                                nothing NAMES;
     "GET /api/v1/workspaces/{id}/schedules"                            nothing NAMES;
     "POST /api/v1/workspaces/{id}/schedules"                           unit ScheduleCreate;
     "GET /api/v1/workspaces/{id}/state-consumers"                      nothing NAMES;

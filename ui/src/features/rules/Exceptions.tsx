@@ -37,7 +37,7 @@ const KINDS: Record<Exception["kind"], Kind> = {
   baseline: {
     label: "Scan baseline",
     effect:
-      "This clears the workspace's whole baseline, including findings that were accepted at other times. They block again, starting with the next plan.",
+      "This clears the workspace's baseline. Its findings block again, starting with the next plan.",
     remove: (api, _, id) => api.delete("/api/v1/workspaces/{id}/baseline", { path: { id } }),
   },
   accepted_notice: {

@@ -53,10 +53,10 @@ SELECT w.id, inputs.upstreams, failed.id AS failed_apply_id, failed.error AS fai
 FROM workspaces w
 LEFT JOIN LATERAL (SELECT v.id, v.run_id, v.created_at FROM tfstates t JOIN state_versions v ON v.id = t.head_version_id
                    WHERE t.workspace_id = w.id OFFSET 0) head ON true
--- The last apply of any code.
+-- The last apply of any code. A refresh-only apply deploys nothing.
 LEFT JOIN LATERAL (
     SELECT id, commit_sha, completed_at FROM runs
-    WHERE workspace_id = w.id AND apply_begun_at IS NOT NULL AND completed_at IS NOT NULL
+    WHERE workspace_id = w.id AND apply_begun_at IS NOT NULL AND completed_at IS NOT NULL AND NOT options ? 'refresh_only'
     ORDER BY completed_at DESC LIMIT 1) applied ON true
 -- The latest run of the branch that has a result.
 LEFT JOIN LATERAL (

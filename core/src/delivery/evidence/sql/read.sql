@@ -11,7 +11,7 @@ SELECT f.id, f.drift_status, f.drift_checked_at, f.modified, f.deleted, f.mismat
        CASE WHEN x.run_id IS NOT NULL THEN coalesce(
            x.has_new_outputs, (SELECT true FROM outdated_reads o WHERE o.run_id = x.run_id LIMIT 1)) END AS has_new_outputs,
        -- Only a workspace that follows pushes has a `fingerprint`, with which path_checked_at moves.
-       r.tip, r.synced_at,
+       r.tip, r.synced_at, r.unreadable_at,
        CASE WHEN f.fingerprint IS NOT NULL THEN f.path_checked_at
             ELSE coalesce(CASE WHEN f.seen_commit = r.tip THEN f.seen_changed_at END, r.synced_at) END AS tip_changed_at,
        CASE WHEN f.seen_commit = r.tip THEN f.same_inputs_commit END AS same_inputs_commit,
@@ -24,8 +24,10 @@ SELECT f.id, f.drift_status, f.drift_checked_at, f.modified, f.deleted, f.mismat
             WHEN f.declares_state OR f.has_tfstate OR (SELECT true FROM runs WHERE workspace_id = f.id LIMIT 1)
             THEN (SELECT jsonb_strip_nulls(to_jsonb(l)) FROM live_health l WHERE l.id = f.id) END AS health
 FROM wanted f
-LEFT JOIN LATERAL (SELECT branches -> f.repo_ref ->> 'commit' AS tip, synced_at FROM repositories
-                   WHERE id = f.repository_id AND f.linked_url = f.repo_url OFFSET 0) r ON true
+LEFT JOIN LATERAL (SELECT branches -> f.repo_ref ->> 'commit' AS tip, synced_at,
+                          CASE WHEN synced_at IS DISTINCT FROM attempted_at OR f.repo_ref = ANY (failed_branches)
+                               THEN attempted_at END AS unreadable_at
+                   FROM repositories WHERE id = f.repository_id AND f.linked_url = f.repo_url OFFSET 0) r ON true
 -- Without a result or a schedule, every field is null.
 CROSS JOIN jsonb_to_record(CASE WHEN f.run_id IS NOT NULL OR f.drift_status = 'clean' OR f.has_any_schedule
                                 THEN coalesce(f.stored, (SELECT to_jsonb(l) FROM live_drift l WHERE l.id = f.id)) END) AS x (

@@ -1,5 +1,5 @@
--- Every minute for a repository with an opted-in workspace, or every ten minutes while its webhook works. Otherwise daily, for
--- `path_status`. The periods are a little short so that jitter does not skip a sweep.
+-- Every minute for a repository with a workspace that runs from Git, or every ten minutes while its webhook works. Any other
+-- every ten minutes, for the status of its workspaces. The periods are a little short so that jitter does not skip a sweep.
 UPDATE repositories SET polled_at = plumbline_now()
 WHERE id IN (
     SELECT r.id
@@ -8,7 +8,7 @@ WHERE id IN (
     CROSS JOIN LATERAL (SELECT bool_or(w.webhook_enabled) AS is_opted_in FROM workspaces w WHERE w.repository_id = r.id) used
     WHERE CASE
         WHEN used.is_opted_in IS NULL THEN false
-        WHEN NOT used.is_opted_in THEN coalesce(r.polled_at, r.created_at) < plumbline_now() - interval '1 day'
+        WHEN NOT used.is_opted_in THEN coalesce(r.polled_at, r.created_at) < plumbline_now() - interval '590 seconds'
         WHEN r.polled_at IS NULL THEN true
         WHEN has_working_webhook(r.id) THEN r.polled_at < plumbline_now() - interval '590 seconds'
         ELSE r.polled_at < plumbline_now() - interval '50 seconds' END

@@ -1,6 +1,6 @@
 UPDATE repositories r
 SET branches = $2, pull_requests_since = $3, attempted_at = $4, synced_at = CASE WHEN $6 THEN $4 ELSE synced_at END,
-    last_error = $5, last_error_code = $11, forge_id = $10, sync_version = sync_version + 1,
+    last_error = $5, last_error_code = $11, forge_id = $10, failed_branches = $12, sync_version = sync_version + 1,
     -- An update must appear in three listings (see `landing`), and a 304 shows none.
     pull_requests_etag = CASE WHEN NOT ($8 AND EXISTS (
         SELECT 1 FROM pull_requests p WHERE p.repository_id = $1 AND p.listed_update >= $3 AND p.listings < 3))

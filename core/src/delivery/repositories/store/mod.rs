@@ -204,6 +204,7 @@ pub(crate) struct Progress<'a> {
     pub(crate) has_listed_pulls: bool,
     /// The new tips of branches that were read before.
     pub(crate) new_tips: Vec<&'a str>,
+    pub(crate) failed_branches: Vec<&'a str>,
     pub(crate) error: Option<&'a str>,
 }
 
@@ -223,6 +224,7 @@ pub(crate) async fn synced(tx: &Tx<'_>, repository: &Stored, progress: &Progress
             &progress.new_tips,
             &repository.forge_id,
             &repository.displacement.map(Displacement::as_str),
+            &progress.failed_branches,
         ],
     )
     .await

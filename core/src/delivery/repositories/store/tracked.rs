@@ -159,7 +159,10 @@ pub(crate) async fn was_generated(query: &impl Query, id: WorkspaceId) -> Result
 const NOTE_INPUTS: &str = "
     WITH seen AS MATERIALIZED (
         SELECT w.id, new.fingerprint,
-               (SELECT x.commit_sha FROM drift_reports d JOIN runs x ON x.id = d.run_id WHERE d.workspace_id = w.id) AS checked
+               (SELECT x.commit_sha FROM drift_reports d JOIN runs x ON x.id = d.run_id WHERE d.workspace_id = w.id) AS checked,
+               (SELECT CASE WHEN x.is_commit_unsynced OR x.created_at < w.seen_changed_at THEN x.commit_sha END FROM runs x
+                WHERE x.workspace_id = w.id AND x.branch = w.repo_ref AND x.pull_request_id IS NULL AND x.planned_at IS NOT NULL
+                ORDER BY x.id DESC LIMIT 1) AS unsynced
         FROM unnest($1::uuid[], $2::bytea[]) AS new (id, fingerprint) JOIN workspaces w ON w.id = new.id
         WHERE NOT w.webhook_enabled
         FOR NO KEY UPDATE OF w SKIP LOCKED
@@ -168,10 +171,10 @@ const NOTE_INPUTS: &str = "
     SET seen_commit = $3, seen_fingerprint = seen.fingerprint,
         seen_changed_at = coalesce(CASE WHEN w.seen_fingerprint = seen.fingerprint THEN w.seen_changed_at END, plumbline_now()),
         same_inputs_commit = CASE WHEN w.seen_fingerprint = seen.fingerprint THEN
-            CASE WHEN seen.checked = w.seen_commit THEN seen.checked ELSE w.same_inputs_commit END END
+            CASE WHEN w.seen_commit IN (seen.checked, seen.unsynced) THEN w.seen_commit ELSE w.same_inputs_commit END END
     FROM seen WHERE w.id = seen.id";
 
-/// For workspaces that do not follow pushes, records whether a commit has the inputs of their latest drift result.
+/// For workspaces that do not follow pushes, records whether a commit has the inputs of their latest results.
 pub(crate) async fn note_inputs(
     query: &impl Query,
     branch: &SeenBranch,
