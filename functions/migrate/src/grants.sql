@@ -384,7 +384,7 @@ GRANT SELECT ON repositories, deliveries, pull_requests, pull_request_workspaces
     TO plumbline_api, plumbline_worker, plumbline_reconciler, plumbline_outbound;
 GRANT INSERT, UPDATE ON repositories TO plumbline_api, plumbline_reconciler;
 GRANT UPDATE (branches, pull_requests_since, pull_requests_etag, unannounced_at, sync_version, attempted_at, synced_at, last_error,
-    key, url, version, show_diffs, awaits_visibility, forge_id, last_error_code) ON repositories TO plumbline_worker;
+    key, url, version, show_diffs, awaits_visibility, forge_id, last_error_code, failed_branches) ON repositories TO plumbline_worker;
 GRANT UPDATE (verdict, reason) ON deliveries TO plumbline_worker, plumbline_reconciler;
 GRANT DELETE ON deliveries TO plumbline_reconciler;
 GRANT INSERT, UPDATE ON pull_requests TO plumbline_worker, plumbline_reconciler;

@@ -58,24 +58,30 @@ async fn list_all(program: &Path) -> anyhow::Result<[f64; 2]> {
     let new = lists::all_workspaces(&server).await?.total();
     lists::add_runs(&server, 4).await?;
     server.execute(lists::ADD_CHECKS).await?;
+    let server = store_evidence(server, program).await?;
+    Ok([new, lists::all_workspaces(&server).await?.total()])
+}
+
+/// A release uses only the evidence that its own sweep has stored.
+async fn store_evidence(server: Server, program: &Path) -> anyhow::Result<Server> {
     let server = server.restart_program(program, &["--sweep-seconds", "1"]).await?;
     while server.db.conn().await?.query_opt("SELECT FROM evidence_changes LIMIT 1", &[]).await?.is_some() {
         tokio::time::sleep(std::time::Duration::from_millis(200)).await;
     }
     let server = server.restart_program(program, &[]).await?;
     server.execute("VACUUM ANALYZE").await?;
-    Ok([new, lists::all_workspaces(&server).await?.total()])
+    Ok(server)
 }
 
 /// Milliseconds for each of [`CASES`].
 async fn measure(program: &Path) -> anyhow::Result<Vec<f64>> {
-    let server = Server::start_program(program, &[], &[]).await?;
+    let mut server = Server::start_program(program, &[], &[]).await?;
     let workspace = server.workspace().await?;
     server.execute(lists::ADD_WORKSPACES).await?;
     let mut costs = Vec::new();
     for thousands in [0, 10] {
         lists::add_runs(&server, thousands).await?;
-        lists::store_evidence(&server).await?;
+        server = store_evidence(server, program).await?;
         costs.push(lists::page(&server, "workspaces").await?.total());
     }
     let path = format!("workspaces/{workspace}");

@@ -59,7 +59,19 @@ impl Request {
 /// A request that succeeds, after everything that it needs was done.
 pub(super) async fn request(stage: &AuditFixture, route: &Route) -> Request {
     let path = route.pattern.trim_start_matches("/api/v1/");
-    if route.method == "GET" {
+    if path == "api-keys/current" {
+        let unit = stage.fresh().await;
+        let (token, headers) = (stage.admin.token.as_str(), [("x-business-unit", unit.slug.as_str())]);
+        let made = stage
+            .plane()
+            .call_with("POST", "/api/v1/api-keys", token, json!({ "name": "ci" }), &headers)
+            .await
+            .2;
+        return Request {
+            token: Some(text(&made["token"])),
+            ..Request::of(&stage.admin, &unit, "GET", path)
+        };
+    } else if route.method == "GET" {
         return read(stage, route, path);
     }
     let unit = &stage.fresh().await;
@@ -471,9 +483,6 @@ async fn others(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -> 
             let made = stage.plane().call_with("POST", "/api/v1/api-keys", token, key, &headers).await.2;
             let id = text(&made["id"]);
             let request = by_admin(&path.replace("{id}", &id));
-            if path.ends_with("current") {
-                return Request { token: Some(text(&made["token"])), ..request };
-            }
             if path.ends_with("rotate") { request.with(json!({})) } else { request }
         }
         ("POST", "business-units") => {

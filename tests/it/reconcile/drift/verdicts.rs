@@ -168,7 +168,9 @@ async fn a_new_commit_ends_a_confirmation_unless_the_workspace_is_known_to_be_un
     for (statement, expected) in [
         ("SELECT 'the last sync is older than the check'", "confirmed"),
         ("UPDATE repositories SET synced_at = plumbline_now()", changed),
-        ("UPDATE workspaces SET fingerprint = 'unchanged'", "confirmed"),
+        // No sync has seen the commit of the check, so equal fingerprints say nothing about it.
+        ("UPDATE workspaces SET fingerprint = 'unchanged'", changed),
+        ("UPDATE runs SET is_commit_unsynced = false", "confirmed"),
         ("UPDATE workspaces SET fingerprint = 'changed', path_checked_at = plumbline_now()", changed),
     ] {
         execute(&world, statement).await;

@@ -45,10 +45,14 @@ SELECT w.id, inputs.upstreams, failed.id AS failed_apply_id, failed.error AS fai
                    'id', r.id, 'command', r.command, 'status', r.status, 'is_queued', r.waiting,
                    'hold', CASE WHEN r.waiting THEN r.hold_reason WHEN r.apply_begun_at IS NULL THEN r.window_reason END,
                    'changes', CASE WHEN r.status = 'awaiting_approval' THEN r.plan_summary END)
-        FROM runs r
-        WHERE r.workspace_id = w.id AND r.status IN ('pending', 'running', 'planning', 'awaiting_approval', 'applying')
-          AND (r.command IN ('apply', 'destroy')
-               OR (SELECT true FROM branch_runs(w.id, w.repo_url, w.repo_ref) b WHERE b.id = r.id))
+        FROM (SELECT id FROM runs
+              WHERE workspace_id = w.id AND command IN ('apply', 'destroy')
+                AND status IN ('pending', 'running', 'planning', 'awaiting_approval', 'applying')
+              UNION ALL
+              (SELECT id FROM branch_runs(w.id, w.repo_url, w.repo_ref)
+               WHERE command IN ('plan', 'drift') AND status IN ('pending', 'running', 'planning')
+               ORDER BY status, command, id LIMIT 1)) unfinished,
+             LATERAL (SELECT * FROM runs WHERE id = unfinished.id OFFSET 0) r
         ORDER BY r.status <> 'awaiting_approval', r.waiting, r.command NOT IN ('apply', 'destroy'), r.id LIMIT 1) AS open_run
 FROM workspaces w
 LEFT JOIN LATERAL (SELECT v.id, v.run_id, v.created_at FROM tfstates t JOIN state_versions v ON v.id = t.head_version_id
