@@ -6,7 +6,7 @@ use plumbline_core::formats::forges::ForgeKind;
 use plumbline_test_support::forges::MAIN;
 use serde_json::json;
 
-use super::harness::Flow;
+use super::harness::{Flow, assert_says};
 
 async fn status_after_a_poll(flow: &Flow) -> String {
     flow.sweep_after(Duration::from_mins(10)).await;
@@ -19,12 +19,14 @@ async fn status_after_a_poll(flow: &Flow) -> String {
 async fn applied() -> Flow {
     let flow = Flow::start(ForgeKind::Github, json!({ "forge": "none" })).await;
     flow.plane.execute("UPDATE workspaces SET webhook_enabled = false, fingerprint = NULL").await.unwrap();
-    flow.push(MAIN, "db/main.tf", 2).await;
+    let commit = flow.push(MAIN, "db/main.tf", 2).await;
     flow.trigger("db", "apply").await;
     flow.drain().await;
     flow.approve("db").await;
     flow.drain().await;
-    assert!(status_after_a_poll(&flow).await.starts_with("in_sync"));
+    // The scripted executor does not resolve a branch.
+    flow.plane.execute(&format!("UPDATE runs SET commit_sha = '{commit}'")).await.unwrap();
+    assert_says(status_after_a_poll(&flow).await, "in_sync: ");
     flow
 }
 
@@ -32,7 +34,7 @@ async fn applied() -> Flow {
 async fn only_a_push_to_its_own_inputs_ends_in_sync() {
     let flow = applied().await;
     flow.push(MAIN, "app/main.tf", 3).await;
-    assert!(status_after_a_poll(&flow).await.starts_with("in_sync"));
+    assert_says(status_after_a_poll(&flow).await, "in_sync: ");
 
     flow.push(MAIN, "db/main.tf", 3).await;
     let status = status_after_a_poll(&flow).await;
@@ -47,5 +49,5 @@ async fn a_workspace_is_not_in_sync_while_its_branch_cannot_be_read() {
     assert!(status.starts_with("unknown") && status.ends_with("could not read the branch."), "{status}");
 
     flow.plane.execute("UPDATE repositories SET url = left(url, -5)").await.unwrap();
-    assert!(status_after_a_poll(&flow).await.starts_with("in_sync"));
+    assert_says(status_after_a_poll(&flow).await, "in_sync: ");
 }

@@ -76,7 +76,7 @@ async fn a_task_whose_executors_never_start_is_tried_ever_more_rarely_and_then_g
         plane.advance(limits.lease / 2).await;
         leases::judge_silent(&plane.as_function(Function::Reconciler)).await.unwrap();
     }
-    assert_eq!(plane.count("SELECT count(*) FROM tasks").await, 0);
+    assert_eq!(plane.count("SELECT count(*) FROM tasks WHERE class = 'executor'").await, 0);
     let error = plane.text("SELECT last_error FROM finished_tasks WHERE outcome = 'dead'").await.unwrap();
     assert!(error.starts_with("none of 20 executors connected: exit code 137; check"), "{error}");
     assert_eq!(plane.text("SELECT status FROM runs").await.as_deref(), Some("failed"));

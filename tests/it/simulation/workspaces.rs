@@ -25,12 +25,11 @@ impl World<'_> {
     pub async fn set_variable(&mut self, operation: Operation, key: &'static str, value: String) -> Outcome {
         let (workspace, needs) = (operation.workspace, Right::EditVariables);
         if let Some(path) = self.variables.get(&(workspace, key)).cloned() {
-            if key == "password" {
+            let result = self.call(operation.request(needs, "PATCH", &path), json!({ "value": value })).await;
+            if key == "password" && result.is_ok() {
                 self.model.history(workspace).secret_written_at = Some(self.model.tick());
             }
-            return Outcome::of(
-                &self.call(operation.request(needs, "PATCH", &path), json!({ "value": value })).await,
-            );
+            return Outcome::of(&result);
         }
         let path = self.path(workspace, "/variables");
         let prefix = if self.kind(workspace) == WorkspaceKind::Helm { "helm:" } else { "" };

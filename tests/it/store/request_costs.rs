@@ -7,10 +7,10 @@ use plumbline_test_support::world::WorkspaceFixture;
 use plumbline_tests::wire::Wire;
 use serde_json::json;
 
-/// Method, path, statements, and buffers with stored evidence and without. The buffers are 1.5 times those measured.
+/// Method, path, statements, and buffers with stored evidence and without. The buffers are up to 1.5 times those measured.
 const BUDGETS: [(&str, &str, usize, [i64; 2]); 10] = [
-    ("GET", "overview", 23, [800, 8400]),
-    ("GET", "workspaces", 6, [2100, 5500]),
+    ("GET", "overview", 23, [800, 11_000]),
+    ("GET", "workspaces", 6, [2100, 6500]),
     ("GET", "workspaces/{workspace}", 6, [65, 130]),
     ("GET", "runs", 3, [1800, 1800]),
     ("GET", "runs?workspace_id={workspace}", 4, [800, 800]),

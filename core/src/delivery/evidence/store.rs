@@ -50,9 +50,12 @@ macro_rules! read {
 }
 
 // The subquery hides the array's length, so that one cached plan serves every page size. OFFSET keeps the join order.
+// The condition makes the planner expect one row. Otherwise the estimate grows enough with the tables that Postgres gives
+// up the cached plan, and planning costs more than reading.
 const OF_IDS: &str = read!(
     "evidence_lookup",
-    "SELECT f.* FROM unnest((SELECT $5::uuid[])) AS ids (id), LATERAL (SELECT * FROM facts WHERE id = ids.id OFFSET 0) f"
+    "SELECT f.* FROM unnest((SELECT $5::uuid[])) AS ids (id), LATERAL (SELECT * FROM facts WHERE id = ids.id OFFSET 0) f
+     WHERE num_nulls(ids.id) = 0"
 );
 // With OFFSET, each fact is evaluated once.
 const OF_LISTED: &str =

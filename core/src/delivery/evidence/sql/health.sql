@@ -52,7 +52,8 @@ SELECT w.id, inputs.upstreams, failed.id AS failed_apply_id, failed.error AS fai
               (SELECT id FROM branch_runs(w.id, w.repo_url, w.repo_ref)
                WHERE command IN ('plan', 'drift') AND status IN ('pending', 'running', 'planning')
                ORDER BY status, command, id LIMIT 1)) unfinished,
-             LATERAL (SELECT * FROM runs WHERE id = unfinished.id OFFSET 0) r
+             LATERAL (SELECT id, command, status, waiting, hold_reason, window_reason, apply_begun_at, plan_summary
+                      FROM runs WHERE id = unfinished.id OFFSET 0) r
         ORDER BY r.status <> 'awaiting_approval', r.waiting, r.command NOT IN ('apply', 'destroy'), r.id LIMIT 1) AS open_run
 FROM workspaces w
 LEFT JOIN LATERAL (SELECT v.id, v.run_id, v.created_at FROM tfstates t JOIN state_versions v ON v.id = t.head_version_id
@@ -71,24 +72,32 @@ LEFT JOIN LATERAL (
                  ) AS outcome (has_failed)
     WHERE planned_at IS NOT NULL OR has_failed
     ORDER BY id DESC LIMIT 1) result ON true
-LEFT JOIN runs latest ON latest.id = result.id
+-- OFFSET keeps each of these lookups from becoming a join with all runs.
+LEFT JOIN LATERAL (SELECT id, command, error, commit_sha, outside_change, started_at, apply_begun_at FROM runs
+                   WHERE id = result.id OFFSET 0) latest ON true
 LEFT JOIN LATERAL (
     SELECT jsonb_path_query_array(jsonb_agg(s.notices), '$[*].notices[*].code') AS codes,
            -- Executors up to 0.2.0 report no notices, only a warning in the step's summary.
            bool_or(s.summary ->> 'warnings' LIKE '%Plumbline has no state for this workspace%') AS has_released_warning
     FROM run_steps s WHERE s.run_id = latest.id) steps ON true
 -- That run, unless it has failed. An earlier run of the same commit knows more if it was applied later.
-LEFT JOIN runs compared ON compared.id = CASE
-    WHEN result.has_failed THEN NULL
-    WHEN applied.completed_at > latest.started_at AND applied.commit_sha IS NOT DISTINCT FROM latest.commit_sha
-    THEN coalesce((SELECT id FROM branch_runs(w.id, w.repo_url, w.repo_ref) WHERE id = applied.id), latest.id)
-    ELSE latest.id END
+LEFT JOIN LATERAL (
+    SELECT id, command, status, trigger_source, has_changes, plan_summary, settings_md5, commit_sha, commit_seen_at,
+           is_commit_unsynced, created_at, started_at, planned_at
+    FROM runs WHERE id = (SELECT CASE
+        WHEN result.has_failed THEN NULL
+        WHEN applied.completed_at > latest.started_at AND applied.commit_sha IS NOT DISTINCT FROM latest.commit_sha
+        THEN coalesce((SELECT id FROM branch_runs(w.id, w.repo_url, w.repo_ref) WHERE id = applied.id), latest.id)
+        ELSE latest.id END)
+    OFFSET 0) compared ON true
 LEFT JOIN LATERAL (SELECT * FROM run_inputs WHERE run_id = compared.id OFFSET 0) inputs ON true
 -- The latest run of the branch that reached its gates, if one failed. Drift checks run no gates.
-LEFT JOIN runs gated ON gated.id = (
-    SELECT CASE WHEN status_reason = 'gate_closed' THEN id END FROM branch_runs(w.id, w.repo_url, w.repo_ref)
-    WHERE command <> 'drift' AND (planned_at IS NOT NULL OR status_reason = 'gate_closed')
-    ORDER BY id DESC LIMIT 1)
+LEFT JOIN LATERAL (
+    SELECT id, error, gate_results, break_glass_at FROM runs WHERE id = (
+        SELECT CASE WHEN status_reason = 'gate_closed' THEN id END FROM branch_runs(w.id, w.repo_url, w.repo_ref)
+        WHERE command <> 'drift' AND (planned_at IS NOT NULL OR status_reason = 'gate_closed')
+        ORDER BY id DESC LIMIT 1)
+    OFFSET 0) gated ON true
 -- The latest run of the branch that evaluated every `check` block. An apply evaluates them again.
 LEFT JOIN LATERAL (
     SELECT id, planned_at, CASE WHEN status = 'applied' AND apply_begun_at IS NOT NULL THEN 'apply' ELSE 'plan' END AS phase
