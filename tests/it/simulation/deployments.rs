@@ -47,11 +47,15 @@ impl Model {
             .filter(|_| run.progress.pull.is_none() || apply.progress.pull != run.progress.pull)
     }
 
-    /// Whether an apply has ended since the last successful destroy.
+    /// Whether an apply has ended since the last successful destroy, or the first one has written a state.
     pub fn is_deployed(&self, workspace: Workspace) -> bool {
-        let ended =
-            self.applies(workspace).into_iter().filter(|run| run.ended_at.is_some() && !run.plan().invokes());
-        let mut decisive = ended.filter(|run| run.is_whole() || !run.plan().inputs.is_destroy);
+        let (applies, written_at) = (self.applies(workspace), self.histories[&workspace].written_at);
+        let is_first = !applies.iter().any(|run| run.is_whole());
+        let counted = applies.into_iter().filter(|run| {
+            let has_written = run.begun_at.is_some_and(|at| at < written_at);
+            (run.ended_at.is_some() || (is_first && has_written)) && !run.plan().invokes()
+        });
+        let mut decisive = counted.filter(|run| run.is_whole() || !run.plan().inputs.is_destroy);
         decisive.next_back().is_some_and(|run| !run.plan().inputs.is_destroy)
     }
 
