@@ -69,7 +69,7 @@ pub(crate) async fn add_runs(server: &Server, thousands: usize) -> anyhow::Resul
 }
 
 /// Does what the reconciler does within a minute.
-pub(crate) async fn store_evidence(server: &Server) -> anyhow::Result<()> {
+async fn store_evidence(server: &Server) -> anyhow::Result<()> {
     evidence::refresh(&server.deps()?).await?;
     server.execute("VACUUM ANALYZE").await
 }

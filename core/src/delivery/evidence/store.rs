@@ -6,7 +6,7 @@ use uuid::Uuid;
 
 use super::{Selection, Tip};
 use crate::formats::digest::Sha256Digest;
-use crate::formats::ids::BusinessUnitId;
+use crate::formats::ids::{BusinessUnitId, WorkspaceId};
 use crate::formats::plans::additions::parent_types;
 use crate::platform::db::{DbError, MIGRATIONS, Query, Row, Tx, from_row};
 
@@ -32,7 +32,7 @@ macro_rules! definitions {
 pub const DEFINITIONS: &str = concat!("WITH ", definitions!());
 
 macro_rules! read {
-    ($view:literal, $wanted:literal) => {
+    ($view:literal, $live:expr, $wanted:expr) => {
         concat!(
             "WITH stored AS (SELECT workspace_id, drift, health FROM ",
             $view,
@@ -40,7 +40,7 @@ macro_rules! read {
             " WHERE (version = $4) IS TRUE)",
             include_str!("../drift/sql/facts.sql"),
             ",",
-            definitions!(),
+            $live,
             ", wanted AS (",
             $wanted,
             ")",
@@ -52,14 +52,28 @@ macro_rules! read {
 // The subquery hides the array's length, so that one cached plan serves every page size. OFFSET keeps the join order.
 // The condition makes the planner expect one row. Otherwise the estimate grows enough with the tables that Postgres gives
 // up the cached plan, and planning costs more than reading.
-const OF_IDS: &str = read!(
+macro_rules! of_ids {
+    () => {
+        "SELECT f.* FROM unnest((SELECT $5::uuid[])) AS ids (id), LATERAL (SELECT * FROM facts WHERE id = ids.id OFFSET 0) f
+         WHERE num_nulls(ids.id) = 0"
+    };
+}
+const OF_IDS: &str = read!("evidence_lookup", definitions!(), of_ids!());
+// Postgres sets up every subquery of the definitions, also if no row needs them. That costs as much as reading 50 rows.
+const STORED_OF_IDS: &str = read!(
     "evidence_lookup",
-    "SELECT f.* FROM unnest((SELECT $5::uuid[])) AS ids (id), LATERAL (SELECT * FROM facts WHERE id = ids.id OFFSET 0) f
-     WHERE num_nulls(ids.id) = 0"
+    concat!(
+        include_str!("../runs/sql/outdated_reads.sql"),
+        ", live_drift AS NOT MATERIALIZED (SELECT NULL::uuid AS id), live_health AS NOT MATERIALIZED (TABLE live_drift)"
+    ),
+    of_ids!()
 );
 // With OFFSET, each fact is evaluated once.
-const OF_LISTED: &str =
-    read!("current_evidence", "SELECT * FROM facts WHERE is_listed AND ($5 OR is_unit_active) OFFSET 0");
+const OF_LISTED: &str = read!(
+    "current_evidence",
+    definitions!(),
+    "SELECT * FROM facts WHERE is_listed AND ($5 OR is_unit_active) OFFSET 0"
+);
 
 /// One row of `sql/read.sql` for each of the workspaces that exists.
 pub(crate) async fn read(
@@ -68,14 +82,24 @@ pub(crate) async fn read(
     with_health: bool,
 ) -> Result<Vec<Row>, DbError> {
     let types = parent_types();
-    let version = (!matches!(selection, Selection::Ids(_))).then(version);
+    let of_ids = async |statement: &str, version: Option<&str>, ids: &Vec<WorkspaceId>| {
+        let (unit, only) = (None::<BusinessUnitId>, None::<Vec<Uuid>>);
+        query.query(statement, &[&unit, &only, &types, &version, ids, &with_health]).await
+    };
     match selection {
-        Selection::Ids(ids) | Selection::Page(ids) => {
-            let (unit, only) = (None::<BusinessUnitId>, None::<Vec<Uuid>>);
-            query.query(OF_IDS, &[&unit, &only, &types, &version, ids, &with_health]).await
+        Selection::Ids(ids) => of_ids(OF_IDS, None, ids).await,
+        Selection::Page(ids) if ids.len() == 1 => of_ids(OF_IDS, Some(version()), ids).await,
+        Selection::Page(ids) => {
+            let mut rows = of_ids(STORED_OF_IDS, Some(version()), ids).await?;
+            let lacking =
+                Vec::from_iter(rows.extract_if(.., |row| row.get("needs_history")).map(|row| row.get("id")));
+            if !lacking.is_empty() {
+                rows.extend(of_ids(OF_IDS, None, &lacking).await?);
+            }
+            Ok(rows)
         }
         Selection::Listed { unit, only, has_archived } => {
-            query.query(OF_LISTED, &[unit, only, &types, &version, has_archived, &with_health]).await
+            query.query(OF_LISTED, &[unit, only, &types, &version(), has_archived, &with_health]).await
         }
     }
 }

@@ -23,5 +23,5 @@ pub use migrate::{MIGRATIONS, Migration, migrate, pending_migrations};
 pub use param::Param;
 pub(crate) use query::word;
 pub use query::{Conn, Query, Tx};
-pub(crate) use rows::from_row;
+pub(crate) use rows::{AsJson, from_row};
 pub use tokio_postgres::Row;

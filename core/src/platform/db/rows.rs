@@ -1,5 +1,8 @@
 //! Reading a row into a struct.
 
+use serde_json::Value;
+use tokio_postgres::types::{FromSql, Type};
+
 /// Builds a struct, and reads each field that has no value from the row's column of the same name.
 ///
 /// `from_row!(Team { id, name, size: members.len(), ..row })`
@@ -12,3 +15,26 @@ macro_rules! from_row {
 }
 
 pub(crate) use from_row;
+
+/// A column's value as JSON. Postgres takes several times as long to convert it.
+pub(crate) struct AsJson(pub(crate) Value);
+
+type DecodeError = Box<dyn std::error::Error + Sync + Send>;
+
+impl FromSql<'_> for AsJson {
+    fn from_sql(kind: &Type, raw: &[u8]) -> Result<Self, DecodeError> {
+        Ok(Self(match *kind {
+            Type::BOOL => bool::from_sql(kind, raw)?.into(),
+            Type::TEXT => <&str>::from_sql(kind, raw)?.into(),
+            _ => Value::from_sql(kind, raw)?,
+        }))
+    }
+
+    fn from_sql_null(_: &Type) -> Result<Self, DecodeError> {
+        Ok(Self(Value::Null))
+    }
+
+    fn accepts(kind: &Type) -> bool {
+        matches!(*kind, Type::BOOL | Type::TEXT | Type::JSONB)
+    }
+}

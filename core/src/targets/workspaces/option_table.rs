@@ -50,6 +50,13 @@ macro_rules! workspace_options {
         }
 
         #[cfg(feature = "store")]
+        impl OptionValues {
+            pub(super) fn from_fields(field: impl Fn(&str) -> Value) -> serde_json::Result<Self> {
+                Ok(Self { $($name: serde_json::from_value(field(stringify!($name)))?,)+ })
+            }
+        }
+
+        #[cfg(feature = "store")]
         impl Options {
             /// Reads the value of a request's field, which must be in the table.
             pub fn read<'de, A>(&mut self, field: &str, map: &mut A) -> Result<(), A::Error>

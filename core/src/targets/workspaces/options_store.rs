@@ -12,7 +12,7 @@ use super::option_table::{OptionValues, option_columns};
 use super::variants::Variant;
 use crate::formats::ids::{BusinessUnitId, PoolId, WorkspaceId};
 use crate::formats::uploads::UploadMode;
-use crate::platform::db::{DbError, Query, Row, Tx, from_row, word};
+use crate::platform::db::{AsJson, DbError, Query, Row, Tx, from_row, word};
 
 /// The columns that the released [`super::Workspace`] has no fields for.
 #[derive(Clone, PartialEq)]
@@ -44,11 +44,10 @@ impl Stored {
 
 // The subquery hides the array's length, so that one cached plan serves every page size.
 const OF_WORKSPACES: &str = concat!(
-    "SELECT w.id, (SELECT row_to_json(o) FROM (SELECT ",
+    "SELECT w.id, ",
     option_columns!(),
-    ") o) AS options,
-        w.pool_id, (SELECT name FROM agent_pools WHERE id = w.pool_id) AS pool, w.execution_mode, w.uploads, w.repo_url,
-        w.variant, w.environment_guessed, w.proposed_by IS NOT NULL AS is_proposed,
+    ", CASE WHEN w.pool_id IS NOT NULL THEN (SELECT name FROM agent_pools WHERE id = w.pool_id) END AS pool,
+        w.repo_url, w.variant, w.environment_guessed, w.proposed_by IS NOT NULL AS is_proposed,
         CASE WHEN w.state_mode <> 'managed' OR w.wrapper IS NOT NULL OR w.build_command IS NOT NULL
              THEN backend_of(w.id) END AS backend
     FROM unnest((SELECT $1::uuid[])) AS ids (id), LATERAL (SELECT * FROM workspaces WHERE id = ids.id OFFSET 0) w"
@@ -68,11 +67,10 @@ pub(crate) async fn find(query: &impl Query, id: WorkspaceId) -> Result<Option<S
 }
 
 fn stored(row: &Row) -> Result<Stored, DbError> {
-    let mut values: Value = row.get("options");
-    values["pool"] = row.get::<_, Option<&str>>("pool").into();
-    values["uploads"] = json!(read_modes(row)?.1);
+    let uploads = read_modes(row)?.1;
+    let field = |name: &str| if name == "uploads" { json!(uploads) } else { row.get::<_, AsJson>(name).0 };
     Ok(from_row!(Stored {
-        values: serde_json::from_value(values)
+        values: OptionValues::from_fields(field)
             .map_err(|error| DbError::Row(format!("a workspace option is invalid: {error}")))?,
         backend: backends_store::read(row)?,
         pool_id,

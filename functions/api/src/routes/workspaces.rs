@@ -112,7 +112,7 @@ async fn list_workspaces(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ListWorkspaces>,
-) -> Result<Json<Page<AssessedWorkspace>>, Problem> {
+) -> Result<Response, Problem> {
     let filter = WorkspaceFilter {
         environment: query.environment,
         region: query.region,
@@ -141,7 +141,10 @@ async fn list_workspaces(
         rule: query.rule,
         order: query.order.unwrap_or(WorkspaceListOrder::Newest),
     };
-    Ok(Json(lists::list(&deps, &ctx, search, wanted, page).await?))
+    let page = lists::list(&deps, &ctx, search, wanted, page).await?;
+    // `Json` writes through a `BytesMut`, which is slow for the many short strings of a page.
+    let body = serde_json::to_vec(&page).expect("a workspace has only string keys");
+    Ok(([(header::CONTENT_TYPE, "application/json")], body).into_response())
 }
 
 /// Count workspaces by environment, tag and location.

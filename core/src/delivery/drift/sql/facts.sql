@@ -25,9 +25,8 @@
            3600 * CASE WHEN jsonb_typeof(c.value) = 'number' THEN c.value::bigint
                        ELSE (SELECT default_drift_interval_hours FROM installation) END AS interval_seconds,
            -- A grant may add checks, but not make them rarer than the interval.
-           EXISTS (SELECT 1 FROM schedules s
-                   WHERE s.workspace_id = w.id AND s.command = 'drift' AND s.next_due_at IS NOT NULL
-                     AND s.grantee_id IS NULL) AS has_schedule,
+           w.id IN (SELECT workspace_id FROM schedules
+                    WHERE command = 'drift' AND next_due_at IS NOT NULL AND grantee_id IS NULL) AS has_schedule,
            -- Not correlated, so that the runs are read once for all workspaces.
            (w.id, CASE WHEN w.repo_url = '' THEN '' ELSE w.repo_ref END) IN (
                SELECT x.workspace_id, unnest(ARRAY['', x.branch]) FROM runs x

@@ -18,19 +18,21 @@ SELECT f.id, f.drift_status, f.drift_checked_at, f.modified, f.deleted, f.mismat
        f.unaccepted_run_id, f.blocked_reason, f.blocked_run_id, f.path_status = 'orphaned' AS is_directory_missing,
        f.locked_at IS NOT NULL AS is_locked, f.repo_url <> '' AS has_repository, f.drift_doubt,
        f.kind <> 'helm' AND f.state_mode = 'managed' AND f.obstacle IS NOT DISTINCT FROM 'not_applied' AS is_state_empty,
-       CASE WHEN NOT $6 THEN NULL
-            WHEN f.stored_health IS NOT NULL THEN f.stored_health
-            -- A new workspace has no history to read.
-            WHEN f.declares_state OR f.has_tfstate OR (SELECT true FROM runs WHERE workspace_id = f.id LIMIT 1)
-            THEN (SELECT jsonb_strip_nulls(to_jsonb(l)) FROM live_health l WHERE l.id = f.id) END AS health
+       need.drift OR need.health AS needs_history,
+       CASE WHEN need.health THEN (SELECT jsonb_strip_nulls(to_jsonb(l)) FROM live_health l WHERE l.id = f.id)
+            WHEN $6 THEN f.stored_health END AS health
 FROM wanted f
+-- What is not stored, and must be computed. A new workspace has no history to read.
+CROSS JOIN LATERAL (
+    SELECT f.stored IS NULL AND (f.run_id IS NOT NULL OR f.drift_status = 'clean' OR f.has_any_schedule) AS drift,
+           CASE WHEN NOT $6 OR f.stored_health IS NOT NULL THEN false
+                ELSE f.declares_state OR f.has_tfstate OR (SELECT true FROM runs WHERE workspace_id = f.id LIMIT 1) IS TRUE
+                END AS health) need
 LEFT JOIN LATERAL (SELECT branches -> f.repo_ref ->> 'commit' AS tip, synced_at,
                           CASE WHEN synced_at IS DISTINCT FROM attempted_at OR f.repo_ref = ANY (failed_branches)
                                THEN attempted_at END AS unreadable_at
                    FROM repositories WHERE id = f.repository_id AND f.linked_url = f.repo_url OFFSET 0) r ON true
--- Without a result or a schedule, every field is null.
-CROSS JOIN jsonb_to_record(CASE WHEN f.run_id IS NOT NULL OR f.drift_status = 'clean' OR f.has_any_schedule
-                                THEN coalesce(f.stored, (SELECT to_jsonb(l) FROM live_drift l WHERE l.id = f.id)) END) AS x (
+CROSS JOIN jsonb_to_record(CASE WHEN need.drift THEN (SELECT to_jsonb(l) FROM live_drift l WHERE l.id = f.id) ELSE f.stored END) AS x (
     run_id uuid, commit_sha text, upload_sha256 text, base_serial bigint, created_at timestamptz, completed_at timestamptz,
     is_apply boolean, predates_additions boolean, period_seconds bigint, has_new_state boolean, has_new_variables boolean,
     has_new_outputs boolean, has_new_plan boolean, is_commit_unsynced boolean)
