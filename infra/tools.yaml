@@ -105,8 +105,8 @@ cargo-llvm-cov:
 node:
   sources:
     - from: conda
-      package: nodejs=22.22.3=h273caaf_0
-      sha256: { amd64: 9516dbc3101c01d319286f4d8c51623b9ff7484614aafa66edcb35eccfef0b85 }
+      package: nodejs=26.10.0=ha5cdc1e_0
+      sha256: { amd64: ea1ae98c7352198d6d6a4027f4a60d2b634e05d5fd6f0b97e72fc6c16712b2c7 }
 
 # conda-forge has no Chromium. infra/scripts/ui.sh prefers a browser on PATH.
 chromium:

@@ -64,7 +64,7 @@ jobs:
       - run: .github/prepare-runner.sh ${{ matrix.part == 'lambda' && 'rust tools' || '' }}
       - uses: actions/setup-node@v6
         with:
-          node-version: 22
+          node-version: 26
           package-manager-cache: false
       - run: infra/scripts/release.sh build ${{ matrix.part }}
       - uses: actions/upload-artifact@v7

@@ -119,8 +119,12 @@ pub(crate) fn check_plan(session: &Session, terraform: &Terraform<'_>, plan: &Pa
 /// Whether the plan has a root module, and the name in each of its files that refers to it.
 fn has_name(plan: impl io::Read + io::Seek, name: &str) -> io::Result<bool> {
     let mut plan = zip::ZipArchive::new(plan)?;
-    let files: Vec<String> =
-        plan.file_names().filter(|file| file.starts_with(PLANNED_ROOT_MODULE)).map(str::to_owned).collect();
+    let files: Vec<String> = plan
+        .file_names()
+        .flatten()
+        .filter(|file| file.starts_with(PLANNED_ROOT_MODULE))
+        .map(String::from)
+        .collect();
     let marker = format!("(true ? \"{name}\" : ");
     for file in &files {
         let mut bytes = Vec::new();

@@ -6,7 +6,7 @@ server:
       uuid: "@UUID@"
       token_url: file:/run/secrets/token
       labels:
-        - docker:docker://node:22-bookworm
+        - docker:docker://node:26-bookworm
 runner:
   envs:
     NODE_EXTRA_CA_CERTS: /etc/ssl/certs/ca-certificates.crt

@@ -1,7 +1,7 @@
 # The executor, server, outbound and minio images. Build from the repository root with BuildKit; see README.md in this directory.
 
-ARG RUST_IMAGE=rust:1.95.0-slim-bookworm
-ARG NODE_IMAGE=node:22.22.3-bookworm-slim
+ARG RUST_IMAGE=rust:1.100.1-slim-bookworm
+ARG NODE_IMAGE=node:26.15.1-bookworm-slim
 ARG GO_IMAGE=golang:1.25.8-bookworm
 ARG BASE_IMAGE=debian:12.15-slim
 ARG WITH_TERRAFORM=true

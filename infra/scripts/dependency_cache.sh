@@ -33,7 +33,7 @@ case ${1:-} in
     trap 'rm -f "$archive.$$"' EXIT
     cd "$target"
     # The POSIX format keeps fractions of seconds, which Cargo compares.
-    tar --create --format posix --file "$archive.$$" --exclude '*plumb*' {.,provider}/debug/{.fingerprint,build,deps/lib*}
+    tar --create --format posix --file "$archive.$$" --exclude '*plumb*' {.,provider}/debug/build
     mv "$archive.$$" "$archive"
     ;;
   *) die "usage: dependency_cache.sh restore | save" ;;

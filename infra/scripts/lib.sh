@@ -94,10 +94,9 @@ use_tool() {
   done
 }
 
-# Vite needs Node.js 20.19 or 22.12 and newer. Checked without `tool`, which may have to compile the emulator first.
+# Checked without `tool`, which may have to compile the emulator first.
 use_node() {
-  local supported='^v(20\.(19|[2-9][0-9])|22\.(1[2-9]|[2-9][0-9])|2[3-9]|[3-9][0-9])\.'
-  if ! command -v npm >/dev/null || ! [[ $(node --version 2>/dev/null) =~ $supported ]]; then
+  if ! command -v npm >/dev/null || ! is_at_most v26 "$(node --version 2>/dev/null)"; then
     use_tool node
   fi
 }

@@ -118,7 +118,7 @@ fn create_certificate(certificate_file: &Path, key_file: &Path) -> anyhow::Resul
 
 fn load_certificate(certificate_file: &Path, key_file: &Path) -> anyhow::Result<TlsAcceptor> {
     let certificate = CertificateDer::from_pem_file(certificate_file)?;
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = plumbline_http::tls_provider();
     let config = rustls::ServerConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()?
         .with_no_client_auth()

@@ -1,7 +1,6 @@
 //! The API, except runs, and the audit entries of every action.
 
 #![expect(unreachable_pub, reason = "`pub` marks what other test modules may use")]
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod api;
 mod audit_actions;

@@ -1,7 +1,6 @@
 //! The CLI, compatibility with releases, and the architecture tests that use the product's crates.
 
 #![expect(unreachable_pub, reason = "`pub` marks what other test modules may use")]
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod cli;
 mod compatibility;

@@ -1,7 +1,6 @@
 //! Whole installations: journeys, real clients and fault injection.
 
 #![expect(unreachable_pub, reason = "`pub` marks what other test modules may use")]
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod clients;
 mod deploy;

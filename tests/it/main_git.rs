@@ -1,7 +1,6 @@
 //! Forges, pushes and pull requests, and the simulation.
 
 #![expect(unreachable_pub, reason = "`pub` marks what other test modules may use")]
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod forges;
 mod git_flow;

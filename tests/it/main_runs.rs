@@ -1,7 +1,5 @@
 //! The API of runs, gates and approvals, and the executor protocol.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 mod callback;
 
 mod api {

@@ -1,7 +1,6 @@
 //! Storage, the queue and the sweeps.
 
 #![expect(unreachable_pub, reason = "`pub` marks what other test modules may use")]
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod agent;
 mod fake_clouds;

@@ -4,7 +4,7 @@ use plumbline_core::formats::plans::{EffectBuilder, Known, SensitiveValues, read
 use plumbline_policy::{Limits, Request, Severity, bundled, evaluate};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use serde_json::{Map, Value, json};
 
 const PLANS: usize = 60;

@@ -69,7 +69,9 @@ impl Smtpd {
         authority(at, "ca");
         authority(at, "other");
         certificate(at, "server", Some("localhost"));
-        let config = rustls::ServerConfig::builder()
+        let config = rustls::ServerConfig::builder_with_provider(plumbline_http::tls_provider())
+            .with_safe_default_protocol_versions()
+            .unwrap()
             .with_no_client_auth()
             .with_single_cert(
                 certificates::read(&at.join(name).with_extension("pem")),

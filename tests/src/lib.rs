@@ -27,5 +27,5 @@ pub fn bin(name: &str) -> PathBuf {
 /// `target/<profile>` of the running test or benchmark.
 pub fn profile_directory() -> PathBuf {
     let test = std::env::current_exe().expect("a test knows its own path");
-    test.ancestors().nth(2).expect("tests are in target/<profile>/deps").to_owned()
+    test.ancestors().nth(5).expect("tests are in target/<profile>/build/<package>/<hash>/out").to_owned()
 }

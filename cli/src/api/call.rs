@@ -239,7 +239,7 @@ impl<'c> Call<'c> {
             request = request.bearer_auth(token);
         }
         if let Some(unit) = unit.filter(|_| !self.anonymous) {
-            request = request.header("X-Business-Unit", unit);
+            request = request.header("X-Business-Unit", unit.as_bytes());
         }
         if let Some(key) = &self.idempotency_key {
             request = request.header("Idempotency-Key", key);

@@ -38,7 +38,7 @@ impl StateUpstream {
         let address = format!("{}{}", self.address(), call.path);
         let mut request = self.client.http.request(call.method.clone(), address).bearer_auth(token);
         if let Some(unit) = &self.client.business_unit {
-            request = request.header("X-Business-Unit", unit);
+            request = request.header("X-Business-Unit", unit.as_bytes());
         }
         call.fill(request)
     }

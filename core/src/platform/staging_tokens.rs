@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use chrono::Utc;
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha256;
 
 use crate::platform::secrets::{Domain, Keyring, SealError};
@@ -29,7 +29,7 @@ pub fn verify(keys: &Keyring, token: &str) -> Option<String> {
 }
 
 fn mac(key: &[u8; 32], bytes: &[u8]) -> Hmac<Sha256> {
-    let mac = <Hmac<Sha256> as Mac>::new_from_slice(key).expect("HMAC takes a key of any length");
+    let mac = Hmac::<Sha256>::new_from_slice(key).expect("HMAC takes a key of any length");
     // The key also signs refresh tokens and log tokens.
     mac.chain_update(b"plumbline staging token 1\n").chain_update(bytes)
 }

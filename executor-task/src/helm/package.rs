@@ -145,7 +145,7 @@ impl<'a> Package<'a> {
         let mut package = Self::empty(session)?;
         for index in 0..archive.len() {
             let file = archive.by_index(index)?;
-            match file.name() {
+            match file.name()?.into_owned().as_str() {
                 REVIEWED | SEALED => {}
                 CHART => package.add_chart(file)?,
                 _ => package.add_values(file)?,

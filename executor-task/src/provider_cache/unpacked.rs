@@ -260,7 +260,7 @@ fn unpack(archive: File, directory: &Path) -> io::Result<String> {
     let (mut lines, mut bytes_left) = (BTreeMap::new(), PACKAGE_BYTES_MAX);
     for index in 0..archive.len() {
         let member = archive.by_index(index).map_err(io::Error::other)?;
-        let name = member.name().to_owned();
+        let name = member.name().map_err(io::Error::other)?.into_owned();
         if member.is_symlink() || name.split('/').any(|part| matches!(part, "" | "." | "..")) {
             return Err(io::Error::other(format!(
                 "the archive entry {name:?} is not a regular file of the package"

@@ -25,7 +25,7 @@ const POLICY_WITHOUT_CONSOLE: &str = "default-src 'none'; frame-ancestors 'none'
 const NOT_BUILT: &str = "Plumbline is running, but it was built without the web console.
 
 To get the console, run `make up` in a checkout, use a release tarball or image,
-or install Node.js 20.19 or newer with npm and repeat `cargo install` with --force.
+or install Node.js 26 or newer with npm and repeat `cargo install` with --force.
 
 The API and the plumb command work without it.
 ";

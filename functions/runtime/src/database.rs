@@ -165,7 +165,7 @@ fn from_parts(environment: &Environment) -> Result<String, SettingError> {
 }
 
 fn client_config(environment: &Environment, tls: Tls) -> Result<ClientConfig, SettingError> {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = plumbline_http::tls_provider();
     let (roots, algorithms) = (roots(environment)?, provider.signature_verification_algorithms);
     let builder = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()

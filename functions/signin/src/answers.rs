@@ -53,7 +53,7 @@ impl Asker {
 pub(crate) fn redirect(to: &str) -> Response {
     let mut response = Response::new(Body::empty());
     *response.status_mut() = StatusCode::SEE_OTHER;
-    match HeaderValue::from_str(to) {
+    match HeaderValue::from_bytes(to.as_bytes()) {
         Ok(place) => response.headers_mut().insert(header::LOCATION, place),
         // The provider's document or a setting holds what no header can.
         Err(error) => return Problem::internal(&error).into_response(),

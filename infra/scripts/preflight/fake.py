@@ -68,7 +68,7 @@ class Fake(Host):
             "terraform show": json.dumps(self.document()),
             "docker version": "linux/amd64 28.0.1\n",
             "docker buildx": "",
-            "node --version": "v22.12.0\n",
+            "node --version": "v26.0.0\n",
             "/usr/bin/python3 -c": "",
         }.get(" ".join(words[:2]))
         assert stdout is not None, command

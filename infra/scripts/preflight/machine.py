@@ -30,7 +30,7 @@ def programs(host: Host, steps: set[str]) -> list[Finding]:
             findings.append(problem(f"terraform has version {match[0] if match else json.dumps(text)}", needed["terraform"]))
     if "build" in steps:
         if not (has_node(host) or host.has("micromamba") or is_installed(host, "node")):
-            remedy = "Install Node.js 22.12 or newer with npm, or micromamba, with which the build installs it."
+            remedy = "Install Node.js 26 or newer with npm, or micromamba, with which the build installs it."
             findings.append(problem("the web console needs Node.js", remedy))
         if not (is_installed(host, "cargo-lambda") or has_venv(host)):
             findings.append(problem("Python cannot create the environment for cargo-lambda", "Install python3-venv."))
@@ -46,7 +46,7 @@ def has_node(host: Host) -> bool:
     if not (host.has("node") and host.has("npm")):
         return False
     version = tuple(int(part) for part in re.findall(r"\d+", host.run("node", "--version").stdout))
-    return (20, 19) <= version < (21,) or version >= (22, 12)
+    return version >= (26,)
 
 
 def has_venv(host: Host) -> bool:

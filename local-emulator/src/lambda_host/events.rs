@@ -137,7 +137,8 @@ pub(crate) fn response(answer: &[u8]) -> Result<Response, String> {
 fn append(headers: &mut http::HeaderMap, name: &str, value: &Value) -> Result<(), String> {
     let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
     let name = HeaderName::try_from(name).map_err(|error| format!("invalid header name: {error}"))?;
-    let value = HeaderValue::try_from(text).map_err(|error| format!("invalid header value: {error}"))?;
+    let value =
+        HeaderValue::from_bytes(text.as_bytes()).map_err(|error| format!("invalid header value: {error}"))?;
     // The length is that of the decoded body, which the server counts itself.
     if name != header::CONTENT_LENGTH {
         headers.append(name, value);

@@ -9,7 +9,7 @@ use plumbline_test_support::emulator::template::initialised;
 use plumbline_test_support::store::state_client::{Backend, basic, lock_info, state};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use serde_json::json;
 
 use super::socket::Socket;
@@ -67,7 +67,7 @@ fn spellings(id: &str, seed: u64, count: usize) -> Vec<String> {
         format!("/api/v1/state/%7B{id}%7D"),
         format!("/api/v1/state/{id}%00"),
         format!("/api/v1/state/{id}%20"),
-        format!("/api/v1/state/%ff"),
+        "/api/v1/state/%ff".to_owned(),
         format!("/api/v1/state/{}", "a".repeat(5000)),
     ];
     while paths.len() < count {

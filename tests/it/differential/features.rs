@@ -2,7 +2,7 @@
 
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 
 use super::releases;
 
@@ -30,6 +30,8 @@ pub struct Configuration {
     pub commands: Vec<&'static str>,
     /// By path below the configuration's directory.
     pub files: Vec<(String, String)>,
+    /// Whether the files of [`Self::is_ignored`] are stored with the workspace, and not committed.
+    has_ignored_files: bool,
     pub environment: Vec<(&'static str, &'static str)>,
     pub var_files: Vec<&'static str>,
     pub terraform_workspace: Option<&'static str>,
@@ -196,8 +198,8 @@ impl Configuration {
             terraform_workspace: random.random_bool(0.4).then_some("prod"),
             ..Self::default()
         };
-        let mut features = Vec::from_iter(OF_ANY.choose_multiple(random, 3));
-        features.extend(if is_unit { OF_UNITS } else { OF_ROOTS }.choose_multiple(random, 3));
+        let mut features = Vec::from_iter(OF_ANY.sample(random, 3));
+        features.extend(if is_unit { OF_UNITS } else { OF_ROOTS }.sample(random, 3));
         let add = |it: &mut Self, features: Vec<&Feature>| {
             for (name, add) in features.into_iter().filter(|(name, _)| is_wanted(name)) {
                 it.features.push(name);
@@ -207,12 +209,10 @@ impl Configuration {
         add(&mut it, features);
         // An earlier feature can change the tool.
         let is_tofu = it.tool == "tofu";
-        let mut recent = Vec::from_iter(releases::OF_BOTH.choose_multiple(random, 3));
-        recent.extend(
-            if is_tofu { releases::OF_TOFU } else { releases::OF_TERRAFORM }.choose_multiple(random, 2),
-        );
+        let mut recent = Vec::from_iter(releases::OF_BOTH.sample(random, 3));
+        recent.extend(if is_tofu { releases::OF_TOFU } else { releases::OF_TERRAFORM }.sample(random, 2));
         if is_unit {
-            recent.extend(releases::OF_TERRAGRUNT.choose_multiple(random, 2));
+            recent.extend(releases::OF_TERRAGRUNT.sample(random, 2));
         } else if !is_tofu && random.random_bool(0.25) {
             recent.push(&releases::INVOKE);
         }
@@ -223,8 +223,18 @@ impl Configuration {
                 "dependency \"net\" {\nconfig_path = \"TOP/../net\"\nmock_outputs = { vpc = \"mock\" }\n}\n";
             it.inputs += "up = dependency.net.outputs.vpc\n";
         }
+        if it.stack.is_none() && seed % 2 == 1 && is_wanted("ignored files") {
+            it.features.push("ignored files");
+            it.has_ignored_files = true;
+        }
         it.write(is_unit && has_source);
         it
+    }
+
+    /// `prod.tfvars` stays committed, and must still override the ignored var files.
+    pub fn is_ignored(&self, path: &str) -> bool {
+        let names = ["/terraform.tfvars", "/a.auto.tfvars.json", "/override.tf", "/backend.tf"];
+        self.has_ignored_files && names.iter().any(|name| path.ends_with(name))
     }
 
     /// The working directory, below the configuration's directory.

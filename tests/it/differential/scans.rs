@@ -11,7 +11,7 @@ use plumbline_core::formats::protocol::{RunCommand, Variable};
 use plumbline_test_support::executor::world::ExecutorFixture;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use serde_json::{Value, json};
 
 const CASES: usize = 36;

@@ -1,7 +1,5 @@
 //! `plumb workspace adopt` with real terraform, on states that plain terraform wrote.
 
-#![expect(clippy::unwrap_used, reason = "in a test, a panic is the report")]
-
 mod cloud;
 mod environments;
 mod local_plans;

@@ -1,7 +1,5 @@
 //! The real `executor-task` with the real git and terraform, against a small `callback` in this process.
 
-#![expect(clippy::unwrap_used, reason = "in a test, a panic is the report")]
-
 mod apply;
 mod archives;
 mod clone;

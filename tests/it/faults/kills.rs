@@ -98,7 +98,6 @@ async fn is_lost_and_can_be_resolved(stage: &RunFaultFixture, run: &str, point: 
     stage.drive(&next, "applied").await;
 }
 
-#[expect(clippy::print_stdout, reason = "the last line names the point at which a test failed")]
 async fn strike_all(victim: Victim, phase: Phase, becomes: &[Becomes]) {
     let fits =
         |point: &&Point| point.victim == victim && point.phase == phase && becomes.contains(&point.becomes);

@@ -4,8 +4,6 @@
 //! [`sql_barrier::SqlBarrier`] holds), kills or stops the victim there, lets the sweeps act, and compares what became
 //! of the run with the table of `tests/it/faults/README.md`, which is [`points::POINTS`].
 
-#![expect(clippy::unwrap_used, reason = "in a test, a panic is the report")]
-
 mod agents;
 mod cluster;
 mod database_away;

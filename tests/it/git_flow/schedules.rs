@@ -12,7 +12,7 @@ use plumbline_test_support::forges::hosted::{Delivery, Fault};
 use plumbline_test_support::forges::{ALICE, BOB, Host as _, MAIN, MergeStyle, NewPull, Verdict};
 use plumbline_test_support::plane::ADMIN_EMAIL;
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use serde_json::{Value, json};
 
 use super::forge::code_in;

@@ -7,7 +7,7 @@ use plumbline_test_support::executor::helm::world::one_helm;
 use plumbline_test_support::soak;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use serde_json::{Value, json};
 
 use super::store_case::{Store, StoreCase};

@@ -10,8 +10,6 @@
 //! - The outputs are those that are installed, and a delivered Secret has them.
 //! - A fleet that is up to date has the catalog's version, and an action that is offered succeeds.
 
-#![expect(clippy::print_stdout, reason = "a failure shows the operations that led to it")]
-
 mod charts;
 mod modules;
 mod properties;
@@ -23,7 +21,7 @@ use plumbline_test_support::instances::world::{CatalogFixture, Worker};
 use plumbline_test_support::soak;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use serde_json::{Value, json};
 
 /// Seeds within which every kind of operation must occur.

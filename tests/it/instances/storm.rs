@@ -13,7 +13,7 @@ use plumbline_runtime::Function;
 use plumbline_test_support::executor::helm::world::tool_dirs;
 use plumbline_test_support::faults::worker_program::{WorkerProgram, runtime_api_every};
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use serde_json::{Value, json};
 
 use super::charts::serve;

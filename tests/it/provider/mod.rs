@@ -1,7 +1,5 @@
 //! The real executor and terraform with a provider of our own (`tests/provider`): what no built-in resource does.
 
-#![expect(clippy::unwrap_used, reason = "in a test, a panic is the report")]
-
 mod drift;
 mod half_way;
 mod hostile;

@@ -2,8 +2,6 @@
 //!
 //! `../aws.rs` declares the modules that need the ECS and Lambda SDKs.
 
-#![expect(clippy::unwrap_used, reason = "in a test, a panic is the report")]
-
 mod agent_failures;
 mod agents;
 mod claim;

@@ -13,7 +13,7 @@ use plumbline_test_support::plane::databases::POOL_SIZE;
 use plumbline_test_support::queue::desk::{cheap_limits, enqueue, new_task, units};
 use plumbline_test_support::world::WorkspaceFixture;
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use serde_json::{Value, json};
 
 const APPROVED: i32 = 40;

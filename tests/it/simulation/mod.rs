@@ -259,7 +259,6 @@ async fn play_kind(kind: WorkspaceKind, command: &str) {
 }
 
 /// Plays seeds until the test's share of the operations is done, and every event has occurred.
-#[expect(clippy::print_stdout, reason = "`make soak` shows the counts")]
 async fn simulate(events: &[Event], script: impl AsyncFn(&mut Episode<'_>, u64) -> Result<(), Violation>) {
     let (operations, mut coverage) = (soak::operations().unwrap_or(OPERATIONS), Coverage::default());
     for (played, seed) in (1..).zip(soak::seed(SEED)..) {
@@ -276,7 +275,6 @@ async fn simulate(events: &[Event], script: impl AsyncFn(&mut Episode<'_>, u64) 
     println!("{coverage}");
 }
 
-#[expect(clippy::print_stdout, reason = "shortening takes a while")]
 async fn play(
     coverage: &mut Coverage,
     command: &str,

@@ -1,7 +1,7 @@
 //! A round takes one plan that a rule would approve from its push to its apply, with disturbances on the way.
 
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 
 use super::code::Item;
 use super::disturbances::{AFTER_APPROVAL, DISTURBANCES, Disturbance, push, rule};

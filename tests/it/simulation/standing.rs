@@ -132,8 +132,7 @@ impl Model {
     fn newer_commit(&self, run: &Run) -> Option<String> {
         if let Some(number) = run.progress.pull {
             let pull = &self.pulls[&number];
-            return Some(format!("{:?}", pull.synced_head))
-                .filter(|_| pull.synced_head != run.progress.commit);
+            return (pull.synced_head != run.progress.commit).then(|| format!("{:?}", pull.synced_head));
         }
         let inputs = &run.plan().inputs;
         if inputs.is_destroy || !inputs.is_tracked_branch || run.origin.is_pinned || !self.is_overtaken(run) {

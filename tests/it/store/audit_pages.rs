@@ -10,7 +10,7 @@ use plumbline_runtime::Function;
 use plumbline_test_support::plane::TestPlane;
 use plumbline_test_support::store::audit::auditor;
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use serde_json::{Value, json};
 
 use super::audit::{checkpoint, record, tamper, verify};

@@ -2,8 +2,6 @@
 //!
 //! Every program is rebuilt when this library changes, so a fixture that only one program uses stays with its tests.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 pub mod again;
 pub mod agent;
 pub mod api;

@@ -137,11 +137,7 @@ function Node({ title, href, tone, isHollow, content }: Box): ReactNode {
     </g>
   );
   if (!href) return shape;
-  return (
-    <Link href={href} aria-label={title}>
-      {shape}
-    </Link>
-  );
+  return <Link href={href}>{shape}</Link>;
 }
 
 interface LabelProps {

@@ -15,7 +15,8 @@ pub fn proxy_for(url: &Url) -> Option<String> {
     let host = url.host_str()?.trim_matches(['[', ']']).trim_end_matches('.');
     let is_loopback = host.rsplit('.').next() == Some("localhost")
         || host.parse::<IpAddr>().is_ok_and(|address| address.to_canonical().is_loopback());
-    let matcher = Matcher::builder().all(proxy.clone()).no(variable("NO_PROXY").unwrap_or_default()).build();
+    let matcher =
+        Matcher::builder().all(proxy.clone()).no(variable("NO_PROXY").unwrap_or_default()).build_lossy();
     let origin = url.origin().ascii_serialization().parse().ok()?;
     (!is_loopback && matcher.intercept(&origin).is_some()).then_some(proxy)
 }

@@ -9,10 +9,12 @@ mod environment;
 mod lazy_roots;
 
 use std::error::Error;
+use std::sync::Arc;
 use std::time::Duration;
 
 use reqwest::redirect::Policy;
 use reqwest::{Client, ClientBuilder, Proxy, Response, Url};
+use rustls::crypto::CryptoProvider;
 
 #[doc(hidden)]
 pub use self::environment::{
@@ -27,7 +29,17 @@ pub const SERVER_URL_HEADER: &str = "plumbline-server-url";
 /// client or server without [`builder`] needs to call this.
 #[doc(hidden)]
 pub fn install_tls_provider() {
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    let _ = CryptoProvider::install_default(Arc::unwrap_or_clone(tls_provider()));
+}
+
+/// Internal. The cryptography of every TLS client and server.
+#[doc(hidden)]
+#[expect(
+    deprecated,
+    reason = "ring has no post-quantum key exchange, but other crates need it, and there is one TLS stack"
+)]
+pub fn tls_provider() -> Arc<CryptoProvider> {
+    Arc::new(rustls::crypto::ring::default_provider())
 }
 
 /// Internal. A client builder with reqwest's defaults. Unlike reqwest's own, it does not panic for lack of a TLS provider.

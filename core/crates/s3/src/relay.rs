@@ -1,6 +1,6 @@
 //! Presigned URLs that a server forwards to the store.
 
-use hmac::{Hmac, Mac as _};
+use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha256;
 
 /// Adds a signature of the relay's own to presigned URLs. The relay then forwards only requests that Plumbline issued, and

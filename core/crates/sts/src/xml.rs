@@ -18,7 +18,7 @@ fn elements<'a>(xml: &'a str, name: &str) -> Option<Vec<&'a str>> {
     let (mut reader, mut found) = (Reader::from_str(xml), Vec::new());
     loop {
         match reader.read_event().ok()? {
-            Event::Start(tag) if tag.name().as_ref() == name.as_bytes() => {
+            Event::Start(tag) if tag.name().as_ref() == name => {
                 let span = reader.read_to_end(tag.name()).ok()?;
                 found.push(xml.get(span.start as usize..span.end as usize)?);
             }

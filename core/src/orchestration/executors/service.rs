@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::{Digest as _, Sha256};
 
 use super::ExecutorError;
@@ -183,7 +183,7 @@ pub async fn find_of_attempt(
 /// A secret that follows from the installation's executor key and the given parts.
 pub(super) fn derive(deps: &Deps, parts: &[&str]) -> Result<String, ExecutorError> {
     let key = deps.keys.key(Domain::Executors)?;
-    let mut mac = <Hmac<Sha256> as Mac>::new_from_slice(key).expect("HMAC takes a key of any length");
+    let mut mac = Hmac::<Sha256>::new_from_slice(key).expect("HMAC takes a key of any length");
     for part in parts {
         mac.update(part.len().to_string().as_bytes());
         mac.update(b":");

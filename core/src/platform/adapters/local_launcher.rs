@@ -361,7 +361,7 @@ impl Identity {
     fn parse(handle: &str) -> Option<Self> {
         let (pid, started) = handle.split_once(':')?;
         let pid: i32 = pid.parse().ok()?;
-        Some(Self { pid: Pid::from_raw(pid), started: started.parse().ok()? }).filter(|_| pid > 1)
+        (pid > 1).then_some(Self { pid: Pid::from_raw(pid), started: started.parse().ok()? })
     }
 
     /// Reads `/proc/<pid>/stat`; the name in it may contain anything. Also whether it still runs.

@@ -202,7 +202,7 @@ async fn send(
     let mut call = client.build()?.request(method, address);
     for (name, value) in &question.headers {
         // What cannot stand in a header is refused by the call itself.
-        let mut header = match HeaderValue::from_str(value) {
+        let mut header = match HeaderValue::from_bytes(value.as_bytes()) {
             Ok(header) => header,
             Err(_) => HeaderValue::from_static(""),
         };

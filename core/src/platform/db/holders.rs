@@ -73,8 +73,12 @@ fn fail() -> ! {
     let message =
         "asked for a second database connection while holding one, but a Lambda function has only one";
     let trace = Backtrace::force_capture().to_string();
-    let own: Vec<_> =
-        trace.lines().filter(|frame| !frame.contains(": core::") && frame.contains("::")).take(25).collect();
+    let is_own = |frame: &&str| {
+        let name = frame.split_once(": ").map_or("", |(_, name)| name.trim_start_matches(['<', '&']));
+        let library = name.split_once("::").map(|(library, _)| library);
+        library.is_some_and(|library| !["alloc", "core", "futures_util", "std", "tokio"].contains(&library))
+    };
+    let own: Vec<_> = trace.lines().filter(is_own).take(25).collect();
     let report = format!("{}: {message}\n{}\n", std::thread::current().name().unwrap_or("?"), own.join("\n"));
     if let Some(Ok(mut file)) = REPORT.as_ref().map(|path| std::fs::File::options().append(true).open(path)) {
         file.write_all(report.as_bytes()).ok();

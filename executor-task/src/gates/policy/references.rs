@@ -95,7 +95,7 @@ fn split_key(text: &str) -> Option<(&str, &str)> {
         return Some(split_name(rest)).filter(|(key, _)| !key.is_empty());
     }
     let (key, rest) = text.strip_prefix("[\"")?.split_once('"')?;
-    Some((key, rest.strip_prefix(']')?)).filter(|_| !key.contains('\\'))
+    (!key.contains('\\')).then_some((key, rest.strip_prefix(']')?))
 }
 
 fn after_string(text: &str) -> &str {

@@ -54,7 +54,7 @@ impl Conflict {
         let edit = Edit { address: entry.address(), parts: Vec::new(), shown: "it deleted".into() };
         Some(Self {
             edited: Some((audited_id(plan, entry, id), Some(record.id))),
-            edit: Some(edit).filter(|_| is_absent && plan.is_as_recorded(entry, record)),
+            edit: (is_absent && plan.is_as_recorded(entry, record)).then_some(edit),
             ..Self::of(entry, what, "Remove it from the file")
         })
     }

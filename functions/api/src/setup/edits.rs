@@ -21,7 +21,7 @@ pub(crate) async fn announce_file(State(deps): State<Deps>, request: Request, ne
     // The edit is committed, so a failed lookup must not fail the request.
     if let Some((id, ctx)) = edit.filter(|_| response.status().is_success())
         && let Ok(Some(file)) = records::find_file(&deps, &ctx, &id).await
-        && let Ok(file) = HeaderValue::from_str(&file)
+        && let Ok(file) = HeaderValue::from_bytes(file.as_bytes())
     {
         response.headers_mut().insert("plumbline-setup-file", file);
     }

@@ -50,7 +50,9 @@ pub(super) async fn admit(deps: &Deps, route: &Route, mut request: Request) -> R
     };
     let organization = organization(route, &request).map(|name| name.to_ascii_lowercase());
     // A session can act in several business units. An API key ignores the header.
-    if let Some(value) = organization.as_deref().and_then(|name| HeaderValue::from_str(name).ok()) {
+    if let Some(value) =
+        organization.as_deref().and_then(|name| HeaderValue::from_bytes(name.as_bytes()).ok())
+    {
         request.headers_mut().insert(caller::BUSINESS_UNIT, value);
     }
     let mut ctx = caller::authenticate(deps, request.headers()).await?;

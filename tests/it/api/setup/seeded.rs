@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use plumbline_core::platform::secrets::{Domain, Place};
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 
 use super::*;
 

@@ -1,7 +1,7 @@
 //! The faults of one run, and the result that they must have.
 
 use plumbline_test_support::faults::gate::{Side, Wanted};
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand::rngs::StdRng;
 
 use crate::faults::points::SLOW_STATE_READ;

@@ -47,7 +47,6 @@ async fn no_schedule_breaks_an_invariant() {
     }
 }
 
-#[expect(clippy::print_stdout, reason = "what a soak shows of each seed")]
 async fn run(seed: u64) {
     let plane = TestPlane::start_with(limits(), 16).await;
     let history = FaultScheduleFixture::new(&plane).await.run(&schedule(seed, OPERATIONS)).await;

@@ -1,7 +1,7 @@
 //! What a schedule is made of. The same seed gives the same schedule.
 
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 
 /// What becomes of an executor's call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -128,7 +128,6 @@ fn written_out(history: &History) -> String {
     text
 }
 
-#[expect(clippy::print_stdout, reason = "what a soak shows of each seed")]
 fn tell(seed: u64, history: &History) {
     let faults: Vec<String> = history.faults.iter().map(|(what, count)| format!("{count} {what}")).collect();
     let unknown = history.events.iter().filter(|event| event.known().is_none()).count();

@@ -1,7 +1,7 @@
 //! What clients, the weather and the sweeps do. The same seed gives the same.
 
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 
 /// What becomes of a call on its way.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

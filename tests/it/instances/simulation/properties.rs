@@ -1,6 +1,6 @@
 //! What must hold for both kinds of service.
 
-use rand::Rng as _;
+use rand::RngExt as _;
 use serde_json::{Value, json};
 
 use super::{Installed, Simulation, input_of, is_sick, major_of, output_of};

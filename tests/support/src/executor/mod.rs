@@ -1,7 +1,5 @@
 //! Running `executor-task` against a fake `callback`.
 
-#![expect(clippy::unwrap_used, reason = "in a test, a panic is the report")]
-
 pub mod fake_callback;
 pub mod fake_tool;
 pub mod helm;

@@ -92,7 +92,7 @@ impl TestPlane {
             request = request.header(header::AUTHORIZATION, format!("Bearer {token}"));
         }
         for (name, value) in headers {
-            request = request.header(*name, *value);
+            request = request.header(*name, value.as_bytes());
         }
         let body = match body.into() {
             Some(body) => {

@@ -1,6 +1,6 @@
 //! A message for a program: JSON whose fields `docs/reference/notifications.md` names, and its signature.
 
-use hmac::{Hmac, Mac as _};
+use hmac::{Hmac, KeyInit as _, Mac as _};
 use serde_json::{Value, json};
 use sha2::Sha256;
 use uuid::Uuid;

@@ -1,7 +1,7 @@
 //! Objects as files. Everything here blocks.
 
 use std::fs::{self, File};
-use std::io::{self, ErrorKind, Read as _, Seek as _, SeekFrom, Write as _};
+use std::io::{self, BufRead as _, BufReader, ErrorKind, Read as _, Seek as _, SeekFrom, Write as _};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
@@ -119,8 +119,13 @@ fn found(root: &Path, key: &str, read: io::Result<Vec<u8>>) -> Result<Bytes, Blo
 pub(super) fn head(root: &Path, key: &str) -> Result<Option<BlobHead>, BlobError> {
     // One open file gives both the size and the digest, even if the object is deleted or replaced meanwhile.
     let read = |path: PathBuf| {
-        let mut hasher = Sha256::new();
-        let size_bytes = io::copy(&mut File::open(path)?, &mut hasher)?;
+        let (mut file, mut hasher, mut size_bytes) = (BufReader::new(File::open(path)?), Sha256::new(), 0);
+        while let chunk @ [_, ..] = file.fill_buf()? {
+            let length = chunk.len();
+            hasher.update(chunk);
+            file.consume(length);
+            size_bytes += length as u64;
+        }
         Ok(BlobHead { size_bytes, sha256: Some(Sha256Digest(hasher.finalize().into())) })
     };
     if_present(root, key, read(path_of(root, key)?))

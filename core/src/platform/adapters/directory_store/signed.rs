@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use hmac::{Hmac, Mac as _};
+use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha256;
 use url::form_urlencoded;
 
@@ -97,7 +97,7 @@ pub(super) fn verify(
 }
 
 fn mac(secret: &[u8; 32], method: &str, key: &str, grant: &Grant) -> Hmac<Sha256> {
-    let mut mac = <Hmac<Sha256> as hmac::Mac>::new_from_slice(secret).expect("HMAC takes keys of any length");
+    let mut mac = Hmac::<Sha256>::new_from_slice(secret).expect("HMAC takes keys of any length");
     let sha256 = grant.sha256.map(|digest| digest.to_string()).unwrap_or_default();
     let (size, expires) = (grant.size_bytes.to_string(), grant.expires_at_unix.to_string());
     // No part can contain a line break, so parts cannot run into each other.

@@ -24,8 +24,15 @@ pub(super) fn tree(files: &[(&str, &str)]) -> Tree {
     }
     for (path, _) in files.iter().filter(|(path, _)| is_read(path)) {
         let target = tree.resolve(path).and_then(|target| files.iter().find(|(path, _)| *path == target));
+        // A directory without any code is no stack.
+        let content =
+            target.map(
+                |(_, content)| {
+                    if content.is_empty() && path.ends_with(".tf") { "locals {}" } else { content }
+                },
+            );
         tree.contents
-            .insert((*path).into(), target.map(|(_, content)| content.as_bytes().to_vec()).ok_or("broken"));
+            .insert((*path).into(), content.map(|content| content.as_bytes().to_vec()).ok_or("broken"));
     }
     tree
 }
@@ -284,4 +291,14 @@ fn snippets_and_unused_modules_are_skipped_but_similar_roots_are_not() {
         assert!(survey(&files).candidates.iter().any(|one| one.path == "parts/c"), "{path}");
         files.pop();
     }
+}
+
+#[test]
+fn a_directory_whose_files_have_only_comments_is_skipped() {
+    let files = [("a/main.tf", "# To do.\n"), ("b/main.tf", "# To do.\n"), ("b/outputs.tf", "locals {}")];
+    let tree = tree(&files);
+    let survey = crate::targets::discovery::rules::Survey::new(&tree, "infra");
+    let found = crate::targets::discovery::listing::list(&survey, &tree, None, "main", &[]);
+    assert_eq!(Vec::from_iter(found.candidates.iter().map(|one| one.candidate.path.as_str())), ["b"]);
+    assert_eq!(found.skipped[0].reason, "its configuration files are empty");
 }

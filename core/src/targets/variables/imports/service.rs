@@ -249,7 +249,7 @@ fn step<'a>(
         key: new.key.clone(),
         category: new.category,
         status,
-        value: Some(new.value.clone()).filter(|_| !new.is_secret),
+        value: (!new.is_secret).then(|| new.value.clone()),
         previous: previous.filter(|_| status == Status::Changed),
         is_secret: new.is_secret,
         is_hcl: new.is_hcl,

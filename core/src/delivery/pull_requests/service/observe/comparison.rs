@@ -168,7 +168,7 @@ pub(super) async fn compare(
     changes.unplanned.extend(examined.uncovered.iter().map(directories::uncovered));
     keep_opted_in(&mut stacks, &workspaces);
     let keeps_proposals = is_current && examined.may_be_merged;
-    let import_warnings = Some(std::mem::take(&mut stacks.warnings)).filter(|_| !keeps_proposals);
+    let import_warnings = (!keeps_proposals).then_some(std::mem::take(&mut stacks.warnings));
     Ok(Changes {
         stacks,
         merged_additions,

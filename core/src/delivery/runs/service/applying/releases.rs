@@ -1,7 +1,7 @@
 //! What a Helm run must satisfy: its release has no other owner, and its executor supports Helm values from variables.
 //! Also the keys of its plan file.
 
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha256;
 
 use super::helm_applies;
@@ -43,7 +43,7 @@ pub fn plan_keys(deps: &Deps, caller: &ExecutorCaller) -> Result<PlanKeys, RunEr
     require_lease(caller)?;
     let roots = deps.keys.every_key(Domain::Executors).map_err(SealError::Key)?;
     let mut keys = roots.map(|root| {
-        let mac = <Hmac<Sha256> as Mac>::new_from_slice(root).expect("HMAC takes a key of any length");
+        let mac = Hmac::<Sha256>::new_from_slice(root).expect("HMAC takes a key of any length");
         Sha256Digest(mac.chain_update(format!("plan/{}", caller.run_id)).finalize().into_bytes().into())
     });
     let current = keys.next().expect("the current root key comes first");

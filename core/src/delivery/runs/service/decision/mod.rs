@@ -132,7 +132,7 @@ async fn store_approval(
         lifetime += closed.delay();
         store::approvals::set_hold(tx, run.id, Some(closed)).await?;
     }
-    let lifetime = Some(lifetime).filter(|_| !matches!(permit.approver(), Approver::Schedule { .. }));
+    let lifetime = (!matches!(permit.approver(), Approver::Schedule { .. })).then_some(lifetime);
     let given =
         Given { by, comment, digest: permit.digest(), rules: &rules, grounds: permit.grounds(), lifetime };
     Ok(store::approvals::approve(tx, run.id, &given).await?)

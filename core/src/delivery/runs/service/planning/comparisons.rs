@@ -1,6 +1,6 @@
 //! What the executor of a run that Git started needs to merge a pull request and to compare plans.
 
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit as _, Mac as _};
 use serde_json::json;
 use sha2::Sha256;
 
@@ -32,7 +32,7 @@ pub(crate) async fn settings(
     }
     let root = deps.keys.key(crate::platform::secrets::Domain::Executors);
     let root = root.map_err(|error| DbError::Row(error.to_string()))?;
-    let mac = <Hmac<Sha256> as Mac>::new_from_slice(root).expect("HMAC takes a key of any length");
+    let mac = Hmac::<Sha256>::new_from_slice(root).expect("HMAC takes a key of any length");
     let key = hex::encode(mac.chain_update(format!("effect/{}", workspace.id)).finalize().into_bytes());
     let mut target = json!([
         workspace.aws_account_id,

@@ -1,7 +1,7 @@
 //! The signed token in the path of a log URL. Clients send no credentials there, and replace the query.
 
 use chrono::{DateTime, TimeDelta, Utc};
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha256;
 use uuid::Uuid;
 
@@ -74,7 +74,7 @@ impl LogToken {
 }
 
 fn mac(key: &[u8; 32], bytes: &[u8]) -> Hmac<Sha256> {
-    let mut mac = <Hmac<Sha256> as Mac>::new_from_slice(key).expect("HMAC takes a key of any length");
+    let mut mac = Hmac::<Sha256>::new_from_slice(key).expect("HMAC takes a key of any length");
     // The key also signs refresh tokens.
     mac.update(b"plumbline log token 1\n");
     mac.update(bytes);
