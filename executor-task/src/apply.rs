@@ -118,6 +118,7 @@ async fn prepare<'a>(session: &'a Session, proxy: &StateProxy, log: &Log) -> Res
         terraform::clone(session, log).await?.0
     };
     let configuration = terraform::load_configuration(session, &directory, log)?;
+    session.ignored_files.restore(session, log)?;
     let record = Box::pin(Record::restore(session)).await?;
     let directory = record.as_ref().map_or(directory, |record| record.directory.clone());
     let failed = || StepError::machine("failed to restore the approved plan files");
@@ -134,6 +135,7 @@ async fn prepare<'a>(session: &'a Session, proxy: &StateProxy, log: &Log) -> Res
     cli_config::write(session)?;
     let wish = tools::wish(&session.bundle.tool, configuration.as_ref())?;
     let terraform = Terraform::choose(session, log, directory, &wish).await?.with_record(record);
+    Box::pin(tools::provide_programs(session, log)).await?;
     let tracked = Box::pin(redaction_set::complete_for_apply(session, &terraform)).await?;
     match reference.working_directory_sha256 {
         Some(_) => terraform.init_restored(log, proxy).await?,

@@ -146,7 +146,7 @@ fn unpack(file: &Path, root: &Path) -> io::Result<BTreeSet<String>> {
         let path = Path::new("/").join(entry.path()?);
         if !path.starts_with(root) {
             return Err(io::Error::other(format!(
-                "the archive contains {}, but the checkout is {}; give all executors the same user and TMPDIR",
+                "the archive contains {}, but the checkout is {}; give all executors the same user and TMPDIR, and the same version",
                 path.display(),
                 root.display()
             )));

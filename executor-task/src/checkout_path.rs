@@ -65,6 +65,14 @@ pub(crate) fn of(workspace: WorkspaceId) -> io::Result<PathBuf> {
     Ok(parent.join(workspace.to_string()))
 }
 
+/// The path of a run's checkout. A named one is beside [`of`], so that an older executor refuses its archive.
+pub(crate) fn of_run(workspace: WorkspaceId, name: Option<&str>) -> io::Result<PathBuf> {
+    let is_plain =
+        |name: &&str| Path::new(name).file_name().is_some_and(|last| last == *name) && name.len() <= 255;
+    let path = of(workspace)?;
+    Ok(name.filter(is_plain).map_or(path.clone(), |name| path.with_extension("named").join(name)))
+}
+
 /// The use of the path. Dropping it removes the checkout.
 pub(crate) struct Occupied {
     path: PathBuf,
@@ -80,16 +88,20 @@ impl Drop for Occupied {
 
 /// Creates the empty directory `layout.repo`, for this attempt alone.
 pub(crate) async fn occupy(session: &Session, log: &Log) -> Result<Occupied, StepError> {
-    let path = session.layout.repo.clone();
     let failed = || StepError::machine("failed to create the checkout directory");
-    let parent = path.parent().unwrap_or(&path);
+    let (repo, unnamed) = (&session.layout.repo, of(session.bundle.workspace_id).map_err(failed())?);
+    let parent = unnamed.parent().unwrap_or(&unnamed);
+    let path = repo.ancestors().find(|above| above.parent() == Some(parent)).unwrap_or(repo).to_owned();
     ensure_own(parent).map_err(failed())?;
     let is_private = session.settings.has_mount_namespace && mount_private(session, parent).is_ok();
     let lock = if is_private { None } else { Some(lock(session, &path, log).await?) };
     if path.exists() {
         std::fs::remove_dir_all(&path).map_err(failed())?;
     }
-    std::fs::create_dir(&path).map_err(failed())?;
+    if path != *repo {
+        ensure_own(&path).map_err(failed())?;
+    }
+    std::fs::create_dir(repo).map_err(failed())?;
     Ok(Occupied { path, _lock: lock })
 }
 

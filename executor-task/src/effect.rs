@@ -53,10 +53,14 @@ pub(crate) fn add_terraform(
     if let Some(command) = &session.extras.build_command {
         effect.add("build command", command);
     }
+    for (name, version) in &session.extras.programs {
+        effect.add("programs", format!("{name} {version}"));
+    }
     // The plan JSON omits ephemeral variables.
     effect.add("variables", describe(&bundle.variables));
     effect.add("environment variables", describe(&bundle.environment_variables));
     session.cloud.secret_files.add_to(effect);
+    session.ignored_files.add_to(effect);
     if let Some(record) = terraform.record() {
         effect.add("terragrunt", record.effect(&session.layout.repo));
     }

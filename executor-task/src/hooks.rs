@@ -174,13 +174,24 @@ pub(crate) async fn run_commands(
     log: &Log,
 ) -> Result<(), StepError> {
     if let Some(build) = build(session, point) {
-        run_one(session, "build command", &build, directory, environment::for_build(&session.bundle)?, log)
-            .await?;
+        let cloud = match session.extras.build_credentials {
+            true => Some(session.cloud.open(session).await?),
+            false => None,
+        };
+        let variables = match &cloud {
+            Some(cloud) => {
+                [environment::for_providers(&session.bundle)?, session.credentials(), cloud.environment()]
+                    .concat()
+            }
+            None => environment::for_build(&session.bundle)?,
+        };
+        run_one(session, "build command", &build, directory, variables, log).await?;
     }
     for hook in commands(configuration, point) {
         let mut variables = environment::for_hooks(&session.bundle)?;
         variables.extend(more.iter().map(|(name, path)| (OsString::from(name), path.as_os_str().to_owned())));
-        run_one(session, "hook", hook, directory, variables, log).await?;
+        let run = Box::pin(run_one(session, "hook", hook, directory, variables, log));
+        session.ignored_files.without(session, run).await?;
     }
     Ok(())
 }
@@ -278,8 +289,9 @@ async fn run_one(
         )));
     }
     ended.check_stopped(false)?;
-    match ended.code {
-        Some(0) => Ok(()),
-        _ => Err(StepError::Permanent(format!("the {kind} \"{}\" {}", hook.line, ended.describe()))),
+    if ended.code == Some(0) {
+        return Ok(());
     }
+    session.explain_missing_program(log, &ended.last_words);
+    Err(StepError::Permanent(format!("the {kind} \"{}\" {}", hook.line, ended.describe())))
 }

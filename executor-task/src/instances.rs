@@ -67,6 +67,7 @@ async fn work(
         secrets,
         git_access,
         cloud,
+        ignored_files: Default::default(),
         callback,
         layout,
         isolation,

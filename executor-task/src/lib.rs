@@ -58,6 +58,7 @@ mod host_cache;
 mod host_identity;
 mod identity;
 mod identity_tokens;
+mod ignored_files;
 mod inputs;
 mod instances;
 mod inventory;
@@ -102,6 +103,7 @@ mod upstreams;
 mod variables;
 mod verified_providers;
 mod warm;
+mod workflow_values;
 mod workspace_name;
 
 use std::process::ExitCode;

@@ -11,6 +11,7 @@ use plumbline_formats::plans::{
 };
 use plumbline_formats::protocol::{ArtifactKind, PlanDone, RunCommand};
 use plumbline_formats::runs::step_names as names;
+use plumbline_formats::variables::ignored_files::IgnoredFile;
 use plumbline_state_proxy::{Backing, Digests, ReadError, StateProxy, digests};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -121,6 +122,7 @@ async fn check_out(
     });
     // A failed or canceled clone does not wait for the state.
     let ((directory, effect), ()) = tokio::try_join!(checkout, state)?;
+    session.ignored_files.restore(session, log)?;
     let directory = Box::pin(crate::terragrunt::generate_stacks(session, log, directory)).await?;
     Ok((occupied, directory, effect))
 }
@@ -140,11 +142,13 @@ async fn scan_and_initialize(
     // `init` runs no provider, so it can download them while Checkov runs.
     let (started, scanning) = oneshot::channel();
     let early = async {
-        // Code gets cloud credentials and encryption keys only after the scan.
-        scanning
-            .await
-            .ok()
-            .filter(|()| !terraform.init_needs_credentials() && terraform.encryption().is_none())?;
+        // Code gets cloud credentials and encryption keys only after the scan, during which ignored files are absent.
+        let needs_secrets = || {
+            terraform.init_needs_credentials()
+                || terraform.encryption().is_some()
+                || !session.ignored_files.is_empty()
+        };
+        scanning.await.ok().filter(|()| !needs_secrets())?;
         Some(Box::pin(init()).await)
     };
     let (scanned, early) = tokio::join!(Box::pin(gates.scan(terraform, started)), early);
@@ -170,6 +174,7 @@ async fn plan_step(
             let mut sources = apply_commands::of_terraform(session, configuration, terraform)?;
             Box::pin(adopted_outputs::serve(session, terraform, modules, log)).await?;
             checkout_changes::report(session, terraform, modules, log);
+            terraform.warn_of_hidden_values(log)?;
             sources.early = Box::pin(early_diff::show(session, terraform, proxy, modules, log)).await?;
             session.stop.check()?;
             let planned = plan(session, terraform, proxy, log).await;
@@ -218,8 +223,8 @@ async fn derive_step(
             if session.bundle.command.mutates() {
                 hooks::check_unchanged(session, configuration, directory)?;
                 let _record = terraform.record().map(|record| record.place(session)).transpose()?;
-                done.working_directory_sha256 =
-                    Some(archive::save(session, terraform.directory(), modules, &sensitive, log).await?);
+                let save = Box::pin(archive::save(session, terraform.directory(), modules, &sensitive, log));
+                done.working_directory_sha256 = Some(session.ignored_files.without(session, save).await?);
             }
             Ok((done, effects))
         })
@@ -367,6 +372,7 @@ async fn set_version<'a>(
             terraform::hand_over(session, directory)?;
             Box::pin(checkout_changes::hide_from_git(session, log)).await?;
             let terraform = Terraform::choose(session, log, directory.to_owned(), wish).await?;
+            Box::pin(tools::provide_programs(session, log)).await?;
             // A report pins the version, and a unit's module may require another.
             if session.extras.terragrunt.is_none() {
                 report.tool = Some(terraform.name());
@@ -605,7 +611,8 @@ pub(crate) fn examine(
     sources: Sources,
     inspect: impl FnOnce(&Value),
 ) -> Result<(ReadPlan, Effects), StepError> {
-    let secret = session.bundle.variables.iter().filter(|variable| variable.is_secret);
+    let of_files = session.ignored_files.secrets(IgnoredFile::is_var_file);
+    let secret = session.bundle.variables.iter().filter(|variable| variable.is_secret).chain(&of_files);
     let inputs = crate::environment::inputs(&session.bundle).filter(|(_, variable)| variable.is_secret);
     let variables: Vec<&str> =
         secret.map(|variable| variable.key.as_str()).chain(inputs.map(|(name, _)| name)).collect();

@@ -39,6 +39,9 @@ pub(crate) fn check(
         }
         found => found,
     };
+    let unmatched = session.extras.unmatched_state.as_ref();
+    let found =
+        found.or(unmatched.map(|state| format!("the state {state} matches no stack and may be this one's")));
     found.map_or(Ok(()), |found| report(session, &found, log))
 }
 

@@ -9,6 +9,7 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use plumbline_formats::actions::Subject;
 use plumbline_formats::notices::{Notice, Notices, POST_APPLY_FAILED};
+use plumbline_formats::programs;
 use plumbline_formats::protocol::batches::{BatchedReport, StepChange};
 use plumbline_formats::protocol::extras::RunExtras;
 use plumbline_formats::protocol::{Bundle, PlanReference, RunPhase, StepReport, StepStatus};
@@ -22,6 +23,7 @@ use crate::callback::Callback;
 use crate::credentials::Cloud;
 use crate::error::StepError;
 use crate::git_access::GitAccess;
+use crate::ignored_files::IgnoredFiles;
 use crate::isolation::{Isolation, Reservation, reachable_by_others};
 use crate::log_redaction::Secrets;
 use crate::logs::Log;
@@ -143,6 +145,8 @@ pub(crate) struct Layout {
     pub(crate) repo: PathBuf,
     /// What the child may read only.
     pub(crate) given: PathBuf,
+    /// The first directory of the child's PATH.
+    pub(crate) bin: PathBuf,
     /// Where the child leaves the plan.
     pub(crate) made: PathBuf,
     /// The child's HOME.
@@ -181,6 +185,7 @@ impl Layout {
             ours: make(root.path().join("ours"))?,
             repo: make(child.join("repo"))?,
             given: make(child.join("given"))?,
+            bin: make(child.join("bin"))?,
             made: make(child.join("made"))?,
             home: make(child.join("home"))?,
             tmp: make(tmp)?,
@@ -189,7 +194,7 @@ impl Layout {
                 directories
             },
         };
-        for shared in [child.parent().unwrap_or(&child), &child, &layout.given] {
+        for shared in [child.parent().unwrap_or(&child), &child, &layout.given, &layout.bin] {
             isolation.share(shared)?;
         }
         isolation.open_for_adding(&layout.made)?;
@@ -238,6 +243,8 @@ pub(crate) struct Session {
     pub(crate) git_access: GitAccess,
     /// What plan and apply get into clouds with.
     pub(crate) cloud: Cloud,
+    /// The workspace's files that are not in Git.
+    pub(crate) ignored_files: IgnoredFiles,
     /// What no log may show.
     pub(crate) secrets: Arc<Secrets>,
     /// Whether to stop.
@@ -384,9 +391,25 @@ impl Session {
         .into_iter()
         .map(|(name, value)| (name.into(), value))
         .collect();
-        environment.extend(passed_on());
+        environment.extend(passed_on().into_iter().filter(|(name, _)| name != "PATH"));
+        environment.push(("PATH".into(), self.path()));
         environment.push(("TF_CLI_CONFIG_FILE".into(), self.cli_config().into()));
         environment
+    }
+
+    /// Names a program that the output of a failed command reports as missing.
+    pub(crate) fn explain_missing_program(&self, log: &Log, output: &str) {
+        if let Some(notice) = programs::explain_missing(output, &self.extras.programs) {
+            log.notice(notice);
+        }
+    }
+
+    /// The child's PATH.
+    pub(crate) fn path(&self) -> OsString {
+        let mut path = self.layout.bin.clone().into_os_string();
+        path.push(":");
+        path.push(std::env::var_os("PATH").unwrap_or_else(|| "/usr/local/bin:/usr/bin:/bin".into()));
+        path
     }
 
     /// The run's credentials: for plan and apply only.

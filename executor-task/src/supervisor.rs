@@ -21,6 +21,7 @@ use crate::callback::{Callback, HeartbeatError, trade};
 use crate::credentials::Cloud;
 use crate::error::StepError;
 use crate::git_access::GitAccess;
+use crate::ignored_files::IgnoredFiles;
 use crate::isolation::Isolation;
 use crate::secret_files::SecretFiles;
 use crate::session::{Layout, Session, Stop, StopSignal, secrets_of};
@@ -113,9 +114,11 @@ async fn run_phase(
         let failed = || StepError::machine("failed to create the working directory");
         let mut layout = Layout::make(settings.work_dir.as_deref(), isolation).map_err(failed())?;
         if bundle.kind == WorkspaceKind::Terraform {
-            layout.repo = checkout_path::of(bundle.workspace_id).map_err(failed())?;
+            layout.repo = checkout_path::of_run(bundle.workspace_id, extras.checkout_name.as_deref())
+                .map_err(failed())?;
         }
         let git_access = GitAccess::open(&bundle.source).await;
+        let ignored_files = IgnoredFiles::take(&mut bundle)?;
         let secret_files = SecretFiles::take(&mut bundle)?;
         let mut cloud = Cloud::prepare(&settings, &callback, &bundle).await?;
         cloud.profiles =
@@ -128,6 +131,7 @@ async fn run_phase(
             secrets: Arc::new(secrets_of(&bundle, &git_access, &cloud)),
             git_access,
             cloud,
+            ignored_files,
             callback: callback.clone(),
             layout,
             isolation,

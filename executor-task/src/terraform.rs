@@ -35,6 +35,7 @@ use crate::terragrunt::Record;
 use crate::tools::{self, Tool, Wish};
 use crate::variables::Given;
 use crate::verified_providers;
+use crate::workflow_values::WorkflowValues;
 use crate::workspace_name;
 
 /// Where `init` keeps what the backend is.
@@ -74,6 +75,7 @@ pub(crate) struct Terraform<'a> {
     has_modules: AtomicBool,
     /// Set if Terragrunt prepared the directory.
     record: Option<Box<Record>>,
+    pub(crate) workflow: Box<WorkflowValues>,
 }
 
 /// Clones, or unpacks the run's upload, and checks the working directory. Returns it with the commit; an upload has none.
@@ -162,7 +164,9 @@ impl<'a> Terraform<'a> {
     ) -> Result<Self, StepError> {
         let tool = tools::provide(session, log, wish).await?;
         log.line(&format!("Using {} {}", wish.name, tool.version));
-        Ok(Self { session, directory, has_modules: AtomicBool::new(false), record: None, tool })
+        tools::add_to_path(session, &tool.name, &tool.path)?;
+        let workflow = Box::new(WorkflowValues::load(session, log)?);
+        Ok(Self { session, directory, has_modules: AtomicBool::new(false), record: None, tool, workflow })
     }
 
     /// `terraform` or `tofu`.
@@ -186,7 +190,7 @@ impl<'a> Terraform<'a> {
 
     /// Completes the record once the hooks before the plan have run.
     pub(crate) fn seal_record(&mut self) -> Result<(), StepError> {
-        self.record.as_mut().map_or(Ok(()), |record| record.seal(&self.session.layout.repo))
+        self.record.as_mut().map_or(Ok(()), |record| record.seal(self.session))
     }
 
     /// The Terraform workspace that a hook has selected in the backend.
@@ -532,7 +536,8 @@ impl<'a> Terraform<'a> {
         environment: Vec<(OsString, OsString)>,
         has_network: bool,
     ) -> Result<Ended, StepError> {
-        let defaults = environment::for_small_plan(self.session, &args[0]);
+        let mut defaults = environment::for_small_plan(self.session, &args[0]);
+        defaults.extend(self.workflow.environment.iter().map(|one| ((&one.key).into(), (&one.value).into())));
         let environment = [defaults, environment, self.recorded_environment(&args[0])].concat();
         let program = Program {
             path: self.tool.path.clone(),

@@ -1,6 +1,7 @@
 //! Which terraform, tofu, terragrunt or helm runs, and where it comes from: this machine, the cache, a mirror or the vendor.
 
 mod checks;
+mod programs;
 mod releases;
 mod sources;
 mod switches;
@@ -15,6 +16,7 @@ use std::sync::{Mutex, PoisonError};
 
 pub(crate) use checks::{Checked, check_downloads};
 use plumbline_formats::notices::{ASSUMED_VERSION, Notice};
+pub(crate) use programs::{add_to_path, provide_programs};
 pub(crate) use releases::checksum_file;
 use semver::Version;
 pub(crate) use sources::Sources;

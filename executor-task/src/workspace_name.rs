@@ -17,7 +17,7 @@ use crate::files::read_left_by_child;
 use crate::logs::Log;
 use crate::session::Session;
 use crate::terraform::Terraform;
-use crate::{checkout_changes, links, modules};
+use crate::{checkout_changes, external, links, modules};
 
 const FILE_BYTES_MAX: u64 = 16 << 20;
 /// Where a plan file stores the files of the root module, as the tool parsed them.
@@ -32,7 +32,7 @@ pub(crate) struct Substituted {
 /// The name that the tool cannot select itself.
 pub(crate) fn to_substitute(session: &Session) -> Option<&str> {
     let name = session.bundle.terraform.workspace_name.as_deref();
-    name.filter(|name| *name != "default" && session.extras.external.is_none())
+    name.filter(|name| *name != "default" && external::workspace(session).is_none())
 }
 
 /// The real paths of a module's configuration files.
@@ -81,7 +81,11 @@ pub(crate) fn set(
     let (mut all, mut lasting) = (BTreeSet::new(), BTreeSet::new());
     for directory in users {
         let files = files(tool, directory, root)?;
-        if directory != terraform.directory() || may_encrypt_plan(session, terraform)? {
+        // Only the state proxy tells when the tool has loaded the root module.
+        if directory != terraform.directory()
+            || session.extras.external.is_some()
+            || may_encrypt_plan(session, terraform)?
+        {
             lasting.extend(files.iter().cloned());
         }
         all.extend(files);

@@ -237,9 +237,17 @@ RUN --mount=type=bind,source=infra/images/checkov.txt,target=/checkov.txt \
     && find /opt/checkov/lib -name '*.so' ! -path '*/numpy*' -exec strip --strip-debug {} + \
     && CKV_SKIP_PACKAGE_UPDATE_CHECK=true /opt/checkov/bin/checkov --version
 
+# What stacks start in provisioners, hooks and `exec` blocks. A layer of its own downloads beside the others.
+FROM python-runtime AS programs
+# hadolint ignore=DL3008
+RUN apt-get update \
+    && apt-get install -y --no-install-recommends awscli curl jq make unzip \
+    && apt-get clean \
+    && rm -rf /var/lib/apt/lists/* /usr/lib/python3/dist-packages/awscli/examples
+
 # One task definition runs every kind of work, so this image has every tool. There is no USER: the supervisor is root
 # so that it can start each run as a separate user without capabilities. It writes only to /work and /tmp.
-FROM python-runtime AS executor
+FROM programs AS executor
 RUN --mount=type=bind,source=LICENSE,target=/LICENSE \
     install -D -m 0644 -t /usr/share/licenses/plumbline /LICENSE \
     && ln -s /opt/checkov/bin/checkov /usr/local/bin/checkov \

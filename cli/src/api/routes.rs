@@ -350,6 +350,9 @@ routes! {
     LIST_WORKSPACE_VARIABLES: 1 = Get "/api/v1/workspaces/{id}/variables";
     CREATE_WORKSPACE_VARIABLE: 1 = Post "/api/v1/workspaces/{id}/variables";
     IMPORT_WORKSPACE_VARIABLES: 1 = Post "/api/v1/workspaces/{id}/variables/import";
+    LIST_WORKSPACE_FILES: 1 = Get "/api/v1/workspaces/{id}/files";
+    PUT_WORKSPACE_FILE: 1 = Put "/api/v1/workspaces/{id}/files";
+    DELETE_WORKSPACE_FILE: 2 = Delete "/api/v1/workspaces/{id}/files/{file_id}";
     GET_EFFECTIVE_VARIABLES: 1 = Get "/api/v1/workspaces/{id}/variables/effective";
     GET_WORKSPACE_VARIABLE: 2 = Get "/api/v1/workspaces/{id}/variables/{variable_id}";
     UPDATE_WORKSPACE_VARIABLE: 2 = Patch "/api/v1/workspaces/{id}/variables/{variable_id}";

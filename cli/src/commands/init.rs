@@ -8,6 +8,7 @@ mod answers;
 mod aws_logins;
 mod connection;
 mod findings;
+mod ignored_files;
 mod local_states;
 mod plans;
 mod questions;
@@ -60,13 +61,16 @@ pub(crate) struct InitArgs {
     /// Use the login of an AWS profile for the stack with this name, or those at or below this path; repeat for more accounts.
     #[arg(long = "aws-profile", value_name = "NAME|PATH=PROFILE", value_parser = pair, conflicts_with = "aws_account_id")]
     aws_profiles: Vec<(String, String)>,
-    /// Upload the checkout's local states, and its var files and backend settings that are not in Git.
+    /// Upload the checkout's local states and backend settings, and the new or changed files that stacks read and Git lacks.
     #[arg(long)]
     upload_files: bool,
+    /// Remove the workspace variables that would override a value of an uploaded var file.
+    #[arg(long, requires = "upload_files")]
+    replace_variables: bool,
     /// Accept the scan findings of the first plans as the baseline.
     #[arg(long, conflicts_with = "no_plan")]
     accept_findings: bool,
-    /// Also import the stacks whose backend has no state, beside those that are deployed.
+    /// Also import destroyed stacks, and those without a state beside deployed ones.
     #[arg(long)]
     include_new: bool,
     /// Do not ask the backends which states exist.

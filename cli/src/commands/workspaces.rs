@@ -7,6 +7,7 @@ pub(crate) mod backends;
 pub(super) mod candidates;
 mod create;
 pub(crate) mod default_branch;
+pub(crate) mod files;
 mod find;
 pub(super) mod git;
 pub(crate) mod identity_tokens;
@@ -245,6 +246,15 @@ pub struct Fields {
     /// Whether runs first plan without a refresh, and show those changes until the full plan is ready (default: `false`).
     #[arg(long, value_name = "BOOL")]
     early_diff: Option<bool>,
+    /// When pull requests are planned (default: `automatic`). A comment by a user who may plan always starts the plan.
+    #[arg(long, value_name = "WHEN", value_parser = ["automatic", "after_review", "on_request"])]
+    pull_request_plans: Option<String>,
+    /// Further program for runs, such as tflint=0.62.1; repeat for more. Replaces all of them; `none` removes them.
+    #[arg(long = "program", value_name = "NAME=VERSION", value_parser = program)]
+    programs: Vec<(String, String)>,
+    /// Whether the build command gets the plan's cloud credentials (default: `false`).
+    #[arg(long, value_name = "BOOL")]
+    build_credentials: Option<bool>,
     /// Workspace tag; repeat for more. With `update`, replaces all existing tags; see --set-tag.
     #[arg(long = "tag", value_name = "KEY=VALUE", value_parser = pair)]
     tags: Vec<(String, String)>,
@@ -297,6 +307,8 @@ impl Fields {
             "tf_working_dir": self.tf_working_dir, "region": self.region, "aws_account_id": self.aws_account_id,
             "tool": self.tool, "tool_version": self.tool_version, "state_writes": self.state_writes,
             "state_backend": self.state_backend, "pool": self.pool, "early_diff": self.early_diff,
+            "programs": (!self.programs.is_empty()).then(|| Value::from_iter(self.programs.iter().filter(|(name, _)| name != "none").cloned())),
+            "build_credentials": self.build_credentials, "pull_request_plans": self.pull_request_plans,
             "tags": (!self.tags.is_empty()).then(|| Value::from_iter(self.tags.clone())),
             "set_tags": (!self.set_tags.is_empty()).then(|| Value::from_iter(self.set_tags.clone())),
             "remove_tags": (!self.remove_tags.is_empty()).then_some(&self.remove_tags),
@@ -318,6 +330,14 @@ impl Fields {
             "executor_profile": self.profile, "execution_mode": self.execution_mode, "uploads": self.uploads,
         })));
         backend
+    }
+}
+
+fn program(text: &str) -> Result<(String, String), String> {
+    match text.split_once('=') {
+        Some((name, version)) => Ok((name.to_owned(), version.trim_start_matches('v').to_owned())),
+        None if text == "none" => Ok((text.to_owned(), String::new())),
+        None => Err("expected NAME=VERSION, such as tflint=0.62.1, or `none`".to_owned()),
     }
 }
 

@@ -115,6 +115,8 @@ enum Workspace {
     Backend(backends::BackendCommand),
     /// List, set or remove the audiences, such as Vault, for which runs get an identity token.
     IdentityTokens(identity_tokens::TokenArgs),
+    #[command(subcommand)]
+    File(workspaces::files::FileCommand),
     Unblock(workspaces::unblock::UnblockArgs),
     #[command(hide = true)]
     Unlock(locks::UnlockArgs),
@@ -221,6 +223,7 @@ impl Command {
             Self::Workspace(Added(Workspace::AwsProfiles(command))) => aws_profiles::run(app, command).await,
             Self::Workspace(Added(Workspace::Overview(command))) => overview::run(app, command).await,
             Self::Workspace(Added(Workspace::Backend(command))) => backends::run(app, command).await,
+            Self::Workspace(Added(Workspace::File(command))) => workspaces::files::run(app, command).await,
             Self::Workspace(Added(Workspace::Profiles)) => profiles::list(app).await,
             Self::Workspace(Added(Workspace::Unblock(args))) => workspaces::unblock::run(app, args).await,
             Self::Workspace(Added(Workspace::IdentityTokens(args))) => identity_tokens::run(app, args).await,

@@ -6,6 +6,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use plumbline_formats::notices::{
     CHECK_FAILED, Notice, NoticeSeverity, Notices, PREVENT_DESTROY, TERRAFORM_ERROR, TERRAFORM_WARNING,
 };
+use plumbline_formats::programs::{self, Programs};
 use plumbline_formats::protocol::Variable;
 use serde_json::Value;
 
@@ -77,6 +78,7 @@ pub(super) struct Workspace<'a> {
     /// From the root of the repository.
     pub(super) working_dir: &'a str,
     pub(super) variables: &'a [Variable],
+    pub(super) programs: &'a Programs,
 }
 
 /// Collects the diagnostics of one command. Warnings become notices at once, and errors if the command fails.
@@ -104,6 +106,7 @@ impl<'a> Diagnostics<'a> {
             directories: Directories::of(session),
             working_dir: &session.bundle.source.working_dir,
             variables: &session.bundle.variables,
+            programs: &session.extras.programs,
         };
         Self::of(workspace, &session.secrets, log, command)
     }
@@ -164,6 +167,10 @@ impl<'a> Diagnostics<'a> {
         remedies::explain_lost_provider(&mut errors);
         remedies::explain_withheld_outputs(&mut errors);
         remedies::explain_missing_profile(&mut errors);
+        let details = Vec::from_iter(
+            errors.iter().flat_map(|error| error.detail.iter().chain([&error.summary])).cloned(),
+        );
+        errors.extend(programs::explain_missing(&details.join("\n"), self.workspace.programs));
         match errors.first().filter(|_| ended.signal.is_none()) {
             Some(first) => {
                 ended.cause = Notices::from_iter([first.clone()]).notices.first().map(Notice::headline)

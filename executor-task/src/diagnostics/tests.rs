@@ -41,7 +41,12 @@ fn collect(command: &str, mut ended: Ended, feed: impl Fn(&Diagnostics<'_>)) -> 
         warn_if_unused: true,
     });
     let directories = Directories { repository: "/tmp/repo".into(), generated: "/tmp/run/given".into() };
-    let workspace = Workspace { directories, working_dir: "stacks/web", variables: &variables };
+    let workspace = Workspace {
+        directories,
+        working_dir: "stacks/web",
+        variables: &variables,
+        programs: &Default::default(),
+    };
     let diagnostics = Diagnostics::of(workspace, &secrets, &log, command);
     feed(&diagnostics);
     diagnostics.conclude(&mut ended);

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use plumbline_formats::states::locations::{BackendLocation, can_keep};
 use serde_json::Value;
 
+use super::new_workspace;
 use crate::error::StepError;
 use crate::session::Session;
 use crate::terraform::Terraform;
@@ -34,6 +35,8 @@ pub(crate) fn init_arguments(session: &Session, terraform: &Terraform<'_>) -> Re
         }
         arguments.push(format!("-backend-config={entry}"));
     }
+    let key = new_workspace::choose_key(session, terraform, &external.backend_config);
+    arguments.extend(key.map(|key| format!("-backend-config=key={key}")));
     Ok(arguments)
 }
 
@@ -62,7 +65,7 @@ pub(super) fn location(session: &Session, terraform: &Terraform<'_>) -> Result<B
     };
     let secrets = settings.filter(|(name, _)| is_secret(name)).filter_map(|(_, value)| Value::as_str(value));
     session.secrets.add_many(&secrets.map(str::to_owned).collect::<BTreeSet<_>>());
-    Ok(location)
+    new_workspace::restore(session, location)
 }
 
 fn check_kind(kind: &str) -> Result<(), StepError> {

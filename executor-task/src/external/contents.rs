@@ -62,6 +62,11 @@ impl Contents {
     }
 }
 
+/// Whether a state has neither resources nor outputs, as after a destroy.
+pub(crate) fn is_empty(state: &[u8]) -> bool {
+    serde_json::from_slice::<Contents>(state).is_ok_and(|contents| contents.is_empty())
+}
+
 /// The resources and module calls of a state's root module. `None` if it is not a readable state.
 pub(crate) fn root_names(state: &[u8]) -> Option<BTreeSet<String>> {
     let contents = serde_json::from_slice::<Contents>(state)

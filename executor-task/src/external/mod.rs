@@ -5,6 +5,7 @@
 
 mod backend;
 mod contents;
+mod new_workspace;
 mod tfstate;
 
 use std::ffi::OsString;
@@ -15,7 +16,7 @@ use plumbline_formats::variables::environment::HTTP_LOGIN;
 use plumbline_state_proxy::StateProxy;
 
 pub(crate) use self::backend::{check_declared, init_arguments, is_creation_denied};
-pub(crate) use self::contents::{instance_key, root_names};
+pub(crate) use self::contents::{instance_key, is_empty, root_names};
 pub(crate) use self::tfstate::{bind_plan, copy_applied, inspect, pulled_state};
 use crate::error::StepError;
 use crate::session::{Session, StopSignal, Timer};
@@ -48,7 +49,8 @@ pub(crate) fn state_environment(
 
 /// The Terraform workspace to select in an external backend.
 pub(crate) fn workspace(session: &Session) -> Option<&str> {
-    session.extras.external.as_ref().and(session.bundle.terraform.workspace_name.as_deref())
+    let name = session.bundle.terraform.workspace_name.as_deref();
+    name.filter(|_| session.extras.external.is_some() && !new_workspace::is_used())
 }
 
 /// A signal in place of the attempt's for the `state pull` of an apply, which must also follow a cancelled one.

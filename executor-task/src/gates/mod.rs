@@ -221,7 +221,8 @@ async fn run_bounded(
 ) -> Result<Ended, StepError> {
     const TIME_MAX: Duration = Duration::from_secs(15 * 60);
     let (stop, _timer) = session.stop.within(TIME_MAX);
-    let ended = program.run(log, Output::Kept(kept), &stop).await?;
+    let run = Box::pin(program.run(log, Output::Kept(kept), &stop));
+    let ended = session.ignored_files.without(session, run).await?;
     session.stop.check()?;
     if matches!(ended.stop, Some(crate::session::Stop::TimedOut(_))) {
         return Err(StepError::Permanent(format!(

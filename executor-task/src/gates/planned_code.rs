@@ -14,6 +14,7 @@ use plumbline_formats::configurations::{
 };
 use plumbline_formats::gates::{Finding, Severity};
 use plumbline_formats::scans::UNREADABLE_FILE;
+use plumbline_formats::variables::environment::INPUT_PREFIX;
 use serde_json::{Value, json};
 
 use super::{general_finding, scan_variables};
@@ -81,7 +82,7 @@ impl PlannedCode {
             )),
             other => other,
         })?;
-        code.add_called(working_dir).map_err(failed())?;
+        code.add_called(session, working_dir).map_err(failed())?;
         Ok(code)
     }
 
@@ -100,14 +101,11 @@ impl PlannedCode {
         let (bundle, record, real) =
             (&session.bundle, terraform.record(), terraform.directory().canonicalize()?);
         let directory = real.strip_prefix(&self.root).map_err(io::Error::other)?;
-        self.add_module("", directory)?;
+        self.add_module(session, "", directory)?;
         // Under names that are loaded automatically, after the repository's own and in their order.
-        let own = bundle.terraform.var_files.iter().map(|file| terraform.workspace_directory().join(file));
-        for (position, file) in
-            record.into_iter().flat_map(|record| record.var_files()).chain(own).enumerate()
-        {
+        for (position, file) in terraform.named_var_files().into_iter().enumerate() {
             // The plan reports a missing one.
-            let Some(bytes) = self.read_file(&file)? else { continue };
+            let Some(bytes) = self.read_file(session, &file)? else { continue };
             let json = if file.extension().is_some_and(|end| end == "json") { ".json" } else { "" };
             self.add(directory.join(format!("~var-file-{position:03}.auto.tfvars{json}")), bytes)?;
         }
@@ -120,8 +118,12 @@ impl PlannedCode {
         }
         let is_declared = |name: &str| !declared.unreadable.is_empty() || declared.variables.contains(name);
         let (recorded, mut variables) = record.map(|record| record.values(session)).unwrap_or_default();
-        variables.extend(bundle.variables.iter().cloned());
-        let inputs = environment::inputs(bundle).chain(recorded.iter().map(|one| (one.key.as_str(), one)));
+        variables.extend(terraform.workflow.variables.iter().chain(&bundle.variables).cloned());
+        let of_workflow = terraform.workflow.environment.iter();
+        let inputs = of_workflow.filter_map(|one| Some((one.key.strip_prefix(INPUT_PREFIX)?, one)));
+        let inputs = inputs
+            .chain(environment::inputs(bundle))
+            .chain(recorded.iter().map(|one| (one.key.as_str(), one)));
         for (name, text) in scan_variables::files(&variables, inputs, &assigned, is_declared) {
             self.add(directory.join(name), text.into_bytes())?;
         }
@@ -129,10 +131,10 @@ impl PlannedCode {
     }
 
     /// Adds the modules that `terraform get` has listed.
-    fn add_called(&mut self, working_dir: &Path) -> io::Result<()> {
+    fn add_called(&mut self, session: &Session, working_dir: &Path) -> io::Result<()> {
         let modules = self.find_modules(working_dir)?;
         for (key, directory) in &modules {
-            self.add_module(key, directory)?;
+            self.add_module(session, key, directory)?;
         }
         let downloads = self.downloads(&modules)?;
         self.add_manifest(&downloads)
@@ -161,7 +163,7 @@ impl PlannedCode {
         Ok(modules)
     }
 
-    fn add_module(&mut self, key: &str, directory: &Path) -> io::Result<()> {
+    fn add_module(&mut self, session: &Session, key: &str, directory: &Path) -> io::Result<()> {
         self.modules.insert(key.to_owned(), self.shown(directory.to_owned()));
         if !self.directories.insert(directory.to_owned()) {
             return Ok(());
@@ -179,7 +181,7 @@ impl PlannedCode {
             if !is_loaded || is_ignored || entry.file_type()?.is_dir() {
                 continue;
             }
-            let why = match self.read_file(&entry.path()) {
+            let why = match self.read_file(session, &entry.path()) {
                 Ok(Some(bytes)) => {
                     let bytes = self.with_workspace_name(&name, bytes);
                     if let Some(tf_file) = &tf_file {
@@ -215,9 +217,13 @@ impl PlannedCode {
         Ok(entries)
     }
 
-    /// Follows symbolic links inside the repository only.
-    fn read_file(&self, path: &Path) -> io::Result<Option<Vec<u8>>> {
-        resolve(path, &self.root)?.map_or(Ok(None), |real| read_left_by_child(&real, FILE_BYTES_MAX))
+    /// Follows symbolic links inside the repository only. The secret values of an ignored file become unknown.
+    fn read_file(&self, session: &Session, path: &Path) -> io::Result<Option<Vec<u8>>> {
+        let Some(real) = resolve(path, &self.root)? else { return Ok(None) };
+        let Some(bytes) = read_left_by_child(&real, FILE_BYTES_MAX)? else { return Ok(None) };
+        let Some(ignored) = session.ignored_files.find(&real, &bytes) else { return Ok(Some(bytes)) };
+        let masked = ignored.masked(scan_variables::UNKNOWN);
+        Ok(Some(masked.ok_or_else(|| io::Error::other("its syntax is invalid"))?.into_bytes()))
     }
 
     /// Sets `terraform.workspace` as the plan will. The plan also reports a file in which that fails.

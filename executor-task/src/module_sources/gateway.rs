@@ -41,6 +41,8 @@ const REPOSITORIES_MAX: usize = 1000;
 
 pub(super) struct Gateway {
     directory: TempDir,
+    /// The run's PATH.
+    path: OsString,
     requests: Mutex<Requests>,
     /// Why the first repository that Git could not read was unavailable.
     failure: OnceLock<String>,
@@ -78,13 +80,13 @@ impl Gateway {
         session.isolation.give(&at("responses"))?;
         session.isolation.share(directory.path())?;
         let requests = Mutex::new(Requests { reader, responses, fetched: BTreeMap::new() });
-        Ok(Self { directory, requests, failure: OnceLock::new() })
+        Ok(Self { directory, path: session.path(), requests, failure: OnceLock::new() })
     }
 
     pub(super) fn environment(&self) -> Vec<(OsString, OsString)> {
         let mut path = OsString::from(self.directory.path());
         path.push(":");
-        path.push(std::env::var_os("PATH").unwrap_or_else(|| "/usr/local/bin:/usr/bin:/bin".into()));
+        path.push(&self.path);
         vec![
             ("PATH".into(), path),
             ("GIT_CONFIG_NOSYSTEM".into(), "1".into()),

@@ -181,6 +181,7 @@ impl Shell<'_> {
         let ended = self.run(hook.working_dir.as_deref().unwrap_or("."), &command, variables, output).await?;
         ended.require_success(&format!("the Terragrunt hook {:?}", hook.name)).inspect_err(|error| {
             if ended.stop.is_none() && !ended.last_lines().is_empty() {
+                session.explain_missing_program(log, &ended.last_words);
                 log.notice(Notice::error(TOOL_FAILED, error.to_string()).detail(ended.last_lines()));
             }
         })
@@ -194,19 +195,8 @@ impl Shell<'_> {
         output: Output<'_>,
     ) -> Result<Ended, StepError> {
         let Self { session, terraform, log } = *self;
-        // A hook that calls the tool by its name must get the run's version.
-        let tools = tempfile::tempdir_in(&session.layout.given).and_then(|tools| {
-            std::os::unix::fs::symlink(terraform.program(), tools.path().join(terraform.tool_name()))?;
-            session.isolation.share(tools.path()).map(|()| tools)
-        });
-        let tools = tools.map_err(StepError::machine("failed to prepare a hook"))?;
         // The shell enters the directory as the child, which the supervisor would do with its own privileges.
-        let launcher = [
-            "-c",
-            r#"cd -- "$0" && export PATH="$1:$PATH" && shift && exec "$@""#,
-            directory,
-            &tools.path().to_string_lossy(),
-        ];
+        let launcher = ["-c", r#"cd -- "$0" && exec "$@""#, directory];
         let program = Program {
             path: "/bin/sh".into(),
             args: launcher.iter().chain(command).map(OsString::from).collect(),

@@ -218,14 +218,7 @@ impl<'a: 'b, 'b> Preparation<'a, 'b> {
         let arguments = commands::one_sided(&rendered, for_apply, command, record.plan_file.as_deref());
         notices.extend(self.check_differences(values, arguments)?);
         notices.extend(hooks.iter().filter_map(hooks::Hook::notice));
-        notices.extend(self.session.extras.terragrunt.as_ref().and_then(|settings| {
-            edges::missing(
-                &rendered,
-                &settings.unordered,
-                self.terraform.directory(),
-                &self.session.layout.repo,
-            )
-        }));
+        notices.extend(Box::pin(edges::follow(self.session, &rendered, self.terraform.directory())).await?);
         Ok((Record { hooks, ..record }, notices, rendered))
     }
 
@@ -353,6 +346,7 @@ impl<'a: 'b, 'b> Preparation<'a, 'b> {
             source: (links::shown(copy, root).into(), source.shown),
             covered: has_effect.then(|| covered.to_owned()),
             files_sha256: None,
+            copies: BTreeMap::new(),
             directory: planned.directory,
             variables: plan.variables,
             limits: [plan.limits, for_apply.limits(self.command())].concat(),

@@ -147,6 +147,7 @@ impl<'a> Terragrunt<'a> {
 
     /// The error of a failed command.
     pub(super) fn failure(&self, ended: &Ended) -> StepError {
+        self.session.explain_missing_program(self.log, &ended.last_words);
         match errors::find(ended.last_lines()).filter(|_| ended.cause.is_none()) {
             Some(error) => {
                 let error = self.session.secrets.redact_text(error).unwrap_or_else(|| error.to_owned());

@@ -17,6 +17,7 @@ use super::hooks::Hook;
 use crate::error::StepError;
 use crate::files::read_left_by_child;
 use crate::hooks::Point;
+use crate::ignored_files::Places;
 use crate::session::Session;
 use crate::{effect, links};
 
@@ -68,6 +69,9 @@ pub(crate) struct Record {
     pub(super) covered: Option<PathBuf>,
     /// Of those files.
     pub(super) files_sha256: Option<Sha256Digest>,
+    /// Terragrunt's copies of ignored files.
+    #[serde(default)]
+    pub(super) copies: Places,
     /// Values to redact that the apply cannot find itself.
     pub(crate) secrets: BTreeSet<String>,
 }
@@ -126,7 +130,9 @@ impl Record {
     }
 
     /// Checks and hashes the prepared files. Hooks before the plan may write them.
-    pub(crate) fn seal(&mut self, root: &Path) -> Result<(), StepError> {
+    pub(crate) fn seal(&mut self, session: &Session) -> Result<(), StepError> {
+        let root = &session.layout.repo;
+        self.copies = session.ignored_files.find_copies(session)?;
         for file in self.var_files() {
             if links::resolve(&file, root)?.is_none() {
                 let file = links::shown(&file, root);
@@ -192,6 +198,7 @@ impl Record {
         std::fs::remove_file(&path)
             .map_err(StepError::machine("failed to restore what Terragrunt prepared"))?;
         session.secrets.add_many(&record.secrets);
+        session.ignored_files.restore_copies(session, &record.copies)?;
         assume(session, record.role.as_ref()).await?;
         Ok(Some(record))
     }

@@ -90,17 +90,18 @@ impl Release {
         let mut archive = tar::Archive::new(flate2::bufread::GzDecoder::new(file));
         for entry in archive.entries()? {
             let entry = entry?;
-            if entry.path()?.ends_with(&wanted) {
+            let path = entry.path()?;
+            if path.ends_with(&wanted) || path.strip_prefix(".").unwrap_or(&path) == Path::new(name) {
                 return install(entry, name, directory);
             }
         }
         Err(io::Error::other(format!("the archive has no {}", wanted.display())))
     }
 
-    /// Reads the output format of `sha256sum`.
+    /// Reads the output format of `sha256sum`, or a digest alone, as kubectl's is published.
     fn find_checksum(&self, lines: &[u8]) -> Option<Sha256Digest> {
         String::from_utf8_lossy(lines).lines().find_map(|line| {
-            let (digest, file) = line.split_once(char::is_whitespace)?;
+            let (digest, file) = line.split_once(char::is_whitespace).unwrap_or((line, &self.archive));
             digest.to_lowercase().parse().ok().filter(|_| file.trim().trim_start_matches('*') == self.archive)
         })
     }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use plumbline_formats::programs::{self, Known};
 use semver::Version;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
@@ -47,6 +48,8 @@ enum Layout {
     OpenTofu,
     Terragrunt,
     Helm,
+    /// That of a further program's vendor.
+    Program(&'static Known),
 }
 
 impl Sources {
@@ -56,6 +59,9 @@ impl Sources {
             "tofu" => (self.tofu_mirror.as_deref(), TOFU_SITE, Layout::OpenTofu),
             "terragrunt" => (self.terragrunt_mirror.as_deref(), TERRAGRUNT_SITE, Layout::Terragrunt),
             "helm" => (self.helm_mirror.as_deref(), HELM_SITE, Layout::Helm),
+            _ if let Some(known) = programs::find(name) => {
+                (None, known.directory_url, Layout::Program(known))
+            }
             _ => (None, TERRAFORM_SITE, Layout::HashiCorp),
         };
         // HashiCorp's own site can be set as the mirror, but has only Terraform.
@@ -66,7 +72,7 @@ impl Sources {
             (None, None) => (self.uses_vendors.then_some(site)?, layout),
         };
         let index_url = match (layout, shared) {
-            (Layout::Helm | Layout::Terragrunt, _) => None,
+            (Layout::Helm | Layout::Terragrunt | Layout::Program(_), _) => None,
             (Layout::HashiCorp, _) => Some(format!("{url}/{name}/index.json")),
             (Layout::OpenTofu, Some(shared)) => Some(format!("{shared}/{name}/index.json")),
             (Layout::OpenTofu, None) if url == TOFU_SITE => self.uses_vendors.then(|| TOFU_INDEX.into()),
@@ -83,6 +89,12 @@ impl Source {
         let directory_url = match self.layout {
             Layout::HashiCorp => format!("{url}/{name}/{version}"),
             Layout::OpenTofu | Layout::Terragrunt => format!("{url}/v{version}"),
+            Layout::Program(known) => {
+                let [directory_url, archive, checksums] = [url, known.archive, known.checksums].map(|text| {
+                    text.replace("{version}", &version.to_string()).replace("{arch}", architecture())
+                });
+                return Release { directory_url, archive, checksums };
+            }
             Layout::Helm => {
                 let archive = format!("helm-v{version}-linux-{}.tar.gz", architecture());
                 return Release {
@@ -121,7 +133,8 @@ impl Source {
 
     /// Whether this is not the vendor's site.
     pub(super) fn is_mirror(&self) -> bool {
-        ![TERRAFORM_SITE, TOFU_SITE, TERRAGRUNT_SITE, HELM_SITE].contains(&self.url.as_str())
+        !matches!(self.layout, Layout::Program(_))
+            && ![TERRAFORM_SITE, TOFU_SITE, TERRAGRUNT_SITE, HELM_SITE].contains(&self.url.as_str())
     }
 
     /// The host, for logs and errors.
@@ -203,6 +216,7 @@ mod tests {
             ),
             ("terragrunt", "https://github.com/gruntwork-io/terragrunt/releases/download/v1.9.0/SHA256SUMS "),
             ("helm", "https://get.helm.sh/helm-v1.9.0-linux-ARCH.tar.gz.sha256sum "),
+            ("sops", "https://github.com/getsops/sops/releases/download/v1.9.0/sops-v1.9.0.checksums.txt "),
         ] {
             assert_eq!(urls(&vendors, name).as_deref(), Some(expected));
             assert_eq!(urls(&hashicorp, name).as_deref(), Some(expected));

@@ -259,10 +259,11 @@ GRANT INSERT, UPDATE, DELETE ON tasks TO plumbline_outbound;
 GRANT INSERT, UPDATE ON workspaces, queue_units, blobs TO plumbline_outbound;
 GRANT INSERT ON finished_tasks, tfstates TO plumbline_outbound;
 -- An import sets the dependencies of Terragrunt units, under the business unit's row lock, and shares their outputs.
-GRANT UPDATE (updated_at) ON business_units TO plumbline_outbound;
+GRANT UPDATE (updated_at) ON business_units TO plumbline_outbound, plumbline_callback;
 GRANT INSERT, DELETE ON state_consumers TO plumbline_outbound;
 -- Discovery lists the variables that a stack lacks. It reads names, never values.
-GRANT SELECT (business_unit_id, owner_id, workspace_id, variable_set_id, key, category) ON variables TO plumbline_outbound;
+GRANT SELECT (business_unit_id, owner_id, workspace_id, variable_set_id, key, category, assigned_names)
+    ON variables TO plumbline_outbound;
 GRANT SELECT (id, all_workspaces) ON variable_sets TO plumbline_outbound;
 GRANT SELECT (variable_set_id, workspace_id) ON variable_set_workspaces TO plumbline_outbound;
 -- Whose credentials are to be tried. Of settings those of units alone.

@@ -106,7 +106,7 @@ impl Everybody {
         let headers = [("if-match", "*"), ("x-business-unit", "default")];
         // Only the foreigner's unit is another one.
         let headers = if who == "foreign" { &headers[..1] } else { &headers[..] };
-        if route.pattern.contains("variable") {
+        if route.pattern.contains("variable") || route.pattern.ends_with("{file_id}") {
             self.unit.ensure_variables().await;
         }
         if ["gate-waivers", "approval-rules", "auto-apply-rules", "accepted-notices"]

@@ -29,7 +29,8 @@ impl Repository {
         for file in files {
             let path = work.join(file);
             std::fs::create_dir_all(path.parent().expect("it is below the work tree")).expect("a directory");
-            std::fs::write(path, "# nothing\n").expect("a file");
+            std::fs::write(path, if file.ends_with(".tf") { "locals {}\n" } else { "# nothing\n" })
+                .expect("a file");
         }
         git(&work, &["add", "."]);
         git(&work, &["commit", "--quiet", "-m", "Begin"]);

@@ -31,6 +31,8 @@ const VARIABLES: [(&str, &str); 4] = [
     ("variables of workspaces", "01890000-0000-7000-8000-0000000000c4"),
 ];
 
+const FILE: &str = "01890000-0000-7000-8000-0000000000c5";
+
 /// What decides about plans.
 const GATES: [(&str, &str); 4] = [
     ("accepted-notices", "01890000-0000-7000-8000-000000001155"),
@@ -190,20 +192,29 @@ impl Foreign {
             INSERT INTO variables (id, business_unit_id, variable_set_id, workspace_id, key, value_sealed, value_bytes,
                                    is_secret, is_hcl)
             VALUES ($4, $1, NULL, NULL, 'k', $7, 1, false, false), ($5, $1, $3, NULL, 'k', $8, 1, false, false),
-                   ($6, $1, NULL, $2, 'k', $9, 1, false, false) ON CONFLICT DO NOTHING";
+                   ($6, $1, NULL, $2, 'k', $9, 1, false, false),
+                   ($10, $1, NULL, $2, 'path:old.tfvars', $11, 1, true, false) ON CONFLICT DO NOTHING";
         let id = |name: &str| self.ids[name].parse::<uuid::Uuid>().unwrap();
         let (workspace, set) = (id("workspaces"), id("variable-sets"));
-        let variables = [id("variables"), id("variables of variable-sets"), id("variables of workspaces")];
+        let variables = [
+            id("variables"),
+            id("variables of variable-sets"),
+            id("variables of workspaces"),
+            FILE.parse().unwrap(),
+        ];
         let sealed = variables.map(|row| {
             let place = Place { table: "variables", column: "value_sealed", row };
             self.plane().deps.keys.seal(Domain::Variables, place, "v").unwrap()
         });
-        let ([of_unit, of_set, of_workspace], [one, two, three]) = (&variables, &sealed);
+        let ([of_unit, of_set, of_workspace, file], [one, two, three, four]) = (&variables, &sealed);
         let unit = &self.backend.unit;
         let conn = self.plane().db().conn().await.unwrap();
-        conn.execute(ENSURE, &[unit, &workspace, &set, of_unit, of_set, of_workspace, one, two, three])
-            .await
-            .unwrap();
+        conn.execute(
+            ENSURE,
+            &[unit, &workspace, &set, of_unit, of_set, of_workspace, one, two, three, file, four],
+        )
+        .await
+        .unwrap();
     }
 
     async fn insert_upload(&self) {
@@ -355,6 +366,7 @@ pub(super) fn path_with(route: &Route, id: &str, ids: &BTreeMap<&'static str, St
     let path = path
         .replace("{version}", if feature == "modules" { "1.0.0" } else { "1" })
         .replace("{variable_id}", below)
+        .replace("{file_id}", FILE)
         .replace("{comment_id}", &ids["comments"])
         .replace("{acceptance_id}", &ids["inventory"])
         .replace("{token_id}", &ids["pools"])
@@ -381,6 +393,9 @@ pub(super) fn body_for(route: &Route) -> Option<Value> {
         ("POST", pattern) if pattern.ends_with("/comments") => json!({ "text": "why now?" }),
         (_, pattern) if pattern.ends_with("/variables/import") => json!({ "content": "imported = 1" }),
         ("POST", pattern) if pattern.ends_with("/variables") => json!({ "key": "k", "value": "v" }),
+        ("PUT", pattern) if pattern.ends_with("/files") => {
+            json!({ "path": "a.tfvars", "content": "ayA9IDE=" })
+        }
         ("PUT", "/api/v1/aws-logins") => super::aws_logins::login(),
         ("PUT", "/api/v1/runtime-config/{key}") => json!({ "value": 60 }),
         ("PUT", pattern) if pattern.ends_with("/aws-profiles") => json!({ "aws_profiles": {} }),

@@ -6,6 +6,7 @@ mod earlier;
 mod effective;
 mod environment;
 mod files;
+mod ignored_files;
 mod imports;
 mod runs;
 mod sets;

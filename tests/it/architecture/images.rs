@@ -87,7 +87,7 @@ fn images_have_the_versions_that_the_rest_of_the_tree_names() {
 fn one_image_has_the_tools_of_every_kind_of_work() {
     let dockerfile = read("infra/images/Dockerfile");
     let (_, image) = dockerfile.rsplit_once("\nFROM ").expect("a last stage");
-    assert!(image.starts_with("python-runtime AS executor\n"), "the executor is the default target");
+    assert!(image.starts_with("programs AS executor\n"), "the executor is the default target");
     assert!(!image.contains("plumbline-server"), "every cold start would download the server");
     for source in [
         "binaries /executor-task",

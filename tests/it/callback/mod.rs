@@ -80,6 +80,7 @@ const ROUTES: &[Route] = &[
     route("POST", "/downloads/uploads", json_with(&[], &[])),
     route("PUT", "/scan-result", json_with(&[], &[])),
     route("PUT", "/plan/additions", json_with(&[], &[])),
+    route("POST", "/plan/dependencies", json_with(&[], &[])),
     route("PUT", "/plan/early-diff", json_with(&[], &[])),
     route("PUT", "/plan/restoration", json_with(&[], &[])),
     route("PUT", "/plan/usage", json_with(&[], &[])),
@@ -153,6 +154,7 @@ impl Route {
             "/plan/early-diff" => {
                 json!({ "changes": [{ "address": "a.b", "kind": "resource", "action": "create", "risk": [] }], "omitted": 0 })
             }
+            "/plan/dependencies" => json!({ "directories": [] }),
             "/plan/usage" => json!({ "dependencies": [] }),
             "/plan/blocked" => json!({ "gates": [], "gates_sha256": digest}),
             "/plan/complete" => json!({ "plan_sha256": digest, "plan_json_sha256": digest, "risk": "replace",

@@ -165,7 +165,8 @@ impl Sides {
         if it.stack.is_some() {
             self.shell(name, &format!("TG_TF_PATH={} terragrunt stack generate", it.tool)).await;
         }
-        let committed = files("run");
+        let (ignored, committed): (Vec<_>, Vec<_>) =
+            files("run").into_iter().partition(|(path, _)| it.is_ignored(path));
         self.estate
             .commit(&Vec::from_iter(committed.iter().map(|(path, text)| (path.as_str(), text.as_str()))));
 
@@ -177,6 +178,12 @@ impl Sides {
         options.extend(it.terraform_workspace.map(|name| format!("--terraform-workspace {name}")));
         options.extend(it.var_files.iter().map(|file| format!("--var-file {file}")));
         self.estate.create_in(name, &format!("{name}/{}", it.directory()), &options.join(" ")).await;
+        for (path, text) in ignored {
+            let file = self.laptop.path().join("ignored").join(&path);
+            write(&file, &text);
+            let store = format!("workspace file set {name} {} --as ../../{path}", file.display());
+            self.estate.plumb(&store, 0).await;
+        }
         self.estate.plumb(&format!("workspace {start} {name} --start-empty"), 0).await;
         for (key, value) in &it.variables {
             self.estate.plumb(&format!("var set {key} {value} --workspace {name}"), 0).await;

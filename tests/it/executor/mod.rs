@@ -2,6 +2,7 @@
 
 mod apply;
 mod archives;
+mod atlantis;
 mod clone;
 mod cluster_tokens;
 pub(crate) mod confinement;
@@ -21,6 +22,7 @@ mod hooks;
 mod hostile;
 mod identity;
 mod identity_tokens;
+mod ignored_files;
 mod kept_backends;
 mod launcher;
 mod memory;
@@ -29,6 +31,7 @@ mod notices;
 mod options;
 mod plan;
 mod policies;
+mod programs;
 mod providers;
 mod pull_requests;
 mod scan_runs;

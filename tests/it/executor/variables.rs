@@ -190,7 +190,8 @@ async fn a_run_s_variables_win_over_every_file_of_the_repository_and_unknown_one
     ];
     let planned = world.run().await;
     let log = planned.fake.log_of("Terraform Plan");
-    assert!(!log.contains("undeclared") && !log.contains("Warning"), "{log}");
+    assert!(!log.contains("undeclared") && log.matches("Warning").count() == 1, "{log}");
+    assert!(log.contains("Stored variables override other values: typed in zzz.auto.tfvars."), "{log}");
     let applied = world.apply(&planned).await;
     let logs = applied.fake.all_logs();
     assert!(applied.fake.told().apply_done, "{logs}");

@@ -43,6 +43,37 @@ async fn is_merged(flow: &Flow) -> bool {
 }
 
 #[tokio::test]
+async fn a_held_plan_starts_for_a_linked_review_of_its_commit_or_for_a_comment() {
+    let flow = Flow::start(ForgeKind::Github, json!({})).await;
+    let hold = async |start: &str| {
+        let update =
+            format!("WITH held AS (UPDATE workspaces SET pull_request_plans = '{start}') SELECT 0::bigint");
+        flow.count(&update).await
+    };
+    let plans = async || flow.count("SELECT count(*) FROM runs WHERE pull_request_id IS NOT NULL").await;
+    hold("after_review").await;
+    let number = planned(&flow).await;
+    assert_says(review(&flow, BOB, number, Verdict::Approve).await, "approves this commit in a review");
+    assert_eq!(plans().await, 0, "the reviewer is not linked");
+
+    flow.link(BOB, Role::Operator).await;
+    let comment = review(&flow, BOB, number, Verdict::Approve).await;
+    assert!(plans().await == 1 && !comment.contains("in a review"), "{comment}");
+
+    flow.forge.commit(ALICE, "vpc", &[("net/other.tf", Some("# A later commit."))]).await;
+    flow.poll().await;
+    assert_eq!(plans().await, 1, "the review is of an earlier commit");
+
+    hold("on_request").await;
+    flow.forge.commit(ALICE, "vpc", &[("net/other.tf", Some("# The last commit."))]).await;
+    flow.poll().await;
+    assert_says(review(&flow, BOB, number, Verdict::Approve).await, "Planned only on request");
+    assert_eq!(plans().await, 1);
+    flow.follow(number, "plan").await;
+    assert_eq!(plans().await, 2);
+}
+
+#[tokio::test]
 async fn a_review_after_the_plan_counts_once_and_carries_over() {
     for kind in [ForgeKind::Github, ForgeKind::Gitlab] {
         let flow = opted_in(kind, "count_reviews").await;

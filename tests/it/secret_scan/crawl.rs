@@ -52,7 +52,11 @@ pub async fn every_answer(stage: &SecretScanFixture, state_check: &Value) {
     // A module's versions are not a page of items.
     remember(&mut known, "versions", &json!({ "items": [{ "id": "1.0.0" }] }));
     let mut answered = BTreeSet::new();
-    for route in &routes {
+    // A list can have a longer path than what it names, as a workspace's state versions do.
+    for route in routes.iter().chain(&routes) {
+        if answered.contains(route.as_str()) {
+            continue;
+        }
         for path in filled(route, &known) {
             let (status, answer) = stage.call(Method::GET, &path, &stage.admin, None).await;
             assert!(status < 500, "{path}: {status} {answer}");

@@ -9,7 +9,7 @@ const WORDS: [&str; 9] =
     ["password", "passphrase", "secret", "token", "key", "credential", "kubeconfig", "private", "value"];
 
 /// Texts that are called so and are none, and why.
-const HARMLESS: [(&str, &str); 46] = [
+const HARMLESS: [(&str, &str); 49] = [
     ("RemedyAction.values", "names and placeholders in a suggested command"),
     ("Pool.git_credentials", "names"),
     ("NewPool.git_credentials", "names"),
@@ -31,6 +31,9 @@ const HARMLESS: [(&str, &str); 46] = [
     ("ImportedVariable.value", "null for a secret"),
     ("VariableImport.secret_keys", "names"),
     ("RunVariable.key", "a name"),
+    ("NewWorkspaceFile.public_keys", "names"),
+    ("WorkspaceFile.keys", "names"),
+    ("WorkspaceFile.public_keys", "names"),
     ("Variable.key", "a name"),
     ("HistoryEntry.key", "a name"),
     ("EffectiveVariable.value", "null for a secret"),

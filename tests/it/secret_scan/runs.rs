@@ -113,6 +113,16 @@ pub async fn applied(stage: &SecretScanFixture, forge: &Forge, links: Value) -> 
     stage.post(&own, json!({ "key": "shape", "value": shape, "is_secret": true, "is_hcl": true })).await;
     let content = format!("IMPORTED_TOKEN={}", stage.plant_plain("VariableImport.content", "of a file"));
     stage.post(&format!("variable-sets/{shared}/variables/import"), json!({ "content": content })).await;
+    let content =
+        format!("of_a_file = \"{}\"", stage.plant_plain("NewWorkspaceFile.content", "of a var file"));
+    let content = plumbline_core::formats::variables::files::encode(content.as_bytes());
+    stage
+        .put(
+            &format!("workspaces/{workspace}/files"),
+            json!({ "path": "terraform.tfvars", "content": content }),
+        )
+        .await;
+    stage.get(&format!("workspaces/{workspace}/files")).await;
     let draft = json!({ "key": "token", "value": stage.plant("VariableDraft.value", "of a check") });
     stage.post("variables/check", json!({ "items": [draft] })).await;
     let value = stage.plant("RunVariable.value", "of the run");

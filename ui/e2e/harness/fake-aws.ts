@@ -35,7 +35,7 @@ export async function startFakeAws(account: string, listings: Listings) {
   return { ...(await listen(server)), deniedRegions };
 }
 
-/** Lists the keys of these S3 buckets on loopback, and denies access to other buckets. Every object is an empty state. */
+/** Lists the keys of these S3 buckets on loopback, and denies access to other buckets. Every object is a state with an output. */
 export function startFakeS3(buckets: Record<string, string[]>) {
   return listen(
     createServer((request, response) => {
@@ -43,7 +43,14 @@ export function startFakeS3(buckets: Record<string, string[]>) {
       const [, bucket = "", object] = pathname.split("/");
       const keys = buckets[bucket]?.filter((key) => key.startsWith(searchParams.get("prefix") ?? ""));
       if (!keys) return response.writeHead(403).end("<Error><Code>AccessDenied</Code></Error>");
-      if (object) return response.end(JSON.stringify({ version: 4, terraform_version: "1.5.7" }));
+      if (object)
+        return response.end(
+          JSON.stringify({
+            version: 4,
+            terraform_version: "1.5.7",
+            outputs: { id: { value: "a", type: "string" } },
+          }),
+        );
       const contents = keys.map((key) => `<Contents><Key>${key}</Key></Contents>`).join("");
       return response.end(`<ListBucketResult>${contents}<IsTruncated>false</IsTruncated></ListBucketResult>`);
     }),

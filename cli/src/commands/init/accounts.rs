@@ -304,7 +304,7 @@ fn needs(args: &InitArgs, stack: &Stack) -> BTreeSet<NeededAccount> {
     let uses_accounts =
         !needs.is_empty() || rows(&stack.candidate, &["needs"]).iter().any(|need| need["kind"] == "account");
     if uses_accounts && needs.iter().all(|need| need.cloud == "aws") {
-        needs.extend(stack.uploads.profile().map(|name| aws(Some(name), None)));
+        needs.extend(stack.uploads.profile().map(|name| aws(Some(&name), None)));
     }
     needs
 }

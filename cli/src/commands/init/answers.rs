@@ -42,13 +42,15 @@ impl<'a> Answers<'a> {
         for stack in stacks.iter_mut().filter(|stack| stack.is_answerable()) {
             for input in stack.inputs() {
                 let NeedInput::Variable(variable) = &input else { continue };
-                if let Some(body) = self.variable(questions, stack, variable)? {
+                if !variable.is_environment
+                    && !self.has_flag(&variable.name)
+                    && stack.uploads.value(&variable.name).is_some()
+                {
+                    stack.resolve(&input);
+                } else if let Some(body) = self.variable(questions, &stack.name, variable)? {
                     stack.variables.push(body);
                     stack.resolve(&input);
                 }
-            }
-            for (key, (_, one)) in std::mem::take(&mut stack.uploads.values) {
-                stack.variables.push(json!({ "key": key, "value": one.value, "is_hcl": one.is_hcl, "is_secret": one.is_credential }));
             }
         }
         // One stack suffices for a first plan. The needs of the others are listed after it.
@@ -103,28 +105,27 @@ impl<'a> Answers<'a> {
         Ok(())
     }
 
+    fn has_flag(&self, name: &str) -> bool {
+        self.exported.contains_key(name) || self.args.vars.iter().any(|(key, _)| key == name)
+    }
+
     fn variable(
         &mut self,
         questions: &mut Questions,
-        stack: &mut Stack,
+        stack: &str,
         variable: &NeededVariable,
     ) -> anyhow::Result<Option<Value>> {
-        let NeededVariable { name, is_environment, mut is_secret, mut is_hcl } = variable.clone();
+        let NeededVariable { name, is_environment, mut is_secret, is_hcl } = variable.clone();
         self.unused.remove(&name);
-        let in_file = if is_environment { None } else { stack.uploads.values.remove(&name) };
         let argument = self.args.vars.iter().rfind(|(key, _)| *key == name);
-        let value = match (self.exported.get(&name), argument, in_file) {
-            (_, Some(_), _) if is_secret => {
+        let value = match (self.exported.get(&name), argument) {
+            (_, Some(_)) if is_secret => {
                 return Err(Usage::error(format!(
                     "{name} is a secret, and other users of this machine can see arguments; export it and pass --secret-var {name}"
                 )));
             }
-            (Some(value), ..) | (None, Some((_, value)), _) => Some(value.clone()),
-            (None, None, Some((_, one))) => {
-                (is_secret, is_hcl) = (is_secret || one.is_credential, one.is_hcl);
-                Some(one.value)
-            }
-            (None, None, None) => self.ask(questions, &stack.name, variable)?,
+            (Some(value), _) | (None, Some((_, value))) => Some(value.clone()),
+            (None, None) => self.ask(questions, stack, variable)?,
         };
         let category = if is_environment { "env" } else { "terraform" };
         is_secret |= self.exported.contains_key(&name);

@@ -29,11 +29,13 @@ pub(super) async fn ensure(
     let is_unused = |stack: &&Stack| source.workspace_of(stack).is_none_or(|one| one.last_run.is_none());
     let ready = stacks.iter().filter(|stack| stack.can_plan() && stack.needs().next().is_none());
     let (differing, unused): (Vec<_>, Vec<_>) = ready.filter(is_unused).partition(|stack| {
-        verdicts.iter().any(|one| one["name"] == stack.name && one["status"] == "differs")
+        verdicts.iter().any(|one| {
+            one["name"] == stack.name && (one["status"] == "differs" || one["cause"] == "unmatched_state")
+        })
     });
     for Stack { name, .. } in differing {
         app.screen.tell(&format!(
-            "Pushes stay off for {name}, which differs. To turn them on: plumb workspace git {name} --enable"
+            "Pushes stay off for {name}, which does not match its state. To turn them on: plumb workspace git {name} --enable"
         ));
     }
     let unused = Vec::from_iter(unused.iter().map(|stack| {

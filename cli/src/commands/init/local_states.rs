@@ -31,15 +31,27 @@ pub(super) fn add_workspaces(root: &Path, stacks: &mut Vec<Stack>) {
         let is_open = |stack: &Stack| {
             !stack.is_imported() && stack.terraform_workspace().is_none_or(|own| !states.contains_key(own))
         };
+        let mut unmatched = None;
         for name in states.keys() {
             if here.iter().any(|stack| stack.terraform_workspace().unwrap_or(DEFAULT_WORKSPACE) == name) {
                 continue;
             }
-            let is_named = |stack: &Stack| stack.var_files().any(|file| is_named_after(file, name));
+            // The checkout disproves the guess that the only var file has a Terraform workspace of its own.
+            let is_only = here.len() == 1 && states.len() == 1 && name == DEFAULT_WORKSPACE;
+            let is_named = |stack: &Stack| {
+                stack.var_files().any(|file| is_named_after(file, name))
+                    || (is_only && stack.candidate["atlantis_project"].is_null())
+            };
             let mut named = Vec::from_iter(here.iter_mut().filter(|stack| is_open(stack) && is_named(stack)));
             match &mut named[..] {
                 [only] => only.candidate["terraform_workspace"] = json!(name),
-                _ => here.push(in_workspace(&base, name, shares_files)),
+                _ => {
+                    unmatched = states[name]
+                        .strip_prefix(root)
+                        .ok()
+                        .filter(|_| !shares_files || base.var_files().next().is_some());
+                    here.push(in_workspace(&base, name, shares_files));
+                }
             }
         }
         // The stacks of its Terraform workspaces replace a directory's own.
@@ -47,6 +59,11 @@ pub(super) fn add_workspaces(root: &Path, stacks: &mut Vec<Stack>) {
             here.retain(|stack| {
                 stack.is_imported() || stack.terraform_workspace().is_some() || find(root, stack).is_some()
             });
+        }
+        for stack in here.iter_mut().filter(|stack| find(root, stack).is_none()) {
+            if let Some(file) = unmatched {
+                stack.candidate["unmatched_state"] = json!(PathBuf::from_iter(file.components()));
+            }
         }
         stacks.append(&mut here);
     }
@@ -67,18 +84,13 @@ pub(super) fn backend_config(root: &Path, stack: &Stack) -> Vec<String> {
     backend["config"].as_object().into_iter().flatten().filter_map(setting).collect()
 }
 
-/// A warning if the last `terraform init` used another bucket or key than the stack would.
+/// The state that the last `terraform init` used, if it is in another bucket or at another key than the stack's.
 pub(super) fn other_backend(root: &Path, stack: &Stack) -> Option<String> {
     let (backend, location) =
         (initialized_backend(&root.join(&stack.path)), stack.candidate["state_check"]["location"].as_str()?);
     let workspace = stack.terraform_workspace();
     let used = BackendLocation::new(backend["type"].as_str()?, backend["config"].as_object()?, workspace);
-    let used = used.url().filter(|used| used != location)?;
-    Some(format!(
-        "{0} would use {location}, but your checkout was initialized with {used}. If that is its state, set its bucket and \
-         key: plumb workspace update {0} --backend-config NAME=VALUE",
-        stack.name
-    ))
+    used.url().filter(|used| used != location)
 }
 
 fn in_workspace(base: &Stack, workspace: &str, shares_files: bool) -> Stack {

@@ -52,7 +52,8 @@ pub(super) async fn verdicts(app: &App, stacks: &[Stack]) -> anyhow::Result<Vec<
     all.extend(stacks.iter().filter_map(|stack| {
         let (status, reason) = match stack.omission? {
             Omission::Absent => ("new", "its backend has no state. To import it anyway, pass --include-new"),
-            Omission::StateWithheld => ("unknown", "its local state was not uploaded. Pass --upload-files"),
+            Omission::Destroyed => ("new", "its state is empty, as after a destroy. To import it anyway, pass --include-new"),
+            Omission::StateWithheld => ("unknown", "its local state or backend file was not uploaded. Pass --upload-files"),
             Omission::StateAmbiguous => ("unknown", "several stacks could own its local state. Leave out the others with --skip"),
         };
         Some(json!({ "name": stack.name, "status": status, "cause": "left_out", "summary": format!("Left out: {reason}") }))
@@ -72,6 +73,9 @@ pub(super) fn next_steps(verdicts: &[Value]) -> Vec<String> {
         first("status", "new").map(|name| format!("plumb apply {name}   # only if it is not deployed yet")),
         first("status", "differs").map(|name| {
             format!("Read the plan of {name}, and correct its inputs. Then: plumb workspace verdict {name}")
+        }),
+        first("cause", "unmatched_state").map(|name| {
+            format!("Decide whether {name} is deployed. Its plan names the choices: plumb run show {name}")
         }),
         first("cause", "failed")
             .map(|name| format!("Fix the error of {name}. Then: plumb workspace verdict {name}")),

@@ -36,6 +36,8 @@ pub(super) struct Stack {
 pub(super) enum Omission {
     /// Its backend has no state.
     Absent,
+    /// Its state has no resources.
+    Destroyed,
     /// Without its local state, an apply would create everything again.
     StateWithheld,
     /// A local state could belong to several stacks.

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use super::questions::{Questions, yes_or_no};
 use super::source::Source;
 use super::stacks::{Omission, Stack};
+use super::uploads::Uploads;
 use super::{InitArgs, selection};
 use crate::app::App;
 use crate::commands::workspaces::import::{rows, text};
@@ -63,12 +64,16 @@ pub(super) fn conclude(app: &App, args: &InitArgs, found: &Value, stacks: &mut [
     }
     let is_any_deployed = stacks.iter().any(|stack| stack.checked() == Some("confirmed"));
     for stack in stacks.iter_mut().filter(|stack| {
-        !stack.is_imported() && stack.uploads.tfstate.is_none() && stack.uploads.backend_config.is_empty()
+        let Uploads { tfstate, backend_config, has_backend, .. } = &stack.uploads;
+        !stack.is_imported() && tfstate.is_none() && backend_config.is_empty() && !has_backend
     }) {
         let candidate = &stack.candidate;
         let has_backend =
             candidate["backend"]["kind"].as_str().is_some_and(can_keep) || !candidate["wrapper"].is_null();
         match stack.checked() {
+            Some("absent") if candidate["state_check"]["is_destroyed"] == true && !args.include_new => {
+                stack.omission = Some(Omission::Destroyed)
+            }
             Some("absent") if is_any_deployed && !args.yes && !args.include_new => {
                 stack.omission = Some(Omission::Absent)
             }

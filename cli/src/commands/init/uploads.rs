@@ -1,30 +1,41 @@
-//! Offers what only the checkout has: local states, var files and backend settings.
+//! Offers what only the checkout has: local states, ignored files and backend settings.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use plumbline_core::formats::configurations::{Module, is_configuration_file, is_var_file};
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::states::locations::can_keep;
+use plumbline_core::formats::variables::ignored_files::{IgnoredFile, locate};
 use serde_json::{Value, json};
 
+use super::ignored_files::Untracked;
 use super::questions::Questions;
 use super::source::Source;
 use super::stacks::{Omission, Stack};
-use super::{InitArgs, local_states, var_files};
+use super::{InitArgs, local_states};
 use crate::api::routes;
 use crate::app::App;
-use crate::checkout::git;
 use crate::commands::tfstates::find_current;
-use crate::commands::workspaces::import::rows;
-use crate::failure::sentence;
+use crate::commands::variables::checks::is_unsupported;
+use crate::commands::workspaces::files;
+use crate::commands::workspaces::import::text;
 
 const LOCK_FILE: &str = ".terraform.lock.hcl";
 
-/// What the checkout has and the stack's workspace lacks. Paths are absolute.
+/// What the checkout has and the stack's workspace lacks.
 #[derive(Default)]
 pub(super) struct Uploads {
     root: PathBuf,
+    /// An absolute path.
     pub(super) tfstate: Option<PathBuf>,
-    pub(super) values: var_files::Values,
+    /// Each with whether the workspace has other content at its path.
+    pub(super) files: Vec<(IgnoredFile, bool)>,
+    /// The workspace's own variables that would override a value in an ignored file, as IDs by key.
+    pub(super) replaced: BTreeMap<String, String>,
     pub(super) backend_config: Vec<String>,
+    /// An ignored file has the stack's backend block.
+    pub(super) has_backend: bool,
     warnings: Vec<String>,
 }
 
@@ -35,18 +46,25 @@ impl Uploads {
     }
 
     /// The AWS profile that only the checkout names.
-    pub(super) fn profile(&self) -> Option<&str> {
+    pub(super) fn profile(&self) -> Option<String> {
         let of_backend = self.backend_config.iter().find_map(|setting| setting.strip_prefix("profile="));
-        let variable = ["aws_profile", "profile"].iter().find_map(|key| self.values.get(*key));
-        of_backend.or(variable
-            .filter(|(_, one)| !one.is_hcl && !one.value.is_empty())
-            .map(|(_, one)| one.value.as_str()))
+        let variable = ["aws_profile", "profile"].iter().find_map(|key| self.value(key));
+        of_backend.map(str::to_owned).or(variable.filter(|value| !value.is_empty()))
     }
 
-    fn describe(&self) -> Vec<String> {
-        let var_files = BTreeSet::from_iter(self.values.values().map(|(file, _)| file));
-        let files = self.tfstate.iter().chain(var_files).map(|file| self.shown(file));
+    /// What a var file assigns to a variable.
+    pub(super) fn value(&self, key: &str) -> Option<String> {
+        let values =
+            self.files.iter().filter(|(file, _)| file.is_var_file()).flat_map(|(file, _)| file.values());
+        values.rev().find(|one| one.key == key).map(|one| one.value)
+    }
+
+    fn describe(&self, directory: &str) -> Vec<String> {
+        let files = self.files.iter().map(|(file, is_changed)| {
+            locate(directory, &file.path).unwrap_or_default() + if *is_changed { " (changed)" } else { "" }
+        });
         let backend = Some(self.backend_config.join(" ")).filter(|settings| !settings.is_empty());
+        let files = self.tfstate.iter().map(|file| self.shown(file)).chain(files);
         files.chain(backend.map(|settings| format!("backend settings ({settings})"))).collect()
     }
 }
@@ -54,11 +72,11 @@ impl Uploads {
 /// Reads the checkout. Sends nothing of it.
 pub(super) async fn find(app: &App, source: &Source, stacks: &mut [Stack]) -> anyhow::Result<()> {
     let Some(root) = source.root() else { return Ok(()) };
-    let mut untracked = list_untracked(root).await?;
-    let lock_files =
-        Vec::from_iter(untracked.extract_if(.., |file| file.extension() == Some("hcl".as_ref())));
-    let mut unused =
-        BTreeSet::from_iter(untracked.iter().filter(|file| file.starts_with(root.join(source.directory()))));
+    let untracked =
+        Untracked::list(root, stacks.iter().any(|stack| !stack.candidate["wrapper"].is_null())).await?;
+    let is_here = |path: &str| root.join(path).starts_with(root.join(source.directory()));
+    let mut unused = BTreeSet::from_iter(untracked.paths.iter().map(String::as_str));
+    unused.retain(|path| is_var_file(path) && is_here(path));
     let places = Vec::from_iter(
         stacks.iter().map(|stack| (stack.path.clone(), stack.terraform_workspace().map(str::to_owned))),
     );
@@ -73,25 +91,32 @@ pub(super) async fn find(app: &App, source: &Source, stacks: &mut [Stack]) -> an
             found.backend_config = local_states::backend_config(root, stack);
         }
         let is_alone = places.iter().filter(|(path, _)| *path == stack.path).count() == 1;
-        found
-            .warnings
-            .extend(local_states::other_backend(root, stack).filter(|_| is_alone && !stack.is_imported()));
-        if lock_files.contains(&root.join(&stack.path).join(LOCK_FILE)) {
+        if let Some(used) =
+            local_states::other_backend(root, stack).filter(|_| is_alone && !stack.is_imported())
+        {
+            found.warnings.push(format!(
+                "{0} would use {1}, but your checkout was initialized with {used}. If that is its state, set its bucket \
+                 and key: plumb workspace update {0} --backend-config NAME=VALUE",
+                stack.name,
+                text(&stack.candidate["state_check"], "location")
+            ));
+            stack.candidate["unmatched_state"] = json!(used);
+        }
+        if locate(&stack.path, LOCK_FILE).is_some_and(|path| untracked.paths.contains(&path)) {
             found.warnings.push(format!(
                 "The {LOCK_FILE} of {} is not in Git, so runs can select other provider versions than yours. Commit it.",
                 stack.name
             ));
         }
-        let files = var_files::of_stack(root, &untracked, stack, is_alone);
-        unused.retain(|file| !files.contains(file));
-        match var_files::values(&files, &untracked) {
-            Ok(values) => found.values = values,
-            Err(error) => found.warnings.push(format!(
-                "The var files of {} are not offered: {}",
-                stack.name,
-                sentence(&error)
-            )),
+        for path in untracked.read_by(stack, is_alone) {
+            unused.remove(path);
+            match untracked.load(stack, path) {
+                Ok(file) => found.files.extend(file.map(|file| (file, false))),
+                Err(warning) => found.warnings.push(warning),
+            }
         }
+        found.has_backend = stack.candidate["backend"].is_null()
+            && found.files.iter().any(|(file, _)| declares_backend(file));
         if let Some(id) = &stack.workspace_id {
             remove_stored(app, id, &mut found).await?;
         }
@@ -105,22 +130,19 @@ pub(super) async fn find(app: &App, source: &Source, stacks: &mut [Stack]) -> an
             continue;
         }
         for file in std::mem::take(&mut unused) {
-            let file = stack.uploads.shown(file);
             stack.uploads.warnings.push(format!(
-                "{file} is not in Git. If a stack needs it: plumb var import {file} --workspace NAME"
+                "{file} is not in Git. If a stack needs it: plumb workspace file set NAME {file}"
             ));
         }
     }
     Ok(())
 }
 
-/// Var files and lock files, including ignored ones.
-async fn list_untracked(root: &Path) -> anyhow::Result<Vec<PathBuf>> {
-    let arguments = format!(
-        "ls-files -z --others -x .terraform -x .terragrunt-cache -x .terragrunt-stack -- *.tfvars *.tfvars.json *{LOCK_FILE}"
-    );
-    let listed = git(root, &Vec::from_iter(arguments.split(' '))).await?;
-    Ok(listed.split_terminator('\0').map(|path| root.join(path)).filter(|path| path.is_file()).collect())
+fn declares_backend(file: &IgnoredFile) -> bool {
+    let backend = || Module::parse([(file.path.as_str(), file.content.as_slice())]).backend;
+    is_configuration_file(&file.path)
+        && !file.path.contains('/')
+        && backend().is_some_and(|one| can_keep(&one.kind))
 }
 
 /// Asks once for all stacks. Without consent, their uploads are cleared.
@@ -135,38 +157,83 @@ pub(super) fn ask(
         app.screen.warn_all(stack.uploads.warnings.drain(..));
         if !args.uses_existing_states() {
             (stack.uploads.tfstate, stack.uploads.backend_config, stack.omission) = Default::default();
+            stack.uploads.has_backend = false;
         }
-        let items = stack.uploads.describe();
+        let items = stack.uploads.describe(&stack.path);
         if stack.is_answerable() && !items.is_empty() {
             list += &format!("\n  {}: {}", stack.name, items.join(", "));
         }
     }
     let subject = format!(
-        "Runs need these files from your checkout:{list}\nStates can contain secrets; stacks that read a state get its \
-         outputs. Members can read the variables, except sensitive ones and credentials."
+        "Runs need these files from your checkout:{list}\nThey are stored encrypted. Runs get the files at their paths, \
+         and redact their values. Stacks that read a state get its outputs."
     );
     let is_agreed = list.is_empty()
         || questions.consent(&subject, "Upload them?", ("--upload-files", args.upload_files))?;
     for stack in stacks.iter_mut().filter(|stack| stack.is_answerable()) {
-        if !is_agreed && std::mem::take(&mut stack.uploads).tfstate.is_some() {
-            stack.omission = Some(Omission::StateWithheld);
+        if !is_agreed {
+            let withheld = std::mem::take(&mut stack.uploads);
+            // Its workspace would have an empty state, although the stack is deployed.
+            let lacks_state = withheld.tfstate.is_some() || (withheld.has_backend && !stack.is_imported());
+            stack.omission = lacks_state.then_some(Omission::StateWithheld);
         } else if stack.uploads.tfstate.is_some() && !stack.is_imported() {
             stack.candidate["state_mode"] = json!("managed");
+        } else if stack.uploads.has_backend && !stack.is_imported() {
+            stack.settings.insert("state_mode".into(), json!("external"));
         }
+    }
+    ask_to_replace(args, questions, stacks)
+}
+
+/// Earlier releases stored the values of ignored files as variables, which override every file.
+fn ask_to_replace(args: &InitArgs, questions: &Questions, stacks: &mut [Stack]) -> anyhow::Result<()> {
+    let list =
+        String::from_iter(stacks.iter().filter(|stack| !stack.uploads.replaced.is_empty()).map(|stack| {
+            format!(
+                "\n  {}: {}",
+                stack.name,
+                Vec::from_iter(stack.uploads.replaced.keys().cloned()).join(", ")
+            )
+        }));
+    let subject = format!("These workspace variables override the values in those files:{list}");
+    let flag = ("--upload-files --replace-variables", args.replace_variables);
+    if !list.is_empty() && !questions.consent(&subject, "Remove the variables?", flag)? {
+        stacks.iter_mut().for_each(|stack| stack.uploads.replaced.clear());
     }
     Ok(())
 }
 
-/// A repeated `plumb init` overwrites neither a state nor a variable, of any scope.
+/// A repeated `plumb init` overwrites no state, and offers only the files that differ from the stored ones.
 async fn remove_stored(app: &App, id: &str, found: &mut Uploads) -> anyhow::Result<()> {
     if found.tfstate.is_some() && find_current(app, id).await?.is_some() {
         found.tfstate = None;
     }
-    if !found.values.is_empty() {
-        let stored: Value = app.client.call(routes::GET_EFFECTIVE_VARIABLES, [id]).send().await?.read()?;
-        found.values.retain(|key, _| {
-            rows(&stored, &["items"]).iter().all(|one| one["key"] != *key || one["category"] != "terraform")
-        });
+    if found.files.is_empty() {
+        return Ok(());
     }
+    let stored = match files::list(app, id).await {
+        Err(error) if is_unsupported(&error) => {
+            found.files.clear();
+            found
+                .warnings
+                .push("This server is too old to store ignored files; use `plumb var import`.".into());
+            return Ok(());
+        }
+        stored => stored?,
+    };
+    let variables: Vec<Value> = app.client.call(routes::LIST_WORKSPACE_VARIABLES, [id]).all().await?;
+    let replaced = variables
+        .iter()
+        .filter(|one| one["category"] == "terraform" && found.value(&text(one, "key")).is_some());
+    found.replaced = replaced.map(|one| (text(one, "key"), text(one, "id"))).collect();
+    found.files.retain_mut(|(file, is_changed)| {
+        let Some(stored) = stored.iter().find(|stored| stored.path == file.path) else { return true };
+        // Without a digest, the user may not replace the file.
+        *is_changed = stored
+            .sha256
+            .as_ref()
+            .is_some_and(|digest| *digest != Sha256Digest::of(&file.content).to_string());
+        *is_changed
+    });
     Ok(())
 }

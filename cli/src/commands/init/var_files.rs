@@ -1,17 +1,11 @@
-//! The values that a stack gets from var files that are not in Git.
+//! Which var files belong to a stack.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use anyhow::Context as _;
-use plumbline_core::formats::configurations::is_automatic_var_file;
-use plumbline_core::formats::variables::imports::{self, Assignment};
+use plumbline_core::formats::configurations::{is_automatic_var_file, is_backend_file, is_var_file};
 use plumbline_core::targets::discovery::environment_named;
 
 use super::stacks::Stack;
-
-/// Each variable's file and value.
-pub(super) type Values = BTreeMap<String, (PathBuf, Assignment)>;
 
 /// Whether a part of the path is this name, or another name of the same environment.
 pub(super) fn is_named_after(file: &str, name: &str) -> bool {
@@ -33,7 +27,7 @@ pub(super) fn of_stack(root: &Path, untracked: &[PathBuf], stack: &Stack, is_alo
     let mut others = Vec::from_iter(
         untracked.iter().filter(is_own).filter_map(|file| file.strip_prefix(&directory).ok()?.to_str()),
     );
-    others.retain(|file| !is_automatic_var_file(file));
+    others.retain(|file| is_var_file(file) && !is_automatic_var_file(file) && !is_backend_file(file));
     let environment =
         stack.candidate["environment"].as_str().filter(|_| stack.candidate["environment_guessed"] != true);
     let (label, is_only) = (stack.terraform_workspace().or(environment), is_alone && others.len() == 1);
@@ -52,18 +46,6 @@ pub(super) fn of_stack(root: &Path, untracked: &[PathBuf], stack: &Stack, is_alo
         .chain(others)
         .map(|file| directory.join(file))
         .collect()
-}
-
-/// Stored variables override every file, so a value that a tracked file overrides is left out.
-pub(super) fn values(files: &[PathBuf], untracked: &[PathBuf]) -> anyhow::Result<Values> {
-    let mut values = Values::new();
-    for file in files.iter().skip_while(|file| !untracked.contains(file)) {
-        let read = || anyhow::Ok(imports::read(&std::fs::read(file)?, file.to_str(), None)?.1);
-        let found = read().with_context(|| format!("cannot read {}", file.display()))?;
-        values.extend(found.into_iter().map(|one| (one.key.clone(), (file.clone(), one))));
-    }
-    values.retain(|_, (file, _)| untracked.contains(file));
-    Ok(values)
 }
 
 fn has_code(directory: &Path) -> bool {

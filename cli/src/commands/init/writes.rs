@@ -9,7 +9,7 @@ use crate::api::routes;
 use crate::app::App;
 use crate::commands::variables::{Owner, checks};
 use crate::commands::workspaces::import::{rows, text};
-use crate::commands::workspaces::{adopt, candidates};
+use crate::commands::workspaces::{adopt, candidates, files};
 use crate::commands::{tasks, workspaces};
 
 /// Afterwards, the stacks have their workspace IDs and the needs that remain.
@@ -102,6 +102,15 @@ async fn supply(app: &App, id: &str, stack: &Stack) -> anyhow::Result<Vec<String
     } else if stack.starts_empty {
         adopt::store_empty(app, id, tempfile::NamedTempFile::new()?.path()).await?;
         done.push("stored an empty state, so an apply creates every resource".to_owned());
+    }
+    for (file, _) in &stack.uploads.files {
+        let stored = files::store(app, id, &file.path, &file.content, None).await;
+        stored.with_context(|| format!("cannot store {}", file.path))?;
+        done.push(format!("stored {}", file.path));
+    }
+    for (key, variable) in &stack.uploads.replaced {
+        app.client.call(routes::DELETE_WORKSPACE_VARIABLE, [id, variable]).send().await?;
+        done.push(format!("removed the variable {key}"));
     }
     let mut names = Vec::new();
     for body in &stack.variables {

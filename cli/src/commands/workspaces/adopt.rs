@@ -5,7 +5,7 @@
 
 pub(crate) mod backend_config;
 mod checkouts;
-mod dependents;
+pub(crate) mod dependents;
 mod old_state;
 pub(crate) mod plans;
 mod pull;

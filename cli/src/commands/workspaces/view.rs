@@ -189,6 +189,12 @@ fn options(fields: &Map<String, Value>) -> impl Iterator<Item = (String, String)
             Value::Bool(is_on) => if *is_on { "on" } else { "off" }.to_owned(),
             Value::String(text) => text.clone(),
             Value::Number(number) => number.to_string(),
+            Value::Object(versions) if option.name == "programs" => {
+                let pinned = versions
+                    .iter()
+                    .filter_map(|(name, version)| Some(format!("{name} {}", version.as_str()?)));
+                Vec::from_iter(pinned).join(", ")
+            }
             Value::Null | Value::Array(_) | Value::Object(_) => return None,
         };
         Some((option.name.replace('_', " "), text))

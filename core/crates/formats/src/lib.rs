@@ -18,6 +18,8 @@ pub mod inputs;
 pub mod links;
 pub mod notifications;
 pub mod plans;
+#[doc(hidden)]
+pub mod programs;
 pub mod protocol;
 pub mod releases;
 pub mod repositories;

@@ -1,5 +1,6 @@
 //! Holds the apply runs that Git starts until their upstream workspaces have applied, and reruns dependents.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde_json::json;
@@ -7,22 +8,28 @@ use serde_json::json;
 use super::RepositoryError;
 use super::push_runs::{self, Wanted};
 use super::store::dependencies as store;
-pub(crate) use super::store::dependencies::{closure, unordered_units};
+pub(crate) use super::store::dependencies::{closure, declared_for, unordered_units};
 use super::tracked::{self, Tracked};
 use crate::Deps;
 use crate::delivery::runs::batches::{Batch, GitRun};
 use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::service::blockers::{self, Blocker};
-use crate::delivery::runs::{self, Run, RunStatus};
+use crate::delivery::runs::{self, Run, RunError, RunStatus};
 use crate::formats::ids::{RunId, TaskId, WorkspaceId};
+use crate::formats::protocol::extras::UnitDependencies;
 use crate::formats::text::short_id;
 use crate::platform::access::Ctx;
+use crate::platform::attempts::ExecutorCaller;
 use crate::platform::audit::{Action, Entry};
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Tx};
 use crate::platform::grants::{self, Operation};
 use crate::platform::sweep_failures;
 use crate::platform::tasks::{self, ClaimedTask, FinishedOutcome};
+use crate::targets::discovery;
+
+/// Directories that one unit can report.
+const DECLARED_MAX: usize = 1_000;
 
 /// The hold with which a new apply run is created.
 pub(crate) fn initial_hold(workspace: &Tracked) -> Option<&'static str> {
@@ -73,6 +80,36 @@ pub async fn complete(deps: &Deps, task: &ClaimedTask) -> Result<(), RepositoryE
     tx.commit().await?;
     deps.waker.wake(Duration::ZERO).await;
     Ok(())
+}
+
+/// Follows the dependencies that a run of the tracked branch has found in its Terragrunt unit. Returns the units that this
+/// run has not waited for.
+#[doc(hidden)]
+#[plumbline_macros::boxed]
+pub async fn report(
+    deps: &Deps,
+    caller: &ExecutorCaller,
+    found: UnitDependencies,
+) -> Result<BTreeMap<String, String>, RunError> {
+    let directories = found.directories;
+    runs::reports::require_lease(caller)?;
+    if directories.len() > DECLARED_MAX || directories.iter().any(|path| path.contains('\0')) {
+        let reason = format!("must be at most {DECLARED_MAX} paths");
+        return Err(RunError::Invalid { field: "directories".into(), reason });
+    }
+    let (id, mut conn) = (caller.workspace_id, deps.db.conn().await?);
+    let tx = conn.begin().await?;
+    // Every edit of `depends_on` takes this lock.
+    business_units::service::lock(&tx, caller.business_unit_id).await?;
+    let mut added = Vec::new();
+    if let Some(before) = declared_for(&tx, caller.run_id).await? {
+        store::set_declared(&tx, id, directories.iter().map(String::as_str).collect()).await?;
+        added = discovery::follow_unit(&tx, (id, caller.run_id), &before, directories).await?;
+    }
+    let mut unordered = unordered_units(&tx, id).await?;
+    unordered.extend(store::applying(&tx, added).await?);
+    tx.commit().await?;
+    Ok(unordered)
 }
 
 /// Releases held runs whose reason ended without a run ending, such as by an edit of `depends_on`.

@@ -28,7 +28,7 @@ pub struct StateVerdict {
     /// The verdict.
     pub status: VerdictStatus,
     /// For `differs`, the likely cause: `drift`, `inputs`, `unapplied_code` or the code of a notice. For `unknown`:
-    /// `not_planned`, `planning`, `failed`, `outdated`, `partial_plan`, `not_terraform` or the code of a notice.
+    /// `not_planned`, `planning`, `failed`, `outdated`, `partial_plan`, `not_terraform`, `unmatched_state` or the code of a notice.
     /// For `new`: `nothing_to_add`, or null.
     pub cause: Option<String>,
     /// The reason as text.
@@ -45,6 +45,8 @@ pub struct Facts<'a> {
     pub is_empty: bool,
     /// The workspace has had a state in its own backend.
     pub is_pinned: bool,
+    /// A state that no stack matches, unless an admin has chosen this workspace's state.
+    pub unmatched_state: Option<&'a str>,
 }
 
 impl StateVerdict {
@@ -52,7 +54,7 @@ impl StateVerdict {
         Self { status: VerdictStatus::Unknown, cause: Some(cause.into()), summary: summary.into() }
     }
 
-    pub fn of(Facts { plan, notices, outdated, is_empty, is_pinned }: Facts<'_>) -> Self {
+    pub fn of(Facts { plan, notices, outdated, is_empty, is_pinned, unmatched_state }: Facts<'_>) -> Self {
         let differs = |cause: &str, summary| Self {
             status: VerdictStatus::Differs,
             cause: Some(cause.into()),
@@ -60,6 +62,10 @@ impl StateVerdict {
         };
         if let Some(change) = outdated {
             return Self::unknown("outdated", change);
+        }
+        if let Some(state) = unmatched_state.filter(|_| is_empty) {
+            let summary = format!("It has no state, but {state} matches no stack and may be its own");
+            return Self::unknown("unmatched_state", &summary);
         }
         let is_wrong_state = |notice: &&Notice| {
             notice.code == UNADOPTED_STATE || (notice.code == UNACCEPTED_BACKEND && (is_pinned || !is_empty))
@@ -91,8 +97,11 @@ impl StateVerdict {
 fn likely_cause<'a>(plan: &PlanSummary, notices: &'a [Notice]) -> (&'a str, &'a str) {
     match notices.iter().find(|notice| notice.code == CHECKOUT_CHANGED) {
         Some(notice) => (&notice.code, &notice.summary),
-        // Drift does not remove a resource from the configuration.
-        None if plan.drift > 0 && plan.destroy == plan.replace => {
+        // Drift removes no resource from the configuration, and explains only the changes of the drifted ones.
+        None if plan.drift > 0
+            && plan.destroy == plan.replace
+            && plan.drift * 2 >= plan.change + plan.replace =>
+        {
             ("drift", "changes outside Terraform, or another account or region")
         }
         None if plan.change > 0 || plan.destroy > 0 => {
@@ -155,9 +164,28 @@ mod tests {
             (PlanSummary { change: 1, drift: 1, ..same() }, "", false, true, (Differs, Some("drift"))),
         ] {
             let notices = &[Notice::warning(code, "text")];
-            let verdict =
-                StateVerdict::of(Facts { plan: &plan, notices, outdated: None, is_empty, is_pinned });
+            let verdict = StateVerdict::of(Facts {
+                plan: &plan,
+                notices,
+                outdated: None,
+                is_empty,
+                is_pinned,
+                unmatched_state: None,
+            });
             assert_eq!((verdict.status, verdict.cause.as_deref()), expected, "{plan:?} {code}");
         }
+    }
+
+    #[test]
+    fn an_empty_stack_beside_an_unmatched_state_is_not_new() {
+        let (plan, unmatched_state) =
+            (&PlanSummary { add: 1, ..PlanSummary::default() }, Some("s3://states/old"));
+        let facts =
+            Facts { plan, notices: &[], outdated: None, is_empty: true, is_pinned: false, unmatched_state };
+        let verdict = StateVerdict::of(facts);
+        assert_eq!(
+            (verdict.status, verdict.cause.as_deref()),
+            (VerdictStatus::Unknown, Some("unmatched_state"))
+        );
     }
 }

@@ -8,29 +8,30 @@ use crate::delivery::runs::origin::Source;
 use crate::delivery::{source_uploads, state_checks};
 use crate::formats::notices::{Notice, STACKS_IGNORED};
 use crate::formats::protocol::AwsCredentials;
-use crate::formats::protocol::Bundle;
 use crate::formats::protocol::batches::BatchTerms;
 use crate::formats::protocol::capabilities;
 use crate::formats::protocol::external::ExternalState;
 use crate::formats::protocol::extras::{ExtendedBundle, RunExtras, TerragruntSettings, TfeHosts};
+use crate::formats::protocol::{Bundle, RunPhase};
 use crate::formats::uploads;
-use crate::formats::variables::files;
+use crate::formats::variables::{files, ignored_files};
 use crate::platform::access::Scope;
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Tx};
 use crate::targets::cloud_accounts::credentials::{self, Asked};
+use crate::targets::discovery::repository_name;
 use crate::targets::host_aliases;
 use crate::targets::workspaces::backends::Wrapper;
 use crate::targets::workspaces::{self, Workspace, WorkspaceKind};
 
 /// Runs in the trade's transaction, which is undone if the executor lacks a required capability.
 pub(super) async fn load(tx: &Tx<'_>, deps: &Deps, bundle: &Bundle) -> Result<RunExtras, ExecutorError> {
-    let runs::service::Extras { backend, scan, selection, source, is_in_pool } =
+    let runs::service::Extras { backend, scan, selection, source, is_in_pool, atlantis_project } =
         runs::service::find_extras(tx, bundle.run_id).await?.ok_or(ExecutorError::TicketVoid)?;
     let workspace = workspaces::service::find(tx, Scope::All, bundle.workspace_id).await?;
     let workspace = workspace.ok_or(ExecutorError::TicketVoid)?;
-    let options =
-        workspaces::options_store::find(tx, workspace.id).await?.ok_or(ExecutorError::TicketVoid)?.values;
+    let stored = workspaces::options_store::find(tx, workspace.id).await?.ok_or(ExecutorError::TicketVoid)?;
+    let options = stored.values;
     let mut variables = bundle.variables.iter().chain(&bundle.environment_variables);
     Ok(RunExtras {
         // Terraform plans an invoked action in refresh-only mode.
@@ -47,6 +48,18 @@ pub(super) async fn load(tx: &Tx<'_>, deps: &Deps, bundle: &Bundle) -> Result<Ru
         },
         is_drift_repair: source == Source::DriftRepair,
         build_command: backend.build_command.clone(),
+        build_credentials: options.build_credentials && backend.build_command.is_some(),
+        programs: options.programs,
+        checkout_name: Some(repository_name(&workspace.repo_url).to_owned())
+            .filter(|name| stored.has_named_checkout && !name.is_empty() && source != Source::Instance),
+        // The server guards an external state itself.
+        unmatched_state: stored
+            .unmatched_state
+            .filter(|_| bundle.phase == RunPhase::Plan && bundle.state.is_none() && !backend.is_external()),
+        atlantis_project: atlantis_project.or(stored.atlantis_project),
+        is_new_stack: backend.is_external()
+            && bundle.terraform.workspace_name.is_some()
+            && runs::service::external::is_new_stack(tx, bundle.workspace_id).await?,
         // Signed after the commit, because signing can call the network.
         upload: None,
         batches: Some(BatchTerms::new(bundle.phase, deps.limits.body_bytes_max)),
@@ -59,9 +72,14 @@ pub(super) async fn load(tx: &Tx<'_>, deps: &Deps, bundle: &Bundle) -> Result<Ru
         tfe: tfe_hosts(tx, deps, &workspace).await?,
         has_secret_files: bundle.kind == WorkspaceKind::Terraform
             && variables.any(|one| files::is_file(&one.key)),
+        run_variables: match bundle.phase == RunPhase::Plan && !bundle.variables.is_empty() {
+            true => runs::service::variables::own_keys(tx, bundle.run_id).await?,
+            false => Vec::new(),
+        },
         terragrunt: match backend.wrapper {
             Some(Wrapper::Terragrunt) => Some(TerragruntSettings {
                 unordered: dependencies::unordered_units(tx, bundle.workspace_id).await?,
+                declared: dependencies::declared_for(tx, bundle.run_id).await?,
                 version: backend.terragrunt_version.clone(),
                 is_unattended: matches!(
                     source,
@@ -86,6 +104,8 @@ pub(super) async fn required_capabilities(
         || (run.extras.terragrunt.is_some() && tracked::was_generated(tx, run.bundle.workspace_id).await?);
     required.extend(is_generated.then_some(capabilities::TERRAGRUNT_STACKS));
     required.extend((run.bundle.source.branch == uploads::BRANCH).then_some(capabilities::UPLOADED_SOURCE));
+    let has_files = run.bundle.variables.iter().any(|one| ignored_files::is_ignored_file(&one.key));
+    required.extend(has_files.then_some(capabilities::IGNORED_FILES));
     Ok(required)
 }
 

@@ -192,6 +192,9 @@ migrations! {
     1219 "import_warnings";
     1220 "added_inputs";
     1221 "branch_runs";
+    1222 "ignored_files";
+    1223 "stack_surroundings";
+    1224 "code_settings";
 }
 
 const CREATE_TABLE: &str = "

@@ -13,12 +13,13 @@ use super::var_files::Deployment;
 use super::{AtlantisFile, CandidateDetail, Oddity, ProjectSettings, SkippedEntry, environments, names};
 use crate::formats::atlantis::{Config, FILES, Project};
 use crate::formats::yaml::{self, Dialect};
+use crate::targets::workspaces::plan_starts::PlanStart;
 use crate::targets::workspaces::{Tool, WorkspaceKind};
 
 const NO_CODE: &str = "the directory does not exist or has no Terraform code";
 const LISTED_TWICE: &str = "it is listed twice; give each project its own name";
-pub(super) const AUTOPLAN_DISABLED: &str = "autoplan is disabled, so it does not run from Git after the import; plumb repo connect \
-    does, unless --workspace lists only other workspaces";
+pub(super) const AUTOPLAN_DISABLED: &str = "autoplan is disabled, so it does not run from Git after the import; once you \
+    connect it, its pull requests are planned on request";
 
 pub(super) struct File {
     config: Config,
@@ -50,7 +51,7 @@ pub(super) fn apply(survey: &Survey<'_>, tree: &Tree, file: &File, branch: &str,
     let (mut labels, mut excess) = (BTreeSet::new(), 0);
     for project in &file.config.projects {
         for path in directories(survey, tree, project) {
-            let label = project.name.clone().unwrap_or_else(|| format!("{path}:{}", project.workspace()));
+            let label = project.label(&path);
             let reason = |why: &str| format!("project {label}: {why}");
             listed.insert(path.clone());
             if let Some(why) = skip_reason(survey, project, &path, branch) {
@@ -164,7 +165,7 @@ fn candidate(
     let exists =
         |file: &str| tree.resolve(&format!("{path}/{file}")).is_some_and(|it| tree.paths.contains(&it));
     let inputs = file.config.inputs(project, path, branch, exists);
-    let workspace = Some(project.workspace().to_owned()).filter(|name| name != "default");
+    let workspace = Some(inputs.workspace).filter(|name| name != "default");
     // The label decides the environment and the region.
     let mut label = survey.deployment(path, &inputs.var_files).label;
     label.extend(workspace.iter().flat_map(|name| environments::words(name)));
@@ -173,6 +174,7 @@ fn candidate(
     // A variant is part of a workspace's identity, so it names only a file that the var files do not imply.
     let implied = survey.backend_file(path, &deployment.files, &deployment.variant);
     deployment.variant.backend_file = inputs.backend_file.filter(|file| Some(file) != implied.as_ref());
+    deployment.variant.backend_config = inputs.backend_settings;
     let found = survey.candidate(path, &deployment);
     let mut candidate = found.filter(|one| one.kind == WorkspaceKind::Terraform)?;
     candidate.terraform_workspace = workspace;
@@ -181,9 +183,18 @@ fn candidate(
         .warnings
         .retain(|warning| !warning.contains("terraform.workspace") && warning != SHARED_BACKEND);
     candidate.warnings.extend(inputs.notes);
+    let mut trigger_paths = inputs.trigger_paths;
+    trigger_paths.extend((!inputs.values.is_empty()).then(|| file.summary.path.clone()));
     let settings = ProjectSettings {
         tool_version: project.tool_version().map(str::to_owned),
-        trigger_paths: inputs.trigger_paths,
+        trigger_paths,
+        link: Some(project.link(branch, &inputs.values)),
+        values: inputs.values,
+        pull_request_plans: match (project.is_autoplan_disabled(), project.plans_after_review()) {
+            (true, _) => Some(PlanStart::OnRequest),
+            (false, true) => Some(PlanStart::AfterReview),
+            (false, false) => None,
+        },
         variant: deployment.variant,
         autoplan_disabled: project.is_autoplan_disabled(),
         ..ProjectSettings::default()
@@ -252,17 +263,13 @@ fn name(survey: &Survey<'_>, projects: &[&Project], details: &mut [CandidateDeta
     }
 }
 
-/// Projects that differ only in what is not translated, such as `-var`, would be one workspace.
+/// Projects that differ only in their values, such as `-var`, would be one workspace.
 fn warn_about_twins(details: &mut [CandidateDetail]) {
     let mut first = BTreeMap::new();
     for CandidateDetail { candidate: one, settings, .. } in details {
         let place = [&one.path, &one.environment, &one.region].map(String::clone);
-        let identity = (
-            place,
-            one.terraform_workspace.clone(),
-            one.var_files.clone(),
-            settings.variant.backend_file.clone(),
-        );
+        let identity =
+            (place, one.terraform_workspace.clone(), one.var_files.clone(), settings.variant.clone());
         let name = first.entry(identity).or_insert_with(|| one.name.clone());
         if *name != one.name {
             one.warnings.push(same_as(name));

@@ -6,8 +6,10 @@ use serde::Serialize;
 
 use super::var_files::Deployment;
 use super::{Candidate, CheckGroup, CheckedState, ImportedWorkspace, Oddity, Readiness, SkippedEntry};
+use crate::formats::atlantis::{ProjectLink, Values};
 use crate::formats::ids::WorkspaceId;
 use crate::formats::workspaces::backends::{Backend, StateMode, Wrapper};
+use crate::targets::workspaces::plan_starts::PlanStart;
 use crate::targets::workspaces::selections::Selection;
 use crate::targets::workspaces::variants::Variant;
 
@@ -216,6 +218,13 @@ pub struct ProjectSettings {
     /// With `state_check_id`: whether its backend has its state.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub state_check: Option<CheckedState>,
+    /// A state that no stack matches, and that may be this one's. Until an admin has chosen, the stack is not applied
+    /// from an empty state.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unmatched_state: Option<String>,
+    /// The further programs that its code starts, as exact versions by name.
+    #[serde(default, skip_serializing_if = "std::collections::BTreeMap::is_empty")]
+    pub programs: std::collections::BTreeMap<String, String>,
     /// What selects its state among those of its directory.
     #[serde(default, skip_serializing_if = "Variant::is_empty")]
     pub variant: Variant,
@@ -225,6 +234,12 @@ pub struct ProjectSettings {
     /// Whether the CLI and the console leave the workspace out when they opt the imported workspaces in.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub autoplan_disabled: bool,
+    #[serde(skip)]
+    pub(super) pull_request_plans: Option<PlanStart>,
+    #[serde(skip)]
+    pub(super) link: Option<ProjectLink>,
+    #[serde(skip)]
+    pub(super) values: Values,
 }
 
 /// An Atlantis configuration file.

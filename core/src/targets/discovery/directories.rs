@@ -49,6 +49,8 @@ pub(super) struct Directory<'t> {
     has_state_file: bool,
     /// Whether it only holds files that Terragrunt units copy.
     is_snippets: bool,
+    /// Whether its configuration files hold nothing but comments.
+    is_blank: bool,
     /// Whether it has a `terragrunt.hcl`, or a stack generates one.
     pub is_unit: bool,
     has_stack_file: bool,
@@ -167,6 +169,7 @@ impl<'t> Directories<'t> {
             directory.has_encryption = has_encryption(tree, &directory.files);
             directory.pins_tofu = pins_tofu(tree, path);
             directory.is_snippets = is_snippets(tree, directory, &reads);
+            directory.is_blank = is_blank(tree, directory);
             let sources = directory.module.calls.iter().map(|call| call.source.clone());
             directory.calls = sources.filter_map(|source| target(tree, path, &source, repository)).collect();
             directory.calls.extend(
@@ -235,6 +238,9 @@ impl<'t> Directories<'t> {
         }
         if let Some(part) = below(path, &MODULE_DIRECTORIES).filter(|_| directory.module.backend.is_none()) {
             return Some(format!("module (inside {part}, no backend configured)"));
+        }
+        if directory.is_blank {
+            return Some("its configuration files are empty".into());
         }
         if directory.is_snippets {
             return Some("holds files that Terragrunt units read, such as for `generate` blocks".into());
@@ -325,6 +331,21 @@ impl<'t> Directories<'t> {
 
 pub(super) fn below<'p>(path: &'p str, names: &[&str]) -> Option<&'p str> {
     path.split('/').find(|part| names.contains(part))
+}
+
+fn is_blank(tree: &Tree, directory: &Directory<'_>) -> bool {
+    let is_empty = |path: &&str| {
+        let bytes = tree.contents.get(*path).and_then(|read| read.as_ref().ok());
+        // Most files have a block at the start of a line, and need not be parsed again.
+        let bytes = bytes
+            .filter(|bytes| !bytes.split(|byte| *byte == b'\n').any(|line| line.starts_with(b"resource \"")));
+        bytes
+            .and_then(|bytes| parse_literals(path, bytes).ok())
+            .is_some_and(|file| file == serde_json::json!({}))
+    };
+    !directory.files.is_empty()
+        && directory.module.variables.is_empty()
+        && directory.files.iter().all(is_empty)
 }
 
 /// A unit can also read one file of a root module, such as its version constraints.

@@ -101,6 +101,7 @@ fn as_listed(mut detail: CandidateDetail, entry: &EntryBody, here: &[&CandidateD
         detail.candidate.name.clone_from(&same.listed_name);
         detail.listed_name.clone_from(&same.listed_name);
         detail.moved_from.clone_from(&same.moved_from);
+        detail.settings.unmatched_state.clone_from(&same.settings.unmatched_state);
         // The database would not recognize a workspace that has this state and no variant.
         let is_same_state = !same.settings.variant.is_empty()
             && entry
@@ -129,6 +130,8 @@ fn with_settings(mut detail: CandidateDetail, entry: &EntryBody) -> CandidateDet
     settings.wrapper = settings.wrapper.filter(|_| is_terraform);
     settings.state_mode = entry.state_mode.or(settings.state_mode).filter(|_| is_terraform);
     settings.autoplan_disabled = entry.autoplan_disabled.unwrap_or(settings.autoplan_disabled);
+    settings.unmatched_state = entry.unmatched_state.or(settings.unmatched_state.take());
+    settings.programs = entry.programs.filter(|_| is_terraform).unwrap_or_default();
     detail.moved_from.take_if(|_| entry.ignore_move);
     detail
 }

@@ -99,6 +99,8 @@ pub use released::candidate_at;
 pub use requests::{DiscoverBody, EntryBody, ImportBody};
 pub use rules::{CANDIDATES_MAX, Found, discover, repository_name};
 #[cfg(feature = "store")]
+pub(crate) use unit_imports::follow_unit;
+#[cfg(feature = "store")]
 pub(super) use {
     directories::{MODULE_DIRECTORIES, SAMPLE_DIRECTORIES, TOOL_DIRECTORIES},
     pipelines::is_pipeline,

@@ -12,7 +12,9 @@ use super::rules::{Survey, key};
 use super::tree::Tree;
 use super::var_files::Deployment;
 use super::{CandidateDetail, DeclaredBackend, places, resources};
-use crate::formats::protocol::state_checks::{DEFAULT_WORKSPACE, Located, Probe, StateCheck, StateReport};
+use crate::formats::protocol::state_checks::{
+    DEFAULT_WORKSPACE, EMPTY_SUFFIX, Located, Probe, StateCheck, StateReport,
+};
 use crate::formats::states::locations::can_keep;
 use crate::formats::terragrunt::GeneratedStack;
 use crate::formats::workspaces::backends::StateMode;
@@ -22,6 +24,7 @@ use crate::targets::workspaces::{Tool, WorkspaceKind};
 const MATCHED: &str = "its state was matched by name, so check its first plan";
 const UNREAD: &str = "its state could not be read, and was not compared with the code; check its first plan";
 const FOREIGN: &str = "its backend has a state of other resources than its code declares";
+const DESTROYED: &str = "its state has no resources, as after a destroy";
 const GENERATED: &str = "its code has no backend block, so its runs fail until you commit one or generate it with --build-command";
 
 /// Whether a candidate has a state in its backend.
@@ -43,6 +46,9 @@ pub struct CheckedState {
     /// Why it is unchecked, or what a confirmation assumes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
+    /// Whether the state is `absent` because it has no resources, as after a destroy.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_destroyed: bool,
 }
 
 /// What one executor checks, and the cloud accounts that those stacks would get.
@@ -132,10 +138,16 @@ impl Observed {
             }
         }
         listed.retain(|location| !claims.contains_key(location) && owner(existing, location).is_none());
+        let claimed = BTreeSet::from_iter(claims.keys().cloned());
         let deployed =
             BTreeSet::from_iter(claims.into_values().flatten().map(|one| one.candidate.path.clone()));
-        for detail in candidates.iter_mut().filter(|one| !deployed.contains(&one.candidate.path)) {
-            self.doubt_absence((survey, tree), &listed, detail);
+        for detail in candidates {
+            self.doubt_absence(
+                (survey, tree),
+                (&listed, &claimed),
+                deployed.contains(&detail.candidate.path),
+                detail,
+            );
         }
         listed.into_iter().collect()
     }
@@ -144,15 +156,20 @@ impl Observed {
     fn doubt_absence(
         &self,
         (survey, tree): (&Survey<'_>, &Tree),
-        unclaimed: &BTreeSet<String>,
+        (unclaimed, claimed): (&BTreeSet<String>, &BTreeSet<String>),
+        is_directory_deployed: bool,
         detail: &mut CandidateDetail,
     ) {
-        let absent = detail.settings.state_check.as_mut().filter(|one| one.status == StatePresence::Absent);
-        let Some(checked) = absent else { return };
+        let Some(checked) = &mut detail.settings.state_check else { return };
+        if checked.location.as_ref().is_some_and(|at| claimed.contains(at)) {
+            return;
+        }
         let declared = resources::declared(survey, tree, key(&detail.candidate.path));
         let is_similar =
             |at: &&String| self.samples.get(*at).is_some_and(|sample| resources::has_most(declared, sample));
-        if let Some(other) = unclaimed.iter().find(is_similar) {
+        let Some(other) = unclaimed.iter().find(is_similar) else { return };
+        detail.settings.unmatched_state = Some(other.clone());
+        if checked.status == StatePresence::Absent && !is_directory_deployed {
             checked.status = StatePresence::Unchecked;
             checked.reason =
                 Some(format!("its key has no state, but {other} has resources that its code declares"));
@@ -169,6 +186,7 @@ impl Observed {
             status: StatePresence::Unchecked,
             location: None,
             reason: Some(reason.into()),
+            is_destroyed: false,
         };
         let path = key(&detail.candidate.path);
         let located = match probe_of(survey, detail).map(|probe| self.backends.get(&probe)) {
@@ -193,16 +211,24 @@ impl Observed {
             owner.map(|name| format!("the workspace {name} has this state")),
             sample.filter(|sample| resources::has_none(survey, tree, path, sample)).map(|_| FOREIGN.into()),
         ];
+        let is_destroyed = self.samples.contains_key(&format!("{location}{EMPTY_SUFFIX}"))
+            && resources::may_declare(survey, tree, path);
         let (status, reason) = match doubts.into_iter().flatten().next() {
             Some(doubt) => (StatePresence::Unchecked, Some(doubt)),
             None if !exists => (StatePresence::Absent, None),
+            None if is_destroyed => (StatePresence::Absent, Some(DESTROYED.into())),
             None if sample.is_none() => (StatePresence::Unchecked, Some(UNREAD.into())),
             None => {
                 let why = located.gap.as_deref().unwrap_or("its backend is partial");
                 (StatePresence::Confirmed, located.is_partial().then(|| format!("{MATCHED}: {why}")))
             }
         };
-        CheckedState { status, location: Some(location), reason }
+        CheckedState {
+            status,
+            location: Some(location),
+            reason,
+            is_destroyed: is_destroyed && status == StatePresence::Absent,
+        }
     }
 }
 

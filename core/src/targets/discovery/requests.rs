@@ -165,6 +165,13 @@ pub struct EntryBody {
     /// Whether the CLI and the console leave the workspace out when they opt the imported workspaces in.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub autoplan_disabled: Option<bool>,
+    /// A state that no stack matches, and that may be this one's.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(max_length = 1000)]
+    pub unmatched_state: Option<String>,
+    /// Further programs of its runs, as exact versions by name. Default: those that its code starts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub programs: Option<std::collections::BTreeMap<String, String>>,
     /// GCP project to link, if it is registered.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub gcp_project_id: Option<String>,

@@ -38,9 +38,18 @@ pub(super) fn has_most(declared: &Words, sample: &Words) -> bool {
     sample.intersection(declared).count() * 2 > sample.len()
 }
 
-/// Whether the code declares nothing of the sample. The code of a unit with a remote source is not known.
+/// Whether the code declares nothing of the sample.
 pub(super) fn has_none(survey: &Survey<'_>, tree: &Tree, path: &str, sample: &Words) -> bool {
+    is_known(survey, path) && !sample.is_empty() && declared(survey, tree, path).is_disjoint(sample)
+}
+
+/// Whether the code can declare resources.
+pub(super) fn may_declare(survey: &Survey<'_>, tree: &Tree, path: &str) -> bool {
+    !is_known(survey, path) || !declared(survey, tree, path).is_empty()
+}
+
+/// The code of a unit with a remote source is not known.
+fn is_known(survey: &Survey<'_>, path: &str) -> bool {
     let directory = &survey.directories.all[path];
-    let is_known = !directory.is_unit || !directory.calls.is_empty();
-    is_known && !sample.is_empty() && declared(survey, tree, path).is_disjoint(sample)
+    !directory.is_unit || !directory.calls.is_empty()
 }

@@ -6,6 +6,7 @@ use serde::Serialize;
 use serde_json::json;
 use tokio_postgres::types::Json;
 
+use super::CandidateDetail;
 use super::comparison::model::Estate;
 use super::comparison::rules::Stored;
 use super::listing::Locations;
@@ -14,6 +15,7 @@ use super::unit_edges::{Node, Stage};
 use crate::formats::ids::{BusinessUnitId, UserId, WorkspaceId};
 use crate::formats::states::locations::BackendLocation;
 use crate::platform::db::{DbError, Query, Tx, from_row};
+use crate::targets::workspaces::plan_starts::PlanStart;
 use crate::targets::workspaces::{Tool, WorkspaceKind};
 
 /// The settings of a new workspace that are stored after its insert.
@@ -22,15 +24,21 @@ pub(super) struct Initial<'a> {
     pub id: WorkspaceId,
     pub trigger_paths: &'a [String],
     pub depends_on: &'a [WorkspaceId],
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub programs: &'a BTreeMap<String, String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub pull_request_plans: Option<PlanStart>,
 }
 
 // The version keeps a repeated attempt from undoing a user's edit, and from being audited twice.
 const SET_INITIAL: &str = "
     UPDATE workspaces w
-    SET trigger_paths = new.trigger_paths, depends_on = new.depends_on, version = w.version + 1
-    FROM jsonb_to_recordset($2::jsonb) AS new (id uuid, trigger_paths text[], depends_on uuid[])
+    SET trigger_paths = new.trigger_paths, depends_on = new.depends_on, programs = coalesce(new.programs, '{}'),
+        pull_request_plans = coalesce(new.pull_request_plans, w.pull_request_plans), version = w.version + 1
+    FROM jsonb_to_recordset($2::jsonb)
+        AS new (id uuid, trigger_paths text[], depends_on uuid[], programs jsonb, pull_request_plans text)
     WHERE w.business_unit_id = $1 AND w.id = new.id AND w.version = 1
-        AND (new.trigger_paths <> '{}' OR new.depends_on <> '{}')
+        AND (new.trigger_paths <> '{}' OR new.depends_on <> '{}' OR num_nonnulls(new.programs, new.pull_request_plans) > 0)
     RETURNING w.id";
 
 /// Returns the workspaces that changed.
@@ -53,14 +61,24 @@ pub(super) async fn set_declares_state(
     query.execute(SET_DECLARES_STATE, &[&ids, &declares_state]).await.map(drop)
 }
 
-const SET_LOCATIONS: &str = "
-    UPDATE workspaces w SET imported_location = new.location FROM unnest($1::uuid[], $2::text[]) AS new (id, location) WHERE w.id = new.id";
+const SET_ORIGINS: &str = "
+    UPDATE workspaces w
+    SET imported_location = new.location, unmatched_state = left(new.unmatched_state, 1000), atlantis_project = new.project
+    FROM jsonb_to_recordset($1::jsonb) AS new (id uuid, location text, unmatched_state text, project jsonb)
+    WHERE w.id = new.id AND num_nonnulls(new.location, new.unmatched_state, new.project) > 0";
 
-pub(super) async fn set_locations(
+/// Records where each workspace's state is, which other state may be its own, and its Atlantis project.
+pub(super) async fn set_origins(
     query: &impl Query,
-    (ids, locations): (Vec<WorkspaceId>, Vec<&str>),
+    all: Vec<(WorkspaceId, &CandidateDetail)>,
 ) -> Result<(), DbError> {
-    query.execute(SET_LOCATIONS, &[&ids, &locations]).await.map(drop)
+    let rows = all.into_iter().map(|(id, one)| {
+        json!({
+            "id": id, "location": one.state_location(), "unmatched_state": one.settings.unmatched_state,
+            "project": one.settings.link,
+        })
+    });
+    query.execute(SET_ORIGINS, &[&serde_json::Value::from_iter(rows)]).await.map(drop)
 }
 
 const LOCATIONS: &str = "

@@ -119,9 +119,7 @@ async fn store_batch(
     let with_state = batch.workspaces.iter().zip(details).filter(|(_, one)| one.readiness.needs_state());
     let with_state = Vec::from_iter(with_state.map(|((id, _), _)| *id));
     store::set_declares_state(tx, with_state, true).await?;
-    let locations =
-        batch.workspaces.iter().zip(details).filter_map(|((id, _), one)| Some((*id, one.state_location()?)));
-    store::set_locations(tx, locations.unzip()).await?;
+    store::set_origins(tx, batch.workspaces.iter().map(|(id, _)| *id).zip(details).collect()).await?;
     Ok(made)
 }
 
@@ -158,12 +156,23 @@ fn validate(
                 if payload.entries.is_none()
                     && !payload.include_new
                     && let Some(CheckedState {
-                        status: StatePresence::Absent, location: Some(at), ..
+                        status: StatePresence::Absent,
+                        location: Some(at),
+                        is_destroyed,
+                        ..
                     }) = &detail.settings.state_check =>
             {
-                format!("{} has no state in {at}", candidate.name)
+                format!(
+                    "{} has {} state in {at}",
+                    candidate.name,
+                    if *is_destroyed { "an empty" } else { "no" }
+                )
             }
             (_, Some(moved)) => moved.to_string(),
+            _ if let Err(reason) = crate::formats::programs::check(&detail.settings.programs) => {
+                outcome.failed += 1;
+                format!("programs: {reason}")
+            }
             (Ok(settings), None) => {
                 let new = Existing { variant: detail.settings.variant.clone(), ..Existing::from(&settings) };
                 let id = derived_id(deps, task, &payload.repo_url, &new);
@@ -199,7 +208,13 @@ async fn store_settings(
     upstream: &[Vec<WorkspaceId>],
 ) -> Result<(), ImportError> {
     let rows = created.iter().zip(upstream).map(|((id, CandidateDetail { settings, .. }), upstream)| {
-        store::Initial { id: *id, trigger_paths: &settings.trigger_paths, depends_on: upstream }
+        store::Initial {
+            id: *id,
+            trigger_paths: &settings.trigger_paths,
+            depends_on: upstream,
+            programs: &settings.programs,
+            pull_request_plans: settings.pull_request_plans,
+        }
     });
     let rows = Vec::from_iter(rows);
     let changed = store::set_initial(tx, task.business_unit_id, &rows).await?;

@@ -210,6 +210,27 @@ pub(super) fn reconcile(graph: &Graph, nodes: &[Node], created: &BTreeSet<Worksp
     changes
 }
 
+/// The `depends_on` of one unit, whose code has changed from the directories `before` to those `now`. Edges that the code
+/// never had are the users' own, and stay.
+pub(super) fn follow(
+    mut nodes: Vec<Node>,
+    id: WorkspaceId,
+    before: &BTreeSet<String>,
+    now: BTreeSet<String>,
+) -> Vec<WorkspaceId> {
+    let is_dropped = |node: &&Node| {
+        node.directory.as_ref().is_some_and(|path| before.contains(path) && !now.contains(path))
+    };
+    let dropped = Vec::from_iter(nodes.iter().filter(is_dropped).map(|node| node.id));
+    let Some(own) = nodes.iter_mut().find(|node| node.id == id) else { return Vec::new() };
+    own.depends_on.retain(|id| !dropped.contains(id));
+    let (kept, place) =
+        (own.depends_on.clone(), (own.directory.clone().unwrap_or_default(), own.stage.variant.clone()));
+    nodes.iter_mut().for_each(|node| node.is_unit = node.id == id);
+    let graph = Graph::from([(place, Upstream { before: now, ..Upstream::default() })]);
+    reconcile(&graph, &nodes, &BTreeSet::new()).updated.pop().map_or(kept, |(_, depends_on)| depends_on)
+}
+
 #[derive(PartialEq, Eq)]
 pub(super) enum Edge {
     Added,

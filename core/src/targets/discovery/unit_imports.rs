@@ -1,4 +1,5 @@
-//! Stores the dependencies and the output sharing of a branch's Terragrunt units, at the end of an import.
+//! Stores the dependencies and the output sharing of a branch's Terragrunt units, at the end of an import, and the
+//! dependencies that a run has found.
 
 use std::collections::BTreeSet;
 
@@ -7,11 +8,13 @@ use serde_json::json;
 use super::service::Payload;
 use super::unit_edges::{self, Graph};
 use super::{UpdatedDependencies, store};
-use crate::formats::ids::WorkspaceId;
+use crate::formats::ids::{RunId, WorkspaceId};
+use crate::platform::access::{Actor, Scope};
 use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
-use crate::platform::db::Tx;
+use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks::{self, ClaimedTask};
+use crate::targets::workspaces;
 use crate::targets::workspaces::imports::ImportError;
 
 /// Returns the workspaces that existed before and whose dependencies differ from the code's.
@@ -43,4 +46,27 @@ pub(super) async fn update(
         audit::service::record(tx, &entry.in_workspace(one.id)).await?;
     }
     Ok(changes.updated.into_iter().map(|(one, _)| one).collect())
+}
+
+/// Makes the code's edits from `before` to `now` in a unit's `depends_on`, and shares no outputs. Returns the new upstream
+/// workspaces. The caller has locked the business unit.
+pub(crate) async fn follow_unit(
+    tx: &Tx<'_>,
+    (id, run): (WorkspaceId, RunId),
+    before: &BTreeSet<String>,
+    now: BTreeSet<String>,
+) -> Result<Vec<WorkspaceId>, DbError> {
+    let Some(workspace) = workspaces::service::lock(tx, Scope::All, id).await? else { return Ok(Vec::new()) };
+    let unit = workspace.business_unit_id;
+    let nodes = store::list_nodes(tx, unit, &workspace.repo_url, &workspace.repo_ref).await?;
+    let old = nodes.iter().find(|node| node.id == id).map(|node| node.depends_on.clone()).unwrap_or_default();
+    let mut new = unit_edges::follow(nodes, id, before, now);
+    if new != old {
+        store::set_dependencies(tx, unit, &json!([{ "id": id, "depends_on": new }])).await?;
+        let details = json!({ "depends_on": new });
+        let entry = Entry::new(Some(unit), Actor::System, Action::WorkspaceUpdate, "workspace", id, details);
+        audit::service::record(tx, &entry.in_workspace(id).in_run(run)).await?;
+    }
+    new.retain(|id| !old.contains(id));
+    Ok(new)
 }

@@ -27,6 +27,7 @@ pub async fn copy(
 ) -> Result<Copied, VariableError> {
     let mut copied = Copied { sets: store::attached_sets(tx, unit, from).await?, ..Copied::default() };
     let mut all = store::list(tx, Of::Owner(from.into()), None, rules::OWNER_VARIABLES_MAX).await?;
+    all.extend(store::ignored_files(tx, from).await?);
     all.sort_by(|one, other| one.key.cmp(&other.key));
     for variable in all {
         let opened = if variable.is_secret { None } else { service::open(deps, &variable)? };

@@ -10,6 +10,7 @@ use super::{
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
 use crate::formats::protocol;
+use crate::formats::variables::ignored_files;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::db::Query;
 use crate::targets::workspaces;
@@ -36,7 +37,7 @@ pub async fn of_workspace(
     };
     drop(conn);
     let mut items = Vec::with_capacity(merged.len());
-    for one in merged {
+    for one in merged.into_iter().filter(|one| !ignored_files::is_ignored_file(&one.key)) {
         let opened = match sealed.get(&one.value.id) {
             Some(sealed) => readable(open_sealed(deps, one.value.id, sealed))?,
             None => one.value.plain.clone().map(VariableValue::from),
@@ -77,7 +78,7 @@ pub(crate) async fn secrets(
             }
         }));
     }
-    Ok(variables)
+    Ok(ignored_files::expand(&variables).into_iter().filter(|one| one.is_secret).collect())
 }
 
 /// One merged variable as people see it.

@@ -20,6 +20,9 @@ pub mod copies;
 pub mod effective;
 #[cfg(feature = "store")]
 #[doc(hidden)]
+pub mod ignored_files;
+#[cfg(feature = "store")]
+#[doc(hidden)]
 pub mod imports;
 #[cfg(feature = "store")]
 pub mod pins;

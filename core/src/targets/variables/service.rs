@@ -327,14 +327,14 @@ fn owner_of(row: &StoredVariable) -> Owner {
 }
 
 #[derive(Clone, Copy)]
-enum Change {
+pub(super) enum Change {
     Create,
     Update,
     Delete,
 }
 
 /// Records who did what to which variable; never its value.
-async fn record(
+pub(super) async fn record(
     tx: &Tx<'_>,
     ctx: &Ctx,
     row: &StoredVariable,

@@ -69,11 +69,12 @@ pub(super) enum Of {
     AnyUnit,
 }
 
-// `id < $2` with the greatest id on the first page, rather than a NULL test: an index can serve it.
+// `id < $2` with the greatest id on the first page, rather than a NULL test: an index can serve it. Ignored files have
+// their own statements, because other rights apply to them.
 const LIST_OF_OWNER: &str = concat!(
     "SELECT ",
     columns!(),
-    " FROM variables WHERE owner_id = $1 AND id < $2 ORDER BY id DESC LIMIT $3"
+    " FROM variables WHERE owner_id = $1 AND id < $2 AND NOT starts_with(key, 'path:') ORDER BY id DESC LIMIT $3"
 );
 const LIST_OF_UNITS: &str = concat!(
     "SELECT ",
@@ -101,7 +102,8 @@ macro_rules! find {
             "SELECT ",
             columns!(),
             " FROM variables
-              WHERE id = $1 AND ($2::uuid IS NULL OR business_unit_id = $2) AND owner_id = coalesce($3, business_unit_id)",
+              WHERE id = $1 AND ($2::uuid IS NULL OR business_unit_id = $2) AND owner_id = coalesce($3, business_unit_id)
+                AND NOT starts_with(key, 'path:')",
             $lock
         )
     };
@@ -133,6 +135,29 @@ pub(super) async fn lock(
     id: VariableId,
 ) -> Result<Option<StoredVariable>, DbError> {
     Ok(tx.query_opt(LOCK, &[&id, &scope.unit(), &owner_of(of)]).await?.as_ref().map(stored))
+}
+
+const IGNORED_FILES: &str = concat!(
+    "SELECT ",
+    columns!(),
+    " FROM variables WHERE owner_id = $1 AND starts_with(key, 'path:') ORDER BY key"
+);
+
+pub(super) async fn ignored_files(
+    query: &impl Query,
+    workspace: WorkspaceId,
+) -> Result<Vec<StoredVariable>, DbError> {
+    Ok(query.query(IGNORED_FILES, &[&workspace]).await?.iter().map(stored).collect())
+}
+
+const SET_ASSIGNED_NAMES: &str = "UPDATE variables SET assigned_names = $2 WHERE id = $1";
+
+pub(super) async fn set_assigned_names(
+    tx: &Tx<'_>,
+    id: VariableId,
+    names: Vec<String>,
+) -> Result<(), DbError> {
+    tx.execute(SET_ASSIGNED_NAMES, &[&id, &names]).await.map(drop)
 }
 
 const ROOM: &str = "

@@ -71,6 +71,8 @@ pub mod options;
 pub(crate) mod options_store;
 #[cfg(feature = "store")]
 mod placement;
+#[doc(hidden)]
+pub mod plan_starts;
 #[cfg(feature = "store")]
 #[doc(hidden)]
 pub mod profiles;

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::execution_modes::ExecutionMode;
+use super::plan_starts::PlanStart;
 #[cfg(feature = "store")]
 use super::{WorkspaceError, backends::BackendChange, options::Write};
 use crate::formats::uploads::UploadMode;
@@ -118,6 +119,15 @@ workspace_options! {
         /// name ends in `_FILE` gets the path of a renewed token.
         request = BTreeMap<String, String>;
 
+    /// Further programs that runs have on their `PATH`, as exact versions by name.
+    programs: BTreeMap<String, String> = {}, [Shared, Inherited], rule = programs,
+        /// Replaces all further programs of runs. Each is an exact version, by the name `helm`, `kubectl`, `kustomize`,
+        /// `packer`, `sops`, `terraform-docs`, `tflint` or `vault`.
+        request = BTreeMap<String, String>;
+
+    /// Whether the build command gets the plan's cloud credentials. Default for a new workspace: `false`.
+    build_credentials: bool = false, [Shared], rule = build_credentials;
+
     /// What the workspace is for, as plain text.
     description: Option<String> = "", [], rule = description,
         /// Plain text of at most 1,000 characters. Empty text removes the description.
@@ -134,6 +144,9 @@ workspace_options! {
     pool in pool_id: Option<String> = "none", [Shared, Inherited], rule = pool,
         /// Name of the agent pool that executes new runs, or `none`.
         request = String;
+
+    /// When a pull request is planned. Default for a new workspace: `automatic`.
+    pull_request_plans: PlanStart = "automatic", [Shared, Inherited];
 
     /// Executor profile of new runs. Null for the default profile.
     executor_profile: Option<String> = "default", [Shared, Inherited], rule = executor_profile,

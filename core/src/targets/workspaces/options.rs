@@ -16,6 +16,7 @@ use super::{
 };
 use crate::Deps;
 use crate::formats::notices::{self, Notice};
+use crate::formats::programs::{self, Programs};
 use crate::formats::uploads::UploadMode;
 use crate::platform::access::{AccessError, Ctx, Permission};
 use crate::platform::db::Tx;
@@ -30,6 +31,8 @@ const LOCAL_EXECUTION: &str =
     "With a cloud block, terraform apply now runs on the user's machine, without gates or approvals.";
 const BUILD_COMMAND: &str = "The build command, and the repository code that it starts, get the workspace's secret \
     environment variables.";
+const BUILD_CREDENTIALS: &str = "The build command, and the repository code that it starts, get the plan's cloud \
+    credentials before the scan has run, also in pull requests.";
 
 /// What writing the options did.
 #[derive(Default)]
@@ -89,12 +92,15 @@ impl Options {
             write.after.backend = write.backend(change).await?;
         }
         self.run_rules(&mut write).await?;
-        let Write { after, mut applied, .. } = write;
+        let Write { mut after, mut applied, .. } = write;
+        // A later command must not get the credentials unasked.
+        after.values.build_credentials &= after.backend.build_command.is_some();
         applied.warnings.extend(new_risks(&before, &after));
         let (old, new) = (&before.values, &after.values);
         // A run under way pinned these.
         let moves = after.backend != before.backend
             || new.aws_profiles != old.aws_profiles
+            || (&new.programs, new.build_credentials) != (&old.programs, old.build_credentials)
             || new.identity_tokens != old.identity_tokens;
         if let Some(run_id) = workspace.active_run_id.filter(|_| moves) {
             return Err(WorkspaceError::RunActive { run_id });
@@ -149,6 +155,21 @@ impl Write<'_> {
         audiences::check(self.deps, self.workspace, &wanted)?;
         self.audit(json!({ "from": self.before.values.identity_tokens, "to": wanted }));
         Ok(wanted)
+    }
+
+    pub(super) async fn programs(&mut self, wanted: Programs) -> Checked<Programs> {
+        self.terraform_only(!wanted.is_empty()).await?;
+        programs::check(&wanted).map_err(|reason| InvalidField::new(self.field, reason))?;
+        self.audit(json!({ "from": self.before.values.programs, "to": wanted }));
+        Ok(wanted)
+    }
+
+    pub(super) async fn build_credentials(&mut self, is_on: bool) -> Checked<bool> {
+        if is_on && self.after.backend.build_command.is_none() {
+            return Err(InvalidField::new(self.field, "requires a build command").into());
+        }
+        self.audit(json!(is_on));
+        Ok(is_on)
     }
 
     pub(super) async fn description(&self, text: String) -> Checked<Option<String>> {
@@ -209,6 +230,11 @@ fn new_risks(before: &Stored, after: &Stored) -> Vec<Notice> {
     let risks = [
         (is_local(after) && !is_local(before), notices::LOCAL_EXECUTION, LOCAL_EXECUTION),
         (builds(after) && !builds(before), notices::BUILD_GETS_SECRETS, BUILD_COMMAND),
+        (
+            after.values.build_credentials && !before.values.build_credentials,
+            notices::BUILD_GETS_CREDENTIALS,
+            BUILD_CREDENTIALS,
+        ),
     ];
     risks
         .into_iter()

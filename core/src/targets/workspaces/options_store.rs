@@ -10,6 +10,7 @@ use super::backends_store;
 use super::execution_modes::ExecutionMode;
 use super::option_table::{OptionValues, option_columns};
 use super::variants::Variant;
+use crate::formats::atlantis::ProjectLink;
 use crate::formats::ids::{BusinessUnitId, PoolId, WorkspaceId};
 use crate::formats::uploads::UploadMode;
 use crate::platform::db::{AsJson, DbError, Query, Row, Tx, from_row, word};
@@ -27,6 +28,10 @@ pub(crate) struct Stored {
     pub(crate) environment_guessed: bool,
     /// Whether only a pull request has the workspace.
     pub(crate) is_proposed: bool,
+    pub(crate) has_named_checkout: bool,
+    /// A state that matched no stack at the import, and may be this stack's.
+    pub(crate) unmatched_state: Option<String>,
+    pub(crate) atlantis_project: Option<ProjectLink>,
 }
 
 impl Stored {
@@ -48,6 +53,7 @@ const OF_WORKSPACES: &str = concat!(
     option_columns!(),
     ", CASE WHEN w.pool_id IS NOT NULL THEN (SELECT name FROM agent_pools WHERE id = w.pool_id) END AS pool,
         w.repo_url, w.variant, w.environment_guessed, w.proposed_by IS NOT NULL AS is_proposed,
+        w.has_named_checkout, w.unmatched_state, w.atlantis_project,
         CASE WHEN w.state_mode <> 'managed' OR w.wrapper IS NOT NULL OR w.build_command IS NOT NULL
              THEN backend_of(w.id) END AS backend
     FROM unnest((SELECT $1::uuid[])) AS ids (id), LATERAL (SELECT * FROM workspaces WHERE id = ids.id OFFSET 0) w"
@@ -78,6 +84,9 @@ fn stored(row: &Row) -> Result<Stored, DbError> {
         variant: row.try_get::<_, Option<Json<Variant>>>("variant")?.map(|variant| variant.0),
         environment_guessed,
         is_proposed,
+        has_named_checkout,
+        unmatched_state,
+        atlantis_project: row.try_get::<_, Option<Json<_>>>("atlantis_project")?.map(|Json(project)| project),
         ..row
     }))
 }

@@ -49,6 +49,7 @@ pub(crate) fn columns(stack: &NewStack) -> Value {
         "tool": stack.tool, "tool_version": stack.tool_version, "trigger_paths": stack.trigger_paths,
         "state_mode": stack.backend.state_mode, "backend_config": stack.backend.backend_config, "wrapper": stack.backend.wrapper,
         "declares_state": stack.declares_state, "imported_location": stack.location, "depends_on": stack.upstream,
+        "atlantis_project": stack.atlantis_project,
     })
 }
 
@@ -123,7 +124,7 @@ pub(crate) async fn insert(
 macro_rules! from_code {
     () => {
         "kind, tf_working_dir, var_files, terraform_workspace, variant, tool, tool_version, trigger_paths, state_mode,
-         backend_config, wrapper, declares_state, imported_location, depends_on"
+         backend_config, wrapper, declares_state, imported_location, depends_on, atlantis_project"
     };
 }
 

@@ -32,7 +32,8 @@ impl Scrubber {
     /// `input` is the file that the policies read.
     pub(super) fn new(session: &Session, input: &Path) -> Self {
         let variables = session.bundle.variables.iter().filter(|variable| variable.is_secret);
-        let variables = variables.map(|variable| variable.value.clone());
+        let of_files = session.ignored_files.secrets(|_| true);
+        let variables = variables.chain(&of_files).map(|variable| variable.value.clone());
         Self {
             input: input.to_owned(),
             redacted: session.layout.ours.join(REDACTED_JSON),

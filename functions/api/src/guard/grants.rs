@@ -38,6 +38,8 @@ const OPENED: &[(&str, &str, Operation)] = &[
     ("GET",    "/state-versions/{id}/resource",            ReadState),
     ("GET",    "/state-versions/{id}/resource-diff",       ReadState),
     ("GET",    "/state-versions/{id}/resource-history",    ReadState),
+    ("PUT",    "/workspaces/{id}/files",                   EditVariables),
+    ("DELETE", "/workspaces/{id}/files/{file_id}",         EditVariables),
     ("POST",   "/workspaces/{id}/lock",                    Apply),
     ("POST",   "/workspaces/{id}/schedules",               Plan),
     ("POST",   "/workspaces/{id}/unlock",                  Apply),

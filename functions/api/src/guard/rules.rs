@@ -523,6 +523,9 @@ pub const RULES: &[Rule] = &[
     put   ("/workspaces/{id}/execution-mode",                         May(AdministerWorkspaces),      Workspace),
     // A profile can reach networks that the key's workspaces cannot.
     put   ("/workspaces/{id}/executor-profile",                       May(AdministerWorkspaces),      Unit),
+    get   ("/workspaces/{id}/files",                                  May(Read),                      Workspace),
+    put   ("/workspaces/{id}/files",                                  May(WriteWorkspaceVariables),   Workspace),
+    delete("/workspaces/{id}/files/{file_id}",                        May(WriteWorkspaceVariables),   Workspace),
     get   ("/workspaces/{id}/git",                                    May(Read),                      Workspace),
     patch ("/workspaces/{id}/git",                                    May(ApplyRuns),                 Workspace),
     post  ("/workspaces/{id}/lock",                                   May(ApplyRuns),                 Workspace),

@@ -31,6 +31,7 @@ mod grants;
 mod health;
 mod held_applies;
 mod host_aliases;
+mod ignored_files;
 mod instances;
 mod integrations;
 mod inventory;
@@ -161,6 +162,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         terraform_logins::routes(),
         trust::routes(),
         users::routes(),
+        ignored_files::routes(),
         variable_imports::routes(),
         variable_sets::routes(),
         variables::routes(),

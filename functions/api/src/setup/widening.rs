@@ -72,6 +72,7 @@ fn of_field(section: &str, name: &str, old: &Value, new: &Value) -> bool {
         (_, "mode") => *new != "enforce",
         ("workspaces", "pool") => *new != pools::NONE,
         ("workspaces", "uploads") => *new != "off",
+        ("workspaces", "pull_request_plans") => *new != "on_request" && *old != "automatic",
         ("git", "apply_mode") => *new != "after_merge",
         (
             "repositories",

@@ -4,6 +4,7 @@ mod additions;
 mod agents;
 mod artifacts;
 mod chart_logins;
+mod dependencies;
 mod downloads;
 mod early_diffs;
 mod ends;
@@ -88,6 +89,7 @@ fn table() -> Vec<Route> {
         post_at("/downloads/uploads", downloads::upload),
         put_at("/scan-result", scan_results::save),
         put_at("/plan/additions", additions::report),
+        post_at("/plan/dependencies", dependencies::report),
         put_at("/plan/early-diff", early_diffs::report),
         put_at("/plan/restoration", restorations::report),
         put_at("/plan/usage", module_usage::report),

@@ -368,6 +368,7 @@ async fn workspaces(stage: &AuditFixture, unit: &Unit, method: &str, path: &str)
         ("PUT", "workspaces/{id}/upload-mode") => Some(json!({ "uploads": "plan" })),
         ("POST", below) if below.contains("/uploads") => return upload(stage, unit, path, &own).await,
         ("PUT", "workspaces/{id}/state-consumers") => Some(json!({ "workspace_ids": [] })),
+        ("PUT", "workspaces/{id}/files") => Some(json!({ "path": "a.tfvars", "content": "ayA9IDE=" })),
         ("PUT", _) => Some(json!({ "environment": "prod" })),
         ("DELETE", "workspaces/{id}/state-lock") => {
             let lock = format!("/api/v1/state/{workspace}/lock");
@@ -396,6 +397,11 @@ async fn workspaces(stage: &AuditFixture, unit: &Unit, method: &str, path: &str)
         ("POST", "workspaces/{id}/accept-next-lineage") => {
             assert!(stage.write_state(workspace, "", 1).await.is_success());
             None
+        }
+        ("DELETE", "workspaces/{id}/files/{file_id}") => {
+            let new = json!({ "path": "a.tfvars", "content": "ayA9IDE=" });
+            let file = text(&stage.made(unit, "PUT", &format!("{own}/files"), new).await["id"]);
+            return Request::of(&stage.admin, unit, method, &format!("{own}/files/{file}"));
         }
         ("POST", "workspaces/{id}/variables/import") => Some(json!({ "content": "k = 1" })),
         (_, with_variables) if with_variables.contains("/variables") => {

@@ -548,6 +548,9 @@ rows! {
     "POST /api/v1/workspaces/{id}/declarations"                        nothing ASKS_A_FORGE;
     "PUT /api/v1/workspaces/{id}/execution-mode"                       unit WorkspaceUpdate;
     "PUT /api/v1/workspaces/{id}/executor-profile"                     unit WorkspaceUpdate;
+    "GET /api/v1/workspaces/{id}/files"                                nothing NAMES;
+    "PUT /api/v1/workspaces/{id}/files"                                unit WorkspaceVariableCreate;
+    "DELETE /api/v1/workspaces/{id}/files/{file_id}"                   unit WorkspaceVariableDelete;
     "GET /api/v1/workspaces/{id}/git"                                  nothing NAMES;
     "PATCH /api/v1/workspaces/{id}/git"                                unit WorkspaceUpdate;
     "GET /api/v1/workspaces/{id}/outputs"                              nothing OUTPUTS;
@@ -632,6 +635,7 @@ rows! {
     "POST /executor/v1/plan/complete"                                  system RunPlanned;
     "POST /executor/v1/plan/result"                                    system RunPlanned;
     "POST /executor/v1/reports"                                        nothing PROGRESS;
+    "POST /executor/v1/plan/dependencies"                              nothing PROGRESS;
     "PUT /executor/v1/plan/usage"                                      nothing PROGRESS;
     "PUT /executor/v1/plan/restoration"                                nothing PROGRESS;
     "PUT /executor/v1/plan/early-diff"                                 nothing PROGRESS;

@@ -12,6 +12,11 @@ pub(super) fn imported() -> Value {
     ] })
 }
 
+pub(super) fn file(id: impl ToString) -> Value {
+    json!({ "id": id.to_string(), "path": "a.tfvars", "is_var_file": true, "can_edit": true, "size_bytes": 40, "sha256": null,
+            "keys": ["region", "token"], "public_keys": ["region"], "updated_at": "2026-01-01T00:00:00Z" })
+}
+
 pub(super) fn rows() -> Vec<Row> {
     let merged = "KEY VALUE KIND SOURCE OVERRIDES\nregion eu workspace variable_set shared";
     vec![
@@ -32,6 +37,24 @@ pub(super) fn rows() -> Vec<Row> {
             r#"POST /workspaces/W/variables/import {"content":"","dry_run":false,"file_name":"null","format":"env","is_base64":true,"secret_keys":[]}"#,
             Get("POST /workspaces/W/variables/import"),
             "KEY STATUS KIND VALUE\nREGION changed env us -> eu\nTOKEN new env secret (secret)",
+        ),
+        (
+            "workspace file list W",
+            "GET /workspaces/W/files",
+            Get("GET /workspaces/W/files"),
+            "PATH SIZE CHANGED PUBLIC KEYS\na.tfvars 40 B…",
+        ),
+        (
+            "workspace file set W /dev/null --as a.tfvars --public region",
+            r#"PUT /workspaces/W/files {"content":"","path":"a.tfvars","public_keys":["region"]}"#,
+            Get("PUT /workspaces/W/files"),
+            "Stored a.tfvars for the next runs of W. Its values are redacted, except region.",
+        ),
+        (
+            "workspace file delete W a.tfvars --yes",
+            "DELETE /workspaces/W/files/A",
+            Nothing,
+            "Deleted a.tfvars. Later runs of W do not get it.",
         ),
         ("var delete region --yes", "DELETE /variables/A", Nothing, "Deleted the variable region."),
         (

@@ -51,13 +51,17 @@ async fn ignored_states_and_var_files_are_uploaded_only_with_consent_and_then_ma
         "{printed:?}"
     );
     assert_eq!(estate.json("workspace show app-prod").await["environment"], "prod");
-    assert!(!estate.plumb("var list --workspace app-prod", 0).await.contains(SECRET));
+    assert_eq!(estate.json("var list --workspace app-prod").await["items"], json!([]));
+    estate.expect("workspace file list app-prod", 0, &["prod.tfvars", "terraform.tfvars"]).await;
     estate.plumb("workspace verdict --no-plan", 0).await;
 
     estate.plumb("var set nodes 1 --workspace app-prod", 0).await;
     let again = terminal.ok("cd git/demo/app && plumb init --no-plan --upload-files").await;
     assert!(!again.stderr.contains("Imported"), "{again:?}");
     estate.expect("workspace verdict app-prod", 4, &["differs", "2 to destroy"]).await;
+    std::fs::write(app.join("prod.tfvars"), "nodes = 4\n").unwrap();
+    terminal.ok("cd git/demo/app && plumb init --no-plan --upload-files --replace-variables").await;
+    estate.expect("workspace verdict app-prod", 4, &["differs", "1 to add"]).await;
     estate.plumb("workspace update app-dev --terraform-workspace other", 0).await;
     estate.expect("workspace verdict --no-plan app-dev", 1, &["settings changed"]).await;
     estate.stop().await;

@@ -63,6 +63,16 @@ async fn the_units_of_a_stack_are_imported_with_their_dependencies_and_applied()
     estate.expect(&format!("workspace discover {url}"), 0, &["--check"]).await;
 
     let import = format!("workspace import {url} --assign 'live:account=123456789012,region=eu-west-1'");
+    let (deployed, mut destroyed) = (bucket.find("dns.tfstate").await.unwrap(), state);
+    destroyed["outputs"] = json!({});
+    bucket.put("dns.tfstate", &destroyed).await;
+    let found =
+        estate.json(&format!("{} --check", import.replace("import", "discover"))).await["result"].take();
+    let all = found["candidates"].as_array().expect("candidates").iter();
+    let empty =
+        Vec::from_iter(all.filter(|one| one["state_check"]["is_destroyed"] == true).map(|one| &one["name"]));
+    assert_eq!(empty, ["dns"], "{found}");
+    bucket.put("dns.tfstate", &deployed).await;
     let imported = estate.json(&format!("{import} --check")).await["result"].take();
 
     let created = imported["created"].as_array().expect("workspaces");

@@ -152,7 +152,8 @@ async fn mock_outputs_are_labelled_in_a_plan_and_never_applied() {
     let applied = estate.apply("app").await + &estate.plumb("run logs RUN", 0).await;
     assert!(applied.contains("app-of-db-of-none"), "{applied}");
     assert!(!applied.contains("mocked") && !applied.contains(PASSWORD), "{applied}");
-    estate.expect("run show RUN", 0, &["does not depend on db"]).await;
+    let upstream = async || estate.json("workspace git app").await["depends_on"].take();
+    assert_eq!(upstream().await, serde_json::json!([estate.json("workspace show db").await["id"]]));
 
     // With mocks off, Terragrunt succeeds with the fallback.
     let unit = |setting: &str, output: &str| {
@@ -168,6 +169,10 @@ async fn mock_outputs_are_labelled_in_a_plan_and_never_applied() {
     estate.expect("run plan app", 0, &["Uses mock outputs.", "for the workspace db"]).await;
     estate.commit(&[("app/terragrunt.hcl", &unit(merged, "id"))]);
     estate.expect("run apply app", 3, &["1 to change"]).await;
+
+    estate.commit(&[("app/terragrunt.hcl", &format!("{LOCAL_SOURCE}inputs = {{ name = \"app\" }}\n"))]);
+    estate.plumb("run plan app", 0).await;
+    assert_eq!(upstream().await, serde_json::json!([]));
     estate.stop().await;
 }
 

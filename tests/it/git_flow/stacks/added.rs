@@ -150,12 +150,39 @@ async fn an_edit_of_atlantis_yaml_adds_a_project_and_changes_another_at_the_merg
 }
 
 #[tokio::test]
+async fn a_workspace_follows_the_values_of_its_workflow_and_outlives_its_project() {
+    let flow = Flow::in_mode("after_merge").await;
+    let config = |app: &str, tier: &str| {
+        format!(
+            "version: 3\nprojects: [{{name: net, dir: net}}, {app}]\n\
+             workflows: {{gold: {{plan: {{steps: [init, {{plan: {{extra_args: [-var, tier={tier}]}}}}]}}}}}}\n"
+        )
+    };
+    let app = "{name: app, dir: app, workflow: gold}";
+    flow.forge.commit(ALICE, MAIN, &[("atlantis.yaml", Some(&config(app, "gold")))]).await;
+    let number = flow.propose("silver", &[("atlantis.yaml", Some(&config(app, "silver")))]).await;
+    assert_says(flow.comment(number).await.body, "the values of its Atlantis workflow");
+    flow.merge(number).await;
+    let linked = "SELECT count(*) FROM workspaces
+                  WHERE atlantis_project ->> 'workflow' = 'gold' AND trigger_paths = '{atlantis.yaml}' AND webhook_enabled";
+    assert_eq!(flow.count(linked).await, 1);
+
+    let number = flow.propose("leave", &[("atlantis.yaml", Some(&config("", "silver")))]).await;
+
+    let comment = flow.comment(number).await.body;
+    assert_says(&comment, "`app`: it is no longer a project, but its workspace stays managed");
+    assert!(!comment.contains("**removed**"), "{comment}");
+    flow.merge(number).await;
+    assert_eq!(flow.count(linked).await, 1);
+}
+
+#[tokio::test]
 async fn the_comment_has_the_import_warnings_of_new_and_edited_atlantis_projects_only() {
     let flow = Flow::in_mode("after_merge").await;
     let before = "version: 3\nautomerge: true\ncolor: red\nprojects:\n- {name: app, dir: app, workflow: gold}\n\
                   - {name: net, dir: net, apply_requirements: [approved], owner: ada}\n\
                   - {name: db, dir: db, workflow: gold}\n\
-                  workflows:\n  gold: {plan: {steps: [init, {plan: {extra_args: [-var, tier=gold]}}]}}\n";
+                  workflows:\n  gold: {plan: {steps: [init, {plan: {extra_args: [-target, module.gold]}}]}}\n";
     flow.forge.commit(ALICE, MAIN, &[("atlantis.yaml", Some(before))]).await;
     flow.configure("db", json!({ "webhook_enabled": false })).await;
     let listed = async |number| {
@@ -163,14 +190,14 @@ async fn the_comment_has_the_import_warnings_of_new_and_edited_atlantis_projects
         let list = comment.split_once("**Check these Atlantis settings:**\n\n").map(|(_, rest)| rest);
         list.map(|rest| rest.split("\n\n").next().unwrap().to_owned())
     };
-    let warning = "workflow `gold` passes `-var`, which is not translated.";
+    let warning = "workflow `gold` passes `-target`, which is not translated.";
 
     let added = before.replace("projects:\n", "projects:\n- {name: invoices, dir: queue, workflow: gold}\n");
     let added = format!("# Every line moves.\n{added}");
     let number = flow.propose("invoices", &[("atlantis.yaml", Some(&added)), QUEUE[0]]).await;
     assert_eq!(listed(number).await, Some(format!("- `invoices`: {warning}")));
 
-    let edited = before.replace("tier=gold", "tier=silver") + "parallel_plan: false\n";
+    let edited = before.replace("module.gold", "module.silver") + "parallel_plan: false\n";
     let number = flow.propose("silver", &[("atlantis.yaml", Some(&edited))]).await;
     let of_file = "- `atlantis.yaml`: `parallel_plan` is not translated: workspaces plan in parallel.";
     assert_eq!(listed(number).await, Some(format!("{of_file}\n- `app`: {warning}")));

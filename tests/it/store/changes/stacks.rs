@@ -88,8 +88,12 @@ async fn a_merge_reports_its_own_changes_that_still_hold() {
     for method in ["--no-ff", "--squash"] {
         let (repository, estate) = Repository::with_workspace("cache").await;
         repository.commit(&[("cache/main.tf", CODE)]);
-        let head = repository.open("main", &["cache"], &[("kept/main.tf", ""), ("reverted/main.tf", "")]);
-        let parent = repository.commit(&[("earlier/main.tf", "")]);
+        let head = repository.open(
+            "main",
+            &["cache"],
+            &[("kept/main.tf", "locals {}"), ("reverted/main.tf", "locals {}")],
+        );
+        let parent = repository.commit(&[("earlier/main.tf", "locals {}")]);
         repository.git(&["merge", "--quiet", "--no-commit", method, &head]);
         let merge = repository.commit(&[]);
         repository.git(&["rm", "--quiet", "-r", "reverted"]);

@@ -44,6 +44,8 @@ pub struct Told {
     pub artifacts: BTreeMap<String, Bytes>,
     pub scan_result: Option<ScanResult>,
     pub early_diff: Option<EarlyDiff>,
+    /// What each report of a kept backend said. The fake asks for no copy.
+    pub external: Vec<serde_json::Value>,
     pub plan_done: Option<PlanDone>,
     pub effects: Option<Effects>,
     pub plan_blocked: Option<PlanBlocked>,
@@ -127,6 +129,7 @@ impl FakeCallback {
             .route("/plan/complete", post(plan_complete))
             .route("/plan/result", post(plan_result))
             .route("/state-check", post(state_check))
+            .route("/external-state", post(external_state))
             .route("/apply/begin", post(apply_begin))
             .route("/apply/touched", post(apply_touched))
             .route("/apply/complete", post(apply_complete))
@@ -247,6 +250,14 @@ async fn report_code(State(fake): State<FakeCallback>, Json(report): Json<code::
     }
     fake.told().code = Some(report);
     StatusCode::NO_CONTENT
+}
+
+async fn external_state(
+    State(fake): State<FakeCallback>,
+    Json(report): Json<serde_json::Value>,
+) -> Json<serde_json::Value> {
+    fake.told().external.push(report);
+    Json(serde_json::json!({}))
 }
 
 async fn early_diff(State(fake): State<FakeCallback>, Json(diff): Json<EarlyDiff>) -> StatusCode {

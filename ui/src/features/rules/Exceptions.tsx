@@ -36,8 +36,7 @@ const KINDS: Record<Exception["kind"], Kind> = {
   },
   baseline: {
     label: "Scan baseline",
-    effect:
-      "This clears the workspace's baseline. Its findings block again, starting with the next plan.",
+    effect: "This clears the workspace's baseline. Its findings block again, starting with the next plan.",
     remove: (api, _, id) => api.delete("/api/v1/workspaces/{id}/baseline", { path: { id } }),
   },
   accepted_notice: {

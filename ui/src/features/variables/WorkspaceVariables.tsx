@@ -11,6 +11,7 @@ import { Table } from "@/components/Table";
 import { AccessLink } from "@/features/access/AccessLink";
 import { bytes, count } from "@/text/format";
 import { DeclaredVariables } from "./DeclaredVariables";
+import { IgnoredFiles } from "./IgnoredFiles";
 import { ImportVariablesButton } from "./ImportVariables";
 import { Source } from "./Source";
 import { useDeclarations } from "./useDeclarations";
@@ -24,6 +25,7 @@ export function WorkspaceVariables({ workspace }: { workspace: Schema<"Workspace
     <div className="stack loose">
       {workspace.kind === "terraform" && workspace.repo_url && <DeclaredVariables workspace={workspace} />}
       <StoredVariables workspace={workspace} />
+      {workspace.kind === "terraform" && <IgnoredFiles workspace={workspace} />}
     </div>
   );
 }

@@ -21,6 +21,8 @@ import { ExecutionMode } from "./ExecutionMode";
 import { ExecutorProfile } from "./ExecutorProfile";
 import { GitSettings } from "./GitSettings";
 import { IdentityTokens } from "./IdentityTokens";
+import { PlanStart } from "./PlanStart";
+import { Programs } from "./Programs";
 import styles from "./SettingsTab.module.css";
 import { Uploads } from "./Uploads";
 
@@ -41,6 +43,7 @@ export function SettingsTab({ workspace }: Props): ReactNode {
       <General workspace={workspace} />
       <Section title="Triggers">
         {workspace.repo_url && <GitSettings id={workspace.id} />}
+        {workspace.repo_url && <PlanStart workspace={workspace} />}
         <Uploads workspace={workspace} />
       </Section>
       <Section title="Execution">
@@ -49,6 +52,7 @@ export function SettingsTab({ workspace }: Props): ReactNode {
             <BackendSettings workspace={workspace} />
             <ExecutionMode workspace={workspace} />
             <EarlyDiffSetting workspace={workspace} />
+            <Programs workspace={workspace} />
             <AwsProfiles workspace={workspace} />
             <IdentityTokens workspace={workspace} />
           </>

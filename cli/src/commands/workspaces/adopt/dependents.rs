@@ -25,7 +25,7 @@ impl<'f> Files<'f> for Checkout<'f> {
 }
 
 /// Every unit of a checkout, by its directory relative to the root.
-pub(super) fn units(root: &Path) -> Vec<(String, Unit)> {
+pub(crate) fn units(root: &Path) -> Vec<(String, Unit)> {
     let paths = list(root, Path::new(""), |path| path.ends_with(".hcl"));
     let parse = |path: &String| {
         let real = resolve(&root.join(path), root).ok().flatten();

@@ -1,4 +1,4 @@
-//! Reads `atlantis.yaml`, versions 2 and 3, for an import.
+//! Reads `atlantis.yaml`, versions 2 and 3, for an import, and for the values of a run.
 //!
 //! Every key is translated, has no effect, or yields a note. Notes name keys, flags and programs, never the values of
 //! variables or arguments, which may be secrets.
@@ -7,6 +7,7 @@ mod patterns;
 mod shell;
 #[cfg(test)]
 mod tests;
+mod values;
 mod workflows;
 
 use std::collections::BTreeMap;
@@ -14,15 +15,17 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 
 pub use self::patterns::DirectoryPattern;
-use self::workflows::Workflow;
+pub use self::values::{ProjectLink, Values};
+use self::workflows::{Translation, Workflow};
 use crate::workspaces::Tool;
 use crate::yaml::{self, Dialect, Node, YamlError};
 
 /// The file's names in the repository root, by precedence.
 pub const FILES: [&str; 2] = ["atlantis.yaml", "atlantis.yml"];
 
+const APPROVED: &str = "approved";
 const FILE_KEYS: [&str; 4] = ["version", "projects", "workflows", "autodiscover"];
-const PROJECT_KEYS: [&str; 10] = [
+const PROJECT_KEYS: [&str; 11] = [
     "name",
     "dir",
     "workspace",
@@ -33,9 +36,10 @@ const PROJECT_KEYS: [&str; 10] = [
     "autoplan",
     "depends_on",
     "execution_order_group",
+    "plan_requirements",
 ];
 /// Keys without a workspace setting: the value that needs no note, and advice for any other.
-const UNTRANSLATED: [(&str, &str, &str); 16] = [
+const UNTRANSLATED: [(&str, &str, &str); 15] = [
     ("abort_on_execution_order_fail", "true", "dependents always wait after a failure"),
     ("allowed_regexp_prefixes", "", "comment commands take names with `*` wildcards"),
     ("apply_requirements", "", "use approval rules and branch protection"),
@@ -46,7 +50,6 @@ const UNTRANSLATED: [(&str, &str, &str); 16] = [
     ("import_requirements", "", "import blocks are approved like any change"),
     ("parallel_apply", "true", "workspaces apply in parallel unless they have dependencies"),
     ("parallel_plan", "true", "workspaces plan in parallel"),
-    ("plan_requirements", "", "plans do not wait for a review"),
     ("policies", "", "use Rego policies"),
     ("policy_check", "false", "use Rego policies"),
     ("repo_locking", "false", "plans take no locks"),
@@ -72,7 +75,7 @@ pub struct Config {
 }
 
 /// An item of `projects`.
-#[derive(Deserialize)]
+#[derive(Default, Deserialize)]
 pub struct Project {
     pub name: Option<String>,
     pub dir: DirectoryPattern,
@@ -88,6 +91,8 @@ pub struct Project {
     pub depends_on: Vec<String>,
     /// Lower groups are applied first; the default is 0.
     pub execution_order_group: Option<i64>,
+    #[serde(default)]
+    plan_requirements: Vec<String>,
     #[serde(skip)]
     notes: Vec<String>,
 }
@@ -99,6 +104,11 @@ pub struct Inputs {
     pub var_files: Vec<String>,
     /// The workflow's `-backend-config` file, relative to the directory.
     pub backend_file: Option<String>,
+    /// The workflow's `-backend-config` settings.
+    pub backend_settings: BTreeMap<String, String>,
+    /// The Terraform workspace: the workflow's `TF_WORKSPACE`, or else the project's.
+    pub workspace: String,
+    pub values: Values,
     /// Relative to the repository root.
     pub trigger_paths: Vec<String>,
     /// What is not translated.
@@ -116,6 +126,9 @@ impl Config {
         for (project, node) in config.projects.iter_mut().zip(nodes) {
             project.notes = notes(node, &PROJECT_KEYS);
             project.notes.extend(unknown(node.get("autoplan"), &["enabled", "when_modified"]));
+            if project.plan_requirements.iter().any(|one| one != APPROVED) {
+                project.notes.push("of `plan_requirements`, only `approved` is translated".into());
+            }
         }
         let is_used = |name: &String| config.projects.iter().any(|one| one.workflow.as_ref() == Some(name));
         let unused = config.workflows.keys().filter(|name| !is_used(name));
@@ -151,13 +164,12 @@ impl Config {
             ("REPO_REL_DIR", directory),
             ("BASE_BRANCH_NAME", branch),
         ];
-        let (mut var_files, mut backend_file, mut has_plan_step) = (Vec::new(), None, true);
+        let (mut translated, mut has_plan_step) = (Translation::default(), true);
         if let Some(name) = &project.workflow {
             if let Some(workflow) = self.workflows.get(name) {
-                let translated = workflow.translate(&environment, &exists);
+                (translated, has_plan_step) =
+                    (workflow.translate(&environment, &exists), workflow.has_plan_step());
                 notes.extend(translated.notes.iter().map(|note| format!("workflow `{name}` {note}")));
-                (var_files, has_plan_step) = (translated.var_files, workflow.has_plan_step());
-                backend_file = translated.backend_file;
             } else {
                 notes.push(format!(
                     "workflow `{name}` is defined on the Atlantis server and is not translated; check its var files and \
@@ -165,9 +177,12 @@ impl Config {
                 ));
             }
         }
+        let Translation { mut var_files, backend_file, backend_settings, workspace, mut values, .. } =
+            translated;
         // The built-in plan step passes this file last.
         let implicit = format!("env/{}.tfvars", project.workspace());
         if has_plan_step && exists(&implicit) {
+            values.precede(&implicit);
             var_files.retain(|file| *file != implicit);
             var_files.push(implicit);
         }
@@ -179,7 +194,9 @@ impl Config {
         if let Some(pattern) = project.branch.as_ref().filter(|pattern| pattern.matches(branch).is_none()) {
             notes.push(format!("`branch: {}` was not evaluated; check that it matches {branch}", pattern.0));
         }
-        Inputs { var_files, backend_file, trigger_paths, notes }
+        let workspace =
+            workspace.filter(|name| !name.is_empty()).unwrap_or_else(|| project.workspace().to_owned());
+        Inputs { var_files, backend_file, backend_settings, workspace, values, trigger_paths, notes }
     }
 }
 
@@ -205,6 +222,16 @@ impl Project {
             Distribution::Terraform => Tool::Terraform,
             Distribution::Opentofu => Tool::Tofu,
         })
+    }
+
+    /// Whether a pull request is planned only once it is approved.
+    pub fn plans_after_review(&self) -> bool {
+        self.plan_requirements.iter().any(|one| one == APPROVED)
+    }
+
+    /// Its name, or else its directory and Terraform workspace.
+    pub fn label(&self, directory: &str) -> String {
+        self.name.clone().unwrap_or_else(|| format!("{directory}:{}", self.workspace()))
     }
 
     /// Whether no change starts a plan automatically.

@@ -7,7 +7,7 @@ use crate::inputs::check_trigger_paths;
 use crate::repositories::check_working_dir;
 
 /// A directory, or a glob of directories. The root is `.`.
-#[derive(Deserialize)]
+#[derive(Default, Deserialize)]
 #[serde(try_from = "String")]
 pub struct DirectoryPattern {
     path: String,

@@ -1,6 +1,6 @@
 //! Files as Atlantis reads them.
 
-use super::{Config, Inputs};
+use super::{Config, Inputs, ProjectLink};
 use crate::text_files::in_every_encoding;
 use crate::workspaces::Tool;
 
@@ -114,8 +114,8 @@ fn only_the_built_in_plan_step_adds_the_file_of_the_workspace() {
 #[test]
 fn everything_else_in_a_workflow_is_named_without_its_values() {
     let found = plan(
-        "[{env: {name: KEY, value: hush}}, {init: {extra_args: [-backend-config=key=hush, -no-color]}}, \
-         {run: 'A=hush terramate plan -var x=hush -var-file=$OTHER -var-file env/gone.tfvars'}]",
+        "[{env: {name: KEY, value: hush}}, {init: {extra_args: [-backend-config=token=hush, -no-color]}}, \
+         {run: 'A=hush terramate plan -var x=$HUSH -var-file=$OTHER -var-file env/gone.tfvars'}]",
     );
     assert_eq!(
         found.notes,
@@ -197,7 +197,9 @@ fn only_an_unused_backend_config_has_a_note() {
     for (arguments, file, notes) in [
         ("-backend-config=./$WORKSPACE.hcl", Some("prod.hcl"), 0),
         ("-backend-config, a.hcl", Some("a.hcl"), 0),
-        ("-backend-config=a.hcl, -backend-config=key=b", Some("a.hcl"), 1),
+        ("-backend-config=a.hcl, -backend-config=key=b", Some("a.hcl"), 0),
+        ("-backend-config=a.hcl, -backend-config=key=$PULL_NUM", Some("a.hcl"), 1),
+        ("-backend-config=key=a, -backend-config=key=b", None, 1),
         ("-backend-config=a.hcl, -backend-config=b.hcl", None, 1),
         ("-backend-config=env/gone.hcl", None, 1),
     ] {
@@ -208,5 +210,52 @@ fn only_an_unused_backend_config_has_a_note() {
         let exists = |file: &str| ["prod.hcl", "a.hcl", "b.hcl"].contains(&file);
         let found = config.inputs(&config.projects[0], "a", "main", exists);
         assert_eq!((found.backend_file.as_deref(), found.notes.len()), (file, notes), "{arguments}");
+    }
+}
+
+#[test]
+fn literal_values_and_the_state_are_translated_without_a_note() {
+    let plan = |steps: &str| {
+        let config = parse(&format!(
+            "version: 3\nprojects: [{{dir: stacks/app, workspace: prod, workflow: w}}]\nworkflows: {{w: {{plan: {{steps: {steps}}}}}}}"
+        ));
+        config.inputs(&config.projects[0], "stacks/app", "main", |file| ["a", "b.hcl"].contains(&file))
+    };
+    let found = plan(
+        "[{env: {name: TF_VAR_size, value: $2}}, {env: {name: TF_WORKSPACE, value: eu}}, \
+         {init: {extra_args: [-backend-config=key=$REPO_REL_DIR.tfstate]}}, \
+         {plan: {extra_args: [-var, tier=gold, -var-file=a, '-var=\"env=$WORKSPACE x\"']}}]",
+    );
+    assert_eq!((found.notes, found.workspace.as_str()), (Vec::new(), "eu"));
+    assert_eq!(found.backend_settings["key"], "stacks/app.tfstate");
+    assert_eq!(found.values.environment["TF_VAR_size"], "$2");
+    assert_eq!(found.values.variables["tier"], ("gold".into(), vec!["a".to_owned()]));
+    assert_eq!(found.values.variables["env"], ("prod x".into(), Vec::new()));
+
+    let found =
+        plan("[{run: 'terraform init -backend-config b.hcl; TF_VAR_a=1 TF_VAR_b=$(date) terraform plan'}]");
+    assert_eq!((found.backend_file.as_deref(), found.values.environment.len()), (Some("b.hcl"), 1));
+    assert!(found.notes.iter().any(|note| note.contains("passes TF_VAR_b")), "{:?}", found.notes);
+}
+
+#[test]
+fn a_workspace_gets_the_values_of_its_project_or_else_of_its_last_workflow() {
+    let link = ProjectLink {
+        name: Some("shop".into()),
+        workspace: "default".into(),
+        branch: "main".into(),
+        workflow: Some("gold".into()),
+    };
+    let workflow =
+        |name| format!("{name}: {{plan: {{steps: [{{plan: {{extra_args: [-var, tier={name}]}}}}]}}}}");
+    for (projects, expected) in [
+        ("{name: shop, dir: a, workflow: silver}", Some("silver")),
+        ("{name: shop, dir: a}", None),
+        ("{name: other, dir: a, workflow: silver}", Some("gold")),
+    ] {
+        let workflows = ["gold", "silver"].map(workflow).join(", ");
+        let config = parse(&format!("version: 3\nprojects: [{projects}]\nworkflows: {{{workflows}}}"));
+        let values = config.values(&link, "a", |_| false);
+        assert_eq!(values.variables.get("tier").map(|(tier, _)| tier.as_str()), expected, "{projects}");
     }
 }

@@ -1,11 +1,13 @@
-//! Custom workflows: finds their var files and backend file, and describes everything else that they change.
+//! Custom workflows: finds the values and the state that they select, and describes everything else that they change.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::shell;
+use super::{Values, shell};
+use crate::states::locations::is_public_setting;
+use crate::variables::environment::INPUT_PREFIX;
 
 /// Flags that do not change what is planned or applied.
 const NEUTRAL_FLAGS: [&str; 8] =
@@ -23,6 +25,8 @@ const WRAPPER_FLAGS: [&str; 4] = ["non-interactive", "no-color", "log-level", "`
 
 /// Terraform puts the arguments of these variables, in this order, before those of the command line.
 const ARGUMENT_VARIABLES: [&str; 2] = ["TF_CLI_ARGS_plan", "TF_CLI_ARGS"];
+
+const WORKSPACE_VARIABLE: &str = "TF_WORKSPACE";
 
 /// The stages by name. A stage without `steps` has the built-in ones.
 #[derive(Deserialize)]
@@ -49,21 +53,36 @@ enum Step {
     },
 }
 
+/// What a plan command gets, with a name and a value.
+#[derive(Clone, PartialEq)]
+enum Input {
+    File(String),
+    Variable(String, String),
+    Environment(String, String),
+}
+
 /// What a workflow means for a workspace.
 #[derive(Default)]
 pub(super) struct Translation {
     pub(super) var_files: Vec<String>,
     pub(super) backend_file: Option<String>,
+    pub(super) backend_settings: BTreeMap<String, String>,
+    pub(super) workspace: Option<String>,
+    pub(super) values: Values,
     /// Each continues a sentence that starts with the workflow's name.
     pub(super) notes: Vec<String>,
+    /// Terragrunt decides about the values and the state of a unit.
+    is_unit: bool,
     environment: BTreeMap<String, String>,
-    /// The var files of each variable in [`ARGUMENT_VARIABLES`].
-    inherited: [Vec<String>; 2],
-    /// The var files of each plan command.
-    plans: Vec<Vec<String>>,
+    /// The variables of `env` steps that Terraform reads.
+    exported: BTreeMap<String, String>,
+    /// The inputs of each variable in [`ARGUMENT_VARIABLES`].
+    inherited: [Vec<Input>; 2],
+    /// The inputs of each plan command.
+    plans: Vec<Vec<Input>>,
     flags: BTreeSet<String>,
-    /// The values of `-backend-config`. `None` stands for settings, and for computed or absolute paths.
-    backend_files: BTreeSet<Option<String>>,
+    /// The values of `-backend-config`. `None` stands for those that are computed, absolute or secret.
+    backend_configs: BTreeSet<Option<String>>,
     has_computed_var_file: bool,
 }
 
@@ -82,7 +101,7 @@ impl Workflow {
     ) -> Translation {
         let is_unit = exists(crate::terragrunt::UNIT_FILE);
         let environment = environment.iter().map(|(name, text)| ((*name).into(), (*text).into())).collect();
-        let mut found = Translation { environment, ..Translation::default() };
+        let mut found = Translation { environment, is_unit, ..Translation::default() };
         let (mut programs, mut names) = (BTreeSet::new(), BTreeSet::new());
         for stage in ["plan", "apply"] {
             let mut is_wrapped = false;
@@ -102,8 +121,13 @@ impl Workflow {
                         });
                         let others = run.iter().filter(|program| !is_wrapper(program));
                         programs.extend(others.map(|program| format!("`{program}`")));
-                        for words in commands.iter().filter(|words| words.iter().any(|word| word == "plan")) {
-                            found.read_command(words, stage == "plan");
+                        for words in &commands {
+                            let has = |command: &str| words.iter().any(|word| word == command);
+                            let is_tool =
+                                |program: &str| program.contains("terraform") || program.contains("tofu");
+                            if has("plan") || (has("init") && shell::program(words).is_some_and(is_tool)) {
+                                found.read_command(words, stage == "plan" && has("plan"));
+                            }
                         }
                     }
                     Step::Env { name, text } => {
@@ -118,7 +142,12 @@ impl Workflow {
                     .push(format!("replaces or omits the {stage} step; Plumbline runs a plain {stage}"));
             }
         }
-        found.choose_backend_file(|file| !is_unit && exists(file));
+        found.choose_backend(|file| !is_unit && exists(file));
+        let has_one_plan = found.choose_inputs();
+        names.retain(|name| {
+            !(found.values.environment.contains_key(name)
+                || name == WORKSPACE_VARIABLE && found.workspace.is_some())
+        });
         if is_unit {
             names.retain(|name| !WRAPPER_VARIABLES.contains(&name.as_str()));
             found.flags.retain(|flag| !WRAPPER_FLAGS.iter().any(|known| flag.contains(known)));
@@ -133,7 +162,9 @@ impl Workflow {
         for (verb, items, advice) in lists.into_iter().filter(|(_, items, _)| !items.is_empty()) {
             found.notes.push(format!("{verb} {}, {advice}", Vec::from_iter(items).join(", ")));
         }
-        found.choose_var_files();
+        if !has_one_plan {
+            found.notes.push("plans with different var files or values; pass only the project's own, or set them on the workspace with --var-file".into());
+        }
         if found.has_computed_var_file {
             found
                 .notes
@@ -156,29 +187,55 @@ impl Translation {
     /// A variable of the apply stage does not reach the plan.
     fn set(&mut self, name: &str, text: Option<&str>, is_plan_stage: bool) {
         if let Some(at) = ARGUMENT_VARIABLES.iter().position(|known| *known == name) {
-            let written = self.read_arguments(&shell::commands(text.unwrap_or_default()).concat());
+            let inputs =
+                self.read_arguments(&shell::commands(text.unwrap_or_default()).concat(), is_plan_stage);
             if is_plan_stage {
-                self.inherited[at] = self.expand(&written);
+                self.inherited[at] = inputs;
             }
         }
+        // Atlantis passes the value of an `env` step as it is.
+        match text.filter(|text| name != WORKSPACE_VARIABLE || !text.contains('$')) {
+            _ if !is_plan_stage || !self.reads(name) => None,
+            Some(text) => self.exported.insert(name.to_owned(), text.to_owned()),
+            None => self.exported.remove(name),
+        };
         match text.and_then(|text| shell::expand(text, &self.environment)) {
             Some(text) => self.environment.insert(name.to_owned(), text),
             None => self.environment.remove(name),
         };
     }
 
-    /// Only a plan reads var files: an apply uses the saved plan.
+    /// Whether an environment variable is translated.
+    fn reads(&self, name: &str) -> bool {
+        !self.is_unit && (name.starts_with(INPUT_PREFIX) || name == WORKSPACE_VARIABLE)
+    }
+
+    /// What every plan command gets.
+    fn implied(&self) -> Vec<Input> {
+        let exported =
+            self.exported.iter().map(|(name, text)| Input::Environment(name.clone(), text.clone()));
+        exported.chain(self.inherited.concat()).collect()
+    }
+
+    /// Only a plan reads inputs: an apply uses the saved plan.
     fn read_command(&mut self, words: &[String], is_plan: bool) {
-        let written = self.read_arguments(words);
+        let own = self.read_arguments(words, is_plan);
         if is_plan {
-            let files = [self.inherited.concat(), self.expand(&written)].concat();
-            self.plans.push(files);
+            self.plans.push([self.implied(), own].concat());
         }
     }
 
-    /// Records the flags that are not translated, and returns the var files as written.
-    fn read_arguments(&mut self, words: &[String]) -> Vec<String> {
-        let mut files = Vec::new();
+    /// Records the flags that are not translated, and returns the inputs.
+    fn read_arguments(&mut self, words: &[String], is_plan: bool) -> Vec<Input> {
+        let mut inputs = Vec::new();
+        for word in words.iter().take_while(|word| word.contains('=') && !word.starts_with('-')) {
+            let name = word.split('=').next().unwrap_or_default();
+            match self.assignment(word) {
+                _ if !is_plan || !self.reads(name) => {}
+                Some((name, text)) => inputs.push(Input::Environment(name, text)),
+                None => _ = self.flags.insert(name.to_owned()),
+            }
+        }
         let mut words = words.iter();
         while let Some(word) = words.next() {
             let Some(flag) = word.strip_prefix('-').map(|flag| flag.trim_start_matches('-')) else {
@@ -186,29 +243,35 @@ impl Translation {
             };
             let (flag, argument) =
                 flag.split_once(['=', ' ']).map_or((flag, None), |(flag, rest)| (flag, Some(rest)));
-            if flag == "var-file" {
-                let file = argument.or_else(|| words.next().map(String::as_str));
-                files.push(file.unwrap_or_default().to_owned());
-            } else if flag == "backend-config" {
-                let written = argument.or_else(|| words.next().map(String::as_str));
-                let file = self.relative_path(written.unwrap_or_default());
-                self.backend_files.insert(file.filter(|file| !file.contains('=')));
-            } else if !NEUTRAL_FLAGS.contains(&flag) {
-                self.flags.insert(format!("`-{flag}`"));
+            let mut argument = || argument.or_else(|| words.next().map(String::as_str)).unwrap_or_default();
+            match flag {
+                "var-file" => match self.relative_path(argument()) {
+                    Some(file) => inputs.push(Input::File(file)),
+                    None => self.has_computed_var_file |= is_plan,
+                },
+                "var" if let Some((name, text)) = self.assignment(argument()) => {
+                    inputs.push(Input::Variable(name, text));
+                }
+                "backend-config" => {
+                    let written = argument();
+                    let setting =
+                        self.assignment(written).filter(|(name, text)| is_public_setting(name, text));
+                    let file = self.relative_path(written).filter(|file| !file.contains('='));
+                    self.backend_configs
+                        .insert(file.or(setting.map(|(name, text)| format!("{name}={text}"))));
+                }
+                _ if NEUTRAL_FLAGS.contains(&flag) => {}
+                _ => _ = self.flags.insert(format!("`-{flag}`")),
             }
         }
-        files
+        inputs
     }
 
-    fn expand(&mut self, written: &[String]) -> Vec<String> {
-        let mut files = Vec::new();
-        for file in written {
-            match self.relative_path(file) {
-                Some(file) => files.push(file),
-                None => self.has_computed_var_file = true,
-            }
-        }
-        files
+    /// Reads `NAME=VALUE`. `None` if it is computed. In Atlantis, `DIR` is an absolute path.
+    fn assignment(&self, written: &str) -> Option<(String, String)> {
+        let is_known = !self.is_unit && !written.contains("$DIR") && !written.contains("${DIR}");
+        let text = shell::expand(written, &self.environment).filter(|_| is_known)?;
+        text.split_once('=').map(|(name, text)| (name.to_owned(), text.to_owned()))
     }
 
     /// `None` if the path is computed or absolute.
@@ -218,33 +281,46 @@ impl Translation {
         Some(Vec::from_iter(file.split('/').filter(|part| !matches!(*part, "" | "."))).join("/"))
     }
 
-    /// An import sets one backend file, so none of several is chosen.
-    fn choose_backend_file(&mut self, is_usable: impl Fn(&str) -> bool) {
-        let files = Vec::from_iter(self.backend_files.iter().flatten());
-        self.backend_file = match files[..] {
+    /// An import sets one backend file and one value of each setting, so none of several is chosen.
+    fn choose_backend(&mut self, is_usable: impl Fn(&str) -> bool) {
+        let all = self.backend_configs.iter().flatten();
+        self.backend_file = match Vec::from_iter(all.clone().filter(|one| !one.contains('=')))[..] {
             [only] if is_usable(only) => Some(only.clone()),
             _ => None,
         };
-        if self.backend_files.len() > usize::from(self.backend_file.is_some()) {
-            let rest = self.backend_file.as_ref().map(|file| format!(" other than {file}"));
+        let settings = Vec::from_iter(all.filter_map(|one| one.split_once('=')));
+        let is_single = |name: &str| settings.iter().filter(|(other, _)| *other == name).count() == 1;
+        let single = settings.iter().filter(|(name, _)| is_single(name));
+        self.backend_settings = single.map(|(name, text)| ((*name).to_owned(), (*text).to_owned())).collect();
+        let chosen = Vec::from_iter(self.backend_file.iter().chain(self.backend_settings.keys()).cloned());
+        if self.backend_configs.len() > chosen.len() {
+            let rest = (!chosen.is_empty()).then(|| format!(" other than {}", chosen.join(" and ")));
             self.flags.insert(format!("`-backend-config`{}", rest.unwrap_or_default()));
         }
     }
 
-    /// The var files of different plans, as in the branches of an `if`, are never combined.
-    fn choose_var_files(&mut self) {
+    /// The inputs of different plans, as in the branches of an `if`, are never combined: the result is then `false`.
+    fn choose_inputs(&mut self) -> bool {
         // A script may plan without a visible command.
-        let longest = self.plans.iter().max_by_key(|files| files.len());
-        let chosen = longest.cloned().unwrap_or_else(|| self.inherited.concat());
-        // A command that only mentions a plan, such as `terraform show plan`, has just the inherited files.
-        if !self.plans.iter().all(|files| chosen.starts_with(files)) {
-            self.notes.push("plans with different var files; pass only the project's own, or set them on the workspace with --var-file".into());
-            return;
+        let longest = self.plans.iter().max_by_key(|inputs| inputs.len());
+        let chosen = longest.cloned().unwrap_or_else(|| self.implied());
+        // A command that only mentions a plan, such as `terraform show plan`, has just the implied inputs.
+        if !self.plans.iter().all(|inputs| chosen.starts_with(inputs)) {
+            return false;
         }
-        for file in chosen {
-            self.var_files.retain(|earlier| *earlier != file);
-            self.var_files.push(file);
+        for input in chosen {
+            match input {
+                Input::File(file) => {
+                    self.values.precede(&file);
+                    self.var_files.retain(|earlier| *earlier != file);
+                    self.var_files.push(file);
+                }
+                Input::Variable(name, text) => _ = self.values.variables.insert(name, (text, Vec::new())),
+                Input::Environment(name, text) if name == WORKSPACE_VARIABLE => self.workspace = Some(text),
+                Input::Environment(name, text) => _ = self.values.environment.insert(name, text),
+            }
         }
+        true
     }
 }
 

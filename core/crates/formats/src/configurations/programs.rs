@@ -7,12 +7,12 @@ const PREFIXES: [&str; 14] = [
     "if", "then", "else", "elif", "do", "while", "until", "!", "{", "time", "exec", "env", "sudo", "command",
 ];
 /// Shell builtins, and the programs of the standard executor image.
-const AVAILABLE: &str = "[ [[ } : awk base64 basename break cat cd chmod continue cp cut date diff dirname done echo exit export \
-    false fi find for git grep gunzip gzip head helm ln local ls md5sum mkdir mktemp mv openssl printf pwd read return rm rmdir scp \
-    sed seq set sha256sum sleep sort ssh ssh-keygen tail tar tee terraform terragrunt test timeout tofu touch tr trap true uniq \
-    unset wait wc which";
+const AVAILABLE: &str = "[ [[ } : awk aws base64 basename break cat cd chmod continue cp curl cut date diff dirname done echo exit \
+    export false fi find for git grep gunzip gzip head jq ln local ls md5sum mkdir mktemp mv openssl printf pwd read return rm \
+    rmdir scp sed seq set sha256sum sleep sort ssh ssh-keygen tail tar tee terraform terragrunt test timeout tofu touch tr trap \
+    true uniq unset unzip wait wc which";
 /// They are in the image too, but can start anything.
-const INTERPRETERS: [&str; 8] = ["sh", "bash", "python3", ".", "source", "eval", "xargs", "case"];
+const INTERPRETERS: [&str; 9] = ["sh", "bash", "make", "python3", ".", "source", "eval", "xargs", "case"];
 const NAME_BYTES_MAX: usize = 40;
 
 /// A program that a stack starts, and that the standard executor image may lack.
@@ -108,9 +108,9 @@ mod tests {
         for (script, expected) in [
             ("cd app && docker build . | tee log 2>&1", "docker"),
             ("TOKEN=hush kubectl apply \\\n  --wait # or curl\necho 'a; b'", "kubectl"),
-            ("if true; then ID=$(aws sts); fi", "aws"),
+            ("if true; then ID=$(az account show); fi", "az"),
             ("./deploy.sh; bash other.sh", "? ?"),
-            ("jq .\ncat <<END\nprose\nEND", "jq ?"),
+            ("yq .\ncat <<END\nprose\nEND", "yq ?"),
             ("rm -rf build", ""),
         ] {
             let names = Program::of_shell(script).into_iter().map(|program| match program {

@@ -5,6 +5,7 @@
 //! Invariants: a workspace's inputs depend only on the tree and its own [`InputSpec`]. If a file that can refer to other
 //! files cannot be read, the input is the whole repository.
 
+mod checkouts;
 mod contents;
 mod expressions;
 mod globs;
@@ -19,6 +20,8 @@ mod tests;
 mod tree;
 mod units;
 
+#[doc(hidden)]
+pub use checkouts::files_read;
 pub use contents::{Contents, FILE_BYTES_MAX, Request};
 pub use globs::check_trigger_paths;
 pub use resolved::Inputs;

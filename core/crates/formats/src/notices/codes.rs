@@ -106,12 +106,14 @@ notice_codes! {
         HELM_LINT = "helm_lint", Advisory;
         HELM_OBJECT = "helm_object", Caveat;
         HELM_WARNING = "helm_warning", Advisory;
+        HIDDEN_VALUE = "hidden_value", Advisory;
         HOOKS_SKIPPED = "hooks_skipped", Caveat;
         IGNORED_SETTING = "ignored_setting", Caveat;
         LOG_TRUNCATED = "log_truncated", Advisory;
         MISSING_ARCHIVE = "missing_archive", Advisory;
         MISSING_AWS_PROFILE = "missing_aws_profile", Caveat;
         MISSING_DEPENDENCY = "missing_dependency", Caveat;
+        MISSING_PROGRAM = "missing_program", Caveat;
         NEW_STATE = "new_state", Caveat;
         NEWER_PROTECTION = "newer_protection", Caveat;
         NO_COST_ESTIMATE = "no_cost_estimate", Advisory;
@@ -148,6 +150,7 @@ notice_codes! {
         UPLOADS_ALLOWED = "uploads_allowed", Request;
         LOCAL_EXECUTION = "local_execution", Request;
         BUILD_GETS_SECRETS = "build_gets_secrets", Request;
+        BUILD_GETS_CREDENTIALS = "build_gets_credentials", Request;
         NO_PLAN_ROLE = "no_plan_role", Request;
         APPLY_IDENTITY_BEFORE_MERGE = "apply_identity_before_merge", Request;
         UNREGISTERED_ACCOUNT = "unregistered_account", Request;

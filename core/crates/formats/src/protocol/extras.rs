@@ -33,6 +33,18 @@ pub struct RunExtras {
     pub terragrunt: Option<TerragruntSettings>,
     /// The workspace's shell command that runs before each plan.
     pub build_command: Option<String>,
+    /// Whether that command gets the plan's credentials.
+    pub build_credentials: bool,
+    /// The workspace's further programs.
+    pub programs: crate::programs::Programs,
+    /// The last name in the checkout's path. An older executor ignores it, and cannot apply a plan that used it.
+    pub checkout_name: Option<String>,
+    /// A state that may be this stack's, while Plumbline stores none for it.
+    pub unmatched_state: Option<String>,
+    /// The Atlantis project whose workflow can give the run values.
+    pub atlantis_project: Option<crate::atlantis::ProjectLink>,
+    /// Whether a pull request has added the stack, and its backend has had no state.
+    pub is_new_stack: bool,
     /// The resources to exclude, or the action to invoke.
     pub selection: RunSelection,
     /// The workspace's further AWS accounts. Each has a profile name.
@@ -41,6 +53,8 @@ pub struct RunExtras {
     pub token_variables: Vec<String>,
     /// Whether one of the bundle's variables is a secret file that the run uses.
     pub has_secret_files: bool,
+    /// The names of the Terraform variables that were set for this run alone. Only a plan gets them.
+    pub run_variables: Vec<String>,
     /// Whether to report what the plan restores. Without that report, a drift repair needs approval.
     pub is_drift_repair: bool,
     /// Whether to plan without a refresh first, and report those changes.
@@ -74,6 +88,11 @@ impl RunExtras {
             .extend((has_version || self.build_command.is_some()).then_some(capabilities::BUILD_SETTINGS));
         required.extend((!self.selection.is_empty()).then_some(capabilities::RUN_SELECTION));
         required.extend(self.has_secret_files.then_some(capabilities::SECRET_FILES));
+        required
+            .extend((self.build_credentials || !self.programs.is_empty()).then_some(capabilities::PROGRAMS));
+        let has_values = self.atlantis_project.as_ref().is_some_and(|project| project.workflow.is_some());
+        required.extend(has_values.then_some(capabilities::WORKFLOW_VALUES));
+        required.extend(self.unmatched_state.is_some().then_some(capabilities::UNMATCHED_STATE));
         required.extend((!self.token_variables.is_empty()).then_some(capabilities::IDENTITY_TOKENS));
         required
     }
@@ -128,12 +147,22 @@ pub struct TfeHosts {
     pub workspace: String,
 }
 
+/// The body of `POST plan/dependencies`. The response replaces [`TerragruntSettings::unordered`].
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct UnitDependencies {
+    /// Relative to the repository root.
+    pub directories: std::collections::BTreeSet<String>,
+}
+
 /// How Terragrunt prepares a run.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TerragruntSettings {
     /// The names of the branch's other units that the workspace does not depend on, even indirectly, by working directory.
     pub unordered: std::collections::BTreeMap<String, String>,
+    /// The directories that the unit last depended on. Set if the run can update them with `POST plan/dependencies`.
+    pub declared: Option<std::collections::BTreeSet<String>>,
     /// The workspace's version, which overrides `.terragrunt-version`.
     pub version: Option<String>,
     /// Whether a push, a schedule or a rule started the run. Like `run --all`, it skips a unit that is excluded.

@@ -40,10 +40,15 @@ pub struct StateReport {
     pub objects: BTreeMap<String, BTreeSet<String>>,
     /// The buckets that were searched for the backends without one.
     pub searched: BTreeSet<String>,
-    /// For the states that were read, by URL: some resources and module calls of their root modules.
+    /// For the states that were read, by URL: some resources and module calls of their root modules. A state without
+    /// resources and outputs has a second entry, whose key ends in [`EMPTY_SUFFIX`], because older servers refuse new fields.
     pub samples: BTreeMap<String, BTreeSet<String>>,
     pub stacks: BTreeMap<String, Result<GeneratedStack, String>>,
 }
+
+/// See [`StateReport::samples`].
+#[doc(hidden)]
+pub const EMPTY_SUFFIX: &str = "#empty";
 
 /// Where a backend keeps its states.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

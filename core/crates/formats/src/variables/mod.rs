@@ -11,6 +11,8 @@ pub mod helm;
 #[doc(hidden)]
 pub mod host;
 #[doc(hidden)]
+pub mod ignored_files;
+#[doc(hidden)]
 pub mod imports;
 
 /// Longest key, in characters.

@@ -71,6 +71,7 @@ fn moved(proposal: &Proposal) -> String {
     ];
     let mut parts =
         Vec::from_iter(lists.iter().filter_map(|(name, values)| Some(setting((name, values.as_ref()?)))));
+    parts.extend(to.atlantis_project.map(|_| "the values of its Atlantis workflow".to_owned()));
     parts.extend(to.added_upstream.or(to.removed_upstream).map(|_| "changed dependencies".to_owned()));
     let change = match proposal.shown.moved_from.as_ref().zip(to.tf_working_dir) {
         Some((from, to)) => format!("is **moved** from {} to {} by the merge", value(from), value(&to)),

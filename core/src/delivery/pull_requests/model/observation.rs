@@ -35,7 +35,7 @@ pub(crate) struct Seen {
     pub(crate) changes: Option<Changes>,
     /// What keeps it from being applied; read only for a command that could start an apply.
     pub(crate) obstacles: Vec<String>,
-    /// The approving reviews that stand; read only if reviews count or have counted.
+    /// The approving reviews that stand; read only if reviews count, have counted or start plans.
     #[serde(default)]
     pub(crate) reviews: Option<Vec<ForgeReview>>,
     /// The stacks of a pull request that was merged before all of them could be proposed, and a commit before the merge.

@@ -73,7 +73,7 @@ async fn follow(
     let proposed =
         Box::pin(Proposer { tx, batch, repository, id }.prepare(seen, &proposals, has_new_status)).await?;
     let (seen, pull) = (&*seen, &seen.pull);
-    let notice = match &seen.changes {
+    let mut notice = match &seen.changes {
         Some(changes) => {
             rules::notice(repository, pull, changes.impacts.len()).filter(|_| !changes.impacts.is_empty())
         }
@@ -120,6 +120,9 @@ async fn follow(
     // Before the commands, whose audit entries must be locked after the queue.
     tasks::service::finish(tx, task.lease, FinishedOutcome::Done, None, None).await?;
     let reply = obey(&mut session).await?;
+    if seen.changes.is_some() && notice.is_none() {
+        notice = session.explain_holds().await?;
+    }
     request_report(&mut session, known, has_moved).await?;
     Ok(match batch.created() {
         0 => (DeliveryVerdict::NoRun, reply.unwrap_or_else(|| why_no_run(seen, notice))),
@@ -232,6 +235,7 @@ async fn record(
     if plans {
         let mut rows = store::workspaces_of(tx, id).await?;
         rows.retain(|row| row.plan_run_id.is_none() && impacts.iter().any(|(id, _)| *id == row.workspace_id));
+        Box::pin(session.hold(&mut rows)).await?;
         session.plan(&Actor::System, &rows, Planning::Pushed(&replacing)).await?;
     }
     Ok(())

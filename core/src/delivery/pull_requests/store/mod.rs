@@ -166,6 +166,12 @@ pub(crate) async fn synced(
     tx.execute(SYNCED, &params).await.map(drop)
 }
 
+const SET_NOTICE: &str = "UPDATE pull_requests SET notice = $2 WHERE id = $1";
+
+pub(crate) async fn set_notice(tx: &Tx<'_>, id: PullRequestId, notice: &str) -> Result<(), DbError> {
+    tx.execute(SET_NOTICE, &[&id, &notice]).await.map(drop)
+}
+
 const SYNC_FAILED: &str = "UPDATE pull_requests SET needs_sync = $2, report_error = $3 WHERE id = $1";
 
 pub(crate) async fn sync_failed(

@@ -13,6 +13,7 @@ use crate::targets::forges::ForgeReview;
 const IS_WANTED: &str = "
     SELECT 1 FROM pull_requests p JOIN repositories r ON r.id = p.repository_id
     WHERE p.id = $1 AND ((r.count_reviews_since IS NOT NULL AND NOT p.is_landed)
+        OR EXISTS (SELECT 1 FROM workspaces w WHERE w.repository_id = r.id AND w.pull_request_plans = 'after_review')
         OR EXISTS (SELECT 1 FROM pull_request_reviews v WHERE v.pull_request_id = p.id AND v.user_id IS NOT NULL))";
 
 pub(crate) async fn are_wanted(query: &impl Query, id: PullRequestId) -> Result<bool, DbError> {

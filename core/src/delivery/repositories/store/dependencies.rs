@@ -1,8 +1,8 @@
 //! SQL of the dependencies between workspaces, and of the runs that they hold.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use crate::formats::ids::{BusinessUnitId, WorkspaceId};
+use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
 use crate::platform::db::{DbError, Query};
 
 const HELD: &str = "
@@ -56,4 +56,41 @@ pub(crate) async fn unordered_units(
     id: WorkspaceId,
 ) -> Result<BTreeMap<String, String>, DbError> {
     Ok(query.query(UNORDERED_UNITS, &[&id]).await?.iter().map(|row| (row.get(0), row.get(1))).collect())
+}
+
+// Run variables and an earlier commit can select other dependencies.
+const DECLARED: &str = "
+    SELECT w.declared_upstream FROM runs r JOIN workspaces w ON w.id = r.workspace_id
+    WHERE r.id = $1 AND w.wrapper IS NOT NULL AND r.command IN ('plan', 'apply') AND r.branch = w.repo_ref
+      AND r.pull_request_id IS NULL AND r.variables_sealed IS NULL AND r.is_commit_pinned IS NOT TRUE";
+
+/// The directories that the run's unit last depended on. `None` unless the run is of the tracked branch.
+pub(crate) async fn declared_for(
+    query: &impl Query,
+    run: RunId,
+) -> Result<Option<BTreeSet<String>>, DbError> {
+    let row = query.query_opt(DECLARED, &[&run]).await?;
+    Ok(row.map(|row| BTreeSet::from_iter(row.get::<_, Vec<String>>(0))))
+}
+
+const SET_DECLARED: &str = "UPDATE workspaces SET declared_upstream = $2 WHERE id = $1";
+
+pub(crate) async fn set_declared(
+    query: &impl Query,
+    id: WorkspaceId,
+    directories: Vec<&str>,
+) -> Result<(), DbError> {
+    query.execute(SET_DECLARED, &[&id, &directories]).await.map(drop)
+}
+
+const APPLYING: &str = "
+    SELECT w.tf_working_dir, w.name FROM workspaces w JOIN runs r ON r.id IN (w.active_run_id, w.push_run_id)
+    WHERE w.id = ANY ($1) AND r.completed_at IS NULL";
+
+/// Those of the workspaces that have yet to apply a change: their names by working directory.
+pub(crate) async fn applying(
+    query: &impl Query,
+    ids: Vec<WorkspaceId>,
+) -> Result<BTreeMap<String, String>, DbError> {
+    Ok(query.query(APPLYING, &[&ids]).await?.iter().map(|row| (row.get(0), row.get(1))).collect())
 }

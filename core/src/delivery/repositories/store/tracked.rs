@@ -10,6 +10,7 @@ use crate::formats::inputs::InputSpec;
 use crate::platform::db::{DbError, Query, Row, Tx, from_row};
 use crate::platform::sweep_failures;
 use crate::targets::workspaces::WorkspaceKind;
+use crate::targets::workspaces::plan_starts::PlanStart;
 
 /// A workspace as the Git flow sees it.
 #[derive(Clone, Debug)]
@@ -23,6 +24,7 @@ pub(crate) struct Tracked {
     /// Whether it is opted out because a pull request removed its stack.
     pub(crate) is_retired: bool,
     pub(crate) apply_mode: ApplyMode,
+    pub(crate) plan_start: PlanStart,
     pub(crate) depends_on: Vec<WorkspaceId>,
     /// `None` before the first sync, and empty while the directory is missing.
     pub(crate) fingerprint: Option<Vec<u8>>,
@@ -42,6 +44,7 @@ macro_rules! select {
                          THEN '{}' ELSE settings_files(w.var_files, w.backend_config, w.variant, w.build_command)
                          END AS var_files,
                     w.webhook_enabled, w.apply_mode, w.depends_on, w.fingerprint, w.path_status, w.push_run_id,
+                    w.pull_request_plans,
                     w.is_retired AND NOT w.webhook_enabled AS is_retired,
                     w.held_by_pull_request_id, r.branches -> w.repo_ref ->> 'commit' AS tip
              FROM workspaces w LEFT JOIN repositories r ON r.id = w.repository_id AND w.linked_url = w.repo_url ",
@@ -67,6 +70,8 @@ fn tracked(row: &Row) -> Result<Tracked, DbError> {
         is_opted_in: row.get("webhook_enabled"),
         is_retired,
         apply_mode: ApplyMode::parse(row.get("apply_mode")).ok_or_else(|| invalid("apply_mode"))?,
+        plan_start: PlanStart::parse(row.get("pull_request_plans"))
+            .ok_or_else(|| invalid("pull_request_plans"))?,
         depends_on,
         fingerprint,
         path_status,

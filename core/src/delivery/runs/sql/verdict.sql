@@ -2,6 +2,9 @@
 SELECT r.id,
     coalesce((r.planned_tfstate -> 'is_empty')::boolean, base.resource_count = 0, r.base_serial IS NULL) AS is_empty,
     EXISTS (SELECT 1 FROM state_pins p WHERE p.workspace_id = w.id AND p.lineage IS NOT NULL) AS is_pinned,
+    -- An admin chooses by storing a state or by accepting a backend.
+    CASE WHEN r.base_state_version_id IS NULL AND NOT EXISTS (SELECT 1 FROM state_pins p WHERE p.workspace_id = w.id)
+         THEN w.unmatched_state END AS unmatched_state,
     -- Runs of releases up to 0.4.0 have no digest.
     coalesce(r.settings_md5 <> settings.md5, w.updated_at > r.started_at, false) AS has_other_settings
 FROM settings, workspaces w

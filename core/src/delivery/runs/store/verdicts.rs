@@ -10,6 +10,7 @@ pub(crate) struct Latest {
     /// The workspace has had a state in its own backend.
     pub(crate) is_pinned: bool,
     pub(crate) has_other_settings: bool,
+    pub(crate) unmatched_state: Option<String>,
 }
 
 const LATEST: &str = concat!(
@@ -26,5 +27,5 @@ pub(crate) async fn find_latest(
     Ok(query
         .query_opt(LATEST, &[&workspace])
         .await?
-        .map(|row| from_row!(Latest { id, is_empty, is_pinned, has_other_settings, ..row })))
+        .map(|row| from_row!(Latest { id, is_empty, is_pinned, has_other_settings, unmatched_state, ..row })))
 }

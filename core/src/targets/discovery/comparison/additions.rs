@@ -174,6 +174,7 @@ fn describe(detail: CandidateDetail, stack: &Stack, is_plain: bool) -> Result<Ne
         location,
         state: stack.state.clone(),
         trigger_paths: settings.trigger_paths,
+        atlantis_project: settings.link,
         is_plain,
         upstream: Vec::new(),
         new_upstream: Vec::new(),

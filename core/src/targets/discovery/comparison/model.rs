@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::formats::atlantis::ProjectLink;
 use crate::formats::configurations::StateIdentity;
 use crate::formats::ids::{BusinessUnitId, RepositoryId, WorkspaceId};
 use crate::formats::workspaces::backends::Backend;
@@ -71,6 +72,8 @@ pub struct NewStack {
     /// `None` unless the code names one remote state.
     pub state: Option<StateIdentity>,
     pub trigger_paths: Vec<String>,
+    #[serde(default)]
+    pub atlantis_project: Option<ProjectLink>,
     /// Whether it is the only stack of its directory, and no Atlantis project.
     pub is_plain: bool,
     pub upstream: Vec<WorkspaceId>,
@@ -110,6 +113,8 @@ pub struct Relocation {
     pub tool_version: Option<Option<String>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub trigger_paths: Option<Vec<String>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub atlantis_project: Option<ProjectLink>,
     /// Edits of `depends_on`, which users and other pull requests can change before the merge.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub added_upstream: Option<Vec<WorkspaceId>>,

@@ -27,7 +27,7 @@ impl Comparison<'_> {
         let (mut var_files, mut backend_config) = (files(&own.var_files), files(&own.backend_config));
         let (mut variant, mut trigger_paths) = (own.variant.clone(), globs(&stored.trigger_paths));
         variant.backend_file = files(variant.backend_file.as_slice()).pop();
-        let (mut tool, mut tool_version) = (None, None);
+        let (mut tool, mut tool_version, mut atlantis_project) = (None, None, None);
         if let Some(new) = successor.map(|at| &self.head.stacks[at]) {
             let unlisted = self.base.stack_of(own);
             let old = origin.map_or(&unlisted, |at| &self.base.stacks[at]);
@@ -52,6 +52,16 @@ impl Comparison<'_> {
         if let Some((from, to)) = origin.zip(successor) {
             let (old, new) = (&self.base.candidates[from], &self.head.candidates[to]);
             merge(&mut trigger_paths, &globs(&old.settings.trigger_paths), &new.settings.trigger_paths);
+            let (before, after) = (&old.settings, &new.settings);
+            let file = after.trigger_paths.last().filter(|_| !after.values.is_empty());
+            // A workspace of an earlier release follows no workflow until its values change.
+            let is_followed = file.is_some_and(|file| stored.trigger_paths.contains(file));
+            if before.link != after.link && (is_followed || before.values != after.values)
+                || before.values != after.values && !is_followed
+            {
+                atlantis_project.clone_from(&after.link);
+                trigger_paths.extend(file.filter(|file| !trigger_paths.contains(file)).cloned());
+            }
             tool = changed(&old.candidate.tool, new.candidate.tool);
             tool_version = changed(&old.settings.tool_version, new.settings.tool_version.clone());
         }
@@ -63,6 +73,7 @@ impl Comparison<'_> {
             tool: tool.filter(|tool| *tool != stored.tool),
             tool_version: tool_version.filter(|version| *version != stored.tool_version),
             trigger_paths: changed(&stored.trigger_paths, trigger_paths),
+            atlantis_project,
             ..Relocation::default()
         }
     }

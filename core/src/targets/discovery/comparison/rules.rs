@@ -189,7 +189,7 @@ impl<'t> Comparison<'t> {
                     None => moved
                         .get(key(&known.workspace.tf_working_dir))
                         .filter(|_| {
-                            !origin.is_some_and(|at| self.has_lost_project(known, &self.base.stacks[at]))
+                            !origin.is_some_and(|at| self.has_moved_project(known, &self.base.stacks[at]))
                         })
                         .and_then(|directory| self.carry_along(known, shown(directory))),
                 };
@@ -261,21 +261,17 @@ impl<'t> Comparison<'t> {
                 || own
                     .or(workspace.variant.backend_file.as_ref())
                     .is_some_and(|file| self.is_gone(known, file))
-                || old.is_some_and(|old| self.has_lost_project(known, old))
+                || old.is_some_and(|old| self.has_moved_project(known, old))
         };
         has_evidence && !self.head.is_broken(directory, [])
     }
 
-    fn has_lost_project(&self, known: &Known, old: &Stack) -> bool {
-        // A project that is no candidate, for example because of a typo in its `dir`, is still listed.
-        let is_listed = || {
-            self.head.projects.iter().any(|project| {
-                old.is_of(project)
-                    && (project.name.is_none()
-                        || !self.head.stacks.iter().any(|new| old.is_same_project(new)))
-            })
+    /// A project that is merely no longer listed stays managed.
+    fn has_moved_project(&self, known: &Known, old: &Stack) -> bool {
+        let is_moved = |new: &Stack| {
+            old.is_same_project(new) && new.directory != old.directory && new.workspace == old.workspace
         };
-        old.project.is_some() && old.workspace == known.workspace.terraform_workspace && !is_listed()
+        old.workspace == known.workspace.terraform_workspace && self.head.stacks.iter().any(is_moved)
     }
 
     fn is_gone(&self, known: &Known, file: &str) -> bool {

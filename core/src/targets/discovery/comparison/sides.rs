@@ -66,7 +66,8 @@ impl Stack {
             Some(_) => project.name == self.project,
             None => {
                 project.dir.matches(&self.directory)
-                    && project.workspace() == self.workspace.as_deref().unwrap_or("default")
+                    && (project.workspace() == self.workspace.as_deref().unwrap_or("default")
+                        || self.project == Some(project.label(&self.directory)))
             }
         }
     }

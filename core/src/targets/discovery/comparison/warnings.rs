@@ -8,9 +8,10 @@ use super::sides::Side;
 use crate::formats::yaml::{self, Dialect};
 use crate::targets::discovery::atlantis::{AUTOPLAN_DISABLED, File};
 use crate::targets::discovery::listing::Known;
+use crate::targets::workspaces::plan_starts::PlanStart;
 
-const ALWAYS_PLANNED: &str =
-    "disabling `autoplan` is not translated: every workspace that runs from Git is planned";
+const UNLISTED: &str =
+    "it is no longer a project, but its workspace stays managed; to remove the stack, delete its code";
 const LEFT_BRANCH: &str = "`branch` no longer matches this branch, but the workspace still follows it; an admin can change that with \
                            `plumb workspace update NAME --repo-ref BRANCH`";
 
@@ -38,16 +39,20 @@ impl Comparison<'_> {
                     one.workspace.name
                 )
             });
-            all.extend(self.head.candidates[at].candidate.warnings.iter().chain(&kept).map(|text| {
-                ImportWarning {
-                    subject: project.clone(),
-                    path: stack.directory.clone(),
-                    workspaces: owners.cloned().unwrap_or_default(),
-                    text: if text == AUTOPLAN_DISABLED { ALWAYS_PLANNED } else { text }.to_owned(),
-                }
+            let own =
+                self.workspaces.own.iter().filter(|one| owners.is_some_and(|ids| ids.contains(&one.id)));
+            let withheld = Vec::from_iter(own.flat_map(|known| self.withheld(known, at)));
+            let candidate = &self.head.candidates[at];
+            let hold = candidate.settings.pull_request_plans.filter(|_| owners.is_none()).map(hold_warning);
+            let texts = candidate.candidate.warnings.iter().filter(|text| *text != AUTOPLAN_DISABLED);
+            all.extend(texts.chain(&kept).chain(&withheld).chain(&hold).map(|text| ImportWarning {
+                subject: project.clone(),
+                path: stack.directory.clone(),
+                workspaces: owners.cloned().unwrap_or_default(),
+                text: text.clone(),
             }));
         }
-        all.extend(self.workspaces.own.iter().filter_map(|known| self.left_branch(known)));
+        all.extend(self.workspaces.own.iter().filter_map(|known| self.left_file(known)));
         // An edit moves the line numbers in them.
         let wording = |text: &String| text.replace(char::is_numeric, "");
         let earlier = Vec::from_iter(old.iter().flat_map(|file| &file.summary.warnings).map(wording));
@@ -61,18 +66,65 @@ impl Comparison<'_> {
         all
     }
 
-    /// An import skips a project whose `branch` does not match, but a workspace that exists keeps following the branch.
-    fn left_branch(&self, known: &Known) -> Option<ImportWarning> {
+    /// The edits of a project that only an admin can make to its workspace. `at` is its candidate at the head.
+    fn withheld(&self, known: &Known, at: usize) -> Vec<String> {
+        let Some(origin) = self.origin(known) else { return Vec::new() };
+        let (own, old, new) = (&known.workspace, &self.base.stacks[origin], &self.head.stacks[at]);
+        let mut flags = Vec::new();
+        if new.workspace != old.workspace && new.workspace != own.terraform_workspace {
+            flags.push("--terraform-workspace");
+        }
+        let moved = self.changes.moved.iter().find(|one| one.workspace == known.id);
+        let config = moved.and_then(|one| one.to.backend_config.as_ref()).unwrap_or(&own.backend_config);
+        let mut wanted = new.variant.backend_settings().into_iter().chain(new.variant.backend_file.clone());
+        if self.workspaces.stored[&known.id].keeps_backend
+            && new.variant != old.variant
+            && wanted.any(|entry| !config.contains(&entry))
+        {
+            flags.push("--backend-config");
+        }
+        let state = (!flags.is_empty()).then(|| {
+            format!(
+                "it selects another state, but the workspace keeps its own; an admin can change that with `plumb workspace \
+                 update NAME {}`",
+                flags.join(" ")
+            )
+        });
+        let [before, after] = [&self.base.candidates[origin], &self.head.candidates[at]]
+            .map(|one| one.settings.pull_request_plans);
+        let hold = (before != after).then(|| hold_warning(after.unwrap_or(PlanStart::Automatic)));
+        state.into_iter().chain(hold).collect()
+    }
+
+    /// A workspace outlives its project's entry, and keeps following a branch that the project's `branch` excludes.
+    fn left_file(&self, known: &Known) -> Option<ImportWarning> {
         let stack = &self.base.stacks[self.origin(known).filter(|_| known.kind_on_branch.is_some())?];
         let mut projects = self.head.projects.iter().filter(|one| stack.is_of(one)).peekable();
-        projects.peek()?;
-        projects.all(|one| one.other_branches(&self.workspaces.branch).is_some()).then_some(ImportWarning {
+        let is_listed =
+            |(at, ids): (&usize, &Vec<_>)| ids.contains(&known.id) && self.head.stacks[*at].project.is_some();
+        let text = match projects.peek() {
+            None if self.changes.removed.contains(&known.id) || self.owners.iter().any(is_listed) => {
+                return None;
+            }
+            None => UNLISTED,
+            Some(_) => projects
+                .all(|one| one.other_branches(&self.workspaces.branch).is_some())
+                .then_some(LEFT_BRANCH)?,
+        };
+        Some(ImportWarning {
             subject: stack.project.clone()?,
             path: stack.directory.clone(),
             workspaces: vec![known.id],
-            text: LEFT_BRANCH.to_owned(),
+            text: text.to_owned(),
         })
     }
+}
+
+fn hold_warning(start: PlanStart) -> String {
+    format!(
+        "only an admin can change when pull requests are planned: `plumb workspace update NAME --pull-request-plans {}`",
+        start.as_str()
+    )
 }
 
 /// The file without its formatting, comments and aliases.

@@ -13,6 +13,8 @@ mod supplies;
 mod tests;
 mod upstreams;
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -29,6 +31,7 @@ use super::{CandidateDetail, NeedInput, NeededAccount, NeededState, NeededVariab
 use crate::formats::actions::{Action, RemedyVariable, Subject};
 use crate::formats::configurations::Program;
 use crate::formats::ids::WorkspaceId;
+use crate::formats::programs;
 use crate::formats::states::locations::can_keep;
 use crate::formats::text::shell_word;
 use crate::formats::variables::credentials::looks_secret;
@@ -155,7 +158,9 @@ pub(super) fn assess(
         };
         let known = candidate.already_imported.then(|| existing.iter().find(is_same)).flatten();
         let var_files = known.map_or(&candidate.var_files, |known| &known.workspace.var_files).clone();
-        let variables = supplies.variables(known.map(|known| known.id));
+        let mut variables = supplies.variables(known.map(|known| known.id));
+        detail.settings.values.variables.keys().for_each(|name| variables.add(name, false));
+        detail.settings.values.environment.keys().for_each(|name| variables.add(name, true));
         let stack = (candidate.kind == WorkspaceKind::Terraform)
             .then(|| reader.stack(detail, &var_files, &variables));
         let stored = known.and_then(|known| supplies.workspaces.get(&known.id));
@@ -168,6 +173,11 @@ pub(super) fn assess(
             apply(detail, chosen);
         }
         let Some(stack) = stack else { continue };
+        if stored.is_none() {
+            for known in pinnable(&stack) {
+                detail.settings.programs.entry(known.name.into()).or_insert_with(|| known.version.into());
+            }
+        }
         let has = stored.cloned().unwrap_or_else(|| planned(detail));
         let (name, proposed) =
             (shell_word(&detail.candidate.name), accounts::propose(&stack, &has, supplies));
@@ -224,6 +234,7 @@ fn planned(CandidateDetail { candidate, settings, .. }: &CandidateDetail) -> Sup
             .or(subscription)
             .map(|id| id.to_lowercase()),
         keeps_backend: settings.state_mode == Some(StateMode::External),
+        programs: settings.programs.clone(),
         ..Supplied::default()
     }
 }
@@ -265,10 +276,32 @@ fn variable_need(summary: String, input: NeededVariable, name: &str) -> Need {
         .with_input(NeedInput::Variable(input))
 }
 
+/// The programs of the stack that a workspace can pin.
+fn pinnable(stack: &Stack) -> impl Iterator<Item = &'static programs::Known> {
+    stack.programs.iter().filter_map(|(program, _)| match program {
+        Program::Missing(name) => programs::find(name),
+        Program::Unknown => None,
+    })
+}
+
 fn program_needs(stack: &Stack, has: &Supplied, name: &str) -> Vec<Need> {
     let (mut missing, mut needs) = (Vec::new(), Vec::new());
+    let is_stock = has.executor_profile.is_none() && !has.has_pool;
+    let unpinned =
+        Vec::from_iter(pinnable(stack).filter(|known| is_stock && !has.programs.contains_key(known.name)));
+    if !unpinned.is_empty() {
+        let names = Vec::from_iter(BTreeSet::from_iter(unpinned.iter().map(|known| known.name))).join(", ");
+        needs.push(Need::new(
+            "program",
+            format!("the programs {names}"),
+            programs::pin(&has.programs, unpinned),
+            name,
+        ));
+    }
     for (program, origin) in stack.programs.iter().take(LISTED_MAX) {
         match program {
+            Program::Missing(program)
+                if has.programs.contains_key(program) || (is_stock && programs::find(program).is_some()) => {}
             Program::Missing(program) => missing.push(format!("{program} (for {origin})")),
             Program::Unknown => needs.push(Need::undetermined(
                 "program",

@@ -2,12 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use tokio_postgres::types::Json;
+
 use super::supplies::{Supplied, Supplies};
 use crate::formats::ids::BusinessUnitId;
 use crate::platform::db::{DbError, Query, from_row};
 
 const VARIABLES: &str = "
-    SELECT coalesce(v.workspace_id, a.workspace_id), v.key, v.category = 'env'
+    SELECT coalesce(v.workspace_id, a.workspace_id), unnest(coalesce(v.assigned_names, ARRAY[v.key])), v.category = 'env'
     FROM variables v
     LEFT JOIN variable_sets s ON s.id = v.variable_set_id
     LEFT JOIN variable_set_workspaces a ON a.variable_set_id = s.id AND NOT s.all_workspaces
@@ -21,7 +23,7 @@ const WORKSPACES: &str = "
     SELECT w.id, coalesce(w.state_aws_account_id, nullif(w.aws_account_id, 'global')) AS aws_account_id,
            nullif(w.region, 'global') AS region, w.gcp_project_id, w.azure_subscription_id, w.executor_profile,
            w.pool_id IS NOT NULL AS has_pool,
-           w.build_command IS NOT NULL AS has_build_command,
+           w.build_command IS NOT NULL AS has_build_command, w.programs,
            ARRAY(SELECT jsonb_object_keys(w.aws_profiles)) AS aws_profiles, w.state_mode = 'external' AS keeps_backend,
            ARRAY(SELECT u.name::text FROM workspaces u
                  WHERE u.business_unit_id = $1 AND u.id = ANY (w.depends_on)) AS depends_on,
@@ -53,6 +55,7 @@ impl Supplies {
                 executor_profile,
                 has_pool,
                 has_build_command,
+                programs: row.try_get::<_, Json<_>>("programs")?.0,
                 keeps_backend,
                 has_state,
                 depends_on,

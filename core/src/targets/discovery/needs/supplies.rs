@@ -46,6 +46,7 @@ pub(super) struct Supplied {
     pub executor_profile: Option<String>,
     pub has_pool: bool,
     pub has_build_command: bool,
+    pub programs: BTreeMap<String, String>,
     pub keeps_backend: bool,
     pub has_state: bool,
     /// Names of the upstream workspaces.

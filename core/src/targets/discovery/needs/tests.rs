@@ -166,10 +166,10 @@ fn the_profiles_of_a_kept_backend_and_of_other_states_are_needs() {
 #[test]
 fn programs_are_found_in_modules_plugins_and_hooks_without_their_arguments() {
     let root = "module \"m\" { source = \"../modules/m\" }\ndata \"external\" \"e\" { program = [\"./e.sh\"] }\n\
-                provider \"kubernetes\" {\n  exec { command = \"aws\" }\n}\n";
+                provider \"kubernetes\" {\n  exec { command = \"az\" }\n}\n";
     let module = "resource \"terraform_data\" \"r\" {\n  provisioner \"local-exec\" {\n    \
                   command = \"cd ${path.module} && docker login -p hush\"\n  }\n}\n";
-    let hooks = "hooks: {pre_plan: [make all]}\n";
+    let hooks = "hooks: {pre_plan: [rake all]}\n";
     let files = [("app/main.tf", root), ("app/plumbline.yaml", hooks), ("modules/m/main.tf", module)];
 
     let found = assessed(&files, &Supplies::default(), &Choices::default()).remove(0).readiness.needs;
@@ -178,7 +178,7 @@ fn programs_are_found_in_modules_plugins_and_hooks_without_their_arguments() {
         Vec::from_iter(found.iter().filter(|need| need.kind == "program").map(|need| need.summary.as_str())),
         [
             "the programs that an external data source starts through a script or an expression",
-            "an executor image with aws (for an exec plugin), docker (for local-exec), make (for a hook)",
+            "an executor image with az (for an exec plugin), docker (for local-exec), rake (for a hook)",
         ]
     );
 }
@@ -212,7 +212,7 @@ inputs = { a = get_env("SIZE") }
 fn a_state_is_needed_for_a_backend_and_undetermined_without_one() {
     let state = |code| needs(&[("app/main.tf", code)], &Supplies::default(), "state");
     assert_eq!(state("terraform {\n  backend \"s3\" { key = \"a\" }\n}\n"), ["plumb workspace adopt app"]);
-    assert!(state("")[0].starts_with("? whether a state exists"));
+    assert!(state("locals {}")[0].starts_with("? whether a state exists"));
 }
 
 #[test]

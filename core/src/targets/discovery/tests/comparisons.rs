@@ -194,14 +194,43 @@ fn atlantis_projects_are_stacks() {
         ("- {name: app, dir: app}\n- {name: dns-eu, dir: dns, workspace: eu}", "+dns-eu app>null"),
         ("- {name: renamed, dir: app, terraform_version: v1.6.0}", "app>1.6.0"),
         ("- {name: app, dir: other, terraform_version: v1.5.7}", "app>other"),
-        ("- {name: app, dir: app, workspace: eu}", "+infra-app -app"),
+        ("- {name: app, dir: app, workspace: eu}", ""),
         ("- {name: app, dir: typo}", "!typo"),
-        ("", "-app"),
+        ("", ""),
         ("- {", "!atlantis.yaml"),
     ] {
         check(&files, &workspaces, &[(&[Put("atlantis.yaml", &config(rest))], expected)]);
     }
     check(&files, &workspaces, &[(&[Delete("atlantis.yaml")], "")]);
+}
+
+#[test]
+fn an_edit_that_the_workspace_does_not_follow_is_a_warning() {
+    let config = |project: &str, key: &str| {
+        let steps = format!("[{{init: {{extra_args: [-backend-config=key={key}]}}}}, plan]");
+        format!(
+            "version: 3\nprojects: [{{dir: dns}}, {project}]\nworkflows: {{w: {{plan: {{steps: {steps}}}}}}}"
+        )
+    };
+    let project = |keys: &str| format!("{{name: api, dir: api, workflow: w, {keys}}}");
+    let base = config(&project(""), "a");
+    let files = [("atlantis.yaml", base.as_str()), API[0], API[1], ("dns/main.tf", CODE)];
+    let workspaces = imported(&files);
+    assert_eq!(workspaces.own[0].workspace.backend_config, ["key=a"]);
+    for (edited, expected) in [
+        (config(&project(""), "b"), "NAME --backend-config`"),
+        (config(&project("workspace: eu"), "a"), "NAME --terraform-workspace`"),
+        (config(&project("plan_requirements: [approved]"), "a"), "--pull-request-plans after_review`"),
+        (config("", "a"), "its workspace stays managed"),
+    ] {
+        let mut found = changes(&files, &workspaces, &[Put("atlantis.yaml", &edited)]);
+        let warnings = std::mem::take(&mut found.warnings);
+        assert!(
+            warnings.iter().any(|one| one.subject == "api" && one.text.contains(expected)),
+            "{warnings:?}"
+        );
+        assert!(found.added.is_empty() && found.moved.is_empty() && found.removed.is_empty(), "{found:?}");
+    }
 }
 
 #[test]

@@ -16,7 +16,7 @@ use super::{names, sensitive_variables};
 use crate::plans::diff::json_in;
 use crate::protocol::Variable;
 use crate::variables::environment::INPUT_PREFIX;
-use crate::variables::{files, helm};
+use crate::variables::{files, helm, ignored_files};
 
 /// Shorter words and numbers count only under a name such as `password`.
 const WORD_BYTES_MIN: usize = 12;
@@ -111,9 +111,8 @@ fn items(list: &Value) -> &[Value] {
 /// The values by which secret variables can be recognized in a state, after the variables have changed.
 pub fn secrets_in_variables<'a>(variables: impl IntoIterator<Item = &'a Variable>) -> BTreeSet<String> {
     let mut found = Found::default();
-    for variable @ Variable { key, value, is_hcl, .. } in
-        variables.into_iter().filter(|variable| variable.is_secret)
-    {
+    let variables = ignored_files::expand(variables);
+    for variable @ Variable { key, value, is_hcl, .. } in variables.iter().filter(|one| one.is_secret) {
         let is_expression =
             *is_hcl || key.starts_with(INPUT_PREFIX) && value.trim_start().starts_with(['[', '{']);
         let mut parts = if is_expression { helm::expression_parts(variable) } else { Vec::new() };

@@ -1,6 +1,7 @@
 //! Executes comment commands and counts reviews.
 
 mod decisions;
+mod holds;
 pub mod identities;
 mod permits;
 mod retries;

@@ -110,7 +110,9 @@ async fn read(
     let known = stored.shown.as_ref();
     if is_open {
         let outdated = find_outdated(access, known.filter(|_| is_unchanged), rows).await?;
-        if outdated.is_some() || plans || applies {
+        let may_release = seen.reviews.iter().flatten().any(|review| review.is_at_head)
+            && rows.iter().any(|row| row.plan_run_id.is_none());
+        if outdated.is_some() || plans || applies || may_release {
             seen.changes = Some(compare(access, &seen, rows, outdated != Some(Outdated::Own)).await?);
         }
     }

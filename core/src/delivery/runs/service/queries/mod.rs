@@ -66,12 +66,15 @@ pub(crate) struct Extras {
     pub(crate) selection: RunSelection,
     pub(crate) source: Source,
     pub(crate) is_in_pool: bool,
+    /// Set if the run's pull request changes it.
+    pub(crate) atlantis_project: Option<crate::formats::atlantis::ProjectLink>,
 }
 
 pub(crate) async fn find_extras(query: &impl Query, id: RunId) -> Result<Option<Extras>, DbError> {
     Ok(store::find(query, None, id).await?.map(|stored| Extras {
         source: stored.run.source(),
         is_in_pool: stored.pool_id.is_some(),
+        atlantis_project: stored.relocation.and_then(|to| to.atlantis_project),
         backend: stored.backend,
         scan: stored.scan_options,
         selection: stored.selection,

@@ -93,5 +93,6 @@ async fn of_run(
         outdated,
         is_empty: latest.is_empty,
         is_pinned: latest.is_pinned,
+        unmatched_state: latest.unmatched_state.as_deref(),
     }))
 }

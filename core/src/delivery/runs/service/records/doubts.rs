@@ -7,7 +7,7 @@ use crate::delivery::runs::store::shared_reads::Outdated;
 use crate::delivery::runs::{Run, store};
 use crate::formats::notices::{Notice, PLACEMENT_CHANGED, SHARED_OUTPUTS_CHANGED, VARIABLES_CHANGED};
 use crate::formats::text::abridge;
-use crate::formats::variables::helm;
+use crate::formats::variables::{helm, ignored_files};
 use crate::platform::access::Scope;
 use crate::platform::db::{DbError, Query};
 use crate::targets::variables::pins::{self, PinnedVariables};
@@ -78,6 +78,7 @@ async fn changed_variables(
     if names.is_empty() {
         return Ok(None);
     }
-    let summary = format!("Variables changed since the plan: {}", abridge(&Vec::from_iter(names), NAMES_MAX));
+    let names = Vec::from_iter(names.iter().map(|name| name.replacen(ignored_files::PREFIX, "the file ", 1)));
+    let summary = format!("Variables changed since the plan: {}", abridge(&names, NAMES_MAX));
     Ok(Some(Notice::warning(VARIABLES_CHANGED, summary).remedy(REMEDY)))
 }

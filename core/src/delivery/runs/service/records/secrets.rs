@@ -19,7 +19,7 @@ use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
 use crate::formats::notices::{Notice, TOO_MANY_SECRETS};
 use crate::formats::plans::{is_common_word, secrets_in_variables};
 use crate::formats::protocol::{Bundle, DeployedSecrets, RedactedOutputs, RunPhase, Variable};
-use crate::formats::variables::helm;
+use crate::formats::variables::{helm, ignored_files};
 use crate::platform::attempts::ExecutorCaller;
 use crate::platform::db::Query;
 use crate::platform::secrets::{Domain, Place, SealError, SecretText};
@@ -38,8 +38,10 @@ pub(crate) async fn complete_bundle(deps: &Deps, bundle: &mut Bundle) -> Result<
         bundle.variables.iter().chain(&bundle.environment_variables).collect();
     variables.retain(|one| bundle.kind == WorkspaceKind::Terraform || helm::is_value(&one.key));
     // An operator has declared these values public.
-    let public: BTreeSet<&str> =
-        variables.iter().filter(|one| !one.is_secret).map(|one| one.value.as_str()).collect();
+    let shown = ignored_files::expand(variables.iter().copied()).into_iter().filter(|one| !one.is_secret);
+    let parts = |one: Variable| [helm::expression_parts(&one), vec![one.value]].concat();
+    let public =
+        BTreeSet::from_iter(shown.flat_map(|one| if one.is_hcl { parts(one) } else { vec![one.value] }));
     if bundle.phase == RunPhase::Plan && variables.iter().any(|one| one.is_secret) {
         // Otherwise any user who can plan could hide text of their choice in other users' plans.
         let pins =
@@ -48,7 +50,7 @@ pub(crate) async fn complete_bundle(deps: &Deps, bundle: &mut Bundle) -> Result<
     }
     let current = secrets_in_variables(variables);
     let earlier = keep(&conn, deps, (bundle.workspace_id, bundle.run_id, bundle.phase), &current).await?;
-    let earlier = earlier.iter().map(|kept| kept.text.expose()).filter(|value| !public.contains(value));
+    let earlier = earlier.iter().map(|kept| kept.text.expose()).filter(|value| !public.contains(*value));
     bundle.secrets.extend(earlier.map(str::to_owned));
     Ok(())
 }

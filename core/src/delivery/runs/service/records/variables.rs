@@ -114,6 +114,15 @@ pub(crate) async fn for_attempt(
     Ok((inputs, environment))
 }
 
+/// The keys of the Terraform variables that a started run has of its own.
+pub(crate) async fn own_keys(query: &impl Query, id: RunId) -> Result<Vec<String>, RunError> {
+    let pins = pinned_variables(query, id).await?.into_iter().flat_map(|pinned| pinned.pins);
+    Ok(pins
+        .filter(|pin| pin.source == Origin::Run && pin.category.is_terraform())
+        .map(|pin| pin.key)
+        .collect())
+}
+
 /// Adds HCP Terraform's variables about a workspace that was migrated or has no repository. A user's own values win. The
 /// executor adds those about the run and its commit.
 pub(crate) async fn add_hcp_environment(

@@ -10,7 +10,7 @@ use crate::delivery::runs::RunError;
 use crate::delivery::runs::service::records::notices;
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::formats::actions::Action;
-use crate::formats::ids::{RunId, StateVersionId};
+use crate::formats::ids::{RunId, StateVersionId, WorkspaceId};
 use crate::formats::notices::{Notice, OUTDATED_UPSTREAM_OUTPUTS, OUTPUTS_FROM_COPY};
 use crate::formats::protocol::RunPhase;
 use crate::platform::db::{DbError, Query};
@@ -107,4 +107,10 @@ pub(crate) async fn note_copies_read(query: &impl Query, run: RunId) -> Result<(
         }
     });
     notices::add(query, run, &Vec::from_iter(found)).await
+}
+
+/// Whether a pull request has added the workspace, and no run has found a state in its backend.
+pub(crate) async fn is_new_stack(tx: &impl Query, id: WorkspaceId) -> Result<bool, DbError> {
+    Ok(store::external::git_facts(tx, id).await?.is_added
+        && external::find_pin(tx, id).await?.is_none_or(|pin| pin.lineage.is_none()))
 }

@@ -25,7 +25,7 @@ use crate::state_backend::tfstates::service::{BegunCopy, StagedCopy, check_copy,
 use crate::state_backend::tfstates::{StateHead, external};
 use crate::targets::workspaces::former_states_store::{self, FormerState};
 use crate::targets::workspaces::selections::Selections;
-use crate::targets::workspaces::{self, Workspace};
+use crate::targets::workspaces::{self, Workspace, options_store};
 
 const PIN: ActionName = ActionName("state.pin");
 /// Approval rules that a notice names.
@@ -238,6 +238,16 @@ async fn find_problem(
         notices::add(tx, id, &[notice.remedy("Approving this plan accepts the stack as new")]).await?;
     }
     let Some(summary) = summary else { return Ok(None) };
+    let unmatched = options_store::find(tx, workspace).await?.and_then(|stored| stored.unmatched_state);
+    if let Some(state) = unmatched.filter(|_| found.is_empty && pin.is_none()) {
+        let notice = if run.run.command == RunCommand::Plan { Notice::warning } else { Notice::error };
+        let notice =
+            notice(UNACCEPTED_BACKEND, format!("{summary}; {state} matches no stack and may be its state"));
+        let advice =
+            "If it is, an admin can point the backend at it. Accept the empty backend only for a new stack.";
+        let notice = notice.resolved_by(advice, Action::setting("backend-config", "NAME=VALUE"));
+        return Ok(Some(notice.about(&remedies::subject(tx, id).await?)));
+    }
     let case = if found.is_empty { "If the stack is new" } else { "If this is the right state" };
     let advice = format!("{otherwise}. {case}, an admin can accept it instead.");
     let notice = if run.run.command == RunCommand::Plan { Notice::warning } else { Notice::error };

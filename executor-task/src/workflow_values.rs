@@ -1,0 +1,68 @@
+//! Reads the values of the workspace's Atlantis workflow from the run's own commit.
+
+use plumbline_formats::atlantis::{Config, FILES, Values};
+use plumbline_formats::configurations::assigned_names;
+use plumbline_formats::protocol::Variable;
+
+use crate::error::StepError;
+use crate::files::read_left_by_child;
+use crate::links;
+use crate::logs::Log;
+use crate::session::Session;
+
+const FILE_BYTES_MAX: u64 = 4 << 20;
+
+/// Terraform variables, and environment variables.
+#[derive(Default)]
+pub(crate) struct WorkflowValues {
+    /// They override the var files.
+    pub(crate) variables: Vec<Variable>,
+    pub(crate) environment: Vec<Variable>,
+}
+
+impl WorkflowValues {
+    pub(crate) fn load(session: &Session, log: &Log) -> Result<Self, StepError> {
+        let Some(link) = &session.extras.atlantis_project else { return Ok(Self::default()) };
+        let (root, directory) = (&session.layout.repo, &session.bundle.source.working_dir);
+        let read = |path: &str| {
+            let real = links::resolve(&root.join(path), root).ok()??;
+            read_left_by_child(&real, FILE_BYTES_MAX).transpose()
+        };
+        let file = FILES.iter().find_map(|name| read(name));
+        // The parser's message can quote the file.
+        let config = match file.map(|bytes| bytes.ok().and_then(|bytes| Config::parse(&bytes).ok())) {
+            Some(Some(config)) => config,
+            None if session.extras.upload.is_none() => return Ok(Self::default()),
+            found => {
+                let Some(workflow) = &link.workflow else { return Ok(Self::default()) };
+                let fault = if found.is_some() { "is invalid" } else { "is not in the upload" };
+                return Err(StepError::Permanent(format!(
+                    "the workspace gets values from the workflow {workflow}, but atlantis.yaml {fault}"
+                )));
+            }
+        };
+        let exists = |file: &str| root.join(directory).join(file).exists();
+        let Values { mut variables, environment } = config.values(link, directory, exists);
+        variables.retain(|name, (_, later)| {
+            let assigns = |file: &String| {
+                let bytes = read(&format!("{directory}/{file}")).and_then(Result::ok);
+                bytes.is_some_and(|bytes| assigned_names(file, &bytes).contains(name))
+            };
+            !later.iter().any(assigns)
+        });
+        let names = Vec::from_iter(variables.keys().chain(environment.keys()).map(String::as_str));
+        if !names.is_empty() {
+            log.line(&format!("Using values from the Atlantis workflow: {}", names.join(", ")));
+        }
+        Ok(Self {
+            variables: variables.into_iter().map(|(name, (value, _))| variable((name, value))).collect(),
+            environment: environment.into_iter().map(variable).collect(),
+        })
+    }
+}
+
+/// Terraform reads the text by the variable's type. The scan has to guess.
+fn variable((key, value): (String, String)) -> Variable {
+    let is_hcl = value.trim_start().starts_with(['[', '{']);
+    Variable { key, value, is_secret: false, is_hcl, warn_if_unused: false }
+}
