@@ -203,7 +203,10 @@ async fn pause_a_schedule(flow: &Flow<'_>) {
 
     assert_says(&flow.plumb(&format!("schedule pause {schedule}")).await, held.as_str().unwrap());
 
-    let says_why = async || flow.plumb("status").await.contains("\"teardown\" was paused").then_some(());
+    let says_why = async || {
+        let run = flow.list("plumb run list -w app --command destroy").await.pop()?;
+        (run["id"] == held && run["error"].as_str()?.contains("\"teardown\" was paused")).then_some(())
+    };
     flow.wait("the destroy to end", says_why).await;
     flow.plumb("unit unfreeze default").await;
 }
