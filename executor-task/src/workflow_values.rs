@@ -1,5 +1,7 @@
 //! Reads the values of the workspace's Atlantis workflow from the run's own commit.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use plumbline_formats::atlantis::{Config, FILES, Values};
 use plumbline_formats::configurations::assigned_names;
 use plumbline_formats::protocol::Variable;
@@ -25,8 +27,9 @@ impl WorkflowValues {
         let Some(link) = &session.extras.atlantis_project else { return Ok(Self::default()) };
         let (root, directory) = (&session.layout.repo, &session.bundle.source.working_dir);
         let read = |path: &str| {
-            let real = links::resolve(&root.join(path), root).ok()??;
-            read_left_by_child(&real, FILE_BYTES_MAX).transpose()
+            let real = links::resolve(&root.join(path), root).transpose()?;
+            let unreadable = |error| StepError::Permanent(format!("{path} cannot be read: {error}"));
+            real.and_then(|real| read_left_by_child(&real, FILE_BYTES_MAX).map_err(unreadable)).transpose()
         };
         let file = FILES.iter().find_map(|name| read(name));
         // The parser's message can quote the file.
@@ -35,7 +38,7 @@ impl WorkflowValues {
             None if session.extras.upload.is_none() => return Ok(Self::default()),
             found => {
                 let Some(workflow) = &link.workflow else { return Ok(Self::default()) };
-                let fault = if found.is_some() { "is invalid" } else { "is not in the upload" };
+                let fault = if found.is_some() { "is invalid or unreadable" } else { "is not in the upload" };
                 return Err(StepError::Permanent(format!(
                     "the workspace gets values from the workflow {workflow}, but atlantis.yaml {fault}"
                 )));
@@ -43,13 +46,12 @@ impl WorkflowValues {
         };
         let exists = |file: &str| root.join(directory).join(file).exists();
         let Values { mut variables, environment } = config.values(link, directory, exists);
-        variables.retain(|name, (_, later)| {
-            let assigns = |file: &String| {
-                let bytes = read(&format!("{directory}/{file}")).and_then(Result::ok);
-                bytes.is_some_and(|bytes| assigned_names(file, &bytes).contains(name))
-            };
-            !later.iter().any(assigns)
-        });
+        let mut assigned = BTreeMap::new();
+        for file in BTreeSet::from_iter(variables.values().flat_map(|(_, later)| later).cloned()) {
+            let bytes = read(&format!("{directory}/{file}")).transpose()?;
+            assigned.insert(file.clone(), assigned_names(&file, &bytes.unwrap_or_default()));
+        }
+        variables.retain(|name, (_, later)| !later.iter().any(|file| assigned[file].contains(name)));
         let names = Vec::from_iter(variables.keys().chain(environment.keys()).map(String::as_str));
         if !names.is_empty() {
             log.line(&format!("Using values from the Atlantis workflow: {}", names.join(", ")));

@@ -34,6 +34,19 @@ async fn a_run_gets_the_values_of_its_commit_in_the_order_of_the_workflow() {
 }
 
 #[tokio::test]
+async fn a_run_does_not_plan_without_values_that_it_cannot_read() {
+    let world = ExecutorFixture::with(&[("main.tf", "variable \"a\" { default = 1 }\n")]);
+    std::os::unix::fs::symlink("atlantis.yaml", world.repo().join("atlantis.yaml")).unwrap();
+    world.commit(&[]);
+    let project = json!({ "name": "shop", "workspace": "default", "branch": "main", "workflow": "gold" });
+
+    let planned = run_with(&world, json!({ "atlantis_project": project })).await;
+
+    let error = planned.fake.told().failed.clone().map(|failed| failed.error).unwrap_or_default();
+    assert!(error.contains("atlantis.yaml"), "{}", planned.fake.all_logs());
+}
+
+#[tokio::test]
 async fn only_the_apply_of_a_new_stack_creates_its_terraform_workspace() {
     let Some((_moto, url)) = ServerProcess::moto().await else { return };
     let bucket = async |method: http::Method, key: &str| {
