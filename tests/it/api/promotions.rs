@@ -507,15 +507,21 @@ async fn a_promoted_run_names_the_one_off_variables_that_it_lacks() {
 }
 
 #[tokio::test]
-async fn a_workspace_whose_state_a_variable_selects_is_not_copied() {
-    let world = WorkspaceFixture::new().await;
-    world.run_sql(r#"UPDATE workspaces SET variant = '{"variables": {"STAGE": "dev"}}'"#).await;
+async fn a_workspace_is_not_copied_without_its_variant_or_the_values_of_its_workflow() {
+    let project = json!({ "workspace": "default", "branch": "main", "workflow": "gold" });
+    for (column, value, reason) in [
+        ("variant", json!({ "variables": { "STAGE": "dev" } }), "--each STAGE=VALUE"),
+        ("atlantis_project", project, "the Atlantis workflow gold"),
+    ] {
+        let world = WorkspaceFixture::new().await;
+        world.run_sql(&format!("UPDATE workspaces SET {column} = '{value}'")).await;
 
-    let path = format!("/api/v1/environments/{}/promote", world.workspace);
-    let (status, _, problem) =
-        world.plane.call("POST", &path, world.token.as_str(), json!({ "branch": "main" })).await;
+        let path = format!("/api/v1/environments/{}/promote", world.workspace);
+        let (status, _, problem) =
+            world.plane.call("POST", &path, world.token.as_str(), json!({ "branch": "main" })).await;
 
-    assert!(status == 422 && problem.to_string().contains("--each STAGE=VALUE"), "{problem}");
+        assert!(status == 422 && problem.to_string().contains(reason), "{problem}");
+    }
 }
 
 #[tokio::test]

@@ -2,6 +2,7 @@
 
 use super::NewPromotion;
 use super::rules::{self, Ambiguous, Candidates};
+use crate::formats::atlantis::ProjectLink;
 use crate::targets::discovery::{names_environment, without_environments};
 use crate::targets::workspaces::variants::Variant;
 use crate::targets::workspaces::{InvalidField, NewWorkspace, Workspace};
@@ -54,6 +55,21 @@ pub(super) fn check_copy(source: &Workspace, copy: &NewWorkspace) -> Result<(), 
         source.name
     );
     Err(InvalidField::new(field, reason))
+}
+
+/// A workflow's values are those of the source's environment, and a copy without them would deploy the defaults.
+pub(super) fn check_workflow(
+    source: &Workspace,
+    project: Option<ProjectLink>,
+    next: &str,
+) -> Result<(), InvalidField> {
+    let Some(workflow) = project.and_then(|project| project.workflow) else { return Ok(()) };
+    let reason = format!(
+        "no workspace in {next} matches {}, which gets values from the Atlantis workflow {workflow}; add a project for \
+         {next} to atlantis.yaml",
+        source.name
+    );
+    Err(InvalidField::new("target_workspace_id", reason))
 }
 
 /// A copy has no variant, so `get_env` would return its default, which names another environment.

@@ -177,6 +177,8 @@ async fn create_target(
     let variants = workspaces::imports::variants(tx, &[source.id]).await?;
     counterparts::check_copy(source, &copy)?;
     counterparts::check_variant(source, variants.get(&source.id), environment)?;
+    let stored = workspaces::options_store::find(tx, source.id).await?;
+    counterparts::check_workflow(source, stored.and_then(|stored| stored.atlantis_project), environment)?;
     rules::require_inputs(source, new)?;
     rules::check_cluster(source, copy.cluster_id)?;
     writes::copy(tx, deps, ctx, source, copy, *consent).await.map_err(PromotionFailure::Copy)
