@@ -2841,6 +2841,7 @@ CREATE TABLE runs (
     replacements integer DEFAULT 0 NOT NULL,
     sync_requested_at timestamp with time zone,
     is_commit_unsynced boolean DEFAULT false NOT NULL,
+    is_new_stack boolean DEFAULT false NOT NULL,
     CONSTRAINT runs_break_glass CHECK (((break_glass_at IS NULL) = (break_glass_reason IS NULL))),
     CONSTRAINT runs_pkey PRIMARY KEY (id),
     CONSTRAINT runs_status_check CHECK ((status = ANY (ARRAY['pending'::text, 'running'::text, 'planning'::text, 'planned'::text, 'awaiting_approval'::text, 'applying'::text, 'applied'::text, 'failed'::text, 'cancelled'::text]))),

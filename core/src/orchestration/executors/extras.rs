@@ -59,7 +59,7 @@ pub(super) async fn load(tx: &Tx<'_>, deps: &Deps, bundle: &Bundle) -> Result<Ru
         atlantis_project: atlantis_project.or(stored.atlantis_project),
         is_new_stack: backend.is_external()
             && bundle.terraform.workspace_name.is_some()
-            && runs::service::external::is_new_stack(tx, bundle.workspace_id).await?,
+            && runs::service::external::pin_new_stack(tx, bundle).await?,
         // Signed after the commit, because signing can call the network.
         upload: None,
         batches: Some(BatchTerms::new(bundle.phase, deps.limits.body_bytes_max)),

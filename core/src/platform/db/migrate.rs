@@ -195,6 +195,7 @@ migrations! {
     1222 "ignored_files";
     1223 "stack_surroundings";
     1224 "code_settings";
+    1225 "runs_of_new_stacks";
 }
 
 const CREATE_TABLE: &str = "

@@ -124,6 +124,21 @@ async fn the_write_of_an_apply_whose_copy_failed_is_no_change_made_elsewhere() {
 }
 
 #[tokio::test]
+async fn an_apply_reaches_its_terraform_workspace_as_its_plan_did() {
+    let world = external().await;
+    world.run_sql("UPDATE workspaces SET terraform_workspace = 'qa'").await;
+    // The plan finds a state, after which the stack is no longer new.
+    let (run, _) = plan(&world, json!({ "command": "apply" }), "app", Some(1)).await;
+    world.run_sql("UPDATE runs SET is_new_stack = true").await;
+    world.post(&format!("approvals/{run}/approve"), json!({})).await;
+
+    let (_, launch) = claim_and_prepare(&world.plane).await.unwrap();
+    let (_, bundle) = trade(&world.plane, &launch.ticket, &nonce(1)).await;
+
+    assert_eq!((&bundle["phase"], &bundle["extras"]["is_new_stack"]), (&json!("apply"), &json!(true)), "{bundle}");
+}
+
+#[tokio::test]
 async fn an_executor_without_the_capability_gets_no_bundle() {
     let world = external().await;
     let run = world.trigger("plan").await;

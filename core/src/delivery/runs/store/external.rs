@@ -50,6 +50,18 @@ pub(in crate::delivery::runs) async fn find_found(
     read(&query.query_one(FOUND, &[&id]).await?, column)
 }
 
+const PIN_NEW_STACK: &str =
+    "UPDATE runs SET is_new_stack = coalesce($2, is_new_stack) WHERE id = $1 RETURNING is_new_stack";
+
+/// Returns the stored value, after replacing it if one is given.
+pub(in crate::delivery::runs) async fn pin_new_stack(
+    query: &impl Query,
+    id: RunId,
+    is_new: Option<bool>,
+) -> Result<bool, DbError> {
+    Ok(query.query_one(PIN_NEW_STACK, &[&id, &is_new]).await?.get(0))
+}
+
 const COPIES_READ: &str = "
     SELECT w.name, p.confirmed_at FROM shared_reads s
     JOIN workspaces w ON w.id = s.workspace_id AND w.state_mode = 'external'

@@ -10,9 +10,9 @@ use crate::delivery::runs::RunError;
 use crate::delivery::runs::service::records::notices;
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::formats::actions::Action;
-use crate::formats::ids::{RunId, StateVersionId, WorkspaceId};
+use crate::formats::ids::{RunId, StateVersionId};
 use crate::formats::notices::{Notice, OUTDATED_UPSTREAM_OUTPUTS, OUTPUTS_FROM_COPY};
-use crate::formats::protocol::RunPhase;
+use crate::formats::protocol::{Bundle, RunPhase};
 use crate::platform::db::{DbError, Query};
 use crate::state_backend::tfstates::{external, pins};
 use crate::targets::workspaces::{backends, lookups};
@@ -109,8 +109,16 @@ pub(crate) async fn note_copies_read(query: &impl Query, run: RunId) -> Result<(
     notices::add(query, run, &Vec::from_iter(found)).await
 }
 
-/// Whether a pull request has added the workspace, and no run has found a state in its backend.
-pub(crate) async fn is_new_stack(tx: &impl Query, id: WorkspaceId) -> Result<bool, DbError> {
-    Ok(store::external::git_facts(tx, id).await?.is_added
-        && external::find_pin(tx, id).await?.is_none_or(|pin| pin.lineage.is_none()))
+/// Whether a pull request has added the workspace, and no run had found a state in its backend when the plan began. The plan
+/// itself can find one, so the result is stored for the apply.
+pub(crate) async fn pin_new_stack(tx: &impl Query, bundle: &Bundle) -> Result<bool, DbError> {
+    let id = bundle.workspace_id;
+    let is_new = match bundle.phase {
+        RunPhase::Plan => Some(
+            store::external::git_facts(tx, id).await?.is_added
+                && external::find_pin(tx, id).await?.is_none_or(|pin| pin.lineage.is_none()),
+        ),
+        RunPhase::Apply => None,
+    };
+    store::external::pin_new_stack(tx, bundle.run_id, is_new).await
 }
