@@ -8,7 +8,12 @@ services:
         server: { host: postgres.example.com }
       endpoint_output: endpoint
       outputs: [url]
-      replaceable: [random_password.owner, postgresql_grant.no_other_roles]
+      replaceable:
+        - random_password.owner
+        - postgresql_grant_role.admin
+        - postgresql_grant.admin
+        - postgresql_grant.no_other_roles
+        - postgresql_grant.observed
     sizes:
       small: { values: { connections: 10 } }
       large: { values: { connections: 100 } }

@@ -1,5 +1,5 @@
 terraform {
-  required_version = ">= 1.5"
+  required_version = ">= 1.10"
   required_providers {
     postgresql = { source = "cyrilgdn/postgresql", version = "~> 1.26" }
     random     = { source = "hashicorp/random", version = "~> 3.6" }
@@ -71,15 +71,43 @@ resource "postgresql_role" "owner" {
   name     = var.plumbline_name
   login    = true
   password = random_password.owner.result
+
+  # A limit on the database would also block the admin, who could then not resize a database that has reached it.
+  connection_limit = var.connections
+}
+
+# Only a superuser or a member of the owner role can alter the database or revoke privileges on it.
+resource "postgresql_grant_role" "admin" {
+  role       = var.server.username
+  grant_role = postgresql_role.owner.name
+
+  # Since PostgreSQL 16, a role's creator has a second membership with this option, which the provider mistakes for this one.
+  lifecycle {
+    ignore_changes = [with_admin_option]
+  }
 }
 
 resource "postgresql_database" "main" {
-  name             = var.plumbline_name
-  owner            = postgresql_role.owner.name
-  encoding         = var.encoding
-  lc_collate       = "C"
-  lc_ctype         = "C"
-  connection_limit = var.connections
+  name       = var.plumbline_name
+  owner      = postgresql_role.owner.name
+  encoding   = var.encoding
+  lc_collate = "C"
+  lc_ctype   = "C"
+
+  depends_on = [postgresql_grant_role.admin]
+}
+
+# The provider cannot see that a database has the default privileges, as after a restore that omits them.
+# It does see that this grant is missing, which shows as drift and repeats the revocation below.
+resource "postgresql_grant" "admin" {
+  database    = postgresql_database.main.name
+  role        = var.server.username
+  object_type = "database"
+  privileges  = ["CONNECT"]
+
+  lifecycle {
+    replace_triggered_by = [postgresql_database.main.id]
+  }
 }
 
 # By default, every role on the server can connect to a new database.
@@ -90,7 +118,32 @@ resource "postgresql_grant" "no_other_roles" {
   privileges  = []
 
   lifecycle {
+    replace_triggered_by = [postgresql_grant.admin]
+  }
+}
+
+# No data source reads privileges, and during a plan, the grant above has its planned value. This copy keeps the server's value.
+resource "postgresql_grant" "observed" {
+  database    = postgresql_grant.no_other_roles.database
+  role        = "public"
+  object_type = "database"
+  privileges  = []
+
+  lifecycle {
+    ignore_changes       = [privileges]
     replace_triggered_by = [postgresql_database.main.id]
+  }
+}
+
+locals {
+  # The copy is read before an apply, so it does not show what the apply has revoked.
+  public_privileges = terraform.applying ? postgresql_grant.no_other_roles.privileges : postgresql_grant.observed.privileges
+}
+
+check "database_is_isolated" {
+  assert {
+    condition     = !contains(coalesce(local.public_privileges, []), "CONNECT")
+    error_message = "Every role on the server can connect to the database."
   }
 }
 

@@ -46,6 +46,17 @@ fn psql(url: &str, sql: &str) -> String {
     String::from_utf8([output.stdout, output.stderr].concat()).unwrap().trim().to_owned()
 }
 
+/// Returns the URL of a new role that is not a superuser, like the admin of a managed server.
+fn create_admin(server: &str) -> String {
+    let (name, password) = (unique("admin"), unique("password"));
+    let create = format!(r#"CREATE ROLE "{name}" LOGIN CREATEDB CREATEROLE PASSWORD '{password}'"#);
+    assert_eq!(psql(server, &create), "");
+    let mut url = reqwest::Url::parse(server).unwrap();
+    url.set_username(&name).unwrap();
+    url.set_password(Some(&password)).unwrap();
+    url.to_string()
+}
+
 /// Returns the catalog.
 async fn publish(shop: &Shop, server: &str, namespace: &str) -> String {
     let (server, operator, cluster) =
@@ -90,7 +101,7 @@ async fn a_row_survives_a_resize_and_a_rollout_and_a_dropped_database_waits_for_
     .await;
     let versions = [("v1", MODULE.to_owned()), ("v2", MODULE.replace("variable \"encoding\" {", ONLY_UTF8))];
     let shop = Shop::serving(machine, &versions).await;
-    let (machine, catalog) = (&shop.machine, publish(&shop, &server, &namespace).await);
+    let (machine, catalog) = (&shop.machine, publish(&shop, &create_admin(&server), &namespace).await);
     let order = async |name: &str, encoding: &str| {
         let order = json!({
             "service_type": "database", "size": "small", "inputs": { "encoding": encoding },
@@ -114,16 +125,13 @@ async fn a_row_survives_a_resize_and_a_rollout_and_a_dropped_database_waits_for_
     shop.change(&orders, json!({ "size": "large", "inputs": { "password_version": 2 } })).await;
     let rotated = url().await;
     assert_ne!(rotated, first);
-    assert_eq!(
-        psql(&rotated, "SELECT datconnlimit FROM pg_database WHERE datname = current_database()"),
-        "100"
-    );
+    assert_eq!(psql(&rotated, "SELECT rolconnlimit FROM pg_roles WHERE rolname = current_user"), "100");
 
     let other = machine.until(&legacy, "/status", "ready").await["release_name"].take();
-    assert_eq!(
-        psql(&rotated, &format!("SELECT has_database_privilege('{}', 'CONNECT')", other.as_str().unwrap())),
-        "f"
-    );
+    let mut other_database = reqwest::Url::parse(&rotated).unwrap();
+    other_database.set_path(other.as_str().unwrap());
+    let refused = psql(other_database.as_str(), "SELECT 'connected'");
+    assert!(refused.contains("permission denied for database"), "{refused}");
     machine
         .operator
         .put("catalog", json!({ "catalog": catalog.replace("version: v1", "version: v2") }))
@@ -137,11 +145,14 @@ async fn a_row_survives_a_resize_and_a_rollout_and_a_dropped_database_waits_for_
     assert_eq!([&upgraded["chart_version"], &upgraded["health"]], ["v2", "healthy"], "{upgraded}");
     assert_eq!(psql(&url().await, "TABLE sales"), "42");
 
-    assert_eq!(psql(&server, &format!("ALTER ROLE {} NOLOGIN", upgraded["release_name"])), "");
-    let drifted = refresh().await;
-    assert_eq!([&drifted["health"], &drifted["attention"][1]["code"]], ["down", "drifted"], "{drifted}");
-    machine.call("POST", &format!("{orders}/retry"), None).await;
-    assert_eq!(machine.until(&orders, "/is_upgrading", false).await["attention"], json!([]));
+    let name = &upgraded["release_name"];
+    for sql in [format!("ALTER ROLE {name} NOLOGIN"), format!("GRANT CONNECT ON DATABASE {name} TO PUBLIC")] {
+        assert_eq!(psql(&server, &sql), "");
+        let drifted = refresh().await;
+        assert_eq!([&drifted["health"], &drifted["attention"][1]["code"]], ["down", "drifted"], "{drifted}");
+        machine.call("POST", &format!("{orders}/retry"), None).await;
+        assert_eq!(machine.until(&orders, "/is_upgrading", false).await["attention"], json!([]));
+    }
 
     assert_eq!(psql(&server, &format!("DROP DATABASE {} WITH (FORCE)", upgraded["release_name"])), "");
     let down = refresh().await;
