@@ -1,6 +1,7 @@
 //! Calls terraform or tofu in the prepared working directory.
 
 mod inputs;
+mod value_checks;
 
 use std::ffi::OsString;
 use std::fs::File;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use plumbline_formats::atlantis::{Config, FILES, Values};
+use plumbline_formats::atlantis::{Config, FILES, Inputs, UsedWorkflow, Values};
 use plumbline_formats::configurations::assigned_names;
 use plumbline_formats::protocol::Variable;
 
@@ -20,6 +20,14 @@ pub(crate) struct WorkflowValues {
     /// They override the var files.
     pub(crate) variables: Vec<Variable>,
     pub(crate) environment: Vec<Variable>,
+    /// The variables that the workflow computes.
+    pub(crate) computed: BTreeSet<String>,
+    /// The variables of a workflow that the commit no longer has.
+    pub(crate) lost: BTreeSet<String>,
+    /// Relative to the working directory.
+    pub(crate) var_files: Vec<String>,
+    /// Set if the server knows another workflow, as after a push that bypassed pull requests.
+    pub(crate) news: Option<UsedWorkflow>,
 }
 
 impl WorkflowValues {
@@ -31,11 +39,12 @@ impl WorkflowValues {
             let unreadable = |error| StepError::Permanent(format!("{path} cannot be read: {error}"));
             real.and_then(|real| read_left_by_child(&real, FILE_BYTES_MAX).map_err(unreadable)).transpose()
         };
-        let file = FILES.iter().find_map(|name| read(name));
+        let (name, file) = FILES.iter().find_map(|name| Some((*name, read(name)?))).unzip();
+        let without = || Self { lost: link.variables.clone(), ..Self::default() };
         // The parser's message can quote the file.
         let config = match file.map(|bytes| bytes.ok().and_then(|bytes| Config::parse(&bytes).ok())) {
             Some(Some(config)) => config,
-            None if session.extras.upload.is_none() => return Ok(Self::default()),
+            None if session.extras.upload.is_none() => return Ok(without()),
             found => {
                 let Some(workflow) = &link.workflow else { return Ok(Self::default()) };
                 let fault = if found.is_some() { "is invalid or unreadable" } else { "is not in the upload" };
@@ -45,7 +54,17 @@ impl WorkflowValues {
             }
         };
         let exists = |file: &str| root.join(directory).join(file).exists();
-        let Values { mut variables, environment } = config.values(link, directory, exists);
+        let Some((workflow, Inputs { values, var_files, .. })) = config.inputs_of(link, directory, exists)
+        else {
+            return Ok(without());
+        };
+        let is_news = !values.is_empty() && (workflow != link.workflow || values.names() != link.variables);
+        let news = name.zip(workflow).filter(|_| is_news).map(|(file, workflow)| UsedWorkflow {
+            file: file.to_owned(),
+            workflow,
+            variables: values.names(),
+        });
+        let Values { mut variables, environment, computed } = values;
         let mut assigned = BTreeMap::new();
         for file in BTreeSet::from_iter(variables.values().flat_map(|(_, later)| later).cloned()) {
             let bytes = read(&format!("{directory}/{file}")).transpose()?;
@@ -59,6 +78,10 @@ impl WorkflowValues {
         Ok(Self {
             variables: variables.into_iter().map(|(name, (value, _))| variable((name, value))).collect(),
             environment: environment.into_iter().map(variable).collect(),
+            computed,
+            lost: BTreeSet::new(),
+            var_files,
+            news,
         })
     }
 }

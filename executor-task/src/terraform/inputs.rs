@@ -1,27 +1,17 @@
 //! Decides which commands get input variables. A module source can depend on them, so all commands that load the code
 //! need the same values.
 
-use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use plumbline_formats::configurations::is_automatic_var_file;
-use plumbline_formats::notices::{HIDDEN_VALUE, Notice};
-use plumbline_formats::text::abridge;
 use plumbline_formats::variables::environment::INPUT_PREFIX;
-use plumbline_formats::variables::imports;
 
 use super::Terraform;
 use crate::error::StepError;
-use crate::files::read_left_by_child;
 use crate::links;
-use crate::logs::Log;
-use crate::session::Session;
 use crate::terragrunt::Record;
 use crate::variables::Given;
-
-/// Variables that a notice names.
-const NAMES_MAX: usize = 8;
 
 impl Terraform<'_> {
     /// Whether the command accepts `-var-file` in this version of the tool.
@@ -102,14 +92,14 @@ impl Terraform<'_> {
         [self.configured_var_files(), self.unnamed_var_files()].concat()
     }
 
-    fn configured_var_files(&self) -> Vec<PathBuf> {
+    pub(super) fn configured_var_files(&self) -> Vec<PathBuf> {
         let own = self.session.bundle.terraform.var_files.iter();
         let own = own.map(|file| self.workspace_directory().join(file));
         self.record().into_iter().flat_map(Record::var_files).chain(own).collect()
     }
 
     /// In the order in which Terraform loads them.
-    fn automatic_var_files(directory: &Path) -> Vec<PathBuf> {
+    pub(super) fn automatic_var_files(directory: &Path) -> Vec<PathBuf> {
         let entries = std::fs::read_dir(directory).into_iter().flatten().flatten();
         let mut names = Vec::from_iter(entries.filter_map(|entry| entry.file_name().into_string().ok()));
         names.retain(|name| is_automatic_var_file(name));
@@ -118,7 +108,7 @@ impl Terraform<'_> {
     }
 
     /// The ignored var files that nothing else loads. Outside its own directory, a unit's configuration decides.
-    fn unnamed_var_files(&self) -> Vec<PathBuf> {
+    pub(super) fn unnamed_var_files(&self) -> Vec<PathBuf> {
         let (mut files, directory) = (self.session.ignored_files.var_files(), self.workspace_directory());
         if files.is_empty() {
             return files;
@@ -138,41 +128,6 @@ impl Terraform<'_> {
                 && (self.record.is_none() || file.starts_with(directory))
         });
         files
-    }
-
-    /// Names the stored variables that override another value in a var file, so that an edit of that file has no effect.
-    pub(crate) fn warn_of_hidden_values(&self, log: &Log) -> Result<(), StepError> {
-        let Session { bundle, extras, layout, .. } = self.session;
-        let stored = bundle.variables.iter().filter(|one| !extras.run_variables.contains(&one.key));
-        let stored = Vec::from_iter(stored);
-        if stored.is_empty() {
-            return Ok(());
-        }
-        let mut assigned = BTreeMap::new();
-        for path in [Self::automatic_var_files(&self.directory), self.named_var_files()].concat() {
-            let Some(real) = links::resolve(&path, &layout.repo)? else { continue };
-            // Terraform reports a file that cannot be read.
-            let bytes = read_left_by_child(&real, imports::FILE_BYTES_MAX as u64).ok().flatten();
-            let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-            let read = bytes.and_then(|bytes| imports::read(&bytes, Some(&name), None).ok());
-            let all = read.into_iter().flat_map(|(_, all)| all);
-            assigned.extend(all.map(|one| (one.key, (name.clone(), one.value))));
-        }
-        let declared = crate::modules::read(self.tool_name(), &self.directory, &layout.repo)?.variables;
-        let hidden = stored.iter().filter(|one| declared.contains(&one.key)).filter_map(|one| {
-            let (file, value) = assigned.get(&one.key)?;
-            let literal = imports::read_literal(&one.key, &one.value).filter(|_| one.is_hcl);
-            (value != literal.as_ref().map_or(&one.value, |literal| &literal.value))
-                .then(|| format!("{} in {file}", one.key))
-        });
-        let hidden = Vec::from_iter(hidden);
-        if !hidden.is_empty() {
-            let summary = format!("Stored variables override other values: {}", abridge(&hidden, NAMES_MAX));
-            log.warning(
-                Notice::warning(HIDDEN_VALUE, summary).remedy("Remove the variable, or the line in the file"),
-            );
-        }
-        Ok(())
     }
 
     /// `show` gets Terragrunt's secrets only if it must decrypt the plan.

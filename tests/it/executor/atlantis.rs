@@ -47,6 +47,26 @@ async fn a_run_does_not_plan_without_values_that_it_cannot_read() {
 }
 
 #[tokio::test]
+async fn a_run_names_the_values_and_var_files_of_its_project_that_it_lacks() {
+    let code = "variable \"a\" { default = 1 }\nvariable \"b\" { default = 1 }\n";
+    let project = json!({
+        "name": "shop", "workspace": "default", "branch": "main", "workflow": "gold", "variables": ["a", "b"],
+    });
+    let computes = "version: 3\nworkflows: {gold: {plan: {steps: [plan: {extra_args: [-var, a=$X, -var-file, x.tfvars]}]}}}";
+    for (config, expected) in [
+        ("version: 3", &["lacks those of: a\n"][..]),
+        (computes, &["lacks those of: a\n", "Atlantis project: x.tfvars"]),
+    ] {
+        let files =
+            [("main.tf", code), ("atlantis.yaml", config), ("terraform.tfvars", "b = 2"), ("x.tfvars", "")];
+        let planned = run_with(&ExecutorFixture::with(&files), json!({ "atlantis_project": project })).await;
+
+        let logs = planned.fake.all_logs().replace(". ", "\n");
+        assert!(expected.iter().all(|text| logs.contains(text)), "{logs}");
+    }
+}
+
+#[tokio::test]
 async fn only_the_apply_of_a_new_stack_creates_its_terraform_workspace() {
     let Some((_moto, url)) = ServerProcess::moto().await else { return };
     let bucket = async |method: http::Method, key: &str| {

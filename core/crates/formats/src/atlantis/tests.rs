@@ -123,7 +123,7 @@ fn everything_else_in_a_workflow_is_named_without_its_values() {
             "workflow `w` replaces or omits the plan step; Plumbline runs a plain plan",
             "workflow `w` runs `terramate`, which Plumbline does not run; see hooks",
             "workflow `w` sets KEY, which is not translated; add environment variables",
-            "workflow `w` passes `-backend-config`, `-var`, which is not translated",
+            "workflow `w` passes `-backend-config`, `-var x`, which is not translated",
             "workflow `w` passes a var file whose path is computed or absolute; write a relative path, or add it to the workspace with --var-file",
             "the var file env/gone.tfvars is not in the repository; plans fail until it is added",
         ]
@@ -236,6 +236,8 @@ fn literal_values_and_the_state_are_translated_without_a_note() {
         plan("[{run: 'terraform init -backend-config b.hcl; TF_VAR_a=1 TF_VAR_b=$(date) terraform plan'}]");
     assert_eq!((found.backend_file.as_deref(), found.values.environment.len()), (Some("b.hcl"), 1));
     assert!(found.notes.iter().any(|note| note.contains("passes TF_VAR_b")), "{:?}", found.notes);
+    let found = plan("[{env: {name: TF_VAR_a, value: 1.10}}, {plan: {extra_args: [-var, b=$X]}}]");
+    assert_eq!(Vec::from_iter(found.values.computed), ["a", "b"]);
 }
 
 #[test]
@@ -245,6 +247,7 @@ fn a_workspace_gets_the_values_of_its_project_or_else_of_its_last_workflow() {
         workspace: "default".into(),
         branch: "main".into(),
         workflow: Some("gold".into()),
+        variables: ["tier".to_owned()].into(),
     };
     let workflow =
         |name| format!("{name}: {{plan: {{steps: [{{plan: {{extra_args: [-var, tier={name}]}}}}]}}}}");
@@ -255,7 +258,7 @@ fn a_workspace_gets_the_values_of_its_project_or_else_of_its_last_workflow() {
     ] {
         let workflows = ["gold", "silver"].map(workflow).join(", ");
         let config = parse(&format!("version: 3\nprojects: [{projects}]\nworkflows: {{{workflows}}}"));
-        let values = config.values(&link, "a", |_| false);
+        let values = config.inputs_of(&link, "a", |_| false).unwrap().1.values;
         assert_eq!(values.variables.get("tier").map(|(tier, _)| tier.as_str()), expected, "{projects}");
     }
 }

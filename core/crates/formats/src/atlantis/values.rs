@@ -1,10 +1,11 @@
 //! The values that a project's workflow gives Terraform. Each run reads them from its own commit.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Config, Project};
+use super::{Config, Inputs, Project};
+use crate::variables::environment::INPUT_PREFIX;
 
 /// The project of a workspace.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -15,6 +16,19 @@ pub struct ProjectLink {
     pub branch: String,
     /// Set if the workflow has values. They still apply after the project's entry is deleted.
     pub workflow: Option<String>,
+    /// The variables that the workflow sets, so that a run can name them when the workflow is gone.
+    #[serde(default)]
+    pub variables: BTreeSet<String>,
+}
+
+/// The body of `PUT plan/workflow`: the workflow that gave a run its values.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct UsedWorkflow {
+    /// One of [`super::FILES`].
+    pub file: String,
+    pub workflow: String,
+    pub variables: BTreeSet<String>,
 }
 
 /// The literal values of a workflow.
@@ -24,11 +38,19 @@ pub struct Values {
     pub variables: BTreeMap<String, (String, Vec<String>)>,
     /// The `TF_VAR_` variables.
     pub environment: BTreeMap<String, String>,
+    /// The variables whose values are computed, and so are not translated.
+    pub computed: BTreeSet<String>,
 }
 
 impl Values {
     pub fn is_empty(&self) -> bool {
         self.variables.is_empty() && self.environment.is_empty()
+    }
+
+    /// The names of the variables that get a value.
+    pub fn names(&self) -> BTreeSet<String> {
+        let exported = self.environment.keys().filter_map(|name| name.strip_prefix(INPUT_PREFIX));
+        self.variables.keys().map(String::as_str).chain(exported).map(str::to_owned).collect()
     }
 
     pub(super) fn precede(&mut self, file: &str) {
@@ -44,21 +66,30 @@ impl Project {
             workspace: self.workspace().to_owned(),
             branch: branch.to_owned(),
             workflow: self.workflow.clone().filter(|_| !values.is_empty()),
+            variables: values.names(),
         }
     }
 }
 
 impl Config {
-    /// The values of a workspace in `directory`. `exists` is as for [`Self::inputs`].
-    pub fn values(&self, link: &ProjectLink, directory: &str, exists: impl Fn(&str) -> bool) -> Values {
+    /// The workflow of a workspace in `directory`, and what it passes. `None` if the file does not define that
+    /// workflow. `exists` is as for [`Self::inputs`].
+    pub fn inputs_of(
+        &self,
+        link: &ProjectLink,
+        directory: &str,
+        exists: impl Fn(&str) -> bool,
+    ) -> Option<(Option<String>, Inputs)> {
         let is_own = |one: &&Project| {
             one.name == link.name
                 && one.workspace() == link.workspace
                 && one.dir.matches(directory)
                 && one.other_branches(&link.branch).is_none()
         };
-        let ProjectLink { name, workspace, workflow, branch } = link.clone();
+        let ProjectLink { name, workspace, workflow, branch, .. } = link.clone();
         let unlisted = Project { name, workspace: Some(workspace), workflow, ..Project::default() };
-        self.inputs(self.projects.iter().find(is_own).unwrap_or(&unlisted), directory, &branch, exists).values
+        let project = self.projects.iter().find(is_own).unwrap_or(&unlisted);
+        let is_defined = project.workflow.as_ref().is_none_or(|name| self.workflows.contains_key(name));
+        is_defined.then(|| (project.workflow.clone(), self.inputs(project, directory, &branch, exists)))
     }
 }

@@ -131,7 +131,9 @@ impl Workflow {
                         }
                     }
                     Step::Env { name, text } => {
-                        names.insert(name.clone());
+                        // The arguments in such a variable get notes of their own.
+                        let is_read = text.is_some() && ARGUMENT_VARIABLES.contains(&name.as_str());
+                        names.extend((!is_read).then(|| name.clone()));
                         found.set(name, text.as_deref(), stage == "plan");
                     }
                 }
@@ -148,6 +150,11 @@ impl Workflow {
             !(found.values.environment.contains_key(name)
                 || name == WORKSPACE_VARIABLE && found.workspace.is_some())
         });
+        if names.remove(WORKSPACE_VARIABLE) {
+            found.notes.push(format!(
+                "sets {WORKSPACE_VARIABLE}, which is not translated; check the Terraform workspace"
+            ));
+        }
         if is_unit {
             names.retain(|name| !WRAPPER_VARIABLES.contains(&name.as_str()));
             found.flags.retain(|flag| !WRAPPER_FLAGS.iter().any(|known| flag.contains(known)));
@@ -197,7 +204,10 @@ impl Translation {
         match text.filter(|text| name != WORKSPACE_VARIABLE || !text.contains('$')) {
             _ if !is_plan_stage || !self.reads(name) => None,
             Some(text) => self.exported.insert(name.to_owned(), text.to_owned()),
-            None => self.exported.remove(name),
+            None => {
+                self.values.computed.extend(name.strip_prefix(INPUT_PREFIX).map(str::to_owned));
+                self.exported.remove(name)
+            }
         };
         match text.and_then(|text| shell::expand(text, &self.environment)) {
             Some(text) => self.environment.insert(name.to_owned(), text),
@@ -233,7 +243,10 @@ impl Translation {
             match self.assignment(word) {
                 _ if !is_plan || !self.reads(name) => {}
                 Some((name, text)) => inputs.push(Input::Environment(name, text)),
-                None => _ = self.flags.insert(name.to_owned()),
+                None => {
+                    self.values.computed.extend(name.strip_prefix(INPUT_PREFIX).map(str::to_owned));
+                    self.flags.insert(name.to_owned());
+                }
             }
         }
         let mut words = words.iter();
@@ -241,17 +254,31 @@ impl Translation {
             let Some(flag) = word.strip_prefix('-').map(|flag| flag.trim_start_matches('-')) else {
                 continue;
             };
-            let (flag, argument) =
+            let (flag, written) =
                 flag.split_once(['=', ' ']).map_or((flag, None), |(flag, rest)| (flag, Some(rest)));
-            let mut argument = || argument.or_else(|| words.next().map(String::as_str)).unwrap_or_default();
+            let mut argument = || written.or_else(|| words.next().map(String::as_str)).unwrap_or_default();
             match flag {
                 "var-file" => match self.relative_path(argument()) {
                     Some(file) => inputs.push(Input::File(file)),
                     None => self.has_computed_var_file |= is_plan,
                 },
-                "var" if let Some((name, text)) = self.assignment(argument()) => {
-                    inputs.push(Input::Variable(name, text));
+                "var" => {
+                    let written = argument();
+                    match self.assignment(written) {
+                        Some((name, text)) => inputs.push(Input::Variable(name, text)),
+                        None => {
+                            let name =
+                                written.split_once('=').map(|(name, _)| name.trim_matches(['"', '\'']));
+                            let name =
+                                name.filter(|name| name.chars().all(|c| c.is_alphanumeric() || c == '_'));
+                            self.values
+                                .computed
+                                .extend(name.filter(|_| is_plan && !self.is_unit).map(str::to_owned));
+                            self.flags.insert(name.map_or("`-var`".into(), |name| format!("`-var {name}`")));
+                        }
+                    }
                 }
+                "upgrade" if written == Some("false") => {}
                 "backend-config" => {
                     let written = argument();
                     let setting =
@@ -340,7 +367,8 @@ impl TryFrom<Value> for Step {
                 .ok_or("the step needs a command"),
             "env" => {
                 let name = scalar(&body["name"]).ok_or("an env step needs a name")?;
-                Ok(Self::Env { name, text: scalar(&body["value"]) })
+                // YAML has already turned 1.10 into 1.1.
+                Ok(Self::Env { name, text: scalar(&body["value"]).filter(|_| !body["value"].is_f64()) })
             }
             "init" | "plan" | "show" | "policy_check" | "apply" | "import" | "state_rm" => {
                 let arguments: Option<Vec<String>> = match &body["extra_args"] {

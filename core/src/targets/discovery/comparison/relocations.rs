@@ -2,6 +2,7 @@
 
 use super::model::Relocation;
 use super::rules::{Comparison, UNREADABLE};
+use crate::formats::atlantis;
 use crate::formats::inputs::check_trigger_paths;
 use crate::targets::discovery::listing::Known;
 use crate::targets::discovery::service::settings_for;
@@ -62,6 +63,10 @@ impl Comparison<'_> {
                 atlantis_project.clone_from(&after.link);
                 trigger_paths.extend(file.filter(|file| !trigger_paths.contains(file)).cloned());
             }
+            // A push that restores the values must start a run.
+            let dropped = stored.trigger_paths.iter().filter(|path| atlantis::FILES.contains(&path.as_str()));
+            trigger_paths
+                .extend(Vec::from_iter(dropped.filter(|path| !trigger_paths.contains(path)).cloned()));
             tool = changed(&old.candidate.tool, new.candidate.tool);
             tool_version = changed(&old.settings.tool_version, new.settings.tool_version.clone());
         }
