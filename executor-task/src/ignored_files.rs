@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Write as _};
+use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -204,7 +205,8 @@ fn create(session: &Session, place: &Path, content: &[u8]) -> io::Result<()> {
             Err(_) => std::fs::create_dir(&directory).and_then(|()| session.isolation.give(&directory))?,
         }
     }
-    File::create_new(place)?.write_all(content)?;
+    let mode = if content.starts_with(b"#!") { 0o755 } else { 0o644 };
+    File::options().write(true).create_new(true).mode(mode).open(place)?.write_all(content)?;
     session.isolation.give(place)
 }
 

@@ -1,6 +1,7 @@
 //! Taking what was proven to the next environment.
 
 use clap::Args;
+use plumbline_core::formats::variables::ignored_files::{PREFIX, is_ignored_file};
 use serde_json::json;
 
 use super::{Inputs, find_id, find_optional_id, writes};
@@ -77,9 +78,13 @@ pub(super) async fn run(app: &App, args: &PromoteArgs) -> anyhow::Result<Outcome
             "Promoted from {from} to {to}: run {run_id} plans {commit} in {how} {}.",
             screen.named(workspace_id)
         ))?;
+        let (files, secrets): (Vec<_>, Vec<_>) =
+            promotion.variables_not_copied.iter().cloned().partition(|key| is_ignored_file(key));
+        let files = Vec::from_iter(files.iter().map(|key| key[PREFIX.len()..].to_owned()));
         let notes = [
+            (&files, "Ignored files were not copied; store them with `plumb workspace file set`:"),
             (&promotion.shared_with_source, "Both environments use the same"),
-            (&promotion.variables_not_copied, "Secrets were not copied; set them in the target workspace:"),
+            (&secrets, "Secrets were not copied; set them in the target workspace:"),
             (&promotion.variable_sets_not_attached, "Variable sets not attached to the target workspace:"),
         ];
         for (names, sentence) in notes.into_iter().filter(|(names, _)| !names.is_empty()) {

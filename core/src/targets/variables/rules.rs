@@ -209,7 +209,8 @@ pub fn masked_tail(secret: &str) -> Option<String> {
 /// [`masked_tail`] of a variable. A file has none: the end of its base64 would identify nothing.
 #[cfg(feature = "store")]
 pub(super) fn hint(key: &str, secret: &str) -> Option<String> {
-    masked_tail(secret).filter(|_| !files::is_file(key))
+    masked_tail(secret)
+        .filter(|_| !files::is_file(key) && !crate::formats::variables::ignored_files::is_ignored_file(key))
 }
 
 /// A key with the value that won.

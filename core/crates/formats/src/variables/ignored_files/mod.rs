@@ -109,6 +109,8 @@ impl IgnoredFile {
             return Err(("content", format!("must be at most {} KiB", FILE_BYTES_MAX >> 10)));
         }
         if self.is_var_file() {
+            // Terraform refuses UTF-16, with an error that quotes the lines.
+            str::from_utf8(&self.content).map_err(|_| ("content", "must be saved as UTF-8".to_owned()))?;
             // Values that cannot be read cannot be redacted.
             imports::read(&self.content, Some(&self.path), None)
                 .map_err(|error| ("content", error.to_string()))?;

@@ -99,3 +99,23 @@ fn an_unreadable_var_file_and_an_unknown_public_key_are_refused_without_quoting(
     assert_eq!(file("a.tfvars", "a = 1\n", &["b"]).check().unwrap_err().0, "public_keys");
     assert_eq!(file("a.txt", &"x".repeat(FILE_BYTES_MAX + 1), &[]).check().unwrap_err().0, "content");
 }
+
+#[test]
+fn the_fields_of_other_formats_are_secret() {
+    for (path, text) in [
+        ("db.properties", "# The database\ndb.host = canary-7f3a"),
+        ("users.csv", "name,key\nalice,canary-7f3a"),
+        ("settings.xml", "<db><key>canary-7f3a</key></db>"),
+    ] {
+        let file = IgnoredFile { path: path.into(), content: text.into(), public_keys: Vec::new() };
+        let values = Vec::from_iter(file.values().into_iter().map(|one| one.value));
+        assert_eq!(values, [text, "canary-7f3a"]);
+    }
+}
+
+#[test]
+fn a_var_file_that_terraform_cannot_decode_is_refused() {
+    let content = "\u{feff}a = 1".encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let file = IgnoredFile { path: "a.tfvars".into(), content, public_keys: Vec::new() };
+    assert_eq!(file.check().unwrap_err().1, "must be saved as UTF-8");
+}

@@ -18,11 +18,12 @@ use crate::yaml::{self, Dialect, Node};
 
 const HCL_ENDINGS: [&str; 4] = [".tf", ".tofu", ".hcl", ".tfbackend"];
 const YAML_ENDINGS: [&str; 3] = [".yaml", ".yml", ".json"];
+const FIELD_BYTES_MIN: usize = 8;
 /// Every log shows what these select, and the others are prose.
 const PLAIN_NAMES: [&str; 4] = ["required_providers", "required_version", "description", "error_message"];
 
 impl IgnoredFile {
-    /// A var file's variables; the strings of HCL, YAML and JSON under their nearest key; else the whole text without a key.
+    /// A var file's variables; the strings of HCL, YAML and JSON under their nearest key; else the whole text, and its fields.
     pub fn values(&self) -> Vec<Variable> {
         let variable = |(key, value, is_hcl): (String, String, bool)| Variable {
             is_secret: !self.public_keys.contains(&key),
@@ -47,7 +48,7 @@ impl IgnoredFile {
         } else {
             None
         };
-        let whole = || vec![(String::new(), text.trim().to_owned(), false)];
+        let whole = || [vec![(String::new(), text.trim().to_owned(), false)], fields(&text)].concat();
         found.unwrap_or_else(whole).into_iter().map(variable).collect()
     }
 
@@ -115,6 +116,24 @@ impl IgnoredFile {
 
 /// Keys and values, and whether a value is an HCL expression.
 type Found = Vec<(String, String, bool)>;
+
+/// What code can parse out of other formats, such as INI, CSV or XML: assigned values, and words that are no prose.
+fn fields(text: &str) -> Found {
+    let assigned = text.lines().filter_map(|line| {
+        let (key, value) = line.split_once('=').map(|(key, value)| (key.trim(), value.trim()))?;
+        let is_key = !key.is_empty() && key.chars().all(|c| c.is_alphanumeric() || "._-".contains(c));
+        is_key.then(|| (key, value.trim_matches(['"', '\''])))
+    });
+    let mut found = Vec::from_iter(assigned.filter(|(_, value)| value.len() >= FIELD_BYTES_MIN));
+    let words = text.split(|c: char| c.is_whitespace() || ",;<>\"'=".contains(c)).filter(|word| {
+        word.len() >= FIELD_BYTES_MIN
+            && word.contains(|c: char| c.is_ascii_digit())
+            && word.contains(char::is_alphabetic)
+            && !found.iter().any(|(key, value)| key == word || value.contains(word))
+    });
+    found.extend(Vec::from_iter(words.map(|word| ("", word))));
+    found.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned(), false)).collect()
+}
 
 fn scalars(key: &str, node: &Node) -> Found {
     let own = node.text().map(|text| (key.to_owned(), text.to_owned(), false));
