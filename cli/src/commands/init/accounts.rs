@@ -301,6 +301,23 @@ fn needs(args: &InitArgs, stack: &Stack) -> BTreeSet<NeededAccount> {
             NeedInput::State(_) | NeedInput::Variable(_) | NeedInput::Upstreams { .. } => {}
         }
     }
+    let cloud = match stack.uploads.backend.as_deref() {
+        Some("s3") => Some("aws"),
+        Some("gcs") => Some("gcp"),
+        Some("azurerm") => Some("azure"),
+        // Only the user knows whether a script calls AWS.
+        _ => (args.use_aws_login || args.aws_account_id.is_some())
+            .then_some("aws")
+            .filter(|_| rows(&stack.candidate, &["needs"]).iter().any(|need| need["kind"] == "program")),
+    };
+    let is_lacking = |cloud: &&str| {
+        let linked = stack.candidate[format!("{cloud}_{}", key_of(cloud))].as_str();
+        !stack.is_imported()
+            && linked.is_none_or(|id| id == "global")
+            && needs.iter().all(|need| need.cloud != *cloud)
+    };
+    let lacking = cloud.filter(is_lacking);
+    needs.extend(lacking.map(|cloud| NeededAccount { cloud: cloud.into(), account_id: None, profile: None }));
     let uses_accounts =
         !needs.is_empty() || rows(&stack.candidate, &["needs"]).iter().any(|need| need["kind"] == "account");
     if uses_accounts && needs.iter().all(|need| need.cloud == "aws") {

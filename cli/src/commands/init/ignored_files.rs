@@ -51,11 +51,19 @@ impl Untracked {
     /// The paths that a stack reads. `is_alone`: no other stack has its directory.
     pub(super) fn read_by(&self, stack: &Stack, is_alone: bool) -> BTreeSet<&str> {
         let (root, tool) = (&self.root, text(&stack.candidate, "tool"));
-        let unit = self
-            .units
-            .iter()
-            .find(|(directory, _)| Path::new(directory) == Path::new(stack.path.trim_start_matches('.')));
-        let unit = unit.map(|(_, unit)| unit).filter(|_| !stack.candidate["wrapper"].is_null());
+        let unit =
+            self.unit(stack.path.trim_start_matches('.')).filter(|_| !stack.candidate["wrapper"].is_null());
+        // Terragrunt also evaluates the units whose outputs it reads.
+        let (mut evaluated, mut at) = (Vec::from_iter(unit), 0);
+        while let Some(&next) = evaluated.get(at) {
+            let upstream = next.dependencies.iter().filter(|(_, is_read)| **is_read);
+            for unit in upstream.filter_map(|(directory, _)| self.unit(directory)) {
+                if !evaluated.iter().any(|known| std::ptr::eq(*known, unit)) {
+                    evaluated.push(unit);
+                }
+            }
+            at += 1;
+        }
         let sources = unit.into_iter().flat_map(|unit| &unit.modules).filter_map(|module| module.known());
         let mut found = BTreeSet::from_iter(
             sources
@@ -70,13 +78,17 @@ impl Untracked {
         let named = Vec::from_iter(named.flat_map(|file| [file.canonicalize().ok(), Some(file)]).flatten());
         let is_read = |path: &str| {
             named.contains(&root.join(path))
-                || unit.is_some_and(|unit| {
+                || evaluated.iter().any(|unit| {
                     unit.includes.contains(path)
                         || unit.reads.iter().any(|read| !read.is_unknown() && read.matches(path))
                 })
         };
         found.extend(self.paths.iter().map(String::as_str).filter(|path| is_read(path)));
         found
+    }
+
+    fn unit(&self, directory: &str) -> Option<&Unit> {
+        self.units.iter().find(|(own, _)| Path::new(own) == Path::new(directory)).map(|(_, unit)| unit)
     }
 
     /// `None` for a file that is not offered, such as a build artifact or a state. The error is a warning.

@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 
 use super::stacks::Stack;
 use super::var_files::is_named_after;
+use crate::api::views::StateVersion;
 use crate::commands::workspaces::import::text;
 
 const FILE: &str = "terraform.tfstate";
@@ -60,13 +61,39 @@ pub(super) fn add_workspaces(root: &Path, stacks: &mut Vec<Stack>) {
                 stack.is_imported() || stack.terraform_workspace().is_some() || find(root, stack).is_some()
             });
         }
+        let stray = stray_state(root, &here);
         for stack in here.iter_mut().filter(|stack| find(root, stack).is_none()) {
-            if let Some(file) = unmatched {
+            if let Some(file) = unmatched.or(stray.as_deref()) {
                 stack.candidate["unmatched_state"] = json!(PathBuf::from_iter(file.components()));
             }
         }
         stacks.append(&mut here);
     }
+}
+
+/// A state in the directory of these stacks that none of them uses, as after `terraform apply -state=FILE`.
+fn stray_state(root: &Path, stacks: &[Stack]) -> Option<PathBuf> {
+    let used = Vec::from_iter(stacks.iter().flat_map(|stack| all(root, stack).into_values()));
+    let entries =
+        std::fs::read_dir(root.join(&stacks.first()?.path)).ok()?.flatten().map(|entry| entry.path());
+    let states = entries.filter(|file| file.extension().is_some_and(|ending| ending == "tfstate"));
+    let stray = states.filter(|file| !used.contains(file) && has_content(file)).min()?;
+    Some(stray.strip_prefix(root).ok()?.to_owned())
+}
+
+/// The Terraform workspace that the checkout has selected in a remote backend, unless it is the default.
+pub(super) fn selected_workspace(root: &Path, stack: &Stack) -> Option<String> {
+    let directory = root.join(&stack.path);
+    let name = std::fs::read_to_string(directory.join(".terraform/environment")).ok()?;
+    let is_remote = initialized_backend(&directory)["type"].as_str().is_some_and(can_keep);
+    Some(name.trim().to_owned()).filter(|name| is_remote && !name.is_empty() && name != DEFAULT_WORKSPACE)
+}
+
+/// Whether the file is a later version of the stored state.
+pub(super) fn is_ahead(file: &Path, stored: &StateVersion) -> bool {
+    read_json(file).is_some_and(|state| {
+        state["lineage"] == stored.lineage && state["serial"].as_i64() > Some(stored.serial)
+    })
 }
 
 /// The `-backend-config` values with which the user completed a partial backend block, without credentials.

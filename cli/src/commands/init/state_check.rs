@@ -64,8 +64,8 @@ pub(super) fn conclude(app: &App, args: &InitArgs, found: &Value, stacks: &mut [
     }
     let is_any_deployed = stacks.iter().any(|stack| stack.checked() == Some("confirmed"));
     for stack in stacks.iter_mut().filter(|stack| {
-        let Uploads { tfstate, backend_config, has_backend, .. } = &stack.uploads;
-        !stack.is_imported() && tfstate.is_none() && backend_config.is_empty() && !has_backend
+        let Uploads { tfstate, backend_config, backend, .. } = &stack.uploads;
+        !stack.is_imported() && tfstate.is_none() && backend_config.is_empty() && backend.is_none()
     }) {
         let candidate = &stack.candidate;
         let has_backend =

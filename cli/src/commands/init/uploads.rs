@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use plumbline_core::formats::configurations::{Module, is_configuration_file, is_var_file};
+use plumbline_core::formats::configurations::{
+    Module, is_automatic_var_file, is_configuration_file, is_var_file,
+};
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::states::locations::can_keep;
 use plumbline_core::formats::variables::ignored_files::{IgnoredFile, locate};
@@ -18,7 +20,7 @@ use crate::api::routes;
 use crate::app::App;
 use crate::commands::tfstates::find_current;
 use crate::commands::variables::checks::is_unsupported;
-use crate::commands::workspaces::files;
+use crate::commands::workspaces::files::{self, StoredFile};
 use crate::commands::workspaces::import::text;
 
 const LOCK_FILE: &str = ".terraform.lock.hcl";
@@ -34,8 +36,8 @@ pub(super) struct Uploads {
     /// The workspace's own variables that would override a value in an ignored file, as IDs by key.
     pub(super) replaced: BTreeMap<String, String>,
     pub(super) backend_config: Vec<String>,
-    /// An ignored file has the stack's backend block.
-    pub(super) has_backend: bool,
+    /// The type of the stack's backend, if an ignored file has its block.
+    pub(super) backend: Option<String>,
     warnings: Vec<String>,
 }
 
@@ -59,9 +61,19 @@ impl Uploads {
         values.rev().find(|one| one.key == key).map(|one| one.value)
     }
 
-    fn describe(&self, directory: &str) -> Vec<String> {
+    fn describe(&self, stack: &Stack) -> Vec<String> {
         let files = self.files.iter().map(|(file, is_changed)| {
-            locate(directory, &file.path).unwrap_or_default() + if *is_changed { " (changed)" } else { "" }
+            let is_loaded =
+                is_automatic_var_file(&file.path) || stack.var_files().any(|own| own == file.path);
+            let remark = match (
+                is_changed,
+                file.is_var_file() && !is_loaded && stack.candidate["wrapper"].is_null(),
+            ) {
+                (true, _) => " (changed)",
+                (false, true) => " (passed with -var-file)",
+                (false, false) => "",
+            };
+            locate(&stack.path, &file.path).unwrap_or_default() + remark
         });
         let backend = Some(self.backend_config.join(" ")).filter(|settings| !settings.is_empty());
         let files = self.tfstate.iter().map(|file| self.shown(file)).chain(files);
@@ -91,6 +103,17 @@ pub(super) async fn find(app: &App, source: &Source, stacks: &mut [Stack]) -> an
             found.backend_config = local_states::backend_config(root, stack);
         }
         let is_alone = places.iter().filter(|(path, _)| *path == stack.path).count() == 1;
+        // The state check cannot list the Terraform workspaces of a backend that only the checkout completes.
+        if let Some(name) = local_states::selected_workspace(root, stack)
+            && (stack.candidate["backend"].is_null() || !found.backend_config.is_empty())
+            && (is_alone && !stack.is_imported() && stack.terraform_workspace().is_none())
+        {
+            found.warnings.push(format!(
+                "{} gets the Terraform workspace {name}, which your checkout has selected. Others are not imported.",
+                stack.name
+            ));
+            stack.candidate["terraform_workspace"] = json!(name);
+        }
         if let Some(used) =
             local_states::other_backend(root, stack).filter(|_| is_alone && !stack.is_imported())
         {
@@ -115,10 +138,11 @@ pub(super) async fn find(app: &App, source: &Source, stacks: &mut [Stack]) -> an
                 Err(warning) => found.warnings.push(warning),
             }
         }
-        found.has_backend = stack.candidate["backend"].is_null()
-            && found.files.iter().any(|(file, _)| declares_backend(file));
-        if let Some(id) = &stack.workspace_id {
-            remove_stored(app, id, &mut found).await?;
+        let backends = found.files.iter().filter(|_| stack.candidate["backend"].is_null());
+        found.backend = backends.filter_map(|(file, _)| declared_backend(file)).next_back();
+        match &stack.workspace_id {
+            Some(id) => remove_stored(app, id, stack, &mut found).await?,
+            None => found.warnings.extend(exported_variables(root, stack)),
         }
         stack.uploads = found;
     }
@@ -138,11 +162,27 @@ pub(super) async fn find(app: &App, source: &Source, stacks: &mut [Stack]) -> an
     Ok(())
 }
 
-fn declares_backend(file: &IgnoredFile) -> bool {
-    let backend = || Module::parse([(file.path.as_str(), file.content.as_slice())]).backend;
-    is_configuration_file(&file.path)
-        && !file.path.contains('/')
-        && backend().is_some_and(|one| can_keep(&one.kind))
+fn declared_backend(file: &IgnoredFile) -> Option<String> {
+    let is_code = is_configuration_file(&file.path) && !file.path.contains('/');
+    let backend =
+        is_code.then(|| Module::parse([(file.path.as_str(), file.content.as_slice())]).backend)??;
+    Some(backend.kind).filter(|kind| can_keep(kind))
+}
+
+/// A warning of the optional variables that the user's shell sets. The required ones are asked for.
+fn exported_variables(root: &Path, stack: &Stack) -> Option<String> {
+    let mut names =
+        Module::read_as(&text(&stack.candidate, "tool"), &root.join(&stack.path), root).ok()?.variables;
+    names.retain(|name| {
+        std::env::var_os(format!("TF_VAR_{name}")).is_some()
+            && !stack.needs().any(|need| need["input"]["name"] == *name)
+    });
+    let (list, name) =
+        (Vec::from_iter(names.iter().map(|name| format!("TF_VAR_{name}"))).join(", "), names.first()?);
+    Some(format!(
+        "Your shell sets {list}, which the runs of {0} do not get. To store one: plumb var set {name} VALUE --workspace {0}",
+        stack.name
+    ))
 }
 
 /// Asks once for all stacks. Without consent, their uploads are cleared.
@@ -157,16 +197,16 @@ pub(super) fn ask(
         app.screen.warn_all(stack.uploads.warnings.drain(..));
         if !args.uses_existing_states() {
             (stack.uploads.tfstate, stack.uploads.backend_config, stack.omission) = Default::default();
-            stack.uploads.has_backend = false;
+            stack.uploads.backend = None;
         }
-        let items = stack.uploads.describe(&stack.path);
+        let items = stack.uploads.describe(stack);
         if stack.is_answerable() && !items.is_empty() {
             list += &format!("\n  {}: {}", stack.name, items.join(", "));
         }
     }
     let subject = format!(
         "Runs need these files from your checkout:{list}\nThey are stored encrypted. Runs get the files at their paths, \
-         and redact their values. Stacks that read a state get its outputs."
+         and redact their values, unless you name a key with `plumb workspace file set --public`. Stacks that read a state get its outputs."
     );
     let is_agreed = list.is_empty()
         || questions.consent(&subject, "Upload them?", ("--upload-files", args.upload_files))?;
@@ -174,11 +214,12 @@ pub(super) fn ask(
         if !is_agreed {
             let withheld = std::mem::take(&mut stack.uploads);
             // Its workspace would have an empty state, although the stack is deployed.
-            let lacks_state = withheld.tfstate.is_some() || (withheld.has_backend && !stack.is_imported());
+            let lacks_state =
+                withheld.tfstate.is_some() || (withheld.backend.is_some() && !stack.is_imported());
             stack.omission = lacks_state.then_some(Omission::StateWithheld);
         } else if stack.uploads.tfstate.is_some() && !stack.is_imported() {
             stack.candidate["state_mode"] = json!("managed");
-        } else if stack.uploads.has_backend && !stack.is_imported() {
+        } else if stack.uploads.backend.is_some() && !stack.is_imported() {
             stack.settings.insert("state_mode".into(), json!("external"));
         }
     }
@@ -204,23 +245,37 @@ fn ask_to_replace(args: &InitArgs, questions: &Questions, stacks: &mut [Stack]) 
 }
 
 /// A repeated `plumb init` overwrites no state, and offers only the files that differ from the stored ones.
-async fn remove_stored(app: &App, id: &str, found: &mut Uploads) -> anyhow::Result<()> {
-    if found.tfstate.is_some() && find_current(app, id).await?.is_some() {
+async fn remove_stored(app: &App, id: &str, stack: &Stack, found: &mut Uploads) -> anyhow::Result<()> {
+    let (name, directory) = (&stack.name, found.root.join(&stack.path));
+    if let Some(file) = found.tfstate.clone()
+        && let Some(stored) = find_current(app, id).await?
+    {
         found.tfstate = None;
+        let file = local_states::is_ahead(&file, &stored).then(|| found.shown(&file));
+        found.warnings.extend(file.map(|file| {
+            format!("{file} is newer than the state of {name}, and is not uploaded. To replace that state: plumb state push {name} {file}")
+        }));
     }
-    if found.files.is_empty() {
+    // A checkout in which Terraform never ran is expected to lack the stored files.
+    let is_in_use = directory.join(".terraform").exists();
+    if found.files.is_empty() && !is_in_use {
         return Ok(());
     }
     let stored = match files::list(app, id).await {
         Err(error) if is_unsupported(&error) => {
-            found.files.clear();
-            found
-                .warnings
-                .push("This server is too old to store ignored files; use `plumb var import`.".into());
+            let warning = "This server is too old to store ignored files; use `plumb var import`.";
+            found.warnings.extend(found.files.drain(..).next().map(|_| warning.into()));
             return Ok(());
         }
         stored => stored?,
     };
+    for StoredFile { path, .. } in
+        stored.iter().filter(|file| is_in_use && !directory.join(&file.path).exists())
+    {
+        found.warnings.push(format!(
+            "The runs of {name} get {path}, which your checkout lacks. To remove it: plumb workspace file delete {name} {path}"
+        ));
+    }
     let variables: Vec<Value> = app.client.call(routes::LIST_WORKSPACE_VARIABLES, [id]).all().await?;
     let replaced = variables
         .iter()
@@ -233,6 +288,17 @@ async fn remove_stored(app: &App, id: &str, found: &mut Uploads) -> anyhow::Resu
             .sha256
             .as_ref()
             .is_some_and(|digest| *digest != Sha256Digest::of(&file.content).to_string());
+        let modified = directory.join(&file.path).metadata().and_then(|found| found.modified());
+        // Otherwise an old checkout would undo another user's rotation.
+        if *is_changed && modified.is_ok_and(|at| at < std::time::SystemTime::from(stored.updated_at)) {
+            found.warnings.push(format!(
+                "Your {0} is older than the one that {name} stores, and is not uploaded. To replace that: plumb workspace file \
+                 set {name} {1}",
+                file.path,
+                locate(&stack.path, &file.path).unwrap_or_default()
+            ));
+            return false;
+        }
         *is_changed
     });
     Ok(())

@@ -33,7 +33,7 @@ pub(super) fn of_stack(root: &Path, untracked: &[PathBuf], stack: &Stack, is_alo
     let (label, is_only) = (stack.terraform_workspace().or(environment), is_alone && others.len() == 1);
     let is_named = |file: &str| label.is_some_and(|label| is_named_after(file, label));
     others.retain(|file| {
-        let is_general = environment_named(file).is_none();
+        let is_general = file.split(['/', '.']).chain([*file]).all(|part| environment_named(part).is_none());
         is_named(file)
             || (is_general && file.starts_with("secret"))
             || (is_only && (is_general || label.is_none()))

@@ -68,7 +68,7 @@ pub(crate) struct StoredFile {
     pub(crate) sha256: Option<String>,
     keys: Vec<String>,
     public_keys: Vec<String>,
-    updated_at: DateTime<Utc>,
+    pub(crate) updated_at: DateTime<Utc>,
 }
 
 #[derive(Deserialize)]

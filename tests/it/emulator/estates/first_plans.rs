@@ -62,6 +62,13 @@ async fn ignored_states_and_var_files_are_uploaded_only_with_consent_and_then_ma
     std::fs::write(app.join("prod.tfvars"), "nodes = 4\n").unwrap();
     terminal.ok("cd git/demo/app && plumb init --no-plan --upload-files --replace-variables").await;
     estate.expect("workspace verdict app-prod", 4, &["differs", "1 to add"]).await;
+    let old = "touch -d 2020-01-01 prod.tfvars && rm terraform.tfvars && plumb init --no-plan --upload-files";
+    let stale = terminal.ok(&format!("cd git/demo/app && echo 'nodes = 5' >prod.tfvars && {old}")).await;
+    assert!(
+        stale.stderr.contains("prod.tfvars is older") && !stale.stderr.contains("stored prod"),
+        "{stale:?}"
+    );
+    assert!(stale.stderr.contains("terraform.tfvars, which your checkout lacks"), "{stale:?}");
     estate.plumb("workspace update app-dev --terraform-workspace other", 0).await;
     estate.expect("workspace verdict --no-plan app-dev", 1, &["settings changed"]).await;
     estate.stop().await;
@@ -85,6 +92,52 @@ resource "terraform_data" "it" { input = data.terraform_remote_state.base.output
 
     assert!(printed.stderr.contains(".terraform.lock.hcl of app is not in Git"), "{printed:?}");
     assert_eq!(printed.stdout.matches(" matches ").count(), 2, "{printed:?}");
+    estate.stop().await;
+}
+
+#[tokio::test]
+async fn a_stray_state_is_not_ignored_and_a_stray_var_file_hides_no_commit_silently() {
+    const CODE: &str = "variable \"size\" { default = \"s\" }\noutput \"size\" { value = var.size }\n";
+    let files = [
+        (".gitignore", "*.tfstate*\nold.tfvars\n"),
+        ("a/main.tf", CODE),
+        ("b/main.tf", CODE),
+        ("b/terraform.tfvars", "size = \"m\""),
+    ];
+    let estate = Estate::with(&files).await;
+    deploy(
+        &estate,
+        "terraform -chdir=a apply -auto-approve -state=prod.tfstate && echo size=1 >b/old.tfvars",
+    )
+    .await;
+
+    let printed = estate.terminal.run("cd git/demo && TF_VAR_size=l plumb init --yes --upload-files").await;
+
+    for text in
+        ["a/prod.tfstate matches no stack", "size in terraform.tfvars (by old.tfvars)", "sets TF_VAR_size"]
+    {
+        assert!(format!("{printed:?}").contains(text), "{text}: {printed:?}");
+    }
+    estate.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_ignored_backend_gets_its_account_and_the_selected_terraform_workspace() {
+    let Some(bucket) = Bucket::start().await else { return };
+    let estate =
+        bucket.estate(&[(".gitignore", "backend.tf\n.terraform\n"), ("app/main.tf", super::PLAIN)]).await;
+    let app = estate.work_tree().join("app");
+    std::fs::write(app.join("backend.tf"), bucket.backend("app")).unwrap();
+    bucket
+        .locally(&app, "terraform init && terraform workspace new prod && terraform apply -auto-approve")
+        .await;
+    deploy(&estate, "true").await;
+
+    let init = "cd git/demo && plumb init --yes --upload-files --aws-account-id 123456789012";
+    let printed = estate.terminal.ok(init).await;
+
+    assert!(printed.stdout.contains(" matches "), "{printed:?}");
+    assert_eq!(estate.json("workspace show app").await["terraform_workspace"], "prod");
     estate.stop().await;
 }
 

@@ -56,15 +56,25 @@ impl Program {
 
     /// The programs of a shell command.
     pub fn of_shell(script: &str) -> Vec<Self> {
-        // The lines of a here-document, and the names of functions, would be taken for programs.
-        let end = ["<<", "()", "case ", "function "].iter().filter_map(|mark| script.find(mark)).min();
-        let end = end.map(|end| script[..end].rfind('\n').unwrap_or(0));
-        let commands = commands(&script[..end.unwrap_or(script.len())]);
-        let first_words = commands.iter().filter_map(|words| {
-            words.iter().find(|word| !PREFIXES.contains(&word.as_str()) && !word.contains('='))
-        });
-        first_words.filter_map(|word| Self::named(word)).chain(end.map(|_| Self::Unknown)).collect()
+        let (words, is_complete) = first_words(script);
+        words
+            .iter()
+            .filter_map(|word| Self::named(word))
+            .chain((!is_complete).then_some(Self::Unknown))
+            .collect()
     }
+}
+
+/// The first word of each command, and whether all of the script was understood.
+pub(super) fn first_words(script: &str) -> (Vec<String>, bool) {
+    // The lines of a here-document, and the names of functions, would be taken for programs.
+    let end = ["<<", "()", "case ", "function "].iter().filter_map(|mark| script.find(mark)).min();
+    let end = end.map(|end| script[..end].rfind('\n').unwrap_or(0));
+    let commands = commands(&script[..end.unwrap_or(script.len())]);
+    let first_words = commands.iter().filter_map(|words| {
+        words.iter().find(|word| !PREFIXES.contains(&word.as_str()) && !word.contains('='))
+    });
+    (first_words.cloned().collect(), end.is_none())
 }
 
 pub(super) fn is_shell(program: &str) -> bool {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value};
 
-use super::programs::{Program, is_shell};
+use super::programs::{Program, first_words, is_shell};
 use super::syntax::{each, labelled};
 use super::templates::{Scope, UNKNOWN, parse_templates};
 use super::upstreams::{READERS, StateIdentity};
@@ -194,7 +194,15 @@ impl Requirements {
                 self.packaged.extend(arguments(&PACKAGED));
                 self.written.extend(arguments(&WRITTEN));
                 let local = labelled(&body["provisioner"]).filter(|(kind, _)| *kind == "local-exec");
-                self.provisioners.extend(local.map(|(_, body)| body.clone()));
+                let local = Vec::from_iter(local.map(|(_, body)| body.clone()));
+                let arguments =
+                    body["program"].as_array().filter(|_| kind == "external").into_iter().flatten();
+                let mut commands =
+                    local.iter().map(|body| &body["command"]).chain(arguments).filter_map(Value::as_str);
+                let runs_aws =
+                    commands.any(|command| first_words(command).0.iter().any(|word| word == "aws"));
+                self.clouds.extend(runs_aws.then_some(Cloud::Aws));
+                self.provisioners.extend(local);
                 self.externals.extend((kind == "external").then(|| body["program"].clone()));
             }
         }
