@@ -88,6 +88,15 @@ aws-provider:
       sha256: { amd64: c38b4cb0e755103ffc7aacc88ea3afa914aaf12389fa672843f524587f494dd4 }
       bin: .
 
+kubernetes-provider:
+  program: plugins
+  shared: true
+  sources:
+    - from: conda
+      package: terraform-provider-kubernetes=3.1.0=h520bb56_0
+      sha256: { amd64: 5e1b98053e45a7c97ac5dbde1236309f6c07d01ecdae23a714491f76f4269b93 }
+      bin: .
+
 cargo-nextest:
   accept: ">=0.9.100"
   sources:

@@ -37,3 +37,8 @@ COPY --chmod=0755 forgejo-entrypoint.sh /usr/local/bin/
 ENV USER=git GITEA_WORK_DIR=/var/lib/gitea
 USER 1000:1000
 ENTRYPOINT ["forgejo-entrypoint.sh"]
+
+FROM git AS eks
+COPY etcd kube-apiserver eks_authenticator.py /usr/local/bin/
+COPY --chmod=0755 eks-entrypoint.sh /usr/local/bin/
+ENTRYPOINT ["eks-entrypoint.sh"]

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs compose.yaml on a real Docker engine: smoke test, redeployment, TLS, Forgejo's wiring, backup and restore,
+# Runs compose.yaml on a real Docker engine: smoke test, programs, redeployment, TLS, Forgejo's wiring, backup and restore,
 # an agent, upgrades from releases, and the watchdog.
 # The engine must be on this machine, because the test uses bind mounts and published ports.
 set -euo pipefail
@@ -20,6 +20,8 @@ prefix=10.$((214 + RANDOM % 30))
 . infra/tests/pool.sh
 # shellcheck source=infra/tests/compose/agent.sh
 . infra/tests/compose/agent.sh
+# shellcheck source=infra/tests/compose/programs.sh
+. infra/tests/compose/programs.sh
 
 step() { printf '[%4d s] compose: %s\n' "$SECONDS" "$*"; }
 compose() { docker compose --project-directory "$checkout" --project-name "$project" "$@"; }
@@ -56,9 +58,9 @@ build_images() {
   local context=$DOCKER_CACHE/stand-ins name
   step "Build the images"
   build_test_images executor server outbound
-  for name in minio caddy gitea; do copy_tool "$name" "$context/$name"; done
-  cp -p "$HERE"/*-entrypoint.sh infra/tests/{git_server,webhook_receiver}.py "$context"
-  for name in postgres minio-binary caddy git forgejo; do
+  for name in minio caddy gitea etcd kube-apiserver; do copy_tool "$name" "$context/$name"; done
+  cp -p "$HERE"/{*-entrypoint.sh,*.py} infra/tests/{git_server,webhook_receiver}.py "$context"
+  for name in postgres minio-binary caddy git forgejo eks; do
     build_image "plumbline-$name:test" --file "$HERE/Dockerfile" --target "$name" "$context"
   done
   build_image plumbline-minio:test --file infra/images/Dockerfile --target minio \
@@ -173,10 +175,9 @@ check_separation() {
 executor_is_waiting() { docker exec "$(executors)" test -e /dev/shm/waiting; }
 
 redeploy_during_apply() {
-  local work=$scratch/slow run executor before
+  local work=$scratch/slow executor before
   step "An apply survives the replacement of the server and the launcher"
-  git init -q -b slow "$work"
-  mkdir "$work/slow"
+  mkdir -p "$work/slow"
   cat >"$work/slow/main.tf" <<'HCL'
 resource "terraform_data" "slow" {
   provisioner "local-exec" {
@@ -184,13 +185,9 @@ resource "terraform_data" "slow" {
   }
 }
 HCL
-  git -C "$work" add .
-  git -C "$work" -c user.name=test -c user.email=test@localhost -c commit.gpgsign=false commit -qm "Add a slow resource"
-  git -C "$work" push -q "$checkout/git/smoke.git" slow
-  quietly plumb workspace import "$CLONE_URL" --ref slow
-  run=$(plumb run apply slow --no-wait --json | jq -er .id)
-  wait_for "$RUN_SECONDS" "the plan" run_is "$run" awaiting_approval
-  quietly plumb approve "$run" --yes --no-wait
+  import_branch slow
+  await_plan slow
+  quietly plumb approve "$planned_run" --yes --no-wait
   wait_for "$RUN_SECONDS" "the provisioner" executor_is_waiting
   executor=$(executors)
 
@@ -198,7 +195,7 @@ HCL
   up --force-recreate --no-deps server launcher
   if compose ps --quiet server launcher | grep -qF "$before"; then die "a container was not replaced"; fi
   docker exec "$executor" touch /dev/shm/continue
-  wait_for "$RUN_SECONDS" "the apply" run_is "$run" applied
+  wait_for "$RUN_SECONDS" "the apply" run_is "$planned_run" applied
   equal "the applied resource" slow "$(plumb state pull --quiet slow | jq -r '.resources[].name')"
 }
 
@@ -348,13 +345,12 @@ restore_backup() {
 }
 
 restore_database_only() {
-  local backup run key
+  local backup key
   step "After a restore of only the database, a newer state is found and can be recovered"
   backup=$(job --no-deps backup now)
   quietly plumb var set label newer --workspace "$workspace"
-  run=$(plumb run apply "$workspace" --no-wait --json | jq -er .id)
-  wait_for "$RUN_SECONDS" "the plan" run_is "$run" awaiting_approval
-  quietly plumb approve "$run" --yes
+  await_plan "$workspace"
+  quietly plumb approve "$planned_run" --yes
   plumb state pull --quiet "$workspace" >"$scratch/newer.tfstate"
   quietly compose down
   quietly docker volume rm "${project}_postgres"
@@ -474,6 +470,8 @@ check_builds
 if docker image inspect plumbline-server-binaries:test >/dev/null 2>&1; then check_compose_build; else skip "docker compose build would compile"; fi
 first_start
 check_separation
+check_hooks
+check_eks_token
 check_agent "$workspace"
 redeploy_during_apply
 fail_migration
