@@ -1928,6 +1928,14 @@ CREATE TABLE instances (
     refusal text,
     seen_run_id uuid,
     failed_check_id uuid,
+    installation jsonb,
+    outdated_pods text,
+    changed_elsewhere text,
+    degraded text,
+    health_before text,
+    upgraded_at timestamp with time zone,
+    down_since timestamp with time zone,
+    kept_version jsonb,
     CONSTRAINT instances_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
     CONSTRAINT instances_cluster_id_fkey FOREIGN KEY (cluster_id) REFERENCES clusters(id),
     CONSTRAINT instances_health_check CHECK ((health = ANY (ARRAY['healthy'::text, 'down'::text, 'unknown'::text]))),
@@ -2210,6 +2218,7 @@ CREATE TABLE ordered_runs (
     attempt integer NOT NULL,
     module jsonb NOT NULL,
     is_announced boolean DEFAULT false NOT NULL,
+    gate_terms jsonb,
     CONSTRAINT ordered_runs_business_unit_id_run_id_fkey FOREIGN KEY (business_unit_id, run_id) REFERENCES runs(business_unit_id, id) ON DELETE CASCADE,
     CONSTRAINT ordered_runs_pkey PRIMARY KEY (run_id),
     CONSTRAINT ordered_runs_position UNIQUE (instance_id, "position")
@@ -2302,6 +2311,7 @@ CREATE TABLE preview_results (
     findings text[] DEFAULT '{}'::text[] NOT NULL,
     inputs jsonb,
     target jsonb,
+    unaccepted jsonb,
     CONSTRAINT preview_results_pkey PRIMARY KEY (preview_id, instance_id),
     CONSTRAINT preview_results_preview_id_fkey FOREIGN KEY (preview_id) REFERENCES previews(id) ON DELETE CASCADE
 );
@@ -2321,6 +2331,7 @@ CREATE TABLE preview_targets (
 CREATE TABLE previews (
     id uuid NOT NULL,
     created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    accepted_findings jsonb,
     CONSTRAINT previews_pkey PRIMARY KEY (id)
 );
 
@@ -2920,6 +2931,8 @@ CREATE TABLE services (
     operator_id uuid,
     predates_chart_scan boolean DEFAULT false NOT NULL,
     replaceable text[] DEFAULT '{}'::text[] NOT NULL,
+    wait_seconds integer DEFAULT 0 NOT NULL,
+    accepted_findings jsonb DEFAULT '{}'::jsonb NOT NULL,
     CONSTRAINT services_cluster_id_fkey FOREIGN KEY (cluster_id) REFERENCES clusters(id),
     CONSTRAINT services_pkey PRIMARY KEY (name),
     CONSTRAINT services_rollout_state_check CHECK ((rollout_state = ANY (ARRAY['rolling'::text, 'paused'::text, 'halted'::text])))
@@ -3754,6 +3767,8 @@ CREATE INDEX instances_removing ON public.instances USING btree (status_changed_
 CREATE INDEX instances_to_refresh ON public.instances USING btree (refresh_at) WHERE ((status = 'ready'::text) AND (refresh_at IS NOT NULL));
 
 CREATE INDEX instances_to_warn ON public.instances USING btree (expiry_warning_at) WHERE (status = ANY (ARRAY['ready'::text, 'failed'::text]));
+
+CREATE INDEX instances_upgraded ON public.instances USING btree (service) WHERE (upgraded_at IS NOT NULL);
 
 CREATE INDEX inventory_counts_of_unit ON public.inventory_counts USING btree (business_unit_id);
 

@@ -196,6 +196,7 @@ migrations! {
     1223 "stack_surroundings";
     1224 "code_settings";
     1225 "runs_of_new_stacks";
+    1226 "running_instances";
 }
 
 const CREATE_TABLE: &str = "
