@@ -11,7 +11,7 @@ RELEASE=${BIN%/*}/release
 FUNCTIONS=(plumbline-{api,tfstate,signin,webhooks,callback,console,worker,outbound,reconciler,drift})
 # The same for every group: other packages would resolve other features, and their dependencies would be built again.
 PACKAGES=(plumbline-{tests,emulator,executor,cli,server} "${FUNCTIONS[@]}")
-# Release 0.5.0, the baseline of `release` and `pull-requests`. tests/src/bench/release.rs converts its goals to this release.
+# Release 0.5.0, the baseline of the groups that compare. tests/src/bench/release.rs converts its goals to this release.
 LAST_RELEASE=610f7eb3
 LAST_RELEASE_TREE=${BIN%/*}/last-release/$LAST_RELEASE
 
@@ -48,7 +48,7 @@ build() {
       functions) binaries+=(plumbline-{api,tfstate,reconciler}) ;;
       inventory) binaries+=(plumbline-worker) ;;
       providers) binaries+=(plumbline-server) ;;
-      release | pull-requests) compares=true ;;
+      release | pull-requests | cluster-scan) compares=true ;;
     esac
     binaries+=("${PROGRAMS[@]}")
   done
@@ -69,10 +69,11 @@ measure() {
   use_postgres
   use_tool terraform
   "$PLUMBLINE_PG_BIN/postgres" --version
+  [ "$1" != cluster-scan ] || use_helm
   case $1 in
     console) exec infra/scripts/ui.sh bench ;;
     helm) exec infra/scripts/kubernetes.sh infra/scripts/bench_helm.py "$RELEASE" ;;
-    release | pull-requests)
+    release | pull-requests | cluster-scan)
       export PLUMBLINE_BENCH_RELEASE_EMULATOR=${PLUMBLINE_BENCH_RELEASE_EMULATOR:-$LAST_RELEASE_TREE/target/release/plumbline-emulator}
       ;;
     policy) use_tool conftest ;;

@@ -9,6 +9,7 @@ mod audited_requests;
 mod audited_writes;
 mod baselines;
 mod catalog;
+mod cluster_scans;
 mod cycles;
 mod early_diffs;
 mod emulator;
@@ -85,6 +86,7 @@ async fn measure(group: &str, report: &mut Report) -> anyhow::Result<()> {
         "uploads" => uploads::run(report).await,
         "services" => services::run(report).await,
         "catalog" => catalog::run(report).await,
+        "cluster-scan" => cluster_scans::run(report).await,
         "emulator" => emulator::run(report).await,
         "git" => git::run(report).await,
         "pull-requests" => Box::pin(git::pull_requests::run(report)).await,

@@ -87,7 +87,16 @@ async fn recovery(server: &Server, report: &mut Report) -> anyhow::Result<()> {
 
 /// Offers `web` on the server's own cluster, which is never looked at.
 pub(crate) async fn offer(server: &Server, repository: &str) -> anyhow::Result<()> {
-    let cluster = json!({ "name": "main", "kubeconfig": std::fs::read_to_string(&server.facts.kubeconfig)? });
+    offer_on(server, server.facts.kubeconfig.as_ref(), repository).await
+}
+
+/// The same on another cluster.
+pub(crate) async fn offer_on(
+    server: &Server,
+    kubeconfig: &std::path::Path,
+    repository: &str,
+) -> anyhow::Result<()> {
+    let cluster = json!({ "name": "main", "kubeconfig": std::fs::read_to_string(kubeconfig)? });
     server.api(Method::POST, "/api/v1/clusters", Some(&cluster)).await?;
     let helm = json!({ "chart": "web", "repo": repository, "version": "1.0.0", "cluster": "main" });
     let file =
