@@ -77,7 +77,7 @@ async fn work(
         bundle,
         extras,
     };
-    let result = helm::work(&session, instance, &log).await?;
+    let result = helm::work(&session, instance, (gates.package.as_ref(), gates.is_changed), &log).await?;
     if session.callback.tell_if_served(Method::POST, "result", &result).await? {
         return Ok(());
     }

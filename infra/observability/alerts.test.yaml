@@ -14,6 +14,7 @@ tests:
       - { series: 'plumbline_pool_unserved_seconds{business_unit="blue",pool="lab"}', values: '0x80 0+60x9' }
       - { series: 'plumbline_rollout_state{service="web",state="paused"}', values: '1x90' }
       - { series: 'plumbline_rollout_state{service="web",state="halted"}', values: '0x90' }
+      - { series: 'plumbline_instances_down{service="web"}', values: '0x90' }
       - { series: 'plumbline_unseen_clusters', values: '0x85 1x4' }
       - { series: 'plumbline_unknown_releases', values: '0x85 1x4' }
       - { series: 'plumbline_tasks_dead_lettered_total{kind="inventory_scan"}', values: '0x80 1x9' }
@@ -37,6 +38,7 @@ tests:
       - { series: 'plumbline_pool_unserved_seconds{business_unit="blue",pool="lab"}', values: '0+60x90' }
       - { series: 'plumbline_rollout_state{service="web",state="paused"}', values: '0x90' }
       - { series: 'plumbline_rollout_state{service="web",state="halted"}', values: '1x90' }
+      - { series: 'plumbline_instances_down{service="web"}', values: '1x90' }
       - { series: 'plumbline_unseen_clusters', values: '1x90' }
       - { series: 'plumbline_unknown_releases', values: '1x90' }
       - { series: 'plumbline_inventory_scopes_stale', values: '1x90' }
@@ -53,6 +55,7 @@ tests:
           - { labels: '{alertname="PlumblineSweepFailing"}', value: 1 }
           - { labels: '{alertname="PlumblinePoolOffline"}', value: 1 }
           - { labels: '{alertname="PlumblineRolloutHalted"}', value: 1 }
+          - { labels: '{alertname="PlumblineInstancesDown"}', value: 1 }
           - { labels: '{alertname="PlumblineClusterUnseen"}', value: 1 }
           - { labels: '{alertname="PlumblineUnknownReleases"}', value: 1 }
           - { labels: '{alertname="PlumblineInventoryStale"}', value: 1 }

@@ -55,6 +55,13 @@ groups:
         annotations:
           summary: The rollout of {{ $labels.service }} is halted
           runbook: docs/operations/alerts.md#plumblinerollouthalted
+      - alert: PlumblineInstancesDown
+        expr: plumbline_instances_down > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Instances of {{ $labels.service }} are down
+          runbook: docs/operations/alerts.md#plumblineinstancesdown
       - alert: PlumblineClusterUnseen
         expr: plumbline_unseen_clusters > 0
         for: 15m

@@ -304,6 +304,7 @@ routes! {
     APPLY_CATALOG: 0 = Put "/api/v1/catalog";
     DIFF_CATALOG: 0 = Post "/api/v1/catalog/diff";
     CREATE_PREVIEW: 0 = Post "/api/v1/catalog/previews";
+    CREATE_CATALOG_SCAN: 0 = Post "/api/v1/catalog/scans";
     GET_PREVIEW: 1 = Get "/api/v1/catalog/previews/{id}";
     LIST_CATALOG_VERSIONS: 0 = Get "/api/v1/catalog/versions";
     LIST_CATALOG_NAMESPACES: 0 = Get "/api/v1/catalog/namespaces";

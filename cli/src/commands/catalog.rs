@@ -2,9 +2,11 @@
 
 pub(crate) mod namespaces;
 mod plan;
+pub(crate) mod scans;
 pub(crate) mod service;
 
 use std::collections::BTreeMap;
+use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
@@ -18,6 +20,7 @@ use serde_json::{Value, json};
 use self::plan::Plan;
 use super::instances::{Instance, show_attention, show_retained};
 use super::read_text;
+use super::variables::checks::is_unsupported;
 use super::watch::Watch;
 use crate::api::routes;
 use crate::app::App;
@@ -47,7 +50,7 @@ pub enum CatalogCommand {
     Apply {
         /// Path of the catalog file.
         file: PathBuf,
-        /// Skip the confirmation prompt.
+        /// Skip the scan and the confirmation prompt.
         #[arg(long, short)]
         yes: bool,
     },
@@ -176,6 +179,12 @@ async fn apply(app: &App, file: &Path, yes: bool) -> anyhow::Result<Outcome> {
     let change: Plan = looked.read()?;
     if !yes {
         app.show(&looked, plan::describe)?;
+        if !change.offered().is_empty() && std::io::stdin().is_terminal() && !app.screen.json {
+            match scans::wait(app, &text, Some(change.offered())).await {
+                Err(error) if is_unsupported(&error) => {}
+                scan => scans::describe(&app.screen, scan?.read()?)?,
+            }
+        }
         if change.is_empty() || !confirm("Apply these changes?", "--yes").await? {
             app.say("Nothing was changed.")?;
             return Ok(Outcome::of(change.is_empty()));
@@ -184,7 +193,14 @@ async fn apply(app: &App, file: &Path, yes: bool) -> anyhow::Result<Outcome> {
     // What was looked at is what is applied over.
     let body = json!({ "catalog": text, "based_on": change.version });
     let applied = app.client.call(routes::APPLY_CATALOG, []).body(body).send().await?;
-    app.show(&applied, plan::describe)
+    let shown = app.show(&applied, plan::describe)?;
+    if yes && !change.offered().is_empty() {
+        app.screen.note(&format!(
+            "To see whether orders and upgrades pass the gates: plumb catalog scan {}",
+            file.display()
+        ));
+    }
+    Ok(shown)
 }
 
 async fn export(app: &App, version: Option<i32>) -> anyhow::Result<Outcome> {
@@ -220,6 +236,8 @@ struct FleetService {
     behind: i64,
     #[serde(default)]
     held: i64,
+    #[serde(default)]
+    unknown: i64,
     in_flight: i64,
     down: Option<i64>,
 }
@@ -259,6 +277,7 @@ fn show_fleet(screen: &Screen, fleet: Fleet) -> anyhow::Result<()> {
             .iter()
             .filter(|(status, _)| *status != "ready")
             .map(|(status, count)| format!("{count} {status}"))
+            .chain((service.unknown > 0).then(|| format!("{} not compared", service.unknown)))
             .collect();
         // Older servers send no status.
         let status = service.status.as_deref().unwrap_or(match service.rollout.state.as_str() {

@@ -4,7 +4,7 @@ use plumbline_core::provisioning::previews::{Preview, PreviewDetail};
 use serde_json::json;
 
 use super::watch::reload;
-use crate::api::routes;
+use crate::api::{Document, routes};
 use crate::app::App;
 use crate::outcome::Outcome;
 use crate::output::{Screen, clean};
@@ -12,16 +12,20 @@ use crate::output::{Screen, clean};
 /// Waits for the preview and shows it. Fails if any instance could not be looked at.
 pub(super) async fn run(app: &App, catalog: &str) -> anyhow::Result<Outcome> {
     let call = app.client.call(routes::CREATE_PREVIEW, []).body(json!({ "catalog": catalog }));
-    let started = call.creates(None).send().await?;
-    let call = app.client.call(routes::GET_PREVIEW, [&started.read::<Preview>()?.id.to_string()]);
-    let document = reload(&app.screen.progress(), started, call, |Preview { pending, .. }: Preview| {
-        Ok((pending > 0).then(|| format!("previewing upgrades: {pending} instances remaining")))
-    })
-    .await?;
+    let document = wait(app, call.creates(None).send().await?, "instances").await?;
     let preview: Preview = document.read()?;
     app.look_up(&document, &["examples"]).await;
     let shown = app.show(&document, show)?;
     Ok(if preview.groups.iter().any(|group| group.error.is_some()) { Outcome::Failed } else { shown })
+}
+
+/// Polls until no `items` are pending.
+pub(super) async fn wait(app: &App, started: Document, items: &str) -> anyhow::Result<Document> {
+    let call = app.client.call(routes::GET_PREVIEW, [&started.read::<Preview>()?.id.to_string()]);
+    reload(&app.screen.progress(), started, call, |Preview { pending, .. }: Preview| {
+        Ok((pending > 0).then(|| format!("previewing: {pending} {items} remaining")))
+    })
+    .await
 }
 
 fn show(screen: &Screen, detail: PreviewDetail) -> anyhow::Result<()> {

@@ -170,6 +170,11 @@ enum Catalog {
         /// Service whose sizes and inputs to show.
         service: Option<String>,
     },
+    /// Show what the gates would find in an order of each service of a catalog file (superadmin only).
+    Scan {
+        /// Path of the catalog file.
+        file: std::path::PathBuf,
+    },
     #[command(subcommand)]
     Namespace(catalog::namespaces::NamespaceCommand),
 }
@@ -264,6 +269,7 @@ impl Command {
                 Some(name) => catalog::service::show(app, &name).await,
                 None => catalog::run(app, catalog::CatalogCommand::Show).await,
             },
+            Self::Catalog(Added(Catalog::Scan { file })) => catalog::scans::run(app, &file).await,
             Self::Catalog(Added(Catalog::Namespace(command))) => catalog::namespaces::run(app, command).await,
             Self::User(Released(command)) => users::run(app, command).await,
             Self::User(Added(command)) => command.run(app).await,

@@ -1,6 +1,10 @@
 //! The gates of a catalog instance. It has no run, so its findings are reported as lines of text.
 
-use plumbline_formats::gates::{self, Finding, GateKind, GateMode, GateReport, Severity, Verdict};
+use std::collections::BTreeSet;
+
+use plumbline_formats::gates::{
+    self, Acceptable, BaselineFinding, Finding, GateKind, GateMode, GateReport, Severity, Verdict,
+};
 use plumbline_formats::protocol::{InstanceFindings, StepStatus};
 use plumbline_formats::releases::ReleaseName;
 use plumbline_formats::shapes::with_placeholders;
@@ -45,6 +49,13 @@ impl<'a> Gates<'a> {
         Ok(())
     }
 
+    /// The findings that fail the scan, as far as a baseline can contain them.
+    pub(crate) fn unaccepted(&self) -> BTreeSet<BaselineFinding> {
+        let failed =
+            self.reports.iter().filter(|one| one.result.gate == GateKind::Scan && one.result.is_closed());
+        failed.flat_map(|scan| Acceptable::of(scan).findings).collect()
+    }
+
     /// Reports the findings. Returns why the operation is refused, if a gate failed.
     pub(crate) async fn finish_instance(self) -> Result<Option<String>, StepError> {
         let lines: Vec<String> = self.reports.iter().flat_map(lines).collect();
@@ -53,7 +64,7 @@ impl<'a> Gates<'a> {
         }
         let failed: Vec<String> =
             self.reports.iter().filter(|one| one.result.is_closed()).map(refusal).collect();
-        let remedy = "Nothing was changed; check the size and inputs, or contact a catalog admin";
+        let remedy = "Nothing was changed. A catalog admin can accept or waive the findings";
         Ok((!failed.is_empty()).then(|| format!("{}. {remedy}", failed.join("; "))))
     }
 }

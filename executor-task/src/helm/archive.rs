@@ -5,6 +5,7 @@ use std::io::{self, Read};
 
 use flate2::read::GzDecoder;
 use plumbline_formats::digest::Sha256Digest;
+use plumbline_formats::releases::running::ChartPackage;
 use plumbline_formats::releases::top_level_entry;
 use plumbline_formats::yaml::{self, Dialect};
 use serde::Deserialize;
@@ -74,6 +75,12 @@ impl Contents {
         let files = self.files.iter().map(|(path, content)| Sha256Digest::of_both(path, &content.0));
         let inputs: Vec<u8> = files.chain(self.values.iter().copied()).flat_map(|digest| digest.0).collect();
         format!("Applied by Plumbline, inputs {:.16}", Sha256Digest::of(&inputs).to_string())
+    }
+
+    /// Identifies the chart's content.
+    pub(super) fn package(&self) -> ChartPackage {
+        let files = self.files.iter().flat_map(|(path, content)| Sha256Digest::of_both(path, &content.0).0);
+        ChartPackage { name: self.name.clone(), digest: Sha256Digest::of(&Vec::from_iter(files)) }
     }
 
     /// Paths start with the chart's name.

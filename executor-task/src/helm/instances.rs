@@ -6,6 +6,7 @@ mod health;
 mod install;
 mod namespaces;
 mod outputs;
+mod pod_specs;
 mod preflight;
 mod removal;
 mod retention;
@@ -17,6 +18,7 @@ use std::time::Duration;
 
 use plumbline_formats::protocol::instance_checks::{InstanceExtras, InstanceResult};
 use plumbline_formats::protocol::{InstanceBundle, InstanceDone, InstanceOrder, Operation};
+use plumbline_formats::releases::running::ChartPackage;
 use plumbline_formats::releases::{Patience, release_of};
 use serde_json::{Value, json};
 
@@ -40,6 +42,10 @@ struct Attempt<'a> {
     client: &'a Client<'a>,
     api: &'a Api<'a>,
     order: &'a InstanceOrder,
+    /// The chart whose content must not have changed.
+    installed_package: Option<&'a ChartPackage>,
+    /// Whether the release was changed elsewhere.
+    is_changed: bool,
     log: &'a Log,
 }
 
@@ -47,11 +53,16 @@ struct Attempt<'a> {
 pub(crate) async fn work(
     session: &Session,
     bundle: &InstanceBundle,
+    (installed_package, is_changed): (Option<&ChartPackage>, bool),
     log: &Log,
 ) -> Result<InstanceResult, StepError> {
     let client = Client::choose(session, log, None).await?;
     let work = async |api: &Api<'_>| {
-        Box::pin(operate(Attempt { client: &client, api, order: &bundle.order, log }, bundle)).await
+        Box::pin(operate(
+            Attempt { client: &client, api, order: &bundle.order, installed_package, is_changed, log },
+            bundle,
+        ))
+        .await
     };
     client.with_api(log, work).await
 }

@@ -194,8 +194,8 @@ async fn compare(
     Ok((done, effects, compared.rendered, summary))
 }
 
-fn warn(Compared { plan, claim_uses, evidence, .. }: &Compared, log: &Log) {
-    for warning in plan.facts.iter().filter_map(Fact::as_warning) {
+fn warn(Compared { plan, claim_uses, evidence, live, .. }: &Compared, log: &Log) {
+    for warning in plan.facts.iter().filter_map(Fact::as_warning).chain(plan.unreplaced_pods(live)) {
         log.warning(Notice::warning(HELM_OBJECT, warning));
     }
     for why in claim_uses.abandoned(plan) {

@@ -62,6 +62,7 @@ pub(super) async fn differences(
         after = compare().await?;
     }
     found.extend(after.plan.remaining_differences());
+    found.extend(before.plan.unreplaced_pods(&before.live));
     Ok(found)
 }
 

@@ -367,8 +367,8 @@ GRANT SELECT ON variable_sets, variable_set_workspaces TO plumbline_worker;
 -- Previews are asked for by people; what they show is written by whoever ends their tasks.
 GRANT SELECT, INSERT, DELETE ON previews, preview_targets TO plumbline_api;
 GRANT SELECT, INSERT ON preview_results TO plumbline_api;
-GRANT SELECT ON preview_targets TO plumbline_callback, plumbline_worker, plumbline_reconciler;
-GRANT UPDATE (findings) ON preview_results TO plumbline_callback, plumbline_worker, plumbline_reconciler;
+GRANT SELECT ON previews, preview_targets TO plumbline_callback, plumbline_worker, plumbline_reconciler;
+GRANT UPDATE (findings, unaccepted) ON preview_results TO plumbline_callback, plumbline_worker, plumbline_reconciler;
 -- A retry does not repeat the event with the gates' findings.
 GRANT SELECT (instance_id, task_id, message) ON instance_events TO plumbline_callback;
 GRANT SELECT, UPDATE (shape, error) ON preview_results TO plumbline_callback, plumbline_worker, plumbline_reconciler;

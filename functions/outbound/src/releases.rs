@@ -7,10 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::ClusterId;
 use plumbline_core::formats::protocol::instance_checks::{Health, RequiredObject, WatchedKind};
+use plumbline_core::formats::releases::running::Running;
 use plumbline_core::formats::releases::{ReleaseName, availability, release_of, wants_pods};
 use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
 use plumbline_core::provisioning::instances::observations::{self, Observed};
-use plumbline_core::provisioning::instances::{InstanceError, live, releases};
+use plumbline_core::provisioning::instances::{InstanceError, comparisons, live, releases};
 use plumbline_core::targets::cloud_accounts::tasks::open_cluster_trial;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -61,6 +62,8 @@ struct RevisionMeta {
 #[derive(Deserialize)]
 struct Labels {
     name: String,
+    #[serde(default)]
+    version: String,
 }
 
 #[derive(Default, Deserialize)]
@@ -79,6 +82,8 @@ struct Survey {
     observed: Observed,
     /// The releases with an object that reports its health, and none that could not be listed.
     checked: BTreeSet<String>,
+    /// By `namespace/release`.
+    running: BTreeMap<String, Running>,
 }
 
 /// Compares all releases with the instances, then records their health. Only a failed list of releases fails the task.
@@ -93,7 +98,7 @@ pub(crate) async fn scan(deps: &Deps, task: &ClaimedTask) -> Result<Value, Faile
         Err(why) => Err(Failed(why)),
     };
     let retry = |error: InstanceError| FailedAttempt::Retry(error.to_string());
-    let (server, found) = match listed {
+    let (server, (found, running)) = match listed {
         Ok(listed) => listed,
         Err(Failed(why)) => {
             observations::forget_health(deps, cluster_id, began_at).await.map_err(retry)?;
@@ -102,7 +107,7 @@ pub(crate) async fn scan(deps: &Deps, task: &ClaimedTask) -> Result<Value, Faile
     };
     let watched = live::watched(deps, cluster_id).await.map_err(retry)?;
     let mut errors = Vec::new();
-    let mut survey = Survey::take(&server, &watched.kinds, &mut errors).await;
+    let mut survey = Survey::take(&server, running, &watched.kinds, &mut errors).await;
     let mut noted = |listed: Result<Vec<ObjectMeta>, Failed>, what: &str| {
         listed.map_err(|Failed(why)| errors.push(format!("cannot list {what}: {why}"))).ok()
     };
@@ -128,7 +133,8 @@ pub(crate) async fn scan(deps: &Deps, task: &ClaimedTask) -> Result<Value, Faile
     if let Some(error) = errors.first() {
         observations::record_error(deps, cluster_id, error).await.map_err(retry)?;
     }
-    if let Some(Survey { mut observed, checked }) = survey {
+    if let Some(Survey { mut observed, checked, running }) = survey {
+        comparisons::record_scan(deps, cluster_id, began_at, &running).await.map_err(retry)?;
         observed.claims = claims.map(|claims| claims.into_iter().map(|it| (it.namespace, it.name)).collect());
         let checked = Some(Vec::from_iter(checked));
         observations::record_checked(deps, cluster_id, began_at, &observed, checked).await.map_err(retry)?;
@@ -143,28 +149,42 @@ pub(crate) async fn scan(deps: &Deps, task: &ClaimedTask) -> Result<Value, Faile
     Ok(json!(compared))
 }
 
-async fn list_releases(server: &ApiServer) -> Result<Vec<ReleaseName>, Failed> {
-    let mut found = Vec::new();
+/// The releases, and the newest revision of each.
+async fn list_releases(server: &ApiServer) -> Result<(Vec<ReleaseName>, BTreeMap<String, Running>), Failed> {
+    let (mut found, mut running) = (Vec::new(), BTreeMap::<String, Running>::new());
     list(server, &["api", "v1", "secrets"], RELEASES, Detail::Metadata, |item: Item<RevisionMeta>| {
-        found.push(ReleaseName { namespace: item.metadata.namespace, name: item.metadata.labels.name });
+        let RevisionMeta { namespace, labels: Labels { name, version } } = item.metadata;
+        let release = ReleaseName { namespace, name };
+        let newest = &mut running.entry(release.to_string()).or_default().revision;
+        *newest = version.parse().unwrap_or(0).max(*newest);
+        found.push(release);
     })
     .await?;
-    Ok(found)
+    Ok((found, running))
 }
 
 impl Survey {
     /// `None` if the workloads cannot be listed.
     async fn take(
         server: &ApiServer,
+        running: BTreeMap<String, Running>,
         kinds: &[(WatchedKind, Vec<String>)],
         errors: &mut Vec<String>,
     ) -> Option<Self> {
-        let mut survey = Self::default();
+        let mut survey = Self { running, ..Self::default() };
         for (kind, plural) in WORKLOADS {
             if let Err(Failed(why)) = survey.add(server, "apps/v1", kind, plural).await {
                 errors.push(format!("cannot list workloads, so instance health is unknown: {why}"));
                 return None;
             }
+        }
+        let mut scaled = BTreeSet::new();
+        let path = path_of("autoscaling/v2", "horizontalpodautoscalers");
+        let add = |autoscaler: Value| _ = scaled.insert(Running::target_of(&autoscaler));
+        // If they cannot be listed, any workload may have one.
+        let is_listed = list(server, &path, "", Detail::Full, add).await.is_ok();
+        for running in survey.running.values_mut() {
+            running.ignore_replicas(|key| !is_listed || scaled.contains(key));
         }
         let mut unchecked = BTreeSet::new();
         for (WatchedKind { api_version, kind, plural }, releases) in kinds {
@@ -228,6 +248,9 @@ impl Survey {
     ) -> Result<(), Failed> {
         list(server, &path_of(api_version, plural), MANAGED_BY_HELM, Detail::Full, |object: Value| {
             let Some(release) = release_of(&object).as_ref().map(ToString::to_string) else { return };
+            if let Some(running) = self.running.get_mut(&release).filter(|_| api_version == "apps/v1") {
+                running.add(kind, &object);
+            }
             if wants_pods(kind, &object) {
                 self.observed.wanting_pods.insert(release.clone());
             }

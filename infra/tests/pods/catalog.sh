@@ -55,10 +55,10 @@ expect_rows() {
   done
 }
 
-# `apply_catalog IMAGE [HELM_TIMEOUT]`
+# `apply_catalog IMAGE [HELM_TIMEOUT] [SETTING]`
 apply_catalog() {
   sed -e "s|repo: .*|repo: ${SMOKE_CLONE_URL%/*}/mirror/charts|" -e "s|image: .*|image: $registry/$1:test|" \
-    -e "s|timeout: .*|timeout: ${2:-5m}|" "$EXAMPLE/catalog.yaml" >"$scratch/catalog.yaml"
+    -e "s|timeout: .*|timeout: ${2:-5m}|" -e "s|^    sizes:|    ${3:-}\n&|" "$EXAMPLE/catalog.yaml" >"$scratch/catalog.yaml"
   logged as_admin catalog apply "$scratch/catalog.yaml" --yes
 }
 
@@ -128,6 +128,21 @@ test_rollback() {
   for name in "${INSTANCES[@]}"; do wait_for 180 "$name to be healthy" is_healthy "$name"; done
 }
 
+test_late_casualty() {
+  local first
+  step "An instance that goes down after its health check halts the rollout"
+  apply_catalog postgres 5m 'wait_between_upgrades: 1h'
+  wait_for "$OPERATION_SECONDS" "the first upgrade" has_upgraded_one
+  first=$(upgraded_instances)
+  # A pod's image can be replaced without an edit of its StatefulSet.
+  logged kubectl --namespace "$(instance "$first" .namespace)" set image "pod/$(instance "$first" .release_name)-0" "*=$registry/postgres-crashing:test"
+  wait_for "$OPERATION_SECONDS" "the halt" fleet_has '.rollout.state == "halted"'
+  expect_fleet '.down == 1 and .behind == 1'
+  logged kubectl --namespace "$(instance "$first" .namespace)" delete pod "$(instance "$first" .release_name)-0"
+}
+
+upgraded_instances() { as_operator instance list --json | jq -r '.items[] | select((.is_behind or .is_upgrading) | not).name'; }
+has_upgraded_one() { [ -n "$(upgraded_instances)" ]; }
 is_healthy() { [ "$(instance "$1" .health)" = healthy ]; }
 
 expect_no_logged_password() {
@@ -162,5 +177,6 @@ test_catalog() {
   test_halt
   test_rollback
   expect_no_logged_password
+  test_late_casualty
   test_deletion
 }

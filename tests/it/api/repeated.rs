@@ -169,7 +169,9 @@ impl Desk {
             "/api/v1/variables" => ("", Some(variable)),
             "/api/v1/workspaces/{id}/variables" => (&*self.world.workspace, Some(variable)),
             "/api/v1/variable-sets/{id}/variables" => (&*self.variable_set, Some(variable)),
-            "/api/v1/catalog/previews" => ("", Some(json!({ "catalog": format!("services: {{}} # {n}") }))),
+            "/api/v1/catalog/previews" | "/api/v1/catalog/scans" => {
+                ("", Some(json!({ "catalog": format!("services: {{}} # {n}") })))
+            }
             "/api/v1/instances" => ("", Some(with(seeds::order(), "ttl", format!("{n}d")))),
             "/api/v1/instances/{id}/retry" => {
                 return (route.pattern.replace("{id}", &failed_instance(n)), None);
@@ -268,6 +270,7 @@ async fn a_request_sent_again_under_its_key_has_no_second_effect_on_any_route() 
                 || [
                     "/api/v1/business-units",
                     "/api/v1/catalog/previews",
+                    "/api/v1/catalog/scans",
                     "/api/v1/admin/rekey",
                     "/api/v1/auth/issuer-keys",
                     "/api/v1/auth/jwt-secrets",

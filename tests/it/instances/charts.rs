@@ -43,6 +43,19 @@ spec:
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: {{ .Release.Name }} }
+{{- else if eq .Values.odd "on-delete" }}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: {{ .Release.Name }} }
+spec:
+  replicas: 3
+  serviceName: web
+  updateStrategy: {type: OnDelete}
+  selector: {matchLabels: {set: {{ .Release.Name }} } }
+  template:
+    metadata: {labels: {set: {{ .Release.Name }} } }
+    spec: {containers: [{name: db, image: "db:{{ $version }}"}]}
 {{- else if eq .Values.odd "quotes-a-secret" }}
 {{- $password := print "hunter2-" .Release.Name }}
 ---

@@ -171,7 +171,7 @@ async fn a_resize_that_is_given_up_halts_nobody_and_the_old_size_comes_back() {
 }
 
 #[tokio::test]
-async fn a_resize_is_refused_during_any_upgrade_and_where_it_would_bring_a_halted_version() {
+async fn a_resize_is_refused_during_any_upgrade_and_keeps_the_installed_version_during_a_halt() {
     let world = CatalogFixture::start().await;
     let [casualty, spared] = [world.ready().await, world.ready().await];
     let resize =
@@ -191,10 +191,10 @@ async fn a_resize_is_refused_during_any_upgrade_and_where_it_would_bring_a_halte
     refused(&casualty, "small", "upgrade is in progress").await;
     world.execute("UPDATE tasks SET attempts = attempts_max - 1").await;
     world.work().await.fail("no such image").await;
-    refused(&spared, "large", "halted").await;
 
-    world.apply(CATALOG).await;
-    assert_eq!(resize(&spared, "large").await.0, 200, "the bad version is gone");
+    assert_eq!(resize(&spared, "large").await.0, 200);
+    let target = world.work().await.bundle.order.target;
+    assert_eq!(json!([target.version, target.values["replicas"]]), json!(["1.0.0", 3]));
 }
 
 #[tokio::test]
@@ -248,7 +248,7 @@ async fn refused_upgrades_hold_their_instances_and_only_ten_of_them_halt_the_rol
 }
 
 #[tokio::test]
-async fn an_operators_hold_stops_a_queued_upgrade_and_an_update_that_would_bring_it() {
+async fn an_operators_hold_stops_a_queued_upgrade_and_an_update_keeps_the_version() {
     let world = CatalogFixture::start().await;
     let (id, next) = (world.ready().await, CATALOG.replace("1.0.0", "2.0.0"));
     let hold = format!("instances/{id}/hold");
@@ -262,7 +262,12 @@ async fn an_operators_hold_stops_a_queued_upgrade_and_an_update_that_would_bring
         world.as_root("POST", "catalog/diff", json!({ "catalog": next })).await.1["instances"][0]["effect"],
         "held"
     );
-    assert_eq!(world.call("PATCH", &format!("instances/{id}"), json!({ "size": "large" })).await.0, 409);
+    world.patch(&id, json!({ "size": "large" })).await;
+    for _upgrade_and_verify in 0..2 {
+        let worker = world.work().await;
+        assert_eq!(worker.bundle.order.target.version, "1.0.0");
+        worker.done().await;
+    }
 
     world.as_root("DELETE", &hold, Value::Null).await;
     world.sweep().await;

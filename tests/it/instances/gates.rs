@@ -124,3 +124,21 @@ async fn a_policy_that_refuses_an_upgrade_keeps_the_version_and_holds_the_instan
     let reason = instance["attention"][0]["summary"].as_str().unwrap();
     assert!(reason.contains("the policy gate failed") && reason.contains("no trace level"), "{reason}");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_gate_blocks_no_repair() {
+    let Some(helm) = one_helm() else { return };
+    let live = Live::real(&helm).await;
+    let world = &live.world;
+    let id = world.order_with(json!({ "odd": "1.0.0" })).await;
+    live.settle().await;
+    forbid_config_maps(&live).await;
+    live.kubectl(&format!("delete deployment {}", live.release(&id).await)).await;
+    live.scan().await;
+
+    assert_eq!(world.call("POST", &format!("instances/{id}/retry"), Value::Null).await.0, 202);
+    live.settle().await;
+
+    assert_eq!(live.pods(&id).await, "1×web:1.0.0", "{}", live.events().await);
+    assert_eq!(world.instance(&id).await["health"], "healthy");
+}

@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 const HOUR: Duration = Duration::from_secs(3600);
 
 /// A world in which `blue` and the catalog's unit send their events to the receiver.
-async fn subscribed() -> (CatalogFixture, Receiver) {
+pub(super) async fn subscribed() -> (CatalogFixture, Receiver) {
     let (mut world, receiver) = (CatalogFixture::start().await, Receiver::start().await);
     world.plane.deps.allow_private_addresses = true;
     for unit in ["blue", "default"] {
@@ -32,7 +32,7 @@ async fn subscribed() -> (CatalogFixture, Receiver) {
 }
 
 /// Delivers the queued notifications. Returns unit, event and kind of failure of each, oldest first.
-async fn delivered(world: &CatalogFixture, receiver: &Receiver) -> Value {
+pub(super) async fn delivered(world: &CatalogFixture, receiver: &Receiver) -> Value {
     let outbound = world.plane.as_function(Function::Outbound);
     let (db, limits) = (world.plane.db(), &world.plane.deps.limits);
     while let Some(task) = tasks::service::claim(db, TaskClass::Short, "test", 1, limits).await.unwrap().pop()

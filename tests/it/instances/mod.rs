@@ -1,6 +1,7 @@
 //! Services from the catalog: orders, attempts, the fleet, and what becomes of all that when things die.
 
 mod attempts;
+mod casualties;
 mod catalog_plans;
 mod changes;
 mod charts;
@@ -25,6 +26,7 @@ mod previews;
 mod races;
 mod releases;
 mod rollouts;
+mod running;
 mod secrets;
 mod setups;
 mod simulation;

@@ -1,5 +1,5 @@
 //! Seeded orders, updates, deletions and catalog edits of a Helm and of a Terraform service. They are interleaved with
-//! attempts that succeed, refuse or fail, and with the deletion of data outside Plumbline.
+//! attempts that succeed, refuse or fail, with changes and deletions outside Plumbline, and with late failures.
 //!
 //! The handlers and Postgres are real; `generated` has real Helm, and `modules` real Terraform. After every operation:
 //! - The installed values equal the reported size and inputs, unless the instance reports that they may not.
@@ -8,9 +8,12 @@
 //! - A healthy instance passes its check, a module that fails its check is down, and a scan reports every loss.
 //! - The upgrade of a module fails only for a cause, which a plan that always has changes is not.
 //! - The outputs are those that are installed, and a delivered Secret has them.
-//! - A fleet that is up to date has the catalog's version, and an action that is offered succeeds.
+//! - A fleet that is up to date has the catalog's version, and after a scan its pods run it.
+//! - A casualty halts its rollout once, and a half-applied update keeps its inputs.
+//! - An action that is offered succeeds, and neither a halt nor a hold prevents an update.
 
 mod charts;
+mod incidents;
 mod modules;
 mod properties;
 
@@ -70,6 +73,11 @@ struct Installed {
     outputs: Value,
     /// The ID of its volume or database, unless that was deleted.
     data: Option<String>,
+    revision: u32,
+    /// The image of its workload, and that of its pods.
+    images: [String; 2],
+    /// It went down after its health check.
+    has_crashed: bool,
 }
 
 fn is_sick(values: &Value) -> bool {
@@ -95,7 +103,10 @@ impl Simulation<'_> {
     }
 
     async fn step(&mut self, instances: &[Value]) -> String {
-        match self.rng.random_range(0..23) {
+        match self.rng.random_range(0..25) {
+            23 if !self.is_module && !instances.is_empty() => self.tamper(instances),
+            23 if self.rng.random_bool(0.3) => Box::pin(self.half_apply()).await,
+            24 if self.rng.random_bool(0.3) => Box::pin(self.fail_late()).await,
             0 => self.edit_catalog().await,
             1 => {
                 let verb = self.pick(&["pause", "resume", "resume"]);
@@ -195,14 +206,23 @@ impl Simulation<'_> {
         format!("{action} {id} {body}")
     }
 
-    /// A change that matches the catalog.
+    /// The major version that an update installs.
+    fn major_after_update(&self, instance: &Value) -> u32 {
+        let real = self.facts.installed.get(instance["id"].as_str().unwrap()).filter(|_| self.is_module);
+        let version = instance["upgrades_to"].as_str().or(real.map(|real| real.version.as_str()));
+        version.or(instance["chart_version"].as_str()).map_or(self.major, major_of)
+    }
+
+    /// A change that matches the version which it installs.
     async fn update(&mut self, instance: &Value) -> Value {
         let catalog = self.world.call("GET", "catalog", Value::Null).await.1;
         let sizes = Vec::from_iter(catalog["services"][0]["definition"]["sizes"].as_object().unwrap().keys());
         let mut inputs = instance["inputs"].clone();
         inputs.as_object_mut().unwrap().values_mut().for_each(|value| *value = Value::Null);
-        inputs[input_of(self.major)] = self.pick(&[json!(7), json!(30), json!(365), Value::Null]);
-        json!({ "size": self.pick(&sizes), "inputs": inputs })
+        let major = self.major_after_update(instance);
+        inputs[input_of(major)] = self.pick(&[json!(7), json!(30), json!(365), Value::Null]);
+        let is_kept = instance["is_behind"] == true && instance["upgrades_to"].is_null();
+        json!({ "size": if is_kept { "small" } else { self.pick(&sizes) }, "inputs": inputs })
     }
 
     /// Ends the running attempt and starts the next, so that other operations happen during it.
@@ -255,6 +275,7 @@ impl Simulation<'_> {
         }
         self.settle().await;
         self.check_losses().await;
+        self.check_running().await;
         "scan".to_owned()
     }
 
@@ -287,8 +308,9 @@ async fn simulate(is_module: bool, expected: &[&str]) {
     if seeds < SEEDS {
         return;
     }
-    for what in
-        ["update", "retry", "cancel_deletion", "hold", "lose", "scan", "deliver:done"].iter().chain(expected)
+    for what in ["update", "retry", "cancel_deletion", "hold", "lose", "scan", "deliver:done", "casualty"]
+        .iter()
+        .chain(expected)
     {
         assert!(counts.contains_key(*what), "no {what} in {counts:?}");
     }
@@ -296,12 +318,13 @@ async fn simulate(is_module: bool, expected: &[&str]) {
 
 #[tokio::test]
 async fn a_helm_service_reports_what_is_installed_and_keeps_its_data() {
-    simulate(false, &["upgrade:done", "upgrade:killed", "refresh:done", "deprovision:done"]).await;
+    simulate(false, &["upgrade:done", "upgrade:killed", "refresh:done", "deprovision:done", "tamper"]).await;
 }
 
 #[tokio::test]
 async fn a_terraform_service_reports_what_is_installed_and_keeps_its_data() {
-    simulate(true, &["apply:done", "apply:killed", "destroy:done", "approve", "reject"]).await;
+    simulate(true, &["apply:done", "apply:killed", "destroy:done", "approve", "reject", "half-applied"])
+        .await;
 }
 
 #[tokio::test]

@@ -27,6 +27,11 @@ struct Group {
 }
 
 impl Plan {
+    /// The services that are added or changed.
+    pub(super) fn offered(&self) -> Vec<&str> {
+        self.services.iter().filter(|one| one.change != "removed").map(|one| one.name.as_str()).collect()
+    }
+
     /// Held, retired and outdated instances are also listed for a file that is already applied.
     pub(super) fn is_empty(&self) -> bool {
         self.services.is_empty() && self.instances.iter().all(|group| group.effect != "refresh")

@@ -1,5 +1,6 @@
 //! `plumb cluster`.
 
+use std::io::IsTerminal as _;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
@@ -12,6 +13,7 @@ use crate::app::App;
 use crate::commands::clearable;
 use crate::flags::PageArgs;
 use crate::outcome::Outcome;
+use crate::output::confirm;
 
 const CLUSTER: Kind = Kind {
     noun: "cluster",
@@ -112,13 +114,32 @@ pub(in crate::commands) async fn find_id(app: &App, cluster: &str) -> anyhow::Re
     Ok(text(&CLUSTER.find(app, cluster).await?.read()?, "id"))
 }
 
+/// Only a user at a terminal is asked about another server, because released scripts cannot answer.
+async fn update(app: &App, cluster: &str, body: Map<String, Value>) -> anyhow::Result<Outcome> {
+    if let Some(kubeconfig) = body.get("kubeconfig").and_then(Value::as_str)
+        && std::io::stdin().is_terminal()
+        && !app.screen.json
+    {
+        let server = text(&CLUSTER.find(app, cluster).await?.read()?, "server_url");
+        let question = format!(
+            "The kubeconfig is not for {server}. If it is for another cluster, catalog instances are installed there \
+             without their data. Continue?"
+        );
+        if !kubeconfig.contains(server.trim_end_matches('/')) && !confirm(&question, "--json").await? {
+            app.screen.note("Nothing was changed.");
+            return Ok(Outcome::Failed);
+        }
+    }
+    CLUSTER.update(app, cluster, body).await
+}
+
 /// Runs one of them.
 pub(super) async fn run(app: &App, command: ClusterCommand) -> anyhow::Result<Outcome> {
     match command {
         ClusterCommand::List { page } => CLUSTER.list(app, page).await,
         ClusterCommand::Show { cluster } => CLUSTER.show(app, &cluster).await,
         ClusterCommand::Create { fields } => CLUSTER.create(app, None, fields.named()?).await,
-        ClusterCommand::Update { cluster, fields } => CLUSTER.update(app, &cluster, fields.named()?).await,
+        ClusterCommand::Update { cluster, fields } => update(app, &cluster, fields.named()?).await,
         ClusterCommand::Delete { cluster, yes } => CLUSTER.delete(app, &cluster, yes).await,
         ClusterCommand::Test { cluster, no_wait } => {
             let asked = (routes::TEST_CLUSTER, "testing the cluster connection");

@@ -55,7 +55,10 @@ pub(crate) struct Options {
     /// Preview the change without making it. Exits with 1 if it would be refused.
     #[arg(long, conflicts_with = "wait")]
     dry_run: bool,
-    /// Skip the confirmation prompt for a change that also upgrades the instance.
+    /// Stay on the installed version, although the catalog has another.
+    #[arg(long)]
+    keep_version: bool,
+    /// Skip the confirmation prompt for a change that also upgrades the instance, or reverts a change made elsewhere.
     #[arg(long, short)]
     yes: bool,
     /// Wait until the change is installed, the instance is healthy and its outputs are delivered.
@@ -124,20 +127,25 @@ async fn send(
     app: &App,
     id: Uuid,
     before: &Instance,
-    fields: Value,
+    mut fields: Value,
     options: &Options,
 ) -> anyhow::Result<Outcome> {
+    fields["keep_version"] = json!(options.keep_version.then_some(true));
     if options.dry_run {
         return previews::run(app, id, fields).await;
     }
     let names_values = fields["inputs"].is_object() || fields["size"].is_string();
-    let installs =
-        fields["inputs"].is_object() || fields["size"].as_str().is_some_and(|size| size != before.size);
-    if installs && let Some(version) = &before.upgrades_to {
-        let effect = format!("This change also upgrades {} to version {version}.", before.name());
-        if declines(app, &effect, options.yes).await? {
-            return Ok(Outcome::Failed);
-        }
+    let installs = fields["inputs"].is_object()
+        || fields["size"].as_str().is_some_and(|size| size != before.size)
+        || (names_values && before.problem(&["changed_elsewhere"]).is_some());
+    let upgrade = before.upgrades_to.as_ref().filter(|_| !options.keep_version);
+    let upgrade =
+        upgrade.map(|version| format!("This change also upgrades {} to version {version}.", before.name()));
+    let revert = before.problem(&["changed_elsewhere", "drifted"]);
+    let revert = revert.map(|problem| format!("{}. This change reverts that.", problem.summary));
+    let effects = Vec::from_iter(upgrade.into_iter().chain(revert)).join(" ");
+    if installs && !effects.is_empty() && declines(app, &effects, options.yes).await? {
+        return Ok(Outcome::Failed);
     }
     let unprotects = fields["deletion_protection"] == false;
     let changed = app.client.call(routes::UPDATE_INSTANCE, [&id.to_string()]).fields(fields).send().await?;
@@ -150,7 +158,8 @@ async fn send(
     }
     // If the request installs nothing, the result of an earlier change is not its result.
     let is_idle = (&before.size, &before.inputs) == (&after.size, &after.inputs)
-        && waits::change_result(before).is_some();
+        && waits::change_result(before).is_some()
+        && !(installs && after.is_upgrading == Some(true));
     match after.status.as_str() {
         "ready" if is_idle && names_values => waits::until_confirmed(app, changed).await,
         "ready" if is_idle => waits::until_refreshed(app, changed).await,

@@ -24,6 +24,8 @@ pub(crate) struct Instance {
     pub(super) status: String,
     pub(super) is_upgrading: Option<bool>,
     health: Option<String>,
+    availability: Option<String>,
+    pub(super) waiting_for: Option<String>,
     health_reason: Option<String>,
     health_checked_at: Option<DateTime<Utc>>,
     error: Option<String>,
@@ -118,7 +120,7 @@ pub(super) fn list(screen: &Screen, page: Page<Instance>) -> anyhow::Result<()> 
             instance.service_type.clone(),
             instance.size.clone(),
             screen.status(&instance.status),
-            instance.health.clone().unwrap_or_default(),
+            instance.availability.clone().or(instance.health.clone()).unwrap_or_default(),
             if instance.is_behind { format!("{version} (outdated)") } else { version },
             instance.expires_at.map(when).unwrap_or_default(),
             instance.endpoint.clone().unwrap_or_default(),
@@ -167,7 +169,7 @@ pub(super) fn describe(screen: &Screen, instance: Instance) -> anyhow::Result<()
     let outputs: Vec<&str> = instance.outputs.keys().map(String::as_str).collect();
     let attention: Vec<String> = instance.attention.iter().map(Attention::text).collect();
     let deliveries: Vec<String> = instance.deliveries.iter().map(Delivery::text).collect();
-    let behind = if instance.is_behind { ", upgrade available" } else { "" };
+    let behind = if instance.is_behind { " (outdated)" } else { "" };
     let reason = instance.health_reason.map(|reason| format!(": {reason}")).unwrap_or_default();
     let checked = instance.health_checked_at.map(|at| ago(Some(at), Utc::now()));
     screen.print(&facts(&[
@@ -177,7 +179,8 @@ pub(super) fn describe(screen: &Screen, instance: Instance) -> anyhow::Result<()
         ("Inputs", (!inputs.is_empty()).then(|| inputs.join("\n"))),
         ("Status", Some(screen.status(&instance.status))),
         ("In progress", (instance.is_upgrading == Some(true)).then(|| "upgrade".to_owned())),
-        ("Health", instance.health.map(|health| format!("{health}{reason}"))),
+        ("Waiting", instance.waiting_for),
+        ("Health", instance.availability.or(instance.health).map(|health| format!("{health}{reason}"))),
         ("Health checked", checked),
         ("Error", instance.error.map(|error| screen.named(&error))),
         ("Attention", (!attention.is_empty()).then(|| attention.join("\n"))),

@@ -15,8 +15,8 @@ use crate::outcome::Outcome;
 const RETRY_EVENTS: [&str; 4] = ["retried", "verified", "given_up", "deleting"];
 /// The events that start a resize or an input change.
 const CHANGE_EVENTS: [&str; 2] = ["resized", "inputs_changed"];
-/// The attention codes of an instance that its application cannot use.
-const FAILURES: &[&str] = &["down", "outputs_outdated", "delivery_failed"];
+/// The attention codes of an instance that does not serve what was requested.
+const FAILURES: &[&str] = &["down", "pods_outdated", "outputs_outdated", "delivery_failed"];
 
 /// Waits until the instance is ready, or has failed.
 pub(super) async fn until_ready(app: &App, document: Document) -> anyhow::Result<Outcome> {
@@ -137,7 +137,8 @@ async fn poll(
             Break(Ok(())) if instance.is_refreshing == Some(true) => "being refreshed",
             Break(_) => return Ok(None),
         };
-        Ok(Some(format!("{} is {status}", instance.name())))
+        let wait = instance.waiting_for.as_ref().map(|why| format!(": {why}")).unwrap_or_default();
+        Ok(Some(format!("{} is {status}{wait}", instance.name())))
     })
     .await?;
     drop(progress);

@@ -15,6 +15,8 @@ pub mod service;
 #[cfg(feature = "store")]
 mod store;
 #[cfg(feature = "store")]
+pub(crate) mod terms;
+#[cfg(feature = "store")]
 pub mod waivers;
 
 pub use crate::formats::gates::*;

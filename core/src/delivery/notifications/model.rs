@@ -166,7 +166,7 @@ pub struct ServiceNotice {
     pub business_unit: String,
     /// Name of the catalog service.
     pub service_type: String,
-    /// `None` for a rollout.
+    /// For a halted rollout, the instance that halted it.
     pub instance: Option<InstanceFacts>,
 }
 
@@ -175,7 +175,7 @@ pub struct ServiceNotice {
 pub struct InstanceFacts {
     /// Instance ID.
     pub id: InstanceId,
-    /// Release name.
+    /// Instance name, which defaults to the release name. For a halted rollout, `business unit/name`.
     pub name: String,
     /// Size name.
     pub size: String,

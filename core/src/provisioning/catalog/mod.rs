@@ -7,6 +7,7 @@
 mod chart_values;
 #[cfg(feature = "store")]
 mod error;
+mod extras;
 mod inputs;
 mod model;
 #[cfg(feature = "store")]
@@ -22,7 +23,6 @@ mod plan;
 mod plan_store;
 #[cfg(feature = "store")]
 mod released;
-mod replaceable;
 #[cfg(feature = "store")]
 mod resolution;
 mod rules;
@@ -52,8 +52,10 @@ pub use plan::{CatalogPlan, InstanceEffect, InstanceGroup};
 pub use rules::{compare, parse, placed, targets};
 #[cfg(feature = "store")]
 pub(crate) use {
+    extras::{AcceptedFindings, Extras},
     inputs::apply_patch,
     plan::Upgrade,
     plan_store::input_layers,
     resolution::{InputLayers, Resolver, find_unknown},
+    rules::parse_all,
 };

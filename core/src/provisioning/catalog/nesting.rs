@@ -12,6 +12,8 @@ const SERVICE_KEYS: &[&str] = &[
     "quota",
     "maintenance_window",
     "max_in_flight",
+    "wait_between_upgrades",
+    "accepted_findings",
     "health",
     "endpoint",
     "outputs",

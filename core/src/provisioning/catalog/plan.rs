@@ -69,6 +69,7 @@ pub(super) struct Member {
     pub(super) inputs: InputLayers,
     pub(super) held_reason: Option<String>,
     pub(super) has_operator_hold: bool,
+    pub(super) is_changed_elsewhere: bool,
     pub(super) refused_digest: Option<Vec<u8>>,
     pub(super) is_ready: bool,
     /// Of the installed definition. `None` during an installation and after a failed one.
@@ -168,6 +169,9 @@ impl Plan {
         let secrets = edit.new_secrets();
         if !secrets.is_empty() {
             reason = format!("{reason}, with a new random value for the secrets {}", secrets.join(", "));
+        }
+        if member.is_changed_elsewhere {
+            reason = format!("{reason}, reverting changes that were made elsewhere");
         }
         if is_installed {
             if changed.is_empty() || !edit.is_changed {

@@ -19,7 +19,8 @@ pub(super) async fn definitions(query: &impl Query) -> Result<BTreeMap<String, S
 const MEMBERS: &str = "
     SELECT i.id, i.business_unit_id, u.slug || '/' || coalesce(i.name, i.release_name) AS name, i.service, i.size, i.inputs,
            i.default_inputs, i.held_reason, i.status = 'ready' AS is_ready, i.installed_digest, i.release_name, i.namespace,
-           i.endpoint, i.proven_definition -> 'outputs' AS outputs, i.operator_hold IS NOT NULL AS has_operator_hold, i.refused_digest
+           i.endpoint, i.proven_definition -> 'outputs' AS outputs, i.operator_hold IS NOT NULL AS has_operator_hold, i.refused_digest,
+           i.changed_elsewhere IS NOT NULL AS is_changed_elsewhere
     FROM instances i JOIN business_units u ON u.id = i.business_unit_id
     WHERE i.status <> 'deleted' ORDER BY i.id";
 
@@ -34,6 +35,7 @@ pub(super) async fn members(query: &impl Query) -> Result<Vec<Member>, DbError> 
             inputs: input_layers(row),
             held_reason,
             has_operator_hold,
+            is_changed_elsewhere,
             refused_digest,
             is_ready,
             digest: row.get("installed_digest"),
@@ -66,6 +68,12 @@ const REFRESH: &str = "
     FROM services s JOIN service_sizes z ON z.service = s.name
     WHERE i.id = ANY ($1) AND s.name = i.service AND z.name = i.size";
 
+// If the catalog returns to their definition later, that is another rollout.
+const END_WATCH: &str = "
+    UPDATE instances i SET upgraded_at = NULL FROM service_sizes z
+    WHERE i.upgraded_at IS NOT NULL AND (z.service, z.name) = (i.service, i.size)
+      AND i.proven_definition ->> 'digest' <> encode(z.digest, 'hex')";
+
 // An upgrade that awaits approval for an earlier version is then withdrawn.
 const WAKE: &str = "
     UPDATE tasks SET run_after = least(run_after, plumbline_now()) WHERE id = ANY (ARRAY(
@@ -77,6 +85,7 @@ pub(super) async fn carry_out(tx: &Tx<'_>, plan: &Plan) -> Result<(), DbError> {
     tx.execute(HOLD, &[&ids, &reasons]).await?;
     tx.execute(OUTDATE, &[&plan.with_new_defaults]).await?;
     tx.execute(REFRESH, &[&plan.refreshes]).await?;
+    tx.execute(END_WATCH, &[]).await?;
     tx.execute(WAKE, &[]).await?;
     Ok(())
 }
@@ -87,4 +96,11 @@ const RETRY: &str =
 /// Lets the rollout try its refused upgrades again. Returns whether it had any.
 pub(super) async fn retry_refused(tx: &Tx<'_>, service: &str) -> Result<bool, DbError> {
     Ok(tx.execute(RETRY, &[&service]).await? > 0)
+}
+
+const ACCEPT_CASUALTIES: &str = "UPDATE instances SET health_before = 'down' WHERE service = $1 AND upgraded_at IS NOT NULL AND health = 'down'";
+
+/// The instances that are down at the end of a halt do not cause another.
+pub(super) async fn accept_casualties(tx: &Tx<'_>, service: &str) -> Result<(), DbError> {
+    tx.execute(ACCEPT_CASUALTIES, &[&service]).await.map(drop)
 }

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value, json};
 
+use super::extras::{self, Extras};
 use super::inputs::merge;
 use super::model::{CatalogFile, Chart, Service, ServiceChange, Size, Target};
-use super::replaceable::{self, Replaceable};
 use super::{ChartTarget, Module, chart_values, nesting};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::releases::{ChartSource, chart_source, check_namespace, parse_timeout};
@@ -37,7 +37,7 @@ pub fn parse(text: &str) -> Result<CatalogFile, InvalidField> {
     Ok(parse_all(text)?.0)
 }
 
-pub(super) fn parse_all(text: &str) -> Result<(CatalogFile, Replaceable), InvalidField> {
+pub(crate) fn parse_all(text: &str) -> Result<(CatalogFile, BTreeMap<String, Extras>), InvalidField> {
     let invalid = |why: String| InvalidField::new("catalog", why);
     if text.len() > FILE_BYTES_MAX {
         return Err(invalid("is larger than 512 KiB".into()));
@@ -51,7 +51,7 @@ pub(super) fn parse_all(text: &str) -> Result<(CatalogFile, Replaceable), Invali
     for (name, service) in &file.services {
         check(name, service).map_err(|(place, why)| invalid(format!("services.{name}{place} {why}")))?;
     }
-    Ok((file, replaceable::read(&root).map_err(invalid)?))
+    Ok((file, extras::read(&root).map_err(invalid)?))
 }
 
 /// Only chart values get Helm's types. In Terraform variables and input schemas, `no` and `0644` are text.
@@ -60,7 +60,8 @@ fn read(root: &Node) -> Result<CatalogFile, YamlError> {
         Some(values) => values.to_helm_map(Dialect::Strict),
         None => Ok(Map::new()),
     };
-    let mut file: CatalogFile = root.without(&replaceable::PATH).read()?;
+    let mut file: CatalogFile =
+        extras::PATHS.iter().fold(root.clone(), |root, path| root.without(path)).read()?;
     for (name, service) in root.get("services").into_iter().flat_map(|services| services.pairs()) {
         let Some(Service { helm: Some(chart), sizes, .. }) = file.services.get_mut(name) else { continue };
         chart.values = values(service.get("helm"))?;

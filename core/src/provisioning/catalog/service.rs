@@ -6,10 +6,9 @@ use serde_json::{Value, json};
 
 use super::plan::Plan;
 pub use super::released::{apply, compare};
-use super::replaceable::Replaceable;
 use super::store::{self, Sizes, StoredService};
 use super::{
-    Catalog, CatalogChange, CatalogError, CatalogFile, CatalogPlan, CatalogVersion, InstanceEffect,
+    Catalog, CatalogChange, CatalogError, CatalogFile, CatalogPlan, CatalogVersion, Extras, InstanceEffect,
     NewCatalog, Rollout, RolloutState, Service, ServiceChange, ServiceView, plan_store, rules,
 };
 use crate::Deps;
@@ -27,6 +26,7 @@ use crate::targets::workspaces::InvalidField;
 
 /// Versions of the file in one answer.
 const VERSIONS_MAX: i64 = 20;
+const HISTORY_PAGES_MAX: usize = 25;
 const REASON_CHARS_MAX: usize = 500;
 
 /// What can be ordered, and where upgrades stand.
@@ -56,16 +56,35 @@ pub async fn versions(
     Ok(store::versions(&conn, before.unwrap_or(i32::MAX), VERSIONS_MAX).await?)
 }
 
+/// A service as the newest catalog has it in which it `matches`.
+pub(crate) async fn find_in_history(
+    query: &impl Query,
+    name: &str,
+    matches: impl Fn(&Service) -> bool,
+) -> Result<Option<(Service, Extras)>, DbError> {
+    let mut before = i32::MAX;
+    for _ in 0..HISTORY_PAGES_MAX {
+        let page = store::versions(query, before, VERSIONS_MAX).await?;
+        for (mut file, mut extras) in page.iter().filter_map(|one| rules::parse_all(&one.catalog).ok()) {
+            if let Some(service) = file.services.remove(name).filter(&matches) {
+                return Ok(Some((service, extras.remove(name).unwrap_or_default())));
+            }
+        }
+        let Some(oldest) = page.last() else { break };
+        before = oldest.version;
+    }
+    Ok(None)
+}
+
 /// What applying a file would do. Changes nothing.
 #[plumbline_macros::boxed]
 #[doc(hidden)]
 pub async fn diff(deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<CatalogPlan, CatalogError> {
     ctx.require(Permission::AdministerPlatform)?;
-    let (file, replaceable) = rules::parse_all(&new.catalog)?;
+    let (file, extras) = rules::parse_all(&new.catalog)?;
     let conn = deps.db.conn().await?;
     check_places(&conn, deps, &file).await?;
-    Ok(describe(&conn, store::newest(&conn).await?, (&file, &replaceable), &plan(&conn, &file).await?)
-        .await?)
+    Ok(describe(&conn, store::newest(&conn).await?, (&file, &extras), &plan(&conn, &file).await?).await?)
 }
 
 /// Makes a file the catalog. Instances follow by themselves, as their rollouts allow.
@@ -73,7 +92,7 @@ pub async fn diff(deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<CatalogPla
 #[doc(hidden)]
 pub async fn publish(deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<CatalogPlan, CatalogError> {
     ctx.require(Permission::AdministerPlatform)?;
-    let (file, replaceable) = rules::parse_all(&new.catalog)?;
+    let (file, extras) = rules::parse_all(&new.catalog)?;
     deps.db
         .transaction(async |tx| {
             let actual = store::newest(tx).await?;
@@ -85,7 +104,7 @@ pub async fn publish(deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<Catalog
             }
             let (operator, clusters) = check_places(tx, deps, &file).await?;
             let plan = plan(tx, &file).await?;
-            let described = describe(tx, version, (&file, &replaceable), &plan).await?;
+            let described = describe(tx, version, (&file, &extras), &plan).await?;
             previews::service::forget_replaced(tx, &Sizes::of(&file)).await?;
             for (name, service) in &file.services {
                 let cluster = service.helm.as_ref().map(|chart| clusters[chart.cluster.as_str()]);
@@ -93,7 +112,7 @@ pub async fn publish(deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<Catalog
             }
             let offered: Vec<&str> = file.services.keys().map(String::as_str).collect();
             store::withdraw(tx, &offered).await?;
-            store::set_replaceable(tx, &replaceable).await?;
+            store::set_extras(tx, &extras).await?;
             for changed in &described.change.services {
                 plan_store::retry_refused(tx, &changed.name).await?;
             }
@@ -160,19 +179,16 @@ pub(crate) async fn plan(query: &impl Query, file: &CatalogFile) -> Result<Plan,
 async fn describe(
     query: &impl Query,
     version: i32,
-    (file, replaceable): (&CatalogFile, &Replaceable),
+    (file, extras): (&CatalogFile, &BTreeMap<String, Extras>),
     plan: &Plan,
 ) -> Result<CatalogPlan, DbError> {
     let now: BTreeMap<String, Service> =
         store::offered(query).await?.into_iter().map(|stored| (stored.name, stored.service)).collect();
     let instances = Vec::from_iter(plan.groups.values().cloned());
     let mut services = rules::compare(&now, &file.services);
-    let before = store::replaceable(query).await?;
-    for name in file
-        .services
-        .keys()
-        .filter(|name| now.contains_key(*name) && before.get(*name) != replaceable.get(*name))
-    {
+    for (name, before) in &store::extras(query).await? {
+        let fields = extras.get(name).map(|after| before.differences(after));
+        let Some(fields) = fields.filter(|fields| !fields.is_empty()) else { continue };
         let at = services.binary_search_by(|change| change.name.cmp(name)).unwrap_or_else(|at| {
             services.insert(
                 at,
@@ -185,7 +201,7 @@ async fn describe(
             );
             at
         });
-        services[at].fields.push("terraform.replaceable".into());
+        services[at].fields.extend(fields);
     }
     for change in &mut services {
         let upgraded =
@@ -219,6 +235,9 @@ pub async fn set_rollout(
                 return Ok(before);
             }
             store::set_rollout(tx, name, state, reason, None).await?;
+            if before.state == RolloutState::Halted {
+                plan_store::accept_casualties(tx, name).await?;
+            }
             let after = store::find(tx, name).await?.ok_or(CatalogError::NotFound("service"))?.rollout;
             let action = match state {
                 RolloutState::Rolling => Action::RolloutResume,

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
+use tokio_postgres::types::Json;
 
-use super::replaceable::Replaceable;
-use super::{CatalogFile, CatalogVersion, Rollout, RolloutState, Service, Target, targets};
+use super::{CatalogFile, CatalogVersion, Extras, Rollout, RolloutState, Service, Target, targets};
 use crate::delivery::approval_rules::{Moment, Weekday};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{BusinessUnitId, ClusterId, InstanceId, UserId};
@@ -165,15 +165,26 @@ pub(super) async fn withdraw(tx: &Tx<'_>, offered: &[&str]) -> Result<(), DbErro
     Ok(())
 }
 
-const REPLACEABLE: &str = "SELECT name, replaceable FROM services WHERE replaceable <> '{}'";
-const SET_REPLACEABLE: &str = "UPDATE services SET replaceable = ARRAY(SELECT jsonb_array_elements_text($1::jsonb -> name)) WHERE is_offered";
+const EXTRAS: &str =
+    "SELECT name, replaceable, wait_seconds, accepted_findings FROM services WHERE is_offered";
+const SET_EXTRAS: &str = "
+    UPDATE services s SET replaceable = new.replaceable, wait_seconds = new.wait_seconds, accepted_findings = new.accepted_findings
+    FROM jsonb_each($1) AS service, jsonb_to_record(service.value) AS new (replaceable text[], wait_seconds integer, accepted_findings jsonb)
+    WHERE s.name = service.key";
 
-pub(super) async fn replaceable(query: &impl Query) -> Result<Replaceable, DbError> {
-    Ok(query.query(REPLACEABLE, &[]).await?.iter().map(|row| (row.get(0), row.get(1))).collect())
+pub(super) async fn extras(query: &impl Query) -> Result<BTreeMap<String, Extras>, DbError> {
+    let extras = |row: &Row| {
+        let Json(accepted_findings) = row.try_get("accepted_findings")?;
+        Ok((
+            row.get("name"),
+            from_row!(Extras { replaceable, wait_seconds, accepted_findings: accepted_findings, ..row }),
+        ))
+    };
+    query.query(EXTRAS, &[]).await?.iter().map(extras).collect()
 }
 
-pub(super) async fn set_replaceable(tx: &Tx<'_>, all: &Replaceable) -> Result<(), DbError> {
-    tx.execute(SET_REPLACEABLE, &[&json!(all)]).await.map(drop)
+pub(super) async fn set_extras(tx: &Tx<'_>, all: &BTreeMap<String, Extras>) -> Result<(), DbError> {
+    tx.execute(SET_EXTRAS, &[&json!(all)]).await.map(drop)
 }
 
 const BACKINGS: &str = "SELECT name, cluster_id IS NOT NULL FROM services";

@@ -295,7 +295,7 @@ fn replaceable_is_a_list_of_addresses_in_a_module() {
         let module = format!("repo: 'https://git.example.com/a.git', version: v1, replaceable: {list}");
         format!("services:\n  db: {{ description: A, terraform: {{ {module} }}, sizes: {{ small: {{}} }} }}")
     };
-    assert_eq!(super::rules::parse_all(&file("[a.b, '*']")).unwrap().1["db"], ["a.b", "*"]);
+    assert_eq!(super::rules::parse_all(&file("[a.b, '*']")).unwrap().1["db"].replaceable, ["a.b", "*"]);
     for wrong in
         [file("true"), file("[aws_iam_access_key]"), GOOD.replace("cluster:", "replaceable: [a.b], cluster:")]
     {

@@ -7,7 +7,6 @@ use super::{InstanceAction, InstanceError, InstanceStatus, definitions};
 use crate::formats::protocol::Operation;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::db::DbError;
-use crate::provisioning::catalog::RolloutState;
 use crate::targets::workspaces::InvalidField;
 
 /// Extends the released [`InstanceError`].
@@ -136,23 +135,13 @@ pub(super) fn check_update(found: &StoredInstance, activity: &Activity) -> Resul
     if activity.is_upgrading {
         return Err(InstanceError::NotResizable("an upgrade is in progress; retry when it finishes"));
     }
-    if found.upgrades_to().is_some() && found.operator_hold.is_some() {
-        return Err(InstanceError::NotResizable(
-            "it would install a new version, and a catalog operator holds the instance",
-        ));
-    }
-    if found.upgrades_to().is_some() && found.rollout == RolloutState::Halted {
-        return Err(InstanceError::NotResizable(
-            "it would install a version whose rollout is halted; contact a catalog operator",
-        ));
-    }
     Ok(())
 }
 
 pub(super) fn check_retry(found: &StoredInstance, activity: &Activity) -> Result<(), InstanceError> {
     let instance = &found.instance;
-    let is_broken =
-        instance.error.is_some() || activity.has(&["data_lost", "down", "drifted", "upgrade_failed"]);
+    let is_broken = instance.error.is_some()
+        || activity.has(&["data_lost", "down", "drifted", "changed_elsewhere", "upgrade_failed"]);
     Err(InstanceError::NotRetryable(match instance.status {
         InstanceStatus::Ready if activity.is_upgrading => "an upgrade is in progress; wait until it finishes",
         InstanceStatus::Ready if !is_broken => "it is not down and its last upgrade did not fail",

@@ -5,6 +5,7 @@ use super::store::StoredInstance;
 use super::{InstanceAction, InstanceAttention, InstanceOverview, InstanceStatus, actions};
 use crate::formats::actions::{Action, Subject};
 use crate::platform::access::Ctx;
+use crate::provisioning::catalog::RolloutState;
 use crate::provisioning::catalog::find_unknown;
 
 const INPUT: [&str; 2] = ["--input", "NAME=VALUE"];
@@ -14,7 +15,12 @@ pub(super) fn overview(ctx: &Ctx, found: &StoredInstance, activity: Activity) ->
         name: found.name.clone(),
         deletion_protection: found.is_protected,
         volumes: found.cluster_id.map(|_| found.service.volumes.unwrap_or_default()),
-        upgrades_to: found.upgrades_to().filter(|_| !activity.is_upgrading).cloned(),
+        upgrades_to: found
+            .upgrades_to()
+            .filter(|_| !activity.is_upgrading && !found.must_keep_version())
+            .cloned(),
+        availability: if activity.has(&["degraded"]) { "degraded" } else { found.instance.health.as_str() },
+        waiting_for: None,
         attention: activity
             .problems
             .iter()
@@ -79,6 +85,25 @@ fn describe(
         "drifted" => (
             format!("Its resources were changed outside of Terraform, as run {detail} shows"),
             retry("To undo that, retry."),
+        ),
+        "changed_elsewhere" => {
+            (format!("It was changed outside of Plumbline: {detail}"), retry("To undo that, retry."))
+        }
+        // New pods could start a faulty version.
+        "pods_outdated" if found.rollout == RolloutState::Halted || found.needs_upgrade => (
+            "Its pods do not run its installed version".to_owned(),
+            (
+                "Do not replace them before the rollout has resumed and upgraded the instance.".to_owned(),
+                None,
+            ),
+        ),
+        "pods_outdated" => (
+            format!("It does not run its installed version: {detail}"),
+            ("A user of the cluster must replace the pods.".to_owned(), None),
+        ),
+        "degraded" => (
+            format!("It is degraded: {detail}"),
+            ("If that lasts, ask a user of the cluster to describe its pods.".to_owned(), None),
         ),
         "down" => (format!("It is down: {detail}"), retry("To install it again, retry.")),
         "upgrade_failed" => (format!("The upgrade failed: {detail}"), retry("To install it again, retry.")),

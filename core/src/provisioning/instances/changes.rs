@@ -1,7 +1,7 @@
 //! Changing an instance's name, expiry, protection, deliveries, size and inputs.
 //!
 //! A new size and new inputs are installed by one upgrade task, so they pass the same checks. The record has the new values
-//! while that task runs, and the previous ones again if it fails.
+//! while that task runs, and the previous ones again if it fails, unless Terraform has begun to apply them.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -9,21 +9,23 @@ use std::time::Duration;
 use chrono::{DateTime, Utc};
 use serde_json::{Map, Value, json};
 
+use super::definitions_store::Definition;
 use super::deletions::withdraw_run;
 use super::service::{lock, lock_for, record, record_named, reload};
 use super::store::{self, StoredInstance};
 use super::wishes::{Cause, Wish};
 use super::{
     ActionError, ChangeRequest, Instance, InstanceAction, InstanceError, InstanceStatus, NamedInstance,
-    NewInstancePreview, actions, activity_store, changes_store, deliveries, outputs, rules,
+    NewInstancePreview, actions, activity_store, changes_store, definitions, deliveries, outputs, rules,
 };
 use crate::Deps;
+use crate::delivery::runs::ordered;
 use crate::formats::ids::{IdSource, InstanceId, PreviewId};
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::audit::{Action, ActionName};
 use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks::{ClaimedTask, TaskKind};
-use crate::provisioning::catalog::{self, InputLayers, Resolver, Upgrade};
+use crate::provisioning::catalog::{self, InputLayers, Resolver, Service, Upgrade};
 use crate::provisioning::previews;
 use crate::targets::workspaces::{InvalidField, hidden};
 
@@ -89,12 +91,16 @@ pub async fn preview(
                 return Err(InstanceError::Status { from, to: InstanceStatus::Ready });
             }
             let size = request.size.as_deref().unwrap_or(&found.instance.size);
-            let inputs = resolve(&found, size, &patched(&found, request.inputs.as_ref()))?.merged();
+            let kept = definitions::to_keep(tx, &found, request.keep_version).await?;
+            let service = kept.as_ref().map_or(&found.service, |(service, _)| service);
+            let inputs = patched(&found, service, request.inputs.as_ref());
+            let inputs = resolve(&found, service, size, &inputs)?.merged();
             actions::check_update(&found, &activity_store::get(tx, id).await?)?;
             let (target, _) =
-                catalog::targets(&found.service).remove(size).ok_or(InstanceError::NotFound("size"))?;
+                catalog::targets(service).remove(size).ok_or(InstanceError::NotFound("size"))?;
+            let accepted = kept.as_ref().map(|(_, extras)| &extras.accepted_findings);
             let update = Upgrade { id, unit, service: found.instance.service_type.clone(), inputs };
-            let preview = previews::service::create_own(tx, deps, ctx, &update, &target).await?;
+            let preview = previews::service::create_own(tx, deps, ctx, &update, &target, accepted).await?;
             record_named(tx, ctx, &found, PREVIEW, json!({ "preview_id": preview, "size": size })).await?;
             Ok(preview)
         })
@@ -138,6 +144,13 @@ pub(super) async fn revert(
 ) -> Result<(), DbError> {
     let id = found.instance.id;
     let from = match Cause::of(task) {
+        // Terraform may be unable to undo it.
+        Cause::Resize { .. } if ordered::has_applied(tx, task).await? => {
+            changes_store::keep_failed(tx, id).await?;
+            let event =
+                ("inputs_kept", "The new size and inputs are partly applied; correct them with an update");
+            return store::add_event(tx, ids, found.place(), event, Some(task.lease.task_id)).await;
+        }
         Cause::Resize { from, .. } => from,
         // For example, the change has added a volume claim, which may hold data by now.
         Cause::Revert {} if is_untouched && changes_store::undo_revert(tx, id).await? => {
@@ -145,6 +158,7 @@ pub(super) async fn revert(
                 ("inputs_changed", "The new size and inputs stay installed; correct them with an update");
             return store::add_event(tx, ids, found.place(), event, Some(task.lease.task_id)).await;
         }
+        Cause::Revert {} => return changes_store::set_unrevertable(tx, id).await,
         _ => return Ok(()),
     };
     changes_store::revert(tx, id, Some(&from), task.kind == TaskKind::InstanceVerify).await?;
@@ -202,17 +216,32 @@ impl Edit<'_> {
     async fn reconfigure(&self, request: &ChangeRequest) -> Result<(), InstanceError> {
         let (tx, ids, found, instance) = (self.tx, self.deps.ids, self.found, &self.found.instance);
         let size = request.size.as_deref().unwrap_or(&instance.size);
-        let inputs = patched(found, request.inputs.as_ref());
-        if size == instance.size && inputs == found.inputs {
+        if request.size.is_none() && request.inputs.is_none() {
             return Ok(());
         }
-        let inputs = resolve(found, size, &inputs)?;
+        let kept = definitions::to_keep(tx, found, request.keep_version).await?;
+        let service = kept.as_ref().map_or(&found.service, |(service, _)| service);
+        let inputs = patched(found, service, request.inputs.as_ref());
+        // The recorded values are then not the installed ones.
+        let is_reverted = found.is_settled && found.differences.changed.is_some();
+        if size == instance.size && inputs == found.inputs && !is_reverted {
+            return Ok(());
+        }
+        let inputs = resolve(found, service, size, &inputs)?;
         actions::check_update(found, &activity_store::get(tx, instance.id).await?)?;
-        let merged = inputs.merged();
-        if size == instance.size && merged == instance.inputs && found.upgrades_to().is_none() {
+        let (merged, upgrade) = (inputs.merged(), found.upgrades_to().filter(|_| kept.is_none()));
+        if size == instance.size && merged == instance.inputs && upgrade.is_none() && !is_reverted {
             return Ok(changes_store::set_layers(tx, instance.id, &inputs).await?);
         }
-        changes_store::begin(tx, instance.id, size, &inputs).await?;
+        let kept = kept.as_ref().and_then(|(service, extras)| {
+            let (target, digest) = catalog::targets(service).remove(size)?;
+            let (outputs, defaults) = (service.outputs.clone(), inputs.defaults.clone());
+            Some((
+                Definition { digest: digest.to_string(), target, outputs, defaults },
+                &extras.accepted_findings,
+            ))
+        });
+        changes_store::begin(tx, instance.id, size, &inputs, kept).await?;
         // The size or an input may be why the installation failed.
         if instance.status == InstanceStatus::Failed {
             store::advance(tx, instance.id, InstanceStatus::Provisioning, None).await?;
@@ -223,15 +252,15 @@ impl Edit<'_> {
                 .enqueue(tx, ids, instance.into(), TaskKind::InstanceUpgrade)
                 .await?;
         }
-        let also = found
-            .upgrades_to()
-            .map(|version| format!("; this also upgrades to {version}"))
-            .unwrap_or_default();
+        let also = upgrade.map(|version| format!("; this also upgrades to {version}")).unwrap_or_default();
         if size != instance.size {
             self.add_event("resized", &format!("Resizing to {size} from {}{also}", instance.size)).await?;
         }
         if merged != instance.inputs || size == instance.size {
-            let message = format!("Changing inputs: {}{also}", changed_inputs(instance, &merged).join(", "));
+            let message = match changed_inputs(instance, &merged).join(", ") {
+                names if names.is_empty() => format!("Installing its inputs again{also}"),
+                names => format!("Changing inputs: {names}{also}"),
+            };
             self.add_event("inputs_changed", &message).await?;
         }
         Ok(())
@@ -242,10 +271,10 @@ impl Edit<'_> {
     }
 }
 
-fn patched(found: &StoredInstance, patch: Option<&Map<String, Value>>) -> InputLayers {
+fn patched(found: &StoredInstance, service: &Service, patch: Option<&Map<String, Value>>) -> InputLayers {
     let mut inputs = found.inputs.clone();
     if let Some(patch) = patch {
-        catalog::apply_patch(found.service.inputs.as_ref().unwrap_or_default(), &mut inputs.given, patch);
+        catalog::apply_patch(service.inputs.as_ref().unwrap_or_default(), &mut inputs.given, patch);
         unset(&mut inputs.defaults, patch);
         // Removing a default that the catalog has dropped is no misspelling.
         inputs.given.retain(|name, value| !(value.is_null() && found.inputs.defaults.contains_key(name)));
@@ -264,15 +293,20 @@ fn unset(defaults: &mut Map<String, Value>, patch: &Map<String, Value>) {
     }
 }
 
-fn resolve(found: &StoredInstance, size: &str, inputs: &InputLayers) -> Result<InputLayers, InvalidField> {
-    let unknown = catalog::find_unknown(found.service.inputs.as_ref().unwrap_or_default(), &inputs.given);
+fn resolve(
+    found: &StoredInstance,
+    service: &Service,
+    size: &str,
+    inputs: &InputLayers,
+) -> Result<InputLayers, InvalidField> {
+    let unknown = catalog::find_unknown(service.inputs.as_ref().unwrap_or_default(), &inputs.given);
     let stored = json!(found.inputs.given);
     match unknown.filter(|path| !path.split('.').fold(&stored, |value, name| &value[name]).is_null()) {
         Some(path) => Err(InvalidField::new(
             "inputs",
             format!("{path:?} is no longer offered; also remove it, with `--unset {path}` or null"),
         )),
-        None => Resolver::of(&found.service).resolve(size, inputs),
+        None => Resolver::of(service).resolve(size, inputs),
     }
 }
 

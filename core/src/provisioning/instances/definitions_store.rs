@@ -40,7 +40,32 @@ pub(super) async fn begin_install(
     Ok(())
 }
 
+// An instance that an earlier upgrade left down still tests the next version.
+const BEGIN_ROLLOUT: &str = "
+    UPDATE instances SET upgraded_at = NULL, health_before = CASE
+        WHEN $2 = 'down' AND installed_digest IS NULL AND health_before IS DISTINCT FROM 'down' THEN 'unknown' ELSE $2 END
+    WHERE id = $1";
+
+/// Records the health before the rollout's first attempt. Call it before [`begin_install`].
+pub(super) async fn begin_rollout(tx: &Tx<'_>, instance: &Instance) -> Result<(), DbError> {
+    tx.execute(BEGIN_ROLLOUT, &[&instance.id, &instance.health.as_str()]).await.map(drop)
+}
+
+const END_ROLLOUT: &str = "UPDATE instances SET upgraded_at = plumbline_now() WHERE id = $1";
+
+/// Starts the service's wait. From now on, an outage can make the instance a casualty.
+pub(super) async fn end_rollout(tx: &Tx<'_>, id: InstanceId) -> Result<(), DbError> {
+    tx.execute(END_ROLLOUT, &[&id]).await.map(drop)
+}
+
 const UNDO_BEGIN: &str = "UPDATE instances SET installed_digest = previous_digest WHERE id = $1";
+const WITHDRAW: &str =
+    "UPDATE instances SET installed_digest = previous_digest, installing_digest = NULL WHERE id = $1";
+
+/// No attempt of the task has changed anything, and none follows.
+pub(super) async fn withdraw(tx: &Tx<'_>, id: InstanceId) -> Result<(), DbError> {
+    tx.execute(WITHDRAW, &[&id]).await.map(drop)
+}
 
 /// The latest attempt changed nothing. If an earlier attempt of the task began, the installed digest stays unknown.
 pub(super) async fn undo_begin(tx: &Tx<'_>, id: InstanceId) -> Result<(), DbError> {

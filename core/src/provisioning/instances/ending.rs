@@ -1,5 +1,7 @@
 //! How an attempt on an instance ends, be it a chart or a module. Callers have locked service, instance and task.
 
+use std::collections::BTreeSet;
+
 use serde_json::json;
 
 use super::outputs::{self, Installed};
@@ -8,11 +10,13 @@ use super::store::{self, StoredInstance};
 use super::tasks::{is_of_rollout, lost, operation_of};
 use super::wishes::{Cause, Wish};
 use super::{
-    Instance, InstanceError, InstanceStatus, changes, changes_store, definitions, definitions_store,
-    deletions, deletions_store, health, holds, live, notices, rollouts, rules, volumes,
+    Instance, InstanceError, InstanceStatus, changes, changes_store, comparisons, definitions,
+    definitions_store, deletions, deletions_store, health, holds, live, notices, rollouts, volumes,
 };
 use crate::Deps;
 use crate::delivery::notifications::{Event, InstanceFailure};
+use crate::delivery::runs::ordered;
+use crate::formats::gates::BaselineFinding;
 use crate::formats::ids::{IdSource, InstanceId};
 use crate::formats::protocol::instance_checks::Health;
 use crate::formats::protocol::{Operation, VolumeReport};
@@ -34,8 +38,12 @@ pub(super) enum Ended {
     Refused(String),
     /// It was not started, because these volume claims were deleted or replaced.
     ClaimsLost(Vec<String>),
-    /// A preview has found this.
-    Previewed(Shape),
+    /// A preview has found these changes, or this refusal.
+    Previewed { result: Result<Shape, String>, unaccepted: BTreeSet<BaselineFinding> },
+    /// A user has rejected or withdrawn its plan, which is no dead letter.
+    Declined { why: String, is_untouched: bool },
+    /// Its plan was withdrawn, because the rollout no longer needs the upgrade.
+    Unneeded,
     /// An upgrade has failed, and no attempt of its task has changed anything.
     Untouched(FailedAttempt),
     /// It has not worked.
@@ -73,12 +81,13 @@ pub(super) async fn end(
 ) -> Result<(), InstanceError> {
     let instance = &found.instance;
     let operation = operation_of(task.kind).ok_or(InstanceError::LeaseLost)?;
-    let finish =
-        async |outcome, why| tasks::service::finish(tx, task.lease, outcome, why, None).await.map_err(lost);
+    let finish = async |outcome, why: Option<&str>| {
+        tasks::service::finish(tx, task.lease, outcome, why, None).await.map_err(lost)
+    };
     if Cause::of(task).is_follow_up() {
         return end_follow_up(tx, deps, task, found, ended).await;
     }
-    if !rules::is_wanted(operation, instance.status) {
+    if !found.wants(operation) {
         return finish(FinishedOutcome::Cancelled, Some("the instance's status has changed")).await;
     }
     let place = (instance.business_unit_id, instance.id);
@@ -90,8 +99,26 @@ pub(super) async fn end(
             let why = live::record_lost(tx, deps.ids, found, &claims).await?;
             return refuse(tx, deps, task, operation, found, &why).await;
         }
-        Ended::Previewed(shape) => {
-            conclude_preview(tx, task, Ok(&shape)).await?;
+        Ended::Declined { why, is_untouched } => {
+            store::set_error(tx, instance.id, Some(&why)).await?;
+            finish(FinishedOutcome::Cancelled, Some(&why)).await?;
+            give_up(tx, deps.ids, task, &why, is_untouched).await?;
+            return Ok(undo_begin(tx, task, is_untouched).await?);
+        }
+        Ended::Unneeded => {
+            finish(FinishedOutcome::Cancelled, Some("the rollout no longer needs this upgrade")).await?;
+            return Ok(definitions_store::withdraw(tx, instance.id).await?);
+        }
+        Ended::Previewed { result, unaccepted } => {
+            if let Cause::Preview(preview) = Cause::of(task) {
+                previews::service::record_unaccepted(tx, preview, instance.id, &unaccepted).await?;
+            }
+            conclude_preview(
+                tx,
+                task,
+                result.map_err(|why| shortened(&why)).as_ref().map_err(String::as_str),
+            )
+            .await?;
             return finish(FinishedOutcome::Done, None).await;
         }
         Ended::Removed(reports) => {
@@ -143,9 +170,11 @@ async fn end_follow_up(
         Ended::Failed(failure) | Ended::Untouched(failure) => {
             return fail(tx, deps, (task, Operation::Verify), found, &failure, false).await;
         }
-        Ended::Removed(_) | Ended::Previewed(_) | Ended::ClaimsLost(_) => {
-            Err("the executor reported another operation".to_owned())
-        }
+        Ended::Removed(_)
+        | Ended::Previewed { .. }
+        | Ended::Declined { .. }
+        | Ended::Unneeded
+        | Ended::ClaimsLost(_) => Err("the executor reported another operation".to_owned()),
     };
     outputs::conclude(tx, deps.ids, task, found, result.as_deref().map_err(String::as_str)).await?;
     tasks::service::finish(tx, task.lease, FinishedOutcome::Done, None, None).await.map_err(lost)?;
@@ -171,10 +200,17 @@ async fn fail(
     let next = tasks::service::fail(tx, task.lease, failure, rand::random(), &deps.limits).await;
     if next.map_err(lost)? == Backoff::DeadLettered {
         give_up(tx, deps.ids, task, failure.why(), is_untouched).await?;
+        if is_untouched || operation == Operation::Provision {
+            holds::repair_without_upgrade(tx, deps.ids, task, found, failure.why()).await?;
+        }
     }
+    Ok(undo_begin(tx, task, is_untouched).await?)
+}
+
+async fn undo_begin(tx: &Tx<'_>, task: &ClaimedTask, is_untouched: bool) -> Result<(), DbError> {
     // Without its revert, the instance has other values than its record.
     if is_untouched && Cause::of(task) != (Cause::Revert {}) {
-        definitions_store::undo_begin(tx, found.instance.id).await?;
+        definitions_store::undo_begin(tx, InstanceId(task.subject_id)).await?;
     }
     Ok(())
 }
@@ -195,6 +231,10 @@ async fn move_on(
     if let Some(live) = &installed.live {
         live::record_objects(tx, ids, found, live, true).await?;
     }
+    if found.cluster_id.is_some() && operation != Operation::Deprovision {
+        comparisons::record_report(tx, ids, found, installed.live.as_ref(), operation != Operation::Verify)
+            .await?;
+    }
     let health = installed.live.as_ref().map(|live| &live.health);
     let event = match operation {
         Operation::Provision => {
@@ -213,10 +253,16 @@ async fn move_on(
         }
         Operation::Verify => {
             store::set_error(tx, id, None).await?;
+            if Cause::of(task) == (Cause::Sweep {}) {
+                definitions_store::end_rollout(tx, id).await?;
+            }
+            let running = installed.live.as_ref().and_then(|live| live.running.as_ref());
+            let has_old_pods = running.is_some_and(|running| running.compare(None).outdated.is_some());
             record_checked(tx, ids, instance, health.unwrap_or(&Health::Healthy)).await?;
             match health {
                 Some(Health::Unknown) => ("verified", "Upgrade complete; no object reports its health"),
                 Some(Health::Down(_)) => ("verified", "Upgrade complete; the instance is down"),
+                _ if has_old_pods => ("verified", "Upgrade installed; its pods must still be replaced"),
                 _ => ("verified", "Health check passed after the upgrade"),
             }
         }
@@ -265,7 +311,7 @@ async fn give_up(
         return outputs::conclude(tx, ids, task, &found, Err(error)).await;
     }
     // An upgrade that was stopped because its instance goes says nothing of the version.
-    if !rules::is_wanted(operation, found.instance.status) {
+    if !found.wants(operation) {
         return Ok(());
     }
     match operation {
@@ -315,7 +361,10 @@ async fn give_up_upgrade(
     let (instance, cause) = (&found.instance, Cause::of(task));
     store::upgrade_failed(tx, instance.id, error).await?;
     let failure = match &cause {
-        Cause::Resize { from, to } if from != to => InstanceFailure::Resize,
+        // Its message says that the previous size returns.
+        Cause::Resize { from, to } if from != to && !ordered::has_applied(tx, task).await? => {
+            InstanceFailure::Resize
+        }
         _ => InstanceFailure::Upgrade,
     };
     notices::announce_failure(tx, ids, instance, Some(failure), error).await?;
@@ -325,6 +374,10 @@ async fn give_up_upgrade(
         | Cause::Revert {}
         | Cause::Refresh { .. }
         | Cause::Deliver { .. } => Ok(()),
+        // The failure says nothing about the version.
+        Cause::Sweep {} if found.was_down_before => {
+            definitions_store::refuse(tx, instance, error).await.map(drop)
+        }
         Cause::Request {} | Cause::Sweep {} | Cause::Preview(_) => {
             rollouts::halt(tx, ids, found, error).await
         }

@@ -40,7 +40,10 @@ struct AssessedService {
     summary: FleetService,
     /// Number of ready instances that get no upgrade: they do not match the catalog, refused it, or are held by an operator.
     held: i64,
-    /// The first that applies of `retired`, `halted`, `paused`, `rolling`, `left_behind`, `needs_attention` and `up_to_date`.
+    /// Number of ready Helm instances that have not been compared with their cluster recently.
+    unknown: i64,
+    /// The first that applies of `retired`, `halted`, `paused`, `rolling`, `left_behind`, `needs_attention`, `unknown` and
+    /// `up_to_date`.
     status: &'static str,
 }
 
@@ -51,7 +54,12 @@ pub async fn assess(deps: &Deps, ctx: &Ctx) -> Result<AssessedFleet, InstanceErr
     let mut problems = fleet_store::problems(&deps.db.conn().await?).await?;
     let assess = |summary: FleetService| {
         let problems = problems.remove(&summary.service_type).unwrap_or_default();
-        AssessedService { held: problems.held, status: status(&summary, &problems), summary }
+        AssessedService {
+            held: problems.held,
+            unknown: problems.unknown,
+            status: status(&summary, &problems),
+            summary,
+        }
     };
     let services = services.into_iter().map(assess).collect();
     let attention = service::needing_attention(deps, ctx, ATTENTION_MAX).await?;
@@ -66,6 +74,7 @@ fn status(summary: &FleetService, problems: &Problems) -> &'static str {
         RolloutState::Rolling if problems.held > 0 => "left_behind",
         RolloutState::Rolling if problems.needs_attention => "needs_attention",
         RolloutState::Rolling if summary.behind > 0 => "left_behind",
+        RolloutState::Rolling if problems.unknown > 0 => "unknown",
         RolloutState::Rolling => "up_to_date",
     }
 }

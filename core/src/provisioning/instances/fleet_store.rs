@@ -9,7 +9,7 @@ use crate::provisioning::catalog;
 /// Releases that are named at most.
 const UNKNOWN_MAX: i64 = 200;
 
-const SERVICES: &str = "
+const SERVICES: &str = concat!("
     SELECT s.name, s.rollout_state, s.rollout_reason, s.rollout_instance_id, s.rollout_changed_at,
            array(SELECT status FROM instances i WHERE i.service = s.name AND status <> 'deleted'
                  GROUP BY status ORDER BY status) AS statuses,
@@ -17,14 +17,17 @@ const SERVICES: &str = "
                  GROUP BY status ORDER BY status) AS counts,
            (SELECT count(*) FROM instances i JOIN service_sizes z ON z.service = i.service AND z.name = i.size
             WHERE i.service = s.name AND i.status = 'ready'
-              AND (i.installed_digest IS DISTINCT FROM z.digest OR i.held_reason IS NOT NULL)) AS behind,
-           (SELECT count(DISTINCT i.id) FROM tasks t JOIN instances i ON i.id = t.subject_id
-            WHERE t.kind IN ('instance_upgrade', 'instance_verify') AND i.service = s.name
-              AND NOT t.payload ?| ARRAY['refresh', 'deliver']) AS in_flight,
+              AND (i.installed_digest IS DISTINCT FROM z.digest OR i.held_reason IS NOT NULL OR i.outdated_pods IS NOT NULL)) AS behind,
+           (SELECT count(*) FROM (
+                SELECT i.id FROM tasks t JOIN instances i ON i.id = t.subject_id
+                WHERE t.kind IN ('instance_upgrade', 'instance_verify') AND i.service = s.name
+                  AND NOT t.payload ?| ARRAY['refresh', 'deliver']
+                UNION SELECT id FROM (", include_str!("sql/watched.sql"), ") w WHERE w.service = s.name AND is_awaited AND NOT is_down
+            ) AS flying) AS in_flight,
            (SELECT count(*) FROM instances i WHERE i.service = s.name AND i.status = 'ready' AND i.health = 'down') AS down
     FROM services s
     WHERE s.is_offered OR EXISTS (SELECT 1 FROM instances i WHERE i.service = s.name AND i.status <> 'deleted')
-    ORDER BY s.name";
+    ORDER BY s.name");
 const UNKNOWN: &str = "
     SELECT c.name AS cluster, u.namespace, u.release_name, u.first_seen_at
     FROM unknown_releases u JOIN clusters c ON c.id = u.cluster_id
@@ -67,6 +70,8 @@ pub(super) struct Problems {
     /// Whether the rollout has an instance left to upgrade.
     pub(super) has_pending: bool,
     pub(super) needs_attention: bool,
+    /// Ready Helm instances without a recent comparison with their cluster.
+    pub(super) unknown: i64,
 }
 
 const PROBLEMS: &str = concat!(
@@ -75,7 +80,10 @@ const PROBLEMS: &str = concat!(
     include_str!("sql/attention.sql"),
     ")), bool_or(",
     include_str!("sql/is_upgradable.sql"),
-    ") FROM services s JOIN instances i ON i.service = s.name AND i.status <> 'deleted'
+    "), count(*) FILTER (WHERE i.status = 'ready' AND i.cluster_id IS NOT NULL AND (i.installation IS NULL
+         OR i.health_checked_at < (SELECT plumbline_now()) - interval '30 minutes'
+         OR i.health = 'unknown' AND i.cluster_id IN (SELECT cluster_id FROM release_scans WHERE error IS NOT NULL)))
+     FROM services s JOIN instances i ON i.service = s.name AND i.status <> 'deleted'
      JOIN service_sizes z ON (z.service, z.name) = (i.service, i.size) GROUP BY s.name"
 );
 
@@ -85,6 +93,7 @@ pub(super) async fn problems(query: &impl Query) -> Result<BTreeMap<String, Prob
         held: row.get(2),
         needs_attention: row.get(3),
         has_pending: row.get(4),
+        unknown: row.get(5),
     };
     Ok(query.query(PROBLEMS, &[]).await?.iter().map(|row| (row.get(0), problems(row))).collect())
 }

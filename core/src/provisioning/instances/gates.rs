@@ -1,9 +1,10 @@
 //! The gates of a Helm instance: those of the catalog's business unit. The executor checks them before it changes the cluster.
 
-use super::tasks::lost;
+use super::tasks::{is_of_rollout, lost};
 use super::wishes::Cause;
-use super::{InstanceError, gates_store, store};
+use super::{InstanceError, comparisons_store, gates_store, store};
 use crate::Deps;
+use crate::delivery::gates::terms::InstanceTerms;
 use crate::delivery::gates::{self, GateMode, GateModes};
 use crate::delivery::runs::RunError;
 use crate::formats::ids::{BusinessUnitId, InstanceId};
@@ -13,7 +14,7 @@ use crate::platform::access::Scope;
 use crate::platform::attempts::InstanceCaller;
 use crate::platform::db::{DbError, Query};
 use crate::platform::limits::Limits;
-use crate::platform::tasks;
+use crate::platform::tasks::{self, ClaimedTask, TaskKind};
 use crate::provisioning::previews;
 use crate::targets::git_credentials::uses::{self, UsedBy};
 
@@ -22,19 +23,39 @@ use crate::targets::git_credentials::uses::{self, UsedBy};
 pub async fn settings(deps: &Deps, caller: &InstanceCaller) -> Result<InstanceGates, InstanceError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
-    tasks::service::lock_held(&tx, caller.lease).await.map_err(lost)?;
+    let task = tasks::service::lock_held(&tx, caller.lease).await.map_err(lost)?;
     let Some((unit, modes)) = find_modes(&tx, &deps.limits, caller.instance_id, caller.operation).await?
     else {
         return Ok(InstanceGates::off());
     };
     let scan = gates::service::scan_options(&tx, unit).await?;
-    let (settings, opened) =
-        gates::service::for_instance(&tx, deps, unit, modes).await.map_err(RunError::from)?;
+    let terms = terms(&tx, &task).await?;
+    let (mut settings, opened) =
+        gates::service::for_instance(&tx, deps, unit, terms.modes(modes)).await.map_err(RunError::from)?;
+    settings.baseline.extend(terms.baseline());
+    // A rollout may install other content, because it halts if that is faulty.
+    let package = match is_of_rollout(&task) {
+        true => None,
+        false => {
+            comparisons_store::installation(&tx, caller.instance_id).await?.and_then(|left| left.package)
+        }
+    };
     if let Some(repository) = &settings.policies.repository {
         uses::record(&tx, &opened, UsedBy::Task(caller.lease.task_id), &repository.source.repo_url).await?;
     }
+    let is_changed = comparisons_store::is_changed(&tx, caller.instance_id).await?;
     tx.commit().await?;
-    Ok(InstanceGates { settings, scan })
+    Ok(InstanceGates { settings, scan, package, is_changed })
+}
+
+/// The terms of an attempt that has begun.
+pub(super) async fn terms(query: &impl Query, task: &ClaimedTask) -> Result<InstanceTerms, DbError> {
+    let (preview, is_change) = match Cause::of(task) {
+        Cause::Preview(preview) => (Some(preview), true),
+        cause => (None, matches!(cause, Cause::Resize { .. }) || task.kind == TaskKind::InstanceDeprovision),
+    };
+    let (accepted, is_installed) = gates_store::terms(query, InstanceId(task.subject_id), preview).await?;
+    Ok(InstanceTerms { accepted, is_repair: is_installed && !is_change })
 }
 
 /// Stores the findings of an attempt: in its preview, or as an event for the tenant.

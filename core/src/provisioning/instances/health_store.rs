@@ -10,7 +10,8 @@ use crate::platform::db::{DbError, Query, Row, Tx};
 
 const SET: &str = "
     UPDATE instances i
-    SET health = $4, health_reason = $2, health_checked_at = coalesce($3, plumbline_now()), failed_check_id = NULL
+    SET health = $4, health_reason = $2, health_checked_at = coalesce($3, plumbline_now()), failed_check_id = NULL,
+        down_since = CASE WHEN $4 = 'down' AND i.health = 'down' THEN i.down_since WHEN $4 = 'down' THEN coalesce($3, plumbline_now()) END
     FROM instances earlier WHERE i.id = $1 AND earlier.id = i.id
     RETURNING earlier.health = 'down'";
 
@@ -64,7 +65,7 @@ pub(super) async fn follow_runs(query: &impl Query) -> Result<(), DbError> {
 }
 
 const FORGET: &str = "
-    UPDATE instances SET health = 'unknown', health_reason = NULL
+    UPDATE instances SET health = 'unknown', health_reason = NULL, degraded = NULL
     WHERE id IN (SELECT id FROM instances
                  WHERE cluster_id = $1 AND status = 'ready' AND health <> 'unknown' AND health_checked_at < $2
                  FOR NO KEY UPDATE SKIP LOCKED)";

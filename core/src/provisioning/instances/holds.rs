@@ -4,6 +4,7 @@ use serde_json::json;
 
 use super::service::{lock_for, record_named, reload};
 use super::store::{self, StoredInstance};
+use super::wishes::{Cause, Wish};
 use super::{
     ActionError, InstanceAction, InstanceError, NamedInstance, definitions_store, notices, rollouts,
 };
@@ -14,7 +15,7 @@ use crate::formats::text::is_line;
 use crate::platform::access::Ctx;
 use crate::platform::audit::ActionName;
 use crate::platform::db::{DbError, Tx};
-use crate::platform::tasks;
+use crate::platform::tasks::{self, ClaimedTask, TaskKind};
 use crate::targets::workspaces::InvalidField;
 
 const HOLD: ActionName = ActionName("instance.hold");
@@ -71,4 +72,26 @@ pub(super) async fn after_refusal(
             .await?;
     }
     Ok(())
+}
+
+/// After the repair of an instance has failed on a newer definition, the next one uses the definition that it had.
+pub(super) async fn repair_without_upgrade(
+    tx: &Tx<'_>,
+    ids: IdSource,
+    task: &ClaimedTask,
+    found: &StoredInstance,
+    error: &str,
+) -> Result<(), DbError> {
+    let is_retry = Cause::of(task) == Cause::Retry {} && found.is_broken();
+    let has_tried_newer = found.is_installing && found.earlier().is_some();
+    if !has_tried_newer || !(is_retry || task.kind == TaskKind::InstanceProvision) {
+        return Ok(());
+    }
+    definitions_store::refuse(tx, &found.instance, error).await?;
+    if !is_retry {
+        return Ok(());
+    }
+    let wish = Wish { cause: Cause::Retry {}, traceparent: task.traceparent.clone(), by: task.requested_by };
+    wish.enqueue(tx, ids, (&found.instance).into(), TaskKind::InstanceUpgrade).await?;
+    store::add_event(tx, ids, found.place(), ("retried", "Retrying without the upgrade"), None).await
 }

@@ -9,7 +9,7 @@ use chrono::{DateTime, Utc};
 use super::outputs::Installed;
 use super::store::{self, StoredInstance};
 use super::sweeps::Moved;
-use super::{InstanceError, InstanceStatus, health, live_store, notices};
+use super::{InstanceError, InstanceStatus, comparisons, health, live_store, notices};
 use crate::Deps;
 use crate::formats::ids::{ClusterId, IdSource};
 use crate::formats::protocol::instance_checks::{Health, LiveState, RequiredObject, WatchedKind};
@@ -86,6 +86,7 @@ pub(super) async fn record_refresh(
         live.health = Health::Down("no workload is running".into());
     }
     record_objects(tx, ids, found, &live, false).await?;
+    comparisons::record_report(tx, ids, found, Some(&live), false).await?;
     health::record(tx, ids, &found.instance, &live.health, None).await
 }
 

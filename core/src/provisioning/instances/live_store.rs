@@ -14,7 +14,7 @@ use crate::platform::db::{DbError, Query, Tx};
 /// UIDs or resource versions by name.
 type Versions = BTreeMap<String, String>;
 
-const SET: &str = "UPDATE instances SET live = $2::jsonb - 'health', live_at = plumbline_now() WHERE id = $1";
+const SET: &str = "UPDATE instances SET live = $2::jsonb - '{health,running,declared}'::text[], live_at = plumbline_now() WHERE id = $1";
 
 pub(super) async fn set(tx: &Tx<'_>, id: InstanceId, live: &LiveState) -> Result<(), DbError> {
     tx.execute(SET, &[&id, &json!(live)]).await.map(drop)

@@ -15,6 +15,11 @@ mod changes;
 #[cfg(feature = "store")]
 mod changes_store;
 #[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod comparisons;
+#[cfg(feature = "store")]
+mod comparisons_store;
+#[cfg(feature = "store")]
 mod definitions;
 #[cfg(feature = "store")]
 mod definitions_store;
@@ -114,6 +119,8 @@ pub use model::{
     Fleet, FleetService, Instance, InstanceChange, InstanceDetail, InstanceEvent, InstanceHealth,
     NewInstance, RetainedVolume, RevealedOutputs, UnknownRelease, UnseenCluster,
 };
+#[cfg(feature = "store")]
+pub(crate) use rules::namespace;
 pub use rules::{lifetime, release_name, way_to_deleting};
 #[doc(hidden)]
 pub use views::{

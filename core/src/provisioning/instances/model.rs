@@ -57,7 +57,7 @@ pub struct Instance {
     pub namespace: Option<String>,
     /// Installed chart or module version.
     pub chart_version: Option<String>,
-    /// Whether the instance needs an upgrade to match the catalog.
+    /// Whether the instance needs an upgrade, or new pods, to match the catalog.
     pub is_behind: bool,
     /// Endpoint for connecting to the instance.
     pub endpoint: Option<String>,
@@ -175,7 +175,7 @@ pub struct FleetService {
     pub instances: BTreeMap<String, i64>,
     /// Number of ready instances that do not match the catalog, including held ones.
     pub behind: i64,
-    /// Number of instances with an upgrade or post-upgrade health check in progress.
+    /// Number of instances with an upgrade, its health check or the wait after it in progress.
     pub in_flight: i64,
     /// Number of ready instances that are down.
     pub down: i64,

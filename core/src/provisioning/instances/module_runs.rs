@@ -8,16 +8,18 @@ use super::tasks::seen_shapes;
 use super::wishes::Cause;
 use super::{InstanceError, module_failures, module_health, module_reviews, module_states};
 use crate::Deps;
+use crate::delivery::gates::{self, GateMode};
 use crate::delivery::runs::ordered::{self, Orderer};
 use crate::delivery::runs::origin::Source;
-use crate::delivery::runs::{Run, RunError, RunStatus, notices};
+use crate::delivery::runs::{self, Run, RunError, RunStatus, notices};
+use crate::formats::gates::Finding;
 use crate::formats::ids::{InstanceId, RunId};
 use crate::formats::protocol::RunCommand;
 use crate::formats::protocol::instance_checks::LiveState;
 use crate::platform::access::Scope;
 use crate::platform::tasks::{ClaimedTask, TaskKind};
 use crate::provisioning::catalog::Target;
-use crate::provisioning::previews::Shape;
+use crate::provisioning::previews::{self, Shape};
 
 /// What the object store says of the attempt's run: read before the transaction.
 #[derive(Default)]
@@ -29,6 +31,8 @@ pub(super) struct Read {
     /// The only ones that it may have.
     pub(super) seen: Option<Vec<Shape>>,
     pub(super) losses: Losses,
+    /// For the preview of a catalog: the findings that fail the enforced scan.
+    pub(super) findings: Vec<Finding>,
     /// Of the state, if an apply may have changed it.
     pub(super) installed: Option<Installed>,
     /// Why its plan must not be applied.
@@ -66,7 +70,19 @@ pub(super) async fn read(deps: &Deps, task: &ClaimedTask) -> Result<Read, Instan
     let is_revert = Cause::of(task) == Cause::Revert {};
     let last_applied = ordered::last_applied(&conn, id).await?;
     let applied = last_applied.as_ref().filter(|(_, last)| *last == run.id || is_revert);
+    // A tenant cannot read the findings of a module.
+    let lists_findings = match Cause::of(task) {
+        Cause::Preview(preview) if run.completed_at.is_some() => {
+            previews::service::is_of_catalog(&conn, preview, id).await?
+                && gates::service::modes(&conn, run.business_unit_id, &deps.limits).await?.scan
+                    == GateMode::Enforce
+        }
+        _ => false,
+    };
     drop(conn);
+    if lists_findings {
+        read.findings = runs::gates::scan_findings(deps, run.id).await?;
+    }
     let (is_preview, exists) =
         (task.kind == TaskKind::InstancePreview, found.instance.chart_version.is_some());
     if let Some((module, _)) = applied

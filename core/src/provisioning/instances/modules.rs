@@ -16,20 +16,21 @@ use super::store::{self, StoredInstance};
 use super::tasks::{begin, is_of_rollout, lock, lost, operation_of};
 use super::wishes::Cause;
 use super::{
-    ForceMode, InstanceError, definitions_store, health, health_store, module_health, module_reviews, rules,
+    ForceMode, InstanceError, definitions_store, gates, health, health_store, module_health, module_reviews,
 };
 use crate::Deps;
 use crate::delivery::runs::ordered::{self, Order};
 use crate::delivery::runs::origin::Source;
-use crate::delivery::runs::{Run, RunError, RunStatus};
+use crate::delivery::runs::{EndReason, Run, RunError, RunStatus};
 use crate::formats::catalog::{ID_VARIABLE, NAME_VARIABLE};
+use crate::formats::gates::{BaselineFinding, baseline_key};
 use crate::formats::ids::InstanceId;
 use crate::formats::protocol::instance_checks::Health;
-use crate::formats::protocol::{Operation, RunCommand};
+use crate::formats::protocol::{InstanceFindings, Operation, RunCommand};
 use crate::platform::db::Tx;
 use crate::platform::tasks::{self, ClaimedTask, FinishedOutcome};
 use crate::provisioning::catalog::{Target, merge};
-use crate::provisioning::previews;
+use crate::provisioning::previews::{self, Shape, samples};
 use crate::state_backend::tfstates;
 use crate::targets::workspaces::{Workspace, hidden};
 
@@ -97,7 +98,7 @@ struct Step<'a> {
 impl Step<'_> {
     async fn take(&self, read: Read) -> Result<(), InstanceError> {
         let instance = &self.found.instance;
-        if !rules::is_wanted(self.operation, instance.status) {
+        if !self.found.wants(self.operation) {
             return Err(InstanceError::Outdated { status: instance.status });
         }
         if Cause::of(self.task).is_follow_up() {
@@ -191,7 +192,10 @@ impl Step<'_> {
         let wanted = module.workspace(&instance.release_name);
         let workspace = hidden::ensure(tx, self.deps.ids, (operator, instance.id), wanted).await?;
         self.park(RUN_PAUSE).await?;
-        let order = Order { task: self.task, command, module, is_bulk: Cause::of(self.task).is_bulk() };
+        let (is_bulk, is_sample) =
+            (Cause::of(self.task).is_bulk(), instance.service_type == samples::SERVICE);
+        let terms = gates::terms(tx, self.task).await?;
+        let order = Order { task: self.task, command, module, is_bulk, terms, is_sample };
         let run = ordered::trigger(tx, self.deps, &workspace, &order).await?;
         tracing::info!(run.id = %run, "started a run for an instance");
         if command.mutates() {
@@ -206,7 +210,7 @@ impl Step<'_> {
         Ok(workspace.takes_next_run() && tfstates::service::find_head(self.tx, workspace.id).await?.is_none())
     }
 
-    async fn follow(&self, run: &Run, read: Read) -> Result<(), InstanceError> {
+    async fn follow(&self, run: &Run, mut read: Read) -> Result<(), InstanceError> {
         ordered::adopt(self.tx, run.id, self.task.attempts).await?;
         if read.status != Some(run.status) {
             return self.park(Duration::ZERO).await;
@@ -217,24 +221,25 @@ impl Step<'_> {
             }
             RunStatus::AwaitingApproval => return self.decide(run, read).await,
             RunStatus::Applied => done(read.installed),
-            RunStatus::Planned => match (read.refusal, read.shape) {
-                (Some(why), _) => Ended::Refused(why),
-                (None, shape) => {
-                    if let (Cause::Preview(preview), Some(why)) =
-                        (Cause::of(self.task), read.losses.summary())
-                    {
-                        let lines = [format!("Needs approval by a catalog operator: {why}")];
-                        previews::service::record_findings(self.tx, preview, self.found.instance.id, &lines)
-                            .await?;
-                    }
-                    Ended::Previewed(shape.ok_or(InstanceError::NotFound("plan"))?)
-                }
-            },
+            RunStatus::Planned => {
+                let shape = read.shape.take().ok_or(InstanceError::NotFound("plan"))?;
+                return self.conclude_preview(read.refusal.take().map_or(Ok(shape), Err), read).await;
+            }
             RunStatus::Failed | RunStatus::Cancelled => {
                 self.record_unfinished(run, read.installed.as_ref()).await?;
                 let is_untouched =
                     self.operation == Operation::Upgrade && !ordered::has_applied(self.tx, self.task).await?;
-                match read.failure.ok_or(InstanceError::NotFound("run"))? {
+                let is_declined = run.status == RunStatus::Cancelled
+                    && run.status_reason == Some(EndReason::Cancelled)
+                    || run.status_reason == Some(EndReason::Rejected);
+                match read.failure.take().ok_or(InstanceError::NotFound("run"))? {
+                    Ended::Refused(why) if self.operation == Operation::Preview => {
+                        return self.conclude_preview(Err(why), read).await;
+                    }
+                    _ if is_untouched && run.status == RunStatus::Cancelled && self.is_unneeded() => {
+                        Ended::Unneeded
+                    }
+                    Ended::Refused(why) if is_declined => Ended::Declined { why, is_untouched },
                     Ended::Refused(why) if is_untouched => Ended::Untouched(ending::permanent(&why)),
                     Ended::Failed(failure) if is_untouched => Ended::Untouched(failure),
                     other => other,
@@ -242,6 +247,23 @@ impl Step<'_> {
             }
         };
         self.end(ended).await
+    }
+
+    async fn conclude_preview(&self, result: Result<Shape, String>, read: Read) -> Result<(), InstanceError> {
+        let losses = read.losses.summary().map(|why| format!("Needs approval by a catalog operator: {why}"));
+        let keyed =
+            Vec::from_iter(read.findings.iter().filter_map(|one| Some((baseline_key(one)?, &one.message))));
+        let lines = keyed
+            .iter()
+            .map(|((rule, resource), text)| format!("Blocking (scan): {rule} on {resource}: {text}"));
+        let lines = Vec::from_iter(losses.into_iter().chain(lines).take(InstanceFindings::LINES_MAX));
+        if let Cause::Preview(preview) = Cause::of(self.task) {
+            previews::service::record_findings(self.tx, preview, self.found.instance.id, &lines).await?;
+        }
+        let unaccepted = keyed
+            .iter()
+            .map(|&((rule, resource), _)| BaselineFinding { rule: rule.into(), resource: resource.into() });
+        self.end(Ended::Previewed { result, unaccepted: unaccepted.collect() }).await
     }
 
     /// Records what an apply or destroy has left whose task did not finish.
@@ -257,6 +279,11 @@ impl Step<'_> {
         Ok(())
     }
 
+    /// Whether the catalog has changed, or the instance is held, since the rollout began this upgrade.
+    fn is_unneeded(&self) -> bool {
+        is_of_rollout(self.task) && (!self.found.is_installing || self.found.operator_hold.is_some())
+    }
+
     async fn decide(&self, run: &Run, read: Read) -> Result<(), InstanceError> {
         let (tx, instance) = (self.tx, &self.found.instance);
         let workspace = self.workspace.as_ref().ok_or(InstanceError::NotFound("workspace"))?;
@@ -265,10 +292,7 @@ impl Step<'_> {
         let unseen =
             read.shape.zip(read.seen).filter(|(shape, seen)| !shape.is_among(seen, self.task.attempts));
         let mut refusal = read.refusal.or(unseen.map(|(shape, _)| shape.refusal()));
-        if is_of_rollout(self.task)
-            && (!self.found.is_installing || self.found.operator_hold.is_some())
-            && !ordered::has_applied(tx, self.task).await?
-        {
+        if self.is_unneeded() && !ordered::has_applied(tx, self.task).await? {
             refusal = Some("the rollout no longer needs this upgrade".into());
         }
         if let Some(why) = refusal {

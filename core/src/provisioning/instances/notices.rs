@@ -1,8 +1,10 @@
 //! Notifications about an instance, queued for its business unit in the caller's transaction.
 
 use super::Instance;
+use super::store::{self, StoredInstance};
 use crate::delivery::notifications::{self, Event, InstanceFacts, InstanceFailure};
 use crate::formats::ids::IdSource;
+use crate::platform::business_units;
 use crate::platform::db::{DbError, Tx};
 
 /// Reports that the instance is ready or about to expire.
@@ -27,6 +29,23 @@ pub(super) async fn announce_failure(
     send(tx, ids, instance, Event::InstanceFailed, facts).await
 }
 
+/// Notifies the catalog's business unit, without the cause: that is about a tenant's instance, and for superadmins only.
+pub(super) async fn announce_halt(tx: &Tx<'_>, ids: IdSource, found: &StoredInstance) -> Result<(), DbError> {
+    let (Some(operator), instance) = (found.operator_id, &found.instance) else { return Ok(()) };
+    let unit = business_units::service::find_slug(tx, instance.business_unit_id).await?.unwrap_or_default();
+    let name = format!("{unit}/{}", found.name);
+    let facts = Some(InstanceFacts { name, endpoint: None, expires_at: None, ..facts(instance) });
+    notifications::service::announce_service(
+        tx,
+        ids,
+        operator,
+        Event::RolloutHalted,
+        &instance.service_type,
+        facts,
+    )
+    .await
+}
+
 async fn send(
     tx: &Tx<'_>,
     ids: IdSource,
@@ -35,6 +54,7 @@ async fn send(
     facts: InstanceFacts,
 ) -> Result<(), DbError> {
     let (unit, service) = (instance.business_unit_id, &instance.service_type);
+    let facts = InstanceFacts { name: store::name_of(tx, instance.id).await?, ..facts };
     notifications::service::announce_service(tx, ids, unit, event, service, Some(facts)).await
 }
 

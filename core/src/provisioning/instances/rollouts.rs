@@ -2,20 +2,26 @@
 
 use super::store::StoredInstance;
 use super::sweeps::Moved;
-use super::sweeps_store::{self, Room};
+use super::sweeps_store::{self, Room, Watched};
 use super::wishes::Wish;
-use super::{InstanceError, definitions, store};
+use super::{InstanceError, definitions, module_health, notices, store};
 use crate::Deps;
-use crate::delivery::notifications::{self, Event};
 use crate::formats::ids::IdSource;
 use crate::platform::access::Scope;
 use crate::platform::config::{self, registry};
 use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks::TaskKind;
 use crate::provisioning::catalog::{self, RolloutState};
+use crate::targets::workspaces::hidden;
 
-/// Begins the upgrades that there is room for. Returns how many.
+/// Halts the rollouts that have a casualty, and begins the upgrades that there is room for. Returns how many.
 pub async fn advance(deps: &Deps) -> Result<usize, InstanceError> {
+    let watched = sweeps_store::list_watched(&deps.db.conn().await?, None).await?;
+    let mut checked = Moved::default();
+    for one in &watched {
+        checked.attempt(one.id, Box::pin(follow_up(deps, one))).await;
+    }
+    checked.finish(deps).await;
     let due = {
         let conn = deps.db.conn().await?;
         let settings = config::service::platform(&conn, &[&registry::CATALOG_BUSINESS_UNIT]).await?;
@@ -34,6 +40,27 @@ pub async fn advance(deps: &Deps) -> Result<usize, InstanceError> {
     Ok(begun.finish(deps).await)
 }
 
+/// Halts for a casualty, or starts the drift check that is the health check of a Terraform instance.
+async fn follow_up(deps: &Deps, Watched { id, service, .. }: &Watched) -> Result<bool, InstanceError> {
+    deps.db
+        .transaction(async |tx| {
+            let workspace = hidden::lock(tx, *id).await?;
+            catalog::store::find_locked(tx, service).await?;
+            let Some(found) = store::lock(tx, Scope::All, *id).await? else { return Ok(false) };
+            match (sweeps_store::list_watched(tx, Some(*id)).await?.pop(), workspace) {
+                (Some(Watched { is_casualty: true, .. }), _) => {
+                    let why = found.instance.health_reason.as_deref().unwrap_or_default();
+                    halt(tx, deps.ids, &found, &format!("{} is down after its upgrade: {why}", found.name))
+                        .await?;
+                }
+                (Some(_), Some(workspace)) => module_health::ensure_check(tx, deps, &workspace, *id).await?,
+                _ => return Ok(false),
+            }
+            Ok(true)
+        })
+        .await
+}
+
 /// Halts the rollout of an instance's locked service.
 pub(super) async fn halt(
     tx: &Tx<'_>,
@@ -42,10 +69,8 @@ pub(super) async fn halt(
     error: &str,
 ) -> Result<(), DbError> {
     let service = &found.instance.service_type;
-    // Without the cause: it is about a tenant's instance, and only superadmins may read it.
-    if let Some(operator) = found.operator_id.filter(|_| found.rollout != RolloutState::Halted) {
-        notifications::service::announce_service(tx, ids, operator, Event::RolloutHalted, service, None)
-            .await?;
+    if found.rollout != RolloutState::Halted {
+        notices::announce_halt(tx, ids, found).await?;
     }
     catalog::service::halt(tx, service, found.place(), error).await
 }

@@ -120,7 +120,7 @@ pub(super) fn is_own_namespace(pattern: &str) -> bool {
 }
 
 /// The namespace of a new instance: the catalog's pattern as a valid Kubernetes name, whatever the slug is.
-pub(super) fn namespace(pattern: &str, unit: &str, release: &str) -> String {
+pub(crate) fn namespace(pattern: &str, unit: &str, release: &str) -> String {
     let name = pattern.replace("{unit}", unit).replace("{release}", release);
     if name.len() <= NAMESPACE_CHARS_MAX && !name.ends_with('-') {
         return name;

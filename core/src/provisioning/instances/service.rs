@@ -27,7 +27,7 @@ use crate::platform::audit::{self, Action, ActionName, Entry};
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Tx};
 use crate::platform::page::{Page, PageRequest};
-use crate::platform::tasks::TaskKind;
+use crate::platform::tasks::{self, TaskKind};
 use crate::provisioning::catalog;
 use crate::provisioning::catalog::{InputLayers, Resolver};
 use crate::targets::cloud_accounts::MaskedSecret;
@@ -110,7 +110,13 @@ pub async fn describe(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<NamedDet
     // A client that sees the end of one step must also see its result, and the step that follows.
     activity_store::read_one_snapshot(&tx).await?;
     let found = store::find(&tx, ctx.scope, id).await?.ok_or(InstanceError::NotFound("instance"))?;
-    let overview = attention::overview(ctx, &found, activity_store::get(&tx, id).await?);
+    let mut overview = attention::overview(ctx, &found, activity_store::get(&tx, id).await?);
+    if overview.is_upgrading
+        || !matches!(found.instance.status, InstanceStatus::Ready | InstanceStatus::Deleted)
+    {
+        let wait = tasks::service::find_waits(&tx, &[id.0], &deps.limits).await?.remove(&id.0);
+        overview.waiting_for = wait.map(|wait| wait.reason);
+    }
     let events = store::events(&tx, id, EVENTS_MAX).await?;
     let retained_volumes = volumes_store::list(&tx, Some(id)).await?;
     tx.commit().await?;

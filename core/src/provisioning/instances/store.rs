@@ -5,13 +5,19 @@ use uuid::Uuid;
 
 use super::definitions_store::Definition;
 use super::module_states::ModuleOutputs;
-use super::{ForceMode, Instance, InstanceEvent, InstanceFilter, InstanceHealth, InstanceStatus};
+use super::{
+    ForceMode, Instance, InstanceEvent, InstanceFilter, InstanceHealth, InstanceStatus, comparisons_store,
+    rules,
+};
 use crate::formats::ids::{BusinessUnitId, ClusterId, IdSource, InstanceId, TaskId, UserId};
+use crate::formats::protocol::Operation;
 use crate::formats::protocol::instance_checks::LiveState;
+use crate::formats::releases::running::Differences;
 use crate::platform::access::Scope;
 use crate::platform::db::{DbError, Query, Row, Tx, from_row};
 use crate::platform::page::PageRequest;
 use crate::provisioning::catalog::{InputLayers, Resolver, RolloutState, Service, input_layers};
+use crate::provisioning::previews::samples;
 use crate::targets::workspaces::InvalidField;
 
 /// A row, with what the catalog says of its service and size now.
@@ -38,6 +44,12 @@ pub(super) struct StoredInstance {
     /// The last definition that was healthy on this instance.
     pub(super) proven: Option<Definition>,
     pub(super) is_proven_down: bool,
+    /// Whether it is ready, and lacks the catalog's definition.
+    pub(super) needs_upgrade: bool,
+    /// What the change in progress installs instead of the catalog's definition.
+    pub(super) kept: Option<Definition>,
+    pub(super) was_down_before: bool,
+    pub(super) differences: Differences,
     pub(super) inputs: InputLayers,
     /// The stored error of [`Self::resolve`], for queries.
     pub(super) held_reason: Option<String>,
@@ -72,12 +84,28 @@ impl StoredInstance {
         let offered = offered.or(self.service.terraform.as_ref().map(|module| &module.version))?;
         let is_other =
             self.earlier().is_some() || self.instance.chart_version.as_ref().is_some_and(|it| it != offered);
-        (is_other || self.proven.is_none() && self.instance.is_behind).then_some(offered)
+        (is_other || self.proven.is_none() && self.needs_upgrade).then_some(offered)
+    }
+
+    /// Whether no change of the size or inputs may bring the catalog's version.
+    pub(super) fn must_keep_version(&self) -> bool {
+        self.operator_hold.is_some() || self.rollout == RolloutState::Halted
+    }
+
+    /// Whether a retry would be a repair.
+    pub(super) fn is_broken(&self) -> bool {
+        self.instance.health_reason.is_some() || self.differences.changed.is_some()
+    }
+
+    /// Whether the operation still makes sense.
+    pub(super) fn wants(&self, operation: Operation) -> bool {
+        rules::is_wanted(operation, self.instance.status)
+            || (operation == Operation::Preview && self.instance.service_type == samples::SERVICE)
     }
 
     /// Whether the catalog's endpoint and outputs describe what is installed.
     pub(super) fn has_current(&self) -> bool {
-        !self.instance.is_behind && self.service.sizes.contains_key(&self.instance.size)
+        !self.needs_upgrade && self.service.sizes.contains_key(&self.instance.size)
     }
 
     pub(super) fn place(&self) -> (BusinessUnitId, InstanceId) {
@@ -97,7 +125,8 @@ macro_rules! select {
                     encode(z.digest, 'hex') AS digest, s.rollout_state, i.proven_definition, i.has_own_namespace,
                     i.secrets_sealed, i.health_reason, i.health_checked_at, coalesce(i.name, i.release_name) AS name,
                     i.default_inputs, i.held_reason, i.is_protected, i.live, i.removal_mode, i.has_wanted_pods,
-                    i.lost_claims, i.module_outputs, s.replaceable, i.is_proven_down, i.operator_hold,
+                    i.lost_claims, i.module_outputs, s.replaceable, i.is_proven_down, i.operator_hold, i.kept_version,
+                    i.health_before IS NOT DISTINCT FROM 'down' AS was_down_before, i.outdated_pods, i.changed_elsewhere, i.degraded,
                     i.refused_digest IS NOT DISTINCT FROM z.digest AS has_refused,
                     i.installed_digest IS NOT NULL AS is_settled, i.installed_digest IS NULL
                         AND i.attempted_definition -> 'digest' IS DISTINCT FROM i.proven_definition -> 'digest' AS has_partial_upgrade,
@@ -122,6 +151,9 @@ fn instance(row: &Row) -> Result<StoredInstance, DbError> {
     let service: Service = serde_json::from_value(row.get("definition")).map_err(unreadable)?;
     let proven: Option<Value> = row.get("proven_definition");
     let inputs = input_layers(row);
+    let (needs_upgrade, kept) =
+        (is_ready && row.get("is_behind"), row.get::<_, Option<Value>>("kept_version"));
+    let differences = if is_ready { comparisons_store::differences(row) } else { Differences::default() };
     Ok(from_row!(StoredInstance {
         instance: from_row!(Instance {
             id,
@@ -137,7 +169,7 @@ fn instance(row: &Row) -> Result<StoredInstance, DbError> {
             release_name,
             namespace,
             chart_version: row.get("installed_version"),
-            is_behind: is_ready && row.get::<_, bool>("is_behind"),
+            is_behind: needs_upgrade || differences.outdated.is_some(),
             endpoint,
             expires_at,
             requested_by,
@@ -153,6 +185,10 @@ fn instance(row: &Row) -> Result<StoredInstance, DbError> {
         outputs_sealed,
         module_outputs: module_outputs(row, status, &service).map_err(unreadable)?,
         is_proven_down,
+        needs_upgrade: needs_upgrade,
+        kept: kept.map(serde_json::from_value).transpose().map_err(unreadable)?,
+        was_down_before,
+        differences: differences,
         replaceable,
         secrets_sealed,
         rollout: RolloutState::parse(row.get("rollout_state"))
@@ -219,7 +255,7 @@ pub(super) async fn lock(
 
 const LIST: &str = select!(
     "WHERE ($1::uuid IS NULL OR i.business_unit_id = $1) AND ($2::text IS NULL OR i.service = $2)
-       AND CASE WHEN $3::text IS NULL THEN i.status <> 'deleted' ELSE i.status = $3 END
+       AND CASE WHEN $3::text IS NULL THEN i.status <> 'deleted' ELSE i.status = $3 AND i.service <> '(samples)' END
        AND ($4::uuid IS NULL OR i.id < $4) AND ($6::text IS NULL OR $6 IN (i.name, i.release_name))
        AND (NOT $7 OR EXISTS (",
     include_str!("sql/attention.sql"),
@@ -397,4 +433,10 @@ const SERVICE_OF: &str = "SELECT service FROM instances WHERE id = $1";
 
 pub(super) async fn service_of(query: &impl Query, id: InstanceId) -> Result<Option<String>, DbError> {
     Ok(query.query_opt(SERVICE_OF, &[&id]).await?.map(|row| row.get(0)))
+}
+
+const NAME_OF: &str = "SELECT coalesce(name, release_name) FROM instances WHERE id = $1";
+
+pub(super) async fn name_of(query: &impl Query, id: InstanceId) -> Result<String, DbError> {
+    Ok(query.query_one(NAME_OF, &[&id]).await?.get(0))
 }

@@ -170,6 +170,51 @@ pub(super) async fn note_unknown(
     Ok(rows.iter().filter(|row| row.get("is_new")).map(|row| row.get("name")).collect())
 }
 
+/// What each rollout has in progress: its upgrades, and the upgraded instances that it awaits.
+macro_rules! flying {
+    () => {
+        concat!(
+            "SELECT service, sum(flying)::bigint AS flying, bool_or(is_in_doubt) AS is_in_doubt FROM (",
+            include_str!("sql/in_flight.sql"),
+            " UNION ALL SELECT service, 1, is_down FROM (",
+            include_str!("sql/watched.sql"),
+            ") w WHERE is_awaited OR is_down) parts GROUP BY service"
+        )
+    };
+}
+
+/// An upgraded instance that needs the sweep.
+pub(super) struct Watched {
+    pub(super) id: InstanceId,
+    pub(super) service: String,
+    /// Otherwise it is a Terraform instance whose health check is due.
+    pub(super) is_casualty: bool,
+}
+
+// An outage long after the end of a rollout is no fault of it, and a halt would only hold up the next version.
+const WATCHED: &str = concat!(
+    "SELECT w.id, w.service, NOT is_awaited AS is_casualty FROM (",
+    include_str!("sql/watched.sql"),
+    ") w JOIN services s ON s.name = w.service
+     WHERE s.rollout_state <> 'halted' AND s.is_offered AND ($1::uuid IS NULL OR w.id = $1) AND CASE WHEN is_awaited
+         THEN is_module AND due_at <= plumbline_now() AND NOT EXISTS (
+             SELECT 1 FROM workspaces h JOIN runs r ON r.workspace_id = h.id
+             WHERE h.instance_id = w.id AND r.command = 'drift' AND (r.created_at >= due_at OR r.completed_at IS NULL))
+         ELSE is_down AND (due_at < upgraded_at + make_interval(hours => 1, secs => s.wait_seconds) OR EXISTS (
+             SELECT 1 FROM instances i JOIN service_sizes z ON (z.service, z.name) = (i.service, i.size)
+             WHERE i.service = w.service AND ",
+    include_str!("sql/is_upgradable.sql"),
+    ")) END ORDER BY due_at LIMIT 100"
+);
+
+pub(super) async fn list_watched(
+    query: &impl Query,
+    only: Option<InstanceId>,
+) -> Result<Vec<Watched>, DbError> {
+    let watched = |row: &Row| from_row!(Watched { id, service, is_casualty, ..row });
+    Ok(query.query(WATCHED, &[&only]).await?.iter().map(watched).collect())
+}
+
 /// How many instances of a service may be upgraded at a time.
 pub(super) struct Room {
     pub(super) service: String,
@@ -190,7 +235,7 @@ pub(super) async fn list_behind(
              FROM instances i JOIN service_sizes z ON z.service = i.service AND z.name = i.size WHERE ",
         include_str!("sql/is_upgradable.sql"),
         "), flying AS (",
-        include_str!("sql/in_flight.sql"),
+        flying!(),
         "), ",
         include_str!("sql/list_behind.sql")
     );
@@ -207,15 +252,14 @@ pub(super) async fn is_upgradable(tx: &Tx<'_>, id: InstanceId) -> Result<bool, D
     Ok(tx.query_opt(IS_UPGRADABLE, &[&id]).await?.is_some())
 }
 
-const IN_FLIGHT: &str =
-    concat!("SELECT * FROM (", include_str!("sql/in_flight.sql"), ") f WHERE service = $1");
+const IN_FLIGHT: &str = concat!("SELECT * FROM (", flying!(), ") f WHERE service = $1");
 
 /// What the rollout of a service has under way.
 #[derive(Default)]
 pub(super) struct InFlight {
     /// Instances that are being upgraded, or looked at after it.
     pub(super) count: i64,
-    /// Whether an attempt at one of them has failed.
+    /// Whether an attempt at one of them has failed, or an upgraded one is down.
     pub(super) is_in_doubt: bool,
 }
 

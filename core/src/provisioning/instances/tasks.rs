@@ -15,7 +15,7 @@ use super::store::{self, StoredInstance};
 use super::wishes::Cause;
 use super::{
     ForceMode, InstanceError, InstanceStatus, definitions, deletions_store, deliveries, deliveries_store,
-    health, rules, secrets,
+    health, secrets,
 };
 use crate::Deps;
 use crate::formats::ids::{ClusterId, InstanceId};
@@ -177,7 +177,7 @@ pub(super) async fn begin(
     found: &StoredInstance,
 ) -> Result<(Definition, Map<String, Value>), InstanceError> {
     let instance = &found.instance;
-    if !rules::is_wanted(operation, instance.status) {
+    if !found.wants(operation) {
         return Err(InstanceError::Outdated { status: instance.status });
     }
     if let Cause::Preview(preview) = Cause::of(task) {
@@ -197,13 +197,17 @@ pub(super) async fn begin(
     }
     if matches!(operation, Operation::Provision | Operation::Upgrade) {
         let definition = definitions::choose(found, operation, &Cause::of(task))?;
+        if is_of_rollout(task) && task.attempts == 1 {
+            definitions_store::begin_rollout(tx, instance).await?;
+        }
         definitions_store::begin_install(tx, instance.id, &definition).await?;
         let inputs = InputLayers { given: found.inputs.given.clone(), defaults: definition.defaults.clone() };
         return Ok((definition, inputs.merged()));
     }
     // The catalog may name outputs that only a newer chart has.
     let installed = found.proven.as_ref().filter(|_| Cause::of(task).is_follow_up() && !found.has_current());
-    Ok((installed.unwrap_or(&found.current).clone(), instance.inputs.clone()))
+    let kept = found.kept.as_ref().filter(|_| operation == Operation::Verify);
+    Ok((installed.or(kept).unwrap_or(&found.current).clone(), instance.inputs.clone()))
 }
 
 pub(super) fn is_of_rollout(task: &ClaimedTask) -> bool {
@@ -234,12 +238,13 @@ pub async fn report_result(
     caller: &InstanceCaller,
     result: InstanceResult,
 ) -> Result<(), InstanceError> {
-    let InstanceResult { done, live, secret_versions, lost_claims } = result;
+    let InstanceResult { done, live, secret_versions, lost_claims, unaccepted } = result;
     let outputs_sealed = secrets::seal_outputs(&deps.keys, caller.instance_id, &done.outputs)?;
     report(deps, caller, |found| match (&done.refused, &done.unmade, caller.operation) {
         _ if !lost_claims.is_empty() => Ended::ClaimsLost(Vec::from_iter(lost_claims)),
+        (Some(why), _, Operation::Preview) => Ended::Previewed { result: Err(why.clone()), unaccepted },
         (Some(why), ..) => Ended::Refused(why.clone()),
-        (None, Some(shape), Operation::Preview) => Ended::Previewed(shape.clone()),
+        (None, Some(shape), Operation::Preview) => Ended::Previewed { result: Ok(shape.clone()), unaccepted },
         (None, Some(shape), _) => Ended::Refused(shape.refusal()),
         (None, None, Operation::Deprovision) => Ended::Removed(done.volumes.clone()),
         (None, None, _) => {

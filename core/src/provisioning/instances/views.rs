@@ -51,6 +51,11 @@ pub struct InstanceOverview {
     pub volumes: Option<VolumePolicy>,
     /// The catalog version that the next resize or input change also installs, if the instance does not have it.
     pub upgrades_to: Option<String>,
+    /// `health`, or `degraded` if a workload has some, but not all, of its pods ready.
+    pub availability: &'static str,
+    /// Why its queued operation has not started. Only the response for one instance has it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub waiting_for: Option<String>,
     /// Problems, most urgent first.
     pub attention: Vec<InstanceAttention>,
     /// What the caller can do now.
@@ -63,8 +68,8 @@ pub struct InstanceOverview {
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct InstanceAttention {
     /// `data_lost`, `deletion_failed`, `failed`, `awaiting_approval`, `blocked`, `down`, `upgrade_failed`, `held`,
-    /// `upgrade_refused`, `operator_hold`, `health_check_failed`, `drifted`, `outputs_outdated`, `delivery_failed`,
-    /// `storage_differs`, `expired` or `retired`. Later releases can add codes.
+    /// `upgrade_refused`, `operator_hold`, `health_check_failed`, `drifted`, `changed_elsewhere`, `pods_outdated`,
+    /// `degraded`, `outputs_outdated`, `delivery_failed`, `storage_differs`, `expired` or `retired`. Later releases can add codes.
     pub code: String,
     /// The problem as text.
     pub summary: String,
@@ -129,6 +134,9 @@ pub struct NewInstancePreview {
     #[serde(default)]
     #[schema(value_type = Option<Object>)]
     pub inputs: Option<Map<String, Value>>,
+    /// Stay on the installed version, although the catalog has another. A halted rollout or a hold implies it.
+    #[serde(default)]
+    pub keep_version: bool,
 }
 
 /// Request to create an instance.
@@ -174,6 +182,9 @@ pub struct ChangeRequest {
     #[serde(default)]
     #[schema(value_type = Option<Object>)]
     pub inputs: Option<Map<String, Value>>,
+    /// Stay on the installed version, although the catalog has another. A halted rollout or a hold implies it.
+    #[serde(default)]
+    pub keep_version: bool,
     /// New time to live, counted from now, such as `7d`. It can end before the current expiry. `null` removes the expiry.
     #[serde(default, deserialize_with = "present")]
     #[schema(value_type = Option<String>)]

@@ -5,6 +5,9 @@
 
 mod model;
 #[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod samples;
+#[cfg(feature = "store")]
 pub mod service;
 #[cfg(feature = "store")]
 mod store;

@@ -1,5 +1,7 @@
 //! Previews as plain data.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use serde::{Deserialize, Serialize};
 
 use super::Shape;
@@ -43,6 +45,9 @@ pub struct PreviewDetail {
     /// Gate findings so far, by service. Absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub findings: Vec<PreviewFinding>,
+    /// The rules by service and resource that `accepted_findings` lacks for the scan to pass. Absent if there are none.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub unaccepted: BTreeMap<String, BTreeMap<String, BTreeSet<String>>>,
 }
 
 /// A gate finding in the previewed upgrades of a service.

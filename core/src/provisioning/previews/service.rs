@@ -1,16 +1,22 @@
 //! Use cases of previews, and what the tasks of instances ask of them.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use serde_json::{Map, Value, json};
 
+pub(crate) use super::store::is_of_catalog;
 use super::{InstancePreview, Preview, PreviewDetail, Shape, store};
 use crate::Deps;
+use crate::formats::gates::BaselineFinding;
 use crate::formats::ids::{InstanceId, PreviewId};
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::audit::Action;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::tasks::{self, TaskKind};
 use crate::provisioning::catalog::store::Sizes;
-use crate::provisioning::catalog::{self, CatalogError, NewCatalog, Target, Upgrade};
+use crate::provisioning::catalog::{
+    self, AcceptedFindings, CatalogError, Extras, NewCatalog, Target, Upgrade,
+};
 use crate::provisioning::instances::wishes::{Cause, Subject, Wish};
 
 /// How long a preview of what was never applied is kept.
@@ -20,10 +26,10 @@ const KEPT_DAYS: i32 = 30;
 #[plumbline_macros::boxed]
 pub async fn create(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<Preview, CatalogError> {
     ctx.require(Permission::AdministerPlatform)?;
-    let file = catalog::parse(&new.catalog)?;
+    let (file, extras) = catalog::parse_all(&new.catalog)?;
     catalog::service::check_places(tx, deps, &file).await?;
-    store::forget_old(tx, KEPT_DAYS).await?;
     let mut preview = Preview { id: deps.ids.mint(), pending: 0, groups: Vec::new() };
+    begin(tx, preview.id, Some(accepted(&extras))).await?;
     let wish = Wish { cause: Cause::Preview(preview.id), ..Wish::of(ctx) };
     let mut looks = Vec::new();
     let upgrades = catalog::service::plan(tx, &file).await?.upgrades;
@@ -39,6 +45,16 @@ pub async fn create(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Re
     Ok(preview)
 }
 
+/// `accepted` has the findings by service that count instead of the catalog's.
+pub(super) async fn begin(tx: &Tx<'_>, id: PreviewId, accepted: Option<Value>) -> Result<(), DbError> {
+    store::forget_old(tx, KEPT_DAYS).await?;
+    store::begin(tx, id, accepted).await
+}
+
+pub(super) fn accepted(extras: &BTreeMap<String, Extras>) -> Value {
+    extras.iter().map(|(name, extras)| (name.clone(), json!(extras.accepted_findings))).collect()
+}
+
 /// A preview, as far as it has come.
 pub async fn get(deps: &Deps, ctx: &Ctx, id: PreviewId) -> Result<Preview, CatalogError> {
     ctx.require(Permission::AdministerPlatform)?;
@@ -49,7 +65,20 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: PreviewId) -> Result<Preview, Catal
 #[doc(hidden)]
 pub async fn get_detail(deps: &Deps, ctx: &Ctx, id: PreviewId) -> Result<PreviewDetail, CatalogError> {
     let preview = get(deps, ctx, id).await?;
-    Ok(PreviewDetail { preview, findings: store::list_findings(&deps.db.conn().await?, id).await? })
+    let conn = deps.db.conn().await?;
+    let (findings, unaccepted) =
+        (store::list_findings(&conn, id).await?, store::unaccepted(&conn, id).await?);
+    Ok(PreviewDetail { preview, findings, unaccepted })
+}
+
+/// Stores the scan findings that would refuse the operation, and that the catalog could accept.
+pub(crate) async fn record_unaccepted(
+    tx: &Tx<'_>,
+    id: PreviewId,
+    instance: InstanceId,
+    findings: &BTreeSet<BaselineFinding>,
+) -> Result<(), DbError> {
+    store::set_unaccepted(tx, id, instance, &json!(findings)).await
 }
 
 /// Stores what the gates found in an instance's upgrade.
@@ -69,10 +98,11 @@ pub(crate) async fn create_own(
     ctx: &Ctx,
     update: &Upgrade,
     target: &Target,
+    accepted: Option<&AcceptedFindings>,
 ) -> Result<PreviewId, DbError> {
     let id = deps.ids.mint();
-    store::forget_old(tx, KEPT_DAYS).await?;
-    store::insert_own(tx, id, update, target).await?;
+    begin(tx, id, accepted.map(|accepted| json!({ &update.service: accepted }))).await?;
+    store::insert_result(tx, id, update, target).await?;
     let subject =
         Subject { unit: update.unit, id: update.id, is_module: matches!(target, Target::Module(_)) };
     let wish = Wish { cause: Cause::Preview(id), ..Wish::of(ctx) };

@@ -1,13 +1,22 @@
 //! SQL of previews.
 
+use std::collections::BTreeMap;
+
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
 
+use super::samples::SERVICE;
 use super::{InstancePreview, Preview, PreviewFinding, PreviewGroup, Shape};
-use crate::formats::ids::{BusinessUnitId, InstanceId, PreviewId};
+use crate::formats::ids::{BusinessUnitId, ClusterId, InstanceId, PreviewId};
 use crate::platform::db::{DbError, Query, Tx, from_row};
 use crate::provisioning::catalog::store::Sizes;
-use crate::provisioning::catalog::{Target, Upgrade};
+use crate::provisioning::catalog::{AcceptedFindings, Target, Upgrade};
+
+const BEGIN: &str = "INSERT INTO previews (id, accepted_findings) VALUES ($1, $2)";
+
+pub(super) async fn begin(tx: &Tx<'_>, id: PreviewId, accepted: Option<Value>) -> Result<(), DbError> {
+    tx.execute(BEGIN, &[&id, &accepted]).await.map(drop)
+}
 
 // Targets only of services with an instance to look at: a preview that has shown nothing of one must not hold it to nothing.
 const INSERT: &str = "
@@ -15,8 +24,6 @@ const INSERT: &str = "
         SELECT * FROM unnest($2::text[], $3::text[], $4::jsonb[], $5::bytea[]) AS size (service, name, target, digest)
     ), behind AS (
         SELECT * FROM unnest($6::uuid[], $7::text[], $8::jsonb[]) AS behind (id, service, inputs)
-    ), preview AS (
-        INSERT INTO previews (id) VALUES ($1)
     ), targets AS (
         INSERT INTO preview_targets (preview_id, service, size, target, digest, is_binding)
         -- The preview of another service's edit must not halt a rollout that is running without one.
@@ -45,29 +52,29 @@ pub(super) async fn insert(
     .map(drop)
 }
 
-const INSERT_OWN: &str = "
-    WITH preview AS (INSERT INTO previews (id) VALUES ($1))
+const INSERT_RESULT: &str = "
     INSERT INTO preview_results (preview_id, instance_id, service, inputs, target) VALUES ($1, $2, $3, $4, $5)";
 
-/// Adds the preview of a tenant's update.
-pub(super) async fn insert_own(
+/// Adds a tenant's update or a sample.
+pub(super) async fn insert_result(
     tx: &Tx<'_>,
     id: PreviewId,
     update: &Upgrade,
     target: &Target,
 ) -> Result<(), DbError> {
-    tx.execute(INSERT_OWN, &[&id, &update.id, &update.service, &json!(update.inputs), &json!(target)])
+    tx.execute(INSERT_RESULT, &[&id, &update.id, &update.service, &json!(update.inputs), &json!(target)])
         .await
         .map(drop)
 }
 
-// The results of a catalog file have no target. They are not for tenants.
+// The results of a catalog file have no target, or are of a sample. They are not for tenants.
 const FIND_OWN: &str = "
     SELECT r.target ->> 'version' AS version, r.inputs, r.shape, r.error, r.findings, EXISTS (
         SELECT 1 FROM tasks t WHERE t.subject_id = r.instance_id AND t.payload ->> 'preview' = r.preview_id::text
     ) AS is_pending
     FROM preview_results r JOIN instances i ON i.id = r.instance_id
-    WHERE r.preview_id = $1 AND i.id = $2 AND r.target IS NOT NULL AND ($3::uuid IS NULL OR i.business_unit_id = $3)";
+    WHERE r.preview_id = $1 AND i.id = $2 AND r.target IS NOT NULL AND i.service = r.service
+      AND ($3::uuid IS NULL OR i.business_unit_id = $3)";
 
 pub(super) async fn find_own(
     query: &impl Query,
@@ -153,6 +160,84 @@ pub(super) async fn set_findings(
 ) -> Result<(), DbError> {
     tx.execute(SET_FINDINGS, &[&id, &instance, &findings]).await?;
     Ok(())
+}
+
+const SET_UNACCEPTED: &str =
+    "UPDATE preview_results SET unaccepted = $3 WHERE preview_id = $1 AND instance_id = $2";
+
+pub(super) async fn set_unaccepted(
+    tx: &Tx<'_>,
+    id: PreviewId,
+    instance: InstanceId,
+    all: &Value,
+) -> Result<(), DbError> {
+    tx.execute(SET_UNACCEPTED, &[&id, &instance, all]).await.map(drop)
+}
+
+const UNACCEPTED: &str = "
+    SELECT DISTINCT service, resource, rule
+    FROM preview_results, jsonb_to_recordset(unaccepted) AS finding (rule text, resource text) WHERE preview_id = $1";
+
+/// By service.
+pub(super) async fn unaccepted(
+    query: &impl Query,
+    id: PreviewId,
+) -> Result<BTreeMap<String, AcceptedFindings>, DbError> {
+    let mut all = BTreeMap::<String, AcceptedFindings>::new();
+    for row in query.query(UNACCEPTED, &[&id]).await? {
+        all.entry(row.get("service"))
+            .or_default()
+            .entry(row.get("resource"))
+            .or_default()
+            .insert(row.get("rule"));
+    }
+    Ok(all)
+}
+
+const IS_OF_CATALOG: &str = "
+    SELECT 1 FROM preview_results r JOIN instances i ON i.id = r.instance_id
+    WHERE r.preview_id = $1 AND i.id = $2 AND (r.target IS NULL OR i.service <> r.service)";
+
+/// Whether only superadmins can read the result.
+pub(crate) async fn is_of_catalog(
+    query: &impl Query,
+    id: PreviewId,
+    instance: InstanceId,
+) -> Result<bool, DbError> {
+    Ok(query.query_opt(IS_OF_CATALOG, &[&id, &instance]).await?.is_some())
+}
+
+pub(super) struct Sample<'a> {
+    pub(super) id: InstanceId,
+    pub(super) unit: BusinessUnitId,
+    pub(super) cluster: Option<ClusterId>,
+    /// Identifies it among the samples.
+    pub(super) key: &'a str,
+    pub(super) release: &'a str,
+    pub(super) namespace: Option<String>,
+}
+
+// Only the operator is read from the service's row. The update also serializes concurrent scans.
+const ENSURE_SERVICE: &str = "
+    WITH service AS (
+        INSERT INTO services (name, definition, operator_id, is_offered) VALUES ($1, $2, $3, false)
+        ON CONFLICT (name) DO UPDATE SET operator_id = $3)
+    INSERT INTO service_sizes (service, name, target, digest, is_offered) VALUES ($1, '', $4, sha256(''), false)
+    ON CONFLICT DO NOTHING";
+const ENSURE_SAMPLE: &str = "
+    WITH known AS (SELECT id FROM instances WHERE business_unit_id = $2 AND service = $7 AND name = $4), new AS (
+        INSERT INTO instances (id, business_unit_id, cluster_id, name, release_name, namespace, service, size, inputs, status)
+        SELECT $1, $2, $3, $4, $5, $6, $7, '', '{}', 'deleted' WHERE NOT EXISTS (SELECT 1 FROM known) RETURNING id)
+    SELECT id FROM known UNION ALL SELECT id FROM new";
+
+/// Returns the ID of the existing sample with that key, or of the new one.
+pub(super) async fn ensure_sample(tx: &Tx<'_>, sample: &Sample<'_>) -> Result<InstanceId, DbError> {
+    let Sample { id, unit, cluster, key, release, namespace } = sample;
+    let module = json!({ "repo": "", "version": "" });
+    let definition =
+        json!({ "description": "Samples of scanned catalogs", "terraform": module, "sizes": {} });
+    tx.execute(ENSURE_SERVICE, &[&SERVICE, &definition, unit, &module]).await?;
+    Ok(tx.query_one(ENSURE_SAMPLE, &[id, unit, cluster, key, release, namespace, &SERVICE]).await?.get(0))
 }
 
 const TARGET: &str = "

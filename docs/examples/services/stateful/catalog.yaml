@@ -20,7 +20,8 @@ services:
         tests: { enabled: false }
     secrets:
       password: { length: 32 }
-    volumes: retain
+    # Its instances expire, and nobody could read their volumes without the password.
+    volumes: delete
     sizes:
       small:
         description: 1 CPU and 2 GiB of memory per node
@@ -58,6 +59,11 @@ services:
       username: { secret: elasticsearch-credentials, key: username }
       password: { secret: elasticsearch-credentials, key: password }
       ca_certificate: { secret: elasticsearch-certs, key: ca.crt }
+    # From `plumb catalog scan`, which describes each rule. Any other finding blocks an order or an upgrade.
+    accepted_findings:
+      StatefulSet {namespace}/elasticsearch:
+        [CKV2_K8S_6, CKV_K8S_8, CKV_K8S_11, CKV_K8S_13, CKV_K8S_15, CKV_K8S_16, CKV_K8S_20, CKV_K8S_22,
+         CKV_K8S_28, CKV_K8S_31, CKV_K8S_35, CKV_K8S_37, CKV_K8S_38, CKV_K8S_40, CKV_K8S_43]
 
   postgresql:
     description: A single PostgreSQL server with the database "app" and the user "app"
@@ -113,6 +119,8 @@ services:
     outputs:
       password: { secret: postgresql, key: password }
       admin_password: { secret: postgresql, key: postgres-password }
+    accepted_findings:
+      StatefulSet {namespace}/postgresql: [CKV_K8S_11, CKV_K8S_15, CKV_K8S_40, CKV_K8S_43]
 
   redis:
     description: A single Redis server whose data is deleted with the instance
@@ -162,3 +170,5 @@ services:
     endpoint: redis://redis-master.{namespace}.svc:6379
     outputs:
       password: { secret: redis, key: redis-password }
+    accepted_findings:
+      StatefulSet {namespace}/redis-master: [CKV_K8S_11, CKV_K8S_15, CKV_K8S_40, CKV_K8S_43]

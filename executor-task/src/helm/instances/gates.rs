@@ -1,7 +1,9 @@
 //! Checks the rendered chart of an instance as a workspace's plan is checked.
 
-use plumbline_formats::gates::GateMode;
-use plumbline_formats::releases::History;
+use std::collections::BTreeSet;
+
+use plumbline_formats::gates::{BaselineFinding, GateMode};
+use plumbline_formats::releases::{History, Manifest};
 
 use super::Attempt;
 use crate::error::StepError;
@@ -15,6 +17,7 @@ pub(super) async fn check(
     attempt: Attempt<'_>,
     compared: &Compared,
     history: &History,
+    unaccepted: &mut BTreeSet<BaselineFinding>,
 ) -> Result<Option<String>, StepError> {
     let session = attempt.client.session;
     let input = session.layout.ours.join(POLICY_INPUT);
@@ -27,7 +30,10 @@ pub(super) async fn check(
             .map_err(StepError::machine("failed to save the plan"))?;
     }
     let mut gates = Gates::of_instance(session, attempt.log, &attempt.order.release);
-    gates.scan_chart(compared.rendered.as_ref()).await?;
+    let installed =
+        compared.rendered.as_ref().filter(|_| !attempt.order.helm_test).map(Manifest::without_tests);
+    gates.scan_chart(installed.as_ref().or(compared.rendered.as_ref())).await?;
     gates.policy(&input).await?;
+    *unaccepted = gates.unaccepted();
     gates.finish_instance().await
 }

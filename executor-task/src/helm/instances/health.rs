@@ -6,10 +6,12 @@ use plumbline_formats::protocol::InstanceHealthReport;
 use plumbline_formats::protocol::instance_checks::{
     Health, InstanceExtras, InstanceResult, LiveState, RequiredObject, WatchedKind,
 };
+use plumbline_formats::releases::running::Running;
 use plumbline_formats::releases::{
     History, Manifest, Object, ObjectKey, RevisionStatus, availability, wants_pods,
 };
 use reqwest::Method;
+use serde_json::Value;
 
 use super::{Attempt, claims, outputs, refused, storage};
 use crate::error::StepError;
@@ -23,9 +25,9 @@ pub(super) async fn verify(
     extras: &InstanceExtras,
 ) -> Result<InstanceResult, StepError> {
     let checked = Box::pin(async {
-        let manifest = deployed(attempt).await?;
+        let (history, manifest) = deployed(attempt).await?;
         check(attempt, &manifest).await?;
-        observe(attempt, &manifest, extras, InstanceResult::default()).await
+        observe(attempt, (&history, &manifest), extras, InstanceResult::default()).await
     });
     let result = checked.await;
     if result.is_err() {
@@ -36,8 +38,14 @@ pub(super) async fn verify(
 
 /// Reads the outputs and the live state once.
 pub(super) async fn refresh(attempt: Attempt<'_>) -> Result<InstanceResult, StepError> {
-    let (_, Some(manifest)) = installed(attempt).await? else { return Ok(refused(missing(attempt))) };
-    observe(attempt, &manifest, &InstanceExtras::Refresh, outputs::read(attempt, Duration::ZERO).await?).await
+    let (history, Some(manifest)) = installed(attempt).await? else { return Ok(refused(missing(attempt))) };
+    observe(
+        attempt,
+        (&history, &manifest),
+        &InstanceExtras::Refresh,
+        outputs::read(attempt, Duration::ZERO).await?,
+    )
+    .await
 }
 
 /// Best effort: the attempt's own error matters more, and an older server does not have the route.
@@ -47,18 +55,18 @@ pub(super) async fn report(attempt: Attempt<'_>) {
     }
 }
 
-/// The manifest of the latest revision. Fails unless that is deployed.
-pub(super) async fn deployed(attempt: Attempt<'_>) -> Result<Manifest, StepError> {
+/// The history, and the manifest of the latest revision. Fails unless that is deployed.
+pub(super) async fn deployed(attempt: Attempt<'_>) -> Result<(History, Manifest), StepError> {
     let (history, manifest) = installed(attempt).await?;
     if let Some(latest) = history.latest().filter(|latest| latest.status != RevisionStatus::Deployed) {
         return Err(StepError::Permanent(format!("{latest} is not deployed")));
     }
-    manifest.ok_or_else(|| StepError::Permanent(missing(attempt)))
+    Ok((history, manifest.ok_or_else(|| StepError::Permanent(missing(attempt)))?))
 }
 
 /// Succeeds once the objects are ready, and the chart's tests pass if the catalog requires them.
 pub(super) async fn check(attempt: Attempt<'_>, manifest: &Manifest) -> Result<(), StepError> {
-    let Attempt { client, api, order, log } = attempt;
+    let Attempt { client, api, order, log, .. } = attempt;
     Box::pin(readiness::wait(client, api, manifest, attempt.patience(), None)).await?;
     if order.helm_test {
         let args = client.options.test(&order.release, attempt.patience());
@@ -70,7 +78,7 @@ pub(super) async fn check(attempt: Attempt<'_>, manifest: &Manifest) -> Result<(
 /// Adds the live state to a result.
 pub(super) async fn observe(
     attempt: Attempt<'_>,
-    manifest: &Manifest,
+    (history, manifest): (&History, &Manifest),
     extras: &InstanceExtras,
     mut result: InstanceResult,
 ) -> Result<InstanceResult, StepError> {
@@ -84,7 +92,11 @@ pub(super) async fn observe(
         .chain(uses)
         .filter(|one| one.key.namespace.as_ref() == Some(&order.release.namespace))
         .filter_map(|one| Some((one.key.name, one.claim["metadata"]["uid"].as_str()?.to_owned())));
+    let running = running(attempt, (history, manifest), &live).await;
+    let own = history.last_of_ours().map_or(running.revision, |own| own.revision);
     let mut state = LiveState {
+        declared: (*extras == InstanceExtras::Refresh).then(|| running.as_declared(own, manifest)),
+        running: Some(running),
         claims: claims.collect(),
         storage_difference: storage::difference(attempt, manifest).await?,
         ..LiveState::default()
@@ -111,15 +123,32 @@ pub(super) async fn observe(
         }
     }
     let absent = state.objects.iter().filter(|it| it.is_missing).map(|it| Health::Down(it.not_found()));
-    let present = live.iter().filter_map(|object| Some(availability(object["kind"].as_str()?, object)));
-    let health = present.chain(absent).max().unwrap_or_default();
-    state.health = match health {
-        Health::Down(why) => Health::Down(api.shown(&why)),
-        health => health,
-    };
+    let present = live.iter().filter_map(|object| match availability(object["kind"].as_str()?, object) {
+        // It quotes a condition's message. Masking the others could garble a name that contains a user name.
+        Health::Down(why) if object["apiVersion"] != "apps/v1" => Some(Health::Down(api.shown(&why))),
+        health => Some(health),
+    });
+    state.health = present.chain(absent).max().unwrap_or_default();
     result.done.wants_pods =
         live.iter().any(|object| wants_pods(object["kind"].as_str().unwrap_or_default(), object));
     Ok(InstanceResult { live: Some(state), ..result })
+}
+
+async fn running(
+    attempt: Attempt<'_>,
+    (history, manifest): (&History, &Manifest),
+    live: &[Value],
+) -> Running {
+    let mut running = Running::default();
+    running.revision = history.latest().map_or(0, |latest| latest.revision);
+    live.iter().for_each(|object| running.add(object["kind"].as_str().unwrap_or_default(), object));
+    running.ignore_unset_replicas(manifest);
+    // If they cannot be listed, any workload may have one.
+    let autoscalers =
+        attempt.api.list(attempt.target("autoscaling/v2", "HorizontalPodAutoscaler"), "").await.ok();
+    let scaled = autoscalers.map(|all| Vec::from_iter(all.iter().map(Running::target_of)));
+    running.ignore_replicas(|key| scaled.as_ref().is_none_or(|scaled| scaled.iter().any(|one| one == key)));
+    running
 }
 
 /// Whether it is a Job or a custom resource, for which Helm does not wait.
@@ -137,10 +166,10 @@ fn is_temporary(object: &Object) -> bool {
 async fn try_report(attempt: Attempt<'_>) -> Result<(), StepError> {
     let session = attempt.client.session;
     session.stop.check()?;
-    let unready = match installed(attempt).await?.1 {
-        None => Some(missing(attempt)),
-        Some(manifest) => {
-            match observe(attempt, &manifest, &InstanceExtras::Refresh, InstanceResult::default())
+    let unready = match installed(attempt).await? {
+        (_, None) => Some(missing(attempt)),
+        (history, Some(manifest)) => {
+            match observe(attempt, (&history, &manifest), &InstanceExtras::Refresh, InstanceResult::default())
                 .await?
                 .live
                 .unwrap_or_default()

@@ -1,5 +1,6 @@
 //! Provisions, upgrades and previews. Whatever can be refused is refused before the cluster is changed.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use plumbline_formats::protocol::instance_checks::{InstanceExtras, InstanceResult};
@@ -11,7 +12,7 @@ use serde_json::json;
 use super::claims::{Claims, find_lost};
 use super::preflight::{self, Checked};
 use super::stuck_pods::StuckPods;
-use super::{Attempt, health, namespaces, outputs, refused, reported};
+use super::{Attempt, health, namespaces, outputs, pod_specs, refused, reported};
 use crate::error::StepError;
 use crate::helm::api::Target;
 use crate::helm::apply::{recover, upgrade};
@@ -38,9 +39,10 @@ pub(super) async fn run(
         return Ok(InstanceResult { lost_claims, ..InstanceResult::default() });
     }
     let history = recovered_history(attempt).await?;
-    let checked = match Box::pin(preflight::check(attempt, package, &history)).await {
+    let mut unaccepted = BTreeSet::new();
+    let checked = match Box::pin(preflight::check(attempt, package, &history, &mut unaccepted)).await {
         Ok(checked) => checked,
-        Err(CompareError::Refused(why)) => return Ok(refused(why)),
+        Err(CompareError::Refused(why)) => return Ok(InstanceResult { unaccepted, ..refused(why) }),
         Err(CompareError::Failed(error)) => return Err(error),
     };
     let shape =
@@ -55,7 +57,7 @@ pub(super) async fn run(
         Box::pin(install(attempt, package, &checked)).await?;
         // The health check that follows could not tell how an expired Job ended.
         if jobs.is_some() {
-            let manifest = health::deployed(attempt).await?;
+            let (_, manifest) = health::deployed(attempt).await?;
             let waited = readiness::wait(client, attempt.api, &manifest, attempt.patience(), jobs).await;
             // An upgrade that is not ready is not retried, which would run the Job again.
             waited.map_err(|error| match error {
@@ -72,7 +74,11 @@ pub(super) async fn run(
         }
         return Err(explained(error, attempt.patience()));
     }
-    Box::pin(conclude(attempt, extras)).await
+    let mut result = Box::pin(conclude(attempt, extras)).await?;
+    if let Some(running) = result.live.as_mut().and_then(|live| live.running.as_mut()) {
+        running.package = Some(checked.compared.contents.package());
+    }
+    Ok(result)
 }
 
 /// The changes that Helm cannot make.
@@ -81,6 +87,9 @@ async fn prepare(attempt: Attempt<'_>, history: &History, checked: &Checked) -> 
     namespaces::ensure(attempt).await?;
     // The new manifest may no longer name these claims.
     Claims::of(attempt, &compared.last).label().await?;
+    if attempt.is_changed {
+        pod_specs::restore(attempt, &compared.last[0]).await?;
+    }
     growth.apply(attempt, history, &compared.last[0]).await?;
     if !attempt.order.was_installed && history.latest().is_none() {
         Claims::of(attempt, compared.rendered.as_slice()).delete_unbound().await?;
@@ -95,7 +104,7 @@ async fn prepare(attempt: Attempt<'_>, history: &History, checked: &Checked) -> 
 
 /// A first installation is checked here, and an upgrade by the operation that follows it.
 async fn conclude(attempt: Attempt<'_>, extras: &InstanceExtras) -> Result<InstanceResult, StepError> {
-    let manifest = health::deployed(attempt).await?;
+    let (history, manifest) = health::deployed(attempt).await?;
     if attempt.order.operation == Operation::Provision {
         health::check(attempt, &manifest).await?;
     }
@@ -105,7 +114,7 @@ async fn conclude(attempt: Attempt<'_>, extras: &InstanceExtras) -> Result<Insta
     match result.done.refused {
         // A refusal would mean that nothing was changed.
         Some(why) => Err(StepError::Permanent(why)),
-        None => health::observe(attempt, &manifest, extras, result).await,
+        None => health::observe(attempt, (&history, &manifest), extras, result).await,
     }
 }
 

@@ -1,5 +1,8 @@
 //! Everything that can refuse an installation or an upgrade. A preview runs the same checks. Nothing here changes the cluster.
 
+use std::collections::BTreeSet;
+
+use plumbline_formats::gates::BaselineFinding;
 use plumbline_formats::releases::{Action, History, Manifest, Object, RevisionStatus, failure};
 
 use super::claims::{Claims, holds_volumes};
@@ -18,12 +21,14 @@ pub(super) struct Checked {
     pub(super) reruns: Vec<Object>,
 }
 
+/// `unaccepted` gets the findings of a failed scan.
 pub(super) async fn check(
     attempt: Attempt<'_>,
     package: &Package<'_>,
     history: &History,
+    unaccepted: &mut BTreeSet<BaselineFinding>,
 ) -> Result<Checked, CompareError> {
-    let Attempt { client, api, order, log } = attempt;
+    let Attempt { client, api, order, log, .. } = attempt;
     let release = &order.release;
     let renderer = Renderer { client, api, release, history, package, patience: attempt.patience(), log };
     let (mut rendered, last, interrupted) =
@@ -38,7 +43,8 @@ pub(super) async fn check(
     let compared =
         Box::pin(compare_manifests(client, api, release, history, rendered, last, interrupted)).await?;
     let refuse = |why: Option<String>| why.map_or(Ok(()), |why| Err(CompareError::Refused(why)));
-    refuse(Box::pin(gates::check(attempt, &compared, history)).await?)?;
+    refuse(republished(attempt, &compared))?;
+    refuse(Box::pin(gates::check(attempt, &compared, history, unaccepted)).await?)?;
     refuse(lost_volume(attempt, &compared))?;
     refuse(Claims::of(attempt, compared.rendered.as_slice()).refusal(history).await?)?;
     refuse(namespaces::refusal(attempt).await?)?;
@@ -57,6 +63,17 @@ fn refuse_unrendered(error: StepError) -> CompareError {
         }
         other => other.into(),
     }
+}
+
+/// Other content under the installed version would be an upgrade that no rollout controls.
+fn republished(attempt: Attempt<'_>, compared: &Compared) -> Option<String> {
+    let (installed, now) = (attempt.installed_package?, compared.contents.package());
+    (now.name == installed.name && now.digest != installed.digest).then(|| {
+        format!(
+            "the content of the chart {} has changed since it was installed; ask a catalog admin to publish it as a new version",
+            now.name
+        )
+    })
 }
 
 /// No user approves the upgrade of an instance, so it must neither delete a volume nor stop using one. The volumes of a

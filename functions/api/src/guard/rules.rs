@@ -188,6 +188,7 @@ pub const RULES: &[Rule] = &[
     post  ("/catalog/namespaces",                                     May(AdministerPlatform),        Unit),
     delete("/catalog/namespaces/{id}",                                May(AdministerPlatform),        Unit),
     post  ("/catalog/previews",                                       May(AdministerPlatform),        Unit),
+    post  ("/catalog/scans",                                          May(AdministerPlatform),        Unit),
     get   ("/catalog/previews/{id}",                                  May(AdministerPlatform),        Unit),
     get   ("/catalog/versions",                                       May(AdministerPlatform),        Unit),
     post  ("/catalog/{service}/pause",                                May(AdministerPlatform),        Unit),

@@ -117,6 +117,7 @@ fn add_fleet(registry: &mut Registry, fleet: Fleet) {
     let rollout = gauge("rollout_state", "Rollout state of a service (1 for the current state)");
     let instances = gauge("service_instances", "Service instances, excluding deleted instances");
     let behind = gauge("instances_behind", "Ready instances with a pending catalog upgrade");
+    let down = gauge("instances_down", "Ready instances that are down");
     for service in fleet.services {
         let name = || ("service", service.service_type.clone());
         for state in [RolloutState::Rolling, RolloutState::Paused, RolloutState::Halted] {
@@ -128,6 +129,7 @@ fn add_fleet(registry: &mut Registry, fleet: Fleet) {
             instances.get_or_create(&vec![name(), ("status", status)]).set(count);
         }
         behind.get_or_create(&vec![name()]).set(service.behind);
+        down.get_or_create(&vec![name()]).set(service.down);
     }
     for (name, help, count) in [
         ("unknown_releases", "Helm releases without an instance (at most 200)", fleet.unknown_releases.len()),

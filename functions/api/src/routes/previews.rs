@@ -10,7 +10,8 @@ use plumbline_core::Deps;
 use plumbline_core::formats::ids::{InstanceId, PreviewId};
 use plumbline_core::provisioning::catalog::NewCatalog;
 use plumbline_core::provisioning::instances::{self, NewInstancePreview};
-use plumbline_core::provisioning::previews::{InstancePreview, PreviewDetail, service};
+use plumbline_core::provisioning::previews::{InstancePreview, PreviewDetail, samples, service};
+use serde::Deserialize;
 
 use crate::body::{Body, Path};
 use crate::caller::Caller;
@@ -20,7 +21,13 @@ use crate::problem::Problem;
 
 /// This feature's routes.
 pub(super) fn routes() -> Vec<Endpoint> {
-    endpoints![create_catalog_preview, get_catalog_preview, create_instance_preview, get_instance_preview]
+    endpoints![
+        create_catalog_preview,
+        create_catalog_scan,
+        get_catalog_preview,
+        create_instance_preview,
+        get_instance_preview
+    ]
 }
 
 /// Preview a catalog file's effect on every live instance. After the file is applied, the rollout halts if an upgrade
@@ -35,6 +42,34 @@ async fn create_catalog_preview(
 ) -> Result<Response, Problem> {
     once.answer_and_wake(&deps, &ctx, async |tx, new| {
         let made = service::create(tx, &deps, &ctx, &new).await?;
+        Ok(Created::later(format!("/api/v1/catalog/previews/{}", made.id), made))
+    })
+    .await
+}
+
+/// Request to scan a catalog file.
+#[derive(Debug, Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+struct NewCatalogScan {
+    /// Contents of the catalog file, in YAML or JSON.
+    catalog: String,
+    /// Names of the services to scan. Default: all.
+    #[serde(default)]
+    services: Option<Vec<String>>,
+}
+
+/// Scan a catalog file. Previews an order of each size, and reports what the gates find. Nothing is installed.
+#[utoipa::path(post, path = "/catalog/scans", tag = "catalog", request_body = NewCatalogScan,
+    params(("Idempotency-Key" = Option<String>, Header)),
+    responses((status = 202, body = PreviewDetail, description = "The scan is queued. Poll the `Location` URL.")))]
+async fn create_catalog_scan(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    once: Once<NewCatalogScan>,
+) -> Result<Response, Problem> {
+    once.answer_and_wake(&deps, &ctx, async |tx, NewCatalogScan { catalog, services }| {
+        let new = NewCatalog { catalog, based_on: None };
+        let made = samples::create(tx, &deps, &ctx, &new, services.as_deref()).await?;
         Ok(Created::later(format!("/api/v1/catalog/previews/{}", made.id), made))
     })
     .await

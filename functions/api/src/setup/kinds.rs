@@ -283,6 +283,7 @@ fn rules() -> Vec<Kind> {
         Kind {
             defaults: r#"{"inputs": {}}"#,
             initial: "ttl",
+            without: "keep_version",
             ..kind("instances", "instance", "/instances", "/instances/{id}", "name")
         },
     ]

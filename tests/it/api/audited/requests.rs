@@ -281,7 +281,11 @@ async fn services(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -
             stage.made(unit, "POST", "catalog/web/pause", json!({})).await;
         }
         // A preview of no instance: nobody here would finish its tasks.
-        let file = if path.ends_with("previews") { "services: {}".into() } else { seeds::catalog_file() };
+        let file = if path.ends_with("previews") || path.ends_with("scans") {
+            "services: {}".into()
+        } else {
+            seeds::catalog_file()
+        };
         return by.with(if path.contains("{service}") { json!({}) } else { json!({ "catalog": file }) });
     }
     if path == "instances" {

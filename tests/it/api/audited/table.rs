@@ -219,6 +219,7 @@ rows! {
     "POST /api/v1/catalog/namespaces"                                  named NAMESPACE_ASSIGN;
     "DELETE /api/v1/catalog/namespaces/{id}"                           named NAMESPACE_UNASSIGN;
     "POST /api/v1/catalog/previews"                                    platform CatalogPreview;
+    "POST /api/v1/catalog/scans"                                       platform CatalogPreview;
     "GET /api/v1/catalog/previews/{id}"                                nothing NAMES;
     "GET /api/v1/catalog/versions"                                     nothing NAMES;
     "POST /api/v1/catalog/{service}/pause"                             platform RolloutPause;
@@ -637,6 +638,7 @@ rows! {
     "POST /executor/v1/reports"                                        nothing PROGRESS;
     "POST /executor/v1/plan/dependencies"                              nothing PROGRESS;
     "PUT /executor/v1/plan/usage"                                      nothing PROGRESS;
+    "PUT /executor/v1/plan/workflow"                                   nothing PROGRESS;
     "PUT /executor/v1/plan/restoration"                                nothing PROGRESS;
     "PUT /executor/v1/plan/early-diff"                                 nothing PROGRESS;
     "POST /executor/v1/apply/begin"                                    system RunApplyBegin;

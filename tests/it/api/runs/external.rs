@@ -135,7 +135,11 @@ async fn an_apply_reaches_its_terraform_workspace_as_its_plan_did() {
     let (_, launch) = claim_and_prepare(&world.plane).await.unwrap();
     let (_, bundle) = trade(&world.plane, &launch.ticket, &nonce(1)).await;
 
-    assert_eq!((&bundle["phase"], &bundle["extras"]["is_new_stack"]), (&json!("apply"), &json!(true)), "{bundle}");
+    assert_eq!(
+        (&bundle["phase"], &bundle["extras"]["is_new_stack"]),
+        (&json!("apply"), &json!(true)),
+        "{bundle}"
+    );
 }
 
 #[tokio::test]

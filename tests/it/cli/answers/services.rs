@@ -39,6 +39,7 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
         ("GET /catalog", 200, json!({ "version": 3, "services": [service] })),
         ("POST /catalog/diff", 200, change.clone()),
         ("POST /catalog/previews", 202, json!({ "id": id('L'), "pending": 7, "groups": [] })),
+        ("POST /catalog/scans", 202, json!({ "id": id('L'), "pending": 1, "groups": [] })),
         ("GET /catalog/previews/L", 200, json!({ "id": id('L'), "pending": 0, "groups": [group] })),
         ("PUT /catalog", 200, change),
         ("GET /catalog/versions", 200, json!([{ "catalog": "services: {}" }])),
@@ -57,7 +58,7 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
 
 const CHANGED: &str = "SERVICE CHANGE UPGRADES FIELDS\nweb changed 7 helm.version";
 const READY: &str = "Instance L\nName shop\nService web, small\nStatus ready\nHealth down: no pod is ready\nEndpoint http://web\n\
-    Version 1.0.0, upgrade available\nRelease services-blue/blue-web-1\nExpires 2027-01-31 00:00 UTC\nOrdered 2020-01-31 12:00 UTC";
+    Version 1.0.0 (outdated)\nRelease services-blue/blue-web-1\nExpires 2027-01-31 00:00 UTC\nOrdered 2020-01-31 12:00 UTC";
 
 pub(super) fn rows() -> Vec<Row> {
     [lifecycle(), delivery_and_recovery()].concat()
@@ -89,6 +90,12 @@ fn lifecycle() -> Vec<Row> {
             r#"POST /catalog/previews {"catalog":"Linux\n"}"#,
             Get("GET /catalog/previews/L"),
             "web: 7 instances, such as L\ncreate Job x",
+        ),
+        (
+            "catalog scan /proc/sys/kernel/ostype",
+            r#"POST /catalog/scans {"catalog":"Linux\n"}"#,
+            Get("GET /catalog/previews/L"),
+            "web: passes",
         ),
         (
             "catalog export 12",

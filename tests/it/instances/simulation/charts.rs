@@ -3,13 +3,33 @@
 use std::collections::BTreeMap;
 
 use plumbline_core::formats::protocol::Operation;
+use plumbline_core::formats::releases::running::Running;
 use plumbline_core::platform::db::Query as _;
-use plumbline_core::provisioning::instances::live;
+use plumbline_core::provisioning::instances::observations::Observed;
+use plumbline_core::provisioning::instances::{comparisons, live};
 use plumbline_runtime::Function;
 use plumbline_test_support::instances::world::Worker;
 use serde_json::{Value, json};
 
-use super::{Simulation, is_sick};
+use super::{Installed, Simulation, is_sick};
+
+impl Installed {
+    fn is_down(&self) -> bool {
+        is_sick(&self.values) || self.data.is_none() || self.has_crashed
+    }
+
+    fn running(&self) -> Running {
+        let [image, pods] = &self.images;
+        let set = json!({
+            "spec": { "updateStrategy": { "type": "OnDelete" }, "template": { "spec": { "containers": [{ "image": image }] } } },
+            "status": { "replicas": 1, "readyReplicas": 1, "updatedReplicas": u8::from(image == pods) },
+        });
+        let mut running = Running::default();
+        running.revision = self.revision;
+        running.add("StatefulSet", &set);
+        running
+    }
+}
 
 impl Simulation<'_> {
     pub(super) async fn end_chart(&mut self, attempt: &Worker<'_>, outcome: &str) -> String {
@@ -52,32 +72,27 @@ impl Simulation<'_> {
 
     fn observe(&self, id: &str) -> Value {
         let Some(real) = self.facts.installed.get(id) else { return json!({}) };
-        let health = if is_sick(&real.values) || real.data.is_none() {
-            json!({ "down": "no pod is ready" })
-        } else {
-            json!("healthy")
-        };
+        let health = if real.is_down() { json!({ "down": "no pod is ready" }) } else { json!("healthy") };
         let claims = BTreeMap::from_iter(real.data.iter().map(|uid| (id, uid)));
-        json!({ "done": { "outputs": real.outputs }, "live": { "health": health, "claims": claims } })
+        json!({ "done": { "outputs": real.outputs }, "live": { "health": health, "claims": claims, "running": real.running() } })
     }
 
     pub(super) async fn scan_cluster(&self) {
-        let mut claims = BTreeMap::new();
+        let (mut claims, mut running, mut observed) = (BTreeMap::new(), BTreeMap::new(), Observed::default());
         for instance in self.instances().await {
             let [id, namespace] = ["id", "namespace"].map(|field| instance[field].as_str().unwrap());
-            let uid = self.facts.installed.get(id).and_then(|real| real.data.clone());
-            claims.extend(uid.map(|uid| (format!("{namespace}/{id}"), uid)));
+            let Some(real) = self.facts.installed.get(id) else { continue };
+            let release = format!("{namespace}/{}", instance["release_name"].as_str().unwrap());
+            claims.extend(real.data.clone().map(|uid| (format!("{namespace}/{id}"), uid)));
+            observed.unready.extend(real.is_down().then(|| (release.clone(), "no pod is ready".to_owned())));
+            running.insert(release, real.running());
         }
         let plane = &self.world.plane;
         let cluster =
             plane.db().conn().await.unwrap().query_one("SELECT id FROM clusters", &[]).await.unwrap().get(0);
-        live::compare_claims(
-            &plane.as_function(Function::Outbound),
-            cluster,
-            self.world.now().await,
-            &claims,
-        )
-        .await
-        .unwrap();
+        let (deps, now) = (plane.as_function(Function::Outbound), self.world.now().await);
+        live::compare_claims(&deps, cluster, now, &claims).await.unwrap();
+        comparisons::record_scan(&deps, cluster, now, &running).await.unwrap();
+        self.world.observe(now, &observed).await;
     }
 }

@@ -81,10 +81,11 @@ impl Simulation<'_> {
                 json!({ "actions": actions, "before": real.map(|real| &real.values), "after": values });
             json!({ "address": "kafka_topic.main", "mode": "managed", "type": "kafka_topic", "change": change })
         };
+        let status = if real.is_some_and(|real| real.has_crashed) { "fail" } else { check_status(values) };
         json!({
             "format_version": "1.2", "complete": true, "errored": false, "resource_changes": [topic(actions)],
             "resource_drift": Vec::from_iter(real.filter(|real| real.data.is_none()).map(|_| topic(&["delete"]))),
-            "checks": [{ "address": { "kind": "check" }, "status": check_status(values), "instances": [{}] }],
+            "checks": [{ "address": { "kind": "check" }, "status": status, "instances": [{}] }],
         })
     }
 

@@ -15,7 +15,7 @@ fn is_idle(instance: &&Value) -> bool {
 
 impl Simulation<'_> {
     /// The simulation continues, so that one fault hides no other.
-    fn require(&mut self, holds: bool, property: &'static str, instance: &Value) {
+    pub(super) fn require(&mut self, holds: bool, property: &'static str, instance: &Value) {
         if !holds && self.facts.violated.insert(property) {
             println!("VIOLATED {property}: {instance}");
         }
@@ -33,10 +33,14 @@ impl Simulation<'_> {
             data = Some(self.rng.random::<u64>().to_string());
         }
         let outputs = json!({ output_of(major_of(version)): self.pick(&["a", "b"]) });
-        self.facts.installed.insert(
-            id.to_owned(),
-            Installed { version: version.to_owned(), values: values.clone(), outputs, data },
-        );
+        let before = self.facts.installed.get(id);
+        // With this input, the chart's update strategy is OnDelete.
+        let kept = before.filter(|_| !self.is_module && values[input_of(major_of(version))] == 365);
+        let images = [version.to_owned(), kept.map_or(version, |real| &real.images[1]).to_owned()];
+        let (version, values) = (version.to_owned(), values.clone());
+        let revision = before.map_or(1, |real| real.revision + 1);
+        let installed = Installed { version, values, outputs, data, revision, images, has_crashed: false };
+        self.facts.installed.insert(id.to_owned(), installed);
     }
 
     pub(super) async fn uninstall(&mut self, id: &str) {
@@ -61,6 +65,27 @@ impl Simulation<'_> {
         }
     }
 
+    /// After a scan.
+    pub(super) async fn check_running(&mut self) {
+        let is_up_to_date = self.world.fleet().await["status"] == "up_to_date";
+        for instance in self.instances().await.iter().filter(is_idle) {
+            let Some(real) = self.facts.installed.get(instance["id"].as_str().unwrap()).cloned() else {
+                continue;
+            };
+            let runs_version = real.images.iter().all(|image| *image == real.version);
+            self.require(!is_up_to_date || runs_version, "an up-to-date fleet runs its version", instance);
+            let is_reported = ["changed_elsewhere", "pods_outdated", "upgrade_failed", "data_lost"]
+                .map(|code| has(instance, code));
+            self.require(
+                runs_version || is_reported.contains(&true),
+                "a scan reports other images",
+                instance,
+            );
+            let is_false_alarm = is_reported[1] && real.images[0] == real.images[1];
+            self.require(!is_false_alarm, "replaced pods are not outdated", instance);
+        }
+    }
+
     pub(super) async fn check(&mut self, instances: &[Value]) {
         let is_up_to_date = self.world.fleet().await["status"] == "up_to_date";
         for instance in instances.iter().filter(is_idle) {
@@ -78,6 +103,8 @@ impl Simulation<'_> {
                 "the fleet is up to date",
                 instance,
             );
+            let can_update = instance["actions"].as_array().unwrap().contains(&json!("update"));
+            self.require(can_update || has(instance, "data_lost"), "a tenant can update", instance);
             let mut reported = instance["inputs"].clone();
             reported["replicas"] = json!(if instance["size"] == "small" { 1 } else { 3 });
             let is_same = instance["chart_version"] == real.version && reported == real.values;

@@ -289,7 +289,8 @@ impl Worker<'_> {
 
     /// It has worked.
     pub async fn done(&self) {
-        self.report(json!({ "done": { "outputs": { "password": "hunter2-output" } }, "live": { "health": "healthy" } })).await;
+        let live = json!({ "health": "healthy", "running": { "revision": 1 } });
+        self.report(json!({ "done": { "outputs": { "password": "hunter2-output" } }, "live": live })).await;
     }
 
     /// It has changed nothing, and another attempt would not either.

@@ -3,6 +3,7 @@ import { POLL_ACTIVE_MS, useApi, useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { Await } from "@/components/Await";
 import { ActionButton, FormDialog } from "@/components/Dialog";
+import { Checkbox } from "@/components/Fields";
 import { FormValues } from "@/components/formValues";
 import { Notice, Status } from "@/components/Status";
 import { schemaOf, type Service } from "./catalog";
@@ -25,6 +26,8 @@ export function ChangeDialog({ instance, service, onClose }: Props): ReactNode {
   const [shown] = useState(instance);
   const [size, setSize] = useState(shown.size);
   const [previewId, setPreviewId] = useState<string>();
+  const [keepsVersion, setKeepsVersion] = useState(false);
+  const outside = instance.attention.find(({ code }) => code === "changed_elsewhere" || code === "drifted");
   const fields = useRef<HTMLDivElement>(null);
   const { id, name, status, upgrades_to } = instance;
   const schema = schemaOf(service);
@@ -33,6 +36,7 @@ export function ChangeDialog({ instance, service, onClose }: Props): ReactNode {
     body: {
       size: size === shown.size ? undefined : size,
       inputs: patchOf(shown.inputs, readInputs(schema, values)),
+      keep_version: keepsVersion || undefined,
     },
   });
 
@@ -57,12 +61,23 @@ export function ChangeDialog({ instance, service, onClose }: Props): ReactNode {
       <p>
         {status === "failed"
           ? "The instance is installed again with the new size and inputs."
-          : "The change starts immediately. If it fails, the instance returns to its current size and inputs."}
+          : instance.namespace
+            ? "The change starts immediately. If it fails, the instance returns to its current size and inputs."
+            : "The change starts immediately. If its apply fails, the new size and inputs stay until you correct them."}
       </p>
-      {upgrades_to && (
+      {upgrades_to && !keepsVersion && (
         <Notice tone="warning">This also upgrades the instance to version {upgrades_to}.</Notice>
       )}
+      {outside && <Notice tone="warning">{outside.summary}. This update reverts that.</Notice>}
       <div ref={fields} className="stack" onChange={() => setPreviewId(undefined)}>
+        {upgrades_to && (
+          <Checkbox
+            name="keep_version"
+            label={`Keep version ${instance.chart_version ?? ""}`}
+            checked={keepsVersion}
+            onChange={(event) => setKeepsVersion(event.target.checked)}
+          />
+        )}
         <SizeField service={service} value={size} onChange={setSize} />
         <InputFields service={service} size={size} current={shown.inputs} />
       </div>

@@ -85,6 +85,7 @@ function Rollouts({ fleet }: { fleet: Schema<"Fleet"> }): ReactNode {
                     <RolloutStatus fleet={row} />
                   </div>
                   {row.held > 0 && <Status tone="warning">{number(row.held)} held</Status>}
+                  {row.unknown > 0 && <Status tone="warning">{number(row.unknown)} not compared</Status>}
                   {row.down > 0 && <Status tone="danger">{number(row.down)} down</Status>}
                 </div>
               ),

@@ -132,11 +132,12 @@ function Details({ instance, service }: Props): ReactNode {
             ),
           ],
           ["Size", instance.size],
+          ["Waiting", instance.waiting_for],
           [
             "Health",
-            instance.status === "ready" && instance.health !== "unknown" && (
+            instance.status === "ready" && instance.availability !== "unknown" && (
               <>
-                {words(instance.health)}, checked <Time at={instance.health_checked_at} />
+                {words(instance.availability)}, checked <Time at={instance.health_checked_at} />
               </>
             ),
           ],

@@ -15,12 +15,63 @@ const ACTIONS: Record<string, [symbol: string, tone: Tone]> = {
   replace: ["±", "danger"],
 };
 
-export function PreviewResults({ id }: { id: string }): ReactNode {
-  const query = useRead(
+function usePreview(id: string) {
+  return useRead(
     "/api/v1/catalog/previews/{id}",
     { path: { id } },
     { poll: (preview) => Boolean(preview?.pending) && POLL_ACTIVE_MS },
   );
+}
+
+export function ScanResults({ id }: { id: string }): ReactNode {
+  return (
+    <Await query={usePreview(id)}>
+      {({ pending, groups, findings, unaccepted = {} }) => {
+        const failed = groups.filter(({ error, service_type }) => error && !unaccepted[service_type]);
+        const passes = failed.length === 0 && Object.keys(unaccepted).length === 0;
+        return (
+          <>
+            <p role="status">
+              {pending > 0 ? (
+                <Status tone="info" icon="running">
+                  {count(pending, "size")} left to scan
+                </Status>
+              ) : (
+                <Status tone={passes ? "good" : "danger"}>
+                  {passes ? "Every size passes the gates" : "An order would fail"}
+                </Status>
+              )}
+            </p>
+            {failed.map(({ service_type, error, examples }) => (
+              <pre key={examples[0]} className="prose">{`${service_type} · ${error ?? ""}`}</pre>
+            ))}
+            {findings && (
+              <pre className="prose">
+                {findings.map(({ service_type, message }) => `${service_type} · ${message}`).join("\n")}
+              </pre>
+            )}
+            {Object.entries(unaccepted).map(([service, resources]) => (
+              <div key={service} className={styles.group}>
+                <h3>To accept these findings, add to {service}</h3>
+                <pre className="prose">{acceptance(resources)}</pre>
+              </div>
+            ))}
+          </>
+        );
+      }}
+    </Await>
+  );
+}
+
+function acceptance(resources: Record<string, string[]>): string {
+  const lines = Object.entries(resources).map((entry) =>
+    entry.map((part) => JSON.stringify(part)).join(": "),
+  );
+  return ["accepted_findings:", ...lines].join("\n  ");
+}
+
+export function PreviewResults({ id }: { id: string }): ReactNode {
+  const query = usePreview(id);
   return (
     <Await query={query}>
       {(preview) => (

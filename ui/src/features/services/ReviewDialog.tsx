@@ -8,7 +8,7 @@ import { Notice } from "@/components/Status";
 import { Table } from "@/components/Table";
 import { count, number, words } from "@/text/format";
 import { findService, useCatalog } from "./catalog";
-import { PreviewResults } from "./PreviewResults";
+import { PreviewResults, ScanResults } from "./PreviewResults";
 import { type Look, LookStatus } from "./statuses";
 
 export interface Review {
@@ -41,6 +41,7 @@ interface Props {
 export function ReviewDialog({ review, onApplied, onClose }: Props): ReactNode {
   const api = useApi();
   const [preview, setPreview] = useState<string>();
+  const [scan, setScan] = useState<string>();
   const { catalog, current, services, instances, isOvertaken } = review;
   const based_on = current?.version ?? 0;
   const hasUpgrades =
@@ -52,6 +53,10 @@ export function ReviewDialog({ review, onApplied, onClose }: Props): ReactNode {
   }
   const startPreview = async () =>
     setPreview((await api.post("/api/v1/catalog/previews", { body: { catalog } })).id);
+
+  const offered = services.filter(({ change }) => change !== "removed").map(({ name }) => name);
+  const startScan = async () =>
+    setScan((await api.post("/api/v1/catalog/scans", { body: { catalog, services: offered } })).id);
 
   return (
     <FormDialog
@@ -69,6 +74,15 @@ export function ReviewDialog({ review, onApplied, onClose }: Props): ReactNode {
       <div className="stack loose">
         <Effects services={services} />
         {instances.length > 0 && <Plan instances={instances} />}
+        {offered.length > 0 && (
+          <Section
+            title="Gates"
+            description="Shows what the gates would find in an order of each size, and installs nothing."
+            actions={<ActionButton label={scan ? "Scan again" : "Scan services"} onAction={startScan} />}
+          >
+            {scan && <ScanResults id={scan} />}
+          </Section>
+        )}
         <Section title="File">
           <LineDiff before={current?.catalog ?? ""} after={catalog} />
         </Section>

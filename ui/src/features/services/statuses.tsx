@@ -19,13 +19,11 @@ export function LookStatus({ look: [label, tone, icon] }: { look: Look }): React
   return <Status {...{ tone, icon }}>{label}</Status>;
 }
 
-/** A down instance keeps the status `ready`. */
-function isDown({ status, health }: Schema<"Instance">): boolean {
-  return status === "ready" && health === "down";
-}
+/** An instance that is down or degraded keeps the status `ready`. */
+const OUTAGES: Record<string, Look> = { down: ["Down", "danger"], degraded: ["Degraded", "warning"] };
 
 export function InstanceStatus({ instance }: { instance: Schema<"Instance"> }): ReactNode {
-  return <LookStatus look={isDown(instance) ? ["Down", "danger"] : INSTANCE_STATUSES[instance.status]} />;
+  return <LookStatus look={OUTAGES[instance.availability] ?? INSTANCE_STATUSES[instance.status]} />;
 }
 
 export function isChanging({ status }: Schema<"Instance">): boolean {

@@ -113,12 +113,18 @@ pub struct InstanceGates {
     /// Servers up to 0.3.0 send none.
     #[serde(default)]
     pub scan: ScanOptions,
+    /// The installed chart. Other content under its name and version is refused.
+    #[serde(default)]
+    pub package: Option<crate::releases::running::ChartPackage>,
+    /// Whether the release was changed elsewhere, which an installation undoes.
+    #[serde(default)]
+    pub is_changed: bool,
 }
 
 impl InstanceGates {
     /// No gate is evaluated.
     pub fn off() -> Self {
-        Self { settings: GateSettings::off(), scan: ScanOptions::default() }
+        Self { settings: GateSettings::off(), scan: ScanOptions::default(), package: None, is_changed: false }
     }
 }
 

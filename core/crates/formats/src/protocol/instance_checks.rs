@@ -5,6 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::InstanceDone;
+use crate::gates::BaselineFinding;
+use crate::releases::running::Running;
 
 /// The response to `POST instance/extras`, which an executor requests for every order.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,6 +53,8 @@ pub struct InstanceResult {
     pub secret_versions: BTreeMap<String, String>,
     /// The claims that failed [`InstanceExtras::CheckClaims`]. If there are any, the attempt changed nothing.
     pub lost_claims: BTreeSet<String>,
+    /// The scan findings that refused the attempt, and that the catalog could accept.
+    pub unaccepted: BTreeSet<BaselineFinding>,
 }
 
 /// What a release's live objects show.
@@ -67,6 +71,10 @@ pub struct LiveState {
     pub objects: Vec<RequiredObject>,
     /// How the size of a claim differs from what the chart requests.
     pub storage_difference: Option<String>,
+    /// Its revision and workloads. Executors up to 0.5.0 send none.
+    pub running: Option<Running>,
+    /// From a refresh: [`Running::as_declared`].
+    pub declared: Option<Running>,
 }
 
 /// Whether an object or a release serves. A release has the greatest value of its objects.

@@ -6,6 +6,7 @@
 use serde_json::Value;
 
 use super::fields::{condition, explanation, name, text};
+use super::model::{ObjectChange, ReleasePlan};
 use super::objects::ObjectKey;
 use super::settings::ReleaseName;
 use crate::protocol::instance_checks::Health;
@@ -111,7 +112,7 @@ fn why_failed(kind: &str, object: &Value) -> Option<String> {
 }
 
 fn why_rolling(kind: &str, workload: &Value) -> Option<String> {
-    let (spec, status) = (&workload["spec"], &workload["status"]);
+    let spec = &workload["spec"];
     let (wanted, ready) = pod_counts(kind, workload)?;
     if !is_observed(workload) {
         return Some(UNOBSERVED.into());
@@ -119,14 +120,69 @@ fn why_rolling(kind: &str, workload: &Value) -> Option<String> {
     if ready < wanted {
         return Some(format!("{ready} of {wanted} pods are ready"));
     }
-    let [all, updated] = match kind {
-        "DaemonSet" => [wanted, number(&status["updatedNumberScheduled"])],
-        _ => [number(&status["replicas"]), number(&status["updatedReplicas"])],
-    };
+    let (all, updated) = update_counts(kind, workload, wanted);
     let strategy = &spec["updateStrategy"];
     let is_manual = spec["paused"] == true || strategy["type"] == "OnDelete";
     let is_behind = updated + number(&strategy["rollingUpdate"]["partition"]) < all;
     (is_behind && !is_manual).then(|| format!("{updated} of {all} pods are updated"))
+}
+
+/// All pods of a workload, and those that have its current template.
+fn update_counts(kind: &str, workload: &Value, wanted: i64) -> (i64, i64) {
+    let status = &workload["status"];
+    match kind {
+        "DaemonSet" => (wanted, number(&status["updatedNumberScheduled"])),
+        _ => (number(&status["replicas"]), number(&status["updatedReplicas"])),
+    }
+}
+
+/// Why the controller of a workload does not replace all pods, and what a user must do.
+fn manual_update(workload: &Value) -> Option<&'static str> {
+    let (spec, strategy) = (&workload["spec"], &workload["spec"]["updateStrategy"]);
+    if strategy["type"] == "OnDelete" {
+        Some("its update strategy is OnDelete; delete them one at a time with kubectl")
+    } else if number(&strategy["rollingUpdate"]["partition"]) > 0 {
+        Some("its rolling update has a partition; lower it in the chart's values")
+    } else {
+        (spec["paused"] == true).then_some("it is paused; run `kubectl rollout resume`")
+    }
+}
+
+/// The pods of a live workload that keep an earlier template until a user acts.
+pub(super) fn outdated(kind: &str, workload: &Value) -> Option<String> {
+    let why = manual_update(workload)?;
+    let (all, updated) = update_counts(kind, workload, pod_counts(kind, workload)?.0);
+    let (namespace, name) = (text(&workload["metadata"]["namespace"]), name(workload));
+    (updated < all).then(|| {
+        format!(
+            "{kind} {namespace}/{name}: {} of {all} pods have an earlier template, because {why}",
+            all - updated
+        )
+    })
+}
+
+/// Why a workload that is not [`down`] lacks pods.
+pub(super) fn degraded(kind: &str, workload: &Value) -> Option<String> {
+    let (wanted, ready) = pod_counts(kind, workload)?;
+    (0 < ready && ready < wanted)
+        .then(|| format!("{kind} {}: {ready} of {wanted} pods are ready", name(workload)))
+}
+
+impl ReleasePlan {
+    /// One sentence for each workload whose pods will not run what the apply installs.
+    #[doc(hidden)]
+    pub fn unreplaced_pods(&self, live: &[Value]) -> Vec<String> {
+        let sentence = |change: &ObjectChange| {
+            let (key, (before, after)) = (&change.key, change.before.as_ref().zip(change.after.as_ref())?);
+            let why =
+                manual_update(after).filter(|_| key.group == "apps" && after["spec"]["replicas"] != 0)?;
+            if before["spec"]["template"] != after["spec"]["template"] {
+                return Some(format!("{key}: its pods keep the earlier template, because {why}"));
+            }
+            outdated(&key.kind, live.iter().find(|object| ObjectKey::of(object, "").as_ref() == Some(key))?)
+        };
+        self.changes.iter().filter_map(sentence).collect()
+    }
 }
 
 /// Whether the status, or one condition, states that it describes an earlier spec.
@@ -148,7 +204,7 @@ fn built_in<'a>(kind: &'a str, object: &Value) -> &'a str {
 }
 
 /// The wanted and the ready pods of a workload.
-fn pod_counts(kind: &str, object: &Value) -> Option<(i64, i64)> {
+pub(super) fn pod_counts(kind: &str, object: &Value) -> Option<(i64, i64)> {
     let (spec, status) = (&object["spec"], &object["status"]);
     match kind {
         "Deployment" | "StatefulSet" => {

@@ -162,6 +162,15 @@ impl Manifest {
         self.objects.iter().filter(|object| object.part == Part::Resource)
     }
 
+    /// Without the objects that only `helm test` creates.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn without_tests(&self) -> Self {
+        let mut manifest = self.clone();
+        manifest.objects.retain(|object| object.part != Part::Test);
+        manifest
+    }
+
     /// The objects from the `crds` directories of the chart and its subcharts.
     pub fn definitions(&self) -> impl Iterator<Item = &Object> {
         self.objects.iter().filter(|object| object.part == Part::Definition)

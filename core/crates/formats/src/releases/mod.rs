@@ -28,6 +28,8 @@ mod patch;
 mod plan;
 mod policy_secrets;
 mod rules;
+#[doc(hidden)]
+pub mod running;
 mod secrets;
 mod settings;
 mod side_effects;

@@ -11,11 +11,12 @@ impl Message {
     pub fn of_service(notice: &ServiceNotice, public_url: &str) -> Self {
         let (icon, heading) = heading(notice.event);
         let service = &notice.service_type;
-        let Some(instance) = &notice.instance else {
+        let Some(instance) = notice.instance.as_ref().filter(|_| notice.event != Event::RolloutHalted) else {
+            let cause = notice.instance.as_ref().map(|instance| ("Instance", instance.name.clone()));
             return Self {
                 icon,
                 title: format!("{heading}: {service}"),
-                facts: vec![("Service", service.clone())],
+                facts: [("Service", service.clone())].into_iter().chain(cause).collect(),
                 note: Some(format!(
                     "Run `plumb fleet status` for the cause. Fix the catalog, then run `plumb fleet resume {service}`."
                 )),

@@ -78,8 +78,8 @@ pub mod reports {
 /// The results of a run's gates.
 pub mod gates {
     pub use super::planning::gates::blocked;
-    pub(crate) use super::queries::findings::blocking_findings;
     pub use super::queries::findings::findings;
+    pub(crate) use super::queries::findings::{blocking_findings, scan_findings};
 }
 
 /// Runs for clients of the HCP Terraform API.

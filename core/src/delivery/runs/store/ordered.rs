@@ -1,23 +1,27 @@
 //! SQL of runs that the task of an instance has ordered.
 
 use serde_json::{Value, json};
+use tokio_postgres::types::Json;
 use uuid::Uuid;
 
+use crate::delivery::gates::terms::InstanceTerms;
 use crate::delivery::runs::Run;
+use crate::delivery::runs::origin::Source;
 use crate::formats::catalog::Module;
 use crate::formats::ids::{InstanceId, RunId, TaskId, WorkspaceId};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::tasks::ClaimedTask;
 
 const INSERT: &str = "
-    INSERT INTO ordered_runs (run_id, business_unit_id, instance_id, position, task_id, attempt, module)
-    SELECT $1, $2, $3, coalesce(max(position), 0) + 1, $4, $5, $6 FROM ordered_runs WHERE instance_id = $3";
+    INSERT INTO ordered_runs (run_id, business_unit_id, instance_id, position, task_id, attempt, module, gate_terms)
+    SELECT $1, $2, $3, coalesce(max(position), 0) + 1, $4, $5, $6, $7 FROM ordered_runs WHERE instance_id = $3";
 
 pub(crate) async fn insert(
     tx: &Tx<'_>,
     run: &Run,
     task: &ClaimedTask,
     module: &Module,
+    terms: &InstanceTerms,
 ) -> Result<(), DbError> {
     tx.execute(
         INSERT,
@@ -28,10 +32,22 @@ pub(crate) async fn insert(
             &task.lease.task_id,
             &task.attempts,
             &json!(module),
+            &json!(terms),
         ],
     )
     .await?;
     Ok(())
+}
+
+const TERMS: &str = "SELECT gate_terms FROM ordered_runs WHERE run_id = $1 AND gate_terms IS NOT NULL";
+
+/// The default for a run that no instance has ordered.
+pub(crate) async fn gate_terms(query: &impl Query, run: &Run) -> Result<InstanceTerms, DbError> {
+    if run.source() != Source::Instance {
+        return Ok(InstanceTerms::default());
+    }
+    let Some(row) = query.query_opt(TERMS, &[&run.id]).await? else { return Ok(InstanceTerms::default()) };
+    Ok(row.try_get::<_, Json<InstanceTerms>>(0)?.0)
 }
 
 /// Who ordered a run.

@@ -22,10 +22,13 @@ SELECT position, code, detail FROM (VALUES
     (12, 'drifted', i.status = 'ready' AND i.cluster_id IS NULL, (
         SELECT r.run_id::text FROM workspaces w JOIN drift_reports r ON r.workspace_id = w.id
         WHERE w.instance_id = i.id AND w.drift_status = 'drifted' AND r.modified > 0)),
-    (13, 'outputs_outdated', i.status = 'ready', i.refresh_error),
-    (14, 'delivery_failed', true, (SELECT min(d.error) FROM delivered_secrets d WHERE d.instance_id = i.id)),
-    (15, 'storage_differs', i.status = 'ready', i.live ->> 'storage_difference'),
-    (16, 'expired', i.is_protected AND i.expires_at <= plumbline_now(), ''),
-    (17, 'retired', i.status = 'ready' AND NOT s.is_offered, s.name)
+    (13, 'changed_elsewhere', i.status = 'ready' AND i.installed_digest IS NOT NULL, i.changed_elsewhere),
+    (14, 'pods_outdated', i.status = 'ready' AND (i.changed_elsewhere IS NULL OR i.installed_digest IS NULL), i.outdated_pods),
+    (15, 'degraded', i.status = 'ready' AND i.health <> 'down', i.degraded),
+    (16, 'outputs_outdated', i.status = 'ready', i.refresh_error),
+    (17, 'delivery_failed', true, (SELECT min(d.error) FROM delivered_secrets d WHERE d.instance_id = i.id)),
+    (18, 'storage_differs', i.status = 'ready', i.live ->> 'storage_difference'),
+    (19, 'expired', i.is_protected AND i.expires_at <= plumbline_now(), ''),
+    (20, 'retired', i.status = 'ready' AND NOT s.is_offered, s.name)
 ) AS problem (position, code, applies, detail)
 WHERE applies AND detail IS NOT NULL

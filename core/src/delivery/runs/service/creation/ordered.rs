@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 
 use super::{Asker, Origin, create_in};
 use crate::Deps;
+use crate::delivery::gates::terms::InstanceTerms;
 use crate::delivery::notifications::{self, News};
 use crate::delivery::runs::origin::{Source, author};
 pub(crate) use crate::delivery::runs::service::decision::automatic::approve_order;
@@ -34,6 +35,9 @@ pub(crate) struct Order<'a> {
     pub(crate) module: Module,
     /// Whether no user waits for the operation.
     pub(crate) is_bulk: bool,
+    pub(crate) terms: InstanceTerms,
+    /// Whether it must plan although the scan fails, which then also covers the planned values.
+    pub(crate) is_sample: bool,
 }
 
 /// Asks for a run as Plumbline itself. Wake the worker after the commit.
@@ -72,7 +76,10 @@ pub(crate) async fn trigger(
         &Origin { is_bulk: order.is_bulk, ..Origin::new(Source::Instance) },
     )
     .await?;
-    store::ordered::insert(tx, &run, task, &order.module).await?;
+    store::ordered::insert(tx, &run, task, &order.module, &order.terms).await?;
+    if order.is_sample {
+        store::gates::set_for_baseline(tx, run.id).await?;
+    }
     Ok(run.id)
 }
 

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use crate::Deps;
 use crate::delivery::gates::{self, GateKind, GateMode, GateModes, Refused, Severity};
 use crate::delivery::policies;
-use crate::delivery::runs::store::StoredRun;
+use crate::delivery::runs::store::{self, StoredRun};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::protocol::{GateSettings, PolicyText, RunCommand};
 use crate::formats::scans::ScanOptions;
@@ -23,6 +23,7 @@ pub(super) async fn closed(
     let run = &stored.run;
     let now = gates::service::modes(query, run.business_unit_id, &deps.limits).await?;
     let now = gates::charts::modes_of_workspace(query, run.business_unit_id, run.workspace_id, now).await?;
+    let now = store::ordered::gate_terms(query, run).await?.modes(now);
     let refused = |is_overridden| {
         gates::refused_now(applicable(now, stored.planned_command()), &run.gates, is_overridden)
     };

@@ -41,6 +41,9 @@ pub(crate) async fn for_attempt(
     let modes = gate_settings::applicable(settings.modes, run.planned_command());
     settings.modes =
         gates::charts::modes_of_workspace(tx, workspace.business_unit_id, workspace.id, modes).await?;
+    let terms = store::ordered::gate_terms(tx, &run.run).await?;
+    settings.modes = terms.modes(settings.modes);
+    settings.baseline.extend(terms.baseline());
     if settings.modes.scan == GateMode::Enforce
         && run.run.command == RunCommand::Plan
         && store::gates::is_for_baseline(tx, run.run.id).await?

@@ -47,6 +47,15 @@ pub(crate) async fn blocking_findings(deps: &Deps, id: RunId) -> Result<Vec<Find
     Ok(violated.flat_map(|report| report.findings).filter(is_blocking).collect())
 }
 
+/// The findings that fail the scan of a run if it is enforced. It does not authorize.
+pub(crate) async fn scan_findings(deps: &Deps, id: RunId) -> Result<Vec<Finding>, RunError> {
+    let found = artifacts::find(&deps.db.conn().await?, id, ArtifactKind::GateResults).await?;
+    let Some(found) = found else { return Ok(Vec::new()) };
+    let reports = read(deps, &found.key).await?.unwrap_or_default();
+    let scans = reports.into_iter().filter(|report| report.result.gate == GateKind::Scan);
+    Ok(scans.flat_map(|scan| scan.findings).filter(is_blocking).collect())
+}
+
 /// `None` if the artifact has an invalid format.
 async fn read(deps: &Deps, key: &str) -> Result<Option<Vec<GateReport>>, RunError> {
     Ok(serde_json::from_slice(&deps.blobs.get(key).await?).ok())

@@ -1,0 +1,204 @@
+//! What a release runs, and how that differs from what an operation left. Executors and the cluster scan read it alike.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use super::fields::{list, name, text};
+use super::health::{degraded, outdated, pod_counts};
+use super::manifest::Manifest;
+use crate::digest::Sha256Digest;
+
+/// A release at one time.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Running {
+    /// Its newest Helm revision.
+    pub revision: u32,
+    /// Known only to the operation that installed it.
+    pub package: Option<ChartPackage>,
+    /// By `Kind namespace/name`.
+    workloads: BTreeMap<String, Workload>,
+}
+
+/// The content of a chart version.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChartPackage {
+    /// Name and version, as `helm history` shows them.
+    pub name: String,
+    /// Of its files.
+    pub digest: Sha256Digest,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Workload {
+    images: Vec<String>,
+    /// Without the template's metadata, which `kubectl rollout restart` changes.
+    pod_spec: Sha256Digest,
+    /// `None` if something other than the chart decides it.
+    replicas: Option<i64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    outdated: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    degraded: Option<String>,
+}
+
+/// Each is the first of its kind, as text.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Differences {
+    /// Pods that keep an earlier template until a user replaces them.
+    pub outdated: Option<String>,
+    /// A change that no operation made.
+    pub changed: Option<String>,
+    /// A workload with some, but not all, of its pods ready.
+    pub degraded: Option<String>,
+}
+
+impl Running {
+    /// Adds a live object, if it is a workload. The items of a Kubernetes list do not include their `kind`.
+    pub fn add(&mut self, kind: &str, object: &Value) {
+        if pod_counts(kind, object).is_none() || text(&object["apiVersion"]).contains('.') {
+            return;
+        }
+        let workload = Workload {
+            images: images(object),
+            pod_spec: Sha256Digest::of(object["spec"]["template"]["spec"].to_string().as_bytes()),
+            replicas: object["spec"]["replicas"].as_i64(),
+            outdated: outdated(kind, object),
+            degraded: degraded(kind, object),
+        };
+        self.workloads.insert(key(kind, text(&object["metadata"]["namespace"]), name(object)), workload);
+    }
+
+    /// Identifies the workload of a HorizontalPodAutoscaler for [`Self::ignore_replicas`].
+    pub fn target_of(autoscaler: &Value) -> String {
+        let target = &autoscaler["spec"]["scaleTargetRef"];
+        key(text(&target["kind"]), text(&autoscaler["metadata"]["namespace"]), text(&target["name"]))
+    }
+
+    /// Leaves the replicas of some workloads out of the comparison.
+    pub fn ignore_replicas(&mut self, is_ignored: impl Fn(&str) -> bool) {
+        self.workloads.iter_mut().filter(|(key, _)| is_ignored(key)).for_each(|(_, one)| one.replicas = None);
+    }
+
+    /// Leaves out the replicas that the chart does not set, because no upgrade would reset them.
+    pub fn ignore_unset_replicas(&mut self, manifest: &Manifest) {
+        self.edit(manifest, |workload, body| {
+            workload.replicas = workload.replicas.filter(|_| body["spec"]["replicas"].is_number());
+        });
+    }
+
+    /// The best guess at what an operation left, for an instance that has no record of it.
+    pub fn as_declared(&self, revision: u32, manifest: &Manifest) -> Self {
+        let mut declared = Self { revision, ..self.clone() };
+        declared.edit(manifest, |workload, body| {
+            (workload.images, workload.replicas) = (images(body), body["spec"]["replicas"].as_i64());
+        });
+        declared
+    }
+
+    /// Without `left`, no change is found.
+    pub fn compare(&self, left: Option<&Self>) -> Differences {
+        Differences {
+            outdated: self.workloads.values().find_map(|one| one.outdated.clone()),
+            changed: left.and_then(|left| self.change_since(left)),
+            degraded: self.workloads.values().find_map(|one| one.degraded.clone()),
+        }
+    }
+
+    fn change_since(&self, left: &Self) -> Option<String> {
+        if self.revision != left.revision {
+            let (now, then) = (self.revision, left.revision);
+            return Some(format!("Helm has revision {now}, but Plumbline installed revision {then}"));
+        }
+        left.workloads.iter().find_map(|(key, then)| {
+            let Some(now) = self.workloads.get(key) else {
+                return Some(format!("{key} was deleted, or has lost Helm's label"));
+            };
+            if now.images != then.images {
+                return Some(format!("{key} has {}, not {}", now.images.join(", "), then.images.join(", ")));
+            }
+            match now.replicas.zip(then.replicas).filter(|(now, then)| now != then) {
+                Some((now, then)) => Some(format!("{key} was scaled from {then} to {now}")),
+                None => (now.pod_spec != then.pod_spec).then(|| format!("the pod spec of {key} was edited")),
+            }
+        })
+    }
+
+    fn edit(&mut self, manifest: &Manifest, edit: impl Fn(&mut Workload, &Value)) {
+        for object in manifest.resources() {
+            let namespace = object.key.namespace.as_deref().unwrap_or_default();
+            if let Some(workload) =
+                self.workloads.get_mut(&key(&object.key.kind, namespace, &object.key.name))
+            {
+                edit(workload, &object.body);
+            }
+        }
+    }
+}
+
+fn key(kind: &str, namespace: &str, name: &str) -> String {
+    format!("{kind} {namespace}/{name}")
+}
+
+fn images(workload: &Value) -> Vec<String> {
+    let containers = list(&workload["spec"]["template"]["spec"]["containers"]);
+    containers.map(|container| text(&container["image"]).to_owned()).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn running(edits: &[(&str, Value)]) -> Running {
+        let mut set = json!({
+            "metadata": { "namespace": "shop", "name": "db", "generation": 1 },
+            "spec": {
+                "replicas": 3, "updateStrategy": { "type": "OnDelete" }, "selector": { "matchLabels": { "app": "db" } },
+                "template": { "metadata": {}, "spec": { "containers": [{ "image": "db:1", "args": [] }] } },
+            },
+            "status": { "observedGeneration": 1, "replicas": 3, "readyReplicas": 3, "updatedReplicas": 3 },
+        });
+        for (pointer, value) in edits {
+            *set.pointer_mut(pointer).unwrap() = value.clone();
+        }
+        let mut running = Running { revision: 2, ..Running::default() };
+        running.add("StatefulSet", &set);
+        running
+    }
+
+    #[test]
+    fn each_difference_is_named_and_a_restart_is_none() {
+        let left = running(&[]);
+        let found = |now: Running| {
+            let Differences { outdated, changed, degraded } = now.compare(Some(&left));
+            Vec::from_iter([outdated, changed, degraded].into_iter().flatten()).join("; ")
+        };
+        let container = "/spec/template/spec/containers/0";
+        for (pointer, value, expected) in [
+            ("/spec/template/metadata", json!({ "annotations": { "restartedAt": "now" } }), ""),
+            (&format!("{container}/image"), json!("db:2"), "StatefulSet shop/db has db:2, not db:1"),
+            (&format!("{container}/args"), json!(["-v"]), "the pod spec of StatefulSet shop/db was edited"),
+            ("/spec/replicas", json!(2), "StatefulSet shop/db was scaled from 3 to 2"),
+            ("/status/readyReplicas", json!(1), "StatefulSet db: 1 of 3 pods are ready"),
+            (
+                "/status/updatedReplicas",
+                json!(1),
+                "StatefulSet shop/db: 2 of 3 pods have an earlier template, because its update strategy is OnDelete; \
+                 delete them one at a time with kubectl",
+            ),
+        ] {
+            assert_eq!(found(running(&[(pointer, value)])), expected);
+        }
+        assert!(found(Running { revision: 3, ..running(&[]) }).starts_with("Helm has revision 3"));
+
+        let mut scaled = running(&[("/spec/replicas", json!(2))]);
+        let target = json!({ "kind": "StatefulSet", "name": "db" });
+        let autoscaler = json!({ "metadata": { "namespace": "shop" }, "spec": { "scaleTargetRef": target } });
+        scaled.ignore_replicas(|key| key == Running::target_of(&autoscaler));
+        assert_eq!(found(scaled), "");
+    }
+}
