@@ -13,9 +13,6 @@ ALTER TABLE instances
 
 CREATE INDEX instances_upgraded ON instances (service) WHERE upgraded_at IS NOT NULL;
 
--- A refresh records the installation of an existing instance.
-UPDATE instances SET refresh_at = plumbline_now() WHERE status = 'ready' AND cluster_id IS NOT NULL AND refresh_at IS NULL;
-
 ALTER TABLE services
     ADD COLUMN wait_seconds integer NOT NULL DEFAULT 0,
     -- Scan rules by resource.

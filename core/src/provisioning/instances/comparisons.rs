@@ -26,6 +26,12 @@ pub async fn record_scan(
     running: &BTreeMap<String, Running>,
 ) -> Result<(), InstanceError> {
     let known = comparisons_store::list(&deps.db.conn().await?, cluster).await?;
+    let unrecorded =
+        known.iter().filter(|one| one.installation.is_none() && running.contains_key(&one.release));
+    let unrecorded = Vec::from_iter(unrecorded.map(|one| one.id));
+    if !unrecorded.is_empty() {
+        comparisons_store::request_records(&deps.db.conn().await?, unrecorded).await?;
+    }
     let changes = known.into_iter().filter_map(|known| {
         let found = compare(running.get(&known.release)?, known.installation.as_ref());
         (found != known.differences).then_some((known.id, found))

@@ -46,6 +46,18 @@ pub(super) async fn installation(query: &impl Query, id: InstanceId) -> Result<O
     left(&query.query_one(INSTALLATION, &[&id]).await?)
 }
 
+// An older executor records nothing, so it is asked only once a day.
+const REQUEST_RECORDS: &str = "
+    UPDATE instances SET refresh_at = plumbline_now() WHERE id IN (
+        SELECT id FROM instances
+        WHERE id = ANY ($1) AND refresh_at IS NULL AND (live_at IS NULL OR live_at < plumbline_now() - interval '1 day')
+        FOR NO KEY UPDATE SKIP LOCKED)";
+
+/// A refresh records the installation of an instance that an earlier release has installed.
+pub(super) async fn request_records(query: &impl Query, ids: Vec<InstanceId>) -> Result<(), DbError> {
+    query.execute(REQUEST_RECORDS, &[&ids]).await.map(drop)
+}
+
 const IS_CHANGED: &str = "SELECT 1 FROM instances WHERE id = $1 AND changed_elsewhere IS NOT NULL";
 
 pub(super) async fn is_changed(query: &impl Query, id: InstanceId) -> Result<bool, DbError> {

@@ -164,9 +164,9 @@ impl CatalogFixture {
     pub async fn insert_ready(&self, count: i64) {
         let sql = "
             INSERT INTO instances (id, business_unit_id, service, size, inputs, status, cluster_id, namespace, release_name,
-                                   installed_digest, installed_version, expires_at)
+                                   installed_digest, installed_version, expires_at, live_at)
             SELECT gen_random_uuid(), $1, 'web', 'small', '{}', 'ready', s.cluster_id, 'services-blue', 'web-' || n, z.digest,
-                   '1.0.0', plumbline_now() + interval '7 days'
+                   '1.0.0', plumbline_now() + interval '7 days', plumbline_now()
             FROM generate_series(1, $2) AS n, services s, service_sizes z WHERE s.name = 'web' AND z.name = 'small'";
         self.plane.db().conn().await.unwrap().execute(sql, &[&self.blue, &count]).await.unwrap();
     }
