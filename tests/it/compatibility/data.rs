@@ -319,6 +319,13 @@ impl Estate {
                 {
                     omit_hold(&mut documents[1]);
                 }
+                // Releases up to 0.5.0 called a fleet up to date without comparing it with its cluster.
+                let services = documents[1].get_mut("services").filter(|_| path == "fleet");
+                for service in services.and_then(Value::as_array_mut).into_iter().flatten() {
+                    if service["status"] == "unknown" && service["unknown"] != 0 {
+                        service["status"] = "up_to_date".into();
+                    }
+                }
                 compare(path, &documents[0], &documents[1], &mut differences);
             }
         }
