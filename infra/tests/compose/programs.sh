@@ -3,7 +3,7 @@
 : "${scratch:?}" "${project:?}"
 
 ACCOUNT=123456789012
-ACCESS_KEY_ID=AKIAEXAMPLEEXAMPLE00
+ACCESS_KEY_ID=AKIAIOSFODNN7EXAMPLE
 
 # `import_branch NAME` commits $scratch/NAME, which has the directory NAME, and imports it as a workspace of that name.
 import_branch() {
@@ -38,6 +38,7 @@ check_hooks() {
   local stack=$scratch/hooks/hooks
   step "The manual's hooks run"
   mkdir -p "$stack"
+  # shellcheck disable=SC2016
   sed -n '/^hooks:/,/^```/{/^```/!p}' docs/guides/gates.md >"$stack/plumbline.yaml"
   printf 'variable "size" {}\nresource "terraform_data" "server" { input = var.size }\n' >"$stack/main.tf"
   printf 'generate:\n\tterraform version\n\tjq -n %s >size.auto.tfvars.json\n' "'{size: 3}'" >"$stack/Makefile"
