@@ -174,7 +174,7 @@ async fn plan_step(
             let mut sources = apply_commands::of_terraform(session, configuration, terraform)?;
             Box::pin(adopted_outputs::serve(session, terraform, modules, log)).await?;
             checkout_changes::report(session, terraform, modules, log);
-            Box::pin(terraform.check_values(log)).await?;
+            terraform.check_values(log)?;
             sources.early = Box::pin(early_diff::show(session, terraform, proxy, modules, log)).await?;
             session.stop.check()?;
             let planned = plan(session, terraform, proxy, log).await;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use plumbline_formats::atlantis::{Config, FILES, Inputs, UsedWorkflow, Values};
+use plumbline_formats::atlantis::{Config, FILES, Inputs, Values};
 use plumbline_formats::configurations::assigned_names;
 use plumbline_formats::protocol::Variable;
 
@@ -26,8 +26,6 @@ pub(crate) struct WorkflowValues {
     pub(crate) lost: BTreeSet<String>,
     /// Relative to the working directory.
     pub(crate) var_files: Vec<String>,
-    /// Set if the server knows another workflow, as after a push that bypassed pull requests.
-    pub(crate) news: Option<UsedWorkflow>,
 }
 
 impl WorkflowValues {
@@ -39,7 +37,7 @@ impl WorkflowValues {
             let unreadable = |error| StepError::Permanent(format!("{path} cannot be read: {error}"));
             real.and_then(|real| read_left_by_child(&real, FILE_BYTES_MAX).map_err(unreadable)).transpose()
         };
-        let (name, file) = FILES.iter().find_map(|name| Some((*name, read(name)?))).unzip();
+        let file = FILES.iter().find_map(|name| read(name));
         let without = || Self { lost: link.variables.clone(), ..Self::default() };
         // The parser's message can quote the file.
         let config = match file.map(|bytes| bytes.ok().and_then(|bytes| Config::parse(&bytes).ok())) {
@@ -54,16 +52,9 @@ impl WorkflowValues {
             }
         };
         let exists = |file: &str| root.join(directory).join(file).exists();
-        let Some((workflow, Inputs { values, var_files, .. })) = config.inputs_of(link, directory, exists)
-        else {
+        let Some((_, Inputs { values, var_files, .. })) = config.inputs_of(link, directory, exists) else {
             return Ok(without());
         };
-        let is_news = !values.is_empty() && (workflow != link.workflow || values.names() != link.variables);
-        let news = name.zip(workflow).filter(|_| is_news).map(|(file, workflow)| UsedWorkflow {
-            file: file.to_owned(),
-            workflow,
-            variables: values.names(),
-        });
         let Values { mut variables, environment, computed } = values;
         let mut assigned = BTreeMap::new();
         for file in BTreeSet::from_iter(variables.values().flat_map(|(_, later)| later).cloned()) {
@@ -81,7 +72,6 @@ impl WorkflowValues {
             computed,
             lost: BTreeSet::new(),
             var_files,
-            news,
         })
     }
 }

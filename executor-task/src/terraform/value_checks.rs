@@ -22,12 +22,8 @@ const NAMES_MAX: usize = 8;
 type Assigned = BTreeMap<String, (String, String)>;
 
 impl Terraform<'_> {
-    /// Also tells the server about a workflow that it does not know yet.
-    pub(crate) async fn check_values(&self, log: &Log) -> Result<(), StepError> {
-        let Session { bundle, extras, layout, callback, .. } = self.session;
-        if let Some(used) = &self.workflow.news {
-            callback.put_if_served("plan/workflow", used).await?;
-        }
+    pub(crate) fn check_values(&self, log: &Log) -> Result<(), StepError> {
+        let Session { bundle, extras, layout, .. } = self.session;
         let unnamed = self.unnamed_var_files();
         if bundle.variables.is_empty() && unnamed.is_empty() && extras.atlantis_project.is_none() {
             return Ok(());

@@ -56,9 +56,8 @@ const HARMLESS_ENDS: [&str; 8] = ["_prefix", "_hash", "_age", "_sealed", "_id", 
 const PLAIN: [&str; 5] = ["String", "str", "u8", "Bytes", "Value"];
 
 /// Fields that are called so and hold none, and why.
-const NO_SECRETS: [(&str, &str); 43] = [
+const NO_SECRETS: [(&str, &str); 42] = [
     ("core/crates/formats/src/atlantis/values.rs ProjectLink", "names of variables"),
-    ("core/crates/formats/src/atlantis/values.rs UsedWorkflow", "names of variables"),
     ("core/crates/formats/src/atlantis/values.rs Values", "literals of a committed file"),
     ("cli/src/commands/workspaces/identity_tokens.rs TokenArgs", AUDIENCES),
     ("core/crates/formats/src/plans/drift/additions/model.rs Unexplained", "a redacted rule or policy"),

@@ -84,7 +84,6 @@ const ROUTES: &[Route] = &[
     route("PUT", "/plan/early-diff", json_with(&[], &[])),
     route("PUT", "/plan/restoration", json_with(&[], &[])),
     route("PUT", "/plan/usage", json_with(&[], &[])),
-    route("PUT", "/plan/workflow", json_with(&[], &[])),
     route("POST", "/plan/blocked", json_with(&[], &[])),
     route(
         "POST",
@@ -157,7 +156,6 @@ impl Route {
             }
             "/plan/dependencies" => json!({ "directories": [] }),
             "/plan/usage" => json!({ "dependencies": [] }),
-            "/plan/workflow" => json!({ "file": "atlantis.yaml", "workflow": "w", "variables": [] }),
             "/plan/blocked" => json!({ "gates": [], "gates_sha256": digest}),
             "/plan/complete" => json!({ "plan_sha256": digest, "plan_json_sha256": digest, "risk": "replace",
                                         "gates": [], "gates_sha256": digest,

@@ -15,7 +15,6 @@ use crate::delivery::runs::batches::{Batch, GitRun};
 use crate::delivery::runs::origin::Source;
 use crate::delivery::runs::service::blockers::{self, Blocker};
 use crate::delivery::runs::{self, Run, RunError, RunStatus};
-use crate::formats::atlantis::{self, UsedWorkflow};
 use crate::formats::ids::{RunId, TaskId, WorkspaceId};
 use crate::formats::protocol::extras::UnitDependencies;
 use crate::formats::text::short_id;
@@ -29,7 +28,7 @@ use crate::platform::sweep_failures;
 use crate::platform::tasks::{self, ClaimedTask, FinishedOutcome};
 use crate::targets::discovery;
 
-/// Directories or variables that one run can report.
+/// Directories that one unit can report.
 const DECLARED_MAX: usize = 1_000;
 
 /// The hold with which a new apply run is created.
@@ -111,26 +110,6 @@ pub async fn report(
     unordered.extend(store::applying(&tx, added).await?);
     tx.commit().await?;
     Ok(unordered)
-}
-
-/// Follows the Atlantis workflow that gave values to a run of the tracked branch, so that they outlast the project's entry.
-#[doc(hidden)]
-#[plumbline_macros::boxed]
-pub async fn report_workflow(
-    deps: &Deps,
-    caller: &ExecutorCaller,
-    used: &UsedWorkflow,
-) -> Result<(), RunError> {
-    runs::reports::require_lease(caller)?;
-    let is_name = |name: &String| name.len() <= 250 && !name.contains('\0');
-    if !atlantis::FILES.contains(&used.file.as_str())
-        || used.variables.len() > DECLARED_MAX
-        || !used.variables.iter().chain([&used.workflow]).all(is_name)
-    {
-        let reason = format!("must be a workflow of atlantis.yaml with at most {DECLARED_MAX} variables");
-        return Err(RunError::Invalid { field: "workflow".into(), reason });
-    }
-    Ok(store::set_workflow(&deps.db.conn().await?, caller.run_id, used).await?)
 }
 
 /// Releases held runs whose reason ended without a run ending, such as by an edit of `depends_on`.

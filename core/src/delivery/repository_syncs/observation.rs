@@ -22,7 +22,7 @@ use crate::formats::ids::{PullRequestId, WorkspaceId};
 use crate::platform::adapters::GitError;
 use crate::platform::tasks::service::database;
 use crate::platform::tasks::{ClaimedTask, FailedAttempt};
-use crate::targets::changes::Remote;
+use crate::targets::changes::{ExaminedTip, Remote, Workflow};
 
 /// How long Gitea may need to offer pull requests after a repository's first push.
 const FIRST_PUSH_DELAY: Duration = Duration::from_secs(5);
@@ -73,6 +73,9 @@ pub(super) struct ReadBranch {
     /// The workspaces whose working directory a Terragrunt stack generates.
     #[serde(default)]
     pub(super) generated: Vec<WorkspaceId>,
+    /// The workspaces whose Atlantis workflow has changed.
+    #[serde(default)]
+    pub(super) workflows: BTreeMap<WorkspaceId, Workflow>,
 }
 
 /// Reads the repository of a `repository_sync` task. The result is for [`super::sync::complete`].
@@ -182,12 +185,16 @@ async fn read_git(access: Access<'_>, stored: &Stored, workspaces: &[Tracked]) -
             continue;
         }
         let specs = Vec::from_iter(members.iter().map(|one| one.spec.clone()));
-        match remote.examine_tip(name, &specs).await {
-            Ok((tip, generated)) => {
+        let links = Vec::from_iter(members.iter().map(|one| one.atlantis_project.as_ref()));
+        match remote.examine_tip(name, specs, &links).await {
+            Ok(ExaminedTip { tip, generated, workflows }) => {
+                let workflows = workflows.into_iter().map(|(at, one)| (members[at].id, one)).collect();
                 let generated = generated.into_iter().map(|at| members[at].id).collect();
                 let fingerprints = members.iter().map(|one| one.id).zip(tip.fingerprints).collect();
                 let seen = SeenBranch { commit: tip.commit_sha, settings };
-                branches.read.insert(name.to_owned(), ReadBranch { seen, fingerprints, generated });
+                branches
+                    .read
+                    .insert(name.to_owned(), ReadBranch { seen, fingerprints, generated, workflows });
             }
             Err(error) => drop(branches.failed.insert(name.to_owned(), format!("branch {name:?}: {error}"))),
         }

@@ -18,8 +18,9 @@ use crate::delivery::runs::bases;
 use crate::delivery::runs::batches::Batch;
 use crate::delivery::runs::origin::Source;
 use crate::formats::digest::Sha256Digest;
-use crate::formats::ids::{RepositoryId, WorkspaceId};
-use crate::platform::audit;
+use crate::formats::ids::{BusinessUnitId, RepositoryId, WorkspaceId};
+use crate::platform::access::Actor;
+use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks::{self, ClaimedTask, FinishedOutcome};
 use crate::targets::workspaces::PathStatus;
@@ -145,6 +146,7 @@ async fn follow(
         ids.extend(all.iter().filter(|one| updated(one, id, git).is_some()).map(|one| one.id));
     }
     let generated = Vec::from_iter(git.read.values().flat_map(|branch| branch.generated.iter().copied()));
+    ids.extend(git.read.values().flat_map(|branch| branch.workflows.keys()));
     let before = tracked::lock(tx, ids.into_iter().chain(generated.clone())).await?;
     tracked::mark_generated(tx, generated).await?;
     let after: Vec<Option<Tracked>> = before.iter().map(|one| updated(one, id, git)).collect();
@@ -182,6 +184,7 @@ async fn follow(
     });
     push_runs::queue(tx, batch, Vec::from_iter(wanted)).await?;
     merge::bind(tx, batch, repository.business_unit_id, &landed, &before).await?;
+    follow_workflows(tx, batch, repository.business_unit_id, git).await?;
     if !git.read.is_empty() {
         requests::sync_outdated(tx, batch.ids, (repository.business_unit_id, id)).await?;
     }
@@ -213,6 +216,24 @@ async fn follow(
     }
     let failed = Vec::from_iter(git.failed.keys().map(String::as_str));
     deliveries::resolve(tx, id, observed.started_at, Subject::Repository(&failed), unmoved).await
+}
+
+/// Stores the Atlantis workflows that a push has changed, so that their values outlast the project's entry.
+async fn follow_workflows(
+    tx: &Tx<'_>,
+    batch: &mut Batch,
+    unit: BusinessUnitId,
+    git: &Branches,
+) -> Result<(), DbError> {
+    for (&id, workflow) in git.read.values().flat_map(|branch| &branch.workflows) {
+        if tracked::set_workflow(tx, id, workflow).await? {
+            let details = json!({ "atlantis_workflow": workflow.link.workflow });
+            let entry =
+                Entry::new(Some(unit), Actor::System, Action::WorkspaceUpdate, "workspace", id, details);
+            batch.record(entry.in_workspace(id));
+        }
+    }
+    Ok(())
 }
 
 /// The workspace with its new fingerprint and path status, if either differs.

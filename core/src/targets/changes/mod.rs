@@ -7,6 +7,7 @@ mod relevance;
 mod renames;
 mod stacks;
 mod uncovered;
+mod workflows;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,6 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use self::renames::Merged;
 use crate::Deps;
+use crate::formats::atlantis::ProjectLink;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::inputs::{Contents, InputSpec, Inputs, Progress, Resolver, Tree};
 use crate::formats::repositories::RepoUrl;
@@ -27,6 +29,7 @@ pub use crate::targets::discovery::comparison::model::{
 };
 #[doc(hidden)]
 pub use uncovered::{Uncovered, UncoveredKind};
+pub(crate) use workflows::Workflow;
 
 /// Batches of files that are read for one tree. Each level of module calls takes one.
 const BATCHES_MAX: usize = 64;
@@ -49,6 +52,14 @@ pub struct Tip {
     pub commit_sha: String,
     /// One per spec, in order; `None` where the working directory does not exist.
     pub fingerprints: Vec<Option<Sha256Digest>>,
+}
+
+/// A [`Tip`], and what it says about the specs, by their positions.
+pub(crate) struct ExaminedTip {
+    pub(crate) tip: Tip,
+    /// Those whose working directory a Terragrunt stack generates.
+    pub(crate) generated: Vec<usize>,
+    pub(crate) workflows: Vec<(usize, Workflow)>,
 }
 
 /// The head of a pull request, compared with its base branch.
@@ -96,21 +107,23 @@ impl Remote<'_> {
 
     /// The fingerprints of workspaces at the tip of a branch.
     pub async fn read_tip(&self, branch: &str, specs: &[InputSpec]) -> Result<Tip, GitError> {
-        Ok(self.examine_tip(branch, specs).await?.0)
+        Ok(self.examine_tip(branch, specs.to_vec(), &[]).await?.tip)
     }
 
-    /// [`Self::read_tip`], and the positions of the specs whose working directory a Terragrunt stack generates.
+    /// `links` are the Atlantis projects of the specs, in order.
     pub(crate) async fn examine_tip(
         &self,
         branch: &str,
-        specs: &[InputSpec],
-    ) -> Result<(Tip, Vec<usize>), GitError> {
+        mut specs: Vec<InputSpec>,
+        links: &[Option<&ProjectLink>],
+    ) -> Result<ExaminedTip, GitError> {
         let git = Git::new(self.deps);
         let clone = BareClone::open_branch(&git, self.url, branch, self.login).await?;
         let tree = read_tree(&clone, &clone.commit_sha).await?;
-        let inputs = resolve(&clone, &tree, specs, &mut Contents::default()).await?;
+        let workflows = workflows::follow(&clone, &tree, &mut specs, links).await?;
+        let inputs = resolve(&clone, &tree, &specs, &mut Contents::default()).await?;
         let tip = Tip { commit_sha: clone.commit_sha.clone(), fingerprints: inputs.fingerprints() };
-        Ok((tip, inputs.generated().to_vec()))
+        Ok(ExaminedTip { tip, generated: inputs.generated().to_vec(), workflows })
     }
 
     /// Matches the paths that changed between the merge base and `head_sha` against the inputs of each workspace.

@@ -90,7 +90,6 @@ fn table() -> Vec<Route> {
         put_at("/scan-result", scan_results::save),
         put_at("/plan/additions", additions::report),
         post_at("/plan/dependencies", dependencies::report),
-        put_at("/plan/workflow", dependencies::report_workflow),
         put_at("/plan/early-diff", early_diffs::report),
         put_at("/plan/restoration", restorations::report),
         put_at("/plan/usage", module_usage::report),

@@ -403,9 +403,6 @@ async fn plan(stage: &AuditFixture, unit: &Unit, method: &str, below: &str) -> R
             json!({ "changes": [{ "address": "a.b", "kind": "resource", "action": "create", "risk": [] }], "omitted": 0 }),
         ),
         "plan/dependencies" => (below.to_owned(), json!({ "directories": [] })),
-        "plan/workflow" => {
-            (below.to_owned(), json!({ "file": "atlantis.yaml", "workflow": "w", "variables": [] }))
-        }
         "plan/usage" => (below.to_owned(), json!({ "dependencies": [] })),
         "plan/restoration" => (
             below.to_owned(),

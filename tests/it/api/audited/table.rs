@@ -638,7 +638,6 @@ rows! {
     "POST /executor/v1/reports"                                        nothing PROGRESS;
     "POST /executor/v1/plan/dependencies"                              nothing PROGRESS;
     "PUT /executor/v1/plan/usage"                                      nothing PROGRESS;
-    "PUT /executor/v1/plan/workflow"                                   nothing PROGRESS;
     "PUT /executor/v1/plan/restoration"                                nothing PROGRESS;
     "PUT /executor/v1/plan/early-diff"                                 nothing PROGRESS;
     "POST /executor/v1/apply/begin"                                    system RunApplyBegin;

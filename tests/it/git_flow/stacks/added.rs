@@ -177,6 +177,34 @@ async fn a_workspace_follows_the_values_of_its_workflow_and_outlives_its_project
 }
 
 #[tokio::test]
+async fn a_push_that_gives_a_project_its_first_values_starts_only_that_projects_run() {
+    let flow = Flow::in_mode("after_merge").await;
+    let config = |workflow: &str| {
+        format!(
+            "version: 3\nprojects: [{{name: net, dir: net}}, {{name: app, dir: app, {workflow}}}]\n\
+             workflows: {{gold: {{plan: {{steps: [init, {{plan: {{extra_args: [-var, tier=gold]}}}}]}}}}}}\n"
+        )
+    };
+    let link = "UPDATE workspaces SET atlantis_project =
+                    jsonb_build_object('name', name, 'workspace', 'default', 'branch', repo_ref)";
+    flow.plane.db().conn().await.unwrap().batch(link).await.unwrap();
+    let runs = "SELECT count(*) FROM runs";
+    flow.forge.commit(ALICE, MAIN, &[("atlantis.yaml", Some(&config("")))]).await;
+    flow.poll().await;
+    assert_eq!(flow.count(runs).await, 0);
+
+    flow.forge.commit(ALICE, MAIN, &[("atlantis.yaml", Some(&config("workflow: gold")))]).await;
+    flow.poll().await;
+    flow.poll().await;
+
+    let linked = "SELECT count(*) FROM runs r JOIN workspaces w ON w.id = r.workspace_id
+                  WHERE w.name = 'app' AND atlantis_project ->> 'workflow' = 'gold' AND trigger_paths = '{atlantis.yaml}'";
+    assert_eq!((flow.count(runs).await, flow.count(linked).await), (1, 1));
+    let audited = "SELECT count(*) FROM audit_entries WHERE details::text LIKE '%atlantis_workflow%'";
+    assert_eq!(flow.count(audited).await, 1);
+}
+
+#[tokio::test]
 async fn the_comment_has_the_import_warnings_of_new_and_edited_atlantis_projects_only() {
     let flow = Flow::in_mode("after_merge").await;
     let before = "version: 3\nautomerge: true\ncolor: red\nprojects:\n- {name: app, dir: app, workflow: gold}\n\

@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 
 pub use self::patterns::DirectoryPattern;
-pub use self::values::{ProjectLink, UsedWorkflow, Values};
+pub use self::values::{ProjectLink, Values};
 use self::workflows::{Translation, Workflow};
 use crate::workspaces::Tool;
 use crate::yaml::{self, Dialect, Node, YamlError};

@@ -21,16 +21,6 @@ pub struct ProjectLink {
     pub variables: BTreeSet<String>,
 }
 
-/// The body of `PUT plan/workflow`: the workflow that gave a run its values.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct UsedWorkflow {
-    /// One of [`super::FILES`].
-    pub file: String,
-    pub workflow: String,
-    pub variables: BTreeSet<String>,
-}
-
 /// The literal values of a workflow.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Values {
@@ -72,6 +62,18 @@ impl Project {
 }
 
 impl Config {
+    /// The link of a workspace in `directory`, if the file gives it values that `link` does not know.
+    pub fn newer_link(
+        &self,
+        link: &ProjectLink,
+        directory: &str,
+        exists: impl Fn(&str) -> bool,
+    ) -> Option<ProjectLink> {
+        let (workflow, Inputs { values, .. }) = self.inputs_of(link, directory, exists)?;
+        let newer = ProjectLink { workflow, variables: values.names(), ..link.clone() };
+        (!values.is_empty() && newer != *link).then_some(newer)
+    }
+
     /// The workflow of a workspace in `directory`, and what it passes. `None` if the file does not define that
     /// workflow. `exists` is as for [`Self::inputs`].
     pub fn inputs_of(

@@ -35,7 +35,13 @@ impl InputSpec {
     /// The paths of its var files from the repository root.
     #[doc(hidden)]
     pub fn var_file_paths(&self) -> Vec<String> {
-        self.var_files.iter().filter_map(|file| join_lexically(&self.working_dir, file)).collect()
+        self.var_files.iter().filter_map(|file| self.path_of(file)).collect()
+    }
+
+    /// The path from the repository root of a file that is relative to the working directory.
+    #[doc(hidden)]
+    pub fn path_of(&self, file: &str) -> Option<String> {
+        join_lexically(&self.working_dir, file)
     }
 
     /// Adds the var files of the directory's other workspaces to `nested`. `files` is relative to the directory.

@@ -87,6 +87,12 @@ impl Tree {
         self.find(path).is_some()
     }
 
+    /// The entry with this path.
+    #[doc(hidden)]
+    pub fn get(&self, path: &str) -> Option<&Entry> {
+        self.find(path).map(|at| &self.entries[at])
+    }
+
     /// The position of the entry with this path.
     pub(super) fn find(&self, path: &str) -> Option<usize> {
         self.entries.binary_search_by(|entry| entry.path.as_str().cmp(path)).ok()

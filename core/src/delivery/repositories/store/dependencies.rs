@@ -58,37 +58,11 @@ pub(crate) async fn unordered_units(
     Ok(query.query(UNORDERED_UNITS, &[&id]).await?.iter().map(|row| (row.get(0), row.get(1))).collect())
 }
 
-// Run variables and an earlier commit can select other settings.
-macro_rules! is_of_tracked_branch {
-    () => {
-        "r.command IN ('plan', 'apply') AND r.branch = w.repo_ref AND r.pull_request_id IS NULL
-         AND r.variables_sealed IS NULL AND r.is_commit_pinned IS NOT TRUE"
-    };
-}
-
-const SET_WORKFLOW: &str = concat!(
-    "UPDATE workspaces w
-    SET atlantis_project = w.atlantis_project || $2::jsonb,
-        trigger_paths = array_append(array_remove(w.trigger_paths, $3::text), $3::text)
-    FROM runs r WHERE r.id = $1 AND w.id = r.workspace_id AND w.atlantis_project IS NOT NULL AND ",
-    is_of_tracked_branch!()
-);
-
-/// Changes nothing unless the run is of the tracked branch.
-pub(crate) async fn set_workflow(
-    query: &impl Query,
-    run: RunId,
-    used: &crate::formats::atlantis::UsedWorkflow,
-) -> Result<(), DbError> {
-    let link = serde_json::json!({ "workflow": used.workflow, "variables": used.variables });
-    query.execute(SET_WORKFLOW, &[&run, &link, &used.file]).await.map(drop)
-}
-
-const DECLARED: &str = concat!(
-    "SELECT w.declared_upstream FROM runs r JOIN workspaces w ON w.id = r.workspace_id
-    WHERE r.id = $1 AND w.wrapper IS NOT NULL AND ",
-    is_of_tracked_branch!()
-);
+// Run variables and an earlier commit can select other dependencies.
+const DECLARED: &str = "
+    SELECT w.declared_upstream FROM runs r JOIN workspaces w ON w.id = r.workspace_id
+    WHERE r.id = $1 AND w.wrapper IS NOT NULL AND r.command IN ('plan', 'apply') AND r.branch = w.repo_ref
+      AND r.pull_request_id IS NULL AND r.variables_sealed IS NULL AND r.is_commit_pinned IS NOT TRUE";
 
 /// The directories that the run's unit last depended on. `None` unless the run is of the tracked branch.
 pub(crate) async fn declared_for(

@@ -2,13 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde_json::{Value, json};
+
 use super::SeenBranch;
 use crate::delivery::repositories::ApplyMode;
+use crate::formats::atlantis::ProjectLink;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{BusinessUnitId, PullRequestId, RepositoryId, RunId, WorkspaceId};
 use crate::formats::inputs::InputSpec;
 use crate::platform::db::{DbError, Query, Row, Tx, from_row};
 use crate::platform::sweep_failures;
+use crate::targets::changes::Workflow;
 use crate::targets::workspaces::WorkspaceKind;
 use crate::targets::workspaces::plan_starts::PlanStart;
 
@@ -20,6 +24,7 @@ pub(crate) struct Tracked {
     pub(crate) branch: String,
     /// `nested` is filled only by [`of_repository`].
     pub(crate) spec: InputSpec,
+    pub(crate) atlantis_project: Option<ProjectLink>,
     pub(crate) is_opted_in: bool,
     /// Whether it is opted out because a pull request removed its stack.
     pub(crate) is_retired: bool,
@@ -44,7 +49,7 @@ macro_rules! select {
                          THEN '{}' ELSE settings_files(w.var_files, w.backend_config, w.variant, w.build_command)
                          END AS var_files,
                     w.webhook_enabled, w.apply_mode, w.depends_on, w.fingerprint, w.path_status, w.push_run_id,
-                    w.pull_request_plans,
+                    w.pull_request_plans, w.atlantis_project,
                     w.is_retired AND NOT w.webhook_enabled AS is_retired,
                     w.held_by_pull_request_id, r.branches -> w.repo_ref ->> 'commit' AS tip
              FROM workspaces w LEFT JOIN repositories r ON r.id = w.repository_id AND w.linked_url = w.repo_url ",
@@ -67,6 +72,9 @@ fn tracked(row: &Row) -> Result<Tracked, DbError> {
             nested: Vec::new(),
             ..row
         }),
+        atlantis_project: (row.get::<_, Option<Value>>("atlantis_project").map(serde_json::from_value))
+            .transpose()
+            .map_err(|_| invalid("atlantis_project"))?,
         is_opted_in: row.get("webhook_enabled"),
         is_retired,
         apply_mode: ApplyMode::parse(row.get("apply_mode")).ok_or_else(|| invalid("apply_mode"))?,
@@ -145,6 +153,16 @@ pub(crate) async fn set_seen(tx: &Tx<'_>, all: &[&Tracked]) -> Result<(), DbErro
     let fingerprints = Vec::from_iter(all.iter().map(|one| one.fingerprint.clone()));
     let statuses = Vec::from_iter(all.iter().map(|one| one.path_status.as_str()));
     tx.execute(SET_SEEN, &[&ids, &fingerprints, &statuses]).await.map(drop)
+}
+
+const SET_WORKFLOW: &str = "
+    UPDATE workspaces SET atlantis_project = $2, version = version + 1,
+        trigger_paths = CASE WHEN $3 = ANY (trigger_paths) THEN trigger_paths ELSE array_append(trigger_paths, $3) END
+    WHERE id = $1 AND atlantis_project <> $2";
+
+/// Returns whether the workspace had another workflow.
+pub(crate) async fn set_workflow(tx: &Tx<'_>, id: WorkspaceId, workflow: &Workflow) -> Result<bool, DbError> {
+    Ok(tx.execute(SET_WORKFLOW, &[&id, &json!(workflow.link), &workflow.file]).await? == 1)
 }
 
 const MARK_GENERATED: &str =
