@@ -33,6 +33,8 @@ struct Upstream {
     is_managed: bool,
     /// See [`UpstreamUnit::lineages`].
     lineages: Vec<String>,
+    /// See [`UpstreamUnit::redacted_outputs`].
+    redacted_outputs: Vec<String>,
     read: Option<Read>,
 }
 
@@ -68,7 +70,13 @@ impl Upstreams {
         match (args.as_slice(), &upstream.read) {
             (["init", ..], Some(_)) => Ok(Reply::Print(String::new())),
             (["output", "-json"], Some(read)) => {
-                let state = json!({ "version": 4, "outputs": read.outputs, "resources": [] }).to_string();
+                let mut marked = read.outputs.clone();
+                for name in &upstream.redacted_outputs {
+                    if let Some(Value::Object(output)) = marked.get_mut(name) {
+                        output.insert("sensitive".into(), true.into());
+                    }
+                }
+                let state = json!({ "version": 4, "outputs": marked, "resources": [] }).to_string();
                 let secrets = secrets_in_state(state.as_bytes()).ok_or_else(|| {
                     let unit = links::shown(unit, &session.layout.repo);
                     StepError::Permanent(format!("the outputs of the unit {unit} cannot be read"))
@@ -122,7 +130,7 @@ async fn ask(session: &Session, unit: &Path, found: Option<&Read>) -> Result<Ups
         directory: if directory.is_empty() { ".".into() } else { directory },
         outputs_sha256: found.map(|read| outputs_digest(&read.outputs)),
     };
-    let UpstreamUnit { workspace, outputs, lineages } =
+    let UpstreamUnit { workspace, outputs, lineages, redacted_outputs } =
         session.callback.post("upstream-unit", &request).await?;
     let read = match outputs {
         UnitOutputs::InBackend => None,
@@ -130,7 +138,7 @@ async fn ask(session: &Session, unit: &Path, found: Option<&Read>) -> Result<Ups
         UnitOutputs::Shared(outputs) => Some(Read { outputs, has_state: true, lineage: None }),
         UnitOutputs::Refused(reason) => return Err(StepError::Permanent(reason)),
     };
-    Ok(Upstream { workspace, is_managed: read.is_some(), lineages, read })
+    Ok(Upstream { workspace, is_managed: read.is_some(), lineages, redacted_outputs, read })
 }
 
 fn printed(read: &Read, allows_mocks: bool) -> Outputs {

@@ -127,6 +127,47 @@ async fn after_a_chain_of_units_is_applied_terragrunt_itself_plans_no_changes() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_value_of_an_ignored_file_stays_secret_in_the_units_that_read_an_output_with_it() {
+    let Some(terragrunt) = terragrunt() else { return };
+    let Some(bucket) = Bucket::start().await else { return };
+    let root = format!(
+        "remote_state {{\nbackend = \"s3\"\ngenerate = {{ path = \"backend.tf\", if_exists = \"overwrite\" }}\n\
+         config = {{\n{}}}\n}}\n",
+        bucket.settings("${path_relative_to_include()}.tfstate")
+    );
+    let db =
+        "variable \"file\" {}\noutput \"id\" { value = \"db:${yamldecode(file(var.file)).password}\" }\n";
+    let db_unit = [INCLUDE, "inputs = { file = \"${get_repo_root()}/secrets.yaml\" }\n"].concat();
+    let app = [INCLUDE, LOCAL_SOURCE, &dependent("app", "db", "null")].concat();
+    let files = [
+        ("root.hcl", root.as_str()),
+        ("modules/node/main.tf", MODULE),
+        ("db/main.tf", db),
+        ("db/terragrunt.hcl", &db_unit),
+        ("app/terragrunt.hcl", &app),
+    ];
+    let estate = bucket.adjusted(&files, with(&terragrunt)).await;
+    let file = estate.repository.root.join("secrets.yaml");
+    std::fs::write(&file, format!("password: {PASSWORD}\n")).expect("written");
+    for unit in ["db", "app"] {
+        estate.create(unit, &format!("--terragrunt {ACCOUNT}")).await;
+        estate.plumb(&format!("workspace accept-backend {unit} --start-empty"), 0).await;
+    }
+    estate.plumb(&format!("workspace file set db {} --as ../secrets.yaml", file.display()), 0).await;
+    estate.apply("db").await;
+
+    let mut shown = estate.apply("app").await;
+    for view in ["run logs RUN", "run show RUN --json", "output app"] {
+        shown += &estate.plumb(view, 0).await;
+    }
+
+    assert!(!shown.contains(PASSWORD), "{shown}");
+    let state = bucket.find("app.tfstate").await.expect("the state is in the bucket");
+    assert_eq!(state["outputs"]["id"]["value"], format!("app-of-db:{PASSWORD}"));
+    estate.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn mock_outputs_are_labelled_in_a_plan_and_never_applied() {
     let Some(terragrunt) = terragrunt() else { return };
     let password = format!("output \"password\" {{\n  value = \"{PASSWORD}\"\n  sensitive = true\n}}\n");

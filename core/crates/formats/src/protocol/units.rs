@@ -28,6 +28,9 @@ pub struct UpstreamUnit {
     /// Unless it is empty, a state in the unit's backend must have one of these lineages.
     #[serde(default)]
     pub lineages: Vec<String>,
+    /// The outputs in the unit's backend that contain a secret, although Terraform does not mark them as sensitive.
+    #[serde(default)]
+    pub redacted_outputs: Vec<String>,
 }
 
 /// The outputs of a unit.

@@ -23,13 +23,17 @@ pub async fn upstream_unit(
         |id| units.iter().any(|(unit, stage)| unit.id == id && own.has_same_terraform_workspace(stage));
     let lineages = found.iter().map(|unit| unit.lineage.clone()).collect::<Option<_>>().unwrap_or_default();
     let workspace = found.first().map(|unit| unit.name.clone());
+    let mut redacted_outputs = Vec::new();
     let outputs = match found.as_slice() {
         all if all.iter().all(|unit| !unit.is_managed) => {
-            if let Some(digest) = request.outputs_sha256 {
-                let conn = deps.db.conn().await?;
-                for unit in all {
-                    let version = find_head(&conn, unit.id).await?.map(|head| head.version_id);
-                    store::add_backend_read(&conn, caller.run_id, (unit.id, version), digest).await?;
+            let conn = deps.db.conn().await?;
+            for unit in all {
+                let id = find_head(&conn, unit.id).await?.map(|head| head.version_id);
+                if let Some(digest) = request.outputs_sha256 {
+                    store::add_backend_read(&conn, caller.run_id, (unit.id, id), digest).await?;
+                } else if let Some(id) = id {
+                    let version = store::find_version(&conn, None, id).await?;
+                    redacted_outputs.extend(version.into_iter().flat_map(|one| one.redacted_outputs));
                 }
             }
             UnitOutputs::InBackend
@@ -64,7 +68,7 @@ pub async fn upstream_unit(
             Vec::from_iter(all.iter().map(|unit| unit.name.as_str())).join(", ")
         )),
     };
-    Ok(UpstreamUnit { workspace, outputs, lineages })
+    Ok(UpstreamUnit { workspace, outputs, lineages, redacted_outputs })
 }
 
 fn outputs_in(state: &[u8], workspace: &str) -> UnitOutputs {
