@@ -4,6 +4,7 @@ use std::io::IsTerminal as _;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
+use plumbline_core::formats::yaml::{self, Dialect};
 use serde_json::{Map, Value, json};
 
 use super::fields::read_file;
@@ -13,7 +14,6 @@ use crate::app::App;
 use crate::commands::clearable;
 use crate::flags::PageArgs;
 use crate::outcome::Outcome;
-use crate::output::confirm;
 
 const CLUSTER: Kind = Kind {
     noun: "cluster",
@@ -114,23 +114,29 @@ pub(in crate::commands) async fn find_id(app: &App, cluster: &str) -> anyhow::Re
     Ok(text(&CLUSTER.find(app, cluster).await?.read()?, "id"))
 }
 
-/// Only a user at a terminal is asked about another server, because released scripts cannot answer.
 async fn update(app: &App, cluster: &str, body: Map<String, Value>) -> anyhow::Result<Outcome> {
-    if let Some(kubeconfig) = body.get("kubeconfig").and_then(Value::as_str)
+    if let Some(new) = body.get("kubeconfig").and_then(Value::as_str).and_then(current_server)
         && std::io::stdin().is_terminal()
-        && !app.screen.json
     {
-        let server = text(&CLUSTER.find(app, cluster).await?.read()?, "server_url");
+        let old = text(&CLUSTER.find(app, cluster).await?.read()?, "server_url");
         let question = format!(
-            "The kubeconfig is not for {server}. If it is for another cluster, catalog instances are installed there \
+            "The kubeconfig is for {new}, not {old}. If that is another cluster, catalog instances are installed there \
              without their data. Continue?"
         );
-        if !kubeconfig.contains(server.trim_end_matches('/')) && !confirm(&question, "--json").await? {
-            app.screen.note("Nothing was changed.");
+        let is_same = new.trim_end_matches('/') == old.trim_end_matches('/');
+        if app.declines_at_terminal(is_same, &question).await? {
             return Ok(Outcome::Failed);
         }
     }
     CLUSTER.update(app, cluster, body).await
+}
+
+/// The server of a kubeconfig's current context.
+fn current_server(kubeconfig: &str) -> Option<String> {
+    let file: Value = yaml::from_slice(kubeconfig.as_bytes(), Dialect::Helm).ok()?;
+    let named = |list: &str, name: &Value| file[list].as_array()?.iter().find(|one| one["name"] == *name);
+    let context = named("contexts", &file["current-context"])?;
+    named("clusters", &context["context"]["cluster"])?["cluster"]["server"].as_str().map(str::to_owned)
 }
 
 /// Runs one of them.
@@ -152,5 +158,16 @@ pub(super) async fn run(app: &App, command: ClusterCommand) -> anyhow::Result<Ou
                 })
                 .await
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn only_the_current_context_names_the_server() {
+        let kubeconfig = "current-context: b\n\
+            contexts: [{name: a, context: {cluster: one}}, {name: b, context: {cluster: two}}]\n\
+            clusters: [{name: one, cluster: {server: 'https://one'}}, {name: two, cluster: {server: 'https://two'}}]";
+        assert_eq!(super::current_server(kubeconfig).as_deref(), Some("https://two"));
     }
 }
