@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::ClusterId;
 use plumbline_core::formats::protocol::instance_checks::{Health, RequiredObject, WatchedKind};
-use plumbline_core::formats::releases::running::Running;
+use plumbline_core::formats::releases::running::{Autoscaled, Running};
 use plumbline_core::formats::releases::{ReleaseName, availability, release_of, wants_pods};
 use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
 use plumbline_core::provisioning::instances::observations::{self, Observed};
@@ -178,14 +178,11 @@ impl Survey {
                 return None;
             }
         }
-        let mut scaled = BTreeSet::new();
+        let mut autoscaled = Autoscaled::default();
         let path = path_of("autoscaling/v2", "horizontalpodautoscalers");
-        let add = |autoscaler: Value| _ = scaled.insert(Running::target_of(&autoscaler));
-        // If they cannot be listed, any workload may have one.
-        let is_listed = list(server, &path, "", Detail::Full, add).await.is_ok();
-        for running in survey.running.values_mut() {
-            running.ignore_replicas(|key| !is_listed || scaled.contains(key));
-        }
+        let listed = list(server, &path, "", Detail::Full, |one: Value| autoscaled.add(&one)).await;
+        autoscaled.is_complete = listed.is_ok();
+        survey.running.values_mut().for_each(|running| running.ignore_autoscaled(&autoscaled));
         let mut unchecked = BTreeSet::new();
         for (WatchedKind { api_version, kind, plural }, releases) in kinds {
             if let Err(Failed(why)) = survey.add(server, api_version, kind, plural).await {

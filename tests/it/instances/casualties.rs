@@ -74,3 +74,12 @@ async fn the_next_upgrade_waits_for_a_health_check_after_the_wait_of_the_service
     assert_eq!(scan_after(&world, 500, None).await, ("rolling".into(), false));
     assert_eq!(scan_after(&world, 101, None).await, ("rolling".into(), true));
 }
+
+#[tokio::test]
+async fn the_wait_does_not_end_while_the_pods_have_the_earlier_version() {
+    let world = CatalogFixture::start().await;
+    let id = start_rollout(&world, "wait_between_upgrades: 10m").await;
+    world.execute(&format!("UPDATE instances SET outdated_pods = 'OnDelete' WHERE id = '{id}'")).await;
+
+    assert_eq!(scan_after(&world, 601, None).await, ("rolling".into(), false));
+}

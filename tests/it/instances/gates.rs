@@ -126,6 +126,33 @@ async fn a_policy_that_refuses_an_upgrade_keeps_the_version_and_holds_the_instan
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_scan_of_the_catalog_finds_what_would_refuse_an_order_and_installs_nothing() {
+    let Some(helm) = one_helm() else { return };
+    let live = Live::real(&helm).await;
+    let world = &live.world;
+    forbid_config_maps(&live).await;
+    let scan = async |version: &str| {
+        let example = "examples: [{ odd: 2.0.0 }]\n      properties:";
+        let catalog = live.catalog(version).replace("properties:", example);
+        let (status, scan) = world.as_root("POST", "catalog/scans", json!({ "catalog": catalog })).await;
+        assert_eq!(status, 202, "{scan}");
+        live.settle().await;
+        let path = format!("catalog/previews/{}", scan["id"].as_str().unwrap());
+        world.as_root("GET", &path, Value::Null).await.1
+    };
+    let errors = |scan: &Value| {
+        Vec::from_iter(scan["groups"].as_array().unwrap().iter().map(|one| one["error"].clone()))
+    };
+
+    let (passed, refused) = (scan("1.0.0").await, scan("2.0.0").await);
+
+    assert!(!errors(&passed).is_empty() && errors(&passed).iter().all(Value::is_null), "{passed}");
+    assert!(json!(errors(&refused)).to_string().contains("no trace level"), "{refused}");
+    assert_eq!(world.as_root("GET", "instances", Value::Null).await.1["items"], json!([]));
+    assert_eq!(live.kubectl(&format!("get namespace {} --ignore-not-found", live.namespace)).await, "");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_gate_blocks_no_repair() {
     let Some(helm) = one_helm() else { return };
     let live = Live::real(&helm).await;

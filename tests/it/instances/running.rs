@@ -60,6 +60,22 @@ async fn old_pods_outside_changes_and_lost_pods_are_reported_until_they_are_corr
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_first_record_of_an_existing_instance_does_not_hide_an_earlier_edit() {
+    let Some(helm) = one_helm() else { return };
+    let live = Live::real(&helm).await;
+    let (untouched, edited) = (live.world.order().await, live.world.order().await);
+    live.settle().await;
+    live.kubectl(&format!("set env deployment/{} HOTFIX=1", live.release(&edited).await)).await;
+    live.world.execute("UPDATE instances SET installation = NULL, live_at = NULL").await;
+
+    live.scan().await;
+    live.until("NOT EXISTS (SELECT FROM instances WHERE installation IS NULL)").await;
+
+    assert_eq!(expect(&live, &edited, &["changed_elsewhere"]).await, "needs_attention");
+    assert!(live.world.attention(&untouched).await.is_empty());
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_resize_refuses_other_content_under_the_same_chart_version() {
     let Some(helm) = one_helm() else { return };
     let live = Live::real(&helm).await;

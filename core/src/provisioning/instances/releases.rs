@@ -25,9 +25,10 @@ use crate::platform::tasks::{FailedAttempt, NewTask, TaskKind};
 /// Instances that one look moves; the others come with the next.
 const BATCH: i64 = 500;
 
-/// Asks for a look at every cluster that has instances and was not asked for one lately.
+/// Queues a scan of every cluster that has instances and is due.
 pub async fn enqueue_due(deps: &Deps) -> Result<usize, DbError> {
-    let period = deps.limits.release_scan_period.as_secs_f64();
+    // The sweep has the same period, and would skip a turn whenever it starts slightly earlier than the last time.
+    let period = deps.limits.release_scan_period.as_secs_f64() * 0.8;
     let due = sweeps_store::list_unseen_clusters(&deps.db.conn().await?, period).await?;
     let mut queued = 0;
     for (unit, cluster) in due {

@@ -6,7 +6,7 @@ use plumbline_formats::protocol::InstanceHealthReport;
 use plumbline_formats::protocol::instance_checks::{
     Health, InstanceExtras, InstanceResult, LiveState, RequiredObject, WatchedKind,
 };
-use plumbline_formats::releases::running::Running;
+use plumbline_formats::releases::running::{Autoscaled, Running};
 use plumbline_formats::releases::{
     History, Manifest, Object, ObjectKey, RevisionStatus, availability, wants_pods,
 };
@@ -18,6 +18,8 @@ use crate::error::StepError;
 use crate::helm::claim_uses::ClaimUses;
 use crate::helm::client::Reach;
 use crate::helm::readiness;
+
+const AUTOSCALER: &str = "HorizontalPodAutoscaler";
 
 /// Checks the release after an upgrade.
 pub(super) async fn verify(
@@ -95,7 +97,7 @@ pub(super) async fn observe(
     let running = running(attempt, (history, manifest), &live).await;
     let own = history.last_of_ours().map_or(running.revision, |own| own.revision);
     let mut state = LiveState {
-        declared: (*extras == InstanceExtras::Refresh).then(|| running.as_declared(own, manifest)),
+        declared: (*extras == InstanceExtras::Refresh).then(|| running.as_declared(own, manifest, &live)),
         running: Some(running),
         claims: claims.collect(),
         storage_difference: storage::difference(attempt, manifest).await?,
@@ -143,11 +145,12 @@ async fn running(
     running.revision = history.latest().map_or(0, |latest| latest.revision);
     live.iter().for_each(|object| running.add(object["kind"].as_str().unwrap_or_default(), object));
     running.ignore_unset_replicas(manifest);
-    // If they cannot be listed, any workload may have one.
-    let autoscalers =
-        attempt.api.list(attempt.target("autoscaling/v2", "HorizontalPodAutoscaler"), "").await.ok();
-    let scaled = autoscalers.map(|all| Vec::from_iter(all.iter().map(Running::target_of)));
-    running.ignore_replicas(|key| scaled.as_ref().is_none_or(|scaled| scaled.iter().any(|one| one == key)));
+    let listed = attempt.api.list(attempt.target("autoscaling/v2", AUTOSCALER), "").await;
+    let mut autoscaled = Autoscaled::default();
+    autoscaled.is_complete = listed.is_ok();
+    let own = live.iter().filter(|object| object["kind"] == AUTOSCALER);
+    own.chain(listed.iter().flatten()).for_each(|one| autoscaled.add(one));
+    running.ignore_autoscaled(&autoscaled);
     running
 }
 

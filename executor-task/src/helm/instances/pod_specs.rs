@@ -1,19 +1,16 @@
 //! Undoes manual edits of pod specs. Helm would keep every field that the chart does not set, such as an added container.
 
 use plumbline_formats::releases::Manifest;
+use plumbline_formats::releases::running::is_workload;
 use serde_json::{Value, json};
 
 use super::Attempt;
 use crate::error::StepError;
 use crate::helm::api::Target;
 
-const WORKLOADS: [&str; 3] = ["Deployment", "StatefulSet", "DaemonSet"];
-
 /// Gives each workload the pod spec of the manifest.
 pub(super) async fn restore(attempt: Attempt<'_>, manifest: &Manifest) -> Result<(), StepError> {
-    for object in
-        manifest.resources().filter(|one| one.key.group == "apps" && WORKLOADS.contains(&&*one.key.kind))
-    {
+    for object in manifest.resources().filter(|one| is_workload(&one.key.kind, &one.body)) {
         let Some(live) = attempt.api.get(Target::of(object), &object.key.name).await? else { continue };
         let spec = replacement(&live["spec"]["template"]["spec"], &object.body["spec"]["template"]["spec"]);
         let patch = json!({ "spec": { "template": { "spec": spec } } });

@@ -1,10 +1,11 @@
 //! What a release runs, and how that differs from what an operation left. Executors and the cluster scan read it alike.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::additions::has_edited_pod_spec;
 use super::fields::{list, name, text};
 use super::health::{degraded, outdated, pod_counts};
 use super::manifest::Manifest;
@@ -20,6 +21,26 @@ pub struct Running {
     pub package: Option<ChartPackage>,
     /// By `Kind namespace/name`.
     workloads: BTreeMap<String, Workload>,
+    /// Whether the autoscalers could not be listed.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    may_be_autoscaled: bool,
+}
+
+/// The workloads that HorizontalPodAutoscalers scale.
+#[derive(Debug, Default)]
+pub struct Autoscaled {
+    targets: BTreeSet<String>,
+    /// Whether all autoscalers could be listed.
+    pub is_complete: bool,
+}
+
+impl Autoscaled {
+    /// Adds the target of a live autoscaler.
+    pub fn add(&mut self, autoscaler: &Value) {
+        let (target, namespace) =
+            (&autoscaler["spec"]["scaleTargetRef"], &autoscaler["metadata"]["namespace"]);
+        self.targets.insert(key(text(&target["kind"]), text(namespace), text(&target["name"])));
+    }
 }
 
 /// The content of a chart version.
@@ -58,42 +79,42 @@ pub struct Differences {
 impl Running {
     /// Adds a live object, if it is a workload. The items of a Kubernetes list do not include their `kind`.
     pub fn add(&mut self, kind: &str, object: &Value) {
-        if pod_counts(kind, object).is_none() || text(&object["apiVersion"]).contains('.') {
+        if !is_workload(kind, object) {
             return;
         }
         let workload = Workload {
             images: images(object),
-            pod_spec: Sha256Digest::of(object["spec"]["template"]["spec"].to_string().as_bytes()),
+            pod_spec: pod_spec(object),
             replicas: object["spec"]["replicas"].as_i64(),
             outdated: outdated(kind, object),
             degraded: degraded(kind, object),
         };
-        self.workloads.insert(key(kind, text(&object["metadata"]["namespace"]), name(object)), workload);
+        self.workloads.insert(key_of(kind, object), workload);
     }
 
-    /// Identifies the workload of a HorizontalPodAutoscaler for [`Self::ignore_replicas`].
-    pub fn target_of(autoscaler: &Value) -> String {
-        let target = &autoscaler["spec"]["scaleTargetRef"];
-        key(text(&target["kind"]), text(&autoscaler["metadata"]["namespace"]), text(&target["name"]))
-    }
-
-    /// Leaves the replicas of some workloads out of the comparison.
-    pub fn ignore_replicas(&mut self, is_ignored: impl Fn(&str) -> bool) {
-        self.workloads.iter_mut().filter(|(key, _)| is_ignored(key)).for_each(|(_, one)| one.replicas = None);
+    /// Leaves the replicas of autoscaled workloads out of the comparison.
+    pub fn ignore_autoscaled(&mut self, autoscaled: &Autoscaled) {
+        self.may_be_autoscaled = !autoscaled.is_complete;
+        let scaled = self.workloads.iter_mut().filter(|(key, _)| autoscaled.targets.contains(*key));
+        scaled.for_each(|(_, one)| one.replicas = None);
     }
 
     /// Leaves out the replicas that the chart does not set, because no upgrade would reset them.
     pub fn ignore_unset_replicas(&mut self, manifest: &Manifest) {
-        self.edit(manifest, |workload, body| {
+        self.edit(manifest, |_, workload, body| {
             workload.replicas = workload.replicas.filter(|_| body["spec"]["replicas"].is_number());
         });
     }
 
-    /// The best guess at what an operation left, for an instance that has no record of it.
-    pub fn as_declared(&self, revision: u32, manifest: &Manifest) -> Self {
+    /// What an operation left, for an instance that has no record of it. `live` has the objects of `self`.
+    pub fn as_declared(&self, revision: u32, manifest: &Manifest, live: &[Value]) -> Self {
         let mut declared = Self { revision, ..self.clone() };
-        declared.edit(manifest, |workload, body| {
+        declared.edit(manifest, |key, workload, body| {
             (workload.images, workload.replicas) = (images(body), body["spec"]["replicas"].as_i64());
+            if live.iter().any(|one| key_of(text(&one["kind"]), one) == key && has_edited_pod_spec(one, body))
+            {
+                workload.pod_spec = pod_spec(body);
+            }
         });
         declared
     }
@@ -120,22 +141,37 @@ impl Running {
                 return Some(format!("{key} has {}, not {}", now.images.join(", "), then.images.join(", ")));
             }
             match now.replicas.zip(then.replicas).filter(|(now, then)| now != then) {
+                Some((now, then)) if self.may_be_autoscaled => Some(format!(
+                    "{key} was scaled from {then} to {now}, or has an autoscaler that the cluster's credentials cannot list"
+                )),
                 Some((now, then)) => Some(format!("{key} was scaled from {then} to {now}")),
                 None => (now.pod_spec != then.pod_spec).then(|| format!("the pod spec of {key} was edited")),
             }
         })
     }
 
-    fn edit(&mut self, manifest: &Manifest, edit: impl Fn(&mut Workload, &Value)) {
+    fn edit(&mut self, manifest: &Manifest, edit: impl Fn(&str, &mut Workload, &Value)) {
         for object in manifest.resources() {
-            let namespace = object.key.namespace.as_deref().unwrap_or_default();
-            if let Some(workload) =
-                self.workloads.get_mut(&key(&object.key.kind, namespace, &object.key.name))
-            {
-                edit(workload, &object.body);
+            let key =
+                key(&object.key.kind, object.key.namespace.as_deref().unwrap_or_default(), &object.key.name);
+            if let Some(workload) = self.workloads.get_mut(&key) {
+                edit(&key, workload, &object.body);
             }
         }
     }
+}
+
+/// Whether an object is a Deployment, a StatefulSet or a DaemonSet.
+pub fn is_workload(kind: &str, object: &Value) -> bool {
+    pod_counts(kind, object).is_some() && !text(&object["apiVersion"]).contains('.')
+}
+
+fn key_of(kind: &str, live: &Value) -> String {
+    key(kind, text(&live["metadata"]["namespace"]), name(live))
+}
+
+fn pod_spec(workload: &Value) -> Sha256Digest {
+    Sha256Digest::of(workload["spec"]["template"]["spec"].to_string().as_bytes())
 }
 
 fn key(kind: &str, namespace: &str, name: &str) -> String {
@@ -198,7 +234,11 @@ mod tests {
         let mut scaled = running(&[("/spec/replicas", json!(2))]);
         let target = json!({ "kind": "StatefulSet", "name": "db" });
         let autoscaler = json!({ "metadata": { "namespace": "shop" }, "spec": { "scaleTargetRef": target } });
-        scaled.ignore_replicas(|key| key == Running::target_of(&autoscaler));
+        let mut autoscaled = Autoscaled::default();
+        scaled.ignore_autoscaled(&autoscaled);
+        assert!(found(scaled.clone()).ends_with("credentials cannot list"));
+        autoscaled.add(&autoscaler);
+        scaled.ignore_autoscaled(&autoscaled);
         assert_eq!(found(scaled), "");
     }
 }
