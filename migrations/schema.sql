@@ -708,6 +708,18 @@ BEGIN
 END $function$
 ;
 
+CREATE OR REPLACE FUNCTION public.release_apply_marker()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+BEGIN
+    PERFORM release_object(format('runs/%s/%s/last-apply.json', OLD.business_unit_id, OLD.id), NULL, 0, false);
+    RETURN NULL;
+END $function$
+;
+
 CREATE OR REPLACE FUNCTION public.release_blobs(ids uuid[])
  RETURNS void
  LANGUAGE sql
@@ -798,6 +810,18 @@ BEGIN
             greatest((SELECT plumbline_now()), CASE WHEN committed_at IS NULL THEN created_at + interval '1 day' END)
         FROM gone ON CONFLICT DO NOTHING;
     END CASE;
+    RETURN NULL;
+END $function$
+;
+
+CREATE OR REPLACE FUNCTION public.release_state_names()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+BEGIN
+    PERFORM release_object(format('states/%s/%s.json', OLD.business_unit_id, OLD.workspace_id), NULL, 0, false);
     RETURN NULL;
 END $function$
 ;
@@ -2518,6 +2542,7 @@ CREATE TABLE quarantined_states (
     resolution text,
     store_id uuid,
     expired_at timestamp with time zone,
+    base_version_id uuid,
     CONSTRAINT quarantined_states_business_unit_id_workspace_id_fkey FOREIGN KEY (business_unit_id, workspace_id) REFERENCES tfstates(business_unit_id, workspace_id) ON DELETE CASCADE,
     CONSTRAINT quarantined_states_once UNIQUE (workspace_id, sha256, reason),
     CONSTRAINT quarantined_states_pkey PRIMARY KEY (id),
@@ -2545,6 +2570,13 @@ CREATE TABLE rate_limits (
     principal_id uuid NOT NULL,
     rested_at timestamp with time zone NOT NULL,
     CONSTRAINT rate_limits_pkey PRIMARY KEY (principal_id)
+);
+
+CREATE TABLE readiness_checks (
+    is_only boolean DEFAULT true NOT NULL,
+    checked_at timestamp with time zone NOT NULL,
+    CONSTRAINT readiness_checks_is_only_check CHECK (is_only),
+    CONSTRAINT readiness_checks_pkey PRIMARY KEY (is_only)
 );
 
 CREATE TABLE redacted_outputs (
@@ -2853,6 +2885,7 @@ CREATE TABLE runs (
     sync_requested_at timestamp with time zone,
     is_commit_unsynced boolean DEFAULT false NOT NULL,
     is_new_stack boolean DEFAULT false NOT NULL,
+    state_unsaved_at timestamp with time zone,
     CONSTRAINT runs_break_glass CHECK (((break_glass_at IS NULL) = (break_glass_reason IS NULL))),
     CONSTRAINT runs_pkey PRIMARY KEY (id),
     CONSTRAINT runs_status_check CHECK ((status = ANY (ARRAY['pending'::text, 'running'::text, 'planning'::text, 'planned'::text, 'awaiting_approval'::text, 'applying'::text, 'applied'::text, 'failed'::text, 'cancelled'::text]))),
@@ -3161,6 +3194,7 @@ CREATE TABLE state_versions (
     store_id uuid,
     expired_at timestamp with time zone,
     outputs_sha256 bytea,
+    server_started_at timestamp with time zone DEFAULT pg_postmaster_start_time() NOT NULL,
     CONSTRAINT state_versions_business_unit_id_workspace_id_fkey FOREIGN KEY (business_unit_id, workspace_id) REFERENCES tfstates(business_unit_id, workspace_id) ON DELETE CASCADE,
     CONSTRAINT state_versions_md5_check CHECK ((length(md5) = 16)),
     CONSTRAINT state_versions_pkey PRIMARY KEY (id),
@@ -3306,6 +3340,9 @@ CREATE TABLE tfstates (
     adopted_from text,
     adopted_lineage text,
     adopted_serial bigint,
+    lost_lock_id text,
+    lost_lock_version_id uuid,
+    written_names text,
     CONSTRAINT tfstates_head CHECK ((num_nonnulls(head_version_id, head_serial, head_lineage, head_key, head_size_bytes, head_md5, head_sha256) = ANY (ARRAY[0, 7]))),
     CONSTRAINT tfstates_lock CHECK (((lock_id IS NULL) = (lock_info IS NULL))),
     CONSTRAINT tfstates_pkey PRIMARY KEY (workspace_id, business_unit_id),
@@ -3616,6 +3653,10 @@ CREATE TABLE workspaces (
     atlantis_project jsonb,
     pull_request_plans text DEFAULT 'automatic'::text NOT NULL,
     declared_upstream text[] DEFAULT '{}'::text[] NOT NULL,
+    applies_begun bigint DEFAULT 0 NOT NULL,
+    states_reported_until timestamp with time zone,
+    compared_block_at timestamp with time zone,
+    compared_server_at timestamp with time zone DEFAULT pg_postmaster_start_time() NOT NULL,
     CONSTRAINT workspaces_active_run FOREIGN KEY (business_unit_id, active_run_id) REFERENCES runs(business_unit_id, id) DEFERRABLE INITIALLY DEFERRED,
     CONSTRAINT workspaces_azure_subscription FOREIGN KEY (business_unit_id, azure_subscription_id) REFERENCES azure_subscriptions(business_unit_id, subscription_id),
     CONSTRAINT workspaces_blocked CHECK (((blocked_at IS NULL) = (blocked_reason IS NULL))),
@@ -3956,6 +3997,8 @@ CREATE INDEX variables_of_owner ON public.variables USING btree (owner_id, id DE
 
 CREATE INDEX workspace_run_kinds_by_kind ON public.workspace_run_kinds USING btree (status, command, trigger_source, workspace_id);
 
+CREATE INDEX workspaces_blocked ON public.workspaces USING btree (id) WHERE (blocked_at IS NOT NULL);
+
 CREATE INDEX workspaces_by_name ON public.workspaces USING btree (business_unit_id, lower(name) COLLATE "C", id) WHERE (instance_id IS NULL);
 
 CREATE INDEX workspaces_helm_release ON public.workspaces USING btree (helm_release) WHERE (helm_release IS NOT NULL);
@@ -4074,6 +4117,8 @@ CREATE TRIGGER state_versions_evidence AFTER INSERT OR DELETE OR UPDATE OF id, c
 
 CREATE TRIGGER tasks_route_to_pool BEFORE INSERT ON public.tasks FOR EACH ROW WHEN ((new.kind = ANY (ARRAY['run_plan'::text, 'run_apply'::text]))) EXECUTE FUNCTION route_to_pool();
 
+CREATE TRIGGER release_state_names AFTER DELETE ON public.tfstates FOR EACH ROW WHEN ((old.written_names IS NOT NULL)) EXECUTE FUNCTION release_state_names();
+
 CREATE TRIGGER tfstates_evidence AFTER INSERT OR DELETE OR UPDATE OF workspace_id, head_version_id ON public.tfstates FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
 
 CREATE TRIGGER tfstates_not_proposed BEFORE INSERT OR UPDATE OF head_version_id, lock_id ON public.tfstates FOR EACH ROW WHEN (((new.head_version_id IS NOT NULL) OR (new.lock_id IS NOT NULL))) EXECUTE FUNCTION refuse_if_proposed();
@@ -4083,6 +4128,8 @@ CREATE TRIGGER variable_set_workspaces_evidence AFTER INSERT OR DELETE OR UPDATE
 CREATE TRIGGER variable_sets_evidence AFTER INSERT OR DELETE OR UPDATE OF id, business_unit_id, all_workspaces, updated_at ON public.variable_sets FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
 
 CREATE TRIGGER variables_evidence AFTER INSERT OR DELETE OR UPDATE OF owner_id, key, updated_at ON public.variables FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
+
+CREATE TRIGGER release_apply_marker AFTER DELETE ON public.workspaces FOR EACH ROW WHEN ((old.applies_begun > 0)) EXECUTE FUNCTION release_apply_marker();
 
 CREATE TRIGGER workspaces_evidence AFTER INSERT OR DELETE ON public.workspaces FOR EACH ROW EXECUTE FUNCTION record_evidence_change();
 

@@ -640,3 +640,7 @@ GRANT SELECT ON former_states TO plumbline_callback;
 GRANT SELECT (head_sha) ON pull_requests TO plumbline_callback;
 -- An apply that was held waits for the sync of its pull request.
 GRANT SELECT (synced_at) ON pull_requests TO plumbline_callback;
+
+GRANT SELECT, INSERT, UPDATE ON readiness_checks TO plumbline_api;
+-- A state file that awaits its removal is not one that a failover has lost.
+GRANT SELECT (key) ON object_removals TO plumbline_callback;

@@ -197,6 +197,9 @@ migrations! {
     1224 "code_settings";
     1225 "runs_of_new_stacks";
     1226 "running_instances";
+    1227 "failovers";
+    1228 "state_ancestry";
+    1229 "state_names";
 }
 
 const CREATE_TABLE: &str = "
